@@ -147,7 +147,7 @@ RK_MUST_USE enum rk_status node_heal_anew(struct node *node,
                                           const struct node_start_options *start);
 
 #ifdef RK_TEST_HOOKS
-/* hooks.c: runs after each iteration; returns the command to apply instead of `command`. */
+/* hooks.c: injects faults after each iteration, and by replacing a command before it is applied. */
 void node_hook_turn(struct node *node);
 struct rk_bytes node_hook_command(struct node *node, struct rk_bytes command);
 #endif

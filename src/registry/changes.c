@@ -1,4 +1,3 @@
-/* changes.c -- see changes.h. */
 #include "registry/changes.h"
 
 /* Returns false if nothing has changed. */

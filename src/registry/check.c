@@ -1,4 +1,3 @@
-/* check.c -- see check.h. */
 #include "registry/check.h"
 
 #include "registry/internal.h"

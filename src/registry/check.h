@@ -11,7 +11,7 @@
 #define REGISTRY_NODE_MAINTENANCE    "_node_maintenance"
 #define REGISTRY_SERVICE_MAINTENANCE "_service_maintenance"
 
-/* Parts of outputs from which outage.h tells why a check fails. */
+/* Substrings of check outputs, which outage.h uses to classify failures. */
 #define REGISTRY_TTL_EXPIRED_TEXT  "TTL expired"
 #define REGISTRY_NOT_ACCEPTED_TEXT "timeout: the connection was not accepted"
 #define REGISTRY_UNRESOLVED_TEXT   "cannot resolve "

@@ -141,7 +141,7 @@ static void instance_visit(struct search *search, struct rk_bytes node, struct r
     struct registry_item other;
     const bool exists = registry_get(search->root, REGISTRY_SERVICE, node, id, &other);
 
-    RK_ASSERT(exists); /* the index follows from the rows */
+    RK_ASSERT(exists); /* every index entry has a row */
     if (other.modify_index == search->index || !has_failed(search, &other)) {
         return;
     }

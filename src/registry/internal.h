@@ -81,7 +81,7 @@ bool registry_check_after(const struct registry *registry, struct rk_bytes node,
 void registry_touch(struct registry *registry, raft_index index, const struct registry_item *item);
 /* Advances the service's modify index, or deletes it if no instance remains. */
 void registry_service_changed(struct registry *registry, raft_index index, struct rk_bytes service);
-/* registry_service_changed() for an instance that was removed from its service's order. */
+/* Like registry_service_changed(), for an instance that was removed from the by-service index. */
 void registry_instance_left(struct registry *registry, raft_index index,
                             const struct registry_item *instance);
 /* Records the index of a deletion from the table `row` (see key.h). */

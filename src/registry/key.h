@@ -52,7 +52,7 @@ enum {
     REGISTRY_ORDER_NODE_ID = 'u',
     REGISTRY_ORDER_ENDPOINT = 'p',
     REGISTRY_ORDER_QUERY = 'q',
-    REGISTRY_ORDER_TOUCHED = 'w', /* NODE: its services are already marked as changed */
+    REGISTRY_ORDER_TOUCHED = 'w', /* key NODE: its services are already marked as changed */
     REGISTRY_ORDER_SERVICE = 's',
 
     REGISTRY_KEY_SIZE_MAX = 1 + 3 * (REGISTRY_NAME_SIZE_MAX + 1) + REGISTRY_CHECK_ID_SIZE_MAX,

@@ -1,4 +1,3 @@
-/* maintenance.c -- see maintenance.h. */
 #include "registry/maintenance.h"
 
 #include "base/assert.h"

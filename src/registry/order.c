@@ -118,7 +118,8 @@ void registry_order_remove(struct registry *registry, const struct registry_item
     }
 }
 
-/* Marking the next instance lets readers find the gap without a tombstone. They always check for a gap at the end. */
+/* Marks the next instance as changed, so that readers notice the removal without a tombstone. Readers
+ * always check for removals after the last instance. */
 void registry_instance_left(struct registry *registry, raft_index index,
                             const struct registry_item *instance)
 {
@@ -226,7 +227,7 @@ void registry_entry_end(struct registry *registry)
     }
 }
 
-/* Something that is shown with the instance has changed. */
+/* Marks the instance as changed, because data that is listed with it has changed. */
 static void touch_instance(struct registry *registry, raft_index index,
                            const struct registry_item *instance)
 {

@@ -1,4 +1,3 @@
-/* outage.c -- see outage.h. */
 #include "registry/outage.h"
 
 #include <string.h>
@@ -14,7 +13,7 @@ enum health {
 
 struct verdict {
     enum health health;
-    raft_index silent_index; /* at which it fell silent */
+    raft_index silent_index; /* log index at which the instance became silent */
 };
 
 static bool output_has(const struct registry_item *check, const char *text)
@@ -49,7 +48,7 @@ static struct verdict host_verdict(const struct registry_root *root, struct rk_b
     if (registry_check_status(&check) == REGISTRY_CRITICAL) {
         return (struct verdict){.health = HEALTH_SILENT, .silent_index = check.modify_index};
     }
-    /* A host that has never answered passes too. */
+    /* serfHealth also passes for a host that has never answered, so look for an answer in the output. */
     return (struct verdict){.health = output_has(&check, REGISTRY_HOST_PORT_TEXT) ? HEALTH_PASSING
                                                                                   : HEALTH_UNKNOWN};
 }
@@ -67,7 +66,7 @@ static struct verdict check_verdict(const struct registry_item *check, struct ve
                             .silent_index = check->modify_index};
 }
 
-/* The worst of its checks and its host. */
+/* Returns the worst health among the instance's checks and its host. */
 static struct verdict instance_verdict(const struct registry_root *root,
                                        const struct registry_item *instance)
 {

@@ -216,7 +216,7 @@ void registry_keep_status(struct rk_bytes record, const struct registry_record *
     const bool is_legal = registry_record_read(REGISTRY_CHECK, record, &joined);
 
     RK_ASSERT(is_legal && old->kind == REGISTRY_CHECK);
-    if (!registry_check_is_script(&joined)) { /* never run, so an old status would stick */
+    if (!registry_check_is_script(&joined)) { /* scripts never run, so a status would stick */
         joined.fields[REGISTRY_CHECK_STATUS] = old->fields[REGISTRY_CHECK_STATUS];
         joined.fields[REGISTRY_CHECK_OUTPUT] = old->fields[REGISTRY_CHECK_OUTPUT];
     }

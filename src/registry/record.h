@@ -74,7 +74,7 @@ struct registry_field {
     uint64_t fallback;       /* the default of a number */
     const char *name;        /* in JSON; NULL if the field is not parsed from a request */
     const char *alias;       /* another spelling in requests, or NULL */
-    const char *second_name; /* read if the request has neither of those, or NULL */
+    const char *second_name; /* used if a request has neither `name` nor `alias`; or NULL */
     const char *parent;      /* the nested JSON object that contains the field, or NULL */
 };
 /* Indexed by kind and tag. */

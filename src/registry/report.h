@@ -20,8 +20,8 @@ enum {
 enum registry_verb {
     REGISTRY_REPORT_STATUS = 1, /* sets the check's `status` and `output` */
     REGISTRY_REPORT_REAP = 2,   /* removes the check's instance, or a host's unchecked instances */
-    REGISTRY_REPORT_DOUBT = 3,  /* records the doubt named `node`: checks/confirm.h */
-    REGISTRY_REPORT_TRUST = 4,  /* withdraws it */
+    REGISTRY_REPORT_DOUBT = 3,  /* records a suspected failure named `node`: checks/confirm.h */
+    REGISTRY_REPORT_TRUST = 4,  /* withdraws that suspicion */
     REGISTRY_REPORT_OVER = 5,   /* ends expired maintenance; without `id`, `node` names a service */
 };
 
@@ -34,7 +34,6 @@ struct registry_report {
     struct rk_bytes output; /* at most REGISTRY_TEXT_SIZE_MAX bytes */
 };
 
-/* Appends one item. */
 void registry_report_put(struct rk_buf *items, const struct registry_report *report);
 /* Consumes one item, whose strings point into `items`. Returns false at the end or if it is invalid. */
 bool registry_report_next(struct rk_bytes *items, struct registry_report *ret);
@@ -42,7 +41,7 @@ bool registry_report_next(struct rk_bytes *items, struct registry_report *ret);
 void registry_report_apply(struct registry *registry, raft_index index,
                            const struct registry_report *report);
 
-/* Returns the index at which the doubt was last recorded, or 0 if it does not exist. */
+/* Returns the index of the last REGISTRY_REPORT_DOUBT for `name`, or 0 if none is in effect. */
 raft_index registry_doubt_index(const struct registry_root *root, struct rk_bytes name);
 /* The same for the first doubt whose name sorts after `after`, which may be empty. *ret_name is borrowed. */
 raft_index registry_doubt_next(const struct registry_root *root, struct rk_bytes after,

@@ -298,7 +298,8 @@ struct sm_command_deregister {
     struct rk_bytes node;
     struct rk_bytes id;      /* empty to remove the node and everything on it */
     struct rk_bytes service; /* if not empty, this instance must exist on the node */
-    /* DEREGISTER_IF only, not empty: it fails with SM_STALE_INDEX unless a check of the instance has these notes. */
+    /* DEREGISTER_IF only; not empty. The command fails with SM_STALE_INDEX unless a check of the instance
+     * has these notes. */
     struct rk_bytes notes;
 };
 

@@ -163,7 +163,7 @@ void sm_growth_register(struct sm_growth *growth, enum registry_kind kind, struc
     sm_growth_write(growth, SM_IMAGE_REGISTRY, registry_key_bytes(&key), record_size);
 }
 
-/* A check that the command has written may belong to another instance by now, so it stays. */
+/* Counts the instance's checks as removed, except those that this command wrote, which may have moved. */
 static void checks_remove(struct sm_growth *growth, struct rk_bytes node, struct rk_bytes service)
 {
     struct registry_walk walk;

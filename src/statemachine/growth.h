@@ -40,7 +40,7 @@ struct sm_growth {
     /* Size of the command, as an estimate for a record that is built from it. */
     uint32_t encoded_size;
     uint64_t added;
-    uint64_t read;            /* by a transaction */
+    uint64_t read;            /* bytes that a transaction reads */
     struct sm_ledger *ledger; /* NULL: removals are ignored */
 };
 

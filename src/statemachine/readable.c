@@ -38,8 +38,8 @@ static raft_index index_of_deletions_above(const struct sm_root *root, struct rk
                    sm_tombstones_index_above(root->tombstones_old, name));
 }
 
-/* A recursive deletion leaves one tombstone, under its prefix. If that name is hidden and a key below it is not,
- * there is a rule for that name or for a longer one. */
+/* Returns the index of the last recursive deletion that covers a readable rule's name. Its only tombstone
+ * is at the deleted prefix, which may be hidden from the token although keys below it are not. */
 static raft_index index_of_deletions_above_rules(const struct sm_root *root,
                                                  const struct acl_rights *rights,
                                                  struct rk_bytes rules, struct rk_bytes prefix)

@@ -31,7 +31,7 @@ bool sm_schema_next(const struct sm_root *root, struct rk_bytes after, struct sm
     return schema_read(omap_first_after(root->schemas, cut).item, ret);
 }
 
-/* The last row up to `key` is either the longest prefix of the key, or begins with that prefix. */
+/* Finds the schema with the longest prefix of `key`. Each miss shortens the key to the part that matched. */
 static bool longest_prefix_find(const struct sm_root *root, struct rk_bytes key,
                                 struct sm_schema *ret)
 {
@@ -131,7 +131,7 @@ static raft_index source_index(const struct sm_root *root, const struct sm_comma
 bool sm_validation_is_outdated(const struct sm_root *root, const struct sm_command *command,
                                raft_index validated_index)
 {
-    /* If the source has changed, other values were validated. */
+    /* If the keys that the command copies from have changed since the validation, treat it as unvalidated. */
     struct validation validation = {
         .root = root, .index = source_index(root, command) > validated_index ? 0 : validated_index};
 

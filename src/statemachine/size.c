@@ -3,7 +3,7 @@
 #include "statemachine/tables.h"
 
 enum {
-    /* Every table but that of the keys has indexes, of about its own size. */
+    /* Every table except the key/value table has secondary indexes of about its own size. */
     INDEXED = 2,
     /* A registered instance is in several indexes. */
     REGISTERED = 3,

@@ -27,7 +27,8 @@ uint64_t sm_size_of_image(const struct omap_total *totals);
 /* The part of sm_size() that sessions, locks and lock delays take, without the locked keys. */
 uint64_t sm_size_of_locks(const struct sm_root *root);
 
-/* How many times the rows of a table count. `type` is an enum sm_image_type. */
+/* The factor by which a table's size is multiplied to allow for its indexes. `type` is an enum
+ * sm_image_type. */
 uint64_t sm_size_weight(uint32_t type);
 
 #endif

@@ -155,7 +155,8 @@ static bool take_first(struct sm *sm, struct rk_bytes prefix, struct rk_bytes *r
     return tie_next(sm, prefix, prefix, ret) && omap_delete(&sm->ties, *ret);
 }
 
-/* Sessions end after the command, because a transaction checks all its locks before its first change. */
+/* Queues a session or node for sm_ties_end_lost(). Sessions must not end during a command, because a
+ * transaction checks all its locks before its first change. */
 static void remember(struct sm *sm, uint8_t list, struct rk_bytes name)
 {
     struct registry_key key;

@@ -27,7 +27,7 @@ struct bootstrap {
     struct proposals *proposals;
 
     uint64_t formation;             /* the fingerprint of initial-cluster */
-    struct raft_restored *restored; /* the state at startup; NULL if it was a member */
+    struct raft_restored *restored; /* persistent state at startup; NULL if already a member */
     uint64_t due_ms;                /* time of the next round of handshakes */
     uint64_t first_round_ms;
     struct forming_round round;
@@ -53,7 +53,7 @@ static inline void bootstrap_end_round(struct bootstrap *bootstrap)
     bootstrap->due_ms = bootstrap->context->now_ms;
 }
 
-/* Whether the log has lost entries that it once held. */
+/* Whether the log has lost entries, for example to corruption. */
 static inline bool bootstrap_lacks_entries(const struct bootstrap *bootstrap)
 {
     return bootstrap->consensus->recover_to.index > 0;

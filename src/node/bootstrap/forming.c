@@ -14,7 +14,7 @@ static bool has_enough_nodes(const struct forming_round *round, uint32_t initial
 bool forming_may_begin(const struct forming_round *round, const struct node_context *context,
                        bool lacks_entries)
 {
-    /* A log that has lost entries once held the first one, so a cluster exists. */
+    /* If the log has lost entries, a cluster must have existed to write them. */
     const bool has_cluster =
         context_is_joining(context) || context->membership.members_count > 0 || lacks_entries;
 

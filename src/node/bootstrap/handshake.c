@@ -43,8 +43,8 @@ static void fill_identity(const struct bootstrap *bootstrap, struct wire_identit
 
 /* -- sending requests -- */
 
-/* The peer is not recorded yet, or rejects the leader's messages. It may know only addresses at which nobody
- * knows the leader any more, so the leader contacts it. */
+/* Whether the peer's incarnation is unrecorded, or the peer rejects the leader's messages. The leader
+ * contacts such a peer, which may be unable to find the leader by itself. */
 static bool is_awaited(const struct peer *peer)
 {
     return peer->incarnation == 0 || peer->refusals_reported != 0;

@@ -72,8 +72,8 @@ static const char *check_directory(const struct node_context *context, const str
     if (self == NULL) {
         return "its configuration does not name this node";
     }
-    /* If the ID is derived from this initial-cluster, the cluster was bootstrapped with it, however much its
-     * members have changed since. */
+    /* A node ID derived from this initial-cluster proves that the cluster was bootstrapped with it,
+     * even if all members have changed since. */
     if (!context_is_joining(context) &&
         self->id != formation_id(formation_of(options), options->node_id) &&
         !overlaps_initial_cluster(context)) {
@@ -189,7 +189,7 @@ static bool awaits_address_update(const struct node_context *context,
            !(is_own_cluster(context, response) && response->asked_is_there);
 }
 
-/* A member gets here if its own first entry was never committed. The cluster's entry will replace it. */
+/* Whether the node must start joining. That includes a member whose first log entry never committed. */
 static bool must_begin(const struct node_context *context, const struct wire_identity *response)
 {
     return context->standing == STANDING_ASKING || context->standing == STANDING_REFUSED ||

@@ -92,7 +92,7 @@ static void try_to_join(struct bootstrap *bootstrap, const struct wire_identity 
     switch (decision.action) {
     case JOIN_IGNORE:
         break;
-    case JOIN_WITHDRAWN: /* or this peer is behind the one that assigned the ID */
+    case JOIN_WITHDRAWN: /* or the peer's configuration is outdated */
         check_removal(bootstrap, response);
         break;
     case JOIN_REFUSE:

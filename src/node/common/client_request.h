@@ -56,7 +56,7 @@ struct client_wait {
     bool is_given_up;
     struct sm_watcher watcher;
     struct deadline deadline;
-    struct deadline judged;          /* with a token: ordered by the acl_index of its last check */
+    struct deadline judged;          /* with a token: sorted by acl_index at its last ACL check */
     struct client_request *previous; /* in the list of the queries that need a leader */
     struct client_request *next;
 };

@@ -31,44 +31,44 @@ enum {
 };
 
 struct node_context {
-    /* Constant. */
+    /* Constant after startup. */
     const struct options *options;
     struct data_dir *dir; /* NULL with a memory store */
     struct rk_meter *meter;
     struct completions *completions;
     uint64_t incarnation; /* identifies the data directory */
 
-    /* The event loop. */
+    /* Written by the event loop. */
     uint64_t now_ms;      /* rk_monotonic_ms() */
     bool is_handing_over; /* the node is stopping and transfers its leadership */
 
-    /* identity.h and bootstrap/. */
+    /* Written by identity.h and bootstrap/. */
     enum standing standing;
     bool is_firm; /* the cluster ID is committed and can no longer change */
     raft_node_id id;
     struct membership membership; /* the latest in the log; members_count 0: none yet */
     raft_index membership_index;
 
-    /* consensus.h. */
+    /* Written by consensus.h. */
     const struct raft *raft;
     struct raft_view view;  /* after the latest step */
     uint64_t core_since_ms; /* when the Raft core was initialized */
     uint64_t led_since_ms;  /* when this node last became leader */
 
-    /* apply.h. A snapshot or a restore may replace `sm`. */
+    /* Written by apply.h. A snapshot or a restore may replace `sm`. */
     struct sm *sm;
     raft_index last_applied;
     raft_term applied_term;
     uint64_t applied_chain;
     raft_index published_index; /* other threads see the state up to this entry */
 
-    /* quota.h. */
-    uint64_t state_size;  /* as max-state-size counts it */
+    /* Written by quota.h. */
+    uint64_t state_size;  /* the size that counts against max-state-size */
     uint64_t data_size;   /* state_size without the key history, which shrinks to make room */
     uint64_t state_limit; /* the smallest max-state-size of all voters; 0: none */
     raft_node_id state_limit_member; /* the voter that has this limit */
 
-    /* Any module may raise these. */
+    /* Any module may set or increase these. */
     raft_index leader_commit;  /* the highest commit index that a leader has reported */
     uint64_t retry_at_ms;      /* see context_retry_later() */
     bool awaits_initial_token; /* acl-initial-token-file is set, and ACLs are not bootstrapped */

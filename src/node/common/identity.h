@@ -42,7 +42,7 @@ void identity_follow_configuration(struct node_context *context);
 void identity_add_configuration(struct node_identity *identity, struct node_context *context,
                                 const struct membership *membership, raft_index index);
 
-/* The log that held the previous configuration was replaced. */
+/* Discards the previous configuration. Call it when the log has been replaced. */
 void identity_forget_previous(struct node_identity *identity);
 
 /* The entries from index `from` on were removed. Returns true if the latest configuration was among

@@ -143,7 +143,7 @@ bool apply_next(struct node_applier *applier, struct apply_run *run, struct rk_f
 {
     const struct node_context *context = applier->consensus->context;
 
-    /* Otherwise a write could be resolved against the entry that replaced it. */
+    /* Truncations must be delivered first, or a pending write could be matched to the wrong entry. */
     RK_ASSERT(applier->consensus->results.truncated_from == 0);
     if (sm_restore_prepare(context->sm)) {
         applier->is_due = true; /* a later run fetches the remaining entries again */
@@ -193,7 +193,7 @@ void apply_entry(struct node_applier *applier, const struct rk_frame *frame, str
               frame->chain);
 }
 
-/* -- afterwards -- */
+/* -- publishing and cleanup -- */
 
 bool apply_publish(struct node_applier *applier, struct sm_root *ret)
 {

@@ -12,7 +12,7 @@
 #include "node/log/disk_job.h"
 #include "statemachine/sm.h"
 
-enum { NODE_APPLY_TURN_US = 5000 }; /* the time limit of one run from memory */
+enum { NODE_APPLY_TURN_US = 5000 }; /* time limit for applying a run of cached entries */
 
 struct node_applier {
     struct consensus *consensus; /* borrowed, like the next */
@@ -22,11 +22,11 @@ struct node_applier {
     bool is_reclaim_due; /* old versions of the state remain to be freed */
 };
 
-/* One run over committed entries. */
+/* The state of one pass that applies consecutive committed entries. */
 struct apply_run {
     uint64_t began_us;
     bool is_from_disk;
-    struct rk_bytes frames;      /* from disk: those that remain */
+    struct rk_bytes frames;      /* from disk: the frames that are not applied yet */
     uint32_t unclocked_size;     /* from memory: the work since the clock was last read */
     raft_index prefetched_index; /* from memory: the last entry that has been prefetched */
 };
@@ -44,7 +44,7 @@ RK_MUST_USE bool apply_next(struct node_applier *applier, struct apply_run *run,
 /* `ret` is initialized by the caller. */
 void apply_entry(struct node_applier *applier, const struct rk_frame *frame, struct sm_result *ret);
 
-/* Records that the state is the one after this entry. */
+/* Records `id` as the last applied entry, with its chain hash. */
 void apply_set(struct node_context *context, struct raft_entry_id id, uint64_t chain);
 
 /* Publishes the state if it has changed, and then returns true and the new root. */

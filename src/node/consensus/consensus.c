@@ -68,7 +68,7 @@ void consensus_start(struct consensus *consensus, const struct raft_restored *re
     lease_publish(&consensus->lease, 0, context->view.commit_index);
 }
 
-/* -- the write -- */
+/* -- writing to the log -- */
 
 static void enter_configuration(struct consensus *consensus, const struct membership *membership,
                                 raft_index index)
@@ -210,8 +210,8 @@ static void report_offer(struct consensus_results *results, const struct raft_me
     };
 }
 
-/* One write can release many responses to repeated offers, and only the latest can still be sent.
- * The oldest is therefore dropped when there is no room. */
+/* Queues a response to a snapshot offer. If the queue is full, the oldest response is dropped: repeated
+ * offers can cause many responses, but only the latest can still be sent. */
 static void report_snapshot_response(struct consensus_results *results,
                                      const struct raft_message *message)
 {

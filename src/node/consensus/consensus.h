@@ -22,7 +22,7 @@
 struct snap_info;
 
 enum {
-    /* Between two deliveries the core can confirm all that it holds, and one new batch. */
+    /* Between two deliveries, the core can confirm all its pending read batches and one new one. */
     CONSENSUS_READS_MAX = RAFT_READS_MAX + 1,
     CONSENSUS_OFFERS_MAX = 2 * RAFT_MEMBERS_MAX,
     CONSENSUS_SNAPSHOT_RESPONSES_MAX = 16,

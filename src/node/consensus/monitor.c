@@ -68,8 +68,8 @@ static bool has_leader_to_monitor(const struct node_context *context)
     return context->view.is_leader_leaseless && context->standing == STANDING_MEMBER;
 }
 
-/* The first retry is immediate. A process that is exiting may still accept a connection and then reset it,
- * and its last messages may arrive after the hint and withdraw it, so the next retries follow quickly. */
+/* The first retry is immediate, and the next ones follow quickly: an exiting process may still accept a
+ * connection and reset it, and its last messages may arrive late and cancel RAFT_EVENT_LEADER_LOST. */
 static void retry_later(struct leader_monitor *monitor)
 {
     const uint64_t doublings = rk_min_u64(monitor->failures, RETRY_DOUBLINGS_MAX);

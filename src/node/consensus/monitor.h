@@ -12,8 +12,8 @@
 
 enum {
     MONITOR_HOLD_MS = 5000, /* the leader responds after this time */
-    /* Consecutive failures of which the core is told. A firewall that keeps refusing connections to a live
-     * leader causes no hints after these. */
+    /* The core is told of at most this many consecutive failures, in case a firewall keeps refusing
+     * connections to a live leader. */
     MONITOR_HINTS_MAX = 10,
 };
 

@@ -164,7 +164,7 @@ uint64_t receiver_deadline_ms(const struct receiver *receiver)
         return UINT64_MAX;
     }
     if (receiver->matched_term != context->view.hard_state.term) {
-        return context->now_ms; /* the appends of a former leader */
+        return context->now_ms; /* release a former leader's appends at once */
     }
     return receiver->early.since_ms + transport_append_timeout_ms(context, RK_APPEND_BYTES_TARGET);
 }
@@ -260,7 +260,7 @@ void receiver_response(struct receiver *receiver, const struct outgoing *outgoin
     if (is_append) {
         appends_returned(&peer->appends, outgoing->bytes);
     }
-    /* Otherwise the core would wait for the full timeout of a large append. */
+    /* Report the failure now, or the core would wait for the full timeout of a large append. */
     if (!handle_response(receiver, peer, outgoing, result) && is_append) {
         peer->appends.is_unreachable_due = true;
     }

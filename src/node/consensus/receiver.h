@@ -11,7 +11,7 @@ struct receiver {
     struct consensus *consensus;  /* borrowed */
     struct wire_message *decoded; /* the current message; too large for the stack */
     struct reorder_buffer early;
-    raft_term matched_term; /* its leader has sent an append that follows an entry of this log */
+    raft_term matched_term; /* latest term with an append that left no gap after this log */
 };
 
 void receiver_open(struct receiver *receiver, struct consensus *consensus); /* must be zeroed */

@@ -20,7 +20,7 @@ struct reorder_buffer {
         raft_index previous; /* the index before the append's first entry */
     } items[REORDER_BUFFER_MAX];
     uint32_t count;
-    uint64_t since_ms; /* when the buffer last ceased to be empty */
+    uint64_t since_ms; /* when an append was last added to the empty buffer */
 };
 
 /* Returns false if the buffer is full. */

@@ -13,15 +13,14 @@
 #include "registry/outage.h"
 
 enum {
-    CHECK_CLOCK_TICK_MS =
-        100, /* the interval of steps; a longer step counts as two ticks at most */
-    CHECK_CLOCK_STALL_MS = 1000, /* after such a step clients have given up, so TTLs are extended */
-    CHECK_CLOCK_MANY = 3,        /* halts removals if this many, and over a third, are critical */
-    /* After a halt this long, the order of registrations no longer matters (registry/outage.h). */
+    CHECK_CLOCK_TICK_MS = 100,   /* update interval; one update adds at most two ticks */
+    CHECK_CLOCK_STALL_MS = 1000, /* a gap this long between updates is a stall, and extends TTLs */
+    CHECK_CLOCK_MANY = 3,        /* removals halt if this many, and over a third, are critical */
+    /* After an outage this long, the survey's unordered_tally can resume removals (registry/outage.h). */
     CHECK_CLOCK_OUTAGE_MS = 15 * 60 * 1000,
     /* A registration is recent if it precedes the outage by at most this time. */
     CHECK_CLOCK_DEPLOYMENT_MS = 60 * 60 * 1000,
-    /* After a halt this long, the time of registrations no longer matters either. */
+    /* After an outage this long, the survey treats every registration as recent. */
     CHECK_CLOCK_ABANDONED_MS = 72 * 60 * 60 * 1000,
 };
 
@@ -35,7 +34,7 @@ struct removal_clock {
 
 /* Starts zeroed. */
 struct check_clock {
-    uint64_t real_ms; /* rk_monotonic_ms() of the last step */
+    uint64_t real_ms; /* rk_monotonic_ms() of the last update */
     uint64_t now_ms;
     uint64_t resumed_ms; /* the end of the last stall */
     struct removal_clock of_instances;
@@ -46,13 +45,13 @@ struct check_clock {
     bool is_surveying;
     uint64_t survey_due_ms;       /* when the survey continues */
     bool is_network_cleared;      /* the last survey found no reason to halt removals */
-    bool is_outage;               /* the last survey's first tally points to a network fault */
-    enum outage_age surveyed_age; /* when the last survey began */
+    bool is_outage;               /* the last survey.tally suggests a network fault */
+    enum outage_age surveyed_age; /* age of the outage when the last survey began */
     uint64_t outage_ms; /* for how long `is_outage` has held, also under earlier leaders */
 };
 
 void check_clock_advance(struct check_clock *clock, uint64_t real_ms);
-/* Discards the surveys of earlier terms, and continues the predecessor's `outage_ms`. */
+/* Discards the surveys of earlier terms, and resumes from the previous leader's `outage_ms`. */
 void check_clock_begin_term(struct check_clock *clock, uint64_t outage_ms);
 /* Halts removals while many instances or hosts are critical, unless a survey (registry/outage.h) finds that few of
  * them are unreachable. Logs each change. Call it at least once per tick. */

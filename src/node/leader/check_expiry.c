@@ -8,8 +8,8 @@
 enum {
     RECHECK_MS = 60 * 1000, /* the removal of a check is noticed only when its timer is due */
     SECOND_MS = 1000,
-    /* The interval between TTL clock entries grows with the term, so they are few, and the next leader misses
-     * at most a ninth of the term. */
+    /* The interval between SM_COMMAND_TTL_CLOCK entries grows with the age of the term. That keeps them
+     * few, and leaves at most a ninth of the term's duration unlogged. */
     CLOCK_ENTRY_MS_MIN = 20,
     CLOCK_ENTRY_DIVISOR = 8,
     REMOVAL_CLOCK_LEVEL = 9,
@@ -156,7 +156,7 @@ static void restart_applied(struct check_expiry *expiry, struct rk_bytes node, s
     }
     if (context_leads_in(expiry->context, expiry->silence.applied.term)) {
         check_clock_advance(&expiry->clock, expiry->context->now_ms);
-        const struct timed_check check = get_timed_check(expiry, &item); /* no longer awaited */
+        const struct timed_check check = get_timed_check(expiry, &item); /* clears is_awaited */
         if (is_registration) {
             check_registered(&check);
             carry_failure(expiry, &check);
@@ -177,7 +177,7 @@ static void registration_applied(struct check_expiry *expiry,
     }
 }
 
-/* A new output must not restart the time to a removal, so successive failures are linked. */
+/* Records the failures in an applied report. A check that only changes its output keeps its removal timer. */
 static void reports_applied(struct check_expiry *expiry, struct rk_bytes items)
 {
     const struct registry_root root = sm_registry(expiry->context->sm);
@@ -214,7 +214,7 @@ void check_expiry_applied(struct check_expiry *expiry, struct raft_entry_id id,
 {
     struct sm_command decoded;
 
-    if (id.index != expiry->silence.applied.index + 1) { /* a snapshot may hide a restore */
+    if (id.index != expiry->silence.applied.index + 1) { /* skipped entries may include a restore */
         memset(&expiry->clock.registrations, 0, sizeof(expiry->clock.registrations));
     }
     check_silence_applied(&expiry->silence, id);
@@ -377,7 +377,7 @@ static void schedule_clock_entry(struct check_expiry *expiry)
                              (interval_ms > CLOCK_ENTRY_MS_MIN ? interval_ms : CLOCK_ENTRY_MS_MIN);
 }
 
-/* An election is no reason to raise the feature level, which would prevent a downgrade. */
+/* Whether to log the removal clocks. This never raises the feature level, which would prevent a downgrade. */
 static bool needs_removal_clock(const struct check_expiry *expiry)
 {
     return (expiry->timers.carried_count > 0 || expiry->clock.outage_ms > 0 ||
@@ -385,7 +385,7 @@ static bool needs_removal_clock(const struct check_expiry *expiry)
            sm_feature_level(expiry->context->sm) >= REMOVAL_CLOCK_LEVEL;
 }
 
-/* Infinite in the steady state, when nothing is being timed that began in an earlier term. */
+/* When the clocks must next be logged; UINT64_MAX if no timer or outage needs that. */
 static uint64_t clock_entry_due_ms(const struct check_expiry *expiry)
 {
     return expiry->timers.awaited_count > 0 || needs_removal_clock(expiry) ? expiry->clock_entry_ms
@@ -432,7 +432,7 @@ void check_expiry_turn(struct check_expiry *expiry)
     const bool had_outage = expiry->clock.outage_ms > 0;
     check_clock_count(&expiry->clock, &root, cluster_time_ms(expiry->time, context->now_ms));
     if (had_outage && expiry->clock.outage_ms == 0) {
-        expiry->clock_entry_ms = expiry->clock.now_ms; /* the next leader must not continue it */
+        expiry->clock_entry_ms = expiry->clock.now_ms; /* log the end of the outage at once */
     }
     expiry->has_more = follow_changes(expiry, &root);
     if (is_due(expiry) && context_may_propose(context, expiry->proposed) &&

@@ -18,7 +18,7 @@
 #include "statemachine/sm.h"
 
 enum {
-    CHECK_EXPIRY_TURN_MAX = 1024, /* the changed checks, and the due timers, per iteration */
+    CHECK_EXPIRY_TURN_MAX = 1024, /* changed checks or due timers handled per iteration */
     CHECK_EXPIRY_BATCH_MS = 10,   /* the interval between entries, unless there is a backlog */
 };
 
@@ -36,8 +36,8 @@ struct check_expiry {
     uint64_t batch_until_ms;
 
     struct check_silence silence;
-    uint64_t term_began_ms;  /* on `clock` */
-    uint64_t clock_entry_ms; /* on `clock`: when the next entry with the clocks is due */
+    uint64_t term_began_ms;  /* start of the term, measured on `clock` */
+    uint64_t clock_entry_ms; /* when the clocks are next written to the log, on `clock` */
 };
 
 void check_expiry_open(struct check_expiry *expiry, struct proposals *proposals,

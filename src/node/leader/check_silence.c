@@ -90,7 +90,7 @@ void check_silence_restarted(struct check_silence *silence, const struct registr
                              const struct registry_item *check)
 {
     if (check->modify_index == silence->applied.index) {
-        return; /* the row itself records this entry */
+        return; /* the check's modify_index already shows the restart */
     }
     struct omap_entry entry = logged_get(silence, check);
     entry.modify_index = silence->applied.index;
@@ -109,7 +109,7 @@ void check_silence_failed(struct check_silence *silence, const struct registry_r
     logged_put(silence, root, check, entry);
 }
 
-/* The position in the ring of the term that has `age` newer ones. */
+/* Returns the ring slot of a term. `age` is 0 for the newest term. */
 static uint64_t slot_of(const struct check_silence *silence, uint64_t age)
 {
     return (silence->terms_count - 1 - age) % CHECK_SILENCE_TERMS_MAX;

@@ -40,13 +40,13 @@ struct check_silence {
     bool is_term_complete;  /* no entry of applied.term was skipped */
 
     struct omap_heap heap;
-    /* By check key. modify_index is the last entry that restarted the TTL. As long as the check's own modify_index
-     * equals `flags`, it has been failing since the entry create_index. */
+    /* Keyed by check. modify_index: the last log entry that restarted the TTL. create_index: the entry at
+     * which the check began to fail, valid while `flags` equals the check's own modify_index. */
     struct omap logged;
     struct registry_key sweep; /* the key that was last examined for removal */
 
     struct silence_term terms[CHECK_SILENCE_TERMS_MAX]; /* a ring */
-    uint64_t terms_count;                               /* ever added */
+    uint64_t terms_count;                               /* total number of terms ever added */
     uint64_t outage_ms; /* from the latest SM_COMMAND_REMOVAL_CLOCK */
 };
 
@@ -55,34 +55,34 @@ void check_silence_close(struct check_silence *silence);
 
 /* Must be called for every applied entry, before the functions that describe what the entry did. */
 void check_silence_applied(struct check_silence *silence, struct raft_entry_id id);
-/* The entry restarted the check's TTL. */
+/* Records that the applied entry restarted the check's TTL. */
 void check_silence_restarted(struct check_silence *silence, const struct registry_root *root,
                              const struct registry_item *check);
-/* The entry leaves the check failing. If it is a report on the check's version `seen_index`, and that version was
- * failing too, the failure continues. With 0, as for a registration, it begins anew. */
+/* Records that the check is failing after the applied entry. If the check was already failing at modify
+ * index `seen_index`, the failure keeps its start. A registration passes 0, which starts a new failure. */
 void check_silence_failed(struct check_silence *silence, const struct registry_root *root,
                           const struct registry_item *check, raft_index seen_index);
-/* The entry is an SM_COMMAND_REMOVAL_CLOCK. */
+/* Records an applied SM_COMMAND_REMOVAL_CLOCK. */
 void check_silence_removal_clock(struct check_silence *silence,
                                  const struct sm_command_removal_clock *clock);
-/* The entry is an SM_COMMAND_TTL_CLOCK. */
+/* Records an applied SM_COMMAND_TTL_CLOCK. */
 void check_silence_elapsed(struct check_silence *silence, uint64_t elapsed_ms);
-/* The entry replaced the state with a backup. */
+/* Call this when the applied entry has replaced the state with a backup. */
 void check_silence_forget(struct check_silence *silence);
 
 /* Whether an applied entry of `term` has changed the check or restarted its TTL. */
 bool check_silence_is_logged(const struct check_silence *silence, const struct registry_item *check,
                              raft_term term);
-/* The check's silence in the terms before `term`. It is 0 until an entry of `term` has been applied, because
- * the entries that are still to be applied may include an update. */
+/* How long the check went without a TTL update in the terms before `term`. Returns 0 until an entry of
+ * `term` has been applied, because the unapplied entries may include an update. */
 uint64_t check_silence_ms(const struct check_silence *silence, const struct registry_item *check,
                           raft_term term);
 
 /* Whether a failing check has been failing since before the term of the last applied entry. */
 bool check_silence_failed_earlier(const struct check_silence *silence,
                                   const struct registry_item *check);
-/* The time on its removal clock for which a failing check was failing in the terms before `term`. Like
- * check_silence_ms(), it is 0 until an entry of `term` has been applied. */
+/* How long the check was failing in the terms before `term`, measured on its removal clock. Like
+ * check_silence_ms(), returns 0 until an entry of `term` has been applied. */
 uint64_t check_silence_failing_ms(const struct check_silence *silence,
                                   const struct registry_item *check, raft_term term);
 

@@ -150,7 +150,7 @@ static bool has_expired(const struct registry_item *check)
            rk_bytes_has_prefix(output_of(check), REGISTRY_BYTES(EXPIRED));
 }
 
-/* A check begins as critical, and every run of a probe leaves an output. */
+/* A probed check starts out critical. It is not failing until its first run, which always sets an output. */
 bool check_is_failing(const struct registry_item *check)
 {
     const bool awaits_first_run = registry_check_connects(&check->record) &&
@@ -254,8 +254,8 @@ static uint64_t left_ms(uint64_t since_ms, uint64_t lasts_ms, uint64_t now_ms)
     return max_u64(since_ms + lasts_ms + 1, now_ms) - now_ms;
 }
 
-/* A stall gives clients time to send their update again. All stalls together add at most a third of `lasts_ms`,
- * so that repeated ones cannot keep a dead instance passing. */
+/* After a stall of the leader the timer restarts, so that clients can resend their updates. Stalls add at
+ * most a third of `lasts_ms` in total, so they cannot keep a dead instance passing. */
 static uint64_t silence_left_ms(const struct timed_check *check, uint64_t lasts_ms)
 {
     const struct check_timer *timer = check->timer;
@@ -295,7 +295,7 @@ uint64_t check_removal_left_ms(const struct timed_check *check)
     const struct removal_clock *clock = check_clock_of_removal(check->clock, check->item);
     const struct check_timer *timer = check->timer;
     const uint64_t after_ms = check_removal_after_ms(check);
-    /* A new leader halts removals until its first survey ends, and its term may be short. */
+    /* Recheck sooner during a survey: a new leader halts removals until its first survey ends. */
     const uint64_t recheck_ms =
         check->clock->is_surveying ? SURVEYING_RECHECK_MS : HALTED_RECHECK_MS;
 

@@ -99,8 +99,8 @@ static bool has_checks(const struct registry_root *registry)
     return registry_walk_next(&walk, &check);
 }
 
-/* A doubt that is named after a member takes it off the roster. A member that is only slow keeps its checks:
- * a request to it must have failed. */
+/* Takes an unreachable member off the roster, so that others run its health checks. A request to the
+ * member must have failed; being slow is not enough. */
 static void hand_over_checks(struct scan *scan, const struct member *member)
 {
     const struct peer *peer = peers_find(scan->peers, member->id);
@@ -287,8 +287,8 @@ uint64_t health_deadline_ms(const struct node_health *health)
     if (!context_may_propose(context, health->proposed)) {
         return UINT64_MAX;
     }
-    /* The first scan of a new cluster has to wait for the feature level. Repeating it at once puts the members
-     * into the catalog before the client writes that waited with it. */
+    /* Rescan as soon as the feature level changes. In a new cluster, this adds the members to the catalog
+     * ahead of the client writes that also waited for that level. */
     return sm_feature_level(context->sm) != health->feature_level ? context->now_ms
                                                                   : health->due_ms;
 }

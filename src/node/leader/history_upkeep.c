@@ -9,7 +9,7 @@ enum {
     PAUSE_MS = 20,       /* between two proposals */
     CLOCK_LAG_MS = 2000, /* cluster time stands still while the whole cluster is down */
     FROZEN_MS = 5000,    /* older leaders accept the time of a member that is this far ahead */
-    ROOM_DIVISOR = 4,    /* the history may use this part of the room that the data leaves */
+    ROOM_DIVISOR = 4,    /* the history may use 1/4 of the space left under max-state-size */
 };
 
 void history_upkeep_open(struct history_upkeep *upkeep, struct proposals *proposals,
@@ -63,7 +63,7 @@ static bool enable_in_new_cluster(struct history_upkeep *upkeep, const struct sm
     const bool is_level_lower =
         root->feature_level > RK_FEATURE_LEVEL_FIRST && root->feature_level < SM_VERSIONS_LEVEL;
 
-    /* A schema is the only other reason for level 7 or 8, and a new cluster enables history before it accepts one. */
+    /* A new cluster enables history before it accepts a schema, so a cluster with a schema is not new. */
     if (root->versions.state.is_configured || support == FEATURE_UNSUPPORTED || is_level_lower ||
         root->schemas != NULL) {
         context->is_new_cluster = false;
@@ -91,7 +91,7 @@ static bool enable_in_new_cluster(struct history_upkeep *upkeep, const struct sm
 
 /* -- trims -- */
 
-/* The cap changes only when it is far from its target, because each change is a log entry. */
+/* Returns the history's size cap. Each change costs a log entry, so small deviations are tolerated. */
 static uint64_t next_size_cap(const struct node_context *context, const struct sm_root *root)
 {
     const struct sm_versions_state *state = &root->versions.state;
@@ -112,7 +112,8 @@ static uint64_t next_size_cap(const struct node_context *context, const struct s
     return is_high || is_low ? target : state->size_cap;
 }
 
-/* Below SM_TIMELINE_LEVEL, a history that is dated in the future stays frozen until that time comes. */
+/* Whether the history's clock is stuck in the future, and raising the level to SM_TIMELINE_LEVEL can fix
+ * it. */
 static bool should_thaw(const struct history_upkeep *upkeep, const struct sm_root *root)
 {
     const struct proposals *proposals = upkeep->proposals;

@@ -11,8 +11,8 @@
 
 #include "node/leader/check_timers.h"
 
-/* An update counts for its check's TTL, but no longer than this: a daily job must not hide the death of its host
- * for a day. The second limit applies once an update has shown that the probes of a host are wrong. */
+/* A TTL update proves its host alive for one TTL, up to these limits, so that a daily job cannot hide a
+ * dead host for a day. The second limit applies once an update has made a critical serfHealth pass. */
 enum { HOST_LIVENESS_MS_MAX = 60 * 1000, HOST_LIVENESS_REVIVED_MS_MAX = 60 * 60 * 1000 };
 
 /* The leader's view of TTL checks; all borrowed. */

@@ -67,7 +67,7 @@ static bool tail_has_next(const struct tail *tail, const struct raft_append_requ
            tail_chain(tail, append->previous.index, ret_chain);
 }
 
-/* Whether the peer lacks only a few bytes. Delaying more than that would gain nothing. */
+/* Whether the peer lacks only a few bytes of the log. Only such small appends are worth delaying. */
 static bool is_small(const struct peer *peer, const struct tail *tail)
 {
     return peer->appends.queue.count == 1 &&
@@ -136,7 +136,7 @@ static bool send_from_disk(struct transport *transport, struct peer *peer)
     return false;
 }
 
-/* Pauses only if entries have committed during the read. Otherwise commits may depend on this peer. */
+/* Delays the next disk read, unless nothing committed during this one: commits may then need this peer. */
 static void pause_reading(struct appends *appends, const struct node_context *context,
                           uint64_t took_us)
 {

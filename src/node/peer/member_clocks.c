@@ -8,7 +8,7 @@
 
 enum {
     DIFFER_MS = 2000,
-    AGREE_MS = 1000,          /* less than DIFFER_MS, so that a clock at the limit is logged once */
+    AGREE_MS = 1000,          /* below DIFFER_MS, so that the warning does not flap */
     ROUND_TRIP_MS_MAX = 1000, /* a reading is off by up to half of its round trip */
     INTERVAL_MS = 50,         /* reads can cause thousands of heartbeats a second */
 };

@@ -14,7 +14,7 @@ enum {
 static const char lookup_pending[] = "the DNS lookup of its name has not finished";
 static const char lookup_failed[] = "the DNS lookup of its name failed";
 
-/* A peer that is still down once its name has resolved is reported again, with the new reason. */
+/* Logs the peer as unreachable once, and again if the cause changes to or from a name lookup. */
 static void report_down(struct peer *peer, const char *reason)
 {
     const bool is_lookup = reason == lookup_pending || reason == lookup_failed;

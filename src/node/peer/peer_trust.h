@@ -26,7 +26,7 @@ const char *peer_trust_refusal(const struct node_context *context, const struct 
 /* Whether a leader of `term` is accepted although this node's log does not record its incarnation. */
 bool peer_trust_may_lead(const struct node_context *context, const struct wire_envelope *envelope,
                          raft_term term);
-/* Whether such a candidate is accepted. */
+/* Whether a candidate is accepted although this node's log does not record its incarnation. */
 bool peer_trust_may_campaign(const struct node_context *context,
                              const struct raft_message *request);
 

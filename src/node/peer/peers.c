@@ -108,7 +108,7 @@ void peers_update(struct node_peers *peers, struct node_context *context)
 
 /* -- finding the leader -- */
 
-/* Nodes that never campaign keep naming a former leader, even to itself: nobody tells them otherwise. */
+/* Whether the address is a peer's or this node's own. A peer may still report this node as its leader. */
 static bool is_known(const struct node_peers *peers, const struct options *options,
                      const char *address)
 {

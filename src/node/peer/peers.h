@@ -42,7 +42,7 @@ struct catch_up {
     raft_index target; /* the leader's last index when this round began */
     uint64_t began_ms;
     bool is_done;    /* the previous round was shorter than an election timeout */
-    uint32_t rounds; /* consecutive rounds that were not */
+    uint32_t rounds; /* consecutive rounds that took longer than that */
 };
 
 struct peer {
@@ -58,7 +58,7 @@ struct peer {
         refusals_reported;   /* a hash bit for each reason logged since the last valid response */
     bool is_foreign;         /* it reported another cluster ID in this handshake round */
     uint32_t feature_level;  /* the highest that it can read; 0: not reported yet */
-    uint64_t max_state_size; /* as it or a leader reported; 0: unknown */
+    uint64_t max_state_size; /* as reported by the peer or by a leader; 0: unknown */
     struct check_mark check; /* the digest that it last reported */
     raft_index differs;      /* index at which it reports having diverged; 0: none */
     raft_index

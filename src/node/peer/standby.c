@@ -55,7 +55,7 @@ static bool is_voter(const struct node_context *context, raft_node_id id)
     return member != NULL && member->is_voter;
 }
 
-/* Whether the voters ahead of the peer are a majority. The leader is one unless its disk is slower. */
+/* Whether the voters ahead of the peer are a majority. The leader counts as ahead unless its disk lags. */
 static bool is_spare(const struct peer *peer, enum standby_lane lane,
                      const struct node_peers *peers, const struct node_context *context)
 {

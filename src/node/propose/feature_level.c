@@ -98,8 +98,8 @@ static uint32_t best_versions_level(const struct node_context *context,
     return level;
 }
 
-/* Whether the command enables key history, changes its settings without disabling it, or erases a part of it. At a
- * lower level, an erasure would block the rollback of the enclosing folders for good. */
+/* Whether the command enables key history, changes its settings without disabling it, or erases a part of
+ * it. At a lower feature level, an erasure would permanently block reverts of the enclosing prefixes. */
 static bool wants_best_versions_level(struct rk_bytes command)
 {
     const uint8_t type = command_inner_type(command);

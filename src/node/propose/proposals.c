@@ -47,7 +47,7 @@ void proposals_reject(struct proposals *proposals, struct origin origin, enum rk
 
 /* -- the batch -- */
 
-/* This node is no longer the leader, or is transferring its leadership. */
+/* Rejects the batch because this node has lost, or is transferring, its leadership. */
 static void reject_batch(struct proposals *proposals)
 {
     context_retry_later(proposals->context);
@@ -186,7 +186,8 @@ static enum rk_status admit_feature_level(struct proposals *proposals, const str
     return status;
 }
 
-/* All times in the history must come from one clock. A small difference is not worth a new checksum. */
+/* Sets the write's timestamp from the leader, so that the key history uses one clock. Small differences
+ * are ignored, to avoid recomputing the checksum. */
 static void correct_write_time(const struct proposals *proposals, struct rk_buf *frame)
 {
     enum { SKEW_MAX_MS = 100 };

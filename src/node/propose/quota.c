@@ -12,7 +12,7 @@
 enum {
     /* With this much room left, an overestimate is harmless and saves a lookup for each write. */
     AMPLE_BYTES = 64 << 20,
-    /* A full state ends slightly above the limit, and its backup must still be restorable. */
+    /* A backup may exceed the limit by this fraction, because a full state is slightly above it. */
     RESTORE_MARGIN_DIVISOR = 8,
     RESERVE_DIVISOR = 16,
     /* The value of a new lock may later grow to SM_LOCK_VALUE_SIZE, which is less than this multiple of its size. */
@@ -62,7 +62,7 @@ uint64_t quota_room(const struct node_context *context)
     return context->state_limit - rk_min_u64(context->state_limit, context->data_size);
 }
 
-/* The write that fills the state exceeds the limit, which must not use up the reserve. */
+/* The bytes that locks may use beyond the limit. It allows for the last write, which overshoots the limit. */
 static uint64_t lock_reserve(const struct node_context *context)
 {
     const uint64_t share = context->state_limit / RESERVE_DIVISOR;
@@ -100,7 +100,7 @@ void quota_turn(struct node_quota *quota, struct node_context *context,
 {
     update_limit(context, peers);
     update_size(quota, context);
-    /* The history's reserve must not make a state look full while it accepts data. */
+    /* While the history is within its reserve, it must not make the reported size reach the limit. */
     context->state_size =
         context->data_size + (quota->history_size > quota_history_reserve(context)
                                   ? quota->history_size
@@ -110,7 +110,7 @@ void quota_turn(struct node_quota *quota, struct node_context *context,
 
 /* -- admission -- */
 
-/* Whether a full state of `used` bytes accepts a command with this balance. */
+/* Whether a full state of `used` bytes accepts a command whose net size change is `balance`. */
 static bool fits(const struct node_context *context, const struct sm_root *root, uint64_t used,
                  uint64_t pending_growth, const struct sm_balance *balance)
 {
@@ -122,7 +122,7 @@ static bool fits(const struct node_context *context, const struct sm_root *root,
     if (used + added <= context->state_limit + lock_reserve(context)) {
         return added == 0 || data <= 0;
     }
-    /* Far above the limit, as after it was lowered, only the existing locks have a reserve. */
+    /* Far above the limit (for example after it was lowered), only existing locks may use the reserve. */
     return data + (new_locks > 0 ? NEW_LOCK_WEIGHT : 1) * new_locks <= 0 &&
            (added == 0 || sm_size_of_locks(root) + pending_growth + added <= lock_reserve(context));
 }
@@ -135,7 +135,8 @@ static enum rk_status admit_when_full(const struct node_quota *quota,
     /* Idempotency records expire and have a limit of their own, so they do not take from the reserve. */
     const uint64_t used = context->data_size + pending_growth -
                           sm_size_weight(SM_IMAGE_TOKENS) * omap_total(root.tokens).size;
-    /* A pending exchange may have spent the rows that this command expects to replace. Half of the reserve covers that risk. */
+    /* An unapplied exchange may already free the rows that this command counts on freeing. Wait for it if
+     * more than half of the reserve would be used. */
     const bool must_wait = pending_growth > 0 && context_is_in_flight(context, quota->exchange) &&
                            used + charge->growth > context->state_limit + lock_reserve(context) / 2;
 

@@ -18,7 +18,7 @@
 struct node_quota {
     raft_index measured_index; /* the entry at which the context's data_size was measured */
     uint64_t history_size;
-    struct raft_entry_id exchange; /* the latest one; set by the caller of quota_admit() */
+    struct raft_entry_id exchange; /* the latest exchange; set by quota_admit()'s caller */
     bool is_reported;              /* state_full has been logged */
     char reason[160];
 };
@@ -27,7 +27,7 @@ struct node_quota {
 void quota_turn(struct node_quota *quota, struct node_context *context,
                 const struct node_peers *peers);
 
-/* The bytes that the data leaves below the limit. */
+/* The bytes left under max-state-size, not counting the key history. */
 uint64_t quota_room(const struct node_context *context);
 /* The size that the key history may keep when the data leaves no room. */
 uint64_t quota_history_reserve(const struct node_context *context);

@@ -13,7 +13,7 @@
 
 struct acl_bootstrap {
     struct confirmed_writes queue;
-    uint64_t next_warning_ms[2]; /* about a reset file that is wrong, and one that is unreadable */
+    uint64_t next_warning_ms[2]; /* rate limits for warnings: wrong reset file, unreadable one */
 };
 
 /* Takes over the frame. Errors: RK_INVALID (it is wrapped in SM_COMMAND_GUARDED), and those of
@@ -21,7 +21,7 @@ struct acl_bootstrap {
 RK_MUST_USE enum rk_status acl_bootstrap_add(struct acl_bootstrap *bootstrap, struct rk_buf *frame,
                                              struct origin origin);
 
-/* Rejects or proposes the requests whose round is over. */
+/* Rejects or proposes the requests whose heartbeat round has completed. */
 void acl_bootstrap_turn(struct acl_bootstrap *bootstrap);
 
 #endif

@@ -35,8 +35,8 @@ struct confirmed_writes {
 RK_MUST_USE enum rk_status confirmed_writes_add(struct confirmed_writes *queue,
                                                 struct rk_buf *frame, struct origin origin);
 
-/* Returns the first write if its round is over, otherwise NULL. Writes from a lost leadership are
- * rejected with RK_NOT_LEADER. The caller must finish the write with one of the next two. */
+/* Returns the first write if its heartbeat round has completed, otherwise NULL. Writes from a lost
+ * leadership are rejected with RK_NOT_LEADER. Finish the write with one of the next two functions. */
 struct queued_write *confirmed_writes_next(struct confirmed_writes *queue);
 void confirmed_writes_propose(struct confirmed_writes *queue);
 void confirmed_writes_answer(struct confirmed_writes *queue, struct sm_result *result);

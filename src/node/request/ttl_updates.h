@@ -21,7 +21,7 @@ struct ttl_updates {
 RK_MUST_USE enum rk_status ttl_updates_add(struct ttl_updates *updates, struct rk_buf *frame,
                                            struct origin origin);
 
-/* Answers or proposes the updates whose round is over. */
+/* Answers or proposes the updates whose heartbeat round has completed. */
 void ttl_updates_turn(struct ttl_updates *updates);
 
 #endif

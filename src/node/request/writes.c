@@ -56,8 +56,8 @@ static void requeue(struct node_writes *writes, struct client_list *list)
     }
 }
 
-/* A message and a heartbeat round cost as much as dozens of TTL updates. So the larger a group was, the
- * longer the next one waits; a single client can still send 500 updates per second. */
+/* Releases TTL updates in batches, because a message and a heartbeat round cost as much as dozens of them.
+ * A larger batch delays the next one longer; a single client can still send 500 per second. */
 static void release_ttl_updates(struct node_writes *writes)
 {
     const uint64_t count = writes->ttl_updates.count;
@@ -150,7 +150,8 @@ static void fail_queued(struct node_writes *writes, struct client_list *list, ui
     }
 }
 
-/* If there is a leader, a large write has timed out behind other large writes. */
+/* Fails the writes that have timed out. With a leader, a large write gets RK_BUSY: others were ahead of
+ * it. */
 static void expire(struct node_writes *writes)
 {
     const struct node_context *context = writes->context;

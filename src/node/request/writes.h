@@ -15,7 +15,7 @@
 enum {
     WRITES_BATCH_WAIT_MS = 2,     /* the longest that a small batch waits to grow */
     WRITES_BATCH_BACKLOG_MIN = 9, /* with fewer uncommitted entries, no batch waits */
-    WRITES_TTL_WAIT_MS_MAX = 10,  /* the longest that TTL updates wait for each other */
+    WRITES_TTL_WAIT_MS_MAX = 10,  /* the longest that TTL updates are held for batching */
 };
 
 struct node_writes {

@@ -15,7 +15,7 @@ enum {
     PAUSE_FACTOR = 2,
     SLICE_ENTRIES_MIN = 8,
     SLICE_ENTRIES_FIRST = 256,
-    URGENT_SLICES_PER_TIMEOUT = 10, /* an urgent slice takes this part of the election timeout */
+    URGENT_SLICES_PER_TIMEOUT = 10, /* an urgent slice takes 1/10 of the election timeout */
 };
 
 uint64_t compaction_lag_max(const struct node_context *context)
@@ -77,8 +77,8 @@ void compaction_set_urgency(struct compaction *compaction, enum compaction_urgen
     }
 }
 
-/* A transfer that held the log back may have ended. Also, a snapshot from the leader that came too late
- * to be installed is still this node's newest, and the core may use it once its entries are applied. */
+/* Whether to notify the core again. A snapshot transfer that blocked compaction may have ended, or a
+ * received snapshot that was never installed may have become usable now that its entries are applied. */
 static bool should_notify(const struct compaction *compaction)
 {
     const struct node_context *context = compaction->env->context;

@@ -21,7 +21,7 @@ enum compaction_urgency {
 
 struct compaction {
     const struct snapshot_env *env;
-    raft_index wanted;  /* the log's base, if no peer needs earlier entries */
+    raft_index wanted;  /* index to compact up to, unless a peer needs the entries */
     uint64_t notify_ms; /* the earliest time at which the core is notified again */
     bool is_busy;       /* the disk thread is deleting a slice */
     enum compaction_urgency urgency;

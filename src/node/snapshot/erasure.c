@@ -171,7 +171,7 @@ void erasure_turn(struct erasure *erasure)
     }
 }
 
-/* The longer waits need no deadline, because measuring the free space wakes the node several times a second. */
+/* Only scrubbing needs a deadline. The free-space check wakes the node often enough for the other phases. */
 uint64_t erasure_deadline_ms(const struct erasure *erasure)
 {
     return is_scrub_wanted(erasure) && erasure->env->context->standing == STANDING_MEMBER

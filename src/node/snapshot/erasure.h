@@ -13,7 +13,7 @@
 #include "node/snapshot/create.h"
 
 enum {
-    /* Between the starts of two rounds. The requests in between share one round. */
+    /* Minimum time between the starts of two rounds. Requests made meanwhile share the next round. */
     ERASURE_INTERVAL_MS = 5000,
     ERASURE_PEER_WAIT_MS = 20000, /* how long a request waits for peers that are catching up */
 };

@@ -39,7 +39,7 @@ struct node_receiving {
     uint64_t offset; /* bytes received */
     bool is_busy;    /* the snapshot thread is writing a chunk */
     bool is_logged;  /* the start of the transfer has been logged */
-    struct sm *sm;   /* from RECEIVING_BUILT on, like the next */
+    struct sm *sm;   /* set from RECEIVING_BUILT on, as is `info` */
     struct snap_info info;
     struct receiving_request request;
     bool has_unused_file; /* the caller should delete the files that are not in use */

@@ -41,7 +41,7 @@ void restore_begin(struct node_restore *restore, struct client_request *request)
 void restore_checked(struct node_restore *restore, const struct snap_job *job);
 void restore_read(struct node_restore *restore, const struct snap_job *job);
 
-/* Continues this node's restore. On the leader, also ends a restore that its driver has abandoned. */
+/* Continues this node's restore. On the leader, also ends a restore that the sending node has abandoned. */
 void restore_turn(struct node_restore *restore);
 uint64_t restore_deadline_ms(const struct node_restore *restore);
 

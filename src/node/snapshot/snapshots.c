@@ -86,7 +86,7 @@ static void record_created(struct node_snapshots *snaps, const struct snap_job *
 
 /* -- replacing the state -- */
 
-/* Readers keep the roots that they hold of the old state; the versions continue in the new one. */
+/* Readers keep their roots of the old state. Root version numbers continue in the new state. */
 static void replace_state(struct node_snapshots *snaps, struct sm *sm)
 {
     struct node_context *context = snaps->env.context;

@@ -156,7 +156,7 @@ static void copy_clocks(const struct transport *transport, struct node_view *vie
     }
 }
 
-/* A node that has not joined yet counts too: the lost entries may include its own membership. */
+/* Whether the node is refilling its log. A joining node may be, if it lost the entry that added it. */
 static bool is_recovering(const struct node_context *context)
 {
     return context->view.is_recovering &&
@@ -332,8 +332,8 @@ static void measure_lag(struct node_status *status, const struct node_context *c
 
 /* -- the event loop -- */
 
-/* After this node has stepped down, the core reports its contact with the leader before it. The node's
- * own last contact with a quorum is more recent. */
+/* After this node steps down, the core reports its last contact with the previous leader. Use this node's
+ * last contact with a quorum instead, if that is more recent. */
 static uint64_t leader_contact_ms(struct node_status *status, const struct node_context *context)
 {
     const uint64_t contact_ms = context->view.leader_contact_ms;

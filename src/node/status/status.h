@@ -25,7 +25,7 @@ struct node_numbers {
     _Atomic uint64_t state_bytes;
     _Atomic uint64_t state_size;
     _Atomic uint64_t behind_since_ms; /* node_lag.since_ms */
-    _Atomic bool is_listed;           /* this node was in the catalog, or the wait has timed out */
+    _Atomic bool is_listed;           /* this node has appeared in the catalog, or timed out */
     _Atomic bool has_caught_up;       /* since startup; false if diverged or removed */
     _Atomic bool has_applied_committed;
     _Atomic uint64_t version; /* version of the view */

@@ -255,7 +255,8 @@ bool sm_authorize_registry_op(const struct sm_authorizer *auth, const struct sm_
     return sm_authorize_registered(auth, kind, node, id);
 }
 
-/* If an earlier operation changed the ID or address of another node, it required write access to that node. */
+/* The state before the transaction suffices: an earlier operation that changed another node's ID or
+ * address already required write access to that node. */
 bool sm_authorize_node_op(const struct sm_authorizer *auth, const struct sm_kv_op *op)
 {
     const struct rk_bytes node = {.data = op->key.data + 1, .size = op->key.size - 1};

@@ -281,7 +281,8 @@ static void audit(const struct sm_command *command, struct rk_buf *texts)
     sm_audit_id(texts, what, &command->acl.id, REGISTRY_BYTES(""));
 }
 
-/* Only logins count: the operator of a full cluster must be able to grant the right to delete data. */
+/* Only logins count towards max-state-size, so that a full cluster can still grant the right to delete
+ * data. */
 static void measure(struct sm_growth *growth, const struct sm_command *command)
 {
     if (command->type == SM_COMMAND_ACL_LOGIN) {

@@ -308,7 +308,7 @@ static bool query_authorize(const struct sm_authorizer *auth, const struct sm_co
           authorize_definition(auth, &query, NULL))) {
         return false;
     }
-    /* Keeping the token in a new definition is as good as knowing its secret. */
+    /* Reusing the stored token in a new definition grants that token's rights, so it requires acl:write. */
     if (command->type == SM_COMMAND_QUERY_UPDATE_EXTENDED && registry_query_keeps_token(&query) &&
         !sm_authorize_write(auth, ACL_ACL, nothing)) {
         return false;

@@ -254,7 +254,7 @@ static void forget_apply(struct sm *sm, const struct sm_place *place,
     const struct gap_mark newest = versions_purge(&sm->versions, scope);
     if (newest.position > 0) {
         erased_add(&sm->versions, scope, newest);
-        evict_to_limit(&sm->versions); /* the gap can be larger than the records were */
+        evict_to_limit(&sm->versions); /* the erasure mark can be larger than the records were */
     }
     sm_history_forget(&sm->history, scope.key, scope.is_prefix);
 }

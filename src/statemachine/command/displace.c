@@ -80,8 +80,8 @@ static bool instance_remove(struct sm *sm, raft_index index, const struct regist
     return is_removed;
 }
 
-/* A host is removed with its last instance. If only the new instances remain, the host is new as well, and the
- * serfHealth of its predecessor must not hide them. */
+/* Resets the host's serfHealth to passing if only the new instances remain on it. The host then counts as
+ * new, and the previous host's failure must not make these instances unhealthy. */
 static void host_check_reset(struct sm *sm, raft_index index,
                              const struct registry_registration *it)
 {

@@ -179,7 +179,7 @@ static struct rk_bytes id_of(const struct txn_registry *registry, struct rk_byte
     return state.exists ? sm_lookup_claimed_id(registry->root, node, state.value) : nothing;
 }
 
-/* Under this key, the overlay has the name of the node that the transaction last gave the ID to. */
+/* Builds the overlay key that maps a node ID to the node that last received it in this transaction. */
 static struct rk_bytes id_key(struct registry_key *key, struct rk_bytes id)
 {
     registry_key_begin(key, REGISTRY_ORDER_NODE_ID);

@@ -20,7 +20,7 @@ struct txn_registry {
  * the one that a set renames. Returns an empty name for all other operations. */
 struct rk_bytes sm_txn_registry_holder(const struct txn_registry *registry,
                                        const struct sm_kv_op *op);
-/* Points a get at its holder, if it has one. The new key is stored in `room`. */
+/* Redirects a get to the node `holder`, unless that is empty. The new key is stored in `room`. */
 void sm_txn_registry_redirect(struct sm_kv_op *op, struct rk_bytes holder,
                               struct registry_key *room);
 /* Removes the node that a checked operation renames, and ends the sessions of a renamed or deleted node. */

@@ -207,7 +207,7 @@ static enum rk_status read_record(struct sm_image_reader *reader, uint8_t type,
         (type == reader->type && reader->size < SM_IMAGE_RECORD_SIZE_TARGET)) {
         return RK_CORRUPT;
     }
-    /* A backup's feature level decides which members may receive its records. */
+    /* Reject tables above the backup's declared feature level, which older members could not read. */
     if (reader->totals != NULL && type > SM_IMAGE_REGISTRY &&
         reader->sm->feature_level < SM_VERSIONS_LEVEL) {
         return RK_CORRUPT;
@@ -291,7 +291,7 @@ static bool counts_are_legal(const struct omap_total *totals)
            totals[SM_IMAGE_SESSIONS].count <= SM_SESSIONS_MAX;
 }
 
-/* A restore adds the backup's last index to the offset, and the sum must fit a position. */
+/* Whether key history positions stay in range when a restore adds the backup's last index to their offset. */
 static bool positions_are_restorable(const struct sm_image_reader *checker)
 {
     const struct sm_versions_state *state = &checker->sm->versions.state;

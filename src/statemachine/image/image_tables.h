@@ -21,8 +21,7 @@ struct sm_image_table {
     size_t root_offset; /* in struct sm_root: const struct omap_node * */
     size_t map_offset;  /* in struct sm: struct omap */
     bool (*is_legal)(const struct omap_entry *entry);
-    bool
-        has_positions; /* instead of indexes (versions/rows.h); the entries may be a little larger */
+    bool has_positions; /* stores positions (versions/rows.h), not indexes; allows larger entries */
 
     /* For a single record: appends its body, or nothing if the record is omitted. NULL for a map. */
     void (*append)(struct rk_buf *buf, const struct sm_root *root);

@@ -143,7 +143,7 @@ static void list_key(const struct sm_root *root, struct page *page)
         const struct sm_version version = version_of(root, &record);
         page_add(page, &version);
         before = record.position;
-        /* A transaction may have written the replaced value itself, and then no reader saw it. */
+        /* Skip a replaced value that the same transaction wrote, because no reader ever saw it. */
         if ((record.bits & UNDO_HAS_BEFORE) != 0 && record.before.modify_index != version.index &&
             ((record.bits & UNDO_FOLLOWS) == 0 ||
              !undo_find_before(versions->records, key, before, &previous))) {

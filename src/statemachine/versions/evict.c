@@ -211,7 +211,7 @@ static uint64_t shorten(struct sm_versions *versions, struct rk_bytes key, struc
     return removal.size;
 }
 
-/* Leaves room for the writes until the next check. The value before the oldest record is a version too. */
+/* Trims the key's history to `keep` versions. The value that the oldest record replaced counts as one. */
 static void limit_versions(struct sm_versions *versions, struct rk_bytes key, uint64_t keep)
 {
     const uint64_t count = undo_total(versions->records.root, key).count;
@@ -283,8 +283,9 @@ static void evict_busy_keys(struct sm_versions *versions, const struct victim *v
     }
 }
 
-/* The records are listed first, because a deletion invalidates places in the tree. A key is examined once, before
- * it loses a record, because a key must not lose a record and keep an older one. The gap leaves out spared keys. */
+/* Evicts the victim's oldest records. They are collected first, because deleting invalidates iterators.
+ * Whether to spare a key is decided once, so that no key loses a record and keeps an older one. The
+ * recorded gap excludes spared keys. */
 static void evict_oldest(struct sm_versions *versions, const struct victim *victim, uint64_t wanted,
                          uint64_t *work)
 {

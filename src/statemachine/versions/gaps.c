@@ -168,7 +168,8 @@ static uint32_t merge_threshold(const struct gap *gaps, uint32_t count)
     return threshold;
 }
 
-/* The bytes of a deleted row stay valid until the next sm_reclaim(). A last gap becomes the history's floor. */
+/* Merges adjacent gaps. A sole gap becomes the history's floor. Deleted rows stay valid until
+ * sm_reclaim(). */
 static void merge_gaps(struct sm_versions *versions, uint32_t count)
 {
     struct gap *gaps = rk_heap_zalloc(count, sizeof(*gaps));

@@ -120,8 +120,8 @@ static void examine_record(const struct sm_revert_plan *plan, const struct undo_
     (void)sm_kv_get(plan->root, record->key, &live);
     ret->differs = decide(plan, record, &live, &ret->change);
     ret->change.replaced_size = live.value.size;
-    /* Locks and keys with a TTL leave no records, so only their indexes show a write. A skipped key counts only if it
-     * is new, because the holder of a lock may write it all the time. */
+    /* Writes to locks and TTL keys leave no records, so detect them by index. A skipped key conflicts only
+     * if it was created after the guard, because a lock's holder may write it constantly. */
     const raft_index written =
         ret->change.action == SM_REVERT_SKIP ? live.create_index : live.modify_index;
     ret->is_conflict = has_record_after_guard(plan, record->key) ||

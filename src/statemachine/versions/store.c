@@ -266,7 +266,7 @@ static void change_excludes(struct sm_versions *versions, struct rk_bytes exclud
             gaps_add(versions, scope.key, scope, entry_mark(versions));
         }
     }
-    /* No gap: from now on, reads at any index ignore these keys. */
+    /* Excluded prefixes need no gap, because reads at any index now ignore their keys. */
     for (struct rk_bytes rest = excludes; sm_versions_exclude_next(&rest, &scope.key);) {
         (void)evict_scope(versions, scope);
     }
@@ -378,7 +378,7 @@ void sm_versions_restore(struct sm_versions *restored, const struct sm_versions 
     state->restored_index = place->index;
     state->floor_position = versions_position(state, place->index);
     state->evictions = current->state.evictions;
-    /* The next entry with a time fills this in, unless this cluster's clock is running. */
+    /* Set below if this cluster has history enabled, otherwise by the next entry that has a time. */
     state->floor_ms = SM_WALL_MS_MAX;
     state->wall_set_ms = place->time_ms;
     if (current->state.is_enabled) {

@@ -45,7 +45,8 @@ static void put_step(struct sm_versions *versions, const struct timeline_step *s
                                   .modify_index = step->position});
 }
 
-/* Dropping an old period of downtime leaves the times in order. If there is none, the first two segments merge. */
+/* Drops a step if the timeline is full: preferably an old downtime, which keeps times ordered, else the
+ * first. */
 static void make_room(struct sm_versions *versions)
 {
     struct timeline timeline;
@@ -109,7 +110,7 @@ void timeline_advance(struct sm_versions *versions, uint64_t wall_ms)
     if (!is_step && previous_term != 0) {
         return;
     }
-    /* Cluster time stands still only while the cluster is down, and a restart begins a new term. */
+    /* Only a forward step in a new term can be downtime. Any other step is a clock jump. */
     const struct timeline_step step = {
         .position = versions_position(state, place->index),
         .from_ms = is_step ? expected_ms : state->wall_ms,
@@ -149,7 +150,8 @@ uint64_t timeline_present_ms(const struct timeline *timeline, uint64_t position,
         if (i > 0) {
             wall_ms = shift(wall_ms, step->from_ms, step->to_ms);
         } else if (wall_ms > step->to_ms) {
-            /* The clock was frozen in the future. A shift would also age the writes before it froze. */
+            /* Clamp a time from a clock that was stuck in the future. Shifting would also age earlier
+             * writes. */
             wall_ms = step->to_ms;
         }
     }
@@ -200,8 +202,9 @@ static bool is_undone(const struct timeline *timeline, uint32_t i)
                TIMELINE_STEP_MS_MIN;
 }
 
-/* Either side of a jump may have had the wrong clock, so a segment is also read by the clocks of its neighbours. The
- * present clock is trusted for all times that it has shown. */
+/* Adds the cuts for `wall_ms` in segment i. The clock on either side of a jump may be the wrong one, so
+ * the time is also converted from the adjacent segments' clocks. The current clock is trusted for times
+ * that it has shown. */
 static void search_segment(struct search *search, uint32_t i, uint64_t wall_ms, bool was_shown)
 {
     const struct timeline *timeline = &search->timeline;

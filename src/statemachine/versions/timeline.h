@@ -38,8 +38,8 @@ void timeline_advance(struct sm_versions *versions, uint64_t wall_ms);
 /* Discards all steps. The next timeline_advance() begins tracking again. */
 void timeline_reset(struct sm_versions *versions);
 
-/* Shifts the time of a write by all later steps. The distance of the result from the history's clock is the time for
- * which the cluster has run since the write. */
+/* Converts a write's time to the current clock by applying all later steps. The history's clock minus the
+ * result is how long the cluster has run since the write. */
 uint64_t timeline_present_ms(const struct timeline *timeline, uint64_t position, uint64_t wall_ms);
 
 /* Divides the history into the writes up to a time and the later ones. */
@@ -47,7 +47,7 @@ struct timeline_cut {
     uint64_t start; /* first position of the segment that contains the time */
     uint64_t end;   /* exclusive */
     uint64_t wall_ms;
-    /* A write of the segment that is dated later than this may have been made at any time. */
+    /* Timestamps in the segment that are later than this are unreliable. */
     uint64_t trusted_until_ms;
 };
 

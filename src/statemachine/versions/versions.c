@@ -125,7 +125,7 @@ enum sm_versions_status sm_versions_check(const struct sm_root *root,
     if (index > root->last_applied) {
         return SM_VERSIONS_FUTURE;
     }
-    /* The indexes of a single key can prove its state even inside a gap. */
+    /* Even inside a gap, a single key's modify index can prove which value it had at `index`. */
     const bool exists = !scope.is_prefix && index >= state->restored_index &&
                         find_candidate(root, scope.key, index, &entry);
     if (exists && entry.modify_index <= index) {

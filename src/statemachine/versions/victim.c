@@ -43,7 +43,7 @@ static bool is_busy(const struct sample *sample)
     return sample->held.count >= BUSY_RECORDS;
 }
 
-/* Returns 0 for a key that cannot be halved, because it has only one record left. */
+/* Returns the key's write count, or 0 if it has only one record, so that its history cannot be halved. */
 static uint32_t writes_if_divisible(const struct sample *sample)
 {
     return sample->held.count > 1 ? sample->writes_count : 0;
@@ -189,8 +189,8 @@ static bool choose_largest(const struct samples *samples, uint64_t count_min, ui
     return true;
 }
 
-/* Halves the largest of the most often written keys. The threshold is relative, so that a key with some edits
- * is quiet beside keys that never stop changing. */
+/* Halves the history of the largest of the most often written keys. The threshold is relative, so that an
+ * occasionally edited key is spared while others change constantly. */
 static bool choose_most_written(struct samples *samples, struct victim *victim)
 {
     const uint32_t writes_count = writes_of_top_quarter(samples);

@@ -25,7 +25,7 @@ struct victim {
     uint64_t count_min;     /* keys with fewer records are spared, except for the first key */
     uint32_t writes_min;    /* keys with fewer writes keep all their records */
     uint64_t position;      /* records up to this position are evicted */
-    uint64_t size_min;      /* unless all records of their key together are smaller than this */
+    uint64_t size_min;      /* keys whose records total fewer bytes are spared */
 };
 
 /* `records` is not empty. `seed` shifts the samples. */
