@@ -17,7 +17,7 @@ enum {
     STATUS_FAILED = 500,
     SILENCE_S = 20, /* nodes send a keep-alive every 15 s */
     PAUSE_MS = 250,
-    DENIED_PAUSE_MS = 1000, /* until somebody corrects a policy, or restores a backup */
+    DENIED_PAUSE_MS = 1000, /* pause while waiting for a permission or a restore */
     VAIN_MS = 60 * 1000,    /* give up after this long without a response */
 };
 
@@ -27,10 +27,10 @@ struct watch {
     const char *name; /* the prefix or service */
     bool json;
     struct stream_rights rights;
-    bool has_other_rights;                /* the last response was not read for that reason */
-    bool lacks_right;                     /* that was reported */
-    char cluster[CLIENT_CLUSTER_ID_SIZE]; /* from which the events came; "": unknown */
-    bool awaits_restore;                  /* a different cluster responds, which was reported */
+    bool has_other_rights;                /* the token's rights changed; response skipped */
+    bool lacks_right;                     /* a missing permission has been reported */
+    char cluster[CLIENT_CLUSTER_ID_SIZE]; /* ID of the events' cluster; "" if unknown */
+    bool awaits_restore;                  /* paused until a different cluster is restored */
     struct events events;
     uint64_t denied_since_ms; /* see credentials_may_be_rotating() */
     bool has_begun;           /* a node has responded, so later failures are retried */
@@ -95,7 +95,8 @@ static bool cluster_has_data(const struct watch *watch, const char *cluster)
     return has_data;
 }
 
-/* After a response from a different cluster. Starting over while it is empty would look like a deletion. */
+/* Handles a response from a different cluster. Restarts the stream only once that cluster has data,
+ * because an empty listing would look like a deletion. */
 static void cluster_check(struct watch *watch, const struct client_response *response)
 {
     if (response->status == STATUS_OK && cluster_has_data(watch, response->cluster)) {
@@ -136,7 +137,7 @@ static bool on_head(void *context, const struct client_response *response)
     return !watch->has_other_rights;
 }
 
-/* After a response that on_head() did not accept. */
+/* Handles a response that on_head() skipped because the token's rights have changed. */
 static void rights_check(struct watch *watch, struct client_response *response)
 {
     const struct client_readable now = response->readable;

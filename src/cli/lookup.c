@@ -117,7 +117,7 @@ CURLcode lookup_wait(const char *url, uint64_t deadline_ms,
                        entry->is_pending && !entry->has_failed ? " (the lookup timed out)" : "");
         return CURLE_COULDNT_RESOLVE_HOST;
     }
-    if (entry->needs_zone) { /* CURLOPT_RESOLVE cannot carry one */
+    if (entry->needs_zone) { /* CURLOPT_RESOLVE cannot express an IPv6 zone */
         return CURLE_OK;
     }
     (void)snprintf(rule, sizeof rule, "%s:%s:%s", endpoint.host, endpoint.port, entry->addresses);

@@ -455,7 +455,7 @@ static bool goes_on(const struct transfer *transfer, uint32_t asked, uint64_t un
         is_answered) {
         return false;
     }
-    client_skip_node(); /* for the next request, at least */
+    client_skip_node(); /* even without a retry, the next request starts at another node */
     if (time_until(requests_deadline_ms) == 0) {
         return false;
     }
@@ -614,7 +614,7 @@ static bool has_token_rotated(const struct transfer *transfer)
 void transfer_do(const struct client_request *request, const struct transfer_kind *kind,
                  struct client_response *response)
 {
-    /* A last try without time would hide that the connection was refused. */
+    /* Stop retrying before the deadline, so that a timeout does not mask "connection refused". */
     const uint64_t until_ms =
         rk_min_u64(rk_monotonic_ms() + PORT_WAIT_MS, requests_deadline_ms - (4 * PORT_POLL_MS));
     struct attempts attempts = {.node = NULL};

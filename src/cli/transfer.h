@@ -43,7 +43,7 @@ struct transfer_kind {
 void transfer_do(const struct client_request *request, const struct transfer_kind *kind,
                  struct client_response *response);
 
-/* For several at once: each is begun and added, all are run, each is ended with its result. */
+/* For parallel requests: begin and add each transfer, call transfers_run(), then end each transfer. */
 void transfer_begin(struct transfer *transfer, const struct client_request *request,
                     struct client_response *response);
 /* Adds the transfer once its host is resolved. Returns its result in case transfers_results() has none. */

@@ -135,7 +135,7 @@ static void row_url(const struct survey_row *row, const char *path, char ret[SUR
     }
 }
 
-/* Gives the status of the node at `route` to its member, if that member's own address did not lead to it. */
+/* Fills the row of a member that responded only at the --addr URL `route`. */
 static void route_take(struct survey *survey, const char *route,
                        const struct client_response *response)
 {

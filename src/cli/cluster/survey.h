@@ -11,7 +11,7 @@
 #include "base/limits.h"
 #include "cli/cli.h"
 
-enum { SURVEY_SILENT_MS = 2000 }; /* after which the leader has lost contact, as on the web page */
+enum { SURVEY_SILENT_MS = 2000 }; /* a member that is silent for longer counts as down */
 enum {
     SURVEY_ROWS_MAX = CLIENT_FETCHES_MAX - NODES_MAX - 1,
     SURVEY_URL_SIZE = NODES_URL_SIZE + 64
@@ -52,7 +52,7 @@ struct survey_row {
     uint64_t state_size;
     uint64_t max_state_size; /* 0: the node does not report one */
     char max_state_size_member[RK_NODE_NAME_SIZE_MAX + 1];
-    double clock_offset_ms; /* the leader's measurement for the member below; 0: all agree */
+    double clock_offset_ms; /* measured by the leader for clock_offset_member; 0: clocks agree */
     char clock_offset_member[RK_NODE_NAME_SIZE_MAX + 1];
     enum survey_acl acl;
     struct survey_tls tls;
@@ -61,7 +61,7 @@ struct survey_row {
 struct survey {
     struct survey_row rows[SURVEY_ROWS_MAX]; /* sorted by name */
     uint32_t rows_count;
-    char leader[RK_NODE_NAME_SIZE_MAX + 1]; /* according to a member with a route; "": none */
+    char leader[RK_NODE_NAME_SIZE_MAX + 1]; /* as reported by a member reached via --addr, or "" */
     uint64_t taken_ms;                      /* monotonic time of the survey */
     const char *denial; /* static advice if listing the members was denied, else NULL */
 };

@@ -25,8 +25,7 @@ struct comparison {
     struct side before;
     struct side after;
     json_t *changed_keys; /* an object whose names are the keys with a version after before.index */
-    json_t *
-        erased; /* an object from the keys and prefixes whose history was erased to "key" or "prefix" */
+    json_t *erased; /* Maps each key or prefix whose history was erased to "key" or "prefix". */
     bool as_json;
     uint64_t count; /* differences printed so far */
 };
@@ -275,7 +274,7 @@ static void pair_compare(struct comparison *comparison, const json_t *before, co
     const char *key = json_string_value(json_object_get(after, "Key"));
     const bool is_unrecorded = before == NULL && comparison->changed_keys != NULL &&
                                json_object_get(comparison->changed_keys, key) == NULL;
-    /* The past may lack an erased key that existed. */
+    /* A key whose history was erased may have existed even though a historical read omits it. */
     const bool is_unknown =
         (before == NULL && is_erased(comparison, key)) ||
         (after == NULL && !comparison->after.is_current &&

@@ -25,7 +25,7 @@ static bool listing_has_entry(struct history_call *call, const char *listing, bo
     return true;
 }
 
-/* Likewise for the key or folder that the user would have named by adding or omitting --recurse. */
+/* Sets *ret if the key or folder exists that the user would have named by adding or omitting --recurse. */
 static bool other_scope_exists(struct history_call *call, bool *ret)
 {
     char given[sizeof(call->key)];

@@ -71,7 +71,7 @@ static bool page_take(struct revert *revert)
     return json_is_array(changes) && json_is_number(json_object_get(revert->call.http.json, "To"));
 }
 
-/* The guard of the first page covers all batches, so no batch can overwrite a write that the plan did not show. */
+/* Reads all pages. Every batch is conditional on the first page's index, so no later write is overwritten. */
 static bool plan_read(struct revert *revert)
 {
     struct history_call *call = &revert->call;

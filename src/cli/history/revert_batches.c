@@ -213,7 +213,7 @@ static bool values_write(struct batches *batches, const json_t *restores)
     while (done < json_array_size(restores) && !is_stopped(batches)) {
         const size_t count = body_make(batches, restores, done, &body);
         if (batch_send(batches, rk_buf_bytes(&body))) {
-            /* The response to a repeated request does not count the keys that the first one changed. */
+            /* Count all keys not skipped: a retry does not report what the first attempt changed. */
             batches->progress->changed +=
                 count - rk_min_u64(count, reply_take_number(call->http.json, "Skipped"));
             batches->progress->index = reply_take_number(call->http.json, "Index");

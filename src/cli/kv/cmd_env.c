@@ -16,7 +16,7 @@ struct env {
     struct child child;
     struct listing_watch keys;
     struct variables latest;   /* from the last listing, valid or not */
-    struct variables accepted; /* with which the command is started */
+    struct variables accepted; /* the variables that the command is started with */
     struct env_cache cache;    /* path is NULL without --cache */
 };
 

@@ -15,7 +15,7 @@ struct key_source {
     /* The record is valid during the call. To stop reading, report the cause and return false. */
     bool (*on_key)(void *context, const struct key_record *record);
     void *context;
-    bool is_partial; /* a result: the token's rules may have hidden some keys */
+    bool is_partial; /* output: the token's rules may have hidden some keys */
 };
 
 /* Reads the backup that --from-snapshot names, or else one listing from the cluster, for which --stale and

@@ -53,7 +53,7 @@ bool endpoint_is_busy(const struct endpoint *endpoint)
         is_busy = is_busy ||
                   (response->status >= HTTP_STATUS_FAILED && body_contains(response, causes[i]));
     }
-    /* Consul says this of reads too, but the source gets no writes, whose outcome would be unknown. */
+    /* "leadership lost" leaves a write's outcome unknown, but the source only gets reads, so retry. */
     is_busy = is_busy || (endpoint->is_source && response->status == HTTP_STATUS_FAILED &&
                           body_contains(response, "leadership lost"));
     return is_busy && response->outcome != CLIENT_OUTCOME_UNKNOWN;
@@ -191,7 +191,7 @@ bool endpoint_fail(struct endpoint *endpoint, const char *path)
     if (violation_record(endpoint)) {
         return false;
     }
-    if (endpoint->is_source && advice != NULL) { /* the client's advice names the target's flags */
+    if (endpoint->is_source && advice != NULL) { /* the default advice names the target's flags */
         advice = response->status == HTTP_STATUS_FORBIDDEN
                      ? "give a management token with --from-token-file or CONSUL_HTTP_TOKEN"
                      : "check the scheme of --from, and --from-ca, --from-cert and --from-key";

@@ -32,7 +32,7 @@ struct endpoint {
     struct nodes nodes;
     struct credentials credentials;
     struct report *report;           /* receives the errors */
-    struct client_response response; /* to the last request */
+    struct client_response response; /* response to the last request */
 };
 
 void endpoint_init(struct endpoint *endpoint, bool is_source, struct report *report);

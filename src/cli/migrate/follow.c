@@ -119,7 +119,7 @@ enum cli_exit follow_run(struct migration *migration)
         return CLI_REFUSED;
     }
     follower.interrupts[0] = signals.fd;
-    /* From now on, a difference in the target is the write of a client that has already moved. */
+    /* From now on, a difference in the target was written by a client that has already migrated. */
     migration->want_overwrite = false;
     fputs("raftkv: migrate consul: following the source; press Ctrl-C for the final pass\n",
           report->cli->err);

@@ -18,7 +18,7 @@ struct key_spool {
     bool has_current;
     struct key_record current;
     uint64_t unread_count;
-    struct rk_buf bytes; /* of `current`, or the last key that was added */
+    struct rk_buf bytes; /* storage for `current`, or the last key that was added */
 };
 
 void key_spool_init(struct key_spool *spool, struct report *report);

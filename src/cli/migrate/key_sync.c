@@ -32,13 +32,13 @@ struct pass {
     struct key_spool target;
     struct kv_batch batch;
     uint32_t batch_deletions_count;
-    struct rk_buf name;      /* of the current operation, as a JSON string */
+    struct rk_buf name;      /* key of the current operation, as a JSON string */
     uint64_t attempts_count; /* operations in this round */
     uint64_t written_count;
     uint64_t matching_count;
     uint64_t target_only_count;
     uint64_t locked_count;
-    bool is_batch_limit_lowered; /* the round ended early for this reason */
+    bool is_batch_limit_lowered; /* the round ended early to retry with smaller batches */
 };
 
 static bool is_same(const struct key_record *a, const struct key_record *b)

@@ -18,7 +18,7 @@ struct migration {
     bool want_overwrite;
     /* The target is as strict as the source only if it has the source's anonymous token. */
     bool needs_anonymous_token;
-    bool has_source_regressed; /* its missing keys are not deletions, so following must stop */
+    bool has_source_regressed; /* the source went back to an older state; --follow must stop */
     /* What was read from the source. */
     struct key_spool keys;
     struct inventory objects;

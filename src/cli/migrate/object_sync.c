@@ -16,7 +16,7 @@ static const struct {
     const char *path; /* NULL: the object is written in a transaction */
     const char *create_method;
     const char *create_query;
-    const char *operation; /* of the transaction */
+    const char *operation; /* name of the transaction operation */
 } routes[ITEM_OBJECT_KINDS_COUNT] = {
     [ITEM_POLICY] = {"/v1/acl/policy", "PUT", "?keep-id", NULL},
     [ITEM_ROLE] = {"/v1/acl/role", "PUT", "?keep-id", NULL},
@@ -32,9 +32,9 @@ static const struct {
 struct pass {
     const struct object_sync *sync;
     struct report *report;
-    struct inventory existing; /* in the target */
+    struct inventory existing; /* the target's objects */
     struct inventory written;
-    json_t *names; /* those that the target's objects of the current kind have */
+    json_t *names; /* names of the target's objects of the current kind */
     char reason[REASON_SIZE];
 };
 

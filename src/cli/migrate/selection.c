@@ -216,7 +216,7 @@ static void policy_link(json_t *token, const char *id)
     (void)json_array_append_new(json_object_get(token, "Policies"), json_pack("{ss}", "ID", id));
 }
 
-/* The target warns too, but without the policy's name, and not in a dry run. */
+/* Warns about a literal * in a rule. The target's own warning lacks the policy name and needs a write. */
 static void asterisk_report(const struct selection *selection, const json_t *policy)
 {
     char reason[REPORT_TEXT_SIZE];

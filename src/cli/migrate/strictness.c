@@ -13,8 +13,8 @@ static const char anonymous_path[] = "/v1/acl/token/" ANONYMOUS_TOKEN_ID;
 struct check {
     struct endpoint *target;
     enum strictness needed;
-    const char *source_state; /* explains `needed` */
-    enum strictness weakest;  /* of the members that were checked */
+    const char *source_state; /* describes the source's ACL mode, for messages */
+    enum strictness weakest;  /* weakest ACL mode of the members checked so far */
     json_t *checked;          /* the set of their names */
 };
 
@@ -115,7 +115,7 @@ static bool member_check(struct check *check, const json_t *member, const char *
                         check->source_state, name, url);
 }
 
-/* Each member has its own settings, and serves all data. */
+/* Checks every member, because each one has its own ACL settings and can serve all data. */
 static bool members_check(struct check *check, const char *cluster_id)
 {
     struct endpoint *target = check->target;
@@ -176,7 +176,7 @@ static bool anonymous_check(struct migration *migration, enum strictness of_targ
                         wanted != NULL ? " or use --overwrite" : "");
 }
 
-/* RaftKV has no such setting. A snapshot does not record it, and is assumed to have Consul's default, which is off. */
+/* RaftKV lacks Consul's enable_key_list_policy. Snapshots omit it, so it is assumed to be off. */
 static bool key_list_policy_check(struct endpoint *source)
 {
     if (source->nodes.count == 0) {

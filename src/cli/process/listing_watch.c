@@ -79,7 +79,7 @@ static json_t *names_of(const struct listing_watch *watch, const json_t *entries
     return names;
 }
 
-/* Whether a key that the new listing lacks could be hidden. Without the header a node is of an older version. */
+/* Whether ACLs may hide more keys than in the previous listing. Older nodes send no X-Raftkv-Readable. */
 static bool may_hide_more(const struct listing_watch *watch)
 {
     const struct client_readable *now = &watch->answer.readable;
@@ -183,7 +183,7 @@ static bool would_lose(const struct listing_watch *watch, const json_t *kept, co
     return loses;
 }
 
-/* The tokens of a new cluster come with the restore too. */
+/* A new cluster rejects the old cluster's tokens until its backup is restored. */
 static bool is_denied_by_other_cluster(const struct listing_watch *watch, const char *cluster)
 {
     return watch->answer.is_denied && client_is_other_cluster(&watch->answer, cluster);
@@ -315,7 +315,7 @@ int listing_watch_begin(struct listing_watch *watch)
     return is_read ? CLI_DONE : (int)cli_refused(child->cli, child->command.what, &watch->answer);
 }
 
-/* An empty node means that this program gave up on a response, for example because of its size. */
+/* An empty answer.node means a local failure, such as a response that is too large. */
 bool listing_watch_is_outage(const struct listing_watch *watch)
 {
     return client_may_pass(&watch->answer) && watch->answer.node[0] != '\0';

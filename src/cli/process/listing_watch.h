@@ -24,20 +24,20 @@ struct listing_watch {
     struct child *child; /* its interrupts cancel any wait */
     struct listing_source source;
     uint64_t debounce_ms;
-    uint64_t timeout_ms;                  /* for the first listing */
+    uint64_t timeout_ms;                  /* timeout for the first listing */
     struct rk_buf listing;                /* the latest listing, as a raw JSON array */
     json_t *entries;                      /* the same, parsed */
     uint64_t index;                       /* index of that listing */
-    struct client_readable readable;      /* likewise */
-    char cluster[CLIENT_CLUSTER_ID_SIZE]; /* likewise; "": unknown */
+    struct client_readable readable;      /* X-Raftkv-Readable of that listing */
+    char cluster[CLIENT_CLUSTER_ID_SIZE]; /* cluster ID of that listing; "" if unknown */
     uint32_t changes;                     /* changes seen but not yet reported */
     uint64_t denied_since_ms;             /* see credentials_may_be_rotating() */
     bool is_failing;                      /* an outage was reported */
     bool is_denied;                       /* its cause was a rejected token or certificate */
     bool is_foreign;     /* `answer` is from a different cluster, and was not used */
-    bool was_foreign;    /* that was reported */
+    bool was_foreign;    /* the different cluster has been reported */
     bool ends_at_denial; /* set by the caller: rejected credentials end the watch */
-    bool has_ended;      /* they did; the caller reports `answer` */
+    bool has_ended;      /* ended by rejected credentials; the caller reports `answer` */
     struct client_response answer;
 };
 
@@ -58,7 +58,7 @@ bool listing_watch_is_outage(const struct listing_watch *watch);
 bool listing_watch_is_foreign(const struct listing_watch *watch, const json_t *entries,
                               const char *cluster);
 
-/* In either case, continues as if `entries` had been read from `cluster`. Takes a reference. */
+/* After an outage or a foreign response, continues as if `entries` came from `cluster`. Takes a reference. */
 void listing_watch_assume(struct listing_watch *watch, json_t *entries, const char *cluster);
 
 /* Waits for a limited time or until an interrupt. Returns true once a change has been stable for the

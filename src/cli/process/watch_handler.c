@@ -23,7 +23,7 @@ enum {
 struct handler {
     struct listing_watch *watch;
     uint64_t timeout_ms; /* timeout of one run; 0: none */
-    json_t *handled;     /* the essence of the instances of the last run */
+    json_t *handled;     /* instances_essence() of the last run's listing */
     uint64_t backoff_ms; /* 0: the last run succeeded */
     uint64_t retry_ms;   /* when a failed run is repeated; UINT64_MAX: never */
 };
@@ -88,7 +88,7 @@ static int command_run(const struct handler *handler)
     if (!is_started) {
         return NOT_EXECUTABLE;
     }
-    /* A command that was told to stop has its --kill-timeout. */
+    /* After SIGTERM, --kill-timeout applies instead of --command-timeout. */
     if (handler->timeout_ms == 0 ||
         child_wait_until(child, rk_boottime_ms() + handler->timeout_ms) ||
         child->stop_signal == SIGTERM) {

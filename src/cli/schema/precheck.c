@@ -18,7 +18,7 @@ static void fail(struct precheck *check)
 {
     struct client_response *response = &check->call.response;
 
-    response->outcome = CLIENT_OUTCOME_NONE; /* the client takes every POST for a write */
+    response->outcome = CLIENT_OUTCOME_NONE; /* the client treats every POST as a write */
     progress_end(&check->progress);
     (void)cli_refused(check->cli, check->what, response);
     check->faults_count++;

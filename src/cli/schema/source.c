@@ -16,7 +16,7 @@ enum { SOURCE_STEPS = 8 * SCHEMA_COMPILE_STEPS };
 
 struct source {
     const struct cli *cli;
-    struct rk_buf text; /* of the file that was loaded last */
+    struct rk_buf text; /* contents of the file that was loaded last */
     bool has_loaded;
     uint32_t count;
     struct source_file {
@@ -131,7 +131,7 @@ enum cli_exit schema_source_read(const struct cli *cli, const char *path, bool i
         return CLI_USAGE;
     }
     if (ret->size == 0) {
-        return CLI_DONE; /* the server explains what to write instead */
+        return CLI_DONE; /* let the server reject the empty schema with its own hint */
     }
     file_add(&source, strcmp(path, "-") != 0 && stat(path, &status) == 0 ? path : "standard input",
              &status);

@@ -36,7 +36,7 @@ struct certificate_ca {
     gnutls_x509_crt_t crt; /* the one of them that `key` belongs to */
     gnutls_x509_privkey_t key;
     gnutls_datum_t intermediates; /* PEM: `crt` and its issuers, without the root */
-    int64_t expires_s;            /* the earliest of those and the root */
+    int64_t expires_s;            /* earliest expiry in the chain, including the root */
 };
 
 /* Creates a key and a certificate signed by `ca`, or self-signed if `ca` is NULL. */

@@ -98,8 +98,8 @@ bool certificate_files_renew(const struct cli *cli, const struct certificate_fil
     return is_made;
 }
 
-/* The owner matters when root renews a file that only the daemon's user may read. Others cannot give a file
- * away, which is no reason to fail. */
+/* Keeps the owner, in case root renews a file that only the daemon's user may read. Other users cannot
+ * change a file's owner, so that failure is ignored. */
 static bool replace(const struct cli *cli, const char *path, const struct rk_buf *pem)
 {
     char temporary[CERTIFICATE_PATH_SIZE];

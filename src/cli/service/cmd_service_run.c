@@ -16,9 +16,9 @@ enum {
 struct running {
     struct child child;
     struct instance instance;
-    bool is_move_refused; /* that was reported */
+    bool is_move_refused; /* a rejected instance_move() has been reported */
     uint64_t due_ms;      /* time of the next TTL update */
-    uint64_t takeover_ms; /* until then the instance is left to its owner; 0: it is not */
+    uint64_t takeover_ms; /* when to take the instance over from its owner; 0 if not waiting */
     bool is_failing;      /* a failure was reported */
     bool is_denied;       /* its cause was a rejected token or certificate */
 };

@@ -35,10 +35,10 @@ enum field_type {
 };
 
 struct field {
-    const char *name; /* in the API; NULL ends a table */
+    const char *name; /* name in the API; NULL ends a table */
     enum field_type type;
     const struct block *block;
-    const char *key; /* in a file; NULL: the same as `name` */
+    const char *key; /* name in a file; NULL: the same as `name` */
 };
 
 struct block {

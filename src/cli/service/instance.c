@@ -126,7 +126,7 @@ static struct observation observe(struct instance *instance)
     char status[16];
 
     struct call *call = request_begin(instance, "GET", "/v1/agent/checks", NULL);
-    if (strchr(instance->id, '`') == NULL) { /* a filter cannot quote it */
+    if (strchr(instance->id, '`') == NULL) { /* a backtick would end the filter's string */
         rk_buf_append_text(&call->url, "&filter=ServiceID%3D%3D%60");
         client_append_key(&call->url, instance->id);
         rk_buf_append_text(&call->url, "%60");

@@ -52,8 +52,8 @@ void source_address_registered(struct source_address *source, const char *addres
     source->streak = 0;
 }
 
-/* A streak that breaks off indicates a pool of gateways, where no address is better than another. Each one makes
- * the next move harder. */
+/* Restarts the streak if the address changes. That suggests a pool of NAT gateways, so each broken streak
+ * doubles the length required for the next registration. */
 static void streak_continue(struct source_address *source, const char *address)
 {
     if (strcmp(address, source->candidate) != 0) {

@@ -13,7 +13,7 @@ enum {
     STATUS_CONFLICT = 409,
     STATUS_VIOLATION = 422,
     TXN_SIZE_MAX = RK_COMMAND_SIZE_MAX - 256,
-    OP_SIZE_MIN = 20, /* beside its key and value */
+    OP_SIZE_MIN = 20, /* bytes per operation, in addition to its key and value */
     CONFLICTS_SHOWN_MAX = 10,
 };
 
@@ -32,7 +32,7 @@ static uint32_t size_of(const struct plan_change *change)
            (change->wanted != NULL ? change->wanted->record.value.size : 0);
 }
 
-/* The server has the last word, because its limit on operations is a setting. */
+/* Returns the largest batch from `start` that fits. The server's max-txn-ops may still reject it. */
 static struct batch batch_at(const struct plan *plan, uint32_t start, uint32_t count_max)
 {
     struct batch batch = {.changes = plan->changes + start};

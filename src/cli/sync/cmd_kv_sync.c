@@ -14,7 +14,7 @@ struct sync {
     struct key_folder folder;
     struct exclusions exclusions;
     struct key_set wanted;
-    struct key_set expanded; /* the keys that the expanded files would have as a whole */
+    struct key_set expanded; /* the key that each expanded file would have without --expand */
     struct key_set live;
 };
 
@@ -27,7 +27,7 @@ static enum cli_exit wanted_read(struct sync *sync)
         fprintf(sync->cli->err, "raftkv: %s: nothing was written\n", what);
         return CLI_USAGE;
     }
-    /* A failed checkout or a missing mount looks like this. */
+    /* An empty directory may be the result of a failed checkout or a missing mount. */
     if (sync->wanted.count == 0 && args_has(sync->args, ARGS_DELETE)) {
         key_report(sync->cli, what, output_text(directory),
                    "the directory has no files, so --delete is refused; to delete every key, use "

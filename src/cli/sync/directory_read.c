@@ -32,7 +32,7 @@ struct walk {
     struct key_set *expanded;
     char root[PATH_MAX]; /* the directory, with links resolved */
     char path[PATH_MAX]; /* the current entry, starting with the directory as the user typed it */
-    size_t name_start;   /* in `path`, of the part below the directory */
+    size_t name_start;   /* offset in `path` of the part below the directory */
     struct stat ancestors[KEY_SET_DEPTH_MAX];
     uint32_t depth;
     uint32_t entries_count;
@@ -55,7 +55,7 @@ static void line_report(const struct walk *walk, uint32_t line, const char *labe
     key_report(walk->cli, what, output_text(place), reason);
 }
 
-/* Without --delete, a part that is missing from the directory removes no keys. */
+/* Reports a broken checkout. It is an error only with --delete, where missing files would delete keys. */
 static void damage_report(struct walk *walk, const char *path, const char *reason)
 {
     key_report(walk->cli, what, output_text(path), reason);
@@ -244,7 +244,7 @@ static const char *path_below(const struct walk *walk, const char *real_path)
                : NULL;
 }
 
-/* An empty directory alone proves nothing, because removing its last file leaves one too. */
+/* Reports a submodule that is not checked out. An empty one is fine if it is an initialized repository. */
 static void submodule_check(void *context, const char *real_path)
 {
     struct walk *walk = context;

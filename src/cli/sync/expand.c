@@ -19,7 +19,7 @@ static bool leaf_visit(struct expansion *expansion, struct rk_bytes value, uint3
     return fault == NULL || fail(expansion, line, fault);
 }
 
-/* Makes the key that of the child `name` of the key's first `parent_size` bytes. */
+/* Truncates the key to `parent_size` bytes, and appends a slash and `name`. */
 static bool key_descend(struct expansion *expansion, size_t parent_size, struct rk_bytes name,
                         uint32_t line)
 {

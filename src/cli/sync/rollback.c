@@ -198,7 +198,7 @@ static bool searches_run(struct reader *reader, const struct key_folder *folder)
     }
     for (uint32_t i = 0; i < reader->count; i++) {
         struct search *search = &reader->searches[i];
-        /* Only the history of a single key also lists the values whose writes were evicted. */
+        /* Reread undecided reverted keys: a folder's history omits values whose writes were evicted. */
         if (reads_folder && (search->verdict != VERDICT_OPEN || search->revert == NULL)) {
             continue;
         }
@@ -229,7 +229,7 @@ static void search_report(const struct cli *cli, const struct search *search, bo
                        time);
         key_report(cli, what, search->change->key, text);
     } else if (keeps && search->change->live != NULL && !search->has_record) {
-        /* Leaving such keys alone would block every setting that is older than the history. */
+        /* Only warn: skipping these keys would freeze every setting that is older than the history. */
         key_report(
             cli, what, search->change->key,
             "warning: the history does not have the last write of the key, so it cannot show "
