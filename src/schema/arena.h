@@ -11,7 +11,7 @@ struct arena {
     struct arena_block *blocks;
     uint8_t *next;
     size_t free_size;
-    size_t size; /* of all blocks */
+    size_t size; /* total size of all blocks */
 };
 
 /* Returns uninitialized memory that is aligned to 8 bytes. */

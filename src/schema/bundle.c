@@ -16,7 +16,7 @@
 /* A change to the value of a keyword. */
 struct edit {
     const struct document_node *value;
-    const struct subschema *target; /* of a reference; NULL drops the keyword */
+    const struct subschema *target; /* target of a reference; NULL drops the keyword */
 };
 
 struct writer {

@@ -10,7 +10,7 @@ struct entry {
     uint8_t *text;
     uint32_t text_size;
     uint64_t used_at;
-    const uint8_t *address; /* of the caller's text at `used_at`; never read */
+    const uint8_t *address; /* address of the caller's text at `used_at`; never dereferenced */
 };
 
 struct schema_cache {

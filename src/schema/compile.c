@@ -124,7 +124,7 @@ static bool compile_key_patterns(struct compiler *compiler, struct rule *rule)
 
 static bool compile_format(struct compiler *compiler, enum draft draft, struct rule *rule)
 {
-    /* Later drafts make formats annotations. The other formats stay enforced there for compatibility. */
+    /* Drafts after 7 treat formats as annotations. All but `regex` stay enforced there for compatibility. */
     if (draft <= DRAFT_7 &&
         rk_bytes_equal_text(rule->value->text, format_table[FORMAT_REGEX].name)) {
         compiler->schema->is_extended = true;

@@ -21,7 +21,7 @@ struct rule {
     uint32_t children_count;
     /* One for each member of `patternProperties`, or a single one. NULL for a format without a pattern. */
     struct regexp **patterns;
-    uint32_t *order; /* of `enum`, from compare_sort() */
+    uint32_t *order; /* sort order of the `enum` values, from compare_sort() */
 };
 
 /* The context that a subschema passes on to the subschemas inside it. */

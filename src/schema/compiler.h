@@ -26,7 +26,7 @@ struct compiler {
     uint32_t file;           /* the file that diagnostics refer to */
     void *by_node;           /* a tsearch() tree of all subschemas */
     void *by_name;           /* a tsearch() tree of identifiers and anchors */
-    struct subschema **tail; /* of the list of all subschemas, which is also the work queue */
+    struct subschema **tail; /* end of the list of all subschemas, which is also the work queue */
     struct regexp *formats[FORMATS_COUNT];
     uint32_t warnings_count;
     struct {

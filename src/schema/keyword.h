@@ -129,7 +129,7 @@ enum keyword { KEYWORD_TABLE(KEYWORD_IDENTIFIER) KEYWORDS_COUNT };
 struct keyword_info {
     const char *name;
     enum shape shape;
-    uint32_t types; /* of the values that it constrains */
+    uint32_t types; /* types of the values that the keyword constrains */
     uint32_t drafts;
     bool is_extended; /* see schema_is_extended() */
 };

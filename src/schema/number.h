@@ -16,7 +16,7 @@ struct number {
     int sign; /* -1, 0 or 1 */
     int64_t exponent;
     uint32_t count;
-    /* From 0 to 9, without leading or trailing zeros. A hexadecimal digit needs less than 1.25 of them. */
+    /* Decimal digits, without leading or trailing zeros. Each hex digit yields fewer than 1.25. */
     uint8_t digits[DOCUMENT_NUMBER_SIZE_MAX * 5 / 4];
 };
 

@@ -190,7 +190,7 @@ static bool read_scalar(struct reader *reader, const yaml_event_t *event)
     const bool is_string = tag == NULL ? !is_plain : is_string_tag(tag);
     struct document_node node = node_at(event->start_mark);
 
-    /* libyaml would make the invisible character a part of the first key of the second file. */
+    /* Concatenated files can have a byte-order mark in the middle, which libyaml would make part of a key. */
     if (is_plain && memmem(text.data, text.size, "\xef\xbb\xbf", 3) != NULL) {
         return builder_fail(builder, &node,
                             "a byte-order mark that is not at the beginning: were files joined?");

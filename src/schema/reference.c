@@ -201,7 +201,7 @@ static bool find_resource(struct lookup *lookup, struct rk_bytes address, struct
     if (*ret != NULL) {
         return true;
     }
-    /* Schemas that are published in one directory are expected in one local directory. */
+    /* A URI in the same directory as the file's base URI maps to a file in the same local directory. */
     const struct rk_bytes directory = resolve_uri(lookup->compiler, root->scope, text_of("."));
     const bool is_absolute_path =
         address.data[0] == '/' && root->scope->base.data == root->outer->base.data;

@@ -11,7 +11,7 @@ enum { SCHEMA_PATH_SIZE = 256, SCHEMA_MESSAGE_SIZE = 384 };
 struct schema_violation {
     uint32_t line;   /* from 1 */
     uint32_t column; /* from 1, in characters */
-    uint32_t file;   /* of a schema: 0, or the number that schema_options.load gave the file */
+    uint32_t file;   /* in a schema: 0 for the main file, else the number from options.load */
     /* Static text: a JSON Schema keyword, "syntax", "limit" (see RK_TOO_LARGE), or "schema" (the schema is invalid). */
     const char *rule;
     char path[SCHEMA_PATH_SIZE]; /* JSON pointer; "" for the root; ends with "..." if truncated */
