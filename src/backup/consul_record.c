@@ -67,8 +67,8 @@ static const struct rule auth_method[] = {
 
 enum { NS_PER_S = 1000 * 1000 * 1000, TEXT_SIZE = 64 };
 
-static const int64_t year_1_s = -62135596800;     /* Go counts from here */
-static const int64_t year_10000_s = 253402300800; /* RFC 3339 ends here */
+static const int64_t year_1_s = -62135596800;     /* the epoch of Go's time.Time */
+static const int64_t year_10000_s = 253402300800; /* first time that RFC 3339 cannot express */
 
 /* Consul writes text and bytes alike as strings. Newer encoders can also write the bin type. */
 static bool bytes_of(const msgpack_object *value, struct rk_bytes *ret)

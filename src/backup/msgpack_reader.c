@@ -11,7 +11,7 @@ struct layout {
     uint8_t count_size; /* bytes of a big-endian count */
     uint8_t fixed_size; /* further bytes that are always present */
     uint8_t elements;   /* values for each unit of the count; 0 if the count is a number of bytes */
-    uint8_t count;      /* if the first byte contains it */
+    uint8_t count;      /* the count, if the first byte encodes it */
 };
 
 static struct layout layout_of(uint8_t tag)
