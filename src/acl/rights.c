@@ -208,7 +208,7 @@ static bool is_before(struct rk_bytes name, struct omap_cut cut)
            (cut.side == OMAP_AFTER_PREFIX && rk_bytes_has_prefix(name, cut.key));
 }
 
-/* The prefix rule that decides for the key decides up to its end, or to the next rule. */
+/* The range ends with the key's longest prefix rule or at the next rule, whichever comes first. */
 struct omap_cut acl_key_range_end(const struct acl_rights *rights, struct rk_bytes key)
 {
     const struct acl_rule over = best_match(rights, ACL_KEY, key, true);

@@ -20,12 +20,12 @@ enum { ACL_RULE_SETS_MAX = 128 };
 struct acl_rights {
     struct rk_uuid accessor;
     bool allows_by_default;
-    bool
-        is_strict; /* also the checks of feature level 5, which older log entries are replayed without */
+    /* Enables the checks added in feature level 5. Older log entries are replayed without them. */
+    bool is_strict;
     bool has_too_many; /* too many rule sets: denies all, since an omitted set might deny */
     uint32_t count;
     uint64_t version;     /* differs once the token or one of its roles or policies has changed */
-    uint64_t rules_index; /* the latest modify index of the objects that `rules` are lent from */
+    uint64_t rules_index; /* highest modify index of the objects that `rules` points into */
     uint64_t expires_ms;  /* Unix time, or 0 for never; the caller must check it */
     struct rk_bytes rules[ACL_RULE_SETS_MAX];
 };

@@ -149,7 +149,7 @@ static bool is_same_form(const struct acl_rule *a, const struct acl_rule *b)
     return a->resource == b->resource && a->is_prefix == b->is_prefix;
 }
 
-/* The least spelling of name[at] that is above `byte`, or UINT8_MAX + 1 if there is none. */
+/* Returns the lowest case variant of name[at] that is greater than `byte`, or UINT8_MAX + 1 if none is. */
 static uint32_t spelling_above(struct rk_bytes name, uint32_t at, uint8_t byte)
 {
     if (at == name.size) {
@@ -187,7 +187,7 @@ bool acl_rules_match_any_case(struct rk_bytes rules, struct acl_rule wanted, str
 {
     const struct acl_rule first = {.resource = wanted.resource, .is_prefix = wanted.is_prefix};
     const uint32_t rank = rank_of(rules, &first);
-    /* The rank is past a rule for the empty name. */
+    /* A rule for the empty name would be at rank - 1, so check there first. */
     const struct acl_rule before = rank > 0 ? rule_at(rules, rank - 1) : first;
     uint32_t place = rank > 0 && is_same_form(&before, &first) ? rank - 1 : rank;
 

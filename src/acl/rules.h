@@ -40,7 +40,7 @@ struct acl_rule {
     struct rk_bytes name;
 };
 
-/* Whether `rule` takes precedence over another one that matches the same name in the same form. */
+/* Whether `rule` takes precedence over `other`. Both match one name, and both are exact or both prefixes. */
 static inline bool acl_rule_overrides(const struct acl_rule *rule, const struct acl_rule *other)
 {
     return rule->name.size == other->name.size ? rule->level > other->level
