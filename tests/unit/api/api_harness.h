@@ -17,7 +17,7 @@ struct answer {
     raft_index after;
     uint64_t wait_us;
     bool streamed;
-    uint32_t pauses; /* before the response began */
+    uint32_t pauses; /* pauses before the response began */
     uint32_t slices; /* reads of the stream */
     char *body;      /* NUL-terminated */
     size_t body_size;
@@ -26,15 +26,15 @@ struct answer {
 
 struct harness {
     struct sm *sm;
-    raft_index index; /* of the last entry */
-    uint64_t time_ms; /* cluster time of the next one */
+    raft_index index; /* index of the last entry */
+    uint64_t time_ms; /* cluster time of the next entry */
     struct api_options options;
     struct node_view node;
     struct admin_outcome outcome;     /* canned result of an admin request */
     struct admin_request asked;       /* the last admin request */
     enum rk_status fail;              /* unless RK_OK, the node fails requests with this status */
     uint8_t peer[HTTP_PEER_SIZE];     /* source address of the requests */
-    const struct http_field *headers; /* of the next requests */
+    const struct http_field *headers; /* headers to send with the next requests */
     uint32_t headers_count;
     size_t stream_step; /* bytes asked for at a time */
     struct answer answer;

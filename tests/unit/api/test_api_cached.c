@@ -67,7 +67,7 @@ END_TEST
 
 static const struct {
     const char *header;
-    bool is_hit; /* 10 s after the last contact */
+    bool is_hit; /* expected result 10 s after the last contact with the leader */
 } limits[] = {
     {"", true},
     {"no-transform", true},

@@ -13,7 +13,7 @@ struct list_case {
     /* Requests with their bodies. @ stands for the items, joined by commas in a body and by & in a URL. A step with ~
      * is repeated for each item instead. */
     const char *steps[STEPS_MAX][2];
-    uint32_t status; /* of the last step */
+    uint32_t status; /* expected status of the last step */
     const char *part;
 };
 

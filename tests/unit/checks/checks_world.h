@@ -56,7 +56,7 @@ extern struct world {
     struct omap_heap heap;
     struct omap catalog;
     struct registry registry;
-    const char *address; /* of "h" */
+    const char *address; /* address of the node "h" */
     bool is_host;        /* "h" gets a serfHealth */
     bool loses_reports;
     uint32_t entries;   /* reports that were committed */
@@ -90,7 +90,7 @@ void world_run_probes(uint32_t number, uint32_t count);
 
 void member_set_alive(uint32_t number, bool is_alive);
 void member_restart(uint32_t number);
-/* Records the doubt about all its checks that a member of an older release would. */
+/* Records that the member cannot reach any of its check targets, as an older release would report it. */
 void member_doubt_all(uint32_t number);
 uint32_t doubts_count(void);
 

@@ -94,7 +94,7 @@ START_TEST(alias_sees_the_maintenance_of_a_whole_service)
 }
 END_TEST
 
-/* The instance's check is visited before that of its node. Either may be the one that is run. */
+/* Both aliased checks have forbidden targets at first. Then one of them runs and fails. */
 START_TEST(alias_is_declined_unless_a_check_that_is_run_fails)
 {
     world_start(1);

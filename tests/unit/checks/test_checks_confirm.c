@@ -11,7 +11,7 @@ static uint32_t owner_of(uint32_t number)
     return runners / 2;
 }
 
-/* Cuts the owner of the only check off for a moment, to see who else runs it. */
+/* Returns the member that confirms failures of check 0, found by briefly disconnecting the check's owner. */
 static uint32_t confirmer_of_first(void)
 {
     const uint32_t owner = owner_of(0);

@@ -1,4 +1,4 @@
-/* Name lookups of the command line, with the mock resolver and the clock of the link's tests. */
+/* Host name lookups in raftkv, using the mock resolver and the fake clock of network/link_fixture.h. */
 #include <string.h>
 
 #include "base/clock.h"

@@ -100,7 +100,7 @@ START_TEST(next_node_is_asked_when_one_is_gone)
 
     (void)snprintf(addr, sizeof(addr), "127.0.0.1:%u,127.0.0.1:%u", http_stub_port_unused(), port);
     ck_assert_int_eq(RUN("kv", "put", "a", "v"), CLI_DONE);
-    /* streamed; `true` is not a valid listing. */
+    /* A streamed request fails over too. The export then fails because `true` is not a valid listing. */
     ck_assert_int_eq(RUN("kv", "export"), CLI_REFUSED);
     ck_assert_begins(http_stub_request(node), "GET /v1/kv/?recurse");
     http_stub_stop(node);

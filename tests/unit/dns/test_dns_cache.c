@@ -96,7 +96,7 @@ END_TEST
 
 #define LABEL "a12345678901234567890123456789012345678901234567890123456789."
 
-/* Short addresses use up the endpoints first, long ones the bytes. */
+/* Short addresses reach the cache's limit on endpoints first, and long ones its limit on bytes. */
 START_TEST(full_cache_makes_room)
 {
     address = _i == 0 ? "a" : LABEL LABEL LABEL LABEL "123456789";

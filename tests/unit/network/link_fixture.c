@@ -164,7 +164,7 @@ void post_to(const char *address, uint32_t timeout_ms)
     ck_assert_int_eq(link_post(link_, LINK_BULK, address, "/echo", &body, timeout_ms, 1), RK_OK);
 }
 
-/* After hold_time(). */
+/* Advances the frozen clock. Call hold_time() first. */
 void advance_time(int64_t ms)
 {
     atomic_fetch_add(&held_ns, ms * 1000000);

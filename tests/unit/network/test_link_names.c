@@ -129,7 +129,7 @@ START_TEST(a_lookup_outlasts_the_request_that_started_it)
 }
 END_TEST
 
-/* Neither requests to addresses, nor those to known names, nor the shutdown. */
+/* A hung lookup must not delay requests to IP addresses or cached names, or the shutdown. */
 START_TEST(a_resolver_that_hangs_holds_nobody_up)
 {
     hold_time();

@@ -1,4 +1,4 @@
-/* Early elections after RAFT_EVENT_LEADER_LOST. The election timeout is 1000 ms, so a turn takes 51 ms. */
+/* Early elections after RAFT_EVENT_LEADER_LOST. With a 1000 ms timeout, followers start 51 ms apart. */
 #include <string.h>
 
 #include "support/raft_puppet.h"
@@ -26,7 +26,7 @@ static raft_node_id follower(raft_node_id rank)
     return rank + 1 < leader ? rank + 1 : rank + 2;
 }
 
-/* Its last messages arrive before the hints, which they would withdraw. */
+/* Crashes the leader and delivers its last messages, which would otherwise cancel the leader-lost hints. */
 static void crash_leader(void)
 {
     cluster_crash(cluster, leader);
@@ -97,7 +97,7 @@ START_TEST(the_next_voter_campaigns_when_the_first_is_down_too)
 }
 END_TEST
 
-/* Both first turns fail. */
+/* The followers cannot reach each other at first, so the first campaign of each fails. */
 START_TEST(a_campaign_that_came_too_early_is_repeated)
 {
     start((struct cluster_options){.nodes_count = 3, .seed = (uint64_t)_i});
@@ -200,7 +200,7 @@ START_TEST(a_message_from_the_leader_withdraws_the_hint)
 }
 END_TEST
 
-/* Node 1 follows `from` in `in_term`; whether a hint then takes effect. */
+/* Makes node 1 follow `from` in `in_term`. Returns whether a leader-lost hint then takes effect. */
 static bool takes_hint(raft_node_id from, raft_term in_term, bool is_leaseless)
 {
     say((struct raft_message){.type = RAFT_HEARTBEAT_REQUEST,
@@ -212,7 +212,7 @@ static bool takes_hint(raft_node_id from, raft_term in_term, bool is_leaseless)
     return view().is_leader_lost;
 }
 
-/* The same node may have been restarted with leases, or with an older release. */
+/* is_leaseless applies to one term: the leader may be restarted with leases, or with an older release. */
 START_TEST(a_declaration_holds_for_its_term_only)
 {
     puppet_start(3);

@@ -130,7 +130,7 @@ START_TEST(lookup_does_a_limited_amount_of_work)
     put("z", "10.0.0.2", "");
     ck_assert_str_eq(find("10.0.0.2"), "busy");
     ck_assert_uint_le(dns_addresses_count(addresses), DNS_ADDRESSES_SLICE);
-    put("a", "10.0.0.3", ""); /* behind the pass that is in progress */
+    put("a", "10.0.0.3", ""); /* the current pass is already past "a" */
     catch_up();
     ck_assert_str_eq(find("10.0.0.3"), "a/");
     ck_assert_str_eq(find("10.0.0.2"), "z/");

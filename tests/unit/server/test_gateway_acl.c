@@ -162,7 +162,7 @@ START_TEST(without_acls_only_writes_to_keys_wait_for_a_starting_node)
 }
 END_TEST
 
-/* Its log may hold a write or a restore that suggests tokens, in a cluster that has none. */
+/* A restarted member's log may hold a write or a restore that suggests tokens, in a cluster that has none. */
 START_TEST(listing_is_not_filtered_for_tokens_that_turn_out_not_to_exist)
 {
     has_caught_up = false;

@@ -39,10 +39,10 @@ static void node_print(FILE *out, const struct document_node *node)
 
 static const struct example {
     enum settings_format format;
-    uint32_t line; /* of the error or of the only warning; 0 if there is none */
+    uint32_t line; /* line of the error or of the only warning; 0 if there is none */
     const char *text;
     const char *trees;   /* with <> around scalars that are not strings; NULL for an error */
-    const char *message; /* a part of it */
+    const char *message; /* a substring of the error or warning */
 } examples[] = {
 #define ENV SETTINGS_ENV
     {ENV, 0, "# none\n", "", ""},

@@ -14,7 +14,7 @@ enum { NAMES_COUNT = sizeof(names) / sizeof(names[0]), STEPS_COUNT = 60 };
 static struct sm *sm;
 static struct acl_rights rights;
 static struct rk_buf compiled;
-static raft_index changed[NAMES_COUNT];   /* of the last write or deletion */
+static raft_index changed[NAMES_COUNT];   /* index of the last write or deletion */
 static uint32_t covered[STEPS_COUNT + 1]; /* by index: the prefix that was deleted; 0: none */
 static bool exists[NAMES_COUNT];
 
@@ -67,7 +67,7 @@ static void change(struct rk_prng *prng, raft_index index)
     }
 }
 
-/* A recursive deletion may count wherever it could have deleted a readable key. */
+/* Whether `index` is the last readable change, or a later tree delete that may cover a readable key. */
 static bool is_explained(uint32_t prefix, raft_index index)
 {
     raft_index least = 0;

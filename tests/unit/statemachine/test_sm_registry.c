@@ -254,7 +254,7 @@ static uint32_t said_of_address(const char *address, enum registry_status status
     return size;
 }
 
-/* Two machines may look like one host. */
+/* An address change of a passing instance is reported, because two machines may be sharing one host name. */
 START_TEST(instance_that_works_is_told_of_when_it_gets_another_address)
 {
     ck_assert_uint_eq(said_of_address("h1", REGISTRY_PASSING), 0);

@@ -308,7 +308,7 @@ START_TEST(replaced_checks_pay_for_new_ones)
 }
 END_TEST
 
-/* Otherwise each handover could pay for a new key. */
+/* Otherwise each lock handover would free quota for a new key. */
 START_TEST(space_of_a_lock_is_not_freed_for_data)
 {
     apply(session(SM_COMMAND_SESSION_CREATE, 1));

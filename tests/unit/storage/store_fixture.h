@@ -10,7 +10,7 @@
 extern char dir[TEST_DIR_SIZE];
 extern char db_path[2 * TEST_DIR_SIZE];
 extern char wal_path[2 * TEST_DIR_SIZE];
-extern char message[512]; /* of the latest open_as() */
+extern char message[512]; /* error message of the latest open_as() */
 extern struct made *made;
 extern struct log_store *store;   /* NULL: closed */
 extern uint64_t checkpoint_bytes; /* for the next open; 0: the default */

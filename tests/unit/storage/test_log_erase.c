@@ -21,7 +21,7 @@ static void setup(void)
     memset(trace, 'S', sizeof(trace));
 }
 
-/* Appends one row of entries. The one at `secret_at` consists of the trace. */
+/* Appends one row of entries. The entry at `secret_at` is filled with 'S', the secret that must be erased. */
 static void append_row(uint32_t size_max, uint32_t secret_at)
 {
     static uint8_t body[LARGE_SIZE];

@@ -208,7 +208,7 @@ END_TEST
 static const struct {
     const char *sql;
     raft_index bad_index;
-    raft_index last; /* as far as the node assumes that its log reached */
+    raft_index last; /* the last index that the node assumes its log had */
 } corruptions[] = {
     {SPOIL_BYTE(5, 110), 3, 15}, /* a compacted entry hides those after it */
     {SPOIL_BYTE(10, 10), 6, 15},

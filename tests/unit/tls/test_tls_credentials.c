@@ -448,7 +448,7 @@ START_TEST(file_has_at_most_1_mib_and_is_made_canonical)
 }
 END_TEST
 
-/* Without standard input, descriptor 0 goes to the trial. */
+/* With standard input closed, a socket of the trial handshake (tls/trial.h) gets descriptor 0. */
 START_TEST(descriptor_0_is_an_ordinary_descriptor)
 {
     const int input = dup(0);

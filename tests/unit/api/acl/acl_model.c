@@ -23,7 +23,7 @@ static const struct api_options options = {.key_size_max = 512,
 static char latest_request[TEXT_SIZE];
 static struct ref_need needs[NEEDS_MAX];
 static uint32_t needs_count;
-static struct ref_need alternative; /* name NULL: none */
+static struct ref_need alternative; /* set by need_or(); unset if its name is NULL */
 
 static struct items {
     uint32_t count;

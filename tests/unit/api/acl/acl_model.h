@@ -81,7 +81,7 @@ void exchange_end(struct exchange *exchange);
 
 /* Adds a permission that the next request() requires. `name` must stay valid until then. */
 void need(enum ref_resource resource, enum ref_level level, enum ref_scope scope, const char *name);
-/* Names a permission that the next request() accepts instead of those. */
+/* Sets an alternative permission that authorizes the next request() by itself. */
 void need_or(enum ref_resource resource, enum ref_level level, const char *name);
 /* Sends `line` ("METHOD /path") and returns whether it was authorized. Sometimes changes a token or a policy
  * between the request's admission and its execution. */

@@ -183,7 +183,7 @@ enum subject { OF_ALL, OF_NODE, OF_SERVICE };
 static const struct listing {
     const char *path; /* followed by the name of the subject */
     enum subject subject;
-    bool has_checks;       /* instead of instances */
+    bool has_checks;       /* lists checks instead of instances */
     const char *member;    /* NULL: the response is the array */
     const char *node_path; /* NULL: the elements do not name their node */
     const char *id_path;

@@ -14,7 +14,7 @@ static struct stream {
     bool is_open;
     bool is_of_service;
     uint32_t token;
-    uint32_t token_changes; /* when it was opened */
+    uint32_t token_changes; /* model.token_changes when the stream was opened */
     char subject[REF_NAME_SIZE];
     uint32_t key_flags[KEYS];
     bool has_instance[NODES][INSTANCES_PER_NODE];

@@ -342,7 +342,7 @@ void op_list_tokens(uint32_t token)
     compare_items(model.json, "AccessorID", NULL);
 }
 
-/* Lists a token whether or not it is valid. The state machine must remove it only if it is not. */
+/* Applies a purge that names the token. The state machine must remove the token only if it is invalid. */
 void op_purge(uint32_t token)
 {
     struct acl_item item;

@@ -35,7 +35,7 @@ struct ref_policy {
 /* The part that tokens and roles have in common. */
 struct ref_grants {
     bool has_policy[REF_POLICIES];
-    const char *service; /* of an identity for this datacenter, or NULL */
+    const char *service; /* name of a service identity for this datacenter, or NULL */
     const char *node;    /* likewise, for a node identity */
 };
 

@@ -23,7 +23,7 @@ struct secured {
     bool is_filtered;
     struct rk_buf headers;  /* a line "name: value" for each */
     struct rk_buf frame;    /* the proposed entry, if any */
-    struct rk_buf identity; /* of a read: equal for requests that may share a response */
+    struct rk_buf identity; /* equal for reads that may share a response */
 };
 
 struct uuid {

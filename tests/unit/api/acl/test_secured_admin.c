@@ -365,7 +365,7 @@ START_TEST(sizes_are_limited)
 }
 END_TEST
 
-/* The expired token shows that a policy does not take a token's place. */
+/* The expired token verifies that removing a token does not make room for a policy. */
 START_TEST(there_are_at_most_4096_policies)
 {
     secured_do("PUT acl/token", "{'ExpirationTTL':1000000}");

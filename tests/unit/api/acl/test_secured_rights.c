@@ -311,7 +311,7 @@ START_TEST(denied_node_cannot_be_created_by_registering_a_service)
 }
 END_TEST
 
-/* The right to some service suffices for other unknown IDs. */
+/* For an unknown ID that is not reserved, write permission on any service is enough. */
 START_TEST(reserved_check_ids_need_the_right_to_their_owner)
 {
     static const char *const ids[] = {"_service_maintenance:db1", "_node_maintenance",

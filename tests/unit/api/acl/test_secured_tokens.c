@@ -272,7 +272,7 @@ START_TEST(only_tokens_with_the_same_policies_share_responses)
 
     ck_assert(share_responses(ROOT_SECRET, manager.text));
     ck_assert(!share_responses(ROOT_SECRET, reader.text));
-    ck_assert(!share_responses(empty.text, NULL)); /* only one is told about filtering */
+    ck_assert(!share_responses(empty.text, NULL)); /* anonymous gets no filter header */
 }
 END_TEST
 

@@ -48,7 +48,7 @@ static bool is_listed(const char *name_and_query)
     return strcmp(get(target)->body, "[]") != 0;
 }
 
-/* As the member that runs the check does. */
+/* Applies the report that a check runner sends for a failed check. */
 static void report_critical(const char *id)
 {
     const struct registry_root root = sm_view(harness.sm).registry;

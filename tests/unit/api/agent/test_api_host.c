@@ -425,7 +425,7 @@ static void member_add(const char *name, const char *address)
     (void)snprintf(member->peer_address, sizeof(member->peer_address), "%s", address);
 }
 
-/* The CLI names the host like this. Other machines could not reach a loopback address. */
+/* The CLI sends ?node= like this. The host gets the member's address, since others cannot reach loopback. */
 START_TEST(host_that_is_named_from_a_members_machine_is_where_the_member_is)
 {
     memset(harness.peer, 0, sizeof(harness.peer));

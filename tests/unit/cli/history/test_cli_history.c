@@ -48,7 +48,7 @@ static const char *const for_old_node[][8] = {
     {"raftkv", "history", "enable"},
 };
 
-/* It ignores parameters that it does not know. `context` is its response for any key. */
+/* An old node that ignores the history parameters. `context` is its response for any key. */
 static const char *old_node_respond(void *context, const char *request)
 {
     return strstr(request, " /v1/kv/") != NULL ? context : ANSWER("404");

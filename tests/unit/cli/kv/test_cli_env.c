@@ -75,7 +75,7 @@ START_TEST(env_names_what_cannot_be_a_variable)
 }
 END_TEST
 
-/* With "a=" it has 128 KiB, one byte more than exec takes. */
+/* Including "a=", the variable has 128 KiB, one byte more than exec accepts. */
 START_TEST(env_leaves_out_a_value_that_is_too_large)
 {
     static char answer[200 * 1000];
@@ -133,7 +133,7 @@ END_TEST
     "\r\n\r\n[" keys "]"
 #define LACKS ANSWER("403") "Permission denied: token lacks permission 'key:read' on \"app/a\""
 
-/* The second is of a node that does not send X-Raftkv-Readable. */
+/* The second response is from a node that does not send X-Raftkv-Readable. */
 static const char *const filtered[] = {
     SOME(1, "01", ""),
     "HTTP/1.1 404 X\r\nX-Consul-Index: 1\r\nX-Consul-Results-Filtered-By-Acls: true\r\n\r\n"};
@@ -277,7 +277,7 @@ START_TEST(env_skips_a_change_that_is_reverted_within_the_splay)
 }
 END_TEST
 
-/* The delay is shorter than the silence in one of 10^7 runs. A slow machine cannot fail the test. */
+/* The random delay is below the 300 ms wait in only one of 10^7 runs. A slow machine cannot fail the test. */
 START_TEST(env_waits_for_the_splay_and_can_be_stopped_meanwhile)
 {
     START(ENV, "--splay=1000h", SERVER);

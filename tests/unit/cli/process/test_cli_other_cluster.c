@@ -28,7 +28,7 @@ static void server_end(void)
     ck_assert_int_eq(process_end(), 7);
 }
 
-/* The read that finds a change, the one that ends the debounce, and the one after the command has ended. */
+/* Serves the three reads of a restart: at the change, after the debounce, and after the exit. */
 static void restart_serve(const char *first, const char *answer)
 {
     node_serve(first, answer);

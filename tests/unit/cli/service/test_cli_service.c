@@ -37,7 +37,7 @@ START_TEST(service_definition_is_sent_with_its_own_token)
 }
 END_TEST
 
-/* A host's address may change, and a host may have several. */
+/* The host name identifies the catalog node, because a host's addresses may be several and may change. */
 START_TEST(service_belongs_to_this_host_by_its_name)
 {
     struct http_stub *node = node_start(OK_EMPTY);

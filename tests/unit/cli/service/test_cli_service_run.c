@@ -25,7 +25,7 @@
 #define START_WEB(...) (START(WEB, __VA_ARGS__), checks_set(OK "{}"))
 
 static char checks[256]; /* the response to LOOK */
-static char notes[32];   /* of the run under test */
+static char notes[32];   /* check notes that identify the run under test */
 
 static void checks_set(const char *response)
 {
@@ -37,7 +37,7 @@ static bool begins(const char *request, const char *start)
     return strncmp(request, start, strlen(start)) == 0;
 }
 
-/* The next request but LOOK and, with `skips_heartbeats`, PASS. */
+/* Returns the next request, after responding to any LOOK and, with `skips_heartbeats`, any PASS requests. */
 static const char *request_after(bool skips_heartbeats, const char *start)
 {
     const char *request = node_expect("");

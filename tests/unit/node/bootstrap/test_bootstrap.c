@@ -6,7 +6,7 @@
 
 #include "support/run.h"
 
-/* The original is freed when startup ends. */
+/* bootstrap_keep() must make a deep copy, because the original is freed when startup ends. */
 START_TEST(restored_state_is_copied_with_its_runs)
 {
     struct bootstrap bootstrap = {.restored = NULL};

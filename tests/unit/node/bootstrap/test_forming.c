@@ -54,7 +54,7 @@ START_TEST(majority_bootstraps_after_the_grace_period)
 }
 END_TEST
 
-/* That node may hold entries that a cluster has acknowledged. */
+/* A node with a used data directory may hold entries that a cluster has acknowledged. */
 START_TEST(one_used_directory_prevents_bootstrap)
 {
     forming.is_late = true;

@@ -111,7 +111,7 @@ START_TEST(known_member_is_recorded_again_only_for_a_new_client_address)
 }
 END_TEST
 
-/* Its data directory was lost, and an operator must replace it. */
+/* A member with another incarnation has lost its data directory, and an operator must replace it. */
 START_TEST(other_incarnation_is_never_recorded)
 {
     member("n2")->incarnation = fixture_incarnation("n2") + 1;
@@ -129,7 +129,7 @@ START_TEST(leader_records_its_changed_addresses)
 }
 END_TEST
 
-/* The entry that recorded it may have been lost, and peers that knew it elected it anyway. */
+/* Peers that know a node can elect it even if the entry that recorded its incarnation was lost. */
 START_TEST(leader_records_its_missing_incarnation)
 {
     member("n1")->incarnation = 0;

@@ -238,7 +238,7 @@ START_TEST(partition_that_spares_the_two_newest_of_six_halts_removals)
 }
 END_TEST
 
-/* The digits are instances in the order of their registration. Those with 0 then fall silent. */
+/* Each digit is an instance, in order of registration. Those marked 0 then stop responding. */
 static const struct {
     const char *order;
     bool is_prompt; /* the order shows that it was a deployment */
@@ -426,7 +426,7 @@ static void pass_terms(uint32_t count, uint32_t term_ms)
     }
 }
 
-/* The next leader may miss a ninth of each term. */
+/* Allows 14 terms of 5 s, because each new leader may fail to count a ninth of the previous term. */
 static void a_is_removed_after_a_minute_of_terms(void)
 {
     pass_terms(12, 5000);

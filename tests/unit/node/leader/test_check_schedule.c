@@ -221,7 +221,7 @@ START_TEST(removal_of_the_last_awaited_check_stops_the_clock_entries)
 }
 END_TEST
 
-/* A check that has been silent for 20 ms of logged time. */
+/* Registers a TTL check, begins a term, and lets 20 ms pass without an update. */
 static void enroll_silent(void)
 {
     enroll("a", TTL("1s"));

@@ -59,7 +59,7 @@ START_TEST(pitfall_131_one_expiry_is_in_flight_at_a_time)
 }
 END_TEST
 
-/* That entry may have been lost with its term. */
+/* An expiry entry that was proposed in an earlier term may have been lost. */
 START_TEST(entry_of_an_earlier_term_does_not_delay_an_expiry)
 {
     fixture.node->expiry.proposed = (struct raft_entry_id){.term = 0, .index = 1000};

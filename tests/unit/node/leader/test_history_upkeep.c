@@ -199,7 +199,7 @@ START_TEST(upgrade_thaws_a_history_that_is_frozen_in_the_future)
     (void)settle();
     report_levels(SM_TIMELINE_LEVEL);
     fixture_peer("n2")->feature_level = SM_TIMELINE_LEVEL;
-    ck_assert_uint_eq(settle(), 0); /* a sound history can still be downgraded */
+    ck_assert_uint_eq(settle(), 0); /* no raise without a clock fault */
 
     fixture_peer("n3")->feature_level = SM_EVICTION_LEVEL;
     fixture.wall_ms = 86400000;

@@ -148,7 +148,7 @@ START_TEST(request_without_effect_is_retried_after_a_pause)
 }
 END_TEST
 
-/* At the end of the queue it would wait as long as the requests that came after it. */
+/* If a retried request went to the end of the queue, it would time out only with the later requests. */
 START_TEST(retried_request_keeps_its_own_deadline)
 {
     client_begin(0, ADMIN_REMOVE, "n3");

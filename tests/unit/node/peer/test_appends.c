@@ -245,7 +245,7 @@ START_TEST(entries_read_in_an_earlier_term_are_read_again)
 }
 END_TEST
 
-/* The disk is left to writes, unless commits depend on this peer. */
+/* Catch-up reads pause to leave disk time for writes, unless commits depend on this peer. */
 START_TEST(next_read_waits_while_others_commit)
 {
     add_and_pump(3, 4);

@@ -54,7 +54,7 @@ START_TEST(every_name_and_address_counts)
 }
 END_TEST
 
-/* Bootstrapping nodes would otherwise count it as one of them. */
+/* With a fingerprint, bootstrapping nodes would mistake the joining node for an initial member. */
 START_TEST(node_that_joins_has_no_fingerprint)
 {
     options.join[0] = 'a';

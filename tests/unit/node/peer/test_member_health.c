@@ -229,7 +229,7 @@ START_TEST(only_voters_that_can_vote_are_counted)
 }
 END_TEST
 
-/* The facts are in the order of the current configuration. */
+/* facts.members is indexed by position in the current configuration, not the next one. */
 START_TEST(voters_of_the_next_configuration_are_found_by_id)
 {
     const struct member_facts facts = {

@@ -57,7 +57,7 @@ START_TEST(slow_peer_gets_only_the_newest_waiting_heartbeat)
 }
 END_TEST
 
-/* The response to an append also resumes the peer. */
+/* An append response also calls messages_resume(), which must not send a third heartbeat. */
 START_TEST(heartbeat_waits_while_two_are_in_flight)
 {
     send_rounds(3);

@@ -47,7 +47,7 @@ START_TEST(recorded_incarnation_is_accepted)
 }
 END_TEST
 
-/* It has forgotten its votes and acknowledgments. */
+/* A node with a new incarnation has lost its votes and acknowledged entries. */
 START_TEST(new_incarnation_is_always_rejected)
 {
     envelope.from_incarnation++;

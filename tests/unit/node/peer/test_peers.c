@@ -141,7 +141,7 @@ START_TEST(leader_address_comes_from_the_configuration_or_the_informant)
     set_three_members();
     peers.claimed_leader = 13;
     peers_copy_leader_address(&peers, &context, address);
-    ck_assert_str_eq(address, ""); /* only non-members name their informant */
+    ck_assert_str_eq(address, ""); /* only non-members use claimed_leader */
     context.standing = STANDING_REMOVED;
     peers_copy_leader_address(&peers, &context, address);
     ck_assert_str_eq(address, "10.0.1.13:8301");

@@ -260,7 +260,7 @@ START_TEST(io_error_at_the_start_is_not_taken_for_divergence)
 }
 END_TEST
 
-/* Otherwise it would restart as if its state were intact. */
+/* Otherwise the diverged node would restart as if its state were intact. */
 START_TEST(failure_to_record_divergence_is_a_storage_failure)
 {
     ck_assert_int_eq(rmdir(directory), 0);

@@ -189,7 +189,7 @@ static uint32_t above(enum raft_entry_type type, const struct sm_command *comman
     return level;
 }
 
-/* A raise needs the level that it sets, even if its own encoding is readable. */
+/* A command that raises the feature level requires the new level, even if this node can decode it. */
 START_TEST(unreadable_entry_reports_the_level_that_it_needs)
 {
     const struct sm_command raise = {.type = SM_COMMAND_FEATURE_LEVEL, .feature_level.level = 99};

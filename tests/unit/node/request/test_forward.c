@@ -9,7 +9,7 @@
 static struct sent {
     enum rk_status link_status; /* what the link returns for a batch */
     uint32_t count;
-    uint32_t writes_count; /* of the latest batch, like the next */
+    uint32_t writes_count; /* this and timeout_ms describe the latest batch */
     uint32_t timeout_ms;
 } sent;
 

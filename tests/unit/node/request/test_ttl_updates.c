@@ -160,7 +160,7 @@ START_TEST(update_that_is_not_admitted_fails)
 }
 END_TEST
 
-/* A strictly guarded update has to wait for the entry that raises the feature level. */
+/* An update with strict ACL checks has to wait for the entry that raises the feature level. */
 START_TEST(update_that_is_not_admitted_yet_is_retried)
 {
     struct rk_buf frame = guarded(warning(), true);

@@ -73,7 +73,7 @@ START_TEST(large_writes_per_iteration_are_limited)
 }
 END_TEST
 
-/* A guarded write has to wait for the entry that raises the feature level. */
+/* An ACL-checked write has to wait for the entry that raises the feature level. */
 START_TEST(write_that_is_not_admitted_yet_is_retried_after_a_delay)
 {
     lead();

@@ -123,7 +123,7 @@ START_TEST(compaction_resumes_when_a_lagging_peer_has_caught_up)
 }
 END_TEST
 
-/* Such a snapshot was received from a leader, too late to be installed. */
+/* A snapshot can be ahead of the applied index if it came from a leader too late to be installed. */
 START_TEST(core_learns_of_a_snapshot_once_its_entries_are_applied)
 {
     hold_snapshot(LAST + 1);

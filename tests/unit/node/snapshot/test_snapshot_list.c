@@ -84,7 +84,7 @@ START_TEST(previous_snapshot_is_retained_while_the_log_reaches_it)
 }
 END_TEST
 
-/* Otherwise they could fill all slots, and the log would grow without bound. */
+/* Otherwise old snapshots could fill all slots, and the log would grow without bound. */
 START_TEST(older_snapshots_within_the_trailing_entries_are_removed)
 {
     for (uint32_t i = 1; i <= LOG_SNAPSHOTS_MAX; i++) {
@@ -106,7 +106,7 @@ START_TEST(snapshot_that_is_being_sent_is_retained)
 }
 END_TEST
 
-/* They belong to a log that has diverged from the leader's. */
+/* The later snapshots belong to a log that has diverged from the leader's. */
 START_TEST(snapshots_after_the_added_one_are_removed)
 {
     hold_snapshot(10);

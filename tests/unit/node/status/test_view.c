@@ -182,7 +182,7 @@ START_TEST(node_is_not_ready_before_it_is_in_the_catalog)
 }
 END_TEST
 
-/* The leader adds no node while a member is too old to read that entry. */
+/* The leader cannot add this node to the catalog while any member is too old to read that log entry. */
 START_TEST(wait_for_the_catalog_times_out)
 {
     status->numbers.is_listed = false;

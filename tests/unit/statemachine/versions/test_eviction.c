@@ -59,7 +59,7 @@ static struct sm_versions_usage usage(void)
     return sm_versions_usage(&root);
 }
 
-/* Unlike a single key, a prefix cannot be read inside a gap. */
+/* Whether the prefix can be read at `index`. Unlike a single key, it cannot within an evicted range. */
 static bool is_readable(struct rk_bytes prefix, raft_index index)
 {
     const struct sm_root root = view_of(&replica);
@@ -170,7 +170,7 @@ START_TEST(busy_keys_do_not_evict_a_larger_quiet_folder)
 }
 END_TEST
 
-/* Busy keys give way only down to a share, and quiet keys make room for newer quiet keys. */
+/* Frequently written keys keep a minimum share of the history; rarely written keys evict each other. */
 START_TEST(quiet_keys_do_not_take_the_whole_history)
 {
     start(SM_EVICTION_LEVEL, 256 * KIB);

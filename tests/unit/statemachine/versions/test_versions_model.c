@@ -11,7 +11,7 @@ enum { KEYS = 48, STEPS = 1500, INDEXES = 2 * STEPS, SEEDS = 12, LOG_MAX = 1024 
 struct state {
     bool exists;
     bool is_plain; /* neither a lock key nor a TTL key */
-    uint64_t hash; /* of all that a reader sees */
+    uint64_t hash; /* hash of everything that a reader sees */
     uint64_t value_hash;
 };
 
@@ -400,7 +400,7 @@ START_TEST(reads_at_an_index_match_the_model)
     ck_assert_uint_gt(available_count, STEPS / 2);
     ck_assert_uint_gt(gone_count, STEPS / 10);
 
-    /* No shared author or floor outlives its records. */
+    /* Forgetting all records must also remove their shared authors and eviction markers. */
     (void)apply(&(struct sm_command){.type = SM_COMMAND_KV_FORGET, .forget.is_prefix = true});
     const struct sm_root root = view_of(&replica);
     ck_assert_uint_eq(omap_prefix_total(root.versions.notes, bytes_of("a")).count, 0);

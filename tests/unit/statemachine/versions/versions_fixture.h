@@ -14,7 +14,7 @@ struct replica {
     raft_index index;
     uint64_t time_ms;        /* cluster time; Unix time is EPOCH_MS later */
     int64_t clock_offset_ms; /* by how much the leader's wall clock is ahead of that */
-    raft_term elections;     /* after the first one */
+    raft_term elections;     /* number of elections after the first */
 };
 
 static inline uint64_t replica_wall_ms(const struct replica *replica)
