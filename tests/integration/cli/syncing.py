@@ -319,9 +319,11 @@ def profile_keys_belong_to_their_file() -> None:
 
 def file_named_after_its_profile_keeps_its_folder() -> None:
     write({name + ".yml": PROFILE + "x: 1" for name in ("prod", "a-prod", "a_prod", "a,prod", "preprod")})
-    write({"b-prod.yml": PROFILE.replace("prod", "qa, prod") + "x: 1", "c-prod.yml": "x: 1" + PROFILE + "x: 1"})
+    write({"b-prod.yml": PROFILE.replace("prod", "qa, prod") + "x: 1",
+           "c-prod.yml": "x: 1" + PROFILE + "x: 1"})
     sync("--expand", "--yes", says="conf/preprod.yml:3: warning: the profile applies to the whole file")
-    folders = ("prod", "a-prod", "a_prod", "a,prod", "preprod,prod", "b-prod", "b-prod,qa", "c-prod", "c-prod,prod")
+    folders = ("prod", "a-prod", "a_prod", "a,prod", "preprod,prod", "b-prod", "b-prod,qa",
+               "c-prod", "c-prod,prod")
     assert live() == {f"app/{folder}/x": "1" for folder in folders}
 
 
@@ -604,7 +606,8 @@ CASES = (only_differences_are_written_in_one_transaction, patch_accepts_the_diff
          export_follows_no_link, expanded_files_keep_their_scalars, prefix_is_recovered_from_a_backup,
          grep_prints_matching_lines, delete_asks_only_at_a_terminal, delete_warns_about_neighbors,
          gitmodules_is_read_as_git_reads_it, each_spelling_of_a_pattern_protects_the_key,
-         profile_keys_belong_to_their_file, file_named_after_its_profile_keeps_its_folder, doubtful_files_are_named,
+         profile_keys_belong_to_their_file, file_named_after_its_profile_keeps_its_folder,
+         doubtful_files_are_named,
          rollback_is_found_behind_another_transaction, return_to_the_restored_state_is_not_kept,
          schema_violation_names_the_file)
 
