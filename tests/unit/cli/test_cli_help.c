@@ -111,6 +111,28 @@ START_TEST(every_flag_is_accepted_and_explained)
 }
 END_TEST
 
+/* A misspelled name in USES() would silently leave that command with the flag's general help. */
+START_TEST(specific_help_names_commands_that_accept_the_flag)
+{
+    for (enum args_flag id = ARGS_FIRST; id < ARGS_FIRST_GLOBAL; id++) {
+        const struct flag_use *use = flag_table[id].uses;
+        for (; use != NULL && use->commands != NULL; use++) {
+            uint32_t names = 1;
+            uint32_t users = 0;
+            for (const char *at = use->commands; *at != '\0'; at++) {
+                names += *at == ',';
+            }
+            for (uint32_t i = 0; i < commands_count; i++) {
+                users += command_accepts(&commands[i], id) &&
+                         command_flag(&commands[i], id).help == use->help;
+            }
+            ck_assert_msg(users >= names, "not all of \"%s\" accept --%s", use->commands,
+                          flag_table[id].name);
+        }
+    }
+}
+END_TEST
+
 START_TEST(every_flag_in_a_synopsis_is_accepted)
 {
     for (uint32_t i = 0; i < commands_count; i++) {
@@ -208,6 +230,7 @@ void help_tests_add(TCase *tcase)
     tcase_add_loop_test(tcase, shared_flag_has_the_help_of_the_command, 0,
                         sizeof(own_help) / sizeof(own_help[0]));
     tcase_add_test(tcase, every_flag_is_accepted_and_explained);
+    tcase_add_test(tcase, specific_help_names_commands_that_accept_the_flag);
     tcase_add_test(tcase, every_flag_in_a_synopsis_is_accepted);
     tcase_add_test(tcase, overview_names_every_group_on_one_screen);
     tcase_add_loop_test(tcase, unknown_command_gets_a_suggestion_whatever_its_flags, 0,
