@@ -30,9 +30,9 @@ void stream_rights_record(struct stream_rights *rights, const char *event, const
 /* Whether a stream whose response has this header may be read. If not, call stream_rights_verify(). */
 bool stream_rights_accept(struct stream_rights *rights, const struct client_readable *now);
 
-/* Checks the rights in a response that was not accepted; `name` is the prefix or service. True: nothing was lost,
- * and the next such response is accepted. False: *response is a denial that names the missing right, or the
- * failure of a request. */
+/* Call this if stream_rights_accept() returned false. `name` is the watched prefix or service. Returns true if the
+ * token can still read what it could before; the stream may then be reopened. Otherwise *response holds either a
+ * denial that names the missing permission, or the error of a failed request. */
 bool stream_rights_verify(struct stream_rights *rights, const struct cli *cli, const char *name,
                           struct client_response *response);
 
