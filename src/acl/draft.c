@@ -60,7 +60,8 @@ bool acl_draft_resource(struct acl_draft *draft, struct rk_bytes word)
         return true;
     }
     for (enum acl_resource it = ACL_KEY; it < ACL_RESOURCES_COUNT; it++) {
-        const bool is_prefix = it < ACL_ACL && spells(plain, acl_resource_text(it), "_prefix");
+        const bool is_prefix =
+            acl_resource_is_named(it) && spells(plain, acl_resource_text(it), "_prefix");
         if (is_prefix || spells(plain, acl_resource_text(it), "")) {
             draft->open = (struct acl_rule){.resource = it, .is_prefix = is_prefix};
             return true;
@@ -72,9 +73,10 @@ bool acl_draft_resource(struct acl_draft *draft, struct rk_bytes word)
                               "namespace and partition blocks are not supported: remove the "
                               "block, or move its rules to the top level");
     }
-    return acl_draft_fail(draft, word,
-                          "expected key, session, service, node, agent, event or query, with or "
-                          "without _prefix; or acl, operator or keyring");
+    return acl_draft_fail(
+        draft, word,
+        "expected key, session, service, node, agent, event, query or app, with or "
+        "without _prefix; or acl, operator or keyring");
 }
 
 bool acl_draft_name(struct acl_draft *draft, struct rk_bytes word)

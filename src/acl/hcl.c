@@ -133,7 +133,7 @@ static bool rule_parse(struct scanner *scanner)
     if (!word_take(scanner, &word) || !acl_draft_resource(draft, word)) {
         return false;
     }
-    if (draft->open.resource >= ACL_ACL) {
+    if (!acl_resource_is_named(draft->open.resource)) {
         return expect(scanner, "=", "expected =: this rule takes no name") &&
                word_take(scanner, &word) && acl_draft_level(draft, word) &&
                acl_draft_add(draft, word);

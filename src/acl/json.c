@@ -58,7 +58,7 @@ static bool rule_parse(struct acl_draft *draft, struct rk_bytes name,
     if (!acl_draft_resource(draft, name)) {
         return false;
     }
-    if (draft->open.resource >= ACL_ACL) {
+    if (!acl_resource_is_named(draft->open.resource)) {
         return acl_draft_level(draft, value->text) && acl_draft_add(draft, name);
     }
     return block_parse(draft, value, named_parse);

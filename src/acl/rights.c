@@ -42,6 +42,7 @@ static void add_token_or_role(const struct omap_node *rows, struct acl_rights *r
     add_source(rights, sources, item);
     while (acl_link_next(rows, ACL_POLICIES, &links, &policy)) {
         add_source(rights, sources, &policy);
+        rights->is_management |= rk_uuid_equal(&policy.id, &acl_management_id);
     }
 }
 
@@ -63,6 +64,7 @@ void acl_rights_of_token(const struct omap_node *rows, const struct acl_item *to
     ret->version = sources.newest * SOURCES_MAX + sources.count - 1;
     if (ret->has_too_many) {
         ret->count = 0;
+        ret->is_management = false;
     }
 }
 
@@ -89,6 +91,9 @@ static inline struct acl_rule best_of(const struct acl_rights *rights, struct ac
     struct acl_rule best = {.resource = wanted.resource};
     struct acl_rule rule;
 
+    if (wanted.resource == ACL_APP && wanted.is_prefix && rights->is_management) {
+        best.level = ACL_WRITE;
+    }
     for (uint32_t i = 0; i < rights->count; i++) {
         if (match(rights->rules[i], wanted, &rule) && acl_rule_overrides(&rule, &best)) {
             best = rule;
@@ -245,7 +250,7 @@ bool acl_refuse(const struct acl_rights *rights, enum acl_resource resource, str
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
         rk_buf_append_text(why, parts[i]);
     }
-    if (resource < ACL_ACL) {
+    if (acl_resource_is_named(resource)) {
         rk_buf_append_text(why, " on \"");
         rk_buf_append(why, name.data, name.size);
         rk_buf_append_text(why, "\"");

@@ -23,6 +23,9 @@ struct acl_rights {
     /* Enables the checks added in feature level 5. Older log entries are replayed without them. */
     bool is_strict;
     bool has_too_many; /* too many rule sets: denies all, since an omitted set might deny */
+    /* The token has global-management, which implies `app_prefix "" { policy = "write" }`. The stored policy lacks that
+     * rule, because members below feature level 9 must be able to read it. */
+    bool is_management;
     uint32_t count;
     uint64_t version;     /* differs once the token or one of its roles or policies has changed */
     uint64_t rules_index; /* highest modify index of the objects that `rules` points into */

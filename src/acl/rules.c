@@ -13,8 +13,8 @@ enum { HEAD_SIZE = 3 };
 const char *acl_resource_text(enum acl_resource resource)
 {
     static const char *const texts[ACL_RESOURCES_COUNT] = {
-        "key",   "session", "service",  "node",    "agent", "event",
-        "query", "acl",     "operator", "keyring", "mesh",  "peering"};
+        "key", "session",  "service", "node", "agent",   "event", "query",
+        "acl", "operator", "keyring", "mesh", "peering", "app"};
 
     return texts[resource];
 }
@@ -220,6 +220,16 @@ bool acl_rules_find_asterisk(struct rk_bytes rules, struct acl_rule *ret)
     for (uint32_t i = 0; i < acl_rules_count(rules); i++) {
         *ret = rule_at(rules, i);
         if (memchr(ret->name.data, '*', ret->name.size) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool acl_rules_cover_apps(struct rk_bytes rules)
+{
+    for (uint32_t i = 0; i < acl_rules_count(rules); i++) {
+        if (rule_at(rules, i).resource == ACL_APP) {
             return true;
         }
     }

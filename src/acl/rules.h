@@ -20,13 +20,19 @@ enum acl_resource {
     ACL_AGENT,
     ACL_EVENT,
     ACL_QUERY,
-    ACL_ACL, /* this and the following resources have no name */
+    ACL_ACL, /* from here to ACL_PEERING, the resources have no name */
     ACL_OPERATOR,
     ACL_KEYRING,
     ACL_MESH,
     ACL_PEERING,
+    ACL_APP, /* needs feature level 9 */
     ACL_RESOURCES_COUNT
 };
+static inline bool acl_resource_is_named(enum acl_resource resource)
+{
+    return resource < ACL_ACL || resource == ACL_APP;
+}
+
 /* These values are stored on disk. If two rules have the same name, the greater level wins. */
 enum acl_level { ACL_NO_RULE, ACL_READ, ACL_LIST, ACL_WRITE, ACL_DENY };
 
@@ -73,6 +79,8 @@ bool acl_rules_match(struct rk_bytes rules, struct acl_rule wanted, struct acl_r
 bool acl_rules_match_any_case(struct rk_bytes rules, struct acl_rule wanted, struct acl_rule *ret);
 /* Finds the first rule with a '*' in its name. That byte matches only itself, which the author seldom intends. */
 bool acl_rules_find_asterisk(struct rk_bytes rules, struct acl_rule *ret);
+/* Whether there is an `app` or `app_prefix` rule. */
+bool acl_rules_cover_apps(struct rk_bytes rules);
 /* Appends the compiled form of rules, which must be sorted and distinct. */
 void acl_rules_write(const struct acl_rule *sorted, uint32_t count, struct rk_buf *compiled);
 

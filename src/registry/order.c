@@ -134,6 +134,9 @@ void registry_instance_left(struct registry *registry, raft_index index,
         instance_order_put(registry, index, &next);
     }
     registry_service_changed(registry, index, service);
+    if (registry->on_instance_left != NULL) {
+        registry->on_instance_left(registry->owner, instance);
+    }
 }
 
 static uint64_t count_of(const struct omap *map, const struct registry_key *prefix)

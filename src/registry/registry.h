@@ -34,6 +34,8 @@ struct registry {
     /* Called when a check is stored as critical or is removed. It must not modify the registry. May be
      * NULL. */
     void (*on_check_lost)(void *owner, const struct registry_item *check);
+    /* The same when an instance is removed or moves to another service. */
+    void (*on_instance_left)(void *owner, const struct registry_item *instance);
     void *owner;
 };
 

@@ -91,6 +91,9 @@
     X(SM_COMMAND_RESTORE_BEGIN_N_KEEP, 88, sm_kind_restore_begin_n_keep)     \
     X(SM_COMMAND_SCHEMA, 90, sm_kind_schema)                                 \
     X(SM_COMMAND_SCHEMA_EXTENDED, 92, sm_kind_schema_extended)               \
+    X(SM_COMMAND_APP_SET, 110, sm_kind_app_set)                              \
+    X(SM_COMMAND_APP_REPORT, 111, sm_kind_app_report)                        \
+    X(SM_COMMAND_APP_MERGED, 112, sm_kind_app_merged)                        \
     X(SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS, 45, sm_kind_restore_begin_keep_tokens)
 
 #define SM_COMMAND_ENUM(type, value, kind) type = (value),
@@ -259,7 +262,7 @@ struct sm_command_node {
 
 /* One step of a restore: begin, record or end. A new record type needs a begin command with a new feature
  * level, because every member must be able to read the log. */
-enum { SM_RESTORE_TYPE_MAX = 17 };
+enum { SM_RESTORE_TYPE_MAX = 18 };
 #define SM_RESTORE_RECORDS_MAX (UINT64_C(1) << 40)
 struct sm_command_restore {
     uint64_t id;          /* random; the same in all steps of one restore */
@@ -382,7 +385,7 @@ struct sm_command_annotated {
     raft_index validated_index; /* index at which the values passed the schemas, or 0 */
     struct rk_bytes command;    /* encoded; or empty, if the caller appends it */
 };
-/* Whether this type of command can change keys, and so may be the innermost command of the wrapper. */
+/* Whether this type of command can change keys or an app's definition, and so may be the innermost command of the wrapper. */
 bool sm_command_may_be_annotated(enum sm_command_type type);
 /* Returns the command inside a valid SM_COMMAND_ANNOTATED, and any other bytes unchanged. */
 struct rk_bytes sm_command_unannotated(struct rk_bytes command);
@@ -440,11 +443,17 @@ struct sm_command_versions_trim {
     uint64_t size_cap; /* the room that max-state-size leaves, at most SM_VERSIONS_SIZE_MAX */
 };
 
-/* Discards the history of a key or prefix. The live keys stay. Rejection: SM_HISTORY_DISABLED. */
+/* Discards the history of a key or prefix. The live keys stay. It also erases versions of apps (apps/apps.h).
+ * Rejection: SM_HISTORY_DISABLED, unless sm_forget_is_possible(). */
 struct sm_command_forget {
     struct rk_bytes key; /* sm_versions_key_is_legal(); only a prefix may be empty */
     bool is_prefix;
 };
+
+static inline bool sm_forget_is_possible(const struct sm_root *root)
+{
+    return root->versions.state.is_enabled || root->apps.rows != NULL;
+}
 
 /* Executes the plan of versions/revert.h atomically. Rejections: SM_HISTORY_DISABLED, SM_HISTORY_GONE (any other
  * failure of sm_versions_check()), SM_STALE_INDEX (the guard), SM_RESULT_TOO_LARGE (the plan exceeds a limit of
@@ -480,6 +489,7 @@ static inline struct rk_bytes sm_command_unguarded(struct rk_bytes command)
  *   ACL_LOGIN       creates a token of an auth method, and needs no ACL token
  *   ACL_REMOVE      deletes any object. An auth method takes its binding rules with it and invalidates its tokens.
  *                   A token may remove itself without acl:write.
+ * Any of them needs feature level 9 to store a policy with `app` rules.
  * ACL_PUT_TEMPLATED is ACL_PUT for a token or role with a templated policy of feature level 9.
  * Rejections: SM_KEY_MISSING (the object to update or its auth method does not exist), SM_KEY_EXISTS (the ID, name
  * or secret is in use), SM_TOO_MANY_SERVICES (the table is full). A bootstrap is rejected with SM_STALE_INDEX, and
@@ -497,6 +507,41 @@ enum { SM_ACL_PURGE_MAX = 256 };
 struct sm_command_acl_purge {
     uint64_t wall_ms;
     struct rk_bytes accessors; /* at most SM_ACL_PURGE_MAX */
+};
+
+/* -- apps (apps/apps.h) -- */
+
+/* Defines an app, or deletes it with its versions and reports. An identical definition changes nothing, and another
+ * service name removes the reports. The result's modify_index is that of the definition. Rejections: SM_STALE_INDEX,
+ * SM_KEY_MISSING (nothing to delete), SM_TOO_MANY_SERVICES (too many apps or distinct layers). */
+struct sm_command_app_set {
+    struct rk_bytes name;
+    struct rk_bytes record; /* from sm_app_definition_encode(); empty for a deletion */
+    bool has_cas;
+    raft_index cas; /* 0: the app must not exist */
+};
+
+/* Why an instance rejected a version. The values are stored on disk. */
+enum sm_app_reason {
+    SM_APP_REASON_NONE,
+    SM_APP_REASON_INVALID, /* the instance's own validation failed */
+    SM_APP_REASON_EXITED,
+    SM_APP_REASON_UNHEALTHY,
+    SM_APP_REASON_ERROR, /* anything else */
+};
+
+/* An instance has at most one report, which is removed with the instance. An identical report changes nothing.
+ * Rejection: SM_KEY_MISSING (no such app, or no such instance of the app's service). */
+struct sm_app_report {
+    struct rk_bytes app;
+    struct rk_bytes node;
+    struct rk_bytes service_id;
+    struct rk_uuid
+        applied; /* all zeros: none. An unknown ID may come from a cache or precede a restore */
+    struct rk_uuid rejected;
+    enum sm_app_reason reason;
+    struct rk_bytes detail;  /* about `rejected`; at most SM_APP_DETAIL_SIZE_MAX bytes */
+    raft_index modify_index; /* not part of the command */
 };
 
 /* Whether the encoded command creates ACL tokens, by bootstrap or restore, or is sent in the name of one. */
@@ -525,6 +570,9 @@ struct sm_command {
         struct sm_command_versions_trim versions_trim;
         struct sm_command_forget forget;
         struct sm_command_revert revert;
+        struct sm_command_app_set app_set;
+        struct sm_app_report app_report;
+        struct rk_bytes app_merged; /* one or more items from sm_app_merged_append() */
         struct sm_command_acl acl;
         struct sm_command_acl_purge acl_purge;
         /* Rejections: SM_NODE_UNKNOWN, SM_TOO_MANY_SERVICES, or SM_SERVICE_UNKNOWN with the body "service

@@ -1,5 +1,6 @@
 #include "statemachine/feature.h"
 
+#include "statemachine/apps/apps.h"
 #include "statemachine/command_kind.h"
 
 enum { CONFIG_VERSION_MAX = 2 };
@@ -33,6 +34,25 @@ static uint32_t level_of_restore(struct rk_bytes command, uint32_t level)
     return begin.restore.level > level ? begin.restore.level : level;
 }
 
+static bool stores_acl_object(uint8_t type)
+{
+    return type == SM_COMMAND_ACL_SET || type == SM_COMMAND_ACL_PUT_BASIC ||
+           type == SM_COMMAND_ACL_PUT;
+}
+
+/* Older members cannot decode a policy with `app` rules. */
+static uint32_t level_of_acl_object(struct rk_bytes command, uint32_t level)
+{
+    struct acl_item policy = {.table = ACL_POLICIES};
+    struct sm_command put;
+
+    return sm_command_decode(command, &put) == RK_OK && put.acl.table == ACL_POLICIES &&
+                   acl_record_read(put.acl.record, &policy) &&
+                   acl_rules_cover_apps(policy.fields[ACL_POLICY_RULES])
+               ? SM_APPS_LEVEL
+               : level;
+}
+
 static inline uint32_t level_of_unguarded(struct rk_bytes command)
 {
     if (command.size < 2) {
@@ -41,6 +61,9 @@ static inline uint32_t level_of_unguarded(struct rk_bytes command)
     const uint32_t level = level_of(command.data[0], command.data[1]);
     if (level != 0 && sm_restore_carries_level((enum sm_command_type)command.data[0])) {
         return level_of_restore(command, level);
+    }
+    if (level != 0 && stores_acl_object(command.data[0])) {
+        return level_of_acl_object(command, level);
     }
     return level != 0 && command.data[0] == SM_COMMAND_ONCE ? level_of_once(command, level) : level;
 }

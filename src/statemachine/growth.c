@@ -33,6 +33,8 @@ static const struct omap_node *table_of(const struct sm_root *root, enum sm_imag
         return root->sessions;
     case SM_IMAGE_SCHEMAS:
         return root->schemas;
+    case SM_IMAGE_APPS:
+        return root->apps.rows;
     default:
         RK_ASSERT(table == SM_IMAGE_REGISTRY);
         return root->registry.rows;

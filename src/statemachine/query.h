@@ -51,6 +51,12 @@ struct sm_versions_root {
     struct sm_versions_state state;
 };
 
+struct sm_apps_root {
+    const struct omap_node
+        *rows; /* apps/rows.h describes both maps; NULL until the first app is defined */
+    const struct omap_node *orders;
+};
+
 /* One immutable version of everything the state machine holds. */
 struct sm_root {
     const struct omap_node *kv;
@@ -77,6 +83,7 @@ struct sm_root {
     uint64_t lineage;           /* changes when the in-memory state machine is replaced */
     struct sm_history_view history;
     struct sm_versions_root versions;
+    struct sm_apps_root apps;
 };
 
 struct sm_kv_entry {
@@ -137,12 +144,14 @@ enum sm_topic_kind {
     SM_TOPIC_COORDINATES,
     SM_TOPIC_QUERIES,
     SM_TOPIC_ACL, /* any ACL object */
+    SM_TOPIC_APP, /* one app's existence, definition, merge status and versions, but not its reports */
+    SM_TOPIC_APPS, /* all apps with their inputs and reports, and all instances and checks */
     SM_TOPIC_KINDS_COUNT
 };
 struct acl_rights;
 struct sm_topic {
     enum sm_topic_kind kind;
-    struct rk_bytes key; /* borrowed: a key, prefix or service name; empty for a table */
+    struct rk_bytes key; /* borrowed: a key, prefix, service or app; empty for a table */
     const struct acl_rights
         *reader; /* borrowed; if set, a prefix or lookup covers only readable items */
 };

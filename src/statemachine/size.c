@@ -3,7 +3,7 @@
 #include "statemachine/tables.h"
 
 enum {
-    /* Every table except the key/value table has secondary indexes of about its own size. */
+    /* Every table except those of keys, schemas and apps has secondary indexes of about its own size. */
     INDEXED = 2,
     /* A registered instance is in several indexes. */
     REGISTERED = 3,
@@ -14,6 +14,7 @@ uint64_t sm_size_weight(uint32_t type)
     switch (type) {
     case SM_IMAGE_KV:
     case SM_IMAGE_SCHEMAS:
+    case SM_IMAGE_APPS:
         return 1;
     case SM_IMAGE_LOCKS:
     case SM_IMAGE_DELAYS:

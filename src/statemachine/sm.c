@@ -39,8 +39,17 @@ struct omap *sm_map(struct sm *sm, uint32_t i)
         &sm->schemas,
         &sm->versions.records,
         &sm->versions.notes,
+        &sm->apps.rows,
+        &sm->apps.orders,
     };
     return maps[i];
+}
+
+static void instance_left(void *owner, const struct registry_item *instance)
+{
+    struct sm *sm = owner;
+
+    sm_apps_remove_report(&sm->apps, instance->node, instance->id);
 }
 
 struct sm *sm_new(void)
@@ -56,7 +65,9 @@ struct sm *sm_new(void)
     sm_tombstones_init(&sm->tombstones, &sm->heap);
     sm_history_init(&sm->history, &sm->heap);
     sm_versions_init(&sm->versions);
+    sm_apps_init(&sm->apps);
     sm->registry.on_check_lost = sm_ties_lose;
+    sm->registry.on_instance_left = instance_left;
     sm->registry.owner = sm;
     sm->answer_cost_max = SM_TXN_COST_MAX;
     sm->feature_level = RK_FEATURE_LEVEL_FIRST;
@@ -83,6 +94,7 @@ void sm_free(struct sm *sm)
     sm_tombstones_clear(&sm->tombstones);
     sm_history_done(&sm->history);
     sm_versions_done(&sm->versions);
+    sm_apps_done(&sm->apps);
     omap_heap_done(&sm->heap);
     rk_heap_free(sm->known_rights);
     rk_heap_free(sm);
@@ -129,6 +141,7 @@ static enum rk_status entry_begin(struct sm *sm, const struct sm_place *place,
     ret->index = place->index;
     sm_restore_pass(sm, place, &decoded);
     sm_versions_begin_entry(&sm->versions, place, sm->feature_level);
+    rk_buf_reset(&sm->apps.cause);
     sm_apply_command(sm, place, &decoded, ret);
     return RK_OK;
 }
@@ -239,6 +252,7 @@ struct sm_root sm_view(const struct sm *sm)
         .lineage = sm->lineage,
         .history = sm_history_view(&sm->history),
         .versions = {sm->versions.records.root, sm->versions.notes.root, sm->versions.state},
+        .apps = sm_apps_view(&sm->apps),
     };
 }
 

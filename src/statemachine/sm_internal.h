@@ -6,6 +6,7 @@
 
 #include "omap/omap.h"
 #include "registry/registry.h"
+#include "statemachine/apps/store.h"
 #include "statemachine/command.h"
 #include "statemachine/history.h"
 #include "statemachine/sm.h"
@@ -39,6 +40,7 @@ struct sm {
     bool is_changed;          /* since the last publication */
     struct sm_history history;
     struct sm_versions versions;
+    struct sm_apps apps;
     uint64_t answer_cost_max;             /* size limit of a transaction's response; see txn.h */
     raft_index restored_index;            /* index of the last restore since startup, or 0 */
     uint64_t lineage;                     /* the version at which it replaced its predecessor */
@@ -67,7 +69,7 @@ struct sm {
 };
 
 /* sm.c: access to every map by number. */
-enum { SM_MAPS_COUNT = 18 };
+enum { SM_MAPS_COUNT = 20 };
 struct omap *sm_map(struct sm *sm, uint32_t i);
 
 /* sm_kv.c: keys. */

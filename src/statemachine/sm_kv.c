@@ -26,6 +26,7 @@ void sm_kv_store(struct sm *sm, raft_index index, const struct omap_entry *chang
     entry.modify_index = index;
     omap_put(&sm->kv, &entry);
     sm_tell_set(sm, &entry);
+    sm_apps_key_changed(&sm->apps, index, entry.key);
     if (is_new) {
         sm_tombstones_forget_key(&sm->tombstones, changed->key);
     }
@@ -41,6 +42,7 @@ void sm_kv_remove(struct sm *sm, raft_index index, struct rk_bytes key)
     sm_versions_record(sm, &old, SM_WRITE_DELETE);
     (void)omap_delete(&sm->kv, key);
     sm_tell_removed(sm, index, key);
+    sm_apps_key_changed(&sm->apps, index, key);
     sm_lock_drop(sm, key);
     sm_ttl_set(sm, NULL, key, 0);
     sm_tombstones_add_key(&sm->tombstones, key, index);

@@ -54,6 +54,7 @@ void sm_table_totals(const struct sm_root *root, struct omap_total ret[SM_IMAGE_
         [SM_IMAGE_SCHEMAS] = omap_total(root->schemas),
         [SM_IMAGE_VERSIONS] = omap_total(root->versions.records),
         [SM_IMAGE_VERSIONS_NOTES] = omap_total(root->versions.notes),
+        [SM_IMAGE_APPS] = omap_total(root->apps.rows),
     };
 
     memcpy(ret, totals, sizeof(totals));

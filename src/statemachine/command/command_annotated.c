@@ -1,4 +1,4 @@
-/* command_annotated.c -- wraps a write with the author, message and time that the key history records.
+/* command_annotated.c -- wraps a write with the author, message and time that the key history and apps record.
  *
  *    4 u64 wall_ms              20 the author: see sm_author_encode()
  *   12 u64 validated_index         the other command
@@ -116,7 +116,8 @@ bool sm_command_may_be_annotated(enum sm_command_type type)
 {
     const struct sm_command_kind *kind = sm_command_kind((uint8_t)type);
 
-    return kind != NULL && (kind->keys == SM_KEYS_DELETED || kind->keys == SM_KEYS_STORED);
+    return type == SM_COMMAND_APP_SET ||
+           (kind != NULL && (kind->keys == SM_KEYS_DELETED || kind->keys == SM_KEYS_STORED));
 }
 
 /* The node routes some commands by their type and does not expect a wrapper around those. */
@@ -151,6 +152,7 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
 
     RK_ASSERT(status == RK_OK); /* checked when the wrapper was decoded */
     sm_versions_annotate(&sm->versions, &command->annotated);
+    sm_apps_annotate(&sm->apps, &command->annotated);
     sm->validated_index = command->annotated.validated_index;
     sm_apply_command(sm, place, &inner, ret);
     sm->validated_index = 0;

@@ -130,6 +130,7 @@ void sm_kv_apply_delete_prefix(struct sm *sm, raft_index index,
 {
     sm_versions_record_delete_prefix(sm, command->prefix);
     sm_tell_removing_prefix(sm, index, command->prefix);
+    sm_apps_removing_prefix(&sm->apps, index, sm->kv.root, command->prefix);
     if (omap_delete_prefix(&sm->kv, command->prefix) > 0) {
         (void)omap_delete_prefix(&sm->locks, command->prefix);
         sm_ttl_drop_prefix(sm, command->prefix);

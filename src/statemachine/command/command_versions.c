@@ -245,12 +245,13 @@ static void forget_apply(struct sm *sm, const struct sm_place *place,
                          const struct sm_command *command, struct sm_result *ret)
 {
     const struct sm_versions_scope scope = {command->forget.key, command->forget.is_prefix};
+    const struct sm_root root = sm_view(sm);
 
-    (void)place;
-    if (!sm->versions.state.is_enabled) {
+    if (!sm_forget_is_possible(&root)) {
         ret->reason = SM_HISTORY_DISABLED;
         return;
     }
+    sm_apps_forget(&sm->apps, place->index, &command->forget, &ret->body);
     const struct gap_mark newest = versions_purge(&sm->versions, scope);
     if (newest.position > 0) {
         erased_add(&sm->versions, scope, newest);

@@ -14,6 +14,7 @@
  *   SM_IMAGE_REGISTRY: a table; src/registry/key.h says what stands in it
  *   SM_IMAGE_SCHEMAS: a table of prefixes and their schemas; flags are 1 for YAML values and 0 for JSON
  *   SM_IMAGE_VERSIONS_STATE and the two tables after it, once the key history is configured: versions/rows.h
+ *   SM_IMAGE_APPS: a table; apps/rows.h describes its rows
  *
  *   SM_IMAGE_FEATURE_LEVEL, unless it is the first one
  *     0  u32 level

@@ -126,7 +126,8 @@ static bool is_within_limits(const struct sm_image_reader *reader,
                entry->modify_index <= versions_position(state, reader->last_applied);
     }
     return entry->key.size <= RK_KEY_SIZE_MAX &&
-           (entry->value.size <= RK_VALUE_SIZE_MAX || table->type == SM_IMAGE_SCHEMAS) &&
+           (entry->value.size <= RK_VALUE_SIZE_MAX || table->type == SM_IMAGE_SCHEMAS ||
+            table->type == SM_IMAGE_APPS) &&
            entry->modify_index <= reader->last_applied;
 }
 
@@ -155,18 +156,24 @@ static void count(struct sm_image_reader *checker, uint8_t type, const struct om
     }
 }
 
-static void keep(struct sm_image_reader *reader, const struct sm_image_table *table,
+/* Returns false if the entry contradicts an earlier one. */
+static bool keep(struct sm_image_reader *reader, const struct sm_image_table *table,
                  struct omap_entry *entry)
 {
     if (reader->totals != NULL) {
         count(reader, table->type, entry);
-        return;
+        return true;
+    }
+    if (table->type == SM_IMAGE_APPS) {
+        return sm_apps_load(&reader->sm->apps, &reader->sm->registry, entry,
+                            reader->restore != NULL ? reader->restore->index : 0);
     }
     if (reader->restore != NULL && !table->has_positions) {
         sm_restore_adapt(reader->restore, table->type, entry);
         sm_restore_follow(reader->sm, table->type, entry);
     }
     omap_put(sm_image_table_map(table, reader->sm), entry);
+    return true;
 }
 
 static enum rk_status read_entries(struct sm_image_reader *reader,
@@ -178,10 +185,9 @@ static enum rk_status read_entries(struct sm_image_reader *reader,
         struct omap_entry entry;
         const uint32_t taken = body.size - rest.size;
         if (taken >= SM_IMAGE_RECORD_SIZE_TARGET || sm_image_entry_next(&rest, &entry) != RK_OK ||
-            !is_legal(reader, table, &entry)) {
+            !is_legal(reader, table, &entry) || !keep(reader, table, &entry)) {
             return RK_CORRUPT;
         }
-        keep(reader, table, &entry);
         rk_buf_reset(&reader->after);
         rk_buf_append(&reader->after, entry.key.data, entry.key.size);
         reader->has_after = true;
@@ -209,7 +215,8 @@ static enum rk_status read_record(struct sm_image_reader *reader, uint8_t type,
     }
     /* Reject tables above the backup's declared feature level, which older members could not read. */
     if (reader->totals != NULL && type > SM_IMAGE_REGISTRY &&
-        reader->sm->feature_level < SM_VERSIONS_LEVEL) {
+        reader->sm->feature_level <
+            (type == SM_IMAGE_APPS ? (uint32_t)SM_APPS_LEVEL : (uint32_t)SM_VERSIONS_LEVEL)) {
         return RK_CORRUPT;
     }
     if (table->read != NULL) {

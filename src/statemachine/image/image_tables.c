@@ -165,6 +165,10 @@ const struct sm_image_table sm_image_tables[IMAGE_TABLES_COUNT] = {
      .map_offset = offsetof(struct sm, versions.notes),
      .is_legal = note_row_is_legal,
      .has_positions = true},
+    {.type = SM_IMAGE_APPS,
+     .root_offset = offsetof(struct sm_root, apps.rows),
+     .map_offset = offsetof(struct sm, apps.rows),
+     .is_legal = sm_apps_row_is_legal},
 };
 
 const struct omap_node *sm_image_table_root(const struct sm_image_table *table,

@@ -209,6 +209,9 @@ void sm_restore_apply_end(struct sm *sm, const struct sm_place *place, struct sm
     if (sm->registry.rows.root != NULL || successor->registry.rows.root != NULL) {
         registry_touch_all(&successor->registry, place->index);
     }
+    if (sm->apps.rows.root != NULL) {
+        sm_apps_record_deletion(&successor->apps, place->index);
+    }
     successor->answer_cost_max = sm->answer_cost_max;
     sm_history_begin_after(&successor->history, place->index);
     sm->successor = successor;

@@ -13,6 +13,7 @@
 #define RK_STATEMACHINE_VERSIONS_VERSIONS_H
 
 #include "acl/rights.h"
+#include "statemachine/apps/apps.h"
 #include "statemachine/command.h"
 #include "statemachine/query.h"
 
@@ -25,11 +26,12 @@ struct sm_versions_scope {
 /* -- settings -- */
 
 /* Whether a write that may change keys should be wrapped in SM_COMMAND_ANNOTATED. This is also true for the first
- * writes of a cluster that may be about to enable history. The leader removes a wrapper that it cannot use. */
+ * writes of a cluster that may be about to enable history. The leader removes a wrapper that it cannot use.
+ * Apps record authors even while history is disabled. */
 static inline bool sm_versions_want_annotation(const struct sm_root *root)
 {
     return root->versions.state.is_enabled ||
-           (!root->versions.state.is_configured && root->kv_index == 0);
+           (!root->versions.state.is_configured && root->kv_index == 0) || sm_apps_count(root) > 0;
 }
 
 extern const struct sm_versions_state sm_versions_defaults;

@@ -1,6 +1,7 @@
 #include <stddef.h>
 
 #include "base/assert.h"
+#include "statemachine/apps/apps.h"
 #include "statemachine/lookup.h"
 #include "statemachine/query.h"
 #include "statemachine/readable.h"
@@ -52,6 +53,9 @@ static raft_index table_index(const struct sm_root *root, enum sm_topic_kind kin
     if (kind == SM_TOPIC_ACL) {
         return root->acl_index > 0 ? root->acl_index : 1;
     }
+    if (kind == SM_TOPIC_APPS) {
+        return sm_apps_index(root);
+    }
     if (kind == SM_TOPIC_NODES) {
         return sm_nodes_index(root);
     }
@@ -84,6 +88,9 @@ struct sm_topic_state sm_topic_state(const struct sm_root *root, const struct sm
     if (topic->kind == SM_TOPIC_SERVICE) {
         state.index = sm_service_index(root, topic->key, &state.is_absent);
         return state;
+    }
+    if (topic->kind == SM_TOPIC_APP) {
+        return sm_app_topic_state(root, topic->key);
     }
     if (topic->kind == SM_TOPIC_SERVICE_LOOKUP) {
         return lookup_state(root, topic);

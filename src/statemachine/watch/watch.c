@@ -8,6 +8,7 @@
 #include "base/heap.h"
 #include "omap/omap.h"
 #include "registry/names.h"
+#include "statemachine/apps/apps.h"
 #include "statemachine/watch/watch_tree.h"
 
 /* With more changes in one root, or more groups touched, than this, looking at every group once is
@@ -267,6 +268,7 @@ static void touch_catalog(struct sm_watch_set *set)
     touch_kind(set, SM_TOPIC_CHECKS);
     touch_kind(set, SM_TOPIC_CATALOG);
     touch_kind(set, SM_TOPIC_COORDINATES);
+    touch_kind(set, SM_TOPIC_APPS);
 }
 
 static void touch_service(struct sm_watch_set *set, struct rk_bytes service)
@@ -324,6 +326,27 @@ static void touch_registry(struct sm_watch_set *set, const struct sm_root *root,
     }
 }
 
+static bool touch_app(void *context, struct rk_bytes name)
+{
+    struct sm_watch_set *set = context;
+    struct watch_leaf *leaf = watch_tree_find(&set->trees[SM_TOPIC_APP], name);
+
+    if (leaf != NULL) {
+        touch(set, leaf);
+    }
+    return true;
+}
+
+static void touch_apps(struct sm_watch_set *set, const struct sm_root *root, raft_index after)
+{
+    touch_kind(set, SM_TOPIC_APPS);
+    if (sm_apps_deletion_index(root) > after) {
+        touch_kind(set, SM_TOPIC_APP);
+    } else {
+        (void)sm_apps_visit_modified(root, after, touch_app, set);
+    }
+}
+
 void sm_watch_advance(struct sm_watch_set *set, const struct sm_root *root)
 {
     const struct sm_root before = set->root;
@@ -345,6 +368,9 @@ void sm_watch_advance(struct sm_watch_set *set, const struct sm_root *root)
     }
     if (root->registry.rows != before.registry.rows) {
         touch_registry(set, root, before.last_applied);
+    }
+    if (root->apps.rows != before.apps.rows) {
+        touch_apps(set, root, before.last_applied);
     }
     if (root->kv_index == before.kv_index) {
         return;

@@ -247,7 +247,7 @@ static enum sm_command_type random_type(void)
 }
 
 /* So that none can be left out of the image. */
-_Static_assert(SM_MAPS_COUNT == 18, "a new table needs a command here that fills it");
+_Static_assert(SM_MAPS_COUNT == 20, "a new table needs a command here that fills it");
 
 static const struct sm_command_versions_config small_history = {.fields = SM_VERSIONS_FIELDS_ALL,
                                                                 .is_enabled = true,

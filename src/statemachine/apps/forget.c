@@ -1,0 +1,151 @@
+/* forget.c -- erases the versions of apps that may hold a value of a forgotten key.
+ *
+ * The result's body is empty, or a u64 total followed by the kept versions: each a text with the app and a u64 number. */
+#include "base/equal.h"
+#include "base/le.h"
+#include "statemachine/apps/rows.h"
+#include "statemachine/apps/store.h"
+
+struct forgetting {
+    struct sm_apps *apps;
+    const struct sm_command_forget *scope;
+    struct rk_buf *body;
+    uint64_t kept_count;
+};
+
+static bool overlaps(const struct sm_command_forget *scope, struct rk_bytes layer)
+{
+    return rk_bytes_equal(layer, scope->key) ||
+           (scope->is_prefix && rk_bytes_has_prefix(layer, scope->key)) ||
+           (sm_app_layer_is_folder(layer) && rk_bytes_has_prefix(scope->key, layer));
+}
+
+static bool any_overlaps(const struct sm_command_forget *scope, const struct sm_app_layers *layers)
+{
+    for (uint32_t i = 0; i < layers->count; i++) {
+        if (overlaps(scope, layers->items[i].name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Changes of a layer that no definition has any more are not tracked, so it counts as changed. */
+static bool any_changed(const struct forgetting *it, const struct sm_app_layers *layers,
+                        raft_index after)
+{
+    struct omap_entry row;
+    struct app_key key;
+
+    for (uint32_t i = 0; i < layers->count; i++) {
+        const struct rk_bytes layer = layers->items[i].name;
+        if (overlaps(it->scope, layer) &&
+            (!app_row_find(it->apps->rows.root, app_key(&key, APP_ROW_LAYER, layer), &row) ||
+             row.modify_index > after)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void kept_add(struct forgetting *it, struct rk_bytes name, uint64_t number)
+{
+    if (it->kept_count++ == 0) {
+        rk_write_u64(it->body, 0);
+    }
+    rk_le_put_u64(it->body->data, it->kept_count);
+    if (it->kept_count <= SM_APP_KEPT_MAX) {
+        app_text_write(it->body, name);
+        rk_write_u64(it->body, number);
+    }
+}
+
+/* Returns whether the version, which overlaps the scope, must stay. */
+static bool keeps(struct forgetting *it, struct rk_bytes name, const struct app_status *status,
+                  const struct sm_app_version *version)
+{
+    const bool is_served = version->number == status->served_number;
+
+    if (!is_served && sm_app_running_count(APPS_ROOT(it->apps), name, &version->id) == 0) {
+        return false;
+    }
+    if (any_changed(it, &version->layers, is_served ? status->good_index : version->cause_index)) {
+        kept_add(it, name, version->number);
+    }
+    return true;
+}
+
+/* Returns whether any version overlaps the scope. Adjacent versions are erased together. */
+static bool versions_forget(struct forgetting *it, struct rk_bytes name,
+                            const struct app_status *status)
+{
+    const struct omap *rows = &it->apps->rows;
+    struct app_key key;
+    const struct omap_cut start = {.key = app_key_prefix(&key, APP_ROW_VERSION, name),
+                                   .side = OMAP_BEFORE};
+    struct sm_app_version version;
+    struct omap_entry row;
+    uint64_t first =
+        0; /* of the versions that wait to be erased; the served one is last, and ends them */
+    bool has_overlap = false;
+
+    for (struct omap_place at = omap_first_after(rows->root, start);
+         app_row_read(at.item, start.key, &row); at = omap_next(rows->root, at)) {
+        if (row.key.data[row.key.size - 1] == APP_PART_DOCUMENT) {
+            continue;
+        }
+        app_version_read(&(struct rk_reader){.rest = row.value}, &version);
+        version.number = app_key_number(row.key);
+        version.cause_index = row.lock_index;
+        const bool is_affected = any_overlaps(it->scope, &version.layers);
+        has_overlap |= is_affected;
+        if (is_affected && !keeps(it, name, status, &version)) {
+            first = first > 0 ? first : version.number;
+        } else if (first > 0) {
+            sm_apps_erase_versions(it->apps, name, first, version.number - 1);
+            first = 0;
+            at = omap_first_after(rows->root,
+                                  (struct omap_cut){.key = row.key, .side = OMAP_BEFORE});
+        }
+    }
+    return has_overlap;
+}
+
+void sm_apps_forget(struct sm_apps *apps, raft_index index, const struct sm_command_forget *forget,
+                    struct rk_buf *body)
+{
+    struct forgetting it = {.apps = apps, .scope = forget, .body = body};
+    struct sm_app app = {.create_index = 0};
+    struct app_key key;
+
+    while (sm_app_next(APPS_ROOT(apps), app.definition.name, &app)) {
+        const struct rk_bytes name = app.definition.name;
+        struct app_status status = app_status_get(apps->rows.root, name);
+        if (versions_forget(&it, name, &status) || any_overlaps(forget, &app.definition.layers)) {
+            status.forget_index = index;
+            status.modify_index = index;
+            status.fault_detail.size = 0;
+            sm_apps_put_status(apps, name, &status);
+            (void)omap_delete_prefix(&apps->rows, app_key_prefix(&key, APP_ROW_DETAIL, name));
+        }
+    }
+}
+
+uint64_t sm_app_kept_read(struct rk_bytes body, struct rk_bytes *ret_list)
+{
+    struct rk_reader in = {.rest = body};
+    const uint64_t total = rk_read_u64(&in, 0, UINT64_MAX);
+
+    *ret_list = total > 0 ? in.rest : (struct rk_bytes){.size = 0};
+    return total;
+}
+
+bool sm_app_kept_next(struct rk_bytes *list, struct sm_app_kept *ret)
+{
+    struct rk_reader in = {.rest = *list};
+
+    ret->app = app_text_read(&in);
+    ret->number = rk_read_u64(&in, 1, UINT64_MAX);
+    *list = in.rest;
+    return !in.has_failed;
+}

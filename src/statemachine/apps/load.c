@@ -1,0 +1,227 @@
+/* load.c -- validates and loads the rows of a snapshot or a backup, which arrive in key order. */
+#include "statemachine/apps/rows.h"
+#include "statemachine/apps/store.h"
+
+/* -- single rows -- */
+
+/* Splits the key of a report or its detail. */
+static bool report_key_read(struct rk_bytes key, struct sm_app_report *ret)
+{
+    struct rk_bytes rest = app_key_rest(key, 1);
+
+    ret->app = registry_key_take(&rest);
+    ret->node = registry_key_take(&rest);
+    ret->service_id = rest;
+    return sm_app_name_is_valid(ret->app) && registry_name_is_legal(ret->node) &&
+           registry_id_is_legal(REGISTRY_SERVICE, ret->service_id);
+}
+
+/* Returns the name of the app, or no bytes if the key is not that of a version. */
+static struct rk_bytes version_key_read(struct rk_bytes key)
+{
+    struct rk_bytes rest = app_key_rest(key, 1);
+    const struct rk_bytes name = registry_key_take(&rest);
+    const bool is_legal = rest.size == APP_VERSION_SUFFIX_SIZE &&
+                          key.data[key.size - 1] <= APP_PART_REST && app_key_number(key) > 0 &&
+                          app_key_number(key) <= INT64_MAX;
+
+    return is_legal ? name : (struct rk_bytes){.size = 0};
+}
+
+static bool definition_read(const struct omap_entry *row, struct sm_app_definition *ret)
+{
+    struct rk_reader in = {.rest = row->value};
+
+    (void)app_cause_read(&in);
+    app_definition_read(&in, ret);
+    ret->name = app_key_rest(row->key, 1);
+    return rk_read_end(&in) == RK_OK && sm_app_definition_is_valid(ret);
+}
+
+static bool version_is_legal(const struct omap_entry *row)
+{
+    struct rk_reader in = {.rest = row->value};
+    struct sm_app_version version;
+
+    if (!sm_app_name_is_valid(version_key_read(row->key)) || row->lock_index > row->create_index) {
+        return false;
+    }
+    if (row->key.data[row->key.size - 1] == APP_PART_DOCUMENT) {
+        return row->value.size > 0 && row->value.size <= SM_APP_DOCUMENT_SIZE_MAX;
+    }
+    app_version_read(&in, &version);
+    return rk_read_end(&in) == RK_OK;
+}
+
+bool sm_apps_row_is_legal(const struct omap_entry *row)
+{
+    struct rk_reader in = {.rest = row->value};
+    struct sm_app_definition definition;
+    struct sm_app_report report;
+    struct app_status status;
+
+    if (row->key.size == 0 || (row->flags != 0 && *row->key.data != APP_ROW_STATUS)) {
+        return false;
+    }
+    switch (*row->key.data) {
+    case APP_ROW_DEFINITION:
+        return definition_read(row, &definition);
+    case APP_ROW_GONE:
+        return row->key.size == 1 && row->value.size == 0;
+    case APP_ROW_LAYER:
+        (void)app_cause_read(&in);
+        return app_layer_name_is_valid(app_key_rest(row->key, 1)) && rk_read_end(&in) == RK_OK;
+    case APP_ROW_REPORT:
+        app_outcome_read(&in, &report);
+        return report_key_read(row->key, &report) && rk_read_end(&in) == RK_OK;
+    case APP_ROW_DETAIL:
+        return report_key_read(row->key, &report) && row->value.size > 0 &&
+               row->value.size <= SM_APP_DETAIL_SIZE_MAX;
+    case APP_ROW_VERSION:
+        return version_is_legal(row);
+    case APP_ROW_STATUS:
+        return sm_app_name_is_valid(app_key_rest(row->key, 1)) && app_status_read(row, &status);
+    default:
+        return false;
+    }
+}
+
+/* -- references to earlier rows -- */
+
+static bool has_row(const struct sm_apps *apps, struct rk_bytes key)
+{
+    return omap_find(apps->rows.root, key) != NULL;
+}
+
+static bool report_follow(struct sm_apps *apps, const struct registry *registry,
+                          const struct omap_entry *row)
+{
+    const struct registry_root catalog = registry_view(registry);
+    struct registry_item instance;
+    struct sm_app_report report;
+    struct sm_app_report other;
+    struct app_key key;
+
+    (void)report_key_read(row->key, &report);
+    if (*row->key.data == APP_ROW_DETAIL) {
+        return has_row(apps, app_key_of_report(&key, APP_ROW_REPORT, &report));
+    }
+    if (!has_row(apps, app_key(&key, APP_ROW_DEFINITION, report.app)) ||
+        !registry_get(&catalog, REGISTRY_SERVICE, report.node, report.service_id, &instance) ||
+        sm_app_report_get(APPS_ROOT(apps), report.node, report.service_id, &other)) {
+        return false;
+    }
+    app_outcome_read(&(struct rk_reader){.rest = row->value}, &report);
+    sm_apps_order_report(apps, &report);
+    return true;
+}
+
+static bool version_follow(const struct sm_apps *apps, struct rk_bytes row_key)
+{
+    const struct rk_bytes name = version_key_read(row_key);
+    struct app_key key;
+
+    return has_row(
+        apps, row_key.data[row_key.size - 1] == APP_PART_DOCUMENT
+                  ? app_key(&key, APP_ROW_DEFINITION, name)
+                  : app_key_of_version(&key, name, app_key_number(row_key), APP_PART_DOCUMENT));
+}
+
+/* Also returns the index that the app's cause had in the backup, if one is being restored. */
+static bool status_follow(const struct sm_apps *apps, const struct omap_entry *row,
+                          raft_index *ret_cause_index)
+{
+    const struct rk_bytes name = app_key_rest(row->key, 1);
+    struct sm_app_version newest = {.number = 0};
+    struct sm_app_definition definition;
+    struct app_status status;
+    struct omap_entry input;
+    struct app_key key;
+
+    if (!app_row_find(apps->rows.root, app_key(&key, APP_ROW_DEFINITION, name), &input)) {
+        return false;
+    }
+    (void)definition_read(&input, &definition);
+    *ret_cause_index = input.lock_index;
+    for (uint32_t i = 0; i < definition.layers.count; i++) {
+        const struct rk_bytes layer = definition.layers.items[i].name;
+        if (!app_row_find(apps->rows.root, app_key(&key, APP_ROW_LAYER, layer), &input)) {
+            return false;
+        }
+        *ret_cause_index =
+            input.lock_index > *ret_cause_index ? input.lock_index : *ret_cause_index;
+    }
+    (void)app_status_read(row, &status);
+    (void)sm_app_version_before(APPS_ROOT(apps), name, UINT64_MAX, &newest);
+    return newest.number == status.served_number;
+}
+
+static bool follow(struct sm_apps *apps, const struct registry *registry,
+                   const struct omap_entry *row, raft_index *ret_cause_index)
+{
+    struct sm_app_definition definition;
+    struct app_key key;
+
+    switch (*row->key.data) {
+    case APP_ROW_DEFINITION:
+        (void)definition_read(row, &definition);
+        sm_apps_order_layers(apps, &definition);
+        return true;
+    case APP_ROW_LAYER:
+        return omap_prefix_total(apps->orders.root,
+                                 app_key_prefix(&key, APP_ORDER_USER, app_key_rest(row->key, 1)))
+                   .count > 0;
+    case APP_ROW_REPORT:
+    case APP_ROW_DETAIL:
+        return report_follow(apps, registry, row);
+    case APP_ROW_VERSION:
+        return version_follow(apps, row->key);
+    case APP_ROW_STATUS:
+        return status_follow(apps, row, ret_cause_index);
+    default:
+        return true;
+    }
+}
+
+/* -- restores -- */
+
+/* All inputs get the index of the restore. A merge keeps its order relative to them. */
+static raft_index merge_renumber(raft_index merged_index, raft_index cause_index,
+                                 raft_index restore_index)
+{
+    if (merged_index == 0) {
+        return 0;
+    }
+    return merged_index >= cause_index ? restore_index : restore_index - 1;
+}
+
+static void renumber(struct omap_entry *row, raft_index cause_index, raft_index restore_index)
+{
+    const uint8_t letter = *row->key.data;
+
+    if (letter == APP_ROW_STATUS) {
+        row->lock_index = merge_renumber(row->lock_index, cause_index, restore_index);
+        row->flags = merge_renumber(row->flags, cause_index, restore_index);
+    } else {
+        row->lock_index =
+            letter == APP_ROW_DEFINITION || letter == APP_ROW_LAYER ? row->modify_index : 0;
+    }
+    row->create_index = restore_index;
+    row->modify_index = restore_index;
+}
+
+bool sm_apps_load(struct sm_apps *apps, const struct registry *registry,
+                  const struct omap_entry *row, raft_index restore_index)
+{
+    struct omap_entry stored = *row;
+    raft_index cause_index = 0;
+
+    if (!follow(apps, registry, row, &cause_index)) {
+        return false;
+    }
+    if (restore_index > 0) {
+        renumber(&stored, cause_index, restore_index);
+    }
+    omap_put(&apps->rows, &stored);
+    return true;
+}

@@ -1,0 +1,165 @@
+/* read.c -- reads definitions, versions and reports. Every row was validated before it was stored. */
+#include "statemachine/apps/rows.h"
+
+static raft_index greater(raft_index a, raft_index b)
+{
+    return a > b ? a : b;
+}
+
+/* -- apps -- */
+
+static bool app_read(const struct sm_root *root, const struct omap_item *item, struct sm_app *ret)
+{
+    static const uint8_t letter = APP_ROW_DEFINITION;
+    struct omap_entry row;
+
+    if (!app_row_read(item, (struct rk_bytes){.data = &letter, .size = 1}, &row)) {
+        return false;
+    }
+    struct rk_reader in = {.rest = row.value};
+    (void)app_cause_read(&in);
+    app_definition_read(&in, &ret->definition);
+    ret->definition.name = app_key_rest(row.key, 1);
+    ret->create_index = row.create_index;
+    ret->modify_index = row.modify_index;
+
+    const struct app_status status = app_status_get(root->apps.rows, ret->definition.name);
+    ret->merged_index = status.merged_index;
+    ret->served_number = status.served_number;
+    ret->fault = status.fault;
+    ret->fault_detail = status.fault_detail;
+    return true;
+}
+
+bool sm_app_get(const struct sm_root *root, struct rk_bytes name, struct sm_app *ret)
+{
+    struct app_key key;
+
+    return app_read(root, omap_find(root->apps.rows, app_key(&key, APP_ROW_DEFINITION, name)), ret);
+}
+
+bool sm_app_next(const struct sm_root *root, struct rk_bytes after, struct sm_app *ret)
+{
+    struct app_key key;
+    const struct omap_cut cut = {.key = app_key(&key, APP_ROW_DEFINITION, after),
+                                 .side = OMAP_AFTER};
+
+    return app_read(root, omap_first_after(root->apps.rows, cut).item, ret);
+}
+
+uint64_t sm_apps_count(const struct sm_root *root)
+{
+    return app_rows_total(root->apps.rows, APP_ROW_DEFINITION).count;
+}
+
+/* -- versions -- */
+
+bool sm_app_version_get(const struct sm_root *root, struct rk_bytes name, uint64_t number,
+                        struct sm_app_version *ret)
+{
+    const struct omap_node *rows = root->apps.rows;
+    struct omap_entry document;
+    struct omap_entry rest;
+    struct app_key key;
+
+    if (!app_row_find(rows, app_key_of_version(&key, name, number, APP_PART_DOCUMENT), &document) ||
+        !app_row_find(rows, app_key_of_version(&key, name, number, APP_PART_REST), &rest)) {
+        return false;
+    }
+    app_version_read(&(struct rk_reader){.rest = rest.value}, ret);
+    ret->number = number;
+    ret->index = rest.create_index;
+    ret->cause_index = rest.lock_index;
+    ret->document = document.value;
+    return true;
+}
+
+bool sm_app_version_before(const struct sm_root *root, struct rk_bytes name, uint64_t number,
+                           struct sm_app_version *ret)
+{
+    struct app_key keys[2];
+    const struct omap_cut cut = {
+        .key = app_key_of_version(&keys[0], name, number, APP_PART_DOCUMENT), .side = OMAP_BEFORE};
+    struct omap_entry row;
+
+    return app_row_read(omap_last_before(root->apps.rows, cut).item,
+                        app_key_prefix(&keys[1], APP_ROW_VERSION, name), &row) &&
+           sm_app_version_get(root, name, app_key_number(row.key), ret);
+}
+
+bool sm_app_version_find(const struct sm_root *root, struct rk_bytes name, const struct rk_uuid *id,
+                         struct sm_app_version *ret)
+{
+    const struct omap_node *rows = root->apps.rows;
+    struct app_key key;
+    const struct omap_cut start = {.key = app_key_prefix(&key, APP_ROW_VERSION, name),
+                                   .side = OMAP_BEFORE};
+    struct omap_entry row;
+
+    for (struct omap_place at = omap_first_after(rows, start);
+         app_row_read(at.item, start.key, &row); at = omap_next(rows, at)) {
+        if (row.key.data[row.key.size - 1] == APP_PART_REST &&
+            memcmp(row.value.data, id->bytes, RK_UUID_SIZE) == 0) {
+            return sm_app_version_get(root, name, app_key_number(row.key), ret);
+        }
+    }
+    return false;
+}
+
+uint64_t sm_app_running_count(const struct sm_root *root, struct rk_bytes name,
+                              const struct rk_uuid *id)
+{
+    struct app_key key;
+
+    return omap_prefix_total(root->apps.orders, app_key_of_running(&key, name, id)).count;
+}
+
+/* -- reports -- */
+
+bool sm_app_report_get(const struct sm_root *root, struct rk_bytes node, struct rk_bytes service_id,
+                       struct sm_app_report *ret)
+{
+    struct omap_entry row;
+    struct app_key key;
+
+    (void)app_key_prefix(&key, APP_ORDER_INSTANCE, node);
+    if (!app_row_find(root->apps.orders, app_key_add(&key, service_id), &row)) {
+        return false;
+    }
+    struct sm_app_report report = {.app = row.value,
+                                   .node = {.data = row.key.data + 1, .size = node.size},
+                                   .service_id = app_key_rest(row.key, node.size + 2)};
+    if (!app_row_find(root->apps.rows, app_key_of_report(&key, APP_ROW_REPORT, &report), &row)) {
+        return false;
+    }
+    app_outcome_read(&(struct rk_reader){.rest = row.value}, &report);
+    report.modify_index = row.modify_index;
+    if (app_row_find(root->apps.rows, app_key_of_report(&key, APP_ROW_DETAIL, &report), &row)) {
+        report.detail = row.value;
+    }
+    *ret = report;
+    return true;
+}
+
+/* -- blocking queries -- */
+
+raft_index sm_apps_deletion_index(const struct sm_root *root)
+{
+    return app_rows_total(root->apps.rows, APP_ROW_GONE).index_max;
+}
+
+struct sm_topic_state sm_app_topic_state(const struct sm_root *root, struct rk_bytes name)
+{
+    const raft_index index = app_status_get(root->apps.rows, name).modify_index;
+
+    return (struct sm_topic_state){.index =
+                                       index > 0 ? index : greater(sm_apps_deletion_index(root), 1),
+                                   .is_absent = index == 0};
+}
+
+/* The removal of a report leaves no index in the table, but that of its instance does in the catalog. */
+raft_index sm_apps_index(const struct sm_root *root)
+{
+    return greater(omap_total(root->apps.rows).index_max,
+                   greater(sm_catalog_index(root), sm_checks_index(root)));
+}

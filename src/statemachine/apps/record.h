@@ -1,0 +1,40 @@
+/* record.h -- the encodings that the commands and the rows of apps share. record.c documents the layouts.
+ *
+ * The readers follow base/codec.h: they validate their input, and record a failure in `in`. Thread: any; no state.
+ */
+#ifndef RK_STATEMACHINE_APPS_RECORD_H
+#define RK_STATEMACHINE_APPS_RECORD_H
+
+#include "base/codec.h"
+#include "statemachine/apps/apps.h"
+
+enum {
+    APP_CAUSE_SIZE_MIN = 14,
+    APP_CAUSE_SIZE_MAX = SM_ANNOTATED_FIXED_SIZE + SM_AUTHOR_ADDRESS_SIZE_MAX +
+                         SM_AUTHOR_DESCRIPTION_SIZE_MAX + SM_AUTHOR_MESSAGE_SIZE_MAX,
+    APP_OUTCOME_SIZE = 2 * RK_UUID_SIZE + 1,
+};
+
+/* A string of at most 255 bytes. */
+void app_text_write(struct rk_buf *out, struct rk_bytes text);
+struct rk_bytes app_text_read(struct rk_reader *in);
+
+bool app_layer_name_is_valid(struct rk_bytes name);
+bool app_layers_have(const struct sm_app_layers *layers, struct rk_bytes name);
+
+/* Neither includes the index. */
+void app_cause_write(struct rk_buf *out, uint64_t wall_ms, const struct sm_author *author);
+struct sm_app_cause app_cause_read(struct rk_reader *in);
+
+/* Sets all fields but the name. It does not look for duplicate layers. */
+void app_definition_read(struct rk_reader *in, struct sm_app_definition *ret);
+
+/* The ID, time, author, layers and sources of a version. */
+void app_version_write(struct rk_buf *out, const struct sm_app_version *version);
+void app_version_read(struct rk_reader *in, struct sm_app_version *ret);
+
+/* The two versions and the reason of a report. */
+void app_outcome_write(struct rk_buf *out, const struct sm_app_report *report);
+void app_outcome_read(struct rk_reader *in, struct sm_app_report *ret);
+
+#endif

@@ -1,0 +1,366 @@
+/* A replaced or deleted row stays readable until sm_reclaim(), so a command may use it to the end. */
+#include "statemachine/apps/store.h"
+
+#include "base/assert.h"
+#include "base/equal.h"
+#include "statemachine/apps/rows.h"
+
+void sm_apps_init(struct sm_apps *apps)
+{
+    rk_buf_init(&apps->cause, APP_CAUSE_SIZE_MAX);
+    rk_buf_init(&apps->value, APP_CAUSE_SIZE_MAX + SM_APP_RECORD_SIZE_MAX);
+}
+
+void sm_apps_done(struct sm_apps *apps)
+{
+    rk_buf_done(&apps->cause);
+    rk_buf_done(&apps->value);
+}
+
+void sm_apps_annotate(struct sm_apps *apps, const struct sm_command_annotated *wrapper)
+{
+    app_cause_write(&apps->cause, wrapper->wall_ms, &wrapper->author);
+}
+
+struct rk_bytes sm_apps_entry_cause(struct sm_apps *apps)
+{
+    if (apps->cause.size == 0) {
+        app_cause_write(&apps->cause, 0, &(struct sm_author){.has_accessor = false});
+    }
+    return rk_buf_bytes(&apps->cause);
+}
+
+static void put(struct sm_apps *apps, raft_index index, struct rk_bytes key, struct rk_bytes value)
+{
+    omap_put(&apps->rows,
+             &(struct omap_entry){
+                 .key = key, .value = value, .create_index = index, .modify_index = index});
+}
+
+/* Stores the row with the contents of apps->value, and empties that buffer. */
+static void put_value(struct sm_apps *apps, struct omap_entry row)
+{
+    RK_ASSERT(!apps->value.overflowed);
+    row.value = rk_buf_bytes(&apps->value);
+    omap_put(&apps->rows, &row);
+    rk_buf_reset(&apps->value);
+}
+
+void sm_apps_put_status(struct sm_apps *apps, struct rk_bytes name, const struct app_status *status)
+{
+    struct app_key key;
+
+    rk_write_u64(&apps->value, status->served_number);
+    rk_buf_append_byte(&apps->value, (uint8_t)status->fault);
+    rk_buf_append(&apps->value, status->fault_detail.data, status->fault_detail.size);
+    put_value(apps,
+              (struct omap_entry){.key = app_key(&key, APP_ROW_STATUS, name),
+                                  .flags = status->good_index,
+                                  .create_index = status->forget_index > 0 ? status->forget_index
+                                                                           : status->modify_index,
+                                  .modify_index = status->modify_index,
+                                  .lock_index = status->merged_index});
+}
+
+void sm_apps_record_deletion(struct sm_apps *apps, raft_index index)
+{
+    static const uint8_t letter = APP_ROW_GONE;
+
+    put(apps, index, (struct rk_bytes){.data = &letter, .size = 1}, (struct rk_bytes){.size = 0});
+}
+
+/* -- reports -- */
+
+void sm_apps_order_report(struct sm_apps *apps, const struct sm_app_report *report)
+{
+    struct app_key key;
+
+    (void)app_key_prefix(&key, APP_ORDER_INSTANCE, report->node);
+    omap_put(&apps->orders, &(struct omap_entry){.key = app_key_add(&key, report->service_id),
+                                                 .value = report->app});
+    (void)app_key_of_running(&key, report->app, &report->applied);
+    omap_put(&apps->orders, &(struct omap_entry){.key = app_key_add_instance(&key, report->node,
+                                                                             report->service_id)});
+}
+
+void sm_apps_remove_report(struct sm_apps *apps, struct rk_bytes node, struct rk_bytes service_id)
+{
+    struct sm_app_report old;
+    struct app_key key;
+
+    if (apps->orders.root == NULL) {
+        return;
+    }
+    if (sm_app_report_get(APPS_ROOT(apps), node, service_id, &old)) {
+        (void)omap_delete(&apps->rows, app_key_of_report(&key, APP_ROW_REPORT, &old));
+        (void)omap_delete(&apps->rows, app_key_of_report(&key, APP_ROW_DETAIL, &old));
+        (void)app_key_of_running(&key, old.app, &old.applied);
+        (void)omap_delete(&apps->orders, app_key_add_instance(&key, node, service_id));
+    }
+    (void)app_key_prefix(&key, APP_ORDER_INSTANCE, node);
+    (void)omap_delete(&apps->orders, app_key_add(&key, service_id));
+}
+
+static bool reports_are_equal(const struct sm_app_report *a, const struct sm_app_report *b)
+{
+    return rk_bytes_equal(a->app, b->app) && rk_uuid_equal(&a->applied, &b->applied) &&
+           rk_uuid_equal(&a->rejected, &b->rejected) && a->reason == b->reason &&
+           rk_bytes_equal(a->detail, b->detail);
+}
+
+void sm_apps_report(struct sm_apps *apps, raft_index index, const struct sm_app_report *report)
+{
+    struct sm_app_report old;
+    struct app_key key;
+
+    if (sm_app_report_get(APPS_ROOT(apps), report->node, report->service_id, &old) &&
+        reports_are_equal(&old, report)) {
+        return;
+    }
+    sm_apps_remove_report(apps, report->node, report->service_id);
+    app_outcome_write(&apps->value, report);
+    put_value(apps, (struct omap_entry){.key = app_key_of_report(&key, APP_ROW_REPORT, report),
+                                        .create_index = index,
+                                        .modify_index = index});
+    if (report->detail.size > 0) {
+        put(apps, index, app_key_of_report(&key, APP_ROW_DETAIL, report), report->detail);
+    }
+    sm_apps_order_report(apps, report);
+}
+
+static void reports_remove_all(struct sm_apps *apps, struct rk_bytes name)
+{
+    struct app_key key;
+
+    (void)omap_delete_prefix(&apps->rows, app_key_prefix(&key, APP_ROW_REPORT, name));
+    (void)omap_delete_prefix(&apps->rows, app_key_prefix(&key, APP_ROW_DETAIL, name));
+    (void)omap_delete_prefix(&apps->orders, app_key_prefix(&key, APP_ORDER_RUNNING, name));
+}
+
+/* -- definitions -- */
+
+static uint64_t users_count(const struct sm_apps *apps, struct rk_bytes layer)
+{
+    struct app_key key;
+
+    return omap_prefix_total(apps->orders.root, app_key_prefix(&key, APP_ORDER_USER, layer)).count;
+}
+
+void sm_apps_order_layers(struct sm_apps *apps, const struct sm_app_definition *definition)
+{
+    struct app_key key;
+
+    for (uint32_t i = 0; i < definition->layers.count; i++) {
+        (void)app_key_prefix(&key, APP_ORDER_USER, definition->layers.items[i].name);
+        omap_put(&apps->orders, &(struct omap_entry){.key = app_key_add(&key, definition->name)});
+    }
+}
+
+/* Gives up the layers of `old` that are not among `kept`. */
+static void layers_release(struct sm_apps *apps, const struct sm_app_definition *old,
+                           const struct sm_app_layers *kept)
+{
+    struct app_key key;
+
+    for (uint32_t i = 0; i < old->layers.count; i++) {
+        const struct rk_bytes layer = old->layers.items[i].name;
+        if (app_layers_have(kept, layer)) {
+            continue;
+        }
+        (void)app_key_prefix(&key, APP_ORDER_USER, layer);
+        (void)omap_delete(&apps->orders, app_key_add(&key, old->name));
+        if (users_count(apps, layer) == 0) {
+            (void)omap_delete(&apps->rows, app_key(&key, APP_ROW_LAYER, layer));
+        }
+    }
+}
+
+static bool layers_fit(const struct sm_apps *apps, const struct sm_app_layers *old,
+                       const struct sm_app_layers *layers)
+{
+    uint64_t count = app_rows_total(apps->rows.root, APP_ROW_LAYER).count;
+    uint64_t freed = 0;
+
+    for (uint32_t i = 0; i < layers->count; i++) {
+        count += users_count(apps, layers->items[i].name) == 0;
+    }
+    for (uint32_t i = 0; i < old->count; i++) {
+        freed += !app_layers_have(layers, old->items[i].name) &&
+                 users_count(apps, old->items[i].name) == 1;
+    }
+    return count <= SM_APP_DISTINCT_LAYERS_MAX + freed;
+}
+
+static bool definition_is_stored(const struct sm_apps *apps, const struct sm_command_app_set *set)
+{
+    struct omap_entry row;
+    struct app_key key;
+
+    if (!app_row_find(apps->rows.root, app_key(&key, APP_ROW_DEFINITION, set->name), &row)) {
+        return false;
+    }
+    struct rk_reader in = {.rest = row.value};
+    (void)app_cause_read(&in);
+    return rk_bytes_equal(in.rest, set->record);
+}
+
+/* `old` is zeroed for a new app. */
+static enum sm_reason define(struct sm_apps *apps, raft_index index,
+                             const struct sm_command_app_set *set, const struct sm_app *old)
+{
+    const struct rk_bytes cause = sm_apps_entry_cause(apps);
+    const struct app_status before = app_status_get(apps->rows.root, set->name);
+    struct sm_app_definition definition = {.name = set->name};
+    struct app_key key;
+
+    app_definition_read(&(struct rk_reader){.rest = set->record}, &definition);
+    if ((old->create_index == 0 && sm_apps_count(APPS_ROOT(apps)) >= SM_APPS_MAX) ||
+        !layers_fit(apps, &old->definition.layers, &definition.layers)) {
+        return SM_TOO_MANY_SERVICES;
+    }
+    for (uint32_t i = 0; i < definition.layers.count; i++) {
+        const struct rk_bytes row = app_key(&key, APP_ROW_LAYER, definition.layers.items[i].name);
+        if (omap_find(apps->rows.root, row) == NULL) {
+            put(apps, index, row, cause);
+        }
+    }
+    layers_release(apps, &old->definition, &definition.layers);
+    sm_apps_order_layers(apps, &definition);
+    if (!rk_bytes_equal(old->definition.service, definition.service)) {
+        reports_remove_all(apps, set->name); /* those instances could never replace them */
+    }
+    rk_buf_append(&apps->value, cause.data, cause.size);
+    rk_buf_append(&apps->value, set->record.data, set->record.size);
+    put_value(apps,
+              (struct omap_entry){.key = app_key(&key, APP_ROW_DEFINITION, set->name),
+                                  .create_index = old->create_index > 0 ? old->create_index : index,
+                                  .modify_index = index});
+    /* The fault is dropped, because its detail may quote a layer that readers of this definition cannot read. */
+    sm_apps_put_status(apps, set->name,
+                       &(struct app_status){.forget_index = before.forget_index,
+                                            .modify_index = index,
+                                            .merged_index = before.merged_index,
+                                            .good_index = before.good_index,
+                                            .served_number = before.served_number});
+    return SM_DONE;
+}
+
+static void delete_app(struct sm_apps *apps, raft_index index, const struct sm_app_definition *old)
+{
+    struct app_key key;
+
+    layers_release(apps, old, &(struct sm_app_layers){.count = 0});
+    reports_remove_all(apps, old->name);
+    (void)omap_delete_prefix(&apps->rows, app_key_prefix(&key, APP_ROW_VERSION, old->name));
+    (void)omap_delete(&apps->rows, app_key(&key, APP_ROW_STATUS, old->name));
+    (void)omap_delete(&apps->rows, app_key(&key, APP_ROW_DEFINITION, old->name));
+    sm_apps_record_deletion(apps, index);
+}
+
+void sm_apps_set(struct sm_apps *apps, raft_index index, const struct sm_command_app_set *set,
+                 struct sm_result *ret)
+{
+    struct sm_app old = {.create_index = 0};
+    const bool exists = sm_app_get(APPS_ROOT(apps), set->name, &old);
+
+    ret->modify_index = old.modify_index;
+    if (set->has_cas && set->cas != old.modify_index) {
+        ret->reason = SM_STALE_INDEX;
+    } else if (set->record.size == 0 && !exists) {
+        ret->reason = SM_KEY_MISSING;
+    } else if (set->record.size == 0) {
+        delete_app(apps, index, &old.definition);
+        ret->modify_index = 0;
+    } else if (!definition_is_stored(apps, set)) {
+        ret->reason = define(apps, index, set, &old);
+        ret->modify_index = ret->reason == SM_DONE ? index : old.modify_index;
+    }
+}
+
+/* -- versions -- */
+
+void sm_apps_erase_versions(struct sm_apps *apps, struct rk_bytes name, uint64_t first,
+                            uint64_t last)
+{
+    struct app_key keys[2];
+
+    (void)omap_delete_range(
+        &apps->rows,
+        (struct omap_cut){app_key_of_version(&keys[0], name, first, APP_PART_DOCUMENT),
+                          OMAP_BEFORE},
+        (struct omap_cut){app_key_of_version(&keys[1], name, last, APP_PART_REST), OMAP_AFTER});
+}
+
+static void version_put(struct sm_apps *apps, raft_index index, struct rk_bytes name,
+                        const struct sm_app_version *version)
+{
+    struct app_key key;
+
+    app_version_write(&apps->value, version);
+    put_value(apps, (struct omap_entry){
+                        .key = app_key_of_version(&key, name, version->number, APP_PART_REST),
+                        .create_index = version->index,
+                        .modify_index = index,
+                        .lock_index = version->cause_index});
+}
+
+/* Numbers have no gaps of their own, so the newest `keep` are those above served_number - keep. */
+static void evict(struct sm_apps *apps, struct rk_bytes name, uint64_t served_number, uint8_t keep)
+{
+    const uint64_t newer = keep > 0 ? keep - 1U : 0;
+    struct sm_app_version old;
+
+    old.number = served_number > newer ? served_number - newer : 0;
+    while (sm_app_version_before(APPS_ROOT(apps), name, old.number, &old)) {
+        if (sm_app_running_count(APPS_ROOT(apps), name, &old.id) == 0) {
+            sm_apps_erase_versions(apps, name, old.number, old.number);
+        }
+    }
+}
+
+static bool merge_is_current(const struct sm_apps *apps, raft_index index,
+                             const struct sm_app_merged *merged, const struct app_status *status)
+{
+    struct omap_entry definition;
+    struct app_key key;
+
+    return app_row_find(apps->rows.root, app_key(&key, APP_ROW_DEFINITION, merged->name),
+                        &definition) &&
+           merged->definition_index == definition.modify_index &&
+           merged->served_number == status->served_number &&
+           merged->merged_index > status->merged_index &&
+           merged->merged_index >= status->forget_index && merged->merged_index < index;
+}
+
+void sm_apps_merged(struct sm_apps *apps, raft_index index, const struct sm_app_merged *merged)
+{
+    struct app_status status = app_status_get(apps->rows.root, merged->name);
+    struct sm_app_version version;
+    struct app_key key;
+
+    if (!merge_is_current(apps, index, merged, &status)) {
+        return;
+    }
+    if (merged->change == SM_APP_NEW_VERSION) {
+        version = merged->version;
+        version.number = ++status.served_number;
+        version.index = index;
+        put(apps, index, app_key_of_version(&key, merged->name, version.number, APP_PART_DOCUMENT),
+            version.document);
+        version_put(apps, index, merged->name, &version);
+    } else if (merged->change == SM_APP_NEW_PROVENANCE) {
+        if (!sm_app_version_get(APPS_ROOT(apps), merged->name, status.served_number, &version)) {
+            return;
+        }
+        version.layers = merged->version.layers;
+        version.sources = merged->version.sources;
+        version_put(apps, index, merged->name, &version);
+    }
+    status.modify_index = index;
+    status.merged_index = merged->merged_index;
+    status.good_index = merged->fault == SM_APP_OK ? merged->merged_index : status.good_index;
+    status.fault = merged->fault;
+    status.fault_detail = merged->fault_detail;
+    sm_apps_put_status(apps, merged->name, &status);
+    evict(apps, merged->name, status.served_number, merged->keep);
+}

@@ -1,0 +1,74 @@
+/* store.h -- changes the table of apps, for the state machine's commands. `index` is that of the current log entry.
+ *
+ * Thread: the node thread.
+ */
+#ifndef RK_STATEMACHINE_APPS_STORE_H
+#define RK_STATEMACHINE_APPS_STORE_H
+
+#include "omap/omap.h"
+#include "statemachine/apps/apps.h"
+#include "statemachine/result.h"
+
+struct sm_apps {
+    struct omap rows; /* rows.h describes both maps */
+    struct omap orders;
+    struct rk_buf
+        cause; /* of the current entry, encoded; the caller empties it before each entry */
+    struct rk_buf value; /* scratch space for a row */
+};
+
+static inline struct sm_apps_root sm_apps_view(const struct sm_apps *apps)
+{
+    return (struct sm_apps_root){.rows = apps->rows.root, .orders = apps->orders.root};
+}
+
+/* The caller initializes and clears the maps. */
+void sm_apps_init(struct sm_apps *apps);
+void sm_apps_done(struct sm_apps *apps);
+void sm_apps_annotate(struct sm_apps *apps, const struct sm_command_annotated *wrapper);
+
+/* layers.c: makes the apps stale whose layers contain a written or deleted key. */
+void sm_apps_key_changed(struct sm_apps *apps, raft_index index, struct rk_bytes key);
+/* Call this before the prefix is deleted from `kv`. */
+void sm_apps_removing_prefix(struct sm_apps *apps, raft_index index, const struct omap_node *kv,
+                             struct rk_bytes prefix);
+
+void sm_apps_set(struct sm_apps *apps, raft_index index, const struct sm_command_app_set *set,
+                 struct sm_result *ret);
+void sm_apps_merged(struct sm_apps *apps, raft_index index, const struct sm_app_merged *merged);
+/* The caller has verified that the app and the instance exist. */
+void sm_apps_report(struct sm_apps *apps, raft_index index, const struct sm_app_report *report);
+void sm_apps_remove_report(struct sm_apps *apps, struct rk_bytes node, struct rk_bytes service_id);
+/* Wakes the blocking queries of apps that no longer exist. */
+void sm_apps_record_deletion(struct sm_apps *apps, raft_index index);
+
+/* forget.c: appends the list of kept versions (apps.h) to the empty `body`, if there are any. */
+void sm_apps_forget(struct sm_apps *apps, raft_index index, const struct sm_command_forget *forget,
+                    struct rk_buf *body);
+
+/* load.c: validates a row of an image by itself. */
+bool sm_apps_row_is_legal(const struct omap_entry *row);
+/* Stores the image's next legal row, which is renumbered unless `restore_index` is 0. Returns false if it refers to a
+ * row or an instance that does not exist. */
+RK_MUST_USE bool sm_apps_load(struct sm_apps *apps, const struct registry *registry,
+                              const struct omap_entry *row, raft_index restore_index);
+
+/* -- for the files of this folder -- */
+
+struct app_status;
+
+/* Returns a root in which only the apps can be read. Any change invalidates it. */
+#define APPS_ROOT(apps_) (&(const struct sm_root){.apps = sm_apps_view(apps_)})
+
+/* The encoded time and author of the current entry. */
+struct rk_bytes sm_apps_entry_cause(struct sm_apps *apps);
+void sm_apps_put_status(struct sm_apps *apps, struct rk_bytes name,
+                        const struct app_status *status);
+/* Deletes the app's versions from `first` to `last`, inclusive. */
+void sm_apps_erase_versions(struct sm_apps *apps, struct rk_bytes name, uint64_t first,
+                            uint64_t last);
+/* These add the secondary index entries of a definition and of a report. */
+void sm_apps_order_layers(struct sm_apps *apps, const struct sm_app_definition *definition);
+void sm_apps_order_report(struct sm_apps *apps, const struct sm_app_report *report);
+
+#endif

@@ -1,0 +1,329 @@
+/* command_app.c -- the commands of apps (statemachine/apps/apps.h). apps/record.c describes the encodings of the fields.
+ *
+ *   set                                     report                           merged
+ *    2 u16 options; bit 0: has_cas           4 outcome                        4 one or more items
+ *    4 u64 cas; 0 if unused                 37 text app, text node,
+ *   12 text name, then the definition;         text service ID, then
+ *      no definition for a deletion            the detail
+ */
+#include "base/equal.h"
+#include "statemachine/access/authorize.h"
+#include "statemachine/access/subjects.h"
+#include "statemachine/apps/rows.h"
+#include "statemachine/command_kind.h"
+#include "statemachine/growth.h"
+#include "statemachine/sm_internal.h"
+
+static void head_append(struct rk_buf *buf, enum sm_command_type type, uint16_t options)
+{
+    uint8_t head[SM_COMMAND_HEAD_SIZE];
+
+    sm_command_head(head, type, options);
+    rk_buf_append(buf, head, sizeof(head));
+}
+
+static struct rk_bytes body_of(struct rk_bytes bytes)
+{
+    return sm_command_part(bytes, SM_COMMAND_HEAD_SIZE, bytes.size - SM_COMMAND_HEAD_SIZE);
+}
+
+/* -- set -- */
+
+static void set_encode(const struct sm_command *command, struct rk_buf *buf)
+{
+    const struct sm_command_app_set *it = &command->app_set;
+
+    head_append(buf, command->type, it->has_cas ? SM_OPTION_HAS_CAS : 0);
+    rk_write_u64(buf, it->has_cas ? it->cas : 0);
+    app_text_write(buf, it->name);
+    rk_buf_append(buf, it->record.data, it->record.size);
+}
+
+/* Returns false, with no layers in *ret, for a deletion. */
+static bool definition_of(const struct sm_command_app_set *set, struct sm_app_definition *ret)
+{
+    struct rk_reader in = {.rest = set->record};
+
+    ret->name = set->name;
+    app_definition_read(&in, ret);
+    return rk_read_end(&in) == RK_OK;
+}
+
+static enum rk_status set_decode(struct rk_bytes bytes, struct sm_command *ret)
+{
+    struct sm_command_app_set it = {.has_cas = (bytes.data[2] & SM_OPTION_HAS_CAS) != 0};
+    struct rk_reader in = {.rest = body_of(bytes)};
+    struct sm_app_definition definition;
+
+    it.cas = rk_read_u64(&in, 0, it.has_cas ? UINT64_MAX : 0);
+    it.name = app_text_read(&in);
+    it.record = in.rest;
+    if (in.has_failed || !sm_app_name_is_valid(it.name) ||
+        (it.record.size > 0 &&
+         !(definition_of(&it, &definition) && sm_app_definition_is_valid(&definition)))) {
+        return RK_CORRUPT;
+    }
+    *ret = (struct sm_command){.type = SM_COMMAND_APP_SET, .app_set = it};
+    return RK_OK;
+}
+
+static void set_apply(struct sm *sm, const struct sm_place *place, const struct sm_command *command,
+                      struct sm_result *ret)
+{
+    sm_apps_set(&sm->apps, place->index, &command->app_set, ret);
+}
+
+static void set_show(const struct sm_command *command, struct rk_json *json)
+{
+    struct sm_app_definition definition;
+
+    sm_show_bytes(json, "app", command->app_set.name);
+    if (command->app_set.has_cas) {
+        rk_json_member_u64(json, "cas", command->app_set.cas);
+    }
+    if (!definition_of(&command->app_set, &definition)) {
+        rk_json_member_bool(json, "delete", true);
+        return;
+    }
+    sm_show_bytes(json, "service", definition.service);
+    rk_json_member_u64(json, "layers", definition.layers.count);
+    rk_json_member_u64(json, "schema_size", definition.schema.size);
+}
+
+static bool set_authorize(const struct sm_authorizer *auth, const struct sm_command *command)
+{
+    struct sm_app_definition definition;
+
+    if (!sm_authorize_write(auth, ACL_APP, command->app_set.name)) {
+        return false;
+    }
+    (void)definition_of(&command->app_set, &definition);
+    for (uint32_t i = 0; i < definition.layers.count; i++) {
+        const struct rk_bytes layer = definition.layers.items[i].name;
+        if (!sm_app_layer_is_readable(auth->rights, layer)) {
+            return acl_refuse(auth->rights, ACL_KEY, layer, ACL_READ, auth->why);
+        }
+    }
+    return true;
+}
+
+static void set_audit(const struct sm_command *command, struct rk_buf *texts)
+{
+    sm_audit(texts, command->app_set.record.size > 0 ? "app-set" : "app-delete",
+             command->app_set.name);
+}
+
+/* Reports a row that is written only if it is missing. */
+static void measure_new(struct sm_growth *growth, struct rk_bytes key, uint32_t value_size)
+{
+    if (omap_find(growth->root->apps.rows, key) == NULL) {
+        sm_growth_write(growth, SM_IMAGE_APPS, key, value_size);
+    }
+}
+
+/* As in the key history, the author is not counted. */
+static void set_measure(struct sm_growth *growth, const struct sm_command *command)
+{
+    const struct sm_command_app_set *it = &command->app_set;
+    struct sm_app_definition definition;
+    struct app_key key;
+
+    if (!definition_of(it, &definition)) {
+        return;
+    }
+    sm_growth_write(growth, SM_IMAGE_APPS, app_key(&key, APP_ROW_DEFINITION, it->name),
+                    APP_CAUSE_SIZE_MIN + it->record.size);
+    measure_new(growth, app_key(&key, APP_ROW_STATUS, it->name), APP_STATUS_FIXED_SIZE);
+    for (uint32_t i = 0; i < definition.layers.count; i++) {
+        measure_new(growth, app_key(&key, APP_ROW_LAYER, definition.layers.items[i].name),
+                    APP_CAUSE_SIZE_MIN);
+    }
+}
+
+const struct sm_command_kind sm_kind_app_set = {
+    .name = "app-set",
+    .feature_level = SM_APPS_LEVEL,
+    .options = SM_OPTION_HAS_CAS,
+    .may_be_once = true,
+    .encode = set_encode,
+    .decode = set_decode,
+    .apply = set_apply,
+    .show = set_show,
+    .keys = SM_KEYS_UNTOUCHED,
+    .authorize = set_authorize,
+    .audit = set_audit,
+    .measure = set_measure,
+};
+
+/* -- report -- */
+
+static void report_encode(const struct sm_command *command, struct rk_buf *buf)
+{
+    const struct sm_app_report *it = &command->app_report;
+
+    head_append(buf, command->type, 0);
+    app_outcome_write(buf, it);
+    app_text_write(buf, it->app);
+    app_text_write(buf, it->node);
+    app_text_write(buf, it->service_id);
+    rk_buf_append(buf, it->detail.data, it->detail.size);
+}
+
+static enum rk_status report_decode(struct rk_bytes bytes, struct sm_command *ret)
+{
+    struct rk_reader in = {.rest = body_of(bytes)};
+    struct sm_app_report it = {.modify_index = 0};
+
+    app_outcome_read(&in, &it);
+    it.app = app_text_read(&in);
+    it.node = app_text_read(&in);
+    it.service_id = app_text_read(&in);
+    it.detail = in.rest;
+    if (in.has_failed || !sm_app_name_is_valid(it.app) || !registry_name_is_legal(it.node) ||
+        !registry_id_is_legal(REGISTRY_SERVICE, it.service_id) ||
+        it.detail.size > SM_APP_DETAIL_SIZE_MAX) {
+        return RK_CORRUPT;
+    }
+    *ret = (struct sm_command){.type = SM_COMMAND_APP_REPORT, .app_report = it};
+    return RK_OK;
+}
+
+static void report_apply(struct sm *sm, const struct sm_place *place,
+                         const struct sm_command *command, struct sm_result *ret)
+{
+    const struct sm_app_report *it = &command->app_report;
+    const struct sm_root root = sm_view(sm);
+    struct registry_item instance;
+    struct sm_app app;
+
+    if (sm_app_get(&root, it->app, &app) &&
+        registry_get(&root.registry, REGISTRY_SERVICE, it->node, it->service_id, &instance) &&
+        rk_bytes_equal(registry_text(&instance.record, REGISTRY_SERVICE_NAME),
+                       app.definition.service)) {
+        sm_apps_report(&sm->apps, place->index, it);
+    } else {
+        ret->reason = SM_KEY_MISSING;
+    }
+}
+
+static void id_show(struct rk_json *json, const char *name, const struct rk_uuid *id)
+{
+    char text[RK_UUID_TEXT_SIZE];
+
+    rk_uuid_format(id, text);
+    rk_json_member_text(json, name, text);
+}
+
+static void report_show(const struct sm_command *command, struct rk_json *json)
+{
+    const struct sm_app_report *it = &command->app_report;
+
+    sm_show_bytes(json, "app", it->app);
+    sm_show_bytes(json, "node", it->node);
+    sm_show_bytes(json, "service_id", it->service_id);
+    id_show(json, "applied", &it->applied);
+    id_show(json, "rejected", &it->rejected);
+    rk_json_member_text(json, "reason", sm_app_reason_text(it->reason));
+}
+
+static bool report_authorize(const struct sm_authorizer *auth, const struct sm_command *command)
+{
+    const struct rk_bytes name = command->app_report.app;
+    struct sm_app app;
+
+    return sm_app_get(auth->root, name, &app)
+               ? sm_authorize_found(auth, ACL_SERVICE, app.definition.service, name, ACL_WRITE)
+               : sm_authorize_unknown(auth, ACL_SERVICE, name);
+}
+
+static void report_audit(const struct sm_command *command, struct rk_buf *texts)
+{
+    sm_audit_on(texts, "app-report", command->app_report.service_id, command->app_report.node);
+}
+
+static void report_measure(struct sm_growth *growth, const struct sm_command *command)
+{
+    const struct sm_app_report *it = &command->app_report;
+    struct app_key key;
+
+    sm_growth_write(growth, SM_IMAGE_APPS, app_key_of_report(&key, APP_ROW_REPORT, it),
+                    APP_OUTCOME_SIZE);
+    if (it->detail.size > 0) {
+        sm_growth_write(growth, SM_IMAGE_APPS, app_key_of_report(&key, APP_ROW_DETAIL, it),
+                        it->detail.size);
+    }
+}
+
+const struct sm_command_kind sm_kind_app_report = {
+    .name = "app-report",
+    .feature_level = SM_APPS_LEVEL,
+    .may_be_once = true,
+    .encode = report_encode,
+    .decode = report_decode,
+    .apply = report_apply,
+    .show = report_show,
+    .keys = SM_KEYS_UNTOUCHED,
+    .authorize = report_authorize,
+    .audit = report_audit,
+    .measure = report_measure,
+};
+
+/* -- merged -- */
+
+static void merged_encode(const struct sm_command *command, struct rk_buf *buf)
+{
+    head_append(buf, command->type, 0);
+    rk_buf_append(buf, command->app_merged.data, command->app_merged.size);
+}
+
+static enum rk_status merged_decode(struct rk_bytes bytes, struct sm_command *ret)
+{
+    struct sm_app_merged item;
+
+    for (struct rk_bytes rest = body_of(bytes); rest.size > 0;) {
+        if (!sm_app_merged_next(&rest, &item)) {
+            return RK_CORRUPT;
+        }
+    }
+    *ret = (struct sm_command){.type = SM_COMMAND_APP_MERGED, .app_merged = body_of(bytes)};
+    return RK_OK;
+}
+
+static void merged_apply(struct sm *sm, const struct sm_place *place,
+                         const struct sm_command *command, struct sm_result *ret)
+{
+    struct sm_app_merged item;
+
+    (void)ret;
+    for (struct rk_bytes rest = command->app_merged; sm_app_merged_next(&rest, &item);) {
+        sm_apps_merged(&sm->apps, place->index, &item);
+    }
+}
+
+static void merged_show(const struct sm_command *command, struct rk_json *json)
+{
+    static const char *const changes[] = {"none", "provenance", "version"};
+    struct sm_app_merged item;
+
+    rk_json_name(json, "apps");
+    rk_json_array_begin(json);
+    for (struct rk_bytes rest = command->app_merged; sm_app_merged_next(&rest, &item);) {
+        rk_json_object_begin(json);
+        sm_show_bytes(json, "app", item.name);
+        rk_json_member_u64(json, "merged_index", item.merged_index);
+        rk_json_member_text(json, "change", changes[item.change]);
+        rk_json_member_text(json, "fault", sm_app_fault_text(item.fault));
+        rk_json_object_end(json);
+    }
+    rk_json_array_end(json);
+}
+
+const struct sm_command_kind sm_kind_app_merged = {
+    .name = "app-merged",
+    .feature_level = SM_APPS_LEVEL,
+    .encode = merged_encode,
+    .decode = merged_decode,
+    .apply = merged_apply,
+    .show = merged_show,
+    .is_internal = true,
+};
