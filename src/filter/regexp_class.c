@@ -207,20 +207,18 @@ static void take_range(struct regexp_parser *parser, struct regexp_class *class)
     add_range(parser->tree, class, from, to);
 }
 
-/* A ] at the start of a class is a literal in RE2, and ends the class in ECMA-262. A class such as []a] would leave a
- * stray ], which ECMA-262 forbids in Unicode patterns, so it keeps RE2's meaning. */
-static bool is_empty_class(const struct regexp_parser *parser)
+bool regexp_class_has_posix_brackets(struct rk_bytes pattern)
 {
-    const struct rk_bytes rest = parser->rest;
-    uint32_t at = 1;
+    bool is_inside = false;
 
-    if (!parser->is_ecma || pattern_peek(parser) != ']') {
-        return false;
+    for (uint32_t at = 0; at < pattern.size; at += pattern.data[at] == '\\' ? 2 : 1) {
+        const bool is_empty = at + 1 < pattern.size && pattern.data[at + 1] == ']';
+        if (!is_inside && (pattern.data[at] == ']' || (pattern.data[at] == '[' && is_empty))) {
+            return true;
+        }
+        is_inside = pattern.data[at] == '[' || (is_inside && pattern.data[at] != ']');
     }
-    while (at < rest.size && rest.data[at] != '[' && rest.data[at] != ']') {
-        at += rest.data[at] == '\\' ? 2 : 1;
-    }
-    return at >= rest.size || rest.data[at] == '[';
+    return false;
 }
 
 struct regexp_class regexp_class_take(struct regexp_parser *parser)
@@ -228,7 +226,7 @@ struct regexp_class regexp_class_take(struct regexp_parser *parser)
     struct regexp_class class = regexp_class_new(parser);
 
     class.is_negated = pattern_take(parser, "^");
-    for (bool is_first = !is_empty_class(parser); is_first || pattern_peek(parser) != ']';
+    for (bool is_first = parser->has_posix_brackets; is_first || pattern_peek(parser) != ']';
          is_first = false) {
         if (pattern_peek(parser) < 0) {
             (void)pattern_fail(parser, "missing closing ]");

@@ -14,4 +14,8 @@ struct regexp_class regexp_class_dot(const struct regexp_parser *parser);
 /* After a backslash: adds a set such as \d, \S or \p{L}. Returns false, and reads nothing, for any other escape. */
 bool regexp_class_take_escape(struct regexp_parser *parser, struct regexp_class *class);
 
+/* Whether the pattern, read as ECMA-262, has a ] outside a class or the class [], which matches nothing. Its author then
+ * most likely meant a ] at the start of a class to be a literal, as in POSIX and RE2. */
+bool regexp_class_has_posix_brackets(struct rk_bytes pattern);
+
 #endif

@@ -264,14 +264,10 @@ static uint32_t take_branches(struct regexp_parser *parser)
     return first;
 }
 
-const char *regexp_parse(struct regexp_tree *tree, struct rk_bytes pattern, bool is_ecma)
+static const char *parse(struct regexp_parser parser)
 {
-    struct regexp_parser parser = {
-        .tree = tree, .rest = pattern, .has_lines = true, .is_ecma = is_ecma};
+    struct regexp_tree *tree = parser.tree;
 
-    if (pattern.size > REGEXP_PATTERN_SIZE_MAX) {
-        return "expression too long";
-    }
     tree->pieces_count = 0;
     tree->branches_count = 0;
     tree->ranges_count = 0;
@@ -283,4 +279,21 @@ const char *regexp_parse(struct regexp_tree *tree, struct rk_bytes pattern, bool
         return "unexpected )";
     }
     return parser.fault;
+}
+
+const char *regexp_parse(struct regexp_tree *tree, struct rk_bytes pattern, bool is_ecma)
+{
+    struct regexp_parser parser = {
+        .tree = tree, .rest = pattern, .has_lines = true, .is_ecma = is_ecma};
+
+    if (pattern.size > REGEXP_PATTERN_SIZE_MAX) {
+        return "expression too long";
+    }
+    parser.has_posix_brackets = !is_ecma || regexp_class_has_posix_brackets(pattern);
+    const char *fault = parse(parser);
+    if (fault != NULL && is_ecma && parser.has_posix_brackets) {
+        parser.has_posix_brackets = false;
+        return parse(parser);
+    }
+    return fault;
 }

@@ -12,7 +12,8 @@ struct regexp_parser {
     bool is_folded;    /* (?i) */
     bool has_lines;    /* `.` does not match a line feed; cleared by (?s) */
     bool is_ecma;
-    bool is_reversed; /* inside a lookahead, whose pieces are linked from right to left */
+    bool has_posix_brackets; /* a ] at the start of a class is a literal, and does not end it */
+    bool is_reversed;        /* inside a lookahead, whose pieces are linked from right to left */
 };
 
 /* Records the error, discards the remaining input, and returns false. */
