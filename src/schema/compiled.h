@@ -30,6 +30,8 @@ struct scope {
     struct subschema *resource; /* the subschema that the reference "#" points to */
     enum draft draft;
     uint32_t file;
+    /* The scopes that differ from this one at most in their draft, indexed by it and created on demand. */
+    const struct scope **dialects;
 };
 
 _Static_assert(KEYWORDS_COUNT <= 64, "each keyword has a bit in subschema.keywords");

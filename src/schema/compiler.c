@@ -144,6 +144,17 @@ struct subschema *compiler_find(const struct compiler *compiler, const struct sc
     return slot != NULL ? *slot : NULL;
 }
 
+struct scope *compiler_new_scope(struct compiler *compiler, struct scope scope)
+{
+    const size_t size = (DRAFT_UNKNOWN + 1) * sizeof(const struct scope *);
+    struct scope *copy = arena_alloc(&compiler->schema->arena, sizeof(*copy));
+
+    *copy = scope;
+    copy->dialects = memset(arena_alloc(&compiler->schema->arena, size), 0, size);
+    copy->dialects[scope.draft] = copy;
+    return copy;
+}
+
 /* ---- files ---- */
 
 static void skip_whitespace(struct rk_bytes *text)
@@ -172,7 +183,6 @@ static enum document_format detect_format(struct rk_bytes text)
 bool compiler_add_file(struct compiler *compiler, struct rk_bytes text)
 {
     struct schema *schema = compiler->schema;
-    struct scope *scope = arena_alloc(&schema->arena, sizeof(*scope));
     char base[32];
 
     RK_ASSERT(schema->files_count < SCHEMA_FILES_MAX);
@@ -180,9 +190,10 @@ bool compiler_add_file(struct compiler *compiler, struct rk_bytes text)
     struct compiled_file *file = &schema->files[compiler->file];
     /* A scheme for each file keeps the relative identifiers of different files apart. */
     (void)snprintf(base, sizeof(base), "raftkv-file-%u:/", compiler->file);
-    *scope = (struct scope){.base = arena_copy(&schema->arena, text_of(base)),
-                            .draft = DRAFT_UNKNOWN,
-                            .file = compiler->file};
+    struct scope *scope = compiler_new_scope(
+        compiler, (struct scope){.base = arena_copy(&schema->arena, text_of(base)),
+                                 .draft = DRAFT_UNKNOWN,
+                                 .file = compiler->file});
     if (document_parse(text, detect_format(text), compiler->budget, &file->document,
                        compiler->violation) != RK_OK ||
         !compiler_queue(compiler, scope, document_root(file->document), &file->root)) {

@@ -52,6 +52,9 @@ bool compiler_queue(struct compiler *compiler, const struct scope *outer,
 struct subschema *compiler_find(const struct compiler *compiler, const struct scope *outer,
                                 const struct document_node *node);
 
+/* Returns a copy of `scope` that shares no dialects with it. */
+struct scope *compiler_new_scope(struct compiler *compiler, struct scope scope);
+
 /* Parses the next file and queues its root. */
 bool compiler_add_file(struct compiler *compiler, struct rk_bytes text);
 

@@ -65,13 +65,19 @@ static const struct document_node *string_of(const struct subschema *subschema,
                : NULL;
 }
 
-static struct scope *open_scope(struct compiler *compiler, struct subschema *subschema)
+/* A node is compiled once for each scope that contains it. If every `$schema` had a scope of its own, an alias below many
+ * of them would be compiled many times. */
+static void declare_draft(struct compiler *compiler, struct subschema *subschema, enum draft draft)
 {
-    struct scope *scope = arena_alloc(&compiler->schema->arena, sizeof(*scope));
+    const struct scope **dialects = subschema->scope->dialects;
 
-    *scope = *subschema->scope;
-    subschema->scope = scope;
-    return scope;
+    if (dialects[draft] == NULL) {
+        struct scope *scope = arena_alloc(&compiler->schema->arena, sizeof(*scope));
+        *scope = *subschema->scope;
+        scope->draft = draft;
+        dialects[draft] = scope;
+    }
+    subschema->scope = dialects[draft];
 }
 
 static void declare_id(struct compiler *compiler, struct subschema *subschema, struct rk_bytes id)
@@ -86,7 +92,8 @@ static void declare_id(struct compiler *compiler, struct subschema *subschema, s
     }
     const struct rk_bytes base = id.size > 0 ? resolve_uri(compiler, subschema->scope, id) : id;
     if (base.size > 0 && text_compare(base, subschema->scope->base) != 0) {
-        struct scope *scope = open_scope(compiler, subschema);
+        struct scope *scope = compiler_new_scope(compiler, *subschema->scope);
+        subschema->scope = scope;
         scope->base = base;
         scope->resource = subschema;
         add_name(compiler, NULL, base, subschema);
@@ -102,9 +109,7 @@ bool reference_declare(struct compiler *compiler, struct subschema *subschema)
 
     if (dialect != NULL) {
         const enum draft draft = draft_find(dialect->text);
-        if (draft != subschema->scope->draft) {
-            open_scope(compiler, subschema)->draft = draft;
-        }
+        declare_draft(compiler, subschema, draft);
         compiler->schema->is_extended |= draft != DRAFT_7;
         if (draft == DRAFT_UNKNOWN && !compiler_warn(compiler, dialect, IGNORED_DIALECT)) {
             return false;

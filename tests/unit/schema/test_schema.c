@@ -368,6 +368,25 @@ START_TEST(unicode_whitespace_does_not_make_a_pattern_more_expensive)
 }
 END_TEST
 
+/* Version 0.2.0 compiles the shared patterns once, in about a third of its budget. */
+START_TEST(repeated_dialect_does_not_compile_an_alias_again)
+{
+    append_lines("definitions:\n  shared:\n    allOf: &shared", 1);
+    append_lines("    - pattern: '^x|.{1000}.{1000}.{1000}$'", 150);
+    append_lines("properties:", 1);
+    append_lines("  p$: {allOf: *shared, \x01schema: 'http://json-schema.org/draft-07/schema#'}",
+                 20);
+    for (size_t i = 0; i < buf.size; i++) {
+        buf.data[i] = buf.data[i] == 1 ? '$' : buf.data[i];
+    }
+    struct schema_budget budget = {SCHEMA_COMPILE_STEPS};
+    ck_assert_int_eq(schema_compile(rk_buf_bytes(&buf), NULL, &budget, &schema, &violation), RK_OK);
+    ck_assert(!schema_is_extended(schema));
+    ck_assert_int_eq(validate_yaml(text_of("p7: x")), RK_OK);
+    ck_assert_int_eq(validate_yaml(text_of("p7: y")), RK_INVALID);
+}
+END_TEST
+
 START_TEST(long_enum_is_abbreviated)
 {
     append_lines("enum:", 1);
@@ -483,6 +502,7 @@ TEST_SUITE(schema)
     tcase_add_test(tcase, warnings_are_limited);
     tcase_add_test(tcase, lookahead_takes_linear_time);
     tcase_add_test(tcase, unicode_whitespace_does_not_make_a_pattern_more_expensive);
+    tcase_add_test(tcase, repeated_dialect_does_not_compile_an_alias_again);
     tcase_add_test(tcase, long_enum_is_abbreviated);
     tcase_add_test(tcase, exponential_schema_exhausts_the_budget);
     tcase_add_test(tcase, pattern_exhausts_the_budget);
