@@ -54,6 +54,11 @@ struct excerpt excerpt_of(struct rk_bytes text)
     return excerpt;
 }
 
+void report_append_printable(char *to, size_t capacity, struct rk_bytes text)
+{
+    append(to, capacity, text, false);
+}
+
 void report_list(struct schema_violation *violation, const struct document_node *at,
                  const char *rule, const char *format, va_list arguments)
 {

@@ -12,6 +12,8 @@ struct excerpt {
 
 /* Returns the start of `text` with control characters escaped. A truncated excerpt ends with "...". */
 struct excerpt excerpt_of(struct rk_bytes text);
+/* The same, for a longer excerpt: appends it to the string `to`, which has room for `capacity` bytes. */
+void report_append_printable(char *to, size_t capacity, struct rk_bytes text);
 
 /* Sets the position, the rule and the message, and empties the path. The arguments must be valid UTF-8. */
 void report_list(struct schema_violation *violation, const struct document_node *at,

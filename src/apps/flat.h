@@ -1,0 +1,32 @@
+/* flat.h -- lists the settings of a document under flat names, for the env and properties formats. */
+#ifndef RK_APPS_FLAT_H
+#define RK_APPS_FLAT_H
+
+#include "apps/rendering.h"
+#include "schema/arena.h"
+
+enum flat_style {
+    FLAT_VARIABLES,  /* DB_HOSTS, whose value is the whole list */
+    FLAT_PROPERTIES, /* db.hosts[0] */
+};
+
+struct flat_setting {
+    struct rk_bytes name; /* not empty */
+    const struct document_node *value;
+};
+
+struct flat {
+    struct flat_setting *settings; /* variables are sorted, and properties in document order */
+    size_t count;
+    struct arena arena;
+};
+
+/* Fails if two settings get the same name, or one gets none. Call flat_done() in any case. */
+bool flat_list(const struct rendering *rendering, enum flat_style style, struct flat *ret);
+void flat_done(struct flat *flat);
+
+/* Reports "SETTING (from KEY) `problem`" and returns false. */
+bool flat_fail(const struct rendering *rendering, const struct document_node *value,
+               const char *problem);
+
+#endif

@@ -1,0 +1,28 @@
+/* json.h -- writes the canonical JSON of documents. Unlike base/text/json_write.h, it escapes only what JSON requires,
+ * and nests as deeply as a document does. */
+#ifndef RK_APPS_JSON_H
+#define RK_APPS_JSON_H
+
+#include "base/buf.h"
+#include "schema/document.h"
+
+/* The bytewise order, in which the members of a document are written. */
+static inline int app_name_compare(struct rk_bytes a, struct rk_bytes b)
+{
+    const uint32_t size = a.size < b.size ? a.size : b.size;
+    const int order = size > 0 ? memcmp(a.data, b.data, size) : 0;
+
+    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
+}
+
+/* `text` is UTF-8. */
+void app_json_string(struct rk_buf *out, struct rk_bytes text);
+/* Writes a JSON or YAML number without losing a digit. Returns NULL, or why it cannot; it then writes nothing. */
+const char *app_json_number(struct rk_buf *out, struct rk_bytes text, struct schema_budget *budget);
+/* `node` was parsed from JSON. */
+void app_json_node(struct rk_buf *out, const struct document_node *node);
+
+/* Parses a document that app_merge() wrote. Returns NULL if `text` is not a JSON object. */
+struct document *app_json_parse(struct rk_bytes text);
+
+#endif

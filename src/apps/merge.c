@@ -1,0 +1,126 @@
+#include "apps/merge.h"
+
+#include "apps/combine.h"
+#include "apps/layer.h"
+#include "schema/cache.h"
+#include "schema/report.h"
+
+enum { START_STEPS = 200 };
+
+static const struct rk_bytes no_key = {0};
+
+/* Compiling has its own budget, so that the verdict does not depend on the cache. Apps that have the same text share
+ * an entry. */
+static bool schema_load(struct merger *merger)
+{
+    const struct rk_bytes text = merger->definition->schema;
+    struct schema_budget budget = {SCHEMA_COMPILE_STEPS};
+    struct schema_violation violation;
+    struct schema *schema = NULL;
+
+    if (text.size == 0) {
+        return true;
+    }
+    if (!merger_spend(merger, text.size / 64)) {
+        return false;
+    }
+    struct schema_cache *cache = schema_cache_begin();
+    merger->schema = schema_cache_find(cache, 0, text);
+    if (merger->schema != NULL) {
+        return true;
+    }
+    const enum rk_status status = schema_compile(text, NULL, &budget, &schema, &violation);
+    merger->trial->compile_steps += SCHEMA_COMPILE_STEPS - budget.steps;
+    if (status != RK_OK) {
+        return merger_fail(merger, SM_APP_SCHEMA, no_key, NULL,
+                           "cannot compile the app's schema: %s", violation.message);
+    }
+    schema_cache_add(cache, 0, text, schema);
+    merger->schema = schema;
+    return true;
+}
+
+/* Returns the offset of a column, which counts characters from 1. */
+static size_t offset_of(struct rk_bytes line, uint32_t column)
+{
+    size_t offset = 0;
+
+    while (offset < line.size && ((line.data[offset] & 0xc0) == 0x80 || --column > 0)) {
+        offset++;
+    }
+    return offset;
+}
+
+static bool validate(struct merger *merger)
+{
+    const struct rk_bytes document = rk_buf_bytes(&merger->result->document);
+    struct schema_violation *violation = &merger->result->violation;
+
+    if (merger->schema == NULL) {
+        return true;
+    }
+    const enum rk_status status =
+        schema_validate(merger->schema, document, DOCUMENT_JSON, &merger->trial->budget, violation);
+    if (status == RK_OK) {
+        return true;
+    }
+    const size_t offset = offset_of(document, violation->column);
+    struct origin origin = {.line = 0};
+    if (status == RK_INVALID) {
+        origin = combine_locate(merger, offset);
+    }
+    violation->line = origin.line;
+    violation->column = origin.column;
+    return merger_fail_with(merger, status == RK_INVALID ? SM_APP_SCHEMA : SM_APP_LIMIT,
+                            origin.key);
+}
+
+static bool layers_read(struct merger *merger)
+{
+    for (uint32_t i = 0; i < merger->definition->layers.count; i++) {
+        if (!layer_read(merger, i)) {
+            merger->result->layer = merger->result->fault == SM_APP_LIMIT ? SM_APP_LAYERS_MAX : i;
+            return false;
+        }
+    }
+    return true;
+}
+
+static void merge(struct app_trial *trial, const struct sm_app_definition *definition,
+                  bool has_sources, struct app_merge *ret)
+{
+    struct merger merger = {.trial = trial, .definition = definition, .result = ret};
+
+    *ret = (struct app_merge){.fault = SM_APP_OK, .layer = SM_APP_LAYERS_MAX};
+    rk_buf_init(&ret->document, SM_APP_DOCUMENT_SIZE_MAX);
+    rk_buf_init(&ret->sources, SM_APP_SOURCES_SIZE_MAX);
+    rk_buf_init(&ret->key, SIZE_MAX);
+    if (!merger_spend(&merger, START_STEPS) || !layers_read(&merger) || !schema_load(&merger) ||
+        !combine(&merger, has_sources) || !validate(&merger)) {
+        rk_buf_reset(&ret->document);
+        rk_buf_reset(&ret->sources);
+    }
+    for (uint32_t i = 0; i < definition->layers.count; i++) {
+        arena_done(&merger.files[i]);
+    }
+    arena_done(&merger.arena);
+}
+
+void app_merge(const struct sm_root *root, const struct sm_app_definition *definition,
+               struct app_merge *ret)
+{
+    merge(&(struct app_trial){.root = root, .budget = {APP_MERGE_STEPS}}, definition, true, ret);
+}
+
+void app_merge_try(struct app_trial *trial, const struct sm_app_definition *definition,
+                   struct app_merge *ret)
+{
+    merge(trial, definition, false, ret);
+}
+
+void app_merge_done(struct app_merge *merge)
+{
+    rk_buf_done(&merge->document);
+    rk_buf_done(&merge->sources);
+    rk_buf_done(&merge->key);
+}

@@ -1,0 +1,53 @@
+/* merge.h -- merges the layers of an app into one JSON document, and validates it against the app's schema.
+ *
+ * docs/reference/apps.md defines the rules. The result depends only on the definition and the keys.
+ *
+ * Thread: any, on a held root. Uses the thread's schema cache (schema/cache.h), and begins a new series in it.
+ * Memory: rk_heap; app_merge_done() frees. The result does not refer to the root or the definition.
+ */
+#ifndef RK_APPS_MERGE_H
+#define RK_APPS_MERGE_H
+
+#include "base/buf.h"
+#include "schema/budget.h"
+#include "schema/violation.h"
+#include "statemachine/apps/apps.h"
+
+enum {
+    APP_MERGE_STEPS = 4 * SCHEMA_BUDGET_STEPS, /* to read, merge and validate one app */
+    APP_PATHS_SIZE_MAX = 8 << 20,              /* the full names of all settings together */
+};
+
+struct app_merge {
+    enum sm_app_fault fault;
+    /* Names the key, line, column and path, as far as they are known, and the cause. NUL-terminated UTF-8. */
+    char detail[SM_APP_DETAIL_SIZE_MAX];
+    /* Both are empty after a fault. */
+    struct rk_buf document; /* minified JSON object, with the members sorted bytewise */
+    struct rk_buf sources;  /* see sources.h; at most SM_APP_SOURCES_SIZE_MAX bytes */
+
+    /* The parts of `detail`. */
+    struct rk_buf key;                 /* empty if no single key is at fault */
+    struct schema_violation violation; /* the line is 0 if the fault has no position in `key` */
+    /* The only layer about which the fault reveals anything, or SM_APP_LAYERS_MAX if it involves the others. */
+    uint32_t layer;
+};
+
+void app_merge(const struct sm_root *root, const struct sm_app_definition *definition,
+               struct app_merge *ret);
+void app_merge_done(struct app_merge *merge);
+
+/* The inputs of a trial merge. */
+struct app_trial {
+    const struct sm_root *root;
+    const struct app_changes *changes; /* applied on top of `root`; may be NULL */
+    bool is_refusable_only;            /* applies only the refusable changes of guarded layers */
+    struct schema_budget budget;       /* negative afterwards if the verdict is unknown */
+    int64_t compile_steps;             /* increases if the schema was not in the cache */
+};
+
+/* Like app_merge(), but within trial->budget, and without sources. */
+void app_merge_try(struct app_trial *trial, const struct sm_app_definition *definition,
+                   struct app_merge *ret);
+
+#endif

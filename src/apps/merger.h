@@ -1,0 +1,49 @@
+/* merger.h -- the state of one merge, and the reporting of its fault.
+ *
+ * A function that takes a merger and returns false has reported a fault.
+ */
+#ifndef RK_APPS_MERGER_H
+#define RK_APPS_MERGER_H
+
+#include "apps/merge.h"
+#include "schema/arena.h"
+#include "schema/schema.h"
+
+/* The common settings of a layer, or those of the app's profile. Its objects have no `sorted` index. */
+struct patch {
+    struct document_member root; /* only the value is set */
+    uint32_t layer;
+    bool is_untyped; /* all its scalars are strings */
+};
+
+struct merger {
+    struct app_trial *trial;
+    const struct sm_app_definition *definition;
+    const struct schema *schema; /* NULL if the app has none */
+    struct app_merge *result;
+    struct arena arena;
+    struct arena files[SM_APP_LAYERS_MAX]; /* the parsed files */
+    struct patch patches[2 * SM_APP_LAYERS_MAX];
+    uint32_t patches_count;
+};
+
+static inline bool app_layer_is_folder(const struct sm_app_layer *layer)
+{
+    return layer->name.size > 0 && layer->name.data[layer->name.size - 1] == '/';
+}
+
+/* Reports a fault that result->violation describes. `key` may be empty. Returns false. */
+bool merger_fail_with(struct merger *merger, enum sm_app_fault fault, struct rk_bytes key);
+/* The same, with a new violation. `at` may be NULL. */
+bool merger_fail(struct merger *merger, enum sm_app_fault fault, struct rk_bytes key,
+                 const struct document_node *at, const char *format, ...)
+    __attribute__((format(printf, 5, 6)));
+bool merger_spend(struct merger *merger, uint64_t steps);
+
+/* The steps for sorting `count` items, for each of them. */
+static inline uint64_t merger_sort_steps(size_t count, uint32_t name_size)
+{
+    return (uint64_t)(64 - __builtin_clzll(count | 1)) * (2 + name_size / 64);
+}
+
+#endif

@@ -1,0 +1,113 @@
+/* render_env.c -- writes the env format. Docker Compose defines its meaning, and a shell that sources it never runs a
+ * command or expands a variable. */
+#include "apps/flat.h"
+#include "apps/json.h"
+
+static bool has_byte(struct rk_bytes text, uint8_t byte)
+{
+    return text.size > 0 && memchr(text.data, byte, text.size) != NULL;
+}
+
+/* The result is valid until `scratch` changes. */
+static struct rk_bytes value_of(const struct document_node *node, struct rk_buf *scratch)
+{
+    rk_buf_reset(scratch);
+    if (node->kind == DOCUMENT_ARRAY || node->kind == DOCUMENT_OBJECT) {
+        app_json_node(scratch, node);
+        return rk_buf_bytes(scratch);
+    }
+    return (struct rk_bytes){.data = node->text.data,
+                             .size = node->kind == DOCUMENT_NULL ? 0 : node->text.size};
+}
+
+static bool variables_list(const struct rendering *rendering, struct flat *ret)
+{
+    bool is_listed = flat_list(rendering, FLAT_VARIABLES, ret);
+
+    for (size_t i = 0; is_listed && i < ret->count; i++) {
+        const struct document_node *value = ret->settings[i].value;
+        is_listed =
+            value->kind != DOCUMENT_STRING || !has_byte(value->text, 0) ||
+            flat_fail(rendering, value, "has a NUL character, which a variable cannot hold");
+    }
+    return is_listed;
+}
+
+bool render_variables(const struct rendering *rendering,
+                      void (*visit)(void *context, struct rk_bytes name, struct rk_bytes value),
+                      void *context)
+{
+    struct rk_buf scratch;
+    struct flat flat;
+    const bool is_listed = variables_list(rendering, &flat);
+
+    rk_buf_init(&scratch, SIZE_MAX);
+    for (size_t i = 0; is_listed && i < flat.count; i++) {
+        visit(context, flat.settings[i].name, value_of(flat.settings[i].value, &scratch));
+    }
+    rk_buf_done(&scratch);
+    flat_done(&flat);
+    return is_listed;
+}
+
+static bool needs_quotes(struct rk_bytes text)
+{
+    for (uint32_t i = 0; i < text.size; i++) {
+        const uint8_t byte = text.data[i];
+        const bool is_letter = (byte | 0x20) >= 'a' && (byte | 0x20) <= 'z';
+        if (!is_letter && strchr("0123456789_-.,/:@%+=", byte) == NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Compose reads a backslash before the closing quote as an escape, and most readers change a carriage return. */
+static bool fits_single_quotes(struct rk_bytes text)
+{
+    return !has_byte(text, '\'') && !has_byte(text, '\r') && text.data[text.size - 1] != '\\';
+}
+
+/* Returns false if the value needs double quotes and has a backtick: a shell requires an escape, which Compose lacks. */
+static bool value_write(struct rk_buf *out, struct rk_bytes text)
+{
+    const bool is_quoted = needs_quotes(text);
+
+    if (!is_quoted || fits_single_quotes(text)) {
+        rk_buf_append_text(out, is_quoted ? "'" : "");
+        rk_buf_append(out, text.data, text.size);
+        rk_buf_append_text(out, is_quoted ? "'" : "");
+        return true;
+    }
+    rk_buf_append_byte(out, '"');
+    for (uint32_t i = 0; i < text.size; i++) {
+        const uint8_t byte = text.data[i];
+        rk_buf_append_text(out, strchr("\"\\$\r", byte) != NULL ? "\\" : "");
+        rk_buf_append_byte(out, byte == '\r' ? 'r' : byte);
+    }
+    rk_buf_append_byte(out, '"');
+    return !has_byte(text, '`');
+}
+
+bool render_env(const struct rendering *rendering)
+{
+    struct rk_buf *out = rendering->out;
+    struct rk_buf scratch;
+    struct flat flat;
+    bool is_written = variables_list(rendering, &flat);
+
+    rk_buf_init(&scratch, SIZE_MAX);
+    for (size_t i = 0; is_written && i < flat.count; i++) {
+        const struct flat_setting *setting = &flat.settings[i];
+        rk_buf_append(out, setting->name.data, setting->name.size);
+        rk_buf_append_byte(out, '=');
+        is_written = value_write(out, value_of(setting->value, &scratch)) ||
+                     flat_fail(rendering, setting->value,
+                               "has a backtick and does not fit in single quotes, so an env file "
+                               "cannot hold it safely; use another format");
+        rk_buf_append_byte(out, '\n');
+    }
+    rk_buf_done(&scratch);
+    flat_done(&flat);
+    return is_written;
+}

@@ -1,0 +1,50 @@
+/* sources.h -- the stored record of which layer supplies each setting of a document, and what it overrides.
+ *
+ * The sources follow the document's members in order, so they need not repeat names or values:
+ *
+ *     sources  = u8 version (1), member*
+ *     member   = VALUE, override*                     a scalar, a list, or a string converted to an object
+ *              | OBJECT, member*, END
+ *              | REMOVED, u32 size, name, override*   a name that a null removed; it is not in the document
+ *     override = OVERRIDE, JSON text, NUL             nearest first; the text is empty if it was dropped
+ *
+ * A word in capitals is one byte: the kind in the upper three bits, and the index of a layer in the lower five. If the
+ * sources would exceed SM_APP_SOURCES_SIZE_MAX, they lose all overridden values, and then all overrides and removals.
+ */
+#ifndef RK_APPS_SOURCES_H
+#define RK_APPS_SOURCES_H
+
+#include "schema/types.h"
+#include "statemachine/apps/apps.h"
+
+/* Stored values. */
+enum { SOURCES_VERSION = 1 };
+enum sources_kind { SOURCES_END, SOURCES_VALUE, SOURCES_OBJECT, SOURCES_REMOVED, SOURCES_OVERRIDE };
+
+void sources_append_head(struct rk_buf *sources, enum sources_kind kind, uint32_t layer);
+void sources_append_name(struct rk_buf *sources, struct rk_bytes name);
+
+/* Appends the key that holds the setting at `path` in `layer`. */
+void sources_append_key(struct rk_buf *out, const struct sm_app_layer *layer,
+                        const struct schema_path *path);
+
+/* A leaf of the document, or a removed name. */
+struct sources_setting {
+    const struct schema_path *path;
+    const struct document_node *value; /* NULL if it was removed */
+    const struct sm_app_layer *layer;  /* NULL if it is unknown */
+    struct rk_bytes overrides;
+};
+
+/* Visits the settings in order, until `visit` returns false. Sources that are empty, damaged or of a later version
+ * leave the layers unknown. */
+void sources_visit(const struct document_node *root, struct rk_bytes sources,
+                   const struct sm_app_layers *layers,
+                   bool (*visit)(void *context, const struct sources_setting *setting),
+                   void *context);
+
+/* Removes the first override from `rest`. Returns false at the end. *ret_json is empty if the value is unknown. */
+bool sources_next_override(struct rk_bytes *rest, const struct sm_app_layers *layers,
+                           const struct sm_app_layer **ret_layer, struct rk_bytes *ret_json);
+
+#endif
