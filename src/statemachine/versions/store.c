@@ -4,11 +4,14 @@
 #include "statemachine/sm_internal.h"
 #include "statemachine/versions/evict.h"
 #include "statemachine/versions/gaps.h"
+#include "statemachine/versions/purge.h"
 #include "statemachine/versions/rows.h"
 #include "statemachine/versions/timeline.h"
 
 /* The first records of an entry hold their own copy of the author, which spares small writes a second row. */
 enum { INLINE_AUTHORS_MAX = 16 };
+/* From this level on, the history of an excluded prefix is cut out as by `kv forget`, and not record by record. */
+enum { PURGE_EXCLUDED_LEVEL = 9 };
 
 static const struct rk_bytes nothing = {.data = NULL, .size = 0};
 
@@ -268,7 +271,11 @@ static void change_excludes(struct sm_versions *versions, struct rk_bytes exclud
     }
     /* Excluded prefixes need no gap, because reads at any index now ignore their keys. */
     for (struct rk_bytes rest = excludes; sm_versions_exclude_next(&rest, &scope.key);) {
-        (void)evict_scope(versions, scope);
+        if (versions->entry.feature_level >= PURGE_EXCLUDED_LEVEL) {
+            (void)versions_purge(versions, scope);
+        } else {
+            (void)evict_scope(versions, scope);
+        }
     }
     put_excludes(versions, excludes);
 }

@@ -106,10 +106,47 @@ START_TEST(forgotten_folder_is_readable_from_its_newest_record_on)
 }
 END_TEST
 
+/* Returns the memory that the exclusion allocated, which grows with the number of rows that it rewrote. */
+static uint64_t exclude(const char *prefix)
+{
+    const uint64_t before = sm_memory(replica.sm);
+    struct sm_command command = {.type = SM_COMMAND_VERSIONS_CONFIG,
+                                 .versions_config.fields = SM_VERSIONS_FIELD_EXCLUDES};
+    struct rk_buf excludes;
+
+    rk_buf_init(&excludes, RK_KEY_SIZE_MAX);
+    sm_versions_exclude_append(bytes_of(prefix), &excludes);
+    command.versions_config.excludes = rk_buf_bytes(&excludes);
+    ck_assert(sm_do(replica.sm, ++replica.index, &command).accepted);
+    rk_buf_done(&excludes);
+    return sm_memory(replica.sm) - before;
+}
+
+/* Below level 9, nearly every record costs an update of its author. */
+START_TEST(exclusion_updates_each_author_once_from_level_9)
+{
+    uint64_t allocated[2];
+    uint64_t digests[2];
+
+    for (uint32_t i = 0; i < 2; i++) {
+        teardown();
+        replica = replica_at_level(8 + i);
+        write_rounds();
+        allocated[i] = exclude(_i == 0 ? "all/a" : folders[2]);
+        const struct sm_versions_root left = view_of(&replica).versions;
+        ck_assert_uint_eq(omap_total(left.records).count, (uint64_t)(_i + 1) * 2 * KEYS * ROUNDS);
+        digests[i] = omap_prefix_total(left.notes, bytes_of("a")).digest;
+    }
+    ck_assert_uint_eq(digests[0], digests[1]);
+    ck_assert_uint_lt(3 * allocated[1], allocated[0]);
+}
+END_TEST
+
 TEST_SUITE(purge)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_loop_test(tcase, shared_author_stays_until_its_last_record_is_forgotten, 0, FOLDERS);
     tcase_add_test(tcase, large_scope_leaves_the_same_authors_as_its_parts);
+    tcase_add_loop_test(tcase, exclusion_updates_each_author_once_from_level_9, 0, 2);
     tcase_add_loop_test(tcase, forgotten_folder_is_readable_from_its_newest_record_on, 0, FOLDERS);
 }
