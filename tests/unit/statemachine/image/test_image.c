@@ -246,7 +246,7 @@ static enum sm_command_type random_type(void)
         type <= SM_COMMAND_EXPIRE_KEYS ? type : others[type - SM_COMMAND_EXPIRE_KEYS - 1]);
 }
 
-/* So that none can be left out of the image. */
+/* So that none can be left out of the image. test_apps_model.c fills the two maps of apps. */
 _Static_assert(SM_MAPS_COUNT == 20, "a new table needs a command here that fills it");
 
 static const struct sm_command_versions_config small_history = {.fields = SM_VERSIONS_FIELDS_ALL,
@@ -446,11 +446,17 @@ START_TEST(every_table_is_in_the_digest)
     (void)sm_do_put(sm, 1, &put);
     const struct sm_root root = sm_publish(sm);
     struct sm_root other = root;
-    const struct omap_node **const tables[] = {
-        &other.kv,           &other.locks,      &other.delays,
-        &other.sessions,     &other.tokens,     &other.ttls,
-        &other.catalog,      &other.tombstones, &other.tombstones_old,
-        &other.registry.rows};
+    const struct omap_node **const tables[] = {&other.kv,
+                                               &other.locks,
+                                               &other.delays,
+                                               &other.sessions,
+                                               &other.tokens,
+                                               &other.ttls,
+                                               &other.catalog,
+                                               &other.tombstones,
+                                               &other.tombstones_old,
+                                               &other.registry.rows,
+                                               &other.apps.rows};
     for (size_t i = 0; i < sizeof(tables) / sizeof(tables[0]); i++) {
         other = root;
         *tables[i] = *tables[i] == NULL ? root.kv : NULL;
