@@ -8,6 +8,8 @@
 
 struct forgetting {
     struct sm_apps *apps;
+    struct sm_root root; /* has only the apps */
+    raft_index index;
     const struct sm_command_forget *scope;
     struct rk_buf *body;
     uint64_t kept_count;
@@ -111,23 +113,47 @@ static bool versions_forget(struct forgetting *it, struct rk_bytes name,
     return has_overlap;
 }
 
+static void app_forget(struct forgetting *it, struct rk_bytes name, bool has_layer)
+{
+    struct app_status status = app_status_get(it->apps->rows.root, name);
+    struct app_key key;
+
+    if (status.forget_index != it->index && (versions_forget(it, name, &status) || has_layer)) {
+        status.forget_index = it->index;
+        status.modify_index = it->index;
+        status.fault_detail.size = 0;
+        sm_apps_put_status(it->apps, name, &status);
+        (void)omap_delete_prefix(&it->apps->rows, app_key_prefix(&key, APP_ROW_DETAIL, name));
+    }
+}
+
+/* The visit can continue in the changed rows, because no layer and no secondary index changes. */
+static bool user_forget(void *context, struct rk_bytes name)
+{
+    struct forgetting *it = context;
+
+    app_forget(it, name, true);
+    it->root.apps = sm_apps_view(it->apps);
+    return true;
+}
+
+/* Replicas differ in their outdated APP_ORDER_FORMER entries, but those apps have nothing to forget. */
 void sm_apps_forget(struct sm_apps *apps, raft_index index, const struct sm_command_forget *forget,
                     struct rk_buf *body)
 {
-    struct forgetting it = {.apps = apps, .scope = forget, .body = body};
-    struct sm_app app = {.create_index = 0};
-    struct app_key key;
+    static const uint8_t letter = APP_ORDER_FORMER;
+    const struct omap_cut former = {.key = {.data = &letter, .size = 1}, .side = OMAP_BEFORE};
+    struct forgetting it = {.apps = apps,
+                            .root.apps = sm_apps_view(apps),
+                            .index = index,
+                            .scope = forget,
+                            .body = body};
+    struct omap_entry row;
 
-    while (sm_app_next(APPS_ROOT(apps), app.definition.name, &app)) {
-        const struct rk_bytes name = app.definition.name;
-        struct app_status status = app_status_get(apps->rows.root, name);
-        if (versions_forget(&it, name, &status) || any_overlaps(forget, &app.definition.layers)) {
-            status.forget_index = index;
-            status.modify_index = index;
-            status.fault_detail.size = 0;
-            sm_apps_put_status(apps, name, &status);
-            (void)omap_delete_prefix(&apps->rows, app_key_prefix(&key, APP_ROW_DETAIL, name));
-        }
+    (void)sm_apps_visit_users(&it.root, forget->key, forget->is_prefix, user_forget, &it);
+    for (struct omap_place at = omap_first_after(apps->orders.root, former);
+         app_row_read(at.item, former.key, &row); at = omap_next(apps->orders.root, at)) {
+        app_forget(&it, app_key_rest(row.key, 1), false);
     }
 }
 

@@ -116,15 +116,22 @@ static bool report_follow(struct sm_apps *apps, const struct registry *registry,
     return true;
 }
 
-static bool version_follow(const struct sm_apps *apps, struct rk_bytes row_key)
+static bool version_follow(struct sm_apps *apps, const struct omap_entry *row)
 {
-    const struct rk_bytes name = version_key_read(row_key);
+    const struct rk_bytes name = version_key_read(row->key);
+    struct sm_app_version version;
     struct app_key key;
 
-    return has_row(
-        apps, row_key.data[row_key.size - 1] == APP_PART_DOCUMENT
-                  ? app_key(&key, APP_ROW_DEFINITION, name)
-                  : app_key_of_version(&key, name, app_key_number(row_key), APP_PART_DOCUMENT));
+    if (row->key.data[row->key.size - 1] == APP_PART_DOCUMENT) {
+        return has_row(apps, app_key(&key, APP_ROW_DEFINITION, name));
+    }
+    if (!has_row(apps,
+                 app_key_of_version(&key, name, app_key_number(row->key), APP_PART_DOCUMENT))) {
+        return false;
+    }
+    app_version_read(&(struct rk_reader){.rest = row->value}, &version);
+    sm_apps_order_version(apps, name, &version.layers);
+    return true;
 }
 
 /* Also returns the index that the app's cause had in the backup, if one is being restored. */
@@ -175,7 +182,7 @@ static bool follow(struct sm_apps *apps, const struct registry *registry,
     case APP_ROW_DETAIL:
         return report_follow(apps, registry, row);
     case APP_ROW_VERSION:
-        return version_follow(apps, row->key);
+        return version_follow(apps, row);
     case APP_ROW_STATUS:
         return status_follow(apps, row, ret_cause_index);
     default:

@@ -16,6 +16,7 @@
  *
  * `orders` has secondary indexes that are derived from `rows`:
  *
+ *   f APP                    a version may have a former layer, which the definition lacks. It can be outdated.
  *   i NODE 0 ID              the name of the app that the instance reports. Deleting an app leaves these in place,
  *                            which bounds its work, so the `r` row is authoritative.
  *   n APP 0 UUID NODE 0 ID   the instance runs this version
@@ -38,6 +39,7 @@ enum {
     APP_ROW_VERSION = 'v',
     APP_ROW_STATUS = 'w',
 
+    APP_ORDER_FORMER = 'f',
     APP_ORDER_INSTANCE = 'i',
     APP_ORDER_RUNNING = 'n',
     APP_ORDER_USER = 'u',

@@ -156,6 +156,23 @@ void sm_apps_order_layers(struct sm_apps *apps, const struct sm_app_definition *
     }
 }
 
+void sm_apps_order_version(struct sm_apps *apps, struct rk_bytes name,
+                           const struct sm_app_layers *layers)
+{
+    struct sm_app app;
+    struct app_key key;
+    const bool exists = sm_app_get(APPS_ROOT(apps), name, &app);
+
+    RK_ASSERT(exists);
+    for (uint32_t i = 0; i < layers->count; i++) {
+        if (!app_layers_have(&app.definition.layers, layers->items[i].name)) {
+            omap_put(&apps->orders,
+                     &(struct omap_entry){.key = app_key(&key, APP_ORDER_FORMER, name)});
+            return;
+        }
+    }
+}
+
 /* Gives up the layers of `old` that are not among `kept`. */
 static void layers_release(struct sm_apps *apps, const struct sm_app_definition *old,
                            const struct sm_app_layers *kept)
@@ -235,6 +252,7 @@ static enum sm_reason define(struct sm_apps *apps, raft_index index,
               (struct omap_entry){.key = app_key(&key, APP_ROW_DEFINITION, set->name),
                                   .create_index = old->create_index > 0 ? old->create_index : index,
                                   .modify_index = index});
+    sm_apps_order_version(apps, set->name, &old->definition.layers);
     /* The fault is dropped, because its detail may quote a layer that readers of this definition cannot read. */
     sm_apps_put_status(apps, set->name,
                        &(struct app_status){.forget_index = before.forget_index,
@@ -254,6 +272,7 @@ static void delete_app(struct sm_apps *apps, raft_index index, const struct sm_a
     (void)omap_delete_prefix(&apps->rows, app_key_prefix(&key, APP_ROW_VERSION, old->name));
     (void)omap_delete(&apps->rows, app_key(&key, APP_ROW_STATUS, old->name));
     (void)omap_delete(&apps->rows, app_key(&key, APP_ROW_DEFINITION, old->name));
+    (void)omap_delete(&apps->orders, app_key(&key, APP_ORDER_FORMER, old->name));
     sm_apps_record_deletion(apps, index);
 }
 
@@ -296,6 +315,7 @@ static void version_put(struct sm_apps *apps, raft_index index, struct rk_bytes 
 {
     struct app_key key;
 
+    sm_apps_order_version(apps, name, &version->layers);
     app_version_write(&apps->value, version);
     put_value(apps, (struct omap_entry){
                         .key = app_key_of_version(&key, name, version->number, APP_PART_REST),
@@ -304,7 +324,7 @@ static void version_put(struct sm_apps *apps, raft_index index, struct rk_bytes 
                         .lock_index = version->cause_index});
 }
 
-/* Numbers have no gaps of their own, so the newest `keep` are those above served_number - keep. */
+/* The served version is the newest, and counts towards `keep`. */
 static void evict(struct sm_apps *apps, struct rk_bytes name, uint64_t served_number, uint8_t keep)
 {
     const uint64_t newer = keep > 0 ? keep - 1U : 0;

@@ -445,6 +445,20 @@ START_TEST(forget_names_only_the_kept_versions_that_may_hold_an_old_value)
 }
 END_TEST
 
+START_TEST(forget_reaches_layers_that_only_old_versions_have)
+{
+    (void)define("a", "x.json secret.json");
+    merge("a", SM_APP_NEW_VERSION);
+    merge("a", SM_APP_NEW_VERSION);
+    (void)define("a", "x.json");
+    if (_i == 1) {
+        replica_reload(&replica);
+    }
+    ck_assert_str_eq(forget("secret.json", false), "a:2");
+    ck_assert_str_eq(versions_of("a"), "2");
+}
+END_TEST
+
 /* The files of a node still hold the versions of a deleted app. */
 START_TEST(forget_without_history_needs_an_app_to_have_existed)
 {
@@ -579,6 +593,7 @@ TEST_SUITE(apps)
     tcase_add_loop_test(tcase, report_ends_with_its_instance_or_service, 0, 4);
     tcase_add_test(tcase, deleting_an_app_does_not_visit_its_reports);
     tcase_add_test(tcase, forget_names_only_the_kept_versions_that_may_hold_an_old_value);
+    tcase_add_loop_test(tcase, forget_reaches_layers_that_only_old_versions_have, 0, 2);
     tcase_add_test(tcase, forget_without_history_needs_an_app_to_have_existed);
     tcase_add_loop_test(tcase, changes_wake_only_their_topics, 0, 9);
     tcase_add_loop_test(tcase, restore_keeps_staleness_and_causes_at_lower_and_higher_indexes, 0,
