@@ -42,7 +42,7 @@ static bool any_changed(const struct forgetting *it, const struct sm_app_layers 
     for (uint32_t i = 0; i < layers->count; i++) {
         const struct rk_bytes layer = layers->items[i].name;
         if (overlaps(it->scope, layer) &&
-            (!app_row_find(it->apps->rows.root, app_key(&key, APP_ROW_LAYER, layer), &row) ||
+            (!sm_app_row_find(it->apps->rows.root, sm_app_key(&key, APP_ROW_LAYER, layer), &row) ||
              row.modify_index > after)) {
             return true;
         }
@@ -57,7 +57,7 @@ static void kept_add(struct forgetting *it, struct rk_bytes name, uint64_t numbe
     }
     rk_le_put_u64(it->body->data, it->kept_count);
     if (it->kept_count <= SM_APP_KEPT_MAX) {
-        app_text_write(it->body, name);
+        sm_app_text_write(it->body, name);
         rk_write_u64(it->body, number);
     }
 }
@@ -83,7 +83,7 @@ static bool versions_forget(struct forgetting *it, struct rk_bytes name,
 {
     const struct omap *rows = &it->apps->rows;
     struct app_key key;
-    const struct omap_cut start = {.key = app_key_prefix(&key, APP_ROW_VERSION, name),
+    const struct omap_cut start = {.key = sm_app_key_prefix(&key, APP_ROW_VERSION, name),
                                    .side = OMAP_BEFORE};
     struct sm_app_version version;
     struct omap_entry row;
@@ -92,12 +92,12 @@ static bool versions_forget(struct forgetting *it, struct rk_bytes name,
     bool has_overlap = false;
 
     for (struct omap_place at = omap_first_after(rows->root, start);
-         app_row_read(at.item, start.key, &row); at = omap_next(rows->root, at)) {
+         sm_app_row_read(at.item, start.key, &row); at = omap_next(rows->root, at)) {
         if (row.key.data[row.key.size - 1] == APP_PART_DOCUMENT) {
             continue;
         }
-        app_version_read(&(struct rk_reader){.rest = row.value}, &version);
-        version.number = app_key_number(row.key);
+        sm_app_version_read(&(struct rk_reader){.rest = row.value}, &version);
+        version.number = sm_app_key_number(row.key);
         version.cause_index = row.lock_index;
         const bool is_affected = any_overlaps(it->scope, &version.layers);
         has_overlap |= is_affected;
@@ -115,7 +115,7 @@ static bool versions_forget(struct forgetting *it, struct rk_bytes name,
 
 static void app_forget(struct forgetting *it, struct rk_bytes name, bool has_layer)
 {
-    struct app_status status = app_status_get(it->apps->rows.root, name);
+    struct app_status status = sm_app_status_get(it->apps->rows.root, name);
     struct app_key key;
 
     if (status.forget_index != it->index && (versions_forget(it, name, &status) || has_layer)) {
@@ -123,7 +123,7 @@ static void app_forget(struct forgetting *it, struct rk_bytes name, bool has_lay
         status.modify_index = it->index;
         status.fault_detail.size = 0;
         sm_apps_put_status(it->apps, name, &status);
-        (void)omap_delete_prefix(&it->apps->rows, app_key_prefix(&key, APP_ROW_DETAIL, name));
+        (void)omap_delete_prefix(&it->apps->rows, sm_app_key_prefix(&key, APP_ROW_DETAIL, name));
     }
 }
 
@@ -152,8 +152,8 @@ void sm_apps_forget(struct sm_apps *apps, raft_index index, const struct sm_comm
 
     (void)sm_apps_visit_users(&it.root, forget->key, forget->is_prefix, user_forget, &it);
     for (struct omap_place at = omap_first_after(apps->orders.root, former);
-         app_row_read(at.item, former.key, &row); at = omap_next(apps->orders.root, at)) {
-        app_forget(&it, app_key_rest(row.key, 1), false);
+         sm_app_row_read(at.item, former.key, &row); at = omap_next(apps->orders.root, at)) {
+        app_forget(&it, sm_app_key_rest(row.key, 1), false);
     }
 }
 
@@ -170,7 +170,7 @@ bool sm_app_kept_next(struct rk_bytes *list, struct sm_app_kept *ret)
 {
     struct rk_reader in = {.rest = *list};
 
-    ret->app = app_text_read(&in);
+    ret->app = sm_app_text_read(&in);
     ret->number = rk_read_u64(&in, 1, UINT64_MAX);
     *list = in.rest;
     return !in.has_failed;

@@ -41,12 +41,13 @@ static bool layer_above_next(const struct omap_node *rows, struct rk_bytes *rest
     struct app_key key;
 
     while (rest->size > 0) {
-        const struct omap_cut cut = {.key = app_key(&key, APP_ROW_LAYER, *rest),
+        const struct omap_cut cut = {.key = sm_app_key(&key, APP_ROW_LAYER, *rest),
                                      .side = OMAP_AFTER};
-        if (!app_row_read(omap_last_before(rows, cut).item, (struct rk_bytes){key.bytes, 1}, ret)) {
+        if (!sm_app_row_read(omap_last_before(rows, cut).item, (struct rk_bytes){key.bytes, 1},
+                             ret)) {
             return false;
         }
-        const struct rk_bytes layer = app_key_rest(ret->key, 1);
+        const struct rk_bytes layer = sm_app_key_rest(ret->key, 1);
         uint32_t shared = 0;
         while (shared < rk_min_u64(layer.size, rest->size) &&
                layer.data[shared] == rest->data[shared]) {
@@ -98,11 +99,11 @@ void sm_apps_removing_prefix(struct sm_apps *apps, raft_index index, const struc
         return;
     }
     sm_apps_key_changed(apps, index, above_prefix(prefix));
-    const struct rk_bytes below = app_key(&key, APP_ROW_LAYER, prefix);
+    const struct rk_bytes below = sm_app_key(&key, APP_ROW_LAYER, prefix);
     for (struct omap_cut cut = {.key = below, .side = OMAP_BEFORE};
-         app_row_read(omap_first_after(apps->rows.root, cut).item, below, &row);
+         sm_app_row_read(omap_first_after(apps->rows.root, cut).item, below, &row);
          cut = (struct omap_cut){.key = row.key, .side = OMAP_AFTER}) {
-        const struct rk_bytes layer = app_key_rest(row.key, 1);
+        const struct rk_bytes layer = sm_app_key_rest(row.key, 1);
         if (sm_app_layer_is_folder(layer) ? omap_prefix_total(kv, layer).count > 0
                                           : omap_find(kv, layer) != NULL) {
             layer_touch(apps, index, &row);
@@ -119,9 +120,9 @@ static void cause_consider(const struct sm_root *root, uint8_t letter, struct rk
     struct omap_entry row;
     struct app_key key;
 
-    if (app_row_find(root->apps.rows, app_key(&key, letter, name), &row) &&
+    if (sm_app_row_find(root->apps.rows, sm_app_key(&key, letter, name), &row) &&
         row.modify_index >= cause->index) {
-        const struct sm_app_cause other = app_cause_read(&(struct rk_reader){.rest = row.value});
+        const struct sm_app_cause other = sm_app_cause_read(&(struct rk_reader){.rest = row.value});
         if (row.modify_index > cause->index || other.wall_ms > cause->wall_ms) {
             *cause = other;
             cause->index = row.modify_index;
@@ -148,8 +149,8 @@ bool sm_app_is_stale(const struct sm_root *root, const struct sm_app *app)
 
 raft_index sm_apps_input_index(const struct sm_root *root)
 {
-    const raft_index defined = app_rows_total(root->apps.rows, APP_ROW_DEFINITION).index_max;
-    const raft_index written = app_rows_total(root->apps.rows, APP_ROW_LAYER).index_max;
+    const raft_index defined = sm_app_rows_total(root->apps.rows, APP_ROW_DEFINITION).index_max;
+    const raft_index written = sm_app_rows_total(root->apps.rows, APP_ROW_LAYER).index_max;
 
     return defined > written ? defined : written;
 }
@@ -170,7 +171,7 @@ static bool visit_orders(const struct visitor *visitor, struct rk_bytes prefix)
 
     for (struct omap_place at =
              omap_first_after(orders, (struct omap_cut){.key = prefix, .side = OMAP_BEFORE});
-         app_row_read(at.item, prefix, &row); at = omap_next(orders, at)) {
+         sm_app_row_read(at.item, prefix, &row); at = omap_next(orders, at)) {
         (void)registry_key_take(&row.key);
         if (!visitor->visit(visitor->context, row.key)) {
             return false;
@@ -183,7 +184,7 @@ static bool visit_layer(void *context, struct rk_bytes layer)
 {
     struct app_key key;
 
-    return visit_orders(context, app_key_prefix(&key, APP_ORDER_USER, layer));
+    return visit_orders(context, sm_app_key_prefix(&key, APP_ORDER_USER, layer));
 }
 
 bool sm_apps_visit_users(const struct sm_root *root, struct rk_bytes key, bool is_prefix,
@@ -195,12 +196,12 @@ bool sm_apps_visit_users(const struct sm_root *root, struct rk_bytes key, bool i
     struct app_key below;
 
     while (root->apps.rows != NULL && layer_above_next(root->apps.rows, &rest, &row)) {
-        if (!visit_layer(&visitor, app_key_rest(row.key, 1))) {
+        if (!visit_layer(&visitor, sm_app_key_rest(row.key, 1))) {
             return false;
         }
     }
     return !is_prefix || !sm_versions_key_is_legal(key) ||
-           visit_orders(&visitor, app_key(&below, APP_ORDER_USER, key));
+           visit_orders(&visitor, sm_app_key(&below, APP_ORDER_USER, key));
 }
 
 /* Visits the names of the rows of one kind that were modified after `index`. */
@@ -209,11 +210,11 @@ static bool visit_rows(const struct visitor *visitor, uint8_t letter, raft_index
     const struct rk_bytes prefix = {.data = &letter, .size = 1};
     struct omap_entry row = {.key = prefix};
 
-    while (
-        app_row_read(omap_next_change(visitor->root->apps.rows,
-                                      (struct omap_cut){.key = row.key, .side = OMAP_AFTER}, index),
-                     prefix, &row)) {
-        if (!visitor->visit(visitor->context, app_key_rest(row.key, 1))) {
+    while (sm_app_row_read(omap_next_change(visitor->root->apps.rows,
+                                            (struct omap_cut){.key = row.key, .side = OMAP_AFTER},
+                                            index),
+                           prefix, &row)) {
+        if (!visitor->visit(visitor->context, sm_app_key_rest(row.key, 1))) {
             return false;
         }
     }

@@ -7,7 +7,7 @@
 /* Splits the key of a report or its detail. */
 static bool report_key_read(struct rk_bytes key, struct sm_app_report *ret)
 {
-    struct rk_bytes rest = app_key_rest(key, 1);
+    struct rk_bytes rest = sm_app_key_rest(key, 1);
 
     ret->app = registry_key_take(&rest);
     ret->node = registry_key_take(&rest);
@@ -19,11 +19,11 @@ static bool report_key_read(struct rk_bytes key, struct sm_app_report *ret)
 /* Returns the name of the app, or no bytes if the key is not that of a version. */
 static struct rk_bytes version_key_read(struct rk_bytes key)
 {
-    struct rk_bytes rest = app_key_rest(key, 1);
+    struct rk_bytes rest = sm_app_key_rest(key, 1);
     const struct rk_bytes name = registry_key_take(&rest);
     const bool is_legal = rest.size == APP_VERSION_SUFFIX_SIZE &&
-                          key.data[key.size - 1] <= APP_PART_REST && app_key_number(key) > 0 &&
-                          app_key_number(key) <= INT64_MAX;
+                          key.data[key.size - 1] <= APP_PART_REST && sm_app_key_number(key) > 0 &&
+                          sm_app_key_number(key) <= INT64_MAX;
 
     return is_legal ? name : (struct rk_bytes){.size = 0};
 }
@@ -32,9 +32,9 @@ static bool definition_read(const struct omap_entry *row, struct sm_app_definiti
 {
     struct rk_reader in = {.rest = row->value};
 
-    (void)app_cause_read(&in);
-    app_definition_read(&in, ret);
-    ret->name = app_key_rest(row->key, 1);
+    (void)sm_app_cause_read(&in);
+    sm_app_definition_read(&in, ret);
+    ret->name = sm_app_key_rest(row->key, 1);
     return rk_read_end(&in) == RK_OK && sm_app_definition_is_valid(ret);
 }
 
@@ -49,7 +49,7 @@ static bool version_is_legal(const struct omap_entry *row)
     if (row->key.data[row->key.size - 1] == APP_PART_DOCUMENT) {
         return row->value.size > 0 && row->value.size <= SM_APP_DOCUMENT_SIZE_MAX;
     }
-    app_version_read(&in, &version);
+    sm_app_version_read(&in, &version);
     return rk_read_end(&in) == RK_OK;
 }
 
@@ -69,10 +69,11 @@ bool sm_apps_row_is_legal(const struct omap_entry *row)
     case APP_ROW_GONE:
         return row->key.size == 1 && row->value.size == 0;
     case APP_ROW_LAYER:
-        (void)app_cause_read(&in);
-        return app_layer_name_is_valid(app_key_rest(row->key, 1)) && rk_read_end(&in) == RK_OK;
+        (void)sm_app_cause_read(&in);
+        return sm_app_layer_name_is_valid(sm_app_key_rest(row->key, 1)) &&
+               rk_read_end(&in) == RK_OK;
     case APP_ROW_REPORT:
-        app_outcome_read(&in, &report);
+        sm_app_outcome_read(&in, &report);
         return report_key_read(row->key, &report) && rk_read_end(&in) == RK_OK;
     case APP_ROW_DETAIL:
         return report_key_read(row->key, &report) && row->value.size > 0 &&
@@ -80,7 +81,8 @@ bool sm_apps_row_is_legal(const struct omap_entry *row)
     case APP_ROW_VERSION:
         return version_is_legal(row);
     case APP_ROW_STATUS:
-        return sm_app_name_is_valid(app_key_rest(row->key, 1)) && app_status_read(row, &status);
+        return sm_app_name_is_valid(sm_app_key_rest(row->key, 1)) &&
+               sm_app_status_read(row, &status);
     default:
         return false;
     }
@@ -104,14 +106,14 @@ static bool report_follow(struct sm_apps *apps, const struct registry *registry,
 
     (void)report_key_read(row->key, &report);
     if (*row->key.data == APP_ROW_DETAIL) {
-        return has_row(apps, app_key_of_report(&key, APP_ROW_REPORT, &report));
+        return has_row(apps, sm_app_key_of_report(&key, APP_ROW_REPORT, &report));
     }
-    if (!has_row(apps, app_key(&key, APP_ROW_DEFINITION, report.app)) ||
+    if (!has_row(apps, sm_app_key(&key, APP_ROW_DEFINITION, report.app)) ||
         !registry_get(&catalog, REGISTRY_SERVICE, report.node, report.service_id, &instance) ||
         sm_app_report_get(APPS_ROOT(apps), report.node, report.service_id, &other)) {
         return false;
     }
-    app_outcome_read(&(struct rk_reader){.rest = row->value}, &report);
+    sm_app_outcome_read(&(struct rk_reader){.rest = row->value}, &report);
     sm_apps_order_report(apps, &report);
     return true;
 }
@@ -123,13 +125,13 @@ static bool version_follow(struct sm_apps *apps, const struct omap_entry *row)
     struct app_key key;
 
     if (row->key.data[row->key.size - 1] == APP_PART_DOCUMENT) {
-        return has_row(apps, app_key(&key, APP_ROW_DEFINITION, name));
+        return has_row(apps, sm_app_key(&key, APP_ROW_DEFINITION, name));
     }
-    if (!has_row(apps,
-                 app_key_of_version(&key, name, app_key_number(row->key), APP_PART_DOCUMENT))) {
+    if (!has_row(apps, sm_app_key_of_version(&key, name, sm_app_key_number(row->key),
+                                             APP_PART_DOCUMENT))) {
         return false;
     }
-    app_version_read(&(struct rk_reader){.rest = row->value}, &version);
+    sm_app_version_read(&(struct rk_reader){.rest = row->value}, &version);
     sm_apps_order_version(apps, name, &version.layers);
     return true;
 }
@@ -138,27 +140,27 @@ static bool version_follow(struct sm_apps *apps, const struct omap_entry *row)
 static bool status_follow(const struct sm_apps *apps, const struct omap_entry *row,
                           raft_index *ret_cause_index)
 {
-    const struct rk_bytes name = app_key_rest(row->key, 1);
+    const struct rk_bytes name = sm_app_key_rest(row->key, 1);
     struct sm_app_version newest = {.number = 0};
     struct sm_app_definition definition;
     struct app_status status;
     struct omap_entry input;
     struct app_key key;
 
-    if (!app_row_find(apps->rows.root, app_key(&key, APP_ROW_DEFINITION, name), &input)) {
+    if (!sm_app_row_find(apps->rows.root, sm_app_key(&key, APP_ROW_DEFINITION, name), &input)) {
         return false;
     }
     (void)definition_read(&input, &definition);
     *ret_cause_index = input.lock_index;
     for (uint32_t i = 0; i < definition.layers.count; i++) {
         const struct rk_bytes layer = definition.layers.items[i].name;
-        if (!app_row_find(apps->rows.root, app_key(&key, APP_ROW_LAYER, layer), &input)) {
+        if (!sm_app_row_find(apps->rows.root, sm_app_key(&key, APP_ROW_LAYER, layer), &input)) {
             return false;
         }
         *ret_cause_index =
             input.lock_index > *ret_cause_index ? input.lock_index : *ret_cause_index;
     }
-    (void)app_status_read(row, &status);
+    (void)sm_app_status_read(row, &status);
     (void)sm_app_version_before(APPS_ROOT(apps), name, UINT64_MAX, &newest);
     return newest.number == status.served_number;
 }
@@ -175,8 +177,8 @@ static bool follow(struct sm_apps *apps, const struct registry *registry,
         sm_apps_order_layers(apps, &definition);
         return true;
     case APP_ROW_LAYER:
-        return omap_prefix_total(apps->orders.root,
-                                 app_key_prefix(&key, APP_ORDER_USER, app_key_rest(row->key, 1)))
+        return omap_prefix_total(apps->orders.root, sm_app_key_prefix(&key, APP_ORDER_USER,
+                                                                      sm_app_key_rest(row->key, 1)))
                    .count > 0;
     case APP_ROW_REPORT:
     case APP_ROW_DETAIL:

@@ -13,17 +13,17 @@ static bool app_read(const struct sm_root *root, const struct omap_item *item, s
     static const uint8_t letter = APP_ROW_DEFINITION;
     struct omap_entry row;
 
-    if (!app_row_read(item, (struct rk_bytes){.data = &letter, .size = 1}, &row)) {
+    if (!sm_app_row_read(item, (struct rk_bytes){.data = &letter, .size = 1}, &row)) {
         return false;
     }
     struct rk_reader in = {.rest = row.value};
-    (void)app_cause_read(&in);
-    app_definition_read(&in, &ret->definition);
-    ret->definition.name = app_key_rest(row.key, 1);
+    (void)sm_app_cause_read(&in);
+    sm_app_definition_read(&in, &ret->definition);
+    ret->definition.name = sm_app_key_rest(row.key, 1);
     ret->create_index = row.create_index;
     ret->modify_index = row.modify_index;
 
-    const struct app_status status = app_status_get(root->apps.rows, ret->definition.name);
+    const struct app_status status = sm_app_status_get(root->apps.rows, ret->definition.name);
     ret->merged_index = status.merged_index;
     ret->served_number = status.served_number;
     ret->fault = status.fault;
@@ -35,13 +35,14 @@ bool sm_app_get(const struct sm_root *root, struct rk_bytes name, struct sm_app 
 {
     struct app_key key;
 
-    return app_read(root, omap_find(root->apps.rows, app_key(&key, APP_ROW_DEFINITION, name)), ret);
+    return app_read(root, omap_find(root->apps.rows, sm_app_key(&key, APP_ROW_DEFINITION, name)),
+                    ret);
 }
 
 bool sm_app_next(const struct sm_root *root, struct rk_bytes after, struct sm_app *ret)
 {
     struct app_key key;
-    const struct omap_cut cut = {.key = app_key(&key, APP_ROW_DEFINITION, after),
+    const struct omap_cut cut = {.key = sm_app_key(&key, APP_ROW_DEFINITION, after),
                                  .side = OMAP_AFTER};
 
     return app_read(root, omap_first_after(root->apps.rows, cut).item, ret);
@@ -49,7 +50,7 @@ bool sm_app_next(const struct sm_root *root, struct rk_bytes after, struct sm_ap
 
 uint64_t sm_apps_count(const struct sm_root *root)
 {
-    return app_rows_total(root->apps.rows, APP_ROW_DEFINITION).count;
+    return sm_app_rows_total(root->apps.rows, APP_ROW_DEFINITION).count;
 }
 
 /* -- versions -- */
@@ -62,11 +63,12 @@ bool sm_app_version_get(const struct sm_root *root, struct rk_bytes name, uint64
     struct omap_entry rest;
     struct app_key key;
 
-    if (!app_row_find(rows, app_key_of_version(&key, name, number, APP_PART_DOCUMENT), &document) ||
-        !app_row_find(rows, app_key_of_version(&key, name, number, APP_PART_REST), &rest)) {
+    if (!sm_app_row_find(rows, sm_app_key_of_version(&key, name, number, APP_PART_DOCUMENT),
+                         &document) ||
+        !sm_app_row_find(rows, sm_app_key_of_version(&key, name, number, APP_PART_REST), &rest)) {
         return false;
     }
-    app_version_read(&(struct rk_reader){.rest = rest.value}, ret);
+    sm_app_version_read(&(struct rk_reader){.rest = rest.value}, ret);
     ret->number = number;
     ret->index = rest.create_index;
     ret->cause_index = rest.lock_index;
@@ -79,12 +81,13 @@ bool sm_app_version_before(const struct sm_root *root, struct rk_bytes name, uin
 {
     struct app_key keys[2];
     const struct omap_cut cut = {
-        .key = app_key_of_version(&keys[0], name, number, APP_PART_DOCUMENT), .side = OMAP_BEFORE};
+        .key = sm_app_key_of_version(&keys[0], name, number, APP_PART_DOCUMENT),
+        .side = OMAP_BEFORE};
     struct omap_entry row;
 
-    return app_row_read(omap_last_before(root->apps.rows, cut).item,
-                        app_key_prefix(&keys[1], APP_ROW_VERSION, name), &row) &&
-           sm_app_version_get(root, name, app_key_number(row.key), ret);
+    return sm_app_row_read(omap_last_before(root->apps.rows, cut).item,
+                           sm_app_key_prefix(&keys[1], APP_ROW_VERSION, name), &row) &&
+           sm_app_version_get(root, name, sm_app_key_number(row.key), ret);
 }
 
 bool sm_app_version_find(const struct sm_root *root, struct rk_bytes name, const struct rk_uuid *id,
@@ -92,15 +95,15 @@ bool sm_app_version_find(const struct sm_root *root, struct rk_bytes name, const
 {
     const struct omap_node *rows = root->apps.rows;
     struct app_key key;
-    const struct omap_cut start = {.key = app_key_prefix(&key, APP_ROW_VERSION, name),
+    const struct omap_cut start = {.key = sm_app_key_prefix(&key, APP_ROW_VERSION, name),
                                    .side = OMAP_BEFORE};
     struct omap_entry row;
 
     for (struct omap_place at = omap_first_after(rows, start);
-         app_row_read(at.item, start.key, &row); at = omap_next(rows, at)) {
+         sm_app_row_read(at.item, start.key, &row); at = omap_next(rows, at)) {
         if (row.key.data[row.key.size - 1] == APP_PART_REST &&
             memcmp(row.value.data, id->bytes, RK_UUID_SIZE) == 0) {
-            return sm_app_version_get(root, name, app_key_number(row.key), ret);
+            return sm_app_version_get(root, name, sm_app_key_number(row.key), ret);
         }
     }
     return false;
@@ -111,7 +114,7 @@ uint64_t sm_app_running_count(const struct sm_root *root, struct rk_bytes name,
 {
     struct app_key key;
 
-    return omap_prefix_total(root->apps.orders, app_key_of_running(&key, name, id)).count;
+    return omap_prefix_total(root->apps.orders, sm_app_key_of_running(&key, name, id)).count;
 }
 
 /* -- reports -- */
@@ -122,19 +125,21 @@ bool sm_app_report_get(const struct sm_root *root, struct rk_bytes node, struct 
     struct omap_entry row;
     struct app_key key;
 
-    (void)app_key_prefix(&key, APP_ORDER_INSTANCE, node);
-    if (!app_row_find(root->apps.orders, app_key_add(&key, service_id), &row)) {
+    (void)sm_app_key_prefix(&key, APP_ORDER_INSTANCE, node);
+    if (!sm_app_row_find(root->apps.orders, sm_app_key_add(&key, service_id), &row)) {
         return false;
     }
     struct sm_app_report report = {.app = row.value,
                                    .node = {.data = row.key.data + 1, .size = node.size},
-                                   .service_id = app_key_rest(row.key, node.size + 2)};
-    if (!app_row_find(root->apps.rows, app_key_of_report(&key, APP_ROW_REPORT, &report), &row)) {
+                                   .service_id = sm_app_key_rest(row.key, node.size + 2)};
+    if (!sm_app_row_find(root->apps.rows, sm_app_key_of_report(&key, APP_ROW_REPORT, &report),
+                         &row)) {
         return false;
     }
-    app_outcome_read(&(struct rk_reader){.rest = row.value}, &report);
+    sm_app_outcome_read(&(struct rk_reader){.rest = row.value}, &report);
     report.modify_index = row.modify_index;
-    if (app_row_find(root->apps.rows, app_key_of_report(&key, APP_ROW_DETAIL, &report), &row)) {
+    if (sm_app_row_find(root->apps.rows, sm_app_key_of_report(&key, APP_ROW_DETAIL, &report),
+                        &row)) {
         report.detail = row.value;
     }
     *ret = report;
@@ -145,12 +150,12 @@ bool sm_app_report_get(const struct sm_root *root, struct rk_bytes node, struct 
 
 raft_index sm_apps_deletion_index(const struct sm_root *root)
 {
-    return app_rows_total(root->apps.rows, APP_ROW_GONE).index_max;
+    return sm_app_rows_total(root->apps.rows, APP_ROW_GONE).index_max;
 }
 
 struct sm_topic_state sm_app_topic_state(const struct sm_root *root, struct rk_bytes name)
 {
-    const raft_index index = app_status_get(root->apps.rows, name).modify_index;
+    const raft_index index = sm_app_status_get(root->apps.rows, name).modify_index;
 
     return (struct sm_topic_state){.index =
                                        index > 0 ? index : greater(sm_apps_deletion_index(root), 1),

@@ -59,7 +59,7 @@ bool sm_app_name_is_valid(struct rk_bytes name)
     return true;
 }
 
-bool app_layer_name_is_valid(struct rk_bytes name)
+bool sm_app_layer_name_is_valid(struct rk_bytes name)
 {
     return name.size > 0 && name.size <= SM_APP_LAYER_SIZE_MAX &&
            memchr(name.data, 0, name.size) == NULL;
@@ -67,14 +67,14 @@ bool app_layer_name_is_valid(struct rk_bytes name)
 
 /* -- fields -- */
 
-void app_text_write(struct rk_buf *out, struct rk_bytes text)
+void sm_app_text_write(struct rk_buf *out, struct rk_bytes text)
 {
     RK_ASSERT(text.size <= UINT8_MAX);
     rk_buf_append_byte(out, (uint8_t)text.size);
     rk_buf_append(out, text.data, text.size);
 }
 
-struct rk_bytes app_text_read(struct rk_reader *in)
+struct rk_bytes sm_app_text_read(struct rk_reader *in)
 {
     return rk_read_bytes(in, rk_read_u8(in, 0, UINT8_MAX));
 }
@@ -92,13 +92,13 @@ static struct rk_uuid id_read(struct rk_reader *in)
     return id;
 }
 
-void app_cause_write(struct rk_buf *out, uint64_t wall_ms, const struct sm_author *author)
+void sm_app_cause_write(struct rk_buf *out, uint64_t wall_ms, const struct sm_author *author)
 {
     rk_write_u64(out, wall_ms);
     sm_author_encode(author, out);
 }
 
-struct sm_app_cause app_cause_read(struct rk_reader *in)
+struct sm_app_cause sm_app_cause_read(struct rk_reader *in)
 {
     struct sm_app_cause cause = {.wall_ms = rk_read_u64(in, 0, SM_WALL_MS_MAX)};
 
@@ -141,7 +141,7 @@ static void layers_read(struct rk_reader *in, struct sm_app_layers *ret)
             .name = rk_read_bytes(in, rk_read_u16(in, 1, SM_APP_LAYER_SIZE_MAX)),
             .is_optional = (flags & LAYER_IS_OPTIONAL) != 0,
             .is_guarded = (flags & LAYER_IS_GUARDED) != 0};
-        in->has_failed |= !app_layer_name_is_valid(ret->items[i].name);
+        in->has_failed |= !sm_app_layer_name_is_valid(ret->items[i].name);
     }
 }
 
@@ -155,7 +155,7 @@ static uint32_t layer_place(const struct sm_app_layers *layers, struct rk_bytes 
     return place;
 }
 
-bool app_layers_have(const struct sm_app_layers *layers, struct rk_bytes name)
+bool sm_app_layers_have(const struct sm_app_layers *layers, struct rk_bytes name)
 {
     return layer_place(layers, name) < layers->count;
 }
@@ -172,7 +172,7 @@ bool sm_app_definition_is_valid(const struct sm_app_definition *definition)
                     layers->count <= SM_APP_LAYERS_MAX;
 
     for (uint32_t i = 0; is_valid && i < layers->count; i++) {
-        is_valid = app_layer_name_is_valid(layers->items[i].name) &&
+        is_valid = sm_app_layer_name_is_valid(layers->items[i].name) &&
                    layer_place(layers, layers->items[i].name) == i;
     }
     return is_valid;
@@ -180,16 +180,16 @@ bool sm_app_definition_is_valid(const struct sm_app_definition *definition)
 
 void sm_app_definition_encode(const struct sm_app_definition *definition, struct rk_buf *buf)
 {
-    app_text_write(buf, definition->service);
-    app_text_write(buf, definition->profile);
+    sm_app_text_write(buf, definition->service);
+    sm_app_text_write(buf, definition->profile);
     layers_write(buf, &definition->layers);
     registry_part_put(buf, definition->schema);
 }
 
-void app_definition_read(struct rk_reader *in, struct sm_app_definition *ret)
+void sm_app_definition_read(struct rk_reader *in, struct sm_app_definition *ret)
 {
-    ret->service = app_text_read(in);
-    ret->profile = app_text_read(in);
+    ret->service = sm_app_text_read(in);
+    ret->profile = sm_app_text_read(in);
     layers_read(in, &ret->layers);
     ret->schema = part_read(in, 0, SM_APP_SCHEMA_SIZE_MAX);
 }
@@ -208,30 +208,30 @@ static void provenance_read(struct rk_reader *in, struct sm_app_version *ret)
     ret->sources = part_read(in, 0, SM_APP_SOURCES_SIZE_MAX);
 }
 
-void app_version_write(struct rk_buf *out, const struct sm_app_version *version)
+void sm_app_version_write(struct rk_buf *out, const struct sm_app_version *version)
 {
     rk_buf_append(out, version->id.bytes, RK_UUID_SIZE);
-    app_cause_write(out, version->wall_ms, &version->author);
+    sm_app_cause_write(out, version->wall_ms, &version->author);
     provenance_write(out, version);
 }
 
-void app_version_read(struct rk_reader *in, struct sm_app_version *ret)
+void sm_app_version_read(struct rk_reader *in, struct sm_app_version *ret)
 {
     ret->id = id_read(in);
-    const struct sm_app_cause cause = app_cause_read(in);
+    const struct sm_app_cause cause = sm_app_cause_read(in);
     ret->wall_ms = cause.wall_ms;
     ret->author = cause.author;
     provenance_read(in, ret);
 }
 
-void app_outcome_write(struct rk_buf *out, const struct sm_app_report *report)
+void sm_app_outcome_write(struct rk_buf *out, const struct sm_app_report *report)
 {
     rk_buf_append(out, report->applied.bytes, RK_UUID_SIZE);
     rk_buf_append(out, report->rejected.bytes, RK_UUID_SIZE);
     rk_buf_append_byte(out, (uint8_t)report->reason);
 }
 
-void app_outcome_read(struct rk_reader *in, struct sm_app_report *ret)
+void sm_app_outcome_read(struct rk_reader *in, struct sm_app_report *ret)
 {
     ret->applied = id_read(in);
     ret->rejected = id_read(in);
@@ -242,7 +242,7 @@ void app_outcome_read(struct rk_reader *in, struct sm_app_report *ret)
 
 void sm_app_merged_append(const struct sm_app_merged *merged, struct rk_buf *items)
 {
-    app_text_write(items, merged->name);
+    sm_app_text_write(items, merged->name);
     rk_write_u64(items, merged->definition_index);
     rk_write_u64(items, merged->merged_index);
     rk_write_u64(items, merged->served_number);
@@ -253,7 +253,7 @@ void sm_app_merged_append(const struct sm_app_merged *merged, struct rk_buf *ite
     if (merged->change == SM_APP_NEW_PROVENANCE) {
         provenance_write(items, &merged->version);
     } else if (merged->change == SM_APP_NEW_VERSION) {
-        app_version_write(items, &merged->version);
+        sm_app_version_write(items, &merged->version);
         rk_write_u64(items, merged->version.cause_index);
         registry_part_put(items, merged->version.document);
     }
@@ -280,7 +280,7 @@ uint32_t sm_app_merged_size(const struct sm_app_merged *merged)
 bool sm_app_merged_next(struct rk_bytes *rest, struct sm_app_merged *ret)
 {
     struct rk_reader in = {.rest = *rest};
-    struct sm_app_merged it = {.name = app_text_read(&in)};
+    struct sm_app_merged it = {.name = sm_app_text_read(&in)};
 
     it.definition_index = rk_read_u64(&in, 0, UINT64_MAX);
     it.merged_index = rk_read_u64(&in, 0, UINT64_MAX);
@@ -293,7 +293,7 @@ bool sm_app_merged_next(struct rk_bytes *rest, struct sm_app_merged *ret)
     if (it.change == SM_APP_NEW_PROVENANCE) {
         provenance_read(&in, &it.version);
     } else if (it.change == SM_APP_NEW_VERSION) {
-        app_version_read(&in, &it.version);
+        sm_app_version_read(&in, &it.version);
         it.version.cause_index = rk_read_u64(&in, 0, it.merged_index);
         it.version.document = part_read(&in, 1, SM_APP_DOCUMENT_SIZE_MAX);
     }

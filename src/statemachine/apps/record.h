@@ -16,25 +16,25 @@ enum {
 };
 
 /* A string of at most 255 bytes. */
-void app_text_write(struct rk_buf *out, struct rk_bytes text);
-struct rk_bytes app_text_read(struct rk_reader *in);
+void sm_app_text_write(struct rk_buf *out, struct rk_bytes text);
+struct rk_bytes sm_app_text_read(struct rk_reader *in);
 
-bool app_layer_name_is_valid(struct rk_bytes name);
-bool app_layers_have(const struct sm_app_layers *layers, struct rk_bytes name);
+bool sm_app_layer_name_is_valid(struct rk_bytes name);
+bool sm_app_layers_have(const struct sm_app_layers *layers, struct rk_bytes name);
 
 /* Neither includes the index. */
-void app_cause_write(struct rk_buf *out, uint64_t wall_ms, const struct sm_author *author);
-struct sm_app_cause app_cause_read(struct rk_reader *in);
+void sm_app_cause_write(struct rk_buf *out, uint64_t wall_ms, const struct sm_author *author);
+struct sm_app_cause sm_app_cause_read(struct rk_reader *in);
 
 /* Sets all fields but the name. It does not look for duplicate layers. */
-void app_definition_read(struct rk_reader *in, struct sm_app_definition *ret);
+void sm_app_definition_read(struct rk_reader *in, struct sm_app_definition *ret);
 
 /* The ID, time, author, layers and sources of a version. */
-void app_version_write(struct rk_buf *out, const struct sm_app_version *version);
-void app_version_read(struct rk_reader *in, struct sm_app_version *ret);
+void sm_app_version_write(struct rk_buf *out, const struct sm_app_version *version);
+void sm_app_version_read(struct rk_reader *in, struct sm_app_version *ret);
 
 /* The two versions and the reason of a report. */
-void app_outcome_write(struct rk_buf *out, const struct sm_app_report *report);
-void app_outcome_read(struct rk_reader *in, struct sm_app_report *ret);
+void sm_app_outcome_write(struct rk_buf *out, const struct sm_app_report *report);
+void sm_app_outcome_read(struct rk_reader *in, struct sm_app_report *ret);
 
 #endif

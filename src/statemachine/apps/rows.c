@@ -5,7 +5,7 @@
 static const uint8_t zero = 0;
 static const struct rk_bytes separator = {.data = &zero, .size = 1};
 
-struct rk_bytes app_key_add(struct app_key *key, struct rk_bytes more)
+struct rk_bytes sm_app_key_add(struct app_key *key, struct rk_bytes more)
 {
     more.size = (uint32_t)rk_min_u64(more.size, sizeof(key->bytes) - key->size);
     rk_bytes_copy(key->bytes + key->size, more);
@@ -13,53 +13,54 @@ struct rk_bytes app_key_add(struct app_key *key, struct rk_bytes more)
     return (struct rk_bytes){.data = key->bytes, .size = key->size};
 }
 
-struct rk_bytes app_key(struct app_key *key, uint8_t row, struct rk_bytes name)
+struct rk_bytes sm_app_key(struct app_key *key, uint8_t row, struct rk_bytes name)
 {
     key->bytes[0] = row;
     key->size = 1;
-    return app_key_add(key, name);
+    return sm_app_key_add(key, name);
 }
 
-struct rk_bytes app_key_prefix(struct app_key *key, uint8_t row, struct rk_bytes name)
+struct rk_bytes sm_app_key_prefix(struct app_key *key, uint8_t row, struct rk_bytes name)
 {
-    (void)app_key(key, row, name);
-    return app_key_add(key, separator);
+    (void)sm_app_key(key, row, name);
+    return sm_app_key_add(key, separator);
 }
 
-struct rk_bytes app_key_add_instance(struct app_key *key, struct rk_bytes node, struct rk_bytes id)
+struct rk_bytes sm_app_key_add_instance(struct app_key *key, struct rk_bytes node,
+                                        struct rk_bytes id)
 {
-    (void)app_key_add(key, node);
-    (void)app_key_add(key, separator);
-    return app_key_add(key, id);
+    (void)sm_app_key_add(key, node);
+    (void)sm_app_key_add(key, separator);
+    return sm_app_key_add(key, id);
 }
 
-struct rk_bytes app_key_of_report(struct app_key *key, uint8_t row,
-                                  const struct sm_app_report *report)
+struct rk_bytes sm_app_key_of_report(struct app_key *key, uint8_t row,
+                                     const struct sm_app_report *report)
 {
-    (void)app_key_prefix(key, row, report->app);
-    return app_key_add_instance(key, report->node, report->service_id);
+    (void)sm_app_key_prefix(key, row, report->app);
+    return sm_app_key_add_instance(key, report->node, report->service_id);
 }
 
-struct rk_bytes app_key_of_version(struct app_key *key, struct rk_bytes name, uint64_t number,
-                                   enum app_version_part part)
+struct rk_bytes sm_app_key_of_version(struct app_key *key, struct rk_bytes name, uint64_t number,
+                                      enum app_version_part part)
 {
     uint8_t suffix[APP_VERSION_SUFFIX_SIZE] = {[8] = (uint8_t)part};
 
     for (uint32_t i = 0; i < 8; i++) {
         suffix[i] = (uint8_t)(number >> (56 - 8 * i));
     }
-    (void)app_key_prefix(key, APP_ROW_VERSION, name);
-    return app_key_add(key, (struct rk_bytes){.data = suffix, .size = sizeof(suffix)});
+    (void)sm_app_key_prefix(key, APP_ROW_VERSION, name);
+    return sm_app_key_add(key, (struct rk_bytes){.data = suffix, .size = sizeof(suffix)});
 }
 
-struct rk_bytes app_key_of_running(struct app_key *key, struct rk_bytes name,
-                                   const struct rk_uuid *id)
+struct rk_bytes sm_app_key_of_running(struct app_key *key, struct rk_bytes name,
+                                      const struct rk_uuid *id)
 {
-    (void)app_key_prefix(key, APP_ORDER_RUNNING, name);
-    return app_key_add(key, (struct rk_bytes){.data = id->bytes, .size = RK_UUID_SIZE});
+    (void)sm_app_key_prefix(key, APP_ORDER_RUNNING, name);
+    return sm_app_key_add(key, (struct rk_bytes){.data = id->bytes, .size = RK_UUID_SIZE});
 }
 
-uint64_t app_key_number(struct rk_bytes key)
+uint64_t sm_app_key_number(struct rk_bytes key)
 {
     uint64_t number = 0;
 
@@ -69,7 +70,7 @@ uint64_t app_key_number(struct rk_bytes key)
     return number;
 }
 
-bool app_row_read(const struct omap_item *item, struct rk_bytes prefix, struct omap_entry *ret)
+bool sm_app_row_read(const struct omap_item *item, struct rk_bytes prefix, struct omap_entry *ret)
 {
     if (item == NULL || !rk_bytes_has_prefix(omap_item_key(item), prefix)) {
         return false;
@@ -78,17 +79,17 @@ bool app_row_read(const struct omap_item *item, struct rk_bytes prefix, struct o
     return true;
 }
 
-bool app_row_find(const struct omap_node *rows, struct rk_bytes key, struct omap_entry *ret)
+bool sm_app_row_find(const struct omap_node *rows, struct rk_bytes key, struct omap_entry *ret)
 {
-    return app_row_read(omap_find(rows, key), (struct rk_bytes){.size = 0}, ret);
+    return sm_app_row_read(omap_find(rows, key), (struct rk_bytes){.size = 0}, ret);
 }
 
-struct omap_total app_rows_total(const struct omap_node *rows, uint8_t row)
+struct omap_total sm_app_rows_total(const struct omap_node *rows, uint8_t row)
 {
     return omap_prefix_total(rows, (struct rk_bytes){.data = &row, .size = 1});
 }
 
-bool app_status_read(const struct omap_entry *row, struct app_status *ret)
+bool sm_app_status_read(const struct omap_entry *row, struct app_status *ret)
 {
     struct rk_reader in = {.rest = row->value};
 
@@ -103,14 +104,14 @@ bool app_status_read(const struct omap_entry *row, struct app_status *ret)
            ret->good_index <= ret->merged_index && ret->merged_index <= ret->modify_index;
 }
 
-struct app_status app_status_get(const struct omap_node *rows, struct rk_bytes name)
+struct app_status sm_app_status_get(const struct omap_node *rows, struct rk_bytes name)
 {
     struct app_status status = {.modify_index = 0};
     struct omap_entry row;
     struct app_key key;
 
-    if (app_row_find(rows, app_key(&key, APP_ROW_STATUS, name), &row)) {
-        (void)app_status_read(&row, &status); /* validated when it was stored */
+    if (sm_app_row_find(rows, sm_app_key(&key, APP_ROW_STATUS, name), &row)) {
+        (void)sm_app_status_read(&row, &status); /* validated when it was stored */
     }
     return status;
 }

@@ -56,33 +56,35 @@ struct app_key {
 };
 
 /* Each returns the key that it has built in *key. */
-struct rk_bytes app_key(struct app_key *key, uint8_t row, struct rk_bytes name);
-struct rk_bytes app_key_prefix(struct app_key *key, uint8_t row, struct rk_bytes name); /* NAME 0 */
-struct rk_bytes app_key_add(struct app_key *key, struct rk_bytes more);
-struct rk_bytes app_key_add_instance(struct app_key *key, struct rk_bytes node, struct rk_bytes id);
-struct rk_bytes app_key_of_report(struct app_key *key, uint8_t row,
-                                  const struct sm_app_report *report);
-struct rk_bytes app_key_of_version(struct app_key *key, struct rk_bytes name, uint64_t number,
-                                   enum app_version_part part);
+struct rk_bytes sm_app_key(struct app_key *key, uint8_t row, struct rk_bytes name);
+struct rk_bytes sm_app_key_prefix(struct app_key *key, uint8_t row,
+                                  struct rk_bytes name); /* NAME 0 */
+struct rk_bytes sm_app_key_add(struct app_key *key, struct rk_bytes more);
+struct rk_bytes sm_app_key_add_instance(struct app_key *key, struct rk_bytes node,
+                                        struct rk_bytes id);
+struct rk_bytes sm_app_key_of_report(struct app_key *key, uint8_t row,
+                                     const struct sm_app_report *report);
+struct rk_bytes sm_app_key_of_version(struct app_key *key, struct rk_bytes name, uint64_t number,
+                                      enum app_version_part part);
 /* The prefix of the instances that run a version. */
-struct rk_bytes app_key_of_running(struct app_key *key, struct rk_bytes name,
-                                   const struct rk_uuid *id);
+struct rk_bytes sm_app_key_of_running(struct app_key *key, struct rk_bytes name,
+                                      const struct rk_uuid *id);
 
 /* Returns what follows the first `size` bytes. */
-static inline struct rk_bytes app_key_rest(struct rk_bytes key, uint32_t size)
+static inline struct rk_bytes sm_app_key_rest(struct rk_bytes key, uint32_t size)
 {
     return (struct rk_bytes){.data = key.data + size, .size = key.size - size};
 }
 /* `key` ends with a version's number and part. */
-uint64_t app_key_number(struct rk_bytes key);
+uint64_t sm_app_key_number(struct rk_bytes key);
 
 /* -- rows -- */
 
 /* Returns false, leaving *ret untouched, if there is no such row. */
-bool app_row_find(const struct omap_node *rows, struct rk_bytes key, struct omap_entry *ret);
+bool sm_app_row_find(const struct omap_node *rows, struct rk_bytes key, struct omap_entry *ret);
 /* The same for an item, which may be NULL and must have the prefix. */
-bool app_row_read(const struct omap_item *item, struct rk_bytes prefix, struct omap_entry *ret);
-struct omap_total app_rows_total(const struct omap_node *rows, uint8_t row);
+bool sm_app_row_read(const struct omap_item *item, struct rk_bytes prefix, struct omap_entry *ret);
+struct omap_total sm_app_rows_total(const struct omap_node *rows, uint8_t row);
 
 struct app_status {
     raft_index forget_index; /* create_index: older merges are ignored */
@@ -96,8 +98,8 @@ struct app_status {
 enum { APP_STATUS_FIXED_SIZE = 9 };
 
 /* Returns false if the row is invalid. */
-bool app_status_read(const struct omap_entry *row, struct app_status *ret);
+bool sm_app_status_read(const struct omap_entry *row, struct app_status *ret);
 /* Returns zeros if there is no such app. */
-struct app_status app_status_get(const struct omap_node *rows, struct rk_bytes name);
+struct app_status sm_app_status_get(const struct omap_node *rows, struct rk_bytes name);
 
 #endif

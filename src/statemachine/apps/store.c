@@ -19,13 +19,13 @@ void sm_apps_done(struct sm_apps *apps)
 
 void sm_apps_annotate(struct sm_apps *apps, const struct sm_command_annotated *wrapper)
 {
-    app_cause_write(&apps->cause, wrapper->wall_ms, &wrapper->author);
+    sm_app_cause_write(&apps->cause, wrapper->wall_ms, &wrapper->author);
 }
 
 struct rk_bytes sm_apps_entry_cause(struct sm_apps *apps)
 {
     if (apps->cause.size == 0) {
-        app_cause_write(&apps->cause, 0, &(struct sm_author){.has_accessor = false});
+        sm_app_cause_write(&apps->cause, 0, &(struct sm_author){.has_accessor = false});
     }
     return rk_buf_bytes(&apps->cause);
 }
@@ -54,7 +54,7 @@ void sm_apps_put_status(struct sm_apps *apps, struct rk_bytes name, const struct
     rk_buf_append_byte(&apps->value, (uint8_t)status->fault);
     rk_buf_append(&apps->value, status->fault_detail.data, status->fault_detail.size);
     put_value(apps,
-              (struct omap_entry){.key = app_key(&key, APP_ROW_STATUS, name),
+              (struct omap_entry){.key = sm_app_key(&key, APP_ROW_STATUS, name),
                                   .flags = status->good_index,
                                   .create_index = status->forget_index > 0 ? status->forget_index
                                                                            : status->modify_index,
@@ -75,12 +75,12 @@ void sm_apps_order_report(struct sm_apps *apps, const struct sm_app_report *repo
 {
     struct app_key key;
 
-    (void)app_key_prefix(&key, APP_ORDER_INSTANCE, report->node);
-    omap_put(&apps->orders, &(struct omap_entry){.key = app_key_add(&key, report->service_id),
+    (void)sm_app_key_prefix(&key, APP_ORDER_INSTANCE, report->node);
+    omap_put(&apps->orders, &(struct omap_entry){.key = sm_app_key_add(&key, report->service_id),
                                                  .value = report->app});
-    (void)app_key_of_running(&key, report->app, &report->applied);
-    omap_put(&apps->orders, &(struct omap_entry){.key = app_key_add_instance(&key, report->node,
-                                                                             report->service_id)});
+    (void)sm_app_key_of_running(&key, report->app, &report->applied);
+    omap_put(&apps->orders, &(struct omap_entry){.key = sm_app_key_add_instance(
+                                                     &key, report->node, report->service_id)});
 }
 
 void sm_apps_remove_report(struct sm_apps *apps, struct rk_bytes node, struct rk_bytes service_id)
@@ -92,13 +92,13 @@ void sm_apps_remove_report(struct sm_apps *apps, struct rk_bytes node, struct rk
         return;
     }
     if (sm_app_report_get(APPS_ROOT(apps), node, service_id, &old)) {
-        (void)omap_delete(&apps->rows, app_key_of_report(&key, APP_ROW_REPORT, &old));
-        (void)omap_delete(&apps->rows, app_key_of_report(&key, APP_ROW_DETAIL, &old));
-        (void)app_key_of_running(&key, old.app, &old.applied);
-        (void)omap_delete(&apps->orders, app_key_add_instance(&key, node, service_id));
+        (void)omap_delete(&apps->rows, sm_app_key_of_report(&key, APP_ROW_REPORT, &old));
+        (void)omap_delete(&apps->rows, sm_app_key_of_report(&key, APP_ROW_DETAIL, &old));
+        (void)sm_app_key_of_running(&key, old.app, &old.applied);
+        (void)omap_delete(&apps->orders, sm_app_key_add_instance(&key, node, service_id));
     }
-    (void)app_key_prefix(&key, APP_ORDER_INSTANCE, node);
-    (void)omap_delete(&apps->orders, app_key_add(&key, service_id));
+    (void)sm_app_key_prefix(&key, APP_ORDER_INSTANCE, node);
+    (void)omap_delete(&apps->orders, sm_app_key_add(&key, service_id));
 }
 
 static bool reports_are_equal(const struct sm_app_report *a, const struct sm_app_report *b)
@@ -118,12 +118,12 @@ void sm_apps_report(struct sm_apps *apps, raft_index index, const struct sm_app_
         return;
     }
     sm_apps_remove_report(apps, report->node, report->service_id);
-    app_outcome_write(&apps->value, report);
-    put_value(apps, (struct omap_entry){.key = app_key_of_report(&key, APP_ROW_REPORT, report),
+    sm_app_outcome_write(&apps->value, report);
+    put_value(apps, (struct omap_entry){.key = sm_app_key_of_report(&key, APP_ROW_REPORT, report),
                                         .create_index = index,
                                         .modify_index = index});
     if (report->detail.size > 0) {
-        put(apps, index, app_key_of_report(&key, APP_ROW_DETAIL, report), report->detail);
+        put(apps, index, sm_app_key_of_report(&key, APP_ROW_DETAIL, report), report->detail);
     }
     sm_apps_order_report(apps, report);
 }
@@ -132,9 +132,9 @@ static void reports_remove_all(struct sm_apps *apps, struct rk_bytes name)
 {
     struct app_key key;
 
-    (void)omap_delete_prefix(&apps->rows, app_key_prefix(&key, APP_ROW_REPORT, name));
-    (void)omap_delete_prefix(&apps->rows, app_key_prefix(&key, APP_ROW_DETAIL, name));
-    (void)omap_delete_prefix(&apps->orders, app_key_prefix(&key, APP_ORDER_RUNNING, name));
+    (void)omap_delete_prefix(&apps->rows, sm_app_key_prefix(&key, APP_ROW_REPORT, name));
+    (void)omap_delete_prefix(&apps->rows, sm_app_key_prefix(&key, APP_ROW_DETAIL, name));
+    (void)omap_delete_prefix(&apps->orders, sm_app_key_prefix(&key, APP_ORDER_RUNNING, name));
 }
 
 /* -- definitions -- */
@@ -143,7 +143,8 @@ static uint64_t users_count(const struct sm_apps *apps, struct rk_bytes layer)
 {
     struct app_key key;
 
-    return omap_prefix_total(apps->orders.root, app_key_prefix(&key, APP_ORDER_USER, layer)).count;
+    return omap_prefix_total(apps->orders.root, sm_app_key_prefix(&key, APP_ORDER_USER, layer))
+        .count;
 }
 
 void sm_apps_order_layers(struct sm_apps *apps, const struct sm_app_definition *definition)
@@ -151,8 +152,9 @@ void sm_apps_order_layers(struct sm_apps *apps, const struct sm_app_definition *
     struct app_key key;
 
     for (uint32_t i = 0; i < definition->layers.count; i++) {
-        (void)app_key_prefix(&key, APP_ORDER_USER, definition->layers.items[i].name);
-        omap_put(&apps->orders, &(struct omap_entry){.key = app_key_add(&key, definition->name)});
+        (void)sm_app_key_prefix(&key, APP_ORDER_USER, definition->layers.items[i].name);
+        omap_put(&apps->orders,
+                 &(struct omap_entry){.key = sm_app_key_add(&key, definition->name)});
     }
 }
 
@@ -165,9 +167,9 @@ void sm_apps_order_version(struct sm_apps *apps, struct rk_bytes name,
 
     RK_ASSERT(exists);
     for (uint32_t i = 0; i < layers->count; i++) {
-        if (!app_layers_have(&app.definition.layers, layers->items[i].name)) {
+        if (!sm_app_layers_have(&app.definition.layers, layers->items[i].name)) {
             omap_put(&apps->orders,
-                     &(struct omap_entry){.key = app_key(&key, APP_ORDER_FORMER, name)});
+                     &(struct omap_entry){.key = sm_app_key(&key, APP_ORDER_FORMER, name)});
             return;
         }
     }
@@ -181,13 +183,13 @@ static void layers_release(struct sm_apps *apps, const struct sm_app_definition 
 
     for (uint32_t i = 0; i < old->layers.count; i++) {
         const struct rk_bytes layer = old->layers.items[i].name;
-        if (app_layers_have(kept, layer)) {
+        if (sm_app_layers_have(kept, layer)) {
             continue;
         }
-        (void)app_key_prefix(&key, APP_ORDER_USER, layer);
-        (void)omap_delete(&apps->orders, app_key_add(&key, old->name));
+        (void)sm_app_key_prefix(&key, APP_ORDER_USER, layer);
+        (void)omap_delete(&apps->orders, sm_app_key_add(&key, old->name));
         if (users_count(apps, layer) == 0) {
-            (void)omap_delete(&apps->rows, app_key(&key, APP_ROW_LAYER, layer));
+            (void)omap_delete(&apps->rows, sm_app_key(&key, APP_ROW_LAYER, layer));
         }
     }
 }
@@ -195,14 +197,14 @@ static void layers_release(struct sm_apps *apps, const struct sm_app_definition 
 static bool layers_fit(const struct sm_apps *apps, const struct sm_app_layers *old,
                        const struct sm_app_layers *layers)
 {
-    uint64_t count = app_rows_total(apps->rows.root, APP_ROW_LAYER).count;
+    uint64_t count = sm_app_rows_total(apps->rows.root, APP_ROW_LAYER).count;
     uint64_t freed = 0;
 
     for (uint32_t i = 0; i < layers->count; i++) {
         count += users_count(apps, layers->items[i].name) == 0;
     }
     for (uint32_t i = 0; i < old->count; i++) {
-        freed += !app_layers_have(layers, old->items[i].name) &&
+        freed += !sm_app_layers_have(layers, old->items[i].name) &&
                  users_count(apps, old->items[i].name) == 1;
     }
     return count <= SM_APP_DISTINCT_LAYERS_MAX + freed;
@@ -213,11 +215,11 @@ static bool definition_is_stored(const struct sm_apps *apps, const struct sm_com
     struct omap_entry row;
     struct app_key key;
 
-    if (!app_row_find(apps->rows.root, app_key(&key, APP_ROW_DEFINITION, set->name), &row)) {
+    if (!sm_app_row_find(apps->rows.root, sm_app_key(&key, APP_ROW_DEFINITION, set->name), &row)) {
         return false;
     }
     struct rk_reader in = {.rest = row.value};
-    (void)app_cause_read(&in);
+    (void)sm_app_cause_read(&in);
     return rk_bytes_equal(in.rest, set->record);
 }
 
@@ -226,17 +228,18 @@ static enum sm_reason define(struct sm_apps *apps, raft_index index,
                              const struct sm_command_app_set *set, const struct sm_app *old)
 {
     const struct rk_bytes cause = sm_apps_entry_cause(apps);
-    const struct app_status before = app_status_get(apps->rows.root, set->name);
+    const struct app_status before = sm_app_status_get(apps->rows.root, set->name);
     struct sm_app_definition definition = {.name = set->name};
     struct app_key key;
 
-    app_definition_read(&(struct rk_reader){.rest = set->record}, &definition);
+    sm_app_definition_read(&(struct rk_reader){.rest = set->record}, &definition);
     if ((old->create_index == 0 && sm_apps_count(APPS_ROOT(apps)) >= SM_APPS_MAX) ||
         !layers_fit(apps, &old->definition.layers, &definition.layers)) {
         return SM_TOO_MANY_SERVICES;
     }
     for (uint32_t i = 0; i < definition.layers.count; i++) {
-        const struct rk_bytes row = app_key(&key, APP_ROW_LAYER, definition.layers.items[i].name);
+        const struct rk_bytes row =
+            sm_app_key(&key, APP_ROW_LAYER, definition.layers.items[i].name);
         if (omap_find(apps->rows.root, row) == NULL) {
             put(apps, index, row, cause);
         }
@@ -249,7 +252,7 @@ static enum sm_reason define(struct sm_apps *apps, raft_index index,
     rk_buf_append(&apps->value, cause.data, cause.size);
     rk_buf_append(&apps->value, set->record.data, set->record.size);
     put_value(apps,
-              (struct omap_entry){.key = app_key(&key, APP_ROW_DEFINITION, set->name),
+              (struct omap_entry){.key = sm_app_key(&key, APP_ROW_DEFINITION, set->name),
                                   .create_index = old->create_index > 0 ? old->create_index : index,
                                   .modify_index = index});
     sm_apps_order_version(apps, set->name, &old->definition.layers);
@@ -269,10 +272,10 @@ static void delete_app(struct sm_apps *apps, raft_index index, const struct sm_a
 
     layers_release(apps, old, &(struct sm_app_layers){.count = 0});
     reports_remove_all(apps, old->name);
-    (void)omap_delete_prefix(&apps->rows, app_key_prefix(&key, APP_ROW_VERSION, old->name));
-    (void)omap_delete(&apps->rows, app_key(&key, APP_ROW_STATUS, old->name));
-    (void)omap_delete(&apps->rows, app_key(&key, APP_ROW_DEFINITION, old->name));
-    (void)omap_delete(&apps->orders, app_key(&key, APP_ORDER_FORMER, old->name));
+    (void)omap_delete_prefix(&apps->rows, sm_app_key_prefix(&key, APP_ROW_VERSION, old->name));
+    (void)omap_delete(&apps->rows, sm_app_key(&key, APP_ROW_STATUS, old->name));
+    (void)omap_delete(&apps->rows, sm_app_key(&key, APP_ROW_DEFINITION, old->name));
+    (void)omap_delete(&apps->orders, sm_app_key(&key, APP_ORDER_FORMER, old->name));
     sm_apps_record_deletion(apps, index);
 }
 
@@ -305,9 +308,9 @@ void sm_apps_erase_versions(struct sm_apps *apps, struct rk_bytes name, uint64_t
 
     (void)omap_delete_range(
         &apps->rows,
-        (struct omap_cut){app_key_of_version(&keys[0], name, first, APP_PART_DOCUMENT),
+        (struct omap_cut){sm_app_key_of_version(&keys[0], name, first, APP_PART_DOCUMENT),
                           OMAP_BEFORE},
-        (struct omap_cut){app_key_of_version(&keys[1], name, last, APP_PART_REST), OMAP_AFTER});
+        (struct omap_cut){sm_app_key_of_version(&keys[1], name, last, APP_PART_REST), OMAP_AFTER});
 }
 
 static void version_put(struct sm_apps *apps, raft_index index, struct rk_bytes name,
@@ -316,9 +319,9 @@ static void version_put(struct sm_apps *apps, raft_index index, struct rk_bytes 
     struct app_key key;
 
     sm_apps_order_version(apps, name, &version->layers);
-    app_version_write(&apps->value, version);
+    sm_app_version_write(&apps->value, version);
     put_value(apps, (struct omap_entry){
-                        .key = app_key_of_version(&key, name, version->number, APP_PART_REST),
+                        .key = sm_app_key_of_version(&key, name, version->number, APP_PART_REST),
                         .create_index = version->index,
                         .modify_index = index,
                         .lock_index = version->cause_index});
@@ -344,8 +347,8 @@ static bool merge_is_current(const struct sm_apps *apps, raft_index index,
     struct omap_entry definition;
     struct app_key key;
 
-    return app_row_find(apps->rows.root, app_key(&key, APP_ROW_DEFINITION, merged->name),
-                        &definition) &&
+    return sm_app_row_find(apps->rows.root, sm_app_key(&key, APP_ROW_DEFINITION, merged->name),
+                           &definition) &&
            merged->definition_index == definition.modify_index &&
            merged->served_number == status->served_number &&
            merged->merged_index > status->merged_index &&
@@ -354,7 +357,7 @@ static bool merge_is_current(const struct sm_apps *apps, raft_index index,
 
 void sm_apps_merged(struct sm_apps *apps, raft_index index, const struct sm_app_merged *merged)
 {
-    struct app_status status = app_status_get(apps->rows.root, merged->name);
+    struct app_status status = sm_app_status_get(apps->rows.root, merged->name);
     struct sm_app_version version;
     struct app_key key;
 
@@ -365,7 +368,8 @@ void sm_apps_merged(struct sm_apps *apps, raft_index index, const struct sm_app_
         version = merged->version;
         version.number = ++status.served_number;
         version.index = index;
-        put(apps, index, app_key_of_version(&key, merged->name, version.number, APP_PART_DOCUMENT),
+        put(apps, index,
+            sm_app_key_of_version(&key, merged->name, version.number, APP_PART_DOCUMENT),
             version.document);
         version_put(apps, index, merged->name, &version);
     } else if (merged->change == SM_APP_NEW_PROVENANCE) {

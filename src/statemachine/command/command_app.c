@@ -35,7 +35,7 @@ static void set_encode(const struct sm_command *command, struct rk_buf *buf)
 
     head_append(buf, command->type, it->has_cas ? SM_OPTION_HAS_CAS : 0);
     rk_write_u64(buf, it->has_cas ? it->cas : 0);
-    app_text_write(buf, it->name);
+    sm_app_text_write(buf, it->name);
     rk_buf_append(buf, it->record.data, it->record.size);
 }
 
@@ -45,7 +45,7 @@ static bool definition_of(const struct sm_command_app_set *set, struct sm_app_de
     struct rk_reader in = {.rest = set->record};
 
     ret->name = set->name;
-    app_definition_read(&in, ret);
+    sm_app_definition_read(&in, ret);
     return rk_read_end(&in) == RK_OK;
 }
 
@@ -56,7 +56,7 @@ static enum rk_status set_decode(struct rk_bytes bytes, struct sm_command *ret)
     struct sm_app_definition definition;
 
     it.cas = rk_read_u64(&in, 0, it.has_cas ? UINT64_MAX : 0);
-    it.name = app_text_read(&in);
+    it.name = sm_app_text_read(&in);
     it.record = in.rest;
     if (in.has_failed || !sm_app_name_is_valid(it.name) ||
         (it.record.size > 0 &&
@@ -131,11 +131,11 @@ static void set_measure(struct sm_growth *growth, const struct sm_command *comma
     if (!definition_of(it, &definition)) {
         return;
     }
-    sm_growth_write(growth, SM_IMAGE_APPS, app_key(&key, APP_ROW_DEFINITION, it->name),
+    sm_growth_write(growth, SM_IMAGE_APPS, sm_app_key(&key, APP_ROW_DEFINITION, it->name),
                     APP_CAUSE_SIZE_MIN + it->record.size);
-    measure_new(growth, app_key(&key, APP_ROW_STATUS, it->name), APP_STATUS_FIXED_SIZE);
+    measure_new(growth, sm_app_key(&key, APP_ROW_STATUS, it->name), APP_STATUS_FIXED_SIZE);
     for (uint32_t i = 0; i < definition.layers.count; i++) {
-        measure_new(growth, app_key(&key, APP_ROW_LAYER, definition.layers.items[i].name),
+        measure_new(growth, sm_app_key(&key, APP_ROW_LAYER, definition.layers.items[i].name),
                     APP_CAUSE_SIZE_MIN);
     }
 }
@@ -162,10 +162,10 @@ static void report_encode(const struct sm_command *command, struct rk_buf *buf)
     const struct sm_app_report *it = &command->app_report;
 
     head_append(buf, command->type, 0);
-    app_outcome_write(buf, it);
-    app_text_write(buf, it->app);
-    app_text_write(buf, it->node);
-    app_text_write(buf, it->service_id);
+    sm_app_outcome_write(buf, it);
+    sm_app_text_write(buf, it->app);
+    sm_app_text_write(buf, it->node);
+    sm_app_text_write(buf, it->service_id);
     rk_buf_append(buf, it->detail.data, it->detail.size);
 }
 
@@ -174,10 +174,10 @@ static enum rk_status report_decode(struct rk_bytes bytes, struct sm_command *re
     struct rk_reader in = {.rest = body_of(bytes)};
     struct sm_app_report it = {.modify_index = 0};
 
-    app_outcome_read(&in, &it);
-    it.app = app_text_read(&in);
-    it.node = app_text_read(&in);
-    it.service_id = app_text_read(&in);
+    sm_app_outcome_read(&in, &it);
+    it.app = sm_app_text_read(&in);
+    it.node = sm_app_text_read(&in);
+    it.service_id = sm_app_text_read(&in);
     it.detail = in.rest;
     if (in.has_failed || !sm_app_name_is_valid(it.app) || !registry_name_is_legal(it.node) ||
         !registry_id_is_legal(REGISTRY_SERVICE, it.service_id) ||
@@ -246,10 +246,10 @@ static void report_measure(struct sm_growth *growth, const struct sm_command *co
     const struct sm_app_report *it = &command->app_report;
     struct app_key key;
 
-    sm_growth_write(growth, SM_IMAGE_APPS, app_key_of_report(&key, APP_ROW_REPORT, it),
+    sm_growth_write(growth, SM_IMAGE_APPS, sm_app_key_of_report(&key, APP_ROW_REPORT, it),
                     APP_OUTCOME_SIZE);
     if (it->detail.size > 0) {
-        sm_growth_write(growth, SM_IMAGE_APPS, app_key_of_report(&key, APP_ROW_DETAIL, it),
+        sm_growth_write(growth, SM_IMAGE_APPS, sm_app_key_of_report(&key, APP_ROW_DETAIL, it),
                         it->detail.size);
     }
 }
