@@ -172,8 +172,8 @@ static bool file_parse(struct reader *reader, struct rk_bytes text)
         return merger_fail(merger, SM_APP_SYNTAX, key, NULL,
                            "the name must end with .yaml, .yml, .json, .properties, .env or /");
     }
-    const enum rk_status status =
-        settings_read(text, format, &merger->trial->budget, &settings, &merger->result->violation);
+    const enum rk_status status = settings_read_quietly(text, format, &merger->trial->budget,
+                                                        &settings, &merger->result->violation);
     if (status != RK_OK) {
         return merger_fail_with(merger, status == RK_INVALID ? SM_APP_SYNTAX : SM_APP_LIMIT, key);
     }

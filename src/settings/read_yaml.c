@@ -183,6 +183,9 @@ bool format_read_yaml(struct reading *reading, struct rk_bytes text)
                          "write them as escapes");
         }
     }
+    /* Only an explicit key or an anchor can make tokens_check() fail. */
+    const bool needs_tokens =
+        !reading->is_quiet || text_contains(text, "?") || text_contains(text, "&");
     return parse_yaml_stream(&reading->builder, text, &reading->documents) &&
-           tokens_check(reading, text);
+           (!needs_tokens || tokens_check(reading, text));
 }

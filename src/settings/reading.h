@@ -12,6 +12,7 @@ struct reading {
     struct settings *settings;
     enum settings_format format;
     bool is_latin1; /* the text was converted from ISO 8859-1 */
+    bool is_quiet;  /* work that can only cause warnings is skipped */
     struct builder builder;
     struct rk_buf documents; /* struct document_node */
     /* For .env and .properties: the current assignment, and the earlier ones of its document. */

@@ -87,9 +87,9 @@ static bool text_decode(struct reading *reading, struct rk_bytes *text)
     return true;
 }
 
-enum rk_status settings_read(struct rk_bytes text, enum settings_format format,
-                             struct schema_budget *budget, struct settings *ret,
-                             struct schema_violation *violation)
+static enum rk_status text_read(struct rk_bytes text, enum settings_format format, bool is_quiet,
+                                struct schema_budget *budget, struct settings *ret,
+                                struct schema_violation *violation)
 {
     static format_read *const readers[] = {
         [SETTINGS_YAML] = format_read_yaml,
@@ -102,18 +102,33 @@ enum rk_status settings_read(struct rk_bytes text, enum settings_format format,
 
     RK_ASSERT(format != SETTINGS_NONE);
     reading_init(&reading, format, budget, ret, violation);
+    reading.is_quiet = is_quiet;
     text = text.size > 0 ? text : text_of("");
     const bool is_read =
         builder_spend(&reading.builder, &start, (uint64_t)text.size * BYTE_STEPS) &&
         text_decode(&reading, &text) && readers[format](&reading, text) &&
         profiles_separate(&reading);
-    if (is_read) {
-        mistakes_find(&reading);
-    } else {
+    if (!is_read) {
         settings_done(ret);
+    } else if (!is_quiet) {
+        mistakes_find(&reading);
     }
     reading_done(&reading);
     return is_read ? RK_OK : report_status(violation);
+}
+
+enum rk_status settings_read(struct rk_bytes text, enum settings_format format,
+                             struct schema_budget *budget, struct settings *ret,
+                             struct schema_violation *violation)
+{
+    return text_read(text, format, false, budget, ret, violation);
+}
+
+enum rk_status settings_read_quietly(struct rk_bytes text, enum settings_format format,
+                                     struct schema_budget *budget, struct settings *ret,
+                                     struct schema_violation *violation)
+{
+    return text_read(text, format, true, budget, ret, violation);
 }
 
 void settings_done(struct settings *settings)

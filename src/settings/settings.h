@@ -55,6 +55,10 @@ enum settings_format settings_format_of(struct rk_bytes name);
 RK_MUST_USE enum rk_status settings_read(struct rk_bytes text, enum settings_format format,
                                          struct schema_budget *budget, struct settings *ret,
                                          struct schema_violation *violation);
+/* The same, but faster, because it may omit warnings. */
+RK_MUST_USE enum rk_status settings_read_quietly(struct rk_bytes text, enum settings_format format,
+                                                 struct schema_budget *budget, struct settings *ret,
+                                                 struct schema_violation *violation);
 void settings_done(struct settings *settings);
 
 #endif

@@ -1,5 +1,5 @@
 /* fuzz_settings.c -- in every format, any input is rejected with a line, or becomes bounded trees with unique names.
- * Allowing comments does not change the value of strict JSON. */
+ * Allowing comments does not change the value of strict JSON, and reading quietly accepts the same texts. */
 #include "base/assert.h"
 #include "fuzz/fuzz.h"
 #include "schema/compare.h"
@@ -22,7 +22,14 @@ static void check_format(struct rk_bytes text, enum settings_format format,
     struct schema_violation violation;
     struct settings settings;
 
-    if (settings_read(text, format, &budget, &settings, &violation) != RK_OK) {
+    const enum rk_status quiet_status = settings_read_quietly(
+        text, format, &(struct schema_budget){budget.steps}, &settings, &violation);
+    if (quiet_status == RK_OK) {
+        settings_done(&settings);
+    }
+    const enum rk_status status = settings_read(text, format, &budget, &settings, &violation);
+    RK_ASSERT(status == quiet_status || status == RK_TOO_LARGE);
+    if (status != RK_OK) {
         RK_ASSERT(strict == NULL && violation.line >= 1 && violation.line <= text.size + 2);
         return;
     }

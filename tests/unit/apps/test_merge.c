@@ -73,6 +73,8 @@ static const struct example faults[] = {
     {"syntax: 2.json: line 2, column 6: invalid JSON", {"1.yaml=a: 1", "?2.json={\n\"a\": }"}},
     {"syntax: 1.yaml: line 1, column 1: a layer must be an object", {"1.yaml=- a"}},
     {"syntax: 1.json: line 1, column 1: a layer must be an object", {"1.json=null"}},
+    {"syntax: 1.yaml: line 1, column 1: inside brackets, quote", {"1.yaml=a: [?x]"}},
+    {"syntax: 1.yaml: line 1, column 1: the name of an anchor", {"1.yaml=a: &x:y"}},
     {"syntax: 1.txt: the name must end with", {"1.txt=a: 1"}},
     {"syntax: 1.yaml: line 2, column 8: /b/1: JSON has no infinity", {"1.yaml=a: 1\nb: [1, .nan]"}},
     {"syntax: 1.yaml: line 1, column 7: /mode: a number with a leading zero",
