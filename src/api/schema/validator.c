@@ -5,6 +5,8 @@
 #include "api/access.h"
 #include "api/answer.h"
 #include "api/propose.h"
+#include "api/warning.h"
+#include "apps/guard.h"
 
 void validator_init(struct validator *validator, const struct sm_root *root)
 {
@@ -154,13 +156,130 @@ static bool is_authorized(const struct api_call *call, const struct sm_command *
     return false;
 }
 
+/* ---- apps ---- */
+
+static bool may_read_layers(const struct api_call *call, const struct sm_app_layers *layers)
+{
+    return call->access == NULL || sm_app_layers_are_readable(&call->access->token.rights, layers);
+}
+
+static bool may_see_app(const struct api_call *call, const struct sm_app_definition *app)
+{
+    return access_shows(call->access, ACL_APP, app->name) || may_read_layers(call, &app->layers);
+}
+
+/* A caller who may not read all layers learns only of a fault that is confined to a key that it writes. */
+static bool may_see_fault(const struct api_call *call, const struct app_verdict *verdict,
+                          bool is_of_changed_key)
+{
+    const struct sm_app_layers *layers = &verdict->app.definition.layers;
+    const uint32_t index = verdict->merge.layer;
+
+    return may_read_layers(call, layers) ||
+           (is_of_changed_key && index < layers->count &&
+            may_read_layers(call, &(struct sm_app_layers){1, {layers->items[index]}}));
+}
+
+/* An app's name is printable, and has no quote or semicolon. */
+static void app_describe(const struct api_call *call, const struct sm_app_definition *app,
+                         char *text, size_t size)
+{
+    if (may_see_app(call, app)) {
+        (void)snprintf(text, size, "the app \"%.*s\"", (int)app->name.size, app->name.data);
+    } else {
+        (void)snprintf(text, size, "an app");
+    }
+}
+
+static void refusal_respond(const struct api_call *call, const struct app_changes *changes,
+                            const struct app_verdict *verdict, struct http_response *response)
+{
+    const struct app_merge *merge = &verdict->merge;
+    const struct rk_bytes fault_key = rk_buf_bytes(&merge->key);
+    const bool is_of_changed_key =
+        fault_key.size > 0 && app_changes_find(changes, fault_key) != NULL;
+    const bool is_shown = may_see_fault(call, verdict, is_of_changed_key);
+    const bool has_position = is_shown && is_of_changed_key;
+    char app[SM_APP_NAME_SIZE_MAX + 16];
+    char message[sizeof(app) + sizeof(merge->detail) + 32];
+    struct rk_json json;
+
+    app_describe(call, &verdict->app.definition, app, sizeof(app));
+    (void)snprintf(message, sizeof(message), "the write would break %s: %s", app,
+                   has_position ? merge->violation.message
+                   : is_shown   ? merge->detail
+                                : "the cause is shown only with read permission on all its layers");
+    response->status = 422;
+    answer_json_begin(call, response, &json);
+    rk_json_object_begin(&json);
+    rk_json_member_bytes(&json, "Key", "KeyBytes", has_position ? fault_key : verdict->key);
+    rk_json_member_u64(&json, "Line", has_position ? merge->violation.line : 0);
+    rk_json_member_u64(&json, "Column", has_position ? merge->violation.column : 0);
+    rk_json_member_text(&json, "Path", has_position ? merge->violation.path : "");
+    rk_json_member_text(&json, "Rule", is_shown ? merge->violation.rule : "app");
+    rk_json_member_text(&json, "Message", message);
+    rk_json_member_text(&json, "Prefix", "");
+    if (may_see_app(call, &verdict->app.definition)) {
+        rk_json_name(&json, "App");
+        (void)rk_json_bytes(&json, verdict->app.definition.name);
+    }
+    rk_json_object_end(&json);
+}
+
+static void verdict_warn(struct api_call *call, const struct app_verdict *verdict)
+{
+    char app[SM_APP_NAME_SIZE_MAX + 16];
+    char text[WARNINGS_SIZE_MAX];
+
+    if (verdict->outcome == APP_UNCHECKED) {
+        warning_add(call,
+                    "the apps that use these keys are too many or too large to check them all");
+    } else if (verdict->outcome == APP_HARMED) {
+        app_describe(call, &verdict->app.definition, app, sizeof(app));
+        (void)snprintf(text, sizeof(text), "the write breaks %s, which keeps its last good version",
+                       app);
+        warning_add(call, text);
+    }
+}
+
+/* Proposes the command unless an app refuses it. `steps` remain of the write's budget. */
+static enum api_action apps_propose(struct api_call *call, const struct sm_command *command,
+                                    size_t bytes_size, int64_t steps,
+                                    struct http_response *response)
+{
+    enum api_action action = API_RESPOND;
+    struct app_changes changes;
+    struct app_verdict verdict;
+
+    app_guard_collect(call->root, command, &changes);
+    if (changes.count == 0 || propose_is_retry(call) || !is_authorized(call, command)) {
+        app_changes_done(&changes);
+        return propose(call, command, bytes_size);
+    }
+    app_guard_judge(call->root, &changes, steps, &verdict);
+    /* This node may not have applied a change of the app or of its other layers. */
+    if (verdict.outcome == APP_REFUSED && api_waits_for_refresh(call)) {
+        action = API_READ;
+    } else if (verdict.outcome == APP_REFUSED) {
+        refusal_respond(call, &changes, &verdict, response);
+    } else {
+        verdict_warn(call, &verdict);
+        action = propose(call, command, bytes_size);
+    }
+    app_merge_done(&verdict.merge);
+    app_changes_done(&changes);
+    return action;
+}
+
+/* ---- writes ---- */
+
 enum api_action validator_propose(struct api_call *call, const struct sm_command *command,
                                   size_t bytes_size, struct http_response *response)
 {
     struct write_validation write;
 
     if (call->root->schemas == NULL || !is_authorized(call, command)) {
-        return propose(call, command, bytes_size);
+        return apps_propose(call, command, bytes_size, WRITE_STEPS, response);
     }
     write.steps = WRITE_STEPS;
     validator_init(&write.validator, call->root);
@@ -170,7 +289,7 @@ enum api_action validator_propose(struct api_call *call, const struct sm_command
     }
     /* The retry of a completed write gets the recorded result, even if the schema has changed since. */
     if (is_valid || propose_is_retry(call)) {
-        return propose(call, command, bytes_size);
+        return apps_propose(call, command, bytes_size, write.steps, response);
     }
     /* This node may not have applied a change that relaxed or deleted the schema. */
     if (api_waits_for_refresh(call)) {

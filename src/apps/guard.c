@@ -1,0 +1,305 @@
+#include "apps/guard.h"
+
+#include <stdlib.h>
+
+#include "apps/json.h"
+#include "apps/merger.h"
+#include "base/equal.h"
+#include "statemachine/versions/revert.h"
+
+enum { USER_STEPS = 60, APP_STEPS = 200, LAYER_STEPS = 10 };
+
+/* ---- the changes of a command ---- */
+
+struct collection {
+    const struct sm_root *root;
+    struct app_changes *changes;
+};
+
+static bool stop(void *context, struct rk_bytes app_name)
+{
+    (void)context;
+    (void)app_name;
+    return false;
+}
+
+static bool is_used(const struct sm_root *root, struct rk_bytes key, bool is_prefix)
+{
+    return !sm_apps_visit_users(root, key, is_prefix, stop, NULL);
+}
+
+static void change_add(const struct collection *collection, struct app_change change)
+{
+    if (is_used(collection->root, change.key, change.is_prefix)) {
+        app_changes_add(collection->changes, change);
+    }
+}
+
+static void store_add(const struct collection *collection, struct rk_bytes key,
+                      struct rk_bytes value)
+{
+    change_add(collection, (struct app_change){.key = key, .value = value, .is_refusable = true});
+}
+
+static void deletion_add(const struct collection *collection, struct rk_bytes key, bool is_prefix)
+{
+    change_add(collection,
+               (struct app_change){.key = key, .is_deletion = true, .is_prefix = is_prefix});
+}
+
+static void op_add(const struct collection *collection, const struct sm_kv_op *op)
+{
+    const enum sm_kv_verb verb = op->verb;
+
+    if (verb == SM_KV_SET || verb == SM_KV_CAS || verb == SM_KV_LOCK || verb == SM_KV_UNLOCK) {
+        store_add(collection, op->key, op->value);
+    } else if (verb == SM_KV_DELETE || verb == SM_KV_DELETE_CAS || verb == SM_KV_DELETE_TREE) {
+        deletion_add(collection, op->key, verb == SM_KV_DELETE_TREE);
+    }
+}
+
+static void txn_add(const struct collection *collection, struct rk_bytes ops)
+{
+    struct sm_kv_op op;
+
+    while (sm_kv_op_next(&ops, &op)) {
+        op_add(collection, &op);
+    }
+}
+
+static void rename_add(const struct collection *collection, const struct sm_command_rename *rename)
+{
+    struct sm_kv_entry source;
+
+    if (sm_kv_get(collection->root, rename->key, &source)) {
+        change_add(collection, (struct app_change){
+                                   .key = rename->key, .is_deletion = true, .is_refusable = true});
+        store_add(collection, rename->new_key, source.value);
+    }
+}
+
+static void revert_add(const struct collection *collection, const struct sm_command_revert *revert)
+{
+    struct sm_revert_change change;
+    struct sm_revert_plan plan;
+
+    if (!is_used(collection->root, revert->key, revert->is_prefix) ||
+        sm_revert_plan_init(&plan, collection->root, revert) != SM_VERSIONS_AVAILABLE) {
+        return;
+    }
+    while (sm_revert_plan_next(&plan, &change)) {
+        if (change.action == SM_REVERT_DELETE) {
+            deletion_add(collection, change.key, false);
+        } else if (change.action != SM_REVERT_SKIP) {
+            store_add(collection, change.key, change.value);
+        }
+    }
+}
+
+void app_guard_collect(const struct sm_root *root, const struct sm_command *command,
+                       struct app_changes *ret)
+{
+    const struct collection collection = {.root = root, .changes = ret};
+
+    app_changes_init(ret);
+    switch ((int)command->type) {
+    case SM_COMMAND_KV_PUT:
+    case SM_COMMAND_KV_PUT_TTL:
+        store_add(&collection, command->put.key, command->put.value);
+        break;
+    case SM_COMMAND_KV_OP:
+        op_add(&collection, &command->op);
+        break;
+    case SM_COMMAND_TXN:
+    case SM_COMMAND_TXN_REGISTRY:
+    case SM_COMMAND_TXN_NODES:
+        txn_add(&collection, command->txn.ops);
+        break;
+    case SM_COMMAND_KV_RENAME:
+        rename_add(&collection, &command->rename);
+        break;
+    case SM_COMMAND_KV_REVERT:
+    case SM_COMMAND_KV_REVERT_BATCH:
+        revert_add(&collection, &command->revert);
+        break;
+    case SM_COMMAND_KV_DELETE:
+        deletion_add(&collection, command->delete.key, false);
+        break;
+    case SM_COMMAND_KV_DELETE_PREFIX:
+        deletion_add(&collection, command->delete_prefix.prefix, true);
+        break;
+    default:
+        break;
+    }
+    app_changes_seal(ret);
+}
+
+/* ---- the apps that use them ---- */
+
+struct guard {
+    const struct app_changes *changes;
+    struct app_trial trial;
+    int64_t reserved_steps; /* not spent on finding apps, so that some are checked */
+    struct rk_buf names;    /* struct rk_bytes; the budget limits their number */
+    bool is_incomplete;
+};
+
+static bool user_add(void *context, struct rk_bytes app_name)
+{
+    struct guard *guard = context;
+
+    rk_buf_append(&guard->names, &app_name, sizeof(app_name));
+    (void)schema_budget_spend(&guard->trial.budget, USER_STEPS);
+    guard->is_incomplete = guard->trial.budget.steps < guard->reserved_steps;
+    return !guard->is_incomplete;
+}
+
+static void users_add(struct guard *guard, const struct rk_buf *list)
+{
+    const struct app_change *changes = (const void *)list->data;
+
+    for (size_t i = 0; i < list->size / sizeof(*changes) && !guard->is_incomplete; i++) {
+        (void)sm_apps_visit_users(guard->trial.root, changes[i].key, changes[i].is_prefix, user_add,
+                                  guard);
+    }
+}
+
+static int name_compare(const void *a, const void *b)
+{
+    return app_name_compare(*(const struct rk_bytes *)a, *(const struct rk_bytes *)b);
+}
+
+/* Leaves distinct, sorted names in guard->names, and returns their number. */
+static size_t users_find(struct guard *guard)
+{
+    size_t kept_count = 0;
+
+    users_add(guard, &guard->changes->keys);
+    users_add(guard, &guard->changes->prefixes);
+    struct rk_bytes *names = (void *)guard->names.data;
+    const size_t count = guard->names.size / sizeof(*names);
+    if (count > 0) {
+        qsort(names, count, sizeof(*names), name_compare);
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (i == 0 || !rk_bytes_equal(names[kept_count - 1], names[i])) {
+            names[kept_count++] = names[i];
+        }
+    }
+    return kept_count;
+}
+
+/* ---- verdicts ---- */
+
+/* How the changes concern one app. */
+struct exposure {
+    struct rk_bytes key; /* the first refusable change of a guarded layer, or empty */
+    bool has_others;     /* there may also be changes that cannot be refused */
+};
+
+static struct exposure exposure_of(struct guard *guard, const struct sm_app_layers *layers)
+{
+    struct exposure exposure = {.has_others = guard->changes->prefixes.size > 0};
+
+    for (uint32_t i = 0; i < layers->count; i++) {
+        const struct sm_app_layer *layer = &layers->items[i];
+        const struct app_change *change = NULL;
+        while (schema_budget_spend(&guard->trial.budget, LAYER_STEPS) &&
+               (change = app_changes_next(guard->changes, layer->name, change)) != NULL &&
+               (app_layer_is_folder(layer) || change->key.size == layer->name.size)) {
+            if (!change->is_refusable || !layer->is_guarded) {
+                exposure.has_others = true;
+            } else if (exposure.key.size == 0) {
+                exposure.key = change->key;
+            }
+        }
+    }
+    return exposure;
+}
+
+static bool is_exhausted(const struct guard *guard)
+{
+    return guard->trial.budget.steps < 0 || guard->trial.compile_steps > 2 * SCHEMA_COMPILE_STEPS;
+}
+
+/* Replaces *merge. The result is meaningless if the budget is exhausted afterwards. */
+static bool merges(struct guard *guard, const struct sm_app *app, const struct app_changes *changes,
+                   bool is_refusable_only, struct app_merge *merge)
+{
+    guard->trial.changes = changes;
+    guard->trial.is_refusable_only = is_refusable_only;
+    app_merge_done(merge);
+    app_merge_try(&guard->trial, &app->definition, merge);
+    return merge->fault == SM_APP_OK;
+}
+
+/* A command is refused only if its refusable changes alone would also break the app. Otherwise a valid write could make
+ * the deletions in its transaction refusable. */
+static enum app_outcome app_judge(struct guard *guard, const struct sm_app *app,
+                                  struct exposure exposure, struct app_merge *merge)
+{
+    struct app_merge other = {.fault = SM_APP_OK};
+    enum app_outcome outcome = APP_UNHARMED;
+
+    if (!merges(guard, app, guard->changes, false, merge) &&
+        merges(guard, app, NULL, false, &other)) {
+        outcome = exposure.key.size > 0 ? APP_REFUSED : APP_HARMED;
+    }
+    if (outcome == APP_REFUSED && exposure.has_others) {
+        if (merges(guard, app, guard->changes, true, &other) || guard->trial.budget.steps < 0) {
+            outcome = APP_HARMED;
+        } else {
+            const struct app_merge whole = *merge;
+            *merge = other;
+            other = whole;
+        }
+    }
+    app_merge_done(&other);
+    return outcome;
+}
+
+/* Checks either the apps that can refuse the command, or the others. */
+static void apps_judge(struct guard *guard, size_t count, bool can_refuse, struct app_verdict *ret)
+{
+    const struct rk_bytes *names = (const void *)guard->names.data;
+    const enum app_outcome worst = can_refuse ? APP_REFUSED : APP_HARMED;
+    struct app_merge merge = {.fault = SM_APP_OK};
+    struct sm_app app;
+
+    for (size_t i = 0; i < count && ret->outcome < worst && !is_exhausted(guard); i++) {
+        if (!schema_budget_spend(&guard->trial.budget, APP_STEPS) ||
+            !sm_app_get(guard->trial.root, names[i], &app)) {
+            continue;
+        }
+        const struct exposure exposure = exposure_of(guard, &app.definition.layers);
+        const enum app_outcome outcome = (exposure.key.size > 0) == can_refuse
+                                             ? app_judge(guard, &app, exposure, &merge)
+                                             : APP_UNHARMED;
+        if (outcome > ret->outcome) {
+            app_merge_done(&ret->merge);
+            *ret = (struct app_verdict){
+                .outcome = outcome, .app = app, .merge = merge, .key = exposure.key};
+            merge = (struct app_merge){.fault = SM_APP_OK};
+        }
+    }
+    app_merge_done(&merge);
+}
+
+void app_guard_judge(const struct sm_root *root, const struct app_changes *changes, int64_t steps,
+                     struct app_verdict *ret)
+{
+    struct guard guard = {.changes = changes,
+                          .trial = {.root = root, .budget = {steps}},
+                          .reserved_steps = steps / 2};
+
+    *ret = (struct app_verdict){.outcome = APP_UNHARMED};
+    rk_buf_init(&guard.names, SIZE_MAX);
+    const size_t count = users_find(&guard);
+    /* In this order, apps that anyone with read permission can define do not use up the budget of the others. */
+    apps_judge(&guard, count, true, ret);
+    apps_judge(&guard, count, false, ret);
+    if (ret->outcome == APP_UNHARMED && (guard.is_incomplete || is_exhausted(&guard))) {
+        ret->outcome = APP_UNCHECKED;
+    }
+    rk_buf_done(&guard.names);
+}

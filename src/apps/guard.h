@@ -1,0 +1,39 @@
+/* guard.h -- predicts whether a write would break an app that merges today.
+ *
+ * This is a courtesy to the writer. It sees only one root, so concurrent writes can still break an app, which then keeps
+ * its last good version.
+ *
+ * Thread: any, on a held root. Results borrow from the root and the command.
+ */
+#ifndef RK_APPS_GUARD_H
+#define RK_APPS_GUARD_H
+
+#include "apps/changes.h"
+#include "apps/merge.h"
+#include "statemachine/command.h"
+
+/* Initializes *ret with the changes that the command makes to layers if its conditions hold. ret->count is 0 if there are
+ * none, and nothing is allocated then. */
+void app_guard_collect(const struct sm_root *root, const struct sm_command *command,
+                       struct app_changes *ret);
+
+enum app_outcome {
+    APP_UNHARMED,
+    APP_UNCHECKED, /* the work limit was reached before an app was found to break */
+    APP_HARMED, /* an app breaks, but only because of deletions or of layers that are not guarded */
+    APP_REFUSED,
+};
+
+struct app_verdict {
+    enum app_outcome outcome;
+    /* For APP_HARMED and APP_REFUSED: the first such app by name, and its fault. */
+    struct sm_app app;
+    struct app_merge merge; /* free with app_merge_done(), whatever the outcome */
+    struct rk_bytes key;    /* APP_REFUSED: a changed key in a guarded layer of the app */
+};
+
+/* Uses about `steps` of work at most (schema/budget.h), besides compiling schemas, which has its own limit. */
+void app_guard_judge(const struct sm_root *root, const struct app_changes *changes, int64_t steps,
+                     struct app_verdict *ret);
+
+#endif
