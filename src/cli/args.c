@@ -3,13 +3,25 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/flags.h"
+#include "cli/commands.h"
 
-/* There are two --check: that of `service` takes a value, that of `status` none. */
+/* Whether a command that agrees with the words so far accepts the flag. */
+static bool is_expected(const struct args *args, enum args_flag id)
+{
+    for (uint32_t i = 0; i < commands_count; i++) {
+        const uint32_t shared = command_shared(&commands[i], args->words);
+        if ((shared == args->words_count || shared == command_words(&commands[i])) &&
+            command_accepts(&commands[i], id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Flags of different commands can share a name: the --check of `service run` takes a value, and that of `status` none. */
 static enum args_flag flag_find(const struct args *args, const char *argument)
 {
-    const bool is_service = args->words_count > 0 && strcmp(args->words[0], "service") == 0;
-    const enum args_flag hidden = is_service ? ARGS_CHECK : ARGS_HEALTH_CHECK;
+    enum args_flag first = ARGS_NONE;
     const char *name = argument + 2;
     const size_t name_size = strcspn(name, "=");
 
@@ -19,11 +31,12 @@ static enum args_flag flag_find(const struct args *args, const char *argument)
             argument[1] == '-'
                 ? strlen(flag->name) == name_size && memcmp(flag->name, name, name_size) == 0
                 : argument[1] == flag->letter && argument[2] == '\0';
-        if (matches && id != hidden) {
+        if (matches && is_expected(args, id)) {
             return id;
         }
+        first = matches && first == ARGS_NONE ? id : first;
     }
-    return ARGS_NONE;
+    return first;
 }
 
 /* Without its value, which may be a secret: -token=... */
