@@ -8,6 +8,7 @@
 #include <stdatomic.h>
 
 #include "base/prng.h"
+#include "node/apps/merges.h"
 #include "node/bootstrap/bootstrap.h"
 #include "node/common/completions.h"
 #include "node/common/context.h"
@@ -66,6 +67,8 @@ struct node {
     struct initial_token initial_token;
     struct token_purge token_purge;
     struct history_upkeep history_upkeep;
+
+    struct app_merges merges;
 
     struct node_writes writes;
     struct node_reads reads;

@@ -83,6 +83,7 @@ static void node_watch_all(struct node *node)
     watch(node, rk_queue_fd(node->mailbox));
     watch(node, rk_queue_fd(disk_results(node->log.disk)));
     watch(node, rk_queue_fd(snap_results(node->snaps.env.thread)));
+    watch(node, merge_thread_fd(node->merges.thread));
     watch(node, http_listener_fd(node->sockets.listener));
     watch(node, http_server_fd(node->transport.server));
     watch(node, link_fd(node->transport.link));
@@ -97,6 +98,7 @@ enum rk_status node_start(const struct node_start_options *start, struct node **
     if (status != RK_OK) {
         return status;
     }
+    node->merges.thread = merge_thread_new();
     node_watch_all(node);
     rk_thread_need(&node->thread, "rk-node", node_main, node);
     *ret = node;
@@ -110,4 +112,5 @@ void node_stop(struct node *node, uint32_t timeout_ms)
     RK_ASSERT(failed == 0);
     (void)close(node->epoll);
     node_refuse_mailbox(node);
+    merge_thread_free(node->merges.thread);
 }

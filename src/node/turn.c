@@ -135,6 +135,7 @@ static void finish_work(struct node *node)
     initial_token_turn(&node->initial_token);
     write_router_turn(&node->writes.router);
     check_expiry_turn(&node->check_expiry);
+    app_merges_turn(&node->merges);
     node_deliver_results(node);
     context->is_turn_due |= blocking_queries_turn(&node->blocking_queries);
 }
@@ -191,6 +192,7 @@ uint64_t node_deadline_ms(struct node *node)
         initial_token_deadline_ms(&node->initial_token),
         history_upkeep_deadline_ms(&node->history_upkeep),
         token_purge_deadline_ms(&node->token_purge),
+        app_merges_deadline_ms(&node->merges),
         writes_deadline_ms(&node->writes),
         reads_deadline_ms(&node->reads),
         blocking_queries_deadline_ms(&node->blocking_queries),

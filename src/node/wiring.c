@@ -39,6 +39,7 @@ struct node *node_new(const struct node_start_options *start)
                         start->new_cluster_path);
     node->token_purge.proposals = &node->proposals;
     check_expiry_open(&node->check_expiry, &node->proposals, &node->log.time);
+    app_merges_open(&node->merges, &node->proposals, start->board);
     blocking_queries_open(&node->blocking_queries, context);
     reads_open(&node->reads, &node->consensus, &node->blocking_queries);
     writes_open(&node->writes, &node->proposals, &node->reads, &node->check_expiry);
@@ -58,6 +59,7 @@ void node_delete(struct node *node)
     bootstrap_close(&node->bootstrap);
     blocking_queries_close(&node->blocking_queries);
     snapshots_close(&node->snaps);
+    app_merges_close(&node->merges);
     check_expiry_close(&node->check_expiry);
     proposals_close(&node->proposals);
     receiver_close(&node->receiver);

@@ -135,6 +135,16 @@ static bool may_read(struct call *call)
             cached_fall_back(&call->api, &call->loop->view));
 }
 
+static void refuse(struct call *call, uint32_t status, const char *text)
+{
+    struct http_response response;
+
+    http_response_init(&response, 128);
+    http_response_text(&response, status, text);
+    api_seal_refusal(call->api.request->method, &response);
+    gateway_respond(call, &response);
+}
+
 static void answer(struct call *call)
 {
     struct gateway_loop *loop = call->loop;
@@ -144,6 +154,10 @@ static void answer(struct call *call)
     node_view_refresh(loop->gateway->node, &loop->view, &loop->view_version);
     if (call->request.kind == CLIENT_READ && may_read(call)) {
         gateway_read(call);
+        return;
+    }
+    if (call->request.status == RK_LAGGING && call->request.wait.unmerged_index != 0) {
+        refuse(call, 500, "the app's latest change is not merged yet; retry, or read with ?stale");
         return;
     }
     http_response_init(&response, RK_REQUEST_SIZE_MAX);
@@ -195,6 +209,9 @@ static void submit(struct call *call, struct http_exchange *exchange, enum clien
 
     request->kind = kind;
     request->is_strict = call->api.consistency == API_CONSISTENT;
+    if (kind == CLIENT_READ) {
+        request->wait.app = gateway_read_app(call);
+    }
     if (kind == CLIENT_WRITE) {
         request->frame = call->api.frame;
         rk_buf_init(&call->api.frame, call->api.frame.size_max);
@@ -297,16 +314,6 @@ static void on_hangup(void *context, struct http_exchange *exchange)
     }
     call->give_up = give_up;
     call->completions_due++;
-}
-
-static void refuse(struct call *call, uint32_t status, const char *text)
-{
-    struct http_response response;
-
-    http_response_init(&response, 128);
-    http_response_text(&response, status, text);
-    api_seal_refusal(call->api.request->method, &response);
-    gateway_respond(call, &response);
 }
 
 static void restore(struct call *call, struct http_exchange *exchange)

@@ -128,6 +128,8 @@ void gateway_reads_done(struct gateway_loop *loop);
 void gateway_reads_run_end(struct gateway_loop *loop);
 /* Answers a read for which the current root is recent enough, or suspends it until it can be answered. */
 void gateway_read(struct call *call);
+/* Returns the app that must be merged before the read is served, or no bytes. */
+struct rk_bytes gateway_read_app(const struct call *call);
 /* The same for a stale read or a read under a lease. Returns false if the read needs the node thread. */
 bool gateway_read_at_once(struct call *call);
 void gateway_read_continue(struct call *call);

@@ -4,11 +4,13 @@
  * is authorized at the current root, and only then uses an entry that is equivalent to that root. */
 #include "api/data_index.h"
 #include "api/kv/history_lookahead.h"
+#include "api/request.h"
 #include "api/router.h"
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/min.h"
 #include "server/gateway_internal.h"
+#include "statemachine/apps/apps.h"
 
 enum {
     CACHE_SIZE_MAX = 32 << 20, /* for each loop */
@@ -249,6 +251,24 @@ void gateway_read(struct call *call)
     read_from(call, slot, root_acquire(loop->gateway->board, loop->slots_first + slot));
 }
 
+struct rk_bytes gateway_read_app(const struct call *call)
+{
+    const struct api_call *api = &call->api;
+
+    return api->route != NULL && api->route->topic == SM_TOPIC_APP && !api->wants_refresh &&
+                   api->consistency != API_STALE && sm_app_name_is_valid(request_key(api))
+               ? request_key(api)
+               : (struct rk_bytes){.size = 0};
+}
+
+static bool needs_merge(const struct call *call, const struct sm_root *root)
+{
+    const struct rk_bytes name = gateway_read_app(call);
+    struct sm_app app;
+
+    return name.size > 0 && sm_app_get(root, name, &app) && sm_app_is_stale(root, &app);
+}
+
 /* Checks the lease after acquiring the root. Otherwise a pause between the two could cause a stale read. */
 static bool read_under_lease(struct call *call)
 {
@@ -257,7 +277,7 @@ static bool read_under_lease(struct call *call)
     const uint32_t slot = gateway_slot_choose(loop);
     const struct sm_root *root = root_acquire(board, loop->slots_first + slot);
 
-    if (!node_lease_holds(loop->gateway->node, root->last_applied)) {
+    if (!node_lease_holds(loop->gateway->node, root->last_applied) || needs_merge(call, root)) {
         root_release(board, loop->slots_first + slot);
         return false;
     }

@@ -34,8 +34,8 @@ struct root_board *root_board_new(uint32_t slots_count)
     struct root_board *board = rk_heap_zalloc(1, sizeof(*board));
     struct holder *empty = rk_heap_zalloc(1, sizeof(*empty));
 
-    board->slots_count = slots_count;
-    board->slots_memory = rk_heap_zalloc(slots_count + 1, sizeof(struct slot));
+    board->slots_count = slots_count + 1;
+    board->slots_memory = rk_heap_zalloc(board->slots_count + 1, sizeof(struct slot));
     board->slots = (struct slot *)(((uintptr_t)board->slots_memory + CACHE_LINE_SIZE - 1) &
                                    ~(uintptr_t)(CACHE_LINE_SIZE - 1));
     board->oldest = empty;
@@ -101,7 +101,17 @@ const struct sm_root *root_acquire(struct root_board *board, uint32_t slot)
     RK_ASSERT(slot < board->slots_count);
     RK_ASSERT(atomic_load_explicit(&board->slots[slot].number, memory_order_relaxed) == 0);
     atomic_store(&board->slots[slot].number, atomic_load(&board->number));
+    return root_current(board);
+}
+
+const struct sm_root *root_current(struct root_board *board)
+{
     return &atomic_load(&board->current)->root;
+}
+
+uint32_t root_node_slot(const struct root_board *board)
+{
+    return board->slots_count - 1;
 }
 
 void root_release(struct root_board *board, uint32_t slot)

@@ -30,4 +30,9 @@ uint64_t root_oldest(struct root_board *board);
 const struct sm_root *root_acquire(struct root_board *board, uint32_t slot);
 void root_release(struct root_board *board, uint32_t slot);
 
+/* The board has one more slot than requested, in which the node thread holds a root for the merge thread. */
+uint32_t root_node_slot(const struct root_board *board);
+/* For the node thread: returns the current root, which is valid until the next root_publish(). */
+const struct sm_root *root_current(struct root_board *board);
+
 #endif

@@ -6,6 +6,8 @@
 #include "base/assert.h"
 #include "base/min.h"
 #include "node/common/completions.h"
+#include "statemachine/apps/apps.h"
+#include "statemachine/sm.h"
 
 enum { TURN_BUDGET = 2048 }; /* queries examined per iteration: about a millisecond */
 
@@ -70,8 +72,7 @@ static void unlink_consistent(struct blocking_queries *queries, struct client_re
 
 /* -- adding and completing -- */
 
-static void complete(struct blocking_queries *queries, struct client_request *request,
-                     enum rk_status status)
+static void unregister(struct blocking_queries *queries, struct client_request *request)
 {
     struct client_wait *wait = &request->wait;
 
@@ -83,13 +84,47 @@ static void complete(struct blocking_queries *queries, struct client_request *re
     if (!wait->is_stale) {
         unlink_consistent(queries, request);
     }
-    completions_add(queries->context->completions, request, status);
+}
+
+static void complete(struct blocking_queries *queries, struct client_request *request,
+                     enum rk_status status)
+{
+    const bool is_unmerged = status == RK_OK && request->wait.unmerged_index != 0;
+
+    unregister(queries, request);
+    completions_add(queries->context->completions, request, is_unmerged ? RK_LAGGING : status);
+}
+
+/* Returns false if the read's app needs no merge. */
+static bool await_merge(struct blocking_queries *queries, struct client_request *request)
+{
+    const struct sm_root root = sm_view(queries->context->sm);
+    struct client_wait *wait = &request->wait;
+    struct sm_app app;
+    const bool exists = sm_app_get(&root, wait->app, &app);
+
+    if (exists && wait->unmerged_index == 0) {
+        wait->unmerged_index = sm_app_cause(&root, &app).index;
+    }
+    if (!exists || app.merged_index >= wait->unmerged_index) {
+        wait->unmerged_index = 0;
+        return false;
+    }
+    const struct sm_topic topic = {.kind = SM_TOPIC_APP, .key = wait->app};
+    const bool is_added = sm_watch_add(queries->set, &topic, root.last_applied, &wait->watcher);
+    RK_ASSERT(is_added);
+    deadlines_set(&queries->deadlines, &wait->deadline, request->give_up_ms + MERGE_WAIT_MS);
+    link_consistent(queries, request);
+    return true;
 }
 
 void blocking_queries_add(struct blocking_queries *queries, struct client_request *request)
 {
     struct client_wait *wait = &request->wait;
 
+    if (wait->app.size > 0 && !wait->is_stale && await_merge(queries, request)) {
+        return;
+    }
     if (wait->topic.kind == SM_TOPIC_NONE || wait->is_given_up ||
         !sm_watch_add(queries->set, &wait->topic, wait->after, &wait->watcher)) {
         completions_add(queries->context->completions, request, RK_OK);
@@ -104,13 +139,13 @@ void blocking_queries_add(struct blocking_queries *queries, struct client_reques
     }
 }
 
-/* The query may still be waiting for its read index; blocking_queries_add() then completes it. */
+/* The query may still be waiting for its read index or a merge; blocking_queries_add() then completes it. */
 void blocking_queries_give_up(struct blocking_queries *queries, struct client_request *request)
 {
     struct client_wait *wait = &request->given_up->wait;
 
     wait->is_given_up = true;
-    if (wait->deadline.place != 0) {
+    if (wait->deadline.place != 0 && wait->unmerged_index == 0) {
         complete(queries, request->given_up, RK_OK);
     }
     completions_add(queries->context->completions, request, RK_OK);
@@ -130,7 +165,13 @@ static void wake(struct blocking_queries *queries, uint32_t *budget)
     struct sm_watcher *watcher = sm_watch_next(queries->set, budget);
 
     while (watcher != NULL) {
-        complete(queries, request_of_watcher(watcher), RK_OK);
+        struct client_request *request = request_of_watcher(watcher);
+        if (request->wait.unmerged_index != 0) {
+            unregister(queries, request);
+            blocking_queries_add(queries, request);
+        } else {
+            complete(queries, request, RK_OK);
+        }
         watcher = sm_watch_next(queries->set, budget);
     }
 }

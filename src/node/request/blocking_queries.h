@@ -6,6 +6,9 @@
  * survives a change of leader. It fails only if there is no leader for context_leader_wait_ms(), so that a
  * client that watches a lock learns of the outage.
  *
+ * A read of an app first waits until the leader has merged the changes that the app had at the read index. Later
+ * changes do not extend that wait. It fails with RK_LAGGING if the merge does not arrive in time.
+ *
  * Thread: the node thread. */
 #ifndef RK_NODE_REQUEST_BLOCKING_QUERIES_H
 #define RK_NODE_REQUEST_BLOCKING_QUERIES_H
@@ -13,6 +16,8 @@
 #include "base/deadlines.h"
 #include "node/common/client_request.h"
 #include "node/common/context.h"
+
+enum { MERGE_WAIT_MS = 10000 }; /* in addition to the time for which a read waits for a leader */
 
 struct blocking_queries {
     const struct node_context *context; /* borrowed */

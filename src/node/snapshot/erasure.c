@@ -4,6 +4,7 @@
 #include "base/min.h"
 #include "node/common/command_frame.h"
 #include "node/common/fatal.h"
+#include "statemachine/apps/apps.h"
 #include "statemachine/command.h"
 
 /* -- requests -- */
@@ -41,10 +42,36 @@ void erasure_request(struct erasure *erasure)
     erasure->requested_ms = erasure->env->context->now_ms;
 }
 
+/* The state machine ignores a merge that a `kv forget` has overtaken, but its entry may hold the erased value. */
+static bool has_overtaken_merge(const struct erasure *erasure, struct rk_bytes body)
+{
+    const struct sm_root root = sm_view(erasure->env->context->sm);
+    struct sm_command command;
+    struct sm_app_merged item;
+    struct sm_app app;
+
+    if (sm_command_decode(body, &command) != RK_OK || command.type != SM_COMMAND_APP_MERGED) {
+        return false;
+    }
+    while (sm_app_merged_next(&command.app_merged, &item)) {
+        if (item.merged_index < erasure->forget_index &&
+            !(sm_app_get(&root, item.name, &app) && app.merged_index == item.merged_index)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void erasure_applied(struct erasure *erasure, const struct rk_frame *frame)
 {
-    if (frame->type == RAFT_ENTRY_COMMAND &&
-        command_inner_type(frame->body) == SM_COMMAND_KV_FORGET) {
+    const uint8_t type = frame->type == RAFT_ENTRY_COMMAND ? command_inner_type(frame->body) : 0;
+
+    if (type == SM_COMMAND_KV_FORGET || frame->index != erasure->applied_index + 1) {
+        erasure->forget_index = frame->index;
+    }
+    erasure->applied_index = frame->index;
+    if (type == SM_COMMAND_KV_FORGET ||
+        (type == SM_COMMAND_APP_MERGED && has_overtaken_merge(erasure, frame->body))) {
         erasure_request(erasure);
     }
 }

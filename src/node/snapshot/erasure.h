@@ -31,6 +31,9 @@ struct erasure {
     struct snapshot_create *create;
     struct compaction *compaction;
 
+    raft_index applied_index;
+    raft_index forget_index; /* the latest entry that was, or may have been, a `kv forget` */
+
     bool is_requested; /* another round is needed */
     uint64_t requested_ms;
     uint64_t next_round_ms; /* the earliest start of that round */
@@ -49,7 +52,7 @@ void erasure_open(struct erasure *erasure, const struct log_store *store);
  * is recorded. */
 void erasure_request(struct erasure *erasure);
 
-/* Requests an erasure if the applied entry is a `kv forget`. */
+/* Requests an erasure if the applied entry is a `kv forget`, or a merge of apps that began before one. */
 void erasure_applied(struct erasure *erasure, const struct rk_frame *frame);
 
 /* Takes the result of a DISK_MARK_ERASING or DISK_SCRUB. */

@@ -1,0 +1,218 @@
+#include "node/apps/merge_job.h"
+
+#include "apps/merge.h"
+#include "base/clock.h"
+#include "base/equal.h"
+#include "base/limits.h"
+#include "base/min.h"
+
+enum {
+    ITEMS_SIZE_MAX = RK_COMMAND_SIZE_MAX - 64,
+    VERSION_ROWS_SIZE = 512,      /* roughly what a version costs besides its contents */
+    QUEUED_MAX = 2 * SM_APPS_MAX, /* the queue also holds apps that have been deleted since */
+};
+
+static const uint8_t no_space[] = "the new version does not fit in max-state-size";
+
+void merge_job_init(struct merge_job *job)
+{
+    merge_queue_init(&job->queue);
+    rk_buf_init(&job->items, ITEMS_SIZE_MAX);
+}
+
+void merge_job_reset(struct merge_job *job)
+{
+    job->seen_index = 0;
+    merge_queue_clear(&job->queue);
+    rk_buf_done(&job->items);
+    merge_job_init(job);
+}
+
+/* -- the quota -- */
+
+static uint32_t version_size(const struct sm_app_version *version)
+{
+    uint32_t size = VERSION_ROWS_SIZE + version->document.size + version->sources.size;
+
+    for (uint32_t i = 0; i < version->layers.count; i++) {
+        size += version->layers.items[i].name.size;
+    }
+    return size;
+}
+
+struct fit {
+    uint8_t keep; /* 0: the version does not fit */
+    uint64_t growth;
+};
+
+/* Chooses how many versions the app keeps, including a new one of `size` bytes. Only the newest two may use the
+ * reserve, so that old versions do not take the last room from keys. */
+static struct fit fit_version(const struct merge_job *job, const struct sm_app *app, uint32_t size)
+{
+    const struct rk_bytes name = app->definition.name;
+    const uint64_t spare = job->room - rk_min_u64(job->room, job->reserve);
+    uint64_t freed[SM_APP_VERSIONS_MAX + 1] = {0}; /* by the highest `keep` that evicts them */
+    struct sm_app_version old = {.number = UINT64_MAX};
+    struct fit fit = {.keep = SM_APP_VERSIONS_MAX, .growth = size};
+    uint64_t next_number = 0;
+
+    while (size > spare && sm_app_version_before(job->root, name, old.number, &old)) {
+        next_number = next_number > 0 ? next_number : old.number + 1;
+        if (sm_app_running_count(job->root, name, &old.id) == 0) {
+            freed[rk_min_u64(next_number - old.number, SM_APP_VERSIONS_MAX)] += version_size(&old);
+        }
+    }
+    for (; fit.keep > 0; fit.keep--) {
+        fit.growth -= rk_min_u64(fit.growth, freed[fit.keep]);
+        if (fit.growth <= (fit.keep > 2 ? spare : job->room)) {
+            break;
+        }
+    }
+    return fit;
+}
+
+/* Charges the item's new version to the room. If it does not fit, changes the item to a fault and returns the size of
+ * the version. Otherwise returns 0. */
+static uint32_t charge(struct merge_job *job, const struct sm_app *app, struct sm_app_merged *item)
+{
+    const uint32_t size = version_size(&item->version);
+    const struct fit fit = fit_version(job, app, size);
+
+    if (fit.keep == 0) {
+        item->change = SM_APP_KEEP_VERSION;
+        item->fault = SM_APP_NO_SPACE;
+        item->fault_detail = (struct rk_bytes){no_space, sizeof(no_space) - 1};
+        return size;
+    }
+    item->keep = fit.keep;
+    job->room -= fit.growth;
+    return 0;
+}
+
+/* -- finding work -- */
+
+static bool consider(void *context, struct rk_bytes name)
+{
+    struct merge_job *job = context;
+    struct queued_app *queued = merge_queue_find(&job->queue, name);
+    struct sm_app app;
+
+    if ((queued != NULL && queued->parked_size == 0) || !sm_app_get(job->root, name, &app)) {
+        return true;
+    }
+    const bool is_stale = sm_app_is_stale(job->root, &app);
+    if (queued == NULL && (is_stale || app.fault == SM_APP_NO_SPACE)) {
+        merge_queue_add(&job->queue, name);
+    } else if (is_stale) {
+        merge_queue_unpark(&job->queue, queued);
+    }
+    return true;
+}
+
+static void retry_parked(struct merge_job *job)
+{
+    struct sm_app app;
+
+    for (struct queued_app *it = TAILQ_FIRST(&job->queue.parked), *next; it != NULL; it = next) {
+        next = TAILQ_NEXT(it, in_list);
+        if (!sm_app_get(job->root, it->name, &app) ||
+            fit_version(job, &app, it->parked_size).keep > 0) {
+            merge_queue_unpark(&job->queue, it);
+        }
+    }
+}
+
+static void find_work(struct merge_job *job)
+{
+    if (job->queue.count > QUEUED_MAX) {
+        merge_job_reset(job);
+    }
+    if (job->retries_parked) {
+        retry_parked(job);
+    }
+    /* If the state machine ignored an item, its app was modified after the merge and is still stale. */
+    (void)sm_apps_visit_modified(job->root, job->seen_index, consider, job);
+    (void)sm_apps_visit_changed(job->root, job->seen_index, consider, job);
+    job->seen_index = job->root->last_applied;
+}
+
+/* -- merging -- */
+
+static void describe(const struct sm_root *root, const struct sm_app *app,
+                     const struct app_merge *merge, struct sm_app_merged *ret)
+{
+    const struct sm_app_cause cause = sm_app_cause(root, app);
+    struct sm_app_version served;
+
+    *ret = (struct sm_app_merged){
+        .name = app->definition.name,
+        .definition_index = app->modify_index,
+        .merged_index = root->last_applied,
+        .served_number = app->served_number,
+        .fault = merge->fault,
+        .fault_detail = {(const uint8_t *)merge->detail, (uint32_t)strlen(merge->detail)},
+        .version = {.cause_index = cause.index,
+                    .wall_ms = cause.wall_ms,
+                    .author = cause.author,
+                    .layers = app->definition.layers,
+                    .document = rk_buf_bytes(&merge->document),
+                    .sources = rk_buf_bytes(&merge->sources)},
+    };
+    if (merge->fault != SM_APP_OK) {
+        return;
+    }
+    if (!sm_app_version_get(root, ret->name, app->served_number, &served) ||
+        !rk_bytes_equal(served.document, ret->version.document)) {
+        ret->change = SM_APP_NEW_VERSION;
+    } else if (app->modify_index > served.index ||
+               !rk_bytes_equal(served.sources, ret->version.sources)) {
+        ret->change = SM_APP_NEW_PROVENANCE;
+    }
+}
+
+/* Returns false if the result must wait for the next batch. */
+static bool merge_app(struct merge_job *job, struct queued_app *queued, const struct sm_app *app)
+{
+    struct app_merge merge;
+    struct sm_app_merged item;
+    uint32_t parked_size = 0;
+
+    app_merge(job->root, &app->definition, &merge);
+    describe(job->root, app, &merge, &item);
+    item.keep = SM_APP_VERSIONS_MAX;
+    if (item.change == SM_APP_NEW_VERSION) {
+        const uint64_t id[2] = {rk_random_u64(), rk_random_u64()};
+        memcpy(item.version.id.bytes, id, sizeof(id));
+        item.version.wall_ms = item.version.wall_ms > 0 ? item.version.wall_ms : job->wall_ms;
+        parked_size = charge(job, app, &item);
+    }
+    const bool fits = job->items.size + sm_app_merged_size(&item) <= ITEMS_SIZE_MAX;
+    if (fits) {
+        if (item.fault != app->fault || sm_app_is_stale(job->root, app)) {
+            sm_app_merged_append(&item, &job->items);
+        }
+        merge_queue_finish(&job->queue, queued, parked_size);
+    }
+    app_merge_done(&merge);
+    return fits;
+}
+
+void merge_job_run(struct merge_job *job)
+{
+    struct sm_app app;
+
+    rk_buf_reset(&job->items);
+    find_work(job);
+    const uint64_t until_ms = rk_monotonic_ms() + MERGE_BATCH_MS;
+    for (uint32_t i = 0; i < MERGE_BATCH_APPS && job->items.size < MERGE_BATCH_SIZE; i++) {
+        struct queued_app *queued = merge_queue_next(&job->queue);
+        if (queued == NULL) {
+            return;
+        }
+        if (!sm_app_get(job->root, queued->name, &app)) {
+            merge_queue_finish(&job->queue, queued, 0);
+        } else if (!merge_app(job, queued, &app) || rk_monotonic_ms() >= until_ms) {
+            return;
+        }
+    }
+}

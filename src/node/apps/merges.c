@@ -1,0 +1,125 @@
+#include "node/apps/merges.h"
+
+#include "base/log.h"
+#include "base/min.h"
+#include "statemachine/size.h"
+#include "statemachine/sm.h"
+
+enum { RESERVE_DIVISOR = 4 }; /* old versions leave this part of max-state-size free */
+
+void app_merges_open(struct app_merges *merges, struct proposals *proposals,
+                     struct root_board *board)
+{
+    merges->proposals = proposals;
+    merges->board = board;
+    merges->due_ms = UINT64_MAX;
+    merge_job_init(&merges->job);
+}
+
+void app_merges_close(struct app_merges *merges)
+{
+    merge_job_reset(&merges->job);
+}
+
+/* The detail of a fault may quote a secret, so it is not logged. */
+static void log_faults(const struct sm_root *root, struct rk_bytes items)
+{
+    struct sm_app_merged item;
+    struct sm_app app;
+
+    while (sm_app_merged_next(&items, &item)) {
+        if (!sm_app_get(root, item.name, &app) || app.fault == item.fault) {
+            continue;
+        }
+        char name[SM_APP_NAME_SIZE_MAX + 1] = "";
+        rk_bytes_copy(name, item.name);
+        if (item.fault == SM_APP_OK) {
+            rk_log(RK_LOG_INFO, "apps", "app_repaired", RK_TEXT("app", name), RK_END);
+        } else {
+            rk_log(RK_LOG_WARN, "apps", "app_broken", RK_TEXT("app", name),
+                   RK_TEXT("fault", sm_app_fault_text(item.fault)), RK_END);
+        }
+    }
+}
+
+static void finish_job(struct app_merges *merges)
+{
+    const struct node_context *context = merges->proposals->context;
+    const struct sm_command command = {.type = SM_COMMAND_APP_MERGED,
+                                       .app_merged = rk_buf_bytes(&merges->job.items)};
+
+    if (command.app_merged.size > 0 && context_leads_in(context, merges->term)) {
+        merges->proposed = proposals_add_own(merges->proposals, &command);
+        if (merges->proposed.index != 0) {
+            log_faults(merges->job.root, command.app_merged);
+        } else {
+            merge_job_reset(&merges->job);
+            merges->pause_until_ms = context->now_ms + MERGES_REJECTED_MS;
+        }
+    }
+    root_release(merges->board, root_node_slot(merges->board));
+    merges->phase = MERGE_IDLE;
+}
+
+static void begin_job(struct app_merges *merges)
+{
+    const struct proposals *proposals = merges->proposals;
+    const struct node_context *context = proposals->context;
+    const uint64_t limit = context->state_limit > 0 ? context->state_limit : UINT64_MAX;
+    struct merge_job *job = &merges->job;
+
+    job->root = root_acquire(merges->board, root_node_slot(merges->board));
+    job->wall_ms = member_clocks_wall_ms(proposals->peers, context);
+    job->room = limit - rk_min_u64(limit, sm_size(job->root) + proposals->outcomes.growth);
+    job->reserve = limit / RESERVE_DIVISOR;
+    job->retries_parked = context->now_ms >= merges->retry_parked_ms;
+    if (job->retries_parked) {
+        merges->retry_parked_ms = context->now_ms + MERGES_PARKED_MS;
+    }
+    const bool is_on_thread = merges->thread != NULL && merge_thread_submit(merges->thread, job);
+    merges->phase = is_on_thread ? MERGE_ON_THREAD : MERGE_INLINE;
+    merges->due_ms = is_on_thread ? UINT64_MAX : context->now_ms;
+}
+
+static uint64_t next_job_ms(const struct app_merges *merges, const struct sm_root *root)
+{
+    const struct merge_job *job = &merges->job;
+
+    if (merge_queue_next(&job->queue) != NULL ||
+        omap_total(root->apps.rows).index_max > job->seen_index) {
+        return merges->pause_until_ms;
+    }
+    return job->queue.count > 0 ? merges->retry_parked_ms : UINT64_MAX;
+}
+
+void app_merges_turn(struct app_merges *merges)
+{
+    const struct node_context *context = merges->proposals->context;
+
+    if (merges->phase == MERGE_INLINE) {
+        merge_job_run(&merges->job);
+        finish_job(merges);
+    } else if (merges->thread != NULL && merge_thread_collect(merges->thread)) {
+        finish_job(merges);
+    }
+    merges->due_ms = UINT64_MAX;
+    if (merges->phase != MERGE_IDLE || !context_may_propose(context, merges->proposed) ||
+        !context_has_applied_earlier_terms(context)) {
+        return;
+    }
+    const struct sm_root *root = root_current(merges->board);
+    if (merges->term != context->view.hard_state.term || merges->lineage != root->lineage) {
+        merges->term = context->view.hard_state.term;
+        merges->lineage = root->lineage;
+        merge_job_reset(&merges->job);
+    }
+    merges->due_ms = next_job_ms(merges, root);
+    if (merges->due_ms <= context->now_ms) {
+        begin_job(merges);
+    }
+}
+
+uint64_t app_merges_deadline_ms(const struct app_merges *merges)
+{
+    return merges->due_ms;
+}
