@@ -20,13 +20,14 @@ void app_guard_collect(const struct sm_root *root, const struct sm_command *comm
 enum app_outcome {
     APP_UNHARMED,
     APP_UNCHECKED, /* the work limit was reached before an app was found to break */
+    APP_HELD,      /* the new document of an app still has all the settings that are held back */
     APP_HARMED, /* an app breaks, but only because of deletions or of layers that are not guarded */
     APP_REFUSED,
 };
 
 struct app_verdict {
     enum app_outcome outcome;
-    /* For APP_HARMED and APP_REFUSED: the first such app by name, and its fault. */
+    /* From APP_HELD on: the first such app by name, and its fault. */
     struct sm_app app;
     struct app_merge merge; /* free with app_merge_done(), whatever the outcome */
     struct rk_bytes key;    /* APP_REFUSED: a changed key in a guarded layer of the app */

@@ -30,6 +30,42 @@ enum {
     SM_APP_KEPT_MAX = 256,         /* versions that the result of a forget names */
 };
 
+/* -- rollout policies -- */
+
+enum {
+    SM_APP_STEPS_MAX = 16,
+    SM_APP_AMOUNT_MAX = 1000000,
+    SM_APP_POLICY_MS_MAX = 7 * 24 * 60 * 60 * 1000,
+    SM_APP_AMOUNT_TEXT_SIZE = 12,
+};
+
+/* The values are stored on disk. */
+enum sm_app_unit { SM_APP_INSTANCES, SM_APP_PERCENT, SM_APP_PAUSE };
+
+struct sm_app_amount {
+    enum sm_app_unit unit; /* only a step can be SM_APP_PAUSE, with the value 0 */
+    uint32_t value;
+};
+struct sm_app_steps {
+    uint32_t count;
+    struct sm_app_amount items[SM_APP_STEPS_MAX];
+};
+struct sm_app_policy {
+    struct sm_app_steps steps; /* empty: the app has no policy, and the other fields are ignored */
+    uint64_t bake_ms;
+    uint64_t ready_timeout_ms;
+    struct sm_app_amount max_failures;
+    struct sm_app_amount max_unavailable;
+};
+
+/* Returns the default values, and no steps. */
+struct sm_app_policy sm_app_policy_default(void);
+/* Returns NULL if a policy with steps is valid, or else the cause, which names the field as the API does. */
+const char *sm_app_policy_problem(const struct sm_app_policy *policy);
+/* Accepts "3", "25%" and "pause". */
+bool sm_app_amount_parse(struct rk_bytes text, struct sm_app_amount *ret);
+void sm_app_amount_format(struct sm_app_amount amount, char text[SM_APP_AMOUNT_TEXT_SIZE]);
+
 /* -- definitions -- */
 
 /* Segments of letters, digits, '-', '_' and '.', separated by single slashes; no segment is "." or "..". */
@@ -61,7 +97,13 @@ struct sm_app_definition {
     struct rk_bytes profile; /* may be empty */
     struct rk_bytes schema;  /* JSON text; may be empty */
     struct sm_app_layers layers;
+    struct sm_app_policy policy;
 };
+
+static inline bool sm_app_has_policy(const struct sm_app_definition *definition)
+{
+    return definition->policy.steps.count > 0;
+}
 
 /* Whether the definition is within the limits above and names no layer twice. Only then can it be proposed. */
 bool sm_app_definition_is_valid(const struct sm_app_definition *definition);
@@ -88,7 +130,9 @@ struct sm_app {
     raft_index modify_index; /* of the definition */
     /* last_applied of the state that was merged last, successfully or not; 0: not yet */
     raft_index merged_index;
-    uint64_t served_number;       /* 0: no version yet */
+    uint64_t served_number; /* the stable version; 0: no version yet */
+    /* The version that the keys hold, if it is a candidate or is held back (rollout.h); otherwise 0. */
+    uint64_t pending_number;
     enum sm_app_fault fault;      /* of that merge; a new definition clears it */
     struct rk_bytes fault_detail; /* may quote the layers of the current definition */
 };
@@ -101,7 +145,15 @@ uint64_t sm_apps_count(const struct sm_root *root);
 
 /* -- versions -- */
 
+/* The values are stored on disk. */
+enum sm_app_standing {
+    SM_APP_PROMOTED,   /* it is or was the stable version */
+    SM_APP_UNPROMOTED, /* it has only been a candidate */
+    SM_APP_WITHDRAWN,  /* it was stable until a rollback */
+};
+
 struct sm_app_version {
+    enum sm_app_standing standing;
     uint64_t number;        /* from 1 */
     struct rk_uuid id;      /* random, chosen by the leader */
     raft_index index;       /* of the entry that created it, or of the restore */
@@ -140,6 +192,8 @@ struct sm_app_cause {
     struct sm_author author;
 };
 struct sm_app_cause sm_app_cause(const struct sm_root *root, const struct sm_app *app);
+/* The index of the last change to a key in the layer, or 0 if no definition has the layer. */
+raft_index sm_app_layer_index(const struct sm_root *root, struct rk_bytes layer);
 /* sm_app_cause().index > app->merged_index */
 bool sm_app_is_stale(const struct sm_root *root, const struct sm_app *app);
 /* The highest cause index of all apps, or 0. It can fall when an app is deleted. O(log n). */
@@ -156,26 +210,31 @@ bool sm_apps_visit_changed(const struct sm_root *root, raft_index index,
 
 /* -- results of merges -- */
 
+/* How a result compares with the pending version, or with the stable one if none is pending. */
 enum sm_app_change {
-    SM_APP_KEEP_VERSION, /* same document and provenance, or a fault */
-    SM_APP_NEW_PROVENANCE, /* same document: replaces only `layers` and `sources` of the served version */
-    SM_APP_NEW_VERSION,
+    SM_APP_KEEP_VERSION,   /* same document and provenance, or a fault */
+    SM_APP_NEW_PROVENANCE, /* same document: replaces only `layers` and `sources` */
+    SM_APP_NEW_VERSION,    /* a candidate if the app has a policy and a stable version */
+    /* The stable document again, with its new provenance. It cancels a rollout, and nothing is held back any more. */
+    SM_APP_BACK_TO_STABLE,
 };
 
-/* An item is ignored unless the app exists with this definition_index and served_number, and merged_index is above the
- * stored one and not below the app's last `kv forget`. In the last case the app stays stale and must be merged again. */
+/* An item is ignored unless the app exists with this definition_index, served_number and pending_number, and merged_index
+ * is above the stored one and not below the app's last `kv forget`. An app that stays stale must be merged again. */
 struct sm_app_merged {
     struct rk_bytes name;
     raft_index definition_index;
     raft_index merged_index;
     uint64_t served_number;
+    uint64_t pending_number;
     enum sm_app_fault fault;
     struct rk_bytes fault_detail;
-    /* So many of the newest versions are kept, and also every older one that is served or running. It is
+    /* So many of the newest versions are kept, and also every older one that is in use. It is
      * SM_APP_VERSIONS_MAX, or less near the quota. */
     uint8_t keep;
     enum sm_app_change change;
-    struct sm_app_version version; /* `number` and `index` are assigned when it is applied */
+    struct sm_app_version
+        version; /* `number`, `index` and `standing` are assigned when it is applied */
 };
 void sm_app_merged_append(const struct sm_app_merged *merged, struct rk_buf *items);
 uint32_t sm_app_merged_size(const struct sm_app_merged *merged);
@@ -193,8 +252,9 @@ bool sm_apps_visit_modified(const struct sm_root *root, raft_index index,
 
 /* -- kv forget --
  *
- * SM_COMMAND_KV_FORGET erases every version with a layer that overlaps the key or prefix, unless it is served or
- * running. It also clears fault_detail and the report details of the apps with such a layer. The result's body lists
+ * SM_COMMAND_KV_FORGET erases every version with a layer that overlaps the key or prefix, unless it is in use:
+ * stable, pending, assigned or running.
+ * It also clears fault_detail and the report details of the apps with such a layer. The result's body lists
  * the kept versions that may hold an old value, because such a layer has changed since they were merged. */
 
 struct sm_app_kept {

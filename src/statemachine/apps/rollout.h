@@ -1,0 +1,167 @@
+/* rollout.h -- reads the rollout of an app and the progress of its instances. docs/reference/rollouts.md has the rules.
+ *
+ * The state machine records facts: the version that is assigned to an instance, when the instance became ready with it,
+ * and whether it stopped being healthy afterwards. The leader draws the conclusions (apps/planner.h) and proposes them
+ * as plans (plan.h). All times are cluster times.
+ *
+ * Thread: any, on a held root. Returned bytes are valid while the root is held.
+ */
+#ifndef RK_STATEMACHINE_APPS_ROLLOUT_H
+#define RK_STATEMACHINE_APPS_ROLLOUT_H
+
+#include "statemachine/apps/apps.h"
+
+/* -- rollouts. The values of the enums in this file are stored on disk. -- */
+
+enum sm_rollout_state {
+    SM_ROLLOUT_NONE,
+    SM_ROLLOUT_RUNNING,
+    SM_ROLLOUT_WAITING,
+    SM_ROLLOUT_PAUSED,
+    SM_ROLLOUT_SUCCEEDED,
+    SM_ROLLOUT_FAILED,
+    SM_ROLLOUT_ABORTED,
+    SM_ROLLOUT_ROLLED_BACK,
+    SM_ROLLOUT_CANCELLED,
+};
+
+enum sm_rollout_reason {
+    SM_ROLLOUT_NO_REASON,
+    /* Why an instance, and with it the rollout, failed. */
+    SM_ROLLOUT_REJECTED,
+    SM_ROLLOUT_EXITED,
+    SM_ROLLOUT_NOT_READY,
+    SM_ROLLOUT_UNHEALTHY,
+    SM_ROLLOUT_SILENT,
+    SM_ROLLOUT_NONE_HEALTHY,
+    /* Why it waits or is paused. */
+    SM_ROLLOUT_NO_INSTANCES,
+    SM_ROLLOUT_PAUSE_STEP,
+    SM_ROLLOUT_HEALTH_UNKNOWN,
+    /* Why it ended early. */
+    SM_ROLLOUT_REQUESTED,
+    SM_ROLLOUT_REVERTED,
+    SM_ROLLOUT_POLICY_REMOVED,
+    SM_ROLLOUT_RESTORED,
+};
+
+struct sm_rollout_failure {
+    enum sm_rollout_reason reason;
+    struct rk_bytes node;
+    struct rk_bytes service_id;
+};
+
+struct sm_rollout {
+    enum sm_rollout_state state;
+    enum sm_rollout_reason reason;
+    uint64_t number; /* of the candidate, or of the version that a rollback withdrew */
+    struct rk_uuid id;
+    raft_index cause_index;
+    uint64_t first_number;     /* it replaced the rollouts of the versions from this one on */
+    struct sm_app_steps steps; /* empty after the rollback of a stable version */
+    uint32_t step;             /* from 0 */
+    uint64_t step_ms;          /* when the step began, or the rollout ended */
+    uint64_t filled_ms;        /* when the step first had all its instances; 0: not yet */
+    /* The counts no longer change once the rollout has ended. */
+    uint32_t chosen_count;
+    uint32_t ready_count;
+    uint32_t failures_count;
+    uint32_t
+        lost_count; /* failed instances that have left the catalog; they still count as chosen */
+    struct sm_rollout_failure failure; /* the latest one, or zeros */
+    raft_index modify_index;
+};
+
+/* Returns the current or last rollout. Its state is SM_ROLLOUT_NONE if there is none. O(log n). */
+struct sm_rollout sm_rollout_get(const struct sm_root *root, struct rk_bytes name);
+
+static inline bool sm_rollout_is_active(const struct sm_rollout *rollout)
+{
+    return rollout->state >= SM_ROLLOUT_RUNNING && rollout->state <= SM_ROLLOUT_PAUSED;
+}
+
+/* Whether the keys hold content that is held back. The version app->pending_number has that content. */
+static inline bool sm_rollout_holds_back(const struct sm_rollout *rollout, const struct sm_app *app)
+{
+    return app->pending_number != 0 && !sm_rollout_is_active(rollout);
+}
+
+/* The fields State, Reason and Message of the API. */
+const char *sm_rollout_state_text(enum sm_rollout_state state);
+const char *sm_rollout_reason_text(enum sm_rollout_reason reason);
+const char *sm_rollout_message(const struct sm_rollout *rollout);
+
+/* "stable", "candidate" or "old". */
+const char *sm_app_stage_text(const struct sm_root *root, const struct sm_app *app,
+                              uint64_t number);
+/* The default target of a rollback, or 0. During a rollout, it is the stable version. */
+uint64_t sm_app_previous_number(const struct sm_root *root, const struct sm_app *app);
+/* The version that an instance is served, or 0 if the app has none. The names need not be valid. */
+uint64_t sm_app_target_number(const struct sm_root *root, const struct sm_app *app,
+                              struct rk_bytes node, struct rk_bytes service_id);
+
+/* Finds the next app with a policy that has an active rollout, or an instance that is not on the stable version. An empty
+ * `after` finds the first. */
+bool sm_app_next_unsettled(const struct sm_root *root, struct rk_bytes after, struct rk_bytes *ret);
+
+/* -- instances -- */
+
+enum sm_app_health { SM_APP_PASSING, SM_APP_WARNING, SM_APP_CRITICAL, SM_APP_MAINTENANCE };
+
+enum sm_app_progress {
+    SM_APP_UNASSIGNED,
+    SM_APP_SWITCHING,
+    SM_APP_READY,  /* it has applied the version, and its checks have passed since */
+    SM_APP_LAPSED, /* it rejected the version, or did not stay healthy with a candidate */
+    SM_APP_FAILED, /* the leader has counted it as a failure of the rollout */
+};
+
+/* An assignment stays until the next one, or until the instance or the policy is removed. */
+struct sm_app_assignment {
+    uint64_t number;
+    enum sm_app_progress progress;
+    enum sm_rollout_reason reason; /* why it lapsed or failed */
+    enum sm_app_health health_before;
+    uint64_t since_ms; /* when `progress` was set */
+    /* While it is switching, only check results after this index are evidence. */
+    raft_index modify_index;
+};
+
+struct sm_app_instance {
+    struct registry_item item;
+    enum sm_app_health health; /* as in service discovery, which includes the checks of its node */
+    struct rk_bytes output;    /* of the worst of those checks */
+    /* What rollouts judge. A candidate is not to blame for the checks of a node. */
+    enum sm_app_health own_health;
+    bool is_checked; /* it has a TTL, HTTP, TCP or gRPC check that can give evidence */
+    bool is_silent;  /* a TTL has expired, or it is critical on an unreachable host */
+
+    bool is_reporting;
+    struct sm_app_report report; /* zeros unless it is reporting */
+    uint64_t applied_number;     /* 0: none, or an unknown version */
+    uint64_t rejected_number;
+    uint64_t target_number;
+    struct sm_app_assignment assignment; /* zeros if it has none */
+    bool is_chosen;                      /* for the active rollout */
+};
+
+/* Whether the steps of a rollout count the instance. */
+static inline bool sm_app_instance_counts(const struct sm_app_instance *instance)
+{
+    return instance->is_reporting && instance->is_checked && !instance->is_silent &&
+           instance->own_health != SM_APP_MAINTENANCE;
+}
+
+/* The fields Health and Progress of the API. */
+const char *sm_app_health_text(enum sm_app_health health);
+const char *sm_app_progress_text(const struct sm_app_instance *instance);
+
+/* Reads an instance of the app's service. Use registry_walk_service() to find them. */
+void sm_app_instance_read(const struct sm_root *root, const struct sm_app *app,
+                          const struct sm_rollout *rollout, const struct registry_item *item,
+                          struct sm_app_instance *ret);
+
+/* Whether a result of this check that is not critical must be logged even if it changes nothing. */
+bool sm_app_awaits_check(const struct sm_root *root, const struct registry_item *check);
+
+#endif
