@@ -19,8 +19,7 @@ struct merge_job {
     bool retries_parked;
 
     /* Kept between runs. */
-    raft_index
-        seen_index; /* changes up to here are in the queue; 0 makes the next run start over */
+    raft_index seen_index; /* the changes up to this entry have been queued */
     struct merge_queue queue;
 
     struct rk_buf items; /* the result, for SM_COMMAND_APP_MERGED; may be empty */

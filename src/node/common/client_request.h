@@ -52,8 +52,7 @@ struct client_wait {
     bool is_confirmed;             /* already has a read index; still fails without a leader */
     const struct api_token *token; /* borrowed, or NULL; a change of its rights ends the wait */
     struct rk_bytes app; /* borrowed, or empty; the read first waits until this app is merged */
-    raft_index
-        unmerged_index; /* set by the node: the change of that app that is not merged yet, or 0 */
+    raft_index unmerged_index; /* set by the node: the change that awaits the merge, or 0 */
 
     /* Private to the node. */
     bool is_given_up;

@@ -41,7 +41,8 @@ uint64_t rk_wall_ms(void)
 
 uint64_t rk_random_u64(void)
 {
-    return 0x5eed;
+    fixture.random_offset += fixture.random_step;
+    return 0x5eed + fixture.random_offset;
 }
 
 void node_fatal(const struct node_context *context, enum rk_status status, const char *event,

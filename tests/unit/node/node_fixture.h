@@ -48,6 +48,8 @@ struct fixture {
     uint32_t jobs_count;
     uint64_t look_us; /* each read of the microsecond clock advances it by this much */
     uint64_t looked_us;
+    uint64_t random_step; /* the difference between successive random numbers */
+    uint64_t random_offset;
     struct snap_job *snap_jobs[FIXTURE_SNAP_JOBS_MAX];
     uint32_t snap_jobs_count;
     struct rk_queue *snap_results;
