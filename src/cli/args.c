@@ -74,6 +74,11 @@ static enum rk_status flag_parse(int argc, char **argv, int *at, struct args *ar
         }
         value = argv[(*at)++];
     }
+    if (args->order_count == ARGS_WORDS_MAX) {
+        snprintf(message, message_size, "too many flags");
+        return RK_INVALID;
+    }
+    args->order[args->order_count++] = id;
     args->given[id] = value != NULL ? value : "";
     if (flag->type != NULL && !flag->type->store(value, (char *)args + flag->field_offset)) {
         snprintf(message, message_size, "--%s: %.100s is not %s", flag->name, args->given[id],

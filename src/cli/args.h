@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "apps/render.h"
 #include "base/status.h"
 #include "cli/flag_table.h"
 #include "cli/point.h"
@@ -51,6 +52,8 @@ FLAG_TYPES(ARGS_TYPEDEF)
 struct args {
     /* The last value of each flag as it was typed: "" for a switch, NULL if the flag is absent. */
     const char *given[ARGS_FLAGS_END];
+    enum args_flag order[ARGS_WORDS_MAX]; /* the flags in the order in which they were typed */
+    uint32_t order_count;
     const char *words[ARGS_WORDS_MAX + 1]; /* ends with NULL */
     uint32_t words_count;
     uint32_t words_behind; /* the number of words after "--" */

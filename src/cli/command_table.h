@@ -96,6 +96,41 @@
       "[--service-identity NAME]... [--node-identity NAME:DC]... [--no-identities] "               \
       "[--description TEXT]",                                                                      \
       "Replace the policies, roles, identities or description of an ACL token.")                   \
+    X("app", "abort", 1, 1, NO_FLAGS, cmd_app_abort, "NAME",                                       \
+      "Stop a rollout, and return its instances to the stable version.")                           \
+    X("app", "apply", 1, 1, ARGS_LIST(ARGS_DRY_RUN, ARGS_CHECK, ARGS_YES, ARGS_MESSAGE),           \
+      cmd_app_apply, "{FILE | -} [--dry-run | --check | --yes] [-m TEXT]",                         \
+      "Define many apps from one YAML file. Show a diff, and write the differences.")              \
+    X("app", "delete", 1, 1, ARGS_LIST(ARGS_YES), cmd_app_delete, "NAME [--yes]",                  \
+      "Delete an app and its versions. Its keys and running programs are not affected.")           \
+    X("app", "diff", 1, 2, NO_FLAGS, cmd_app_diff, "NAME[@VERSION] [NAME[@VERSION]]",              \
+      "Compare the settings of two apps or versions, or show the latest change of one.")           \
+    X("app", "get", 1, 1, ARGS_LIST(ARGS_APP_FORMAT, ARGS_EXPLAIN, ARGS_STALE, ARGS_CONSISTENT),   \
+      cmd_app_get, "NAME[@VERSION] [--format FORMAT | --explain] [--stale | --consistent]",        \
+      "Print the merged settings of an app.")                                                      \
+    X("app", "list", 0, 0, ARGS_LIST(ARGS_STALE), cmd_app_list, "[--stale]",                       \
+      "List the apps with their versions and health.")                                             \
+    X("app", "log", 1, 1, NO_FLAGS, cmd_app_log, "NAME",                                           \
+      "List the versions of an app, newest first.")                                                \
+    X("app", "promote", 1, 1, ARGS_LIST(ARGS_ALL), cmd_app_promote, "NAME [--all]",                \
+      "Continue a rollout that waits at a `pause` step.")                                          \
+    X("app", "retry", 1, 1, NO_FLAGS, cmd_app_retry, "NAME",                                       \
+      "Roll out the settings that are held back again.")                                           \
+    X("app", "rollback", 1, 1, ARGS_LIST(ARGS_TO_VERSION, ARGS_YES), cmd_app_rollback,             \
+      "NAME [--to VERSION] [--yes]",                                                               \
+      "Make an earlier version stable again, without changing any key.")                           \
+    X("app", "set", 1, 1,                                                                          \
+      ARGS_LIST(ARGS_LAYER, ARGS_OPTIONAL_LAYER, ARGS_SERVICE, ARGS_SCHEMA, ARGS_PROFILE,          \
+                ARGS_STEPS, ARGS_BAKE, ARGS_READY_TIMEOUT, ARGS_MAX_FAILURES,                      \
+                ARGS_MAX_UNAVAILABLE, ARGS_MESSAGE),                                               \
+      cmd_app_set,                                                                                 \
+      "NAME [--layer KEY]... [--optional-layer KEY]... [--service NAME] [--schema FILE] [--steps " \
+      "STEP,...] [--bake TIME] [-m TEXT]",                                                         \
+      "Create an app, or change the given parts of its definition.")                               \
+    X("app", "show", 1, 1, NO_FLAGS, cmd_app_show, "NAME", "Print the definition of an app.")      \
+    X("app", "status", 1, 1, ARGS_LIST(ARGS_WAIT_ROLLOUT, ARGS_TIMEOUT, ARGS_STALE),               \
+      cmd_app_status, "NAME [--wait [--timeout TIME] | --stale]",                                  \
+      "Show the rollout of an app, and the version and health of each instance.")                  \
     X("completion", NULL, 1, 1, ARGS_LIST(ARGS_OFFLINE), cmd_completion, "bash | zsh | fish",      \
       "Print a shell completion script for raftkv.")                                               \
     X("env", NULL, 2, ARGS_WORDS_MAX,                                                              \
@@ -161,10 +196,10 @@
       "Search values for a regular expression, and print the matching lines.")                     \
     X("kv", "sync", 2, 2,                                                                          \
       ARGS_LIST(ARGS_DELETE, ARGS_EXPAND, ARGS_DRY_RUN, ARGS_CHECK, ARGS_YES, ARGS_BATCHES,        \
-                ARGS_EXCLUDE, ARGS_KEEP_ROLLBACKS, ARGS_MESSAGE),                                  \
+                ARGS_EXCLUDE, ARGS_KEEP_ROLLBACKS, ARGS_WAIT_ROLLOUT, ARGS_TIMEOUT, ARGS_MESSAGE), \
       cmd_kv_sync,                                                                                 \
       "DIR PREFIX [--delete] [--expand] [--exclude PATTERN]... [--keep-rollbacks] "                \
-      "[--dry-run | --check | --yes] [--batches] [-m TEXT]",                                       \
+      "[--dry-run | --check | --yes] [--batches] [--wait [--timeout TIME]] [-m TEXT]",             \
       "Make the keys under PREFIX match the files in DIR. Show a diff, and write the differences " \
       "atomically.")                                                                               \
     X("kv", "export", 0, 1, ARGS_LIST(ARGS_DIR, ARGS_FROM_SNAPSHOT, ARGS_STALE, ARGS_CONSISTENT),  \

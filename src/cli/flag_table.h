@@ -14,6 +14,7 @@
 /* X(type, C type of the field, parser in flags.c, end of the error message "VALUE is not ..."). */
 #define FLAG_TYPES(X)                                                                            \
     X(AGE, uint64_t, age_store, "a time such as 30d, or 0")                                      \
+    X(APP_FORMAT, enum app_format, app_format_store, "json, yaml, env or properties")            \
     X(BOOL, bool, switch_store, "")                                                              \
     X(CLUSTER_ID, const char *, cluster_id_store,                                                \
       "32 hexadecimal digits, as in `raftkv snapshot inspect` or /v1/status/node")               \
@@ -23,8 +24,10 @@
     X(FORMAT, const char *, format_store, "json or yaml")                                        \
     X(ID, const char *, name_store, "the id of an instance")                                     \
     X(IDENTITIES, struct args_list, name_list_store, "one of up to 64 identities")               \
+    X(LAYERS, struct args_list, name_list_store, "a key or folder in UTF-8")                     \
     X(LIST, struct args_list, list_store, "accepted: the flag can be given at most 64 times")    \
     X(MESSAGE, const char *, message_store, "UTF-8 text of at most 1024 bytes")                  \
+    X(NAME, const char *, utf8_name_store, "non-empty text in UTF-8")                            \
     X(NODE, const char *, name_store, "the name of a node")                                      \
     X(NUMBER, uint64_t, number_store, "a number from 0 to 2^64-1")                               \
     X(ON_OFF, bool, on_off_store, "on or off")                                                   \
@@ -51,12 +54,15 @@
     SWITCH(ALL, "all", NULL,                                                                       \
            USES(IN("service maintenance",                                                          \
                    "Apply to all instances of the service NAME, on every host."),                  \
+                IN("app promote", "Skip the remaining steps, and make the candidate stable."),     \
                 IN("help", "List every command, the global flags and the exit statuses.")))        \
     SWITCH(ALLOW_WEAKER_ACLS, "allow-weaker-acls",                                                 \
            "Copy even if the target's ACLs are not known to be as strict as the source's. Anyone " \
            "who can reach the target may then be able to read and change the data.")               \
     VALUE(AT, "at", "POINT", POINT, at,                                                            \
           "Read from the history, as of POINT: an index, an RFC 3339 time, or an age such as 1h.") \
+    VALUE(BAKE, "bake", "TIME", NAME, bake,                                                        \
+          "How long the instances of a step must stay healthy (default: 30s).")                    \
     SWITCH(BATCHES, "batches",                                                                     \
            "If the change is too large to apply atomically, apply it in several steps.")           \
     VALUE(CACHE, "cache", "FILE", FILE_NAME, cache,                                                \
@@ -66,7 +72,9 @@
           "Make the change only if the key's modify index is N. With 0, the key must not exist.",  \
           .conflicts = ARGS_LIST(ARGS_RECURSE))                                                    \
     SWITCH(CHECK, "check", NULL, .conflicts = ARGS_LIST(ARGS_WATCH),                               \
-           USES(IN("status", "Only test whether the contacted node is ready to serve requests."),  \
+           USES(IN("app apply",                                                                    \
+                   "Write nothing, and exit with status 3 if the apps differ from the file."),     \
+                IN("status", "Only test whether the contacted node is ready to serve requests."),  \
                 IN("kv sync",                                                                      \
                    "Write nothing, and exit with status 3 if the keys differ from the files.")))   \
     VALUE(HEALTH_CHECK, "check", "CHECK", LIST, checks,                                            \
@@ -111,6 +119,8 @@
            "Turn YAML, JSON, `.env` and `.properties` files into one key per leaf.")               \
     VALUE(EXPIRES_IN, "expires-in", "TIME", TIME, expires_in_ms,                                   \
           "Make the token expire after TIME, such as 8h (default: never).")                        \
+    SWITCH(EXPLAIN, "explain", "List each setting with its key and the values that it overrides.", \
+           .conflicts = ARGS_LIST(ARGS_APP_FORMAT))                                                \
     VALUE(FENCE_ENV, "fence-env", "VARIABLE", VARIABLE, fence_env,                                 \
           "Environment variable that passes the fencing token to the command (default: "           \
           "`RAFTKV_FENCE`).")                                                                      \
@@ -126,6 +136,9 @@
     VALUE(                                                                                         \
         FORMAT, "format", "FORMAT", FORMAT, format,                                                \
         "Format of the values: `json` (default) or `yaml`. The schema may be written in either.")  \
+    VALUE(APP_FORMAT, "format", "FORMAT", APP_FORMAT, app_format,                                  \
+          "Format of the document: `json` (default), `yaml`, `env` or `properties`.",              \
+          .conflicts = ARGS_LIST(ARGS_JSON))                                                       \
     VALUE(FROM, "from", "SOURCE", SOURCE, from, NULL, .conflicts = ARGS_LIST(ARGS_SINCE),          \
           USES(IN("migrate consul",                                                                \
                   "URL of a Consul agent, or a file written by `consul snapshot save`."),          \
@@ -168,17 +181,26 @@
     SWITCH(KEYS_ONLY, "keys-only", "Print only the keys whose values match.", .letter = 'l')       \
     VALUE(KILL_TIMEOUT, "kill-timeout", "TIME", TIME, kill_timeout_ms,                             \
           "Time between SIGTERM and SIGKILL when raftkv stops the command (default: 30s).")        \
+    VALUE(LAYER, "layer", "KEY", LAYERS, layers,                                                   \
+          "Key that holds a settings file, or a folder that ends with a slash. May be repeated; "  \
+          "later layers override earlier ones, and the list replaces the previous one.")           \
     SWITCH(LEARNER, "learner", "Add the node as a non-voting member and return immediately.")      \
     VALUE(LIMIT, "limit", "N", NUMBER, limit, NULL,                                                \
           USES(IN("kv list", "List at most N keys."),                                              \
                IN("kv log", "List at most N versions (default: 100; 0 lists all).")))              \
     VALUE(MAX_AGE, "max-age", "TIME", AGE, max_age_ms,                                             \
           "How long to keep old versions, such as 30d. With 0, there is no limit.")                \
+    VALUE(MAX_FAILURES, "max-failures", "N", NAME, max_failures,                                   \
+          "Number or percentage of the chosen instances that may fail after the first step "       \
+          "(default: 5%).")                                                                        \
     VALUE(MAX_SIZE, "max-size", "SIZE", SIZE, max_size,                                            \
           "Memory that the history may use, such as 64MiB.")                                       \
     VALUE(MAX_TOKEN_TTL, "max-token-ttl", "TIME", UTF8, max_token_ttl,                             \
           "Lifetime of the tokens that logins create, such as 1h. With 0, the default, they do "   \
           "not expire.")                                                                           \
+    VALUE(MAX_UNAVAILABLE, "max-unavailable", "N", NAME, max_unavailable,                          \
+          "Number or percentage of the healthy instances that may restart at once (default: 25%, " \
+          "at least 1).")                                                                          \
     VALUE(MAX_VERSIONS, "max-versions", "N", NUMBER, max_versions,                                 \
           "Versions to keep of each key. With 0, there is no limit.")                              \
     VALUE(MESSAGE, "message", "TEXT", MESSAGE, message,                                            \
@@ -197,6 +219,8 @@
           "repeated.")                                                                             \
     SWITCH(ONCE, "once", "Read the keys once instead of watching them for changes.",               \
            .conflicts = ARGS_LIST(ARGS_SPLAY, ARGS_SIGNAL, ARGS_DEBOUNCE))                         \
+    VALUE(OPTIONAL_LAYER, "optional-layer", "KEY", LAYERS, optional_layers,                        \
+          "Like `--layer`, but the layer may be missing.")                                         \
     SWITCH(OVERWRITE, "overwrite",                                                                 \
            "Replace data in the target that differs from the source. With `--follow`, this "       \
            "applies only to the initial copy.")                                                    \
@@ -206,6 +230,10 @@
           .conflicts = ARGS_LIST(ARGS_NO_POLICIES))                                                \
     VALUE(PORT, "port", "N", PORT, port, "Port on which the service instance listens.")            \
     SWITCH(PRISTINE, "pristine", "Do not pass the existing environment variables to the command.") \
+    VALUE(PROFILE, "profile", "NAME", NAME, profile,                                               \
+          "Spring profile whose documents are merged too, or `none`.")                             \
+    VALUE(READY_TIMEOUT, "ready-timeout", "TIME", NAME, ready_timeout,                             \
+          "Time in which an instance must become healthy with a new version (default: 60s).")      \
     SWITCH(RECURSE, "recurse", "Treat KEY as a prefix and include every key that starts with it.", \
            USES(IN("kv log, kv diff, kv revert, kv forget",                                        \
                    "Treat KEY as a folder and include every key in it: `app` means `app/`.")))     \
@@ -216,9 +244,14 @@
           .conflicts = ARGS_LIST(ARGS_NO_ROLES))                                                   \
     SWITCH(SANITIZE, "sanitize",                                                                   \
            "In variable names, replace everything except letters and digits with underscores.")    \
+    VALUE(SCHEMA, "schema", "FILE", FILE_NAME, schema,                                             \
+          "JSON Schema for the merged document, or `none`.")                                       \
     VALUE(                                                                                         \
         SELECTOR, "selector", "EXPRESSION", UTF8, selector,                                        \
         "Apply the rule only to logins whose attributes match EXPRESSION (default: all logins).")  \
+    VALUE(                                                                                         \
+        SERVICE, "service", "NAME", NAME, service,                                                 \
+        "Service whose instances run the app (default: the app's name with dashes for slashes).")  \
     VALUE(SERVICE_IDENTITY, "service-identity", "NAME", IDENTITIES, service_identities,            \
           "Grant the permissions that the service NAME needs. Append `:DC1,DC2` to limit them to " \
           "datacenters. May be repeated.")                                                         \
@@ -236,6 +269,9 @@
            .conflicts = ARGS_LIST(ARGS_CONSISTENT))                                                \
     VALUE(START_AFTER, "start-after", "KEY", TEXT, start_after,                                    \
           "List only the keys that sort after KEY.")                                               \
+    VALUE(STEPS, "steps", "STEP,...", NAME, steps,                                                 \
+          "Roll out each change in these steps, such as `1,25%,pause,100%`. With `none`, changes " \
+          "reach all instances at once.")                                                          \
     SWITCH(STRICT, "strict", "Reject a schema with a keyword or format that has no effect.")       \
     VALUE(TAG, "tag", "TAG", LIST, tag, "Tag of the instance. May be repeated.",                   \
           USES(IN("service instances, service watch",                                              \
@@ -244,6 +280,7 @@
           "Comma-separated list of tags, as an alternative to repeating `--tag`.")                 \
     VALUE(TIMEOUT, "timeout", "TIME", TIME, timeout_ms, NULL,                                      \
           USES(IN("member", "Maximum time to wait (default: 5m)."),                                \
+               IN("app status, kv sync", "With `--wait`, fail after TIME (default: no limit)."),   \
                IN("snapshot restore", "Maximum time to wait (default: 1h)."),                      \
                IN("env, kv watch, service watch",                                                  \
                   "Retry the first read for up to TIME (default: no retry).")))                    \
@@ -252,6 +289,8 @@
                   "State to compare with: an index, an RFC 3339 time, or an age such as 1h."),     \
                IN("kv revert",                                                                     \
                   "State to revert to: an index, an RFC 3339 time, or an age such as 1h.")))       \
+    VALUE(TO_VERSION, "to", "VERSION", NUMBER, to_version,                                         \
+          "Number of the version to restore (default: the previous stable version).")              \
     SWITCH(TRY, "try", "Exit with status 75 instead of waiting if another client holds the lock.", \
            .conflicts = ARGS_LIST(ARGS_WAIT))                                                      \
     VALUE(TTL, "ttl", "TIME", TIME, ttl_ms, NULL,                                                  \
@@ -267,6 +306,12 @@
           "Reject the settings if their validation takes longer than TIME (default: 30s).")        \
     VALUE(WAIT, "wait", "TIME", TIME, wait_ms,                                                     \
           "Exit with status 75 if the lock is not acquired within TIME (default: no limit).")      \
+    SWITCH(                                                                                        \
+        WAIT_ROLLOUT, "wait", NULL, .conflicts = ARGS_LIST(ARGS_DRY_RUN, ARGS_CHECK, ARGS_STALE),  \
+        USES(IN("app status",                                                                      \
+                "Follow the rollout, and exit with status 3 if it fails or the app is broken."),   \
+             IN("kv sync", "Follow the rollouts of the apps that use PREFIX, and exit with "       \
+                           "status 3 if one fails or an app is broken.")))                         \
     SWITCH(WATCH, "watch", "Refresh the output every second until you press q or Ctrl-C.")         \
     SWITCH(YES, "yes", "Do not ask for confirmation.")
 

@@ -107,6 +107,11 @@ static bool message_store(const char *value, void *field)
     return strlen(value) <= ARGS_MESSAGE_SIZE_MAX && utf8_store(value, field);
 }
 
+static bool utf8_name_store(const char *value, void *field)
+{
+    return *value != '\0' && utf8_store(value, field);
+}
+
 static bool name_list_store(const char *value, void *field)
 {
     return *value != '\0' && rk_utf8_is_text(output_text(value)) && list_store(value, field);
@@ -115,6 +120,11 @@ static bool name_list_store(const char *value, void *field)
 static bool format_store(const char *value, void *field)
 {
     return (strcmp(value, "json") == 0 || strcmp(value, "yaml") == 0) && text_store(value, field);
+}
+
+static bool app_format_store(const char *value, void *field)
+{
+    return app_format_parse(output_text(value), field);
 }
 
 #define TYPE_ROW(type, c_type, store, expected) \

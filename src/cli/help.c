@@ -9,6 +9,7 @@
 static const char overview[] =
     USAGE "Commands:\n"
           "  kv, txn                     Read, write, watch, sync and roll back keys\n"
+          "  app                         Merge, roll out and run a service's settings\n"
           "  env                         Run a program with keys as its environment\n"
           "  history                     Configure the history of keys\n"
           "  schema                      Validate values against JSON Schemas\n"
@@ -85,10 +86,12 @@ static void all_print(FILE *file)
                   "The command line is invalid, for example because of an unknown flag or an "
                   "unreadable `@FILE`.");
     rk_wrap_entry(file, "3",
-                  "`raftkv kv sync --check` found differences, `raftkv kv sync --keep-rollbacks` "
+                  "`raftkv kv sync --check` or `raftkv app apply --check` found differences, "
+                  "`raftkv kv sync --keep-rollbacks` "
                   "or `raftkv kv export --dir` left keys out, `raftkv kv revert` skipped keys that "
                   "were written after its plan, `raftkv schema check` found "
-                  "violations, or `raftkv migrate consul` "
+                  "violations, `raftkv kv forget` kept a version of an app, `--wait` saw a rollout "
+                  "fail or a broken app, or `raftkv migrate consul` "
                   "reported conflicts or failures.");
     rk_wrap_entry(file, "75", "`raftkv lock` gave up because another client held the lock.");
     fputs("\nRun `raftkv help COMMAND` for the flags of a command, or see raftkv(1).\n", file);

@@ -51,6 +51,31 @@ uint64_t reply_take_number(const json_t *object, const char *name)
     return number >= 0 && number <= 9007199254740992.0 ? (uint64_t)number : 0;
 }
 
+bool reply_is_true(const json_t *object, const char *name)
+{
+    return json_is_true(json_object_get(object, name));
+}
+
+void reply_append_field(struct rk_buf *buf, const char *label, const json_t *object,
+                        const char *name)
+{
+    if (json_is_number(json_object_get(object, name))) {
+        rk_buf_append_text(buf, label);
+        rk_buf_append_u64(buf, reply_take_number(object, name));
+    } else if (reply_bytes(object, name).size > 0) {
+        rk_buf_append_text(buf, label);
+        output_append_safe(buf, reply_bytes(object, name));
+    }
+}
+
+void reply_append_joined(struct rk_buf *buf, const json_t *strings, const char *separator)
+{
+    for (size_t i = 0; i < json_array_size(strings); i++) {
+        rk_buf_append_text(buf, i > 0 ? separator : "");
+        output_append_safe(buf, output_text(json_string_value(json_array_get(strings, i))));
+    }
+}
+
 void reply_append_cell(struct rk_buf *buf, const json_t *object, const char *name, char end)
 {
     const struct rk_bytes text = output_text(json_string_value(json_object_get(object, name)));

@@ -24,6 +24,14 @@ void reply_take_text(const json_t *object, const char *name, char *ret, size_t r
 /* Returns a numeric field. A number above 2^53 would be inexact, and reads as 0. */
 uint64_t reply_take_number(const json_t *object, const char *name);
 
+bool reply_is_true(const json_t *object, const char *name);
+
+/* Appends `label` and a number or string field, or nothing if the field is missing or empty. */
+void reply_append_field(struct rk_buf *buf, const char *label, const json_t *object,
+                        const char *name);
+/* Appends the strings of an array. */
+void reply_append_joined(struct rk_buf *buf, const json_t *strings, const char *separator);
+
 /* Appends a string field as a table cell, or "-" if it is empty, and then the separator `end`. */
 void reply_append_cell(struct rk_buf *buf, const json_t *object, const char *name, char end);
 

@@ -1,5 +1,6 @@
 #include "cli/violation.h"
 
+#include "base/equal.h"
 #include "cli/output.h"
 #include "cli/reply.h"
 
@@ -25,7 +26,9 @@ void violation_print(FILE *file, const json_t *violation)
         member_print(file, ": ", violation, "Path");
     }
     member_print(file, ": ", violation, "Message");
-    if (is_of_value) {
+    /* The message about an app names the app, and no prefix applies. */
+    if (is_of_value && json_object_get(violation, "App") == NULL &&
+        !rk_bytes_equal_text(reply_bytes(violation, "Rule"), "app")) {
         member_print(file, " (rule \"", violation, "Rule");
         member_print(file, "\" of the schema for \"", violation, "Prefix");
         fputs("\")", file);

@@ -73,6 +73,32 @@ static bool scope_check(struct history_call *call)
     return !other_exists;
 }
 
+static enum cli_exit kept_versions_report(const struct call *call)
+{
+    const json_t *kept = json_object_get(call->json, "KeptAppVersions");
+    const uint64_t count = reply_take_number(call->json, "KeptAppVersionsCount");
+    FILE *err = call->cli->err;
+
+    if (count == 0) {
+        return CLI_DONE;
+    }
+    fprintf(
+        err,
+        "raftkv: %s: these app versions may hold old values, but are still served or running:\n",
+        call->what);
+    for (size_t i = 0; i < json_array_size(kept); i++) {
+        fputs("  ", err);
+        output_escaped(err, reply_bytes(json_array_get(kept, i), "App"));
+        fprintf(err, "@%llu\n",
+                (unsigned long long)reply_take_number(json_array_get(kept, i), "Version"));
+    }
+    if (count > json_array_size(kept)) {
+        fprintf(err, "  (%llu not shown)\n", (unsigned long long)(count - json_array_size(kept)));
+    }
+    fputs("Run the command again when they have been replaced.\n", err);
+    return CLI_INCOMPLETE;
+}
+
 static enum cli_exit forget_run(struct history_call *call, const struct args *args)
 {
     const char *of_folder = *call->key == '\0'
@@ -89,7 +115,8 @@ static enum cli_exit forget_run(struct history_call *call, const struct args *ar
     if (!history_call_send(call, "DELETE")) {
         return history_call_refused(call);
     }
-    return call_print(&call->http, NULL);
+    (void)call_print(&call->http, NULL);
+    return kept_versions_report(&call->http);
 }
 
 enum cli_exit cmd_kv_forget(struct cli *cli, const struct args *args)

@@ -6,59 +6,12 @@
 #include "base/min.h"
 #include "base/utf8.h"
 #include "cli/history/history_call.h"
+#include "cli/history/log_cells.h"
 #include "cli/input.h"
 #include "cli/output.h"
 #include "cli/reply.h"
 
-enum { LIMIT_DEFAULT = 100, PAGE_SIZE_MAX = 1000, PREVIEW_SIZE_MAX = 32, ACCESSOR_SHOWN_SIZE = 8 };
-
-/* Unlike output_escaped(), this also escapes tabs, which separate the columns. */
-static void cell_print(FILE *file, struct rk_bytes text)
-{
-    uint32_t start = 0;
-
-    for (uint32_t i = 0; text.size > 0 && i <= text.size; i++) {
-        if (i < text.size && text.data[i] != '\t' && text.data[i] != '\n') {
-            continue;
-        }
-        output_escaped(file, (struct rk_bytes){.data = text.data + start, .size = i - start});
-        if (i < text.size) {
-            fputs(text.data[i] == '\t' ? "\\t" : "\\n", file);
-        }
-        start = i + 1;
-    }
-}
-
-static struct rk_bytes member_text(const json_t *object, const char *name)
-{
-    const json_t *text = json_object_get(object, name);
-
-    return (struct rk_bytes){.data = (const uint8_t *)json_string_value(text),
-                             .size = (uint32_t)json_string_length(text)};
-}
-
-static void member_print(FILE *file, const json_t *object, const char *name)
-{
-    const struct rk_bytes text = member_text(object, name);
-
-    cell_print(file, text.size > 0 ? text : output_text("-"));
-}
-
-/* Anyone who can create a token chooses its description, so the start of the accessor ID is shown as well. */
-static void author_print(FILE *file, const json_t *author)
-{
-    const struct rk_bytes description = member_text(author, "Description");
-    struct rk_bytes accessor = member_text(author, "AccessorID");
-
-    if (accessor.size > 0) {
-        accessor.size = (uint32_t)rk_min_u64(accessor.size, ACCESSOR_SHOWN_SIZE);
-        cell_print(file, description);
-        fputs(description.size > 0 ? " (" : "(", file);
-        cell_print(file, accessor);
-        fputs(") ", file);
-    }
-    member_print(file, author, "Address");
-}
+enum { LIMIT_DEFAULT = 100, PAGE_SIZE_MAX = 1000, PREVIEW_SIZE_MAX = 32 };
 
 static void value_print(FILE *file, const json_t *version)
 {
@@ -77,7 +30,7 @@ static void value_print(FILE *file, const json_t *version)
         fprintf(file, "(binary, %u bytes)", shown.size);
     } else {
         shown.size = rk_utf8_prefix_size(shown.data, shown.size, PREVIEW_SIZE_MAX);
-        cell_print(file, shown);
+        log_cells_text(file, shown);
         fputs(shown.size < value.size ? "..." : "", file);
     }
     rk_buf_done(&value);
@@ -88,23 +41,20 @@ static void row_print(FILE *file, const json_t *version, bool shows_key)
     const uint64_t index = reply_take_number(version, "Index"); /* 0: from a restored backup */
 
     fprintf(file, "%s\t", index > 0 ? point_of_index(index).text : "-");
-    member_print(file, version, "Time");
+    log_cells_field(file, version, "Time");
     fputc('\t', file);
-    member_print(file, version, "Cause");
+    log_cells_field(file, version, "Cause");
     fputc('\t', file);
     if (shows_key) {
         struct rk_buf key;
         history_key_take(version, &key);
-        cell_print(file, rk_buf_bytes(&key));
+        log_cells_text(file, rk_buf_bytes(&key));
         rk_buf_done(&key);
         fputc('\t', file);
     }
     value_print(file, version);
     fputc('\t', file);
-    author_print(file, json_object_get(version, "Author"));
-    fputc('\t', file);
-    member_print(file, version, "Message");
-    fputc('\n', file);
+    log_cells_attribution(file, version);
 }
 
 static void table_print(const struct history_call *call, bool is_first)

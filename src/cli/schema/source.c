@@ -84,7 +84,7 @@ static void diagnostic_print(const struct source *source, const char *kind,
 {
     FILE *err = source->cli->err;
 
-    fprintf(err, "raftkv: schema set: %s: ", kind);
+    fprintf(err, "raftkv: %s: %s: ", source->cli->what, kind);
     output_escaped(err, output_text(source->files[it->file].path));
     fprintf(err, ": line %u, column %u: %s%s%s\n", it->line, it->column, it->path,
             it->path[0] != '\0' ? ": " : "", it->message);
@@ -114,9 +114,8 @@ static bool source_compile(struct source *source, bool is_strict, struct rk_buf 
     if (status != RK_OK) {
         diagnostic_print(source, "invalid schema", &violation);
     } else if (text->overflowed) {
-        fprintf(source->cli->err,
-                "raftkv: schema set: the schema is larger than %d KiB after minifying\n",
-                SM_SCHEMA_SIZE_MAX >> 10);
+        fprintf(source->cli->err, "raftkv: %s: the schema is larger than %d KiB after minifying\n",
+                source->cli->what, SM_SCHEMA_SIZE_MAX >> 10);
     }
     return status == RK_OK && !text->overflowed;
 }
@@ -127,7 +126,7 @@ enum cli_exit schema_source_read(const struct cli *cli, const char *path, bool i
     struct source source = {.cli = cli};
     struct stat status = {0};
 
-    if (input_read_text(cli, "schema set", path, ret) != RK_OK) {
+    if (input_read_text(cli, cli->what, path, ret) != RK_OK) {
         return CLI_USAGE;
     }
     if (ret->size == 0) {

@@ -1,4 +1,5 @@
 /* raftkv kv sync: makes the keys under a prefix equal to the files of a directory. */
+#include "cli/app/rollout_wait.h"
 #include "cli/confirm.h"
 #include "cli/output.h"
 #include "cli/schema/precheck.h"
@@ -138,6 +139,10 @@ static enum cli_exit differences_sync(const struct sync *sync)
             plan_print_json(&plan, applied, cli->out);
         }
     }
+    /* Also without changes, so that repeating a job whose rollout failed does not make it pass. */
+    if (result == CLI_DONE && args_has(sync->args, ARGS_WAIT_ROLLOUT)) {
+        result = rollout_wait_for_users(cli, sync->folder.text, sync->args->timeout_ms);
+    }
     if (result == CLI_DONE && plan.kept_count > 0) {
         result = CLI_INCOMPLETE;
     }
@@ -152,6 +157,9 @@ enum cli_exit cmd_kv_sync(struct cli *cli, const struct args *args)
         .args = args,
         .exclusions = {.args = args, .directory = args->words[2], .folder = &sync.folder}};
 
+    if (args_has(args, ARGS_TIMEOUT) && !args_has(args, ARGS_WAIT_ROLLOUT)) {
+        return cli_usage(cli, args);
+    }
     /* An unset shell variable must not select the whole store. */
     if (args->words[3][0] == '\0') {
         fprintf(cli->err, "raftkv: %s: the prefix is empty; to sync the whole store, pass /\n",

@@ -1,0 +1,120 @@
+#include "cli/app/app_definition.h"
+
+#include <string.h>
+
+#include "cli/flags.h"
+#include "cli/input.h"
+#include "cli/output.h"
+#include "cli/reply.h"
+#include "cli/schema/source.h"
+
+/* The steps create the policy, so they precede its other fields. */
+const struct app_field app_fields[APP_FIELDS_COUNT] = {
+    {"Service", ARGS_SERVICE, false},
+    {"Profile", ARGS_PROFILE, false},
+    {"Steps", ARGS_STEPS, true},
+    {"Bake", ARGS_BAKE, true},
+    {"ReadyTimeout", ARGS_READY_TIMEOUT, true},
+    {"MaxFailures", ARGS_MAX_FAILURES, true},
+    {"MaxUnavailable", ARGS_MAX_UNAVAILABLE, true},
+    {"Schema", ARGS_SCHEMA, false},
+};
+
+static json_t *steps_parse(const char *text)
+{
+    json_t *steps = json_array();
+
+    do {
+        const uint32_t size = (uint32_t)strcspn(text, ",");
+        const struct rk_bytes step = input_trim((struct rk_bytes){(const uint8_t *)text, size});
+        json_array_append_new(steps, json_stringn((const char *)step.data, step.size));
+        text += size;
+    } while (*text++ == ',');
+    return steps;
+}
+
+static bool schema_set(const struct cli *cli, json_t *definition, const char *path)
+{
+    struct rk_buf text;
+
+    rk_buf_init(&text, INPUT_SIZE_MAX);
+    bool is_ok = schema_source_read(cli, path, false, &text) == CLI_DONE;
+    if (is_ok && text.size == 0) {
+        /* The server would take an empty text for the removal of the schema. */
+        fprintf(cli->err, "raftkv: %s: %s: the schema file is empty\n", cli->what, path);
+        is_ok = false;
+    }
+    if (is_ok) {
+        json_object_set_new(definition, "Schema",
+                            json_stringn_nocheck((const char *)text.data, text.size));
+    }
+    rk_buf_done(&text);
+    return is_ok;
+}
+
+bool app_definition_has_policy(const json_t *definition)
+{
+    return json_is_object(json_object_get(definition, "Policy"));
+}
+
+bool app_definition_set(const struct cli *cli, json_t *definition, const struct app_field *field,
+                        const char *value)
+{
+    if (strcmp(value, "none") == 0 &&
+        args_list_contains(ARGS_LIST(ARGS_PROFILE, ARGS_SCHEMA, ARGS_STEPS), field->flag)) {
+        json_object_del(definition, field->is_of_policy ? "Policy" : field->member);
+        return true;
+    }
+    if (field->flag == ARGS_SCHEMA) {
+        return schema_set(cli, definition, value);
+    }
+    if (field->flag == ARGS_STEPS && !app_definition_has_policy(definition)) {
+        json_object_set_new(definition, "Policy", json_object());
+    }
+    json_t *parent = field->is_of_policy ? json_object_get(definition, "Policy") : definition;
+    if (json_is_object(parent)) {
+        json_object_set_new(parent, field->member,
+                            field->flag == ARGS_STEPS ? steps_parse(value) : json_string(value));
+    }
+    return true;
+}
+
+void app_definition_add_layer(json_t *layers, const char *name, bool is_optional)
+{
+    json_array_append_new(layers, json_pack("{sssb}", "Name", name, "Optional", is_optional));
+}
+
+static void field_describe(const struct app_field *field, const json_t *value, struct rk_buf *out)
+{
+    const struct rk_bytes text = input_trim(output_text(json_string_value(value)));
+
+    if (text.size == 0 && json_array_size(value) == 0) {
+        return;
+    }
+    rk_buf_append_text(out, flag_table[field->flag].name);
+    rk_buf_append_text(out, ": ");
+    rk_buf_append(out, text.data, text.size);
+    reply_append_joined(out, value, ",");
+    rk_buf_append_byte(out, '\n');
+}
+
+void app_definition_describe(const json_t *definition, struct rk_buf *out)
+{
+    const json_t *layers = json_object_get(definition, "Layers");
+
+    for (size_t i = 0; i < json_array_size(layers); i++) {
+        const json_t *layer = json_array_get(layers, i);
+        rk_buf_append_text(out, reply_is_true(layer, "Optional") ? "optional-layer: " : "layer: ");
+        if (reply_is_true(layer, "Hidden")) {
+            rk_buf_append_text(out, "(hidden)\n");
+        } else {
+            reply_append_cell(out, layer, "Name", '\n');
+        }
+    }
+    for (const struct app_field *field = app_fields; field < app_fields + APP_FIELDS_COUNT;
+         field++) {
+        const json_t *parent =
+            field->is_of_policy ? json_object_get(definition, "Policy") : definition;
+        field_describe(field, json_object_get(parent, field->member), out);
+    }
+}

@@ -1,0 +1,281 @@
+/* raftkv app set, apply, show and delete: manage the definitions of apps. */
+#include <stdlib.h>
+
+#include "cli/app/app_definition.h"
+#include "cli/app/manifest.h"
+#include "cli/call.h"
+#include "cli/confirm.h"
+#include "cli/diff.h"
+#include "cli/flags.h"
+#include "cli/output.h"
+
+enum { STATUS_NOT_FOUND = 404 };
+
+static const char definition_path[] = "/v1/apps/definition/";
+
+/* Returns the stored definition, which the caller owns. It is an empty object if there is none, or NULL after an error. */
+static json_t *definition_fetch(struct call *call, const char *name)
+{
+    call_next(call, "GET", definition_path, name);
+    if (call_send(call) && call_json(call) != NULL) {
+        return json_incref(call->json);
+    }
+    if (call->response.status == STATUS_NOT_FOUND) {
+        return json_object();
+    }
+    (void)call_refused(call);
+    return NULL;
+}
+
+/* Leaves the definition, as the server has completed it, in call->json. */
+static bool definition_put(struct call *call, const char *name, const json_t *definition,
+                           uint64_t cas, bool is_dry_run)
+{
+    char *body = json_dumps(definition, JSON_COMPACT);
+
+    call_next(call, "PUT", definition_path, name);
+    url_number(&call->url, "cas", cas);
+    if (is_dry_run) {
+        url_query(&call->url, "dry-run");
+    }
+    call->request.body = output_text(body);
+    const bool is_ok = call_fetch(call) != NULL;
+    free(body);
+    return is_ok;
+}
+
+static void fault_warn(const struct call *call)
+{
+    FILE *err = call->cli->err;
+
+    if (reply_bytes(call->json, "Fault").size > 0) {
+        fprintf(err, "raftkv: warning: the layers of %s cannot be merged: ", call->name);
+        output_escaped(err, reply_bytes(call->json, "FaultDetail"));
+        fputc('\n', err);
+    }
+}
+
+/* -- app set -- */
+
+static json_t *layers_of_flags(const struct args *args)
+{
+    json_t *layers = json_array();
+    const char *const *required = args->layers.values;
+    const char *const *optional = args->optional_layers.values;
+
+    for (uint32_t i = 0; i < args->order_count; i++) {
+        if (args->order[i] == ARGS_LAYER) {
+            app_definition_add_layer(layers, *required++, false);
+        } else if (args->order[i] == ARGS_OPTIONAL_LAYER) {
+            app_definition_add_layer(layers, *optional++, true);
+        }
+    }
+    return layers;
+}
+
+static enum cli_exit definition_edit(const struct cli *cli, const struct args *args,
+                                     json_t *definition)
+{
+    const json_t *layers = json_object_get(definition, "Layers");
+    const bool has_layers = args_has(args, ARGS_LAYER, ARGS_OPTIONAL_LAYER);
+
+    if (layers == NULL && !has_layers) {
+        fputs("raftkv: app set: there is no such app; to create it, pass --layer\n", cli->err);
+        return CLI_REFUSED;
+    }
+    /* The schema is hidden together with any layer, and writing the definition back would remove it. */
+    for (size_t i = 0; i < json_array_size(layers); i++) {
+        if (reply_is_true(json_array_get(layers, i), "Hidden") &&
+            !(has_layers && args_has(args, ARGS_SCHEMA))) {
+            fputs("raftkv: app set: this token may not read all layers of the app; to replace "
+                  "them, pass --layer and --schema\n",
+                  cli->err);
+            return CLI_REFUSED;
+        }
+    }
+    if (has_layers) {
+        json_object_set_new(definition, "Layers", layers_of_flags(args));
+    }
+    for (const struct app_field *field = app_fields; field < app_fields + APP_FIELDS_COUNT;
+         field++) {
+        if (!args_has(args, field->flag)) {
+            continue;
+        }
+        if (field->is_of_policy && field->flag != ARGS_STEPS &&
+            !app_definition_has_policy(definition)) {
+            fprintf(cli->err, "raftkv: app set: --%s needs a rollout policy; pass --steps\n",
+                    flag_table[field->flag].name);
+            return CLI_USAGE;
+        }
+        if (!app_definition_set(cli, definition, field, args->given[field->flag])) {
+            return CLI_USAGE;
+        }
+    }
+    json_object_del(definition, "CreateIndex");
+    json_object_del(definition, "ModifyIndex");
+    return CLI_DONE;
+}
+
+enum cli_exit cmd_app_set(struct cli *cli, const struct args *args)
+{
+    const char *name = args->words[2];
+    struct call call = call_begin(cli, "GET", definition_path, name);
+    json_t *definition = definition_fetch(&call, name);
+    const uint64_t cas = reply_take_number(definition, "ModifyIndex");
+    enum cli_exit result =
+        definition != NULL ? definition_edit(cli, args, definition) : CLI_REFUSED;
+
+    if (result == CLI_DONE) {
+        result = definition_put(&call, name, definition, cas, false) ? call_print(&call, NULL)
+                                                                     : CLI_REFUSED;
+        fault_warn(&call);
+    }
+    json_decref(definition);
+    return call_end(&call, result);
+}
+
+/* -- app apply -- */
+
+struct apply {
+    struct call call;
+    FILE *report;    /* for the diff */
+    json_t *wanted;  /* definitions by name */
+    json_t *changes; /* [{"App", "ModifyIndex"}]; the index is 0 for a new app */
+    size_t creates_count;
+    size_t applied_count;
+};
+
+static void change_print(FILE *file, const char *name, const json_t *live, const json_t *wanted)
+{
+    struct rk_buf before;
+    struct rk_buf after;
+
+    rk_buf_init(&before, CLIENT_BODY_SIZE_MAX);
+    rk_buf_init(&after, CLIENT_BODY_SIZE_MAX);
+    app_definition_describe(live, &before);
+    app_definition_describe(wanted, &after);
+    diff_print(file,
+               (struct diff_side){output_text(before.size > 0 ? name : "/dev/null"),
+                                  rk_buf_bytes(&before)},
+               (struct diff_side){output_text(name), rk_buf_bytes(&after)});
+    rk_buf_done(&before);
+    rk_buf_done(&after);
+}
+
+/* The server validates every definition before the first one is written. */
+static bool changes_plan(struct apply *apply)
+{
+    struct call *call = &apply->call;
+
+    for (void *at = json_object_iter(apply->wanted); at != NULL;
+         at = json_object_iter_next(apply->wanted, at)) {
+        const char *name = json_object_iter_key(at);
+        json_t *live = definition_fetch(call, name);
+        const uint64_t cas = reply_take_number(live, "ModifyIndex");
+        if (live == NULL || !definition_put(call, name, json_object_iter_value(at), cas, true)) {
+            fprintf(call->cli->err, "raftkv: app apply: cannot define %s; no app was changed\n",
+                    name);
+            json_decref(live);
+            return false;
+        }
+        fault_warn(call);
+        if (reply_is_true(call->json, "Changed")) {
+            change_print(apply->report, name, live, call->json);
+            json_array_append_new(apply->changes,
+                                  json_pack("{sssI}", "App", name, "ModifyIndex", (json_int_t)cas));
+            apply->creates_count += cas == 0;
+        }
+        json_decref(live);
+    }
+    return true;
+}
+
+static enum cli_exit changes_apply(struct apply *apply, const struct args *args)
+{
+    const struct cli *cli = apply->call.cli;
+    const size_t count = json_array_size(apply->changes);
+
+    if (count == 0) {
+        fputs("No changes.\n", apply->report);
+        return CLI_DONE;
+    }
+    fprintf(apply->report, "%zu to create, %zu to update.\n", apply->creates_count,
+            count - apply->creates_count);
+    if (args_has(args, ARGS_CHECK, ARGS_DRY_RUN)) {
+        return args_has(args, ARGS_CHECK) ? CLI_INCOMPLETE : CLI_DONE;
+    }
+    if (fflush(apply->report) != 0 || ferror(apply->report) != 0) {
+        fputs("raftkv: app apply: cannot print the diff; no app was changed\n", cli->err);
+        return CLI_REFUSED;
+    }
+    if (!confirm_ask(cli, args, cli->what, "Apply these changes?")) {
+        return CLI_REFUSED;
+    }
+    for (; apply->applied_count < count; apply->applied_count++) {
+        const json_t *change = json_array_get(apply->changes, apply->applied_count);
+        const char *name = json_string_value(json_object_get(change, "App"));
+        if (!definition_put(&apply->call, name, json_object_get(apply->wanted, name),
+                            reply_take_number(change, "ModifyIndex"), false)) {
+            fprintf(cli->err,
+                    "raftkv: app apply: stopped at %s after %zu of %zu changes; run the command "
+                    "again to apply the rest\n",
+                    name, apply->applied_count, count);
+            return CLI_REFUSED;
+        }
+    }
+    fprintf(apply->report, "Applied %zu change%s.\n", count, count == 1 ? "" : "s");
+    return CLI_DONE;
+}
+
+enum cli_exit cmd_app_apply(struct cli *cli, const struct args *args)
+{
+    struct apply apply = {.wanted = manifest_read(cli, args->words[2]),
+                          .report = args->json ? cli->err : cli->out};
+
+    if (apply.wanted == NULL) {
+        return CLI_USAGE;
+    }
+    apply.changes = json_array();
+    apply.call = call_begin(cli, "GET", definition_path, NULL);
+    apply.call.is_paced = true;
+    /* Check-and-set keeps a repeated write from overwriting a later one. */
+    apply.call.request.is_repeatable = true;
+    apply.call.request.pool = client_pool_new();
+    const bool is_planned = changes_plan(&apply);
+    const enum cli_exit result = is_planned ? changes_apply(&apply, args) : CLI_REFUSED;
+    if (is_planned && args->json) {
+        fputs("{\"Changes\":", cli->out);
+        (void)json_dumpf(apply.changes, cli->out, JSON_COMPACT);
+        fprintf(cli->out, ",\"Applied\":%zu}\n", apply.applied_count);
+    }
+    client_pool_free(apply.call.request.pool);
+    json_decref(apply.changes);
+    json_decref(apply.wanted);
+    return call_end(&apply.call, result);
+}
+
+/* -- app show and app delete -- */
+
+static enum cli_exit definition_print(const struct cli *cli, const json_t *definition)
+{
+    struct rk_buf text;
+
+    rk_buf_init(&text, CLIENT_BODY_SIZE_MAX);
+    app_definition_describe(definition, &text);
+    output_bytes(cli->out, rk_buf_bytes(&text));
+    rk_buf_done(&text);
+    return CLI_DONE;
+}
+
+enum cli_exit cmd_app_show(struct cli *cli, const struct args *args)
+{
+    return call_run(call_begin(cli, "GET", definition_path, args->words[2]), definition_print);
+}
+
+enum cli_exit cmd_app_delete(struct cli *cli, const struct args *args)
+{
+    if (!confirm_ask(cli, args, cli->what, "Delete this app and all its versions?")) {
+        return CLI_REFUSED;
+    }
+    return call_run(call_begin(cli, "DELETE", definition_path, args->words[2]), NULL);
+}

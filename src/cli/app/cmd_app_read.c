@@ -1,0 +1,184 @@
+/* raftkv app get, diff and log: read the versions of an app. */
+#include <stdlib.h>
+
+#include "apps/json.h"
+#include "base/assert.h"
+#include "base/equal.h"
+#include "cli/app/comparison.h"
+#include "cli/history/log_cells.h"
+#include "cli/output.h"
+
+static const char versions_path[] = "/v1/apps/versions/";
+
+/* -- app get -- */
+
+/* Returns the field, or an empty node if it is missing or of another kind. */
+static struct document_node field_of(const struct document_node *object, const char *name,
+                                     enum document_kind kind)
+{
+    const struct document_member *member =
+        object->kind == DOCUMENT_OBJECT ? document_find(object, output_text(name)) : NULL;
+
+    return member != NULL && member->value.kind == kind ? member->value
+                                                        : (struct document_node){.kind = kind};
+}
+
+static void value_append(struct rk_buf *table, const struct document_node *setting,
+                         const char *if_missing)
+{
+    const struct document_member *value =
+        setting->kind == DOCUMENT_OBJECT ? document_find(setting, output_text("Value")) : NULL;
+
+    if (value != NULL) {
+        app_json_node(table, &value->value);
+    } else {
+        rk_buf_append_text(table, if_missing);
+    }
+}
+
+static void setting_append(struct rk_buf *table, const struct document_node *setting)
+{
+    const struct document_node overrides = field_of(setting, "Overrides", DOCUMENT_ARRAY);
+
+    output_append_safe(table, field_of(setting, "Path", DOCUMENT_STRING).text);
+    rk_buf_append_byte(table, '\t');
+    value_append(table, setting, "(removed)");
+    rk_buf_append_byte(table, '\t');
+    output_append_safe(table, field_of(setting, "Key", DOCUMENT_STRING).text);
+    for (uint32_t i = 0; i < overrides.count; i++) {
+        rk_buf_append_text(table, i > 0 ? ", " : "\t");
+        value_append(table, &overrides.items[i], "a value");
+        rk_buf_append_text(table, " from ");
+        output_append_safe(table, field_of(&overrides.items[i], "Key", DOCUMENT_STRING).text);
+    }
+    rk_buf_append_text(table, overrides.count > 0 ? "\n" : "\t-\n");
+}
+
+static enum cli_exit explanation_print(struct call *call)
+{
+    struct document *explanation = app_document_fetch(call);
+    struct rk_buf table;
+
+    if (explanation == NULL) {
+        return CLI_REFUSED;
+    }
+    const struct document_node settings =
+        field_of(document_root(explanation), "Settings", DOCUMENT_ARRAY);
+    rk_buf_init(&table, CLIENT_BODY_SIZE_MAX);
+    rk_buf_append_text(&table, "SETTING\tVALUE\tFROM\tOVERRIDES\n");
+    for (uint32_t i = 0; i < settings.count; i++) {
+        setting_append(&table, &settings.items[i]);
+    }
+    output_tabbed(call->cli->out, rk_buf_bytes(&table));
+    rk_buf_done(&table);
+    document_free(explanation);
+    return CLI_DONE;
+}
+
+enum cli_exit cmd_app_get(struct cli *cli, const struct args *args)
+{
+    struct app_reference reference;
+
+    if (!app_reference_parse(cli, args->words[2], &reference)) {
+        return CLI_USAGE;
+    }
+    struct call call = app_reference_call(cli, &reference);
+    url_flags(&call.url, args);
+    url_parameter(&call.url, "format", args->given[ARGS_APP_FORMAT]);
+    if (args_has(args, ARGS_EXPLAIN)) {
+        url_query(&call.url, "explain");
+        if (!args->json) {
+            return call_end(&call, explanation_print(&call));
+        }
+    }
+    const enum cli_exit result = call_require(&call);
+    const struct rk_bytes body = rk_buf_bytes(&call.response.body);
+    if (result == CLI_DONE && body.size > 0) {
+        output_bytes(cli->out, body);
+        fputs(body.data[body.size - 1] == '\n' ? "" : "\n", cli->out);
+    }
+    return call_end(&call, result);
+}
+
+/* -- app diff -- */
+
+/* Compares a version, by default the newest, with the stable version if that is older, or else with its predecessor. */
+static enum cli_exit change_print(const struct cli *cli, const struct app_reference *reference,
+                                  const json_t *versions)
+{
+    uint64_t after = 0;
+    uint64_t before = 0;
+
+    for (size_t i = 0; i < json_array_size(versions); i++) {
+        const json_t *version = json_array_get(versions, i);
+        const uint64_t number = reply_take_number(version, "Number");
+        if (after > 0 &&
+            (before == 0 || rk_bytes_equal_text(reply_bytes(version, "Stage"), "stable"))) {
+            before = number;
+        } else if (after == 0 &&
+                   (*reference->version == '\0' ||
+                    strcmp(app_reference_of("", number).version, reference->version) == 0 ||
+                    rk_bytes_equal_text(reply_bytes(version, "ID"), reference->version))) {
+            after = number;
+        }
+    }
+    if (before == 0) {
+        fprintf(cli->err, "raftkv: app diff: %s has no %s version\n", reference->name,
+                after == 0 ? "such" : "earlier");
+        return CLI_REFUSED;
+    }
+    return comparison_print(cli, cli->out, app_reference_of(reference->name, before),
+                            app_reference_of(reference->name, after));
+}
+
+enum cli_exit cmd_app_diff(struct cli *cli, const struct args *args)
+{
+    struct app_reference first;
+    struct app_reference second;
+
+    if (args->json) {
+        fputs("raftkv: app diff: a diff has no JSON form; use `raftkv app get`\n", cli->err);
+        return CLI_USAGE;
+    }
+    if (!app_reference_parse(cli, args->words[2], &first)) {
+        return CLI_USAGE;
+    }
+    if (args->words[3] != NULL) {
+        return app_reference_parse(cli, args->words[3], &second)
+                   ? comparison_print(cli, cli->out, first, second)
+                   : CLI_USAGE;
+    }
+    struct call call = call_begin(cli, "GET", versions_path, first.name);
+    return call_end(&call,
+                    call_fetch(&call) != NULL ? change_print(cli, &first, call.json) : CLI_REFUSED);
+}
+
+/* -- app log -- */
+
+static enum cli_exit versions_print(const struct cli *cli, const json_t *versions)
+{
+    char *text = NULL;
+    size_t size = 0;
+    FILE *table = open_memstream(&text, &size);
+
+    RK_ASSERT(table != NULL);
+    fputs("VERSION\tTIME\tSTAGE\tINSTANCES\tAUTHOR\tMESSAGE\n", table);
+    for (size_t i = 0; i < json_array_size(versions); i++) {
+        const json_t *version = json_array_get(versions, i);
+        fprintf(table, "%llu\t", (unsigned long long)reply_take_number(version, "Number"));
+        log_cells_field(table, version, "Time");
+        fputc('\t', table);
+        log_cells_field(table, version, "Stage");
+        fprintf(table, "\t%llu\t", (unsigned long long)reply_take_number(version, "Running"));
+        log_cells_attribution(table, version);
+    }
+    (void)fclose(table);
+    output_tabbed(cli->out, output_text(text));
+    free(text);
+    return CLI_DONE;
+}
+
+enum cli_exit cmd_app_log(struct cli *cli, const struct args *args)
+{
+    return call_run(call_begin(cli, "GET", versions_path, args->words[2]), versions_print);
+}

@@ -1,0 +1,120 @@
+/* raftkv app list and status: show the versions, rollouts and instances of apps. */
+#include "base/equal.h"
+#include "cli/app/rollout_wait.h"
+#include "cli/output.h"
+
+/* An instance can run a version from its cache that the cluster no longer has. */
+static void version_append(struct rk_buf *table, const json_t *object, const char *number,
+                           const char *id)
+{
+    if (reply_take_number(object, number) > 0) {
+        reply_append_field(table, "", object, number);
+    } else {
+        rk_buf_append_text(table, reply_bytes(object, id).size > 0 ? "unknown" : "-");
+    }
+}
+
+static void app_append(struct rk_buf *table, const json_t *app)
+{
+    const json_t *counts = json_object_get(app, "Counts");
+
+    reply_append_cell(table, app, "Name", '\t');
+    reply_append_cell(table, app, "Service", '\t');
+    version_append(table, app, "Version", "VersionID");
+    reply_append_field(table, "\t", counts, "Healthy");
+    reply_append_field(table, "/", counts, "Instances");
+    rk_buf_append_byte(table, '\t');
+    reply_append_cell(table, json_object_get(app, "Rollout"), "State", '\t');
+    reply_append_cell(table, app, "Fault", '\n');
+}
+
+static enum cli_exit apps_print(const struct cli *cli, const json_t *apps)
+{
+    return reply_print_table(cli, "APP\tSERVICE\tVERSION\tHEALTHY\tROLLOUT\tFAULT\n", apps,
+                             app_append);
+}
+
+enum cli_exit cmd_app_list(struct cli *cli, const struct args *args)
+{
+    struct call call = call_begin(cli, "GET", "/v1/apps", NULL);
+
+    url_flags(&call.url, args);
+    return call_run(call, apps_print);
+}
+
+static void instance_append(struct rk_buf *table, const json_t *instance)
+{
+    reply_append_cell(table, instance, "ID", '\t');
+    reply_append_cell(table, instance, "Node", '\t');
+    reply_append_cell(table, instance, "Health", '\t');
+    version_append(table, instance, "Applied", "AppliedID");
+    rk_buf_append_byte(table, '\t');
+    reply_append_cell(table, instance, "Progress", '\t');
+    const size_t start = table->size;
+    if (reply_bytes(instance, "Reason").size > 0) {
+        rk_buf_append_text(table, "rejected version ");
+        version_append(table, instance, "Rejected", "RejectedID");
+        reply_append_field(table, " (", instance, "Reason");
+        rk_buf_append_byte(table, ')');
+        reply_append_field(table, ": ", instance, "Detail");
+    }
+    if (!rk_bytes_equal_text(reply_bytes(instance, "Health"), "passing")) {
+        reply_append_field(table, table->size > start ? "; " : "", instance, "Output");
+    }
+    rk_buf_append_text(table, table->size > start ? "\n" : "-\n");
+}
+
+static enum cli_exit status_print(const struct cli *cli, const json_t *app)
+{
+    const json_t *counts = json_object_get(app, "Counts");
+    const json_t *instances = json_object_get(app, "Instances");
+    struct rk_buf text;
+
+    rk_buf_init(&text, CLIENT_BODY_SIZE_MAX);
+    reply_append_field(&text, "Service:    ", app, "Service");
+    rk_buf_append_text(&text, "\nVersion:    ");
+    version_append(&text, app, "Version", "VersionID");
+    reply_append_field(&text, "\nHealthy:    ", counts, "Healthy");
+    reply_append_field(&text, " of ", counts, "Instances");
+    if (reply_bytes(app, "Fault").size > 0) {
+        rk_buf_append_text(&text, "\nBroken:     ");
+        app_fault_describe(app, &text);
+    }
+    if (json_is_object(json_object_get(app, "Rollout"))) {
+        rk_buf_append_text(&text, "\nRollout:    ");
+        rollout_describe(app, &text);
+    }
+    if (json_array_size(json_object_get(app, "HeldBack")) > 0) {
+        rk_buf_append_text(&text, "\nHeld back:  ");
+        reply_append_joined(&text, json_object_get(app, "HeldBack"), ", ");
+    }
+    if (json_array_size(json_object_get(app, "Revert")) > 0) {
+        rk_buf_append_text(&text, "\nTo revert:  ");
+        reply_append_joined(&text, json_object_get(app, "Revert"), "\n            ");
+    }
+    rk_buf_append_byte(&text, '\n');
+    output_bytes(cli->out, rk_buf_bytes(&text));
+    rk_buf_done(&text);
+    if (json_array_size(instances) == 0) {
+        return CLI_DONE;
+    }
+    fputc('\n', cli->out);
+    return reply_print_table(cli, "INSTANCE\tNODE\tHEALTH\tVERSION\tROLLOUT\tNOTE\n", instances,
+                             instance_append);
+}
+
+enum cli_exit cmd_app_status(struct cli *cli, const struct args *args)
+{
+    struct call call = call_begin(cli, "GET", "/v1/apps/status/", args->words[2]);
+
+    url_flags(&call.url, args);
+    if (!args_has(args, ARGS_WAIT_ROLLOUT)) {
+        return args_has(args, ARGS_TIMEOUT) ? call_end(&call, cli_usage(cli, args))
+                                            : call_run(call, status_print);
+    }
+    const enum cli_exit result = rollout_wait(&call, args->timeout_ms);
+    if (result != CLI_REFUSED) {
+        (void)call_print(&call, status_print);
+    }
+    return call_end(&call, result);
+}

@@ -1,0 +1,53 @@
+#include "cli/history/log_cells.h"
+
+#include "base/min.h"
+#include "cli/output.h"
+
+enum { ACCESSOR_SHOWN_SIZE = 8 };
+
+void log_cells_text(FILE *file, struct rk_bytes text)
+{
+    uint32_t start = 0;
+
+    for (uint32_t i = 0; text.size > 0 && i <= text.size; i++) {
+        if (i < text.size && text.data[i] != '\t' && text.data[i] != '\n') {
+            continue;
+        }
+        output_escaped(file, (struct rk_bytes){.data = text.data + start, .size = i - start});
+        if (i < text.size) {
+            fputs(text.data[i] == '\t' ? "\\t" : "\\n", file);
+        }
+        start = i + 1;
+    }
+}
+
+void log_cells_field(FILE *file, const json_t *object, const char *name)
+{
+    const struct rk_bytes text = reply_bytes(object, name);
+
+    log_cells_text(file, text.size > 0 ? text : output_text("-"));
+}
+
+/* Anyone who can create a token chooses its description, so the start of the accessor ID is shown as well. */
+static void author_print(FILE *file, const json_t *author)
+{
+    const struct rk_bytes description = reply_bytes(author, "Description");
+    struct rk_bytes accessor = reply_bytes(author, "AccessorID");
+
+    if (accessor.size > 0) {
+        accessor.size = (uint32_t)rk_min_u64(accessor.size, ACCESSOR_SHOWN_SIZE);
+        log_cells_text(file, description);
+        fputs(description.size > 0 ? " (" : "(", file);
+        log_cells_text(file, accessor);
+        fputs(") ", file);
+    }
+    log_cells_field(file, author, "Address");
+}
+
+void log_cells_attribution(FILE *file, const json_t *version)
+{
+    author_print(file, json_object_get(version, "Author"));
+    fputc('\t', file);
+    log_cells_field(file, version, "Message");
+    fputc('\n', file);
+}
