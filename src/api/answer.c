@@ -66,6 +66,15 @@ void answer_json_begin(const struct api_call *call, struct http_response *respon
     rk_json_init(json, &response->body, call->parameters.pretty);
 }
 
+enum api_action answer_true(const struct api_call *call, struct http_response *response)
+{
+    struct rk_json json;
+
+    answer_json_begin(call, response, &json);
+    rk_json_bool(&json, true);
+    return API_RESPOND;
+}
+
 /* Go clients multiply this by a million into an int64; "never" must not turn negative there. */
 static uint64_t contact_clamp(uint64_t age_ms)
 {

@@ -25,6 +25,9 @@ void answer_text_begin(struct http_response *response, uint32_t status);
 void answer_json_begin(const struct api_call *call, struct http_response *response,
                        struct rk_json *json);
 
+/* Makes `true` the JSON body, and returns API_RESPOND. */
+enum api_action answer_true(const struct api_call *call, struct http_response *response);
+
 /* Adds the field ContinueAfter, which the client passes as ?start-after to get the next page. The key is
  * percent-encoded because JSON cannot hold arbitrary bytes. */
 void answer_continuation_render(struct rk_json *json, struct rk_bytes last_key);

@@ -40,6 +40,8 @@ static void call_init(struct api_call *call, const struct api_options *options,
     call->token = NULL;
     call->validated_index = 0;
     call->events = NULL;
+    call->memo = NULL;
+    call->variant = 0;
     call->is_paused = false;
     call->survey = NULL;
     call->lookaheads = NULL;
@@ -60,6 +62,9 @@ static void call_init(struct api_call *call, const struct api_options *options,
 static void seal(const struct api_call *call, struct http_response *response)
 {
     answer_seal(call->request->method, response);
+    if (call->access != NULL && call->route != NULL && call->route->needs.resource == ACL_APP) {
+        http_response_header_static(response, "Cache-Control", "private");
+    }
     if (call->warnings.size > 0) {
         http_response_header(response, "X-Raftkv-Warning", (const char *)call->warnings.data);
     }
@@ -250,8 +255,9 @@ static enum api_action route_begin(struct api_call *call, const struct node_view
             return API_RESPOND;
         }
         const struct rk_bytes nothing = {.data = NULL, .size = 0};
-        const bool is_named =
-            route->topic == SM_TOPIC_SERVICE || route->topic == SM_TOPIC_SERVICE_LOOKUP;
+        const bool is_named = route->topic == SM_TOPIC_SERVICE ||
+                              route->topic == SM_TOPIC_SERVICE_LOOKUP ||
+                              route->topic == SM_TOPIC_APP;
         read_options_watch(call, route->topic, is_named ? request_key(call) : nothing);
     }
     return handler_begin(call, node, response);
@@ -386,8 +392,18 @@ void api_authorize_late(struct api_call *call, struct api_access *access,
     (void)access_begin(call, node);
 }
 
+/* A client with cached settings needs the cluster ID to tell a revoked token from a cluster that has lost its data. */
+static void conclude(const struct api_call *call, const struct node_view *node,
+                     struct http_response *response)
+{
+    access_conclude(call->access, response);
+    if (call->access->why.size > 0 && call->route->topic == SM_TOPIC_APP) {
+        api_name_cluster(response, node);
+    }
+}
+
 static enum api_action judged_action(struct api_call *call, enum api_action action,
-                                     struct http_response *response)
+                                     const struct node_view *node, struct http_response *response)
 {
     const bool is_refused = call->access->why.size > 0;
     const bool is_final =
@@ -400,7 +416,7 @@ static enum api_action judged_action(struct api_call *call, enum api_action acti
         if (!is_refused && call->route != NULL && response->status == 200) {
             access_note_route(call);
         }
-        access_conclude(call->access, response);
+        conclude(call, node, response);
         seal(call, response);
         return API_RESPOND;
     }
@@ -417,7 +433,7 @@ enum api_action api_begin_as(struct api_call *call, struct api_access *access, b
     call->is_fresh = is_fresh;
     access_init(access);
     http_response_init(response, ANSWER_BODY_SIZE_MAX);
-    call->action = judged_action(call, begin(call, node, response), response);
+    call->action = judged_action(call, begin(call, node, response), node, response);
     call->root = NULL;
     return call->action;
 }
@@ -527,7 +543,7 @@ void api_finish_read(struct api_call *call, const struct sm_root *root,
     }
     if (call->access != NULL) {
         access_note_route(call);
-        access_conclude(call->access, response);
+        conclude(call, node, response);
     }
     RK_ASSERT(*ret_streams == (response->stream != NULL));
     seal(call, response);
@@ -606,8 +622,10 @@ void api_append_identity(const struct api_call *call, struct rk_buf *buf)
 {
     /* The response does not show how long a read waited, and the token counts only through its rights. */
     const parameter_set shown =
-        call->route->parameters & ~(PARAMETER(index) | PARAMETER(wait_ns) | PARAMETER(token));
+        call->route->parameters &
+        ~(PARAMETER(index) | PARAMETER(wait_ns) | PARAMETER(token) | call->route->selectors);
 
+    rk_buf_append(buf, &call->variant, sizeof(call->variant));
     rk_buf_append_byte(buf, (uint8_t)call->consistency);
     rk_buf_append_byte(buf, call->is_cache_hit);
     rk_buf_append_byte(buf, call->access != NULL);
@@ -641,6 +659,7 @@ void api_end(struct api_call *call)
     if (call->events != NULL) {
         call->events_free(call->events);
     }
+    rk_heap_free(call->memo);
     rk_heap_free(call->survey);
     rk_buf_done(&call->message);
     rk_buf_done(&call->warnings);

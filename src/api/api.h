@@ -100,6 +100,10 @@ struct api_call {
     struct api_events *events;
     void (*events_free)(struct api_events *events); /* set together with `events` */
 
+    void
+        *memo; /* owned; what the route's `begin` function keeps for its other functions, or NULL */
+    uint64_t variant; /* part of the cache key; see `data_index` in api/router.h */
+
     bool is_paused;                        /* see api_finish_read() */
     struct kv_survey *survey;              /* owned; the progress of a listing with ?at=, or NULL */
     struct history_lookaheads *lookaheads; /* borrowed; the server sets it for api_finish_read() */

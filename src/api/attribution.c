@@ -5,6 +5,7 @@
 #include "api/caller.h"
 #include "api/extra.h"
 #include "api/router.h"
+#include "api/timestamp.h"
 #include "api/warning.h"
 #include "base/assert.h"
 #include "base/text/parse.h"
@@ -43,7 +44,7 @@ bool attribution_message_take(struct api_call *call, struct http_response *respo
         answer_text(response, 400, fault);
         return false;
     }
-    if (!sm_versions_want_annotation(call->root)) {
+    if (call->route->needs.resource != ACL_APP && !sm_versions_want_annotation(call->root)) {
         warning_add(call, "the message is not recorded, because key history is disabled");
     }
     return true;
@@ -71,4 +72,42 @@ struct sm_author attribution_author(const struct api_call *call, size_t room,
             (struct rk_bytes){.data = description.data, .size = size <= room ? size : 0};
     }
     return author;
+}
+
+static void author_render(struct rk_json *json, const struct sm_author *author)
+{
+    char accessor[RK_UUID_TEXT_SIZE] = "";
+
+    rk_json_name(json, "Author");
+    if (!author->has_accessor && author->address.size == 0) {
+        rk_json_null(json);
+        return;
+    }
+    if (author->has_accessor) {
+        rk_uuid_format(&author->accessor, accessor);
+    }
+    rk_json_object_begin(json);
+    rk_json_member_text(json, "AccessorID", accessor);
+    rk_json_name(json, "Description");
+    rk_json_bytes(json, author->description);
+    rk_json_name(json, "Address");
+    rk_json_bytes(json, author->address);
+    rk_json_object_end(json);
+}
+
+void attribution_render(struct rk_json *json, const struct sm_author *author)
+{
+    author_render(json, author);
+    rk_json_name(json, "Message");
+    rk_json_bytes(json, author->message);
+}
+
+void attribution_time_render(struct rk_json *json, uint64_t wall_ms)
+{
+    if (wall_ms != 0) {
+        timestamp_render(json, "Time", wall_ms);
+    } else {
+        rk_json_name(json, "Time");
+        rk_json_null(json);
+    }
 }

@@ -6,6 +6,7 @@
 #define RK_API_ATTRIBUTION_H
 
 #include "api/api.h"
+#include "base/text/json_write.h"
 #include "statemachine/command.h"
 
 /* Decodes the X-Raftkv-Message header into call->message, if the route takes one. Returns false, with a 400 in the
@@ -16,5 +17,10 @@ bool attribution_message_take(struct api_call *call, struct http_response *respo
  * bytes, the token's description and then the address are omitted. The message must fit. */
 struct sm_author attribution_author(const struct api_call *call, size_t room,
                                     char address[RK_IP_TEXT_SIZE]);
+
+/* Adds the members Author and Message to an open object. */
+void attribution_render(struct rk_json *json, const struct sm_author *author);
+/* Adds the member Time, which is null if `wall_ms` is 0. */
+void attribution_time_render(struct rk_json *json, uint64_t wall_ms);
 
 #endif

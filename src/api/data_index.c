@@ -42,7 +42,7 @@ static raft_index keys_data_index(const struct api_call *call, const struct sm_r
     return call->topic.kind != SM_TOPIC_NONE ? sm_kv_index_of_key(root, request_key(call)) : 0;
 }
 
-raft_index data_index_of(const struct api_call *call, const struct sm_root *root)
+raft_index data_index_of(struct api_call *call, const struct sm_root *root)
 {
     switch (call->route->data) {
     case API_DATA_KEYS:
@@ -58,5 +58,5 @@ raft_index data_index_of(const struct api_call *call, const struct sm_root *root
     case API_DATA_NOT_CACHED:
         break;
     }
-    return 0;
+    return call->route->data_index != NULL ? call->route->data_index(call, root) : 0;
 }

@@ -24,7 +24,8 @@ enum api_data {
     API_DATA_REGISTRY, /* all nodes, instances and checks */
 };
 
-/* Returns 0 if the response must not be cached. The call must have been authorized at `root`. */
-raft_index data_index_of(const struct api_call *call, const struct sm_root *root);
+/* Returns 0 if the response must not be cached. The call must have been authorized at `root`.
+ * Call it before api_append_identity(). */
+raft_index data_index_of(struct api_call *call, const struct sm_root *root);
 
 #endif

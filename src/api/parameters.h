@@ -97,6 +97,13 @@ enum { KV_LIST_LIMIT_MAX = 10000 }; /* the largest ?limit */
     ROW(keep_id, "keep-id", SWITCH)                                 \
     ROW(keep_tokens, "keep-tokens", SWITCH)                         \
     ROW(dry_run, "dry-run", SWITCH)                                 \
+    ROW(version, "version", TEXT)                                   \
+    ROW(instance, "instance", TEXT)                                 \
+    ROW(explain, "explain", FLAG)                                   \
+    ROW(used_key, "key", TEXT)                                      \
+    ROW(all, "all", SWITCH)                                         \
+    ROW(expect, "expect", TEXT)                                     \
+    ROW(app_cas, "cas", UNSIGNED(0, UINT64_MAX))                    \
     ROW(token, "token", TEXT)
 
 enum api_parameter {
@@ -128,6 +135,7 @@ static inline enum api_parameter parameter_set_first(parameter_set set)
 #define PARAMETERS_READ                                                                   \
     (PARAMETERS_LOCAL | PARAMETERS_FRESHNESS | PARAMETERS_NAMESPACE | PARAMETER(pretty) | \
      PARAMETER(index) | PARAMETER(wait_ns))
+#define PARAMETERS_UNBLOCKED_READ (PARAMETERS_LOCAL | PARAMETERS_FRESHNESS | PARAMETER(pretty))
 /* Catalog listings accept any value for ?peer. */
 #define PARAMETERS_CATALOG ((PARAMETERS_READ & ~PARAMETER(peer)) | PARAMETER(peer_name))
 

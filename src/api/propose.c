@@ -108,7 +108,8 @@ static void guard_encode(struct api_call *call, const struct sm_command *command
 static bool needs_annotation(const struct api_call *call, const struct sm_command *command)
 {
     return sm_command_may_be_annotated(command->type) &&
-           (call->validated_index != 0 || sm_versions_want_annotation(call->root));
+           (call->validated_index != 0 || command->type == SM_COMMAND_APP_SET ||
+            sm_versions_want_annotation(call->root));
 }
 
 /* Starts the frame with the outermost wrapper. An idempotent retry still matches, because the fingerprint is inside. */

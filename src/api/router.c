@@ -7,6 +7,7 @@
 /* The most used first. */
 static const struct api_route *const tables[] = {
     kv_routes,
+    app_document_routes,
     txn_routes,
     schema_routes,
     session_routes,
@@ -40,6 +41,9 @@ static const struct api_route *const tables[] = {
     inventory_routes,
     history_routes,
     revert_routes,
+    app_definition_routes,
+    app_report_routes,
+    app_status_routes,
     ui_routes,
 };
 enum { TABLES_COUNT = sizeof(tables) / sizeof(tables[0]) };

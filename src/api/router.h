@@ -36,7 +36,8 @@ struct api_route {
     parameter_set parameters; /* the supported parameters; validated before `begin` */
     parameter_set
         ignored; /* those of `parameters` that are validated but have no effect: api/warning.h */
-    const char *filter; /* the fields that ?filter= may use (api/catalog/filter_shapes.h) */
+    parameter_set selectors; /* those of `parameters` that affect only call->variant */
+    const char *filter;      /* the fields that ?filter= may use (api/catalog/filter_shapes.h) */
     /* Returns the action that the request needs. If NULL, the action is API_READ. */
     enum api_action (*begin)(struct api_call *call, const struct node_view *node,
                              struct http_response *response);
@@ -44,6 +45,9 @@ struct api_route {
      * narrow call->topic. `begin` sets call->after to 0, so that this runs before the first wait. */
     bool (*is_unchanged)(struct api_call *call, const struct sm_root *root,
                          const struct node_view *node);
+    /* Replaces `data` if the response also depends on the caller or on request headers. Returns the data index, and sets
+     * call->variant to a number that distinguishes the possible responses. */
+    raft_index (*data_index)(struct api_call *call, const struct sm_root *root);
     /* Build the response once the action has completed. Set one for each action that `begin` may return. */
     void (*finish_write)(struct api_call *call, const struct sm_result *result,
                          struct http_response *response);
@@ -67,6 +71,10 @@ extern const struct api_route agent_health_routes[];
 extern const struct api_route agent_maintenance_routes[];
 extern const struct api_route agent_monitor_routes[];
 extern const struct api_route agent_service_routes[];
+extern const struct api_route app_definition_routes[];
+extern const struct api_route app_document_routes[];
+extern const struct api_route app_report_routes[];
+extern const struct api_route app_status_routes[];
 extern const struct api_route autopilot_routes[];
 extern const struct api_route catalog_routes[];
 extern const struct api_route catalog_health_routes[];

@@ -40,13 +40,6 @@ static void headers_add(const struct ui_file *file, struct http_response *respon
 
 /* The header may list several ETags, including weak ones. A substring search is safe because each is
  * quoted. */
-static bool is_cached(const struct http_request *request, const struct ui_file *file)
-{
-    const char *tags = http_request_header(request, "If-None-Match");
-
-    return tags != NULL && (strstr(tags, file->etag) != NULL || strcmp(tags, "*") == 0);
-}
-
 static bool lacks_slash(const struct api_call *call)
 {
     struct request_target target;
@@ -71,7 +64,7 @@ static enum api_action ui_begin(struct api_call *call, const struct node_view *n
         return answer_text(response, 404, "No such file; the page is at /ui/\n");
     }
     headers_add(file, response);
-    if (is_cached(call->request, file)) {
+    if (request_has_etag(call, file->etag)) {
         response->status = 304;
     } else {
         rk_buf_append(&response->body, file->data, file->size);

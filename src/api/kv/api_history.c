@@ -1,9 +1,10 @@
 /* api_history.c -- the settings of the key history, and purging it: /v1/history/config and /v1/history/kv/{key}.
  *
  * These commands need a feature level that prevents a downgrade. While history is disabled, the only one that is
- * proposed is therefore the one that enables it. */
+ * proposed is therefore the one that enables it, or a purge in a cluster that has apps. */
 #include "api/access.h"
 #include "api/answer.h"
+#include "api/app_access.h"
 #include "api/body.h"
 #include "api/kv/history_point.h"
 #include "api/propose.h"
@@ -20,15 +21,6 @@ enum {
     SHOWN_NAME_SIZE_MAX = 128,
     EXCLUDES_SIZE_MAX = SM_VERSIONS_EXCLUDES_MAX * (2 + RK_KEY_SIZE_MAX),
 };
-
-static enum api_action answer_true(const struct api_call *call, struct http_response *response)
-{
-    struct rk_json json;
-
-    answer_json_begin(call, response, &json);
-    rk_json_bool(&json, true);
-    return API_RESPOND;
-}
 
 static void write_finish(struct api_call *call, const struct sm_result *result,
                          struct http_response *response)
@@ -79,11 +71,43 @@ static enum api_action forget_begin(struct api_call *call, const struct node_vie
     if (api_waits_for_refresh(call)) {
         return API_READ;
     }
-    if (!history_is_enabled(call->root)) {
+    if (!sm_forget_is_possible(call->root)) {
         return history_answer_disabled(response);
     }
     sm_versions_visit_earlier_names(call->root, scope, warn_of_earlier_name, call);
+    call->memo = app_access_remember(call->access, call->root);
     return propose(call, &command, scope.key.size);
+}
+
+static void forget_finish(struct api_call *call, const struct sm_result *result,
+                          struct http_response *response)
+{
+    struct rk_bytes list;
+    const uint64_t count = sm_app_kept_read(rk_buf_bytes(&result->body), &list);
+    struct sm_app_kept kept;
+    struct rk_json json;
+
+    if (count == 0) {
+        write_finish(call, result, response);
+        return;
+    }
+    http_response_header_u64(response, "X-Consul-Index", result->index);
+    answer_json_begin(call, response, &json);
+    rk_json_object_begin(&json);
+    rk_json_name(&json, "KeptAppVersions");
+    rk_json_array_begin(&json);
+    while (sm_app_kept_next(&list, &kept)) {
+        if (app_access_recalls(call->memo, kept.app)) {
+            rk_json_object_begin(&json);
+            rk_json_name(&json, "App");
+            rk_json_bytes(&json, kept.app);
+            rk_json_member_u64(&json, "Version", kept.number);
+            rk_json_object_end(&json);
+        }
+    }
+    rk_json_array_end(&json);
+    rk_json_member_u64(&json, "KeptAppVersionsCount", count);
+    rk_json_object_end(&json);
 }
 
 /* -- reading the settings -- */
@@ -316,6 +340,6 @@ const struct api_route history_routes[] = {
      .rest_is_key = true,
      .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(recurse),
      .begin = forget_begin,
-     .finish_write = write_finish},
+     .finish_write = forget_finish},
     {.path = NULL},
 };

@@ -3,11 +3,11 @@
 #include "api/access.h"
 #include "api/answer.h"
 #include "api/answer_list.h"
+#include "api/attribution.h"
 #include "api/extra.h"
 #include "api/kv/api_kv.h"
 #include "api/kv/history_lookahead.h"
 #include "api/kv/history_point.h"
-#include "api/timestamp.h"
 #include "base/heap.h"
 #include "base/le.h"
 #include "base/text/parse.h"
@@ -132,27 +132,6 @@ static const char *cause_text(uint8_t cause)
     }
 }
 
-static void author_render(struct rk_json *json, const struct sm_author *author)
-{
-    char accessor[RK_UUID_TEXT_SIZE] = "";
-
-    rk_json_name(json, "Author");
-    if (!author->has_accessor && author->address.size == 0) {
-        rk_json_null(json);
-        return;
-    }
-    if (author->has_accessor) {
-        rk_uuid_format(&author->accessor, accessor);
-    }
-    rk_json_object_begin(json);
-    rk_json_member_text(json, "AccessorID", accessor);
-    rk_json_name(json, "Description");
-    rk_json_bytes(json, author->description);
-    rk_json_name(json, "Address");
-    rk_json_bytes(json, author->address);
-    rk_json_object_end(json);
-}
-
 static void version_render(struct rk_json *json, const struct sm_version *version)
 {
     rk_json_object_begin(json);
@@ -161,12 +140,7 @@ static void version_render(struct rk_json *json, const struct sm_version *versio
         rk_json_member_bool(json, "Prefix", true);
     }
     rk_json_member_u64(json, "Index", version->index);
-    if (version->wall_ms != 0) {
-        timestamp_render(json, "Time", version->wall_ms);
-    } else {
-        rk_json_name(json, "Time");
-        rk_json_null(json);
-    }
+    attribution_time_render(json, version->wall_ms);
     rk_json_member_text(json, "Cause", cause_text(version->cause));
     rk_json_member_bool(json, "Deleted", version->is_deleted);
     rk_json_name(json, "Value");
@@ -175,9 +149,7 @@ static void version_render(struct rk_json *json, const struct sm_version *versio
         rk_json_member_bool(json, "ValueMissing", true);
     }
     rk_json_member_u64(json, "Flags", version->flags);
-    author_render(json, &version->author);
-    rk_json_name(json, "Message");
-    rk_json_bytes(json, version->author.message);
+    attribution_render(json, &version->author);
     rk_json_object_end(json);
 }
 

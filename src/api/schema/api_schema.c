@@ -306,8 +306,6 @@ static void check_value_finish(struct api_call *call, const struct sm_root *root
     answer_standing_headers(response, node);
 }
 
-#define PARAMETERS_UNBLOCKED_READ (PARAMETERS_LOCAL | PARAMETERS_FRESHNESS | PARAMETER(pretty))
-
 const struct api_route schema_routes[] = {
     {.method = HTTP_GET,
      .path = "/v1/schemas",

@@ -4,6 +4,7 @@
 
 #include "api/access.h"
 #include "api/answer.h"
+#include "api/app_access.h"
 #include "api/propose.h"
 #include "api/warning.h"
 #include "apps/guard.h"
@@ -158,16 +159,6 @@ static bool is_authorized(const struct api_call *call, const struct sm_command *
 
 /* ---- apps ---- */
 
-static bool may_read_layers(const struct api_call *call, const struct sm_app_layers *layers)
-{
-    return call->access == NULL || sm_app_layers_are_readable(&call->access->token.rights, layers);
-}
-
-static bool may_see_app(const struct api_call *call, const struct sm_app_definition *app)
-{
-    return access_shows(call->access, ACL_APP, app->name) || may_read_layers(call, &app->layers);
-}
-
 /* A caller who may not read all layers learns only of a fault that is confined to a key that it writes. */
 static bool may_see_fault(const struct api_call *call, const struct app_verdict *verdict,
                           bool is_of_changed_key)
@@ -175,16 +166,16 @@ static bool may_see_fault(const struct api_call *call, const struct app_verdict 
     const struct sm_app_layers *layers = &verdict->app.definition.layers;
     const uint32_t index = verdict->merge.layer;
 
-    return may_read_layers(call, layers) ||
+    return app_access_reads(call->access, layers) ||
            (is_of_changed_key && index < layers->count &&
-            may_read_layers(call, &(struct sm_app_layers){1, {layers->items[index]}}));
+            app_access_reads_layer(call->access, layers->items[index].name));
 }
 
 /* An app's name is printable, and has no quote or semicolon. */
 static void app_describe(const struct api_call *call, const struct sm_app_definition *app,
                          char *text, size_t size)
 {
-    if (may_see_app(call, app)) {
+    if (app_access_shows(call->access, app)) {
         (void)snprintf(text, size, "the app \"%.*s\"", (int)app->name.size, app->name.data);
     } else {
         (void)snprintf(text, size, "an app");
@@ -219,7 +210,7 @@ static void refusal_respond(const struct api_call *call, const struct app_change
     rk_json_member_text(&json, "Rule", is_shown ? merge->violation.rule : "app");
     rk_json_member_text(&json, "Message", message);
     rk_json_member_text(&json, "Prefix", "");
-    if (may_see_app(call, &verdict->app.definition)) {
+    if (app_access_shows(call->access, &verdict->app.definition)) {
         rk_json_name(&json, "App");
         (void)rk_json_bytes(&json, verdict->app.definition.name);
     }

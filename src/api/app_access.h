@@ -1,0 +1,29 @@
+/* app_access.h -- decides what a caller may learn about apps. A NULL access allows everything.
+ *
+ * Key rules protect settings and the names of layers. An `app` rule reveals only that an app exists, and its status.
+ *
+ * Thread: the HTTP loop that owns the request. */
+#ifndef RK_API_APP_ACCESS_H
+#define RK_API_APP_ACCESS_H
+
+#include "api/access.h"
+#include "statemachine/apps/apps.h"
+
+/* Whether the caller may read every key of the layer or layers. */
+bool app_access_reads_layer(const struct api_access *access, struct rk_bytes layer);
+bool app_access_reads(const struct api_access *access, const struct sm_app_layers *layers);
+/* Whether the caller may write every key of the layer. */
+bool app_access_writes_layer(const struct api_access *access, struct rk_bytes layer);
+
+/* Whether the caller may know that the app exists. */
+bool app_access_shows(const struct api_access *access, const struct sm_app_definition *app);
+/* Denies the request, with a text that is the same for a hidden app and for a missing one. */
+void app_access_deny(struct api_access *access, struct rk_bytes name);
+
+/* The token's rules are no longer available when a write completes. app_access_remember() therefore records which apps
+ * are visible at `root`. Its result may be NULL; free it with rk_heap_free(). */
+struct visible_apps *app_access_remember(const struct api_access *access,
+                                         const struct sm_root *root);
+bool app_access_recalls(const struct visible_apps *visible, struct rk_bytes name);
+
+#endif

@@ -1,0 +1,263 @@
+/* api_app_document.c -- GET /v1/app/{name}: the merged document of an app. */
+#include <stdio.h>
+
+#include "api/answer.h"
+#include "api/answer_list.h"
+#include "api/apps/app_request.h"
+#include "api/apps/app_response.h"
+#include "api/catalog/host.h"
+#include "api/extra.h"
+#include "api/name.h"
+#include "api/router.h"
+#include "api/warning.h"
+#include "apps/explain.h"
+#include "apps/render.h"
+#include "base/heap.h"
+
+#define WEAK_PREFIX "W/" /* gzip changes the bytes, but not the ETag */
+
+enum { ETAG_SIZE = 64 };
+
+/* The parsed request, in call->memo. */
+struct wanted {
+    enum app_format format;
+    struct app_version_name version; /* with ?version */
+    struct host host;                /* with ?instance */
+};
+
+struct selection {
+    struct app_view view;
+    struct sm_app_version version;
+};
+
+/* Finds the version to serve, whether or not the caller may read it. */
+static bool version_select(const struct api_call *call, const struct sm_root *root,
+                           struct selection *ret)
+{
+    const struct wanted *wanted = call->memo;
+    const struct rk_bytes name = request_key(call);
+    struct sm_app *app = &ret->view.app;
+
+    ret->view.access = call->access;
+    ret->view.root = root;
+    if (!sm_app_get(root, name, app)) {
+        return false;
+    }
+    if (call->parameters.version != NULL) {
+        return app_version_look_up(root, name, &wanted->version, &ret->version);
+    }
+    return sm_app_version_get(root, name, app->served_number, &ret->version);
+}
+
+/* Returns false after it has denied the request or responded with 404. A readable version is served even if the
+ * definition has since gained a layer that hides the app. */
+static bool version_find(const struct api_call *call, const struct sm_root *root,
+                         struct http_response *response, struct selection *ret)
+{
+    const bool exists = version_select(call, root, ret);
+
+    if (exists && app_access_reads(call->access, &ret->version.layers)) {
+        return true;
+    }
+    if (!app_find(call, root, response, &ret->view.app)) {
+        return false;
+    }
+    if (exists) {
+        rk_buf_append_text(
+            &call->access->why,
+            "Permission denied: the token lacks 'key:read' on a layer of this version");
+    } else if (call->parameters.version != NULL) {
+        app_answer_error(call, response, 404, "has no such version");
+    } else {
+        app_answer_error(call, response, 404, "has no version yet");
+        rk_buf_append_text(&response->body, ret->view.app.fault != SM_APP_OK ? ": " : "");
+        rk_buf_append_text(&response->body, sm_app_fault_text(ret->view.app.fault));
+    }
+    return false;
+}
+
+/* A denied request must not block, because the time of its response would reveal when a hidden app changes. */
+static void authorize_before_blocking(const struct api_call *call)
+{
+    struct http_response unused;
+    struct selection selection;
+
+    http_response_init(&unused, ANSWER_BODY_SIZE_MAX);
+    (void)version_find(call, call->root, &unused, &selection);
+    http_response_done(&unused);
+}
+
+static bool instance_check(const struct api_call *call, struct http_response *response)
+{
+    const char *fault = name_fault(REGISTRY_SERVICE, extra_bytes(call->parameters.instance));
+
+    if (fault != NULL) {
+        answer_text(response, 400, "Invalid value for ?instance: an ID ");
+        rk_buf_append_text(&response->body, fault);
+    }
+    return fault == NULL;
+}
+
+static enum api_action document_begin(struct api_call *call, const struct node_view *node,
+                                      struct http_response *response)
+{
+    const struct api_parameters *given = &call->parameters;
+    struct wanted *wanted = rk_heap_alloc(sizeof(*wanted));
+
+    call->memo = wanted;
+    wanted->format = APP_FORMAT_JSON;
+    if (!app_name_check(call, response) || !app_version_parse(call, response, &wanted->version) ||
+        (given->instance != NULL &&
+         !(instance_check(call, response) && host_find(call, node, response, &wanted->host)))) {
+        return API_RESPOND;
+    }
+    if (given->format != NULL && !app_format_parse(extra_bytes(given->format), &wanted->format)) {
+        return answer_text(response, 400, "Invalid format: expected json, yaml, env or properties");
+    }
+    if (given->explain && wanted->format != APP_FORMAT_JSON) {
+        return answer_text(response, 400, "?explain is available only in the json format");
+    }
+    if (given->pretty && !given->explain) {
+        warning_ignored_parameter(call, "pretty");
+    }
+    if (call->access != NULL && given->index > 0) {
+        authorize_before_blocking(call);
+    }
+    return API_READ;
+}
+
+/* Builds the version's ETag, and returns whether the client has it. */
+static bool etag_compare(const struct api_call *call, const struct sm_app_version *version,
+                         char etag[ETAG_SIZE])
+{
+    const bool is_json = ((const struct wanted *)call->memo)->format == APP_FORMAT_JSON;
+    char id[RK_UUID_TEXT_SIZE];
+
+    rk_uuid_format(&version->id, id);
+    (void)snprintf(etag, ETAG_SIZE, WEAK_PREFIX "\"%s%s%.10s\"", id, is_json ? "" : ".",
+                   is_json ? "" : call->parameters.format);
+    return request_has_etag(call, etag + strlen(WEAK_PREFIX));
+}
+
+/* All instances that get the same version share a cache entry. An explanation is not cached, because it counts the
+ * running instances. */
+static raft_index document_data_index(struct api_call *call, const struct sm_root *root)
+{
+    const bool is_conditional = http_request_header(call->request, "If-None-Match") != NULL;
+    bool is_unchanged = false;
+    struct selection selection;
+    char etag[ETAG_SIZE];
+
+    call->variant = 0;
+    if ((is_conditional || call->parameters.instance != NULL) &&
+        version_select(call, root, &selection)) {
+        is_unchanged = is_conditional && etag_compare(call, &selection.version, etag);
+        call->variant = 2 * selection.version.number + is_unchanged;
+    }
+    return is_unchanged || call->parameters.explain
+               ? 0
+               : sm_app_topic_state(root, request_key(call)).index;
+}
+
+static void version_headers_add(const struct selection *selection, struct http_response *response)
+{
+    const struct sm_app_version *version = &selection->version;
+    char service[REGISTRY_NAME_SIZE_MAX + 1] = "";
+    char id[RK_UUID_TEXT_SIZE];
+
+    rk_uuid_format(&version->id, id);
+    rk_bytes_copy(service, selection->view.app.definition.service);
+    http_response_header_u64(response, "X-Raftkv-App-Version", version->number);
+    http_response_header(response, "X-Raftkv-App-Version-Id", id);
+    http_response_header_u64(response, "X-Raftkv-App-Version-Index", version->index);
+    http_response_header(response, "X-Raftkv-App-Service", service);
+    http_response_header_static(response, "X-Raftkv-App-Stage",
+                                app_stage_text(&selection->view.app, version->number));
+}
+
+static void explanation_render(const struct api_call *call, const struct selection *selection,
+                               struct http_response *response)
+{
+    struct rk_json json;
+
+    answer_json_begin(call, response, &json);
+    rk_json_object_begin(&json);
+    rk_json_name(&json, "Version");
+    app_version_render(&json, &selection->view, &selection->version);
+    rk_json_name(&json, "Settings");
+    app_explain(&selection->version, &json);
+    rk_json_object_end(&json);
+}
+
+static void body_render(enum app_format format, const struct sm_app_version *version,
+                        struct http_response *response)
+{
+    enum rk_status status = RK_OK;
+    struct rk_buf why;
+
+    rk_buf_init(&why, ANSWER_BODY_SIZE_MAX);
+    if (format == APP_FORMAT_JSON) { /* app_render() would parse it first */
+        rk_buf_append(&response->body, version->document.data, version->document.size);
+    } else {
+        status = app_render(version->document, version->sources, &version->layers, format,
+                            &response->body, &why);
+    }
+    if (status == RK_OK) {
+        http_response_header_static(response, "Content-Type", app_format_content_type(format));
+    } else {
+        answer_text(response, 422, "Cannot write the document in this format: ");
+        rk_buf_append(&response->body, why.data, why.size);
+    }
+    rk_buf_done(&why);
+}
+
+static void document_render(const struct api_call *call, const struct sm_app_version *version,
+                            struct http_response *response)
+{
+    char etag[ETAG_SIZE];
+
+    if (etag_compare(call, version, etag)) {
+        response->status = 304;
+    } else {
+        body_render(((const struct wanted *)call->memo)->format, version, response);
+    }
+    if (response->status < 400) {
+        http_response_header(response, "ETag", etag);
+    }
+}
+
+static void document_finish(struct api_call *call, const struct sm_root *root,
+                            const struct node_view *node, struct http_response *response,
+                            bool *ret_streams)
+{
+    struct selection selection;
+
+    (void)ret_streams;
+    if (version_find(call, root, response, &selection)) {
+        response->body.size_max =
+            ANSWER_ELEMENT_SIZE_MAX; /* flat formats repeat the names of objects */
+        if (call->parameters.explain) {
+            explanation_render(call, &selection, response);
+        } else {
+            document_render(call, &selection.version, response);
+        }
+        version_headers_add(&selection, response);
+    }
+    answer_read_headers(response, node, sm_app_topic_state(root, request_key(call)).index);
+    api_name_cluster(response, node);
+}
+
+const struct api_route app_document_routes[] = {
+    {.method = HTTP_GET,
+     APP_PATH("/v1/app/"),
+     .needs = NEEDS_FOR_FOUND(APP),
+     .topic = SM_TOPIC_APP,
+     .parameters = PARAMETERS_UNBLOCKED_READ | PARAMETER(index) | PARAMETER(wait_ns) |
+                   PARAMETER(format) | PARAMETER(version) | PARAMETER(explain) |
+                   PARAMETER(instance) | PARAMETER(host),
+     .selectors = PARAMETER(instance) | PARAMETER(host),
+     .begin = document_begin,
+     .data_index = document_data_index,
+     .finish_read = document_finish},
+    {.path = NULL},
+};

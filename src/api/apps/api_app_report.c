@@ -1,0 +1,66 @@
+/* api_app_report.c -- PUT /v1/apps/report/{name}: an instance reports the version that it applied or rejected. */
+#include "api/answer.h"
+#include "api/apps/app_form.h"
+#include "api/apps/app_request.h"
+#include "api/catalog/host.h"
+#include "api/propose.h"
+#include "api/router.h"
+
+/* The command's own authorization would tell a missing app from a hidden one, and could name its service. */
+static void hidden_app_deny(const struct api_call *call)
+{
+    const struct rk_bytes name = request_key(call);
+    struct sm_app app;
+
+    if (access_shows(call->access, ACL_APP, name)) {
+        return;
+    }
+    const bool is_denied = call->access->why.size > 0;
+    if (!sm_app_get(call->root, name, &app) ||
+        (is_denied && !app_access_shows(call->access, &app.definition))) {
+        app_access_deny(call->access, name);
+    }
+}
+
+static enum api_action report_begin(struct api_call *call, const struct node_view *node,
+                                    struct http_response *response)
+{
+    struct sm_command command = {.type = SM_COMMAND_APP_REPORT};
+    struct sm_app_report *report = &command.app_report;
+    enum api_action action = API_RESPOND;
+    struct app_form form;
+    struct host host;
+
+    app_form_init(&form, call, response);
+    if (app_form_report(&form, report) && host_find(call, node, response, &host)) {
+        report->node = report->node.size > 0 ? report->node : host_name(&host);
+        action = propose(call, &command,
+                         (size_t)report->app.size + report->node.size + report->service_id.size +
+                             report->detail.size);
+        hidden_app_deny(call);
+    }
+    app_form_done(&form);
+    return action;
+}
+
+static void report_finish(struct api_call *call, const struct sm_result *result,
+                          struct http_response *response)
+{
+    if (!result->accepted) {
+        app_answer_error(call, response, 404,
+                         "does not exist, or its service has no such instance on this node");
+        return;
+    }
+    http_response_header_u64(response, "X-Consul-Index", result->index);
+    answer_true(call, response);
+}
+
+const struct api_route app_report_routes[] = {
+    {.method = HTTP_PUT,
+     APP_PATH("/v1/apps/report/"),
+     .needs = NEEDS_TO_WRITE(SERVICE),
+     .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(host),
+     .begin = report_begin,
+     .finish_write = report_finish},
+    {.path = NULL},
+};

@@ -1,0 +1,249 @@
+/* api_app_status.c -- lists the apps, and the instances and versions of one app.
+ *
+ * Each step of a listing handles one app, instance or version, so that a large service cannot stall the HTTP loop. */
+#include "api/answer.h"
+#include "api/answer_list.h"
+#include "api/apps/app_instance.h"
+#include "api/apps/app_request.h"
+#include "api/extra.h"
+#include "api/router.h"
+#include "base/equal.h"
+#include "base/heap.h"
+
+struct listing {
+    struct answer_list list; /* must be first */
+    struct sm_root root;
+    struct app_view view;          /* the current app */
+    struct sm_app_version version; /* its stable version, or the last one that was listed */
+    struct catalog_instances instances;
+    struct app_counts counts;
+    bool is_counting;
+    bool has_key; /* only the apps that use `key` are listed */
+    bool is_prefix;
+    uint32_t key_size;
+    uint8_t key[];
+};
+
+static void listing_free(struct answer_list *list)
+{
+    rk_heap_free(list);
+}
+
+static struct listing *listing_new(const struct api_call *call, const struct sm_root *root,
+                                   bool (*step)(struct answer_list *list),
+                                   struct http_response *response)
+{
+    const struct rk_bytes key = request_strip_slashes(extra_bytes(call->parameters.used_key));
+    struct listing *listing = rk_heap_zalloc(1, sizeof(*listing) + key.size);
+
+    listing->list = (struct answer_list){.step = step, .free = listing_free};
+    listing->root = *root;
+    listing->view = (struct app_view){.access = call->access, .root = &listing->root};
+    listing->has_key = call->parameters.used_key != NULL;
+    listing->is_prefix = call->parameters.recurse;
+    listing->key_size = key.size;
+    rk_bytes_copy(listing->key, key);
+    answer_list_begin(&listing->list, call, response);
+    return listing;
+}
+
+/* -- the summary of an app -- */
+
+static void summary_open(struct listing *listing)
+{
+    const struct app_view *view = &listing->view;
+    const struct sm_app *app = &view->app;
+    const bool is_readable = app_access_reads(view->access, &app->definition.layers);
+    struct rk_json *json = &listing->list.json;
+
+    listing->version.id = (struct rk_uuid){.bytes = {0}};
+    (void)sm_app_version_get(view->root, app->definition.name, app->served_number,
+                             &listing->version);
+    listing->counts = (struct app_counts){.instances = 0};
+    listing->is_counting = true;
+    catalog_instances_begin(&listing->instances, view->root, app->definition.service);
+
+    rk_json_object_begin(json);
+    app_outline_render(json, view->access, &app->definition);
+    rk_json_member_u64(json, "Version", app->served_number);
+    app_id_render(json, "VersionID", &listing->version.id);
+    rk_json_member_bool(json, "Pending", sm_app_is_stale(view->root, app));
+    rk_json_member_text(json, "Fault", sm_app_fault_text(app->fault));
+    app_text_render(json, "FaultDetail", is_readable ? app->fault_detail : extra_bytes(""));
+    rk_json_name(json, "Rollout");
+    rk_json_null(json);
+}
+
+/* Counts the next instance, even a hidden one, so that a failing app never looks healthy. Returns false at the end. */
+static bool instance_step(struct listing *listing, bool is_rendered)
+{
+    struct catalog_instance listed;
+    struct app_instance instance;
+
+    if (!catalog_instances_next(&listing->instances, &listing->root, &listed)) {
+        return false;
+    }
+    if (app_instance_read(&listing->view, &listed, &instance)) {
+        app_counts_add(&listing->counts, &instance, &listing->version.id);
+        if (is_rendered && app_instance_is_shown(&listing->view, listed.service.node)) {
+            app_instance_render(&listing->list.json, &listing->view, &instance);
+        }
+    }
+    return true;
+}
+
+static void summary_close(struct listing *listing)
+{
+    app_counts_render(&listing->list.json, &listing->counts);
+    rk_json_object_end(&listing->list.json);
+    listing->is_counting = false;
+}
+
+/* -- all apps -- */
+
+/* A hidden layer never matches, or its name could be guessed. */
+static bool uses_key(const struct listing *listing)
+{
+    const struct sm_app_layers *layers = &listing->view.app.definition.layers;
+    const struct rk_bytes key = {.data = listing->key, .size = listing->key_size};
+
+    for (uint32_t i = 0; i < layers->count; i++) {
+        const struct rk_bytes layer = layers->items[i].name;
+        const bool overlaps = rk_bytes_equal(layer, key) ||
+                              (listing->is_prefix && rk_bytes_has_prefix(layer, key)) ||
+                              (sm_app_layer_is_folder(layer) && rk_bytes_has_prefix(key, layer));
+        if (overlaps && app_access_reads_layer(listing->view.access, layer)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool apps_step(struct answer_list *list)
+{
+    struct listing *listing = (struct listing *)list;
+    struct sm_app *app = &listing->view.app;
+
+    if (listing->is_counting) {
+        if (!instance_step(listing, false)) {
+            summary_close(listing);
+        }
+        return true;
+    }
+    if (!sm_app_next(&listing->root, app->definition.name, app)) {
+        rk_json_array_end(&list->json);
+        return false;
+    }
+    if ((!listing->has_key || uses_key(listing)) &&
+        app_access_shows(listing->view.access, &app->definition)) {
+        summary_open(listing);
+    }
+    return true;
+}
+
+static void apps_finish(struct api_call *call, const struct sm_root *root,
+                        const struct node_view *node, struct http_response *response,
+                        bool *ret_streams)
+{
+    struct listing *listing = listing_new(call, root, apps_step, response);
+
+    answer_standing_headers(response, node);
+    rk_json_array_begin(&listing->list.json);
+    answer_list_finish(&listing->list, response, ret_streams);
+}
+
+/* -- one app -- */
+
+/* Returns NULL if the app is missing or hidden. */
+static struct listing *listing_of_app(const struct api_call *call, const struct sm_root *root,
+                                      bool (*step)(struct answer_list *list),
+                                      struct http_response *response)
+{
+    struct sm_app app;
+
+    if (!app_find(call, root, response, &app)) {
+        return NULL;
+    }
+    struct listing *listing = listing_new(call, root, step, response);
+    listing->view.app = app;
+    return listing;
+}
+
+static bool status_step(struct answer_list *list)
+{
+    if (instance_step((struct listing *)list, true)) {
+        return true;
+    }
+    rk_json_array_end(&list->json);
+    summary_close((struct listing *)list);
+    return false;
+}
+
+static void status_finish(struct api_call *call, const struct sm_root *root,
+                          const struct node_view *node, struct http_response *response,
+                          bool *ret_streams)
+{
+    struct listing *listing = listing_of_app(call, root, status_step, response);
+
+    answer_standing_headers(response, node);
+    if (listing == NULL) {
+        return;
+    }
+    access_note_name(call->access, ACL_SERVICE, listing->view.app.definition.service);
+    access_note_prefix(call->access, ACL_NODE, extra_bytes(""));
+    summary_open(listing);
+    rk_json_name(&listing->list.json, "Instances");
+    rk_json_array_begin(&listing->list.json);
+    answer_list_finish(&listing->list, response, ret_streams);
+}
+
+static bool versions_step(struct answer_list *list)
+{
+    struct listing *listing = (struct listing *)list;
+
+    if (!sm_app_version_before(&listing->root, listing->view.app.definition.name,
+                               listing->version.number, &listing->version)) {
+        rk_json_array_end(&list->json);
+        return false;
+    }
+    app_version_render(&list->json, &listing->view, &listing->version);
+    return true;
+}
+
+static void versions_finish(struct api_call *call, const struct sm_root *root,
+                            const struct node_view *node, struct http_response *response,
+                            bool *ret_streams)
+{
+    struct listing *listing = listing_of_app(call, root, versions_step, response);
+
+    answer_standing_headers(response, node);
+    if (listing != NULL) {
+        listing->version.number = UINT64_MAX;
+        rk_json_array_begin(&listing->list.json);
+        answer_list_finish(&listing->list, response, ret_streams);
+    }
+}
+
+/* These routes do not block. Their topic makes them wait for a pending merge. */
+const struct api_route app_status_routes[] = {
+    {.method = HTTP_GET,
+     .path = "/v1/apps",
+     .needs = NEEDS_FOR_EACH(APP),
+     .parameters = PARAMETERS_UNBLOCKED_READ | PARAMETER(used_key) | PARAMETER(recurse),
+     .finish_read = apps_finish},
+    {.method = HTTP_GET,
+     APP_PATH("/v1/apps/status/"),
+     .needs = NEEDS_FOR_FOUND(APP),
+     .topic = SM_TOPIC_APP,
+     .parameters = PARAMETERS_UNBLOCKED_READ,
+     .begin = app_read_begin,
+     .finish_read = status_finish},
+    {.method = HTTP_GET,
+     APP_PATH("/v1/apps/versions/"),
+     .needs = NEEDS_FOR_FOUND(APP),
+     .topic = SM_TOPIC_APP,
+     .parameters = PARAMETERS_UNBLOCKED_READ,
+     .begin = app_read_begin,
+     .finish_read = versions_finish},
+    {.path = NULL},
+};

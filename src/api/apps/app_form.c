@@ -1,0 +1,245 @@
+#include "api/apps/app_form.h"
+
+#include <stdio.h>
+
+#include "api/answer.h"
+#include "api/apps/app_request.h"
+#include "api/body.h"
+#include "api/record_json.h"
+#include "api/warning.h"
+#include "base/equal.h"
+#include "base/utf8.h"
+#include "settings/settings.h"
+
+_Static_assert(SM_APP_LAYERS_MAX == 32 && SM_APP_LAYER_SIZE_MAX == 512 &&
+                   SM_APP_PROFILE_SIZE_MAX == 255 && SM_APP_SCHEMA_SIZE_MAX == 512 << 10 &&
+                   SM_APP_DETAIL_SIZE_MAX == 1024,
+               "the messages below state these limits");
+
+/* Decoding never makes a string longer, so `texts` does not move. The extra room is for the default service name. */
+void app_form_init(struct app_form *form, struct api_call *call, struct http_response *response)
+{
+    *form = (struct app_form){.call = call, .response = response};
+    rk_buf_init(&form->texts, (size_t)call->request->body.size + SM_APP_NAME_SIZE_MAX);
+    rk_buf_reserve(&form->texts, form->texts.size_max);
+}
+
+void app_form_done(struct app_form *form)
+{
+    rk_buf_done(&form->texts);
+}
+
+static bool body_take(struct app_form *form)
+{
+    return app_name_check(form->call, form->response) &&
+           body_read(form->call, form->response, &form->body) &&
+           (form->body.kind == RK_JSON_OBJECT ||
+            record_fault(form->response, "the body", "must be an object"));
+}
+
+static bool unknown_field_refuse(void *context, const struct rk_json_unused *field)
+{
+    return record_fault(context, field->path, "is not a known field");
+}
+
+/* A warning would not do: a misspelled field could remove a rollout policy, or lose a rejection. */
+static bool has_only_known_fields(const struct app_form *form)
+{
+    rk_json_usage_visit(form->call->body_usage, unknown_field_refuse, form->response);
+    return form->response->status == 200;
+}
+
+/* A null is an empty string. */
+static bool string_take(struct app_form *form, const struct rk_json_value *value, const char *name,
+                        struct rk_bytes *ret)
+{
+    const size_t start = form->texts.size;
+    const bool is_string =
+        value->kind == RK_JSON_NULL || rk_json_read_text(value, &form->texts) == RK_OK;
+
+    *ret = (struct rk_bytes){.data = form->texts.data + start,
+                             .size = (uint32_t)(form->texts.size - start)};
+    return is_string || record_fault(form->response, name, "must be a string");
+}
+
+static bool text_take(struct app_form *form, const struct rk_json_value *object, const char *name,
+                      struct rk_bytes *ret)
+{
+    const struct rk_json_value value = record_pick(object, name, NULL);
+
+    return string_take(form, &value, name, ret);
+}
+
+/* -- definitions -- */
+
+static bool flag_take(const struct app_form *form, const struct rk_json_value *object,
+                      const char *name, bool *ret)
+{
+    const struct rk_json_value value = record_pick(object, name, NULL);
+
+    *ret = value.kind == RK_JSON_BOOL && *value.text.data == 't';
+    return value.kind == RK_JSON_BOOL || value.kind == RK_JSON_NULL ||
+           record_fault(form->response, name, "must be true or false");
+}
+
+/* Returns NULL, or why a layer with this name cannot follow `earlier`. */
+static const char *layer_fault(const struct api_options *options,
+                               const struct sm_app_layers *earlier, struct rk_bytes name)
+{
+    if (name.size == 0) {
+        return "must be an object with a Name";
+    }
+    if (name.size > SM_APP_LAYER_SIZE_MAX || request_key_fault(options, name) != REQUEST_OK) {
+        return "must be a valid key or folder of at most 512 bytes";
+    }
+    if (!sm_app_layer_is_folder(name) && settings_format_of(name) == SETTINGS_NONE) {
+        return "must end with .yaml, .yml, .json, .properties or .env, or with / for a folder";
+    }
+    for (uint32_t i = 0; i < earlier->count; i++) {
+        if (rk_bytes_equal(earlier->items[i].name, name)) {
+            return "is listed twice";
+        }
+    }
+    return NULL;
+}
+
+static bool layer_add(struct app_form *form, const struct rk_json_value *object,
+                      struct sm_app_layers *layers)
+{
+    struct sm_app_layer layer;
+    bool is_hidden = false;
+    char place[32];
+
+    if (!text_take(form, object, "Name", &layer.name) ||
+        !flag_take(form, object, "Optional", &layer.is_optional) ||
+        !flag_take(form, object, "Hidden", &is_hidden)) {
+        return false;
+    }
+    layer.name = request_strip_slashes(layer.name);
+    const char *fault = is_hidden ? "is hidden: defining an app needs 'key:read' on all its layers"
+                                  : layer_fault(form->call->options, layers, layer.name);
+    if (fault != NULL) {
+        (void)snprintf(place, sizeof(place), "layer %u", layers->count + 1);
+        return record_fault(form->response, place, fault);
+    }
+    layer.is_guarded = app_access_writes_layer(form->call->access, layer.name);
+    layers->items[layers->count++] = layer;
+    return true;
+}
+
+static bool layers_take(struct app_form *form, struct sm_app_layers *ret)
+{
+    static const char fault[] = "must be an array of 1 to 32 layers";
+    const struct rk_json_value list = record_pick(&form->body, "Layers", NULL);
+    struct rk_json_value element;
+    struct rk_json_walk walk;
+
+    if (list.kind != RK_JSON_ARRAY) {
+        return record_fault(form->response, "Layers", fault);
+    }
+    for (rk_json_walk_begin(&walk, &list); rk_json_walk_element(&walk, &element);) {
+        if (ret->count == SM_APP_LAYERS_MAX) {
+            return record_fault(form->response, "Layers", fault);
+        }
+        if (!layer_add(form, &element, ret)) {
+            return false;
+        }
+    }
+    return ret->count > 0 || record_fault(form->response, "Layers", fault);
+}
+
+static bool service_take(struct app_form *form, struct sm_app_definition *ret)
+{
+    if (!text_take(form, &form->body, "Service", &ret->service)) {
+        return false;
+    }
+    if (ret->service.size == 0) {
+        for (uint32_t i = 0; i < ret->name.size; i++) {
+            rk_buf_append_byte(&form->texts, ret->name.data[i] == '/' ? '-' : ret->name.data[i]);
+        }
+        ret->service.size = ret->name.size;
+    }
+    return record_name_check(REGISTRY_SERVICE, "Service", ret->service, form->response);
+}
+
+bool app_form_definition(struct app_form *form, struct sm_app_definition *ret)
+{
+    static const char *const read_only[] = {"Name", "Changed", "Fault", "FaultDetail"};
+    struct rk_json_value ignored[sizeof(read_only) / sizeof(read_only[0])];
+
+    *ret = (struct sm_app_definition){.name = request_key(form->call)};
+    if (!body_take(form) || !layers_take(form, &ret->layers) || !service_take(form, ret) ||
+        !text_take(form, &form->body, "Profile", &ret->profile) ||
+        !text_take(form, &form->body, "Schema", &ret->schema)) {
+        return false;
+    }
+    if (ret->profile.size > SM_APP_PROFILE_SIZE_MAX || !rk_utf8_is_text(ret->profile)) {
+        return record_fault(form->response, "Profile", "must be text of at most 255 bytes");
+    }
+    if (ret->schema.size > SM_APP_SCHEMA_SIZE_MAX) {
+        answer_text(form->response, 413, "The schema of an app is limited to 512 KiB");
+        return false;
+    }
+    rk_json_pick(&form->body, read_only, sizeof(read_only) / sizeof(read_only[0]), ignored);
+    return has_only_known_fields(form);
+}
+
+/* -- reports -- */
+
+static bool id_take(struct app_form *form, const char *name, struct rk_uuid *ret)
+{
+    char id[RK_UUID_TEXT_SIZE] = "";
+    struct rk_bytes text;
+
+    if (!text_take(form, &form->body, name, &text)) {
+        return false;
+    }
+    if (text.size < sizeof(id)) {
+        rk_bytes_copy(id, text);
+    }
+    return text.size == 0 || rk_uuid_parse(id, ret) == RK_OK ||
+           record_fault(form->response, name,
+                        "must be a version ID, as in X-Raftkv-App-Version-Id");
+}
+
+static bool reason_take(struct app_form *form, enum sm_app_reason *ret)
+{
+    struct rk_bytes text;
+
+    if (!text_take(form, &form->body, "Reason", &text)) {
+        return false;
+    }
+    for (uint32_t i = SM_APP_REASON_NONE; i <= SM_APP_REASON_ERROR; i++) {
+        *ret = (enum sm_app_reason)i;
+        if (rk_bytes_equal_text(text, sm_app_reason_text(*ret))) {
+            return true;
+        }
+    }
+    return record_fault(form->response, "Reason", "must be invalid, exited, unhealthy or error");
+}
+
+bool app_form_report(struct app_form *form, struct sm_app_report *ret)
+{
+    static const struct rk_uuid none;
+
+    *ret = (struct sm_app_report){.app = request_key(form->call)};
+    if (!body_take(form) || !text_take(form, &form->body, "Instance", &ret->service_id) ||
+        !record_name_check(REGISTRY_SERVICE, "Instance", ret->service_id, form->response) ||
+        !text_take(form, &form->body, "Node", &ret->node) ||
+        (ret->node.size > 0 &&
+         !record_name_check(REGISTRY_NODE, "Node", ret->node, form->response)) ||
+        !id_take(form, "Applied", &ret->applied) || !id_take(form, "Rejected", &ret->rejected) ||
+        !reason_take(form, &ret->reason) || !text_take(form, &form->body, "Detail", &ret->detail)) {
+        return false;
+    }
+    if (ret->reason == SM_APP_REASON_NONE && !rk_uuid_equal(&ret->rejected, &none)) {
+        ret->reason = SM_APP_REASON_ERROR;
+    }
+    /* A long stack trace must not prevent the rejection from being recorded. */
+    if (ret->detail.size > SM_APP_DETAIL_SIZE_MAX) {
+        ret->detail.size =
+            rk_utf8_prefix_size(ret->detail.data, ret->detail.size, SM_APP_DETAIL_SIZE_MAX);
+        warning_add(form->call, "the detail is truncated to 1024 bytes");
+    }
+    return has_only_known_fields(form);
+}

@@ -1,0 +1,27 @@
+/* app_form.h -- parses the JSON bodies that define an app and that report a version.
+ *
+ * A function that returns false has put the error into the response.
+ *
+ * Thread: the HTTP loop that owns the request. */
+#ifndef RK_API_APPS_APP_FORM_H
+#define RK_API_APPS_APP_FORM_H
+
+#include "api/app_access.h"
+#include "base/text/json_read.h"
+
+struct app_form {
+    struct api_call *call;
+    struct http_response *response;
+    struct rk_json_value body;
+    struct rk_buf texts; /* the decoded strings, to which the results point */
+};
+
+void app_form_init(struct app_form *form, struct api_call *call, struct http_response *response);
+void app_form_done(struct app_form *form);
+
+/* The result is valid, except that its schema has not been compiled. */
+bool app_form_definition(struct app_form *form, struct sm_app_definition *ret);
+/* ret->node is empty if the body names none. */
+bool app_form_report(struct app_form *form, struct sm_app_report *ret);
+
+#endif

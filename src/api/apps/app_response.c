@@ -1,0 +1,77 @@
+#include "api/apps/app_response.h"
+
+#include "api/attribution.h"
+
+void app_text_render(struct rk_json *json, const char *name, struct rk_bytes text)
+{
+    rk_json_name(json, name);
+    (void)rk_json_bytes(json, text);
+}
+
+void app_id_render(struct rk_json *json, const char *name, const struct rk_uuid *id)
+{
+    static const struct rk_uuid none;
+    char text[RK_UUID_TEXT_SIZE] = "";
+
+    if (!rk_uuid_equal(id, &none)) {
+        rk_uuid_format(id, text);
+    }
+    rk_json_member_text(json, name, text);
+}
+
+static void layers_render(struct rk_json *json, const struct api_access *access,
+                          const struct sm_app_layers *layers)
+{
+    rk_json_name(json, "Layers");
+    rk_json_array_begin(json);
+    for (uint32_t i = 0; i < layers->count; i++) {
+        const struct sm_app_layer *layer = &layers->items[i];
+        const bool is_readable = app_access_reads_layer(access, layer->name);
+        rk_json_object_begin(json);
+        app_text_render(json, "Name", is_readable ? layer->name : (struct rk_bytes){.size = 0});
+        rk_json_member_bool(json, "Optional", layer->is_optional);
+        if (!is_readable) {
+            rk_json_member_bool(json, "Hidden", true);
+        }
+        rk_json_object_end(json);
+    }
+    rk_json_array_end(json);
+}
+
+void app_outline_render(struct rk_json *json, const struct api_access *access,
+                        const struct sm_app_definition *definition)
+{
+    app_text_render(json, "Name", definition->name);
+    app_text_render(json, "Service", definition->service);
+    layers_render(json, access, &definition->layers);
+    rk_json_name(json, "Policy");
+    rk_json_null(json);
+}
+
+const char *app_stage_text(const struct sm_app *app, uint64_t number)
+{
+    return number == app->served_number ? "stable" : "old";
+}
+
+/* The size would reveal the length of a secret, and the author and message belong to the history of a layer. */
+void app_version_render(struct rk_json *json, const struct app_view *view,
+                        const struct sm_app_version *version)
+{
+    static const struct sm_author nobody;
+    const bool is_readable = app_access_reads(view->access, &version->layers);
+
+    rk_json_object_begin(json);
+    rk_json_member_u64(json, "Number", version->number);
+    app_id_render(json, "ID", &version->id);
+    rk_json_member_u64(json, "Index", version->index);
+    rk_json_member_u64(json, "CauseIndex", version->cause_index);
+    attribution_time_render(json, version->wall_ms);
+    attribution_render(json, is_readable ? &version->author : &nobody);
+    layers_render(json, view->access, &version->layers);
+    rk_json_member_u64(json, "Size", is_readable ? version->document.size : 0);
+    rk_json_member_text(json, "Stage", app_stage_text(&view->app, version->number));
+    rk_json_member_u64(json, "Running",
+                       sm_app_running_count(view->root, view->app.definition.name, &version->id));
+    rk_json_member_bool(json, "Readable", is_readable);
+    rk_json_object_end(json);
+}
