@@ -18,7 +18,7 @@ struct dns_unresolved {
     uint16_t type;            /* DNS_A or DNS_AAAA; 0: the response is complete */
     uint32_t ttl_s;           /* for the CNAME record, once the addresses are known */
     uint32_t target_offset;   /* offset of the CNAME target, which ends the last record */
-    struct dns_answer answer; /* before dns_answer_end() */
+    struct dns_answer answer; /* the unfinished response, to which the addresses are appended */
 };
 
 struct dns_recursor;

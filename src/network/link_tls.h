@@ -28,8 +28,8 @@ long link_tls_connect_ms(const struct link_tls *tls, uint32_t connect_timeout_ms
 
 void link_tls_done(struct link_tls *tls); /* after the handle's last transfer */
 
-/* After a request has ended with `code`. True: nothing was sent because the peer's CA was not among those that
- * the handle had. It now has all, and the request is to be started again. */
+/* Call this when a request has ended with `code`. If the peer's certificate was rejected while `easy` trusted only some
+ * of the configured CAs, makes it trust all of them and returns true. Nothing was sent, so the caller retries. */
 bool link_tls_widen_trust(struct link_tls *tls, CURL *easy, CURLcode code);
 
 /* Logs a failed request if TLS was the cause. */

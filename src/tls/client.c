@@ -18,8 +18,8 @@ struct copy {
     char path[PATH_SIZE]; /* empty: unused */
 };
 
-/* libcurl may keep the CAs that it has read from a path, and the connections that it has verified with them.
- * A path must therefore never name other CAs, so the copies stay open until the process exits. */
+/* Copies of CA bundles, which libcurl reads from /proc/self/fd. libcurl may cache CAs and verified connections by
+ * path, so the files stay open until the process exits: a reused descriptor would give two bundles the same path. */
 static struct copy copies[COPIES_MAX];
 static pthread_mutex_t copies_lock = PTHREAD_MUTEX_INITIALIZER;
 
