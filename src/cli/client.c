@@ -43,7 +43,11 @@ void client_response_reset(struct client_response *response)
     if (response->cursor != NULL) {
         rk_buf_reset(response->cursor);
     }
-    *response = (struct client_response){.body = body, .cursor = response->cursor};
+    if (response->headers != NULL) {
+        rk_buf_reset(response->headers);
+    }
+    *response = (struct client_response){
+        .body = body, .cursor = response->cursor, .headers = response->headers};
 }
 
 void client_call(const struct client_request *request, struct client_response *response)

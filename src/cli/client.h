@@ -48,6 +48,7 @@ struct client_request {
     struct rk_bytes body; /* body of a PUT, POST or PATCH */
     uint32_t timeout_ms;  /* for each node that is tried */
     const char *token;    /* an Idempotency-Key; NULL: none */
+    const char *header;   /* a further header line; NULL: none */
     bool is_repeatable;   /* the write is idempotent */
     bool is_blocking;     /* a blocking query: a slow response does not cause a failover */
     /* Only for a request that may be repeated. NULL: the request gets a connection of its own. */
@@ -75,6 +76,8 @@ struct client_response {
     bool has_more; /* the listing has a further page */
     /* Set by a caller that wants X-Raftkv-Continue-After, which is stored as it was sent. Borrowed. */
     struct rk_buf *cursor;
+    /* Set by a caller that uses client_header(). Borrowed. */
+    struct rk_buf *headers;
     bool has_at; /* the response has X-Raftkv-At */
     uint64_t at_index;
     uint64_t index;                       /* X-Consul-Index; 0: there was none */
@@ -109,6 +112,11 @@ void client_skip_node(void);
 void client_response_init(struct client_response *response);
 void client_response_reset(struct client_response *response); /* clears it for reuse */
 void client_response_done(struct client_response *response);
+
+/* Copies the value of the header `name`, given with its colon, from response->headers. A value that is missing or does
+ * not fit reads as "". */
+void client_header(const struct client_response *response, const char *name, char *ret,
+                   size_t ret_size);
 
 /* Sends the request. Fills *response even if no node responds. */
 void client_call(const struct client_request *request, struct client_response *response);

@@ -86,6 +86,32 @@ static const char *header_value(const char *data, size_t size, const char *name)
     return data + name_size + strspn(data + name_size, " ");
 }
 
+void client_header(const struct client_response *response, const char *name, char *ret,
+                   size_t ret_size)
+{
+    const char *line = (const char *)response->headers->data;
+    size_t left = response->headers->size;
+
+    *ret = '\0';
+    while (left > 0) {
+        const char *end = memchr(line, '\n', left);
+        if (end == NULL) {
+            return;
+        }
+        const char *value = header_value(line, (size_t)(end - line), name);
+        if (value != NULL) {
+            const size_t size = (size_t)(end - value) - (end[-1] == '\r');
+            if (size < ret_size) {
+                memcpy(ret, value, size);
+                ret[size] = '\0';
+            }
+            return;
+        }
+        left -= (size_t)(end + 1 - line);
+        line = end + 1;
+    }
+}
+
 /* The server does not tell anonymous clients whether ACLs filtered the results. */
 static void omission_take(const char *data, size_t size, struct client_response *response)
 {
@@ -181,6 +207,9 @@ size_t transfer_header_take(char *data, size_t size, size_t count, void *context
         warning_print_header((struct rk_bytes){.data = (const uint8_t *)warning,
                                                .size = (uint32_t)(data + header_size - warning)});
     }
+    if (response->headers != NULL) {
+        rk_buf_append(response->headers, data, header_size);
+    }
     omission_take(data, header_size, response);
     readable_take(data, header_size, &response->readable);
     source_take(data, header_size, response);
@@ -250,6 +279,9 @@ void transfer_begin(struct transfer *transfer, const struct client_request *requ
         char token[CLIENT_IDEMPOTENCY_KEY_SIZE + 32];
         (void)snprintf(token, sizeof(token), "Idempotency-Key: %s", request->token);
         transfer->headers = curl_slist_append(transfer->headers, token);
+    }
+    if (request->header != NULL) {
+        transfer->headers = curl_slist_append(transfer->headers, request->header);
     }
     url_set(transfer);
     credentials_set(transfer);

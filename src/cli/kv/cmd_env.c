@@ -4,11 +4,21 @@
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/limits.h"
-#include "cli/kv/env_cache.h"
 #include "cli/kv/key_record.h"
 #include "cli/kv/variables.h"
+#include "cli/process/cache.h"
 #include "cli/process/listing_watch.h"
 #include "cli/process/validator.h"
+
+static const struct cache_kind env_cache = {
+    .what = "env",
+    .magic = "RaftKVEnvCache",
+    .source_field = "Prefix",
+    .data_field = "Keys",
+    .data_type = JSON_ARRAY,
+    .data_noun = "keys",
+    CACHE_FAILURES("env", "prefix"),
+};
 
 struct env {
     const struct args *args;
@@ -17,7 +27,7 @@ struct env {
     struct listing_watch keys;
     struct variables latest;   /* from the last listing, valid or not */
     struct variables accepted; /* the variables that the command is started with */
-    struct env_cache cache;    /* path is NULL without --cache */
+    struct cache cache;        /* path is NULL without --cache */
 };
 
 static bool settings_validate(struct env *env)
@@ -32,10 +42,10 @@ static bool settings_validate(struct env *env)
 }
 
 /* There is no listing if the keys came from the cache. */
-static void cache_save(struct env *env)
+static void keys_cache(struct env *env)
 {
     if (env->cache.path != NULL && env->keys.listing.size > 0) {
-        env_cache_save(&env->cache, rk_buf_bytes(&env->keys.listing), env->keys.cluster);
+        cache_save(&env->cache, rk_buf_bytes(&env->keys.listing), env->keys.cluster);
     }
 }
 
@@ -45,7 +55,7 @@ static void cache_follow_cluster(struct env *env)
 {
     if (strcmp(env->cache.cluster, env->keys.cluster) != 0 && env->keys.changes == 0 &&
         json_equal(env->latest.by_name, env->accepted.by_name)) {
-        cache_save(env);
+        keys_cache(env);
     }
 }
 
@@ -65,7 +75,7 @@ static bool settings_accept(struct env *env)
     }
     json_decref(env->accepted.by_name);
     env->accepted.by_name = json_incref(env->latest.by_name);
-    cache_save(env);
+    keys_cache(env);
     return true;
 }
 
@@ -186,7 +196,7 @@ static int keys_begin(struct env *env)
     if (env->cache.path == NULL || (status != CLI_DONE && status != CLI_REFUSED)) {
         return status;
     }
-    json_t *cached = env_cache_load(&env->cache);
+    json_t *cached = cache_load(&env->cache);
     const bool is_outage = status == CLI_REFUSED && listing_watch_is_outage(&env->keys);
     const bool uses_cache =
         cached != NULL &&
@@ -195,7 +205,7 @@ static int keys_begin(struct env *env)
         listing_watch_assume(&env->keys, cached, env->cache.cluster);
     }
     if (uses_cache || is_outage) {
-        env_cache_report(&env->cache);
+        cache_report(&env->cache);
     }
     json_decref(cached);
     return uses_cache ? CLI_DONE : status;
@@ -234,10 +244,11 @@ enum cli_exit cmd_env(struct cli *cli, const struct args *args)
     const struct guard_command command = {.what = "env",
                                           .argv = args_command(args, 2),
                                           .leftovers = is_once ? GUARD_LEAVE : GUARD_END};
-    struct env env = {.args = args,
-                      .latest = {.err = cli->err, .args = args},
-                      .accepted = {.args = args},
-                      .cache = {.err = cli->err, .path = args->cache, .prefix = env.prefix}};
+    struct env env = {
+        .args = args,
+        .latest = {.err = cli->err, .args = args},
+        .accepted = {.args = args},
+        .cache = {.kind = &env_cache, .err = cli->err, .path = args->cache, .source = env.prefix}};
 
     if (command.argv == NULL) {
         return cli_usage(cli, args);

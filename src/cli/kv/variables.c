@@ -9,10 +9,7 @@
 #include "cli/output.h"
 #include "cli/reply.h"
 
-enum {
-    NAME_SIZE = RK_KEY_SIZE_MAX + 1,
-    VARIABLE_SIZE_MAX = (128 << 10) - 1, /* Linux's limit for one "NAME=value" */
-};
+enum { NAME_SIZE = RK_KEY_SIZE_MAX + 1 };
 
 /* State for converting one listing. */
 struct taking {
@@ -152,12 +149,17 @@ void variables_done(struct variables *variables)
 }
 
 /* Reserves half of ARG_MAX for the arguments and inherited variables. */
+size_t variables_room(void)
+{
+    return (size_t)sysconf(_SC_ARG_MAX) / 2;
+}
+
 bool variables_take(struct variables *variables, const json_t *entries)
 {
     struct taking taking = {.before = variables,
                             .by_name = json_object(),
                             .warned = json_object(),
-                            .room = (size_t)sysconf(_SC_ARG_MAX) / 2};
+                            .room = variables_room()};
 
     rk_buf_init(&taking.text, 2 * RK_VALUE_SIZE_MAX);
     for (size_t i = 0; i < json_array_size(entries); i++) {

@@ -11,6 +11,8 @@
 
 #include "cli/cli.h"
 
+enum { VARIABLE_SIZE_MAX = (128 << 10) - 1 }; /* Linux's limit for one "NAME=value" */
+
 struct variables {
     FILE *err;
     const struct args *args;
@@ -20,6 +22,9 @@ struct variables {
 };
 
 void variables_done(struct variables *variables);
+
+/* The bytes that all variables may take together, each with its NUL and its pointer. */
+size_t variables_room(void);
 
 /* Replaces the variables with those of a /v1/kv listing. Returns whether anything changed. */
 bool variables_take(struct variables *variables, const json_t *entries);

@@ -11,8 +11,6 @@
 #include "cli/url.h"
 
 enum {
-    DEBOUNCE_DEFAULT_MS = 500,
-    DEBOUNCES_MAX = 10,  /* so that constantly changing keys are still delivered */
     WAIT_MS = 20 * 1000, /* blocking query wait; bounds the time to notice a hung node */
     ANSWER_MS = 10 * 1000,
     TURN_MS = 50, /* minimum pause between blocking queries */

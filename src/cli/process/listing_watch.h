@@ -14,6 +14,11 @@
 
 #include "cli/process/child.h"
 
+enum {
+    DEBOUNCE_DEFAULT_MS = 500,
+    DEBOUNCES_MAX = 10, /* so that constantly changing keys are still delivered */
+};
+
 struct listing_source {
     const char *name;  /* a key prefix or a service, at most RK_KEY_SIZE_MAX bytes */
     const char *query; /* for a service: "" or "?..." with the filters, percent-encoded */

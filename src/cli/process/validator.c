@@ -10,8 +10,8 @@
 enum { TIMEOUT_DEFAULT_MS = 30 * 1000, KILL_DELAY_MS = 1000 };
 
 /* On failure, errno is set. */
-static bool validator_start(struct guard *guard, const struct child *child, const struct args *args,
-                            char **environment)
+static bool shell_start(struct guard *guard, const struct child *child, const struct args *args,
+                        char **environment)
 {
     const char *argv[] = {"/bin/sh", "-c", args->validate, NULL};
     const struct guard_command command = {.what = child->command.what,
@@ -32,6 +32,40 @@ static bool validator_start(struct guard *guard, const struct child *child, cons
     return status == RK_OK;
 }
 
+bool validator_start(struct guard *guard, const struct child *child, const struct args *args,
+                     char **environment)
+{
+    const bool is_started = shell_start(guard, child, args, environment);
+
+    if (!is_started) {
+        fprintf(child->cli->err, "raftkv: %s: cannot run the validation command: %s\n",
+                child->command.what, strerror(errno));
+    }
+    return is_started;
+}
+
+void validator_stop(const struct guard *guard)
+{
+    const uint64_t now_ms = rk_boottime_ms();
+
+    guard_send(guard, &(struct guard_order){.term_ms = now_ms, .kill_ms = now_ms + KILL_DELAY_MS});
+}
+
+bool validator_end(struct guard *guard, char ret_failure[VALIDATOR_FAILURE_SIZE])
+{
+    struct guard_report report;
+    const bool is_killed = guard_end(guard, &report) != RK_OK;
+
+    if (is_killed || report.was_cut) {
+        (void)snprintf(ret_failure, VALIDATOR_FAILURE_SIZE, "the validation command %s",
+                       is_killed ? "was killed" : "timed out");
+        return false;
+    }
+    (void)snprintf(ret_failure, VALIDATOR_FAILURE_SIZE,
+                   "the validation command exited with status %d", report.status);
+    return report.status == 0;
+}
+
 static void validator_await(const struct guard *guard, struct child *child)
 {
     const int interrupts[CLIENT_INTERRUPTS_MAX] = {child->signals.fd, guard->line};
@@ -45,9 +79,7 @@ static void validator_await(const struct guard *guard, struct child *child)
             }
         }
         if (child->stop_signal != 0 && !is_stopping) {
-            const uint64_t now_ms = rk_boottime_ms();
-            guard_send(guard,
-                       &(struct guard_order){.term_ms = now_ms, .kill_ms = now_ms + KILL_DELAY_MS});
+            validator_stop(guard);
             is_stopping = true;
         }
     }
@@ -55,27 +87,16 @@ static void validator_await(const struct guard *guard, struct child *child)
 
 bool validator_run(struct child *child, const struct args *args, char **environment)
 {
-    const char *what = child->command.what;
-    FILE *err = child->cli->err;
-    struct guard_report report;
+    char failure[VALIDATOR_FAILURE_SIZE];
     struct guard guard;
 
     if (!validator_start(&guard, child, args, environment)) {
-        fprintf(err, "raftkv: %s: cannot run the validation command: %s\n", what, strerror(errno));
         return false;
     }
     validator_await(&guard, child);
-    const enum rk_status status = guard_end(&guard, &report);
-    if (child->stop_signal != 0) {
-        return false;
+    const bool is_valid = validator_end(&guard, failure);
+    if (!is_valid && child->stop_signal == 0) {
+        fprintf(child->cli->err, "raftkv: %s: %s\n", child->command.what, failure);
     }
-    if (status != RK_OK) {
-        fprintf(err, "raftkv: %s: the validation command was killed\n", what);
-    } else if (report.was_cut) {
-        fprintf(err, "raftkv: %s: the validation command timed out\n", what);
-    } else if (report.status != 0) {
-        fprintf(err, "raftkv: %s: the validation command exited with status %d\n", what,
-                report.status);
-    }
-    return status == RK_OK && !report.was_cut && report.status == 0;
+    return is_valid && child->stop_signal == 0;
 }

@@ -1,4 +1,4 @@
-/* validator.h -- runs the shell command of `raftkv env --validate` while the supervised command keeps running.
+/* validator.h -- runs the shell command of --validate while the supervised command keeps running.
  *
  * Thread: the main one.
  */
@@ -11,5 +11,17 @@
  * Otherwise reports the cause, unless a stop signal ended it (child->stop_signal). Signals that arrive in the
  * meantime are passed to `child`, if it is running. */
 RK_MUST_USE bool validator_run(struct child *child, const struct args *args, char **environment);
+
+/* The steps of validator_run(), for a caller that has other work in the meantime. */
+
+enum { VALIDATOR_FAILURE_SIZE = 64 };
+
+/* On failure, prints an error and returns false. On success, the caller must call validator_end(). */
+RK_MUST_USE bool validator_start(struct guard *guard, const struct child *child,
+                                 const struct args *args, char **environment);
+/* Makes the command time out now. */
+void validator_stop(const struct guard *guard);
+/* Waits for the command. Returns false with the cause, which never includes the command's output. */
+bool validator_end(struct guard *guard, char ret_failure[VALIDATOR_FAILURE_SIZE]);
 
 #endif

@@ -55,7 +55,8 @@ static bool name_is_given(const struct args *args)
 
 enum cli_exit cmd_service_register(struct cli *cli, const struct args *args)
 {
-    const struct registration registration = {.what = cli->what, .id = args->id};
+    const struct registration registration = {
+        .what = cli->what, .name = args->words[2], .id = args->id};
     enum cli_exit result = CLI_USAGE;
     struct rk_buf body;
 

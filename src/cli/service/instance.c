@@ -18,6 +18,7 @@ enum {
     RETRY_MS = 200,
     HANDOVER_MS = 2000, /* only a successor that was killed takes this long */
     HANDOVER_POLL_MS = 50,
+    PROBE_ID_SIZE = INSTANCE_NAME_SIZE + 32,
     STATUS_OK = 200,
     STATUS_NOT_FOUND = 404,
     STATUS_CONFLICT = 409,
@@ -35,11 +36,11 @@ struct observation {
 };
 
 /* The default ID includes the port, so that instances on one host differ. Returns false if the ID is too long. */
-static bool ids_make(struct instance *instance, const struct args *args)
+static bool ids_make(struct instance *instance, const struct args *args, const char *service)
 {
     const int size = args->id != NULL ? snprintf(instance->id, sizeof(instance->id), "%s", args->id)
                                       : snprintf(instance->id, sizeof(instance->id), "%s-%u",
-                                                 args->words[2], (unsigned)args->port);
+                                                 service, (unsigned)args->port);
 
     (void)snprintf(instance->heartbeat_id, sizeof(instance->heartbeat_id), "service:%s:heartbeat",
                    instance->id);
@@ -50,38 +51,49 @@ static bool ids_make(struct instance *instance, const struct args *args)
 }
 
 /* Returns an error message, or NULL if the arguments are valid. */
-static const char *args_take(struct instance *instance, const struct args *args)
+static const char *args_take(struct instance *instance, const struct args *args,
+                             const char *service)
 {
     instance->ttl_ms = args->ttl_ms != 0 ? args->ttl_ms : TTL_DEFAULT_MS;
-    if (args->words[2][0] == '\0') {
+    if (service[0] == '\0') {
         return "the service's name is empty";
     }
     if (!args_has(args, ARGS_PORT)) {
         return "--port is missing (use 0 if the command does not listen on a port)";
     }
-    if (!ids_make(instance, args) ||
+    if (!ids_make(instance, args, service) ||
         (args->node != NULL && strlen(args->node) >= INSTANCE_NAME_SIZE)) {
         return "the id (NAME-PORT by default) and the node name must each be at most 255 bytes";
     }
     return instance->ttl_ms < TTL_MIN_MS ? "--ttl must be at least 1s" : NULL;
 }
 
-bool instance_init(struct instance *instance, const struct cli *cli, const struct args *args)
+bool instance_init(struct instance *instance, const struct cli *cli, const struct args *args,
+                   const char *service)
 {
     *instance = (struct instance){.args = args};
     rk_buf_init(&instance->body, REGISTRATION_SIZE_MAX);
     instance->call = call_begin(cli, "GET", "", NULL);
-    const char *fault = args_take(instance, args);
+    const char *fault = args_take(instance, args, service);
     if (fault != NULL) {
-        fprintf(cli->err, "raftkv: service run: %s\n", fault);
+        fprintf(cli->err, "raftkv: %s: %s\n", cli->what, fault);
         return false;
     }
-    const struct registration registration = {.what = "service run",
+    return instance_set_service(instance, service);
+}
+
+bool instance_set_service(struct instance *instance, const char *service)
+{
+    const struct cli *cli = instance->call.cli;
+    const struct registration registration = {.what = cli->what,
+                                              .name = service,
                                               .id = instance->id,
                                               .heartbeat_id = instance->heartbeat_id,
                                               .notes = instance->notes,
                                               .ttl_ms = instance->ttl_ms};
-    return registration_write(cli, args, &registration, &instance->body);
+
+    rk_buf_reset(&instance->body);
+    return registration_write(cli, instance->args, &registration, &instance->body);
 }
 
 void instance_done(struct instance *instance)
@@ -90,7 +102,7 @@ void instance_done(struct instance *instance)
     call_done(&instance->call);
 }
 
-static uint32_t timeout_ms(const struct instance *instance)
+uint32_t instance_timeout_ms(const struct instance *instance)
 {
     const uint64_t share_ms = instance->ttl_ms / ANSWERS_IN_TTL;
 
@@ -100,17 +112,25 @@ static uint32_t timeout_ms(const struct instance *instance)
     return share_ms < ANSWER_MAX_MS ? (uint32_t)share_ms : ANSWER_MAX_MS;
 }
 
+struct call *instance_call(struct instance *instance, const char *method, const char *path,
+                           const char *name)
+{
+    struct call *call = &instance->call;
+
+    call_next(call, method, path, name);
+    call->request.timeout_ms = instance_timeout_ms(instance);
+    call->request.is_repeatable = true;
+    memcpy(call->request.interrupts, instance->interrupts, sizeof(call->request.interrupts));
+    return call;
+}
+
 /* Prepares instance->call for a request about the instance's catalog node. */
 static struct call *request_begin(struct instance *instance, const char *method, const char *path,
                                   const char *id)
 {
-    struct call *call = &instance->call;
+    struct call *call = instance_call(instance, method, path, id);
 
-    call_next(call, method, path, id);
     url_parameter(&call->url, "node", registration_node(instance->args));
-    call->request.timeout_ms = timeout_ms(instance);
-    call->request.is_repeatable = true;
-    memcpy(call->request.interrupts, instance->interrupts, sizeof(call->request.interrupts));
     return call;
 }
 
@@ -154,17 +174,60 @@ bool instance_is_alive(struct instance *instance)
     return observe(instance).is_passing;
 }
 
+/* The cluster numbers an instance's checks from 1, and the TTL check is the first. */
+static const char *probe_id(const struct instance *instance, uint32_t probe,
+                            char ret[PROBE_ID_SIZE])
+{
+    (void)snprintf(ret, PROBE_ID_SIZE, "service:%s:%" PRIu32, instance->id, probe + 2);
+    return ret;
+}
+
+enum instance_probes instance_probes_read(struct instance *instance)
+{
+    const uint32_t count = instance->args->checks.count;
+    char id[PROBE_ID_SIZE];
+    char status[16];
+
+    if (count > 0 && observe(instance).owner != OWNER_SELF) {
+        return INSTANCE_PROBES_UNKNOWN;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        const json_t *check =
+            json_object_get(call_json(&instance->call), probe_id(instance, i, id));
+        reply_take_text(check, "Status", status, sizeof(status));
+        if (check == NULL || strcmp(status, "critical") == 0) {
+            return INSTANCE_PROBES_FAIL;
+        }
+    }
+    return INSTANCE_PROBES_PASS;
+}
+
+bool instance_probes_remove(struct instance *instance)
+{
+    char id[PROBE_ID_SIZE];
+
+    for (uint32_t i = 0; i < instance->args->checks.count; i++) {
+        if (!put_empty(instance, "/v1/agent/check/deregister/", probe_id(instance, i, id)) &&
+            instance->call.response.status != STATUS_NOT_FOUND) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* The check must never expire: if this run is killed, it stays on an instance that is healthy. */
 void instance_announce(struct instance *instance)
 {
     struct rk_json json;
     struct rk_buf body;
+    char name[COMMAND_NAME_SIZE + 32];
 
+    (void)snprintf(name, sizeof(name), "raftkv %s: waiting to take over", instance->call.cli->what);
     rk_buf_init(&body, REGISTRATION_SIZE_MAX);
     rk_json_init(&json, &body, false);
     rk_json_object_begin(&json);
     rk_json_member_text(&json, "ID", instance->successor_id);
-    rk_json_member_text(&json, "Name", "raftkv service run: waiting to take over");
+    rk_json_member_text(&json, "Name", name);
     rk_json_member_text(&json, "ServiceID", instance->id);
     rk_json_member_text(&json, "TTL", "87600h");
     rk_json_member_text(&json, "Status", "passing");
@@ -191,6 +254,7 @@ static bool registration_send(struct instance *instance, const char *query)
     call->request.body = rk_buf_bytes(&instance->body);
     const bool is_done = call_send(call);
     if (is_done) {
+        instance->registered_ms = rk_boottime_ms();
         source_address_registered(&instance->source, instance->call.response.source);
     }
     return is_done;
@@ -218,13 +282,17 @@ bool instance_register(struct instance *instance)
 }
 
 /* Any permanent error, not only 404, means that the registered check is gone or was replaced. */
-static bool pass(struct instance *instance)
+static bool ttl_update(struct instance *instance)
 {
-    const bool has_passed = put_empty(instance, "/v1/agent/check/pass/", instance->heartbeat_id);
+    const char *path =
+        instance->failure != NULL ? "/v1/agent/check/fail/" : "/v1/agent/check/pass/";
+    struct call *call = request_begin(instance, "PUT", path, instance->heartbeat_id);
 
-    instance->is_registered = has_passed || client_may_pass(&instance->call.response);
+    url_parameter(&call->url, "note", instance->failure);
+    const bool is_updated = call_send(call);
+    instance->is_registered = is_updated || client_may_pass(&instance->call.response);
     instance->was_lost = instance->was_lost || instance->call.response.status == STATUS_NOT_FOUND;
-    return has_passed;
+    return is_updated;
 }
 
 /* Returns false if the owner is unknown. A run whose heartbeats have stopped owns nothing: it was killed, or its
@@ -252,11 +320,11 @@ bool instance_heartbeat(struct instance *instance)
     if (instance->is_replaced) {
         return may_register;
     }
-    if (instance->is_registered && pass(instance)) {
+    if (instance->is_registered && ttl_update(instance)) {
         return true;
     }
     return !instance->is_registered && may_register && instance_register(instance) &&
-           pass(instance);
+           ttl_update(instance);
 }
 
 static void successor_check_remove(struct instance *instance)

@@ -1,4 +1,4 @@
-/* instance.h -- the requests of `raftkv service run`, which keep an instance alive with TTL updates.
+/* instance.h -- the requests of `service run` and `app run`, which keep an instance alive with TTL updates.
  *
  * Two runs with the same ID overlap during a restart. The notes of the TTL check identify the run that
  * owns the registration. A run that waits to take over adds a successor check to the instance. The owner
@@ -22,6 +22,8 @@ struct instance {
     char successor_id[INSTANCE_NAME_SIZE + 32];
     char notes[32]; /* unique to this run */
     uint64_t ttl_ms;
+    const char *failure;    /* if set, TTL updates are critical, with this output */
+    uint64_t registered_ms; /* time of the last successful registration */
     struct rk_buf body;
     struct source_address source;
     bool is_registered;     /* as far as is known */
@@ -35,8 +37,21 @@ struct instance {
 
 /* Reports an invalid command line and returns false. Call instance_done() in either case. */
 RK_MUST_USE bool instance_init(struct instance *instance, const struct cli *cli,
-                               const struct args *args);
+                               const struct args *args, const char *service);
 void instance_done(struct instance *instance);
+
+/* Changes the service of later registrations. The ID stays. Reports an error and returns false. */
+bool instance_set_service(struct instance *instance, const char *service);
+
+/* Prepares instance->call for a repeatable request that ends in time for the next TTL update. */
+struct call *instance_call(struct instance *instance, const char *method, const char *path,
+                           const char *name);
+/* The timeout of such a request. */
+uint32_t instance_timeout_ms(const struct instance *instance);
+
+/* Probes are the checks of --check. */
+enum instance_probes { INSTANCE_PROBES_UNKNOWN, INSTANCE_PROBES_PASS, INSTANCE_PROBES_FAIL };
+enum instance_probes instance_probes_read(struct instance *instance);
 
 /* Whether another process is known to be sending TTL updates for this ID on this node. */
 bool instance_is_alive(struct instance *instance);
@@ -53,6 +68,8 @@ bool instance_heartbeat(struct instance *instance);
 /* Registers it again, which moves its node to this host's current address. Checks that others have added stay,
  * and after a failure heartbeats continue. */
 bool instance_move(struct instance *instance);
+/* Removes the probes, so that the next registration does not keep their results. */
+bool instance_probes_remove(struct instance *instance);
 /* Leaves another run's registration alone. Retries for about the length of an election, unless
  * interrupted. */
 bool instance_deregister(struct instance *instance);

@@ -50,10 +50,13 @@ static void tags_write(struct rk_json *json, const struct args *args)
 /* The check is critical until its first update. One minute is the shortest deregistration delay. */
 static void heartbeat_write(struct rk_json *json, const struct registration *registration)
 {
+    char name[COMMAND_NAME_SIZE + sizeof("raftkv ")];
+
+    (void)snprintf(name, sizeof(name), "raftkv %s", registration->what);
     rk_json_name(json, "Check");
     rk_json_object_begin(json);
     rk_json_member_text(json, "CheckID", registration->heartbeat_id);
-    rk_json_member_text(json, "Name", "raftkv service run");
+    rk_json_member_text(json, "Name", name);
     rk_json_member_text(json, "Notes", registration->notes);
     health_check_time_write(json, "TTL", registration->ttl_ms);
     rk_json_member_text(json, "DeregisterCriticalServiceAfter", "1m");
@@ -70,11 +73,12 @@ static void checks_write(struct rk_json *json, const struct args *args)
     rk_json_array_end(json);
 }
 
-static void service_write(struct rk_json *json, const struct args *args, const char *id)
+static void service_write(struct rk_json *json, const struct args *args,
+                          const struct registration *registration)
 {
-    rk_json_member_text(json, "Name", args->words[2]);
-    if (id != NULL) {
-        rk_json_member_text(json, "ID", id);
+    rk_json_member_text(json, "Name", registration->name);
+    if (registration->id != NULL) {
+        rk_json_member_text(json, "ID", registration->id);
     }
     if (args->address != NULL) {
         rk_json_member_text(json, "Address", args->address);
@@ -90,7 +94,7 @@ static void body_write(const struct args *args, const struct registration *regis
 
     rk_json_init(&json, body, false);
     rk_json_object_begin(&json);
-    service_write(&json, args, registration->id);
+    service_write(&json, args, registration);
     if (registration->heartbeat_id != NULL) {
         heartbeat_write(&json, registration);
     }
@@ -139,6 +143,6 @@ bool registration_write(const struct cli *cli, const struct args *args,
                 registration->what, body->size_max);
         return false;
     }
-    name_warn(cli, registration->what, args->words[2]);
+    name_warn(cli, registration->what, registration->name);
     return true;
 }

@@ -15,6 +15,7 @@ enum { REGISTRATION_SIZE_MAX = 64 << 10 };
 
 struct registration {
     const char *what;         /* the command, for messages */
+    const char *name;         /* of the service */
     const char *id;           /* NULL: the service's name */
     const char *heartbeat_id; /* ID of the TTL check, or NULL */
     const char *notes;        /* notes of that check */

@@ -1,0 +1,28 @@
+/* staged_file.h -- replaces a file atomically and durably, through a temporary file in the same directory.
+ *
+ * A function that returns false has set errno and removed the temporary file. Thread: any. */
+#ifndef RK_CLI_PROCESS_STAGED_FILE_H
+#define RK_CLI_PROCESS_STAGED_FILE_H
+
+#include <limits.h>
+#include <stdbool.h>
+#include <stdio.h>
+
+#include "base/status.h"
+
+struct staged_file {
+    const char *target;  /* borrowed */
+    char path[PATH_MAX]; /* of the temporary file; "" if there is none */
+    FILE *file;          /* until staged_file_close() */
+};
+
+/* Creates the temporary file with mode 0600. It is hidden, and has the extension of `target`. */
+RK_MUST_USE bool staged_file_open(struct staged_file *staged, const char *target);
+/* Also fails if a write to staged->file has failed. */
+RK_MUST_USE bool staged_file_close(struct staged_file *staged);
+/* Renames the closed file to its target. */
+RK_MUST_USE bool staged_file_commit(struct staged_file *staged);
+/* Removes the closed file, if there is one. Preserves errno. */
+void staged_file_discard(struct staged_file *staged);
+
+#endif
