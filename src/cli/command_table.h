@@ -119,6 +119,14 @@
     X("app", "rollback", 1, 1, ARGS_LIST(ARGS_TO_VERSION, ARGS_YES), cmd_app_rollback,             \
       "NAME [--to VERSION] [--yes]",                                                               \
       "Make an earlier version stable again, without changing any key.")                           \
+    X("app", "run", 2, ARGS_WORDS_MAX,                                                             \
+      ARGS_LIST(ARGS_OF_INSTANCE, ARGS_TTL, ARGS_KILL_TIMEOUT, ARGS_DEBOUNCE, ARGS_SPLAY,          \
+                ARGS_TIMEOUT, ARGS_SIGNAL, ARGS_PRISTINE, ARGS_VALIDATE, ARGS_VALIDATE_TIMEOUT,    \
+                ARGS_CACHE, ARGS_APP_FILE, ARGS_APP_FORMAT, ARGS_MIN_UPTIME, ARGS_NO_RESTART),     \
+      cmd_app_run,                                                                                 \
+      "NAME --port N [--check CHECK]... [--file FILE [--signal SIGNAL]] [--validate COMMAND] "     \
+      "[--cache FILE] [--no-restart] -- COMMAND [ARGUMENT]...",                                    \
+      "Run a command as an instance of an app, and restart or signal it for each new version.")    \
     X("app", "set", 1, 1,                                                                          \
       ARGS_LIST(ARGS_LAYER, ARGS_OPTIONAL_LAYER, ARGS_SERVICE, ARGS_SCHEMA, ARGS_PROFILE,          \
                 ARGS_STEPS, ARGS_BAKE, ARGS_READY_TIMEOUT, ARGS_MAX_FAILURES,                      \

@@ -67,7 +67,9 @@
            "If the change is too large to apply atomically, apply it in several steps.")           \
     VALUE(CACHE, "cache", "FILE", FILE_NAME, cache,                                                \
           "Save the accepted settings in FILE, and start with them if the cluster is unavailable " \
-          "or not yet restored.")                                                                  \
+          "or not yet restored.",                                                                  \
+          USES(IN("app run", "Save the last version that worked in FILE, and start with it if "    \
+                             "the cluster is unavailable or not yet restored.")))                  \
     VALUE(CAS, "cas", "N", NUMBER, cas,                                                            \
           "Make the change only if the key's modify index is N. With 0, the key must not exist.",  \
           .conflicts = ARGS_LIST(ARGS_RECURSE))                                                    \
@@ -127,6 +129,8 @@
     VALUE(FILE, "file", "PATH", LIST, files,                                                       \
           "Consul service definition file in JSON or HCL, a directory of such files, or `-` for "  \
           "standard input. May be repeated.")                                                      \
+    VALUE(APP_FILE, "file", "FILE", FILE_NAME, app_file,                                           \
+          "Write the settings to FILE instead of passing them as environment variables.")          \
     VALUE(FLAGS, "flags", "N", NUMBER, flags,                                                      \
           "Store the unsigned 64-bit integer N with the value, for use by applications.")          \
     SWITCH(FOLLOW, "follow",                                                                       \
@@ -138,7 +142,9 @@
         "Format of the values: `json` (default) or `yaml`. The schema may be written in either.")  \
     VALUE(APP_FORMAT, "format", "FORMAT", APP_FORMAT, app_format,                                  \
           "Format of the document: `json` (default), `yaml`, `env` or `properties`.",              \
-          .conflicts = ARGS_LIST(ARGS_JSON))                                                       \
+          .conflicts = ARGS_LIST(ARGS_JSON),                                                       \
+          USES(IN("app run", "Format of the file: `json`, `yaml`, `env` or `properties` "          \
+                             "(default: by its extension, otherwise `json`).")))                   \
     VALUE(FROM, "from", "SOURCE", SOURCE, from, NULL, .conflicts = ARGS_LIST(ARGS_SINCE),          \
           USES(IN("migrate consul",                                                                \
                   "URL of a Consul agent, or a file written by `consul snapshot save`."),          \
@@ -158,10 +164,10 @@
     SWITCH(HOST, "host",                                                                           \
            "Apply to all instances on the local host, or on the catalog node given by `--node`.",  \
            .conflicts = ARGS_LIST(ARGS_ALL))                                                       \
-    VALUE(                                                                                         \
-        ID, "id", "ID", ID, id, NULL,                                                              \
-        USES(IN("service register", "Instance ID, unique on its catalog node (default: NAME)."),   \
-             IN("service run", "Instance ID, unique on its catalog node (default: NAME-PORT).")))  \
+    VALUE(ID, "id", "ID", ID, id, NULL,                                                            \
+          USES(IN("service register", "Instance ID, unique on its catalog node (default: NAME)."), \
+               IN("service run", "Instance ID, unique on its catalog node (default: NAME-PORT)."), \
+               IN("app run", "Instance ID, unique on its catalog node (default: SERVICE-PORT)."))) \
     SWITCH(IGNORE_CASE, "ignore-case", "Match ASCII letters in either case.", .letter = 'i')       \
     VALUE(INCLUDE_LOCKS, "include-locks", "SWITCH", ON_OFF, include_locks,                         \
           "Whether to record locks: `on` or `off`.")                                               \
@@ -207,9 +213,14 @@
           "Record TEXT in the history as the reason for the change.", .letter = 'm')               \
     VALUE(META, "meta", "KEY=VALUE", LIST, meta,                                                   \
           "Metadata to include in the token's description. May be repeated.")                      \
+    VALUE(MIN_UPTIME, "min-uptime", "TIME", TIME, min_uptime_ms,                                   \
+          "Time for which the command must run with a version before that version counts as "      \
+          "working (default: 10s).")                                                               \
     SWITCH(NO_EXCLUDE, "no-exclude", "Clear the list of excluded prefixes.")                       \
     SWITCH(NO_IDENTITIES, "no-identities", "Remove all existing service and node identities.")     \
     SWITCH(NO_POLICIES, "no-policies", "Detach all policies.")                                     \
+    SWITCH(NO_RESTART, "no-restart",                                                               \
+           "If the command exits by itself, exit with its status instead of restarting it.")       \
     SWITCH(NO_ROLES, "no-roles", "Detach all roles.")                                              \
     VALUE(NODE, "node", "NODE", NODE, node,                                                        \
           "Catalog node that the instance belongs to (default: the local host name).",             \
@@ -282,7 +293,7 @@
           USES(IN("member", "Maximum time to wait (default: 5m)."),                                \
                IN("app status, kv sync", "With `--wait`, fail after TIME (default: no limit)."),   \
                IN("snapshot restore", "Maximum time to wait (default: 1h)."),                      \
-               IN("env, kv watch, service watch",                                                  \
+               IN("app run, env, kv watch, service watch",                                         \
                   "Retry the first read for up to TIME (default: no retry).")))                    \
     VALUE(TO, "to", "POINT", POINT, to, NULL,                                                      \
           USES(IN("kv diff",                                                                       \
@@ -297,7 +308,8 @@
           USES(IN("kv put", "Delete the key after TIME, unless it is written again first."),       \
                IN("lock", "TTL of the session (default: 15s). If the holder dies, the lock stays " \
                           "held for up to twice the TTL."),                                        \
-               IN("service run", "TTL of the instance's TTL check, at least 1s (default: 15s)."))) \
+               IN("app run, service run",                                                          \
+                  "TTL of the instance's TTL check, at least 1s (default: 15s).")))                \
     SWITCH(UPCASE, "upcase", "Convert variable names to upper case.")                              \
     VALUE(VALIDATE, "validate", "COMMAND", SHELL_COMMAND, validate,                                \
           "Shell command that checks new settings, which it receives as its environment. The "     \

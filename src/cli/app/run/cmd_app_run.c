@@ -1,0 +1,243 @@
+/* raftkv app run: runs a program as an instance of an app. This file has the startup, the event loop and the shutdown. */
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/min.h"
+#include "cli/app/run/wrapper.h"
+#include "cli/output.h"
+#include "cli/process/validator.h"
+#include "statemachine/apps/apps.h"
+
+enum { VALIDATOR_POLL_MS = 20 };
+
+/* Forwards pending signals, except for a stop signal. Returns whether the wrapper continues. */
+static bool signals_handle(struct child *child)
+{
+    while (child->stop_signal == 0 && child_signal_take(child)) {
+        if (child->stop_signal == 0 && child_is_started(child)) {
+            child_signal_pass(child);
+        }
+    }
+    return child->stop_signal == 0;
+}
+
+static void turn(struct wrapper *wrapper)
+{
+    struct presence *presence = &wrapper->presence;
+    struct feed *feed = &wrapper->feed;
+
+    presence_set_service(presence, feed->offered.service);
+    if (feed->may_lack_report) {
+        feed->may_lack_report = false;
+        presence_report_again(presence);
+    }
+    uint64_t due_ms = offer_step(wrapper);
+    due_ms = rk_min_u64(due_ms, program_step(wrapper));
+    due_ms = rk_min_u64(due_ms, presence_step(presence));
+    if (wrapper->offer.is_validating) {
+        (void)client_rest(wrapper->child.interrupts, VALIDATOR_POLL_MS);
+    } else if (due_ms != 0) {
+        feed_wait(feed, &presence->heartbeat.instance, due_ms);
+    }
+}
+
+/* Deregisters first, to stop new traffic. The instance never turns critical, so a rollout does not count a failure. */
+static int shut_down(struct wrapper *wrapper)
+{
+    struct child *child = &wrapper->child;
+    int status = child_signal_status(child);
+
+    if (child_is_started(child)) {
+        (void)instance_deregister(&wrapper->presence.heartbeat.instance);
+        child_signal_pass(child);
+        status = child_wait(child);
+    }
+    heartbeat_end(&wrapper->presence.heartbeat);
+    return status;
+}
+
+/* If the instance is assigned a candidate before its first report, an earlier process died with that candidate. An
+ * orderly shutdown would have removed the assignment. */
+static void predecessor_judge(struct wrapper *wrapper)
+{
+    const struct instance *instance = &wrapper->presence.heartbeat.instance;
+
+    if (instance->is_registered) {
+        feed_wait(&wrapper->feed, instance, 0);
+    }
+    if (wrapper->feed.offered.is_candidate) {
+        offer_reject(wrapper, &wrapper->feed.offered, "exited",
+                     "the instance's previous process exited");
+    }
+}
+
+static int supervise(struct wrapper *wrapper)
+{
+    struct heartbeat *heartbeat = &wrapper->presence.heartbeat;
+
+    predecessor_judge(wrapper);
+    presence_set_down(&wrapper->presence, "the program is starting");
+    while (signals_handle(&wrapper->child)) {
+        program_reap(wrapper);
+        if (wrapper->child.stop_signal != 0) {
+            break;
+        }
+        if (wrapper->program.state == PROGRAM_ENDED) {
+            /* The instance stays listed, because a deregistration would hide the crash from a rollout. */
+            presence_flush(&wrapper->presence);
+            if (!heartbeat->instance.has_owned) {
+                heartbeat_end(heartbeat);
+            }
+            return wrapper->program.status;
+        }
+        turn(wrapper);
+    }
+    return shut_down(wrapper);
+}
+
+static int register_and_supervise(struct wrapper *wrapper)
+{
+    struct heartbeat *heartbeat = &wrapper->presence.heartbeat;
+    const char *service = wrapper->feed.offered.service;
+    int status = CLI_USAGE;
+
+    memcpy(wrapper->presence.service, service, sizeof(wrapper->presence.service));
+    if (instance_init(&heartbeat->instance, wrapper->child.cli, wrapper->args, service)) {
+        status = heartbeat_begin(heartbeat, &wrapper->child);
+    }
+    if (status == CLI_DONE) {
+        status = supervise(wrapper);
+        offer_cancel(wrapper);
+    } else {
+        heartbeat_end(heartbeat);
+    }
+    instance_done(&heartbeat->instance);
+    return status;
+}
+
+/* Makes `version` the one to start with, if it can be delivered and passes validation. */
+static bool first_version_try(struct wrapper *wrapper, const struct version *version)
+{
+    struct delivery *delivery = &wrapper->delivery;
+
+    if (!delivery_stage(delivery, version)) {
+        offer_reject(wrapper, version, "error", delivery->failure);
+    } else if (wrapper->args->validate == NULL ||
+               validator_run(&wrapper->child, wrapper->args, delivery->environment)) {
+        version_copy(&wrapper->current, version);
+    } else if (wrapper->child.stop_signal == 0) {
+        offer_reject(wrapper, version, "invalid", "the validation command failed");
+    }
+    delivery_unstage(delivery);
+    return version_exists(&wrapper->current);
+}
+
+/* The cache replaces the cluster's offer only during an outage, or if a different cluster responds. */
+static int first_offer_read(struct wrapper *wrapper)
+{
+    const int status = feed_begin(&wrapper->feed);
+
+    if (wrapper->cache.path == NULL) {
+        return status;
+    }
+    version_load(&wrapper->worked, &wrapper->cache);
+    version_copy(&wrapper->fallback, &wrapper->worked);
+    if (status != CLI_REFUSED || !feed_is_cut_off(&wrapper->feed, wrapper->worked.cluster)) {
+        return status;
+    }
+    cache_report(&wrapper->cache);
+    version_copy(&wrapper->feed.offered, &wrapper->worked);
+    wrapper->presence.heartbeat.outlasts_refusal =
+        true; /* a new cluster does not know the token yet */
+    return version_exists(&wrapper->worked) ? CLI_DONE : status;
+}
+
+static int app_run(struct wrapper *wrapper)
+{
+    const struct child *child = &wrapper->child;
+    const int status = first_offer_read(wrapper);
+
+    if (status != CLI_DONE) {
+        return status;
+    }
+    if (!first_version_try(wrapper, &wrapper->feed.offered) && child->stop_signal == 0 &&
+        version_exists(&wrapper->worked) && !version_is(&wrapper->worked, &wrapper->feed.offered)) {
+        cache_report(&wrapper->cache);
+        (void)first_version_try(wrapper, &wrapper->worked);
+    }
+    if (child->stop_signal != 0) {
+        return child_signal_status(child);
+    }
+    if (!version_exists(&wrapper->current)) {
+        fprintf(child->cli->err, "raftkv: app run: %s was not started\n", child->command.argv[0]);
+        return CLI_REFUSED;
+    }
+    return register_and_supervise(wrapper);
+}
+
+/* Returns an error message, or NULL. */
+static const char *args_fault(const struct args *args)
+{
+    if (!sm_app_name_is_valid(output_text(args->words[2]))) {
+        return "an app's name has up to 128 letters, digits, '-', '_' and '.', in segments "
+               "separated by '/'";
+    }
+    if (args_has(args, ARGS_VALIDATE_TIMEOUT) && args->validate == NULL) {
+        return "--validate-timeout requires --validate";
+    }
+    if (args->app_file != NULL) {
+        return args->cache != NULL && strcmp(args->cache, args->app_file) == 0
+                   ? "--file and --cache must be different files"
+                   : NULL;
+    }
+    if (args->signal != 0) {
+        return "--signal requires --file, because the variables of a running program cannot change";
+    }
+    return args_has(args, ARGS_APP_FORMAT) ? "--format requires --file" : NULL;
+}
+
+/* Checks the flags of the instance before the first request, which supplies the real name of the service. */
+static bool instance_args_are_valid(const struct cli *cli, const struct args *args)
+{
+    struct instance trial;
+    const bool is_valid = instance_init(&trial, cli, args, "app");
+
+    instance_done(&trial);
+    return is_valid;
+}
+
+enum cli_exit cmd_app_run(struct cli *cli, const struct args *args)
+{
+    const struct guard_command command = {
+        .what = "app run", .argv = args_command(args, 3), .leftovers = GUARD_END};
+    struct wrapper wrapper = {.args = args,
+                              .cache = {.kind = &version_cache_kind,
+                                        .err = cli->err,
+                                        .path = args->cache,
+                                        .source = args->words[2]}};
+
+    if (command.argv == NULL) {
+        return cli_usage(cli, args);
+    }
+    const char *fault = args_fault(args);
+    if (fault != NULL) {
+        fprintf(cli->err, "raftkv: app run: %s\n", fault);
+        return CLI_USAGE;
+    }
+    if (!instance_args_are_valid(cli, args)) {
+        return CLI_USAGE;
+    }
+    if (!child_open(&wrapper.child, cli, args, command)) {
+        return CLI_REFUSED;
+    }
+    delivery_init(&wrapper.delivery, args);
+    feed_init(&wrapper.feed, &wrapper.child, args);
+    const int status = app_run(&wrapper);
+    version_clear(&wrapper.accepted);
+    version_clear(&wrapper.current);
+    version_clear(&wrapper.fallback);
+    version_clear(&wrapper.worked);
+    delivery_done(&wrapper.delivery);
+    feed_done(&wrapper.feed);
+    return child_close(&wrapper.child, status);
+}

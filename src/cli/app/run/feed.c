@@ -1,0 +1,200 @@
+#include "cli/app/run/feed.h"
+
+#include <string.h>
+
+#include "base/text/parse.h"
+#include "cli/app/run/backoff.h"
+#include "cli/first_read.h"
+#include "cli/service/registration.h"
+
+enum {
+    FIRST_ANSWER_MS = 10 * 1000,
+    WAIT_MS = 20 * 1000,
+    TURN_MS = 50, /* minimum interval between reads */
+    RETRY_MAX_MS = 4000,
+    HEADERS_SIZE_MAX = 64 << 10,
+    BODY_SIZE_MAX = 4 << 20,
+    STATUS_NOT_MODIFIED = 304,
+    STATUS_NOT_FOUND = 404,
+};
+
+void feed_init(struct feed *feed, struct child *child, const struct args *args)
+{
+    *feed = (struct feed){
+        .child = child, .args = args, .call = call_begin(child->cli, "GET", "", NULL)};
+    rk_buf_init(&feed->headers, HEADERS_SIZE_MAX);
+    rk_buf_init(&feed->call.response.body, BODY_SIZE_MAX);
+    feed->call.response.headers = &feed->headers;
+}
+
+void feed_done(struct feed *feed)
+{
+    version_clear(&feed->offered);
+    call_done(&feed->call);
+    rk_buf_done(&feed->headers);
+}
+
+static bool offer_take(struct feed *feed)
+{
+    const struct client_response *response = &feed->call.response;
+    struct version version = {.document = NULL};
+    char stage[16];
+
+    client_header(response, "X-Raftkv-App-Version-Id:", version.id, sizeof(version.id));
+    client_header(response, "X-Raftkv-App-Version:", version.number, sizeof(version.number));
+    client_header(response, "X-Raftkv-App-Service:", version.service, sizeof(version.service));
+    client_header(response, "X-Raftkv-App-Stage:", stage, sizeof(stage));
+    memcpy(version.cluster, response->cluster, sizeof(version.cluster));
+    if (version.id[0] == '\0' || version.service[0] == '\0') {
+        return false;
+    }
+    const bool is_known = version_is(&feed->offered, &version);
+    /* The stage "old" covers both a former stable version and a failed or replaced candidate. */
+    version.is_candidate =
+        strcmp(stage, "stable") != 0 && (!is_known || feed->offered.is_candidate);
+    if (is_known) {
+        version.document = json_incref(feed->offered.document);
+    } else if (response->body.size > 0) {
+        version.document = json_stringn((const char *)response->body.data, response->body.size);
+    }
+    if (!version_exists(&version)) {
+        return false;
+    }
+    version_clear(&feed->offered);
+    feed->offered = version;
+    return true;
+}
+
+/* Sends the prepared request, and returns whether feed->offered is up to date. */
+static bool offer_read(struct feed *feed)
+{
+    struct call *call = &feed->call;
+    char condition[sizeof(feed->etag) + sizeof("If-None-Match: ")];
+    char version_index[sizeof(feed->version_index)];
+    char last_id[VERSION_ID_SIZE];
+
+    memcpy(last_id, feed->offered.id, sizeof(last_id));
+    (void)snprintf(condition, sizeof(condition), "If-None-Match: %s", feed->etag);
+    call->request.header = feed->etag[0] != '\0' ? condition : NULL;
+    memcpy(call->request.interrupts, feed->child->interrupts, sizeof(call->request.interrupts));
+    const bool is_answered = call_send(call) || call->response.status == STATUS_NOT_MODIFIED;
+    call->request.header = NULL;
+    feed->index =
+        0; /* after a failure, the next response may come from a cluster with lower indexes */
+    if (!is_answered) {
+        return false;
+    }
+    if (!offer_take(feed)) {
+        rk_buf_reset(&call->response.body); /* it would be printed, and may hold settings */
+        rk_buf_append_text(&call->response.body, "the response is not a version of an app");
+        feed->etag[0] = '\0';
+        return false;
+    }
+    feed->index = call->response.index;
+    client_header(&call->response, "ETag:", feed->etag, sizeof(feed->etag));
+    client_header(&call->response, "X-Raftkv-App-Version-Index:", version_index,
+                  sizeof(version_index));
+    const bool is_restored =
+        strcmp(last_id, feed->offered.id) == 0 && strcmp(version_index, feed->version_index) != 0;
+    memcpy(feed->version_index, version_index, sizeof(version_index));
+    feed->may_lack_report = feed->may_lack_report || is_restored || feed->failures > 0;
+    if (feed->failures > 0) {
+        fputs("raftkv: app run: the app can be read again\n", call->cli->err);
+        feed->failures = 0;
+    }
+    return true;
+}
+
+/* Prints the start of an outage, and each new lasting cause. An interrupted request is not an outage. */
+static void failure_record(struct feed *feed)
+{
+    const struct client_response *response = &feed->call.response;
+    const bool is_foreign = client_is_other_cluster(response, feed->offered.cluster);
+
+    if (!client_rest(feed->child->interrupts, 0)) {
+        return;
+    }
+    if (feed->failures == 0 ||
+        (!client_may_pass(response) && response->status != feed->failure_status)) {
+        (void)cli_refused(
+            feed->child->cli,
+            is_foreign ? "app run: keeping the settings until this different cluster is restored"
+                       : "app run: cannot read the app, retrying",
+            response);
+        feed->failure_status = response->status;
+    }
+    if (is_foreign) {
+        client_skip_node();
+    }
+    feed->due_ms = rk_boottime_ms() + backoff_ms(++feed->failures, RETRY_MAX_MS);
+}
+
+/* A missing app is retried too, because a deployment may start the program before it defines the app. */
+static bool first_read(struct feed *feed)
+{
+    const struct client_response *response = &feed->call.response;
+    const uint64_t until_ms = first_read_begin(feed->args->timeout_ms);
+
+    call_next(&feed->call, "GET", "/v1/app/", feed->args->words[2]);
+    feed->call.request.timeout_ms = FIRST_ANSWER_MS;
+    while (!offer_read(feed)) {
+        const bool may_appear =
+            response->status == STATUS_NOT_FOUND && rk_monotonic_ms() < until_ms;
+        if (!may_appear && !first_read_may_retry(until_ms, response)) {
+            return false;
+        }
+        failure_record(feed);
+        if (!first_read_pause(until_ms, feed->child->interrupts)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+int feed_begin(struct feed *feed)
+{
+    const bool is_read = first_read(feed);
+
+    client_clear_deadline();
+    feed->index = 0; /* the instance may already be assigned another version */
+    feed->due_ms = 0;
+    if (child_signal_take(feed->child)) {
+        return child_signal_status(feed->child);
+    }
+    return is_read ? CLI_DONE : (int)call_refused(&feed->call);
+}
+
+bool feed_is_cut_off(const struct feed *feed, const char *cluster)
+{
+    return client_may_pass(&feed->call.response) ||
+           client_is_other_cluster(&feed->call.response, cluster);
+}
+
+void feed_wait(struct feed *feed, const struct instance *instance, uint64_t until_ms)
+{
+    struct call *call = &feed->call;
+    const uint64_t now_ms = rk_boottime_ms();
+    const uint64_t wait_ms = until_ms > now_ms ? rk_min_u64(until_ms - now_ms, WAIT_MS) : 0;
+
+    if (now_ms < feed->due_ms) {
+        (void)client_rest(feed->child->interrupts, rk_min_u64(feed->due_ms - now_ms, wait_ms));
+        return;
+    }
+    feed->due_ms = now_ms + TURN_MS;
+    call_next(call, "GET", "/v1/app/", feed->args->words[2]);
+    if (instance->has_owned && !instance->is_replaced) {
+        url_parameter(&call->url, "instance", instance->id);
+        url_parameter(&call->url, "node", registration_node(feed->args));
+    }
+    call->request.timeout_ms = instance_timeout_ms(instance);
+    call->request.is_blocking = feed->index != 0 && wait_ms > 0;
+    if (call->request.is_blocking) {
+        call->request.timeout_ms += (uint32_t)(wait_ms + (wait_ms / 16)); /* the node adds jitter */
+        url_number(&call->url, "index", feed->index);
+        url_query(&call->url, "wait=");
+        rk_duration_append(wait_ms, &call->url);
+    }
+    if (!offer_read(feed)) {
+        failure_record(feed);
+    }
+}

@@ -1,0 +1,39 @@
+/* feed.h -- follows the version that the cluster offers to an instance, with blocking queries.
+ *
+ * Whatever goes wrong, the last offer stays. Thread: the main one. Memory: feed_done() frees. */
+#ifndef RK_CLI_APP_RUN_FEED_H
+#define RK_CLI_APP_RUN_FEED_H
+
+#include "cli/app/run/version.h"
+#include "cli/process/child.h"
+
+struct feed {
+    struct child *child; /* its interrupts cancel any wait */
+    const struct args *args;
+    struct version offered;
+    /* After an outage or a restore, the cluster may lack the instance's report. The caller clears this. */
+    bool may_lack_report;
+    uint32_t failures;       /* consecutive failed reads */
+    uint32_t failure_status; /* HTTP status of the failure that was printed last */
+    uint64_t due_ms;         /* earliest time of the next read */
+    uint64_t index;          /* 0: the next read does not block */
+    char etag[96];
+    char version_index[RK_U64_DIGITS_MAX + 1];
+    struct rk_buf headers;
+    struct call call;
+};
+
+void feed_init(struct feed *feed, struct child *child, const struct args *args);
+void feed_done(struct feed *feed);
+
+/* Reads the stable version, retrying for up to --timeout. Returns CLI_DONE, or an exit status: CLI_REFUSED after printing
+ * an error, or the status for a signal. */
+int feed_begin(struct feed *feed);
+
+/* Whether feed_begin() failed because no node could serve, or because a cluster other than `cluster` responded. */
+bool feed_is_cut_off(const struct feed *feed, const char *cluster);
+
+/* Waits for a new offer, but not beyond `until_ms` (rk_boottime_ms()) or an interrupt. May return earlier. */
+void feed_wait(struct feed *feed, const struct instance *instance, uint64_t until_ms);
+
+#endif

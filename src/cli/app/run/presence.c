@@ -1,0 +1,201 @@
+#include "cli/app/run/presence.h"
+
+#include <string.h>
+
+#include "base/text/json_write.h"
+#include "cli/app/run/backoff.h"
+#include "cli/service/registration.h"
+
+enum {
+    /* The cluster removes an instance that is critical for a minute after its last registration. */
+    RENEWAL_MS = 20 * 1000,
+    REFUSED_RETRY_MS = 30 * 1000,
+    FLUSH_MS = 5000,
+    FLUSH_POLL_MS = 50,
+};
+
+void presence_set_down(struct presence *presence, const char *output)
+{
+    (void)snprintf(presence->output, sizeof(presence->output), "%s", output);
+    presence->heartbeat.instance.failure = presence->output;
+    presence->heartbeat.due_ms = 0;
+    presence->up_ms = UINT64_MAX;
+    presence->is_withdrawn = false;
+}
+
+void presence_set_up(struct presence *presence, uint64_t up_ms)
+{
+    presence->up_ms = up_ms;
+}
+
+void presence_set_service(struct presence *presence, const char *service)
+{
+    if (strcmp(presence->service, service) != 0) {
+        (void)snprintf(presence->service, sizeof(presence->service), "%s", service);
+        presence->is_registration_due =
+            instance_set_service(&presence->heartbeat.instance, service);
+    }
+}
+
+void presence_report_again(struct presence *presence)
+{
+    presence->is_report_due = true;
+    presence->retry_ms = 0;
+}
+
+void presence_set_applied(struct presence *presence, const char *id)
+{
+    if (strcmp(presence->applied, id) != 0) {
+        (void)snprintf(presence->applied, sizeof(presence->applied), "%s", id);
+        presence_report_again(presence);
+    }
+}
+
+void presence_set_rejected(struct presence *presence, const char *id, const char *reason,
+                           const char *detail)
+{
+    (void)snprintf(presence->rejected, sizeof(presence->rejected), "%s", id);
+    (void)snprintf(presence->detail, sizeof(presence->detail), "%s", detail);
+    presence->reason = reason;
+    presence_report_again(presence);
+}
+
+static bool report_send(struct presence *presence)
+{
+    struct instance *instance = &presence->heartbeat.instance;
+    struct call *call =
+        instance_call(instance, "PUT", "/v1/apps/report/", instance->args->words[2]);
+    struct rk_json json;
+    struct rk_buf body;
+
+    rk_buf_init(&body, REGISTRATION_SIZE_MAX);
+    rk_json_init(&json, &body, false);
+    rk_json_object_begin(&json);
+    rk_json_member_text(&json, "Instance", instance->id);
+    rk_json_member_text(&json, "Node", registration_node(instance->args));
+    rk_json_member_text(&json, "Applied", presence->applied);
+    if (presence->rejected[0] != '\0') {
+        rk_json_member_text(&json, "Rejected", presence->rejected);
+        rk_json_member_text(&json, "Reason", presence->reason);
+        rk_json_member_text(&json, "Detail", presence->detail);
+    }
+    rk_json_object_end(&json);
+    call->request.body = rk_buf_bytes(&body);
+    presence->is_report_due = !call_send(call);
+    rk_buf_done(&body);
+    if (!presence->is_report_due && instance->failure == NULL) {
+        presence->heartbeat.due_ms =
+            0; /* a rollout waits for a TTL update that follows the report */
+    }
+    return !presence->is_report_due;
+}
+
+/* A probe keeps passing for up to its interval after a restart, and would send clients to a program that does not
+ * listen yet. Registered anew, it is critical until it reaches the new process. */
+static bool registration_renew(struct presence *presence)
+{
+    struct instance *instance = &presence->heartbeat.instance;
+
+    if (presence->has_stale_probes && presence->is_withdrawn) {
+        if (!instance_probes_remove(instance)) {
+            return false;
+        }
+        presence->has_stale_probes = false;
+        presence->is_registration_due = true;
+    }
+    presence->is_registration_due = presence->is_registration_due && !instance_move(instance);
+    return !presence->is_registration_due;
+}
+
+static bool has_updates(const struct presence *presence)
+{
+    return presence->heartbeat.instance.is_registered &&
+           (presence->is_report_due || presence->is_registration_due ||
+            (presence->has_stale_probes && presence->is_withdrawn));
+}
+
+static uint64_t retry_time_ms(struct presence *presence)
+{
+    return rk_boottime_ms() +
+           backoff_ms(++presence->failures, instance_timeout_ms(&presence->heartbeat.instance));
+}
+
+static void updates_send(struct presence *presence)
+{
+    struct call *call = &presence->heartbeat.instance.call;
+    const bool was_refused = presence->is_refused;
+    const bool is_sent =
+        registration_renew(presence) && (!presence->is_report_due || report_send(presence));
+
+    presence->is_refused = !is_sent && !client_may_pass(&call->response);
+    if (presence->is_refused && !was_refused) {
+        call->response.outcome = CLIENT_OUTCOME_NONE; /* omit the advice to check or retry */
+        (void)cli_refused(call->cli, "app run: cannot report the instance's state, retrying",
+                          &call->response);
+    }
+    if (!is_sent) {
+        presence->retry_ms =
+            presence->is_refused ? rk_boottime_ms() + REFUSED_RETRY_MS : retry_time_ms(presence);
+    }
+}
+
+static void ttl_update(struct presence *presence)
+{
+    struct heartbeat *heartbeat = &presence->heartbeat;
+    const struct instance *instance = &heartbeat->instance;
+    const uint64_t registered_ms = instance->registered_ms;
+    const bool is_sent = heartbeat_send(heartbeat);
+
+    if (is_sent) {
+        presence->failures = 0;
+    } else {
+        heartbeat->due_ms = retry_time_ms(presence);
+    }
+    if (instance->registered_ms != registered_ms) {
+        presence_report_again(presence);
+    }
+    presence->is_withdrawn =
+        instance->failure != NULL && (is_sent || !client_may_pass(&instance->call.response));
+}
+
+/* Whether only the clock keeps the TTL check from passing. */
+static bool may_come_up(const struct presence *presence)
+{
+    return presence->heartbeat.instance.failure != NULL && presence->is_withdrawn &&
+           (!has_updates(presence) || presence->is_refused);
+}
+
+uint64_t presence_step(struct presence *presence)
+{
+    struct heartbeat *heartbeat = &presence->heartbeat;
+    struct instance *instance = &heartbeat->instance;
+
+    if (instance->failure != NULL && rk_boottime_ms() >= instance->registered_ms + RENEWAL_MS &&
+        presence->is_withdrawn) {
+        presence->is_registration_due = true;
+    }
+    if (has_updates(presence) && rk_boottime_ms() >= presence->retry_ms) {
+        updates_send(presence);
+    }
+    if (may_come_up(presence) && rk_boottime_ms() >= presence->up_ms &&
+        !child_has_ended(heartbeat->child)) {
+        instance->failure = NULL;
+        heartbeat->due_ms = 0;
+    }
+    if (rk_boottime_ms() >= heartbeat->due_ms) {
+        ttl_update(presence);
+    }
+    const uint64_t due_ms =
+        rk_min_u64(heartbeat->due_ms, has_updates(presence) ? presence->retry_ms : UINT64_MAX);
+    return rk_min_u64(due_ms, may_come_up(presence) ? presence->up_ms : UINT64_MAX);
+}
+
+void presence_flush(struct presence *presence)
+{
+    const uint64_t until_ms = rk_boottime_ms() + FLUSH_MS;
+
+    do {
+        (void)presence_step(presence);
+    } while (!may_come_up(presence) && rk_boottime_ms() < until_ms &&
+             client_rest(presence->heartbeat.child->interrupts, FLUSH_POLL_MS));
+}

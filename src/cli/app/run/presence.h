@@ -1,0 +1,51 @@
+/* presence.h -- keeps the instance's registration, TTL check and report in line with the state of its program.
+ *
+ * The setters only record that state. presence_step() sends it, and repeats whatever the cluster may have lost.
+ *
+ * Thread: the main one. Times are those of rk_boottime_ms(). */
+#ifndef RK_CLI_APP_RUN_PRESENCE_H
+#define RK_CLI_APP_RUN_PRESENCE_H
+
+#include "cli/app/run/delivery.h"
+#include "cli/service/heartbeat.h"
+
+enum { PRESENCE_OUTPUT_SIZE = 64 };
+
+struct presence {
+    struct heartbeat heartbeat;
+    char service[INSTANCE_NAME_SIZE];
+    char output[PRESENCE_OUTPUT_SIZE]; /* of the TTL check while it is critical */
+    uint64_t up_ms; /* when the TTL check may pass; UINT64_MAX while the program is down */
+    bool
+        is_withdrawn; /* the cluster knows that the program is down, or will never accept that news */
+    bool has_stale_probes; /* their results describe an earlier process; set by the caller */
+    bool is_registration_due;
+    bool is_report_due;
+    char applied[VERSION_ID_SIZE];
+    char rejected[VERSION_ID_SIZE];
+    const char *reason; /* static */
+    char detail[DELIVERY_FAILURE_SIZE];
+    uint32_t failures; /* consecutive steps with a failed request */
+    uint64_t retry_ms; /* when to repeat a report or registration */
+    bool is_refused;   /* the last of those failed for a lasting cause */
+};
+
+/* Makes the instance critical. Everybody who may read the service sees `output`, so it must not quote the settings. */
+void presence_set_down(struct presence *presence, const char *output);
+/* Lets the instance pass from `up_ms` on, once its report has been sent. */
+void presence_set_up(struct presence *presence, uint64_t up_ms);
+
+void presence_set_service(struct presence *presence, const char *service);
+void presence_set_applied(struct presence *presence, const char *id);
+/* Three empty strings clear the rejection. */
+void presence_set_rejected(struct presence *presence, const char *id, const char *reason,
+                           const char *detail);
+void presence_report_again(struct presence *presence);
+
+/* Sends the requests that are due. Returns the time of the next step. */
+uint64_t presence_step(struct presence *presence);
+
+/* Tries for a few seconds to deliver the report and the critical status, before the process exits. */
+void presence_flush(struct presence *presence);
+
+#endif

@@ -1,0 +1,267 @@
+/* Starts, reloads and restarts the program of `app run`, and judges whether a version has worked. */
+#include <string.h>
+
+#include "cli/app/run/backoff.h"
+#include "cli/app/run/wrapper.h"
+
+enum {
+    MIN_UPTIME_DEFAULT_MS = 10 * 1000,
+    STARTUP_MS = 1000, /* time for a program to install its signal handlers, or to crash again */
+    DRAIN_MS = 250,    /* time for the clients that have just looked the instance up */
+    REVIEW_MS = 1000,
+    RESTART_MAX_MS = 30 * 1000,
+    NOT_EXECUTABLE = 126,
+    NOT_FOUND = 127,
+    BY_SIGNAL = 128,
+};
+
+static const char restarting[] = "the program is restarting with a new version";
+
+static uint64_t min_uptime_ms(const struct wrapper *wrapper)
+{
+    return wrapper->args->min_uptime_ms != 0 ? wrapper->args->min_uptime_ms : MIN_UPTIME_DEFAULT_MS;
+}
+
+/* A failed candidate returns to the stable version before it. Until a version has worked, one that has not crashed is
+ * better than none. */
+void program_set_version(struct wrapper *wrapper, const struct version *version)
+{
+    const bool is_best_known =
+        !version_exists(&wrapper->fallback) && wrapper->program.early_exits == 0;
+
+    if (!version_is(version, &wrapper->current) && !wrapper->current.is_candidate &&
+        (version->is_candidate || is_best_known)) {
+        version_copy(&wrapper->fallback, &wrapper->current);
+    }
+    version_copy(&wrapper->current, version);
+    presence_set_applied(&wrapper->presence, version->id);
+}
+
+/* Delivers the accepted version, or rejects it and returns false. */
+static bool accepted_apply(struct wrapper *wrapper)
+{
+    const bool is_delivered = delivery_commit(&wrapper->delivery, &wrapper->accepted);
+
+    if (is_delivered) {
+        program_set_version(wrapper, &wrapper->accepted);
+        wrapper->program.applied_ms = rk_boottime_ms();
+        wrapper->program.early_exits = 0;
+    } else {
+        offer_reject(wrapper, &wrapper->accepted, "error", wrapper->delivery.failure);
+    }
+    version_clear(&wrapper->accepted);
+    return is_delivered;
+}
+
+static void restart_schedule(struct wrapper *wrapper, const char *cause)
+{
+    struct program *program = &wrapper->program;
+
+    presence_set_down(&wrapper->presence, cause);
+    program->state = args_has(wrapper->args, ARGS_NO_RESTART) ? PROGRAM_ENDED : PROGRAM_DOWN;
+    program->due_ms = rk_boottime_ms() + backoff_ms(++program->early_exits, RESTART_MAX_MS);
+}
+
+/* A program that keeps crashing must not enter discovery between its crashes. */
+static uint64_t probation_ms(const struct wrapper *wrapper)
+{
+    const uint32_t exits = wrapper->program.early_exits;
+
+    if (exits == 0) {
+        return HEARTBEAT_FIRST_MS;
+    }
+    return rk_min_u64(min_uptime_ms(wrapper), exits == 1 ? STARTUP_MS : UINT64_MAX);
+}
+
+static void start(struct wrapper *wrapper)
+{
+    struct program *program = &wrapper->program;
+    struct presence *presence = &wrapper->presence;
+    const bool is_delivered = (version_exists(&wrapper->accepted) && accepted_apply(wrapper)) ||
+                              delivery_commit(&wrapper->delivery, &wrapper->current);
+
+    if (!is_delivered) {
+        fprintf(wrapper->child.cli->err, "raftkv: app run: %s\n", wrapper->delivery.failure);
+    }
+    wrapper->child.command.environment = wrapper->delivery.environment;
+    if (!is_delivered || !child_start(&wrapper->child)) {
+        program->status = CLI_REFUSED;
+        restart_schedule(wrapper, "the program cannot be started");
+        return;
+    }
+    presence->has_stale_probes = program->starts > 0 && wrapper->args->checks.count > 0;
+    program->starts++;
+    program->state = PROGRAM_RUNNING;
+    program->started_ms = rk_boottime_ms();
+    program->applied_ms = program->started_ms;
+    presence_set_applied(presence, wrapper->current.id);
+    presence_set_up(presence, program->started_ms + probation_ms(wrapper));
+}
+
+/* Chooses the version for the restart after an exit. */
+static void exit_judge(struct wrapper *wrapper, const char *cause, bool is_early)
+{
+    struct presence *presence = &wrapper->presence;
+    const struct version *offered = &wrapper->feed.offered;
+    const bool is_unproven = version_exists(&wrapper->fallback) &&
+                             !version_has_settings_of(&wrapper->current, &wrapper->fallback);
+
+    if (wrapper->current.is_candidate || is_unproven) {
+        offer_reject(wrapper, &wrapper->current, "exited", cause);
+        if (wrapper->program.state == PROGRAM_DOWN && version_exists(&wrapper->fallback)) {
+            fprintf(wrapper->child.cli->err, "raftkv: app run: returning to version %s\n",
+                    wrapper->fallback.number);
+            version_copy(&wrapper->current, &wrapper->fallback);
+        }
+        return;
+    }
+    fprintf(wrapper->child.cli->err, "raftkv: app run: %s\n", cause);
+    /* The old version fails too, so the new one may be innocent, and may hold the only valid password. */
+    if (is_early && !offered->is_candidate && strcmp(presence->rejected, offered->id) == 0 &&
+        strcmp(presence->reason, "exited") == 0) {
+        version_copy(&wrapper->current, offered);
+        presence_set_rejected(presence, "", "", "");
+    }
+}
+
+void program_reap(struct wrapper *wrapper)
+{
+    struct program *program = &wrapper->program;
+    char cause[PRESENCE_OUTPUT_SIZE];
+
+    if (!child_is_started(&wrapper->child) || !child_has_ended(&wrapper->child)) {
+        return;
+    }
+    program->status = child_wait(&wrapper->child);
+    /* A program without a handler for the reload signal has never seen the new settings. */
+    const bool is_our_signal = program->applied_ms > program->started_ms &&
+                               program->status == BY_SIGNAL + wrapper->args->signal;
+    if (program->state == PROGRAM_STOPPING || is_our_signal) {
+        presence_set_down(&wrapper->presence, restarting);
+        program->state = PROGRAM_DOWN;
+        program->due_ms = 0;
+        return;
+    }
+    const bool is_early = rk_boottime_ms() < program->started_ms + min_uptime_ms(wrapper);
+    (void)snprintf(cause, sizeof(cause), "the program exited with status %d", program->status);
+    program->early_exits = is_early ? program->early_exits : 0;
+    restart_schedule(wrapper, cause);
+    if (is_early && program->starts == 1 &&
+        (program->status == NOT_FOUND || program->status == NOT_EXECUTABLE) &&
+        program->applied_ms == program->started_ms) {
+        program->state = PROGRAM_ENDED; /* the command line is wrong */
+        return;
+    }
+    exit_judge(wrapper, cause, is_early);
+}
+
+/* A stable version has worked once the program has run it for --min-uptime, and its probes pass. */
+static uint64_t version_review(struct wrapper *wrapper)
+{
+    struct program *program = &wrapper->program;
+    const struct version *current = &wrapper->current;
+    const uint64_t proven_ms = program->applied_ms + min_uptime_ms(wrapper);
+    const uint64_t due_ms = proven_ms > program->review_ms ? proven_ms : program->review_ms;
+    const bool is_recorded = version_is(current, &wrapper->worked) &&
+                             version_is(current, &wrapper->fallback) &&
+                             strcmp(current->cluster, wrapper->worked.cluster) == 0 &&
+                             strcmp(current->service, wrapper->worked.service) == 0;
+
+    if (current->is_candidate || is_recorded) {
+        return UINT64_MAX;
+    }
+    if (rk_boottime_ms() < due_ms) {
+        return due_ms;
+    }
+    if (wrapper->presence.has_stale_probes ||
+        instance_probes_read(&wrapper->presence.heartbeat.instance) != INSTANCE_PROBES_PASS) {
+        program->review_ms = rk_boottime_ms() + REVIEW_MS;
+        return program->review_ms;
+    }
+    version_copy(&wrapper->worked, current);
+    version_copy(&wrapper->fallback, current);
+    if (wrapper->cache.path != NULL) {
+        version_save(current, &wrapper->cache);
+    }
+    return UINT64_MAX;
+}
+
+/* A program whose probes fail may hang, so it is restarted even with --signal. */
+static uint64_t switch_begin(struct wrapper *wrapper)
+{
+    struct program *program = &wrapper->program;
+    const int signal = wrapper->args->signal;
+    const bool may_reload = signal != 0 && signal != SIGTERM;
+
+    if (may_reload && rk_boottime_ms() < program->started_ms + STARTUP_MS) {
+        return program->started_ms + STARTUP_MS;
+    }
+    const bool reloads =
+        may_reload &&
+        instance_probes_read(&wrapper->presence.heartbeat.instance) != INSTANCE_PROBES_FAIL;
+    if (child_has_ended(&wrapper->child)) {
+        return 0; /* the new version is not to blame */
+    }
+    fprintf(wrapper->child.cli->err, "raftkv: app run: %s %s for version %s\n",
+            reloads ? "signalling" : "restarting", wrapper->child.command.argv[0],
+            wrapper->accepted.number);
+    if (!reloads) {
+        presence_set_down(&wrapper->presence, restarting);
+        program->state = PROGRAM_LEAVING;
+    } else if (accepted_apply(wrapper)) {
+        child_send(&wrapper->child, signal);
+    }
+    return 0;
+}
+
+/* Stops the program after the instance has left discovery, unless the new version is withdrawn first. */
+static uint64_t stop_step(struct wrapper *wrapper)
+{
+    struct program *program = &wrapper->program;
+
+    if (!version_exists(&wrapper->accepted)) {
+        presence_set_up(&wrapper->presence, 0);
+        program->state = PROGRAM_RUNNING;
+        return 0;
+    }
+    if (program->state == PROGRAM_LEAVING) {
+        if (!wrapper->presence.is_withdrawn) {
+            return wrapper->presence.heartbeat.due_ms;
+        }
+        program->state = PROGRAM_DRAINING;
+        program->due_ms = rk_boottime_ms() + DRAIN_MS;
+    }
+    if (rk_boottime_ms() < program->due_ms) {
+        return program->due_ms;
+    }
+    child_send(&wrapper->child, SIGTERM);
+    program->state = PROGRAM_STOPPING;
+    return UINT64_MAX;
+}
+
+uint64_t program_step(struct wrapper *wrapper)
+{
+    const struct program *program = &wrapper->program;
+    const bool has_new_version = version_exists(&wrapper->accepted);
+
+    if (wrapper->offer.is_validating) {
+        return UINT64_MAX;
+    }
+    switch (program->state) {
+    case PROGRAM_DOWN:
+        if (!has_new_version && rk_boottime_ms() < program->due_ms) {
+            return program->due_ms;
+        }
+        start(wrapper);
+        return 0;
+    case PROGRAM_RUNNING:
+        return has_new_version ? switch_begin(wrapper) : version_review(wrapper);
+    case PROGRAM_LEAVING:
+    case PROGRAM_DRAINING:
+        return stop_step(wrapper);
+    case PROGRAM_STOPPING:
+    case PROGRAM_ENDED:
+        break;
+    }
+    return UINT64_MAX;
+}
