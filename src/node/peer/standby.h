@@ -25,7 +25,8 @@ enum standby_lane { STANDBY_APPENDS, STANDBY_HEARTBEATS, STANDBY_LANES };
 
 /* The state of one peer. When zeroed, nothing is delayed. */
 struct standby {
-    bool is_on[STANDBY_LANES]; /* per lane: the fastest disk need not be on the nearest node */
+    /* Whether each lane is delayed. A nearby peer with a slow disk can be fast for heartbeats but not for appends. */
+    bool is_on[STANDBY_LANES];
     raft_term term;
     uint64_t
         acknowledged[STANDBY_LANES]; /* highest acknowledged index and heartbeat round in `term` */
