@@ -2,9 +2,11 @@
 
 #include <stdlib.h>
 
+#include "apps/held.h"
 #include "apps/json.h"
 #include "apps/merger.h"
 #include "base/equal.h"
+#include "statemachine/apps/rollout.h"
 #include "statemachine/versions/revert.h"
 
 enum { USER_STEPS = 60, APP_STEPS = 200, LAYER_STEPS = 10 };
@@ -233,6 +235,22 @@ static bool merges(struct guard *guard, const struct sm_app *app, const struct a
     return merge->fault == SM_APP_OK;
 }
 
+static bool stays_held(struct guard *guard, const struct sm_app *app, struct rk_bytes document)
+{
+    const struct sm_root *root = guard->trial.root;
+    const struct rk_bytes name = app->definition.name;
+    const struct sm_rollout rollout = sm_rollout_get(root, name);
+    struct sm_app_version stable;
+    struct sm_app_version held;
+
+    return sm_rollout_holds_back(&rollout, app) &&
+           sm_app_version_get(root, name, app->served_number, &stable) &&
+           sm_app_version_get(root, name, app->pending_number, &held) &&
+           schema_budget_spend(&guard->trial.budget, (uint64_t)stable.document.size +
+                                                         held.document.size + document.size) &&
+           app_held_remains(stable.document, held.document, document);
+}
+
 /* A command is refused only if its refusable changes alone would also break the app. Otherwise a valid write could make
  * the deletions in its transaction refusable. */
 static enum app_outcome app_judge(struct guard *guard, const struct sm_app *app,
@@ -241,8 +259,10 @@ static enum app_outcome app_judge(struct guard *guard, const struct sm_app *app,
     struct app_merge other = {.fault = SM_APP_OK};
     enum app_outcome outcome = APP_UNHARMED;
 
-    if (!merges(guard, app, guard->changes, false, merge) &&
-        merges(guard, app, NULL, false, &other)) {
+    if (merges(guard, app, guard->changes, false, merge)) {
+        return stays_held(guard, app, rk_buf_bytes(&merge->document)) ? APP_HELD : APP_UNHARMED;
+    }
+    if (merges(guard, app, NULL, false, &other)) {
         outcome = exposure.key.size > 0 ? APP_REFUSED : APP_HARMED;
     }
     if (outcome == APP_REFUSED && exposure.has_others) {

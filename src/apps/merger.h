@@ -29,7 +29,7 @@ struct merger {
 
 static inline bool app_layer_is_folder(const struct sm_app_layer *layer)
 {
-    return layer->name.size > 0 && layer->name.data[layer->name.size - 1] == '/';
+    return sm_app_layer_is_folder(layer->name);
 }
 
 /* Reports a fault that result->violation describes. `key` may be empty. Returns false. */

@@ -3,6 +3,7 @@
 #include "base/utf8.h"
 #include "checks/host.h"
 #include "checks/runner_internal.h"
+#include "statemachine/apps/rollout.h"
 
 enum { SHORTAGE_LOG_MS = 60000 };
 
@@ -38,6 +39,8 @@ void results_take(struct runner *runner, struct job *job, const struct registry_
         job->streak = (struct check_streak){.failures = check_failures_needed(check) - 1};
         job->is_confirming = false;
     }
+    /* A rollout waits for a success, even if it changes nothing. */
+    const bool is_awaited = status != REGISTRY_CRITICAL && sm_app_awaits_check(runner->root, check);
     const bool counts = check_streak_add(&job->streak, check, &status);
 
     reach_set(runner, job, is_unreached && (counts || job->is_unreached));
@@ -48,7 +51,7 @@ void results_take(struct runner *runner, struct job *job, const struct registry_
                           !is_decline_changed(job, check);
     if (job->duty == ROSTER_OWNS && job->is_unreached && !confirm_is_decisive(runner, job)) {
         confirm_request(runner, job);
-    } else if (counts && is_news(runner, job, check)) {
+    } else if (counts && (is_awaited || is_news(runner, job, check))) {
         reports_add(runner, job, JOB_REPORT_STATUS);
     } else {
         runner_schedule_next(runner, job);

@@ -2,6 +2,7 @@
  * rows, or all rows after a roster change. A removed check is noticed when its job is due. */
 #include "base/log.h"
 #include "checks/runner_internal.h"
+#include "statemachine/apps/rollout.h"
 
 enum {
     ROWS_TURN_MAX = 512,
@@ -65,7 +66,7 @@ static void job_update(struct runner *runner, struct job *job, const struct regi
         log_status(job, status);
     }
     job->replicated = status;
-    if (status != job->status || check_is_new(check)) {
+    if (status != job->status || check_is_new(check) || sm_app_awaits_check(runner->root, check)) {
         jobs_hurry(&runner->jobs, job, soon_ms(runner));
     }
 }

@@ -110,6 +110,22 @@ void registry_check_set(struct registry *registry, raft_index index,
     rk_buf_done(&record);
 }
 
+void registry_check_touch(struct registry *registry, raft_index index, struct rk_bytes node,
+                          struct rk_bytes id)
+{
+    struct registry_item check;
+    struct registry_key key;
+    struct omap_entry row;
+
+    registry_key_of(&key, REGISTRY_CHECK, node, id);
+    omap_item_read(omap_find(registry->rows.root, registry_key_bytes(&key)), &row);
+    if (row.modify_index != index && registry_item_read(&row, &check)) {
+        row.modify_index = index;
+        omap_put(&registry->rows, &row);
+        registry_touch(registry, index, &check);
+    }
+}
+
 bool registry_register(struct registry *registry, raft_index index,
                        const struct registry_registration *registration,
                        struct registry_fault *ret_fault)

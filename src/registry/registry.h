@@ -101,6 +101,9 @@ bool registry_defines_node(const struct registry_root *root,
 void registry_check_set(struct registry *registry, raft_index index,
                         const struct registry_item *check, enum registry_status status,
                         struct rk_bytes output);
+/* Raises the modify index of an existing check, as if it had changed. */
+void registry_check_touch(struct registry *registry, raft_index index, struct rk_bytes node,
+                          struct rk_bytes id);
 
 /* Removes an instance with its checks, a check, or a node with everything on it. Returns false if the item
  * does not exist. An implicit host is removed with its last service or check. */

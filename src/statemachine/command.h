@@ -94,6 +94,8 @@
     X(SM_COMMAND_APP_SET, 110, sm_kind_app_set)                              \
     X(SM_COMMAND_APP_REPORT, 111, sm_kind_app_report)                        \
     X(SM_COMMAND_APP_MERGED, 112, sm_kind_app_merged)                        \
+    X(SM_COMMAND_APP_PLAN, 113, sm_kind_app_plan)                            \
+    X(SM_COMMAND_APP_CONTROL, 114, sm_kind_app_control)                      \
     X(SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS, 45, sm_kind_restore_begin_keep_tokens)
 
 #define SM_COMMAND_ENUM(type, value, kind) type = (value),
@@ -536,12 +538,32 @@ struct sm_app_report {
     struct rk_bytes app;
     struct rk_bytes node;
     struct rk_bytes service_id;
-    struct rk_uuid
-        applied; /* all zeros: none. An unknown ID may come from a cache or precede a restore */
+    /* All zeros: none. An unknown ID may come from a cache or precede a restore. */
+    struct rk_uuid applied;
     struct rk_uuid rejected;
     enum sm_app_reason reason;
     struct rk_bytes detail;  /* about `rejected`; at most SM_APP_DETAIL_SIZE_MAX bytes */
     raft_index modify_index; /* not part of the command */
+};
+
+/* The values are stored on disk. */
+enum sm_app_action {
+    SM_APP_PROMOTE,
+    SM_APP_PROMOTE_ALL,
+    SM_APP_ABORT,
+    SM_APP_RETRY,
+    SM_APP_ROLLBACK
+};
+
+/* An operator's action on the rollout of an app. Rejections: SM_KEY_MISSING (no such app), SM_STALE_INDEX (the action
+ * is not possible now; the body says why). */
+struct sm_command_app_control {
+    enum sm_app_action action;
+    struct rk_bytes name;
+    uint64_t number; /* the target of a rollback; 0: sm_app_previous_number() */
+    bool has_expected;
+    struct rk_uuid expected; /* the rollout's version, or for a rollback the stable one */
+    struct rk_uuid new_id;   /* random, for the version that a retry creates */
 };
 
 /* Whether the encoded command creates ACL tokens, by bootstrap or restore, or is sent in the name of one. */
@@ -573,6 +595,8 @@ struct sm_command {
         struct sm_command_app_set app_set;
         struct sm_app_report app_report;
         struct rk_bytes app_merged; /* one or more items from sm_app_merged_append() */
+        struct rk_bytes app_plan;   /* one or more items from sm_plan_append() */
+        struct sm_command_app_control app_control;
         struct sm_command_acl acl;
         struct sm_command_acl_purge acl_purge;
         /* Rejections: SM_NODE_UNKNOWN, SM_TOO_MANY_SERVICES, or SM_SERVICE_UNKNOWN with the body "service

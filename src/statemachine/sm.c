@@ -65,7 +65,7 @@ struct sm *sm_new(void)
     sm_tombstones_init(&sm->tombstones, &sm->heap);
     sm_history_init(&sm->history, &sm->heap);
     sm_versions_init(&sm->versions);
-    sm_apps_init(&sm->apps);
+    sm_apps_init(&sm->apps, &sm->registry);
     sm->registry.on_check_lost = sm_ties_lose;
     sm->registry.on_instance_left = instance_left;
     sm->registry.owner = sm;
@@ -141,7 +141,7 @@ static enum rk_status entry_begin(struct sm *sm, const struct sm_place *place,
     ret->index = place->index;
     sm_restore_pass(sm, place, &decoded);
     sm_versions_begin_entry(&sm->versions, place, sm->feature_level);
-    rk_buf_reset(&sm->apps.cause);
+    sm_apps_begin_entry(&sm->apps, place->index, place->time_ms);
     sm_apply_command(sm, place, &decoded, ret);
     return RK_OK;
 }

@@ -3,7 +3,19 @@
 #include "node/common/command_frame.h"
 #include "node/common/context.h"
 #include "node/propose/proposals.h"
+#include "statemachine/apps/rollout.h"
 #include "statemachine/command/command_guarded.h"
+
+/* Whether a rollout needs this update as evidence that its instance is healthy. */
+static bool is_awaited(const struct sm *sm, const struct sm_command_check *update)
+{
+    const struct sm_root root = sm_view(sm);
+    struct registry_item check;
+
+    return root.apps.rows != NULL && update->status != REGISTRY_CRITICAL &&
+           registry_get(&root.registry, REGISTRY_CHECK, update->node, update->id, &check) &&
+           sm_app_awaits_check(&root, &check);
+}
 
 /* Restarts the TTL if the ACL token permits it. Returns true if the update needs a log entry; otherwise
  * *ret is its result. */
@@ -22,7 +34,8 @@ static bool restart_ttl(struct ttl_updates *updates, const struct rk_buf *frame,
         RK_ASSERT(status == RK_OK);
     }
     RK_ASSERT(command.type == SM_COMMAND_CHECK_SET);
-    return check_expiry_renew(updates->expiry, &command.check, &ret->reason);
+    return check_expiry_renew(updates->expiry, &command.check, &ret->reason) ||
+           (ret->reason == SM_DONE && is_awaited(context->sm, &command.check));
 }
 
 enum rk_status ttl_updates_add(struct ttl_updates *updates, struct rk_buf *frame,

@@ -86,6 +86,7 @@ static inline bool sm_app_layer_is_folder(struct rk_bytes name)
     return name.size > 0 && name.data[name.size - 1] == '/';
 }
 
+bool sm_app_layers_have(const struct sm_app_layers *layers, struct rk_bytes name);
 /* Whether `rights` may read every key of these layers. NULL may read everything. */
 bool sm_app_layer_is_readable(const struct acl_rights *rights, struct rk_bytes name);
 bool sm_app_layers_are_readable(const struct acl_rights *rights,
@@ -133,6 +134,8 @@ struct sm_app {
     uint64_t served_number; /* the stable version; 0: no version yet */
     /* The version that the keys hold, if it is a candidate or is held back (rollout.h); otherwise 0. */
     uint64_t pending_number;
+    /* The latest index at which the layers are known to have merged into the stable document; 0 after a restore. */
+    raft_index stable_index;
     enum sm_app_fault fault;      /* of that merge; a new definition clears it */
     struct rk_bytes fault_detail; /* may quote the layers of the current definition */
 };
@@ -175,6 +178,9 @@ bool sm_app_version_before(const struct sm_root *root, struct rk_bytes name, uin
 /* Counts the reports that have this version as `applied`. O(log n). */
 uint64_t sm_app_running_count(const struct sm_root *root, struct rk_bytes name,
                               const struct rk_uuid *id);
+/* Whether the version is stable, pending, assigned or running. Such a version is never evicted or erased. */
+bool sm_app_version_is_in_use(const struct sm_root *root, struct rk_bytes name,
+                              const struct sm_app_version *version);
 
 /* -- reports -- */
 

@@ -36,14 +36,9 @@ static bool any_overlaps(const struct sm_command_forget *scope, const struct sm_
 static bool any_changed(const struct forgetting *it, const struct sm_app_layers *layers,
                         raft_index after)
 {
-    struct omap_entry row;
-    struct app_key key;
-
     for (uint32_t i = 0; i < layers->count; i++) {
-        const struct rk_bytes layer = layers->items[i].name;
-        if (overlaps(it->scope, layer) &&
-            (!sm_app_row_find(it->apps->rows.root, sm_app_key(&key, APP_ROW_LAYER, layer), &row) ||
-             row.modify_index > after)) {
+        const raft_index index = sm_app_layer_index(APPS_ROOT(it->apps), layers->items[i].name);
+        if (overlaps(it->scope, layers->items[i].name) && (index == 0 || index > after)) {
             return true;
         }
     }
@@ -66,12 +61,12 @@ static void kept_add(struct forgetting *it, struct rk_bytes name, uint64_t numbe
 static bool keeps(struct forgetting *it, struct rk_bytes name, const struct app_status *status,
                   const struct sm_app_version *version)
 {
-    const bool is_served = version->number == status->served_number;
+    const bool is_current = version->number == sm_app_current_number(status);
 
-    if (!is_served && sm_app_running_count(APPS_ROOT(it->apps), name, &version->id) == 0) {
+    if (!sm_app_version_is_in_use(APPS_ROOT(it->apps), name, version)) {
         return false;
     }
-    if (any_changed(it, &version->layers, is_served ? status->good_index : version->cause_index)) {
+    if (any_changed(it, &version->layers, is_current ? status->good_index : version->cause_index)) {
         kept_add(it, name, version->number);
     }
     return true;
@@ -87,8 +82,7 @@ static bool versions_forget(struct forgetting *it, struct rk_bytes name,
                                    .side = OMAP_BEFORE};
     struct sm_app_version version;
     struct omap_entry row;
-    uint64_t first =
-        0; /* of the versions that wait to be erased; the served one is last, and ends them */
+    uint64_t first = 0; /* of the versions that wait to be erased */
     bool has_overlap = false;
 
     for (struct omap_place at = omap_first_after(rows->root, start);
@@ -109,6 +103,9 @@ static bool versions_forget(struct forgetting *it, struct rk_bytes name,
             at = omap_first_after(rows->root,
                                   (struct omap_cut){.key = row.key, .side = OMAP_BEFORE});
         }
+    }
+    if (first > 0) {
+        sm_apps_erase_versions(it->apps, name, first, status->last_number);
     }
     return has_overlap;
 }

@@ -142,6 +142,15 @@ struct sm_app_cause sm_app_cause(const struct sm_root *root, const struct sm_app
     return cause;
 }
 
+raft_index sm_app_layer_index(const struct sm_root *root, struct rk_bytes layer)
+{
+    struct omap_entry row = {.modify_index = 0};
+    struct app_key key;
+
+    (void)sm_app_row_find(root->apps.rows, sm_app_key(&key, APP_ROW_LAYER, layer), &row);
+    return row.modify_index;
+}
+
 bool sm_app_is_stale(const struct sm_root *root, const struct sm_app *app)
 {
     return sm_app_cause(root, app).index > app->merged_index;

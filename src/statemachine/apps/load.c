@@ -4,7 +4,7 @@
 
 /* -- single rows -- */
 
-/* Splits the key of a report or its detail. */
+/* Splits the key of a report, its detail or an assignment. */
 static bool report_key_read(struct rk_bytes key, struct sm_app_report *ret)
 {
     struct rk_bytes rest = sm_app_key_rest(key, 1);
@@ -43,11 +43,13 @@ static bool version_is_legal(const struct omap_entry *row)
     struct rk_reader in = {.rest = row->value};
     struct sm_app_version version;
 
-    if (!sm_app_name_is_valid(version_key_read(row->key)) || row->lock_index > row->create_index) {
+    if (!sm_app_name_is_valid(version_key_read(row->key)) || row->lock_index > row->create_index ||
+        row->flags > SM_APP_WITHDRAWN) {
         return false;
     }
     if (row->key.data[row->key.size - 1] == APP_PART_DOCUMENT) {
-        return row->value.size > 0 && row->value.size <= SM_APP_DOCUMENT_SIZE_MAX;
+        return row->flags == 0 && row->value.size > 0 &&
+               row->value.size <= SM_APP_DOCUMENT_SIZE_MAX;
     }
     sm_app_version_read(&in, &version);
     return rk_read_end(&in) == RK_OK;
@@ -58,9 +60,12 @@ bool sm_apps_row_is_legal(const struct omap_entry *row)
     struct rk_reader in = {.rest = row->value};
     struct sm_app_definition definition;
     struct sm_app_report report;
+    struct sm_app_assignment assignment;
+    struct sm_rollout rollout;
     struct app_status status;
 
-    if (row->key.size == 0 || (row->flags != 0 && *row->key.data != APP_ROW_STATUS)) {
+    if (row->key.size == 0 || (row->flags != 0 && *row->key.data != APP_ROW_STATUS &&
+                               *row->key.data != APP_ROW_VERSION)) {
         return false;
     }
     switch (*row->key.data) {
@@ -72,6 +77,10 @@ bool sm_apps_row_is_legal(const struct omap_entry *row)
         (void)sm_app_cause_read(&in);
         return sm_app_layer_name_is_valid(sm_app_key_rest(row->key, 1)) &&
                rk_read_end(&in) == RK_OK;
+    case APP_ROW_ROLLOUT:
+        return sm_app_name_is_valid(sm_app_key_rest(row->key, 1)) && sm_rollout_read(row, &rollout);
+    case APP_ROW_ASSIGNMENT:
+        return report_key_read(row->key, &report) && sm_app_assignment_read(row, &assignment);
     case APP_ROW_REPORT:
         sm_app_outcome_read(&in, &report);
         return report_key_read(row->key, &report) && rk_read_end(&in) == RK_OK;
@@ -95,17 +104,21 @@ static bool has_row(const struct sm_apps *apps, struct rk_bytes key)
     return omap_find(apps->rows.root, key) != NULL;
 }
 
-static bool report_follow(struct sm_apps *apps, const struct registry *registry,
-                          const struct omap_entry *row)
+static bool report_follow(struct sm_apps *apps, const struct omap_entry *row)
 {
-    const struct registry_root catalog = registry_view(registry);
+    const struct registry_root catalog = registry_view(apps->registry);
     struct registry_item instance;
     struct sm_app_report report;
     struct sm_app_report other;
     struct app_key key;
 
     (void)report_key_read(row->key, &report);
-    if (*row->key.data == APP_ROW_DETAIL) {
+    if (*row->key.data == APP_ROW_ASSIGNMENT) {
+        struct sm_app_assignment assignment;
+        (void)sm_app_assignment_read(row, &assignment);
+        sm_apps_order_assignment(apps, &report, &assignment);
+    }
+    if (*row->key.data != APP_ROW_REPORT) {
         return has_row(apps, sm_app_key_of_report(&key, APP_ROW_REPORT, &report));
     }
     if (!has_row(apps, sm_app_key(&key, APP_ROW_DEFINITION, report.app)) ||
@@ -136,12 +149,37 @@ static bool version_follow(struct sm_apps *apps, const struct omap_entry *row)
     return true;
 }
 
+/* Whether the stable, pending and assigned versions exist, and agree with the rollout. */
+static bool numbers_are_valid(const struct sm_root *root,
+                              const struct sm_app_definition *definition,
+                              const struct app_status *status)
+{
+    const struct rk_bytes name = definition->name;
+    const struct sm_rollout rollout = sm_rollout_get(root, name);
+    struct sm_app_version version = {.number = UINT64_MAX};
+    bool has_stable = status->served_number == 0 && status->last_number == 0;
+    bool has_pending = status->pending_number == 0;
+    uint64_t assigned_count = 0;
+
+    while (sm_app_version_before(root, name, version.number, &version)) {
+        if (version.number > status->last_number) {
+            return false;
+        }
+        has_stable |= version.number == status->served_number;
+        has_pending |= version.number == status->pending_number;
+        assigned_count += sm_app_assigned_count(root, name, version.number, SM_APP_UNASSIGNED);
+    }
+    return has_stable && has_pending &&
+           assigned_count == sm_app_assignments_total(root->apps.rows, name).count &&
+           (!sm_rollout_is_active(&rollout) ||
+            (sm_app_has_policy(definition) && rollout.number == status->pending_number));
+}
+
 /* Also returns the index that the app's cause had in the backup, if one is being restored. */
 static bool status_follow(const struct sm_apps *apps, const struct omap_entry *row,
                           raft_index *ret_cause_index)
 {
     const struct rk_bytes name = sm_app_key_rest(row->key, 1);
-    struct sm_app_version newest = {.number = 0};
     struct sm_app_definition definition;
     struct app_status status;
     struct omap_entry input;
@@ -161,12 +199,10 @@ static bool status_follow(const struct sm_apps *apps, const struct omap_entry *r
             input.lock_index > *ret_cause_index ? input.lock_index : *ret_cause_index;
     }
     (void)sm_app_status_read(row, &status);
-    (void)sm_app_version_before(APPS_ROOT(apps), name, UINT64_MAX, &newest);
-    return newest.number == status.served_number;
+    return numbers_are_valid(APPS_ROOT(apps), &definition, &status);
 }
 
-static bool follow(struct sm_apps *apps, const struct registry *registry,
-                   const struct omap_entry *row, raft_index *ret_cause_index)
+static bool follow(struct sm_apps *apps, const struct omap_entry *row, raft_index *ret_cause_index)
 {
     struct sm_app_definition definition;
     struct app_key key;
@@ -180,9 +216,12 @@ static bool follow(struct sm_apps *apps, const struct registry *registry,
         return omap_prefix_total(apps->orders.root, sm_app_key_prefix(&key, APP_ORDER_USER,
                                                                       sm_app_key_rest(row->key, 1)))
                    .count > 0;
+    case APP_ROW_ROLLOUT:
+        return has_row(apps, sm_app_key(&key, APP_ROW_DEFINITION, sm_app_key_rest(row->key, 1)));
     case APP_ROW_REPORT:
+    case APP_ROW_ASSIGNMENT:
     case APP_ROW_DETAIL:
-        return report_follow(apps, registry, row);
+        return report_follow(apps, row);
     case APP_ROW_VERSION:
         return version_follow(apps, row);
     case APP_ROW_STATUS:
@@ -219,18 +258,42 @@ static void renumber(struct omap_entry *row, raft_index cause_index, raft_index 
     row->modify_index = restore_index;
 }
 
-bool sm_apps_load(struct sm_apps *apps, const struct registry *registry,
-                  const struct omap_entry *row, raft_index restore_index)
+/* Cancels a rollout without holding its content back. The app becomes stale, so the leader starts a new rollout. */
+static void status_restore(struct sm_apps *apps, struct rk_bytes name, raft_index restore_index)
+{
+    struct sm_rollout rollout = sm_rollout_get(APPS_ROOT(apps), name);
+    struct app_status status = sm_app_status_get(apps->rows.root, name);
+
+    if (sm_rollout_is_active(&rollout)) {
+        rollout.state = SM_ROLLOUT_CANCELLED;
+        rollout.reason = SM_ROLLOUT_RESTORED;
+        status.pending_number = 0;
+        status.merged_index = restore_index - 1;
+        status.good_index = 0;
+        sm_apps_begin_entry(apps, restore_index, 0);
+        sm_apps_put_rollout(apps, name, &rollout);
+    }
+    status.stable_index = 0;
+    sm_apps_put_status(apps, name, &status);
+}
+
+bool sm_apps_load(struct sm_apps *apps, const struct omap_entry *row, raft_index restore_index)
 {
     struct omap_entry stored = *row;
     raft_index cause_index = 0;
 
-    if (!follow(apps, registry, row, &cause_index)) {
+    if (!follow(apps, row, &cause_index)) {
         return false;
     }
     if (restore_index > 0) {
         renumber(&stored, cause_index, restore_index);
     }
     omap_put(&apps->rows, &stored);
+    if (*row->key.data == APP_ROW_STATUS) { /* the last row of an app */
+        if (restore_index > 0) {
+            status_restore(apps, sm_app_key_rest(row->key, 1), restore_index);
+        }
+        sm_apps_order_unsettled(apps, sm_app_key_rest(row->key, 1));
+    }
     return true;
 }

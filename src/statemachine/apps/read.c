@@ -26,6 +26,8 @@ static bool app_read(const struct sm_root *root, const struct omap_item *item, s
     const struct app_status status = sm_app_status_get(root->apps.rows, ret->definition.name);
     ret->merged_index = status.merged_index;
     ret->served_number = status.served_number;
+    ret->pending_number = status.pending_number;
+    ret->stable_index = status.stable_index;
     ret->fault = status.fault;
     ret->fault_detail = status.fault_detail;
     return true;
@@ -70,6 +72,7 @@ bool sm_app_version_get(const struct sm_root *root, struct rk_bytes name, uint64
     }
     sm_app_version_read(&(struct rk_reader){.rest = rest.value}, ret);
     ret->number = number;
+    ret->standing = (enum sm_app_standing)rest.flags;
     ret->index = rest.create_index;
     ret->cause_index = rest.lock_index;
     ret->document = document.value;
@@ -115,6 +118,16 @@ uint64_t sm_app_running_count(const struct sm_root *root, struct rk_bytes name,
     struct app_key key;
 
     return omap_prefix_total(root->apps.orders, sm_app_key_of_running(&key, name, id)).count;
+}
+
+bool sm_app_version_is_in_use(const struct sm_root *root, struct rk_bytes name,
+                              const struct sm_app_version *version)
+{
+    const struct app_status status = sm_app_status_get(root->apps.rows, name);
+
+    return version->number == status.served_number || version->number == status.pending_number ||
+           sm_app_running_count(root, name, &version->id) > 0 ||
+           sm_app_assigned_count(root, name, version->number, SM_APP_UNASSIGNED) > 0;
 }
 
 /* -- reports -- */

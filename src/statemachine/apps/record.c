@@ -2,11 +2,12 @@
  *
  *   cause       u64 wall_ms, the author (sm_author_encode())
  *   layers      u8 count; each: u8 flags (1: optional, 2: guarded), u16 size, name
- *   definition  text service, text profile, layers, part schema
+ *   definition  text service, text profile, layers, part schema, policy (policy.c)
  *   version     ID, cause, layers, part sources
  *   outcome     ID applied, ID rejected, u8 reason
- *   merged      text name, u64 definition_index, u64 merged_index, u64 served_number, u8 fault, u8 keep, u8 change,
- *               part fault_detail; for SM_APP_NEW_PROVENANCE: layers, part sources;
+ *   merged      text name, u64 definition_index, u64 merged_index, u64 served_number, u64 pending_number, u8 fault,
+ *               u8 keep, u8 change, part fault_detail;
+ *               for SM_APP_NEW_PROVENANCE and SM_APP_BACK_TO_STABLE: layers, part sources;
  *               for SM_APP_NEW_VERSION: version, u64 cause_index, part document
  */
 #include "statemachine/apps/record.h"
@@ -84,7 +85,7 @@ static struct rk_bytes part_read(struct rk_reader *in, uint32_t size_min, uint32
     return rk_read_bytes(in, rk_read_u32(in, size_min, size_max));
 }
 
-static struct rk_uuid id_read(struct rk_reader *in)
+struct rk_uuid sm_app_id_read(struct rk_reader *in)
 {
     struct rk_uuid id = {.bytes = {0}};
 
@@ -175,7 +176,8 @@ bool sm_app_definition_is_valid(const struct sm_app_definition *definition)
         is_valid = sm_app_layer_name_is_valid(layers->items[i].name) &&
                    layer_place(layers, layers->items[i].name) == i;
     }
-    return is_valid;
+    return is_valid &&
+           (!sm_app_has_policy(definition) || sm_app_policy_problem(&definition->policy) == NULL);
 }
 
 void sm_app_definition_encode(const struct sm_app_definition *definition, struct rk_buf *buf)
@@ -184,6 +186,7 @@ void sm_app_definition_encode(const struct sm_app_definition *definition, struct
     sm_app_text_write(buf, definition->profile);
     layers_write(buf, &definition->layers);
     registry_part_put(buf, definition->schema);
+    sm_app_policy_write(buf, &definition->policy);
 }
 
 void sm_app_definition_read(struct rk_reader *in, struct sm_app_definition *ret)
@@ -192,6 +195,7 @@ void sm_app_definition_read(struct rk_reader *in, struct sm_app_definition *ret)
     ret->profile = sm_app_text_read(in);
     layers_read(in, &ret->layers);
     ret->schema = part_read(in, 0, SM_APP_SCHEMA_SIZE_MAX);
+    sm_app_policy_read(in, &ret->policy);
 }
 
 /* -- versions and reports -- */
@@ -217,7 +221,7 @@ void sm_app_version_write(struct rk_buf *out, const struct sm_app_version *versi
 
 void sm_app_version_read(struct rk_reader *in, struct sm_app_version *ret)
 {
-    ret->id = id_read(in);
+    ret->id = sm_app_id_read(in);
     const struct sm_app_cause cause = sm_app_cause_read(in);
     ret->wall_ms = cause.wall_ms;
     ret->author = cause.author;
@@ -233,8 +237,8 @@ void sm_app_outcome_write(struct rk_buf *out, const struct sm_app_report *report
 
 void sm_app_outcome_read(struct rk_reader *in, struct sm_app_report *ret)
 {
-    ret->applied = id_read(in);
-    ret->rejected = id_read(in);
+    ret->applied = sm_app_id_read(in);
+    ret->rejected = sm_app_id_read(in);
     ret->reason = (enum sm_app_reason)rk_read_u8(in, 0, SM_APP_REASON_ERROR);
 }
 
@@ -246,11 +250,12 @@ void sm_app_merged_append(const struct sm_app_merged *merged, struct rk_buf *ite
     rk_write_u64(items, merged->definition_index);
     rk_write_u64(items, merged->merged_index);
     rk_write_u64(items, merged->served_number);
+    rk_write_u64(items, merged->pending_number);
     rk_buf_append_byte(items, (uint8_t)merged->fault);
     rk_buf_append_byte(items, merged->keep);
     rk_buf_append_byte(items, (uint8_t)merged->change);
     registry_part_put(items, merged->fault_detail);
-    if (merged->change == SM_APP_NEW_PROVENANCE) {
+    if (merged->change == SM_APP_NEW_PROVENANCE || merged->change == SM_APP_BACK_TO_STABLE) {
         provenance_write(items, &merged->version);
     } else if (merged->change == SM_APP_NEW_VERSION) {
         sm_app_version_write(items, &merged->version);
@@ -262,7 +267,7 @@ void sm_app_merged_append(const struct sm_app_merged *merged, struct rk_buf *ite
 uint32_t sm_app_merged_size(const struct sm_app_merged *merged)
 {
     enum {
-        FIXED_SIZE = 1 + 3 * 8 + 3 + PART_FIXED_SIZE,
+        FIXED_SIZE = 1 + 4 * 8 + 3 + PART_FIXED_SIZE,
         VERSION_FIXED_SIZE = RK_UUID_SIZE + 2 * 8 + PART_FIXED_SIZE,
     };
     const struct sm_app_version *version = &merged->version;
@@ -285,12 +290,13 @@ bool sm_app_merged_next(struct rk_bytes *rest, struct sm_app_merged *ret)
     it.definition_index = rk_read_u64(&in, 0, UINT64_MAX);
     it.merged_index = rk_read_u64(&in, 0, UINT64_MAX);
     it.served_number = rk_read_u64(&in, 0, UINT64_MAX);
+    it.pending_number = rk_read_u64(&in, 0, UINT64_MAX);
     it.fault = (enum sm_app_fault)rk_read_u8(&in, 0, SM_APP_NO_SPACE);
     it.keep = rk_read_u8(&in, 0, SM_APP_VERSIONS_MAX);
     it.change = (enum sm_app_change)rk_read_u8(
-        &in, 0, it.fault == SM_APP_OK ? SM_APP_NEW_VERSION : SM_APP_KEEP_VERSION);
+        &in, 0, it.fault == SM_APP_OK ? SM_APP_BACK_TO_STABLE : SM_APP_KEEP_VERSION);
     it.fault_detail = part_read(&in, 0, SM_APP_DETAIL_SIZE_MAX);
-    if (it.change == SM_APP_NEW_PROVENANCE) {
+    if (it.change == SM_APP_NEW_PROVENANCE || it.change == SM_APP_BACK_TO_STABLE) {
         provenance_read(&in, &it.version);
     } else if (it.change == SM_APP_NEW_VERSION) {
         sm_app_version_read(&in, &it.version);

@@ -18,13 +18,19 @@ enum {
 /* A string of at most 255 bytes. */
 void sm_app_text_write(struct rk_buf *out, struct rk_bytes text);
 struct rk_bytes sm_app_text_read(struct rk_reader *in);
+struct rk_uuid sm_app_id_read(struct rk_reader *in);
 
 bool sm_app_layer_name_is_valid(struct rk_bytes name);
-bool sm_app_layers_have(const struct sm_app_layers *layers, struct rk_bytes name);
 
 /* Neither includes the index. */
 void sm_app_cause_write(struct rk_buf *out, uint64_t wall_ms, const struct sm_author *author);
 struct sm_app_cause sm_app_cause_read(struct rk_reader *in);
+
+/* policy.c */
+void sm_app_steps_write(struct rk_buf *out, const struct sm_app_steps *steps);
+void sm_app_steps_read(struct rk_reader *in, struct sm_app_steps *ret);
+void sm_app_policy_write(struct rk_buf *out, const struct sm_app_policy *policy);
+void sm_app_policy_read(struct rk_reader *in, struct sm_app_policy *ret);
 
 /* Sets all fields but the name. It does not look for duplicate layers. */
 void sm_app_definition_read(struct rk_reader *in, struct sm_app_definition *ret);

@@ -127,6 +127,24 @@ struct sm_app_assignment {
     raft_index modify_index;
 };
 
+static inline bool sm_rollout_has_chosen(const struct sm_rollout *rollout,
+                                         const struct sm_app_assignment *assignment)
+{
+    return sm_rollout_is_active(rollout) && assignment->number == rollout->number;
+}
+
+static inline bool sm_app_was_healthy(const struct sm_app_assignment *assignment)
+{
+    return assignment->health_before <= SM_APP_WARNING;
+}
+
+/* A warning removes an instance from `?passing` lookups, so it suffices only if the instance was not passing before. */
+static inline bool sm_app_health_suffices(const struct sm_app_assignment *assignment,
+                                          enum sm_app_health health)
+{
+    return health <= SM_APP_WARNING && health <= assignment->health_before;
+}
+
 struct sm_app_instance {
     struct registry_item item;
     enum sm_app_health health; /* as in service discovery, which includes the checks of its node */

@@ -41,16 +41,22 @@ struct rk_bytes sm_app_key_of_report(struct app_key *key, uint8_t row,
     return sm_app_key_add_instance(key, report->node, report->service_id);
 }
 
-struct rk_bytes sm_app_key_of_version(struct app_key *key, struct rk_bytes name, uint64_t number,
-                                      enum app_version_part part)
+static struct rk_bytes key_of_number(struct app_key *key, uint8_t row, struct rk_bytes name,
+                                     uint64_t number, uint8_t last)
 {
-    uint8_t suffix[APP_VERSION_SUFFIX_SIZE] = {[8] = (uint8_t)part};
+    uint8_t suffix[APP_VERSION_SUFFIX_SIZE] = {[8] = last};
 
     for (uint32_t i = 0; i < 8; i++) {
         suffix[i] = (uint8_t)(number >> (56 - 8 * i));
     }
-    (void)sm_app_key_prefix(key, APP_ROW_VERSION, name);
+    (void)sm_app_key_prefix(key, row, name);
     return sm_app_key_add(key, (struct rk_bytes){.data = suffix, .size = sizeof(suffix)});
+}
+
+struct rk_bytes sm_app_key_of_version(struct app_key *key, struct rk_bytes name, uint64_t number,
+                                      enum app_version_part part)
+{
+    return key_of_number(key, APP_ROW_VERSION, name, number, (uint8_t)part);
 }
 
 struct rk_bytes sm_app_key_of_running(struct app_key *key, struct rk_bytes name,
@@ -58,6 +64,12 @@ struct rk_bytes sm_app_key_of_running(struct app_key *key, struct rk_bytes name,
 {
     (void)sm_app_key_prefix(key, APP_ORDER_RUNNING, name);
     return sm_app_key_add(key, (struct rk_bytes){.data = id->bytes, .size = RK_UUID_SIZE});
+}
+
+struct rk_bytes sm_app_key_of_assigned(struct app_key *key, struct rk_bytes name, uint64_t number,
+                                       enum sm_app_progress progress)
+{
+    return key_of_number(key, APP_ORDER_ASSIGNED, name, number, (uint8_t)progress);
 }
 
 uint64_t sm_app_key_number(struct rk_bytes key)
@@ -89,6 +101,24 @@ struct omap_total sm_app_rows_total(const struct omap_node *rows, uint8_t row)
     return omap_prefix_total(rows, (struct rk_bytes){.data = &row, .size = 1});
 }
 
+struct omap_total sm_app_assignments_total(const struct omap_node *rows, struct rk_bytes name)
+{
+    struct app_key key;
+
+    return omap_prefix_total(rows, sm_app_key_prefix(&key, APP_ROW_ASSIGNMENT, name));
+}
+
+bool sm_app_version_has_id(const struct sm_root *root, struct rk_bytes name, uint64_t number,
+                           const struct rk_uuid *id)
+{
+    struct omap_entry row;
+    struct app_key key;
+
+    return sm_app_row_find(root->apps.rows,
+                           sm_app_key_of_version(&key, name, number, APP_PART_REST), &row) &&
+           memcmp(row.value.data, id->bytes, RK_UUID_SIZE) == 0;
+}
+
 bool sm_app_status_read(const struct omap_entry *row, struct app_status *ret)
 {
     struct rk_reader in = {.rest = row->value};
@@ -98,6 +128,9 @@ bool sm_app_status_read(const struct omap_entry *row, struct app_status *ret)
                                .merged_index = row->lock_index,
                                .good_index = row->flags};
     ret->served_number = rk_read_u64(&in, 0, INT64_MAX);
+    ret->pending_number = rk_read_u64(&in, 0, INT64_MAX);
+    ret->last_number = rk_read_u64(&in, 0, INT64_MAX);
+    ret->stable_index = rk_read_u64(&in, 0, UINT64_MAX);
     ret->fault = (enum sm_app_fault)rk_read_u8(&in, 0, SM_APP_NO_SPACE);
     ret->fault_detail = in.rest;
     return !in.has_failed && in.rest.size <= SM_APP_DETAIL_SIZE_MAX &&

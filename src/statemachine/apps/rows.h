@@ -1,21 +1,26 @@
 /* rows.h -- the layout of the two maps that hold apps. Private to the state machine.
  *
- * `rows` is replicated. record.c describes the encodings of its values. A row refers only to rows that sort before it.
+ * `rows` is replicated. record.c describes the encodings of its values. Loading verifies each reference at the later row.
  *
  *   d APP                a cause and the definition
  *   g                    empty; modified by the last deletion of an app, and by a restore
  *   l LAYER              the cause of the last change to a key in it; exists while a definition has this layer
+ *   p APP                the rollout (rollout.c); lock_index: its cause_index. Every app with a policy has this row.
  *   r APP 0 NODE 0 ID    the outcome of a report
- *   t APP 0 NODE 0 ID    the detail of that report, unless it is empty
+ *   s APP 0 NODE 0 ID    the assignment: u64 number, u8 progress, u8 reason, u8 health_before; lock_index: since_ms
+ *   t APP 0 NODE 0 ID    the detail of the report, unless it is empty
  *   v APP 0 NUMBER 0     the document of a version; NUMBER is a big-endian u64
- *   v APP 0 NUMBER 1     the rest of that version; lock_index: its cause_index
- *   w APP                the status: u64 served_number, u8 fault, detail; for its indexes, see struct app_status
+ *   v APP 0 NUMBER 1     the rest of that version; lock_index: its cause_index; flags: its standing
+ *   w APP                the status: u64 served_number, u64 pending_number, u64 last_number, u64 stable_index,
+ *                        u8 fault, detail; for its indexes, see struct app_status
  *
- * Values hold no log indexes, so that a restore can renumber the rows without rewriting them. The lock_index of a `d`
- * or `l` row is 0, or the modify_index that it had in the restored backup.
+ * Only the status has a log index in its value, so a restore renumbers the other rows without rewriting them. The
+ * lock_index of a `d` or `l` row is 0, or the modify_index that it had in the restored backup.
  *
  * `orders` has secondary indexes that are derived from `rows`:
  *
+ *   a APP 0 NUMBER PROGRESS NODE 0 ID    the instance has this assignment
+ *   b APP                    the app is unsettled
  *   f APP                    a version may have a former layer, which the definition lacks. It can be outdated.
  *   i NODE 0 ID              the name of the app that the instance reports. Deleting an app leaves these in place,
  *                            which bounds its work, so the `r` row is authoritative.
@@ -29,16 +34,21 @@
 
 #include "omap/omap.h"
 #include "statemachine/apps/record.h"
+#include "statemachine/apps/rollout.h"
 
 enum {
     APP_ROW_DEFINITION = 'd',
     APP_ROW_GONE = 'g',
     APP_ROW_LAYER = 'l',
+    APP_ROW_ROLLOUT = 'p',
     APP_ROW_REPORT = 'r',
+    APP_ROW_ASSIGNMENT = 's',
     APP_ROW_DETAIL = 't',
     APP_ROW_VERSION = 'v',
     APP_ROW_STATUS = 'w',
 
+    APP_ORDER_ASSIGNED = 'a',
+    APP_ORDER_UNSETTLED = 'b',
     APP_ORDER_FORMER = 'f',
     APP_ORDER_INSTANCE = 'i',
     APP_ORDER_RUNNING = 'n',
@@ -69,6 +79,9 @@ struct rk_bytes sm_app_key_of_version(struct app_key *key, struct rk_bytes name,
 /* The prefix of the instances that run a version. */
 struct rk_bytes sm_app_key_of_running(struct app_key *key, struct rk_bytes name,
                                       const struct rk_uuid *id);
+/* The prefix of the instances with such an assignment. */
+struct rk_bytes sm_app_key_of_assigned(struct app_key *key, struct rk_bytes name, uint64_t number,
+                                       enum sm_app_progress progress);
 
 /* Returns what follows the first `size` bytes. */
 static inline struct rk_bytes sm_app_key_rest(struct rk_bytes key, uint32_t size)
@@ -85,21 +98,69 @@ bool sm_app_row_find(const struct omap_node *rows, struct rk_bytes key, struct o
 /* The same for an item, which may be NULL and must have the prefix. */
 bool sm_app_row_read(const struct omap_item *item, struct rk_bytes prefix, struct omap_entry *ret);
 struct omap_total sm_app_rows_total(const struct omap_node *rows, uint8_t row);
+struct omap_total sm_app_assignments_total(const struct omap_node *rows, struct rk_bytes name);
+bool sm_app_version_has_id(const struct sm_root *root, struct rk_bytes name, uint64_t number,
+                           const struct rk_uuid *id);
 
 struct app_status {
     raft_index forget_index; /* create_index: older merges are ignored */
     raft_index modify_index; /* the index of SM_TOPIC_APP */
     raft_index merged_index; /* lock_index */
     raft_index good_index;   /* flags: merged_index of the last merge without a fault */
+    raft_index stable_index;
     uint64_t served_number;
+    uint64_t pending_number;
+    uint64_t last_number; /* of the newest version, which may have been erased */
     enum sm_app_fault fault;
     struct rk_bytes fault_detail;
 };
-enum { APP_STATUS_FIXED_SIZE = 9 };
+enum { APP_STATUS_FIXED_SIZE = 33, APP_ROLLOUT_SIZE_MIN = 71 };
+
+/* The version that the last merge without a fault produced. */
+static inline uint64_t sm_app_current_number(const struct app_status *status)
+{
+    return status->pending_number > 0 ? status->pending_number : status->served_number;
+}
 
 /* Returns false if the row is invalid. */
 bool sm_app_status_read(const struct omap_entry *row, struct app_status *ret);
 /* Returns zeros if there is no such app. */
 struct app_status sm_app_status_get(const struct omap_node *rows, struct rk_bytes name);
+
+/* -- rollout.c -- */
+
+void sm_rollout_write(struct rk_buf *out, const struct sm_rollout *rollout);
+/* Returns false if the row is invalid. */
+bool sm_rollout_read(const struct omap_entry *row, struct sm_rollout *ret);
+/* Updates chosen_count and ready_count of an active rollout. */
+void sm_rollout_count(const struct sm_root *root, struct rk_bytes name, struct sm_rollout *rollout);
+/* Counts the assignments of a version with this progress, or all of them for SM_APP_UNASSIGNED. O(log n). */
+uint64_t sm_app_assigned_count(const struct sm_root *root, struct rk_bytes name, uint64_t number,
+                               enum sm_app_progress progress);
+
+/* -- instance.c -- */
+
+/* Returns false if the row is invalid. */
+bool sm_app_assignment_read(const struct omap_entry *row, struct sm_app_assignment *ret);
+/* Returns zeros if the instance has none. */
+struct sm_app_assignment sm_app_assignment_get(const struct sm_root *root,
+                                               const struct sm_app_report *report);
+/* Whether the instance has applied its assigned version, and is not ready yet. */
+bool sm_app_is_proving(const struct sm_root *root, const struct sm_app_report *report,
+                       const struct sm_app_assignment *assignment);
+
+/* A summary of an instance's checks. See struct sm_app_instance. */
+struct app_checks {
+    enum sm_app_health health;
+    struct rk_bytes output;
+    enum sm_app_health own_health;
+    bool is_silent;
+    raft_index oldest_index; /* the lowest modify_index of those that can give evidence, or 0 */
+};
+struct app_checks sm_app_checks_read(const struct registry_root *root,
+                                     const struct registry_item *instance);
+bool sm_app_checks_are_evidence(const struct app_checks *checks,
+                                const struct sm_app_assignment *assignment);
+bool sm_app_check_is_probed(const struct registry_item *check);
 
 #endif

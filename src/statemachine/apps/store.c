@@ -5,8 +5,9 @@
 #include "base/equal.h"
 #include "statemachine/apps/rows.h"
 
-void sm_apps_init(struct sm_apps *apps)
+void sm_apps_init(struct sm_apps *apps, struct registry *registry)
 {
+    apps->registry = registry;
     rk_buf_init(&apps->cause, APP_CAUSE_SIZE_MAX);
     rk_buf_init(&apps->value, APP_CAUSE_SIZE_MAX + SM_APP_RECORD_SIZE_MAX);
 }
@@ -15,6 +16,14 @@ void sm_apps_done(struct sm_apps *apps)
 {
     rk_buf_done(&apps->cause);
     rk_buf_done(&apps->value);
+}
+
+void sm_apps_begin_entry(struct sm_apps *apps, raft_index index, uint64_t time_ms)
+{
+    apps->index = index;
+    apps->time_ms = time_ms;
+    apps->is_removing_failed = false;
+    rk_buf_reset(&apps->cause);
 }
 
 void sm_apps_annotate(struct sm_apps *apps, const struct sm_command_annotated *wrapper)
@@ -37,8 +46,7 @@ static void put(struct sm_apps *apps, raft_index index, struct rk_bytes key, str
                  .key = key, .value = value, .create_index = index, .modify_index = index});
 }
 
-/* Stores the row with the contents of apps->value, and empties that buffer. */
-static void put_value(struct sm_apps *apps, struct omap_entry row)
+void sm_apps_put_value(struct sm_apps *apps, struct omap_entry row)
 {
     RK_ASSERT(!apps->value.overflowed);
     row.value = rk_buf_bytes(&apps->value);
@@ -51,15 +59,18 @@ void sm_apps_put_status(struct sm_apps *apps, struct rk_bytes name, const struct
     struct app_key key;
 
     rk_write_u64(&apps->value, status->served_number);
+    rk_write_u64(&apps->value, status->pending_number);
+    rk_write_u64(&apps->value, status->last_number);
+    rk_write_u64(&apps->value, status->stable_index);
     rk_buf_append_byte(&apps->value, (uint8_t)status->fault);
     rk_buf_append(&apps->value, status->fault_detail.data, status->fault_detail.size);
-    put_value(apps,
-              (struct omap_entry){.key = sm_app_key(&key, APP_ROW_STATUS, name),
-                                  .flags = status->good_index,
-                                  .create_index = status->forget_index > 0 ? status->forget_index
-                                                                           : status->modify_index,
-                                  .modify_index = status->modify_index,
-                                  .lock_index = status->merged_index});
+    sm_apps_put_value(apps, (struct omap_entry){.key = sm_app_key(&key, APP_ROW_STATUS, name),
+                                                .flags = status->good_index,
+                                                .create_index = status->forget_index > 0
+                                                                    ? status->forget_index
+                                                                    : status->modify_index,
+                                                .modify_index = status->modify_index,
+                                                .lock_index = status->merged_index});
 }
 
 void sm_apps_record_deletion(struct sm_apps *apps, raft_index index)
@@ -83,6 +94,16 @@ void sm_apps_order_report(struct sm_apps *apps, const struct sm_app_report *repo
                                                      &key, report->node, report->service_id)});
 }
 
+static void report_erase(struct sm_apps *apps, const struct sm_app_report *old)
+{
+    struct app_key key;
+
+    (void)omap_delete(&apps->rows, sm_app_key_of_report(&key, APP_ROW_REPORT, old));
+    (void)omap_delete(&apps->rows, sm_app_key_of_report(&key, APP_ROW_DETAIL, old));
+    (void)sm_app_key_of_running(&key, old->app, &old->applied);
+    (void)omap_delete(&apps->orders, sm_app_key_add_instance(&key, old->node, old->service_id));
+}
+
 void sm_apps_remove_report(struct sm_apps *apps, struct rk_bytes node, struct rk_bytes service_id)
 {
     struct sm_app_report old;
@@ -92,10 +113,9 @@ void sm_apps_remove_report(struct sm_apps *apps, struct rk_bytes node, struct rk
         return;
     }
     if (sm_app_report_get(APPS_ROOT(apps), node, service_id, &old)) {
-        (void)omap_delete(&apps->rows, sm_app_key_of_report(&key, APP_ROW_REPORT, &old));
-        (void)omap_delete(&apps->rows, sm_app_key_of_report(&key, APP_ROW_DETAIL, &old));
-        (void)sm_app_key_of_running(&key, old.app, &old.applied);
-        (void)omap_delete(&apps->orders, sm_app_key_add_instance(&key, node, service_id));
+        sm_apps_unassign(apps, &old);
+        report_erase(apps, &old);
+        sm_apps_order_unsettled(apps, old.app);
     }
     (void)sm_app_key_prefix(&key, APP_ORDER_INSTANCE, node);
     (void)omap_delete(&apps->orders, sm_app_key_add(&key, service_id));
@@ -110,22 +130,29 @@ static bool reports_are_equal(const struct sm_app_report *a, const struct sm_app
 
 void sm_apps_report(struct sm_apps *apps, raft_index index, const struct sm_app_report *report)
 {
-    struct sm_app_report old;
+    struct sm_app_report old = {.modify_index = 0};
     struct app_key key;
 
     if (sm_app_report_get(APPS_ROOT(apps), report->node, report->service_id, &old) &&
         reports_are_equal(&old, report)) {
         return;
     }
-    sm_apps_remove_report(apps, report->node, report->service_id);
+    if (rk_bytes_equal(old.app, report->app)) {
+        report_erase(apps, &old);
+    } else {
+        sm_apps_remove_report(apps, report->node, report->service_id);
+    }
     sm_app_outcome_write(&apps->value, report);
-    put_value(apps, (struct omap_entry){.key = sm_app_key_of_report(&key, APP_ROW_REPORT, report),
-                                        .create_index = index,
-                                        .modify_index = index});
+    sm_apps_put_value(apps,
+                      (struct omap_entry){.key = sm_app_key_of_report(&key, APP_ROW_REPORT, report),
+                                          .create_index = index,
+                                          .modify_index = index});
     if (report->detail.size > 0) {
         put(apps, index, sm_app_key_of_report(&key, APP_ROW_DETAIL, report), report->detail);
     }
     sm_apps_order_report(apps, report);
+    sm_apps_follow_report(apps, report, !rk_uuid_equal(&old.applied, &report->applied));
+    sm_apps_order_unsettled(apps, report->app);
 }
 
 static void reports_remove_all(struct sm_apps *apps, struct rk_bytes name)
@@ -135,6 +162,7 @@ static void reports_remove_all(struct sm_apps *apps, struct rk_bytes name)
     (void)omap_delete_prefix(&apps->rows, sm_app_key_prefix(&key, APP_ROW_REPORT, name));
     (void)omap_delete_prefix(&apps->rows, sm_app_key_prefix(&key, APP_ROW_DETAIL, name));
     (void)omap_delete_prefix(&apps->orders, sm_app_key_prefix(&key, APP_ORDER_RUNNING, name));
+    sm_apps_unassign_all(apps, name);
 }
 
 /* -- definitions -- */
@@ -228,7 +256,7 @@ static enum sm_reason define(struct sm_apps *apps, raft_index index,
                              const struct sm_command_app_set *set, const struct sm_app *old)
 {
     const struct rk_bytes cause = sm_apps_entry_cause(apps);
-    const struct app_status before = sm_app_status_get(apps->rows.root, set->name);
+    struct app_status status = sm_app_status_get(apps->rows.root, set->name);
     struct sm_app_definition definition = {.name = set->name};
     struct app_key key;
 
@@ -246,23 +274,23 @@ static enum sm_reason define(struct sm_apps *apps, raft_index index,
     }
     layers_release(apps, &old->definition, &definition.layers);
     sm_apps_order_layers(apps, &definition);
-    if (!rk_bytes_equal(old->definition.service, definition.service)) {
+    const bool has_new_service = !rk_bytes_equal(old->definition.service, definition.service);
+    if (has_new_service) {
         reports_remove_all(apps, set->name); /* those instances could never replace them */
     }
     rk_buf_append(&apps->value, cause.data, cause.size);
     rk_buf_append(&apps->value, set->record.data, set->record.size);
-    put_value(apps,
-              (struct omap_entry){.key = sm_app_key(&key, APP_ROW_DEFINITION, set->name),
+    sm_apps_put_value(
+        apps, (struct omap_entry){.key = sm_app_key(&key, APP_ROW_DEFINITION, set->name),
                                   .create_index = old->create_index > 0 ? old->create_index : index,
                                   .modify_index = index});
     sm_apps_order_version(apps, set->name, &old->definition.layers);
     /* The fault is dropped, because its detail may quote a layer that readers of this definition cannot read. */
-    sm_apps_put_status(apps, set->name,
-                       &(struct app_status){.forget_index = before.forget_index,
-                                            .modify_index = index,
-                                            .merged_index = before.merged_index,
-                                            .good_index = before.good_index,
-                                            .served_number = before.served_number});
+    status.fault = SM_APP_OK;
+    status.fault_detail.size = 0;
+    status.modify_index = index;
+    sm_apps_put_status(apps, set->name, &status);
+    sm_apps_follow_definition(apps, set->name, has_new_service);
     return SM_DONE;
 }
 
@@ -276,6 +304,8 @@ static void delete_app(struct sm_apps *apps, raft_index index, const struct sm_a
     (void)omap_delete(&apps->rows, sm_app_key(&key, APP_ROW_STATUS, old->name));
     (void)omap_delete(&apps->rows, sm_app_key(&key, APP_ROW_DEFINITION, old->name));
     (void)omap_delete(&apps->orders, sm_app_key(&key, APP_ORDER_FORMER, old->name));
+    (void)omap_delete(&apps->rows, sm_app_key(&key, APP_ROW_ROLLOUT, old->name));
+    sm_apps_order_unsettled(apps, old->name);
     sm_apps_record_deletion(apps, index);
 }
 
@@ -313,29 +343,29 @@ void sm_apps_erase_versions(struct sm_apps *apps, struct rk_bytes name, uint64_t
         (struct omap_cut){sm_app_key_of_version(&keys[1], name, last, APP_PART_REST), OMAP_AFTER});
 }
 
-static void version_put(struct sm_apps *apps, raft_index index, struct rk_bytes name,
-                        const struct sm_app_version *version)
+void sm_apps_put_version(struct sm_apps *apps, struct rk_bytes name,
+                         const struct sm_app_version *version)
 {
     struct app_key key;
 
     sm_apps_order_version(apps, name, &version->layers);
     sm_app_version_write(&apps->value, version);
-    put_value(apps, (struct omap_entry){
-                        .key = sm_app_key_of_version(&key, name, version->number, APP_PART_REST),
-                        .create_index = version->index,
-                        .modify_index = index,
-                        .lock_index = version->cause_index});
+    sm_apps_put_value(apps, (struct omap_entry){.key = sm_app_key_of_version(
+                                                    &key, name, version->number, APP_PART_REST),
+                                                .flags = version->standing,
+                                                .create_index = version->index,
+                                                .modify_index = apps->index,
+                                                .lock_index = version->cause_index});
 }
 
-/* The served version is the newest, and counts towards `keep`. */
-static void evict(struct sm_apps *apps, struct rk_bytes name, uint64_t served_number, uint8_t keep)
+void sm_apps_evict(struct sm_apps *apps, struct rk_bytes name, uint8_t keep)
 {
-    const uint64_t newer = keep > 0 ? keep - 1U : 0;
+    const uint64_t last_number = sm_app_status_get(apps->rows.root, name).last_number;
     struct sm_app_version old;
 
-    old.number = served_number > newer ? served_number - newer : 0;
+    old.number = last_number > keep ? last_number - keep + 1 : 0;
     while (sm_app_version_before(APPS_ROOT(apps), name, old.number, &old)) {
-        if (sm_app_running_count(APPS_ROOT(apps), name, &old.id) == 0) {
+        if (!sm_app_version_is_in_use(APPS_ROOT(apps), name, &old)) {
             sm_apps_erase_versions(apps, name, old.number, old.number);
         }
     }
@@ -351,6 +381,7 @@ static bool merge_is_current(const struct sm_apps *apps, raft_index index,
                            &definition) &&
            merged->definition_index == definition.modify_index &&
            merged->served_number == status->served_number &&
+           merged->pending_number == status->pending_number &&
            merged->merged_index > status->merged_index &&
            merged->merged_index >= status->forget_index && merged->merged_index < index;
 }
@@ -359,32 +390,31 @@ void sm_apps_merged(struct sm_apps *apps, raft_index index, const struct sm_app_
 {
     struct app_status status = sm_app_status_get(apps->rows.root, merged->name);
     struct sm_app_version version;
-    struct app_key key;
 
     if (!merge_is_current(apps, index, merged, &status)) {
         return;
     }
-    if (merged->change == SM_APP_NEW_VERSION) {
-        version = merged->version;
-        version.number = ++status.served_number;
-        version.index = index;
-        put(apps, index,
-            sm_app_key_of_version(&key, merged->name, version.number, APP_PART_DOCUMENT),
-            version.document);
-        version_put(apps, index, merged->name, &version);
-    } else if (merged->change == SM_APP_NEW_PROVENANCE) {
-        if (!sm_app_version_get(APPS_ROOT(apps), merged->name, status.served_number, &version)) {
+    if (merged->change == SM_APP_NEW_PROVENANCE || merged->change == SM_APP_BACK_TO_STABLE) {
+        const uint64_t number = merged->change == SM_APP_BACK_TO_STABLE
+                                    ? status.served_number
+                                    : sm_app_current_number(&status);
+        if (!sm_app_version_get(APPS_ROOT(apps), merged->name, number, &version)) {
             return;
         }
         version.layers = merged->version.layers;
         version.sources = merged->version.sources;
-        version_put(apps, index, merged->name, &version);
+        sm_apps_put_version(apps, merged->name, &version);
     }
     status.modify_index = index;
     status.merged_index = merged->merged_index;
     status.good_index = merged->fault == SM_APP_OK ? merged->merged_index : status.good_index;
+    if (merged->fault == SM_APP_OK && merged->change != SM_APP_NEW_VERSION &&
+        status.pending_number == 0) {
+        status.stable_index = merged->merged_index;
+    }
     status.fault = merged->fault;
     status.fault_detail = merged->fault_detail;
     sm_apps_put_status(apps, merged->name, &status);
-    evict(apps, merged->name, status.served_number, merged->keep);
+    sm_apps_follow_merge(apps, merged);
+    sm_apps_evict(apps, merged->name, merged->keep);
 }

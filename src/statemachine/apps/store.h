@@ -6,15 +6,21 @@
 #define RK_STATEMACHINE_APPS_STORE_H
 
 #include "omap/omap.h"
-#include "statemachine/apps/apps.h"
+#include "statemachine/apps/plan.h"
 #include "statemachine/result.h"
 
 struct sm_apps {
     struct omap rows; /* rows.h describes both maps */
     struct omap orders;
-    struct rk_buf
-        cause; /* of the current entry, encoded; the caller empties it before each entry */
+    struct registry *registry;
     struct rk_buf value; /* scratch space for a row */
+
+    /* The current entry. */
+    raft_index index;
+    uint64_t time_ms;
+    struct rk_buf cause; /* encoded; empty until it is known */
+    bool
+        is_removing_failed; /* the instances that it removes were not shut down in an orderly way */
 };
 
 static inline struct sm_apps_root sm_apps_view(const struct sm_apps *apps)
@@ -23,8 +29,9 @@ static inline struct sm_apps_root sm_apps_view(const struct sm_apps *apps)
 }
 
 /* The caller initializes and clears the maps. */
-void sm_apps_init(struct sm_apps *apps);
+void sm_apps_init(struct sm_apps *apps, struct registry *registry);
 void sm_apps_done(struct sm_apps *apps);
+void sm_apps_begin_entry(struct sm_apps *apps, raft_index index, uint64_t time_ms);
 void sm_apps_annotate(struct sm_apps *apps, const struct sm_command_annotated *wrapper);
 
 /* layers.c: makes the apps stale whose layers contain a written or deleted key. */
@@ -42,6 +49,16 @@ void sm_apps_remove_report(struct sm_apps *apps, struct rk_bytes node, struct rk
 /* Wakes the blocking queries of apps that no longer exist. */
 void sm_apps_record_deletion(struct sm_apps *apps, raft_index index);
 
+/* transitions.c */
+void sm_apps_plan(struct sm_apps *apps, const struct sm_plan *plan);
+void sm_apps_control(struct sm_apps *apps, const struct sm_command_app_control *control,
+                     struct sm_result *ret);
+
+/* progress.c: call this after a TTL update or a member's result was stored, even if it changed nothing. `check` is the
+ * check as it was before. */
+void sm_apps_follow_check(struct sm_apps *apps, const struct registry_item *check,
+                          enum registry_status status);
+
 /* forget.c: appends the list of kept versions (apps.h) to the empty `body`, if there are any. */
 void sm_apps_forget(struct sm_apps *apps, raft_index index, const struct sm_command_forget *forget,
                     struct rk_buf *body);
@@ -50,11 +67,12 @@ void sm_apps_forget(struct sm_apps *apps, raft_index index, const struct sm_comm
 bool sm_apps_row_is_legal(const struct omap_entry *row);
 /* Stores the image's next legal row, which is renumbered unless `restore_index` is 0. Returns false if it refers to a
  * row or an instance that does not exist. */
-RK_MUST_USE bool sm_apps_load(struct sm_apps *apps, const struct registry *registry,
-                              const struct omap_entry *row, raft_index restore_index);
+RK_MUST_USE bool sm_apps_load(struct sm_apps *apps, const struct omap_entry *row,
+                              raft_index restore_index);
 
 /* -- for the files of this folder -- */
 
+struct app_checks;
 struct app_status;
 
 /* Returns a root in which only the apps can be read. Any change invalidates it. */
@@ -64,6 +82,13 @@ struct app_status;
 struct rk_bytes sm_apps_entry_cause(struct sm_apps *apps);
 void sm_apps_put_status(struct sm_apps *apps, struct rk_bytes name,
                         const struct app_status *status);
+/* Stores the row with the contents of apps->value, and empties that buffer. */
+void sm_apps_put_value(struct sm_apps *apps, struct omap_entry row);
+/* Stores everything but the document. */
+void sm_apps_put_version(struct sm_apps *apps, struct rk_bytes name,
+                         const struct sm_app_version *version);
+/* Erases the unused versions that are not among the `keep` newest. */
+void sm_apps_evict(struct sm_apps *apps, struct rk_bytes name, uint8_t keep);
 /* Deletes the app's versions from `first` to `last`, inclusive. */
 void sm_apps_erase_versions(struct sm_apps *apps, struct rk_bytes name, uint64_t first,
                             uint64_t last);
@@ -72,5 +97,28 @@ void sm_apps_order_layers(struct sm_apps *apps, const struct sm_app_definition *
 void sm_apps_order_report(struct sm_apps *apps, const struct sm_app_report *report);
 void sm_apps_order_version(struct sm_apps *apps, struct rk_bytes name,
                            const struct sm_app_layers *layers);
+
+/* transitions.c. The two "follow" functions run after the status or the definition was stored. */
+void sm_apps_follow_merge(struct sm_apps *apps, const struct sm_app_merged *merged);
+void sm_apps_follow_definition(struct sm_apps *apps, struct rk_bytes name, bool has_new_service);
+void sm_apps_put_rollout(struct sm_apps *apps, struct rk_bytes name,
+                         const struct sm_rollout *rollout);
+void sm_rollout_add_failure(struct sm_rollout *rollout, const struct sm_app_report *report,
+                            enum sm_rollout_reason reason);
+
+/* progress.c. A stored report identifies the instance. `has_switched`: its applied version has changed. */
+void sm_apps_follow_report(struct sm_apps *apps, const struct sm_app_report *report,
+                           bool has_switched);
+void sm_apps_assign(struct sm_apps *apps, const struct sm_app_report *report,
+                    const struct sm_app_assignment *assignment);
+void sm_apps_set_progress(struct sm_apps *apps, const struct sm_app_report *report,
+                          enum sm_app_progress progress, enum sm_rollout_reason reason);
+void sm_apps_unassign(struct sm_apps *apps, const struct sm_app_report *report);
+void sm_apps_unassign_all(struct sm_apps *apps, struct rk_bytes name);
+struct app_checks sm_apps_checks(const struct sm_apps *apps, const struct sm_app_report *report);
+void sm_apps_order_assignment(struct sm_apps *apps, const struct sm_app_report *report,
+                              const struct sm_app_assignment *assignment);
+/* Call this after any change to the app's policy, stable version, rollout, reports or assigned versions. */
+void sm_apps_order_unsettled(struct sm_apps *apps, struct rk_bytes name);
 
 #endif

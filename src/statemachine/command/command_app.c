@@ -5,6 +5,10 @@
  *    4 u64 cas; 0 if unused                 37 text app, text node,
  *   12 text name, then the definition;         text service ID, then
  *      no definition for a deletion            the detail
+ *
+ *   control                                                                  plan
+ *    2 u16 options; bit 0: has_expected                                       4 one or more items (apps/plan.c)
+ *    4 u8 action, u64 number, ID expected, ID new_id, text name
  */
 #include "base/equal.h"
 #include "statemachine/access/authorize.h"
@@ -134,6 +138,9 @@ static void set_measure(struct sm_growth *growth, const struct sm_command *comma
     sm_growth_write(growth, SM_IMAGE_APPS, sm_app_key(&key, APP_ROW_DEFINITION, it->name),
                     APP_CAUSE_SIZE_MIN + it->record.size);
     measure_new(growth, sm_app_key(&key, APP_ROW_STATUS, it->name), APP_STATUS_FIXED_SIZE);
+    if (sm_app_has_policy(&definition)) {
+        measure_new(growth, sm_app_key(&key, APP_ROW_ROLLOUT, it->name), APP_ROLLOUT_SIZE_MIN);
+    }
     for (uint32_t i = 0; i < definition.layers.count; i++) {
         measure_new(growth, sm_app_key(&key, APP_ROW_LAYER, definition.layers.items[i].name),
                     APP_CAUSE_SIZE_MIN);
@@ -302,7 +309,7 @@ static void merged_apply(struct sm *sm, const struct sm_place *place,
 
 static void merged_show(const struct sm_command *command, struct rk_json *json)
 {
-    static const char *const changes[] = {"none", "provenance", "version"};
+    static const char *const changes[] = {"none", "provenance", "version", "stable"};
     struct sm_app_merged item;
 
     rk_json_name(json, "apps");
@@ -326,4 +333,171 @@ const struct sm_command_kind sm_kind_app_merged = {
     .apply = merged_apply,
     .show = merged_show,
     .is_internal = true,
+};
+
+/* -- plan -- */
+
+static void plan_encode(const struct sm_command *command, struct rk_buf *buf)
+{
+    head_append(buf, command->type, 0);
+    rk_buf_append(buf, command->app_plan.data, command->app_plan.size);
+}
+
+static enum rk_status plan_decode(struct rk_bytes bytes, struct sm_command *ret)
+{
+    struct sm_plan plan;
+
+    for (struct rk_bytes rest = body_of(bytes); rest.size > 0;) {
+        if (!sm_plan_next(&rest, &plan)) {
+            return RK_CORRUPT;
+        }
+    }
+    *ret = (struct sm_command){.type = SM_COMMAND_APP_PLAN, .app_plan = body_of(bytes)};
+    return RK_OK;
+}
+
+static void plan_apply(struct sm *sm, const struct sm_place *place,
+                       const struct sm_command *command, struct sm_result *ret)
+{
+    struct sm_plan plan;
+
+    (void)place;
+    (void)ret;
+    for (struct rk_bytes rest = command->app_plan; sm_plan_next(&rest, &plan);) {
+        sm_apps_plan(&sm->apps, &plan);
+    }
+}
+
+static void plan_show(const struct sm_command *command, struct rk_json *json)
+{
+    static const char *const verdicts[] = {"keep",  "run",  "wait",   "suspend",
+                                           "blame", "pass", "give-up"};
+    struct sm_plan plan;
+    struct sm_move move;
+
+    rk_json_name(json, "apps");
+    rk_json_array_begin(json);
+    for (struct rk_bytes rest = command->app_plan; sm_plan_next(&rest, &plan);) {
+        uint64_t counts[SM_MOVE_FAIL + 1] = {0};
+        while (sm_move_next(&plan.moves, &move)) {
+            counts[move.kind]++;
+        }
+        rk_json_object_begin(json);
+        sm_show_bytes(json, "app", plan.name);
+        rk_json_member_text(json, "verdict", verdicts[plan.verdict]);
+        rk_json_member_u64(json, "to_stable", counts[SM_MOVE_TO_STABLE]);
+        rk_json_member_u64(json, "to_candidate", counts[SM_MOVE_TO_CANDIDATE]);
+        rk_json_member_u64(json, "failed", counts[SM_MOVE_FAIL]);
+        rk_json_object_end(json);
+    }
+    rk_json_array_end(json);
+}
+
+const struct sm_command_kind sm_kind_app_plan = {
+    .name = "app-plan",
+    .feature_level = SM_APPS_LEVEL,
+    .encode = plan_encode,
+    .decode = plan_decode,
+    .apply = plan_apply,
+    .show = plan_show,
+    .is_internal = true,
+};
+
+/* -- control -- */
+
+static const char *const actions[] = {"app-promote", "app-promote-all", "app-abort", "app-retry",
+                                      "app-rollback"};
+
+static void control_encode(const struct sm_command *command, struct rk_buf *buf)
+{
+    const struct sm_command_app_control *it = &command->app_control;
+
+    head_append(buf, command->type, it->has_expected ? SM_OPTION_HAS_CAS : 0);
+    rk_buf_append_byte(buf, (uint8_t)it->action);
+    rk_write_u64(buf, it->number);
+    rk_buf_append(buf, it->expected.bytes, RK_UUID_SIZE);
+    rk_buf_append(buf, it->new_id.bytes, RK_UUID_SIZE);
+    sm_app_text_write(buf, it->name);
+}
+
+static enum rk_status control_decode(struct rk_bytes bytes, struct sm_command *ret)
+{
+    struct sm_command_app_control it = {.has_expected = (bytes.data[2] & SM_OPTION_HAS_CAS) != 0};
+    struct rk_reader in = {.rest = body_of(bytes)};
+
+    it.action = (enum sm_app_action)rk_read_u8(&in, 0, SM_APP_ROLLBACK);
+    it.number = rk_read_u64(&in, 0, UINT64_MAX);
+    it.expected = sm_app_id_read(&in);
+    it.new_id = sm_app_id_read(&in);
+    it.name = sm_app_text_read(&in);
+    if (rk_read_end(&in) != RK_OK || !sm_app_name_is_valid(it.name)) {
+        return RK_CORRUPT;
+    }
+    *ret = (struct sm_command){.type = SM_COMMAND_APP_CONTROL, .app_control = it};
+    return RK_OK;
+}
+
+static void control_apply(struct sm *sm, const struct sm_place *place,
+                          const struct sm_command *command, struct sm_result *ret)
+{
+    (void)place;
+    sm_apps_control(&sm->apps, &command->app_control, ret);
+}
+
+static void control_show(const struct sm_command *command, struct rk_json *json)
+{
+    const struct sm_command_app_control *it = &command->app_control;
+
+    sm_show_bytes(json, "app", it->name);
+    rk_json_member_text(json, "action", actions[it->action]);
+    if (it->number > 0) {
+        rk_json_member_u64(json, "version", it->number);
+    }
+    if (it->has_expected) {
+        id_show(json, "expected", &it->expected);
+    }
+}
+
+static bool control_authorize(const struct sm_authorizer *auth, const struct sm_command *command)
+{
+    return sm_authorize_write(auth, ACL_APP, command->app_control.name);
+}
+
+static void control_audit(const struct sm_command *command, struct rk_buf *texts)
+{
+    sm_audit(texts, actions[command->app_control.action], command->app_control.name);
+}
+
+/* Only a retry, which copies a version, needs room. The other actions must work in a full cluster. */
+static void control_measure(struct sm_growth *growth, const struct sm_command *command)
+{
+    const struct rk_bytes name = command->app_control.name;
+    const struct app_status status = sm_app_status_get(growth->root->apps.rows, name);
+    struct omap_entry row;
+    struct app_key key;
+
+    for (enum app_version_part part = APP_PART_DOCUMENT; part <= APP_PART_REST; part++) {
+        if (command->app_control.action == SM_APP_RETRY &&
+            sm_app_row_find(growth->root->apps.rows,
+                            sm_app_key_of_version(&key, name, status.pending_number, part), &row)) {
+            sm_growth_write(growth, SM_IMAGE_APPS,
+                            sm_app_key_of_version(&key, name, status.last_number + 1, part),
+                            row.value.size);
+        }
+    }
+}
+
+const struct sm_command_kind sm_kind_app_control = {
+    .name = "app-control",
+    .feature_level = SM_APPS_LEVEL,
+    .options = SM_OPTION_HAS_CAS,
+    .may_be_once = true,
+    .encode = control_encode,
+    .decode = control_decode,
+    .apply = control_apply,
+    .show = control_show,
+    .keys = SM_KEYS_UNTOUCHED,
+    .authorize = control_authorize,
+    .audit = control_audit,
+    .measure = control_measure,
 };

@@ -55,6 +55,7 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
         ret->reason = SM_CHECK_HAS_NO_TTL;
     } else {
         registry_check_set(&sm->registry, place->index, &found, check->status, check->output);
+        sm_apps_follow_check(&sm->apps, &found, check->status);
         ret->modify_index = place->index;
     }
 }

@@ -40,8 +40,18 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
     struct registry_report report;
 
     (void)ret;
+    sm->apps.is_removing_failed = true;
     while (registry_report_next(&rest, &report)) {
+        const struct registry_root root = sm_registry(sm);
+        struct registry_item check;
+        const bool is_result =
+            sm->apps.rows.root != NULL && report.verb == REGISTRY_REPORT_STATUS &&
+            registry_get(&root, REGISTRY_CHECK, report.node, report.id, &check) &&
+            check.modify_index == report.modify_index;
         registry_report_apply(&sm->registry, place->index, &report);
+        if (is_result) {
+            sm_apps_follow_check(&sm->apps, &check, report.status);
+        }
     }
 }
 

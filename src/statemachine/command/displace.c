@@ -121,6 +121,7 @@ void sm_displace(struct sm *sm, raft_index index, const struct registry_registra
     registry_endpoint_find_failed(&root, index, &instance,
                                   sm->feature_level >= IGNORES_DECLINED_LEVEL, &found);
     struct rk_bytes rest = rk_buf_bytes(&found);
+    sm->apps.is_removing_failed = true;
     while (registry_part_take(&rest, &node) && registry_part_take(&rest, &id)) {
         if (instance_remove(sm, index, it, node, id)) {
             is_host_reused = is_host_reused || omap_bytes_compare(node, it->node) == 0;

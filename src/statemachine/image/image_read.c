@@ -165,7 +165,7 @@ static bool keep(struct sm_image_reader *reader, const struct sm_image_table *ta
         return true;
     }
     if (table->type == SM_IMAGE_APPS) {
-        return sm_apps_load(&reader->sm->apps, &reader->sm->registry, entry,
+        return sm_apps_load(&reader->sm->apps, entry,
                             reader->restore != NULL ? reader->restore->index : 0);
     }
     if (reader->restore != NULL && !table->has_positions) {

@@ -1,0 +1,163 @@
+#include "apps/planner.h"
+
+#include "apps/decide.h"
+#include "base/assert.h"
+#include "base/heap.h"
+
+/* Work is measured in visits of an instance. */
+enum {
+    SLICE_WORK = 256,
+    APP_WORK = 4,
+    PAUSE_MS_MIN = 50,
+    /* The pause after a round grows with its work, which bounds the planner's share of the leader's time, and the rate at
+     * which assignments wake the readers of a large app. */
+    WORK_PER_PAUSE_MS = 16,
+};
+
+struct name {
+    uint32_t size;
+    uint8_t bytes[REGISTRY_NAME_SIZE_MAX];
+};
+
+struct app_planner {
+    struct survey_clock clock;
+    uint64_t due_ms;
+    uint64_t round_work;
+    bool has_backlog; /* a plan of this round had no room for all its moves */
+
+    struct name
+        app; /* the one that is being surveyed, or was surveyed last; empty between rounds */
+    bool is_surveying;
+    raft_index seen_index; /* when the survey began */
+    struct name node;      /* of the instance that was visited last */
+    struct name service_id;
+    struct survey survey;
+
+    struct rk_buf moves;
+    struct rk_buf plans;
+};
+
+static struct rk_bytes name_bytes(const struct name *name)
+{
+    return (struct rk_bytes){.data = name->bytes, .size = name->size};
+}
+
+static void name_set(struct name *name, struct rk_bytes bytes)
+{
+    RK_ASSERT(bytes.size <= sizeof(name->bytes));
+    rk_bytes_copy(name->bytes, bytes);
+    name->size = bytes.size;
+}
+
+struct app_planner *app_planner_new(void)
+{
+    struct app_planner *planner = rk_heap_zalloc(1, sizeof(*planner));
+
+    survey_init(&planner->survey);
+    rk_buf_init(&planner->moves, RK_COMMAND_SIZE_MAX);
+    rk_buf_init(&planner->plans, RK_COMMAND_SIZE_MAX);
+    return planner;
+}
+
+void app_planner_free(struct app_planner *planner)
+{
+    if (planner != NULL) {
+        survey_done(&planner->survey);
+        rk_buf_done(&planner->moves);
+        rk_buf_done(&planner->plans);
+        rk_heap_free(planner);
+    }
+}
+
+/* Begins the survey of the next app. Returns false at the end of a round. */
+static bool app_begin(struct app_planner *planner, const struct sm_root *root)
+{
+    struct rk_bytes name;
+
+    if (!sm_app_next_unsettled(root, name_bytes(&planner->app), &name)) {
+        planner->due_ms = planner->clock.now_ms + PAUSE_MS_MIN +
+                          (planner->has_backlog ? 0 : planner->round_work / WORK_PER_PAUSE_MS);
+        planner->round_work = 0;
+        planner->has_backlog = false;
+        planner->app.size = 0;
+        return false;
+    }
+    name_set(&planner->app, name);
+    planner->is_surveying = true;
+    planner->seen_index = root->last_applied;
+    planner->node.size = 0;
+    planner->service_id.size = 0;
+    survey_reset(&planner->survey);
+    return true;
+}
+
+static void app_end(struct app_planner *planner, const struct survey_subject *subject)
+{
+    struct sm_plan plan;
+
+    rk_buf_reset(&planner->moves);
+    const uint32_t moves_count = decide_plan(&planner->survey, subject, &planner->moves, &plan);
+    if (moves_count > 0 || plan.verdict != SM_PLAN_KEEP) {
+        plan.seen_index = planner->seen_index;
+        sm_plan_append(&plan, &planner->plans);
+    }
+    planner->round_work += moves_count;
+    planner->has_backlog |= moves_count == SM_PLAN_MOVES_MAX;
+    planner->is_surveying = false;
+}
+
+static void app_continue(struct app_planner *planner, const struct sm_root *root,
+                         uint64_t work_limit)
+{
+    struct survey_subject subject = {.rollout = sm_rollout_get(root, name_bytes(&planner->app)),
+                                     .clock = planner->clock};
+    struct sm_app_instance instance;
+    struct registry_walk walk;
+    struct registry_item item;
+
+    planner->round_work += APP_WORK;
+    if (!sm_app_get(root, name_bytes(&planner->app), &subject.app) ||
+        subject.rollout.modify_index > planner->seen_index) {
+        planner->is_surveying = false; /* its plan would be skipped */
+        return;
+    }
+    registry_walk_service(&walk, &root->registry, subject.app.definition.service);
+    registry_walk_service_seek(&walk, name_bytes(&planner->node), name_bytes(&planner->service_id));
+    while (registry_walk_next(&walk, &item)) {
+        sm_app_instance_read(root, &subject.app, &subject.rollout, &item, &instance);
+        survey_add(&planner->survey, &subject, &instance);
+        if (++planner->round_work >= work_limit) {
+            name_set(&planner->node, item.node);
+            name_set(&planner->service_id, item.id);
+            return;
+        }
+    }
+    app_end(planner, &subject);
+}
+
+struct rk_bytes app_planner_run(struct app_planner *planner, const struct sm_root *root,
+                                uint64_t now_ms, bool can_judge)
+{
+    const uint64_t work_limit = planner->round_work + SLICE_WORK;
+
+    if (can_judge != planner->clock.can_judge) {
+        planner->clock = (struct survey_clock){.can_judge = can_judge, .judging_since_ms = now_ms};
+        planner->is_surveying = false;
+    }
+    planner->clock.now_ms = now_ms;
+    rk_buf_reset(&planner->plans);
+    while (now_ms >= planner->due_ms && planner->round_work < work_limit &&
+           (planner->is_surveying || app_begin(planner, root))) {
+        app_continue(planner, root, work_limit);
+    }
+    RK_ASSERT(!planner->plans.overflowed);
+    return rk_buf_bytes(&planner->plans);
+}
+
+uint64_t app_planner_due_ms(const struct app_planner *planner, const struct sm_root *root)
+{
+    struct rk_bytes name;
+
+    return sm_app_next_unsettled(root, (struct rk_bytes){.size = 0}, &name) ? planner->due_ms
+                                                                            : UINT64_MAX;
+}

@@ -1,0 +1,63 @@
+/*   move   u8 kind, u8 own_health, u8 health_before, u8 reason, text node, text service ID
+ *   plan   text name, u64 seen_index, u8 verdict, u8 is_filled, u32 ready_count, u32 tolerated_count, part moves
+ */
+#include "statemachine/apps/plan.h"
+
+#include "statemachine/apps/record.h"
+
+void sm_move_append(const struct sm_move *move, struct rk_buf *moves)
+{
+    const uint8_t fixed[] = {(uint8_t)move->kind, (uint8_t)move->own_health,
+                             (uint8_t)move->health_before, (uint8_t)move->reason};
+
+    rk_buf_append(moves, fixed, sizeof(fixed));
+    sm_app_text_write(moves, move->node);
+    sm_app_text_write(moves, move->service_id);
+}
+
+bool sm_move_next(struct rk_bytes *rest, struct sm_move *ret)
+{
+    struct rk_reader in = {.rest = *rest};
+
+    ret->kind = (enum sm_move_kind)rk_read_u8(&in, 0, SM_MOVE_FAIL);
+    ret->own_health = (enum sm_app_health)rk_read_u8(&in, 0, SM_APP_MAINTENANCE);
+    ret->health_before = (enum sm_app_health)rk_read_u8(&in, 0, SM_APP_MAINTENANCE);
+    ret->reason = (enum sm_rollout_reason)rk_read_u8(&in, 0, SM_ROLLOUT_SILENT);
+    ret->node = sm_app_text_read(&in);
+    ret->service_id = sm_app_text_read(&in);
+    *rest = in.rest;
+    return !in.has_failed;
+}
+
+void sm_plan_append(const struct sm_plan *plan, struct rk_buf *plans)
+{
+    sm_app_text_write(plans, plan->name);
+    rk_write_u64(plans, plan->seen_index);
+    rk_buf_append_byte(plans, (uint8_t)plan->verdict);
+    rk_buf_append_byte(plans, plan->is_filled);
+    rk_write_u32(plans, plan->ready_count);
+    rk_write_u32(plans, plan->tolerated_count);
+    registry_part_put(plans, plan->moves);
+}
+
+bool sm_plan_next(struct rk_bytes *rest, struct sm_plan *ret)
+{
+    struct rk_reader in = {.rest = *rest};
+    struct sm_move move;
+
+    ret->name = sm_app_text_read(&in);
+    ret->seen_index = rk_read_u64(&in, 0, UINT64_MAX);
+    ret->verdict = (enum sm_plan_verdict)rk_read_u8(&in, 0, SM_PLAN_GIVE_UP);
+    ret->is_filled = rk_read_u8(&in, 0, 1) != 0;
+    ret->ready_count = rk_read_u32(&in, 0, UINT32_MAX);
+    ret->tolerated_count = rk_read_u32(&in, 0, UINT32_MAX);
+    ret->moves = rk_read_bytes(&in, rk_read_u32(&in, 0, RK_COMMAND_SIZE_MAX));
+    struct rk_bytes moves = ret->moves;
+    for (uint32_t count = 0; moves.size > 0; count++) {
+        if (count == SM_PLAN_MOVES_MAX || !sm_move_next(&moves, &move)) {
+            return false;
+        }
+    }
+    *rest = in.rest;
+    return !in.has_failed && sm_app_name_is_valid(ret->name);
+}

@@ -1,0 +1,224 @@
+/* progress.c -- stores assignments, and follows their instances through reports, check results and deregistrations. */
+#include "base/assert.h"
+#include "registry/check.h"
+#include "statemachine/apps/rows.h"
+#include "statemachine/apps/store.h"
+
+static struct rk_bytes order_key(struct app_key *key, const struct sm_app_report *report,
+                                 const struct sm_app_assignment *assignment)
+{
+    (void)sm_app_key_of_assigned(key, report->app, assignment->number, assignment->progress);
+    return sm_app_key_add_instance(key, report->node, report->service_id);
+}
+
+void sm_apps_order_assignment(struct sm_apps *apps, const struct sm_app_report *report,
+                              const struct sm_app_assignment *assignment)
+{
+    struct app_key key;
+
+    omap_put(&apps->orders, &(struct omap_entry){.key = order_key(&key, report, assignment)});
+}
+
+/* The result of a probe is discarded if its check has changed since the probe began. Touching the checks thus keeps a
+ * response of the previous version from counting as evidence. */
+static void probes_restart(struct sm_apps *apps, const struct sm_app_report *report)
+{
+    const struct registry_root root = registry_view(apps->registry);
+    struct rk_bytes ids[REGISTRY_CHECKS_MAX];
+    struct registry_item check;
+    struct registry_walk walk;
+    uint32_t count = 0;
+
+    registry_walk_checks(&walk, &root, report->node, report->service_id);
+    while (count < REGISTRY_CHECKS_MAX && registry_walk_next(&walk, &check)) {
+        if (sm_app_check_is_probed(&check)) {
+            ids[count++] = check.id;
+        }
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        registry_check_touch(apps->registry, apps->index, report->node, ids[i]);
+    }
+}
+
+void sm_apps_assign(struct sm_apps *apps, const struct sm_app_report *report,
+                    const struct sm_app_assignment *assignment)
+{
+    const struct sm_app_assignment old = sm_app_assignment_get(APPS_ROOT(apps), report);
+    struct app_key key;
+
+    (void)omap_delete(&apps->orders, order_key(&key, report, &old));
+    sm_apps_order_assignment(apps, report, assignment);
+    rk_write_u64(&apps->value, assignment->number);
+    rk_buf_append_byte(&apps->value, (uint8_t)assignment->progress);
+    rk_buf_append_byte(&apps->value, (uint8_t)assignment->reason);
+    rk_buf_append_byte(&apps->value, (uint8_t)assignment->health_before);
+    sm_apps_put_value(
+        apps, (struct omap_entry){.key = sm_app_key_of_report(&key, APP_ROW_ASSIGNMENT, report),
+                                  .create_index = apps->index,
+                                  .modify_index = apps->index,
+                                  .lock_index = assignment->since_ms});
+    if (sm_app_is_proving(APPS_ROOT(apps), report, assignment)) {
+        probes_restart(apps, report);
+    }
+}
+
+void sm_apps_unassign_all(struct sm_apps *apps, struct rk_bytes name)
+{
+    struct app_key key;
+
+    (void)omap_delete_prefix(&apps->rows, sm_app_key_prefix(&key, APP_ROW_ASSIGNMENT, name));
+    (void)omap_delete_prefix(&apps->orders, sm_app_key_prefix(&key, APP_ORDER_ASSIGNED, name));
+}
+
+void sm_apps_set_progress(struct sm_apps *apps, const struct sm_app_report *report,
+                          enum sm_app_progress progress, enum sm_rollout_reason reason)
+{
+    struct sm_app_assignment assignment = sm_app_assignment_get(APPS_ROOT(apps), report);
+
+    assignment.progress = progress;
+    assignment.reason = reason;
+    assignment.since_ms = apps->time_ms;
+    sm_apps_assign(apps, report, &assignment);
+}
+
+struct app_checks sm_apps_checks(const struct sm_apps *apps, const struct sm_app_report *report)
+{
+    const struct registry_root root = registry_view(apps->registry);
+    struct registry_item instance;
+    const bool exists =
+        registry_get(&root, REGISTRY_SERVICE, report->node, report->service_id, &instance);
+
+    RK_ASSERT(exists); /* a report is removed with its instance */
+    return sm_app_checks_read(&root, &instance);
+}
+
+static bool is_chosen(const struct sm_apps *apps, struct rk_bytes name,
+                      const struct sm_app_assignment *assignment)
+{
+    const struct sm_rollout rollout = sm_rollout_get(APPS_ROOT(apps), name);
+
+    return sm_rollout_has_chosen(&rollout, assignment);
+}
+
+/* -- events -- */
+
+/* A chosen instance cannot take back a lapse, or a program that restarts quickly would hide its crashes. */
+void sm_apps_follow_report(struct sm_apps *apps, const struct sm_app_report *report,
+                           bool has_switched)
+{
+    const struct sm_app_assignment assignment = sm_app_assignment_get(APPS_ROOT(apps), report);
+
+    if (assignment.progress == SM_APP_UNASSIGNED) {
+        return;
+    }
+    const bool is_on_trial = is_chosen(apps, report->app, &assignment);
+    if (sm_app_version_has_id(APPS_ROOT(apps), report->app, assignment.number, &report->rejected)) {
+        if (assignment.progress != SM_APP_FAILED) {
+            sm_apps_set_progress(apps, report, SM_APP_LAPSED,
+                                 report->reason == SM_APP_REASON_EXITED ? SM_ROLLOUT_EXITED
+                                                                        : SM_ROLLOUT_REJECTED);
+        }
+    } else if (assignment.progress >= SM_APP_LAPSED && !is_on_trial) {
+        sm_apps_set_progress(apps, report, SM_APP_SWITCHING, SM_ROLLOUT_NO_REASON);
+    } else if (has_switched && assignment.progress == SM_APP_SWITCHING) {
+        sm_apps_assign(apps, report, &assignment); /* earlier check results are no evidence */
+    } else if (has_switched && assignment.progress == SM_APP_READY && is_on_trial) {
+        sm_apps_set_progress(apps, report, SM_APP_LAPSED, SM_ROLLOUT_EXITED);
+    }
+}
+
+void sm_apps_follow_check(struct sm_apps *apps, const struct registry_item *check,
+                          enum registry_status status)
+{
+    const struct sm_root root = {.apps = sm_apps_view(apps),
+                                 .registry = registry_view(apps->registry)};
+    const struct rk_bytes id = registry_text(&check->record, REGISTRY_CHECK_SERVICE_ID);
+    struct sm_app_report report;
+
+    if (root.apps.orders == NULL || !sm_app_report_get(&root, check->node, id, &report)) {
+        return;
+    }
+    const struct sm_app_assignment assignment = sm_app_assignment_get(&root, &report);
+    if (sm_app_is_proving(&root, &report, &assignment) && status != REGISTRY_CRITICAL) {
+        if (check->modify_index <= assignment.modify_index) {
+            registry_check_touch(apps->registry, apps->index, check->node, check->id);
+        }
+        const struct app_checks checks = sm_apps_checks(apps, &report);
+        if (sm_app_checks_are_evidence(&checks, &assignment)) {
+            sm_apps_set_progress(apps, &report, SM_APP_READY, SM_ROLLOUT_NO_REASON);
+        }
+    } else if (assignment.progress == SM_APP_READY && is_chosen(apps, report.app, &assignment)) {
+        const struct app_checks checks = sm_apps_checks(apps, &report);
+        if (checks.own_health != SM_APP_MAINTENANCE &&
+            !sm_app_health_suffices(&assignment, checks.own_health)) {
+            sm_apps_set_progress(apps, &report, SM_APP_LAPSED,
+                                 checks.is_silent ? SM_ROLLOUT_SILENT : SM_ROLLOUT_UNHEALTHY);
+        }
+    }
+}
+
+/* A failure outlives its instance, so that no other instance takes its place. */
+static void chosen_leave(struct sm_apps *apps, const struct sm_app_report *report,
+                         const struct sm_app_assignment *assignment)
+{
+    struct sm_rollout rollout = sm_rollout_get(APPS_ROOT(apps), report->app);
+    const bool has_lapsed = assignment->progress >= SM_APP_LAPSED;
+
+    if (!sm_rollout_has_chosen(&rollout, assignment) || !sm_app_was_healthy(assignment) ||
+        !(has_lapsed || apps->is_removing_failed)) {
+        return;
+    }
+    rollout.lost_count++;
+    if (assignment->progress != SM_APP_FAILED) {
+        sm_rollout_add_failure(&rollout, report,
+                               has_lapsed ? assignment->reason : SM_ROLLOUT_SILENT);
+    }
+    sm_apps_put_rollout(apps, report->app, &rollout);
+}
+
+void sm_apps_unassign(struct sm_apps *apps, const struct sm_app_report *report)
+{
+    const struct sm_app_assignment assignment = sm_app_assignment_get(APPS_ROOT(apps), report);
+    struct app_key key;
+
+    if (assignment.progress != SM_APP_UNASSIGNED) {
+        chosen_leave(apps, report, &assignment);
+        (void)omap_delete(&apps->orders, order_key(&key, report, &assignment));
+        (void)omap_delete(&apps->rows, sm_app_key_of_report(&key, APP_ROW_ASSIGNMENT, report));
+    }
+}
+
+/* -- unsettled apps -- */
+
+static bool is_settled(const struct sm_root *root, struct rk_bytes name)
+{
+    const struct sm_rollout rollout = sm_rollout_get(root, name);
+    struct sm_app_version stable;
+    struct app_key key;
+    struct sm_app app;
+
+    if (sm_rollout_is_active(&rollout)) {
+        return false;
+    }
+    if (rollout.modify_index == 0 || !sm_app_get(root, name, &app) ||
+        !sm_app_has_policy(&app.definition) ||
+        !sm_app_version_get(root, name, app.served_number, &stable)) {
+        return true;
+    }
+    return omap_prefix_total(root->apps.rows, sm_app_key_prefix(&key, APP_ROW_REPORT, name))
+                   .count == sm_app_running_count(root, name, &stable.id) &&
+           sm_app_assignments_total(root->apps.rows, name).count ==
+               sm_app_assigned_count(root, name, stable.number, SM_APP_UNASSIGNED);
+}
+
+void sm_apps_order_unsettled(struct sm_apps *apps, struct rk_bytes name)
+{
+    struct app_key key;
+    const struct omap_entry entry = {.key = sm_app_key(&key, APP_ORDER_UNSETTLED, name)};
+
+    if (is_settled(APPS_ROOT(apps), name)) {
+        (void)omap_delete(&apps->orders, entry.key);
+    } else if (omap_find(apps->orders.root, entry.key) == NULL) {
+        omap_put(&apps->orders, &entry);
+    }
+}
