@@ -184,8 +184,8 @@ void feature_fall_back(const struct node_context *context, const struct node_pee
         return; /* the usual case, which need not look at the command */
     }
     const uint32_t level = feature_level_of_command(command);
-    if (level <= cluster_level) {
-        return;
+    if (level <= cluster_level || command_inner_type(command) == SM_COMMAND_APP_SET) {
+        return; /* a definition has no older form, and its author becomes that of a version */
     }
     if (*command.data == SM_COMMAND_ANNOTATED && cluster_level < SM_VERSIONS_LEVEL) {
         if (context->view.role == RAFT_LEADER ||

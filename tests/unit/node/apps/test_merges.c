@@ -72,6 +72,23 @@ START_TEST(first_definition_raises_the_feature_level)
 }
 END_TEST
 
+START_TEST(definition_keeps_its_author_while_the_level_is_raised)
+{
+    struct rk_buf inner =
+        command_frame(&(struct sm_command){.type = SM_COMMAND_APP_SET, .app_set.name = text("a")});
+    struct rk_buf frame = command_frame(&(struct sm_command){
+        .type = SM_COMMAND_ANNOTATED,
+        .annotated = {.wall_ms = 1, .command = rk_frame_body(rk_buf_bytes(&inner))}});
+
+    fixture_close();
+    leader_open();
+    feature_fall_back(context, proposals->peers, &frame);
+    ck_assert_int_eq(*rk_frame_body(rk_buf_bytes(&frame)).data, SM_COMMAND_ANNOTATED);
+    rk_buf_done(&frame);
+    rk_buf_done(&inner);
+}
+END_TEST
+
 START_TEST(only_a_changed_document_gets_a_version_with_a_new_id)
 {
     start_shop();
@@ -352,6 +369,7 @@ TEST_SUITE(merges)
 {
     tcase_add_checked_fixture(tcase, apps_open, fixture_close);
     tcase_add_test(tcase, first_definition_raises_the_feature_level);
+    tcase_add_test(tcase, definition_keeps_its_author_while_the_level_is_raised);
     tcase_add_test(tcase, only_a_changed_document_gets_a_version_with_a_new_id);
     tcase_add_test(tcase, broken_app_keeps_its_version_until_it_is_repaired);
     tcase_add_loop_test(tcase, apps_share_entries_of_bounded_size, 0, 2);
