@@ -412,3 +412,59 @@ tests:
               summary: A TLS certificate or CA of a expires in less than 14 days
               runbook: docs/operations/tls.md#renewing-certificates
       - {eval_time: 60m, alertname: RaftKVCertificateNeedsRenewal}
+
+  - name: RaftKVAppBroken
+    interval: 1m
+    input_series:
+      - series: raftkv_apps_broken{job="raftkv",instance="a"}
+        values: 0x9 1x19 0x30
+      - series: raftkv_apps_broken{job="raftkv",instance="b"}
+        values: 0x9 1x19 0x30
+    alert_rule_test:
+      - {eval_time: 10m, alertname: RaftKVAppBroken}
+      - eval_time: 29m
+        alertname: RaftKVAppBroken
+        exp_alerts:
+          - exp_labels: {job: raftkv, severity: warning}
+            exp_annotations:
+              summary: An app cannot be merged, so changes do not reach it
+              runbook: docs/operations/monitoring.md#apps-and-rollouts
+      - {eval_time: 60m, alertname: RaftKVAppBroken}
+
+  - name: RaftKVRolloutFailed
+    interval: 1m
+    input_series:
+      - series: raftkv_rollouts{job="raftkv",instance="a",state="failed"}
+        values: 0x9 1x19 0x30
+      - series: raftkv_rollouts{job="raftkv",instance="b",state="failed"}
+        values: 0x9 1x19 0x30
+      - series: raftkv_rollouts{job="raftkv",instance="a",state="running"}
+        values: 1x60
+    alert_rule_test:
+      - {eval_time: 9m, alertname: RaftKVRolloutFailed}
+      - eval_time: 29m
+        alertname: RaftKVRolloutFailed
+        exp_alerts:
+          - exp_labels: {job: raftkv, state: failed, severity: warning}
+            exp_annotations:
+              summary: A rollout has failed, and its settings are held back
+              runbook: docs/operations/monitoring.md#apps-and-rollouts
+      - {eval_time: 60m, alertname: RaftKVRolloutFailed}
+
+  - name: RaftKVRolloutStuck
+    interval: 1m
+    input_series:
+      - series: raftkv_rollouts_stuck{job="raftkv",instance="a"}
+        values: 0x9 1x19 0x30
+      - series: raftkv_rollouts_stuck{job="raftkv",instance="b"}
+        values: 0x9 1x19 0x30
+    alert_rule_test:
+      - {eval_time: 10m, alertname: RaftKVRolloutStuck}
+      - eval_time: 29m
+        alertname: RaftKVRolloutStuck
+        exp_alerts:
+          - exp_labels: {job: raftkv, severity: warning}
+            exp_annotations:
+              summary: A step of a rollout is more than 15 minutes overdue
+              runbook: docs/operations/monitoring.md#apps-and-rollouts
+      - {eval_time: 60m, alertname: RaftKVRolloutStuck}

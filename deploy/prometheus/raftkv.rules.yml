@@ -191,3 +191,26 @@ groups:
         annotations:
           summary: "A TLS certificate or CA of {{ $labels.instance }} expires in less than 14 days"
           runbook: docs/operations/tls.md#renewing-certificates
+
+      - alert: RaftKVAppBroken
+        expr: max without (instance) (raftkv_apps_broken) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "An app cannot be merged, so changes do not reach it"
+          runbook: docs/operations/monitoring.md#apps-and-rollouts
+
+      - alert: RaftKVRolloutFailed
+        expr: max without (instance) (raftkv_rollouts{state="failed"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A rollout has failed, and its settings are held back"
+          runbook: docs/operations/monitoring.md#apps-and-rollouts
+
+      - alert: RaftKVRolloutStuck
+        expr: max without (instance) (raftkv_rollouts_stuck) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A step of a rollout is more than 15 minutes overdue"
+          runbook: docs/operations/monitoring.md#apps-and-rollouts

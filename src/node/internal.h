@@ -8,7 +8,9 @@
 #include <stdatomic.h>
 
 #include "base/prng.h"
+#include "node/apps/census.h"
 #include "node/apps/merges.h"
+#include "node/apps/rollouts.h"
 #include "node/bootstrap/bootstrap.h"
 #include "node/common/completions.h"
 #include "node/common/context.h"
@@ -69,6 +71,8 @@ struct node {
     struct history_upkeep history_upkeep;
 
     struct app_merges merges;
+    struct app_rollouts rollouts;
+    struct app_census census;
 
     struct node_writes writes;
     struct node_reads reads;

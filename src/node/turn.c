@@ -119,6 +119,18 @@ static void start_work(struct node *node)
     node_deliver_results(node);
 }
 
+static void apps_turn(struct node *node)
+{
+    struct node_context *context = &node->context;
+    const struct sm_root *root = root_current(node->applier.board);
+
+    app_merges_turn(&node->merges);
+    app_rollouts_turn(&node->rollouts, root);
+    context->is_turn_due |=
+        app_census_turn(&node->census, root, context->now_ms,
+                        cluster_time_ms(&node->log.time, context->now_ms), node->status.meters);
+}
+
 /* Applies what has committed, and finishes the work that was waiting for it. */
 static void finish_work(struct node *node)
 {
@@ -135,7 +147,7 @@ static void finish_work(struct node *node)
     initial_token_turn(&node->initial_token);
     write_router_turn(&node->writes.router);
     check_expiry_turn(&node->check_expiry);
-    app_merges_turn(&node->merges);
+    apps_turn(node);
     node_deliver_results(node);
     context->is_turn_due |= blocking_queries_turn(&node->blocking_queries);
 }
@@ -193,6 +205,7 @@ uint64_t node_deadline_ms(struct node *node)
         history_upkeep_deadline_ms(&node->history_upkeep),
         token_purge_deadline_ms(&node->token_purge),
         app_merges_deadline_ms(&node->merges),
+        app_rollouts_deadline_ms(&node->rollouts),
         writes_deadline_ms(&node->writes),
         reads_deadline_ms(&node->reads),
         blocking_queries_deadline_ms(&node->blocking_queries),

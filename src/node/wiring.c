@@ -40,6 +40,8 @@ struct node *node_new(const struct node_start_options *start)
     node->token_purge.proposals = &node->proposals;
     check_expiry_open(&node->check_expiry, &node->proposals, &node->log.time);
     app_merges_open(&node->merges, &node->proposals, start->board);
+    node->rollouts = (struct app_rollouts){
+        .proposals = &node->proposals, .checks = &node->check_expiry, .health = &node->health};
     blocking_queries_open(&node->blocking_queries, context);
     reads_open(&node->reads, &node->consensus, &node->blocking_queries);
     writes_open(&node->writes, &node->proposals, &node->reads, &node->check_expiry);
@@ -59,6 +61,7 @@ void node_delete(struct node *node)
     bootstrap_close(&node->bootstrap);
     blocking_queries_close(&node->blocking_queries);
     snapshots_close(&node->snaps);
+    app_rollouts_close(&node->rollouts);
     app_merges_close(&node->merges);
     check_expiry_close(&node->check_expiry);
     proposals_close(&node->proposals);

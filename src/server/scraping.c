@@ -6,6 +6,7 @@
 #include "base/log.h"
 #include "base/os/busy_poll.h"
 #include "metrics/metrics.h"
+#include "statemachine/apps/apps.h"
 #include "statemachine/versions/versions.h"
 
 struct scraping {
@@ -106,6 +107,12 @@ static void read_figures(const struct rk_meters *meters, uint64_t *values)
         [RK_FIGURE_CACHE_HITS] = METRIC_CACHE_HITS,
         [RK_FIGURE_CACHE_MISSES] = METRIC_CACHE_MISSES,
         [RK_FIGURE_CACHE_BYTES] = METRIC_CACHE_BYTES,
+        [RK_FIGURE_APPS_BROKEN] = METRIC_APPS_BROKEN,
+        [RK_FIGURE_ROLLOUTS_RUNNING] = METRIC_ROLLOUTS_RUNNING,
+        [RK_FIGURE_ROLLOUTS_WAITING] = METRIC_ROLLOUTS_WAITING,
+        [RK_FIGURE_ROLLOUTS_PAUSED] = METRIC_ROLLOUTS_PAUSED,
+        [RK_FIGURE_ROLLOUTS_FAILED] = METRIC_ROLLOUTS_FAILED,
+        [RK_FIGURE_ROLLOUTS_STUCK] = METRIC_ROLLOUTS_STUCK,
     };
 
     for (uint32_t i = 0; i < RK_FIGURES; i++) {
@@ -145,6 +152,7 @@ static void read_root(const struct sm_root *root, uint64_t *values)
     values[METRIC_HOSTS] = counts.nodes;
     values[METRIC_SERVICES] = counts.services;
     values[METRIC_INSTANCES] = counts.instances;
+    values[METRIC_APPS] = sm_apps_count(root);
 }
 
 static void read_state(struct scraping *scraping, uint64_t *values)

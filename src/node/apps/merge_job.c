@@ -1,8 +1,7 @@
 #include "node/apps/merge_job.h"
 
-#include "apps/merge.h"
+#include "apps/result.h"
 #include "base/clock.h"
-#include "base/equal.h"
 #include "base/limits.h"
 #include "base/min.h"
 
@@ -40,6 +39,15 @@ static uint32_t version_size(const struct sm_app_version *version)
     return size;
 }
 
+/* Whether the version can be evicted once there is a newer one. */
+static bool is_evictable(const struct sm_root *root, const struct sm_app *app,
+                         const struct sm_app_version *version)
+{
+    return sm_app_has_policy(&app->definition)
+               ? !sm_app_version_is_in_use(root, app->definition.name, version)
+               : sm_app_running_count(root, app->definition.name, &version->id) == 0;
+}
+
 struct fit {
     uint8_t keep; /* 0: the version does not fit */
     uint64_t growth;
@@ -58,7 +66,7 @@ static struct fit fit_version(const struct merge_job *job, const struct sm_app *
 
     while (size > spare && sm_app_version_before(job->root, name, old.number, &old)) {
         next_number = next_number > 0 ? next_number : old.number + 1;
-        if (sm_app_running_count(job->root, name, &old.id) == 0) {
+        if (is_evictable(job->root, app, &old)) {
             freed[rk_min_u64(next_number - old.number, SM_APP_VERSIONS_MAX)] += version_size(&old);
         }
     }
@@ -138,52 +146,19 @@ static void find_work(struct merge_job *job)
 
 /* -- merging -- */
 
-static void describe(const struct sm_root *root, const struct sm_app *app,
-                     const struct app_merge *merge, struct sm_app_merged *ret)
-{
-    const struct sm_app_cause cause = sm_app_cause(root, app);
-    struct sm_app_version served;
-
-    *ret = (struct sm_app_merged){
-        .name = app->definition.name,
-        .definition_index = app->modify_index,
-        .merged_index = root->last_applied,
-        .served_number = app->served_number,
-        .fault = merge->fault,
-        .fault_detail = {(const uint8_t *)merge->detail, (uint32_t)strlen(merge->detail)},
-        .version = {.cause_index = cause.index,
-                    .wall_ms = cause.wall_ms,
-                    .author = cause.author,
-                    .layers = app->definition.layers,
-                    .document = rk_buf_bytes(&merge->document),
-                    .sources = rk_buf_bytes(&merge->sources)},
-    };
-    if (merge->fault != SM_APP_OK) {
-        return;
-    }
-    if (!sm_app_version_get(root, ret->name, app->served_number, &served) ||
-        !rk_bytes_equal(served.document, ret->version.document)) {
-        ret->change = SM_APP_NEW_VERSION;
-    } else if (app->modify_index > served.index ||
-               !rk_bytes_equal(served.sources, ret->version.sources)) {
-        ret->change = SM_APP_NEW_PROVENANCE;
-    }
-}
-
 /* Returns false if the result must wait for the next batch. */
 static bool merge_app(struct merge_job *job, struct queued_app *queued, const struct sm_app *app)
 {
+    const uint64_t random[2] = {rk_random_u64(), rk_random_u64()};
+    struct rk_uuid id;
     struct app_merge merge;
     struct sm_app_merged item;
     uint32_t parked_size = 0;
 
     app_merge(job->root, &app->definition, &merge);
-    describe(job->root, app, &merge, &item);
-    item.keep = SM_APP_VERSIONS_MAX;
+    memcpy(id.bytes, random, sizeof(random));
+    app_result_make(job->root, app, &merge, &id, job->wall_ms, &item);
     if (item.change == SM_APP_NEW_VERSION) {
-        const uint64_t id[2] = {rk_random_u64(), rk_random_u64()};
-        memcpy(item.version.id.bytes, id, sizeof(id));
-        item.version.wall_ms = item.version.wall_ms > 0 ? item.version.wall_ms : job->wall_ms;
         parked_size = charge(job, app, &item);
     }
     const bool fits = job->items.size + sm_app_merged_size(&item) <= ITEMS_SIZE_MAX;

@@ -95,6 +95,7 @@ void check_clock_count(struct check_clock *clock, const struct registry_root *ro
         clock->survey_due_ms = clock->now_ms + CHECK_CLOCK_TICK_MS;
         clock->is_surveying = !outage_survey_continue(&clock->survey, root, SURVEY_SLICE);
         if (!clock->is_surveying) {
+            clock->surveyed = clock->survey.tally;
             set_outage(clock, is_many(clock->survey.tally));
             clock->is_network_cleared =
                 !is_many(clock->survey.ordered_tally) ||

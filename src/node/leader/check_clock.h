@@ -42,6 +42,7 @@ struct check_clock {
     raft_index counted_index; /* the registry's index when the last survey began */
     struct registration_times registrations;
     struct outage_survey survey;
+    struct registry_tally surveyed; /* the tally of the last complete survey */
     bool is_surveying;
     uint64_t survey_due_ms;       /* when the survey continues */
     bool is_network_cleared;      /* the last survey found no reason to halt removals */

@@ -1,0 +1,177 @@
+#include "node/apps/rollouts.h"
+
+#include "apps/planner.h"
+#include "base/log.h"
+#include "base/min.h"
+#include "node/peer/member_health.h"
+#include "registry/report.h"
+
+enum { REJECTED_MS = 200 };
+
+void app_rollouts_close(struct app_rollouts *rollouts)
+{
+    app_planner_free(rollouts->planner);
+}
+
+/* -- whether health can be judged -- */
+
+/* Until the other members take over, nobody runs the probes of an unreachable member. */
+static bool has_unattended_checks(const struct node_context *context, const struct sm_root *root)
+{
+    for (struct sm_node node = {.id = 0}; sm_node_next(root, node.name, &node);) {
+        if (node.status == SM_CHECK_PASSING && !member_is_reachable(context, node.id) &&
+            registry_doubt_index(&root->registry, node.name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The pause is limited, so that abandoned instances cannot block a fix for ever. */
+static bool has_network_fault(struct app_rollouts *rollouts, const struct sm_root *root)
+{
+    const struct check_clock *clock = &rollouts->checks->clock;
+
+    if (!clock->is_outage || clock->is_network_cleared ||
+        clock->outage_ms >= CHECK_CLOCK_OUTAGE_MS) {
+        rollouts->silent.total = 0;
+        return false;
+    }
+    silent_count_continue(&rollouts->silent, root, rollouts->proposals->context->now_ms);
+    const uint64_t chosen = rk_min_u64(rollouts->silent.total, clock->surveyed.critical);
+    const uint64_t others = clock->surveyed.checked - chosen;
+    return others == 0 || 3 * (clock->surveyed.critical - chosen) > others;
+}
+
+/* Returns NULL if health can be judged. */
+static const char *suspension_cause(struct app_rollouts *rollouts, const struct sm_root *root)
+{
+    const struct node_context *context = rollouts->proposals->context;
+
+    if (context->now_ms < rollouts->health->resumed_ms + ROLLOUTS_RECOVERY_MS &&
+        rollouts->health->resumed_ms > context->led_since_ms) {
+        return "the leader was stalled";
+    }
+    if (context->now_ms < rollouts->retry_ms + ROLLOUTS_RECOVERY_MS && rollouts->retry_ms > 0) {
+        return "the log does not accept entries";
+    }
+    if (has_unattended_checks(context, root)) {
+        return "a member that runs health checks is unreachable";
+    }
+    return has_network_fault(rollouts, root) ? "many instances are unreachable" : NULL;
+}
+
+static void update_suspension(struct app_rollouts *rollouts, const struct sm_root *root)
+{
+    const char *cause = suspension_cause(rollouts, root);
+
+    if (cause != NULL && !rollouts->is_suspended) {
+        rk_log(RK_LOG_WARN, "apps", "rollouts_paused", RK_TEXT("cause", cause), RK_END);
+    } else if (cause == NULL && rollouts->is_suspended) {
+        rk_log(RK_LOG_INFO, "apps", "rollouts_resumed", RK_END);
+    }
+    rollouts->is_suspended = cause != NULL;
+}
+
+/* -- log events -- */
+
+struct changes {
+    const struct sm_root *root;
+    raft_index after;
+};
+
+static void log_failure(const char *app, const struct sm_rollout *rollout)
+{
+    char node[REGISTRY_NAME_SIZE_MAX + 1] = "";
+    char instance[REGISTRY_NAME_SIZE_MAX + 1] = "";
+
+    rk_bytes_copy(node, rollout->failure.node);
+    rk_bytes_copy(instance, rollout->failure.service_id);
+    rk_log(RK_LOG_WARN, "apps", "rollout_failed", RK_TEXT("app", app),
+           RK_U64("version", rollout->number),
+           RK_TEXT("reason", sm_rollout_reason_text(rollout->reason)), RK_TEXT("host", node),
+           RK_TEXT("instance", instance), RK_END);
+}
+
+static bool log_change(void *context, struct rk_bytes name)
+{
+    const struct changes *changes = context;
+    const struct sm_rollout rollout = sm_rollout_get(changes->root, name);
+    char app[SM_APP_NAME_SIZE_MAX + 1] = "";
+    struct sm_app_version candidate;
+
+    if (rollout.modify_index <= changes->after || rollout.state == SM_ROLLOUT_NONE) {
+        return true;
+    }
+    rk_bytes_copy(app, name);
+    if (rollout.state == SM_ROLLOUT_FAILED) {
+        log_failure(app, &rollout);
+    } else if (!sm_rollout_is_active(&rollout)) {
+        rk_log(RK_LOG_INFO, "apps", "rollout_ended", RK_TEXT("app", app),
+               RK_U64("version", rollout.number),
+               RK_TEXT("state", sm_rollout_state_text(rollout.state)), RK_END);
+    } else if (sm_app_version_get(changes->root, name, rollout.number, &candidate) &&
+               candidate.index > changes->after) {
+        rk_log(RK_LOG_INFO, "apps", "rollout_started", RK_TEXT("app", app),
+               RK_U64("version", rollout.number), RK_END);
+    }
+    return true;
+}
+
+/* -- the event loop -- */
+
+static void plan(struct app_rollouts *rollouts, const struct sm_root *root)
+{
+    const uint64_t now_ms = rollouts->proposals->context->now_ms;
+    const uint64_t cluster_ms = cluster_time_ms(rollouts->checks->time, now_ms);
+    uint64_t due_ms = app_planner_due_ms(rollouts->planner, root);
+
+    if (due_ms <= cluster_ms) {
+        update_suspension(rollouts, root);
+        const struct sm_command command = {
+            .type = SM_COMMAND_APP_PLAN,
+            .app_plan =
+                app_planner_run(rollouts->planner, root, cluster_ms, !rollouts->is_suspended)};
+        if (command.app_plan.size > 0) {
+            rollouts->proposed = proposals_add_own(rollouts->proposals, &command);
+            if (rollouts->proposed.index == 0) {
+                rollouts->retry_ms = now_ms + REJECTED_MS;
+            }
+        }
+        due_ms = app_planner_due_ms(rollouts->planner, root);
+    }
+    if (due_ms != UINT64_MAX) {
+        rollouts->due_ms = now_ms + due_ms - rk_min_u64(due_ms, cluster_ms);
+    }
+}
+
+void app_rollouts_turn(struct app_rollouts *rollouts, const struct sm_root *root)
+{
+    const struct node_context *context = rollouts->proposals->context;
+
+    rollouts->due_ms = 0;
+    if (root->apps.rows == NULL || !context_may_propose(context, rollouts->proposed) ||
+        !context_has_applied_earlier_terms(context)) {
+        return;
+    }
+    if (rollouts->term != context->view.hard_state.term || rollouts->lineage != root->lineage) {
+        app_planner_free(rollouts->planner);
+        rollouts->planner = app_planner_new();
+        rollouts->term = context->view.hard_state.term;
+        rollouts->lineage = root->lineage;
+    } else if (omap_total(root->apps.rows).index_max > rollouts->logged_index) {
+        struct changes changes = {.root = root, .after = rollouts->logged_index};
+        (void)sm_apps_visit_modified(root, changes.after, log_change, &changes);
+    }
+    rollouts->logged_index = root->last_applied;
+    if (context->now_ms < rollouts->retry_ms) {
+        rollouts->due_ms = rollouts->retry_ms;
+    } else {
+        plan(rollouts, root);
+    }
+}
+
+uint64_t app_rollouts_deadline_ms(const struct app_rollouts *rollouts)
+{
+    return rollouts->due_ms > 0 ? rollouts->due_ms : UINT64_MAX;
+}
