@@ -127,6 +127,14 @@ def listing(build: str) -> list[Result]:
             Result("Ratio", f"{then_ms / now_ms:.2f}", "at most 3", then_ms <= 3 * now_ms)]
 
 
+def report(results: list[Result]) -> int:
+    """Prints the results, and returns the exit status."""
+    rows = [[each.name, each.measured, each.target + ("" if each.is_met else " (missed)")]
+            for each in results]
+    print("\n".join(table(["measurement", "result", "target"], rows)))
+    return 0 if all(each.is_met for each in results) else 1
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", help="directory with raftkvd")
@@ -141,10 +149,7 @@ def main() -> int:
 
     environment_prepare()
     results = throughput(options.build, options.seconds) + memory(options.build) + listing(options.build)
-    rows = [[each.name, each.measured, each.target + ("" if each.is_met else " (missed)")]
-            for each in results]
-    print("\n".join(table(["measurement", "result", "target"], rows)))
-    return 0 if all(each.is_met for each in results) else 1
+    return report(results)
 
 
 if __name__ == "__main__":
