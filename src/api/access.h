@@ -51,7 +51,7 @@ struct api_access {
     bool is_filtered;   /* the rules may hide a part of what was requested */
     struct rk_buf why;  /* the reason for a denial; if set, overrides the response */
     void *prepared;     /* owned; the handler's data for its response, or NULL */
-    /* If not empty, wants_refresh asks the server to fetch this key set instead of a fresh root. */
+    /* The JSON Web Key Set that a login needs, or empty. If it is set, `wants_refresh` makes the server fetch it. */
     struct rk_buf jwks_source;
     /* The subject of the JWT that the caller logs in with, or obtained its token with. Otherwise empty. */
     char subject[LOGIN_SUBJECT_SIZE];

@@ -93,6 +93,18 @@ void answer_continuation_render(struct rk_json *json, struct rk_bytes last_key)
     rk_buf_done(&encoded);
 }
 
+void answer_duration_render(struct rk_json *json, const char *name, uint64_t duration_ms)
+{
+    enum { DURATION_SIZE_MAX = 64 };
+    struct rk_buf text;
+
+    rk_buf_init(&text, DURATION_SIZE_MAX);
+    rk_duration_append(duration_ms, &text);
+    rk_json_name(json, name);
+    rk_json_bytes(json, rk_buf_bytes(&text));
+    rk_buf_done(&text);
+}
+
 void answer_read_headers(struct http_response *response, const struct node_view *node,
                          raft_index index)
 {

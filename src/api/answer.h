@@ -32,6 +32,9 @@ enum api_action answer_true(const struct api_call *call, struct http_response *r
  * percent-encoded because JSON cannot hold arbitrary bytes. */
 void answer_continuation_render(struct rk_json *json, struct rk_bytes last_key);
 
+/* Adds a field with a duration as Go prints it, such as "1m30s". */
+void answer_duration_render(struct rk_json *json, const char *name, uint64_t duration_ms);
+
 /* Adds X-Consul-Index, X-Consul-Knownleader and X-Consul-Lastcontact. All three are needed, because
  * clients stop parsing at the first missing one. */
 void answer_read_headers(struct http_response *response, const struct node_view *node,

@@ -7,7 +7,9 @@ enum { SLICE_SIZE = 64 * 1024, STEPS_MAX = 4096 };
 /* Limits the steps as well as the bytes, because a filter may skip most elements. */
 static void slice_render(struct answer_list *list)
 {
-    for (uint32_t i = 0; i < STEPS_MAX && !list->is_done && list->chunk.size < SLICE_SIZE; i++) {
+    const uint32_t steps_max = list->steps_max > 0 ? list->steps_max : STEPS_MAX;
+
+    for (uint32_t i = 0; i < steps_max && !list->is_done && list->chunk.size < SLICE_SIZE; i++) {
         list->is_done = !list->step(list);
     }
 }

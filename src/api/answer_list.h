@@ -19,6 +19,7 @@ struct answer_list {
     struct rk_buf chunk;
     size_t chunk_sent;
     bool is_done;
+    uint32_t steps_max; /* for each slice; 0 selects a default that suits cheap steps */
     /* Renders or skips the next element. At the end of the list, closes whatever is open in `json` and
      * returns false. */
     bool (*step)(struct answer_list *list);
@@ -26,7 +27,7 @@ struct answer_list {
     void (*free)(struct answer_list *list);
 };
 
-/* `list` must be zeroed except for step and free. The caller then writes the list's opening to `json`. */
+/* `list` must be zeroed except for step, free and steps_max. The caller then writes the list's opening to `json`. */
 void answer_list_begin(struct answer_list *list, const struct api_call *call,
                        struct http_response *response);
 /* Passes ownership of the list to the response. A long list is streamed. */

@@ -41,6 +41,7 @@ static const struct api_route *const tables[] = {
     inventory_routes,
     history_routes,
     revert_routes,
+    app_control_routes,
     app_definition_routes,
     app_report_routes,
     app_status_routes,

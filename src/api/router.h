@@ -71,6 +71,7 @@ extern const struct api_route agent_health_routes[];
 extern const struct api_route agent_maintenance_routes[];
 extern const struct api_route agent_monitor_routes[];
 extern const struct api_route agent_service_routes[];
+extern const struct api_route app_control_routes[];
 extern const struct api_route app_definition_routes[];
 extern const struct api_route app_document_routes[];
 extern const struct api_route app_report_routes[];

@@ -1,4 +1,4 @@
-/* api_app_definition.c -- /v1/apps/definition/{name}: reads, replaces and deletes the definition of an app. */
+/* api_app_definition.c -- /v1/apps/definition/{app}: reads, replaces and deletes the definition of an app. */
 #include "api/answer.h"
 #include "api/apps/app_form.h"
 #include "api/apps/app_request.h"
@@ -239,8 +239,9 @@ static enum api_action delete_begin(struct api_call *call, const struct node_vie
     const struct sm_command command = command_of(call, (struct rk_bytes){.size = 0});
 
     (void)node;
-    return app_name_check(call, response) ? propose(call, &command, command.app_set.name.size)
-                                          : API_RESPOND;
+    return app_name_check(call, response)
+               ? app_propose(call, &command, command.app_set.name.size, response)
+               : API_RESPOND;
 }
 
 static void write_finish(struct api_call *call, const struct sm_result *result,

@@ -1,4 +1,4 @@
-/* api_app_document.c -- GET /v1/app/{name}: the merged document of an app. */
+/* api_app_document.c -- GET /v1/app/{app}: the merged document of an app. */
 #include <stdio.h>
 
 #include "api/answer.h"
@@ -13,6 +13,7 @@
 #include "apps/explain.h"
 #include "apps/render.h"
 #include "base/heap.h"
+#include "statemachine/apps/rollout.h"
 
 #define WEAK_PREFIX "W/" /* gzip changes the bytes, but not the ETag */
 
@@ -46,7 +47,14 @@ static bool version_select(const struct api_call *call, const struct sm_root *ro
     if (call->parameters.version != NULL) {
         return app_version_look_up(root, name, &wanted->version, &ret->version);
     }
-    return sm_app_version_get(root, name, app->served_number, &ret->version);
+    /* The instances of a hidden service count as unknown, or their IDs could be guessed during a rollout. */
+    const struct rk_bytes id = extra_bytes(call->parameters.instance);
+    const bool is_of_instance =
+        id.size > 0 && access_shows(call->access, ACL_SERVICE, app->definition.service);
+    const uint64_t number = is_of_instance
+                                ? sm_app_target_number(root, app, host_name(&wanted->host), id)
+                                : app->served_number;
+    return sm_app_version_get(root, name, number, &ret->version);
 }
 
 /* Returns false after it has denied the request or responded with 404. A readable version is served even if the
@@ -171,8 +179,9 @@ static void version_headers_add(const struct selection *selection, struct http_r
     http_response_header(response, "X-Raftkv-App-Version-Id", id);
     http_response_header_u64(response, "X-Raftkv-App-Version-Index", version->index);
     http_response_header(response, "X-Raftkv-App-Service", service);
-    http_response_header_static(response, "X-Raftkv-App-Stage",
-                                app_stage_text(&selection->view.app, version->number));
+    http_response_header_static(
+        response, "X-Raftkv-App-Stage",
+        sm_app_stage_text(selection->view.root, &selection->view.app, version->number));
 }
 
 static void explanation_render(const struct api_call *call, const struct selection *selection,

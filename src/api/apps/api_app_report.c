@@ -1,9 +1,8 @@
-/* api_app_report.c -- PUT /v1/apps/report/{name}: an instance reports the version that it applied or rejected. */
+/* api_app_report.c -- PUT /v1/apps/report/{app}: an instance reports the version that it applied or rejected. */
 #include "api/answer.h"
 #include "api/apps/app_form.h"
 #include "api/apps/app_request.h"
 #include "api/catalog/host.h"
-#include "api/propose.h"
 #include "api/router.h"
 
 /* The command's own authorization would tell a missing app from a hidden one, and could name its service. */
@@ -34,9 +33,10 @@ static enum api_action report_begin(struct api_call *call, const struct node_vie
     app_form_init(&form, call, response);
     if (app_form_report(&form, report) && host_find(call, node, response, &host)) {
         report->node = report->node.size > 0 ? report->node : host_name(&host);
-        action = propose(call, &command,
-                         (size_t)report->app.size + report->node.size + report->service_id.size +
-                             report->detail.size);
+        action = app_propose(call, &command,
+                             (size_t)report->app.size + report->node.size +
+                                 report->service_id.size + report->detail.size,
+                             response);
         hidden_app_deny(call);
     }
     app_form_done(&form);
@@ -47,8 +47,9 @@ static void report_finish(struct api_call *call, const struct sm_result *result,
                           struct http_response *response)
 {
     if (!result->accepted) {
-        app_answer_error(call, response, 404,
-                         "does not exist, or its service has no such instance on this node");
+        app_answer_error(
+            call, response, 404,
+            "has no such instance: register it first, with the app's service and the same node");
         return;
     }
     http_response_header_u64(response, "X-Consul-Index", result->index);

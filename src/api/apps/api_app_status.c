@@ -5,17 +5,21 @@
 #include "api/answer_list.h"
 #include "api/apps/app_instance.h"
 #include "api/apps/app_request.h"
+#include "api/apps/app_rollout.h"
 #include "api/extra.h"
 #include "api/router.h"
 #include "base/equal.h"
 #include "base/heap.h"
+
+enum { SLICE_STEPS = 512 }; /* reading an instance takes a dozen lookups */
 
 struct listing {
     struct answer_list list; /* must be first */
     struct sm_root root;
     struct app_view view;          /* the current app */
     struct sm_app_version version; /* its stable version, or the last one that was listed */
-    struct catalog_instances instances;
+    struct sm_rollout rollout;
+    struct registry_walk instances;
     struct app_counts counts;
     bool is_counting;
     bool has_key; /* only the apps that use `key` are listed */
@@ -36,7 +40,8 @@ static struct listing *listing_new(const struct api_call *call, const struct sm_
     const struct rk_bytes key = request_strip_slashes(extra_bytes(call->parameters.used_key));
     struct listing *listing = rk_heap_zalloc(1, sizeof(*listing) + key.size);
 
-    listing->list = (struct answer_list){.step = step, .free = listing_free};
+    listing->list =
+        (struct answer_list){.step = step, .free = listing_free, .steps_max = SLICE_STEPS};
     listing->root = *root;
     listing->view = (struct app_view){.access = call->access, .root = &listing->root};
     listing->has_key = call->parameters.used_key != NULL;
@@ -61,7 +66,8 @@ static void summary_open(struct listing *listing)
                              &listing->version);
     listing->counts = (struct app_counts){.instances = 0};
     listing->is_counting = true;
-    catalog_instances_begin(&listing->instances, view->root, app->definition.service);
+    listing->rollout = sm_rollout_get(view->root, app->definition.name);
+    registry_walk_service(&listing->instances, &view->root->registry, app->definition.service);
 
     rk_json_object_begin(json);
     app_outline_render(json, view->access, &app->definition);
@@ -70,24 +76,27 @@ static void summary_open(struct listing *listing)
     rk_json_member_bool(json, "Pending", sm_app_is_stale(view->root, app));
     rk_json_member_text(json, "Fault", sm_app_fault_text(app->fault));
     app_text_render(json, "FaultDetail", is_readable ? app->fault_detail : extra_bytes(""));
-    rk_json_name(json, "Rollout");
-    rk_json_null(json);
+    app_rollout_render(json, view, &listing->rollout);
 }
 
 /* Counts the next instance, even a hidden one, so that a failing app never looks healthy. Returns false at the end. */
 static bool instance_step(struct listing *listing, bool is_rendered)
 {
-    struct catalog_instance listed;
-    struct app_instance instance;
+    const struct app_view *view = &listing->view;
+    struct sm_app_instance instance;
+    struct sm_app_report other;
+    struct registry_item item;
 
-    if (!catalog_instances_next(&listing->instances, &listing->root, &listed)) {
+    if (!registry_walk_next(&listing->instances, &item)) {
         return false;
     }
-    if (app_instance_read(&listing->view, &listed, &instance)) {
-        app_counts_add(&listing->counts, &instance, &listing->version.id);
-        if (is_rendered && app_instance_is_shown(&listing->view, listed.service.node)) {
-            app_instance_render(&listing->list.json, &listing->view, &instance);
-        }
+    sm_app_instance_read(view->root, &view->app, &listing->rollout, &item, &instance);
+    if (!instance.is_reporting && sm_app_report_get(view->root, item.node, item.id, &other)) {
+        return true; /* it runs another app of the same service */
+    }
+    app_counts_add(&listing->counts, &instance, view->app.served_number);
+    if (is_rendered && app_instance_is_shown(view, item.node)) {
+        app_instance_render(&listing->list.json, view, &instance);
     }
     return true;
 }
@@ -192,6 +201,7 @@ static void status_finish(struct api_call *call, const struct sm_root *root,
     access_note_name(call->access, ACL_SERVICE, listing->view.app.definition.service);
     access_note_prefix(call->access, ACL_NODE, extra_bytes(""));
     summary_open(listing);
+    app_recovery_render(&listing->list.json, &listing->view, &listing->rollout);
     rk_json_name(&listing->list.json, "Instances");
     rk_json_array_begin(&listing->list.json);
     answer_list_finish(&listing->list, response, ret_streams);

@@ -8,10 +8,13 @@
 #include "api/record_json.h"
 #include "api/warning.h"
 #include "base/equal.h"
+#include "base/text/parse.h"
 #include "base/utf8.h"
 #include "settings/settings.h"
 
-_Static_assert(SM_APP_LAYERS_MAX == 32 && SM_APP_LAYER_SIZE_MAX == 512 &&
+enum { NS_PER_MS = 1000000, DURATION_SIZE_MAX = 64 };
+
+_Static_assert(SM_APP_STEPS_MAX == 16 && SM_APP_LAYERS_MAX == 32 && SM_APP_LAYER_SIZE_MAX == 512 &&
                    SM_APP_PROFILE_SIZE_MAX == 255 && SM_APP_SCHEMA_SIZE_MAX == 512 << 10 &&
                    SM_APP_DETAIL_SIZE_MAX == 1024,
                "the messages below state these limits");
@@ -70,6 +73,82 @@ static bool text_take(struct app_form *form, const struct rk_json_value *object,
     return string_take(form, &value, name, ret);
 }
 
+/* -- rollout policies; a missing or empty field keeps its default -- */
+
+static bool steps_take(struct app_form *form, const struct rk_json_value *policy,
+                       struct sm_app_steps *ret)
+{
+    const struct rk_json_value list = record_pick(policy, "Steps", NULL);
+    bool is_valid = list.kind == RK_JSON_ARRAY;
+    struct rk_json_value element;
+    struct rk_json_walk walk;
+    struct rk_bytes text;
+
+    if (is_valid) {
+        rk_json_walk_begin(&walk, &list);
+    }
+    while (is_valid && rk_json_walk_element(&walk, &element)) {
+        is_valid = ret->count < SM_APP_STEPS_MAX && element.kind == RK_JSON_TEXT &&
+                   string_take(form, &element, "Steps", &text) &&
+                   sm_app_amount_parse(text, &ret->items[ret->count++]);
+    }
+    return (is_valid && ret->count > 0) ||
+           record_fault(form->response, "Steps",
+                        "must be an array of 1 to 16 strings such as \"1\", \"25%\" or \"pause\"");
+}
+
+static bool amount_take(struct app_form *form, const struct rk_json_value *policy, const char *name,
+                        struct sm_app_amount *ret)
+{
+    struct rk_bytes text;
+
+    return text_take(form, policy, name, &text) &&
+           (text.size == 0 || sm_app_amount_parse(text, ret) ||
+            record_fault(form->response, name,
+                         "must be a count or a percentage, such as \"3\" or \"25%\""));
+}
+
+static bool duration_take(struct app_form *form, const struct rk_json_value *policy,
+                          const char *name, uint64_t *ret_ms)
+{
+    char duration[DURATION_SIZE_MAX] = "";
+    int64_t duration_ns = (int64_t)*ret_ms * NS_PER_MS;
+    struct rk_bytes text;
+
+    if (!text_take(form, policy, name, &text)) {
+        return false;
+    }
+    if (text.size < sizeof(duration) && rk_utf8_is_text(text)) {
+        rk_bytes_copy(duration, text);
+    }
+    if (text.size > 0 && (rk_parse_duration(duration, &duration_ns) != RK_OK || duration_ns < 0)) {
+        return record_fault(form->response, name, "must be a duration, such as \"30s\"");
+    }
+    *ret_ms = ((uint64_t)duration_ns + NS_PER_MS - 1) / NS_PER_MS;
+    return true;
+}
+
+static bool policy_take(struct app_form *form, struct sm_app_policy *ret)
+{
+    const struct rk_json_value policy = record_pick(&form->body, "Policy", NULL);
+
+    if (policy.kind != RK_JSON_OBJECT) {
+        return policy.kind == RK_JSON_NULL ||
+               record_fault(form->response, "Policy", "must be an object or null");
+    }
+    *ret = sm_app_policy_default();
+    rk_json_mark_has_defaults(&policy);
+    if (!steps_take(form, &policy, &ret->steps) ||
+        !duration_take(form, &policy, "Bake", &ret->bake_ms) ||
+        !duration_take(form, &policy, "ReadyTimeout", &ret->ready_timeout_ms) ||
+        !amount_take(form, &policy, "MaxFailures", &ret->max_failures) ||
+        !amount_take(form, &policy, "MaxUnavailable", &ret->max_unavailable)) {
+        return false;
+    }
+    const char *problem = sm_app_policy_problem(ret);
+    return problem == NULL || record_fault(form->response, "Policy:", problem);
+}
+
 /* -- definitions -- */
 
 static bool flag_take(const struct app_form *form, const struct rk_json_value *object,
@@ -95,12 +174,7 @@ static const char *layer_fault(const struct api_options *options,
     if (!sm_app_layer_is_folder(name) && settings_format_of(name) == SETTINGS_NONE) {
         return "must end with .yaml, .yml, .json, .properties or .env, or with / for a folder";
     }
-    for (uint32_t i = 0; i < earlier->count; i++) {
-        if (rk_bytes_equal(earlier->items[i].name, name)) {
-            return "is listed twice";
-        }
-    }
-    return NULL;
+    return sm_app_layers_have(earlier, name) ? "is listed twice" : NULL;
 }
 
 static bool layer_add(struct app_form *form, const struct rk_json_value *object,
@@ -169,6 +243,7 @@ bool app_form_definition(struct app_form *form, struct sm_app_definition *ret)
 
     *ret = (struct sm_app_definition){.name = request_key(form->call)};
     if (!body_take(form) || !layers_take(form, &ret->layers) || !service_take(form, ret) ||
+        !policy_take(form, &ret->policy) ||
         !text_take(form, &form->body, "Profile", &ret->profile) ||
         !text_take(form, &form->body, "Schema", &ret->schema)) {
         return false;

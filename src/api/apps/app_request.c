@@ -1,6 +1,7 @@
 #include "api/apps/app_request.h"
 
 #include "api/answer.h"
+#include "api/propose.h"
 #include "base/text/parse.h"
 
 _Static_assert(SM_APP_NAME_SIZE_MAX == 128, "an error message states this limit");
@@ -37,6 +38,22 @@ bool app_find(const struct api_call *call, const struct sm_root *root,
         app_access_deny(call->access, name);
     }
     return false;
+}
+
+/* A command for a missing app is not proposed, because it would raise the cluster's feature level and so prevent a
+ * downgrade. A denied command must still be encoded for the audit log. */
+enum api_action app_propose(struct api_call *call, const struct sm_command *command,
+                            size_t bytes_size, struct http_response *response)
+{
+    struct sm_app app;
+
+    (void)propose(call, command, bytes_size);
+    if ((call->access != NULL && call->access->why.size > 0) ||
+        sm_app_get(call->root, request_key(call), &app) || propose_is_retry(call)) {
+        return API_PROPOSE;
+    }
+    return api_waits_for_refresh(call) ? API_READ
+                                       : app_answer_error(call, response, 404, "does not exist");
 }
 
 bool app_version_parse(const struct api_call *call, struct http_response *response,

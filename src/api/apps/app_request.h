@@ -10,7 +10,7 @@
 
 /* The fields of a route whose path ends with the name of an app. */
 #define APP_PATH(prefix) \
-    .path = (prefix), .rest = "name", .rest_is_name = true, .rest_missing = "Missing app name"
+    .path = (prefix), .rest = "app", .rest_is_name = true, .rest_missing = "Missing app name"
 
 bool app_name_check(const struct api_call *call, struct http_response *response);
 /* The `begin` function of a read that has nothing else to validate. */
@@ -20,6 +20,10 @@ enum api_action app_read_begin(struct api_call *call, const struct node_view *no
 /* Finds the app in the path, if the caller may see it. */
 bool app_find(const struct api_call *call, const struct sm_root *root,
               struct http_response *response, struct sm_app *ret);
+
+/* Like propose(), for a command that needs the app in the path to exist. */
+enum api_action app_propose(struct api_call *call, const struct sm_command *command,
+                            size_t bytes_size, struct http_response *response);
 
 /* The value of ?version. */
 struct app_version_name {

@@ -1,6 +1,8 @@
 #include "api/apps/app_response.h"
 
+#include "api/answer.h"
 #include "api/attribution.h"
+#include "statemachine/apps/rollout.h"
 
 void app_text_render(struct rk_json *json, const char *name, struct rk_bytes text)
 {
@@ -38,6 +40,37 @@ static void layers_render(struct rk_json *json, const struct api_access *access,
     rk_json_array_end(json);
 }
 
+static void amount_render(struct rk_json *json, struct sm_app_amount amount)
+{
+    char text[SM_APP_AMOUNT_TEXT_SIZE];
+
+    sm_app_amount_format(amount, text);
+    rk_json_text(json, text);
+}
+
+void app_steps_render(struct rk_json *json, const struct sm_app_steps *steps)
+{
+    rk_json_name(json, "Steps");
+    rk_json_array_begin(json);
+    for (uint32_t i = 0; i < steps->count; i++) {
+        amount_render(json, steps->items[i]);
+    }
+    rk_json_array_end(json);
+}
+
+static void policy_render(struct rk_json *json, const struct sm_app_policy *policy)
+{
+    rk_json_object_begin(json);
+    app_steps_render(json, &policy->steps);
+    answer_duration_render(json, "Bake", policy->bake_ms);
+    answer_duration_render(json, "ReadyTimeout", policy->ready_timeout_ms);
+    rk_json_name(json, "MaxFailures");
+    amount_render(json, policy->max_failures);
+    rk_json_name(json, "MaxUnavailable");
+    amount_render(json, policy->max_unavailable);
+    rk_json_object_end(json);
+}
+
 void app_outline_render(struct rk_json *json, const struct api_access *access,
                         const struct sm_app_definition *definition)
 {
@@ -45,12 +78,11 @@ void app_outline_render(struct rk_json *json, const struct api_access *access,
     app_text_render(json, "Service", definition->service);
     layers_render(json, access, &definition->layers);
     rk_json_name(json, "Policy");
-    rk_json_null(json);
-}
-
-const char *app_stage_text(const struct sm_app *app, uint64_t number)
-{
-    return number == app->served_number ? "stable" : "old";
+    if (sm_app_has_policy(definition)) {
+        policy_render(json, &definition->policy);
+    } else {
+        rk_json_null(json);
+    }
 }
 
 /* The size would reveal the length of a secret, and the author and message belong to the history of a layer. */
@@ -69,7 +101,7 @@ void app_version_render(struct rk_json *json, const struct app_view *view,
     attribution_render(json, is_readable ? &version->author : &nobody);
     layers_render(json, view->access, &version->layers);
     rk_json_member_u64(json, "Size", is_readable ? version->document.size : 0);
-    rk_json_member_text(json, "Stage", app_stage_text(&view->app, version->number));
+    rk_json_member_text(json, "Stage", sm_app_stage_text(view->root, &view->app, version->number));
     rk_json_member_u64(json, "Running",
                        sm_app_running_count(view->root, view->app.definition.name, &version->id));
     rk_json_member_bool(json, "Readable", is_readable);

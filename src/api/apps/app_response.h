@@ -17,12 +17,11 @@ struct app_view {
 /* These add members to an open object. An ID of zeros becomes "". */
 void app_text_render(struct rk_json *json, const char *name, struct rk_bytes text);
 void app_id_render(struct rk_json *json, const char *name, const struct rk_uuid *id);
+void app_steps_render(struct rk_json *json, const struct sm_app_steps *steps);
 /* Adds Name, Service, Layers and Policy. */
 void app_outline_render(struct rk_json *json, const struct api_access *access,
                         const struct sm_app_definition *definition);
 
-/* Returns "stable", "candidate" or "old". */
-const char *app_stage_text(const struct sm_app *app, uint64_t number);
 /* Writes an object. */
 void app_version_render(struct rk_json *json, const struct app_view *view,
                         const struct sm_app_version *version);

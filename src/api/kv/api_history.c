@@ -17,7 +17,6 @@
 
 enum {
     NS_PER_MS = 1000000,
-    DURATION_SIZE_MAX = 64,
     SHOWN_NAME_SIZE_MAX = 128,
     EXCLUDES_SIZE_MAX = SM_VERSIONS_EXCLUDES_MAX * (2 + RK_KEY_SIZE_MAX),
 };
@@ -112,17 +111,6 @@ static void forget_finish(struct api_call *call, const struct sm_result *result,
 
 /* -- reading the settings -- */
 
-static void age_render(struct rk_json *json, uint64_t age_ms)
-{
-    struct rk_buf text;
-
-    rk_buf_init(&text, DURATION_SIZE_MAX);
-    rk_duration_append(age_ms, &text);
-    rk_json_name(json, "MaxAge");
-    rk_json_bytes(json, rk_buf_bytes(&text));
-    rk_buf_done(&text);
-}
-
 static void config_finish(struct api_call *call, const struct sm_root *root,
                           const struct node_view *node, struct http_response *response,
                           bool *ret_streams)
@@ -139,7 +127,7 @@ static void config_finish(struct api_call *call, const struct sm_root *root,
     rk_json_member_bool(&json, "Enabled", config.is_enabled);
     rk_json_member_u64(&json, "MaxSize", config.max_size);
     rk_json_member_u64(&json, "MaxVersions", config.max_versions);
-    age_render(&json, config.max_age_ms);
+    answer_duration_render(&json, "MaxAge", config.max_age_ms);
     rk_json_name(&json, "Exclude");
     rk_json_array_begin(&json);
     for (struct rk_bytes rest = config.excludes; sm_versions_exclude_next(&rest, &prefix);) {

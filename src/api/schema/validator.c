@@ -225,6 +225,13 @@ static void verdict_warn(struct api_call *call, const struct app_verdict *verdic
     if (verdict->outcome == APP_UNCHECKED) {
         warning_add(call,
                     "the apps that use these keys are too many or too large to check them all");
+    } else if (verdict->outcome == APP_HELD) {
+        app_describe(call, &verdict->app.definition, app, sizeof(app));
+        (void)snprintf(text, sizeof(text),
+                       "the keys of %s still have settings that were rolled back, so this change "
+                       "may be held back with them",
+                       app);
+        warning_add(call, text);
     } else if (verdict->outcome == APP_HARMED) {
         app_describe(call, &verdict->app.definition, app, sizeof(app));
         (void)snprintf(text, sizeof(text), "the write breaks %s, which keeps its last good version",

@@ -1,0 +1,122 @@
+#include "api/apps/app_rollout.h"
+
+#include "api/apps/app_instance.h"
+#include "apps/held.h"
+#include "statemachine/versions/versions.h"
+
+enum { HELD_NAMES_MAX = 1000, COMMAND_SIZE_MAX = 4 * SM_APP_LAYER_SIZE_MAX + 128 };
+
+void app_rollout_render(struct rk_json *json, const struct app_view *view,
+                        const struct sm_rollout *rollout)
+{
+    static const struct sm_rollout_failure hidden;
+
+    rk_json_name(json, "Rollout");
+    if (rollout->state == SM_ROLLOUT_NONE) {
+        rk_json_null(json);
+        return;
+    }
+    const struct sm_rollout_failure *failure =
+        app_instance_is_shown(view, rollout->failure.node) ? &rollout->failure : &hidden;
+    rk_json_object_begin(json);
+    rk_json_member_text(json, "State", sm_rollout_state_text(rollout->state));
+    rk_json_member_u64(json, "Version", rollout->number);
+    app_id_render(json, "VersionID", &rollout->id);
+    rk_json_member_u64(json, "CauseIndex", rollout->cause_index);
+    rk_json_member_u64(json, "Step", rollout->steps.count > 0 ? rollout->step + 1 : 0);
+    app_steps_render(json, &rollout->steps);
+    rk_json_member_u64(json, "Chosen", rollout->chosen_count);
+    rk_json_member_u64(json, "Ready", rollout->ready_count);
+    rk_json_member_u64(json, "Failures", rollout->failures_count);
+    rk_json_member_text(json, "Reason", sm_rollout_reason_text(rollout->reason));
+    rk_json_member_text(json, "Message", sm_rollout_message(rollout));
+    app_text_render(json, "Node", failure->node);
+    app_text_render(json, "Instance", failure->service_id);
+    rk_json_member_bool(json, "Held", sm_rollout_holds_back(rollout, &view->app));
+    rk_json_object_end(json);
+}
+
+struct held_names {
+    struct rk_json *json;
+    uint32_t count;
+};
+
+static bool held_name_render(void *context, struct rk_bytes name)
+{
+    struct held_names *names = context;
+
+    (void)rk_json_bytes(names->json, name);
+    return ++names->count < HELD_NAMES_MAX;
+}
+
+static void shell_word_append(struct rk_buf *command, struct rk_bytes word)
+{
+    static const char plain[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./";
+    const char *quote = "";
+
+    for (uint32_t i = 0; i < word.size; i++) {
+        quote = strchr(plain, word.data[i]) == NULL ? "'" : quote;
+    }
+    rk_buf_append_text(command, quote);
+    for (uint32_t i = 0; i < word.size; i++) {
+        rk_buf_append_text(command, word.data[i] == '\'' ? "'\\'" : "");
+        rk_buf_append_byte(command, word.data[i]);
+    }
+    rk_buf_append_text(command, quote);
+}
+
+/* Writes the command only if the layer has changed since `index`, and the key history can undo that. */
+static void revert_render(struct rk_json *json, const struct app_view *view, struct rk_bytes layer,
+                          raft_index index)
+{
+    const struct sm_versions_scope scope = {.key = layer,
+                                            .is_prefix = sm_app_layer_is_folder(layer)};
+    struct sm_versions_point oldest;
+    struct rk_buf command;
+
+    if (index == 0 || !app_access_reads_layer(view->access, layer) ||
+        sm_app_layer_index(view->root, layer) <= index ||
+        sm_versions_check(view->root, scope, index, &oldest) != SM_VERSIONS_AVAILABLE) {
+        return;
+    }
+    rk_buf_init(&command, COMMAND_SIZE_MAX);
+    rk_buf_append_text(&command, "raftkv kv revert ");
+    rk_buf_append_text(&command, layer.data[0] == '-' ? "/" : ""); /* or it would be a flag */
+    shell_word_append(&command, layer);
+    rk_buf_append_text(&command, scope.is_prefix ? " --recurse --to " : " --to ");
+    rk_buf_append_u64(&command, index);
+    (void)rk_json_bytes(json, rk_buf_bytes(&command));
+    rk_buf_done(&command);
+}
+
+void app_recovery_render(struct rk_json *json, const struct app_view *view,
+                         const struct sm_rollout *rollout)
+{
+    const struct sm_app *app = &view->app;
+    struct sm_app_version stable;
+    struct sm_app_version held;
+    const bool is_held =
+        sm_rollout_holds_back(rollout, app) &&
+        sm_app_version_get(view->root, app->definition.name, app->served_number, &stable) &&
+        sm_app_version_get(view->root, app->definition.name, app->pending_number, &held);
+
+    rk_json_name(json, "HeldBack");
+    rk_json_array_begin(json);
+    if (is_held && app_access_reads(view->access, &stable.layers) &&
+        app_access_reads(view->access, &held.layers)) {
+        app_held_visit(stable.document, held.document, held_name_render,
+                       &(struct held_names){.json = json});
+    }
+    rk_json_array_end(json);
+    rk_json_name(json, "Revert");
+    rk_json_array_begin(json);
+    for (uint32_t i = 0; is_held && i < app->definition.layers.count; i++) {
+        const struct rk_bytes layer = app->definition.layers.items[i].name;
+        if (sm_app_layers_have(&stable.layers, layer)) { /* reverting a new layer would delete it */
+            revert_render(json, view, layer, app->stable_index);
+        }
+    }
+    rk_json_array_end(json);
+    rk_json_member_u64(json, "Previous", sm_app_previous_number(view->root, app));
+}
