@@ -6,8 +6,6 @@
 #include "node/peer/member_health.h"
 #include "registry/report.h"
 
-enum { REJECTED_MS = 200 };
-
 void app_rollouts_close(struct app_rollouts *rollouts)
 {
     app_planner_free(rollouts->planner);
@@ -52,7 +50,10 @@ static const char *suspension_cause(struct app_rollouts *rollouts, const struct 
         rollouts->health->resumed_ms > context->led_since_ms) {
         return "the leader was stalled";
     }
-    if (context->now_ms < rollouts->retry_ms + ROLLOUTS_RECOVERY_MS && rollouts->retry_ms > 0) {
+    if (proposals_are_blocked(rollouts->proposals)) {
+        rollouts->blocked_until_ms = context->now_ms + ROLLOUTS_RECOVERY_MS;
+    }
+    if (context->now_ms < rollouts->blocked_until_ms) {
         return "the log does not accept entries";
     }
     if (has_unattended_checks(context, root)) {
@@ -78,6 +79,7 @@ static void update_suspension(struct app_rollouts *rollouts, const struct sm_roo
 struct changes {
     const struct sm_root *root;
     raft_index after;
+    uint64_t after_ms;
 };
 
 static void log_failure(const char *app, const struct sm_rollout *rollout)
@@ -100,7 +102,9 @@ static bool log_change(void *context, struct rk_bytes name)
     char app[SM_APP_NAME_SIZE_MAX + 1] = "";
     struct sm_app_version candidate;
 
-    if (rollout.modify_index <= changes->after || rollout.state == SM_ROLLOUT_NONE) {
+    /* The row of a rollout still changes after its end, but its time does not. */
+    if (rollout.modify_index <= changes->after || rollout.state == SM_ROLLOUT_NONE ||
+        (rollout.step_ms <= changes->after_ms && rollout.step_ms < changes->root->time_ms)) {
         return true;
     }
     rk_bytes_copy(app, name);
@@ -134,9 +138,6 @@ static void plan(struct app_rollouts *rollouts, const struct sm_root *root)
                 app_planner_run(rollouts->planner, root, cluster_ms, !rollouts->is_suspended)};
         if (command.app_plan.size > 0) {
             rollouts->proposed = proposals_add_own(rollouts->proposals, &command);
-            if (rollouts->proposed.index == 0) {
-                rollouts->retry_ms = now_ms + REJECTED_MS;
-            }
         }
         due_ms = app_planner_due_ms(rollouts->planner, root);
     }
@@ -160,15 +161,13 @@ void app_rollouts_turn(struct app_rollouts *rollouts, const struct sm_root *root
         rollouts->term = context->view.hard_state.term;
         rollouts->lineage = root->lineage;
     } else if (omap_total(root->apps.rows).index_max > rollouts->logged_index) {
-        struct changes changes = {.root = root, .after = rollouts->logged_index};
+        struct changes changes = {
+            .root = root, .after = rollouts->logged_index, .after_ms = rollouts->logged_ms};
         (void)sm_apps_visit_modified(root, changes.after, log_change, &changes);
     }
     rollouts->logged_index = root->last_applied;
-    if (context->now_ms < rollouts->retry_ms) {
-        rollouts->due_ms = rollouts->retry_ms;
-    } else {
-        plan(rollouts, root);
-    }
+    rollouts->logged_ms = root->time_ms;
+    plan(rollouts, root);
 }
 
 uint64_t app_rollouts_deadline_ms(const struct app_rollouts *rollouts)

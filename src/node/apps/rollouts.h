@@ -11,7 +11,7 @@
 #include "node/leader/check_expiry.h"
 #include "node/leader/health.h"
 
-/* After a stall or a rejected entry, check results get this long to arrive. */
+/* After a stall or a blocked log, check results get this long to arrive. */
 enum { ROLLOUTS_RECOVERY_MS = 1000 };
 
 struct app_rollouts {
@@ -23,10 +23,11 @@ struct app_rollouts {
     raft_term term;
     uint64_t lineage;
     struct raft_entry_id proposed;
-    uint64_t retry_ms; /* the end of the pause after a rejected entry */
-    uint64_t due_ms;   /* 0: none */
+    uint64_t blocked_until_ms; /* the end of the recovery from a blocked log */
+    uint64_t due_ms;           /* 0: none */
     struct silent_count silent;
-    raft_index logged_index;
+    raft_index logged_index; /* the events up to this entry and its cluster time are logged */
+    uint64_t logged_ms;
     bool is_suspended;
 };
 

@@ -246,6 +246,12 @@ struct raft_entry_id proposals_add_own(struct proposals *proposals,
     return id;
 }
 
+bool proposals_are_blocked(const struct proposals *proposals)
+{
+    return node_log_admit(proposals->consensus->log) == RK_FULL ||
+           restore_gate_is_closed(&proposals->restore_gate, proposals->context);
+}
+
 enum rk_status proposals_add_membership(struct proposals *proposals,
                                         const struct membership *membership)
 {
