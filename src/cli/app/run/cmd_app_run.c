@@ -76,7 +76,7 @@ static int supervise(struct wrapper *wrapper)
     struct heartbeat *heartbeat = &wrapper->presence.heartbeat;
 
     predecessor_judge(wrapper);
-    presence_set_down(&wrapper->presence, "the program is starting");
+    presence_begin(&wrapper->presence);
     while (signals_handle(&wrapper->child)) {
         program_reap(wrapper);
         if (wrapper->child.stop_signal != 0) {

@@ -23,6 +23,17 @@ void presence_set_down(struct presence *presence, const char *output)
     presence->is_withdrawn = false;
 }
 
+/* The check is critical already, unless another process owns it. Sending an output now could hide an exit status,
+ * because the cluster stores only one change of the output in five minutes while the status stays the same. */
+void presence_begin(struct presence *presence)
+{
+    struct heartbeat *heartbeat = &presence->heartbeat;
+
+    presence_set_down(presence, "");
+    presence->is_withdrawn = true;
+    heartbeat->due_ms = rk_boottime_ms() + instance_timeout_ms(&heartbeat->instance);
+}
+
 void presence_set_up(struct presence *presence, uint64_t up_ms)
 {
     presence->up_ms = up_ms;
@@ -97,11 +108,11 @@ static bool registration_renew(struct presence *presence)
     struct instance *instance = &presence->heartbeat.instance;
 
     if (presence->has_stale_probes && presence->is_withdrawn) {
+        presence->is_registration_due = true;
         if (!instance_probes_remove(instance)) {
             return false;
         }
         presence->has_stale_probes = false;
-        presence->is_registration_due = true;
     }
     presence->is_registration_due = presence->is_registration_due && !instance_move(instance);
     return !presence->is_registration_due;
@@ -180,6 +191,7 @@ uint64_t presence_step(struct presence *presence)
     if (may_come_up(presence) && rk_boottime_ms() >= presence->up_ms &&
         !child_has_ended(heartbeat->child)) {
         instance->failure = NULL;
+        presence->has_stale_probes = false; /* if they could not be removed, it is too late now */
         heartbeat->due_ms = 0;
     }
     if (rk_boottime_ms() >= heartbeat->due_ms) {

@@ -30,6 +30,9 @@ struct presence {
     bool is_refused;   /* the last of those failed for a lasting cause */
 };
 
+/* Call after heartbeat_begin(). The program counts as down. */
+void presence_begin(struct presence *presence);
+
 /* Makes the instance critical. Everybody who may read the service sees `output`, so it must not quote the settings. */
 void presence_set_down(struct presence *presence, const char *output);
 /* Lets the instance pass from `up_ms` on, once its report has been sent. */
