@@ -70,6 +70,14 @@ void sm_apps_unassign_all(struct sm_apps *apps, struct rk_bytes name)
     (void)omap_delete_prefix(&apps->orders, sm_app_key_prefix(&key, APP_ORDER_ASSIGNED, name));
 }
 
+static bool is_chosen(const struct sm_apps *apps, struct rk_bytes name,
+                      const struct sm_app_assignment *assignment)
+{
+    const struct sm_rollout rollout = sm_rollout_get(APPS_ROOT(apps), name);
+
+    return sm_rollout_has_chosen(&rollout, assignment);
+}
+
 void sm_apps_set_progress(struct sm_apps *apps, const struct sm_app_report *report,
                           enum sm_app_progress progress, enum sm_rollout_reason reason)
 {
@@ -77,7 +85,10 @@ void sm_apps_set_progress(struct sm_apps *apps, const struct sm_app_report *repo
 
     assignment.progress = progress;
     assignment.reason = reason;
-    assignment.since_ms = apps->time_ms;
+    /* Otherwise an instance in a crash loop would count as restarting forever, and block all others. */
+    if (is_chosen(apps, report->app, &assignment)) {
+        assignment.since_ms = apps->time_ms;
+    }
     sm_apps_assign(apps, report, &assignment);
 }
 
@@ -90,14 +101,6 @@ struct app_checks sm_apps_checks(const struct sm_apps *apps, const struct sm_app
 
     RK_ASSERT(exists); /* a report is removed with its instance */
     return sm_app_checks_read(&root, &instance);
-}
-
-static bool is_chosen(const struct sm_apps *apps, struct rk_bytes name,
-                      const struct sm_app_assignment *assignment)
-{
-    const struct sm_rollout rollout = sm_rollout_get(APPS_ROOT(apps), name);
-
-    return sm_rollout_has_chosen(&rollout, assignment);
 }
 
 /* -- events -- */

@@ -122,7 +122,7 @@ struct sm_app_assignment {
     enum sm_app_progress progress;
     enum sm_rollout_reason reason; /* why it lapsed or failed */
     enum sm_app_health health_before;
-    uint64_t since_ms; /* when `progress` was set */
+    uint64_t since_ms; /* when it was assigned, or last made progress as a chosen instance */
     /* While it is switching, only check results after this index are evidence. */
     raft_index modify_index;
 };

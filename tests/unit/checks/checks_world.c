@@ -98,6 +98,7 @@ static void probes_end(struct world_member *member)
 static void turn(struct world_member *member, bool is_reported)
 {
     const struct sm_root root = {.catalog = world.catalog.root,
+                                 .apps = world.apps,
                                  .registry = registry_view(&world.registry),
                                  .last_applied = world.index,
                                  .tombstone_floor = world.restored_index};

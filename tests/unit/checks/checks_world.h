@@ -56,6 +56,7 @@ extern struct world {
     struct omap_heap heap;
     struct omap catalog;
     struct registry registry;
+    struct sm_apps_root apps;
     const char *address; /* address of the node "h" */
     bool is_host;        /* "h" gets a serfHealth */
     bool loses_reports;

@@ -3,7 +3,7 @@
 #define RK_TESTS_UNIT_STATEMACHINE_APPS_APPS_FIXTURE_H
 
 #include "base/equal.h"
-#include "statemachine/apps/apps.h"
+#include "statemachine/apps/plan.h"
 #include "support/registrations.h"
 #include "unit/statemachine/versions/versions_fixture.h"
 
@@ -165,6 +165,7 @@ static inline struct sm_app_merged merged_of(const char *name, enum sm_app_chang
                                   .definition_index = app.modify_index,
                                   .merged_index = replica.index,
                                   .served_number = app.served_number,
+                                  .pending_number = app.pending_number,
                                   .keep = SM_APP_VERSIONS_MAX,
                                   .change = change,
                                   .version = {.id = version_id(app.served_number + 1),
@@ -239,6 +240,52 @@ static inline uint64_t running_count(const char *app, uint64_t number)
     const struct rk_uuid id = version_id(number);
 
     return sm_app_running_count(now(), bytes_of(app), &id);
+}
+
+/* -- a rollout of the app "a" -- */
+
+static inline struct sm_app_definition definition_with_policy(void)
+{
+    struct sm_app_definition definition = definition_of("a", "f/");
+
+    definition.policy = sm_app_policy_default();
+    definition.policy.steps = (struct sm_app_steps){.count = 1, .items = {{SM_APP_PERCENT, 25}}};
+    return definition;
+}
+
+static inline struct sm_command choose_command(const char *node, const char *id)
+{
+    struct rk_buf moves;
+
+    rk_buf_init(&moves, RK_COMMAND_SIZE_MAX);
+    sm_move_append(&(struct sm_move){.kind = SM_MOVE_TO_CANDIDATE,
+                                     .node = bytes_of(node),
+                                     .service_id = bytes_of(id),
+                                     .health_before = SM_APP_WARNING},
+                   &moves);
+    rk_buf_reset(&scratch);
+    sm_plan_append(&(struct sm_plan){.name = bytes_of("a"),
+                                     .seen_index = 99,
+                                     .verdict = SM_PLAN_RUN,
+                                     .is_filled = true,
+                                     .ready_count = 2,
+                                     .tolerated_count = 3,
+                                     .moves = rk_buf_bytes(&moves)},
+                   &scratch);
+    rk_buf_done(&moves);
+    return (struct sm_command){.type = SM_COMMAND_APP_PLAN, .app_plan = rk_buf_bytes(&scratch)};
+}
+
+/* Makes a passing instance the canary of version 2, which it has applied. */
+static inline void canary_add(const char *node, const char *id)
+{
+    const struct sm_app_definition definition = definition_with_policy();
+
+    (void)apply(set_command(&definition));
+    merge("a", SM_APP_NEW_VERSION);
+    merge("a", SM_APP_NEW_VERSION);
+    (void)report("a", node, id, 2);
+    (void)apply(choose_command(node, id));
 }
 
 #endif

@@ -110,7 +110,7 @@ END_TEST
 #define APP_WRITE "app \"a\" { policy = \"write\" } "
 #define KEYS_READ "key_prefix \"f/\" { policy = \"read\" } key \"k.json\" { policy = \"read\" } "
 
-enum { SET, DELETE, REPORT, REPORT_UNKNOWN, MERGED };
+enum { SET, DELETE, REPORT, REPORT_UNKNOWN, MERGED, PLAN, CONTROL };
 static const struct {
     int command;
     const char *rules;
@@ -130,6 +130,10 @@ static const struct {
     {REPORT_UNKNOWN, "service \"db\" { policy = \"write\" }", NULL},
     {REPORT_UNKNOWN, APP_WRITE, "'service:write' on \"b\""},
     {MERGED, APP_WRITE KEYS_READ, "Permission denied"},
+    {PLAN, APP_WRITE KEYS_READ, "Permission denied"},
+    {CONTROL, APP_WRITE, NULL},
+    {CONTROL, "app \"a\" { policy = \"read\" } service \"web\" { policy = \"write\" }",
+     "'app:write' on \"a\""},
 };
 
 START_TEST(commands_need_their_permissions)
@@ -145,6 +149,8 @@ START_TEST(commands_need_their_permissions)
         [REPORT] = report_command("a", "n", "i", 1),
         [REPORT_UNKNOWN] = report_command("b", "n", "i", 1),
         [MERGED] = {.type = SM_COMMAND_APP_MERGED},
+        [PLAN] = {.type = SM_COMMAND_APP_PLAN},
+        [CONTROL] = {.type = SM_COMMAND_APP_CONTROL, .app_control.name = definition.name},
     };
     ck_assert(sm_authorize_command(&auth, &commands[cases[_i].command]) ==
               (cases[_i].denial == NULL));

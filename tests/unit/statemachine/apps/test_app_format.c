@@ -41,7 +41,10 @@ static const struct {
      "00"
      "01"
      "000200662f"
-     "00000000",
+     "00000000"
+     "010119000000"
+     "3075000060ea0000"
+     "01050000000119000000",
      "\"app\":\"a\",\"service\":\"web\",\"layers\":1", "app-set"},
     {"6f010000"
      "0001" ZEROS_14 "0009" ZEROS_14 "02"
@@ -55,6 +58,7 @@ static const struct {
      "0200000000000000"
      "0200000000000000"
      "0000000000000000"
+     "0000000000000000"
      "001402"
      "00000000"
      "0001" ZEROS_14 "0000000000000000"
@@ -65,14 +69,39 @@ static const struct {
      "0200000000000000"
      "020000007b7d",
      "{\"app\":\"a\",\"merged_index\":2,\"change\":\"version\"", "app-merged"},
+    {"71010000"
+     "0161"
+     "6300000000000000"
+     "0101"
+     "0200000003000000"
+     "08000000"
+     "01000100016e0169",
+     "\"verdict\":\"run\",\"to_stable\":0,\"to_candidate\":1", "app-plan"},
+    {"72010100"
+     "04"
+     "0100000000000000"
+     "0001" ZEROS_14 "0003" ZEROS_14 "0161",
+     "\"action\":\"app-rollback\",\"version\":1", "app-rollback"},
 };
 
 static struct sm_command golden_command(int which)
 {
-    const struct sm_app_definition definition = definition_of("a", "f/");
+    const struct sm_app_definition definition = definition_with_policy();
 
     (void)define("a", "f/");
     const struct sm_app_merged merged = merged_of("a", SM_APP_NEW_VERSION);
+    if (which == 3) {
+        return choose_command("n", "i");
+    }
+    if (which == 4) {
+        return (struct sm_command){.type = SM_COMMAND_APP_CONTROL,
+                                   .app_control = {.action = SM_APP_ROLLBACK,
+                                                   .name = bytes_of("a"),
+                                                   .number = 1,
+                                                   .has_expected = true,
+                                                   .expected = version_id(1),
+                                                   .new_id = version_id(3)}};
+    }
     if (which == 1) {
         return report_command("a", "n", "i", 1);
     }
@@ -123,6 +152,9 @@ START_TEST(damaged_command_is_rejected_or_harmless)
             apps_open();
             (void)define("a", "f/");
             instance_add("n", "i", "web");
+            if (_i >= 3) {
+                canary_add("n", "i");
+            }
             (void)apply(command);
             replica_reload(&replica);
         } else {
@@ -161,9 +193,8 @@ static void fill(void)
     (void)undefine("gone");
     (void)define("a", "f/");
     put("f/k", "why");
-    merge("a", SM_APP_NEW_VERSION);
     instance_add("n", "i", "web");
-    (void)report("a", "n", "i", 1);
+    canary_add("n", "i");
 }
 
 /* Passes the state to `reader`, with `rows` as the record of the apps. */
@@ -201,15 +232,15 @@ static void rows_write(void)
 START_TEST(rows_keep_their_bytes)
 {
     fill();
-    ck_assert_uint_eq(omap_total(now()->apps.rows).count, 8);
-    ck_assert_uint_eq(omap_total(now()->apps.rows).digest, UINT64_C(10293247129559421256));
+    ck_assert_uint_eq(omap_total(now()->apps.rows).count, 12);
+    ck_assert_uint_eq(omap_total(now()->apps.rows).digest, UINT64_C(1234563092419799246));
 }
 END_TEST
 
-/* The rows are: definition, deletion, layer, report, detail, document, version and status. */
+/* The rows are: definition, deletion, layer, rollout, report, assignment, detail, two versions of two rows, and status. */
 START_TEST(row_that_others_refer_to_cannot_be_missing)
 {
-    static const char is_needed[] = "y.yy.yy.";
+    static const char is_needed[] = "y.y.y..yyyy.";
     struct omap_entry row;
 
     fill();
@@ -266,11 +297,11 @@ TEST_SUITE(app_format)
 {
     tcase_add_checked_fixture(tcase, apps_open, apps_close);
     tcase_add_test(tcase, names_are_paths_of_plain_segments);
-    tcase_add_loop_test(tcase, commands_keep_their_bytes_and_are_shown, 0, 3);
-    tcase_add_loop_test(tcase, damaged_command_is_rejected_or_harmless, 0, 3);
+    tcase_add_loop_test(tcase, commands_keep_their_bytes_and_are_shown, 0, 5);
+    tcase_add_loop_test(tcase, damaged_command_is_rejected_or_harmless, 0, 5);
     tcase_add_loop_test(tcase, definition_needs_a_service_and_distinct_layers, 0, 4);
     tcase_add_test(tcase, rows_keep_their_bytes);
-    tcase_add_loop_test(tcase, row_that_others_refer_to_cannot_be_missing, 0, 8);
+    tcase_add_loop_test(tcase, row_that_others_refer_to_cannot_be_missing, 0, 12);
     tcase_add_test(tcase, row_of_another_size_is_rejected);
     tcase_add_loop_test(tcase, backup_below_level_9_cannot_have_apps, 8, 10);
 }
