@@ -151,8 +151,8 @@ static enum sm_plan_verdict rollout_judge(struct decision *it)
         rollout->failures_count > it->plan->tolerated_count) {
         return SM_PLAN_BLAME;
     }
-    if (rollout->reason == SM_ROLLOUT_PAUSE_STEP) {
-        return SM_PLAN_KEEP;
+    if (rollout->reason == SM_ROLLOUT_PAUSE_STEP || it->survey->tally.cut_off_count > 0) {
+        return rollout->state == SM_ROLLOUT_PAUSED ? SM_PLAN_KEEP : SM_PLAN_SUSPEND;
     }
     const enum sm_plan_verdict verdict = step_judge(it);
     const bool is_known = (verdict == SM_PLAN_RUN && rollout->state == SM_ROLLOUT_RUNNING) ||

@@ -115,6 +115,7 @@ static void chosen_add(struct survey *survey, const struct survey_subject *subje
     if (assignment->progress == SM_APP_FAILED || !subject->clock.can_judge) {
         return;
     }
+    tally->cut_off_count += instance->is_cut_off;
     if (trouble == SM_ROLLOUT_NO_REASON && assignment->progress == SM_APP_READY) {
         tally->ready_count++;
         if (assignment->since_ms > tally->last_ready_ms) {
@@ -122,7 +123,8 @@ static void chosen_add(struct survey *survey, const struct survey_subject *subje
         }
     } else if (trouble == SM_ROLLOUT_NO_REASON) {
         tally->undecided_count++;
-    } else if (is_forgiven(subject, assignment)) {
+    } else if (is_forgiven(subject, assignment) ||
+               (trouble == SM_ROLLOUT_SILENT && instance->is_cut_off)) {
         tally->suspect_count++;
         group_add(survey, GROUP_UNPACED, instance,
                   (struct sm_move){.kind = SM_MOVE_TO_CANDIDATE,

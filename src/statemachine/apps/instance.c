@@ -1,6 +1,7 @@
 /* instance.c -- reads the health, the assignment and the target version of an instance. */
 #include "base/equal.h"
 #include "registry/check.h"
+#include "registry/report.h"
 #include "statemachine/apps/rows.h"
 
 /* -- assignments -- */
@@ -95,14 +96,16 @@ static enum sm_app_health health_of(const struct registry_item *check)
     return status == REGISTRY_WARNING ? SM_APP_WARNING : SM_APP_CRITICAL;
 }
 
+/* Among equally bad checks, the output of a TTL check comes first, because the instance itself wrote it. */
 static void check_add(struct app_checks *checks, const struct registry_item *check, bool is_own)
 {
     const enum sm_app_health health = health_of(check);
+    const struct rk_bytes output = registry_text(&check->record, REGISTRY_CHECK_OUTPUT);
 
-    if (health > checks->health ||
-        (health == checks->health && is_own && checks->output.size == 0)) {
+    if (health > checks->health || (health == checks->health && is_own && output.size > 0 &&
+                                    (checks->output.size == 0 || has_ttl(check)))) {
         checks->health = health;
-        checks->output = registry_text(&check->record, REGISTRY_CHECK_OUTPUT);
+        checks->output = output;
     }
     if ((is_own || health == SM_APP_MAINTENANCE) && health > checks->own_health) {
         checks->own_health = health;
@@ -212,6 +215,7 @@ void sm_app_instance_read(const struct sm_root *root, const struct sm_app *app,
                                     .is_checked = checks.oldest_index > 0,
                                     .is_silent = checks.is_silent,
                                     .target_number = app->served_number};
+    ret->is_cut_off = ret->is_silent && registry_doubt_index(&root->registry, item->node) != 0;
     if (ret->health < SM_APP_CRITICAL && sm_node_get(root, item->node, &member) &&
         member.status == SM_CHECK_CRITICAL) {
         ret->health = SM_APP_CRITICAL;

@@ -153,6 +153,7 @@ struct sm_app_instance {
     enum sm_app_health own_health;
     bool is_checked; /* it has a TTL, HTTP, TCP or gRPC check that can give evidence */
     bool is_silent;  /* a TTL has expired, or it is critical on an unreachable host */
+    bool is_cut_off; /* it is silent, and its node is a member that the leader cannot reach */
 
     bool is_reporting;
     struct sm_app_report report; /* zeros unless it is reporting */

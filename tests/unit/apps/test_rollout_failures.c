@@ -177,6 +177,22 @@ START_TEST(candidate_is_not_blamed_for_a_check_of_the_node)
 }
 END_TEST
 
+START_TEST(output_of_a_ttl_check_is_shown_before_that_of_a_probe)
+{
+    const char *id = _i == 0 ? "a" : "z";
+
+    fleet_start("1", 1);
+    check_register(0, id, REGISTRY_CHECK_TCP, REGISTRY_PASSING);
+    member_report(id, (struct registry_report){.verb = REGISTRY_REPORT_STATUS,
+                                               .status = REGISTRY_CRITICAL,
+                                               .output = bytes_of("refused")});
+    update(0, REGISTRY_CRITICAL);
+    ck_assert(rk_bytes_equal_text(instance_of(0).output, "refused"));
+    fall_silent(0);
+    ck_assert(rk_bytes_equal_text(instance_of(0).output, REGISTRY_TTL_EXPIRED_TEXT));
+}
+END_TEST
+
 /* -- faults of the cluster -- */
 
 /* _i: the canary stays healthy, flaps during the fault, or falls silent just before or after it. */
@@ -206,6 +222,27 @@ START_TEST(rollout_neither_passes_nor_fails_while_health_is_unknown)
     EXPECT("running 1 2");
     wait_ms(MARGIN_MS + MARGIN_MS);
     EXPECT("succeeded 1 2");
+}
+END_TEST
+
+/* _i: whether the canary comes back with the member. */
+START_TEST(silence_on_an_unreachable_member_pauses_the_rollout)
+{
+    rollout_start("1", 2);
+    adopt(0);
+    member_report("c0", (struct registry_report){.verb = REGISTRY_REPORT_DOUBT});
+    tick();
+    EXPECT("running 1 21");
+    fall_silent(0);
+    wait_ms(TIMEOUT_MS);
+    EXPECT("paused/health-unknown 1 21");
+    member_report("c0", (struct registry_report){.verb = REGISTRY_REPORT_TRUST});
+    tick();
+    if (_i == 1) {
+        adopt(0);
+    }
+    wait_ms(TIMEOUT_MS);
+    EXPECT(_i == 1 ? "succeeded 1 22" : "failed/silent 1 11");
 }
 END_TEST
 
@@ -289,6 +326,8 @@ TEST_SUITE(rollout_failures)
     tcase_add_loop_test(tcase, orderly_shutdown_is_replaced_and_the_bake_starts_again, 0, 2);
     tcase_add_test(tcase, candidate_is_not_blamed_for_a_check_of_the_node);
     tcase_add_loop_test(tcase, rollout_neither_passes_nor_fails_while_health_is_unknown, 0, 4);
+    tcase_add_loop_test(tcase, output_of_a_ttl_check_is_shown_before_that_of_a_probe, 0, 2);
+    tcase_add_loop_test(tcase, silence_on_an_unreachable_member_pauses_the_rollout, 0, 2);
     tcase_add_test(tcase, rejection_during_a_fault_counts_afterwards);
     tcase_add_test(tcase, abort_returns_instances_while_health_is_unknown);
     tcase_add_loop_test(tcase, new_leader_starts_the_timers_again, 0, 2);
