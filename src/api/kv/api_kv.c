@@ -159,7 +159,7 @@ static enum api_action prefix_delete_begin(struct api_call *call, struct http_re
             response, 400,
             "Keys cannot begin with a slash; to select all keys, use an empty prefix");
     }
-    return propose(call, &command, command.delete_prefix.prefix.size);
+    return validator_propose(call, &command, command.delete_prefix.prefix.size, response);
 }
 
 static enum api_action delete_begin(struct api_call *call, const struct node_view *node,
@@ -178,7 +178,7 @@ static enum api_action delete_begin(struct api_call *call, const struct node_vie
     if (command.delete.key.size == 0) {
         return answer_text(response, 400, key_missing);
     }
-    return propose(call, &command, command.delete.key.size);
+    return validator_propose(call, &command, command.delete.key.size, response);
 }
 
 /* What a client has to tell apart from a lock that somebody else holds. True: it is answered. */
