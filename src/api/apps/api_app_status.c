@@ -79,20 +79,29 @@ static void summary_open(struct listing *listing)
     app_rollout_render(json, view, &listing->rollout);
 }
 
+/* Whether to omit an instance that does not report to the app. It may run another app of the same service. A definition can
+ * also name any service, and must not reveal a hidden one. */
+static bool is_foreign(const struct app_view *view, const struct registry_item *item)
+{
+    struct sm_app_report other;
+
+    return !access_shows_service(view->access, item) ||
+           sm_app_report_get(view->root, item->node, item->id, &other);
+}
+
 /* Counts the next instance, even a hidden one, so that a failing app never looks healthy. Returns false at the end. */
 static bool instance_step(struct listing *listing, bool is_rendered)
 {
     const struct app_view *view = &listing->view;
     struct sm_app_instance instance;
-    struct sm_app_report other;
     struct registry_item item;
 
     if (!registry_walk_next(&listing->instances, &item)) {
         return false;
     }
     sm_app_instance_read(view->root, &view->app, &listing->rollout, &item, &instance);
-    if (!instance.is_reporting && sm_app_report_get(view->root, item.node, item.id, &other)) {
-        return true; /* it runs another app of the same service */
+    if (!instance.is_reporting && is_foreign(view, &item)) {
+        return true;
     }
     app_counts_add(&listing->counts, &instance, view->app.served_number);
     if (is_rendered && app_instance_is_shown(view, item.node)) {
