@@ -167,6 +167,10 @@ tags:
     description: |
       Key history. These RaftKV extensions revert keys to an earlier state, purge their history, and configure its
       retention. To read the history, use the `history` and `at` parameters of `GET /v1/kv/{key}`.
+  - name: apps
+    description: |
+      Apps and rollouts. These RaftKV extensions merge keys into one versioned document for each service and
+      environment, and roll its changes out in steps.
   - name: session
     description: Sessions and locks. A client creates a session in order to hold locks on keys.
   - name: status
@@ -651,6 +655,577 @@ paths:
         "500":
           $ref: "#/components/responses/WriteFailed"
 
+  /v1/app/{app}:
+    get:
+      tags: [apps]
+      operationId: appGet
+      summary: Read the document of an app
+      description: |
+        Returns the merged settings of the stable version, of `version`, or of the version that `instance` is to run.
+        The token needs `key:read` on all layers of that version.
+
+        To follow an app, send the last `X-Consul-Index` as `index` and the last `ETag` in `If-None-Match`. The
+        request can return early with status 304 and a new index. A 404 response also has an index to wait on.
+      parameters:
+        - $ref: "#/components/parameters/app"
+        - $ref: "#/components/parameters/format"
+        - $ref: "#/components/parameters/version"
+        - $ref: "#/components/parameters/instance"
+        - $ref: "#/components/parameters/node"
+        - $ref: "#/components/parameters/explain"
+        - $ref: "#/components/parameters/index"
+        - $ref: "#/components/parameters/wait"
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/leader"
+        - $ref: "#/components/parameters/cached"
+        - $ref: "#/components/parameters/max_stale"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The document, or with `explain` an `AppExplanation`.
+          headers:
+            ETag:
+              $ref: "#/components/headers/ETag"
+            X-Raftkv-App-Version:
+              $ref: "#/components/headers/X-Raftkv-App-Version"
+            X-Raftkv-App-Version-Id:
+              $ref: "#/components/headers/X-Raftkv-App-Version-Id"
+            X-Raftkv-App-Version-Index:
+              $ref: "#/components/headers/X-Raftkv-App-Version-Index"
+            X-Raftkv-App-Service:
+              $ref: "#/components/headers/X-Raftkv-App-Service"
+            X-Raftkv-App-Stage:
+              $ref: "#/components/headers/X-Raftkv-App-Stage"
+            X-Consul-Index:
+              $ref: "#/components/headers/X-Consul-Index"
+          content:
+            application/json:
+              schema:
+                anyOf:
+                  - $ref: "#/components/schemas/AppExplanation"
+                  - $ref: "#/components/schemas/AppDocument"
+              example: {"db": {"pool": 10, "url": "postgres://db/shop"}}
+            application/yaml:
+              schema:
+                type: string
+            text/plain; charset=utf-8:
+              schema:
+                type: string
+        "304":
+          description: The version matches `If-None-Match`.
+          headers:
+            ETag:
+              $ref: "#/components/headers/ETag"
+            X-Raftkv-App-Version:
+              $ref: "#/components/headers/X-Raftkv-App-Version"
+            X-Raftkv-App-Version-Id:
+              $ref: "#/components/headers/X-Raftkv-App-Version-Id"
+            X-Raftkv-App-Version-Index:
+              $ref: "#/components/headers/X-Raftkv-App-Version-Index"
+            X-Raftkv-App-Service:
+              $ref: "#/components/headers/X-Raftkv-App-Service"
+            X-Raftkv-App-Stage:
+              $ref: "#/components/headers/X-Raftkv-App-Stage"
+            X-Consul-Index:
+              $ref: "#/components/headers/X-Consul-Index"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          description: The app or the version does not exist, or the app has no version yet.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
+        "422":
+          description: The format cannot hold the document, for example because two settings get the same name.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
+
+  /v1/apps:
+    get:
+      tags: [apps]
+      operationId: appList
+      summary: List the apps
+      description: Lists the apps that the token may see, with their state. This operation does not block.
+      parameters:
+        - $ref: "#/components/parameters/key_in_query"
+        - $ref: "#/components/parameters/recurse"
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/leader"
+        - $ref: "#/components/parameters/cached"
+        - $ref: "#/components/parameters/max_stale"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The apps, sorted by name.
+          content:
+            application/json:
+              schema:
+                type: array
+                items:
+                  $ref: "#/components/schemas/AppSummary"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
+
+  /v1/apps/definition/{app}:
+    get:
+      tags: [apps]
+      operationId: appDefinitionGet
+      summary: Read the definition of an app
+      description: Returns the layers, service, profile, schema and rollout policy.
+      parameters:
+        - $ref: "#/components/parameters/app"
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/leader"
+        - $ref: "#/components/parameters/cached"
+        - $ref: "#/components/parameters/max_stale"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The definition.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/AppDefinition"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          $ref: "#/components/responses/NoApp"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
+    put:
+      tags: [apps]
+      operationId: appDefinitionSet
+      summary: Define an app
+      description: |
+        Creates the app or replaces its whole definition. The token needs `app:write`, and `key:read` on all layers.
+        Every member must support feature level 9.
+
+        The layers are merged on trial. A new or broken app may have a fault, which the response reports.
+      parameters:
+        - $ref: "#/components/parameters/app"
+        - $ref: "#/components/parameters/X-Raftkv-Message"
+        - $ref: "#/components/parameters/cas"
+        - $ref: "#/components/parameters/dry-run"
+        - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      requestBody:
+        required: true
+        description: The definition. Unknown fields are rejected, and those that only responses have are ignored.
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/AppDefinition"
+            example: {"Layers": [{"Name": "config/shop.yaml"}, {"Name": "secrets/shop/"}], "Policy": {"Steps": ["1", "25%", "100%"]}}
+      responses:
+        "200":
+          description: The definition with its defaults, and the outcome.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/AppDefinition"
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "409":
+          description: The definition's `ModifyIndex` differs from `cas`.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
+        "413":
+          description: The schema is too large, or the cluster has too many apps or layers.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
+        "422":
+          description: |
+            The schema is invalid, the definition would break a working app, or the idempotency key was used for
+            another request.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/WriteFailed"
+    delete:
+      tags: [apps]
+      operationId: appDelete
+      summary: Delete an app
+      description: |
+        Deletes the definition, versions and reports, but no keys or instances. The token needs `app:write`.
+      parameters:
+        - $ref: "#/components/parameters/app"
+        - $ref: "#/components/parameters/cas"
+        - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The app is deleted.
+          content:
+            application/json:
+              schema:
+                type: boolean
+              example: true
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          $ref: "#/components/responses/NoApp"
+        "409":
+          description: The definition's `ModifyIndex` differs from `cas`.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
+        "422":
+          $ref: "#/components/responses/TokenReused"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/WriteFailed"
+
+  /v1/apps/versions/{app}:
+    get:
+      tags: [apps]
+      operationId: appVersions
+      summary: List the versions of an app
+      description: Lists the retained versions, without their documents.
+      parameters:
+        - $ref: "#/components/parameters/app"
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/leader"
+        - $ref: "#/components/parameters/cached"
+        - $ref: "#/components/parameters/max_stale"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The versions, newest first.
+          content:
+            application/json:
+              schema:
+                type: array
+                items:
+                  $ref: "#/components/schemas/AppVersion"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          $ref: "#/components/responses/NoApp"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
+
+  /v1/apps/status/{app}:
+    get:
+      tags: [apps]
+      operationId: appStatus
+      summary: Read the status of an app
+      description: |
+        Returns the fields of an `AppSummary`, the instances, and the ways to recover from a failed rollout. This
+        operation does not block.
+      parameters:
+        - $ref: "#/components/parameters/app"
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/leader"
+        - $ref: "#/components/parameters/cached"
+        - $ref: "#/components/parameters/max_stale"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The status.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/AppStatus"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          $ref: "#/components/responses/NoApp"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
+
+  /v1/apps/report/{app}:
+    put:
+      tags: [apps]
+      operationId: appReport
+      summary: Report the version of an instance
+      description: |
+        Replaces the report of a registered instance. The token needs `service:write` on the app's service.
+      parameters:
+        - $ref: "#/components/parameters/app"
+        - $ref: "#/components/parameters/node"
+        - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      requestBody:
+        required: true
+        description: The report. Unknown fields are rejected.
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/AppReport"
+            example: {"Instance": "shop-8080", "Applied": "3277778a-440f-4907-227a-fc7fb2c39571"}
+      responses:
+        "200":
+          description: The report is stored.
+          content:
+            application/json:
+              schema:
+                type: boolean
+              example: true
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          description: The app does not exist, or its service has no such instance on that node.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
+        "422":
+          $ref: "#/components/responses/TokenReused"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/WriteFailed"
+
+  /v1/apps/promote/{app}:
+    put:
+      tags: [apps]
+      operationId: appPromote
+      summary: Promote a rollout
+      description: |
+        Continues a rollout that waits at a `pause` step, or with `all` makes its candidate stable. The token needs
+        `app:write`.
+      parameters:
+        - $ref: "#/components/parameters/app"
+        - $ref: "#/components/parameters/expect"
+        - $ref: "#/components/parameters/all"
+        - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The action was taken.
+          content:
+            application/json:
+              schema:
+                type: boolean
+              example: true
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          $ref: "#/components/responses/NoApp"
+        "409":
+          $ref: "#/components/responses/AppConflict"
+        "422":
+          $ref: "#/components/responses/TokenReused"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/WriteFailed"
+
+  /v1/apps/abort/{app}:
+    put:
+      tags: [apps]
+      operationId: appAbort
+      summary: Abort a rollout
+      description: |
+        Returns the instances to the stable version, and holds the candidate back. The token needs `app:write`.
+      parameters:
+        - $ref: "#/components/parameters/app"
+        - $ref: "#/components/parameters/expect"
+        - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The action was taken.
+          content:
+            application/json:
+              schema:
+                type: boolean
+              example: true
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          $ref: "#/components/responses/NoApp"
+        "409":
+          $ref: "#/components/responses/AppConflict"
+        "422":
+          $ref: "#/components/responses/TokenReused"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/WriteFailed"
+    post:
+      tags: [apps]
+      operationId: appAbortPost
+      summary: Abort a rollout from a webhook
+      description: The same as `PUT`. Any body is ignored.
+      parameters:
+        - $ref: "#/components/parameters/app"
+        - $ref: "#/components/parameters/expect"
+        - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The action was taken.
+          content:
+            application/json:
+              schema:
+                type: boolean
+              example: true
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          $ref: "#/components/responses/NoApp"
+        "409":
+          $ref: "#/components/responses/AppConflict"
+        "422":
+          $ref: "#/components/responses/TokenReused"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/WriteFailed"
+
+  /v1/apps/retry/{app}:
+    put:
+      tags: [apps]
+      operationId: appRetry
+      summary: Retry a rollout
+      description: |
+        Makes a new version of the content that is held back, and rolls it out. The token needs `app:write`.
+      parameters:
+        - $ref: "#/components/parameters/app"
+        - $ref: "#/components/parameters/expect"
+        - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The action was taken.
+          content:
+            application/json:
+              schema:
+                type: boolean
+              example: true
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          $ref: "#/components/responses/NoApp"
+        "409":
+          $ref: "#/components/responses/AppConflict"
+        "422":
+          $ref: "#/components/responses/TokenReused"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/WriteFailed"
+
+  /v1/apps/rollback/{app}:
+    put:
+      tags: [apps]
+      operationId: appRollback
+      summary: Roll an app back
+      description: |
+        Makes an earlier stable version stable again, and holds back the current content. The default is `Previous` in
+        the status. No key is changed. The token needs `app:write`.
+      parameters:
+        - $ref: "#/components/parameters/app"
+        - $ref: "#/components/parameters/expect"
+        - $ref: "#/components/parameters/version"
+        - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The action was taken.
+          content:
+            application/json:
+              schema:
+                type: boolean
+              example: true
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          $ref: "#/components/responses/NoApp"
+        "409":
+          $ref: "#/components/responses/AppConflict"
+        "422":
+          $ref: "#/components/responses/TokenReused"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/WriteFailed"
+
   /v1/schemas:
     get:
       tags: [validation]
@@ -1040,6 +1615,9 @@ paths:
 
         A rename leaves versions under the old name. The header `X-Raftkv-Warning` names each earlier name of the
         purged keys that still has versions, percent-encoded.
+
+        The versions of apps that were merged from these keys are erased too, unless they are in use. In a cluster with
+        apps, this operation therefore works even while key history is disabled.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/key"
@@ -1049,11 +1627,13 @@ paths:
         - $ref: "#/components/parameters/token"
       responses:
         "200":
-          description: The history was purged.
+          description: The history was purged. The body is `true`, or `KeptAppVersions` if an app may still hold an old value.
           content:
             application/json:
               schema:
-                type: boolean
+                anyOf:
+                  - type: boolean
+                  - $ref: "#/components/schemas/KeptAppVersions"
               example: true
         "400":
           $ref: "#/components/responses/BadWrite"
@@ -6174,10 +6754,60 @@ components:
       schema:
         type: string
       example: app/
+    app:
+      name: app
+      in: path
+      required: true
+      description: The name of the app, such as `shop/prod`.
+      schema:
+        type: string
+    version:
+      name: version
+      in: query
+      description: The number or ID of a version of the app.
+      schema:
+        type: string
+    instance:
+      name: instance
+      in: query
+      description: |
+        The service ID of the instance that reads the document, on the calling host (see `node`). An unknown instance
+        gets the stable version, as does a token without `service:read`.
+      schema:
+        type: string
+    explain:
+      name: explain
+      in: query
+      description: Returns each setting with its layer and the values that it overrides.
+      allowEmptyValue: true
+      schema:
+        type: boolean
+        enum: [true]
+    key_in_query:
+      name: key
+      in: query
+      description: Lists only the apps that have this key in a readable layer.
+      schema:
+        type: string
+    all:
+      name: all
+      in: query
+      description: Skips the remaining steps of the rollout.
+      allowEmptyValue: true
+      schema:
+        type: boolean
+    expect:
+      name: expect
+      in: query
+      description: |
+        A version ID. The request fails with status 409 unless that is still the rollout's version, or for a rollback
+        the stable version.
+      schema:
+        type: string
     dry-run:
       name: dry-run
       in: query
-      description: Reports the keys that violate the schema, but does not store the schema.
+      description: Checks the schema or the definition of the app and returns the usual response, but stores nothing.
       schema:
         type: boolean
     keep-tokens:
@@ -6261,7 +6891,7 @@ components:
       description: |
         Selects the response format. For the health operations, `text` returns only the name of the status. For
         metrics, `prometheus` returns the Prometheus text format. For a schema, this is the format of the values:
-        `json` (the default) or `yaml`.
+        `json` (the default) or `yaml`. For an app, it is `json` (the default), `yaml`, `env` or `properties`.
       schema:
         type: string
     replace-existing-checks:
@@ -6563,7 +7193,8 @@ components:
         exist, and a `DELETE` never deletes the key.
 
         For a membership change, `cas` is the expected index of the cluster configuration. If the actual index
-        differs, the request fails with status 409. For a revert, `cas` is the `Index` of the plan.
+        differs, the request fails with status 409. For a revert, `cas` is the `Index` of the plan. For an app, it is
+        the `ModifyIndex` of the definition, or 0 if the app must not exist.
       schema:
         $ref: "#/components/schemas/Unsigned"
       example: 9
@@ -6733,6 +7364,31 @@ components:
         type: string
 
   headers:
+    ETag:
+      description: Identifies the version and the format of an app's document. Send it in `If-None-Match`.
+      schema:
+        type: string
+    X-Raftkv-App-Version:
+      description: The number of the version.
+      schema:
+        type: integer
+    X-Raftkv-App-Version-Id:
+      description: The ID of the version, which reports use.
+      schema:
+        type: string
+    X-Raftkv-App-Version-Index:
+      description: |
+        The index at which the version was created or restored. An instance must report again when it changes.
+      schema:
+        type: integer
+    X-Raftkv-App-Service:
+      description: The service under which the app's instances register.
+      schema:
+        type: string
+    X-Raftkv-App-Stage:
+      description: The stage of the version, which is `stable`, `candidate` or `old`.
+      schema:
+        type: string
     X-Raftkv-At:
       description: The log index that a request with `at` has read. A 404 response has this header too.
       schema:
@@ -7108,13 +7764,25 @@ components:
           example: the new key exists
     Violation:
       description: |
-        A value violates a schema, or a new schema is invalid. Nothing was written. If the body is plain text
-        instead, the idempotency key was already used for a different request.
+        A value violates a schema or would break an app, or a new schema is invalid. Nothing was written. If the body
+        is plain text instead, the idempotency key was already used for a different request.
       content:
         application/json:
           schema:
             $ref: "#/components/schemas/Violation"
           example: {"Key": "app/web", "Line": 1, "Column": 10, "Path": "/port", "Rule": "type", "Message": "expected integer, found string", "Prefix": "app/"}
+        text/plain; charset=utf-8:
+          schema:
+            type: string
+    NoApp:
+      description: The app does not exist. A token without `app:read` gets status 403 instead.
+      content:
+        text/plain; charset=utf-8:
+          schema:
+            type: string
+    AppConflict:
+      description: The action is not possible in the app's current state. The body gives the cause.
+      content:
         text/plain; charset=utf-8:
           schema:
             type: string
@@ -7273,6 +7941,9 @@ components:
         Message:
           type: string
           description: A description of the problem. It never quotes the value.
+        App:
+          type: string
+          description: The app that the write would break, if the token may see it.
         Prefix:
           type: string
           description: The prefix of the schema.
@@ -7546,27 +8217,446 @@ components:
           description: |
             The flags that were stored with the value.
         Author:
-          type: object
-          nullable: true
-          description: |
-            The client that made the write, or `null` if it is unknown or the cluster itself made the write.
-          properties:
-            AccessorID:
-              type: string
-              description: |
-                The accessor of the ACL token. It is empty if ACLs were not enforced.
-            Description:
-              type: string
-              description: |
-                The first 256 bytes of the token's description at the time of the write.
-            Address:
-              type: string
-              description: |
-                The IP address of the client. Behind `trusted-proxies`, it comes from `X-Forwarded-For`.
+          $ref: "#/components/schemas/Author"
         Message:
           type: string
           description: |
             The decoded `X-Raftkv-Message` header of the write, or an empty string.
+    Author:
+      type: object
+      nullable: true
+      description: |
+        The client that made the write, or `null` if it is unknown or the cluster itself made the write.
+      properties:
+        AccessorID:
+          type: string
+          description: |
+            The accessor of the ACL token. It is empty if ACLs were not enforced.
+        Description:
+          type: string
+          description: |
+            The first 256 bytes of the token's description at the time of the write.
+        Address:
+          type: string
+          description: |
+            The IP address of the client. Behind `trusted-proxies`, it comes from `X-Forwarded-For`.
+    AppDocument:
+      type: object
+      description: The merged settings.
+      additionalProperties: {}
+    AppLayer:
+      type: object
+      description: One input of an app.
+      required: [Name]
+      properties:
+        Name:
+          type: string
+          description: A key, or a folder that ends with `/`. It is empty if the layer is hidden.
+        Optional:
+          type: boolean
+          description: Whether the layer may be missing.
+        Hidden:
+          type: boolean
+          description: Present and `true` if the token may not read the layer. A request must not have such a layer.
+    AppPolicy:
+      type: object
+      nullable: true
+      description: The rollout policy, or `null` if changes take effect at once.
+      required: [Steps]
+      properties:
+        Steps:
+          type: array
+          items:
+            type: string
+          description: Up to 16 steps. Each is a number of instances, a percentage or `pause`.
+        Bake:
+          type: string
+          description: How long the instances of a step must stay healthy. The default is `30s`.
+        ReadyTimeout:
+          type: string
+          description: How long an instance may take to become healthy. The default is `60s`.
+        MaxFailures:
+          type: string
+          description: |
+            The number or percentage of chosen instances that may fail after the first step. The default is `5%`.
+        MaxUnavailable:
+          type: string
+          description: The number or percentage of healthy instances that may switch at once. The default is `25%`.
+    AppDefinition:
+      type: object
+      description: The definition of an app.
+      required: [Layers]
+      properties:
+        Name:
+          type: string
+          description: The name of the app.
+        Service:
+          type: string
+          description: The service of its instances. The default is the name with dashes for slashes.
+        Layers:
+          type: array
+          items:
+            $ref: "#/components/schemas/AppLayer"
+          description: The layers. Later ones override earlier ones.
+        Policy:
+          $ref: "#/components/schemas/AppPolicy"
+        Profile:
+          type: string
+          description: The Spring profile to read from its files.
+        Schema:
+          type: string
+          description: |
+            The text of a JSON Schema for the document. It is empty if there is none, or if a layer is hidden.
+        CreateIndex:
+          type: integer
+          description: The index at which the app was created.
+        ModifyIndex:
+          type: integer
+          description: The index at which the definition last changed.
+        Changed:
+          type: boolean
+          description: In the response to `PUT`, whether the definition differs from the previous one.
+        Fault:
+          type: string
+          description: In the response to `PUT`, the fault of the trial merge, or an empty string.
+        FaultDetail:
+          type: string
+          description: The place and cause of that fault.
+    AppVersion:
+      type: object
+      description: One version of an app.
+      required: [Number, ID, Index, CauseIndex, Time, Author, Message, Layers, Size, Stage, Running, Readable]
+      properties:
+        Number:
+          type: integer
+          description: The number, counted from 1.
+        ID:
+          type: string
+          description: A random ID that is never reused.
+        Index:
+          type: integer
+          description: The index at which the version was created or restored.
+        CauseIndex:
+          type: integer
+          description: The index of the write that caused it, or 0 after a restore.
+        Time:
+          type: string
+          format: date-time
+          nullable: true
+          description: The time of that write.
+        Author:
+          $ref: "#/components/schemas/Author"
+        Message:
+          type: string
+          description: The message of that write.
+        Layers:
+          type: array
+          items:
+            $ref: "#/components/schemas/AppLayer"
+          description: The layers that it was merged from.
+        Size:
+          type: integer
+          description: The size of the document in bytes.
+        Stage:
+          type: string
+          enum: ["stable", "candidate", "old"]
+          description: One of `stable`, `candidate` and `old`.
+        Running:
+          type: integer
+          description: The number of instances that report it as applied.
+        Readable:
+          type: boolean
+          description: Whether the token may read it. If not, `Author`, `Message` and `Size` are empty.
+    AppOverride:
+      type: object
+      description: A value that a later layer replaced.
+      required: [Layer, Key]
+      properties:
+        Layer:
+          type: string
+          description: The layer of the value.
+        Key:
+          type: string
+          description: The key that holds it.
+        Value:
+          description: The value. It is absent if the version was too large to record it.
+    AppSetting:
+      type: object
+      description: One setting of a document, and its source.
+      required: [Path, Pointer, Layer, Key, Overrides]
+      properties:
+        Path:
+          type: string
+          description: The name with dots, such as `db.url`.
+        Pointer:
+          type: string
+          description: The name as a JSON pointer.
+        Value:
+          description: The value, unless the setting was removed.
+        Removed:
+          type: boolean
+          description: Present and `true` if a `null` removed the setting.
+        Layer:
+          type: string
+          description: The layer that supplies or removes it.
+        Key:
+          type: string
+          description: The key in that layer.
+        Overrides:
+          type: array
+          items:
+            $ref: "#/components/schemas/AppOverride"
+          description: The earlier values, nearest first.
+    AppExplanation:
+      type: object
+      description: The settings of a version with their sources.
+      required: [Version, Settings]
+      properties:
+        Version:
+          $ref: "#/components/schemas/AppVersion"
+        Settings:
+          type: array
+          items:
+            $ref: "#/components/schemas/AppSetting"
+          description: The settings, in the order of the document.
+    AppCounts:
+      type: object
+      description: The numbers of instances. Without `service:read`, only those that report to the app are counted.
+      required: [Instances, Healthy, Critical, Rejecting, Outdated]
+      properties:
+        Instances:
+          type: integer
+          description: All instances of the service, except those that report to another app.
+        Healthy:
+          type: integer
+          description: Those that are passing or warning.
+        Critical:
+          type: integer
+          description: Those that are critical, and not in maintenance.
+        Rejecting:
+          type: integer
+          description: Those that report a rejected version.
+        Outdated:
+          type: integer
+          description: Those that are live and report another version than the stable one.
+    AppRollout:
+      type: object
+      nullable: true
+      description: The current or last rollout, or `null` if there is none.
+      required: [State, Version, VersionID, CauseIndex, Step, Steps, Chosen, Ready, Failures, Reason, Message, Node, Instance, Held]
+      properties:
+        State:
+          type: string
+          enum: ["running", "waiting", "paused", "succeeded", "failed", "aborted", "rolled-back", "cancelled"]
+          description: |
+            One of `running`, `waiting` and `paused`, or after its end `succeeded`, `failed`, `aborted`, `rolled-back`
+            or `cancelled`.
+        Version:
+          type: integer
+          description: The number of the candidate, or of the version that was rolled back.
+        VersionID:
+          type: string
+          description: The ID of that version.
+        CauseIndex:
+          type: integer
+          description: The index of the write that caused that version.
+        Step:
+          type: integer
+          description: The current step, counted from 1, or 0 if there are no steps.
+        Steps:
+          type: array
+          items:
+            type: string
+          description: The steps of this rollout.
+        Chosen:
+          type: integer
+          description: The number of instances that were chosen for the candidate.
+        Ready:
+          type: integer
+          description: The number of those that are healthy with it.
+        Failures:
+          type: integer
+          description: The number of those that failed.
+        Reason:
+          type: string
+          description: A fixed code for why the rollout waits or has ended.
+        Message:
+          type: string
+          description: A sentence that describes the state.
+        Node:
+          type: string
+          description: The node of the last instance that failed, if the token may read that instance.
+        Instance:
+          type: string
+          description: The ID of that instance.
+        Held:
+          type: boolean
+          description: Whether the keys have content that is held back.
+    AppSummary:
+      type: object
+      description: The state of an app.
+      required: [Name, Service, Layers, Policy, Version, VersionID, Pending, Fault, FaultDetail, Counts, Rollout]
+      properties:
+        Name:
+          type: string
+          description: The name of the app.
+        Service:
+          type: string
+          description: The service of its instances. The default is the name with dashes for slashes.
+        Layers:
+          type: array
+          items:
+            $ref: "#/components/schemas/AppLayer"
+          description: The layers. Later ones override earlier ones.
+        Policy:
+          $ref: "#/components/schemas/AppPolicy"
+        Version:
+          type: integer
+          description: The number of the stable version, or 0 if there is none.
+        VersionID:
+          type: string
+          description: The ID of that version.
+        Pending:
+          type: boolean
+          description: Whether a change has not been merged yet.
+        Fault:
+          type: string
+          description: Empty, or `missing-layer`, `syntax`, `schema`, `limit` or `no-space` for a broken app.
+        FaultDetail:
+          type: string
+          description: The place and cause of the fault. It is empty if a layer is hidden.
+        Counts:
+          $ref: "#/components/schemas/AppCounts"
+        Rollout:
+          $ref: "#/components/schemas/AppRollout"
+    AppInstance:
+      type: object
+      description: An instance of an app.
+      required: [Node, ID, Address, Port, Health, Output, Reporting, Applied, AppliedID, Rejected, RejectedID, Reason, Detail, Target, Chosen, Progress]
+      properties:
+        Node:
+          type: string
+          description: Its catalog node.
+        ID:
+          type: string
+          description: Its service ID.
+        Address:
+          type: string
+          description: Its address, or else that of its node.
+        Port:
+          type: integer
+          description: Its port.
+        Health:
+          type: string
+          enum: ["passing", "warning", "critical", "maintenance"]
+          description: One of `passing`, `warning`, `critical` and `maintenance`.
+        Output:
+          type: string
+          description: The output of its worst check.
+        Reporting:
+          type: boolean
+          description: Whether it has sent a report.
+        Applied:
+          type: integer
+          description: The number of the version that it applied, or 0 if that is unknown.
+        AppliedID:
+          type: string
+          description: The ID of that version.
+        Rejected:
+          type: integer
+          description: The number of the version that it rejected, or 0.
+        RejectedID:
+          type: string
+          description: The ID of that version.
+        Reason:
+          type: string
+          description: The reason code of its report.
+        Detail:
+          type: string
+          description: The free text of its report, if the token may read the rejected version.
+        Target:
+          type: integer
+          description: The number of the version that it is served.
+        Chosen:
+          type: boolean
+          description: Whether the active rollout has chosen it.
+        Progress:
+          type: string
+          description: Empty, or `switching`, `ready` or `failed`.
+    AppStatus:
+      description: The state of an app and of its instances.
+      allOf:
+        - $ref: "#/components/schemas/AppSummary"
+        - type: object
+          required: [Instances, HeldBack, Revert, Previous]
+          properties:
+            Instances:
+              type: array
+              items:
+                $ref: "#/components/schemas/AppInstance"
+              description: The instances that the token may read in the catalog.
+            HeldBack:
+              type: array
+              items:
+                type: string
+              description: |
+                The names of the first 1,000 settings that are held back, if the token may read both versions.
+            Revert:
+              type: array
+              items:
+                type: string
+              description: |
+                Shell commands that revert the changed layers, as far as they are readable and in the key history.
+            Previous:
+              type: integer
+              description: The default target of a rollback, or 0 if there is none.
+    AppReport:
+      type: object
+      description: The versions that an instance applied and rejected.
+      required: [Instance]
+      properties:
+        Instance:
+          type: string
+          description: The service ID.
+        Node:
+          type: string
+          description: The catalog node. The default is the calling host.
+        Applied:
+          type: string
+          description: The ID of the version that it runs.
+        Rejected:
+          type: string
+          description: The ID of a version that it rejected.
+        Reason:
+          type: string
+          description: One of `invalid`, `exited`, `unhealthy` and `error`, which is the default for a rejection.
+        Detail:
+          type: string
+          description: Free text about the rejection. It is truncated to 1,024 bytes.
+    KeptAppVersion:
+      type: object
+      description: A version that a purge did not erase.
+      required: [App, Version]
+      properties:
+        App:
+          type: string
+          description: The name of the app.
+        Version:
+          type: integer
+          description: The number of the version.
+    KeptAppVersions:
+      type: object
+      description: The versions of apps that are in use and may still hold a purged value.
+      required: [KeptAppVersions, KeptAppVersionsCount]
+      properties:
+        KeptAppVersions:
+          type: array
+          items:
+            $ref: "#/components/schemas/KeptAppVersion"
+          description: Those of the first 256 whose app the token may see.
+        KeptAppVersionsCount:
+          type: integer
+          description: The number of all such versions.
     RevertPlan:
       description: The changes that a revert would make, in key order.
       type: object

@@ -88,7 +88,8 @@ def type_name(schema: Object) -> str:
     elif "additionalProperties" in schema:
         text = "map of " + type_name(schema["additionalProperties"])
     else:
-        text = {"binary": "bytes", "byte": "base64 string"}.get(schema.get("format", ""), schema["type"])
+        formats = {"binary": "bytes", "byte": "base64 string"}
+        text = formats.get(schema.get("format", ""), schema.get("type", "any value"))
     return text + (", or null" if schema.get("nullable") else "")
 
 

@@ -23,6 +23,8 @@ class Document:
     def closed_schema(self, schema):
         """Converts an OpenAPI schema to a JSON Schema without references that allows no other fields."""
         schema = dict(self.resolve(schema))
+        if schema.keys() <= {"description"}:
+            return {}  # any value
         if schema.pop("nullable", False):
             return {"if": {"type": "null"}, "else": self.closed_schema(schema)}
         for keyword in schema.keys() & {"items", "additionalProperties"}:

@@ -55,6 +55,34 @@ class Tour:
         self.send("DELETE", "history/kv/old/a")
         self.send("GET", f"kv/old/a?at={index}", status=410)
 
+    def apps(self):
+        definition = {"Layers": [{"Name": "shop.yaml"}, {"Name": "shop/", "Optional": True}],
+                      "Policy": {"Steps": ["1", "100%"], "Bake": "1h"}}
+        self.send("GET", "app/shop", status=404)
+        self.send("PUT", "kv/shop.yaml", "a: {b: 1}\na_b: 2")
+        self.send("PUT", "apps/definition/shop", definition)
+        self.send("PUT", "apps/definition/shop?cas=1", definition, 409)
+        self.send("PUT", "apps/definition/shop", {"Layers": [{"Name": "none/"}]}, 422)
+        self.send("PUT", "kv/shop.yaml", "[", 422)
+        self.send("GET", "app/shop?format=env", status=422)
+        report = {"Instance": "shop", "Applied": self.send("GET", "apps/versions/shop")[0]["ID"]}
+        self.send("PUT", "apps/report/shop", report, 404)
+        self.send("PUT", "agent/service/register", {"Name": "shop"})
+        self.send("PUT", "apps/report/shop", report)
+        self.get("app/shop", "app/shop?format=yaml", "app/shop?format=properties", "app/shop?explain", "apps",
+                 "apps/definition/shop")
+
+    def rollouts(self):
+        self.send("PUT", "apps/abort/shop", status=409)
+        self.send("PUT", "kv/shop/a_b", "3")
+        for method, action in (("PUT", "abort/shop"), ("PUT", "retry/shop"), ("POST", "abort/shop"),
+                               ("PUT", "retry/shop"), ("PUT", "promote/shop?all"), ("PUT", "rollback/shop")):
+            self.get("apps/status/shop", "apps/versions/shop")
+            self.send(method, f"apps/{action}")
+        self.get("apps")
+        self.send("DELETE", "history/kv/shop/a_b")
+        self.send("DELETE", "apps/definition/shop")
+
     def catalog(self):
         self.send("PUT", "catalog/register", {"Node": "host", "Address": "127.0.0.1", "Service": {
             "Service": "db", "SocketPath": "/run/db", "Connect": {"Native": True}}})
@@ -127,5 +155,6 @@ class Tour:
     def run(self, paths):
         """`paths` is that section of openapi.yaml."""
         self.unknown_token(paths)
-        for step in self.schemas, self.history, self.catalog, self.logins, self.status, self.members:
+        for step in (self.schemas, self.history, self.apps, self.rollouts, self.catalog, self.logins,
+                     self.status, self.members):
             step()

@@ -13,7 +13,7 @@
 #include "support/run.h"
 #include "unit/api/api_harness.h"
 
-enum { LINES_MAX = 16000, LINE_SIZE_MAX = 1024, WORDS_MAX = 2048, WORD_SIZE_MAX = 128 };
+enum { LINES_MAX = 16000, LINE_SIZE_MAX = 1024, WORDS_MAX = 4096, WORD_SIZE_MAX = 128 };
 
 /* A list of texts like "GET /v1/kv/{key} cas". */
 struct words {
