@@ -9,5 +9,6 @@ cluster_start
 AUDIT=$WORK/audit python3 -B "$HERE/cases.py" "${CLIENT[1]}" || fail "the cases"
 AUDIT=$WORK/audit python3 -B "$HERE/roles.py" "${CLIENT[1]}" || fail "the cases for roles"
 AUDIT=$WORK/audit python3 -B "$HERE/history.py" "${CLIENT[1]}" || fail "the cases for key history"
+AUDIT=$WORK/audit python3 -B "$HERE/apps.py" "${CLIENT[1]}" || fail "the cases for apps"
 node_stop 1
 finish

@@ -18,7 +18,8 @@ FIXED = {"GET /v1/history/config": "operator:read", "PUT /v1/history/config": "o
          r"GET /v1/acl/(tokens|token/|polic.*|role.*)": "acl:read",
          r"GET /(v1/operator/.*|v1/cluster/.*|.*metrics)": "operator:read",
          r"(?!GET)\w+ /v1/(operator|cluster)/.*": "operator:write", "PUT /v1/agent/reload": "agent:write",
-         r"(PUT|DELETE) /v1/schema/": "operator:write"}
+         r"(PUT|DELETE) /v1/schema/": "operator:write", "GET /v1/app.*": "app:read",
+         "PUT /v1/apps/report/": "service:write", r"(?!GET)\w+ /v1/apps/(?!report).*": "app:write"}
 # Patterns that may appear in a response only if the token can read the resource.
 MARKS = {"key": "the-key", "session": "the-session", "service": "the-tag", "event": "the-event",
          "query": "the-query", "node": r'node-note|127\.0\.0\.9|"Coord":\{|\[\{"Name":"n1","Addr"'}
@@ -27,6 +28,8 @@ SERVICE = {"ID": "web", "Name": "web", "Service": "web", "Tags": ["the-tag"]}
 CHECK = {"ID": "beat", "Name": "beat", "ServiceID": "web", "TTL": "1h", "Status": "passing"}
 QUERY = {"Name": "the-query", "Service": {"Service": "web"}}
 BODIES = {
+    "apps/definition/": {"Layers": [{"Name": "the-key/", "Optional": True}], "Service": "web"},
+    "apps/report/": {"Instance": "web"},
     "history/config": {"Enabled": True},
     "txn": [{"KV": {"Verb": "set", "Key": "the-key"}}],
     "agent/service/register": SERVICE,
@@ -53,16 +56,17 @@ def furnish():
     done(ROOT, "PUT", f"kv/the-key?acquire={session}")
     done(ROOT, "PUT", "event/fire/the-event")
     done(ROOT, "PUT", "schema/the-key", {"type": "object"})  # which the key violates
-    return {"": "", "key": "the-key", "prefix": "the-key", "session": session, "service": "web",
+    done(ROOT, "PUT", "apps/definition/the-app", BODIES["apps/definition/"])
+    return {"": "", "app": "the-app", "key": "the-key", "prefix": "the-key", "session": session, "service": "web",
             "check": "beat", "node-name": "box", "state": "any", "event": "the-event",
             "query": done(ROOT, "POST", "query", QUERY)["ID"]}
 
 
 @functools.cache
 def token_with(others, **levels):
-    every = {name: levels.get(name, others) for name in NAMED + ("acl", "operator")}
+    every = {name: levels.get(name, others) for name in NAMED + ("app", "acl", "operator")}
     return Token(json.dumps(dict((f"{name}_prefix", {"": {"policy": level}})
-                                 if name in NAMED else (name, level)
+                                 if name in NAMED + ("app",) else (name, level)
                                  for name, level in every.items() if level)))
 
 
@@ -89,6 +93,8 @@ def try_route(token, method, target, body=None):
 def verdict(answer, scope, resource):
     if answer.status == 403 and not re.search("bootstrap|auth method|via login", answer.text):
         return "no"
+    if (scope, resource) == ("each", "app"):
+        return "yes" if answer.status == 200 and answer.text != "[]" else "no"
     return "no" if scope == "each" and not re.search(MARKS[resource], answer.text) else "yes"
 
 
@@ -108,6 +114,14 @@ def faults_of(rests, method, path, rest, scope, resource, level):
     if path.endswith("catalog/deregister"):  # node:write suffices too
         tokens["denied"] = token_with("write", service="deny", node="deny")
         tokens["lesser"] = token_with("write", service="read", node="read")
+    if (scope, resource) == ("each", "app"):  # key:read on the layers suffices too
+        tokens["denied"] = token_with("write", app="deny", key="deny")
+        tokens["lesser"] = token_with("write", app=None, key=None)
+    if route == "GET /v1/app/":  # only the layers count
+        tokens["lesser"] = token_with("write", key=None)
+        tokens["least"] = token_with(None, key="read")
+    if route == "PUT /v1/apps/definition/":
+        tokens["least"] = token_with(None, app="write", key="read")
     if path.endswith("logout"):  # it needs a secret
         del tokens["anonymous"]
     for kind, token in tokens.items():

@@ -131,6 +131,16 @@ void op_node(uint32_t token);
 void op_discovery(uint32_t token);
 void op_session(uint32_t token);
 
+/* --- acl_model_apps.c --- */
+
+void apps_open(void);
+void op_app_change(uint32_t token);
+void op_app_document(uint32_t token);
+void op_app_report(uint32_t token);
+void op_app_status(uint32_t token);
+void op_app_list(uint32_t token);
+void op_app_layer(uint32_t token);
+
 /* --- acl_model_streams.c --- */
 
 void op_open_stream(uint32_t token);

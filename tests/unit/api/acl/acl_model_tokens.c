@@ -5,7 +5,7 @@
 #include "unit/api/acl/acl_model.h"
 
 static const char *const resource_words[] = {"key",   "session", "service", "node",
-                                             "event", "acl",     "operator"};
+                                             "event", "app",     "acl",     "operator"};
 static const char *const level_words[] = {"read", "list", "write", "deny"};
 
 static char policy_ids[REF_POLICIES][ID_SIZE];
@@ -23,9 +23,9 @@ static void copy_id(char id[ID_SIZE], const char *member)
 static struct ref_rule random_rule(void)
 {
     static const enum ref_resource resources[] = {
-        REF_KEY,     REF_KEY,     REF_KEY,     REF_KEY,     REF_KEY,  REF_SERVICE,
-        REF_SERVICE, REF_SERVICE, REF_SESSION, REF_NODE,    REF_NODE, REF_NODE,
-        REF_SESSION, REF_EVENT,   REF_ACL,     REF_OPERATOR};
+        REF_KEY,     REF_KEY,     REF_KEY,     REF_KEY,  REF_KEY,  REF_SERVICE,
+        REF_SERVICE, REF_SERVICE, REF_SESSION, REF_NODE, REF_NODE, REF_NODE,
+        REF_SESSION, REF_EVENT,   REF_APP,     REF_APP,  REF_ACL,  REF_OPERATOR};
     static const enum ref_level levels[] = {REF_READ,  REF_READ, REF_WRITE, REF_WRITE,
                                             REF_WRITE, REF_DENY, REF_DENY,  REF_LIST};
     static const char *const names[] = {"", "", "", "a", "a", "b", "aa", "ab", "ba", "bb"};

@@ -8,7 +8,16 @@
 
 enum { REF_NAME_SIZE = 20, REF_RULES_MAX = 12, REF_POLICIES = 6, REF_ROLES = 3, REF_TOKENS = 6 };
 
-enum ref_resource { REF_KEY, REF_SESSION, REF_SERVICE, REF_NODE, REF_EVENT, REF_ACL, REF_OPERATOR };
+enum ref_resource {
+    REF_KEY,
+    REF_SESSION,
+    REF_SERVICE,
+    REF_NODE,
+    REF_EVENT,
+    REF_APP,
+    REF_ACL,
+    REF_OPERATOR
+};
 /* In ascending precedence among rules for the same name. */
 enum ref_level { REF_READ, REF_LIST, REF_WRITE, REF_DENY };
 

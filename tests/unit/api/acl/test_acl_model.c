@@ -87,8 +87,28 @@ START_TEST(api_agrees_with_the_reference_authorizer)
 }
 END_TEST
 
+/* Apps have runs of their own, because the other operations would keep breaking their layers. */
+START_TEST(apps_reveal_only_what_the_reference_allows)
+{
+    static void (*const app_operations[])(uint32_t token) = {
+        change_acls,   op_app_change, op_app_change, op_app_document, op_app_report,
+        op_app_status, op_app_status, op_app_list,   op_app_layer};
+
+    model_open(setting("ACL_MODEL_SEED", 1) + (uint64_t)_i);
+    tokens_open();
+    apps_open();
+    for (model.step = 1; model.step <= STEPS; model.step++) {
+        const uint32_t token = pick(REF_TOKENS);
+        app_operations[pick(sizeof(app_operations) / sizeof(app_operations[0]))](token);
+    }
+    model_close();
+}
+END_TEST
+
 TEST_SUITE(acl_model)
 {
+    tcase_add_loop_test(tcase, apps_reveal_only_what_the_reference_allows, 0,
+                        (int)setting("ACL_MODEL_RUNS", RUNS));
     tcase_add_loop_test(tcase, api_agrees_with_the_reference_authorizer, 0,
                         (int)setting("ACL_MODEL_RUNS", RUNS));
 }

@@ -1,0 +1,301 @@
+/* Apps in the model-based ACL test. Layer N supplies the one setting "secretN", whose name also appears in the schema and
+ * in the details of reports. No response may contain that name, or the layer's, unless the token may read the layer.
+ *
+ * App N has the service N, with the instance "iN" on each node. A set of layers is a bit mask. */
+#include <string.h>
+
+#include "unit/api/acl/acl_model.h"
+#include "unit/api/apps/app_leader.h"
+
+enum { APPS = 3, LAYERS = 5, FILES = 3 };
+
+static const char *const app_names[APPS] = {"a-app", "ab-app", "b-app"};
+static const char *const layer_names[LAYERS] = {"a1.yaml", "ab2.yaml", "b3.yaml", "a/", "b/"};
+
+static struct {
+    uint32_t layers; /* 0: the app does not exist */
+    uint32_t guarded;
+} apps[APPS];
+
+static bool contains(uint32_t layers, uint32_t layer)
+{
+    return (layers >> layer & 1) != 0;
+}
+
+static enum ref_scope scope_of(uint32_t layer)
+{
+    return layer < FILES ? REF_NAME : REF_ALL_BELOW;
+}
+
+static uint32_t allowed_layers(uint32_t token, enum ref_level level)
+{
+    uint32_t layers = 0;
+
+    for (uint32_t i = 0; i < LAYERS; i++) {
+        layers |=
+            (uint32_t)ref_allows(&model.acls, token,
+                                 (struct ref_need){REF_KEY, level, scope_of(i), layer_names[i]})
+            << i;
+    }
+    return layers;
+}
+
+static bool reads_all(uint32_t token, uint32_t layers)
+{
+    return (layers & ~allowed_layers(token, REF_READ)) == 0;
+}
+
+static bool is_visible(uint32_t token, uint32_t app)
+{
+    return apps[app].layers != 0 &&
+           (may_read(token, REF_APP, app_names[app]) || reads_all(token, apps[app].layers));
+}
+
+static void need_layers(uint32_t layers)
+{
+    for (uint32_t i = 0; i < LAYERS; i++) {
+        if (contains(layers, i)) {
+            need(REF_KEY, REF_READ, scope_of(i), layer_names[i]);
+        }
+    }
+}
+
+static void need_to_see(uint32_t app)
+{
+    if (apps[app].layers == 0) {
+        need(REF_APP, REF_READ, REF_NAME, app_names[app]);
+    } else {
+        need_layers(apps[app].layers);
+        need_or(REF_APP, REF_READ, app_names[app]);
+    }
+}
+
+static bool response_has(const char *part)
+{
+    return strstr((const char *)model.body.data, part) != NULL;
+}
+
+static uint32_t secrets_in_response(void)
+{
+    uint32_t layers = 0;
+
+    for (uint32_t i = 0; i < LAYERS; i++) {
+        layers |= (uint32_t)response_has(text("secret%u", i)) << i;
+    }
+    return layers;
+}
+
+static void append_secrets(char *buffer, uint32_t layers)
+{
+    for (uint32_t i = 0; i < LAYERS; i++) {
+        append(buffer, contains(layers, i) ? text("secret%u ", i) : "");
+    }
+}
+
+static void require_no_leak(uint32_t token)
+{
+    uint32_t shown = secrets_in_response();
+
+    for (uint32_t i = 0; i < LAYERS; i++) {
+        shown |= (uint32_t)response_has(layer_names[i]) << i;
+    }
+    require(reads_all(token, shown), "the response reveals one of the layers 0x%x", shown);
+}
+
+static void merge(void)
+{
+    struct sm_place last = {.term = 1, .index = model.index};
+
+    app_leader_merge(model.sm, &last);
+    model.index = last.index;
+}
+
+static void write_layer(uint32_t layer)
+{
+    manage(
+        text("PUT /v1/kv/%s%s", layer_names[layer], layer < FILES ? "" : text("secret%u", layer)),
+        text("secret%u: %u", layer, model.step));
+    merge();
+}
+
+void apps_open(void)
+{
+    memset(apps, 0, sizeof(apps));
+    manage("PUT /v1/history/config", "{\"Enabled\":true}");
+    for (uint32_t i = 0; i < LAYERS; i++) {
+        write_layer(i);
+    }
+    for (uint32_t i = 0; i < APPS * NODES; i++) {
+        manage(text("PUT /v1/agent/service/register?node=%s", node_names[i / APPS]),
+               text("{\"ID\":\"i%u\",\"Name\":\"%s\"}", i % APPS, service_names[i % APPS]));
+    }
+}
+
+/* --- definitions and actions --- */
+
+static void define(uint32_t token, uint32_t app)
+{
+    const uint32_t first = 1U << pick(LAYERS);
+    const uint32_t layers = first | 1U << pick(LAYERS);
+    const uint32_t guarded = layers & allowed_layers(token, REF_WRITE);
+    const bool is_dry_run = chance(20);
+    char body[TEXT_SIZE] = "{\"Schema\":\"title: ";
+    const char *separator = "\",\"Layers\":[";
+
+    append_secrets(body, layers);
+    for (uint32_t i = 0; i < LAYERS; i++) {
+        if (contains(layers, i)) {
+            append(body, text("%s{\"Name\":\"%s\"}", separator, layer_names[i]));
+            separator = ",";
+        }
+    }
+    append(body, text("],\"Service\":\"%s\"", service_names[app]));
+    append(body, chance(30) ? ",\"Policy\":{\"Steps\":[\"100%\"]}}" : "}");
+    need_layers(layers);
+    if (request_ok(token, text("PUT /v1/apps/definition/%s?dry-run=%d", app_names[app], is_dry_run),
+                   body) &&
+        !is_dry_run) {
+        apps[app].layers = layers;
+        apps[app].guarded = guarded;
+    }
+}
+
+void op_app_change(uint32_t token)
+{
+    static const char *const actions[] = {"promote", "abort", "retry", "rollback"};
+    const uint32_t app = pick(APPS);
+
+    need(REF_APP, REF_WRITE, REF_NAME, app_names[app]);
+    if (chance(50)) {
+        define(token, app);
+    } else if (chance(90)) {
+        (void)request(token, text("PUT /v1/apps/%s/%s", actions[pick(4)], app_names[app]), "");
+        require_no_leak(token);
+    } else if (request(token, text("DELETE /v1/apps/definition/%s", app_names[app]), "")) {
+        apps[app].layers = 0;
+        apps[app].guarded = 0;
+    }
+    merge();
+}
+
+/* --- versions and reports --- */
+
+/* Returns the layers of a random version, as its content shows them, and appends its ID. */
+static uint32_t pick_version(uint32_t app, char *buffer)
+{
+    manage(text("GET /v1/apps/versions/%s", app_names[app]), "");
+    const char *id =
+        field(json_array_get(model.json, pick((uint32_t)json_array_size(model.json))), "ID");
+    append(buffer, id);
+    manage(text("GET /v1/app/%s?version=%s", app_names[app], id), "");
+    return secrets_in_response();
+}
+
+void op_app_document(uint32_t token)
+{
+    static const char *const queries[] = {"format=json", "format=yaml", "explain", "index=1"};
+    const uint32_t app = pick(APPS);
+    char version[TEXT_SIZE] = "&version=";
+    uint32_t layers = 0;
+
+    if (apps[app].layers == 0 || chance(10)) {
+        append(version, "99999");
+        need_to_see(app);
+    } else if (chance(50)) {
+        layers = pick_version(app, version);
+    } else {
+        version[0] = '\0';
+        manage(text("GET /v1/app/%s", app_names[app]), "");
+        layers = secrets_in_response();
+    }
+    need_layers(layers);
+    if (request(token, text("GET /v1/app/%s?%s%s", app_names[app], queries[pick(4)], version),
+                "")) {
+        require(secrets_in_response() == layers, "the document is incomplete");
+    }
+    require_no_leak(token);
+}
+
+void op_app_report(uint32_t token)
+{
+    const uint32_t app = pick(APPS);
+    char body[TEXT_SIZE] = "{\"Rejected\":\"";
+
+    if (apps[app].layers == 0) {
+        return;
+    }
+    const uint32_t layers = pick_version(app, body);
+    append(body, "\",\"Detail\":\"");
+    append_secrets(body, layers);
+    append(body, text("\",\"Instance\":\"i%u\",\"Node\":\"%s\"}", app, node_names[pick(NODES)]));
+    need(REF_SERVICE, REF_WRITE, REF_NAME, service_names[app]);
+    (void)request_ok(token, text("PUT /v1/apps/report/%s", app_names[app]), body);
+}
+
+/* --- listings --- */
+
+void op_app_status(uint32_t token)
+{
+    static const char *const routes[] = {"status", "status", "versions", "definition"};
+    const char *route = routes[pick(4)];
+    const uint32_t app = pick(APPS);
+
+    need_to_see(app);
+    const bool is_allowed = request(token, text("GET /v1/apps/%s/%s", route, app_names[app]), "");
+    require_no_leak(token);
+    if (is_allowed && apps[app].layers != 0 && strcmp(route, "status") == 0) {
+        for (uint32_t i = 0; i < NODES; i++) {
+            if (may_read(token, REF_SERVICE, service_names[app]) &&
+                may_read(token, REF_NODE, node_names[i])) {
+                expect_item(node_names[i], "");
+            }
+        }
+        compare_items(json_object_get(model.json, "Instances"), "Node", NULL);
+    }
+}
+
+void op_app_list(uint32_t token)
+{
+    const uint32_t layer = pick(LAYERS);
+    const bool is_by_key = chance(50);
+
+    if (!request_ok(token,
+                    is_by_key ? text("GET /v1/apps?key=%s", layer_names[layer]) : "GET /v1/apps",
+                    "")) {
+        return;
+    }
+    require_no_leak(token);
+    for (uint32_t app = 0; app < APPS; app++) {
+        if (is_visible(token, app) &&
+            (!is_by_key || contains(apps[app].layers & allowed_layers(token, REF_READ), layer))) {
+            expect_item(app_names[app], "");
+        }
+    }
+    compare_items(model.json, "Name", NULL);
+}
+
+/* --- writes to layers --- */
+
+/* Tries to break a file, lets a token look at the broken apps, and repairs the file. */
+void op_app_layer(uint32_t token)
+{
+    const uint32_t layer = pick(FILES);
+    uint32_t refuser = 0;
+
+    while (refuser < APPS && !contains(apps[refuser].guarded, layer)) {
+        refuser++;
+    }
+    need(REF_KEY, REF_WRITE, REF_NAME, layer_names[layer]);
+    if (request(token, text("PUT /v1/kv/%s", layer_names[layer]), "[")) {
+        const bool is_refused = refuser < APPS;
+        require(model.status == (is_refused ? 422 : 200), "the wrong definer decided");
+        require(response_has("-app") == (is_refused && is_visible(token, refuser)),
+                "the app is wrongly named or hidden");
+        require_no_leak(token);
+    } else {
+        manage(text("DELETE /v1/kv/%s", layer_names[layer]), "");
+    }
+    merge();
+    op_app_list(pick(REF_TOKENS));
+    write_layer(layer);
+}
