@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/buf.h"
 #include "base/text/parse.h"
+#include "sim/node/apps/apps.h"
 #include "sim/node/oracles.h"
 
 enum { BURST_MIN = 20, BURST_MAX = 60, RETRY_US = 2 * MS, WAIT_MS_MAX = 20000 };
@@ -155,6 +156,7 @@ static void fill_operation(struct world *world, struct op *op)
     case OP_SERVICES:
     case OP_HEARTBEAT:
     case OP_HISTORY_CONFIG:
+    case OP_APP:
         break; /* their own files fill them */
     }
 }
@@ -401,6 +403,8 @@ void client_answered(struct op *op, const struct http_response *response)
     }
     if (op->announcer != NULL) {
         oracle_announcer_answered(op, response);
+    } else if (op->kind == OP_APP) {
+        sim_apps_answered(op, response);
     } else if (op->beater != NULL) {
         oracle_beater_answered(op, response);
     } else {
@@ -454,6 +458,10 @@ static void end_operation(struct world *world, struct op *op, enum op_state stat
         return; /* it has given up */
     }
     op->state = state;
+    if (op->kind == OP_APP) {
+        sim_apps_returned(world, op);
+        return;
+    }
     oracle_returned(op);
     if (op->holder != NULL) {
         holder_returned(world, op);

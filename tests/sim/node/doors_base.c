@@ -106,6 +106,21 @@ uint32_t rk_queue_count(const struct rk_queue *queue)
     return queue->count;
 }
 
+/* -- the merge thread never starts, so a node merges apps in its event loop -- */
+
+bool merge_thread_submit(struct merge_thread *thread, struct merge_job *job)
+{
+    (void)thread;
+    (void)job;
+    return false;
+}
+
+bool merge_thread_collect(struct merge_thread *thread)
+{
+    (void)thread;
+    return false;
+}
+
 /* -- the log: a part of the story -- */
 
 bool rk_log_wants(enum rk_log_level level)

@@ -378,6 +378,7 @@ void host_start(struct host *host)
         return;
     }
     oracle_started(host);
+    host->loaded_index = host->node->context.last_applied;
     host->gateway = gateway_new(&host->options, host->node, host->board);
     const enum rk_status opened = gateway_open(host->gateway, &host->loops, message);
     RK_ASSERT(opened == RK_OK);

@@ -1,6 +1,6 @@
 /* raftkv-sim-node -- runs the simulator of whole nodes.
  *
- *   raftkv-sim-node [--seed N] [--runs M] [--trace] [--messages] [--hash]     seeds N .. N + M - 1
+ *   raftkv-sim-node [--apps] [--seed N] [--runs M] [--trace] [--messages] [--hash]     seeds N .. N + M - 1
  */
 #include <inttypes.h>
 #include <malloc.h>
@@ -10,7 +10,8 @@
 
 #include "sim/node/nodesim.h"
 
-enum { RUNS_DEFAULT = 200, NOT_VACUOUS_RUNS = 1000 };
+enum { RUNS_DEFAULT = 200, APP_RUNS_DEFAULT = 50, NOT_VACUOUS_RUNS = 1000 };
+enum { APP_ZEROS_MAX = 4 }; /* a small batch may miss the rarest situations */
 
 struct arguments {
     uint64_t seed;
@@ -18,6 +19,7 @@ struct arguments {
     bool is_traced;
     bool is_hashed;
     bool has_messages;
+    bool has_apps;
 };
 
 static bool parse(int argc, char **argv, struct arguments *ret)
@@ -29,6 +31,8 @@ static bool parse(int argc, char **argv, struct arguments *ret)
         } else if (strcmp(argv[i], "--messages") == 0) {
             ret->is_traced = true;
             ret->has_messages = true;
+        } else if (strcmp(argv[i], "--apps") == 0) {
+            ret->has_apps = true;
         } else if (strcmp(argv[i], "--hash") == 0) {
             ret->is_hashed = true;
         } else if (has_value && strcmp(argv[i], "--seed") == 0) {
@@ -43,14 +47,18 @@ static bool parse(int argc, char **argv, struct arguments *ret)
 }
 
 /* The table of what came to pass. Returns how many rows are zero. */
-static uint32_t print_counts(const struct nodesim_counts *counts)
+static uint32_t print_counts(const struct nodesim_counts *counts, bool has_apps)
 {
     uint32_t zeros = 0;
 
 #define NODESIM_PRINT(name)                                     \
     (void)printf("%-24s %12" PRIu64 "\n", #name, counts->name); \
     zeros += counts->name == 0;
-    NODESIM_COUNTS(NODESIM_PRINT)
+    if (has_apps) {
+        NODESIM_APP_COUNTS(NODESIM_PRINT)
+    } else {
+        NODESIM_COUNTS(NODESIM_PRINT)
+    }
 #undef NODESIM_PRINT
     (void)printf("%-24s %12.2f\n", "virtual hours", (double)counts->virtual_ms / 3.6e6);
     (void)printf("%-24s %12" PRIu64 "\n", "formations stuck", counts->formations_stuck);
@@ -64,6 +72,7 @@ static void run_seed(const struct arguments *arguments, uint64_t seed,
     const struct nodesim_options options = {
         .seed = seed,
         .trace = arguments->is_traced ? stdout : NULL,
+        .has_apps = arguments->has_apps,
         .is_hashed = arguments->is_hashed,
         .has_messages = arguments->has_messages,
     };
@@ -108,37 +117,54 @@ static void print_speed(const struct nodesim_counts *counts, clock_t began)
     }
 }
 
-int main(int argc, char **argv)
+/* Returns the exit status. */
+static int run_batch(const struct arguments *arguments, bool has_kept)
 {
-    struct arguments arguments = {.seed = 1, .runs = RUNS_DEFAULT};
     struct nodesim_counts counts = {0};
     const clock_t began = clock();
 
+    if (has_kept && !run_kept(arguments, &counts)) {
+        return 1;
+    }
+    for (uint64_t i = 0; i < arguments->runs; i++) {
+        run_seed(arguments, arguments->seed + i, &counts);
+    }
+    (void)printf("node: %" PRIu64 " seeds from %" PRIu64 "\n", arguments->runs, arguments->seed);
+    const uint32_t zeros = print_counts(&counts, arguments->has_apps);
+    print_speed(&counts, began);
+    if (zeros > 0 && arguments->runs >= NOT_VACUOUS_RUNS) {
+        (void)fputs("something never came to pass: the runs prove nothing\n", stderr);
+        return 1;
+    }
+    if (arguments->has_apps && arguments->runs >= APP_RUNS_DEFAULT && zeros > APP_ZEROS_MAX) {
+        (void)fputs("too many situations of apps and rollouts never occurred\n", stderr);
+        return 1;
+    }
+    if (arguments->runs >= RUNS_DEFAULT && counts.history_reads < counts.history_reads_refused) {
+        (void)fputs("most reads of the key history were refused, so few were verified\n", stderr);
+        return 1;
+    }
+    return 0;
+}
+
+int main(int argc, char **argv)
+{
+    struct arguments arguments = {.seed = 1, .runs = RUNS_DEFAULT};
+
     if (!parse(argc, argv, &arguments)) {
-        (void)fputs(
-            "usage: raftkv-sim-node [--seed N] [--runs M] [--trace] [--messages] [--hash]\n",
-            stderr);
+        (void)fputs("usage: raftkv-sim-node [--apps] [--seed N] [--runs M] [--trace] [--messages] "
+                    "[--hash]\n",
+                    stderr);
         return 2;
     }
     /* Nodes are large, and die often: their memory is kept for the next. */
     (void)mallopt(M_MMAP_THRESHOLD, 64 << 20);
     (void)mallopt(M_TRIM_THRESHOLD, 512 << 20);
-    if (argc == 1 && !run_kept(&arguments, &counts)) {
-        return 1;
+    const int status = run_batch(&arguments, argc == 1);
+    if (status != 0 || argc > 1) {
+        return status;
     }
-    for (uint64_t i = 0; i < arguments.runs; i++) {
-        run_seed(&arguments, arguments.seed + i, &counts);
-    }
-    (void)printf("node: %" PRIu64 " seeds from %" PRIu64 "\n", arguments.runs, arguments.seed);
-    const uint32_t zeros = print_counts(&counts);
-    print_speed(&counts, began);
-    if (zeros > 0 && arguments.runs >= NOT_VACUOUS_RUNS) {
-        (void)fputs("something never came to pass: the runs prove nothing\n", stderr);
-        return 1;
-    }
-    if (arguments.runs >= RUNS_DEFAULT && counts.history_reads < counts.history_reads_refused) {
-        (void)fputs("most reads of the key history were refused, so few were verified\n", stderr);
-        return 1;
-    }
-    return 0;
+    arguments.has_apps = true;
+    arguments.runs = APP_RUNS_DEFAULT;
+    return run_batch(&arguments, false);
 }

@@ -89,10 +89,46 @@
     X(history_after_restores)   \
     X(sqlite_runs)
 
+#define NODESIM_APP_COUNTS(X) \
+    X(numbers_with_new_id)    \
+    X(versions_created)       \
+    X(merges_by_next_leader)  \
+    X(apps_restored)          \
+    X(versions_served)        \
+    X(served_while_broken)    \
+    X(served_from_snapshots)  \
+    X(reads_of_fresh_writes)  \
+    X(rollouts_succeeded)     \
+    X(rollouts_waiting)       \
+    X(rollouts_aborted)       \
+    X(rollouts_rolled_back)   \
+    X(rollouts_paused)        \
+    X(rollouts_suspended)     \
+    X(rollouts_reverted)      \
+    X(rollouts_restored)      \
+    X(failed_by_rejection)    \
+    X(failed_by_timeout)      \
+    X(failed_by_check)        \
+    X(failed_by_silence)      \
+    X(chosen_shut_down)       \
+    X(merges_held_back)       \
+    X(rollouts_replaced)      \
+    X(rollouts_retried)       \
+    X(candidates_served)      \
+    X(candidates_withheld)    \
+    X(restarts_at_limit)      \
+    X(paced_moves_to_stable)  \
+    X(unhealthy_chosen)       \
+    X(former_canaries_chosen) \
+    X(steps_passed)           \
+    X(steps_interrupted)      \
+    X(failures_tolerated)
+
 /* Coverage counters: how often each situation occurred in a batch of runs. */
 struct nodesim_counts {
 #define NODESIM_COUNT(name) uint64_t name;
     NODESIM_COUNTS(NODESIM_COUNT)
+    NODESIM_APP_COUNTS(NODESIM_COUNT)
 #undef NODESIM_COUNT
     uint64_t virtual_ms;
     uint64_t formations_stuck;
@@ -103,6 +139,7 @@ struct nodesim_options {
     uint64_t seed;
     FILE *trace; /* receives the trace; may be NULL */
     bool is_hashed;
+    bool has_apps;     /* run the workload of apps/apps.h */
     bool has_messages; /* also trace every message between nodes */
 };
 

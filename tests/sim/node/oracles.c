@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "sim/node/apps/apps.h"
 #include "sim/node/oracles.h"
 #include "statemachine/command.h"
 
@@ -296,12 +297,18 @@ static void commit_first(struct host *host, raft_index index)
     world->time_ms = frame.time_ms;
     world->counts->commits++;
     if (is_command && committed_operation(world, index, uid_of(&command))) {
-        fold(world, &frame, &command);
-        oracle_lock_committed(world, &frame, &command);
-        oracle_announced(world, index, &command);
-        oracle_beater_committed(world, index, &command);
+        /* These models do not know the keys and services of apps. */
+        if (world->apps == NULL || uid_of(&command) != 0) {
+            fold(world, &frame, &command);
+            oracle_lock_committed(world, &frame, &command);
+            oracle_announced(world, index, &command);
+            oracle_beater_committed(world, index, &command);
+        }
         oracle_restore_committed(world, &frame, &command);
         oracle_history_committed(world, index, &command);
+    }
+    if (world->apps != NULL) {
+        sim_apps_committed(world, &frame, is_command ? &command : NULL);
     }
     rk_buf_done(&buf);
 }

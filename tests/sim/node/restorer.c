@@ -6,6 +6,7 @@
 
 #include "backup/backup_file.h"
 #include "base/assert.h"
+#include "sim/node/apps/apps.h"
 #include "sim/node/oracles.h"
 
 enum {
@@ -52,6 +53,9 @@ static void take_backup(struct world *world, struct host *host)
                    (unsigned long long)root->last_applied);
         write_backup(world, root);
         oracle_backup_taken(world);
+        if (world->apps != NULL) {
+            sim_apps_backup_taken(world);
+        }
     }
     root_release(host->board, GATEWAY_SLOTS_PER_LOOP);
     host_leave(before);
@@ -130,7 +134,8 @@ static void on_look(struct world *world, struct host *nobody, void *context, uin
 void restorer_open(struct world *world)
 {
     if (world->knobs.has_restores) {
-        world_at(world, 1000 * MS, on_look, NULL, NULL, 0);
+        world_at(world, (uint64_t)(1000 + world->knobs.backup_delay_ms) * MS, on_look, NULL, NULL,
+                 0);
     }
 }
 

@@ -9,6 +9,7 @@
 
 #include "base/assert.h"
 #include "node/snapshot/sending.h"
+#include "sim/node/apps/apps.h"
 #include "sim/node/oracles.h"
 #include "unit/storage/storage_vfs.h"
 
@@ -18,6 +19,7 @@ enum {
     PROBE_TIMEOUTS = 10,
     QUIET_US = 14000 * MS,
     RESTORE_US = 90000 * MS,
+    ROLLOUT_US = 180000 * MS,
     SILENCE_US = 18000 * MS
 };
 
@@ -289,11 +291,17 @@ static void world_open(struct world *world, const struct nodesim_options *option
     if (!world->knobs.has_restores && coin(world)) {
         world->knobs.announcers = tape_draw(&world->tape, TAPE_KNOB, ANNOUNCERS_MAX + 1);
     }
+    if (options->has_apps) {
+        sim_apps_open(world);
+    }
 }
 
 static void world_close(struct world *world)
 {
     restorer_close(world);
+    if (world->apps != NULL) {
+        sim_apps_close(world);
+    }
     for (uint32_t i = 0; i < world->hosts_count; i++) {
         host_done(&world->hosts[i]);
     }
@@ -523,6 +531,13 @@ static uint64_t quiet_us(const struct world *world)
     return is_waited ? QUIET_US + SILENCE_US : QUIET_US;
 }
 
+static void await_apps(struct world *world)
+{
+    if (world->apps != NULL) {
+        await(world, sim_apps_have_settled, ROLLOUT_US, "the apps do not settle");
+    }
+}
+
 static bool heal(struct world *world)
 {
     const uint64_t timeout_us = (uint64_t)world->knobs.election_ms * MS;
@@ -542,8 +557,13 @@ static bool heal(struct world *world)
           "no leader that all follow");
     world->is_quiet = true;
     probe(world);
+    await_apps(world);
     if (restorer_may_prove(world)) {
         await(world, restorer_has_proved, RESTORE_US, "a backup does not come back");
+        await_apps(world);
+    }
+    if (world->apps != NULL) {
+        sim_apps_stop(world);
     }
     await(world, history_has_settled, HEAL_TIMEOUTS * timeout_us, "key history is not enabled");
     await(world, is_at_rest, quiet_us(world), "the work does not end");

@@ -141,6 +141,7 @@ struct host {
     raft_node_id raft_id;
     raft_index commit_seen;
     raft_index applied_seen;
+    raft_index loaded_index; /* of the snapshot from which it last started, or 0 */
     raft_term term_seen;
     enum raft_role role_seen;
     raft_index config_seen;
@@ -184,7 +185,8 @@ enum op_kind {
     OP_REGISTER, /* registers or deregisters */
     OP_SERVICES,
     OP_HEARTBEAT,
-    OP_HISTORY_CONFIG
+    OP_HISTORY_CONFIG,
+    OP_APP
 };
 enum op_state { OP_OPEN, OP_DONE, OP_NOT_DONE, OP_UNKNOWN };
 
@@ -419,6 +421,7 @@ struct knobs {
     uint32_t prefix_percent; /* share of deletes that are recursive */
     bool renews_at_once;     /* renew each session right after creating it */
     bool has_restores;
+    uint32_t backup_delay_ms;
     uint32_t record_ms; /* maximum delay for reading one backup record */
     /* Fault rates per million requests or responses. */
     uint32_t loss;
@@ -504,7 +507,8 @@ struct world {
     struct history_model history;
     uint64_t time_ms; /* cluster time of the committed log */
     struct restorer restorer;
-    char directory[64]; /* holds the hosts' real files */
+    struct sim_apps *apps; /* NULL unless the run has the app workload */
+    char directory[64];    /* holds the hosts' real files */
 };
 
 extern struct world *sim_world; /* the running simulation */

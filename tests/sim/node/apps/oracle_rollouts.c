@@ -1,0 +1,263 @@
+/* oracle_rollouts.c -- verifies how rollouts begin and end, and which version each reader gets (O23). oracle_plans.c
+ * verifies the leader's decisions in between. */
+#include <inttypes.h>
+
+#include "base/equal.h"
+#include "registry/check.h"
+#include "sim/node/apps/fleet.h"
+
+enum { LONG_OUTAGE_MS = 60000 };
+
+void rollout_require(bool condition, const struct app *app, const char *fault)
+{
+    if (!condition) {
+        world_fail("O23", "%s at %" PRIu64 ": %s", app->name, sim_world->committed_last, fault);
+    }
+}
+
+void oracle_rollout_open(struct world *world, struct app *app)
+{
+    app->states[0].fleet = sim_apps_allocate(world, sizeof(struct fleet));
+}
+
+/* -- the committed log -- */
+
+static uint64_t number_of(const struct known_version *version)
+{
+    return version != NULL ? version->number : 0;
+}
+
+static void trace(struct world *world, const struct app *app, const struct fleet *fleet)
+{
+    world_tell(world, NULL, "%s at %" PRIu64 ": rollout of %" PRIu64 ", step %u, %s %s", app->name,
+               world->committed_last, fleet->rollout.number, fleet->rollout.step + 1,
+               sm_rollout_state_text(fleet->rollout.state),
+               sm_rollout_reason_text(fleet->rollout.reason));
+    for (uint32_t i = 0; i < app->instances_count; i++) {
+        const struct member_model *member = &fleet->members[i];
+        if (member->is_reporting) {
+            world_tell(world, NULL, "  %s runs %" PRIu64 ", is assigned %" PRIu64 "%s%s%s%s%s",
+                       app->instances[i].name, number_of(member->applied),
+                       number_of(member->trial.version), member->is_live ? ", live" : "",
+                       member->is_healthy ? ", healthy" : "",
+                       member->trial.was_healthy ? ", was healthy" : "",
+                       member->trial.is_ready ? ", ready" : "",
+                       member->trial.may_be_blamed ? ", in trouble" : "");
+        }
+    }
+}
+
+static void count_state(struct nodesim_counts *counts, const struct sm_rollout *rollout)
+{
+    counts->rollouts_succeeded += rollout->state == SM_ROLLOUT_SUCCEEDED;
+    counts->rollouts_waiting += rollout->state == SM_ROLLOUT_WAITING;
+    counts->rollouts_aborted += rollout->state == SM_ROLLOUT_ABORTED;
+    counts->rollouts_rolled_back += rollout->state == SM_ROLLOUT_ROLLED_BACK;
+    counts->rollouts_paused += rollout->reason == SM_ROLLOUT_PAUSE_STEP;
+    counts->rollouts_suspended += rollout->reason == SM_ROLLOUT_HEALTH_UNKNOWN;
+    counts->rollouts_reverted += rollout->reason == SM_ROLLOUT_REVERTED;
+    counts->rollouts_restored += rollout->reason == SM_ROLLOUT_RESTORED;
+    counts->failed_by_rejection += rollout->reason == SM_ROLLOUT_REJECTED;
+    counts->failed_by_timeout += rollout->reason == SM_ROLLOUT_NOT_READY;
+    counts->failed_by_check += rollout->reason == SM_ROLLOUT_UNHEALTHY;
+    counts->failed_by_silence += rollout->reason == SM_ROLLOUT_SILENT;
+}
+
+/* An instance that has failed keeps its place in the step when it leaves the catalog. Any other gives it up. */
+static void review_departures(struct world *world, const struct app *app,
+                              const struct fleet *before, const struct fleet *after,
+                              bool is_automatic)
+{
+    uint32_t lost_min = before->rollout.lost_count;
+    uint32_t lost_max = lost_min;
+
+    for (uint32_t i = 0; i < app->instances_count; i++) {
+        const struct trial *trial = &before->members[i].trial;
+        if (fleet_has_chosen(before, i) && trial->was_healthy && !after->members[i].is_reporting) {
+            lost_min += is_automatic || trial->has_lapsed;
+            lost_max += is_automatic || trial->may_be_blamed;
+            world->counts->chosen_shut_down += !is_automatic;
+        }
+    }
+    rollout_require(after->rollout.lost_count >= lost_min, app, "a failed instance is forgotten");
+    rollout_require(after->rollout.lost_count <= lost_max, app, "an orderly shutdown is a failure");
+}
+
+static void review_merge(struct world *world, struct app *app, const struct sm_app *stored)
+{
+    const struct app_state *state = &app->states[world->committed_last];
+    const struct known_version *candidate = state->fleet->candidate;
+    const uint64_t content = app->states[stored->merged_index].content;
+
+    if (content == 0) {
+        return;
+    }
+    if (content == app->held_content) {
+        rollout_require(candidate == NULL, app, "failed content starts again without a retry");
+        world->counts->merges_held_back++;
+    } else {
+        app->held_content = 0;
+    }
+    rollout_require(candidate == NULL || candidate->content == content, app,
+                    "a rollout continues although the document has changed");
+}
+
+static void review_change(struct world *world, struct app *app, const struct sm_command *command)
+{
+    const struct app_state *old = &app->states[world->committed_last - 1];
+    const struct app_state *state = &app->states[world->committed_last];
+    const struct fleet *before = old->fleet;
+    const struct fleet *after = state->fleet;
+    const bool is_requested = command_is(command, SM_COMMAND_APP_CONTROL) &&
+                              rk_bytes_equal(command->app_control.name, bytes_of(app->name));
+    const bool is_promoted = command_is(command, SM_COMMAND_APP_PLAN) &&
+                             after->rollout.state == SM_ROLLOUT_SUCCEEDED &&
+                             state->stable == before->candidate;
+
+    rollout_require(state->stable == old->stable || old->stable == NULL ||
+                        after->policy.steps.count == 0 || is_requested || is_promoted,
+                    app, "a version becomes stable without a rollout");
+    if (is_requested) {
+        app->held_content = 0;
+    }
+    if (after->candidate != NULL && after->candidate == before->candidate) {
+        review_departures(world, app, before, after, command_is(command, SM_COMMAND_CHECK_REPORT));
+    } else if (after->candidate != NULL) {
+        rollout_require(after->rollout.step == 0, app,
+                        "a rollout does not begin at its first step");
+        world->counts->rollouts_replaced += before->candidate != NULL;
+        world->counts->rollouts_retried += is_requested;
+    } else if (before->candidate != NULL && (after->rollout.state == SM_ROLLOUT_FAILED ||
+                                             after->rollout.state == SM_ROLLOUT_ABORTED)) {
+        app->held_content = before->candidate->content;
+    }
+}
+
+void oracle_rollout_committed(struct world *world, const struct sm_root *root, struct app *app,
+                              const struct sm_command *command)
+{
+    const raft_index index = root->last_applied;
+    const struct fleet *fleet = fleet_advance(world, root, app, command);
+    struct sm_app stored;
+    struct sm_plan plan;
+
+    app->states[index].fleet = fleet;
+    if (fleet->rollout.modify_index == index) {
+        trace(world, app, fleet);
+    }
+    if (fleet->rollout.state != app->states[index - 1].fleet->rollout.state) {
+        count_state(world->counts, &fleet->rollout);
+    }
+    if (world->committed[index].restored != NULL ||
+        !sm_app_get(root, bytes_of(app->name), &stored)) {
+        const bool was_active = app->states[index].exists &&
+                                app->states[world->apps->backup_index].fleet->candidate != NULL;
+        rollout_require(!was_active || fleet->rollout.state == SM_ROLLOUT_CANCELLED, app,
+                        "a restore does not cancel the rollout");
+        app->held_content = 0;
+        return;
+    }
+    review_change(world, app, command);
+    if (stored.merged_index != app->states[index - 1].merged_index) {
+        review_merge(world, app, &stored);
+    }
+    if (command_is(command, SM_COMMAND_APP_PLAN)) {
+        for (struct rk_bytes rest = command->app_plan; sm_plan_next(&rest, &plan);) {
+            if (rk_bytes_equal(plan.name, bytes_of(app->name))) {
+                oracle_plan_committed(world, app, plan.seen_index);
+            }
+        }
+    }
+}
+
+/* -- responses -- */
+
+static bool was_stable(const struct app *app, const struct known_version *version, raft_index index)
+{
+    while (index > 0 && app->states[index].stable != version) {
+        index--;
+    }
+    return index > 0;
+}
+
+void oracle_rollout_served(struct world *world, const struct app_request *request)
+{
+    const struct app *app = request->app;
+    const struct app_state *state = &app->states[request->op.witness];
+    const struct known_version *version = request->version;
+
+    if (request->instance == NULL || state->fleet->policy.steps.count == 0) {
+        rollout_require(version == state->stable, app, "a reader does not get the stable version");
+        return;
+    }
+    const struct member_model *member = &state->fleet->members[request->instance->number];
+    if (member->trial.version != NULL) {
+        rollout_require(version == member->trial.version, app,
+                        "an instance does not get the version that is assigned to it");
+    } else if (member->has_run_stable && member->is_healthy && member->rejected != state->stable) {
+        rollout_require(version == member->applied, app,
+                        "a healthy instance gets another version before its turn");
+    } else {
+        rollout_require(version == state->stable || (version == member->applied &&
+                                                     was_stable(app, version, request->op.witness)),
+                        app, "an unchosen instance gets a candidate");
+    }
+    if (state->fleet->candidate != NULL) {
+        world->counts->candidates_served += version == state->fleet->candidate;
+        world->counts->candidates_withheld += version != state->fleet->candidate;
+    }
+}
+
+/* -- liveness -- */
+
+bool rollout_is_paused(const struct app *app)
+{
+    return app->states[sim_world->committed_last].fleet->rollout.reason == SM_ROLLOUT_PAUSE_STEP;
+}
+
+/* Many silent instances look like a network fault, which pauses rollouts for longer than a run lasts. */
+static bool is_in_long_outage(struct world *world, const struct sm_root *root)
+{
+    const struct host *leader = host_leader(world);
+    struct registry_walk walk;
+    struct registry_item check;
+    uint32_t expired_count = 0;
+
+    if (leader == NULL || !leader->node->rollouts.is_suspended ||
+        world->now_us / MS < world->knobs.duration_ms + LONG_OUTAGE_MS) {
+        return false;
+    }
+    registry_walk_all(&walk, &root->registry, REGISTRY_CHECK, bytes_of(""));
+    while (registry_walk_next(&walk, &check)) {
+        expired_count += rk_bytes_has_prefix(registry_text(&check.record, REGISTRY_CHECK_OUTPUT),
+                                             bytes_of(REGISTRY_TTL_EXPIRED_TEXT));
+    }
+    return expired_count >= CHECK_CLOCK_MANY;
+}
+
+/* A pause step is no exception here, because the authors promote it. */
+bool rollout_has_settled(struct world *world, const struct app *app)
+{
+    const struct app_state *state = &app->states[world->committed_last];
+    const struct fleet *fleet = state->fleet;
+    const struct sm_root root = sm_view(world->apps->replica);
+    struct sm_app stored;
+
+    if (!sm_app_get(&root, bytes_of(app->name), &stored)) {
+        return true;
+    }
+    const struct known_version *current = app->pending != NULL ? app->pending : state->stable;
+    bool has_ended = true;
+    const bool is_merged = state->content == 0
+                               ? stored.fault != SM_APP_OK
+                               : current != NULL && current->content == state->content;
+
+    for (uint32_t i = 0; i < app->instances_count && state->stable != NULL; i++) {
+        const struct instance *instance = &app->instances[i];
+        has_ended &= fleet->candidate != NULL ? !fleet->members[i].is_live
+                                              : instance->up_us == UINT64_MAX ||
+                                                    instance->process.applied == state->stable ||
+                                                    instance->process.rejected == state->stable;
+    }
+    return is_merged && (has_ended || is_in_long_outage(world, &root));
+}
