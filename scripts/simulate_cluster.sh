@@ -2,7 +2,8 @@
 # simulate_cluster.sh [--keep] [--tls] -- from a bare Debian 12 or 13 to a three-node cluster that takes writes,
 # loses its leader to kill -9 under load, and goes on with every acknowledged write; then proves it
 # by reading everything back from every node. A service that was registered at the killed leader is found
-# at the others. Exit 0: all of it held. Leaves nothing behind but build/; with --keep the cluster stays
+# at the others. Finally, a bad setting for 12 copies of a service reaches one of them and is rolled back.
+# Exit 0: all of it held. Leaves nothing behind but build/; with --keep the cluster stays
 # up, and how to reach and to stop it is printed.
 # With --tls clients and peers speak TLS only, under a CA that is made for this run.
 set -eu
@@ -27,6 +28,7 @@ export RK_BUILD=$PWD/build
 . tests/integration/lib.sh
 TEST_FLAGS=() # show the default timeouts
 data=$PWD/tests/data/keys
+copies=12
 began=$(now_ms)
 
 since() {
@@ -55,6 +57,17 @@ curl_all() {
 service_is_found() {
     http GET "$(url "$1")/v1/health/service/web?passing"
     [ "$STATUS" = 200 ] && [ "$(jq -c 'map(.Service.ID)' <<<"$BODY")" = '["web-1"]' ]
+}
+
+# Prints a raftkv command and its output, and returns its exit status.
+command_show() {
+    echo "   \$ raftkv $*"
+    "$RK_BUILD/raftkv" "$@" 2>&1 | sed 's/^/   /'
+}
+
+all_copies_are_healthy() {
+    [ "$(fetch 1 /v1/apps/status/shop/prod |
+        jq '[.Instances[] | select(.Health == "passing" and .Applied == 1)] | length' 2>/dev/null)" = $copies ]
 }
 
 # -- start --
@@ -130,6 +143,34 @@ echo "   all $files files come back from each node byte by byte"
 echo "   all three hold the same bytes: sha256 of the whole listing $(node_checksum 1 | cut -c 1-16)..."
 status_show 1
 
+# -- a bad setting --
+
+say "$copies copies of the service shop, under raftkv app run"
+RAFTKV_ADDR=$(urls)
+export RAFTKV_ADDR
+put 1 shop.yaml 'release: good'
+command_show app set shop/prod --layer shop.yaml --service shop --steps 1,25%,100% || fail "cannot define the app"
+ports_choose $copies
+wrappers=()
+for ((port = PORT; port < PORT + copies; port++)); do
+    env -C "$WORK" "$RK_BUILD/raftkv" app run shop/prod --port $port --check http:/ --interval 1s -- \
+        "$RK_BUILD/tests/integration/apps/sample_service" $port >>"$WORK/shop.log" 2>&1 &
+    wrappers+=($!)
+    CHILDREN+=($!)
+done
+wait_for 20 "$copies healthy copies" all_copies_are_healthy
+echo "   all $copies are healthy"
+
+say "pushing a setting that crashes the service"
+pushed=$(now_ms)
+put 1 shop.yaml '{release: bad, fault: crash}'
+command_show app status shop/prod --wait
+[ $? -eq 3 ] || fail "the rollout did not fail"
+wait_for 20 "$copies healthy copies after the rollback" all_copies_are_healthy
+harmed=$(sort -u "$WORK/starts" | grep -c ' bad$')
+[ "$harmed" -eq 1 ] || fail "the bad setting reached $harmed copies"
+echo "   the setting reached $harmed of $copies copies; all $copies are healthy again $(since "$pushed") after the push"
+
 if [ -n "$keep" ]; then
     trap - EXIT
     say "the cluster stays up"
@@ -137,9 +178,11 @@ if [ -n "$keep" ]; then
         echo "   $(url $i)   log: $WORK/n$i.log"
     done
     echo "   try:  ${tls:+RAFTKV_CA=$WORK/ca.pem }RAFTKV_ADDR=$(url 1) $RK_BUILD/raftkv status"
-    echo "   stop: kill ${PID[*]} && rm -r $WORK"
+    echo "   stop: kill ${wrappers[*]} ${PID[*]} && rm -r $WORK"
     exit 0
 fi
+kill -TERM "${wrappers[@]}"
+wait "${wrappers[@]}"
 for i in 1 2 3; do
     node_stop $i
 done
