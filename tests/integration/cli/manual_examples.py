@@ -3,6 +3,7 @@
 usage: manual_examples.py WORK PORT,PORT,PORT,PORT SECONDS PAGE...
 
 The examples of a page run in order, in one bash, in a new directory, with WORK/build on the PATH.
+Like the source directory, it has `build` and `docs`.
 
 - In a `sh` block every command must succeed. Its output is ignored.
 - In a `console` block each command follows `$ `, and continues on indented lines after a backslash or a pipe.
@@ -120,6 +121,7 @@ class Shell:
         self.files = Path(tempfile.mkdtemp(dir=work))
         self.directory = Path(tempfile.mkdtemp(dir=work))
         (self.directory / "build").symlink_to(work / "build")
+        (self.directory / "docs").symlink_to(Path(__file__).resolve().parents[3] / "docs")
         # The user's RAFTKV_* and proxy variables would direct the examples to other servers.
         kept = {name: value for name, value in os.environ.items() if re.match(r"RK_|\w+SAN_OPTIONS", name)}
         own = {"PATH": f"{work}/build:{os.environ['PATH']}", "HOME": str(self.files), "TMPDIR": str(work)}
