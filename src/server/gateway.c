@@ -92,14 +92,16 @@ void gateway_respond(struct call *call, struct http_response *response)
     http_exchange_respond(call->request.exchange, response);
 }
 
-/* The hot path needs no judged view; what is not a key gets one. */
+/* Keys and the documents of apps do not need readiness and health, which cost a copy of the whole view. */
 static const struct node_view *view_for(struct gateway_loop *loop,
                                         const struct http_request *request)
 {
     static const char kv[] = "/v1/kv/";
+    static const char app[] = "/v1/app/";
 
     node_view_refresh(loop->gateway->node, &loop->view, &loop->view_version);
-    if (strncmp(request->target, kv, sizeof(kv) - 1) == 0) {
+    if (strncmp(request->target, kv, sizeof(kv) - 1) == 0 ||
+        strncmp(request->target, app, sizeof(app) - 1) == 0) {
         return &loop->view;
     }
     node_view_copy(loop->gateway->node, &loop->judged);
