@@ -1,0 +1,177 @@
+"""The cases of app_commands_work.sh. They share a node, so each uses its own names."""
+import json
+import shlex
+import subprocess
+from pathlib import Path
+
+from harness.cases import cases_in, run_cases, same
+
+
+def run(line, status=0, says="", stdin=""):
+    done = subprocess.run(["raftkv", *shlex.split(line)], input=stdin, capture_output=True, text=True, timeout=120)
+    assert done.returncode == status and says in done.stderr, done
+    return done.stdout
+
+
+def put(key, value, flags="", **expected):
+    run(f"kv put {key} - {flags}", stdin=value, **expected)
+
+
+def write(name, text):
+    Path(name).parent.mkdir(parents=True, exist_ok=True)
+    Path(name).write_text(text)
+
+
+def definition(name):
+    return json.loads(run(f"app show {name} --json"))
+
+
+def document(name):
+    return json.loads(run(f"app get {name}"))
+
+
+def changed_lines(diff):
+    return [line for line in diff.splitlines() if line[0] in "+-"]
+
+
+def test_layers_keep_the_order_of_their_flags():
+    for name in "abc":
+        put(f"order/{name}.yaml", f"last: {name}")
+    run("app set order --layer order/a.yaml --optional-layer order/b.yaml --layer order/c.yaml")
+    same(document("order"), {"last": "c"})
+    run("app set order --layer order/c.yaml --layer order/a.yaml --optional-layer order/b.yaml")
+    same(document("order"), {"last": "b"})
+
+
+def test_set_changes_only_what_is_given():
+    put("keep/port", "80")
+    write("keep.json", '{"properties": {"port": {"type": "integer"}}}')
+    write("empty.json", "")
+    run("app set keep --service web", 1, "pass --layer")
+    run("app set keep --layer keep/ --bake 1s", 2, "pass --steps")
+    run("app set keep --layer keep/ --schema keep.json --service web --steps 1,50%,100% --bake 7s")
+    run("app set keep --max-failures 2")
+    run("app set keep --schema empty.json", 2, "empty")
+    run("app set keep --steps ''", 2)
+    run("app set keep --steps 1,,100%", 1)
+    same(document("keep"), {"port": 80})
+    assert {"service: web", "steps: 1,50%,100%", "bake: 7s", "max-failures: 2"} < set(run("app show keep").split("\n"))
+    put("keep/port", "eighty", status=1, says="would break")
+    run("app set keep --steps none --schema none")
+    same(run("app show keep"), "layer: keep/\nservice: web\n")
+    same(document("keep"), {"port": "80"})
+    run("app delete keep", 1, "--yes")
+    run("app delete keep --yes")
+    run("app get keep", 1, "404")
+
+
+def test_set_does_not_drop_a_hidden_schema():
+    put("hidden/a.yaml", "a: 1")
+    put("open/a.yaml", "a: 1")
+    write("hidden.json", '{"required": ["a"]}')
+    run("app set hidden --layer hidden/a.yaml --layer open/a.yaml --schema hidden.json")
+    run("acl policy create team -", stdin='app "hidden" { policy = "write" }\nkey_prefix "open/" { policy = "read" }')
+    token = run("acl token create --policy team").strip()
+    run(f"app set hidden --layer open/a.yaml --token {token}", 1, "may not read all layers")
+    assert "required" in definition("hidden")["Schema"]
+
+
+MANIFEST = """
+defaults:
+  bake: 1s
+  layers:
+    - many/shared.yaml
+    - optional: many/{app}/{env}.yaml
+environments:
+  dev:
+  prod: {steps: [1, 100%], bake: 2s}
+apps:
+  shop: {schema: "{app}.json"}
+  mail: {bake: 3s, environments: [prod]}
+  chat: {bake: 3s, environments: {prod: {bake: 4s}}}
+"""
+
+
+def test_apply_defines_each_app_for_each_environment():
+    put("many/shared.yaml", "a: 1")
+    put("many/shop/prod.yaml", "a: 2")
+    write("repo/shop.json", '{"required": ["a"]}\n')
+    write("repo/apps.yaml", MANIFEST)
+    assert "4 to create, 0 to update" in run("app apply repo/apps.yaml --check", 3)
+    run("app apply repo/apps.yaml --dry-run")
+    run("app apply repo/apps.yaml", 1, "--yes")
+    assert "shop" not in run("app list")
+    same(json.loads(run("app apply repo/apps.yaml --yes --json"))["Applied"], 4)
+    same(run("app apply repo/apps.yaml --check"), "No changes.\n")
+    same([definition(f"{app}/prod")["Policy"]["Bake"] for app in ("shop", "mail", "chat")], ["2s", "3s", "4s"])
+    same(definition("shop/dev")["Policy"], None)
+    same(changed_lines(run("app diff shop/dev shop/prod")), ["--- shop/dev", "+++ shop/prod", "-a: 1", "+a: 2"])
+    write("repo/apps.yaml", MANIFEST.replace("4s", "5s").replace("  mail:", "  #"))
+    same(changed_lines(run("app apply repo/apps.yaml --yes"))[2:], ["-bake: 4s", "+bake: 5s"])
+    same(document("mail/prod"), {"a": 1})
+
+
+def test_apply_writes_nothing_if_any_app_is_wrong():
+    for fields, status, cause in [
+            ("{step: 1}", 2, "unknown field: step"), ("{steps: }", 2, "expected a string"),
+            ("{layers: []}", 2, "1 to 32 layers"), ("{layers: [{optinal: a/}]}", 2, "optional: LAYER"),
+            ("{service: '{name}'}", 2, "placeholders"), ("{environments: [prd]}", 2, "unknown environment: prd"),
+            ("{environments: [prod, prod]}", 2, "twice"), ("{schema: gone.json}", 2, "gone.json"),
+            ('{service: "a\\0b"}', 2, "NUL"), ("{steps: [often]}", 1, "cannot define wrong/prod")]:
+        for apps in (f"wrong: {fields}, right: {{}}", f"right: {{}}, wrong: {fields}"):
+            text = f"defaults: {{layers: [a/]}}\nenvironments: {{prod: {{}}}}\napps: {{{apps}}}"
+            run("app apply - --yes", status, cause, text)
+    run("app apply - --yes", 2, "at least one app", "")
+    assert "right" not in run("app list")
+
+
+def test_versions_are_explained_compared_and_rolled_back():
+    put("log/base.yaml", "db: {url: a, pool: 1.10}\nold: 1")
+    put("log/top.json", '{"db": {"url": "b"}, "old": null}')
+    run("app set log --layer log/base.yaml --layer log/top.json")
+    same(run("app get log --explain").splitlines()[1:], [
+        "db.pool\t1.10\tlog/base.yaml\t-", 'db.url\t"b"\tlog/top.json\t"a" from log/base.yaml',
+        "old\t(removed)\tlog/top.json\t1 from log/base.yaml"])
+    run("app diff log", 1, "no earlier version")
+    put("log/top.json", '{"db": {"url": "c"}, "old": null}', "-m 'move the database'")
+    assert run("app log log").splitlines()[1].endswith("\tmove the database")
+    same(changed_lines(run("app diff log")), ["--- log@1", "+++ log@2", '-db.url: "b"', '+db.url: "c"'])
+    same(run("app get log@1 --format env"), "DB_POOL=1.10\nDB_URL=b\n")
+    assert '+db.url: "b"' in run("app rollback log", 1, "--yes")
+    same(document("log")["db"]["url"], "c")
+    run("app rollback log --yes")
+    same(document("log")["db"]["url"], "b")
+    assert "Held back:  db.url" in run("app status log --wait", 3)
+
+
+def test_wait_reports_a_broken_app_in_any_position():
+    for app in "abc":
+        write(f"waited/{app}.yaml", "a: 1")
+    run("kv sync waited waited --yes --wait", 1, "no app")
+    for app in "abc":
+        run(f"app set waited/{app} --layer waited/{app}.yaml")
+    for app in "abc":
+        Path(f"waited/{app}.yaml").unlink()
+        run("kv sync waited waited --delete --yes --wait", 3, f"waited/{app}: broken: missing-layer")
+        write(f"waited/{app}.yaml", "a: 1")
+        run("kv sync waited waited --yes --wait")
+    run("app set waited/b --steps 1,100%")
+    write("waited/b.yaml", "a: 2")
+    run("kv sync waited waited --yes --wait --timeout 500ms", 1, "timed out")
+
+
+def test_forget_names_the_version_that_it_keeps_also_without_history():
+    run("history disable --yes")
+    put("leak/a.env", "PASSWORD=old")
+    run("app set leak --layer leak/a.env")
+    document("leak")
+    run("kv delete leak/a.env")
+    run("kv forget leak/a.env --yes", 3, "leak@1")
+    put("leak/a.env", "PASSWORD=new")
+    document("leak")
+    run("kv forget leak --yes", 1, "--recurse")
+    run("kv forget leak/a.env --yes")
+    run("app get leak@1", 1, "404")
+
+
+run_cases(cases_in(globals()))
