@@ -126,6 +126,7 @@ enum cli_exit cmd_kv_forget(struct cli *cli, const struct args *args)
     if (!history_call_init(&call, cli, args)) {
         return CLI_USAGE;
     }
+    call.is_history_optional = true; /* the versions of apps can still hold old values */
     const enum cli_exit result = forget_run(&call, args);
     call_done(&call.http);
     return result;

@@ -8,7 +8,7 @@
 #include "cli/output.h"
 #include "cli/readable.h"
 
-enum { STATUS_NOT_FOUND = 404 };
+enum { STATUS_DISABLED = 409, STATUS_NOT_FOUND = 404 };
 
 bool history_call_init(struct history_call *call, const struct cli *cli, const struct args *args)
 {
@@ -55,6 +55,9 @@ bool history_call_send(struct history_call *call, const char *method)
 
 bool history_call_is_empty(const struct history_call *call)
 {
+    if (call->is_history_optional && call->http.response.status == STATUS_DISABLED) {
+        return true;
+    }
     return call->http.response.status == STATUS_NOT_FOUND && call->http.response.index != 0;
 }
 

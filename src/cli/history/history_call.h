@@ -15,6 +15,7 @@ struct history_call {
     struct call http;
     char key[RK_KEY_SIZE_MAX + 1]; /* with --recurse: empty, or ends with a slash */
     bool is_recursive;
+    bool is_history_optional; /* a disabled history counts as an empty one */
 };
 
 /* Takes the key from the first operand. With --recurse it names a folder, so that `app` never includes `app2/`.
