@@ -20,6 +20,7 @@ TESTS = $(check_PROGRAMS) $(dist_check_SCRIPTS)
 
 include src/base/module.am
 include src/tls/module.am
+include src/encryption/module.am
 include src/raft/module.am
 include src/statemachine/module.am
 include src/omap/module.am

@@ -8989,6 +8989,17 @@ components:
           $ref: "#/components/schemas/Unsigned"
         feature_level_max:
           $ref: "#/components/schemas/Unsigned"
+        encryption:
+          type: object
+          description: Present if the node has an `encryption-key-file`. Key 0 stands for plaintext.
+          required: [key, other_keys]
+          properties:
+            key: {type: integer, description: The number of the key for new data.}
+            fingerprint: {type: string, description: Identifies that key without revealing it.}
+            other_keys:
+              type: array
+              items: {type: integer}
+              description: The other keys that the node's files may still use.
         disk_nearly_full:
           type: boolean
         state_size:

@@ -20,6 +20,7 @@
 
 #include "base/limits.h"
 #include "base/status.h"
+#include "encryption/keyring.h"
 #include "raft/types.h"
 #include "statemachine/query.h"
 #include "statemachine/sm.h"
@@ -33,6 +34,7 @@ struct backup_about {
     char node[RK_NODE_NAME_SIZE_MAX + 1]; /* node that wrote the backup */
     uint64_t made_ms;                     /* Unix time on that node */
     bool is_wrapped;                      /* in Consul's archive */
+    struct key_id key;                    /* that encrypts the contents (backup_seal.h) */
 };
 
 /* --- writing --- */
@@ -56,8 +58,8 @@ struct backup_reader;
 
 /* Opens the backup whose compressed bytes `read` supplies. `unpacked_max` limits the uncompressed size. On
  * error, *ret_why is a static string and *ret is unchanged. Errors: RK_INVALID (not gzip, not a backup, a
- * Consul snapshot, or an unsupported version), RK_CORRUPT (corrupt or truncated), RK_TOO_LARGE, those of
- * `read`. */
+ * Consul snapshot, or an unsupported version), RK_CORRUPT (corrupt or truncated), RK_TOO_LARGE, RK_CONFLICT
+ * (the keyring lacks the backup's key), those of `read`. */
 RK_MUST_USE enum rk_status backup_open(snap_read *read, void *context, uint64_t unpacked_max,
                                        struct backup_reader **ret, const char **ret_why);
 void backup_reader_free(struct backup_reader *reader); /* NULL is allowed */
@@ -76,6 +78,8 @@ uint64_t backup_reader_packed_size(const struct backup_reader *reader);
 
 struct backup_summary {
     struct backup_about about;
+    bool
+        is_opaque; /* not decrypted, so only `about`, the two sizes and the file digest are known */
     uint64_t packed_size;
     uint64_t unpacked_size;
     uint64_t file_digest;
@@ -102,5 +106,9 @@ struct backup_summary {
  * *ret_why is NULL. */
 RK_MUST_USE enum rk_status backup_verify(snap_read *read, void *context, uint64_t unpacked_max,
                                          struct backup_summary *ret, const char **ret_why);
+
+/* Verifies the checksums of an encrypted backup without decrypting it. Errors: as above. */
+RK_MUST_USE enum rk_status backup_verify_opaque(snap_read *read, void *context,
+                                                struct backup_summary *ret, const char **ret_why);
 
 #endif

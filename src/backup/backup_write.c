@@ -1,8 +1,10 @@
 /* backup_write.c -- a root becomes a backup, record by record, as fast as somebody takes it. */
 #include "backup/backup_file.h"
+#include "backup/backup_seal.h"
 #include "backup/backup_wrap.h"
 #include "backup/gzip.h"
 #include "base/assert.h"
+#include "base/clock.h"
 #include "base/heap.h"
 #include "base/text/json_write.h"
 #include "statemachine/image/image.h"
@@ -23,6 +25,8 @@ struct backup_writer {
     bool is_over;
     uint64_t state_size; /* of a wrapped backup's state.bin, as far as it is measured */
     struct consul_archive_writer *archive; /* NULL until state.bin is measured */
+    struct backup_writer *contents;        /* of an encrypted backup; otherwise NULL */
+    struct seal next_block;
 };
 
 static void append_about(const struct backup_about *about, struct rk_buf *buf)
@@ -34,6 +38,10 @@ static void append_about(const struct backup_about *about, struct rk_buf *buf)
     rk_json_member_text(&json, "cluster_id", about->cluster_id);
     rk_json_member_text(&json, "node", about->node);
     rk_json_member_u64(&json, "made_ms", about->made_ms);
+    if (about->key.number != 0) {
+        rk_json_member_u64(&json, "key", about->key.number);
+        rk_json_member_u64(&json, "key_fingerprint", about->key.fingerprint);
+    }
     rk_json_object_end(&json);
 }
 
@@ -56,6 +64,15 @@ static void begin(struct backup_writer *writer, struct sm_root root)
     struct rk_buf text;
 
     sm_image_writer_init(&writer->image, &root);
+    if (writer->about.key.number != 0) {
+        struct backup_about plain = writer->about;
+        plain.is_wrapped = false;
+        plain.key = (struct key_id){.number = 0};
+        backup_writer_free(writer->contents);
+        writer->contents = backup_writer_new(&root, &plain);
+        writer->next_block =
+            (struct seal){SEAL_BACKUP_BLOCK, writer->about.key, rk_random_u64(), 0};
+    }
     writer->has_end = false;
     rk_buf_init(&text, ABOUT_SIZE_MAX);
     append_about(&writer->about, &text);
@@ -84,11 +101,29 @@ struct backup_writer *backup_writer_new(const struct sm_root *root,
 void backup_writer_free(struct backup_writer *writer)
 {
     if (writer != NULL) {
+        backup_writer_free(writer->contents);
         consul_archive_writer_free(writer->archive);
         gzip_packer_free(writer->packer);
         rk_buf_done(&writer->piece);
         rk_heap_free(writer);
     }
+}
+
+/* Appends the body of the next record to the piece. Returns false at the end. */
+static bool record_append(struct backup_writer *writer, uint8_t *ret_type)
+{
+    if (writer->contents == NULL) {
+        return sm_image_write(&writer->image, &writer->piece, ret_type);
+    }
+    uint8_t *block = rk_heap_alloc(BACKUP_BLOCK_SIZE_MAX);
+    const size_t size = backup_write(writer->contents, block, BACKUP_BLOCK_SIZE_MAX);
+    if (size > 0) {
+        seal_append(&writer->next_block, (struct rk_bytes){block, (uint32_t)size}, &writer->piece);
+        writer->next_block.position++;
+    }
+    rk_heap_free(block);
+    *ret_type = BACKUP_SEALED_RECORD;
+    return size > 0;
 }
 
 /* One record: what a call works on before it gives something back. */
@@ -99,7 +134,7 @@ static void make_piece(struct backup_writer *writer)
     rk_buf_reset(&writer->piece);
     const size_t piece_offset = piece_begin(writer);
     const size_t offset = snap_frame_begin(&writer->piece);
-    if (sm_image_write(&writer->image, &writer->piece, &type)) {
+    if (record_append(writer, &type)) {
         snap_frame_end(&writer->piece, offset, type, &writer->sum);
     } else {
         writer->piece.size = offset;
@@ -150,7 +185,7 @@ static void measure_piece(struct backup_writer *writer)
 
 bool backup_is_damaged(const struct backup_writer *writer)
 {
-    return writer->image.damaged_index > 0;
+    return (writer->contents != NULL ? writer->contents : writer)->image.damaged_index > 0;
 }
 
 /* A state that packs to nothing would be read for long before a byte comes out: each call takes one

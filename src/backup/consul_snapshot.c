@@ -62,7 +62,8 @@ static bool is_raftkv_backup(struct snapshot *snapshot)
 {
     struct backup_reader *reader = NULL;
     const char *why = NULL;
-    const bool is_backup = backup_open(read_file, snapshot, UINT64_MAX, &reader, &why) == RK_OK;
+    const enum rk_status opened = backup_open(read_file, snapshot, UINT64_MAX, &reader, &why);
+    const bool is_backup = opened == RK_OK || opened == RK_CONFLICT;
 
     backup_reader_free(reader);
     return is_backup;

@@ -13,6 +13,7 @@
 #include "storage/files.h"
 #include "storage/high_water.h"
 #include "storage/log_store_sqlite.h"
+#include "storage/sealed_file.h"
 #include "storage/snap_file.h"
 
 enum { PATH_SIZE = 4096, TEXT_SIZE = 512, ENTRY_SIZE_MAX = 64 << 20 };
@@ -137,13 +138,7 @@ static void say_mark(struct look *look)
 static enum rk_status read_file(void *context, uint64_t offset, uint8_t *to, size_t size,
                                 size_t *ret_size)
 {
-    FILE *file = context;
-
-    if (fseeko(file, (off_t)offset, SEEK_SET) != 0) {
-        return RK_IO;
-    }
-    *ret_size = fread(to, 1, size, file);
-    return ferror(file) != 0 ? RK_IO : RK_OK;
+    return sealed_file_read(fileno(context), offset, to, size, ret_size);
 }
 
 /* Every check that does not need the state to be built. */

@@ -12,6 +12,7 @@
 #include "cli/unknown_command.h"
 #include "cli/violation.h"
 #include "cli/warning.h"
+#include "encryption/keyring.h"
 
 static const char default_addr[] = "127.0.0.1:8500";
 
@@ -132,6 +133,12 @@ static enum cli_exit command_run(struct cli *cli, const char *addr, const struct
     }
     if (!args_list_contains(command->flags, ARGS_OFFLINE) &&
         !credentials_load(cli, args, !args_list_contains(command->flags, ARGS_NO_TOKEN))) {
+        return CLI_USAGE;
+    }
+    char message[1024];
+    if (args->encryption_key_file != NULL &&
+        keyring_load(args->encryption_key_file, false, message, sizeof(message)) != RK_OK) {
+        fprintf(cli->err, "raftkv: %s: %s\n", cli->what, message);
         return CLI_USAGE;
     }
     return nodes_choose(cli, addr, args) == CLI_DONE ? command->run(cli, args) : CLI_USAGE;

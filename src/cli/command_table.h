@@ -141,6 +141,12 @@
       "Show the rollout of an app, and the version and health of each instance.")                  \
     X("completion", NULL, 1, 1, ARGS_LIST(ARGS_OFFLINE), cmd_completion, "bash | zsh | fish",      \
       "Print a shell completion script for raftkv.")                                               \
+    X("encryption", "init", 1, 1, ARGS_LIST(ARGS_OFFLINE), cmd_encryption_init, "FILE",            \
+      "Create a key file for encryption at rest. An existing file is never overwritten.")          \
+    X("encryption", "rotate", 1, 1, ARGS_LIST(ARGS_OFFLINE), cmd_encryption_rotate, "FILE",        \
+      "Append a new key to a key file.")                                                           \
+    X("encryption", "status", 0, 0, NO_FLAGS, cmd_encryption_status, "",                           \
+      "Show the key of each member, and whether plaintext or an older key remains in its files.")  \
     X("env", NULL, 2, ARGS_WORDS_MAX,                                                              \
       ARGS_LIST(ARGS_DEBOUNCE, ARGS_KILL_TIMEOUT, ARGS_TIMEOUT, ARGS_REQUIRE_KEYS, ARGS_ONCE,      \
                 ARGS_SIGNAL, ARGS_UPCASE, ARGS_SANITIZE, ARGS_PRISTINE, ARGS_SPLAY, ARGS_VALIDATE, \
@@ -196,8 +202,8 @@
       "KEY [--recurse] [--yes]",                                                                   \
       "Permanently erase the history of a key or folder. Current values are kept.")                \
     X("kv", "grep", 1, 2,                                                                          \
-      ARGS_LIST(ARGS_IGNORE_CASE, ARGS_KEYS_ONLY, ARGS_FROM_SNAPSHOT, ARGS_STALE,                  \
-                ARGS_CONSISTENT),                                                                  \
+      ARGS_LIST(ARGS_ENCRYPTION_KEY_FILE, ARGS_IGNORE_CASE, ARGS_KEYS_ONLY, ARGS_FROM_SNAPSHOT,    \
+                ARGS_STALE, ARGS_CONSISTENT),                                                      \
       cmd_kv_grep,                                                                                 \
       "PATTERN [PREFIX] [--ignore-case] [--keys-only] [--from-snapshot FILE | --stale | "          \
       "--consistent]",                                                                             \
@@ -210,7 +216,9 @@
       "[--dry-run | --check | --yes] [--batches] [--wait [--timeout TIME]] [-m TEXT]",             \
       "Make the keys under PREFIX match the files in DIR. Show a diff, and write the differences " \
       "atomically.")                                                                               \
-    X("kv", "export", 0, 1, ARGS_LIST(ARGS_DIR, ARGS_FROM_SNAPSHOT, ARGS_STALE, ARGS_CONSISTENT),  \
+    X("kv", "export", 0, 1,                                                                        \
+      ARGS_LIST(ARGS_ENCRYPTION_KEY_FILE, ARGS_DIR, ARGS_FROM_SNAPSHOT, ARGS_STALE,                \
+                ARGS_CONSISTENT),                                                                  \
       cmd_kv_export, "[PREFIX] [--dir DIR] [--from-snapshot FILE | --stale | --consistent]",       \
       "Export the keys that start with PREFIX as JSON that `raftkv kv import` can read, or as "    \
       "files.")                                                                                    \
@@ -220,8 +228,9 @@
       cmd_kv_watch, "[PREFIX [[--debounce TIME] -- COMMAND [ARGUMENT]...]]",                       \
       "Print each change to the keys that start with PREFIX, or run a command when they "          \
       "change.")                                                                                   \
-    X("inspect", NULL, 0, 0, ARGS_LIST(ARGS_DATA_DIR, ARGS_OFFLINE), cmd_inspect,                  \
-      "--data-dir DIR", "Print the Raft log, term, vote and snapshots of a stopped node as JSON.") \
+    X("inspect", NULL, 0, 0, ARGS_LIST(ARGS_ENCRYPTION_KEY_FILE, ARGS_DATA_DIR, ARGS_OFFLINE),     \
+      cmd_inspect, "--data-dir DIR",                                                               \
+      "Print the Raft log, term, vote and snapshots of a stopped node as JSON.")                   \
     X("leader", "transfer", 0, 1, NO_FLAGS, cmd_leader_transfer, "[NODE_ID]",                      \
       "Transfer leadership to the given voter (default: the most up-to-date voter).")              \
     X("lock", NULL, 1, ARGS_WORDS_MAX, ARGS_LIST(ARGS_TTL, ARGS_FENCE_ENV, ARGS_TRY, ARGS_WAIT),   \
@@ -255,11 +264,12 @@
                 ARGS_ALLOW_WEAKER_ACLS),                                                           \
       cmd_migrate_consul, "--from {URL | FILE} [--dry-run | --follow] [--overwrite]",              \
       "Copy keys, ACLs, prepared queries and external services from Consul.")                      \
-    X("recover", NULL, 0, 0, ARGS_LIST(ARGS_DATA_DIR, ARGS_CLUSTER_ID, ARGS_OFFLINE), cmd_recover, \
-      "--data-dir DIR --cluster-id ID",                                                            \
+    X("recover", NULL, 0, 0,                                                                       \
+      ARGS_LIST(ARGS_ENCRYPTION_KEY_FILE, ARGS_DATA_DIR, ARGS_CLUSTER_ID, ARGS_OFFLINE),           \
+      cmd_recover, "--data-dir DIR --cluster-id ID",                                               \
       "Turn a stopped node into a new single-node cluster after a permanent loss of quorum.")      \
     X("reload", NULL, 0, 0, NO_FLAGS, cmd_reload, "",                                              \
-      "Make each node in `--addr` reload its TLS configuration and DNS token file.")               \
+      "Make each node in `--addr` reload its TLS configuration, DNS token and encryption keys.")   \
     X("schema", "check", 0, 2, NO_FLAGS, cmd_schema_check, "[PREFIX] | KEY {FILE | -}",            \
       "List the stored keys that violate a schema, or validate a file as the value of KEY.")       \
     X("schema", "delete", 1, 1, NO_FLAGS, cmd_schema_delete, "PREFIX",                             \
@@ -302,14 +312,18 @@
       "Destroy a session and release its locks.")                                                  \
     X("session", "info", 1, 1, NO_FLAGS, cmd_session_info, "ID", "Show one session.")              \
     X("session", "list", 0, 0, NO_FLAGS, cmd_session_list, "", "List all sessions.")               \
-    X("snapshot", "inspect", 1, 1, ARGS_LIST(ARGS_OFFLINE), cmd_snapshot_inspect, "FILE | -",      \
+    X("snapshot", "inspect", 1, 1, ARGS_LIST(ARGS_ENCRYPTION_KEY_FILE, ARGS_OFFLINE),              \
+      cmd_snapshot_inspect, "FILE | -",                                                            \
       "Verify a backup file and summarize its contents, without contacting a node.")               \
-    X("snapshot", "restore", 1, 1, ARGS_LIST(ARGS_TIMEOUT, ARGS_KEEP_TOKENS),                      \
-      cmd_snapshot_restore, "FILE | - [--keep-tokens] [--timeout TIME]",                           \
+    X("snapshot", "restore", 1, 1,                                                                 \
+      ARGS_LIST(ARGS_ENCRYPTION_KEY_FILE, ARGS_TIMEOUT, ARGS_KEEP_TOKENS), cmd_snapshot_restore,   \
+      "FILE | - [--keep-tokens] [--timeout TIME]",                                                 \
       "Replace the entire state of the cluster with a backup.")                                    \
-    X("snapshot", "save", 1, 1, ARGS_LIST(ARGS_STALE, ARGS_CONSISTENT), cmd_snapshot_save,         \
-      "FILE | - [--stale | --consistent]", "Save a backup of the entire state of the cluster.")    \
-    X("snapshot", "verify", 1, 1, ARGS_LIST(ARGS_OFFLINE), cmd_snapshot_verify, "FILE | -",        \
+    X("snapshot", "save", 1, 1, ARGS_LIST(ARGS_ENCRYPTION_KEY_FILE, ARGS_STALE, ARGS_CONSISTENT),  \
+      cmd_snapshot_save, "FILE | - [--stale | --consistent]",                                      \
+      "Save a backup of the entire state of the cluster.")                                         \
+    X("snapshot", "verify", 1, 1, ARGS_LIST(ARGS_ENCRYPTION_KEY_FILE, ARGS_OFFLINE),               \
+      cmd_snapshot_verify, "FILE | -",                                                             \
       "Check the integrity of a backup file, without contacting a node.")                          \
     X("stages", NULL, 0, 0, NO_FLAGS, cmd_stages, "",                                              \
       "Show how much time a node spends in each stage of request processing.")                     \

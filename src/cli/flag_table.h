@@ -109,6 +109,8 @@
                          "directory).")))                                                          \
     SWITCH(DRY_RUN, "dry-run", "Report what would be done, and write nothing.",                    \
            .conflicts = ARGS_LIST(ARGS_FOLLOW))                                                    \
+    VALUE(ENCRYPTION_KEY_FILE, "encryption-key-file", "FILE", FILE_NAME, encryption_key_file,      \
+          "Keys for reading an encrypted backup or data directory.")                               \
     VALUE(EXCLUDE, "exclude", "PREFIX", PREFIXES, excludes, NULL,                                  \
           .conflicts = ARGS_LIST(ARGS_NO_EXCLUDE),                                                 \
           USES(IN("kv sync",                                                                       \

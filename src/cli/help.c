@@ -20,7 +20,7 @@ static const char overview[] =
           "  snapshot, inspect, recover  Back up, restore and recover the cluster\n"
           "  migrate                     Copy data from Consul\n"
           "  acl, login, logout          Manage tokens, policies and logins\n"
-          "  tls, reload                 Create, renew and reload certificates\n"
+          "  tls, encryption, reload     Manage certificates and encryption keys\n"
           "  help, completion, version   Show help, shell completions or the version\n"
           "\n"
           "`raftkv help kv` lists the commands of a group.\n"

@@ -432,6 +432,9 @@ enum rk_status options_load(int argc, char **argv, struct options *ret, char *me
             char secret[ACL_SECRET_SIZE_MAX + 1];
             status = options_initial_token_read(ret, secret, message, message_size);
         }
+        if (status == RK_OK) {
+            status = options_keys_load(ret, message, message_size);
+        }
     } else if (ret->dev) {
         status = dev_directory_make(&loading);
     }

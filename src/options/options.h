@@ -106,6 +106,8 @@ struct options {
     char dns_token_file[OPTIONS_PATH_SIZE];         /* "": none */
     struct options_dns_secret *dns_secret;          /* NULL before options_dns_token_open() */
     char audit_log[OPTIONS_PATH_SIZE];              /* "": disabled; "-": the server log */
+    char encryption_key_file[OPTIONS_PATH_SIZE];    /* "": none */
+    bool encrypts;
     uint32_t max_pending_writes;
     uint32_t session_ttl_min_ms;
     uint32_t health_timeout_ms;

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "encryption/keyring.h"
 #include "options/load.h"
 #include "options/table.h"
 
@@ -77,4 +78,12 @@ enum rk_status options_initial_token_read(const struct options *options,
         return RK_INVALID;
     }
     return RK_OK;
+}
+
+enum rk_status options_keys_load(const struct options *options, char *message, size_t message_size)
+{
+    if (options->encryption_key_file[0] == '\0') {
+        return RK_OK;
+    }
+    return keyring_load(options->encryption_key_file, options->encrypts, message, message_size);
 }

@@ -1,4 +1,4 @@
-/* secret_file.h -- reads the secret of an ACL token from a file. Thread: any. */
+/* secret_file.h -- reads the files that hold ACL tokens and encryption keys. Thread: any. */
 #ifndef RK_OPTIONS_SECRET_FILE_H
 #define RK_OPTIONS_SECRET_FILE_H
 
@@ -16,5 +16,9 @@ RK_MUST_USE enum rk_status options_secret_read(const char *setting, const char *
 RK_MUST_USE enum rk_status options_initial_token_read(const struct options *options,
                                                       char secret[OPTIONS_SECRET_SIZE],
                                                       char *message, size_t message_size);
+
+/* Loads encryption-key-file, if it is set, into the keyring. Errors: those of keyring_load(). */
+RK_MUST_USE enum rk_status options_keys_load(const struct options *options, char *message,
+                                             size_t message_size);
 
 #endif

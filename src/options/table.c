@@ -35,6 +35,22 @@ static const struct options_row rows[] = {
      .help = "Directory for the Raft log, term, vote and snapshots. The node creates it with "
              "mode 0700 if necessary and locks it against other processes. Acknowledged writes "
              "are durable only if the disk honors fsync."},
+    {.key = "encryption-key-file",
+     .kind = OPTIONS_PATH,
+     .value = "",
+     .derived = "not set",
+     .example = "/etc/raftkv/encryption.keys",
+     AT(encryption_key_file),
+     .help = "File from `raftkv encryption init`, whose last key encrypts the log, snapshots, "
+             "temporary files and backups. The node rereads the file on reload. Keep it outside "
+             "the data directory."},
+    {.key = "encryption-mode",
+     .kind = OPTIONS_SWITCH,
+     .value = "encrypt",
+     .words = "decrypt|encrypt",
+     AT(encrypts),
+     .help = "With `decrypt`, the node uses `encryption-key-file` only for reading, and rewrites "
+             "its files as plaintext."},
     {.key = "datacenter",
      .kind = OPTIONS_NAME,
      .value = "dc1",

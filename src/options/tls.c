@@ -6,6 +6,7 @@
 #include "base/heap.h"
 #include "options/dns_token.h"
 #include "options/load.h"
+#include "options/secret_file.h"
 #include "tls/state.h"
 
 _Static_assert((int)TLS_PATH_SIZE == (int)OPTIONS_PATH_SIZE, "paths are copied whole");
@@ -42,6 +43,12 @@ static bool needs_restart(const struct options *first, const struct options *now
     if (key == NULL && strcmp(first->dns_token_file, now->dns_token_file) != 0) {
         key = "the path of dns-token-file";
     }
+    if (key == NULL && strcmp(first->encryption_key_file, now->encryption_key_file) != 0) {
+        key = "the path of encryption-key-file";
+    }
+    if (key == NULL && first->encrypts != now->encrypts) {
+        key = "encryption-mode";
+    }
     if (key != NULL) {
         (void)snprintf(message, message_size, "%s: changing it needs a restart", key);
     }
@@ -58,7 +65,7 @@ static enum rk_status read_again(const void *context, struct tls_settings *ret, 
     }
     if (first->argv == NULL) {
         settings_of(first, ret);
-        return RK_OK;
+        return options_keys_load(first, message, message_size);
     }
     struct options *now = rk_heap_alloc(sizeof *now);
     enum rk_status status = options_read(first->argc, first->argv, now, message, message_size);
@@ -67,7 +74,7 @@ static enum rk_status read_again(const void *context, struct tls_settings *ret, 
     }
     settings_of(now, ret);
     rk_heap_free(now);
-    return status;
+    return status == RK_OK ? options_keys_load(first, message, message_size) : status;
 }
 
 enum rk_status options_tls_open(struct options *options, char *message, size_t message_size)

@@ -50,6 +50,7 @@ struct http_stream *gateway_backup_new(const struct call *call, const struct sm_
     struct backup_about about = {
         .id = {.term = root->last_term, .index = root->last_applied},
         .made_ms = rk_wall_ms(),
+        .key = keyring_wanted(),
         .is_wrapped = loop->gateway->options->backup_format == OPTIONS_BACKUP_CONSUL,
     };
 

@@ -131,6 +131,7 @@ static enum rk_status open_store(struct lifecycle *life)
         .path = data_dir_path(life->dir, "raft.db"),
         .node_name = options->node_id,
         .incarnation = rk_random_u64(),
+        .changes_key = true,
     };
     status = log_store_sqlite_open(&sqlite, &life->store, life->message, sizeof(life->message));
     if (status == RK_FULL) {
@@ -513,6 +514,9 @@ enum rk_status lifecycle_run(struct options *options, char *message, size_t mess
     }
     if (status == RK_OK) {
         status = options_dns_token_open(options, life.message, sizeof(life.message));
+    }
+    if (status == RK_OK) {
+        status = options_keys_load(options, life.message, sizeof(life.message));
     }
     if (status == RK_OK) {
         status = initial_token_load(&life);

@@ -32,8 +32,10 @@ void restore_source_free(struct restore_source *source)
 
 enum rk_status restore_source_check(struct restore_source *source)
 {
-    return backup_verify(spool_read, source->spool, source->unpacked_max, &source->summary,
-                         &source->why);
+    const enum rk_status status = backup_verify(spool_read, source->spool, source->unpacked_max,
+                                                &source->summary, &source->why);
+
+    return status == RK_CONFLICT ? RK_INVALID : status; /* a missing key is the request's fault */
 }
 
 static void append(struct rk_buf *records, uint8_t type, struct rk_bytes body)

@@ -272,10 +272,12 @@ static enum rk_status run_at_once(struct snap_work *work, struct snap_job *job)
     case SNAP_BUILD:
         return run_build(work, job);
     case SNAP_RETAIN:
+    case SNAP_REKEY:
         if (job->drops_received) {
             snap_store_drop(work->store, SNAP_RECEIVED);
         }
-        return snap_store_retain(work->store, job->ids, job->ids_count);
+        return (job->type == SNAP_REKEY ? snap_store_rekey
+                                        : snap_store_retain)(work->store, job->ids, job->ids_count);
     case SNAP_CHECK:
         return restore_source_check(job->restore);
     case SNAP_RECORDS:

@@ -28,6 +28,7 @@ enum snap_job_type {
     SNAP_FREE,
     SNAP_CHECK,
     SNAP_RECORDS,
+    SNAP_REKEY, /* like SNAP_RETAIN, with snap_store_rekey() */
 };
 
 /* The metadata of a snapshot and its file. */

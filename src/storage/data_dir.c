@@ -14,6 +14,7 @@
 #include "base/heap.h"
 #include "storage/files.h"
 #include "storage/held_files.h"
+#include "storage/sealed_file.h"
 
 enum { PATH_SIZE_MAX = 4096, LEFTOVERS_MAX = 10000 };
 
@@ -259,7 +260,8 @@ bool data_dir_has_file(const struct data_dir *dir, const char *name, uint64_t si
 {
     struct stat status;
 
-    return fstatat(dir->fd, name, &status, 0) == 0 && (uint64_t)status.st_size == size;
+    return fstatat(dir->fd, name, &status, 0) == 0 &&
+           ((uint64_t)status.st_size == size || (uint64_t)status.st_size == sealed_file_size(size));
 }
 
 const char *data_dir_lost(const struct data_dir *dir)

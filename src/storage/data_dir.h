@@ -62,7 +62,7 @@ bool data_dir_has_log(struct data_dir *dir);
 /* Like data_dir_has_log(), but also checks the high-water mark file. */
 bool data_dir_has_all(struct data_dir *dir);
 
-/* Whether there is a file `name` of this size. */
+/* Whether there is a file `name` that holds `size` bytes, encrypted or not. */
 bool data_dir_has_file(const struct data_dir *dir, const char *name, uint64_t size);
 
 /* Returns the path that failed data_dir_has_log() or _has_all(), or NULL. Valid until data_dir_close(). */

@@ -1,6 +1,6 @@
-/* The database, format versions 2 and 3:
+/* The database, format versions 2 to 4:
  *
- *   application_id 0x524b4c47 ("RKLG"), user_version 2 or 3
+ *   application_id 0x524b4c47 ("RKLG"), user_version 2, 3 or 4
  *   log(idx INTEGER PRIMARY KEY, frame BLOB)        log_rows.h; each frame has its own checksums
  *   hard_state(id = 1, term, vote, checksum)        checksum: CRC-32C of term and vote as two
  *                                                   little-endian u64
@@ -9,6 +9,7 @@
  *     incarnation  16 hexadecimal digits
  *     base         index, term and chain of the log's base, 16 hexadecimal digits each
  *     erasing      1; the row exists only while an erasure is unfinished (log_db_erase.h)
+ *     keys         the encryption keys that the directory may use; only in format 4 (log_db_keys.h)
  *   snapshot(idx INTEGER PRIMARY KEY, term, chain, config_index, config BLOB, size, digest, checksum)
  *                                                   checksum: log_db_snapshot.c
  *
@@ -32,12 +33,7 @@
 #include "base/text/parse.h"
 #include "storage/log_vfs.h"
 
-enum {
-    APPLICATION_ID = 0x524b4c47,
-    FORMAT_VERSION = 2,
-    FORMAT_VERSION_PACKED = 3,
-    PATH_SIZE_MAX = 4096
-};
+enum { APPLICATION_ID = 0x524b4c47, PATH_SIZE_MAX = 4096 };
 
 enum rk_status log_db_status(int code)
 {
@@ -195,7 +191,7 @@ static enum rk_status fill_database(const struct complaint *complaint, sqlite3 *
                    "CREATE TABLE snapshot(idx INTEGER PRIMARY KEY, term, chain, config_index,"
                    " config BLOB NOT NULL, size, digest, checksum);"
                    "INSERT INTO hard_state VALUES(1, 0, 0, %" PRIu32 ");",
-                   LOG_DB_PAGE_SIZE, APPLICATION_ID, FORMAT_VERSION,
+                   LOG_DB_PAGE_SIZE, APPLICATION_ID, LOG_DB_UNPACKED,
                    log_db_hard_state_checksum(&none));
     if (sqlite3_exec(db, text, NULL, NULL, NULL) != SQLITE_OK) {
         return log_db_refuse(complaint, db, "cannot create the tables");
@@ -318,14 +314,14 @@ static enum rk_status apply_settings(const struct complaint *complaint, sqlite3 
     return status;
 }
 
-static enum rk_status fold_wal_in(const struct complaint *complaint, sqlite3 *db)
+enum rk_status log_db_checkpoint(const struct complaint *complaint, sqlite3 *db)
 {
     const int code = sqlite3_wal_checkpoint_v2(db, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
     return code == SQLITE_OK ? RK_OK : log_db_refuse(complaint, db, "cannot checkpoint the WAL");
 }
 
 static enum rk_status check_format(const struct complaint *complaint, sqlite3 *db,
-                                   bool *ret_is_packed)
+                                   enum log_db_format *ret_format)
 {
     char text[32];
     char expected[32];
@@ -341,21 +337,21 @@ static enum rk_status check_format(const struct complaint *complaint, sqlite3 *d
         status = log_db_query(complaint, db, "PRAGMA user_version", text, sizeof(text));
     }
     uint64_t version = 0;
-    if (status == RK_OK && (rk_parse_u64(text, &version) != RK_OK ||
-                            (version != FORMAT_VERSION && version != FORMAT_VERSION_PACKED))) {
+    if (status == RK_OK && (rk_parse_u64(text, &version) != RK_OK || version < LOG_DB_UNPACKED ||
+                            version > LOG_DB_ENCRYPTED)) {
         return complaint_refuse(complaint, RK_CORRUPT,
-                                "format version %s, this program reads %d and %d", text,
-                                FORMAT_VERSION, FORMAT_VERSION_PACKED);
+                                "format version %s, this program reads %d to %d", text,
+                                LOG_DB_UNPACKED, LOG_DB_ENCRYPTED);
     }
-    *ret_is_packed = version == FORMAT_VERSION_PACKED;
+    *ret_format = (enum log_db_format)version;
     return status;
 }
 
-int log_db_mark_packed(sqlite3 *db)
+int log_db_set_format(sqlite3 *db, enum log_db_format format)
 {
     char sql[32];
 
-    (void)snprintf(sql, sizeof(sql), "PRAGMA user_version = %d", FORMAT_VERSION_PACKED);
+    (void)snprintf(sql, sizeof(sql), "PRAGMA user_version = %d", (int)format);
     return sqlite3_exec(db, sql, NULL, NULL, NULL);
 }
 
@@ -383,14 +379,12 @@ enum rk_status log_db_get_meta(const struct complaint *complaint, sqlite3 *db, c
     return RK_OK;
 }
 
-enum rk_status log_db_setup(const struct complaint *complaint, sqlite3 *db, bool *ret_is_packed)
+enum rk_status log_db_setup(const struct complaint *complaint, sqlite3 *db,
+                            enum log_db_format *ret_format)
 {
     enum rk_status status = apply_settings(complaint, db);
     if (status == RK_OK) {
-        status = fold_wal_in(complaint, db);
-    }
-    if (status == RK_OK) {
-        status = check_format(complaint, db, ret_is_packed);
+        status = check_format(complaint, db, ret_format);
     }
     return status;
 }

@@ -13,6 +13,8 @@
 
 enum { LOG_DB_PAGE_SIZE = 4096, LOG_DB_BASE_SIZE = 3 * 17 };
 
+enum log_db_format { LOG_DB_UNPACKED = 2, LOG_DB_PACKED = 3, LOG_DB_ENCRYPTED = 4 };
+
 /* Maps an SQLite code to RK_OK (OK, ROW, DONE), RK_FULL, RK_CORRUPT (also for NOTADB) or RK_IO. Exits if
  * SQLite ran out of memory (base/heap.h). */
 enum rk_status log_db_status(int code);
@@ -59,13 +61,16 @@ RK_MUST_USE enum rk_status log_db_create(const struct complaint *complaint,
 RK_MUST_USE enum rk_status log_db_connect(const struct complaint *complaint, const char *path,
                                           sqlite3 **ret);
 
-/* Selects exclusive locking, WAL mode, synchronous=FULL and manual checkpoints. Then checkpoints the WAL
- * and checks the application ID and format version. Errors: RK_IO, RK_FULL, RK_CORRUPT. */
+/* Selects exclusive locking, WAL mode, synchronous=FULL and manual checkpoints. Then checks the
+ * application ID and format version. Errors: RK_IO, RK_FULL, RK_CORRUPT. */
 RK_MUST_USE enum rk_status log_db_setup(const struct complaint *complaint, sqlite3 *db,
-                                        bool *ret_is_packed);
+                                        enum log_db_format *ret_format);
 
-/* Changes the format version to 3 (log_rows.h) in the current transaction. Returns SQLite's code. */
-int log_db_mark_packed(sqlite3 *db);
+/* Moves the whole WAL into the database. Errors: RK_IO, RK_FULL, RK_CORRUPT. */
+RK_MUST_USE enum rk_status log_db_checkpoint(const struct complaint *complaint, sqlite3 *db);
+
+/* Changes the format version (log_rows.h) in the current transaction. Returns SQLite's code. */
+int log_db_set_format(sqlite3 *db, enum log_db_format format);
 
 /* Runs a query that returns one row of one column; its text goes to `ret`.
  * Errors: RK_IO, RK_CORRUPT; *ret is then untouched. */

@@ -1,7 +1,7 @@
 /* log_db_erase.h -- removes the remains of deleted log entries from raft.db and its WAL, for log_store_sqlite.c.
  * docs/internals/storage.md explains where SQLite leaves such remains.
  *
- * Thread: the store's. The functions return an SQLite result code, and must be called outside a transaction.
+ * Thread: the store's. The functions return an SQLite result code. Scrub only outside a transaction.
  */
 #ifndef RK_STORAGE_LOG_DB_ERASE_H
 #define RK_STORAGE_LOG_DB_ERASE_H

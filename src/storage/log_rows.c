@@ -2,6 +2,7 @@
 
 #include "base/assert.h"
 #include "base/frame.h"
+#include "base/limits.h"
 
 enum statement {
     STATEMENT_INSERT,
@@ -26,17 +27,16 @@ static const char *const statement_sql[LOG_ROWS_STATEMENTS_COUNT] = {
                     "(?27, ?28), (?29, ?30), (?31, ?32)",
     [STATEMENT_SELECT] = "SELECT idx, frame FROM log WHERE idx >= ?1 ORDER BY idx",
     /* A corrupt row can repeat the entries of the previous row, which then already has this key. */
-    [STATEMENT_COPY_START] = "INSERT OR IGNORE INTO log(idx, frame)"
-                             " SELECT ?1, substr(CAST(frame AS BLOB), 1, ?2) FROM log"
-                             " WHERE idx > ?1 ORDER BY idx LIMIT 1",
+    [STATEMENT_COPY_START] = "INSERT OR IGNORE INTO log(idx, frame) VALUES(?1, ?2)",
     [STATEMENT_DELETE] = "DELETE FROM log WHERE idx >= ?1",
-    [STATEMENT_CUT_START] = ("UPDATE log SET frame = substr(CAST(frame AS BLOB), ?2 + 1)"
-                             " WHERE idx = (SELECT min(idx) FROM log WHERE idx > ?1)"),
+    [STATEMENT_CUT_START] = "UPDATE log SET frame = ?2 WHERE idx = ?1",
 };
 
 int log_rows_open(struct log_rows *rows, sqlite3 *db)
 {
-    rk_buf_init(&rows->packed, LOG_ROW_SIZE_MAX);
+    rk_buf_init(&rows->packed, RK_FRAME_SIZE_MAX);
+    rk_buf_init(&rows->sealed, (size_t)RK_FRAME_SIZE_MAX + SEAL_OVERHEAD);
+    rk_buf_init(&rows->opened, RK_FRAME_SIZE_MAX);
     return log_db_prepare(db, statement_sql, rows->statements, LOG_ROWS_STATEMENTS_COUNT);
 }
 
@@ -44,6 +44,8 @@ void log_rows_close(struct log_rows *rows)
 {
     log_db_finalize(rows->statements, LOG_ROWS_STATEMENTS_COUNT);
     rk_buf_done(&rows->packed);
+    rk_buf_done(&rows->sealed);
+    rk_buf_done(&rows->opened);
 }
 
 /* -- appending -- */
@@ -79,17 +81,32 @@ static int insert_separately(struct log_rows *rows, uint32_t count)
     return code;
 }
 
+static int row_write(struct log_rows *rows, enum statement statement, raft_index key,
+                     struct rk_bytes frames)
+{
+    if (rows->key.number != 0) {
+        rk_buf_reset(&rows->sealed);
+        seal_append(&(struct seal){SEAL_LOG_ROW, rows->key, rows->incarnation, key}, frames,
+                    &rows->sealed);
+        frames = rk_buf_bytes(&rows->sealed);
+    }
+    bind_row(rows->statements[statement], 1, key, frames);
+    return log_db_run(rows->statements[statement]);
+}
+
 static int insert_packed(struct log_rows *rows, uint32_t count)
 {
-    sqlite3_stmt *statement = rows->statements[STATEMENT_INSERT];
+    const struct raft_entry *last = rows->waiting[count - 1];
 
+    if (count == 1) {
+        return row_write(rows, STATEMENT_INSERT, last->id.index, last->frame);
+    }
     rk_buf_reset(&rows->packed);
     for (uint32_t i = 0; i < count; i++) {
         rk_buf_append(&rows->packed, rows->waiting[i]->frame.data, rows->waiting[i]->frame.size);
     }
     RK_ASSERT(!rows->packed.overflowed);
-    bind_row(statement, 1, rows->waiting[count - 1]->id.index, rk_buf_bytes(&rows->packed));
-    return log_db_run(statement);
+    return row_write(rows, STATEMENT_INSERT, last->id.index, rk_buf_bytes(&rows->packed));
 }
 
 int log_rows_flush(struct log_rows *rows)
@@ -98,7 +115,8 @@ int log_rows_flush(struct log_rows *rows)
 
     rows->waiting_count = 0;
     rows->waiting_size = 0;
-    return rows->is_packing && count > 1 ? insert_packed(rows, count)
+    RK_ASSERT(rows->is_packing || rows->key.number == 0);
+    return rows->is_packing && count > 0 ? insert_packed(rows, count)
                                          : insert_separately(rows, count);
 }
 
@@ -123,13 +141,23 @@ struct row_reader {
     raft_index index;      /* index of the current frame */
 };
 
-static struct row_reader row_reader_of(sqlite3_stmt *select)
+/* A row that cannot be decrypted has no frames, and so reads as corrupt. log_db_keys_load() has ruled out a missing key.
+ * A row that was moved is decrypted, because its frames then show which entries the log had. */
+static struct row_reader row_reader_of(struct log_rows *rows)
 {
+    sqlite3_stmt *select = rows->statements[STATEMENT_SELECT];
     const uint8_t *data = sqlite3_column_blob(select, 1);
-    const uint32_t size = data == NULL ? 0 : (uint32_t)sqlite3_column_bytes(select, 1);
+    struct rk_bytes frames = {data, data == NULL ? 0 : (uint32_t)sqlite3_column_bytes(select, 1)};
+    struct seal seal;
 
-    return (struct row_reader){.key = (raft_index)sqlite3_column_int64(select, 0),
-                               .rest = {.data = data, .size = size}};
+    if (seal_peek(frames, &seal)) {
+        seal.kind = SEAL_LOG_ROW;
+        seal.container = rows->incarnation;
+        const enum rk_status status = seal_open(&seal, frames, &rows->opened);
+        RK_MAYBE(status != RK_OK);
+        frames = rk_buf_bytes(&rows->opened);
+    }
+    return (struct row_reader){.key = (raft_index)sqlite3_column_int64(select, 0), .rest = frames};
 }
 
 /* Returns false at the end of the row, and at a frame that is corrupt or disagrees with the row's key. */
@@ -151,16 +179,16 @@ static bool row_reader_next(struct row_reader *row)
 
 /* Moves to the entry `index`, which is in the current row or starts the next one. Only the first row of a read may
  * start with earlier entries. */
-static enum rk_status seek(sqlite3_stmt *select, struct row_reader *row, raft_index index)
+static enum rk_status seek(struct log_rows *rows, struct row_reader *row, raft_index index)
 {
     const bool is_first = row->frame.data == NULL;
 
     if (row->rest.size == 0) {
-        const int code = sqlite3_step(select);
+        const int code = sqlite3_step(rows->statements[STATEMENT_SELECT]);
         if (code != SQLITE_ROW) {
             return code == SQLITE_DONE ? RK_CORRUPT : log_db_status(code);
         }
-        *row = row_reader_of(select);
+        *row = row_reader_of(rows);
     }
     do {
         if (!row_reader_next(row)) {
@@ -181,7 +209,7 @@ enum rk_status log_rows_read(struct log_rows *rows, raft_index first, raft_index
 
     log_db_bind_u64(select, 1, first);
     do {
-        status = seek(select, &row, ++index);
+        status = seek(rows, &row, ++index);
         if (status == RK_OK) {
             rk_buf_append(buf, row.frame.data, row.frame.size);
             status = rk_buf_status(buf);
@@ -204,7 +232,7 @@ int log_rows_last_index(struct log_rows *rows, raft_index key, raft_index *ret)
     *ret = 0;
     log_db_bind_u64(select, 1, key);
     if (sqlite3_step(select) == SQLITE_ROW) {
-        struct rk_bytes rest = row_reader_of(select).rest;
+        struct rk_bytes rest = row_reader_of(rows).rest;
         while (rk_frame_read(rest, &frame, &size) == RK_OK) {
             rest.data += size;
             rest.size -= size;
@@ -216,35 +244,39 @@ int log_rows_last_index(struct log_rows *rows, raft_index key, raft_index *ret)
 
 /* -- truncating -- */
 
-/* Finds the number of bytes that the row of the entry `from` has before that entry. */
-static int size_before(struct log_rows *rows, raft_index from, uint32_t *ret)
+/* Splits the row of the entry `from` before that entry, and copies one side to rows->packed. The copy is empty unless the
+ * row also has the previous entry. */
+static int row_split(struct log_rows *rows, raft_index from, bool keeps_start, raft_index *ret_key)
 {
     sqlite3_stmt *select = rows->statements[STATEMENT_SELECT];
-    uint32_t size = 0;
 
-    *ret = 0;
+    rk_buf_reset(&rows->packed);
     log_db_bind_u64(select, 1, from);
     if (sqlite3_step(select) == SQLITE_ROW) {
-        for (struct row_reader row = row_reader_of(select);
-             row_reader_next(&row) && row.index < from;) {
-            size += row.frame.size;
-            *ret = row.index == from - 1 ? size : 0;
+        struct row_reader row = row_reader_of(rows);
+        const struct rk_bytes whole = row.rest;
+        bool is_found = false;
+        while (!is_found && row_reader_next(&row) && row.index < from) {
+            is_found = row.index == from - 1;
         }
+        if (is_found) {
+            rk_buf_append(&rows->packed, keeps_start ? whole.data : row.rest.data,
+                          keeps_start ? whole.size - row.rest.size : row.rest.size);
+        }
+        *ret_key = row.key;
     }
-    return sqlite3_reset(select); /* repeats the error of the step */
+    const int code = sqlite3_reset(select); /* repeats the error of the step */
+    return rows->packed.overflowed ? SQLITE_CORRUPT : code;
 }
 
 int log_rows_truncate(struct log_rows *rows, raft_index from)
 {
-    sqlite3_stmt *copy_start = rows->statements[STATEMENT_COPY_START];
-    uint32_t kept_size = 0;
-    int code = size_before(rows, from, &kept_size);
+    raft_index key = 0;
+    int code = row_split(rows, from, true, &key);
 
     RK_ASSERT(rows->waiting_count == 0);
-    if (code == SQLITE_OK && kept_size > 0) {
-        log_db_bind_u64(copy_start, 1, from - 1);
-        log_db_bind_u64(copy_start, 2, kept_size);
-        code = log_db_run(copy_start);
+    if (code == SQLITE_OK && rows->packed.size > 0) {
+        code = row_write(rows, STATEMENT_COPY_START, from - 1, rk_buf_bytes(&rows->packed));
     }
     if (code == SQLITE_OK) {
         log_db_bind_u64(rows->statements[STATEMENT_DELETE], 1, from);
@@ -255,14 +287,11 @@ int log_rows_truncate(struct log_rows *rows, raft_index from)
 
 int log_rows_trim(struct log_rows *rows, raft_index base)
 {
-    sqlite3_stmt *cut_start = rows->statements[STATEMENT_CUT_START];
-    uint32_t size = 0;
-    const int code = size_before(rows, base + 1, &size);
+    raft_index key = 0;
+    const int code = row_split(rows, base + 1, false, &key);
 
-    if (code != SQLITE_OK || size == 0) {
+    if (code != SQLITE_OK || rows->packed.size == 0) {
         return code;
     }
-    log_db_bind_u64(cut_start, 1, base);
-    log_db_bind_u64(cut_start, 2, size);
-    return log_db_run(cut_start);
+    return row_write(rows, STATEMENT_CUT_START, key, rk_buf_bytes(&rows->packed));
 }

@@ -4,6 +4,8 @@
  * row has one entry. Format 3 packs the entries of a transaction into few rows, because SQLite's cost of inserting and
  * deleting is mostly per row, and because it frees the overflow pages of a large row without writing them.
  *
+ * In format 4, a row can be encrypted as a whole.
+ *
  * Compaction deletes whole rows, so the first row can start with entries that precede the log's base.
  *
  * Thread: the store's. The functions that return an int return an SQLite result code.
@@ -12,6 +14,7 @@
 #define RK_STORAGE_LOG_ROWS_H
 
 #include "base/buf.h"
+#include "encryption/seal.h"
 #include "storage/log_db.h"
 
 enum {
@@ -21,12 +24,16 @@ enum {
 };
 
 struct log_rows {
-    bool is_packing; /* the database has format 3 */
+    bool is_packing;      /* the database has format 3 or 4 */
+    struct key_id key;    /* for new rows */
+    uint64_t incarnation; /* of the directory, to which encrypted rows are bound */
     sqlite3_stmt *statements[LOG_ROWS_STATEMENTS_COUNT];
     const struct raft_entry *waiting[LOG_ROW_ENTRIES_MAX]; /* borrowed until they are flushed */
     uint32_t waiting_count;
     uint32_t waiting_size;
     struct rk_buf packed;
+    struct rk_buf sealed; /* the row that is being written */
+    struct rk_buf opened; /* the row that is being read */
 };
 
 /* `rows` is zeroed. Call log_rows_close() even after an error. */

@@ -136,7 +136,8 @@ RK_MUST_USE enum rk_status log_store_forget(struct log_store *store);
  * freed by compaction to the file system. Errors: as for a write. */
 RK_MUST_USE enum rk_status log_store_maintain(struct log_store *store);
 
-/* Durably marks that erased values may still be in the node's files, or removes the mark.
+/* Durably marks that erased values may still be in the node's files, or removes the mark. Setting it also
+ * activates the wanted encryption key, and removing it declares that no file has another key (encryption/keyring.h).
  * Errors: as for a write. */
 RK_MUST_USE enum rk_status log_store_set_erasing(struct log_store *store, bool is_erasing);
 

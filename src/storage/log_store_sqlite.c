@@ -16,6 +16,7 @@
 #include "storage/files.h"
 #include "storage/log_db.h"
 #include "storage/log_db_erase.h"
+#include "storage/log_db_keys.h"
 #include "storage/log_rows.h"
 
 enum {
@@ -68,6 +69,7 @@ struct log_store_sqlite {
     sqlite3 *db;
     sqlite3_stmt *statements[STATEMENT_COUNT];
     struct log_rows rows;
+    struct stored_keys keys;
     uint64_t wal_bytes; /* in the WAL since it was last folded in */
     uint64_t checkpoint_bytes;
     uint64_t pages_needed; /* in use when compaction last began; 0: nothing is left to shrink */
@@ -146,7 +148,7 @@ static enum rk_status sqlite_write(struct log_store *store, const struct raft_wr
 
     if (code == SQLITE_OK && !self->rows.is_packing &&
         store->feature_level >= PACKING_FEATURE_LEVEL) {
-        code = log_db_mark_packed(self->db);
+        code = log_db_set_format(self->db, LOG_DB_PACKED);
         self->rows.is_packing = true;
     }
     for (uint32_t i = 0; code == SQLITE_OK && i < writes_count; i++) {
@@ -309,9 +311,37 @@ static enum rk_status sqlite_maintain(struct log_store *store)
 
 /* ---- erasing ---- */
 
+static void keys_use(struct log_store_sqlite *self)
+{
+    self->rows.key = self->keys.ids[self->keys.count - 1];
+    keyring_set_stored(&self->keys);
+}
+
+/* Only an unfinished erasure can have more than the active key. */
+static enum rk_status keys_save(struct log_store_sqlite *self, bool is_erasing)
+{
+    if (!is_erasing) {
+        self->keys =
+            (struct stored_keys){.count = 1, .ids = {self->keys.ids[self->keys.count - 1]}};
+    }
+    const enum rk_status status =
+        log_db_status(log_db_keys_save(self->db, &self->keys, is_erasing));
+    if (status == RK_OK) {
+        self->base.is_erasing = is_erasing;
+        self->rows.is_packing = true;
+        keys_use(self);
+    }
+    return status;
+}
+
 static enum rk_status sqlite_set_erasing(struct log_store *store, bool is_erasing)
 {
-    return log_db_status(log_db_set_erasing(sqlite_of(store)->db, is_erasing));
+    struct log_store_sqlite *self = sqlite_of(store);
+    const bool changes_keys =
+        is_erasing ? log_db_keys_activate(&self->keys, keyring_wanted()) : self->keys.count > 1;
+
+    return changes_keys ? keys_save(self, is_erasing)
+                        : log_db_status(log_db_set_erasing(self->db, is_erasing));
 }
 
 static enum rk_status sqlite_scrub(struct log_store *store, enum log_scrub *ret)
@@ -506,9 +536,21 @@ static enum rk_status load_bounds(const struct complaint *complaint, struct log_
 static enum rk_status load_all(const struct complaint *complaint, struct log_store_sqlite *self,
                                const char *node_name)
 {
-    enum rk_status status = log_db_setup(complaint, self->db, &self->rows.is_packing);
+    enum log_db_format format = LOG_DB_UNPACKED;
+
+    self->keys.count = 1; /* plaintext */
+    enum rk_status status = log_db_setup(complaint, self->db, &format);
+    if (status == RK_OK && format == LOG_DB_ENCRYPTED) {
+        status = log_db_keys_load(complaint, self->db, &self->keys);
+    }
+    if (status == RK_OK) {
+        self->rows.is_packing = format >= LOG_DB_PACKED;
+        keys_use(self);
+        status = log_db_checkpoint(complaint, self->db);
+    }
     if (status == RK_OK) {
         status = load_identity(complaint, self, node_name);
+        self->rows.incarnation = self->base.identity.incarnation;
     }
     if (status == RK_OK) {
         status = prepare_all(complaint, self);
@@ -562,10 +604,11 @@ enum rk_status log_store_sqlite_open(const struct log_store_sqlite_options *opti
     const struct complaint complaint = {options->path, message, message_size};
     enum rk_status status = RK_OK;
 
-    if (access(options->path, F_OK) != 0 && options->node_name == NULL) {
+    const bool is_new = access(options->path, F_OK) != 0;
+    if (is_new && options->node_name == NULL) {
         return complaint_refuse_errno(&complaint, "cannot open");
     }
-    if (access(options->path, F_OK) != 0) {
+    if (is_new) {
         RK_ASSERT(strlen(options->node_name) <= RK_NODE_NAME_SIZE_MAX);
         RK_ASSERT(options->incarnation != 0);
         status = log_db_create(&complaint, options);
@@ -583,6 +626,10 @@ enum rk_status log_store_sqlite_open(const struct log_store_sqlite_options *opti
         const int code = sqlite3_db_config(self->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, &was_set);
         RK_ASSERT(code == SQLITE_OK && was_set == 1);
         status = load_all(&complaint, self, options->node_name);
+    }
+    if (status == RK_OK && options->changes_key &&
+        log_db_keys_activate(&self->keys, keyring_wanted()) && keys_save(self, !is_new) != RK_OK) {
+        status = log_db_refuse(&complaint, self->db, "cannot record the encryption key");
     }
     if (status != RK_OK) {
         log_store_close(&self->base);

@@ -15,12 +15,13 @@ struct log_store_sqlite_options {
     const char *node_name;
     uint64_t incarnation;      /* for a new database */
     uint64_t checkpoint_bytes; /* WAL size from which maintain() checkpoints; 0: the default */
+    bool changes_key; /* activate the keyring's wanted key, as log_store_set_erasing() does */
 };
 
 /* Opens or creates the store. It first checkpoints the WAL, and fails if that fails. Corrupt entries are
  * left for log_store_scan() to report. If the last row is corrupt, the bounds still include it, with an
- * upper bound for its term. Errors: RK_IO, RK_FULL, RK_CORRUPT, RK_CONFLICT (another node's database).
- * `message` then has the reason, and *ret is unchanged. */
+ * upper bound for its term. Errors: RK_IO, RK_FULL, RK_CORRUPT, RK_CONFLICT (another node's database),
+ * RK_INVALID (an encryption key is missing). `message` then has the reason, and *ret is unchanged. */
 RK_MUST_USE enum rk_status log_store_sqlite_open(const struct log_store_sqlite_options *options,
                                                  struct log_store **ret, char *message,
                                                  size_t message_size);

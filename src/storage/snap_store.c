@@ -119,6 +119,13 @@ enum rk_status snap_store_retain(struct snap_store *store, const struct raft_ent
     return store->ops->retain(store, ids, ids_count);
 }
 
+enum rk_status snap_store_rekey(struct snap_store *store, const struct raft_entry_id *ids,
+                                uint32_t ids_count)
+{
+    return (store->ops->rekey != NULL ? store->ops->rekey : store->ops->retain)(store, ids,
+                                                                                ids_count);
+}
+
 void snap_store_close(struct snap_store *store)
 {
     if (store != NULL) {

@@ -35,6 +35,8 @@ struct snap_store_ops {
                            uint8_t *to, size_t size, size_t *ret_size);
     enum rk_status (*retain)(struct snap_store *store, const struct raft_entry_id *ids,
                              uint32_t ids_count);
+    enum rk_status (*rekey)(struct snap_store *store, const struct raft_entry_id *ids,
+                            uint32_t ids_count); /* NULL if the store has no files */
     void (*close)(struct snap_store *store);
 };
 
@@ -71,7 +73,8 @@ RK_MUST_USE enum rk_status snap_store_publish(struct snap_store *store, enum sna
 /* Removes the part, if one is open. */
 void snap_store_drop(struct snap_store *store, enum snap_part part);
 
-/* Reads `size` bytes at `offset`, or fewer at the end of the snapshot. Errors: RK_NOT_FOUND, RK_IO. */
+/* Reads `size` bytes at `offset`, or fewer at the end of the snapshot. Errors: RK_NOT_FOUND, RK_IO, and
+ * RK_CORRUPT if it is encrypted. */
 RK_MUST_USE enum rk_status snap_store_read(struct snap_store *store, struct raft_entry_id id,
                                            uint64_t offset, uint8_t *to, size_t size,
                                            size_t *ret_size);
@@ -89,6 +92,11 @@ RK_MUST_USE enum rk_status snap_store_load(struct snap_store *store, struct raft
  * RK_IO, RK_FULL. */
 RK_MUST_USE enum rk_status snap_store_retain(struct snap_store *store,
                                              const struct raft_entry_id *ids, uint32_t ids_count);
+
+/* Like snap_store_retain(), and leaves no file that has another encryption key than the active one: it rewrites snapshots
+ * and deletes parts. Errors: RK_BUSY (an open part is in the way), RK_NOT_FOUND, RK_CORRUPT, RK_IO, RK_FULL. */
+RK_MUST_USE enum rk_status snap_store_rekey(struct snap_store *store,
+                                            const struct raft_entry_id *ids, uint32_t ids_count);
 
 /* Does not delete open parts. NULL is allowed. */
 void snap_store_close(struct snap_store *store);

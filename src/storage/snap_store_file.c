@@ -20,6 +20,7 @@
 #include "base/heap.h"
 #include "base/text/parse.h"
 #include "storage/files.h"
+#include "storage/sealed_file.h"
 #include "storage/snap_store.h"
 
 enum {
@@ -31,6 +32,7 @@ enum {
 
 struct part {
     int fd; /* -1: not open */
+    struct sealed_writer writer;
     uint64_t size;
     uint64_t synced_size;
     char name[NAME_SIZE];
@@ -147,6 +149,7 @@ static void part_close(struct part *part)
     if (part->fd >= 0) {
         (void)close(part->fd); /* what counts was synced */
         part->fd = -1;
+        sealed_writer_done(&part->writer);
     }
 }
 
@@ -168,32 +171,23 @@ static enum rk_status file_open_part(struct snap_store *store, enum snap_part wh
     }
     const int fresh = which == SNAP_TAKEN ? O_TRUNC : 0;
     part->fd = openat(self->dir_fd, part->name,
-                      O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW | fresh, 0600);
-    if (part->fd < 0 || fstat(part->fd, &found) != 0) {
-        const enum rk_status failed = files_status(errno);
-        part_close(part);
-        return failed;
+                      O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW | fresh, 0600);
+    if (part->fd < 0) {
+        return files_status(errno);
     }
-    part->size = (uint64_t)found.st_size;
+    sealed_writer_init(&part->writer, part->fd);
+    if (fstat(part->fd, &found) == 0) {
+        part->size = (uint64_t)found.st_size;
+        status = sealed_writer_resume(&part->writer, &part->size);
+    } else {
+        status = files_status(errno);
+    }
+    if (status != RK_OK) {
+        part_close(part);
+        return status;
+    }
     part->synced_size = part->size;
     *ret_size = part->size;
-    return RK_OK;
-}
-
-/* Errors: RK_IO, RK_FULL. */
-static enum rk_status write_all(int fd, struct rk_bytes bytes)
-{
-    while (bytes.size > 0) {
-        const ssize_t written = write(fd, bytes.data, bytes.size);
-        if (written < 0 && errno == EINTR) {
-            continue;
-        }
-        if (written <= 0) {
-            return files_status(errno);
-        }
-        bytes.data += written;
-        bytes.size -= (uint32_t)written;
-    }
     return RK_OK;
 }
 
@@ -202,7 +196,7 @@ static enum rk_status file_append(struct snap_store *store, enum snap_part which
 {
     struct part *part = &file_of(store)->parts[which];
 
-    const enum rk_status status = write_all(part->fd, bytes);
+    const enum rk_status status = sealed_writer_append(&part->writer, bytes);
     if (status != RK_OK) {
         return status;
     }
@@ -224,9 +218,9 @@ static enum rk_status file_publish(struct snap_store *store, enum snap_part whic
     char name[NAME_SIZE];
 
     snap_file_name(id, name);
-    const bool is_published = fsync(part->fd) == 0 &&
-                              renameat(self->dir_fd, part->name, self->dir_fd, name) == 0 &&
-                              fsync(self->dir_fd) == 0;
+    const bool is_published =
+        sealed_writer_finish(&part->writer) == RK_OK && fsync(part->fd) == 0 &&
+        renameat(self->dir_fd, part->name, self->dir_fd, name) == 0 && fsync(self->dir_fd) == 0;
     const enum rk_status status = is_published ? RK_OK : files_status(errno);
     part_close(part);
     if (!is_published) {
@@ -245,27 +239,6 @@ static void file_drop(struct snap_store *store, enum snap_part which)
 
 /* ---- snapshots ---- */
 
-static enum rk_status read_all(int fd, uint64_t offset, uint8_t *to, size_t size, size_t *ret_size)
-{
-    size_t done = 0;
-
-    while (done < size) {
-        const ssize_t got = pread(fd, to + done, size - done, (off_t)(offset + done));
-        if (got < 0 && errno == EINTR) {
-            continue;
-        }
-        if (got < 0) {
-            return RK_IO;
-        }
-        if (got == 0) {
-            break;
-        }
-        done += (size_t)got;
-    }
-    *ret_size = done;
-    return RK_OK;
-}
-
 static enum rk_status file_read(struct snap_store *store, struct raft_entry_id id, uint64_t offset,
                                 uint8_t *to, size_t size, size_t *ret_size)
 {
@@ -276,7 +249,7 @@ static enum rk_status file_read(struct snap_store *store, struct raft_entry_id i
     if (fd < 0) {
         return errno == ENOENT ? RK_NOT_FOUND : RK_IO;
     }
-    const enum rk_status status = read_all(fd, offset, to, size, ret_size);
+    const enum rk_status status = sealed_file_read(fd, offset, to, size, ret_size);
     (void)close(fd); /* nothing was written */
     return status;
 }
@@ -345,6 +318,72 @@ static enum rk_status file_retain(struct snap_store *store, const struct raft_en
     return status == RK_OK && fsync(self->dir_fd) != 0 ? files_status(errno) : status;
 }
 
+/* ---- changing the encryption key ---- */
+
+/* Only a file that is known to have the active key gets a false result. */
+static bool has_old_key(const struct snap_store_file *self, const char *name)
+{
+    const int fd = openat(self->dir_fd, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+    struct seal first;
+
+    if (fd < 0) {
+        return true;
+    }
+    const bool is_old =
+        sealed_file_peek(fd, &first) != RK_OK || !key_id_equal(first.key, keyring_active());
+    (void)close(fd);
+    return is_old;
+}
+
+static bool is_old_leftover(const char *name, const void *context)
+{
+    const struct snap_store_file *self = context;
+    const struct part *received = &self->parts[SNAP_RECEIVED];
+
+    return (received->fd < 0 || strcmp(name, received->name) != 0) &&
+           (begins_with(name, "received-") || is_taken(name, NULL)) && has_old_key(self, name);
+}
+
+/* The copy atomically replaces the file, and has the same contents, so its record in the log store stays valid. */
+static enum rk_status rewrite(struct snap_store *store, struct raft_entry_id id)
+{
+    uint8_t *chunk = rk_heap_alloc(SYNC_SIZE);
+    size_t size = SYNC_SIZE;
+    enum rk_status status = snap_store_take(store);
+
+    while (status == RK_OK && size == SYNC_SIZE) {
+        status = file_read(store, id, store->size[SNAP_TAKEN], chunk, SYNC_SIZE, &size);
+        if (status == RK_OK) {
+            status = snap_store_append(store, SNAP_TAKEN, (struct rk_bytes){chunk, (uint32_t)size});
+        }
+    }
+    if (status == RK_OK) {
+        status = snap_store_publish(store, SNAP_TAKEN, id);
+    }
+    snap_store_drop(store, SNAP_TAKEN);
+    rk_heap_free(chunk);
+    return status;
+}
+
+static enum rk_status file_rekey(struct snap_store *store, const struct raft_entry_id *ids,
+                                 uint32_t ids_count)
+{
+    struct snap_store_file *self = file_of(store);
+    const struct part *received = &self->parts[SNAP_RECEIVED];
+    char name[NAME_SIZE];
+
+    if (store->is_open[SNAP_TAKEN] ||
+        (received->fd >= 0 && !key_id_equal(received->writer.next.key, keyring_active()))) {
+        return RK_BUSY;
+    }
+    enum rk_status status = remove_those(self, is_old_leftover, self);
+    for (uint32_t i = 0; status == RK_OK && i < ids_count; i++) {
+        snap_file_name(ids[i], name);
+        status = has_old_key(self, name) ? rewrite(store, ids[i]) : RK_OK;
+    }
+    return status == RK_OK ? file_retain(store, ids, ids_count) : status;
+}
+
 static void file_close(struct snap_store *store)
 {
     struct snap_store_file *self = file_of(store);
@@ -366,6 +405,7 @@ static const struct snap_store_ops file_ops = {
     .drop = file_drop,
     .read = file_read,
     .retain = file_retain,
+    .rekey = file_rekey,
     .close = file_close,
 };
 

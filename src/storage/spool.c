@@ -6,11 +6,13 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/assert.h"
 #include "base/heap.h"
 #include "storage/files.h"
+#include "storage/sealed_file.h"
 
 struct spool {
-    int fd;
+    struct sealed_writer file;
     uint64_t size;
 };
 
@@ -42,32 +44,27 @@ enum rk_status spool_open(const char *directory, struct spool **ret)
         return files_status(errno);
     }
     *ret = rk_heap_zalloc(1, sizeof(**ret));
-    (*ret)->fd = fd;
+    sealed_writer_init(&(*ret)->file, fd);
     return RK_OK;
 }
 
 void spool_close(struct spool *spool)
 {
     if (spool != NULL) {
-        (void)close(spool->fd);
+        (void)close(spool->file.fd);
+        sealed_writer_done(&spool->file);
         rk_heap_free(spool);
     }
 }
 
 enum rk_status spool_append(struct spool *spool, const uint8_t *data, size_t size)
 {
-    size_t done = 0;
+    RK_ASSERT(size <= UINT32_MAX);
+    const enum rk_status status =
+        sealed_writer_append(&spool->file, (struct rk_bytes){data, (uint32_t)size});
 
-    while (done < size) {
-        const ssize_t written =
-            pwrite(spool->fd, data + done, size - done, (off_t)(spool->size + done));
-        if (written < 0 && errno != EINTR) {
-            return files_status(errno);
-        }
-        done += written > 0 ? (size_t)written : 0;
-    }
-    spool->size += size;
-    return RK_OK;
+    spool->size += status == RK_OK ? size : 0;
+    return status;
 }
 
 uint64_t spool_size(const struct spool *spool)
@@ -79,11 +76,7 @@ enum rk_status spool_read(void *context, uint64_t offset, uint8_t *to, size_t si
                           size_t *ret_size)
 {
     const struct spool *spool = context;
-    ssize_t got = -1;
 
-    do {
-        got = pread(spool->fd, to, size, (off_t)offset);
-    } while (got < 0 && errno == EINTR);
-    *ret_size = got > 0 ? (size_t)got : 0;
-    return got < 0 ? RK_IO : RK_OK;
+    *ret_size = 0;
+    return sealed_writer_read(&spool->file, offset, to, size, ret_size);
 }

@@ -1,5 +1,5 @@
 /* spool.h -- an unnamed temporary file for data that is too large for memory. It disappears when the
- * process exits or crashes.
+ * process exits or crashes. It is encrypted if the process has an active key (encryption/keyring.h).
  *
  * Thread: one at a time. The file is never synced. */
 #ifndef RK_STORAGE_SPOOL_H

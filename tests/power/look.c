@@ -18,6 +18,7 @@
 
 #include "base/frame.h"
 #include "base/log.h"
+#include "encryption/keyring.h"
 #include "snapshots/work.h"
 #include "statemachine/query.h"
 #include "storage/data_dir.h"
@@ -234,10 +235,15 @@ static void look(const char *path, uint32_t number)
     close_all(&opened);
 }
 
-int main(void)
+/* The optional argument is an encryption key file. */
+int main(int argc, char **argv)
 {
     char line[LINE_SIZE];
 
+    if (argc > 1 && keyring_load(argv[1], false, line, sizeof(line)) != RK_OK) {
+        (void)fputs(line, stderr);
+        return EXIT_FAILURE;
+    }
     while (fgets(line, sizeof(line), stdin) != NULL) {
         char *rest = line;
         char *path = strtok_r(line, " \n", &rest);

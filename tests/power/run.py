@@ -19,12 +19,15 @@ node need not come up by itself, but if it does, and counts in elections, all of
 
 And at each start: all nodes become ready, answer every acknowledged write, and hold the same bytes.
 
+The cuts are then repeated with encryption at rest, which each round enables, rotates or disables.
+
 From the environment: RK_BUILD, the build directory; CUTS (200); SEED (none: drawn and printed);
 RAFTKVD, another node program; LIE, a control alone (shim.c), which must be found out; WHERE, a directory in memory
 (/dev/shm). A seed decides what is drawn, not how the nodes run: so a cut that fails keeps its round, and
 `run.py --again DIRECTORY` makes the same disks of it and looks at them. Exit: 0 passed, or skipped and
 said why; 1 failed.
 """
+import base64
 import collections
 import os
 import pickle
@@ -54,17 +57,25 @@ CONTROLS = ("log", "high-water", "directory", "snapshot", "snapshot-late")
 CONTROL_ROUNDS_MAX = 20
 
 
+def write_keys(where, count):
+    """The keys are fixed, so that a kept round can be opened again."""
+    path = os.path.join(where, "keys-%d" % count)
+    with open(path, "wb") as file:
+        file.writelines(b"%d %s\n" % (i, base64.b64encode(bytes([i]) * 32)) for i in range(1, count + 1))
+    return path
+
+
 class Looker:
     """look.c, kept running; under the shim, so that a ballast takes no room."""
 
-    def __init__(self, program, shim):
-        self.program = program
+    def __init__(self, program, shim, *arguments):
+        self.command = [program, *arguments]
         self.environment = dict(os.environ, LD_PRELOAD=shim)
         self.process = None
 
     def look(self, directories):
         if self.process is None:
-            self.process = subprocess.Popen([self.program], stdin=subprocess.PIPE,
+            self.process = subprocess.Popen(self.command, stdin=subprocess.PIPE,
                                             stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
                                             env=self.environment)
         self.process.stdin.write(" ".join(directories) + "\n")
@@ -131,12 +142,13 @@ def draw_images(disks, chance, told):
 
 
 class Test:
-    def __init__(self, where, lie=None, is_control=False):
+    def __init__(self, where, lie=None, is_control=False, encrypts=False):
         build = setting("RK_BUILD", os.getcwd())
         self.where = where
         self.program = os.path.abspath(setting("RAFTKVD", os.path.join(build, "raftkvd")))
         self.shim = os.path.join(build, "tests/power/shim.so")
-        self.looker = Looker(os.path.join(build, "tests/power/look"), self.shim)
+        self.looker = Looker(os.path.join(build, "tests/power/look"), self.shim, write_keys(where, FROM_NOTHING))
+        self.encrypts = encrypts
         self.lie = lie
         self.is_control = is_control
         self.told = collections.Counter()
@@ -166,6 +178,10 @@ class Test:
             self.damaged = set()
         directory = os.path.join(self.where, "nodes")
         self.prepare(directory, chance)
+        if self.encrypts:
+            age = self.rounds % FROM_NOTHING
+            os.environ.update(RAFTKV_ENCRYPTION_KEY_FILE=write_keys(self.where, age + 1),
+                              RAFTKV_ENCRYPTION_MODE="encrypt" if age % 3 else "decrypt")
         self.rounds += 1
         before = self.acknowledged
         journal = Journal(os.path.join(self.where, "journal"))
@@ -257,9 +273,9 @@ def controls(where, seed):
     return True
 
 
-def run(where, cuts, seed):
+def run(where, cuts, seed, encrypts=False):
     chance = random.Random(seed)
-    test = Test(where, os.environ.get("LIE"))
+    test = Test(where, os.environ.get("LIE"), encrypts=encrypts)
     began = time.monotonic()
     try:
         while test.told["cuts"] < cuts:
@@ -309,11 +325,12 @@ def main():
         return 0
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # what was begun is cleaned up
     seed = int(setting("SEED", random.SystemRandom().getrandbits(31)))
+    cuts = int(setting("CUTS", 200))
     print("seed %d" % seed)
     where = tempfile.mkdtemp(prefix="power-", dir=setting("WHERE", "/dev/shm"))
     try:
         passed = (bool(os.environ.get("LIE")) or controls(where, seed)) and \
-            run(where, int(setting("CUTS", 200)), seed)
+            run(where, cuts, seed) and run(where, 2 * cuts, seed, encrypts=True)
     finally:
         shutil.rmtree(where, ignore_errors=True)
     print("%d passed, %d failed, 0 skipped" % (passed, not passed))

@@ -5,6 +5,7 @@
 #include "api/cluster/api_members.h"
 #include "api/router.h"
 #include "base/assert.h"
+#include "encryption/keyring.h"
 #include "tls/report.h"
 
 enum { CATCH_UP_ROUNDS = 10 };
@@ -63,6 +64,29 @@ static void progress_render(struct rk_json *json, const struct node_view *node)
     rk_json_member_u64(json, "durable_index", node->durable_index);
 }
 
+static void encryption_render(struct rk_json *json)
+{
+    const struct key_id wanted = keyring_wanted();
+    const struct stored_keys stored = keyring_stored();
+
+    rk_json_name(json, "encryption");
+    rk_json_object_begin(json);
+    rk_json_member_u64(json, "key", wanted.number);
+    if (wanted.number != 0) {
+        rk_json_name(json, "fingerprint");
+        rk_json_hex64(json, wanted.fingerprint);
+    }
+    rk_json_name(json, "other_keys");
+    rk_json_array_begin(json);
+    for (uint32_t i = 0; i < stored.count; i++) {
+        if (!key_id_equal(stored.ids[i], wanted)) {
+            rk_json_u64(json, stored.ids[i].number);
+        }
+    }
+    rk_json_array_end(json);
+    rk_json_object_end(json);
+}
+
 static void condition_render(struct rk_json *json, const struct node_view *node)
 {
     rk_json_member_bool(json, "ready", node->is_ready);
@@ -77,6 +101,9 @@ static void condition_render(struct rk_json *json, const struct node_view *node)
         rk_json_name(json, "clock_offset_ms");
         rk_json_i64(json, node->clock_offset_ms);
         rk_json_member_text(json, "clock_offset_member", node->clock_offset_member);
+    }
+    if (keyring_is_loaded()) {
+        encryption_render(json);
     }
     rk_json_member_u64(json, "differs_at", node->differs);
     rk_json_member_u64(json, "feature_level", node->feature_level);

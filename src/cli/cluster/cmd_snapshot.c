@@ -46,7 +46,10 @@ static enum rk_status disk_verify(const struct cli *cli, struct backup_disk *dis
     struct checking checking = {.disk = disk};
 
     progress_begin(&checking.progress, cli->err, "checking", NULL, disk->size);
-    const enum rk_status status = backup_verify(check_read, &checking, UINT64_MAX, ret, ret_why);
+    enum rk_status status = backup_verify(check_read, &checking, UINT64_MAX, ret, ret_why);
+    if (status == RK_CONFLICT && !keyring_is_loaded()) {
+        status = backup_verify_opaque(check_read, &checking, ret, ret_why);
+    }
     progress_end(&checking.progress);
     return status;
 }
@@ -70,6 +73,15 @@ static void report_json(struct rk_buf *buf, const char *path, const struct backu
     rk_json_member_u64(&json, "unpacked_bytes", summary->unpacked_size);
     rk_json_name(&json, "file_digest");
     rk_json_hex64(&json, summary->file_digest);
+    if (summary->about.key.number != 0) {
+        rk_json_member_u64(&json, "encryption_key", summary->about.key.number);
+        rk_json_name(&json, "key_fingerprint");
+        rk_json_hex64(&json, summary->about.key.fingerprint);
+    }
+    if (summary->is_opaque) {
+        rk_json_object_end(&json);
+        return;
+    }
     rk_json_name(&json, "state_digest");
     rk_json_hex64(&json, summary->state_digest);
     rk_json_member_u64(&json, "records", summary->records_count);
@@ -118,6 +130,14 @@ static void report_text(struct rk_buf *buf, const struct backup_summary *summary
     line(buf, "bytes           ", summary->packed_size);
     line(buf, "unpacked bytes  ", summary->unpacked_size);
     line_digest(buf, "file digest     ", summary->file_digest);
+    if (summary->about.key.number != 0) {
+        line(buf, "encryption key  ", summary->about.key.number);
+        line_digest(buf, "key fingerprint ", summary->about.key.fingerprint);
+    }
+    if (summary->is_opaque) {
+        line_text(buf, "contents        ", "not shown without --encryption-key-file");
+        return;
+    }
     line_digest(buf, "state digest    ", summary->state_digest);
     line(buf, "keys            ", summary->keys_count);
     line(buf, "locks           ", summary->locks_count);
@@ -136,8 +156,16 @@ static void report_line(struct rk_buf *buf, const char *path, const char *verdic
     rk_buf_append_text(buf, verdict);
     rk_buf_append_u64(buf, summary->packed_size);
     rk_buf_append_text(buf, " bytes, ");
-    rk_buf_append_u64(buf, summary->keys_count);
-    rk_buf_append_text(buf, " keys, index ");
+    if (summary->about.key.number != 0) {
+        rk_buf_append_text(buf, "encrypted with key ");
+        rk_buf_append_u64(buf, summary->about.key.number);
+        rk_buf_append_text(buf, ", ");
+    }
+    if (!summary->is_opaque) {
+        rk_buf_append_u64(buf, summary->keys_count);
+        rk_buf_append_text(buf, " keys, ");
+    }
+    rk_buf_append_text(buf, "index ");
     rk_buf_append_u64(buf, summary->about.id.index);
     rk_buf_append_byte(buf, '\n');
 }

@@ -61,6 +61,24 @@ static enum survey_acl acl_of(const json_t *said)
     return strcmp(policy, "deny") == 0 ? SURVEY_ACL_DENY : SURVEY_ACL_ALLOW;
 }
 
+static void encryption_take(struct survey_encryption *ret, const json_t *encryption)
+{
+    const json_t *others = json_object_get(encryption, "other_keys");
+
+    *ret = (struct survey_encryption){.key = reply_take_number(encryption, "key")};
+    reply_take_text(encryption, "fingerprint", ret->fingerprint, sizeof(ret->fingerprint));
+    for (size_t i = 0; i < json_array_size(others); i++) {
+        const double number = json_number_value(json_array_get(others, i));
+        const size_t used = strlen(ret->remaining);
+        char name[24] = "plaintext";
+        if (number > 0 && number <= UINT32_MAX) {
+            (void)snprintf(name, sizeof(name), "key %u", (uint32_t)number);
+        }
+        (void)snprintf(ret->remaining + used, sizeof(ret->remaining) - used, "%s%s",
+                       i > 0 ? ", " : "still has ", name);
+    }
+}
+
 static void facts_take(struct survey_row *row, const json_t *status)
 {
     row->why[0] = '\0';
@@ -68,6 +86,7 @@ static void facts_take(struct survey_row *row, const json_t *status)
     row->term = reply_take_number(status, "term");
     row->commit_index = reply_take_number(status, "commit_index");
     row->applied_index = reply_take_number(status, "last_applied");
+    encryption_take(&row->encryption, json_object_get(status, "encryption"));
     row->differs_at = reply_take_number(status, "differs_at");
     reply_take_text(status, "not_ready_reason", row->not_ready, sizeof(row->not_ready));
     reply_take_text(status, "not_alive_reason", row->not_alive, sizeof(row->not_alive));

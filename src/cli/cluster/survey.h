@@ -28,6 +28,12 @@ struct survey_tls {
     uint64_t expires_s; /* the same as Unix time; 0 without a certificate */
 };
 
+struct survey_encryption {
+    uint64_t key; /* for new data; 0: plaintext */
+    char fingerprint[17];
+    char remaining[256]; /* names what the files may also contain; "" if nothing */
+};
+
 /* From least to most restrictive. An old node that reports no ACL mode does not support ACLs. */
 enum survey_acl { SURVEY_ACL_OFF, SURVEY_ACL_ALLOW, SURVEY_ACL_DENY };
 
@@ -56,6 +62,7 @@ struct survey_row {
     char clock_offset_member[RK_NODE_NAME_SIZE_MAX + 1];
     enum survey_acl acl;
     struct survey_tls tls;
+    struct survey_encryption encryption;
 };
 
 struct survey {

@@ -1,14 +1,13 @@
 #include "cli/security/certificate_files.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "cli/input.h"
+#include "cli/security/durable_file.h"
 
 void certificate_files_name(const char *dir, const char *name, struct certificate_files *ret)
 {
@@ -41,26 +40,14 @@ bool certificate_files_are_free(const struct cli *cli, const struct certificate_
     return is_free(cli, files->crt) && is_free(cli, files->key);
 }
 
-/* Closes `fd`, and removes the file unless all was written. */
-static bool fill(const struct cli *cli, int fd, const char *path, const struct rk_buf *pem)
+static bool is_written(const struct cli *cli, const char *path, int error)
 {
-    if (fd < 0) {
-        return is_fine(cli, path, strerror(errno));
-    }
-    errno = ENOSPC; /* a short write does not set errno */
-    const bool is_written =
-        (write(fd, pem->data, pem->size) == (ssize_t)pem->size && fsync(fd) == 0) ||
-        is_fine(cli, path, strerror(errno));
-    (void)close(fd);
-    if (!is_written) {
-        (void)unlink(path);
-    }
-    return is_written;
+    return is_fine(cli, path, error != 0 ? strerror(error) : NULL);
 }
 
 static bool create(const struct cli *cli, const char *path, mode_t mode, const struct rk_buf *pem)
 {
-    return fill(cli, open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode), path, pem);
+    return is_written(cli, path, durable_file_create(path, mode, rk_buf_bytes(pem)));
 }
 
 bool certificate_files_write(const struct cli *cli, const struct certificate_files *files,
@@ -98,43 +85,16 @@ bool certificate_files_renew(const struct cli *cli, const struct certificate_fil
     return is_made;
 }
 
-/* Keeps the owner, in case root renews a file that only the daemon's user may read. Other users cannot
- * change a file's owner, so that failure is ignored. */
-static bool replace(const struct cli *cli, const char *path, const struct rk_buf *pem)
-{
-    char temporary[CERTIFICATE_PATH_SIZE];
-    struct stat old;
-
-    if (stat(path, &old) != 0) {
-        return is_fine(cli, path, strerror(errno));
-    }
-    (void)snprintf(temporary, sizeof(temporary), "%s.XXXXXX", path);
-    if (!fill(cli, mkostemp(temporary, O_CLOEXEC), temporary, pem)) {
-        return false;
-    }
-    const bool is_replaced =
-        ((chown(temporary, old.st_uid, old.st_gid) == 0 || errno == EPERM) &&
-         chmod(temporary, old.st_mode & ACCESSPERMS) == 0 && rename(temporary, path) == 0) ||
-        is_fine(cli, path, strerror(errno));
-    if (!is_replaced) {
-        (void)unlink(temporary);
-    }
-    return is_replaced;
-}
-
 bool certificate_files_replace(const struct cli *cli, const struct certificate_files *files,
                                const struct certificate *certificate,
                                const struct certificate_ca *ca)
 {
-    char path[PATH_MAX];
+    const char *path = files->crt;
     struct rk_buf pem;
 
-    if (realpath(files->crt, path) == NULL) {
-        return is_fine(cli, files->crt, strerror(errno));
-    }
     rk_buf_init(&pem, CERTIFICATE_PEM_SIZE_MAX);
     const bool is_replaced = is_fine(cli, files->crt, certificate_export(certificate, ca, &pem)) &&
-                             replace(cli, path, &pem);
+                             is_written(cli, path, durable_file_replace(path, rk_buf_bytes(&pem)));
     rk_buf_done(&pem);
     return is_replaced;
 }

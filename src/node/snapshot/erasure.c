@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "base/min.h"
+#include "encryption/keyring.h"
 #include "node/common/command_frame.h"
 #include "node/common/fatal.h"
 #include "statemachine/apps/apps.h"
@@ -128,8 +129,11 @@ void erasure_job_done(struct erasure *erasure, const struct disk_job *job)
         end_round(erasure);
         return;
     }
-    if (job->scrub != LOG_SCRUB_REWRITTEN) {
-        erasure->index = context->view.last.index; /* any entry so far may be on a reused page */
+    /* The key changes only when the mark is set, which preceded this scrub. */
+    erasure->changes_key = keyring_stored().count > 1;
+    if (job->scrub != LOG_SCRUB_REWRITTEN || erasure->changes_key) {
+        /* Any entry so far may be on a reused page, or have the previous key. */
+        erasure->index = context->view.last.index;
     }
     erasure->phase = ERASURE_SNAPSHOTTING;
 }
@@ -162,12 +166,39 @@ static void compaction_phase_turn(struct erasure *erasure, bool waits_for_peers)
 {
     if (erasure->env->log->base.id.index >= erasure->index) {
         compaction_set_urgency(erasure->compaction, COMPACTION_ROUTINE, 0);
-        erasure->phase = ERASURE_FINISHING;
+        erasure->phase = erasure->changes_key ? ERASURE_REKEYING : ERASURE_FINISHING;
     } else {
         compaction_set_urgency(erasure->compaction,
                                waits_for_peers ? COMPACTION_URGENT : COMPACTION_OVERDUE,
                                erasure->index);
     }
+}
+
+bool erasure_begins_rekey(struct erasure *erasure)
+{
+    if (erasure->phase != ERASURE_REKEYING || erasure->is_busy || erasure->create->is_busy ||
+        erasure->env->log->is_nearly_full ||
+        erasure->env->context->now_ms < erasure->rekey_due_ms) {
+        return false;
+    }
+    erasure->is_busy = true;
+    return true;
+}
+
+void erasure_rekey_done(struct erasure *erasure, enum rk_status status)
+{
+    erasure->is_busy = false;
+    if (status == RK_OK) {
+        erasure->phase = ERASURE_FINISHING;
+        return;
+    }
+    if (status != RK_BUSY) {
+        rk_log(RK_LOG_WARN, "snapshot", "rekey_failed", RK_TEXT("status", rk_status_text(status)),
+               RK_END);
+    }
+    /* A newer snapshot supersedes an unreadable file or an abandoned transfer. */
+    snapshot_create_request(erasure->create);
+    erasure->rekey_due_ms = erasure->env->context->now_ms + ERASURE_INTERVAL_MS;
 }
 
 void erasure_turn(struct erasure *erasure)
@@ -177,6 +208,9 @@ void erasure_turn(struct erasure *erasure)
 
     if (context->standing != STANDING_MEMBER) {
         return;
+    }
+    if (erasure->phase == ERASURE_IDLE && keyring_is_change_due()) {
+        erasure_request(erasure);
     }
     /* A received snapshot that is being recorded has yet to replace the log. */
     if (erasure->phase == ERASURE_IDLE && erasure->is_requested && !env->list->is_recording &&

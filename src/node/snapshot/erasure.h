@@ -4,6 +4,8 @@
  * compacts the log without keeping trailing entries, and scrubs the database. A mark in the log store makes an
  * interrupted erasure start again after a restart. docs/internals/storage.md has the design.
  *
+ * A change of the encryption key uses the same steps to remove everything that was written with the previous key.
+ *
  * Thread: the node thread. */
 #ifndef RK_NODE_SNAPSHOT_ERASURE_H
 #define RK_NODE_SNAPSHOT_ERASURE_H
@@ -23,6 +25,7 @@ enum erasure_phase {
     ERASURE_PREPARING, /* scrubbing, so that new entries do not reuse pages with old values */
     ERASURE_SNAPSHOTTING,
     ERASURE_COMPACTING,
+    ERASURE_REKEYING,  /* rewriting the snapshots that have a previous encryption key */
     ERASURE_FINISHING, /* scrubbing what the compaction has left */
 };
 
@@ -41,7 +44,9 @@ struct erasure {
     enum erasure_phase phase;
     raft_index index;            /* the round removes the entries up to this one */
     uint64_t peer_wait_until_ms; /* see ERASURE_PEER_WAIT_MS */
-    bool is_busy;                /* the disk thread is scrubbing */
+    bool is_busy;                /* a scrub or a rekey is running */
+    bool changes_key;
+    uint64_t rekey_due_ms;
     uint64_t scrub_due_ms;
 };
 
@@ -57,6 +62,10 @@ void erasure_applied(struct erasure *erasure, const struct rk_frame *frame);
 
 /* Takes the result of a DISK_MARK_ERASING or DISK_SCRUB. */
 void erasure_job_done(struct erasure *erasure, const struct disk_job *job);
+
+/* If this returns true, the caller submits a SNAP_REKEY and passes its result to erasure_rekey_done(). */
+bool erasure_begins_rekey(struct erasure *erasure);
+void erasure_rekey_done(struct erasure *erasure, enum rk_status status);
 
 void erasure_turn(struct erasure *erasure);
 uint64_t erasure_deadline_ms(const struct erasure *erasure);

@@ -40,9 +40,9 @@ void snapshots_close(struct node_snapshots *snaps)
 /* -- files -- */
 
 /* Deletes the files that are neither recorded in the log store nor about to be. */
-static void delete_unused_files(struct node_snapshots *snaps)
+static void delete_unused_files(struct node_snapshots *snaps, enum snap_job_type type)
 {
-    struct snap_job *job = snap_job_new(SNAP_RETAIN);
+    struct snap_job *job = snap_job_new(type);
 
     job->ids_count = snapshot_list_ids(&snaps->list, job->ids);
     if (snaps->create.is_busy) {
@@ -78,7 +78,7 @@ static void record_created(struct node_snapshots *snaps, const struct snap_job *
     /* A snapshot from the leader may have come first, or all slots may be in use for transfers. */
     if (index <= snapshot_list_newest_index(list) || list->is_recording ||
         !snapshot_list_has_slot(list, index)) {
-        delete_unused_files(snaps);
+        delete_unused_files(snaps, SNAP_RETAIN);
         return;
     }
     snapshot_list_add(list, &job->info);
@@ -141,7 +141,7 @@ void snapshots_recorded(struct node_snapshots *snaps, const struct disk_job *job
         node_fatal(env->context, job->status, "storage_failed", job->noted.id.index);
     }
     snapshot_list_added(&snaps->list, job);
-    delete_unused_files(snaps);
+    delete_unused_files(snaps, SNAP_RETAIN);
     env->context->is_status_stale = true;
     if (snaps->receiving.state == RECEIVING_RECORDING) {
         install_received(snaps);
@@ -187,6 +187,9 @@ static void finish_job(struct node_snapshots *snaps, struct snap_job *job)
             rk_log(RK_LOG_WARN, "snapshot", "old_one_stays", RK_END);
         }
         break;
+    case SNAP_REKEY:
+        erasure_rekey_done(&snaps->erasure, job->status);
+        break;
     case SNAP_CHECK:
         restore_checked(&snaps->restore, job);
         break;
@@ -211,15 +214,19 @@ void snapshots_turn(struct node_snapshots *snaps)
         replaced_turn(&snaps->replaced, snaps->applier->board, env->thread);
     }
     erasure_turn(&snaps->erasure);
+    if (erasure_begins_rekey(&snaps->erasure)) {
+        delete_unused_files(snaps, SNAP_REKEY);
+    }
     snapshot_create_turn(&snaps->create);
     /* The entries that a received snapshot skips may include a `kv forget`. */
     if (snaps->receiving.state == RECEIVING_BUILT &&
-        sm_view(snaps->receiving.sm).versions.state.is_configured) {
+        (sm_view(snaps->receiving.sm).versions.state.is_configured ||
+         sm_view(snaps->receiving.sm).apps.rows != NULL)) {
         erasure_request(&snaps->erasure);
     }
     receiving_turn(&snaps->receiving);
     if (snaps->receiving.has_unused_file) {
-        delete_unused_files(snaps);
+        delete_unused_files(snaps, SNAP_RETAIN);
     }
     sending_turn(env);
     compaction_turn(&snaps->compaction);

@@ -116,9 +116,9 @@ START_TEST(newer_format_is_refused)
 {
     must_open();
     close_store();
-    execute("PRAGMA user_version = 4");
+    execute("PRAGMA user_version = 5");
     ck_assert_int_eq(open_as("n1", 7), RK_CORRUPT);
-    ck_assert_ptr_nonnull(strstr(message, "format version 4, this program reads 2 and 3"));
+    ck_assert_ptr_nonnull(strstr(message, "format version 5, this program reads 2 to 4"));
 }
 END_TEST
 

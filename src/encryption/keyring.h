@@ -1,0 +1,41 @@
+/* keyring.h -- the encryption keys of this process, and which of them its data directory uses.
+ *
+ * The key file decides which key is *wanted*. That key becomes *active* only after the log store has durably recorded it
+ * among the *stored* keys. At startup, a node can therefore tell a missing key from corruption before it reads any data.
+ *
+ * Thread: any. A key stays in memory until the process exits, because a backup in progress may still use it.
+ */
+#ifndef RK_ENCRYPTION_KEYRING_H
+#define RK_ENCRYPTION_KEYRING_H
+
+#include "encryption/key_file.h"
+
+enum { STORED_KEYS_MAX = 8 };
+
+/* The keys that the files of a data directory may use, which can include plaintext. The last one is active. */
+struct stored_keys {
+    uint32_t count;
+    struct key_id ids[STORED_KEYS_MAX];
+};
+
+/* Loads or reloads the keys. Unless `encrypts`, plaintext is wanted and the keys only decrypt.
+ * Errors: RK_INVALID (the file is unusable, or lacks a key that is in use); nothing changes then. */
+RK_MUST_USE enum rk_status keyring_load(const char *path, bool encrypts, char *message,
+                                        size_t message_size);
+bool keyring_is_loaded(void);
+const struct encryption_key *keyring_find(struct key_id id); /* NULL if it is not loaded */
+
+/* Returns NULL if the key is loaded or stands for plaintext, and otherwise a static sentence about what is wrong. */
+const char *keyring_lack(struct key_id id);
+
+struct key_id keyring_wanted(void);
+/* Without a data directory, this is the wanted key. */
+struct key_id keyring_active(void);
+/* Whether the wanted key is not the active one. This takes no lock. */
+bool keyring_is_change_due(void);
+
+/* The count is 0 if no data directory is open. */
+struct stored_keys keyring_stored(void);
+void keyring_set_stored(const struct stored_keys *stored);
+
+#endif

@@ -1,0 +1,10 @@
+#!/bin/bash
+# Runs the tests of corrupt logs and snapshots again, with encryption at rest.
+# shellcheck source-path=SCRIPTDIR source=../lib.sh
+. "$(dirname "$0")/../lib.sh"
+
+export RAFTKV_ENCRYPTION_KEY_FILE=$TESTS_DIR/data/directories/encrypted.keys
+for script in storage/shortened_log_is_refilled snapshots/damaged_snapshot_is_not_served; do
+    "$TESTS_DIR/integration/$script.sh" || fail "$script"
+done
+finish
