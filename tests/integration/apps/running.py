@@ -239,7 +239,7 @@ def test_undeliverable_version_is_rejected(shop):
 
 
 def test_crashing_program_is_critical_and_restarts_with_backoff(shop):
-    shop.serve(*NEVER_PROVEN)
+    shop.serve(*NEVER_PROVEN, *PROBE)
     began = time.monotonic()
     Path("crash-a").write_text("7")
     expect_text("log", "status 7", 3)
@@ -247,7 +247,7 @@ def test_crashing_program_is_critical_and_restarts_with_backoff(shop):
     expect_text("events", "start a", 4)
     check(time.monotonic() - began >= 0.25 + 0.5 + 1, "the delay did not grow")
     same(shop.heartbeat(), ("critical", "the program exited with status 7"))
-    same(shop.state(), "critical 1")
+    same((shop.state(), shop.instance()["Output"]), ("critical 1", "the program exited with status 7"))
     shop.put("b")
     expect(shop.state, "passing 2")
 
@@ -438,6 +438,7 @@ def test_withdrawn_candidate_is_not_started(shop):
     wait_for("the new assignment", lambda: shop.instance()["Target"] == 3)
     os.close(verdict)
     expect_events("start a, stop, start c")
+    check("version 2" not in text("log"), "a restart for the withdrawn candidate began")
 
 
 def test_orderly_shutdown_does_not_fail_a_rollout(shop):
