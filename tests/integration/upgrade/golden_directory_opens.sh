@@ -94,6 +94,20 @@ for name in level-9 level-9-snapshot; do
     node_stop 1
 done
 
+for name in level-9-apps level-9-apps-snapshot; do
+    directory_open $name
+    expect_field apps 'map([.Name, .Version, .Rollout.State, .Rollout.Held])' \
+        '[["mail",1,"rolled-back",true],["shop",1,"paused",false]]'
+    # The canary rejected version 2, and passed the first step of the retry.
+    expect_field apps/status/shop '.Instances | map([.ID, .Target, .Progress, .Rejected, .Detail])' \
+        '[["a",3,"ready",2,"too large"],["b",1,"",0,""]]'
+    expect_field 'app/shop?instance=a' .pool 2
+    expect_field app/shop .pool 1
+    as "$TOKEN" 200 PUT 1 'apps/promote/shop?all'
+    expect_field app/shop .pool 2
+    node_stop 1
+done
+
 # Each row of this log has several entries, and the base of the log is in the middle of a row.
 directory_open database-3
 expect_field 'kv/key-?recurse' 'map(.Value | @base64d | tonumber) | sort == [range(1; 501)]' true
