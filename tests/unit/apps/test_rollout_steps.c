@@ -173,6 +173,17 @@ START_TEST(outdated_plan_does_not_pass_a_step)
 }
 END_TEST
 
+START_TEST(outdated_plan_does_not_blame_an_instance_that_has_become_ready)
+{
+    rollout_start("1", 1);
+    replica.time_ms += TIMEOUT_MS;
+    const struct sm_command plan = plan_next();
+    adopt(0);
+    (void)apply(plan);
+    EXPECT("running 1 2");
+}
+END_TEST
+
 START_TEST(step_ends_although_instances_keep_arriving)
 {
     rollout_start("100%", 1);
@@ -347,6 +358,21 @@ START_TEST(step_tries_more_unhealthy_instances_until_one_is_healthy)
 }
 END_TEST
 
+START_TEST(only_one_healthy_instance_follows_unhealthy_canaries)
+{
+    fleet.definition.policy.max_unavailable.value = 100;
+    fleet_start("2", 2);
+    update(0, REGISTRY_CRITICAL);
+    update(1, REGISTRY_CRITICAL);
+    push(V2);
+    tick();
+    join();
+    join();
+    wait_ms(TIMEOUT_MS);
+    EXPECT("running 1 2221");
+}
+END_TEST
+
 START_TEST(first_instance_to_start_is_the_canary)
 {
     rollout_start("1", 0);
@@ -440,6 +466,7 @@ TEST_SUITE(rollout_steps)
     tcase_add_loop_test(tcase, warning_suffices_only_if_the_instance_had_one_before, 0, 2);
     tcase_add_test(tcase, reporting_the_candidate_does_not_make_an_instance_chosen);
     tcase_add_loop_test(tcase, outdated_plan_does_not_pass_a_step, 0, 4);
+    tcase_add_test(tcase, outdated_plan_does_not_blame_an_instance_that_has_become_ready);
     tcase_add_test(tcase, step_ends_although_instances_keep_arriving);
     tcase_add_test(tcase, promotion_and_rollback_are_paced_except_for_unhealthy_instances);
     tcase_add_test(tcase, share_of_restarts_is_that_of_the_healthy_instances);
@@ -450,6 +477,7 @@ TEST_SUITE(rollout_steps)
     tcase_add_test(tcase, every_app_gets_its_turn);
     tcase_add_test(tcase, first_step_takes_healthy_instances_and_later_ones_unhealthy);
     tcase_add_loop_test(tcase, step_tries_more_unhealthy_instances_until_one_is_healthy, 0, 2);
+    tcase_add_test(tcase, only_one_healthy_instance_follows_unhealthy_canaries);
     tcase_add_test(tcase, first_instance_to_start_is_the_canary);
     tcase_add_test(tcase, new_change_starts_again_with_an_instance_of_the_old_candidate);
     tcase_add_test(tcase, canary_that_is_still_restarting_also_tries_the_next_change);
