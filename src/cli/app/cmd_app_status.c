@@ -58,7 +58,8 @@ static void instance_append(struct rk_buf *table, const json_t *instance)
         rk_buf_append_byte(table, ')');
         reply_append_field(table, ": ", instance, "Detail");
     }
-    if (!rk_bytes_equal_text(reply_bytes(instance, "Health"), "passing")) {
+    if (!rk_bytes_equal_text(reply_bytes(instance, "Health"), "passing") &&
+        !rk_bytes_equal(reply_bytes(instance, "Output"), reply_bytes(instance, "Detail"))) {
         reply_append_field(table, table->size > start ? "; " : "", instance, "Output");
     }
     rk_buf_append_text(table, table->size > start ? "\n" : "-\n");

@@ -29,7 +29,7 @@ void rollout_describe(const json_t *app, struct rk_buf *out)
         rk_buf_append_text(out, " of ");
         rk_buf_append_u64(out, json_array_size(json_object_get(rollout, "Steps")));
     }
-    if (rollout_is_in_progress(rollout)) {
+    if (rollout_is_in_progress(rollout) && reply_take_number(rollout, "Chosen") > 0) {
         reply_append_field(out, ", with ", rollout, "Ready");
         reply_append_field(out, " of ", rollout, "Chosen");
         rk_buf_append_text(out, " chosen instances ready");
@@ -42,7 +42,9 @@ void rollout_describe(const json_t *app, struct rk_buf *out)
         reply_append_field(out, " on ", rollout, "Instance");
         reply_append_field(out, " of node ", rollout, "Node");
     }
-    reply_append_field(out, ". ", rollout, "Message");
+    if (!state_is(rollout, "running")) {
+        reply_append_field(out, ". ", rollout, "Message");
+    }
 }
 
 void app_fault_describe(const json_t *app, struct rk_buf *out)
