@@ -20,7 +20,7 @@ tsan_runs=(
     blocking_reads_wake_at_every_node watch_stream_misses_nothing locks_outlive_a_killed_leader
     idle_connections_cost_nobody deposed_leader_under_lease_gives_no_old_value memory_stays_flat
     members_run_checks metrics_follow_the_node tls_comes_without_a_failed_write tokens_guard_a_cluster
-    busy_poll_rests
+    busy_poll_rests app_reads_reflect_writes files_are_encrypted
 )
 
 # Integration tests whose code already runs under AddressSanitizer in another test or in the simulator.
@@ -35,6 +35,7 @@ asan_omitted_runs=(
     newcomer_at_a_wrong_address removed_members_learn_of_it member_changes_are_refused
     snapshot_goes_on_after_kills wiped_node_is_refused shortened_log_is_refilled
     quorum_lost_is_recovered command_line_fills_a_terminal command_line_closes_a_cluster
+    encrypted_files_are_repaired
 )
 
 # ---- Builds. Each function enters its build directory and reuses what an earlier stage built there. ----
