@@ -10,8 +10,9 @@
 
 enum {
     SPARES_MAX = 256,
-    SPARE_HEADERS_MAX = 10,
-    SPARE_VALUE_SIZE_MAX = RK_U64_DIGITS_MAX + 1, /* of a copied one, with its NUL */
+    SPARE_HEADERS_MAX = 16,
+    SPARE_VALUE_SIZE_MAX = 56,   /* of a copied one, with its NUL */
+    SPARE_VALUES_SIZE_MAX = 256, /* of all those, so that the head fits in HTTP_ANSWER_HEAD_SIZE */
     SPARE_BODY_SIZE_MAX = 2048,
     LOOKS_MAX = 4, /* at spares of another shape with the same hash */
 };
@@ -28,7 +29,8 @@ struct spare_answer {
     struct spare_header headers[SPARE_HEADERS_MAX];
     uint32_t headers_count;
     uint32_t body_size;
-    uint8_t body[]; /* libmicrohttpd sends it from here */
+    uintptr_t shared_address; /* see shared_address_of() */
+    uint8_t body[];           /* libmicrohttpd sends it from here, unless it is shared */
 };
 
 static bool is_copied(const struct http_response *response, const char *value)
@@ -39,10 +41,21 @@ static bool is_copied(const struct http_response *response, const char *value)
     return at >= arena && at < arena + sizeof(response->arena);
 }
 
+/* Returns the address of a shared body that is too large to copy, or 0. An idle spare does not keep that body alive. It is
+ * reused only for a body with the same address and size, so its pointer is valid whenever it is sent. */
+static uintptr_t shared_address_of(const struct http_response *response)
+{
+    return response->body_owner != NULL && response->body.size > SPARE_BODY_SIZE_MAX
+               ? (uintptr_t)response->body.data
+               : 0;
+}
+
 static bool can_be_spared(const struct http_response *response)
 {
     if (response->stream != NULL || response->is_bulk || response->long_value.data != NULL ||
-        response->body.size > SPARE_BODY_SIZE_MAX || response->headers_count > SPARE_HEADERS_MAX) {
+        (response->body.size > SPARE_BODY_SIZE_MAX && response->body_owner == NULL) ||
+        response->arena_size > SPARE_VALUES_SIZE_MAX ||
+        response->headers_count > SPARE_HEADERS_MAX) {
         return false;
     }
     for (uint32_t i = 0; i < response->headers_count; i++) {
@@ -65,6 +78,7 @@ static uint32_t place_of(size_t body_size, uint32_t headers_count)
 static bool has_shape(const struct spare_answer *spare, const struct http_response *response)
 {
     if (spare->body_size != response->body.size ||
+        spare->shared_address != shared_address_of(response) ||
         spare->headers_count != response->headers_count) {
         return false;
     }
@@ -132,14 +146,18 @@ static void header_refill(struct spare_answer *spare, uint32_t i,
 static struct spare_answer *spare_new(const struct http_response *response)
 {
     const size_t body_size = response->body.size;
-    struct spare_answer *spare = rk_heap_alloc(sizeof(*spare) + body_size);
+    const uintptr_t shared_address = shared_address_of(response);
+    struct spare_answer *spare =
+        rk_heap_alloc(sizeof(*spare) + (shared_address != 0 ? 0 : body_size));
+    uint8_t *body = shared_address != 0 ? response->body.data : spare->body;
 
+    spare->shared_address = shared_address;
     spare->headers_count = response->headers_count;
     spare->body_size = (uint32_t)body_size;
     spare->answer = (struct http_answer){
-        .mhd = MHD_create_response_from_buffer(body_size, spare->body, MHD_RESPMEM_PERSISTENT),
+        .mhd = MHD_create_response_from_buffer(body_size, body, MHD_RESPMEM_PERSISTENT),
         .is_pooled = true,
-        .body = {spare->body, (uint32_t)body_size},
+        .body = {body, (uint32_t)body_size},
     };
     RK_ASSERT(spare->answer.mhd != NULL);
     for (uint32_t i = 0; i < response->headers_count; i++) {
@@ -163,7 +181,10 @@ struct http_answer *http_answer_pool_make(struct http_answer_pool *pool,
         }
     }
     spare->answer.status = response->status;
-    if (response->body.size > 0) {
+    if (spare->shared_address != 0) {
+        spare->answer.body_owner = response->body_owner;
+        response->body_owner = NULL;
+    } else if (response->body.size > 0) {
         memcpy(spare->body, response->body.data, response->body.size);
     }
     http_response_done(response);
@@ -205,6 +226,10 @@ void http_answer_pool_put_back(struct http_answer_pool *pool, struct http_answer
     struct spare_answer *spare = (struct spare_answer *)(void *)answer;
     const uint32_t place = place_of(spare->body_size, spare->headers_count);
 
+    if (answer->body_owner != NULL) {
+        answer->body_owner->release(answer->body_owner);
+        answer->body_owner = NULL;
+    }
     if (pool->spares_count == SPARES_MAX) {
         drop_one(pool);
     }

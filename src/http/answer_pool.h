@@ -1,4 +1,4 @@
-/* answer_pool.h -- a pool that reuses small response objects.
+/* answer_pool.h -- a pool that reuses the objects of responses with a small or shared body.
  *
  * libmicrohttpd allocates three times for each response header. Most responses have the same headers as an
  * earlier one, apart from an index. An object is therefore reused for a response of the same shape,

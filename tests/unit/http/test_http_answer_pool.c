@@ -137,6 +137,43 @@ START_TEST(value_that_is_no_field_is_left_out_and_can_be_replaced)
 }
 END_TEST
 
+static uint32_t releases;
+
+static void release_count(struct http_body_owner *owner)
+{
+    (void)owner;
+    releases++;
+}
+
+static struct http_answer *make_shared(uint8_t *data, size_t size)
+{
+    static struct http_body_owner owner = {.release = release_count};
+
+    http_response_init(&response, 0);
+    http_response_share_body(
+        &response, &(struct rk_buf){.data = data, .size = size, .capacity = size, .size_max = size},
+        &owner);
+    return make();
+}
+
+START_TEST(large_shared_body_is_held_only_while_it_is_sent)
+{
+    static uint8_t bodies[2][4096];
+    struct http_answer *first = make_shared(bodies[0], sizeof(bodies[0]));
+
+    ck_assert_uint_eq(releases, 0);
+    http_answer_pool_put_back(&pool, first);
+    ck_assert_uint_eq(releases, 1);
+    struct http_answer *other = make_shared(bodies[1], sizeof(bodies[1]));
+    ck_assert_ptr_eq(other->body.data, bodies[1]);
+    ck_assert_ptr_eq(make_shared(bodies[0], sizeof(bodies[0])), first);
+    http_answer_pool_put_back(&pool, first);
+    http_answer_pool_put_back(&pool, other);
+    http_answer_pool_done(&pool);
+    ck_assert_uint_eq(releases, 3);
+}
+END_TEST
+
 static size_t nothing_read(struct http_stream *stream, uint8_t *data, size_t size)
 {
     (void)stream;
@@ -163,7 +200,8 @@ START_TEST(what_is_large_or_goes_on_or_ends_the_connection_is_not_kept)
         response.stream = &stream;
         break;
     case 2:
-        http_response_header(&response, "A", "a text of one more than twenty");
+        http_response_header(&response, "A",
+                             "a text that is longer than the ETag of any document of an app");
         break;
     case 3:
         rk_buf_init(&value, 64);
@@ -204,6 +242,7 @@ END_TEST
 TEST_SUITE(http_answer_pool)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_add_test(tcase, large_shared_body_is_held_only_while_it_is_sent);
     tcase_add_test(tcase, sent_answer_is_used_for_one_of_the_same_shape_with_its_own_values);
     tcase_add_test(tcase, values_are_compared_as_texts);
     tcase_add_test(tcase, answer_that_is_not_sent_yet_is_not_used_again);
