@@ -392,18 +392,8 @@ void api_authorize_late(struct api_call *call, struct api_access *access,
     (void)access_begin(call, node);
 }
 
-/* A client with cached settings needs the cluster ID to tell a revoked token from a cluster that has lost its data. */
-static void conclude(const struct api_call *call, const struct node_view *node,
-                     struct http_response *response)
-{
-    access_conclude(call->access, response);
-    if (call->access->why.size > 0 && call->route->topic == SM_TOPIC_APP) {
-        api_name_cluster(response, node);
-    }
-}
-
 static enum api_action judged_action(struct api_call *call, enum api_action action,
-                                     const struct node_view *node, struct http_response *response)
+                                     struct http_response *response)
 {
     const bool is_refused = call->access->why.size > 0;
     const bool is_final =
@@ -416,7 +406,7 @@ static enum api_action judged_action(struct api_call *call, enum api_action acti
         if (!is_refused && call->route != NULL && response->status == 200) {
             access_note_route(call);
         }
-        conclude(call, node, response);
+        access_conclude(call->access, response);
         seal(call, response);
         return API_RESPOND;
     }
@@ -433,7 +423,7 @@ enum api_action api_begin_as(struct api_call *call, struct api_access *access, b
     call->is_fresh = is_fresh;
     access_init(access);
     http_response_init(response, ANSWER_BODY_SIZE_MAX);
-    call->action = judged_action(call, begin(call, node, response), node, response);
+    call->action = judged_action(call, begin(call, node, response), response);
     call->root = NULL;
     return call->action;
 }
@@ -543,7 +533,7 @@ void api_finish_read(struct api_call *call, const struct sm_root *root,
     }
     if (call->access != NULL) {
         access_note_route(call);
-        conclude(call, node, response);
+        access_conclude(call->access, response);
     }
     RK_ASSERT(*ret_streams == (response->stream != NULL));
     seal(call, response);

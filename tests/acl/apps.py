@@ -49,7 +49,7 @@ def test_cached_document_is_private_and_needs_permission():
             answer = expect(status, "", PROGRAM, "GET", "app/cached", headers=headers)
             assert answer.headers["Cache-Control"] == "private"
             answer = expect(403, "key:read", WATCHER, "GET", "app/cached", headers=headers)
-            assert "ETag" not in answer.headers and "X-Raftkv-Cluster" in answer.headers
+            assert "ETag" not in answer.headers and len(answer.headers.get_all("X-Raftkv-Cluster")) == 1
 
 
 def test_large_document_is_compressed():
