@@ -15,7 +15,7 @@ export const token = {
 /** @param {Violation} violation */
 function describe({ Key, Line, Column, Path, Rule, Message }) {
   const place = [Key, Line && `line ${Line}`, Line && Column && `column ${Column}`].filter(Boolean).join(', ');
-  return `${place}: ${Message} (${Path && `at ${Path}, `}rule: ${Rule})`;
+  return `${place && `${place}: `}${Message}${Rule && ` (${Path && `at ${Path}, `}rule: ${Rule})`}`;
 }
 
 export class ApiError extends Error {
@@ -75,8 +75,8 @@ export async function request(path, options = {}) {
   throw new ApiError(response.status, text, response.headers.get('X-Raftkv-Outcome') === 'unknown');
 }
 
-/** @param {string} path */
-export const read = (path) => request(link.isReady ? path : `${path}${path.includes('?') ? '&' : '?'}stale`);
+/** @param {string} path @param {RequestInit} [options] */
+export const read = (path, options) => request(link.isReady ? path : `${path}${path.includes('?') ? '&' : '?'}stale`, options);
 
 /** @param {string} path */
 export const readJson = async (path) => (await read(path)).json();
@@ -87,6 +87,7 @@ export const readJson = async (path) => (await read(path)).json();
  */
 export async function send(method, path, body, message) {
   const response = await request(path, { method, body, headers: message ? { 'X-Raftkv-Message': encodeURIComponent(message) } : {} });
+  dispatchEvent(new CustomEvent('written', { detail: response.headers.get('X-Raftkv-Warning') }));
   dispatchEvent(new Event('outdated'));
   return response;
 }

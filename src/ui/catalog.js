@@ -1,4 +1,4 @@
-// Catalog data that the Services and Nodes sections share: health states, and when to reload.
+// Catalog data that several sections share: health states, and when to reload.
 import { catalogVersion } from './api.js';
 import { div, state } from './dom.js';
 import { number } from './format.js';
@@ -7,6 +7,8 @@ import { isMaintenance } from './health.js';
 // Maintenance of a whole service changes no catalog index. Any write therefore causes a reload eventually,
 // and the delay grows with the cost of the reload.
 const RELOAD_MS_PER_ITEM = 20;
+// A broken app or a failed rollout changes no catalog index either, but must appear sooner.
+export const URGENT_MS_PER_ITEM = 2;
 
 /**
  * Health states, worst first.
@@ -46,7 +48,8 @@ export function healthCounts(counts) {
 
 export class CatalogPoller {
   /** @param {AbortSignal} signal @param {() => Promise<number>} load returns the number of items that it read */
-  constructor(signal, load) {
+  constructor(signal, load, msPerItem = RELOAD_MS_PER_ITEM) {
+    this.msPerItem = msPerItem;
     this.load = load;
     this.version = '';
     this.applied = 0;
@@ -61,7 +64,7 @@ export class CatalogPoller {
       const size = await this.load();
       this.version = version;
       this.applied = node.last_applied;
-      this.reloadAt = Date.now() + size * RELOAD_MS_PER_ITEM;
+      this.reloadAt = Date.now() + size * this.msPerItem;
     }
   }
 }

@@ -1,8 +1,8 @@
 // The Changes section: the recorded history of all keys under a prefix, one row per write.
 import { explain, toast } from './dialog.js';
-import { commonEnds } from './diff.js';
+import { commonEnds, diffRows } from './diff.js';
 import { button, div, fill, h, heading, span } from './dom.js';
-import { count, matches, number, visible } from './format.js';
+import { bytesOf, count, matches, number, preview, textOf, visible } from './format.js';
 import { authorOf, causeOf, historyOff, timeOf, VersionList, writeIdOf } from './history.js';
 import { rollBack } from './rollback.js';
 import { groupBy, Table } from './table.js';
@@ -12,8 +12,34 @@ const PAGE_SIZE = 100;
 const LARGE_PAGE_SIZE = 1000;
 const LARGE_PAGES_MAX = 20;
 const LISTED_KEYS_MAX = 3;
+const COMPARED_BASE64_MAX = 16384;
 
-/** @typedef {{version: Version, keys: string[], prefixes: string[]}} Row `prefixes` were deleted without a record of their keys */
+/**
+ * @typedef {{version: Version, keys: string[], values: string[][], prefixes: string[]}} Row
+ *   `values` has the old and new value of the listed keys. `prefixes` were deleted without a record of their keys.
+ */
+
+/**
+ * Shortens an old and a new value to their changed lines, or to their beginnings if they cannot be compared.
+ * @param {string[]} values in base64
+ */
+function excerpts(values) {
+  const texts = values.map((value) => value.length < COMPARED_BASE64_MAX && textOf(bytesOf(value)));
+  if (!texts[0] || !texts[1] || texts[0] === texts[1]) {
+    const [before, after] = values.map(preview);
+    return [before === after ? '' : before, after];
+  }
+  const [a, b] = [texts[0].split('\n'), texts[1].split('\n')];
+  const rows = diffRows(a, b).filter(({ isSame }) => !isSame);
+  return [rows.map(({ left }) => a[left - 1]), rows.map(({ right }) => b[right - 1])].map((lines) => lines.join(' ').trim());
+}
+
+/**
+ * Maps each version to the previous version of its key, if that is loaded.
+ * @param {Version[]} versions newest first
+ */
+const predecessors = (versions) =>
+  new Map([...groupBy(versions, ({ Key }) => Key).values()].flatMap((all) => all.map((version, at) => [version, all[at + 1]])));
 
 /**
  * The deepest folder that contains all the keys.
@@ -24,20 +50,23 @@ function commonFolder(keys) {
   return prefix.slice(0, prefix.lastIndexOf('/') + 1);
 }
 
-/** @param {Version[]} versions those of one write @param {string} query @returns {Row[]} */
-function rowOf(versions, query) {
+/** @param {Version[]} versions those of one write @param {string} query @param {Map<Version, Version>} previous @returns {Row[]} */
+function rowOf(versions, query, previous) {
   const found = versions.filter(({ Key, Cause, Author, Message }) => matches(query, [Key, Cause, Message, ...Object.values(Author || {})]));
   const namesOf = (/** @type {boolean} */ isPrefix) => found.filter(({ Prefix = false }) => Prefix === isPrefix).map(({ Key }) => Key);
+  const values = found.filter(({ Prefix }) => !Prefix).slice(0, LISTED_KEYS_MAX).map((version) =>
+    (version.ValueMissing ? [] : [previous.get(version), version]).map((one) => (one && one.Value || '').slice(0, COMPARED_BASE64_MAX)));
   return found.slice(0, 1).map((first) => ({ version: { ...first, Value: null, Deleted: found.every(({ Deleted }) => Deleted) },
-    keys: namesOf(false), prefixes: namesOf(true) }));
+    keys: namesOf(false), values, prefixes: namesOf(true) }));
 }
 
 /** @param {Row} row */
-function cellsOf({ version, keys, prefixes }) {
+function cellsOf({ version, keys, values, prefixes }) {
   const folders = prefixes.map((prefix) =>
     span('', 'Deleted all keys under ', span('mono', visible(prefix) || '/'), span('muted', ' (too large to roll back)')));
-  const links = keys.slice(0, LISTED_KEYS_MAX).map((key) =>
-    h('a', { class: 'mono', href: keyLink(key, { tab: 'history', version: writeIdOf(version) }) }, visible(key)));
+  const links = values.map(excerpts).map(([before, after], at) =>
+    div('counts', h('a', { class: 'mono', href: keyLink(keys[at], { tab: 'history', version: writeIdOf(version) }) }, visible(keys[at])),
+      before && h('s', { class: 'mono clip muted' }, visible(before)), after && span('mono clip', visible(after))));
   const undo = () => (keys.length > 1 ? rollBack(commonFolder(keys), version.Index - 1, new Set(keys)) : rollBack(keys[0], version.Index - 1));
   return [div('stack', ...folders, ...links, keys.length > links.length && span('muted', `and ${number(keys.length - links.length)} more`)),
     causeOf(version), authorOf(version), visible(version.Message), timeOf(version),
@@ -111,7 +140,8 @@ export class Changes {
       return;
     }
     const writes = writesOf(list);
-    const rows = writes.flatMap((versions) => rowOf(versions, this.search.value));
+    const previous = predecessors(list.versions);
+    const rows = writes.flatMap((versions) => rowOf(versions, this.search.value, previous));
     this.table.element.hidden = this.prefix.hidden = this.search.hidden = Boolean(list.disabled);
     this.older.hidden = !list.next;
     fill(this.off, list.disabled && historyOff(list.disabled));

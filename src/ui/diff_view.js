@@ -90,10 +90,10 @@ export const entrySide = (label, entry) => (entry ? { label, bytes: bytesOf(entr
 /** @param {Side} side */
 const titleOf = ({ label, bytes }) => div('', label, bytes === null ? ' (does not exist)' : bytes && bytes.length === 0 && ' (empty)');
 
-/** @param {Side} before @param {Side} after */
-export function diffView(before, after) {
+/** @param {Side} before @param {Side} after @param {DiffRow[]} [aligned] replaces the line diff */
+export function diffView(before, after, aligned) {
   const [a, b] = [linesOf(before.bytes), linesOf(after.bytes)];
-  const rows = diffRows(a, b).map((row) => (before.isUnknown || after.isUnknown ? { ...row, isSame: true } : row));
+  const rows = (aligned || diffRows(a, b)).map((row) => (before.isUnknown || after.isUnknown ? { ...row, isSame: true } : row));
   const looksSame = rows.every((row) => row.isSame);
   const [x, y] = [before.bytes, after.bytes];
   const note = looksSame && x && y && (x.length === y.length && x.every((byte, at) => byte === y[at])

@@ -1,16 +1,25 @@
 // The editor for one key. It shows live updates until the user edits. After that, a concurrent change appears beside
 // the edit, and only the button under that version can overwrite it.
 import { ApiError } from './api.js';
+import { readApps } from './app_data.js';
 import { explain, openDialog, toast } from './dialog.js';
 import { diffView } from './diff_view.js';
 import { button, div, fill, h, notice, span } from './dom.js';
-import { bytesOf, number, textOf, visible } from './format.js';
+import { bytesOf, count, number, textOf, visible } from './format.js';
 import { jsonFault } from './highlight.js';
 import { authorOf, messageField, readHistory, timeOf } from './history.js';
 import { KeyHistory } from './key_history.js';
 import { readEntry, remove, save, valueOf, versionOf } from './kv.js';
-import { parameter, setParameters } from './url.js';
+import { linkTo, parameter, setParameters } from './url.js';
 import { ValueField } from './value.js';
+
+const LISTED_APPS_MAX = 6;
+
+/** @param {App[]} apps */
+function usersOf(apps) {
+  return apps.length > 0 && h('details', { open: apps.length <= LISTED_APPS_MAX }, h('summary', {}, `Used by ${count(apps.length, 'app')}`),
+    div('tags value', ...apps.map(({ Name }) => h('a', { class: 'tag accent', href: linkTo('apps', { app: Name }) }, Name))));
+}
 
 /** @param {Entry | null} entry */
 function factsOf(entry) {
@@ -46,6 +55,8 @@ export class Editor {
     this.reads = 0; // results of superseded reads are ignored
     this.field = new ValueField(() => this.enable());
     this.facts = div('tags');
+    this.users = div('users');
+    this.userNames = ''; // the list is redrawn only if these change, so that it stays open
     this.conflict = h('div', { class: 'conflict', role: 'alert' });
     this.saveButton = button('Save', () => this.save(this.base), 'primary');
     this.deleteButton = button('Delete', () => this.remove(this.base));
@@ -60,7 +71,7 @@ export class Editor {
       div('bar', this.field.verdict, div('buttons', this.deleteButton, this.saveButton)), this.lastChange);
     this.tabs = [button('Value', () => this.openTab('')), button('History', () => this.openTab('history'))];
     this.element = h('section', { class: 'card editor', tabindex: '-1', keydown: (event) => this.onKey(event) },
-      div('bar', h('h2', { class: 'mono' }, visible(key)), this.facts, div('tabs', ...this.tabs)), this.valueTab, this.history.element);
+      div('bar', h('h2', { class: 'mono' }, visible(key)), this.facts, div('tabs', ...this.tabs)), this.users, this.valueTab, this.history.element);
     this.showTab();
     this.enable();
   }
@@ -97,9 +108,15 @@ export class Editor {
 
   async refresh() {
     const read = ++this.reads;
-    const [entry, { versions: [latest], disabled }] = await Promise.all([readEntry(this.key), readHistory(this.key, 'limit=1')]);
+    const [entry, { versions: [latest], disabled }, apps] =
+      await Promise.all([readEntry(this.key), readHistory(this.key, 'limit=1'), readApps(`?key=${encodeURIComponent(this.key)}`)]);
     if (read !== this.reads || this.isWriting) {
       return;
+    }
+    const userNames = apps.map(({ Name }) => Name).join();
+    if (userNames !== this.userNames) {
+      this.userNames = userNames;
+      fill(this.users, usersOf(apps));
     }
     this.current = entry;
     this.hasHistory = !disabled;
@@ -164,7 +181,8 @@ export class Editor {
     const message = messageField();
     const text = this.hasHistory ? `You can restore ${visible(this.key)} later, unless it is excluded from the history or its history expires.`
       : `${visible(this.key)} cannot be recovered after it is deleted.`;
-    if (await openDialog({ title: 'Delete this key?', verb: 'Delete', isDanger: true }, h('p', {}, text), this.hasHistory && message)) {
+    if (await openDialog({ title: 'Delete this key?', verb: 'Delete', isDanger: true }, h('p', {}, text),
+      this.userNames && notice('warn', 'Deleting this key can change or break the apps that use it.'), this.hasHistory && message)) {
       this.change(() => remove(this.key, base, message.value), 'Deleted', this.field.area.value);
     }
   }
@@ -184,8 +202,10 @@ export class Editor {
       await this.refresh();
     } catch (error) {
       if (error instanceof ApiError && error.violation) {
-        fill(this.violation, notice('bad', h('strong', {}, 'Not saved: the value violates its schema.'), h('p', {}, visible(error.message))));
-        this.field.markLine(error.violation.Line, error.violation.Column);
+        const { App, Key, Line, Column } = error.violation;
+        const cause = App === undefined ? 'violates its schema' : `would break ${App || 'an app'}`;
+        fill(this.violation, notice('bad', h('strong', {}, `Not saved: the value ${cause}.`), h('p', {}, visible(error.message))));
+        this.field.markLine(Key === this.key ? Line : 0, Column);
       } else {
         toast(explain(error), 'bad');
       }

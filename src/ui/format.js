@@ -1,5 +1,7 @@
 // Formats numbers, names and values for display.
 
+const PREVIEW_BASE64_SIZE = 160;
+
 /** @param {number} value */
 export const number = (value) => String(value).replace(/\B(?=(\d{3})+$)/g, ',');
 
@@ -60,6 +62,16 @@ export function textOf(bytes, isCut = false) {
   } catch {
     return null;
   }
+}
+
+/**
+ * The beginning of a value.
+ * @param {string} base64
+ */
+export function preview(base64) {
+  const isCut = base64.length > PREVIEW_BASE64_SIZE;
+  const text = textOf(bytesOf(base64.slice(0, PREVIEW_BASE64_SIZE)), isCut);
+  return text === null ? '(binary)' : text + (isCut ? '…' : '');
 }
 
 /**

@@ -52,6 +52,12 @@ export function spareVoters(members, leader) {
   return Math.max(0, up.length - Math.floor(voters.length / 2) - 1);
 }
 
+/** @param {Tone} tone */
+export const severityOf = (tone) => ['busy', 'warn', 'bad'].indexOf(tone) + 1;
+
+/** @param {{tone: Tone}} a @param {{tone: Tone}} b */
+export const worstFirst = (a, b) => severityOf(b.tone) - severityOf(a.tone);
+
 /** @param {unknown} applies @param {Tone} tone @param {string} text @param {string} [href] @returns {Problem[]} */
 const problem = (applies, tone, text, href) => (applies ? [{ tone, text, href }] : []);
 

@@ -76,7 +76,7 @@ export function historyOff(reason) {
     h('p', {}, ...reason.split('`').map((part, at) => (at % 2 ? h('code', {}, part) : part))));
 }
 
-/** @param {Version} version */
+/** @param {Attribution} version */
 export const timeOf = ({ Time }) => (Time ? h('time', { datetime: Time, title: Time }, dateTime(Time)) : span('muted', 'Not recorded'));
 
 /** @param {Version} version */
@@ -84,7 +84,7 @@ export const causeOf = ({ Cause, Deleted }) => state(Deleted ? 'bad' : 'good', D
 
 /**
  * Anyone who creates a token chooses its description, so the accessor ID is shown as well.
- * @param {Version} version
+ * @param {Attribution} version
  */
 export function authorOf({ Author }) {
   if (!Author) {

@@ -18,11 +18,11 @@ export async function readInstances() {
   return instances.sort((a, b) => rankOf(a) - rankOf(b));
 }
 
+/** @param {string} host @param {number} port */
+export const hostPort = (host, port) => (port ? `${host.includes(':') ? `[${host}]` : host}:${port}` : host);
+
 /** @param {Instance} instance */
-function addressOf({ Node, Service }) {
-  const host = Service.Address || Node.Address;
-  return Service.Port ? `${host.includes(':') ? `[${host}]` : host}:${Service.Port}` : host;
-}
+const addressOf = ({ Node, Service }) => hostPort(Service.Address || Node.Address, Service.Port);
 
 /** @param {Record<string, string> | null} meta */
 export const metaLabels = (meta) => Object.entries(meta || {}).map((pair) => pair.join('='));
@@ -36,9 +36,9 @@ export function findInstances(instances, query) {
     [one.Service.Service, one.Service.ID, one.Node.Node, addressOf(one), STATES[rankOf(one)].word, ...labelsOf(one)]));
 }
 
-/** @param {string} address */
-export function addressButton(address) {
-  return h('button', { class: 'copy mono', title: 'Copy', 'aria-label': `Copy ${address}`, click: () => copy(address) }, address);
+/** @param {string} text */
+export function copyButton(text) {
+  return h('button', { class: 'copy mono', title: 'Copy', 'aria-label': `Copy ${text}`, click: () => copy(text) }, visible(text));
 }
 
 /** @param {Check[]} checks */
@@ -61,7 +61,7 @@ function cellsOf(instance, hasService) {
   const [{ Service: service, ID: id }, node] = [instance.Service, instance.Node.Node];
   const name = hasService ? span('', h('a', { class: 'title', href: linkTo('services', { service }) }, visible(service)),
     id !== service && span('muted', ` ${visible(id)}`)) : h('strong', {}, visible(id));
-  return [name, healthLabel(instance), addressButton(addressOf(instance)), h('a', { href: linkTo('nodes', { node }) }, visible(node)),
+  return [name, healthLabel(instance), copyButton(addressOf(instance)), h('a', { href: linkTo('nodes', { node }) }, visible(node)),
     tags(labelsOf(instance)), actionsOf(instance), checkOutput(instance.Checks)];
 }
 

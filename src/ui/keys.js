@@ -1,18 +1,19 @@
-// The Keys section: one page of a folder or search, beside the open key. Only that page of names is kept in memory.
+// The Keys section: one page of a folder or search, beside the open key. Only that page is kept in memory.
+import { hasStatus } from './api.js';
 import { ask, explain } from './dialog.js';
 import { button, div, fill, h, heading, span } from './dom.js';
 import { Editor } from './editor.js';
 import { count, visible } from './format.js';
-import { listFolder, search } from './kv.js';
+import { listFolder, readPreviews, search } from './kv.js';
 import { Table } from './table.js';
 import { folderLink, keyLink, linkTo, parameter, searchBox } from './url.js';
 
-/** @param {{name: string, folder: string, query: string, isOpen: boolean}} row */
-function cellsOf({ name, folder, query, isOpen }) {
+/** @param {{name: string, folder: string, query: string, isOpen: boolean, value?: string}} row */
+function cellsOf({ name, folder, query, isOpen, value }) {
   const isFolder = name.endsWith('/') && name !== folder;
   return [h('a', { class: isFolder ? 'mono folder' : 'mono', 'aria-current': String(isOpen),
     href: isFolder ? folderLink(name) : keyLink(name, { in: folder, q: query }) },
-  visible(name.slice(folder.length)) || '(this folder)')];
+  span('', visible(name.slice(folder.length)) || '(this folder)'), value && span('clip muted', visible(value)))];
 }
 
 /** @param {string} folder */
@@ -30,6 +31,10 @@ export class Keys {
     this.starts = ['']; // start positions of the pages up to the current one
     /** @type {import('./kv.js').Page} */
     this.page = { names: [], next: '' };
+    /** @type {Map<string, string>} */
+    this.values = new Map();
+    this.valuesOf = ''; // identifies the page and index that the values belong to
+    this.valuesNote = div('muted');
     this.load = 0; // results of superseded loads are ignored
     this.isLive = true; // a search of several requests is not repeated at each change
     /** @type {Editor | null} */
@@ -43,7 +48,7 @@ export class Keys {
     this.detail = div('detail');
     this.changes = h('a', { class: 'button' }, 'Recent changes');
     this.element = div('', heading('Keys', this.crumbs, this.search, this.changes, button('New key', () => this.create())),
-      div('split', div('', this.table.element, div('buttons pager', this.note, this.previous, this.next)), this.detail));
+      div('split', div('', this.table.element, div('buttons pager', this.note, this.previous, this.next), this.valuesNote), this.detail));
     signal.addEventListener('abort', () => this.load++);
   }
 
@@ -91,6 +96,7 @@ export class Keys {
       return this.scan(load, after);
     }
     const page = await listFolder(this.folder, after);
+    await this.loadValues(load, page);
     if (load === this.load) {
       fill(this.note, after || page.next ? `Page ${this.starts.length}` : count(page.names.length, 'item'));
       this.show(page, 'This folder is empty.');
@@ -101,6 +107,7 @@ export class Keys {
   async scan(load, after) {
     let requests = 0;
     for await (const page of search(this.folder, after, this.search.value)) {
+      await (page.isDone && this.loadValues(load, page));
       if (load !== this.load) {
         return;
       }
@@ -110,11 +117,30 @@ export class Keys {
     }
   }
 
+  /**
+   * The names stay usable if the values cannot be read.
+   * @param {number} load @param {import('./kv.js').Page} page
+   */
+  async loadValues(load, page) {
+    const id = JSON.stringify(page);
+    if (id === this.valuesOf || load !== this.load) {
+      return;
+    }
+    const values = await readPreviews(page.names.filter((name) => !/^\/|\/$/.test(name))).catch((error) => error);
+    if (load === this.load) {
+      const [isRead, isTooLarge] = [values instanceof Map, hasStatus(values, 409) || hasStatus(values, 413)];
+      this.values = isRead ? values : new Map();
+      this.valuesOf = isRead || isTooLarge ? id : '';
+      fill(this.valuesNote, !isRead && `The values ${isTooLarge ? 'are too large to list' : 'could not be read'}.`);
+    }
+  }
+
   /** @param {import('./kv.js').Page} page @param {string} empty */
   show(page, empty) {
     const open = this.editor && this.editor.key;
     this.page = page;
-    this.table.show(page.names.map((name) => ({ name, folder: this.folder, query: this.query, isOpen: name === open })), empty);
+    this.table.show(page.names.map((name) =>
+      ({ name, value: this.values.get(name), folder: this.folder, query: this.query, isOpen: name === open })), empty);
     this.previous.disabled = this.starts.length === 1;
     this.next.disabled = !page.next;
     this.previous.hidden = this.next.hidden = this.previous.disabled && this.next.disabled;

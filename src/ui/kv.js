@@ -1,11 +1,11 @@
 // Reads and writes keys through the API. Every write is a compare-and-set.
 import { escapeKey, read, write } from './api.js';
-import { bytesOf } from './format.js';
+import { bytesOf, preview } from './format.js';
 
 export const PAGE_SIZE = 100;
 const SCAN_SIZE = 10000;
 
-/** @typedef {{names: string[], next: string}} Page `next` is escaped; empty: it is the last */
+/** @typedef {{names: string[], next: string, index?: string | null}} Page `next` is escaped; empty: it is the last */
 
 /** @param {string} key */
 export function pathOf(key, route = 'kv') {
@@ -18,7 +18,8 @@ export function pathOf(key, route = 'kv') {
 /** @param {string} folder @param {string} after @param {string} query @returns {Promise<Page>} */
 async function readPage(folder, after, query) {
   const response = await read(`${pathOf(folder)}?keys&${query}${after && `&start-after=${after}`}`);
-  return { names: response.ok ? await response.json() : [], next: response.headers.get('X-Raftkv-Continue-After') || '' };
+  return { names: response.ok ? await response.json() : [], next: response.headers.get('X-Raftkv-Continue-After') || '',
+    index: response.headers.get('X-Consul-Index') };
 }
 
 /** @param {string} folder @param {string} after */
@@ -39,8 +40,19 @@ export async function* search(folder, after, text) {
     scanned += page.names.length;
     after = page.next;
     isDone = Boolean(next) || !after;
-    yield { names: found.slice(0, PAGE_SIZE), next, scanned, isDone };
+    yield { names: found.slice(0, PAGE_SIZE), next, index: page.index, scanned, isDone };
   }
+}
+
+/**
+ * Reads the beginning of each value with one read-only transaction. A recursive listing would also read all subfolders.
+ * @param {string[]} keys @returns {Promise<Map<string, string>>}
+ */
+export async function readPreviews(keys) {
+  const body = JSON.stringify(keys.map((Key) => ({ KV: { Verb: 'get-or-empty', Key } })));
+  /** @type {{KV: Entry & {Key: string}}[]} */
+  const results = keys.length > 0 ? (await (await read('txn', { method: 'PUT', body })).json()).Results : [];
+  return new Map(results.map(({ KV }) => [KV.Key, preview(KV.Value || '')]));
 }
 
 /**

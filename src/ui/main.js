@@ -4,9 +4,10 @@
 // It polls the node's status, and reloads data only if the applied index has changed. A hidden tab does not poll.
 import { Access } from './access.js';
 import { deadline, link, request, token } from './api.js';
+import { Apps } from './apps.js';
 import { Changes } from './changes.js';
 import { ask, askToken, askTokenOnce, explain } from './dialog.js';
-import { byId, fill, h, notice, state } from './dom.js';
+import { button, byId, fill, h, notice, state } from './dom.js';
 import { Keys } from './keys.js';
 import { Locks } from './locks.js';
 import { Nodes } from './nodes.js';
@@ -21,7 +22,7 @@ const STATUS_TIMEOUT_MS = 6000;
 
 /** @type {Record<string, new (signal: AbortSignal) => View>} */
 const VIEWS = {
-  overview: Overview, services: Services, keys: Keys, locks: Locks, watch: Watch, changes: Changes, nodes: Nodes, access: Access,
+  overview: Overview, apps: Apps, services: Services, keys: Keys, locks: Locks, watch: Watch, changes: Changes, nodes: Nodes, access: Access,
 };
 
 let shown = open(sectionName());
@@ -72,6 +73,9 @@ async function refresh(node) {
   try {
     await section.view.refresh(node, changed);
     fill(section.errors);
+    if (section.applied < 0) {
+      pulse(); // the user navigated or wrote during the refresh
+    }
   } catch (error) {
     section.applied = -1;
     // Ignore errors of a closed section, whose request may have used the previous token.
@@ -128,6 +132,14 @@ function route(isAfresh = false) {
   reload();
 }
 
+/**
+ * A write can succeed with a warning, for example that it broke an app.
+ * @param {string | null} text
+ */
+function showWarning(text) {
+  fill(byId('warning'), text && notice('warn', h('strong', {}, 'Warning: '), text, button('Dismiss', () => showWarning(null), 'quiet')));
+}
+
 const hasUnsaved = () => Boolean(shown.view.hasUnsaved && shown.view.hasUnsaved());
 const labelToken = () => fill(byId('token'), token.get() ? 'Change token' : 'Token');
 
@@ -144,6 +156,7 @@ addEventListener('tokenchange', () => {
 });
 addEventListener('beforeunload', (event) => hasUnsaved() && event.preventDefault());
 addEventListener('outdated', reload);
+addEventListener('written', (event) => showWarning(/** @type {CustomEvent} */ (event).detail));
 addEventListener('keydown', onKey);
 document.addEventListener('visibilitychange', pulse);
 byId('token').addEventListener('click', () => askToken());

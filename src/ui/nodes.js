@@ -4,7 +4,7 @@ import { CatalogPoller, countStates, healthCounts, healthLabel, rankOf, STATES }
 import { button, div, fill, h, heading, span, tags } from './dom.js';
 import { count, matches, number, visible } from './format.js';
 import { isMaintenance } from './health.js';
-import { addressButton, checkOutput, findInstances, instanceTable, metaLabels, readInstances } from './instances.js';
+import { copyButton, checkOutput, findInstances, instanceTable, metaLabels, readInstances } from './instances.js';
 import { endNodeMaintenance, removeNode, startNodeMaintenance } from './service_actions.js';
 import { groupBy, Table } from './table.js';
 import { linkTo, parameter, searchBox } from './url.js';
@@ -19,7 +19,7 @@ function cellsOf(row) {
   const { name, address, labels, Checks, counts } = row;
   const isMember = Checks.some((check) => check.CheckID === 'serfHealth');
   return [span('', h('a', { class: 'title', href: linkTo('nodes', { node: name }) }, visible(name)),
-    isMember && span('muted', ' member')), healthLabel(row), addressButton(address),
+    isMember && span('muted', ' member')), healthLabel(row), copyButton(address),
   counts.some(Boolean) ? healthCounts(counts) : span('muted', 'None'), tags(labels),
   div('actions', Checks.some(isMaintenance) ? button('End maintenance', () => endNodeMaintenance(name), 'quiet')
     : button('Maintenance', () => startNodeMaintenance(name), 'quiet'),

@@ -1,15 +1,24 @@
-// The Overview section: problems, key metrics and members.
-import { catalogVersion, deadline, isDenied, messageOf, readJson, request } from './api.js';
+// The Overview section: problems, key metrics and members. A token that cannot list the members gets its own apps,
+// services and keys instead.
+import { deadline, isDenied, readJson, request } from './api.js';
+import { readApps } from './app_data.js';
+import { appTable, urgentFirst } from './apps.js';
+import { CatalogPoller, URGENT_MS_PER_ITEM } from './catalog.js';
 import { div, fill, h, heading, notice, span, state } from './dom.js';
-import { count, number } from './format.js';
-import { checkProblems, healthOf, lagOf, memberProblems, nodeProblems, spareVoters } from './health.js';
+import { count, number, visible } from './format.js';
+import { checkProblems, healthOf, lagOf, memberProblems, nodeProblems, spareVoters, worstFirst } from './health.js';
+import { readInstances } from './instances.js';
+import { listFolder } from './kv.js';
+import { appProblems, serviceProblems } from './problems.js';
 import { Table } from './table.js';
+import { linkTo, pathLink } from './url.js';
 
+const LINKS_MAX = 24;
 const LEADER_TIMEOUT_MS = 3000;
 
 /**
  * Only the leader knows the health of other members. Without a leader, uses this node's own member list.
- * @param {NodeStatus} node @returns {Promise<{members: Member[], leader: string, fault?: string}>}
+ * @param {NodeStatus} node @returns {Promise<{members: Member[], leader: string, fault?: string, isTeam?: boolean}>}
  */
 async function readMembers(node) {
   const own = async () => (await request('cluster/members')).json();
@@ -18,7 +27,7 @@ async function readMembers(node) {
     const members = node.leader ? (await request('cluster/members?consistent', options)).json() : own();
     return { members: await members, leader: node.leader };
   } catch (error) {
-    return isDenied(error) ? { members: [], leader: '', fault: `The members are not shown. ${messageOf(error)}` }
+    return isDenied(error) ? { members: [], leader: '', isTeam: true }
       : { members: await own(), leader: '', fault: `The leader ${node.leader} is not responding.` };
   }
 }
@@ -40,31 +49,46 @@ function cellsOf(row) {
 }
 
 /** @param {Problem} problem */
-const problemLine = ({ tone, text, href }) => notice(tone, text, ' ', href && h('a', { href }, 'Show'));
+const problemLine = ({ tone, subject, text, href }) => notice(tone, subject && h('strong', {}, `${subject}: `), text, ' ', href && h('a', { href }, 'Show'));
 
 /** @param {string} label @param {string} value */
 const figure = (label, value) => div('', h('dt', {}, label), h('dd', {}, value));
 
-/** @param {{tone: Tone}} a @param {{tone: Tone}} b */
-const worstFirst = (a, b) => Number(b.tone === 'bad') - Number(a.tone === 'bad');
+/** @param {string} title of a section @param {string[]} names @param {(name: string) => string} hrefOf */
+const linkCard = (title, names, hrefOf) => div('card links', h('h2', {}, title),
+  ...names.slice(0, LINKS_MAX).map((name) => h('a', { href: hrefOf(name) }, visible(name))),
+  names.length > LINKS_MAX && h('a', { href: `#${title.toLowerCase()}` }, 'Show all'), !names.length && span('muted', 'None that your token can read.'));
 
 export class Overview {
-  constructor() {
-    this.version = '';
-    /** @type {Check[]} */
-    this.critical = [];
+  /** @param {AbortSignal} signal */
+  constructor(signal) {
+    /** @type {Problem[]} */
+    this.catalogProblems = [];
+    /** @type {App[]} */
+    this.apps = [];
+    this.poller = new CatalogPoller(signal, () => this.readCatalog(), URGENT_MS_PER_ITEM);
     this.problems = div('problems');
     this.figures = h('dl', { class: 'card figures' });
     this.table = new Table('members', ['Member', 'Health', 'Role', 'Lag', 'Clients', 'Peers'], (row) => row.name, cellsOf);
-    this.element = div('', heading('Overview', null), this.problems, this.figures, this.table.element);
+    this.cluster = div('', this.figures, this.table.element);
+    this.appTable = appTable();
+    this.links = div('');
+    this.team = h('div', { hidden: true }, this.appTable.element, this.links,
+      div('caption', 'Cluster members are shown to tokens with operator:read.'));
+    this.element = div('', heading('Overview', null), this.problems, this.cluster, this.team);
   }
 
   /** @param {NodeStatus} node @param {boolean} changed */
   async refresh(node, changed) {
-    const [{ members, leader, fault }] = await Promise.all([readMembers(node), changed && this.readChecks()]);
-    const problems = [...nodeProblems(node), ...memberProblems(members, leader), ...checkProblems(this.critical)];
-    fill(this.problems, ...problems.sort(worstFirst).map(problemLine), fault && notice('warn', fault),
-      !problems.length && !fault && notice('good', 'All members are healthy, and no check is failing.'));
+    const [{ members, leader, fault, isTeam = false }] = await Promise.all([readMembers(node), this.poller.refresh(node, changed)]);
+    const problems = [...nodeProblems(node), ...memberProblems(members, leader), ...this.catalogProblems];
+    fill(this.problems, ...problems.sort(worstFirst).map(problemLine), fault && notice('warn', fault), !problems.length && !fault &&
+      (isTeam ? notice('plain', 'Nothing that your token can see is failing.') : notice('good', 'All members are healthy, and no check is failing.')));
+    this.cluster.hidden = isTeam;
+    this.team.hidden = !isTeam;
+    if (isTeam) {
+      return this.showTeam(changed);
+    }
     fill(this.figures, figure('Leader', node.leader || 'None'),
       figure('Failure tolerance', leader ? number(spareVoters(members, leader)) : '–'),
       figure('Term', number(node.term)), figure('Commit index', number(node.commit_index)));
@@ -72,11 +96,21 @@ export class Overview {
     this.table.show(rows.sort((a, b) => worstFirst(a, b) || (a.name < b.name ? -1 : 1)), 'No members to show.');
   }
 
-  async readChecks() {
-    const version = await catalogVersion();
-    if (version !== this.version) {
-      this.critical = await readJson('health/state/critical');
-      this.version = version;
+  /** @param {boolean} changed */
+  async showTeam(changed) {
+    this.appTable.element.hidden = this.apps.length === 0;
+    this.appTable.show(urgentFirst(this.apps), '');
+    if (changed) {
+      const [services, { names }] = await Promise.all([readJson('catalog/services'), listFolder('', '')]);
+      fill(this.links, linkCard('Services', Object.keys(services), (service) => linkTo('services', { service })), linkCard('Keys', names, pathLink));
     }
+  }
+
+  async readCatalog() {
+    const [critical, apps] = await Promise.all([readJson('health/state/critical'), readApps()]);
+    const instances = critical.length > 0 ? await readInstances() : [];
+    this.apps = apps;
+    this.catalogProblems = [...appProblems(apps), ...serviceProblems(instances, apps), ...checkProblems(critical)];
+    return apps.length + instances.length;
   }
 }

@@ -1,4 +1,4 @@
-// Keyboard shortcuts: digits select a section, / starts a search, and arrow keys move in tables.
+// Keyboard shortcuts: digits and a select a section, / starts a search, and arrow keys move in tables.
 import { controlsOf } from './table.js';
 
 /** @param {HTMLElement} from @param {boolean} isDown */
@@ -20,7 +20,7 @@ function targetOf(from, key) {
     return null;
   }
   return key === '/' ? document.querySelector('[type=search]')
-    : document.querySelectorAll('#sections a')[Number(key) - 1];
+    : document.querySelector(`#sections [title="Shortcut: ${CSS.escape(key)}"]`);
 }
 
 /** @param {KeyboardEvent} event */

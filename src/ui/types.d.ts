@@ -30,13 +30,42 @@ interface Entry { Value: string | null; Flags: string; ModifyIndex: number; Sess
 interface Session { ID: string; Name: string; Node: string; TTL: string; Behavior: string; CreateIndex: number }
 interface HeldLock { Key: string; Session: string; AcquireIndex: number }
 
-interface Version {
-  Key: string; Index: number; Time: string | null; Cause: string; Deleted: boolean; Value: string | null; Flags: string;
-  Author: { AccessorID: string; Description: string; Address: string } | null; Message: string;
+interface Attribution { Time: string | null; Author: { AccessorID: string; Description: string; Address: string } | null; Message: string }
+
+interface Version extends Attribution {
+  Key: string; Index: number; Cause: string; Deleted: boolean; Value: string | null; Flags: string;
   Prefix?: boolean; ValueMissing?: boolean;
 }
 interface RevertPlan { Index: number; Changes: { Key: string; Action: string; Erased?: string }[]; ContinueAfter?: string }
-interface Violation { Key: string; Line: number; Column: number; Path: string; Rule: string; Message: string }
+interface Violation { Key: string; Line: number; Column: number; Path: string; Rule: string; Message: string; App?: string }
+
+interface App {
+  Name: string; Service: string; Layers: { Name: string; Optional: boolean }[]; Policy: { Steps: string[] } | null;
+  Version: number; VersionID: string; Fault: string; FaultDetail: string; Rollout: Rollout | null;
+  Counts: { Instances: number; Healthy: number; Critical: number; Rejecting: number; Outdated: number };
+}
+
+/** The page adds `versions` from a second request. */
+interface AppStatus extends App {
+  Instances: AppInstance[]; HeldBack: string[]; Revert: string[]; Previous: number; versions: AppVersion[];
+}
+interface AppVersion extends Attribution { Number: number; ID: string; Stage: string; Running: number; Readable: boolean }
+
+interface AppInstance {
+  Node: string; ID: string; Address: string; Port: number; Health: string; Output: string; Reporting: boolean; Applied: number;
+  Rejected: number; RejectedID: string; Reason: string; Detail: string; Target: number; Chosen: boolean; Progress: string;
+}
+
+interface Rollout {
+  State: string; Version: number; VersionID: string; Step: number; Steps: string[]; Chosen: number; Ready: number; Failures: number;
+  Message: string; Node: string; Instance: string; Held: boolean;
+}
+
+/** `Value` is JSON text here, so that numbers keep their digits. A removed setting has no value. */
+interface Setting { Path: string; Pointer: string; Value?: string; Key: string; Overrides: { Key: string; Value?: string }[] }
+
+/** One tab of an app's page. show() draws the loaded data that matches the filter. */
+interface AppTab { element: HTMLElement; load(app: AppStatus, apps: App[]): Promise<void>; show(): void }
 
 interface AclLink { ID: string; Name: string }
 
@@ -54,9 +83,9 @@ interface StreamEvent {
   data: { Key?: string; Prefix?: string; Value?: string | null; Index?: number; ModifyIndex?: number; Cause?: string };
 }
 
-type Tone = 'good' | 'warn' | 'bad' | 'plain';
+type Tone = 'good' | 'warn' | 'bad' | 'busy' | 'plain';
 type Child = Node | string | false | null | undefined;
-interface Problem { tone: Tone; text: string; href?: string }
+interface Problem { tone: Tone; subject?: string; text: string; href?: string }
 
 /** One section of the page. It is created with a signal that aborts when the user leaves the section. */
 interface View {

@@ -52,3 +52,6 @@ export const folderLink = (folder) => linkTo('keys', { in: folder });
 
 /** @param {string} key @param {Record<string, string>} [more] */
 export const keyLink = (key, more) => linkTo('keys', { in: key.slice(0, key.lastIndexOf('/') + 1), key, ...more });
+
+/** @param {string} name of a key or a folder */
+export const pathLink = (name) => (name.endsWith('/') ? folderLink(name) : keyLink(name));

@@ -1,20 +1,12 @@
 // The Watch section: a live list of key changes, newest first.
 import { button, div, fill, h, heading, span, state } from './dom.js';
-import { bytesOf, count, matches, number, textOf, timeNow, visible } from './format.js';
+import { count, matches, number, preview, timeNow, visible } from './format.js';
 import { Stream } from './stream.js';
 import { Table } from './table.js';
 import { keyLink, searchBox } from './url.js';
 
 const KEPT_MAX = 1000;
-const PREVIEW_BASE64_SIZE = 160;
 const DRAW_MS = 200;
-
-/** @param {string} base64 */
-function preview(base64) {
-  const isCut = base64.length > PREVIEW_BASE64_SIZE;
-  const text = textOf(bytesOf(base64.slice(0, PREVIEW_BASE64_SIZE)), isCut);
-  return text === null ? '(binary)' : text + (isCut ? '…' : '');
-}
 
 /** @param {StreamEvent} event @param {number} id */
 function changeOf({ type, data }, id) {

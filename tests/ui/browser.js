@@ -1,5 +1,6 @@
 // Chromium, driven by the DevTools protocol over a pipe. Clicks and keys are real input events.
 'use strict';
+const assert = require('assert');
 const EventEmitter = require('events');
 const fs = require('fs');
 const children = require('./children');
@@ -115,9 +116,24 @@ class Page {
     return this.evaluate(`[...document.querySelectorAll(${JSON.stringify(selector)})].map((one) => one.textContent)`);
   }
 
+  // The texts of a table's cells, by the text of the first cell in their row.
+  async rows(table) {
+    const rows = await this.evaluate(`[...document.querySelectorAll('${table} tbody tr')].map((row) => [...row.cells].map((cell) => cell.textContent))`);
+    return Object.fromEntries(rows.map(([first, ...rest]) => [first, rest]));
+  }
+
   async emulate(width, height, scheme) {
     await this.send('Emulation.setDeviceMetricsOverride', { width, height, deviceScaleFactor: 1, mobile: false });
     await this.send('Emulation.setEmulatedMedia', { features: [{ name: 'prefers-color-scheme', value: scheme }] });
+  }
+
+  // Takes screenshots at three widths and in both themes, and verifies that the page fits each width.
+  async portray(name) {
+    for (const [width, height, scheme] of [[360, 740, 'light'], [768, 740, 'dark'], [1200, 720, 'dark'], [1200, 720, 'light']]) {
+      await this.emulate(width, height, scheme);
+      await this.screenshot(`${name}-${width}-${scheme}`);
+      assert.strictEqual(await this.evaluate('document.documentElement.scrollWidth'), width, `${name} is too wide`);
+    }
   }
 
   async screenshot(name) {

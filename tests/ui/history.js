@@ -221,3 +221,14 @@ exports['versions from a restored backup are listed separately'] = async ({ page
   await page.misses('.history button', 'Roll back');
   await Promise.all([source.kill(), target.kill()]);
 };
+
+exports['the recent changes list values, and only the changed lines of a file'] = async ({ page, node }) => {
+  for (const [name, value] of [['file', 'a: 1\nb: 2\nc: 3'], ['rate', '1.10'], ['file', 'a: 1\nb: 5\nc: 3'], ['rate', '1.20']]) {
+    await node.put(`kv/valued/${name}`, value);
+  }
+  await node.call('DELETE', 'kv/valued/rate');
+  await page.open(node, 'changes?prefix=valued/');
+  await page.sees('.heading', '5 changes');
+  assert.deepStrictEqual(await page.texts('.log s'), ['1.20', '1.10', 'b: 2']);
+  assert.deepStrictEqual(await page.texts('.log span.clip'), ['1.20', 'b: 5', '1.10', 'a: 1\nb: 2\nc: 3']);
+};

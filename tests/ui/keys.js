@@ -142,3 +142,22 @@ exports['the diff lists every line once and is minimal'] = async ({ page, node }
     assert.strictEqual(same.length, longestCommonSubsequence(a, b));
   });
 };
+
+exports['a folder and a search list values live, unless they are too large'] = async ({ page, node }) => {
+  for (const [name, value] of [['a', '1.10'], ['b', Buffer.from([0xff])], ['c', 'é'.repeat(100)], ['d/e', 'nested']]) {
+    await node.put(`kv/listed/${name}`, value);
+  }
+  await page.open(node, 'keys?in=listed/');
+  await page.sees('.keys .clip');
+  assert.deepStrictEqual(await page.texts('.keys span'), ['a', '1.10', 'b', '(binary)', 'c', `${'é'.repeat(60)}…`, 'd/']);
+  await node.put('kv/listed/b', 'changed');
+  await page.sees('.keys tr:nth-child(2) .clip', 'changed');
+  await page.type('input', 'd/');
+  await page.sees('.keys .clip', 'nested');
+  for (let i = 0; i < 8; i++) {
+    await node.put(`kv/listed/d/${i}`, Buffer.alloc(500000));
+  }
+  await page.sees('.split', 'too large to list');
+  await page.sees('.keys a', 'd/7');
+  await node.call('DELETE', 'kv/listed/?recurse');
+};

@@ -1,6 +1,5 @@
 // Screenshots of a made-up shop with 60 services, 600 instances and 5,000 keys.
 'use strict';
-const assert = require('assert');
 const { startSecured } = require('./cluster');
 
 const CONFIG = { currency: 'EUR', retries: 3, timeout_ms: 2500, providers: ['card', 'invoice'], sandbox: false };
@@ -46,14 +45,6 @@ async function writeShop(node) {
   await node.lock('jobs/invoices', 'nightly-billing');
 }
 
-async function portray(page, name) {
-  for (const [width, height, scheme] of [[360, 740, 'light'], [768, 740, 'dark'], [1200, 720, 'dark'], [1200, 720, 'light']]) {
-    await page.emulate(width, height, scheme);
-    await page.screenshot(`${name}-${width}-${scheme}`);
-    assert.strictEqual(await page.evaluate('document.documentElement.scrollWidth'), width, `${name} is too wide`);
-  }
-}
-
 const PAGES = [
   ['overview', 'overview', '2 health checks are failing'],
   ['services', 'services', '600 instances of 60 services, 2 failing'],
@@ -75,16 +66,16 @@ exports['every section fits three widths'] = async ({ page }) => {
   await node.put('kv/shop/motd', 'Free shipping this week');
   await node.call('DELETE', 'kv/shop/cart/setting-1');
   await page.sees('main', 'setting-1');
-  await portray(page, 'watch');
+  await page.portray('watch');
   for (const [name, fragment, text] of PAGES) {
     await page.open(node, fragment);
     await page.sees('main', text);
-    await portray(page, name);
+    await page.portray(name);
   }
   await page.sees('.editor:has(.history[hidden])');
   await page.type('textarea', JSON.stringify({ ...CONFIG, retries: 5, providers: ['card', 'invoice', 'wallet'] }, null, 2));
   await page.press('Control+Enter');
   await page.sees('dialog .diff');
-  await portray(page, 'save');
+  await page.portray('save');
   await node.kill();
 };

@@ -1,12 +1,12 @@
 // run.js [SUITE...] -- the web page in Chromium against three nodes. Run it from a build directory.
-// ONLY=TEXT picks cases by name. A case that fails leaves a screenshot.
+// ONLY=REGEX picks cases by name. A case that fails leaves a screenshot.
 'use strict';
 const assert = require('assert');
 const { Browser } = require('./browser');
 const { startCluster } = require('./cluster');
 
 // The last suite stops nodes.
-const SUITES = ['looks', 'safety', 'origins', 'keys', 'services', 'live', 'tokens', 'access', 'history', 'failures'];
+const SUITES = ['looks', 'safety', 'origins', 'keys', 'services', 'live', 'tokens', 'access', 'history', 'apps', 'rollouts', 'failures'];
 
 async function passes(name, test, browser, members) {
   const page = await browser.newPage();
@@ -31,7 +31,7 @@ async function main(suites) {
   const browser = new Browser();
   const members = await startCluster(3);
   const all = suites.flatMap((suite) => Object.entries(require(`./${suite}`)));
-  const chosen = all.filter(([name]) => name.includes(process.env.ONLY || ''));
+  const chosen = all.filter(([name]) => name.match(process.env.ONLY || ''));
   let passed = 0;
   for (const [name, test] of chosen) {
     passed += await passes(name, test, browser, members);

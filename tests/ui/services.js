@@ -92,3 +92,16 @@ exports['a node shows its own checks, enters maintenance and is removed'] = asyn
   await page.sees('.foot', 'No node matches');
   assert.deepStrictEqual(await node.get('catalog/service/pump'), []);
 };
+
+exports['the Overview names a dead service, also if only its node has failed'] = async ({ page, node }) => {
+  await node.register('first', { ID: 'dying-1', Service: 'dying' });
+  await node.register('second', { ID: 'dying-2', Service: 'dying' });
+  const fail = (Node) => node.put('catalog/register', { Node, Address: '192.0.2.1', Check: { CheckID: 'host', Name: 'Host', Status: 'critical' } });
+  await fail('second');
+  await page.open(node, 'overview');
+  await page.sees('.problems .warn', 'dying: 1 instance failing');
+  await fail('first');
+  await page.sees('.problems .bad', 'dying: No healthy instance');
+  await page.click('.problems a[href$=dying]');
+  await page.sees('.heading', '2 instances, 2 failing');
+};

@@ -48,7 +48,9 @@ exports['a narrow token shows its part, and a refused edit is kept'] = async ({ 
   const { node, manager, reader } = await closed();
   await page.open(node, 'overview');
   await enter(page, reader);
-  await page.sees('.problems', 'operator:read');
+  await page.sees('.links a');
+  assert.deepStrictEqual(await page.texts('.links a'), ['open', 'open/']);
+  await page.misses('main', 'Permission denied');
   for (const section of ['services', 'locks', 'keys']) {
     await page.open(node, section);
     await page.sees(`.${section} tbody tr:only-child`, 'open');

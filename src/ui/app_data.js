@@ -1,0 +1,125 @@
+// Reads apps and their settings, and describes their state.
+import { read } from './api.js';
+import { diffView } from './diff_view.js';
+import { div } from './dom.js';
+import { count } from './format.js';
+import { linkTo } from './url.js';
+
+const JSON_STRUCTURE = /"[^"\\]*(?:\\.[^"\\]*)*":?|[[\]{},]/g;
+
+/** @type {Record<string, [Tone, string]>} */
+export const ROLLOUT_STATES = {
+  running: ['busy', 'Rolling out'], waiting: ['warn', 'Rollout waiting'], paused: ['warn', 'Rollout paused'],
+  succeeded: ['good', 'Rolled out'], failed: ['bad', 'Rollout failed'], aborted: ['warn', 'Rollout aborted'],
+  'rolled-back': ['warn', 'Rolled back'], cancelled: ['plain', 'Rollout cancelled'],
+};
+
+/** @param {string} route @param {string} name */
+export const appPath = (route, name) => `${route}/${encodeURIComponent(name)}`;
+
+/**
+ * Returns null if the item does not exist.
+ * @param {string} path
+ */
+async function readOptional(path) {
+  const response = await read(path);
+  return response.ok ? response.json() : null;
+}
+
+/** @returns {Promise<App[]>} */
+export const readApps = async (query = '') => await readOptional(`apps${query}`) || [];
+
+/**
+ * The versions are read last, so that they include those that the status names.
+ * @param {string} name @returns {Promise<AppStatus | null>}
+ */
+export async function readStatus(name) {
+  const status = await readOptional(appPath('apps/status', name));
+  const versions = status && await readOptional(appPath('apps/versions', name));
+  return versions && { ...status, versions };
+}
+
+/**
+ * Parses JSON, but leaves each `Value` field as JSON text. JSON.parse() would round long numbers and turn 1.10 into 1.1.
+ * @param {string} text
+ */
+function parseKeepingValues(text) {
+  let [result, start, depth] = ['', 0, -1]; // the depth is -1 outside a value
+  for (const { 0: token, index = 0 } of text.matchAll(JSON_STRUCTURE)) {
+    if (depth < 0 && token === '"Value":') {
+      result += text.slice(start, index) + token;
+      [start, depth] = [index + token.length, 0];
+    } else if (depth === 0 && ',}'.includes(token)) {
+      result += JSON.stringify(text.slice(start, index));
+      [start, depth] = [index, -1];
+    } else if (depth >= 0) {
+      depth += Number('[{'.includes(token)) - Number(']}'.includes(token));
+    }
+  }
+  return JSON.parse(result + text.slice(start));
+}
+
+/**
+ * Converts a JSON pointer to a dotted path. Unusual names are quoted, so that different settings never share a path.
+ * @param {string} pointer
+ */
+function pathOf(pointer) {
+  return pointer.split('/').slice(1).map((part) => part.replaceAll('~1', '/').replaceAll('~0', '~'))
+    .map((name) => (/^[^."\s\p{Cc}]+$/u.test(name) ? name : JSON.stringify(name))).join('.');
+}
+
+/** @param {string} name @param {string} id of the version @returns {Promise<Setting[]>} */
+export async function readSettings(name, id) {
+  const response = await read(`${appPath('app', name)}?explain&version=${id}`);
+  if (!response.ok) {
+    throw new Error('This version is no longer kept.');
+  }
+  return parseKeepingValues(await response.text()).Settings.map((/** @type {Setting} */ one) => ({ ...one, Path: pathOf(one.Pointer) }));
+}
+
+/** @param {string} name @param {AppVersion} [version] */
+async function sideOf(name, version) {
+  if (!version || !version.Readable) {
+    return { label: version ? `Your token cannot read version ${version.Number}` : 'No other version is kept', values: new Map(), isUnknown: true };
+  }
+  const values = new Map((await readSettings(name, version.ID)).map(({ Path, Value }) => [Path, Value]));
+  return { label: `Version ${version.Number}${version.Stage === 'old' ? '' : ` (${version.Stage})`}`, values };
+}
+
+/**
+ * Shows only the settings that differ. Each has its full path, so context would only put unrelated secrets on the screen.
+ * @param {string} name @param {AppVersion} [before] @param {AppVersion} [after]
+ */
+export async function versionDiff(name, before, after) {
+  const [a, b] = await Promise.all([sideOf(name, before), sideOf(name, after)]);
+  const paths = [...new Set([...a.values.keys(), ...b.values.keys()])].filter((path) => a.values.get(path) !== b.values.get(path)).sort();
+  const rows = paths.map((path, at) => ({ left: a.values.get(path) ? at + 1 : 0, right: b.values.get(path) ? at + 1 : 0, isSame: false }));
+  const [left, right] = [a, b].map((side) => (side.isUnknown ? side
+    : { ...side, bytes: new TextEncoder().encode(paths.map((path) => `${path} = ${side.values.get(path)}`).join('\n')) }));
+  return div('unnumbered', rows.length > 0 || a.isUnknown || b.isUnknown ? diffView(left, right, rows) : div('foot', 'The settings are identical.'));
+}
+
+/** @param {AppStatus} app @param {number} number */
+export const findVersion = (app, number) => app.versions.find((version) => version.Number === number);
+
+/** @param {Rollout | null} rollout */
+export const isActive = (rollout) => rollout !== null && ['running', 'waiting', 'paused'].includes(rollout.State);
+
+/**
+ * The conditions of an app that need attention.
+ * @param {App} app
+ */
+export function conditionsOf({ Fault, Rollout, Counts: { Critical, Healthy, Rejecting } }) {
+  return /** @type {[Tone, string][]} */ ([
+    Fault && ['bad', `Broken (${Fault})`],
+    Critical && (Healthy ? ['warn', `${count(Critical, 'instance')} failing`] : ['bad', 'No healthy instance']),
+    Rollout && (isActive(Rollout) || Rollout.Held) && ROLLOUT_STATES[Rollout.State],
+    Rejecting && ['warn', `${count(Rejecting, 'instance')} rejected a version`],
+  ].filter(Boolean));
+}
+
+/**
+ * The link opens the instances if they need attention.
+ * @param {App} app
+ */
+export const appHref = (app) => linkTo('apps', { app: app.Name, tab: !app.Fault && conditionsOf(app).length > 0 ? 'instances' : '' });

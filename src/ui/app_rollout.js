@@ -1,0 +1,90 @@
+// The current or last rollout of an app, and the actions that control it.
+import { send } from './api.js';
+import { appPath, findVersion, isActive, ROLLOUT_STATES, versionDiff } from './app_data.js';
+import { explain, openDialog, toast } from './dialog.js';
+import { button, div, fill, h, span, state, tags } from './dom.js';
+import { count, number, visible } from './format.js';
+import { copyButton } from './instances.js';
+
+const HELD_SETTINGS_MAX = 20;
+
+/**
+ * Shows the settings that a rollback restores, and asks first. The rollback fails if the stable version has changed since.
+ * @param {AppStatus} app @param {number} target
+ */
+export async function rollBackApp(app, target) {
+  const submit = () => send('PUT', `${appPath('apps/rollback', app.Name)}?version=${target}&expect=${app.VersionID}`);
+  // During a rollout, the default target is the stable version, and the rollback undoes the candidate.
+  const current = target === app.Version && app.Rollout ? app.Rollout.Version : app.Version;
+  try {
+    if (await openDialog({ title: `Roll back ${app.Name} to version ${target}?`, verb: 'Roll back', isDanger: true, size: 'wide', submit },
+      h('p', {}, `All instances return to the settings of version ${target}. The keys are not changed: their content is held back until you edit them or retry.`),
+      await versionDiff(app.Name, findVersion(app, current), findVersion(app, target)))) {
+      toast('Rolled back');
+    }
+  } catch (error) {
+    toast(explain(error), 'bad');
+  }
+}
+
+/**
+ * Each action names the version on display, so it cannot affect a rollout that has replaced this one.
+ * @param {App} app @param {Rollout} rollout
+ */
+function actionsOf(app, rollout) {
+  /** @param {string} verb @param {string} route @param {string} text */
+  const action = (verb, route, text, query = '') => button(verb, () => openDialog({
+    title: `${verb}: version ${rollout.Version} of ${app.Name}`, verb, isDanger: route === 'abort' || query !== '',
+    submit: () => send('PUT', `${appPath(`apps/${route}`, app.Name)}?${query}expect=${rollout.VersionID}`),
+  }, h('p', {}, text)), verb === 'Promote' ? 'primary' : '');
+  return isActive(rollout) ? [
+    rollout.Steps[rollout.Step - 1] === 'pause' && action('Promote', 'promote', 'The rollout continues with its next step.'),
+    action('Promote to all', 'promote', 'This version becomes stable now. The remaining steps and their health checks are skipped.', 'all&'),
+    action('Abort', 'abort', 'The instances return to the stable version. The keys are not changed.'),
+  ] : [rollout.Held && action('Retry', 'retry', 'The current content of the keys is rolled out as a new version.')];
+}
+
+/** @param {Rollout} rollout */
+function stepsOf({ Steps, Step, State, Ready, Chosen, Failures }) {
+  return h('ol', { class: 'steps' }, ...Steps.map((step, at) => {
+    const isCurrent = at + 1 === Step;
+    const progress = State === 'running' ? `${number(Ready)} of ${number(Chosen)} ready${Failures ? `, ${number(Failures)} failed` : ''}` : State;
+    const [tone, text] = isCurrent ? [ROLLOUT_STATES[State][0], step === 'pause' ? '' : progress] : at < Step ? ['good', 'passed'] : ['', ''];
+    return h('li', { class: tone, 'aria-current': isCurrent && 'step' },
+      h('strong', {}, /^\d+$/.test(step) ? count(Number(step), 'instance') : step), ' ', span('muted', text));
+  }));
+}
+
+export class RolloutPanel {
+  constructor() {
+    this.compared = ''; // identifies the diff on display, so that a refresh does not collapse it
+    this.title = div('bar');
+    this.progress = div('');
+    this.diff = div('');
+    this.element = h('section', { class: 'card rollout', hidden: true }, this.title, this.progress, this.diff);
+  }
+
+  /** @param {AppStatus} app */
+  async load(app) {
+    const rollout = app.Rollout;
+    if (!rollout) {
+      this.element.hidden = true;
+      return;
+    }
+    const { State, Version, VersionID, Message, Instance, Node, Held } = rollout;
+    const isOpen = isActive(rollout) || Held;
+    const version = isOpen && Version !== app.Version && findVersion(app, Version);
+    const compared = version ? app.VersionID + version.ID + version.Stage : '';
+    if (compared !== this.compared) {
+      this.diff.replaceChildren(...version ? [await versionDiff(app.Name, findVersion(app, app.Version), version)] : []);
+      this.compared = compared;
+    }
+    this.element.hidden = false;
+    // The ID in the title makes fill() replace the buttons whenever the version changes.
+    fill(this.title, h('h2', { title: VersionID }, state(...ROLLOUT_STATES[State]), `: version ${Version}`), div('buttons', ...actionsOf(app, rollout)));
+    fill(this.progress, isOpen && State !== 'rolled-back' && stepsOf(rollout),
+      State !== 'succeeded' && h('p', {}, Message, Instance && span('', ' Instance: ', h('strong', {}, visible(Instance)), ` on ${visible(Node)}.`)),
+      Held && app.HeldBack.length > 0 && div('counts', 'Held back:', tags(app.HeldBack, HELD_SETTINGS_MAX)),
+      Held && app.Revert.length > 0 && div('counts', 'To revert the keys:', div('', ...app.Revert.map(copyButton))));
+  }
+}

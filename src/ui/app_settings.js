@@ -1,0 +1,112 @@
+// The Settings and Environments tabs of an app: effective values, linked to the keys that supply them.
+import { isDenied } from './api.js';
+import { readSettings } from './app_data.js';
+import { div, fill, h, span } from './dom.js';
+import { count, matches, number, visible } from './format.js';
+import { groupBy, Table } from './table.js';
+import { linkTo, parameter, pathLink } from './url.js';
+
+const ENVIRONMENTS_MAX = 6;
+
+/** @param {string} key */
+const sourceLink = (key, text = key) => h('a', { class: 'mono', title: key, href: pathLink(key) }, visible(text));
+
+/**
+ * The settings of the stable version, or null if the token cannot read them.
+ * @param {App} app
+ */
+const readStable = async ({ Name, Version, VersionID }) =>
+  (Version ? readSettings(Name, VersionID).catch((error) => (isDenied(error) ? null : Promise.reject(error))) : []);
+
+/** @param {Setting} setting */
+function cellsOf({ Path, Value, Key, Overrides }) {
+  return [div('mono', visible(Path)), Value ? div('mono value', visible(Value)) : span('muted', 'Removed'), Key && div('mono', sourceLink(Key)),
+    Overrides.length > 0 && div('mono value muted', ...Overrides.map((old) =>
+      div('', old.Value && h('s', {}, visible(old.Value)), ' ', sourceLink(old.Key))))];
+}
+
+export class SettingsTab {
+  constructor() {
+    /** @type {App | null} */
+    this.app = null;
+    /** @type {Setting[] | null} */
+    this.settings = [];
+    this.layers = div('caption');
+    /** @type {Table<Setting>} */
+    this.table = new Table('settings', ['Setting', 'Value', 'Source', 'Overrides'], ({ Path }) => Path, cellsOf);
+    this.element = div('', this.layers, this.table.element);
+  }
+
+  /** @param {AppStatus} app */
+  async load(app) {
+    fill(this.layers, 'Layers: ', ...app.Layers.flatMap(({ Name, Optional }, at) =>
+      [at > 0 && ' → ', Name ? sourceLink(Name) : 'hidden', Optional && ' (optional)']));
+    // Comparing versions would not do, because a setting can move to another layer without a new version.
+    if (this.app !== app) {
+      this.settings = await readStable(app);
+      this.app = app;
+    }
+  }
+
+  show() {
+    const query = parameter('q');
+    this.table.show((this.settings || []).filter(({ Path, Value = '', Key }) => matches(query, [Path, Value, Key])),
+      this.settings ? 'No settings to show.' : 'Your token cannot read all layers of this version.');
+  }
+}
+
+/** @typedef {{path: string, cells: (Setting | undefined)[], differs: boolean}} Row */
+
+/** @param {string[]} names @returns {Table<Row>} */
+const environmentTable = (names) => new Table('environments', ['Setting', ...names], ({ path }) => path, ({ path, cells, differs }) =>
+  [span(differs ? 'mono differs' : 'mono', visible(path)),
+    ...cells.map((cell) => (cell ? div('value', sourceLink(cell.Key, cell.Value)) : span('muted', 'Not set')))]);
+
+/** @param {Setting[][]} columns @returns {Row[]} */
+function compare(columns) {
+  const all = columns.flatMap((settings, column) => settings.filter(({ Value }) => Value).map((setting) => ({ ...setting, column })));
+  return [...groupBy(all, ({ Path }) => Path)].map(([path, found]) => {
+    const cells = columns.map((_, at) => found.find(({ column }) => column === at));
+    return { path, cells, differs: cells.some((cell) => !cell || cell.Value !== found[0].Value) };
+  }).sort((a, b) => Number(b.differs) - Number(a.differs) || (a.path < b.path ? -1 : 1));
+}
+
+/**
+ * Apps whose names differ only after the last slash are environments of each other.
+ * @param {App} app
+ */
+const familyOf = ({ Name }) => Name.replace(/\/[^/]*$/, '');
+
+export class EnvironmentsTab {
+  constructor() {
+    this.id = '';
+    /** @type {Row[]} */
+    this.rows = [];
+    this.table = environmentTable([]);
+    this.element = div('', this.table.element);
+  }
+
+  /** @param {App} app @param {App[]} apps */
+  async load(app, apps) {
+    const family = [app, ...apps.filter((other) => other.Name !== app.Name && familyOf(other) === familyOf(app))];
+    const id = family.map(({ Name, VersionID }) => Name + VersionID).join();
+    if (id === this.id) {
+      return;
+    }
+    const columns = await Promise.all(family.slice(0, ENVIRONMENTS_MAX).map(readStable));
+    const [names, omitted] = [true, false].map((isShown) => family.filter((_, at) => Boolean(columns[at]) === isShown).map(({ Name }) => Name));
+    this.id = id;
+    this.rows = compare(/** @type {Setting[][]} */ (columns.filter(Boolean)));
+    this.table = environmentTable(names);
+    this.element.replaceChildren(div('caption', family.length === 1 ? `No other app is named ${familyOf(app)}/….`
+      : `Differences in ${number(this.rows.filter(({ differs }) => differs).length)} of ${count(this.rows.length, 'setting')}.`,
+    omitted.length > 0 && ' Not shown:', ...omitted.flatMap((name) => [' ', h('a', { href: linkTo('apps', { app: name }) }, name)])),
+    this.table.element);
+  }
+
+  show() {
+    const query = parameter('q');
+    this.table.show(this.rows.filter(({ path, cells }) => matches(query, [path, ...cells.map((cell) => cell && cell.Value || '')])),
+      'No settings to show.');
+  }
+}

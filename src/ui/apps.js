@@ -1,0 +1,86 @@
+// The Apps section: one row per app, or the page of the selected app.
+import { appHref, conditionsOf, isActive, readApps } from './app_data.js';
+import { AppPage } from './app_page.js';
+import { CatalogPoller, URGENT_MS_PER_ITEM } from './catalog.js';
+import { div, fill, h, heading, span, state } from './dom.js';
+import { count, matches, number } from './format.js';
+import { severityOf } from './health.js';
+import { Table } from './table.js';
+import { parameter, searchBox } from './url.js';
+
+/** @param {App} app @returns {[Tone, string][]} */
+function statusOf(app) {
+  const [conditions, { Instances, Healthy, Outdated }] = [conditionsOf(app), app.Counts];
+  if (conditions.length > 0) {
+    return conditions;
+  }
+  if (!Healthy) {
+    return [['plain', Instances ? 'Maintenance' : 'Not running']];
+  }
+  return [Outdated ? ['busy', `${number(Outdated)} outdated`] : ['good', 'Healthy']];
+}
+
+/** @param {App} app */
+function cellsOf(app) {
+  const { Version, Rollout, Counts: { Instances, Healthy } } = app;
+  return [h('a', { class: 'title', href: appHref(app) }, app.Name),
+    `${Version ? `v${Version}` : '–'}${Rollout && isActive(Rollout) ? ` → v${Rollout.Version}` : ''}`,
+    div('counts', ...statusOf(app).map((status) => state(...status))), Instances ? `${number(Healthy)} of ${number(Instances)} healthy` : '–',
+    span('muted', app.Policy ? app.Policy.Steps.join(' → ') : 'All at once')];
+}
+
+/** @returns {Table<App>} */
+export const appTable = () => new Table('apps', ['App', 'Version', 'Status', 'Instances', 'Rollout'], ({ Name }) => Name, cellsOf);
+
+/** @param {App} app */
+const urgencyOf = (app) => Math.max(0, ...conditionsOf(app).map(([tone]) => severityOf(tone)));
+
+/** @param {App[]} apps */
+export const urgentFirst = (apps) => [...apps].sort((a, b) => urgencyOf(b) - urgencyOf(a));
+
+export class Apps {
+  /** @param {AbortSignal} signal */
+  constructor(signal) {
+    /** @type {App[] | null} */
+    this.apps = null;
+    /** @type {AppPage | null} */
+    this.page = null;
+    this.poller = new CatalogPoller(signal, async () => {
+      this.apps = await readApps();
+      this.show();
+      return this.apps.length;
+    }, URGENT_MS_PER_ITEM);
+    this.summary = span('muted');
+    this.search = searchBox('Find by name, layer or status', () => this.show());
+    this.table = appTable();
+    this.list = div('', heading('Apps', this.summary, this.search), this.table.element);
+    this.element = div('');
+  }
+
+  navigate() {
+    const name = parameter('app');
+    if (!this.page || this.page.name !== name) {
+      this.page = name ? new AppPage(name) : null;
+      this.element.replaceChildren(this.page ? this.page.element : this.list);
+    }
+    this.search.value = parameter('q');
+    return this.page ? this.page.navigate() : this.show();
+  }
+
+  /** @param {NodeStatus} node @param {boolean} changed */
+  async refresh(node, changed) {
+    if (!this.page || parameter('tab') === 'environments') {
+      await this.poller.refresh(node, changed);
+    }
+    await (this.page && this.page.refresh(changed, this.apps || []));
+  }
+
+  show() {
+    if (this.apps) {
+      const found = this.apps.filter((app) => matches(this.search.value,
+        [app.Name, app.Service, ...app.Layers.map(({ Name }) => Name), ...statusOf(app).map(([, text]) => text)]));
+      fill(this.summary, count(found.length, 'app'));
+      this.table.show(urgentFirst(found), this.search.value ? 'No app matches.' : 'No apps to show. Define one with "raftkv app set".');
+    }
+  }
+}
