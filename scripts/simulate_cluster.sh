@@ -40,7 +40,8 @@ status_show() {
     "$RK_BUILD/raftkv" status --addr "$(url "$1")" | sed 's/^/   /'
 }
 
-# Uploads or downloads all files with one curl process and one connection.
+# Uploads or downloads all files with one curl process and one connection. A busy machine can cause an election,
+# so requests are retried.
 curl_all() {
     jq -rR --arg base "$(url "$2")/v1/kv/" --arg data "$data/" --arg back "$WORK/back/" \
         --arg direction "$1" '
@@ -49,7 +50,7 @@ curl_all() {
         if $direction == "put"
         then "upload-file = \($data + $file | quoted)\nurl = \($url | quoted)\nwrite-out = \"\\n\""
         else "output = \($back + $file | quoted)\nurl = \($url + "?raw&stale" | quoted)"
-        end + "\nsilent\nfail\ngloboff\npath-as-is\nnoproxy = \"*\"\nnext"' \
+        end + "\nsilent\nfail\nretry = 5\ngloboff\npath-as-is\nnoproxy = \"*\"\nnext"' \
         "$WORK/files" | sed '$d' | curl --fail-early -K -
 }
 
