@@ -35,7 +35,7 @@ asan_omitted_runs=(
     newcomer_at_a_wrong_address removed_members_learn_of_it member_changes_are_refused
     snapshot_goes_on_after_kills wiped_node_is_refused shortened_log_is_refilled
     quorum_lost_is_recovered command_line_fills_a_terminal command_line_closes_a_cluster
-    encrypted_files_are_repaired
+    encrypted_files_are_repaired python_client_follows_rollouts rollouts_outlive_killed_leaders
 )
 
 # ---- Builds. Each function enters its build directory and reuses what an earlier stage built there. ----
@@ -164,7 +164,8 @@ simulator_hashes() {
     for seed in {1..40}; do
         tests/sim/raftkv-sim --seed "$seed" --hash || return 1
     done
-    (set -o pipefail && tests/sim/node/raftkv-sim-node --seed 1 --runs 20 --hash | grep -xE '[0-9]+ [0-9a-f]{16}')
+    (set -o pipefail && tests/sim/node/raftkv-sim-node --seed 1 --runs 20 --hash | grep -xE '[0-9]+ [0-9a-f]{16}') &&
+        (set -o pipefail && tests/sim/node/raftkv-sim-node --apps --seed 1 --runs 10 --hash | grep -xE '[0-9]+ [0-9a-f]{16}')
 }
 
 # Runs fresh seeds, and verifies that a seed gives the same run with gcc and with clang.
