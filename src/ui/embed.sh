@@ -12,24 +12,14 @@ type_of() {
     esac
 }
 
-# Omits indentation and comments, which are mostly type annotations. Line numbers stay the same.
-content_of() {
-    case $1 in
-    *.js) sed -e 's/^ *//' -e 's,^//.*,,' -e 's,; // .*,;,' -e '/^\/\*\*$/,/^\*\/$/s/.*//' -e 's,/\*\* [^*]*\*/ *,,g' "$1" ;;
-    *.css) sed -e 's/^ *//' -e 's/\([:;{]\) /\1/g' "$1" ;;
-    *) cat "$1" ;;
-    esac
-}
-
 echo '#include "ui/files.h"'
 echo 'const struct ui_file ui_files[] = {'
 for file in "$@"; do
     type=$(type_of "$file")
-    [ -r "$file" ] || { echo "embed.sh: cannot read $file" >&2 && exit 1; }
-    sum=$(content_of "$file" | cksum)
+    sum=$(cksum <"$file")
     size=${sum##* }
     printf '{"%s", "%s", "\\"%s-%s\\"", (const unsigned char[]){\n' "${file##*/}" "$type" "${sum%% *}" "$size"
-    content_of "$file" | od -An -v -tu1 | sed 's/[0-9][0-9]*/&,/g'
+    od -An -v -tu1 "$file" | sed 's/[0-9][0-9]*/&,/g'
     echo "0}, $size},"
 done
 echo '{0}};'
