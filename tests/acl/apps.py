@@ -124,6 +124,18 @@ def test_candidate_and_failed_instance_are_shown_only_to_their_readers():
     assert '"Instances":2' in limited
 
 
+def test_held_back_settings_need_permission_on_both_versions():
+    done(ROOT, "PUT", "kv/cfg/both/port", "1")
+    done(ROOT, "PUT", "kv/sec/both/pin", "1")
+    for name, folders in ("gained", ["cfg", "sec"]), ("lost", ["sec", "cfg"]):
+        for folder in folders:
+            done(ROOT, "PUT", f"apps/definition/{name}", {"Layers": [{"Name": f"{folder}/both/"}]})
+            done(ROOT, "GET", f"app/{name}")
+        done(ROOT, "PUT", f"apps/rollback/{name}")
+        assert done(PROGRAM, "GET", f"apps/status/{name}")["HeldBack"] == ["pin", "port"]
+        assert done(WATCHER, "GET", f"apps/status/{name}")["HeldBack"] == []
+
+
 def test_definition_does_not_reveal_a_hidden_service():
     done(ROOT, "PUT", "agent/service/register", {"Name": "payroll"})
     define("probe", Service="payroll")

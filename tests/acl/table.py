@@ -57,7 +57,8 @@ def furnish():
     done(ROOT, "PUT", "event/fire/the-event")
     done(ROOT, "PUT", "schema/the-key", {"type": "object"})  # which the key violates
     done(ROOT, "PUT", "apps/definition/the-app", BODIES["apps/definition/"])
-    return {"": "", "app": "the-app", "key": "the-key", "prefix": "the-key", "session": session, "service": "web",
+    return {"": "", "app": "the-app", "key": "the-key", "prefix": "the-key",
+            "session": session, "service": "web",
             "check": "beat", "node-name": "box", "state": "any", "event": "the-event",
             "query": done(ROOT, "POST", "query", QUERY)["ID"]}
 

@@ -94,8 +94,8 @@ void app_recovery_render(struct rk_json *json, const struct app_view *view,
                          const struct sm_rollout *rollout)
 {
     const struct sm_app *app = &view->app;
-    struct sm_app_version stable;
-    struct sm_app_version held;
+    struct sm_app_version stable = {.number = 0};
+    struct sm_app_version held = {.number = 0};
     const bool is_held =
         sm_rollout_holds_back(rollout, app) &&
         sm_app_version_get(view->root, app->definition.name, app->served_number, &stable) &&
