@@ -44,10 +44,10 @@ static const struct document_node *member_of(const struct document_node *node, s
     return member != NULL ? &member->value : NULL;
 }
 
-/* Returns the name of the member at `place`, or NULL if there is none. */
+/* Returns the name of the member at `place`, or NULL if there is none. `node` is an object or NULL. */
 static const struct rk_bytes *name_at(const struct document_node *node, uint32_t place)
 {
-    return is_object(node) && place < node->count ? &node->members[place].key.text : NULL;
+    return node != NULL && place < node->count ? &node->members[place].key.text : NULL;
 }
 
 static bool is_setting(struct values values)
