@@ -2415,7 +2415,7 @@ paths:
       operationId: agentReload
       summary: Reload TLS settings and files
       description: |
-        Makes the node that receives the request reload its TLS settings, its TLS files and `dns-token-file`, as
+        Makes the node that receives the request reload its TLS settings, its TLS files, `dns-token-file` and `encryption-key-file`, as
         `SIGHUP` does. Changes to all other settings require a restart.
       parameters:
         - $ref: "#/components/parameters/dc"
@@ -6786,7 +6786,7 @@ components:
     key_in_query:
       name: key
       in: query
-      description: Lists only the apps that have this key in a readable layer.
+      description: Lists only the apps that have this key in a layer that the token may read, at least in part.
       schema:
         type: string
     all:
@@ -8435,7 +8435,7 @@ components:
           description: Those that are critical, and not in maintenance.
         Rejecting:
           type: integer
-          description: Those that report a rejected version.
+          description: Those that reject the version that they are offered.
         Outdated:
           type: integer
           description: Those that are live and report another version than the stable one.

@@ -119,7 +119,7 @@ static void summary_close(struct listing *listing)
 
 /* -- all apps -- */
 
-/* A hidden layer never matches, or its name could be guessed. */
+/* A layer matches only if the caller may read a part of it, or its name could be guessed. */
 static bool uses_key(const struct listing *listing)
 {
     const struct sm_app_layers *layers = &listing->view.app.definition.layers;
@@ -130,7 +130,9 @@ static bool uses_key(const struct listing *listing)
         const bool overlaps = rk_bytes_equal(layer, key) ||
                               (listing->is_prefix && rk_bytes_has_prefix(layer, key)) ||
                               (sm_app_layer_is_folder(layer) && rk_bytes_has_prefix(key, layer));
-        if (overlaps && app_access_reads_layer(listing->view.access, layer)) {
+        if (overlaps &&
+            (sm_app_layer_is_folder(layer) ? access_shows_below(listing->view.access, layer)
+                                           : access_shows(listing->view.access, ACL_KEY, layer))) {
             return true;
         }
     }

@@ -64,13 +64,13 @@ void app_instance_render(struct rk_json *json, const struct app_view *view,
 void app_counts_add(struct app_counts *counts, const struct sm_app_instance *instance,
                     uint64_t stable_number)
 {
-    static const struct rk_uuid none;
     const bool is_live = !instance->is_silent && instance->health != SM_APP_MAINTENANCE;
 
     counts->instances++;
     counts->healthy += instance->health <= SM_APP_WARNING;
     counts->critical += instance->health == SM_APP_CRITICAL;
-    counts->rejecting += !rk_uuid_equal(&instance->report.rejected, &none);
+    counts->rejecting +=
+        instance->rejected_number != 0 && instance->rejected_number == instance->target_number;
     counts->outdated +=
         is_live && instance->is_reporting && instance->applied_number != stable_number;
 }

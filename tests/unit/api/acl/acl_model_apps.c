@@ -258,6 +258,8 @@ void op_app_list(uint32_t token)
 {
     const uint32_t layer = pick(LAYERS);
     const bool is_by_key = chance(50);
+    const struct ref_need part = {REF_KEY, REF_READ, layer < FILES ? REF_NAME : REF_SOME_BELOW,
+                                  layer_names[layer]};
 
     if (!request_ok(token,
                     is_by_key ? text("GET /v1/apps?key=%s", layer_names[layer]) : "GET /v1/apps",
@@ -266,8 +268,8 @@ void op_app_list(uint32_t token)
     }
     require_no_leak(token);
     for (uint32_t app = 0; app < APPS; app++) {
-        if (is_visible(token, app) &&
-            (!is_by_key || contains(apps[app].layers & allowed_layers(token, REF_READ), layer))) {
+        if (is_visible(token, app) && (!is_by_key || (contains(apps[app].layers, layer) &&
+                                                      ref_allows(&model.acls, token, part)))) {
             expect_item(app_names[app], "");
         }
     }

@@ -46,6 +46,8 @@ START_TEST(status_shows_versions_beside_health)
     change("/v1/agent/check/fail/service:c?node=box&note=exit+3", "");
     change(REPORT, quoted("{`Instance`:`b`,`Applied`:`%s`,`Rejected`:`%s`,`Detail`:`why`}",
                           shop_version_id(2), shop_version_id(1)));
+    change(REPORT, quoted("{`Instance`:`a`,`Applied`:`%s`,`Rejected`:`%s`}", shop_version_id(1),
+                          shop_version_id(2)));
     ck_assert(!get_has(SHOP_STATUS, "foreign"));
     has("`Health`:`critical`,`Output`:`exit 3`,`Reporting`:true,`Applied`:2,");
     has("`Health`:`maintenance`");
