@@ -3616,7 +3616,8 @@ paths:
         the tags that expand to an empty string.
 
         If `Token` is set, the query runs with that token's permissions instead of the caller's. RaftKV stores only
-        a digest of the token, and responses show `<hidden>`. An update that sends `<hidden>` back keeps the token,
+        a digest of the token, and responses show `<hidden>` unless that token's secret is readable.
+        An update that sends `<hidden>` back keeps the token,
         and needs `acl:write`.
 
         Variables, `Regexp`, `Failover` and `keep-id` require that every member supports feature level 6. Below that
@@ -6301,6 +6302,245 @@ paths:
         "500":
           $ref: "#/components/responses/AclInvalid"
 
+  /v1/acl/oidc/auth-url:
+    post:
+      tags: [acl]
+      operationId: aclOidcAuthUrl
+      security: []
+      summary: Begin a single sign-on
+      description: |
+        Returns the URL at which a person logs in. The provider then redirects the browser to `RedirectURI`. The
+        request needs no ACL token and stores nothing.
+      parameters:
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+        - $ref: "#/components/parameters/ns"
+        - $ref: "#/components/parameters/partition"
+        - $ref: "#/components/parameters/peer"
+        - $ref: "#/components/parameters/sameness-group"
+        - $ref: "#/components/parameters/pretty"
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [AuthMethod, RedirectURI, ClientNonce]
+              properties:
+                AuthMethod:
+                  type: string
+                  description: The name of an auth method of the type `oidc`.
+                RedirectURI:
+                  type: string
+                  description: One of the auth method's `AllowedRedirectURIs`.
+                ClientNonce:
+                  type: string
+                  description: At least 16 random characters, which the client keeps secret until the callback.
+                Meta:
+                  type: object
+                  description: Strings for the token's description, at most 999 bytes as JSON. The provider can read them.
+                  additionalProperties:
+                    type: string
+      responses:
+        "200":
+          description: The URL, which is valid for 10 minutes.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [AuthURL]
+                properties:
+                  AuthURL:
+                    type: string
+                    description: The provider's authorization endpoint, with its parameters.
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "401":
+          $ref: "#/components/responses/AclDisabled"
+        "403":
+          description: The auth method does not exist.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
+        "500":
+          description: The provider's discovery document is unusable, or the cluster has no leader.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
+
+  /v1/acl/oidc/callback:
+    post:
+      tags: [acl]
+      operationId: aclOidcCallback
+      security: []
+      summary: Finish a single sign-on
+      description: |
+        Redeems the authorization code, and creates a token with the permissions that the matching binding rules
+        grant. Any node can finish a login. The request needs no ACL token.
+      parameters:
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+        - $ref: "#/components/parameters/ns"
+        - $ref: "#/components/parameters/partition"
+        - $ref: "#/components/parameters/peer"
+        - $ref: "#/components/parameters/sameness-group"
+        - $ref: "#/components/parameters/pretty"
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [AuthMethod, State, Code, ClientNonce]
+              properties:
+                AuthMethod:
+                  type: string
+                  description: The name of an auth method of the type `oidc`.
+                State:
+                  type: string
+                  description: The `state` parameter of the redirect.
+                Code:
+                  type: string
+                  description: The `code` parameter of the redirect.
+                Issuer:
+                  type: string
+                  description: The `iss` parameter of the redirect, if it has one.
+                ClientNonce:
+                  type: string
+                  description: The value with which the login began.
+      responses:
+        "200":
+          description: The new token, including its secret.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Token"
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "401":
+          $ref: "#/components/responses/AclDisabled"
+        "403":
+          description: The state, the code or the ID token is invalid, or the binding rules grant nothing.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
+        "429":
+          description: The node is already waiting for 64 responses from providers.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
+        "500":
+          description: A request to the provider failed, or the write failed.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
+
+  /v1/internal/ui/oidc-auth-methods:
+    get:
+      tags: [acl]
+      operationId: aclOidcMethodList
+      security: []
+      summary: List the auth methods for single sign-on
+      description: |
+        Reads the node's local state, and needs no ACL token. The list is empty if ACLs are off.
+      parameters:
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+        - $ref: "#/components/parameters/ns"
+        - $ref: "#/components/parameters/partition"
+        - $ref: "#/components/parameters/peer"
+        - $ref: "#/components/parameters/sameness-group"
+        - $ref: "#/components/parameters/pretty"
+      responses:
+        "200":
+          description: The auth methods of the type `oidc`.
+          content:
+            application/json:
+              schema:
+                type: array
+                items:
+                  type: object
+                  properties:
+                    Name: {type: string}
+                    DisplayName: {type: string}
+        "400":
+          $ref: "#/components/responses/BadRead"
+
+  /v1/acl/config:
+    get:
+      tags: [acl]
+      operationId: aclConfigRead
+      summary: Read the cluster's ACL settings
+      description: |
+        Requires `acl:read`.
+      parameters:
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+        - $ref: "#/components/parameters/ns"
+        - $ref: "#/components/parameters/partition"
+        - $ref: "#/components/parameters/peer"
+        - $ref: "#/components/parameters/sameness-group"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/index"
+        - $ref: "#/components/parameters/wait"
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/leader"
+        - $ref: "#/components/parameters/cached"
+        - $ref: "#/components/parameters/max_stale"
+      responses:
+        "200":
+          description: The settings.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/AclConfig"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "401":
+          $ref: "#/components/responses/AclDisabled"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
+    put:
+      tags: [acl]
+      operationId: aclConfigUpdate
+      summary: Change the cluster's ACL settings
+      description: |
+        Requires `acl:write` and feature level 9.
+      parameters:
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+        - $ref: "#/components/parameters/ns"
+        - $ref: "#/components/parameters/partition"
+        - $ref: "#/components/parameters/peer"
+        - $ref: "#/components/parameters/sameness-group"
+        - $ref: "#/components/parameters/pretty"
+      requestBody:
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/AclConfig"
+      responses:
+        "200":
+          description: The settings were stored.
+          content:
+            application/json:
+              schema:
+                type: boolean
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "401":
+          $ref: "#/components/responses/AclDisabled"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "500":
+          $ref: "#/components/responses/AclInvalid"
+
   /v1/acl/token/self:
     get:
       tags: [acl]
@@ -8000,7 +8240,8 @@ components:
               type: string
               description: |
                 The secret of the token, which is a UUID. With `keep-id`, it can be any string of up to 512 bytes. The
-                secret is returned only when the token is created; later responses contain `<hidden>`.
+                secret is returned when the token is created. Later responses contain `<hidden>`, unless
+                `ReadableSecrets` applies.
             Description: {type: string}
             Roles:
               type: array
@@ -8022,6 +8263,13 @@ components:
             Hash: {type: string}
             CreateIndex: {type: integer}
             ModifyIndex: {type: integer}
+    AclConfig:
+      type: object
+      required: [ReadableSecrets]
+      properties:
+        ReadableSecrets:
+          type: boolean
+          description: Whether the secrets of new tokens are stored, and shown to callers with `acl:write`. The default is false.
     AuthMethod:
       type: object
       properties:
@@ -8029,7 +8277,7 @@ components:
           type: string
         Type:
           type: string
-          description: Must be `jwt`.
+          description: Either `jwt` or `oidc`. It cannot be changed.
         DisplayName:
           type: string
         Description:
@@ -8042,13 +8290,21 @@ components:
           description: Either `local` (the default) or `global`. It only determines the `Local` field of the tokens.
         Config:
           description: |
-            Has either `JWTValidationPubKeys`, or `JWKSURL` and an optional `JWKSCACert`. An unknown field is
-            rejected.
+            Has one of `JWTValidationPubKeys`, `JWKSURL` and `OIDCDiscoveryURL`. The type `oidc` requires
+            `OIDCDiscoveryURL`, `OIDCClientID` and `AllowedRedirectURIs`. Reading `OIDCClientSecret` requires
+            `acl:write`. An unknown field is rejected.
           type: object
           properties:
             JWTValidationPubKeys: {type: array, items: {type: string}}
             JWKSURL: {type: string}
             JWKSCACert: {type: string}
+            OIDCDiscoveryURL: {type: string}
+            OIDCDiscoveryCACert: {type: string}
+            OIDCClientID: {type: string}
+            OIDCClientSecret: {type: string}
+            OIDCScopes: {type: array, items: {type: string}}
+            OIDCACRValues: {type: array, items: {type: string}}
+            AllowedRedirectURIs: {type: array, items: {type: string}}
             JWTSupportedAlgs: {type: array, items: {type: string}}
             BoundIssuer: {type: string}
             BoundAudiences: {type: array, items: {type: string}}

@@ -7,8 +7,11 @@
 
 enum { ACL_SECRET_SIZE_MAX = 512 };
 
-/* Stands for a secret in every response except the one that creates the token. */
+/* Stands for a secret that is not stored, or that the caller may not read. */
 #define ACL_HIDDEN "<hidden>"
+#define ACL_HIDDEN_WARNING                                                             \
+    "token secrets are hidden, unless they are created and read with acl:write while " \
+    "ReadableSecrets is on (raftkv acl readable-secrets on)"
 
 /* New secrets are UUIDs, but Consul's initial management token and its legacy tokens can be any string. A secret
  * must survive an HTTP header, which excludes control characters and spaces at either end. */

@@ -1,5 +1,6 @@
 #include "acl/store.h"
 
+#include "acl/secret.h"
 #include "base/le.h"
 #include "base/list.h"
 
@@ -86,6 +87,7 @@ bool acl_record_read(struct rk_bytes record, struct acl_item *item)
     const struct rk_bytes *fields = item->fields;
 
     if (record.size > ACL_RECORD_SIZE_MAX || !fields_split(record, item) ||
+        fields[ACL_TOKEN_SECRET].size > (item->table == ACL_TOKENS ? ACL_SECRET_SIZE_MAX : 0) ||
         fields[ACL_HANDLE].size >
             (item->table == ACL_ROLES ? ACL_ROLE_NAME_SIZE_MAX : ACL_NAME_SIZE_MAX)) {
         return false;
@@ -252,6 +254,11 @@ raft_index acl_mark_index(const struct omap_node *rows, enum acl_mark mark)
     return row_read(omap_find(rows, key_of(key, (int)mark, nothing)), &row) ? row.modify_index : 0;
 }
 
+bool acl_keeps_secrets(const struct omap_node *rows)
+{
+    return acl_mark_index(rows, ACL_SECRETS_KEPT) > 0;
+}
+
 bool acl_row_is_legal(const struct omap_entry *row)
 {
     const uint8_t letter = row->key.data[1];
@@ -260,7 +267,7 @@ bool acl_row_is_legal(const struct omap_entry *row)
     if (row->key.data[0] != ACL_ROW) {
         return false;
     }
-    if (letter == ACL_BOOTSTRAPPED || letter == ACL_CHANGED) {
+    if (letter == ACL_BOOTSTRAPPED || letter == ACL_CHANGED || letter == ACL_SECRETS_KEPT) {
         return row->key.size == 2 && row->value.size == 0;
     }
     if (has_handles((enum acl_table)(letter - BY_HANDLE))) {
@@ -310,6 +317,13 @@ void acl_mark(struct omap *rows, raft_index index, enum acl_mark mark)
     omap_put(rows, &(struct omap_entry){.key = key_of(key, (int)mark, nothing),
                                         .create_index = index,
                                         .modify_index = index});
+}
+
+void acl_unmark(struct omap *rows, enum acl_mark mark)
+{
+    uint8_t key[KEY_SIZE_MAX];
+
+    (void)omap_delete(rows, key_of(key, (int)mark, nothing));
 }
 
 bool acl_copy(struct omap *to, const struct omap_node *from, uint64_t size_max)

@@ -6,6 +6,7 @@
  *   a m ID         an auth method   a M NAME     the ID of the auth method
  *   a n ID         a binding rule
  *   a b            modified by the last bootstrap
+ *   a k            exists while the setting ReadableSecrets is on (feature level 9)
  *   a c            modified by the last change of any of these
  *
  * A record is a list (base/list.h) of its fields. It has at least ACL_BASIC_FIELDS_COUNT fields, and any further
@@ -47,7 +48,7 @@ enum acl_table {
     ACL_METHODS = 'm',
     ACL_BINDING_RULES = 'n',
 };
-enum acl_mark { ACL_BOOTSTRAPPED = 'b', ACL_CHANGED = 'c' };
+enum acl_mark { ACL_BOOTSTRAPPED = 'b', ACL_CHANGED = 'c', ACL_SECRETS_KEPT = 'k' };
 
 enum acl_field {
     /* Unique in its table: a name, or the digest of a token's secret. Empty for the anonymous token and for
@@ -66,6 +67,7 @@ enum acl_field {
     ACL_TOKEN_ROLES = 8,   /* IDs of roles, which may have been deleted since */
     ACL_TOKEN_METHOD,      /* the name of the auth method that created the token */
     ACL_TOKEN_METHOD_ID,   /* if not empty, the token is valid only while this auth method exists */
+    ACL_TOKEN_SECRET,      /* empty unless created under ReadableSecrets; feature level 9 */
 
     ACL_POLICY_TEXT = 2,
     ACL_POLICY_RULES,       /* compiled */
@@ -76,7 +78,8 @@ enum acl_field {
     ACL_METHOD_DISPLAY_NAME,
     ACL_METHOD_MAX_TTL, /* u64 milliseconds; empty or 0: tokens do not expire */
     ACL_METHOD_LOCALITY,
-    ACL_METHOD_CONFIG, /* JSON text */
+    ACL_METHOD_CONFIG,    /* JSON text */
+    ACL_METHOD_STATE_KEY, /* of an `oidc` method (auth/oidc_state.h); never rendered */
 
     ACL_BINDING_METHOD = 2, /* the name of the auth method */
     ACL_BINDING_SELECTOR,
@@ -84,7 +87,7 @@ enum acl_field {
     ACL_BINDING_NAME,
 
     ACL_BASIC_FIELDS_COUNT = 6,
-    ACL_FIELDS_COUNT = 11,
+    ACL_FIELDS_COUNT = 12,
 };
 
 struct acl_item {
@@ -131,6 +134,8 @@ bool acl_next(const struct omap_node *rows, enum acl_table table, struct rk_uuid
 uint64_t acl_count(const struct omap_node *rows, enum acl_table table);
 /* Returns the index at which the mark was last set, or 0 if never. */
 raft_index acl_mark_index(const struct omap_node *rows, enum acl_mark mark);
+/* Returns the cluster setting ReadableSecrets. */
+bool acl_keeps_secrets(const struct omap_node *rows);
 /* Validates a row from a snapshot. Its key must have at least two bytes. */
 bool acl_row_is_legal(const struct omap_entry *row);
 
@@ -139,6 +144,7 @@ void acl_put(struct omap *rows, raft_index index, const struct acl_item *item);
 /* Does nothing if the item does not exist. */
 void acl_remove(struct omap *rows, enum acl_table table, struct rk_uuid id);
 void acl_mark(struct omap *rows, raft_index index, enum acl_mark mark);
+void acl_unmark(struct omap *rows, enum acl_mark mark);
 /* Copies about `size_max` bytes of these rows, beginning after the last one that `to` has. Returns true if more
  * rows remain. */
 bool acl_copy(struct omap *to, const struct omap_node *from, uint64_t size_max);

@@ -29,6 +29,7 @@ struct api_token {
 };
 
 struct jwks_cache; /* auth/jwks_cache.h */
+struct jwks_fetches;
 
 /* Per-thread authorization state. Set the first three fields and zero the rest. */
 struct api_guard {
@@ -44,14 +45,14 @@ struct api_guard {
 struct api_access {
     /* Set by the server before api_begin_as(). */
     struct api_guard *guard;
-    const struct sm_root *root; /* held until api_begin_as() returns */
-    bool has_fetched_jwks;      /* the request was restarted after a JWKS fetch */
+    const struct sm_root *root;         /* held until api_begin_as() returns */
+    const struct jwks_fetches *fetches; /* NULL unless a login was restarted after a fetch */
 
     const char *secret; /* borrowed from the request; NULL if anonymous */
     bool is_filtered;   /* the rules may hide a part of what was requested */
     struct rk_buf why;  /* the reason for a denial; if set, overrides the response */
     void *prepared;     /* owned; the handler's data for its response, or NULL */
-    /* The JSON Web Key Set that a login needs, or empty. If it is set, `wants_refresh` makes the server fetch it. */
+    /* The document (auth/source.h) that a login needs, or empty. If it is set, `wants_refresh` makes the server fetch it. */
     struct rk_buf jwks_source;
     /* The subject of the JWT that the caller logs in with, or obtained its token with. Otherwise empty. */
     char subject[LOGIN_SUBJECT_SIZE];

@@ -8,6 +8,17 @@
 #define CREATED "token created via login"
 #define AS      " as "
 
+void login_subject_of_text(struct rk_bytes text, char ret[LOGIN_SUBJECT_SIZE])
+{
+    const uint32_t size = rk_utf8_prefix_size(text.data, text.size, LOGIN_SUBJECT_SIZE - 1);
+
+    for (uint32_t i = 0; i < size; i++) {
+        /* A NUL would cut the subject short, perhaps to the name of somebody else. */
+        ret[i] = (char)(text.data[i] == '\0' ? '?' : text.data[i]);
+    }
+    ret[size] = '\0';
+}
+
 void login_subject_of_claim(const struct rk_json_value *claim, char ret[LOGIN_SUBJECT_SIZE])
 {
     struct rk_buf text;
@@ -17,13 +28,7 @@ void login_subject_of_claim(const struct rk_json_value *claim, char ret[LOGIN_SU
         rk_buf_append(&text, claim->text.data, claim->text.size);
     }
     jose_string_append(claim, &text);
-    const uint32_t size =
-        rk_utf8_prefix_size(text.data, (uint32_t)text.size, LOGIN_SUBJECT_SIZE - 1);
-    for (uint32_t i = 0; i < size; i++) {
-        /* A NUL would cut the subject short, perhaps to the name of somebody else. */
-        ret[i] = (char)(text.data[i] == '\0' ? '?' : text.data[i]);
-    }
-    ret[size] = '\0';
+    login_subject_of_text(rk_buf_bytes(&text), ret);
     rk_buf_done(&text);
 }
 

@@ -15,7 +15,9 @@
 
 enum { LOGIN_SUBJECT_SIZE = 256 }; /* with the NUL; OpenID Connect allows 255 characters */
 
-/* Copies a `sub` claim, truncated if necessary. The result is empty unless the claim is a string or a number. */
+/* Copies a name, truncated if necessary. */
+void login_subject_of_text(struct rk_bytes text, char ret[LOGIN_SUBJECT_SIZE]);
+/* The same for a `sub` claim. The result is empty unless the claim is a string or a number. */
 void login_subject_of_claim(const struct rk_json_value *claim, char ret[LOGIN_SUBJECT_SIZE]);
 /* Appends the description up to the colon. `subject` may be empty. */
 void login_subject_describe(const char *subject, struct rk_buf *description);

@@ -7,14 +7,21 @@
 #include "base/heap.h"
 #include "base/text/parse.h"
 
-enum { URL_SIZE_MAX = 2048, LEEWAY_DEFAULT_S = 150, CLOCK_SKEW_DEFAULT_S = 60 };
+enum { LEEWAY_DEFAULT_S = 150, CLOCK_SKEW_DEFAULT_S = 60 };
 
 static const char *const names[AUTH_SETTINGS_COUNT] = {
     [AUTH_PUBLIC_KEYS] = "JWTValidationPubKeys",
     [AUTH_ALGORITHMS] = "JWTSupportedAlgs",
     [AUTH_AUDIENCES] = "BoundAudiences",
+    [AUTH_SCOPES] = "OIDCScopes",
+    [AUTH_ACR_VALUES] = "OIDCACRValues",
+    [AUTH_REDIRECT_URIS] = "AllowedRedirectURIs",
     [AUTH_JWKS_URL] = "JWKSURL",
     [AUTH_JWKS_CA] = "JWKSCACert",
+    [AUTH_DISCOVERY_URL] = "OIDCDiscoveryURL",
+    [AUTH_DISCOVERY_CA] = "OIDCDiscoveryCACert",
+    [AUTH_CLIENT_ID] = "OIDCClientID",
+    [AUTH_CLIENT_SECRET] = "OIDCClientSecret",
     [AUTH_ISSUER] = "BoundIssuer",
     [AUTH_MAPPINGS] = "ClaimMappings",
     [AUTH_LIST_MAPPINGS] = "ListClaimMappings",
@@ -38,6 +45,14 @@ static bool is_empty(const struct rk_json_value *value)
     return !jose_list_next(&list, &first) || jose_string_is(value, "");
 }
 
+/* Consul has these two switches. RaftKV never logs claims and always uses PKCE. */
+static bool is_default_switch(struct rk_bytes name, const struct rk_json_value *value)
+{
+    return value->kind == RK_JSON_BOOL &&
+           rk_json_name_is(name,
+                           *value->text.data == 't' ? "OIDCClientUsePKCE" : "VerboseOIDCLogging");
+}
+
 static bool settings_pick(const struct rk_json_value *object, struct auth_config *config,
                           struct rk_buf *why)
 {
@@ -51,7 +66,7 @@ static bool settings_pick(const struct rk_json_value *object, struct auth_config
         while (i < AUTH_SETTINGS_COUNT && !rk_json_name_is(name, names[i])) {
             i++;
         }
-        if (is_empty(&value)) {
+        if (is_empty(&value) || is_default_switch(name, &value)) {
             continue;
         }
         if (i == AUTH_SETTINGS_COUNT) {
@@ -101,7 +116,7 @@ static bool types_check(const struct rk_json_value *settings, struct rk_buf *why
     if (!is_string_list(&settings[AUTH_PUBLIC_KEYS], AUTH_STATIC_KEYS_MAX)) {
         return fail(why, AUTH_PUBLIC_KEYS, " must be a list of at most 16 strings");
     }
-    for (enum auth_setting i = AUTH_ALGORITHMS; i <= AUTH_AUDIENCES; i++) {
+    for (enum auth_setting i = AUTH_ALGORITHMS; i <= AUTH_REDIRECT_URIS; i++) {
         if (!is_string_list(&settings[i], AUTH_LIST_SIZE_MAX)) {
             return fail(why, i, " must be a list of at most 64 strings");
         }
@@ -174,9 +189,11 @@ bool auth_config_read(const struct rk_json_value *object, struct auth_config *re
     if (!settings_pick(object, ret, why) || !types_check(ret->settings, why)) {
         return false;
     }
-    if ((ret->settings[AUTH_PUBLIC_KEYS].kind == RK_JSON_NULL) ==
-        (ret->settings[AUTH_JWKS_URL].kind == RK_JSON_NULL)) {
-        rk_buf_append_text(why, "exactly one of JWTValidationPubKeys and JWKSURL must be set");
+    if (auth_config_has(ret, AUTH_PUBLIC_KEYS) + auth_config_has(ret, AUTH_JWKS_URL) +
+            auth_config_has(ret, AUTH_DISCOVERY_URL) !=
+        1) {
+        rk_buf_append_text(
+            why, "exactly one of JWTValidationPubKeys, JWKSURL and OIDCDiscoveryURL must be set");
         return false;
     }
     return algorithms_read(ret, why) &&
@@ -218,7 +235,7 @@ static bool keys_check(const struct auth_config *config, struct rk_buf *why)
     return true;
 }
 
-static bool is_http_url(const struct rk_json_value *value)
+enum auth_scheme auth_url_scheme(const struct rk_json_value *value)
 {
     CURLU *url = curl_url();
     char *scheme = NULL;
@@ -227,7 +244,7 @@ static bool is_http_url(const struct rk_json_value *value)
     if (url == NULL) {
         rk_heap_exhausted("curl_url");
     }
-    rk_buf_init(&text, URL_SIZE_MAX + 1);
+    rk_buf_init(&text, AUTH_URL_SIZE_MAX + 1);
     jose_string_append(value, &text);
     rk_buf_append_byte(&text, '\0');
     const bool is_http =
@@ -235,27 +252,56 @@ static bool is_http_url(const struct rk_json_value *value)
         curl_url_set(url, CURLUPART_URL, (const char *)text.data, 0) == CURLUE_OK &&
         curl_url_get(url, CURLUPART_SCHEME, &scheme, 0) == CURLUE_OK &&
         (strcmp(scheme, "http") == 0 || strcmp(scheme, "https") == 0);
+    const bool is_https = is_http && strcmp(scheme, "https") == 0;
     curl_free(scheme);
     curl_url_cleanup(url);
     rk_buf_done(&text);
-    return is_http;
+    return is_https ? AUTH_HTTPS : (is_http ? AUTH_HTTP : AUTH_NO_URL);
 }
 
-static bool jwks_check(const struct rk_json_value *settings, struct rk_buf *why)
+static bool urls_check(const struct auth_config *config, enum auth_setting setting,
+                       struct rk_buf *why)
 {
-    const bool has_url = settings[AUTH_JWKS_URL].kind != RK_JSON_NULL;
+    struct jose_list list = jose_list_of(&config->settings[setting]);
+    struct rk_json_value url;
 
-    if (has_url && !is_http_url(&settings[AUTH_JWKS_URL])) {
-        return fail(why, AUTH_JWKS_URL, " must be an http or https URL of at most 2048 bytes");
+    while (jose_list_next(&list, &url)) {
+        if (auth_url_scheme(&url) == AUTH_NO_URL) {
+            rk_buf_append_text(why, setting == AUTH_REDIRECT_URIS ? "each of " : "");
+            return fail(why, setting, " must be an http or https URL of at most 2048 bytes");
+        }
     }
-    if (settings[AUTH_JWKS_CA].kind == RK_JSON_NULL) {
-        return true;
+    return true;
+}
+
+static bool dependencies_check(const struct auth_config *config, struct rk_buf *why)
+{
+    static const struct {
+        enum auth_setting setting;
+        enum auth_setting required;
+    } rows[] = {
+        {AUTH_JWKS_CA, AUTH_JWKS_URL},        {AUTH_DISCOVERY_CA, AUTH_DISCOVERY_URL},
+        {AUTH_CLIENT_ID, AUTH_DISCOVERY_URL}, {AUTH_CLIENT_ID, AUTH_REDIRECT_URIS},
+        {AUTH_CLIENT_SECRET, AUTH_CLIENT_ID}, {AUTH_REDIRECT_URIS, AUTH_CLIENT_ID},
+        {AUTH_SCOPES, AUTH_CLIENT_ID},        {AUTH_ACR_VALUES, AUTH_CLIENT_ID},
+    };
+
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        if (auth_config_has(config, rows[i].setting) &&
+            !auth_config_has(config, rows[i].required)) {
+            (void)fail(why, rows[i].setting, " requires ");
+            return fail(why, rows[i].required, "");
+        }
     }
-    if (!has_url) {
-        return fail(why, AUTH_JWKS_CA, " requires JWKSURL");
-    }
-    return auth_certificates_are_valid(&settings[AUTH_JWKS_CA]) ||
-           fail(why, AUTH_JWKS_CA, " is not a certificate in PEM format");
+    return true;
+}
+
+static bool ca_check(const struct auth_config *config, enum auth_setting setting,
+                     struct rk_buf *why)
+{
+    return !auth_config_has(config, setting) ||
+           auth_certificates_are_valid(&config->settings[setting]) ||
+           fail(why, setting, " is not a certificate in PEM format");
 }
 
 static bool mappings_check(const struct auth_config *config, enum auth_setting setting,
@@ -282,9 +328,26 @@ static bool mappings_check(const struct auth_config *config, enum auth_setting s
     return true;
 }
 
+bool auth_config_is_extended(const struct rk_json_value *object)
+{
+    struct rk_json_walk walk;
+    struct rk_bytes name;
+    struct rk_json_value value;
+
+    for (rk_json_walk_begin(&walk, object); rk_json_walk_member(&walk, &name, &value);) {
+        if (is_default_switch(name, &value) ||
+            (rk_json_name_is(name, names[AUTH_DISCOVERY_URL]) && !is_empty(&value))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool auth_config_check(const struct auth_config *config, struct rk_buf *why)
 {
-    return keys_check(config, why) && jwks_check(config->settings, why) &&
-           mappings_check(config, AUTH_MAPPINGS, why) &&
+    return keys_check(config, why) && dependencies_check(config, why) &&
+           urls_check(config, AUTH_JWKS_URL, why) && urls_check(config, AUTH_DISCOVERY_URL, why) &&
+           urls_check(config, AUTH_REDIRECT_URIS, why) && ca_check(config, AUTH_JWKS_CA, why) &&
+           ca_check(config, AUTH_DISCOVERY_CA, why) && mappings_check(config, AUTH_MAPPINGS, why) &&
            mappings_check(config, AUTH_LIST_MAPPINGS, why);
 }

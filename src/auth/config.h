@@ -1,4 +1,4 @@
-/* config.h -- the `Config` object of a JWT auth method.
+/* config.h -- the `Config` object of an auth method.
  *
  * Thread: any. A struct auth_config points into the JSON that it was read from.
  */
@@ -9,6 +9,7 @@
 
 enum {
     AUTH_STATIC_KEYS_MAX = 16,
+    AUTH_URL_SIZE_MAX = 2048,
     AUTH_LIST_SIZE_MAX = 64, /* audiences, and mappings of each kind */
 };
 
@@ -16,8 +17,15 @@ enum auth_setting {
     AUTH_PUBLIC_KEYS,
     AUTH_ALGORITHMS,
     AUTH_AUDIENCES,
+    AUTH_SCOPES,
+    AUTH_ACR_VALUES,
+    AUTH_REDIRECT_URIS,
     AUTH_JWKS_URL,
     AUTH_JWKS_CA,
+    AUTH_DISCOVERY_URL,
+    AUTH_DISCOVERY_CA,
+    AUTH_CLIENT_ID, /* set if and only if the type of the auth method is `oidc` */
+    AUTH_CLIENT_SECRET,
     AUTH_ISSUER,
     AUTH_MAPPINGS,
     AUTH_LIST_MAPPINGS,
@@ -35,11 +43,23 @@ struct auth_config {
     int64_t clock_skew_leeway_s;
 };
 
+static inline bool auth_config_has(const struct auth_config *config, enum auth_setting setting)
+{
+    return config->settings[setting].kind != RK_JSON_NULL;
+}
+
 /* Reads the settings and checks their types. On failure, returns false and appends the cause to `why`. */
 bool auth_config_read(const struct rk_json_value *object, struct auth_config *ret,
                       struct rk_buf *why);
 
 /* Makes the slower checks that a new configuration must pass: keys, certificates, the URL and the mappings. */
 bool auth_config_check(const struct auth_config *config, struct rk_buf *why);
+
+/* Returns whether a valid configuration has a field that needs feature level 9. */
+bool auth_config_is_extended(const struct rk_json_value *object);
+
+enum auth_scheme { AUTH_NO_URL, AUTH_HTTP, AUTH_HTTPS }; /* in order of security */
+/* Returns AUTH_NO_URL unless `value` is an http or https URL of at most AUTH_URL_SIZE_MAX bytes. */
+enum auth_scheme auth_url_scheme(const struct rk_json_value *value);
 
 #endif

@@ -23,6 +23,18 @@ bool jose_base64_decode(struct rk_bytes text, struct rk_buf *buf)
     return is_valid;
 }
 
+void jose_base64_encode(struct rk_bytes bytes, struct rk_buf *buf)
+{
+    size_t at = buf->size;
+
+    rk_base64_encode(bytes, buf);
+    for (; at < buf->size && buf->data[at] != '='; at++) {
+        const uint8_t byte = buf->data[at];
+        buf->data[at] = byte == '+' ? '-' : (byte == '/' ? '_' : byte);
+    }
+    buf->size = at;
+}
+
 bool jose_object_read(struct rk_bytes document, struct rk_json_value *ret)
 {
     struct rk_json_fault fault;
@@ -139,4 +151,16 @@ bool jose_list_next(struct jose_list *list, struct rk_json_value *ret)
     *ret = list->value;
     list->value.kind = RK_JSON_NULL;
     return ret->kind != RK_JSON_NULL;
+}
+
+bool jose_list_has(const struct rk_json_value *value, const struct rk_json_value *wanted)
+{
+    struct rk_json_value element;
+
+    for (struct jose_list list = jose_list_of(value); jose_list_next(&list, &element);) {
+        if (jose_strings_equal(&element, wanted)) {
+            return true;
+        }
+    }
+    return false;
 }

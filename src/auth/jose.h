@@ -9,6 +9,8 @@
 
 /* Appends the decoded bytes. Returns false if `text` is not base64url, or if `buf` is full. */
 bool jose_base64_decode(struct rk_bytes text, struct rk_buf *buf);
+/* Appends base64url without padding. */
+void jose_base64_encode(struct rk_bytes bytes, struct rk_buf *buf);
 
 /* Parses a document. Returns false unless it is a JSON object. */
 bool jose_object_read(struct rk_bytes document, struct rk_json_value *ret);
@@ -36,5 +38,7 @@ struct jose_list {
 };
 struct jose_list jose_list_of(const struct rk_json_value *value);
 bool jose_list_next(struct jose_list *list, struct rk_json_value *ret);
+/* Returns whether the list `value` contains the string `wanted`. */
+bool jose_list_has(const struct rk_json_value *value, const struct rk_json_value *wanted);
 
 #endif

@@ -3,14 +3,13 @@
 #include <pthread.h>
 #include <stdio.h>
 
-#include "auth/jose.h"
 #include "auth/jwks_transfer.h"
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/log.h"
 #include "base/thread.h"
 
-enum { IDLE_MS = 3600 * 1000 };
+enum { IDLE_MS = 3600 * 1000, ENTRIES_COUNT = JWKS_SETS_MAX + JWKS_PRIVATE_MAX };
 
 const struct jwks_timing jwks_default_timing = {
     .timeout_ms = 5000, .interval_ms = 1000, .refresh_ms = 60 * 1000, .age_max_ms = 300 * 1000};
@@ -22,7 +21,7 @@ struct waiter {
 };
 
 struct key_set {
-    struct rk_buf source; /* the URL, a NUL and the CA certificates; empty in an unused entry */
+    struct rk_buf source; /* empty in an unused entry */
     struct rk_buf jwks;
     char error[JWKS_ERROR_SIZE];
     uint64_t fetched_ms;
@@ -30,7 +29,8 @@ struct key_set {
     uint64_t next_fetch_ms;
     bool is_wanted; /* a fetch is due or running; the entry cannot be replaced */
     struct waiter *waiters;
-    struct jwks_transfer transfer; /* only the cache's thread uses it */
+    struct jwks_response *response; /* borrowed from the waiter of a private request */
+    struct jwks_transfer transfer;  /* only the cache's thread uses it */
 };
 
 struct jwks_cache {
@@ -40,20 +40,19 @@ struct jwks_cache {
     CURLM *multi; /* NULL while there is no thread */
     bool is_stopped;
     uint32_t waiters_count;
-    struct key_set sets[JWKS_SETS_MAX];
+    struct key_set sets[ENTRIES_COUNT]; /* the cached documents, then the private requests */
 };
-
-void jwks_source_write(const struct auth_config *config, struct rk_buf *source)
-{
-    jose_string_append(&config->settings[AUTH_JWKS_URL], source);
-    rk_buf_append_byte(source, '\0');
-    jose_string_append(&config->settings[AUTH_JWKS_CA], source);
-}
 
 /* -- the cache's thread; it holds the mutex except while libcurl works -- */
 
 static void waiters_notify(struct jwks_cache *cache, struct key_set *set)
 {
+    if (set->response != NULL) {
+        set->response->body = set->jwks;
+        memcpy(set->response->error, set->error, JWKS_ERROR_SIZE);
+        rk_buf_done(&set->source);
+        *set = (struct key_set){.waiters = set->waiters};
+    }
     set->is_wanted = false;
     while (set->waiters != NULL) {
         struct waiter *waiter = set->waiters;
@@ -74,7 +73,7 @@ static void fetch_end(struct jwks_cache *cache, struct key_set *set, CURLcode re
         set->fetched_ms = rk_boottime_ms();
     } else {
         rk_buf_done(&set->transfer.body);
-        if (!had_failed && !cache->is_stopped) {
+        if (!had_failed && set->response == NULL && !cache->is_stopped) {
             rk_log(RK_LOG_WARN, "acl", "jwks_fetch_failed", RK_TEXT("error", set->error), RK_END);
         }
     }
@@ -84,11 +83,9 @@ static void fetch_end(struct jwks_cache *cache, struct key_set *set, CURLcode re
 
 static void fetch_begin(struct jwks_cache *cache, struct key_set *set)
 {
-    const char *url = (const char *)set->source.data;
-    const uint32_t url_size = (uint32_t)strlen(url) + 1;
-    const struct rk_bytes ca = {set->source.data + url_size, (uint32_t)set->source.size - url_size};
+    const struct auth_source source = auth_source_read(rk_buf_bytes(&set->source));
 
-    if (!jwks_transfer_begin(&set->transfer, cache->multi, url, ca, cache->timing.timeout_ms)) {
+    if (!jwks_transfer_begin(&set->transfer, cache->multi, &source, cache->timing.timeout_ms)) {
         fetch_end(cache, set, CURLE_FAILED_INIT);
     }
 }
@@ -99,7 +96,7 @@ static int fetches_begin(struct jwks_cache *cache)
     const uint64_t now_ms = rk_boottime_ms();
     uint64_t wait_ms = IDLE_MS;
 
-    for (struct key_set *set = cache->sets; set < cache->sets + JWKS_SETS_MAX; set++) {
+    for (struct key_set *set = cache->sets; set < cache->sets + ENTRIES_COUNT; set++) {
         if (!set->is_wanted || set->transfer.easy != NULL) {
             continue;
         }
@@ -140,7 +137,7 @@ static void *run(void *context)
         pthread_mutex_lock(&cache->mutex);
         fetches_end(cache);
     }
-    for (struct key_set *set = cache->sets; set < cache->sets + JWKS_SETS_MAX; set++) {
+    for (struct key_set *set = cache->sets; set < cache->sets + ENTRIES_COUNT; set++) {
         if (set->transfer.easy != NULL) {
             fetch_end(cache, set, CURLE_ABORTED_BY_CALLBACK);
         }
@@ -218,21 +215,55 @@ void jwks_cache_get(struct jwks_cache *cache, struct rk_bytes source, struct rk_
     pthread_mutex_unlock(&cache->mutex);
 }
 
+static bool waiter_add(struct jwks_cache *cache, struct key_set *set, void (*done)(void *context),
+                       void *context)
+{
+    if (cache->waiters_count == JWKS_WAITERS_MAX || !set_want(cache, set)) {
+        return false;
+    }
+    struct waiter *waiter = rk_heap_alloc(sizeof(*waiter));
+    *waiter = (struct waiter){.done = done, .context = context, .next = set->waiters};
+    set->waiters = waiter;
+    cache->waiters_count++;
+    return true;
+}
+
 bool jwks_cache_fetch(struct jwks_cache *cache, struct rk_bytes source, void (*done)(void *context),
                       void *context)
 {
     pthread_mutex_lock(&cache->mutex);
     struct key_set *set = set_find(cache, source, true);
-    const bool is_accepted =
-        set != NULL && cache->waiters_count < JWKS_WAITERS_MAX && set_want(cache, set);
+    const bool is_accepted = set != NULL && waiter_add(cache, set, done, context);
+    pthread_mutex_unlock(&cache->mutex);
+    return is_accepted;
+}
+
+bool jwks_cache_fetch_private(struct jwks_cache *cache, struct rk_bytes source,
+                              struct jwks_response *ret, void (*done)(void *context), void *context)
+{
+    struct key_set *set = cache->sets + JWKS_SETS_MAX;
+    const struct key_set *end = cache->sets + ENTRIES_COUNT;
+
+    pthread_mutex_lock(&cache->mutex);
+    while (set < end && set->is_wanted) {
+        set++;
+    }
+    const bool is_accepted = set < end && waiter_add(cache, set, done, context);
     if (is_accepted) {
-        struct waiter *waiter = rk_heap_alloc(sizeof(*waiter));
-        *waiter = (struct waiter){.done = done, .context = context, .next = set->waiters};
-        set->waiters = waiter;
-        cache->waiters_count++;
+        set->response = ret;
+        rk_buf_init(&set->source, source.size);
+        rk_buf_append(&set->source, source.data, source.size);
     }
     pthread_mutex_unlock(&cache->mutex);
     return is_accepted;
+}
+
+void jwks_fetches_free(struct jwks_fetches *fetches)
+{
+    for (uint32_t i = 0; fetches != NULL && i < AUTH_DOCUMENTS_COUNT; i++) {
+        rk_buf_done(&fetches->of[i].body);
+    }
+    rk_heap_free(fetches);
 }
 
 struct jwks_cache *jwks_cache_new(const struct jwks_timing *timing)

@@ -3,6 +3,7 @@
 #include <netinet/in.h>
 #include <stdio.h>
 
+#include "auth/jose.h"
 #include "auth/jwt.h"
 #include "base/heap.h"
 #include "base/net/network.h"
@@ -72,22 +73,39 @@ static bool loopback_confine(CURL *easy)
             curl_easy_setopt(easy, CURLOPT_RESOLVER_START_DATA, easy) == CURLE_OK);
 }
 
-bool jwks_transfer_begin(struct jwks_transfer *transfer, CURLM *multi, const char *url,
-                         struct rk_bytes ca_pem, uint32_t timeout_ms)
+/* A request with credentials follows no redirects. */
+static bool request_set(struct jwks_transfer *transfer, const struct auth_source *source)
+{
+    CURL *easy = transfer->easy;
+
+    if (auth_document_is_public(source->document)) {
+        return curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 1L) == CURLE_OK;
+    }
+    transfer->headers = curl_slist_append(NULL, "Accept: application/json");
+    return transfer->headers != NULL &&
+           (*source->header == '\0' ||
+            curl_slist_append(transfer->headers, source->header) != NULL) &&
+           curl_easy_setopt(easy, CURLOPT_HTTPHEADER, transfer->headers) == CURLE_OK &&
+           (*source->form == '\0' ||
+            curl_easy_setopt(easy, CURLOPT_COPYPOSTFIELDS, source->form) == CURLE_OK);
+}
+
+bool jwks_transfer_begin(struct jwks_transfer *transfer, CURLM *multi,
+                         const struct auth_source *source, uint32_t timeout_ms)
 {
     CURL *easy = curl_easy_init();
 
     if (easy == NULL) {
         rk_heap_exhausted("curl_easy_init");
     }
-    transfer->easy = easy;
+    *transfer = (struct jwks_transfer){.easy = easy, .document = source->document};
     rk_buf_init(&transfer->body, JWKS_SIZE_MAX);
     /* A redirect must not lead from https to http. */
-    const bool is_plain = curl_strnequal(url, "http:", 5) != 0;
-    return curl_easy_setopt(easy, CURLOPT_URL, url) == CURLE_OK &&
+    const bool is_plain = curl_strnequal(source->url, "http:", 5) != 0;
+    return curl_easy_setopt(easy, CURLOPT_URL, source->url) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, is_plain ? "http,https" : "https") ==
                CURLE_OK &&
-           curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 1L) == CURLE_OK &&
+           request_set(transfer, source) &&
            curl_easy_setopt(easy, CURLOPT_MAXREDIRS, (long)REDIRECTS_MAX) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_TIMEOUT_MS, (long)timeout_ms) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L) == CURLE_OK &&
@@ -97,8 +115,29 @@ bool jwks_transfer_begin(struct jwks_transfer *transfer, CURLM *multi, const cha
            curl_easy_setopt(easy, CURLOPT_USERAGENT, "raftkv") == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body) == CURLE_OK &&
            curl_easy_setopt(easy, CURLOPT_WRITEDATA, &transfer->body) == CURLE_OK &&
-           trust_set(easy, ca_pem) && loopback_confine(easy) &&
+           trust_set(easy, source->ca_pem) && loopback_confine(easy) &&
            curl_multi_add_handle(multi, easy) == CURLM_OK;
+}
+
+/* RFC 6749, section 5.2: a token endpoint explains a refusal in a response with status 400 or 401. */
+static bool is_refusal(const struct jwks_transfer *transfer, long status)
+{
+    struct rk_json_value object;
+
+    return transfer->document == AUTH_TOKENS && (status == 400 || status == 401) &&
+           jose_object_read(rk_buf_bytes(&transfer->body), &object) &&
+           jose_member(&object, "error").kind == RK_JSON_TEXT;
+}
+
+static const char *body_problem(const struct jwks_transfer *transfer)
+{
+    const struct rk_bytes body = rk_buf_bytes(&transfer->body);
+    struct rk_json_value object;
+
+    if (transfer->document == AUTH_KEY_SET) {
+        return jwks_problem(body);
+    }
+    return jose_object_read(body, &object) ? NULL : "the response is not a JSON object";
 }
 
 bool jwks_transfer_end(struct jwks_transfer *transfer, CURLM *multi, CURLcode result, char *error,
@@ -110,17 +149,18 @@ bool jwks_transfer_end(struct jwks_transfer *transfer, CURLM *multi, CURLcode re
     (void)curl_easy_getinfo(transfer->easy, CURLINFO_RESPONSE_CODE, &status);
     (void)curl_multi_remove_handle(multi, transfer->easy);
     curl_easy_cleanup(transfer->easy);
+    curl_slist_free_all(transfer->headers);
     transfer->easy = NULL;
     /* Anonymous callers see the error, so it names neither the URL nor anything from the response body. */
     if (transfer->body.overflowed) {
         problem = "the response is larger than 128 KiB";
     } else if (result != CURLE_OK) {
         problem = curl_easy_strerror(result);
-    } else if (status != 200) {
+    } else if (status != 200 && !is_refusal(transfer, status)) {
         (void)snprintf(error, error_size, "HTTP status %ld", status);
         return false;
     } else {
-        problem = jwks_problem(rk_buf_bytes(&transfer->body));
+        problem = body_problem(transfer);
     }
     (void)snprintf(error, error_size, "%s", problem != NULL ? problem : "");
     return problem == NULL;

@@ -173,23 +173,29 @@ static const char *period_problem(const struct jwt *jwt, const struct auth_confi
     return latest_s < start_s || latest_s < issued_s ? "the JWT is not valid yet" : NULL;
 }
 
-static const char *audience_problem(const struct jwt *jwt, const struct rk_json_value *bound)
+static const char *audience_problem(const struct jwt *jwt, const struct auth_config *config)
 {
+    const struct rk_json_value *bound = &config->settings[AUTH_AUDIENCES];
     const struct rk_json_value claim = jose_member(&jwt->claims, "aud");
     struct jose_list audiences = jose_list_of(&claim);
     struct rk_json_value audience;
-    struct rk_json_value allowed;
 
+    if (auth_config_has(config, AUTH_CLIENT_ID)) {
+        if (!jose_list_has(&claim, &config->settings[AUTH_CLIENT_ID])) {
+            return "the JWT's audience is not the OIDCClientID";
+        }
+        if (bound->kind == RK_JSON_NULL) {
+            return NULL;
+        }
+    }
     if (bound->kind == RK_JSON_NULL) {
         return jose_list_next(&audiences, &audience)
                    ? "the JWT has an audience, but the auth method has no BoundAudiences"
                    : NULL;
     }
     while (jose_list_next(&audiences, &audience)) {
-        for (struct jose_list list = jose_list_of(bound); jose_list_next(&list, &allowed);) {
-            if (jose_strings_equal(&allowed, &audience)) {
-                return NULL;
-            }
+        if (jose_list_has(bound, &audience)) {
+            return NULL;
         }
     }
     return "the JWT's audience is not in BoundAudiences";
@@ -204,6 +210,10 @@ const char *jwt_claims_problem(const struct jwt *jwt, const struct auth_config *
     if (bound->kind != RK_JSON_NULL && !jose_strings_equal(bound, &issuer)) {
         return "the JWT's issuer is not the BoundIssuer";
     }
+    if (auth_config_has(config, AUTH_DISCOVERY_URL) &&
+        !jose_strings_equal(&config->settings[AUTH_DISCOVERY_URL], &issuer)) {
+        return "the JWT's issuer is not the OIDCDiscoveryURL";
+    }
     const char *problem = period_problem(jwt, config, now_s);
-    return problem != NULL ? problem : audience_problem(jwt, &config->settings[AUTH_AUDIENCES]);
+    return problem != NULL ? problem : audience_problem(jwt, config);
 }

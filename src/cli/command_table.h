@@ -23,9 +23,11 @@
  * synopsis, summary). */
 #define COMMANDS(X)                                                                                \
     X("acl", WORDS("auth-method", "create"), 2, 2,                                                 \
-      ARGS_LIST(ARGS_DESCRIPTION, ARGS_MAX_TOKEN_TTL), cmd_acl_auth_method_create,                 \
-      "NAME {FILE | -} [--description TEXT] [--max-token-ttl TIME]",                               \
-      "Create a JWT auth method from a JSON configuration file.")                                  \
+      ARGS_LIST(ARGS_DESCRIPTION, ARGS_DISPLAY_NAME, ARGS_MAX_TOKEN_TTL),                          \
+      cmd_acl_auth_method_create,                                                                  \
+      "NAME {FILE | -} [--description TEXT] [--display-name TEXT] [--max-token-ttl TIME]",         \
+      "Create an auth method from a JSON file. Its type is `oidc` if the file has an "             \
+      "`OIDCClientID`, and otherwise `jwt`.")                                                      \
     X("acl", WORDS("auth-method", "delete"), 1, 1, NO_FLAGS, cmd_acl_auth_method_delete, "NAME",   \
       "Delete an auth method, its binding rules and the tokens that it created.")                  \
     X("acl", WORDS("auth-method", "list"), 0, 0, NO_FLAGS, cmd_acl_auth_method_list, "",           \
@@ -33,8 +35,9 @@
     X("acl", WORDS("auth-method", "read"), 1, 1, NO_FLAGS, cmd_acl_auth_method_read, "NAME",       \
       "Print the configuration of an auth method.")                                                \
     X("acl", WORDS("auth-method", "update"), 1, 2,                                                 \
-      ARGS_LIST(ARGS_DESCRIPTION, ARGS_MAX_TOKEN_TTL), cmd_acl_auth_method_update,                 \
-      "NAME [FILE | -] [--description TEXT] [--max-token-ttl TIME]",                               \
+      ARGS_LIST(ARGS_DESCRIPTION, ARGS_DISPLAY_NAME, ARGS_MAX_TOKEN_TTL),                          \
+      cmd_acl_auth_method_update,                                                                  \
+      "NAME [FILE | -] [--description TEXT] [--display-name TEXT] [--max-token-ttl TIME]",         \
       "Replace the configuration, description or token lifetime of an auth method.")               \
     X("acl", WORDS("binding-rule", "create"), 3, 3, ARGS_LIST(ARGS_DESCRIPTION, ARGS_SELECTOR),    \
       cmd_acl_binding_rule_create,                                                                 \
@@ -64,6 +67,8 @@
     X("acl", WORDS("policy", "update"), 1, 2, ARGS_LIST(ARGS_DESCRIPTION), cmd_acl_policy_update,  \
       "NAME [FILE | -] [--description TEXT]",                                                      \
       "Replace the rules or the description of an ACL policy.")                                    \
+    X("acl", "readable-secrets", 0, 1, NO_FLAGS, cmd_acl_readable_secrets, "[on | off]",           \
+      "Show or set whether the secrets of new tokens can be read back with `acl:write`.")          \
     X("acl", WORDS("role", "create"), 1, 1, ARGS_LIST(ARGS_OF_GRANTS), cmd_acl_role_create,        \
       "NAME [--policy NAME]... [--service-identity NAME]... [--node-identity NAME:DC]... "         \
       "[--description TEXT]",                                                                      \
@@ -238,9 +243,9 @@
       "NAME [--try | --wait TIME] [--ttl TIME] [--fence-env VARIABLE] -- COMMAND [ARGUMENT]...",   \
       "Run a command while holding a distributed lock, and stop the command if the lock is "       \
       "lost.")                                                                                     \
-    X("login", NULL, 2, 2, ARGS_LIST(ARGS_NO_TOKEN, ARGS_META), cmd_login,                         \
-      "METHOD {FILE | -} [--meta KEY=VALUE]...",                                                   \
-      "Exchange the JWT in a file for an ACL token, and print the token's secret.")                \
+    X("login", NULL, 1, 2, ARGS_LIST(ARGS_NO_TOKEN, ARGS_META, ARGS_PORT, ARGS_TIMEOUT),           \
+      cmd_login, "METHOD [FILE | - | [--port N] [--timeout TIME]] [--meta KEY=VALUE]...",          \
+      "Log in through a browser, or with the JWT in a file, and print the new token's secret.")    \
     X("logout", NULL, 0, 0, NO_FLAGS, cmd_logout, "",                                              \
       "Delete your own ACL token, which a login must have created.")                               \
     X("member", "add", 2, 2, ARGS_LIST(ARGS_LEARNER, ARGS_TIMEOUT), cmd_member_add,                \

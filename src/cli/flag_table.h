@@ -107,6 +107,8 @@
           USES(IN("kv export", "Write one file per key into DIR."),                                \
                IN("tls", "Directory that holds the CA and the certificates (default: the current " \
                          "directory).")))                                                          \
+    VALUE(DISPLAY_NAME, "display-name", "TEXT", UTF8, display_name,                                \
+          "Name on the sign-in button of the web UI.")                                             \
     SWITCH(DRY_RUN, "dry-run", "Report what would be done, and write nothing.",                    \
            .conflicts = ARGS_LIST(ARGS_FOLLOW))                                                    \
     VALUE(ENCRYPTION_KEY_FILE, "encryption-key-file", "FILE", FILE_NAME, encryption_key_file,      \
@@ -241,7 +243,8 @@
     VALUE(POLICY, "policy", "NAME", POLICIES, policies,                                            \
           "Name or ID of an ACL policy to attach. May be repeated.",                               \
           .conflicts = ARGS_LIST(ARGS_NO_POLICIES))                                                \
-    VALUE(PORT, "port", "N", PORT, port, "Port on which the service instance listens.")            \
+    VALUE(PORT, "port", "N", PORT, port, "Port on which the service instance listens.",            \
+          USES(IN("login", "Local port to which the browser returns (default: 8550).")))           \
     SWITCH(PRISTINE, "pristine", "Do not pass the existing environment variables to the command.") \
     VALUE(PROFILE, "profile", "NAME", NAME, profile,                                               \
           "Spring profile whose documents are merged too, or `none`.")                             \
@@ -294,6 +297,7 @@
     VALUE(TIMEOUT, "timeout", "TIME", TIME, timeout_ms, NULL,                                      \
           USES(IN("member", "Maximum time to wait (default: 5m)."),                                \
                IN("app status, kv sync", "With `--wait`, fail after TIME (default: no limit)."),   \
+               IN("login", "Maximum time to wait for the browser (default: 10m)."),                \
                IN("snapshot restore", "Maximum time to wait (default: 1h)."),                      \
                IN("app run, env, kv watch, service watch",                                         \
                   "Retry the first read for up to TIME (default: no retry).")))                    \

@@ -1,5 +1,6 @@
 #include "cli/warning.h"
 
+#include "acl/secret.h"
 #include "base/crc32c.h"
 #include "cli/output.h"
 #include "cli/screen.h"
@@ -58,7 +59,11 @@ void warning_print_header(struct rk_bytes value)
         if (byte == ' ' && i == begin) {
             begin++;
         } else if (byte == ';' || byte == '\r' || byte == '\n') {
-            warning_print((struct rk_bytes){.data = value.data + begin, .size = i - begin});
+            const struct rk_bytes text = {.data = value.data + begin, .size = i - begin};
+            /* Many commands read tokens, but not for their secrets. */
+            if (!rk_bytes_has_prefix(text, output_text(ACL_HIDDEN_WARNING))) {
+                warning_print(text);
+            }
             begin = i + 1;
         }
     }

@@ -37,7 +37,7 @@ static struct call *call_new(struct gateway_loop *loop)
     call->monitor = NULL;
     call->has_waited = false;
     call->is_fresh = false;
-    call->has_fetched_jwks = false;
+    call->fetches = NULL;
     call->revalidations_count = 0;
     rk_buf_init(&call->subjects, 2 * RK_COMMAND_SIZE_MAX);
     call->loop = loop;
@@ -50,6 +50,7 @@ static void call_free(struct call *call)
 
     gateway_read_end(call);
     api_end(&call->api);
+    jwks_fetches_free(call->fetches);
     rk_heap_free(call->give_up);
     if (loop->gateway->is_audited) {
         rk_buf_done(&call->subjects);

@@ -40,7 +40,7 @@ static struct api_access *access_of(struct call *call, const struct sm_root *roo
     }
     call->access->guard = call->loop->guard;
     call->access->root = root;
-    call->access->has_fetched_jwks = call->has_fetched_jwks;
+    call->access->fetches = call->fetches;
     return call->access;
 }
 

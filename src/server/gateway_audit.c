@@ -125,7 +125,10 @@ static bool is_audited(const struct call *call, const struct http_response *resp
         return route != NULL && route->needs.level == ACL_WRITE; /* a backup */
     }
     const bool only_reads = call->api.action == API_READ && !call->api.wants_refresh;
-    return !only_reads && !is_sign_of_life(call, response);
+    /* Anybody can start a single sign-on, which changes nothing. */
+    const bool starts_login =
+        route->is_of_acl && route->finish_write == NULL && response->status == 200;
+    return !only_reads && !starts_login && !is_sign_of_life(call, response);
 }
 
 static const char *outcome_of(const struct call *call, const struct http_response *response)

@@ -48,7 +48,7 @@ struct call {
     struct rk_buf subjects;         /* for its audit lines: statemachine/access/subjects.h */
     bool is_fresh;                  /* restarted after api.wants_refresh */
     uint32_t revalidations_count;   /* see validate_again() */
-    bool has_fetched_jwks;          /* see gateway_jwks_fetch() */
+    struct jwks_fetches *fetches;   /* owned, or NULL; see gateway_jwks_fetch() */
     struct client_request *give_up; /* cancellation submitted when the client disconnected */
     uint32_t completions_due;       /* outstanding, for `request` and `give_up` */
     bool is_streaming;              /* the response is an event stream (gateway_events.c) */
@@ -170,7 +170,7 @@ void gateway_audit_end(struct call *call, const struct http_response *response);
 void gateway_warning_log(const struct call *call);
 
 /* gateway_jwks.c */
-/* Suspends a login until the key set in access->jwks_source has been fetched. The call then begins again. */
+/* Suspends a login until the document in access->jwks_source has been fetched. The call then begins again. */
 void gateway_jwks_fetch(struct call *call);
 
 /* gateway_acl.c */

@@ -1,5 +1,6 @@
-/* gateway_jwks.c -- suspends a login until the key set of its auth method has been fetched. */
+/* gateway_jwks.c -- suspends a login until a document of its identity provider has been fetched. */
 #include "api/access.h"
+#include "base/heap.h"
 #include "server/gateway_internal.h"
 
 static void on_jwks_fetched(void *context)
@@ -9,14 +10,28 @@ static void on_jwks_fetched(void *context)
     http_server_complete(request->server, request->exchange, request);
 }
 
+static bool fetch_start(struct call *call)
+{
+    struct jwks_cache *cache = call->loop->gateway->jwks;
+    const struct rk_bytes source = rk_buf_bytes(&call->access->jwks_source);
+    const enum auth_document document = auth_source_read(source).document;
+
+    if (call->fetches == NULL) {
+        call->fetches = rk_heap_zalloc(1, sizeof(*call->fetches));
+    }
+    struct jwks_response *response = &call->fetches->of[document];
+    response->was_requested = true;
+    return auth_document_is_public(document)
+               ? jwks_cache_fetch(cache, source, on_jwks_fetched, &call->request)
+               : jwks_cache_fetch_private(cache, source, response, on_jwks_fetched, &call->request);
+}
+
 void gateway_jwks_fetch(struct call *call)
 {
     call->request.kind = CLIENT_READ;
-    call->has_fetched_jwks = true;
     call->completions_due++;
     http_exchange_suspend(call->request.exchange);
-    if (!jwks_cache_fetch(call->loop->gateway->jwks, rk_buf_bytes(&call->access->jwks_source),
-                          on_jwks_fetched, &call->request)) {
+    if (!fetch_start(call)) {
         call->request.status = RK_BUSY;
         on_jwks_fetched(&call->request);
     }

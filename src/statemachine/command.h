@@ -67,7 +67,8 @@
     X(SM_COMMAND_ACL_DELETE, 40, sm_kind_acl_delete)                         \
     X(SM_COMMAND_ACL_PUT_BASIC, 51, sm_kind_acl_put_basic)                   \
     X(SM_COMMAND_ACL_PUT, 52, sm_kind_acl_put)                               \
-    X(SM_COMMAND_ACL_PUT_TEMPLATED, 100, sm_kind_acl_put_templated)          \
+    X(SM_COMMAND_ACL_PUT_9, 100, sm_kind_acl_put_9)                          \
+    X(SM_COMMAND_ACL_CONFIG, 120, sm_kind_acl_config)                        \
     X(SM_COMMAND_ACL_REMOVE, 53, sm_kind_acl_remove)                         \
     X(SM_COMMAND_ACL_LOGIN, 54, sm_kind_acl_login)                           \
     X(SM_COMMAND_ACL_PURGE, 55, sm_kind_acl_purge)                           \
@@ -492,7 +493,7 @@ static inline struct rk_bytes sm_command_unguarded(struct rk_bytes command)
  *   ACL_REMOVE      deletes any object. An auth method takes its binding rules with it and invalidates its tokens.
  *                   A token may remove itself without acl:write.
  * Any of them needs feature level 9 to store a policy with `app` rules.
- * ACL_PUT_TEMPLATED is ACL_PUT for a token or role with a templated policy of feature level 9.
+ * ACL_PUT_9 is ACL_PUT for the other additions of that level: templated policies, OIDC and readable secrets.
  * Rejections: SM_KEY_MISSING (the object to update or its auth method does not exist), SM_KEY_EXISTS (the ID, name
  * or secret is in use), SM_TOO_MANY_SERVICES (the table is full). A bootstrap is rejected with SM_STALE_INDEX, and
  * the index of the last bootstrap in modify_index. */
@@ -599,6 +600,7 @@ struct sm_command {
         struct sm_command_app_control app_control;
         struct sm_command_acl acl;
         struct sm_command_acl_purge acl_purge;
+        bool acl_keeps_secrets; /* ACL_CONFIG */
         /* Rejections: SM_NODE_UNKNOWN, SM_TOO_MANY_SERVICES, or SM_SERVICE_UNKNOWN with the body "service
          * ID, NUL, check ID". With keeps_status, if a passing instance changed its address, a successful
          * result has four NUL-terminated strings: node, ID, old and new address. REGISTER_DISPLACING

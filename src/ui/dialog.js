@@ -1,6 +1,7 @@
 // Modal dialogs and toast notifications.
-import { isDenied, messageOf, token } from './api.js';
+import { isDenied, messageOf, request, token } from './api.js';
 import { button, byId, div, fill, h, notice } from './dom.js';
+import { beginLogin, isSignedIn, listMethods } from './sso.js';
 
 let toastTimer = 0;
 let wasTokenAsked = false;
@@ -70,11 +71,35 @@ export function openDialog({ title, verb, isDanger = false, canCancel = true, si
  */
 export const ask = (title, text, verb, field) => openDialog({ title, verb, isDanger: !field }, h('p', {}, text), field);
 
+async function signOut() {
+  await request('acl/logout', { method: 'POST' });
+  token.set('');
+  location.reload();
+}
+
+/**
+ * Adds the buttons for single sign-on. The dialog does not wait for them, so that a token works during any outage.
+ * @param {HTMLElement} field
+ */
+async function offerSignOn(field) {
+  const errors = h('div', { class: 'failure', role: 'alert' });
+  const show = (/** @type {unknown} */ error) => fill(errors, notice('bad', messageOf(error)));
+  const methods = await listMethods().catch(() => []);
+  if (methods.length > 0) {
+    field.after(...methods.map(({ Name, DisplayName }) =>
+      button(`Sign in with ${DisplayName || Name}`, () => beginLogin(Name).catch(show))), errors);
+    if (token.get() && await isSignedIn()) {
+      errors.before(button('Sign out', () => signOut().catch(show)));
+    }
+  }
+}
+
 export async function askToken(reason = '') {
   const field = h('input', { type: 'password', 'aria-label': 'Secret ID', placeholder: 'Secret ID',
     autocomplete: 'off', pattern: '[ -~]*' });
   const text = `${reason} The token is stored for this tab only. Leave the field empty to send no token.`;
   wasTokenAsked = true;
+  offerSignOn(field);
   if (await ask('ACL token', text, 'Use token', field)) {
     token.set(field.value.trim());
     wasTokenAsked = !token.get();

@@ -10,12 +10,13 @@ from asker import NAMED, ROOT, Token, ask, bootstrap, done, send
 from harness.waiting import wait_for
 
 OPEN = (r"GET /(|ui/|healthz|readyz|v1/status/\w+|v1/agent/version|v1/catalog/datacenters)"
-        r"|\w+ /v1/(acl/|acl/bootstrap|acl/login|agent/token/)")
+        r"|\w+ /v1/(acl/|acl/bootstrap|acl/login|acl/oidc/.*|internal/ui/oidc-auth-methods|agent/token/)")
 # Deliberately duplicates the route table, to catch mistakes in it.
 FIXED = {"GET /v1/history/config": "operator:read", "PUT /v1/history/config": "operator:write",
          "GET /v1/history/revert/": "key:read", "(PUT|DELETE) /v1/history/(revert|kv)/": "key:write",
          r"\w+ /v1/snapshot.*": "acl:write", r"(PUT|DELETE) /v1/acl/(token|policy|role).*": "acl:write",
-         r"GET /v1/acl/(tokens|token/|polic.*|role.*)": "acl:read",
+         "PUT /v1/acl/config": "acl:write",
+         r"GET /v1/acl/(config|tokens|token/|polic.*|role.*)": "acl:read",
          r"GET /(v1/operator/.*|v1/cluster/.*|.*metrics)": "operator:read",
          r"(?!GET)\w+ /v1/(operator|cluster)/.*": "operator:write", "PUT /v1/agent/reload": "agent:write",
          r"(PUT|DELETE) /v1/schema/": "operator:write", "GET /v1/app.*": "app:read",

@@ -32,6 +32,18 @@ resource "consul_acl_token" "shop" {
   roles       = [consul_acl_role.shop.name]
 }
 
+resource "consul_acl_auth_method" "company" {
+  name        = "company"
+  type        = "oidc"
+  description = var.revision
+  config_json = jsonencode({
+    OIDCDiscoveryURL    = "https://127.0.0.1:1"
+    OIDCClientID        = "raftkv"
+    OIDCClientSecret    = "secret"
+    AllowedRedirectURIs = ["http://localhost:8550/oidc/callback"]
+  })
+}
+
 resource "consul_node" "db1" {
   name    = "db1"
   address = "127.0.0.2"
@@ -50,6 +62,8 @@ resource "consul_prepared_query" "db" {
   service = "db"
   tags    = [var.revision]
   dns { ttl = "10s" }
+
+  stored_token = data.consul_acl_token_secret_id.shop.secret_id
 }
 
 data "consul_service_health" "db" {

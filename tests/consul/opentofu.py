@@ -81,9 +81,10 @@ def provider():
     Path(".tofurc").write_text(
         f'provider_installation {{\ndev_overrides {{ "hashicorp/consul" = "{provider_directory()}" }}\n}}\n')
     cluster = ScenarioCluster(True)
+    cluster.raftkv("acl", "readable-secrets", "on")
     tofu = Tofu("opentofu-provider.tf", cluster.client_variables(cluster.admin))
     paths = ["kv/motd?raw", "kv/shop/revision?raw", "acl/policies", "acl/roles", "acl/tokens",
-             "catalog/nodes", "catalog/services", "query"]
+             "acl/auth-methods", "catalog/nodes", "catalog/services", "query"]
 
     def expect_stored(revisions):
         stored = {path: re.findall(r"revision-\d", str(cluster.get(path))) for path in paths}
@@ -95,7 +96,8 @@ def provider():
         expect_stored([revision])
         expect("a data source reads the service", tofu.output("tag"), revision)
         tofu.expect("the next plan is empty", "plan -detailed-exitcode")
-    expect("a token's secret cannot be read back", tofu.output("secret"), "<hidden>")
+    token = cluster.api("GET", "acl/token/self", token=tofu.output("secret"))[1]
+    expect("the secret that was read back works", token["Description"], "revision-2")
 
     tofu.run("state rm consul_acl_policy.shop")
     tofu.expect("import", f"import consul_acl_policy.shop {cluster.get('acl/policy/name/shop')['ID']}")

@@ -6,6 +6,8 @@ import subprocess
 import time
 
 from harness.cases import same
+from harness.jwt import Key
+from harness.oidc import REDIRECT, Provider
 from harness.recording import record_response
 from harness.waiting import wait_for
 
@@ -129,6 +131,16 @@ class Tour:
         for path in rule, method, role:
             self.send("DELETE", path)
 
+    def single_sign_on(self):
+        provider = Provider(Key("ES256", directory=self.cluster.directory))
+        self.acl_object("auth-method", {"Name": "sso", "Type": "oidc", "Config": provider.config}, "Name")
+        self.send("PUT", "acl/binding-rule", {"AuthMethod": "sso", "BindType": "node", "BindName": "a"})
+        proof = {"AuthMethod": "sso", "ClientNonce": "0123456789abcdef"}
+        url = self.send("POST", "acl/oidc/auth-url", {**proof, "RedirectURI": REDIRECT})["AuthURL"]
+        self.send("POST", "acl/oidc/callback", {**proof, **provider.authorize(url)})
+        self.send("PUT", "acl/config", {"ReadableSecrets": False})
+        self.get("internal/ui/oidc-auth-methods", "acl/config")
+
     def status(self):
         self.get("status/node", "status/stages", "agent/metrics", "agent/metrics?format=prometheus",
                  "agent/version", "operator/usage", "operator/autopilot/state")
@@ -156,5 +168,5 @@ class Tour:
         """`paths` is that section of openapi.yaml."""
         self.unknown_token(paths)
         for step in (self.schemas, self.history, self.apps, self.rollouts, self.catalog, self.logins,
-                     self.status, self.members):
+                     self.single_sign_on, self.status, self.members):
             step()

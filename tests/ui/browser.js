@@ -9,7 +9,7 @@ const { until } = require('./wait');
 const PROGRAM = process.env.CHROMIUM || 'chromium';
 const FLAGS = ['--headless', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking',
   '--disable-component-update', '--disable-sync', '--no-proxy-server', '--disable-dev-shm-usage', '--hide-scrollbars',
-  '--host-resolver-rules=MAP kv.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1', '--remote-debugging-pipe',
+  '--host-resolver-rules=MAP kv.test 127.0.0.1, MAP localhost 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1', '--remote-debugging-pipe',
   `--user-data-dir=${children.work}/browser`, ...process.getuid() === 0 ? ['--no-sandbox'] : [], 'about:blank'];
 const KEY_CODES = { Tab: 9, Enter: 13, Escape: 27, ArrowUp: 38, ArrowDown: 40 };
 

@@ -114,4 +114,4 @@ async function startSecured() {
 let secured;
 const securedNode = () => (secured = secured || startSecured());
 
-module.exports = { securedNode, startCluster, startSecured };
+module.exports = { freeAddress, securedNode, startCluster, startSecured };

@@ -6,7 +6,8 @@ const { Browser } = require('./browser');
 const { startCluster } = require('./cluster');
 
 // The last suite stops nodes.
-const SUITES = ['looks', 'safety', 'origins', 'keys', 'services', 'live', 'tokens', 'access', 'history', 'apps', 'rollouts', 'failures'];
+const SUITES = ['looks', 'safety', 'origins', 'keys', 'services', 'live', 'tokens', 'access', 'history', 'apps', 'rollouts',
+  'sso', 'failures'];
 
 async function passes(name, test, browser, members) {
   const page = await browser.newPage();

@@ -23,11 +23,16 @@ bool acl_form_binding_rule(struct acl_form *form);
 bool acl_form_unsupported_check(struct acl_form *form, const char *member);
 
 /* Render all fields except the indexes into an open JSON object. */
-void acl_method_render(struct rk_json *json, const struct acl_item *method, bool with_config);
+void acl_method_render(struct rk_json *json, const struct acl_item *method, bool with_config,
+                       bool with_secret);
 void acl_binding_rule_render(struct rk_json *json, const struct acl_item *rule);
 
 /* Reads the configuration of a stored auth method. On failure, returns false and appends the cause to `why`. */
 bool acl_method_config(const struct acl_item *method, struct auth_config *ret, struct rk_buf *why);
+
+bool acl_method_has_type(const struct acl_item *method, const char *type);
+/* Returns whether the auth method needs feature level 9. */
+bool acl_method_is_extended(const struct acl_item *method);
 
 enum acl_bind_type acl_bind_type_of(const struct acl_item *rule);
 /* auth_bind_name_write() for a rule. It also fails if the name is not valid for the rule's type. */
@@ -39,5 +44,13 @@ enum api_action acl_login_begin(struct api_call *call, const struct node_view *n
                                 struct http_response *response);
 void acl_login_finish(struct api_call *call, const struct sm_result *result,
                       struct http_response *response);
+
+/* The routes of single sign-on. The callback ends with acl_login_finish(). */
+enum api_action acl_oidc_url_begin(struct api_call *call, const struct node_view *node,
+                                   struct http_response *response);
+enum api_action acl_oidc_callback_begin(struct api_call *call, const struct node_view *node,
+                                        struct http_response *response);
+enum api_action acl_oidc_methods_begin(struct api_call *call, const struct node_view *node,
+                                       struct http_response *response);
 
 #endif

@@ -8,6 +8,7 @@
 #include "api/warning.h"
 #include "auth/binding.h"
 #include "auth/jose.h"
+#include "auth/oidc_state.h"
 #include "base/le.h"
 #include "base/text/parse.h"
 
@@ -59,20 +60,33 @@ static bool name_take(struct acl_form *form)
     return true;
 }
 
+bool acl_method_has_type(const struct acl_item *method, const char *type)
+{
+    return catalog_bytes_compare(method->fields[ACL_METHOD_TYPE], extra_bytes(type)) == 0;
+}
+
 static bool type_take(struct acl_form *form)
 {
-    const struct rk_json_value type = record_pick(&form->body, "Type", NULL);
+    const struct rk_json_value given = record_pick(&form->body, "Type", NULL);
+    const bool exists = form->item.create_index > 0;
     char word[ACL_WORD_SIZE];
+    const char *type = acl_word_of(&given, word);
 
-    rk_buf_append_text(&form->fields[ACL_METHOD_TYPE], "jwt");
-    if (jose_string_is(&type, "jwt") ||
-        (form->item.create_index > 0 && acl_value_is_empty(&type))) {
-        return true;
+    if (exists && acl_value_is_empty(&given)) {
+        type = acl_method_has_type(&form->item, "oidc") ? "oidc" : "jwt";
     }
-    (void)invalid(form, "Type must be \"jwt\"; the type ");
-    answer_append_quoted(&form->response->body, acl_word_of(&type, word));
-    rk_buf_append_text(&form->response->body, " is not supported");
-    return false;
+    if (strcmp(type, "oidc") == 0) {
+        /* With a new key, no login that began under the previous configuration can finish. */
+        oidc_key_generate(&form->fields[ACL_METHOD_STATE_KEY]);
+    } else if (strcmp(type, "jwt") != 0) {
+        (void)invalid(form, "Type must be \"jwt\" or \"oidc\"; the type ");
+        answer_append_quoted(&form->response->body, type);
+        rk_buf_append_text(&form->response->body, " is not supported");
+        return false;
+    }
+    rk_buf_append_text(&form->fields[ACL_METHOD_TYPE], type);
+    return !exists || acl_method_has_type(&form->item, type) ||
+           invalid(form, "the Type cannot be changed");
 }
 
 static bool ttl_take(struct acl_form *form)
@@ -124,6 +138,18 @@ static void unmapped_selectors_warn(struct acl_form *form, const struct auth_con
     }
 }
 
+static bool client_check(struct acl_form *form, const struct auth_config *config)
+{
+    const bool is_oidc = form->fields[ACL_METHOD_STATE_KEY].size > 0;
+
+    if (is_oidc != auth_config_has(config, AUTH_CLIENT_ID)) {
+        return invalid(form, is_oidc ? "the type \"oidc\" requires OIDCClientID"
+                                     : "OIDCClientID requires the type \"oidc\"");
+    }
+    return !jose_string_is(&config->settings[AUTH_CLIENT_SECRET], ACL_HIDDEN) ||
+           invalid(form, "OIDCClientSecret is " ACL_HIDDEN "; reading it requires acl:write");
+}
+
 static bool config_take(struct acl_form *form)
 {
     const struct rk_json_value object = record_pick(&form->body, "Config", NULL);
@@ -144,7 +170,7 @@ static bool config_take(struct acl_form *form)
         rk_buf_append(&form->response->body, why.data, why.size);
     }
     rk_buf_done(&why);
-    return is_valid;
+    return is_valid && client_check(form, &config);
 }
 
 bool acl_form_method(struct acl_form *form)
@@ -165,6 +191,38 @@ bool acl_method_config(const struct acl_item *method, struct auth_config *ret, s
     return auth_config_read(&object, ret, why);
 }
 
+bool acl_method_is_extended(const struct acl_item *method)
+{
+    struct rk_json_value object;
+
+    return jose_object_read(method->fields[ACL_METHOD_CONFIG], &object) &&
+           auth_config_is_extended(&object);
+}
+
+static void config_render(struct rk_json *json, const struct rk_json_value *config,
+                          bool with_secret)
+{
+    const uint8_t *rest = config->text.data;
+    struct rk_json_walk walk;
+    struct rk_bytes name;
+    struct rk_json_value value;
+    struct rk_buf text;
+
+    rk_buf_init(&text, (size_t)2 * ACL_FIELD_SIZE_MAX);
+    for (rk_json_walk_begin(&walk, config); rk_json_walk_member(&walk, &name, &value);) {
+        if (!with_secret && rk_json_name_is(name, "OIDCClientSecret") &&
+            !acl_value_is_empty(&value)) {
+            rk_buf_append(&text, rest, (size_t)(value.text.data - rest));
+            rk_buf_append_text(&text, "\"" ACL_HIDDEN "\"");
+            rest = value.text.data + value.text.size;
+        }
+    }
+    rk_buf_append(&text, rest, config->text.size - (size_t)(rest - config->text.data));
+    rk_json_name(json, "Config");
+    rk_json_number(json, rk_buf_bytes(&text)); /* copies any well-formed value */
+    rk_buf_done(&text);
+}
+
 static void optional_render(struct rk_json *json, const char *member, struct rk_bytes text)
 {
     if (text.size > 0) {
@@ -172,7 +230,8 @@ static void optional_render(struct rk_json *json, const char *member, struct rk_
     }
 }
 
-void acl_method_render(struct rk_json *json, const struct acl_item *method, bool with_config)
+void acl_method_render(struct rk_json *json, const struct acl_item *method, bool with_config,
+                       bool with_secret)
 {
     const uint64_t ttl_ms = acl_token_ms(method, ACL_METHOD_MAX_TTL);
     struct rk_json_value config;
@@ -190,7 +249,6 @@ void acl_method_render(struct rk_json *json, const struct acl_item *method, bool
     rk_buf_done(&ttl);
     optional_render(json, "TokenLocality", method->fields[ACL_METHOD_LOCALITY]);
     if (with_config && jose_object_read(method->fields[ACL_METHOD_CONFIG], &config)) {
-        rk_json_name(json, "Config");
-        rk_json_number(json, config.text); /* copies any well-formed value */
+        config_render(json, &config, with_secret);
     }
 }

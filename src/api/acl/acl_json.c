@@ -203,7 +203,7 @@ const char *acl_word_of(const struct rk_json_value *value, char word[ACL_WORD_SI
     return word;
 }
 
-/* A token's hash omits the digest of the secret, against which guesses could be tested. */
+/* A token's hash omits the secret and its digest, against which guesses could be tested. */
 void acl_hash_render(struct rk_json *json, const struct api_guard *guard, struct acl_item item)
 {
     uint8_t digest[ACL_DIGEST_SIZE];
@@ -211,6 +211,7 @@ void acl_hash_render(struct rk_json *json, const struct api_guard *guard, struct
 
     if (item.table == ACL_TOKENS) {
         item.fields[ACL_HANDLE].size = 0;
+        item.fields[ACL_TOKEN_SECRET].size = 0;
     }
     rk_buf_init(&record, ACL_RECORD_SIZE_MAX);
     acl_record_write(&item, &record);

@@ -73,7 +73,7 @@ struct rk_uuid acl_id_generate(void);
 /* Render all fields except the indexes into an open JSON object. */
 void acl_token_render(struct rk_json *json, const struct api_guard *guard,
                       const struct omap_node *rows, const struct acl_item *token,
-                      const char *secret);
+                      struct rk_bytes secret);
 void acl_policy_render(struct rk_json *json, const struct acl_item *policy, bool with_rules);
 void acl_role_render(struct rk_json *json, const struct api_guard *guard,
                      const struct omap_node *rows, const struct acl_item *role);

@@ -1,37 +1,25 @@
 /* POST /v1/acl/login. The node that receives the request verifies the JWT and applies the binding rules. Only the
  * resulting token is replicated, and the state machine checks that the auth method still exists. */
+#include "api/acl/acl_login.h"
 #include "acl/identity.h"
-#include "api/acl/acl_auth.h"
 #include "api/answer.h"
 #include "api/catalog/catalog_render.h"
 #include "api/extra.h"
 #include "auth/binding.h"
 #include "auth/identity.h"
 #include "auth/jose.h"
-#include "auth/jwks_cache.h"
-#include "auth/jwt.h"
 #include "base/clock.h"
 
-enum { WHY_SIZE_MAX = 2048, BODY_SIZE_MAX = 40 * 1024, META_SIZE_MAX = 999 };
+enum { WHY_SIZE_MAX = 2048, META_SIZE_MAX = 999 };
 
 static const char no_method[] = ACL_NOT_FOUND ": the auth method does not exist";
-static const char bad_signature[] = "no key of the auth method verifies the JWT's signature";
 
-/* A step of a login returns false after it has set `why`, set the response, or requested a key set. */
-struct login {
-    struct acl_form form; /* collects the fields of the token */
-    struct acl_item method;
-    struct auth_config config;
-    struct rk_buf bearer;
-    struct rk_buf meta;
-    struct rk_buf identity;
-    struct rk_buf why; /* not empty: the login is denied */
-};
-
-static bool deny(struct login *login, const char *why)
+bool login_passes(struct login *login, const char *problem)
 {
-    rk_buf_append_text(&login->why, why);
-    return false;
+    if (problem != NULL) {
+        rk_buf_append_text(&login->why, problem);
+    }
+    return problem == NULL;
 }
 
 /* --- the request --- */
@@ -60,9 +48,10 @@ static bool meta_render(struct rk_json *json, const struct rk_json_value *meta)
     return is_valid;
 }
 
-/* The result is empty if the request has no metadata. */
-static bool meta_take(struct acl_form *form, struct rk_buf *ret)
+bool login_meta_take(struct login *login)
 {
+    struct acl_form *form = &login->form;
+    struct rk_buf *ret = &login->meta;
     const struct rk_json_value meta = record_pick(&form->body, "Meta", NULL);
     struct rk_json json;
 
@@ -80,27 +69,28 @@ static bool meta_take(struct acl_form *form, struct rk_buf *ret)
     return true;
 }
 
-static bool request_take(struct login *login)
+bool login_request_take(struct login *login, const char *type)
 {
     struct acl_form *form = &login->form;
     char word[ACL_WORD_SIZE];
 
     /* Anybody can make a login wait for a key set, and it keeps its body meanwhile. */
-    if (form->call->request->body.size > BODY_SIZE_MAX) {
+    if (form->call->request->body.size > LOGIN_BODY_SIZE_MAX) {
         answer_text(form->response, 413, "Request body too large: at most 40960 bytes");
         return false;
     }
-    if (!acl_form_body(form) || !meta_take(form, &login->meta)) {
+    if (!acl_form_body(form)) {
         return false;
     }
-    const struct rk_json_value bearer = record_pick(&form->body, "BearerToken", NULL);
     const struct rk_json_value name = record_pick(&form->body, "AuthMethod", NULL);
-    if (!record_text_take(&bearer, "BearerToken", &login->bearer, form->response)) {
-        return false;
-    }
     if (!acl_find(form->call->access->root->registry.rows, ACL_METHODS,
                   extra_bytes(acl_word_of(&name, word)), &login->method)) {
         answer_text(form->response, 403, no_method);
+        return false;
+    }
+    if (!acl_method_has_type(&login->method, type)) {
+        (void)record_fault(form->response, "AuthMethod", "must have the type ");
+        rk_buf_append_text(&form->response->body, type);
         return false;
     }
     return acl_method_config(&login->method, &login->config, &login->why);
@@ -108,76 +98,15 @@ static bool request_take(struct login *login)
 
 /* --- the JWT --- */
 
-/* The issuer may have added a key, so a login that no cached key verifies waits for one fetch. */
-static bool jwks_verify(struct login *login, const struct jwt *jwt)
-{
-    struct api_access *access = login->form.call->access;
-    char error[JWKS_ERROR_SIZE];
-    struct rk_buf jwks;
-
-    rk_buf_init(&jwks, JWKS_SIZE_MAX);
-    jwks_source_write(&login->config, &access->jwks_source);
-    jwks_cache_get(access->guard->jwks, rk_buf_bytes(&access->jwks_source), &jwks, error);
-    const bool has_keys = jwks.size > 0;
-    const bool is_valid = has_keys && jwt_verify_jwks(jwt, rk_buf_bytes(&jwks));
-    rk_buf_done(&jwks);
-    if (!is_valid && !access->has_fetched_jwks) {
-        login->form.call->wants_refresh = true;
-        return false;
-    }
-    rk_buf_reset(&access->jwks_source);
-    if (is_valid || (has_keys && error[0] == '\0')) {
-        return is_valid || deny(login, bad_signature);
-    }
-    (void)acl_form_fault(&login->form, "Cannot fetch the keys from the auth method's JWKSURL: ");
-    rk_buf_append_text(&login->form.response->body,
-                       error[0] != '\0' ? error : "the auth method has changed; retry");
-    return false;
-}
-
-static bool signature_verify(struct login *login, const struct jwt *jwt)
-{
-    if (login->config.settings[AUTH_JWKS_URL].kind != RK_JSON_NULL) {
-        return jwks_verify(login, jwt);
-    }
-    return jwt_verify_static(jwt, &login->config) || deny(login, bad_signature);
-}
-
-static bool passes(struct login *login, const char *problem)
-{
-    return problem == NULL || deny(login, problem);
-}
-
-static void subject_take(struct login *login, const struct jwt *jwt)
-{
-    const struct rk_json_value claim = jose_member(&jwt->claims, "sub");
-    struct api_access *access = login->form.call->access;
-    struct rk_buf *description = &login->form.fields[ACL_DESCRIPTION];
-
-    login_subject_of_claim(&claim, access->subject);
-    login_subject_describe(access->subject, description);
-    if (login->meta.size > 0) {
-        rk_buf_append_text(description, ": ");
-        rk_buf_append(description, login->meta.data, login->meta.size);
-    }
-}
-
 /* The signature comes first, so that a forged JWT reveals nothing about the issuer or the audiences. */
-static bool identity_verify(struct login *login)
+bool login_jwt_verify(struct login *login)
 {
     const struct auth_config *config = &login->config;
-    struct jwt jwt;
+    const int64_t now_s = (int64_t)(rk_wall_ms() / 1000);
 
-    const bool is_verified =
-        passes(login, jwt_parse(rk_buf_bytes(&login->bearer), config, &jwt)) &&
-        signature_verify(login, &jwt) &&
-        passes(login, jwt_claims_problem(&jwt, config, (int64_t)(rk_wall_ms() / 1000))) &&
-        auth_identity_write(config, &jwt.claims, &login->identity, &login->why);
-    if (is_verified) {
-        subject_take(login, &jwt);
-    }
-    jwt_done(&jwt);
-    return is_verified;
+    return login_passes(login, jwt_parse(rk_buf_bytes(&login->bearer), config, &login->jwt)) &&
+           login_signature_verify(login) &&
+           login_passes(login, jwt_claims_problem(&login->jwt, config, now_s));
 }
 
 /* --- the binding rules --- */
@@ -250,39 +179,87 @@ static bool rules_apply(struct login *login)
     }
     return fields[ACL_POLICY_LINKS].size > 0 || fields[ACL_TOKEN_ROLES].size > 0 ||
            fields[ACL_IDENTITIES].size > 0 ||
-           deny(login, "no binding rule grants this JWT an identity, a role or a policy");
+           login_passes(login, "no binding rule grants this JWT an identity, a role or a policy");
+}
+
+bool login_bind(struct login *login, const struct rk_json_value *claims)
+{
+    struct rk_buf *description = &login->form.fields[ACL_DESCRIPTION];
+
+    login_subject_describe(login->form.call->access->subject, description);
+    if (login->meta.size > 0) {
+        rk_buf_append_text(description, ": ");
+        rk_buf_append(description, login->meta.data, login->meta.size);
+    }
+    return auth_identity_write(&login->config, claims, &login->identity, &login->why) &&
+           rules_apply(login);
+}
+
+/* --- the route --- */
+
+void login_init(struct login *login, struct api_call *call, struct http_response *response)
+{
+    memset(login, 0, sizeof(*login));
+    acl_form_init(&login->form, call, ACL_TOKENS, response);
+    rk_buf_init(&login->discovery, JWKS_SIZE_MAX);
+    rk_buf_init(&login->bearer, JWKS_SIZE_MAX);
+    rk_buf_init(&login->meta, META_SIZE_MAX);
+    rk_buf_init(&login->identity, AUTH_IDENTITY_SIZE_MAX);
+    rk_buf_init(&login->why, WHY_SIZE_MAX);
+}
+
+enum api_action login_end(struct login *login, bool is_granted)
+{
+    const struct rk_buf *fields = login->form.fields;
+    struct http_response *response = login->form.response;
+    enum api_action action = API_RESPOND;
+
+    if (is_granted) {
+        const struct acl_login token = {&login->method,
+                                        login->form.item.id,
+                                        rk_buf_bytes(&fields[ACL_DESCRIPTION]),
+                                        rk_buf_bytes(&fields[ACL_POLICY_LINKS]),
+                                        rk_buf_bytes(&fields[ACL_TOKEN_ROLES]),
+                                        rk_buf_bytes(&fields[ACL_IDENTITIES])};
+        action = acl_login_propose(login->form.call, &token, response);
+    } else if (login->why.size > 0) {
+        answer_text_begin(response, 403);
+        rk_buf_append_text(&response->body, "Permission denied: ");
+        rk_buf_append(&response->body, login->why.data, login->why.size);
+    }
+    acl_form_done(&login->form);
+    jwt_done(&login->jwt);
+    rk_buf_done(&login->discovery);
+    rk_buf_done(&login->bearer);
+    rk_buf_done(&login->meta);
+    rk_buf_done(&login->identity);
+    rk_buf_done(&login->why);
+    return action;
+}
+
+static bool bearer_verify(struct login *login)
+{
+    const struct rk_json_value bearer = record_pick(&login->form.body, "BearerToken", NULL);
+
+    if (!record_text_take(&bearer, "BearerToken", &login->bearer, login->form.response) ||
+        !login_discover(login) || !login_jwt_verify(login)) {
+        return false;
+    }
+    const struct rk_json_value subject = jose_member(&login->jwt.claims, "sub");
+    login_subject_of_claim(&subject, login->form.call->access->subject);
+    return true;
 }
 
 enum api_action acl_login_begin(struct api_call *call, const struct node_view *node,
                                 struct http_response *response)
 {
     struct login login;
-    const struct rk_buf *fields = login.form.fields;
-    enum api_action action = API_RESPOND;
 
     (void)node;
-    acl_form_init(&login.form, call, ACL_TOKENS, response);
-    rk_buf_init(&login.bearer, BODY_SIZE_MAX);
-    rk_buf_init(&login.meta, META_SIZE_MAX);
-    rk_buf_init(&login.identity, AUTH_IDENTITY_SIZE_MAX);
-    rk_buf_init(&login.why, WHY_SIZE_MAX);
-    if (request_take(&login) && identity_verify(&login) && rules_apply(&login)) {
-        const struct acl_login token = {&login.method, rk_buf_bytes(&fields[ACL_DESCRIPTION]),
-                                        rk_buf_bytes(&fields[ACL_POLICY_LINKS]),
-                                        rk_buf_bytes(&fields[ACL_TOKEN_ROLES]),
-                                        rk_buf_bytes(&fields[ACL_IDENTITIES])};
-        action = acl_login_propose(call, &token, response);
-    } else if (login.why.size > 0) {
-        answer_text_begin(response, 403);
-        rk_buf_append_text(&response->body, "Permission denied: ");
-        rk_buf_append(&response->body, login.why.data, login.why.size);
-    }
-    acl_form_done(&login.form);
-    rk_buf_done(&login.bearer);
-    rk_buf_done(&login.meta);
-    rk_buf_done(&login.identity);
-    rk_buf_done(&login.why);
-    return action;
+    login_init(&login, call, response);
+    login.form.item.id = acl_id_generate();
+    return login_end(&login, login_request_take(&login, "jwt") && login_meta_take(&login) &&
+                                 bearer_verify(&login) && login_bind(&login, &login.jwt.claims));
 }
 
 void acl_login_finish(struct api_call *call, const struct sm_result *result,
@@ -290,6 +267,8 @@ void acl_login_finish(struct api_call *call, const struct sm_result *result,
 {
     if (result->reason == SM_KEY_MISSING) {
         answer_text(response, 403, no_method);
+    } else if (result->reason == SM_KEY_EXISTS) {
+        answer_text(response, 403, "Permission denied: this login has already been completed");
     } else {
         acl_put_finish(call, result, response);
     }

@@ -174,7 +174,8 @@ static bool secret_stays(const struct acl_form *form)
 static bool old_keep(struct acl_form *form, uint64_t expires_ms)
 {
     static const enum acl_field kept[] = {ACL_HANDLE,      ACL_TOKEN_CREATED, ACL_TOKEN_EXPIRES,
-                                          ACL_TOKEN_LOCAL, ACL_TOKEN_METHOD,  ACL_TOKEN_METHOD_ID};
+                                          ACL_TOKEN_LOCAL, ACL_TOKEN_METHOD,  ACL_TOKEN_METHOD_ID,
+                                          ACL_TOKEN_SECRET};
     const struct rk_json_value method = record_pick(&form->body, "AuthMethod", NULL);
     char word[ACL_WORD_SIZE];
 
@@ -241,10 +242,10 @@ bool acl_form_clone(struct acl_form *form, const struct acl_item *original)
 
 void acl_token_render(struct rk_json *json, const struct api_guard *guard,
                       const struct omap_node *rows, const struct acl_item *token,
-                      const char *secret)
+                      struct rk_bytes secret)
 {
     acl_id_render(json, "AccessorID", &token->id);
-    rk_json_member_text(json, "SecretID", secret);
+    catalog_member_bytes(json, "SecretID", secret);
     catalog_member_bytes(json, "Description", token->fields[ACL_DESCRIPTION]);
     acl_grants_render(json, rows, token);
     rk_json_member_bool(json, "Local", token->fields[ACL_TOKEN_LOCAL].size > 0);

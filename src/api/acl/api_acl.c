@@ -4,6 +4,7 @@
 
 #include "acl/identity.h"
 #include "api/acl/acl_auth.h"
+#include "api/acl/acl_secrets.h"
 #include "api/answer.h"
 #include "api/catalog/catalog_render.h"
 #include "api/extra.h"
@@ -26,9 +27,14 @@ typedef void acl_form_renderer(struct rk_json *json, const struct acl_form *form
 static void form_render(struct rk_json *json, const struct acl_form *form)
 {
     const struct api_access *access = form->call->access;
+    const struct omap_node *rows = access->root->registry.rows;
 
-    acl_members_render(json, access->guard, access->root->registry.rows, &form->item, form->secret,
-                       true);
+    if (form->item.table == ACL_TOKENS && form->item.create_index == 0) {
+        acl_token_render(json, access->guard, rows, &form->item, extra_bytes(form->secret));
+    } else {
+        acl_members_render(json, access->guard, rows, &form->item, acl_may_read_secrets(access),
+                           true);
+    }
 }
 
 static void first_token_render(struct rk_json *json, const struct acl_form *form)
@@ -95,7 +101,11 @@ static enum sm_command_type put_type(const struct sm_root *root, const struct ac
     /* An older member would enforce these rules, but omit them from its responses and drop them in an update. */
     if ((item->table == ACL_TOKENS || item->table == ACL_ROLES) &&
         acl_identities_have_fixed_rules(item->fields[ACL_IDENTITIES])) {
-        return SM_COMMAND_ACL_PUT_TEMPLATED;
+        return SM_COMMAND_ACL_PUT_9;
+    }
+    if (item->fields[ACL_TOKEN_SECRET].size > 0 ||
+        (item->table == ACL_METHODS && acl_method_is_extended(item))) {
+        return SM_COMMAND_ACL_PUT_9;
     }
     if (!acl_is_basic(item)) {
         return SM_COMMAND_ACL_PUT;
@@ -125,7 +135,7 @@ static void login_fill(struct acl_form *form, const struct acl_login *login)
     if (catalog_bytes_compare(method->fields[ACL_METHOD_LOCALITY], extra_bytes("global")) != 0) {
         rk_buf_append_byte(&form->fields[ACL_TOKEN_LOCAL], 1);
     }
-    form->item.id = acl_id_generate();
+    form->item.id = login->accessor;
     acl_form_compile_identities(form);
     acl_form_issue(form, NULL, now_ms, ttl_ms > 0 ? now_ms + ttl_ms : 0);
 }
@@ -201,6 +211,18 @@ static bool form_fill(struct acl_form *form)
     return form->item.table == ACL_ROLES ? acl_form_role(form) : acl_form_policy(form);
 }
 
+/* Logins do not come here. Their secrets are never stored, so that nobody can borrow a person's token. */
+static void readable_secrets_apply(struct acl_form *form)
+{
+    const struct omap_node *rows = form->call->access->root->registry.rows;
+
+    if (form->item.create_index > 0) {
+        acl_secret_warn(form->call, rows, form->item.fields[ACL_HANDLE]);
+    } else if (acl_keeps_secrets(rows)) {
+        rk_buf_append_text(&form->fields[ACL_TOKEN_SECRET], form->secret);
+    }
+}
+
 static enum api_action put_begin(struct api_call *call, const struct node_view *node,
                                  struct http_response *response)
 {
@@ -210,6 +232,9 @@ static enum api_action put_begin(struct api_call *call, const struct node_view *
     (void)node;
     acl_form_init(&form, call, acl_table_of(call), response);
     if (form_fill(&form)) {
+        if (form.item.table == ACL_TOKENS) {
+            readable_secrets_apply(&form);
+        }
         acl_form_seal(&form);
         action = form_propose(&form, put_type(call->access->root, &form.item), form_render);
     }
@@ -426,6 +451,31 @@ const struct api_route acl_routes[] = {
      .is_of_acl = true,
      .parameters = PARAMETERS_WRITE,
      .begin = logout_begin,
+     .finish_write = acl_delete_finish},
+    {.method = HTTP_POST,
+     .path = "/v1/acl/oidc/auth-url",
+     .needs = NEEDS_NOTHING,
+     .is_of_acl = true,
+     .parameters = PARAMETERS_WRITE,
+     .begin = acl_oidc_url_begin},
+    {.method = HTTP_POST,
+     .path = "/v1/acl/oidc/callback",
+     .needs = NEEDS_NOTHING,
+     .is_of_acl = true,
+     .parameters = PARAMETERS_WRITE,
+     .begin = acl_oidc_callback_begin,
+     .finish_write = acl_login_finish},
+    {.method = HTTP_GET,
+     .path = "/v1/internal/ui/oidc-auth-methods",
+     .needs = NEEDS_NOTHING,
+     .parameters = PARAMETERS_WRITE,
+     .begin = acl_oidc_methods_begin},
+    {.method = HTTP_PUT,
+     .path = "/v1/acl/config",
+     .needs = NEEDS(ACL, WRITE),
+     .is_of_acl = true,
+     .parameters = PARAMETERS_WRITE,
+     .begin = acl_config_begin,
      .finish_write = acl_delete_finish},
     {.path = NULL},
 };

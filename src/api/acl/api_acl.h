@@ -12,20 +12,21 @@ bool acl_named_get(const struct api_call *call, const struct sm_root *root,
                    struct http_response *response, struct acl_item *ret);
 void acl_respond_missing(const struct api_call *call, struct http_response *response);
 /* Renders the members of an open object, except the indexes. Lists are not detailed: they omit the rules of a
- * policy and the configuration of an auth method. `secret` is used only for a token. */
+ * policy and the configuration of an auth method. */
 void acl_members_render(struct rk_json *json, const struct api_guard *guard,
                         const struct omap_node *rows, const struct acl_item *item,
-                        const char *secret, bool is_detailed);
+                        bool with_secrets, bool is_detailed);
 /* Renders the indexes, which are the last members of every ACL object, and closes the JSON object. */
 void acl_item_end(struct rk_json *json, raft_index create_index, raft_index modify_index);
 
 /* The token that an auth method grants. */
 struct acl_login {
     const struct acl_item *method; /* determines the token's lifetime and locality */
-    struct rk_bytes description;   /* see login_subject.h */
-    struct rk_bytes policies;      /* distinct IDs, RK_UUID_SIZE bytes each */
-    struct rk_bytes roles;         /* same format as `policies` */
-    struct rk_bytes identities;    /* from acl_identity_add() */
+    struct rk_uuid accessor;
+    struct rk_bytes description; /* see login_subject.h */
+    struct rk_bytes policies;    /* distinct IDs, RK_UUID_SIZE bytes each */
+    struct rk_bytes roles;       /* same format as `policies` */
+    struct rk_bytes identities;  /* from acl_identity_add() */
 };
 /* Proposes the token, with a new secret. The request needs no ACL token. Responds with an error if a limit is
  * exceeded. */

@@ -3,11 +3,13 @@
 
 #include "acl/identity.h"
 #include "api/acl/acl_auth.h"
+#include "api/acl/acl_secrets.h"
 #include "api/answer.h"
 #include "api/answer_list.h"
 #include "api/catalog/catalog_render.h"
 #include "api/extra.h"
 #include "api/router.h"
+#include "api/warning.h"
 #include "base/clock.h"
 #include "base/heap.h"
 
@@ -67,11 +69,12 @@ void acl_item_end(struct rk_json *json, raft_index create_index, raft_index modi
 
 void acl_members_render(struct rk_json *json, const struct api_guard *guard,
                         const struct omap_node *rows, const struct acl_item *item,
-                        const char *secret, bool is_detailed)
+                        bool with_secrets, bool is_detailed)
 {
     switch (item->table) {
     case ACL_TOKENS:
-        acl_token_render(json, guard, rows, item, secret);
+        acl_token_render(json, guard, rows, item,
+                         acl_secret_shown(rows, with_secrets, item->fields[ACL_HANDLE]));
         break;
     case ACL_POLICIES:
         acl_policy_render(json, item, is_detailed);
@@ -80,7 +83,7 @@ void acl_members_render(struct rk_json *json, const struct api_guard *guard,
         acl_role_render(json, guard, rows, item);
         break;
     case ACL_METHODS:
-        acl_method_render(json, item, is_detailed);
+        acl_method_render(json, item, is_detailed, with_secrets);
         break;
     case ACL_BINDING_RULES:
         acl_binding_rule_render(json, item);
@@ -89,11 +92,20 @@ void acl_members_render(struct rk_json *json, const struct api_guard *guard,
 }
 
 static void item_render(struct rk_json *json, const struct api_guard *guard,
-                        const struct omap_node *rows, const struct acl_item *item, bool is_detailed)
+                        const struct omap_node *rows, const struct acl_item *item,
+                        bool with_secrets, bool is_detailed)
 {
     rk_json_object_begin(json);
-    acl_members_render(json, guard, rows, item, ACL_HIDDEN, is_detailed);
+    acl_members_render(json, guard, rows, item, with_secrets, is_detailed);
     acl_item_end(json, item->create_index, item->modify_index);
+}
+
+/* Tokens and auth methods can contain secrets. */
+static void storing_forbid(enum acl_table table, struct http_response *response)
+{
+    if (table == ACL_TOKENS || table == ACL_METHODS) {
+        http_response_header_static(response, "Cache-Control", "no-store");
+    }
 }
 
 /* --- single objects --- */
@@ -109,14 +121,14 @@ static void linked_render(struct rk_json *json, const struct api_guard *guard,
            acl_link_next(rows, table, &links, &item)) {
         if (!acl_links_have(rk_buf_bytes(seen), &item.id)) {
             rk_buf_append(seen, item.id.bytes, RK_UUID_SIZE);
-            item_render(json, guard, rows, &item, true);
+            item_render(json, guard, rows, &item, false, true);
         }
     }
 }
 
 static void expanded_render(struct rk_json *json, const struct api_guard *guard,
                             const struct omap_node *rows, const struct node_view *node,
-                            const struct acl_item *token)
+                            const struct acl_item *token, bool with_secrets)
 {
     struct rk_bytes roles = token->fields[ACL_TOKEN_ROLES];
     struct acl_item role;
@@ -140,21 +152,26 @@ static void expanded_render(struct rk_json *json, const struct api_guard *guard,
     rk_json_member_text(json, "AgentACLDefaultPolicy", guard->allows_by_default ? "allow" : "deny");
     rk_json_member_text(json, "AgentACLDownPolicy", "deny");
     rk_json_member_text(json, "ResolvedByAgent", node->node_name);
-    acl_token_render(json, guard, rows, token, ACL_HIDDEN);
+    acl_members_render(json, guard, rows, token, with_secrets, true);
     acl_item_end(json, token->create_index, token->modify_index);
 }
 
-static void item_answer(const struct api_call *call, const struct sm_root *root,
+static void item_answer(struct api_call *call, const struct sm_root *root,
                         const struct node_view *node, const struct acl_item *item,
                         struct http_response *response)
 {
+    const bool with_secrets = acl_may_read_secrets(call->access);
     struct rk_json json;
 
+    storing_forbid(item->table, response);
+    if (item->table == ACL_TOKENS) {
+        acl_secret_warn(call, root->registry.rows, item->fields[ACL_HANDLE]);
+    }
     answer_json_begin(call, response, &json);
     if (call->parameters.expanded) {
-        expanded_render(&json, call->access->guard, root->registry.rows, node, item);
+        expanded_render(&json, call->access->guard, root->registry.rows, node, item, with_secrets);
     } else {
-        item_render(&json, call->access->guard, root->registry.rows, item, true);
+        item_render(&json, call->access->guard, root->registry.rows, item, with_secrets, true);
     }
     answer_read_headers(response, node, root->acl_index);
 }
@@ -205,6 +222,7 @@ struct list {
     struct answer_list base; /* must be first */
     const struct api_guard *guard;
     const struct omap_node *rows;
+    bool with_secrets;
     struct acl_item last;
     /* The filters. Each is empty if the request does not have it. */
     char policy[RK_UUID_TEXT_SIZE];
@@ -256,7 +274,7 @@ static bool list_step(struct answer_list *base)
         return false;
     }
     if (is_wanted(list)) {
-        item_render(&base->json, list->guard, list->rows, &list->last, false);
+        item_render(&base->json, list->guard, list->rows, &list->last, list->with_secrets, false);
     }
     return true;
 }
@@ -303,7 +321,12 @@ static void list_finish(struct api_call *call, const struct sm_root *root,
     *list = (struct list){.base = {.step = list_step, .free = list_free},
                           .guard = call->access->guard,
                           .rows = root->registry.rows,
+                          .with_secrets = acl_may_read_secrets(call->access),
                           .last = {.table = acl_table_of(call)}};
+    if (list->last.table == ACL_TOKENS && !acl_keeps_secrets(list->rows)) {
+        warning_add(call, ACL_HIDDEN_WARNING);
+    }
+    storing_forbid(list->last.table, response);
     filter_copy(list->policy, sizeof(list->policy), call->parameters.policy);
     filter_copy(list->role, sizeof(list->role), call->parameters.role);
     filter_copy(list->method, sizeof(list->method), call->parameters.auth_method);
@@ -337,10 +360,9 @@ static enum api_action other_begin(struct api_call *call, const struct node_view
 
     (void)node;
     if (legacy == NULL) {
-        return answer_text(
-            response, 400,
-            "Not supported: RaftKV has no ACL replication, OIDC login, rule translation, "
-            "templated-policy endpoints or agent tokens");
+        return answer_text(response, 400,
+                           "Not supported: RaftKV has no ACL replication, rule translation, "
+                           "templated-policy endpoints or agent tokens");
     }
     answer_text_begin(response, 410);
     rk_buf_append_text(&response->body, "Endpoint ");
@@ -388,6 +410,7 @@ const struct api_route acl_read_routes[] = {
     LIST("/v1/acl/auth-methods", 0),
     READ("/v1/acl/binding-rule/", "rule-id", by_id_finish, 0),
     LIST("/v1/acl/binding-rules", PARAMETER(auth_method)),
+    READ("/v1/acl/config", NULL, acl_config_finish, 0),
     OTHER(HTTP_GET, "/v1/acl/"),
     OTHER(HTTP_PUT, "/v1/acl/"),
     OTHER(HTTP_POST, "/v1/acl/"),

@@ -1,6 +1,7 @@
 /* The /v1/query routes. A prepared query is a stored filter over the instances of one service. */
 #include <string.h>
 
+#include "api/acl/acl_secrets.h"
 #include "api/answer.h"
 #include "api/catalog/catalog_list.h"
 #include "api/catalog/query_execute.h"
@@ -167,6 +168,16 @@ static void create_finish(struct api_call *call, const struct sm_result *result,
 
 /* --- reads --- */
 
+static void hidden_token_warn(struct api_call *call, const struct sm_root *root,
+                              const struct registry_extra *query)
+{
+    const struct rk_bytes digest = registry_text(&query->record, REGISTRY_QUERY_TOKEN);
+
+    if (digest.size > 0 && query_is_readable(call->access, query)) {
+        acl_secret_warn(call, root->registry.rows, digest);
+    }
+}
+
 static bool list_step(struct answer_list *base)
 {
     struct catalog_list *list = (struct catalog_list *)base;
@@ -178,7 +189,7 @@ static bool list_step(struct answer_list *base)
     }
     list->after = query.name;
     if (query_is_readable(list->wants.access, &query)) {
-        query_render(&base->json, &query);
+        query_render(&base->json, &query, &list->root, list->wants.access);
     }
     return true;
 }
@@ -188,7 +199,11 @@ static void list_finish(struct api_call *call, const struct sm_root *root,
                         bool *ret_streams)
 {
     struct catalog_list *list = catalog_list_new(call, root, response, list_step);
+    struct registry_extra query = {.name = extra_bytes(NULL)};
 
+    while (registry_extra_next(&root->registry, REGISTRY_QUERY, query.name, &query)) {
+        hidden_token_warn(call, root, &query);
+    }
     rk_json_array_begin(&list->list.json);
     catalog_list_finish(list, call, node, extra_index(root, SM_TOPIC_QUERIES), response,
                         ret_streams);
@@ -227,7 +242,7 @@ static void failure_respond(const struct query *query, enum query_outcome outcom
     }
 }
 
-static void get_respond(const struct api_call *call, const struct sm_root *root, struct rk_bytes id,
+static void get_respond(struct api_call *call, const struct sm_root *root, struct rk_bytes id,
                         struct http_response *response)
 {
     struct registry_extra definition;
@@ -240,12 +255,13 @@ static void get_respond(const struct api_call *call, const struct sm_root *root,
     }
     answer_json_begin(call, response, &json);
     rk_json_array_begin(&json);
-    query_render(&json, &definition);
+    hidden_token_warn(call, root, &definition);
+    query_render(&json, &definition, root, call->access);
     rk_json_array_end(&json);
 }
 
-static void explain_respond(const struct api_call *call, const struct sm_root *root,
-                            struct rk_bytes name, struct http_response *response)
+static void explain_respond(struct api_call *call, const struct sm_root *root, struct rk_bytes name,
+                            struct http_response *response)
 {
     struct query query;
     struct rk_json json;
@@ -255,7 +271,8 @@ static void explain_respond(const struct api_call *call, const struct sm_root *r
         answer_json_begin(call, response, &json);
         rk_json_object_begin(&json);
         rk_json_name(&json, "Query");
-        query_render(&json, &query.definition);
+        hidden_token_warn(call, root, &query.definition);
+        query_render(&json, &query.definition, root, call->access);
         rk_json_object_end(&json);
     } else {
         failure_respond(&query, outcome, response);

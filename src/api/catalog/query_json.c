@@ -3,6 +3,7 @@
 #include <gnutls/crypto.h>
 
 #include "acl/store.h"
+#include "api/acl/acl_secrets.h"
 #include "api/answer.h"
 #include "api/catalog/catalog_render.h"
 #include "api/catalog/query_template.h"
@@ -281,16 +282,19 @@ void query_dns_render(struct rk_json *json, const struct registry_record *query)
     rk_json_object_end(json);
 }
 
-void query_render(struct rk_json *json, const struct registry_extra *query)
+void query_render(struct rk_json *json, const struct registry_extra *query,
+                  const struct sm_root *root, const struct api_access *access)
 {
+    const struct rk_bytes digest = registry_text(&query->record, REGISTRY_QUERY_TOKEN);
+
     rk_json_object_begin(json);
     catalog_member_bytes(json, "ID", query->name);
     catalog_member_bytes(json, "Name", registry_text(&query->record, REGISTRY_QUERY_NAME));
     catalog_member_bytes(json, "Session", registry_text(&query->record, REGISTRY_QUERY_SESSION));
-    rk_json_member_text(json, "Token",
-                        registry_text(&query->record, REGISTRY_QUERY_TOKEN).size > 0
-                            ? REGISTRY_QUERY_TOKEN_HIDDEN
-                            : "");
+    catalog_member_bytes(json, "Token",
+                         digest.size > 0 ? acl_secret_shown(root->registry.rows,
+                                                            acl_may_read_secrets(access), digest)
+                                         : digest);
     template_render(json, &query->record);
     service_render(json, &query->record);
     query_dns_render(json, &query->record);

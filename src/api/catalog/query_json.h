@@ -11,7 +11,8 @@
 bool query_take(const struct rk_json_value *body, struct rk_buf *record,
                 struct registry_record *ret, struct http_response *response);
 
-void query_render(struct rk_json *json, const struct registry_extra *query);
+void query_render(struct rk_json *json, const struct registry_extra *query,
+                  const struct sm_root *root, const struct api_access *access);
 /* Renders only the query's `DNS` field. */
 void query_dns_render(struct rk_json *json, const struct registry_record *query);
 

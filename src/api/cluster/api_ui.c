@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "api/answer.h"
+#include "api/extra.h"
 #include "api/request.h"
 #include "api/router.h"
 #include "ui/files.h"
@@ -51,9 +52,15 @@ static bool lacks_slash(const struct api_call *call)
 static enum api_action ui_begin(struct api_call *call, const struct node_view *node,
                                 struct http_response *response)
 {
-    const struct ui_file *file = file_find(request_key(call));
+    const struct rk_bytes name = request_key(call);
+    const struct rk_bytes callback = extra_bytes("oidc/callback");
+    const bool is_callback = name.size == callback.size && rk_bytes_has_prefix(name, callback);
+    const struct ui_file *file = file_find(is_callback ? extra_bytes("callback.html") : name);
 
     (void)node;
+    if (is_callback) {
+        rk_buf_reset(&call->warnings); /* the parameters are for the page */
+    }
     if (lacks_slash(call)) {
         answer_text(response, 301, "The page is at /ui/\n");
         /* A relative URL also works behind a proxy that adds a path prefix. */

@@ -50,8 +50,9 @@ static bool has_selected_service(const struct selection *selection, const json_t
 static const char *omission_reason(const struct selection *selection, enum item_kind kind,
                                    const json_t *object)
 {
-    if (kind == ITEM_AUTH_METHOD && !member_is(object, "Type", "jwt")) {
-        return "RaftKV has only auth methods of type jwt";
+    if (kind == ITEM_AUTH_METHOD && !member_is(object, "Type", "jwt") &&
+        !member_is(object, "Type", "oidc")) {
+        return "RaftKV has only auth methods of type jwt or oidc";
     }
     if (kind == ITEM_BINDING_RULE &&
         !has(selection->selected, ITEM_AUTH_METHOD, member_text(object, "AuthMethod"))) {

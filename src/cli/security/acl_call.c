@@ -32,15 +32,20 @@ enum cli_exit acl_print(const struct cli *cli, json_t *object, call_printer *pri
     return result;
 }
 
-enum cli_exit acl_run(struct call call, json_t *body, call_printer *print)
+json_t *acl_send(struct call call, json_t *body)
 {
     char *text = body != NULL ? json_dumps(body, JSON_COMPACT) : NULL;
 
     call.request.body = output_text(text);
-    const enum cli_exit result = acl_print(call.cli, acl_fetch(call), print);
+    json_t *response = acl_fetch(call);
     free(text);
     json_decref(body);
-    return result;
+    return response;
+}
+
+enum cli_exit acl_run(struct call call, json_t *body, call_printer *print)
+{
+    return acl_print(call.cli, acl_send(call, body), print);
 }
 
 json_t *acl_object_find(const struct cli *cli, const char *path, const char *name)

@@ -9,6 +9,8 @@
 
 /* Sends the request and returns the response. An empty name is an error, because it would select another route. */
 json_t *acl_fetch(struct call call);
+/* The same with `body`, which may be NULL. Frees `body`. */
+json_t *acl_send(struct call call, json_t *body);
 
 /* Prints `object` as JSON with --json, or else with `print` unless that is NULL, and frees it. A NULL object gives
  * CLI_REFUSED. */

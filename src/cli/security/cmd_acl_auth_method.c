@@ -33,6 +33,11 @@ static enum cli_exit method_put(const struct cli *cli, const struct args *args, 
         json_decref(method);
         return CLI_USAGE;
     }
+    if (name == NULL) {
+        const json_t *client = json_object_get(json_object_get(method, "Config"), "OIDCClientID");
+        acl_set_text(method, "Type", json_string_length(client) > 0 ? "oidc" : "jwt");
+    }
+    acl_set_text(method, "DisplayName", args->display_name);
     acl_set_text(method, "Description", args->description);
     acl_set_text(method, "MaxTokenTTL", args->max_token_ttl);
     return acl_run(call_begin(cli, "PUT", path, name), method, NULL);
@@ -66,7 +71,6 @@ enum cli_exit cmd_acl_auth_method_create(struct cli *cli, const struct args *arg
     if (method == NULL) {
         return CLI_USAGE;
     }
-    acl_set_text(method, "Type", "jwt");
     return method_put(cli, args, "/v1/acl/auth-method", NULL, method);
 }
 

@@ -93,7 +93,7 @@ enum cli_exit cmd_acl_token_list(struct cli *cli, const struct args *args)
     return acl_run(call_begin(cli, "GET", "/v1/acl/tokens", NULL), NULL, tokens_print);
 }
 
-/* Removes the secret, which the response includes if it describes the caller's own token. */
+/* Removes the secret, which the response includes if it is readable. */
 static json_t *token_read(const struct cli *cli, const struct args *args)
 {
     json_t *token = acl_fetch(call_begin(cli, "GET", token_path, accessor_of(args)));
@@ -145,4 +145,25 @@ enum cli_exit cmd_acl_token_delete(struct cli *cli, const struct args *args)
               cli->err);
     }
     return result;
+}
+
+static enum cli_exit readable_secrets_print(const struct cli *cli, const json_t *config)
+{
+    fputs(json_is_true(json_object_get(config, "ReadableSecrets")) ? "on\n" : "off\n", cli->out);
+    return CLI_DONE;
+}
+
+enum cli_exit cmd_acl_readable_secrets(struct cli *cli, const struct args *args)
+{
+    const char *word = args->words[2];
+
+    if (word == NULL) {
+        return acl_run(call_begin(cli, "GET", "/v1/acl/config", NULL), NULL,
+                       readable_secrets_print);
+    }
+    if (strcmp(word, "on") != 0 && strcmp(word, "off") != 0) {
+        return cli_usage(cli, args);
+    }
+    return acl_run(call_begin(cli, "PUT", "/v1/acl/config", NULL),
+                   json_pack("{sb}", "ReadableSecrets", strcmp(word, "on") == 0), NULL);
 }

@@ -4,6 +4,7 @@
 #include "cli/input.h"
 #include "cli/reply.h"
 #include "cli/security/acl_call.h"
+#include "cli/security/login_browser.h"
 
 enum { JWT_FILE_SIZE_MAX = 64 * 1024 };
 
@@ -29,20 +30,14 @@ static json_t *meta_make(const struct args_list *pairs)
     return meta;
 }
 
-static json_t *request_make(const struct cli *cli, const struct args *args, struct rk_bytes jwt)
+static json_t *request_make(const struct cli *cli, const struct args *args)
 {
-    if (jwt.size == 0) {
-        fputs("raftkv: login: the JWT is empty\n", cli->err);
-        return NULL;
-    }
     json_t *meta = meta_make(&args->meta);
     if (meta == NULL) {
         fputs("raftkv: login: --meta takes KEY=VALUE, in UTF-8\n", cli->err);
         return NULL;
     }
-    json_t *request =
-        json_pack("{sososs#}", "Meta", meta, "AuthMethod", json_string(args->words[1]),
-                  "BearerToken", (const char *)jwt.data, (int)jwt.size);
+    json_t *request = json_pack("{soso}", "Meta", meta, "AuthMethod", json_string(args->words[1]));
     if (request == NULL) {
         fputs("raftkv: login: the name of the auth method is not UTF-8\n", cli->err);
     }
@@ -62,26 +57,49 @@ static enum cli_exit secret_print(const struct cli *cli, const json_t *token)
     return CLI_DONE;
 }
 
-enum cli_exit cmd_login(struct cli *cli, const struct args *args)
+static bool jwt_add(const struct cli *cli, const char *path, json_t *request)
 {
-    const char *path = args->words[2];
-    json_t *body = NULL;
-    struct rk_buf jwt;
+    bool is_added = false;
+    struct rk_buf text;
 
     /* The error for a missing file would copy the JWT to the terminal or a log. */
     if (strncmp(path, "eyJ", 3) == 0) {
         fputs("raftkv: login: pass a file that contains the JWT, or - for standard input\n",
               cli->err);
-        return CLI_USAGE;
+        return false;
     }
-    rk_buf_init(&jwt, JWT_FILE_SIZE_MAX);
-    if (input_read_text(cli, cli->what, path + (path[0] == '@'), &jwt) == RK_OK) {
-        body = request_make(cli, args, input_trim(rk_buf_bytes(&jwt)));
+    rk_buf_init(&text, JWT_FILE_SIZE_MAX);
+    if (input_read_text(cli, cli->what, path + (path[0] == '@'), &text) == RK_OK) {
+        const struct rk_bytes jwt = input_trim(rk_buf_bytes(&text));
+        is_added = jwt.size > 0;
+        if (is_added) {
+            (void)json_object_set_new(request, "BearerToken",
+                                      json_stringn((const char *)jwt.data, jwt.size));
+        } else {
+            fputs("raftkv: login: the JWT is empty\n", cli->err);
+        }
     }
-    rk_buf_done(&jwt);
-    return body != NULL
-               ? acl_run(call_begin(cli, "POST", "/v1/acl/login", NULL), body, secret_print)
-               : CLI_USAGE;
+    rk_buf_done(&text);
+    return is_added;
+}
+
+enum cli_exit cmd_login(struct cli *cli, const struct args *args)
+{
+    const char *path = args->words[2];
+    enum cli_exit result = CLI_USAGE;
+
+    if (path != NULL && (args->port != 0 || args->timeout_ms != 0)) {
+        return cli_usage(cli, args);
+    }
+    json_t *request = request_make(cli, args);
+    if (request != NULL && path == NULL) {
+        result = acl_print(cli, login_browser(cli, args, request), secret_print);
+    } else if (request != NULL && jwt_add(cli, path, request)) {
+        result = acl_run(call_begin(cli, "POST", "/v1/acl/login", NULL), json_incref(request),
+                         secret_print);
+    }
+    json_decref(request);
+    return result;
 }
 
 enum cli_exit cmd_logout(struct cli *cli, const struct args *args)

@@ -6,6 +6,10 @@
  * ACL_PURGE has its own layout:
  *
  *    4 u64 wall_ms       12 accessors
+ *
+ * So does ACL_CONFIG:
+ *
+ *    4 u32 1 if secrets are readable, otherwise 0
  */
 #include "registry/check.h"
 #include "statemachine/access/authorize.h"
@@ -15,7 +19,7 @@
 #include "statemachine/image/image.h"
 #include "statemachine/sm_internal.h"
 
-enum { FIXED_SIZE = 29, PURGE_FIXED_SIZE = 12 };
+enum { FIXED_SIZE = 29, PURGE_FIXED_SIZE = 12, CONFIG_SIZE = 8 };
 
 static void encode(const struct sm_command *command, struct rk_buf *buf)
 {
@@ -45,15 +49,15 @@ static bool is_legal(enum sm_command_type type, const struct sm_command_acl *it)
     if (type == SM_COMMAND_ACL_DELETE || type == SM_COMMAND_ACL_REMOVE) {
         return it->record.size == 0 && (type == SM_COMMAND_ACL_REMOVE || acl_is_basic(&item));
     }
-    if (!acl_record_read(it->record, &item)) {
+    if (!acl_record_read(it->record, &item) ||
+        (item.fields[ACL_TOKEN_SECRET].size > 0 && type != SM_COMMAND_ACL_PUT_9)) {
         return false;
     }
     if (type == SM_COMMAND_ACL_LOGIN) {
         return it->table == ACL_TOKENS && it->index == 0 &&
                item.fields[ACL_TOKEN_METHOD_ID].size > 0;
     }
-    return type == SM_COMMAND_ACL_PUT || type == SM_COMMAND_ACL_PUT_TEMPLATED ||
-           acl_is_basic(&item);
+    return type == SM_COMMAND_ACL_PUT || type == SM_COMMAND_ACL_PUT_9 || acl_is_basic(&item);
 }
 
 static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
@@ -155,6 +159,9 @@ static void put_apply(struct sm *sm, const struct sm_place *place, const struct 
     struct omap *rows = &sm->registry.rows;
 
     item.create_index = command->acl.index;
+    if (!acl_keeps_secrets(rows->root)) {
+        item.fields[ACL_TOKEN_SECRET].size = 0;
+    }
     ret->reason = lacks_method(rows->root, &item) ? SM_KEY_MISSING : conflict_of(rows->root, &item);
     if (ret->reason == SM_DONE && item.create_index == 0 &&
         acl_count(rows->root, item.table) >= acl_table_limit(item.table)) {
@@ -306,8 +313,65 @@ const struct sm_command_kind sm_kind_acl_delete = {EDIT("acl-delete", 4, delete_
 const struct sm_command_kind sm_kind_acl_put_basic = {EDIT("acl-put-basic", 6, put_apply),
                                                       .fallback = SM_COMMAND_ACL_SET};
 const struct sm_command_kind sm_kind_acl_put = {EDIT("acl-put", 6, put_apply)};
-const struct sm_command_kind sm_kind_acl_put_templated = {EDIT("acl-put-templated", 9, put_apply)};
+const struct sm_command_kind sm_kind_acl_put_9 = {EDIT("acl-put-9", 9, put_apply)};
 const struct sm_command_kind sm_kind_acl_remove = {EDIT("acl-remove", 6, delete_apply)};
+
+/* --- ACL_CONFIG --- */
+
+static void config_encode(const struct sm_command *command, struct rk_buf *buf)
+{
+    uint8_t fixed[CONFIG_SIZE];
+
+    sm_command_head(fixed, command->type, 0);
+    rk_le_put_u32(&fixed[4], command->acl_keeps_secrets);
+    rk_buf_append(buf, fixed, sizeof(fixed));
+}
+
+static enum rk_status config_decode(struct rk_bytes bytes, struct sm_command *ret)
+{
+    if (bytes.size != CONFIG_SIZE || rk_le_u32(&bytes.data[4]) > 1) {
+        return RK_CORRUPT;
+    }
+    *ret = (struct sm_command){.type = SM_COMMAND_ACL_CONFIG,
+                               .acl_keeps_secrets = rk_le_u32(&bytes.data[4]) == 1};
+    return RK_OK;
+}
+
+static void config_apply(struct sm *sm, const struct sm_place *place,
+                         const struct sm_command *command, struct sm_result *ret)
+{
+    (void)ret;
+    if (command->acl_keeps_secrets) {
+        acl_mark(&sm->registry.rows, place->index, ACL_SECRETS_KEPT);
+    } else {
+        acl_unmark(&sm->registry.rows, ACL_SECRETS_KEPT);
+    }
+    note_change(sm, place->index);
+}
+
+static void config_show(const struct sm_command *command, struct rk_json *json)
+{
+    rk_json_member_bool(json, "readable_secrets", command->acl_keeps_secrets);
+}
+
+static void config_audit(const struct sm_command *command, struct rk_buf *texts)
+{
+    sm_audit(texts, "acl-readable-secrets",
+             command->acl_keeps_secrets ? REGISTRY_BYTES("on") : REGISTRY_BYTES("off"));
+}
+
+const struct sm_command_kind sm_kind_acl_config = {
+    .name = "acl-config",
+    .feature_level = 9,
+    .encode = config_encode,
+    .decode = config_decode,
+    .apply = config_apply,
+    .show = config_show,
+    .keys = SM_KEYS_UNTOUCHED,
+    .authorize = authorize,
+    .audit = config_audit,
+    .measure = measure,
+};
 
 /* --- ACL_PURGE --- */
 

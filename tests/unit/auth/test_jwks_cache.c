@@ -46,7 +46,7 @@ static void set_up(struct jwks_timing timing)
                                &object));
     ck_assert(auth_config_read(&object, &config, NULL));
     rk_buf_init(&it.source, JWKS_SOURCE_SIZE_MAX);
-    jwks_source_write(&config, &it.source);
+    auth_source_write_public(&config, AUTH_KEY_SET, &config.settings[AUTH_JWKS_URL], &it.source);
     ck_assert_int_eq(sem_init(&it.done, 0, 0), 0);
     it.cache = jwks_cache_new(&timing);
 }
@@ -167,8 +167,28 @@ START_TEST(waiters_are_limited_and_released_by_a_stop)
 }
 END_TEST
 
+START_TEST(private_requests_have_their_own_limit)
+{
+    static struct jwks_response responses[JWKS_PRIVATE_MAX + 1];
+
+    set_up((struct jwks_timing){NEVER_MS, 0, NEVER_MS, NEVER_MS});
+    const struct rk_bytes source = rk_buf_bytes(&it.source);
+    for (uint32_t i = 0; i <= JWKS_PRIVATE_MAX; i++) {
+        ck_assert(jwks_cache_fetch_private(it.cache, source, &responses[i], on_done, &it.done) ==
+                  (i < JWKS_PRIVATE_MAX));
+    }
+    ck_assert(jwks_cache_fetch(it.cache, source, on_done, &it.done));
+    jwks_cache_stop(it.cache);
+    for (uint32_t i = 0; i < JWKS_PRIVATE_MAX; i++) {
+        ck_assert_str_ne(responses[i].error, "");
+    }
+    tear_down();
+}
+END_TEST
+
 TEST_SUITE(jwks_cache)
 {
+    tcase_add_test(tcase, private_requests_have_their_own_limit);
     tcase_add_test(tcase, failed_fetch_keeps_the_cached_keys);
     tcase_add_test(tcase, using_old_keys_refreshes_them_in_the_background);
     tcase_add_test(tcase, keys_beyond_their_maximum_age_are_not_used);

@@ -119,7 +119,7 @@ static const struct {
     {"GET acl/info/" SECRET, "", 410, LEGACY("info")},
     {"GET acl/list", "", 410, LEGACY("list")},
     {"GET acl/replication", "", 400,
-     "Not supported: RaftKV has no ACL replication, OIDC login, rule translation, templated-policy "
+     "Not supported: RaftKV has no ACL replication, rule translation, templated-policy "
      "endpoints or agent tokens"},
 };
 
