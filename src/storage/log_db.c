@@ -306,6 +306,10 @@ static enum rk_status apply_settings(const struct complaint *complaint, sqlite3 
         status = log_db_refuse(complaint, db, "cannot configure SQLite");
     }
     if (status == RK_OK) {
+        _Static_assert(LOG_VFS_PAGES_MAX == 200000000, "the next line repeats the limit");
+        status = expect_text(complaint, db, "PRAGMA max_page_count = 200000000", "200000000");
+    }
+    if (status == RK_OK) {
         status = expect_text(complaint, db, "PRAGMA wal_autocheckpoint = 0", "0");
     }
     if (status == RK_OK) {

@@ -98,5 +98,6 @@ int log_db_scrub(sqlite3 *db, struct log_rows *rows, raft_index base, enum log_s
     if (code == SQLITE_OK) {
         code = sqlite3_wal_checkpoint_v2(db, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
     }
-    return code;
+    /* The cached pages still have what log_vfs.c has cleared in the file, and would bring it back into the WAL. */
+    return code == SQLITE_OK ? sqlite3_db_release_memory(db) : code;
 }

@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/heap.h"
+#include "storage/log_db.h"
 
 /* 29 frames of a WAL. SQLite's own write() takes sizes of up to 17 bits alone. */
 enum { GATHER_SIZE = 29 * 4120 };
@@ -20,6 +21,7 @@ struct log_file {
     sqlite3_int64 gathered_offset;
     int failed;          /* the first error of a write or a sync; sticky */
     bool is_synced;      /* nothing has changed since the last sync */
+    bool is_database;    /* not the WAL or a journal */
     sqlite3_file real[]; /* that of the VFS below, in the same memory */
 };
 
@@ -58,6 +60,21 @@ static bool follows(const struct log_file *self, int size, sqlite3_int64 offset)
            size <= GATHER_SIZE - self->gathered_size;
 }
 
+/* When SQLite moves rows between the leaves of a table, it leaves copies in the gap between a leaf's cell pointers and its
+ * cells, even with secure_delete. See "B-tree Pages" in SQLite's description of its file format. */
+static void clear_leaf_gap(uint8_t page[LOG_DB_PAGE_SIZE])
+{
+    enum { TABLE_LEAF = 0x0d, HEADER_SIZE = 8 };
+    _Static_assert(LOG_VFS_PAGES_MAX >> 24 < TABLE_LEAF, "no page number starts like a leaf");
+    const size_t cells_count = (size_t)page[3] << 8 | page[4];
+    const size_t start = HEADER_SIZE + 2 * cells_count;
+    const size_t end = (size_t)page[5] << 8 | page[6];
+
+    if (page[0] == TABLE_LEAF && start < end && end <= LOG_DB_PAGE_SIZE) {
+        memset(page + start, 0, end - start);
+    }
+}
+
 static int file_write(sqlite3_file *file, const void *data, int size, sqlite3_int64 offset)
 {
     struct log_file *self = log_file_of(file);
@@ -77,6 +94,9 @@ static int file_write(sqlite3_file *file, const void *data, int size, sqlite3_in
     }
     self->is_synced = false;
     memcpy(self->gathered + self->gathered_size, data, (size_t)size);
+    if (self->is_database && size == LOG_DB_PAGE_SIZE) {
+        clear_leaf_gap(self->gathered + self->gathered_size);
+    }
     self->gathered_size += size;
     return SQLITE_OK;
 }
@@ -191,6 +211,7 @@ static int vfs_open(sqlite3_vfs *self, sqlite3_filename name, sqlite3_file *file
 
     RK_ASSERT(self == &vfs);
     memset(log_file, 0, sizeof(*log_file));
+    log_file->is_database = (flags & SQLITE_OPEN_MAIN_DB) != 0;
     const int code = below->xOpen(below, name, log_file->real, flags, ret_flags);
     file->pMethods = log_file->real->pMethods == NULL ? NULL : &methods;
     return code;

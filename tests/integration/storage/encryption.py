@@ -124,6 +124,19 @@ def test_idle_node_rewrites_its_snapshot():
         same(node.request("GET", "/v1/kv/a?raw").body, MARKER * 20000)
 
 
+def test_database_that_is_too_large_to_vacuum_loses_its_plaintext():
+    raftkv("encryption init large.keys")
+    with Cluster("raftkvd", 1) as cluster:
+        node, = cluster.nodes
+        for count in (30000, 10, 300) * 12:
+            same(node.request("PUT", "/v1/kv/a", MARKER * count).status, 200)
+        restart(cluster, node)
+        assert Path(node.data_dir, "raft.db").stat().st_size > 4 << 20
+        restart(cluster, node, key_file="large.keys")
+        wait_until_rewritten(node, 1)
+        same(holders(node, MARKER), [])
+
+
 def test_missing_or_wrong_key_changes_nothing():
     for name in ("right", "wrong"):
         raftkv(f"encryption init {name}.keys")

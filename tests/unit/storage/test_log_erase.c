@@ -9,7 +9,7 @@
 #include "support/run.h"
 #include "unit/storage/store_fixture.h"
 
-enum { PACKING_LEVEL = 7, BATCH = 5, TRACE_SIZE = 24, LARGE_SIZE = 400000 };
+enum { PACKING_LEVEL = 7, BATCH = 5, ALL = 99, TRACE_SIZE = 24, LARGE_SIZE = 400000 };
 
 static uint8_t trace[TRACE_SIZE];
 static struct rk_buf frames[BATCH];
@@ -21,7 +21,7 @@ static void setup(void)
     memset(trace, 'S', sizeof(trace));
 }
 
-/* Appends one row of entries. The entry at `secret_at` is filled with 'S', the secret that must be erased. */
+/* Appends one row of entries. The entry at `secret_at`, or ALL, is filled with 'S', the secret that must be erased. */
 static void append_row(uint32_t size_max, uint32_t secret_at)
 {
     static uint8_t body[LARGE_SIZE];
@@ -32,7 +32,7 @@ static void append_row(uint32_t size_max, uint32_t secret_at)
 
     for (uint32_t i = 0; i < BATCH; i++) {
         const uint32_t size = size_max / 2 + (uint32_t)rk_prng_below(&prng, size_max / 2);
-        memset(body, i == secret_at ? 'S' : 'x', size);
+        memset(body, i == secret_at || secret_at == ALL ? 'S' : 'x', size);
         entries[i] =
             (struct raft_entry){.id = {.term = 1, .index = store->bounds.last.index + 1 + i},
                                 .type = RAFT_ENTRY_COMMAND};
@@ -142,6 +142,27 @@ START_TEST(long_log_is_clean_once_the_entries_before_the_first_scrub_are_compact
 }
 END_TEST
 
+/* Deleting small rows makes SQLite move others between pages. With these seeds, it leaves copies of secrets behind. */
+START_TEST(long_log_keeps_no_copies_of_moved_rows)
+{
+    open_with_secrets(_i == 0 ? 26 : 41);
+    for (uint32_t i = 0; i < 60; i++) {
+        append_row(4 + (uint32_t)rk_prng_below(&prng, 300), i < 30 ? ALL : BATCH);
+    }
+    const raft_index last_secret = store->bounds.last.index - (raft_index)30 * BATCH;
+    (void)scrub();
+    for (uint32_t i = 0; i < 4; i++) {
+        append_row(LARGE_SIZE, BATCH);
+    }
+    compact_to(last_secret);
+    ck_assert_int_eq(scrub(), LOG_SCRUB_DONE);
+    ck_assert(!files_have_trace());
+    compact_to(last_secret + BATCH); /* writes the first leaf again */
+    ck_assert(!files_have_trace());
+    must_scan();
+}
+END_TEST
+
 START_TEST(mark_survives_scrubbing_and_restarts)
 {
     must_open();
@@ -162,5 +183,6 @@ TEST_SUITE(log_erase)
     tcase_add_loop_test(tcase, short_log_is_rewritten_without_deleted_entries, 0, BATCH);
     tcase_add_loop_test(
         tcase, long_log_is_clean_once_the_entries_before_the_first_scrub_are_compacted, 0, 3);
+    tcase_add_loop_test(tcase, long_log_keeps_no_copies_of_moved_rows, 0, 2);
     tcase_add_test(tcase, mark_survives_scrubbing_and_restarts);
 }
