@@ -78,8 +78,7 @@ uint64_t backup_reader_packed_size(const struct backup_reader *reader);
 
 struct backup_summary {
     struct backup_about about;
-    bool
-        is_opaque; /* not decrypted, so only `about`, the two sizes and the file digest are known */
+    bool is_opaque; /* not decrypted: only `about`, the sizes and the file digest are known */
     uint64_t packed_size;
     uint64_t unpacked_size;
     uint64_t file_digest;

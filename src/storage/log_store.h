@@ -136,8 +136,9 @@ RK_MUST_USE enum rk_status log_store_forget(struct log_store *store);
  * freed by compaction to the file system. Errors: as for a write. */
 RK_MUST_USE enum rk_status log_store_maintain(struct log_store *store);
 
-/* Durably marks that erased values may still be in the node's files, or removes the mark. Setting it also
- * activates the wanted encryption key, and removing it declares that no file has another key (encryption/keyring.h).
+/* Durably marks that erased values may still be in the node's files, or removes the mark. Call it only
+ * between erasures: it also records that the files use no encryption key but the active one. Setting the mark then
+ * activates the wanted key (encryption/keyring.h).
  * Errors: as for a write. */
 RK_MUST_USE enum rk_status log_store_set_erasing(struct log_store *store, bool is_erasing);
 

@@ -317,12 +317,16 @@ static void keys_use(struct log_store_sqlite *self)
     keyring_set_stored(&self->keys);
 }
 
+static void keys_keep_active(struct stored_keys *keys)
+{
+    *keys = (struct stored_keys){.count = 1, .ids = {keys->ids[keys->count - 1]}};
+}
+
 /* Only an unfinished erasure can have more than the active key. */
 static enum rk_status keys_save(struct log_store_sqlite *self, bool is_erasing)
 {
     if (!is_erasing) {
-        self->keys =
-            (struct stored_keys){.count = 1, .ids = {self->keys.ids[self->keys.count - 1]}};
+        keys_keep_active(&self->keys);
     }
     const enum rk_status status =
         log_db_status(log_db_keys_save(self->db, &self->keys, is_erasing));
@@ -337,11 +341,14 @@ static enum rk_status keys_save(struct log_store_sqlite *self, bool is_erasing)
 static enum rk_status sqlite_set_erasing(struct log_store *store, bool is_erasing)
 {
     struct log_store_sqlite *self = sqlite_of(store);
-    const bool changes_keys =
-        is_erasing ? log_db_keys_activate(&self->keys, keyring_wanted()) : self->keys.count > 1;
+    const bool drops_keys = self->keys.count > 1;
 
-    return changes_keys ? keys_save(self, is_erasing)
-                        : log_db_status(log_db_set_erasing(self->db, is_erasing));
+    if (drops_keys) {
+        keys_keep_active(&self->keys);
+    }
+    const bool adds_key = is_erasing && log_db_keys_activate(&self->keys, keyring_wanted());
+    return drops_keys || adds_key ? keys_save(self, is_erasing)
+                                  : log_db_status(log_db_set_erasing(self->db, is_erasing));
 }
 
 static enum rk_status sqlite_scrub(struct log_store *store, enum log_scrub *ret)
@@ -567,6 +574,7 @@ static enum rk_status load_all(const struct complaint *complaint, struct log_sto
     if (status == RK_OK && log_db_load_erasing(self->db, &self->base.is_erasing) != SQLITE_OK) {
         status = log_db_refuse(complaint, self->db, "cannot read the erasure mark");
     }
+    self->base.is_erasing |= self->keys.count > 1; /* even if the mark was lost */
     return status;
 }
 

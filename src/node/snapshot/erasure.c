@@ -96,8 +96,9 @@ static void end_round(struct erasure *erasure)
 {
     rk_log(RK_LOG_INFO, "snapshot", "erased", RK_U64("index", erasure->index), RK_END);
     erasure->phase = ERASURE_IDLE;
-    if (!erasure->is_requested) {
-        set_mark(erasure, false);
+    /* Rounds can follow each other indefinitely, so a change of the key cannot wait for the last one. */
+    if (!erasure->is_requested || erasure->changes_key || keyring_is_change_due()) {
+        set_mark(erasure, erasure->is_requested);
     }
 }
 

@@ -1,8 +1,10 @@
 /* Key files, sealed records, and the stores with an encryption key. */
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/equal.h"
+#include "storage/log_store_sqlite.h"
 #include "storage/sealed_file.h"
 #include "storage/snap_store.h"
 #include "storage/spool.h"
@@ -115,7 +117,9 @@ START_TEST(log_with_three_keys_is_truncated_inside_any_row)
     row_append(4, 1, 0);
     ck_assert_int_eq(keys_load("1" KEY_A "2" KEY_B, true), RK_OK);
     ck_assert_uint_eq(keyring_active().number, 1);
-    ck_assert_int_eq(log_store_set_erasing(store, true), RK_OK);
+    close_store();
+    const struct log_store_sqlite_options options = {.path = db_path, .changes_key = true};
+    ck_assert_int_eq(log_store_sqlite_open(&options, &store, message, sizeof(message)), RK_OK);
     row_append(7, 1, 0);
     row_append((raft_index)_i, 2, (raft_index)_i);
     close_store();
@@ -127,6 +131,33 @@ START_TEST(log_with_three_keys_is_truncated_inside_any_row)
     ck_assert_int_eq(keys_load("1" KEY_A "2" KEY_A, true), RK_INVALID);
     ck_assert_int_eq(log_store_set_erasing(store, false), RK_OK);
     ck_assert_int_eq(keys_load("2" KEY_B, true), RK_OK);
+}
+END_TEST
+
+START_TEST(keys_advance_between_consecutive_erasures)
+{
+    must_open();
+    ck_assert_int_eq(log_store_set_erasing(store, true), RK_OK);
+    ck_assert_int_eq(keys_load("1" KEY_A "2" KEY_B, true), RK_OK);
+    for (uint32_t oldest = 1; oldest <= 2; oldest++) {
+        ck_assert_int_eq(log_store_set_erasing(store, true), RK_OK);
+        close_store();
+        must_open();
+        ck_assert(store->is_erasing);
+        ck_assert_uint_eq(keyring_stored().ids[0].number, oldest);
+        ck_assert_uint_eq(keyring_active().number, 2);
+    }
+}
+END_TEST
+
+START_TEST(change_of_key_resumes_even_without_its_mark)
+{
+    must_open();
+    ck_assert_int_eq(log_store_set_erasing(store, true), RK_OK);
+    close_store();
+    execute("DELETE FROM meta WHERE key = 'erasing'");
+    must_open();
+    ck_assert(store->is_erasing);
 }
 END_TEST
 
@@ -210,13 +241,31 @@ START_TEST(spool_reads_back_its_unwritten_tail)
 }
 END_TEST
 
+START_TEST(spool_file_has_plaintext_only_without_encryption)
+{
+    struct spool *spool = NULL;
+
+    ck_assert_int_eq(keys_load("1" KEY_A, _i == 1), RK_OK);
+    const int fd = dup(STDERR_FILENO); /* the file has no name, but gets this descriptor */
+    ck_assert_int_eq(close(fd), 0);
+    ck_assert_int_eq(spool_open(dir, &spool), RK_OK);
+    ck_assert_int_eq(spool_append(spool, data, DATA_SIZE), RK_OK);
+    ck_assert_int_eq(pread(fd, copy, DATA_SIZE, 0), DATA_SIZE);
+    ck_assert_int_eq(memmem(copy, DATA_SIZE, data, 16) == NULL, _i);
+    spool_close(spool);
+}
+END_TEST
+
 TEST_SUITE(encryption)
 {
     tcase_add_checked_fixture(tcase, begin, store_end);
     tcase_add_test(tcase, malformed_key_file_is_rejected_without_quoting_it);
     tcase_add_test(tcase, record_opens_only_unchanged_and_in_its_place);
     tcase_add_loop_test(tcase, log_with_three_keys_is_truncated_inside_any_row, 2, 10);
+    tcase_add_test(tcase, keys_advance_between_consecutive_erasures);
+    tcase_add_test(tcase, change_of_key_resumes_even_without_its_mark);
     tcase_add_loop_test(tcase, modified_or_moved_row_is_corrupt, 0, 3);
     tcase_add_loop_test(tcase, transfer_resumes_only_with_the_same_key, 0, 3);
+    tcase_add_loop_test(tcase, spool_file_has_plaintext_only_without_encryption, 0, 2);
     tcase_add_test(tcase, spool_reads_back_its_unwritten_tail);
 }

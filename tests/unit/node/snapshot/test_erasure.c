@@ -1,4 +1,5 @@
 /* Tests of snapshot/erasure.c: the steps that remove forgotten values from a node's files. */
+#include "encryption/keyring.h"
 #include "node/peer/messages.h"
 #include "unit/node/snapshot/snapshot_support.h"
 
@@ -78,6 +79,24 @@ START_TEST(mark_is_removed_only_after_all_steps)
     finish_scrub(LOG_SCRUB_DONE);
     expect_mark(false);
     ck_assert(!snaps->list.keeps_only_newest && snaps->compaction.urgency == COMPACTION_ROUTINE);
+}
+END_TEST
+
+START_TEST(change_of_key_does_not_wait_for_the_last_of_consecutive_rounds)
+{
+    request();
+    finish_scrub(LOG_SCRUB_REWRITTEN);
+    take_snapshot();
+    finish_compaction(LAST);
+    finish_scrub(LOG_SCRUB_MORE);
+    erasure_request(&snaps->erasure);
+    if (_i == 0) { /* a change is due */
+        keyring_set_stored(&(struct stored_keys){.count = 1, .ids = {{.number = 1}}});
+    } else { /* this round completes one */
+        snaps->erasure.changes_key = true;
+    }
+    finish_scrub(LOG_SCRUB_DONE);
+    expect_mark(true);
 }
 END_TEST
 
@@ -214,6 +233,8 @@ END_TEST
 TEST_SUITE(node_erasure)
 {
     tcase_add_checked_fixture(tcase, setup, fixture_close);
+    tcase_add_loop_test(tcase, change_of_key_does_not_wait_for_the_last_of_consecutive_rounds, 0,
+                        2);
     tcase_add_test(tcase, mark_is_removed_only_after_all_steps);
     tcase_add_loop_test(tcase, scrubbing_waits_until_the_disk_is_known_to_have_room, 0, 2);
     tcase_add_test(tcase, entries_on_reused_pages_are_compacted_too);
