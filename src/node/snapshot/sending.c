@@ -16,6 +16,18 @@ static void fail(struct node_sending *sending)
     sending->is_failed_due = true;
 }
 
+/* With a corrupt file or a full disk at the peer, the transfer would otherwise restart at every heartbeat. */
+static void back_off(struct peer *peer, uint64_t now_ms)
+{
+    uint64_t wait_ms = SENDING_REFUSED_MS;
+
+    for (uint32_t i = 0; i < peer->snapshots_refused && wait_ms < SENDING_REFUSED_MAX_MS; i++) {
+        wait_ms *= 2;
+    }
+    peer->snapshots_refused++;
+    peer->snapshot_retry_ms = now_ms + rk_min_u64(wait_ms, SENDING_REFUSED_MAX_MS);
+}
+
 /* -- requests -- */
 
 static void encode_request(const struct snapshot_env *env, const struct peer *peer,
@@ -137,6 +149,9 @@ void sending_read(const struct snapshot_env *env, const struct snap_job *job)
     } else if (job->status != RK_OK || job->bytes.size == 0) {
         rk_log(RK_LOG_ERROR, "snapshot", "unreadable", RK_U64("index", job->info.ref.id.index),
                RK_TEXT("status", rk_status_text(job->status)), RK_END);
+        if (job->status == RK_CORRUPT) { /* in a plaintext file, it is the peer that notices */
+            back_off(peer, env->context->now_ms);
+        }
         fail(sending);
     } else {
         send_chunk(env, peer, rk_buf_bytes(&job->bytes));
@@ -144,18 +159,6 @@ void sending_read(const struct snapshot_env *env, const struct snap_job *job)
 }
 
 /* -- responses -- */
-
-/* A peer with a full disk would otherwise be sent the snapshot again at every heartbeat. */
-static void back_off(struct peer *peer, uint64_t now_ms)
-{
-    uint64_t wait_ms = SENDING_REFUSED_MS;
-
-    for (uint32_t i = 0; i < peer->snapshots_refused && wait_ms < SENDING_REFUSED_MAX_MS; i++) {
-        wait_ms *= 2;
-    }
-    peer->snapshots_refused++;
-    peer->snapshot_retry_ms = now_ms + rk_min_u64(wait_ms, SENDING_REFUSED_MAX_MS);
-}
 
 static void take_final(const struct snapshot_env *env, struct peer *peer,
                        const struct wire_snapshot_answer *response)

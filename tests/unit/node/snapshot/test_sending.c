@@ -223,6 +223,21 @@ START_TEST(unreadable_file_is_an_error_unless_a_newer_snapshot_replaced_it)
 }
 END_TEST
 
+START_TEST(file_that_fails_authentication_is_not_sent_again_at_once)
+{
+    const uint64_t due_ms = context->now_ms + SENDING_REFUSED_MS;
+
+    report_progress(0);
+    snap_job(SNAP_PIECE)->status = RK_CORRUPT;
+    sending_read(&snaps->env, snap_job(SNAP_PIECE));
+    turn();
+    exchange_heartbeat(); /* the core repeats its offer */
+    turn();
+    ck_assert_ptr_null(in_flight());
+    ck_assert_uint_eq(sending_deadline_ms(&snaps->env), due_ms);
+}
+END_TEST
+
 START_TEST(offer_of_a_removed_snapshot_fails)
 {
     offer(peer, 7, 3);
@@ -326,6 +341,7 @@ TEST_SUITE(sending)
     tcase_add_test(tcase, request_that_cannot_be_sent_fails_the_transfer);
     tcase_add_loop_test(tcase, unreadable_file_is_an_error_unless_a_newer_snapshot_replaced_it, 0,
                         2);
+    tcase_add_test(tcase, file_that_fails_authentication_is_not_sent_again_at_once);
     tcase_add_test(tcase, offer_of_a_removed_snapshot_fails);
     tcase_add_test(tcase, pitfall_71_transfer_that_holds_back_too_much_of_the_log_fails);
     tcase_add_test(tcase, response_to_the_previous_offer_is_ignored);
