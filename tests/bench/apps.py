@@ -4,23 +4,19 @@
 Loads that are compared run in alternating slices, as in compare.py.
 The exit status is 1 if a target is missed.
 """
-import argparse
 import contextlib
 import json
 import re
-import shutil
 import statistics
 import subprocess
 import sys
 import time
-from pathlib import Path
 
 from cluster import Cluster, ask
 from compare import CLIENTS, WARM_UP_SECONDS, measure, take_turns
 from harness.cases import check
 from harness.waiting import pause
-from history import PUTS, Result, api, clusters_of, report
-from programs import environment_prepare
+from history import PUTS, Result, api, clusters_of, prepare, report
 
 APPS = 1000
 DOCUMENT_SIZE = 4096
@@ -123,17 +119,7 @@ def writes(clusters: list[Cluster], seconds: int) -> list[Result]:
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("build", help="directory with raftkvd")
-    parser.add_argument("--seconds", type=int, default=8, choices=range(1, 61), metavar="1..60",
-                        help="for each load and round")
-    options = parser.parse_args()
-    if not Path(f"{options.build}/raftkvd").is_file():
-        parser.error(f"no raftkvd in the directory '{options.build}'")
-    if not shutil.which("wrk"):
-        parser.error("wrk is missing: run scripts/bootstrap.sh bench")
-
-    environment_prepare()
+    options = prepare(__doc__, 8)
     with clusters_of([options.build] * 2) as clusters:
         define_apps(clusters[0])
         return report(reads(clusters[0], options.seconds) + writes(clusters, options.seconds) +

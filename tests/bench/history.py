@@ -135,10 +135,11 @@ def report(results: list[Result]) -> int:
     return 0 if all(each.is_met for each in results) else 1
 
 
-def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
+def prepare(description: str, seconds: int) -> argparse.Namespace:
+    """Parses the arguments, with this default for --seconds, and prepares the environment."""
+    parser = argparse.ArgumentParser(description=description)
     parser.add_argument("build", help="directory with raftkvd")
-    parser.add_argument("--seconds", type=int, default=20, help="of writes to each cluster")
+    parser.add_argument("--seconds", type=int, default=seconds, help="for each load and round")
     options = parser.parse_args()
     if not Path(f"{options.build}/raftkvd").is_file():
         parser.error(f"no raftkvd in the directory '{options.build}'")
@@ -148,6 +149,11 @@ def main() -> int:
         parser.error("wrk is missing: run scripts/bootstrap.sh bench")
 
     environment_prepare()
+    return options
+
+
+def main() -> int:
+    options = prepare(__doc__, 20)
     results = throughput(options.build, options.seconds) + memory(options.build) + listing(options.build)
     return report(results)
 
