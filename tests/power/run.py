@@ -147,7 +147,8 @@ class Test:
         self.where = where
         self.program = os.path.abspath(setting("RAFTKVD", os.path.join(build, "raftkvd")))
         self.shim = os.path.join(build, "tests/power/shim.so")
-        self.looker = Looker(os.path.join(build, "tests/power/look"), self.shim, write_keys(where, FROM_NOTHING))
+        self.looker = Looker(os.path.join(build, "tests/power/look"), self.shim,
+                             write_keys(where, FROM_NOTHING))
         self.encrypts = encrypts
         self.lie = lie
         self.is_control = is_control

@@ -33,7 +33,8 @@ def files(node):
 def holders(node, text):
     def read():
         return [files(node)]
-    return [path.name for path, data in wait_for("the files", read, ignore=OSError)[0].items() if text in data]
+    return [path.name for path, data in wait_for("the files", read, ignore=OSError)[0].items()
+            if text in data]
 
 
 def key_header(node):
@@ -154,7 +155,8 @@ def test_missing_or_wrong_key_changes_nothing():
         cluster_id = node.json("/v1/status/node")["cluster_id"]
         node.kill()
         before = files(node)
-        for name, cause in (("", "is not set"), ("wrong", "wrong one"), ("later", "missing"), ("absent", "No such")):
+        for name, cause in (("", "is not set"), ("wrong", "wrong one"), ("later", "missing"),
+                            ("absent", "No such")):
             done = subprocess.run(node.command() + [f"--encryption-key-file={name}.keys"] * bool(name),
                                   capture_output=True, text=True, timeout=120)
             assert done.returncode == 1 and cause in done.stderr and "corrupt" not in done.stderr, done
@@ -171,20 +173,24 @@ def test_backup_and_key_file_restore_a_new_cluster():
     raftkv("encryption init other.keys")
     value = random.Random(1).randbytes(300000)  # compression leaves it recognizable
     for form in ("raftkv", "consul"):
-        with Cluster("raftkvd", 1, ["--encryption-key-file", "backup.keys", "--backup-format", form]) as cluster:
+        flags = ["--encryption-key-file", "backup.keys", "--backup-format", form]
+        with Cluster("raftkvd", 1, flags) as cluster:
             node, = cluster.nodes
             same(node.request("PUT", "/v1/kv/large", value).status, 200)
             raftkv("kv put small hello --ttl 1h", node)
             assert "encrypted with key" in raftkv("snapshot save backup", node).stdout
         contents = gzip.decompress(Path("backup").read_bytes())
         assert not any(value[i:i + 16] in contents for i in range(0, len(value), 10000))
-        for broken in (contents[:150000], contents[:150000] + bytes([contents[150000] ^ 1]) + contents[150001:]):
+        for broken in (contents[:150000],
+                       contents[:150000] + bytes([contents[150000] ^ 1]) + contents[150001:]):
             Path("broken").write_bytes(gzip.compress(broken))
             raftkv("snapshot verify broken", status=1)
         raftkv("encryption rotate backup.keys")
-        raftkv("snapshot verify backup --encryption-key-file other.keys", status=1, says="not in encryption-key-file")
+        raftkv("snapshot verify backup --encryption-key-file other.keys", status=1,
+               says="not in encryption-key-file")
         raftkv("kv export --from-snapshot backup", status=1, says="is encrypted")
-        assert "hello" in raftkv("kv grep hello --from-snapshot backup --encryption-key-file backup.keys").stdout
+        found = raftkv("kv grep hello --from-snapshot backup --encryption-key-file backup.keys")
+        assert "hello" in found.stdout
         with Cluster("raftkvd", 1) as cluster:
             node, = cluster.nodes
             raftkv("snapshot restore backup", node, 1, "is encrypted")
@@ -197,10 +203,12 @@ def test_backup_and_key_file_restore_a_new_cluster():
 def test_golden_directory_and_backup_open():
     subprocess.run(["tar", "--no-same-owner", "-xf", GOLDEN / "encrypted.tar.gz"], check=True)
     Path("golden.keys").write_text((GOLDEN / "encrypted.keys").read_text())
-    assert "in-log" in raftkv("kv grep two --from-snapshot golden.rkb --encryption-key-file golden.keys").stdout
+    found = raftkv("kv grep two --from-snapshot golden.rkb --encryption-key-file golden.keys")
+    assert "in-log" in found.stdout
     with Node("raftkvd", ".", flags=["--encryption-key-file", "golden.keys"]) as node:
         wait_for("the node", lambda: node.check_alive() or node.is_ready())
-        same([node.request("GET", f"/v1/kv/{key}?raw").body for key in ("in-snapshot", "in-log")], [b"one", b"two"])
+        same([node.request("GET", f"/v1/kv/{key}?raw").body for key in ("in-snapshot", "in-log")],
+             [b"one", b"two"])
 
 
 run_cases(cases_in(globals()))
