@@ -345,7 +345,7 @@ void access_note_route(const struct api_call *call)
 {
     const struct api_needs *needs = &call->route->needs;
 
-    if (call->parameters.keys || call->parameters.recurse ||
+    if (call->parameters.keys || (call->parameters.recurse && needs->resource != ACL_APP) ||
         (needs->filters & 1U << ACL_KEY) != 0) {
         access_note_prefix(call->access, ACL_KEY, request_key(call));
         return;
