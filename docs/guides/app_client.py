@@ -19,6 +19,7 @@ def follow(app: str, port: int, apply: Callable[[Any], object], healthy: Callabl
            apply_timeout: int = 10) -> None:
     """apply() raises to reject the settings. If it hangs, SIGALRM ends the process."""
     me, offered, applied, index, sent = f"{app.replace('/', '-')}-{port}", "", "", "0", ""
+    rejection: dict[str, str] = {}  # kept after a return to the applied version, for `app status`
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     with contextlib.suppress(KeyboardInterrupt):
         while True:
@@ -26,7 +27,7 @@ def follow(app: str, port: int, apply: Callable[[Any], object], healthy: Callabl
                 headers, document = call(f"app/{app}?instance={me}&node={HOST}&index={index}&wait=1s")
                 index, version = headers["X-Consul-Index"], headers["X-Raftkv-App-Version-Id"]
                 if version != offered:
-                    usable, rejection = headers, {}
+                    usable, rejection = headers, rejection if version == applied else {}
                     if not offered and headers["X-Raftkv-App-Stage"] != "stable":  # the last process died
                         usable, document = call(f"app/{app}")
                         rejection = {"Rejected": version, "Reason": "exited"}

@@ -57,6 +57,17 @@ bool app_definition_has_policy(const json_t *definition)
     return json_is_object(json_object_get(definition, "Policy"));
 }
 
+bool app_definition_equal(const json_t *a, const json_t *b)
+{
+    bool is_equal = json_equal(json_object_get(a, "Layers"), json_object_get(b, "Layers"));
+
+    for (uint32_t i = 0; is_equal && i < APP_FIELDS_COUNT; i++) {
+        const char *member = app_fields[i].is_of_policy ? "Policy" : app_fields[i].member;
+        is_equal = json_equal(json_object_get(a, member), json_object_get(b, member));
+    }
+    return is_equal;
+}
+
 bool app_definition_set(const struct cli *cli, json_t *definition, const struct app_field *field,
                         const char *value)
 {

@@ -26,6 +26,8 @@ RK_MUST_USE bool app_definition_set(const struct cli *cli, json_t *definition,
 
 void app_definition_add_layer(json_t *layers, const char *name, bool is_optional);
 bool app_definition_has_policy(const json_t *definition);
+/* Compares the layers and fields of two definitions that the server has returned. */
+bool app_definition_equal(const json_t *a, const json_t *b);
 
 /* Appends a line for each layer and each field that is set, and then the text of the schema. */
 void app_definition_describe(const json_t *definition, struct rk_buf *out);

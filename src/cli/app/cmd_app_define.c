@@ -179,7 +179,8 @@ static bool changes_plan(struct apply *apply)
             return false;
         }
         fault_warn(call);
-        if (reply_is_true(call->json, "Changed")) {
+        /* "Changed" is also true if this token may merely write other layers than the app's definer. */
+        if (!app_definition_equal(live, call->json)) {
             change_print(apply->report, name, live, call->json);
             json_array_append_new(apply->changes,
                                   json_pack("{sssI}", "App", name, "ModifyIndex", (json_int_t)cas));

@@ -39,7 +39,11 @@ enum cli_exit cmd_app_list(struct cli *cli, const struct args *args)
     struct call call = call_begin(cli, "GET", "/v1/apps", NULL);
 
     url_flags(&call.url, args);
-    return call_run(call, apps_print);
+    if (call_require(&call) != CLI_DONE) {
+        return call_end(&call, CLI_REFUSED);
+    }
+    cli_omission_tell(cli, call.what, &call.response);
+    return call_end(&call, call_print(&call, apps_print));
 }
 
 static void instance_append(struct rk_buf *table, const json_t *instance)
@@ -77,6 +81,9 @@ static enum cli_exit status_print(const struct cli *cli, const json_t *app)
     version_append(&text, app, "Version", "VersionID");
     reply_append_field(&text, "\nHealthy:    ", counts, "Healthy");
     reply_append_field(&text, " of ", counts, "Instances");
+    if (json_array_size(instances) < reply_take_number(counts, "Instances")) {
+        rk_buf_append_text(&text, " (listing them all needs service:read and node:read)");
+    }
     if (reply_bytes(app, "Fault").size > 0) {
         rk_buf_append_text(&text, "\nBroken:     ");
         app_fault_describe(app, &text);

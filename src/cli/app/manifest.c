@@ -20,6 +20,8 @@ struct manifest {
     const char *path;
     json_t *definitions;
     const struct document_node *environments; /* may be NULL */
+    const struct document_node *policy_value; /* any value of a policy field, or NULL */
+    bool has_steps;
     /* The app that is being read. A scope may be NULL. */
     const struct document_node *scopes[SCOPES_COUNT];
     const struct document_node *app;
@@ -143,6 +145,11 @@ static bool layers_read(struct manifest *manifest, json_t *layers)
         if (item->kind == DOCUMENT_OBJECT && (optional == NULL || item->count > 1)) {
             return fail(manifest, item, "expected LAYER or `optional: LAYER`");
         }
+        if (item->kind == DOCUMENT_STRING &&
+            rk_bytes_has_prefix(item->text, output_text("optional:"))) {
+            return fail(manifest, item,
+                        "write `optional:` without quotes, followed by an ordinary space");
+        }
         const char *name = text_append(manifest, optional != NULL ? optional : item)
                                ? text_take(manifest, item)
                                : NULL;
@@ -161,6 +168,10 @@ static bool field_read(struct manifest *manifest, const struct app_field *field,
 
     if (value == NULL) {
         return true;
+    }
+    manifest->has_steps |= field->flag == ARGS_STEPS;
+    if (field->is_of_policy) {
+        manifest->policy_value = value;
     }
     /* The path of a schema is relative to the manifest. */
     if (field->flag == ARGS_SCHEMA && slash != NULL && value->kind == DOCUMENT_STRING &&
@@ -235,6 +246,19 @@ static bool environments_check(const struct manifest *manifest,
     return true;
 }
 
+/* Without shared environments, an app may name any. */
+static bool environment_is_known(const struct manifest *manifest, struct rk_bytes name)
+{
+    const struct document_node *shared = manifest->environments;
+
+    for (uint32_t i = 0; shared != NULL && i < shared->count; i++) {
+        if (rk_bytes_equal(environment_name(shared, i)->text, name)) {
+            return true;
+        }
+    }
+    return shared == NULL;
+}
+
 static bool app_read(struct manifest *manifest, const struct document_member *app)
 {
     const struct document_node *own = find(&app->value, output_text("environments"));
@@ -253,8 +277,7 @@ static bool app_read(struct manifest *manifest, const struct document_member *ap
         const struct document_node *name = environment_name(environments, i);
         const struct document_node *shared = find(manifest->environments, name->text);
         /* A misspelled environment would otherwise lose the fields of the real one. */
-        if (shared == NULL && manifest->environments != NULL &&
-            manifest->environments->kind == DOCUMENT_OBJECT) {
+        if (!environment_is_known(manifest, name->text)) {
             return fail(manifest, name, "unknown environment");
         }
         manifest->environment = name;
@@ -287,6 +310,10 @@ static bool root_read(struct manifest *manifest, const struct document_node *roo
                  environments_check(manifest, manifest->environments);
     for (uint32_t i = 0; is_ok && i < apps->count; i++) {
         is_ok = app_read(manifest, &apps->members[i]);
+    }
+    /* Apps without steps may inherit a bake time. If none has steps, the author expects a policy that is not there. */
+    if (is_ok && manifest->policy_value != NULL && !manifest->has_steps) {
+        return fail(manifest, manifest->policy_value, "this value has no effect without `steps`");
     }
     return is_ok;
 }

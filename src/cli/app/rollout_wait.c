@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/equal.h"
 #include "base/min.h"
+#include "cli/app/app_definition.h"
 #include "cli/output.h"
 
 enum { PAUSE_MS_MIN = 50, PAUSE_MS_MAX = 1000, OUTAGE_MS_MAX = 60 * 1000, LINE_SIZE_MAX = 16384 };
@@ -92,12 +93,16 @@ static void app_follow(struct wait *wait, const char *name, const json_t *app)
         json_object_set_new(wait->followed, name, json_true());
         rollout_describe(app, &line);
     } else if (reply_is_true(rollout, "Held") ||
-               (json_object_get(wait->followed, name) != NULL && !state_is(rollout, "succeeded"))) {
+               (json_object_get(wait->followed, name) != NULL && json_is_object(rollout) &&
+                !state_is(rollout, "succeeded"))) {
         wait->failed_count++;
         rollout_describe(app, &line);
     } else {
         reply_append_field(&line, "version ", app, "Version");
         rk_buf_append_text(&line, " is stable");
+        if (!app_definition_has_policy(app)) {
+            rk_buf_append_text(&line, " (no rollout policy, so its instances were not checked)");
+        }
     }
     if (line.size > 0) {
         line_print(wait, name, rk_buf_bytes(&line));
@@ -182,9 +187,15 @@ enum cli_exit rollout_wait_for_users(const struct cli *cli, const char *prefix, 
         url_parameter(&call.url, "key", prefix);
         url_query(&call.url, "recurse");
     }
-    const enum cli_exit result = rollout_wait(&call, timeout_ms);
-    cli_omission_tell(cli, cli->what, &call.response);
-    if (result == CLI_INCOMPLETE) {
+    enum cli_exit result = rollout_wait(&call, timeout_ms);
+    /* The rollout of a hidden app may still fail, so the job must not pass. */
+    if (result != CLI_INCOMPLETE && call.response.omission != NULL) {
+        fprintf(cli->err,
+                "raftkv: %s: the keys are written, but ACLs may hide apps that use them; grant "
+                "`app_prefix \"\" { policy = \"read\" }`, or use `raftkv app status NAME --wait`\n",
+                cli->what);
+        result = CLI_REFUSED;
+    } else if (result == CLI_INCOMPLETE) {
         fprintf(cli->err,
                 "raftkv: %s: the keys are written, but not every app serves them; see `raftkv app "
                 "status NAME`\n",

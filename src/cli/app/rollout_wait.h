@@ -18,7 +18,7 @@ void app_fault_describe(const json_t *app, struct rk_buf *out);
  * the outcome is unknown. */
 enum cli_exit rollout_wait(struct call *call, uint64_t timeout_ms);
 
-/* Waits for the apps that use a key with this prefix. */
+/* Waits for the apps that use a key with this prefix. Never succeeds if ACLs may hide one of them. */
 enum cli_exit rollout_wait_for_users(const struct cli *cli, const char *prefix,
                                      uint64_t timeout_ms);
 

@@ -8,7 +8,8 @@ from harness.cases import cases_in, run_cases, same
 
 
 def run(line, status=0, says="", stdin=""):
-    done = subprocess.run(["raftkv", *shlex.split(line)], input=stdin, capture_output=True, text=True, timeout=120)
+    done = subprocess.run(["raftkv", *shlex.split(line)], input=stdin, capture_output=True, text=True,
+                          timeout=120)
     assert done.returncode == status and says in done.stderr, done
     return done.stdout
 
@@ -55,7 +56,8 @@ def test_set_changes_only_what_is_given():
     run("app set keep --steps ''", 2)
     run("app set keep --steps 1,,100%", 1)
     same(document("keep"), {"port": 80})
-    assert {"service: web", "steps: 1,50%,100%", "bake: 7s", "max-failures: 2"} < set(run("app show keep").split("\n"))
+    shown = set(run("app show keep").split("\n"))
+    assert {"service: web", "steps: 1,50%,100%", "bake: 7s", "max-failures: 2"} < shown
     put("keep/port", "eighty", status=1, says="would break")
     run("app set keep --steps none --schema none")
     same(run("app show keep"), "layer: keep/\nservice: web\n")
@@ -70,7 +72,8 @@ def test_set_does_not_drop_a_hidden_schema():
     put("open/a.yaml", "a: 1")
     write("hidden.json", '{"required": ["a"]}')
     run("app set hidden --layer hidden/a.yaml --layer open/a.yaml --schema hidden.json")
-    run("acl policy create team -", stdin='app "hidden" { policy = "write" }\nkey_prefix "open/" { policy = "read" }')
+    run("acl policy create team -",
+        stdin='app "hidden" { policy = "write" }\nkey_prefix "open/" { policy = "read" }')
     token = run("acl token create --policy team").strip()
     run(f"app set hidden --layer open/a.yaml --token {token}", 1, "may not read all layers")
     assert "required" in definition("hidden")["Schema"]
@@ -103,24 +106,45 @@ def test_apply_defines_each_app_for_each_environment():
     assert "shop" not in run("app list")
     same(json.loads(run("app apply repo/apps.yaml --yes --json"))["Applied"], 4)
     same(run("app apply repo/apps.yaml --check"), "No changes.\n")
-    same([definition(f"{app}/prod")["Policy"]["Bake"] for app in ("shop", "mail", "chat")], ["2s", "3s", "4s"])
+    same([definition(f"{app}/prod")["Policy"]["Bake"] for app in ("shop", "mail", "chat")],
+         ["2s", "3s", "4s"])
     same(definition("shop/dev")["Policy"], None)
-    same(changed_lines(run("app diff shop/dev shop/prod")), ["--- shop/dev", "+++ shop/prod", "-a: 1", "+a: 2"])
+    same(changed_lines(run("app diff shop/dev shop/prod")),
+         ["--- shop/dev", "+++ shop/prod", "-a: 1", "+a: 2"])
     write("repo/apps.yaml", MANIFEST.replace("4s", "5s").replace("  mail:", "  #"))
     same(changed_lines(run("app apply repo/apps.yaml --yes"))[2:], ["-bake: 4s", "+bake: 5s"])
     same(document("mail/prod"), {"a": 1})
+
+
+def test_apply_with_a_weaker_token_finds_no_change_and_keeps_the_guard():
+    manifest = "apps: {guarded: {layers: [guarded.json]}}"
+    put("guarded.json", "{}")
+    run("app apply - --yes", stdin=manifest)
+    run("acl policy create weak -",
+        stdin='app "guarded" { policy = "write" }\nkey "guarded.json" { policy = "read" }')
+    token = run("acl token create --policy weak")
+    same(run(f"app apply - --yes --token {token}", stdin=manifest), "No changes.\n")
+    put("guarded.json", "[]", status=1, says="would break")
+    for ending in ", {optional: more/}]", "], service: web", "], profile: eu":
+        run("app apply - --check", 3, stdin=manifest.replace("]", ending))
+    run(f"app list --token {token}", says="omitted")
 
 
 def test_apply_writes_nothing_if_any_app_is_wrong():
     for fields, status, cause in [
             ("{step: 1}", 2, "unknown field: step"), ("{steps: }", 2, "expected a string"),
             ("{layers: []}", 2, "1 to 32 layers"), ("{layers: [{optinal: a/}]}", 2, "optional: LAYER"),
-            ("{service: '{name}'}", 2, "placeholders"), ("{environments: [prd]}", 2, "unknown environment: prd"),
+            ("{service: '{name}'}", 2, "placeholders"),
+            ("{environments: [prd]}", 2, "unknown environment: prd"),
             ("{environments: [prod, prod]}", 2, "twice"), ("{schema: gone.json}", 2, "gone.json"),
+            ("{layers: ['optional:a/']}", 2, "ordinary space"),
+            ("{bake: 5s}", 2, "no effect without `steps`"),
             ('{service: "a\\0b"}', 2, "NUL"), ("{steps: [often]}", 1, "cannot define wrong/prod")]:
         for apps in (f"wrong: {fields}, right: {{}}", f"right: {{}}, wrong: {fields}"):
             text = f"defaults: {{layers: [a/]}}\nenvironments: {{prod: {{}}}}\napps: {{{apps}}}"
             run("app apply - --yes", status, cause, text)
+    run("app apply - --yes", 2, "unknown environment: prd",
+        "environments: [dev, prod]\napps: {right: {layers: [a/], environments: [prod, prd]}}")
     run("app apply - --yes", 2, "at least one app", "")
     assert "right" not in run("app list")
 
@@ -158,6 +182,33 @@ def test_wait_reports_a_broken_app_in_any_position():
     run("app set waited/b --steps 1,100%")
     write("waited/b.yaml", "a: 2")
     run("kv sync waited waited --yes --wait --timeout 500ms", 1, "timed out")
+
+
+def test_wait_does_not_pass_if_an_app_may_be_hidden():
+    write("gate/a.yaml", "a: 1")
+    run("app set gate/dev --layer gate/a.yaml")
+    run("app set gate/prod --layer gate/a.yaml --layer vault/")
+    run("acl policy create gate -", stdin='key_prefix "gate/" { policy = "write" }')
+    run("acl policy create apps -", stdin='app_prefix "" { policy = "read" }')
+    sync = "kv sync gate gate --yes --wait --token "
+    run(sync + run("acl token create --policy gate"), 1, "ACLs may hide apps")
+    token = run("acl token create --policy gate --policy apps")
+    run(sync + token, 3, "gate/prod: broken")
+    put("vault/password", "a")
+    run(sync + token, 0, "gate/prod: version 1 is stable (no rollout policy")
+
+
+def test_wait_ends_when_the_policy_is_removed():
+    put("freed/a", "1")
+    run("app set freed --layer freed/ --steps 1,100%")
+    document("freed")
+    put("freed/a", "2")
+    with subprocess.Popen("raftkv app status freed --wait --timeout 2m".split(), text=True,
+                          stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as waiting:
+        assert "version 2 is" in waiting.stderr.readline()
+        run("app set freed --steps none")
+        assert "version 3 is stable" in waiting.stderr.read()
+    same(waiting.returncode, 0)
 
 
 def test_forget_names_the_version_that_it_keeps_also_without_history():

@@ -217,6 +217,18 @@ def test_validator_rejects_without_revealing_settings(shop):
     expect_events("start a, stop, start c")
 
 
+def test_rejection_outlasts_a_rollback_but_does_not_prevent_another_try(shop):
+    shop.serve("--validate", "[ $V = a ] || [ -e fixed ]")
+    shop.put("b")
+    expect(shop.state, "passing 1, invalid 2")
+    shop.api("PUT", "apps/rollback/shop/prod")
+    shop.define(Service="store")  # the new report shows that the wrapper has seen the rollback
+    expect(shop.state, "passing 1, invalid 2")
+    Path("fixed").touch()
+    shop.api("PUT", "apps/rollback/shop/prod?version=2")
+    expect(shop.state, "passing 2")
+
+
 def test_heartbeats_continue_during_a_validation(shop):
     wrapper = shop.serve("--ttl", "2s", "--validate-timeout", "1h",
                          "--validate", "echo $V >checked; [ $V = a ] || tail -f /dev/null")
@@ -327,12 +339,13 @@ def test_lost_permission_leaves_the_program_running(shop):
     shop.start_node()
     shop.token = cli("acl", "bootstrap", "--insecure-peers")
     rules = 'key "shop.json" {policy="read"} service "shop-prod" {policy="write"}'
-    rules += ' node_prefix "" {policy="write"}'
     policy = shop.api("PUT", "acl/policy", {"Name": "shop", "Rules": rules})
     token = shop.api("PUT", "acl/token", {"Policies": [{"Name": "shop"}]})["SecretID"]
     flags = ["--token", token, "--cache", "cache", "--ttl", "3s", *QUICK]
     shop.serve(*flags)
     expect(cached, "a")
+    for reader, is_hidden in (token, True), (shop.token, False):
+        same("node:read" in cli("app", "status", "shop/prod", "--token", reader), is_hidden)
     shop.api("PUT", f"acl/policy/{policy['ID']}", {"Name": "shop", "Rules": ""})
     shop.put("b")
     expect_text("log", "cannot read the app")
@@ -420,10 +433,13 @@ def test_candidate_is_never_cached_and_a_late_exit_rejects_it(shop):
     same(cached(), "a")
     Path("crash-b").write_text("0")
     expect(shop.rollout, "failed")
-    expect(shop.state, "passing 1")
+    wait_for("the return", lambda: shop.instance()["Progress"] == "")
+    same((shop.state(), shop.instance()["Detail"]),
+         ("passing 1, exited 2", "the program exited with status 0"))
     expect_events("start a, stop, start b, start a")
     shop.put("c")
     expect(shop.rollout, "paused")
+    expect(shop.state, "passing 3")
     shop.api("PUT", "apps/promote/shop/prod")
     expect(cached, "c")
 
@@ -515,8 +531,9 @@ def test_python_client_rejects_the_candidate_that_it_died_with(shop):
     client.kill()
     shop.spawn(*PROGRAM, str(shop.port), "client")
     expect(shop.rollout, "failed")
-    expect(shop.state, "passing 1")
-    same(text("events").count("reload b"), 1)
+    expect_events("reload a, reload b, reload a, reload a")
+    wait_for("the return", lambda: shop.instance()["Progress"] == "")
+    same(shop.state(), "passing 1, exited 2")
 
 
 def run_alone(case):

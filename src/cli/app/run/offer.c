@@ -29,16 +29,31 @@ static void delay_begin(struct offer *offer, const struct args *args)
     offer->due_ms = rk_min_u64(from_ms + debounce_ms, offer->latest_ms);
 }
 
+/* While the instance stays on the version that it returned to, its report keeps the cause for `app status`. */
+static void rejection_review(struct wrapper *wrapper)
+{
+    const struct version *offered = &wrapper->feed.offered;
+    struct presence *presence = &wrapper->presence;
+    const bool is_rejected = strcmp(presence->rejected, offered->id) == 0;
+
+    if (presence->rejected[0] == '\0' || (is_rejected && !presence->is_rejection_past)) {
+        return;
+    }
+    if (!is_rejected && version_is(offered, &wrapper->current)) {
+        presence->is_rejection_past = true;
+        presence_report_again(presence); /* prompts the TTL update that the leader waits for */
+    } else {
+        presence_set_rejected(presence, "", "", "");
+    }
+}
+
 static void change_notice(struct wrapper *wrapper)
 {
     const struct version *offered = &wrapper->feed.offered;
-    const char *rejected = wrapper->presence.rejected;
 
     memcpy(wrapper->offer.id, offered->id, sizeof(offered->id));
     delay_begin(&wrapper->offer, wrapper->args);
-    if (rejected[0] != '\0' && strcmp(rejected, offered->id) != 0) {
-        presence_set_rejected(&wrapper->presence, "", "", "");
-    }
+    rejection_review(wrapper);
     /* A withdrawn candidate must not start. A stable version may, or constant changes would prevent every restart. */
     if (wrapper->accepted.is_candidate) {
         version_clear(&wrapper->accepted);

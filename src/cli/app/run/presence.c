@@ -68,6 +68,7 @@ void presence_set_rejected(struct presence *presence, const char *id, const char
     (void)snprintf(presence->rejected, sizeof(presence->rejected), "%s", id);
     (void)snprintf(presence->detail, sizeof(presence->detail), "%s", detail);
     presence->reason = reason;
+    presence->is_rejection_past = false;
     presence_report_again(presence);
 }
 
@@ -114,7 +115,10 @@ static bool registration_renew(struct presence *presence)
         }
         presence->has_stale_probes = false;
     }
-    presence->is_registration_due = presence->is_registration_due && !instance_move(instance);
+    if (presence->is_registration_due && instance_move(instance)) {
+        presence->is_registration_due = false;
+        presence->is_report_due = true; /* a new service or a removal has erased the report */
+    }
     return !presence->is_registration_due;
 }
 

@@ -23,7 +23,8 @@ struct presence {
     bool is_report_due;
     char applied[VERSION_ID_SIZE];
     char rejected[VERSION_ID_SIZE];
-    const char *reason; /* static */
+    bool is_rejection_past; /* that version may be tried again, because another was offered since */
+    const char *reason;     /* static */
     char detail[DELIVERY_FAILURE_SIZE];
     uint32_t failures; /* consecutive steps with a failed request */
     uint64_t retry_ms; /* when to repeat a report or registration */

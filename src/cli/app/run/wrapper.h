@@ -57,7 +57,7 @@ struct wrapper {
 
 /* Debounces and validates the offered version. */
 uint64_t offer_step(struct wrapper *wrapper);
-/* Prints and reports a rejection, which lasts until another version is offered. */
+/* Prints and reports a rejection. The version is not tried again until another one has been offered. */
 void offer_reject(struct wrapper *wrapper, const struct version *version, const char *reason,
                   const char *detail);
 /* Ends a validation that is still running. */
