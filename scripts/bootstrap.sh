@@ -16,7 +16,7 @@ check='universal-ctags mandoc shellcheck binutils openssl patch python3 python3-
 if grep -qsx VERSION_CODENAME=bookworm /etc/os-release; then
     check="$check clang-format"
 fi
-ci='clang libclang-rt-dev procps xz-utils zsh fish clang-tidy flake8 eslint node-v8-compile-cache
+ci='clang libclang-rt-dev procps xz-utils zsh fish clang-tidy flake8 mypy eslint node-v8-compile-cache
     node-typescript chromium prometheus debootstrap systemd-container'
 clients='knot-dnsutils dnsmasq-base haproxy nginx patroni python3-jsonschema'
 bench='etcd-server golang-go golang-etcd-server-dev unbound dnsperf wrk valgrind'
