@@ -51,8 +51,9 @@ static const char *compile(const char *text, size_t size)
 #define BAD_STRING "1: unterminated string, or invalid escape or character in a string"
 #define BAD_WORD   "1: expected a word or a string"
 #define BAD_LEVEL  "1: expected \"read\", \"write\", \"deny\" or (for key rules only) \"list\""
-#define BAD_RESOURCE                                                                            \
-    "1: expected key, session, service, node, agent, event or query, with or without _prefix; " \
+#define BAD_RESOURCE                                                                        \
+    "1: expected key, session, service, node, agent, event, query or app, with or without " \
+    "_prefix; "                                                                             \
     "or acl, operator or keyring"
 
 static const char *const texts[][2] = {
@@ -161,7 +162,7 @@ static const struct rk_bytes invalid_rules[] = {
     BYTES("\4\0\6\0" "\0\0"),                       /* shorter than a rule's head */
     BYTES("\4\0\10\0" "\0\0\1"),                    /* ends after the data */
     BYTES("\4\0\7\0" "\0\0\1x"),                    /* trailing byte */
-    BYTES("\4\0\7\0" "\14\0\1"),                    /* resource */
+    BYTES("\4\0\7\0" "\15\0\1"),                    /* resource */
     BYTES("\4\0\7\0" "\0\0\0"), BYTES("\4\0\7\0" "\0\0\5"), /* level */
     BYTES("\6\0\11\0\14\0" "\0\0\1" "\0\0\3"),      /* duplicate */
     BYTES("\6\0\11\0\14\0" "\1\0\1" "\0\1\1"),      /* order */
