@@ -1,10 +1,13 @@
 """The cases of people_sign_on.sh. Each login begins on one node and ends on another."""
 import base64
 import concurrent.futures
+import http.client
 import json
 import os
 import socket
+import ssl
 import subprocess
+import threading
 import unittest
 import urllib.parse
 import uuid
@@ -118,7 +121,7 @@ class SignOn(unittest.TestCase):
     def test_failures_of_the_provider_are_named(self):
         self.provider.statuses["/me"] = 503
         self.assertIn("UserInfo: HTTP status 503", self.login(500))
-        for field, value, cause in [("access_token", "a\r\nb", "access token"), ("id_token", 1, "no ID token"),
+        for field, value, cause in [("access_token", "a\nb", "access token"), ("id_token", 1, "no ID token"),
                                     ("error", "invalid_client", "OIDCClientSecret")]:
             self.provider.tokens[field] = value
             self.assertIn(cause, self.login(403))
@@ -153,6 +156,31 @@ class SignOn(unittest.TestCase):
         self.provider.discovery["token_endpoint_auth_methods_supported"] = ["client_secret_post"]
         self.configure()
         self.assertEqual(credentials(), (None, "raftkv", "the-secret"))
+
+    def test_certificate_of_the_provider_is_verified(self):
+        run("openssl", "req", "-x509", "-key", KEY.path, "-subj", "/CN=provider", "-out", "provider.pem",
+            "-addext", "subjectAltName=IP:127.0.0.1")
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain("provider.pem", KEY.path)
+        self.provider = Provider(KEY, context)
+        self.configure()
+        self.assertIn("discovery document", self.begin(500))
+        with open("provider.pem") as file:
+            self.configure(OIDCDiscoveryCACert=file.read())
+        self.login()
+
+    def test_abandoned_login_at_a_slow_provider_delays_no_other(self):
+        slow, was_asked, may_respond = self.provider, threading.Event(), threading.Event()
+        slow.redeem = lambda _: (was_asked.set(), may_respond.wait(), {})[-1]
+        body = json.dumps({**self.proof, **slow.authorize(self.begin())})
+        connection = http.client.HTTPConnection(NODES[2])
+        connection.request("POST", "/v1/acl/oidc/callback", body)
+        self.assertTrue(was_asked.wait(60))
+        connection.close()
+        del slow.redeem
+        self.login()
+        may_respond.set()
+        self.login()
 
     def test_jwt_method_discovers_its_keys(self):
         config = {"OIDCDiscoveryURL": self.provider.url, "BoundAudiences": ["raftkv"]}

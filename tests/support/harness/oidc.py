@@ -35,9 +35,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
 class Provider(http.server.ThreadingHTTPServer):
     request_queue_size = 64
 
-    def __init__(self, key):
+    def __init__(self, key, context=None):
         super().__init__(("127.0.0.1", 0), Handler)
-        self.key, self.url = key, f"http://127.0.0.1:{self.server_port}"
+        if context:
+            self.socket = context.wrap_socket(self.socket, server_side=True)
+        self.key, self.url = key, f"http{'s' if context else ''}://127.0.0.1:{self.server_port}"
         self.codes, self.statuses, self.tokens, self.requests = {}, {}, {"access_token": "access"}, []
         self.userinfo = {"sub": "u1"}
         self.discovery = {"issuer": self.url, "authorization_endpoint": f"{self.url}/auth?tenant=a",
