@@ -189,9 +189,8 @@ END_TEST
 START_TEST(third_word_is_asked_for_explained_and_completed)
 {
     ck_assert_int_eq(RUN("acl"), CLI_USAGE);
-    ck_assert_contains(
-        err_text,
-        "expected a subcommand: auth-method, binding-rule, bootstrap, policy, role, token;");
+    ck_assert_contains(err_text, "expected a subcommand: auth-method, binding-rule, bootstrap, "
+                                 "policy, readable-secrets, role, token;");
     ck_assert_int_eq(RUN("acl", "token", "make"), CLI_USAGE);
     ck_assert_contains(err_text, "unknown command: make;");
     ck_assert_int_eq(RUN("help", "acl", "token", "delete"), CLI_DONE);
