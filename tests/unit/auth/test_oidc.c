@@ -5,12 +5,8 @@
 #include <stdio.h>
 
 #include "auth/jose.h"
+#include "support/bytes.h"
 #include "support/run.h"
-
-static struct rk_bytes bytes_of(const char *text)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
-}
 
 static struct auth_config config_make(void)
 {
