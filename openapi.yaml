@@ -1226,6 +1226,148 @@ paths:
         "500":
           $ref: "#/components/responses/WriteFailed"
 
+  /v1/secret-prefixes:
+    get:
+      tags: [acl]
+      operationId: secretPrefixList
+      summary: List the secret prefixes
+      description: |
+        Any token may call this operation. Without `acl:read`, it lists only the prefixes in which the token could read
+        a key if they were not secret. Clients use the list to mask values.
+      parameters:
+        - $ref: "#/components/parameters/key_in_query"
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/leader"
+        - $ref: "#/components/parameters/cached"
+        - $ref: "#/components/parameters/max_stale"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The prefixes.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/SecretPrefixes"
+              example: {"Prefixes": ["secrets/"], "Filtered": false, "OtherKeysReadable": true}
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
+
+  /v1/secret-prefix/{prefix}:
+    get:
+      tags: [acl]
+      operationId: secretPrefixPreview
+      summary: Preview a secret prefix
+      description: |
+        Reports what would lose access if the prefix were added. This operation needs `acl:read`.
+      parameters:
+        - $ref: "#/components/parameters/prefix"
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/leader"
+        - $ref: "#/components/parameters/cached"
+        - $ref: "#/components/parameters/max_stale"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The effect of adding the prefix.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/SecretPrefixPreview"
+              example: {"Exists": false, "Enforced": true, "LosingAccess": []}
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
+    put:
+      tags: [acl]
+      operationId: secretPrefixAdd
+      summary: Add a secret prefix
+      description: |
+        Makes the keys with this prefix secret. Access to them then takes an ACL rule at or below the prefix, or a
+        management token. This operation needs `acl:write`, and every member must support feature level 9.
+      parameters:
+        - $ref: "#/components/parameters/prefix"
+        - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The prefix is secret.
+          content:
+            application/json:
+              schema:
+                type: boolean
+              example: true
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "409":
+          description: The cluster already has 128 secret prefixes.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
+        "422":
+          $ref: "#/components/responses/TokenReused"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/WriteFailed"
+    delete:
+      tags: [acl]
+      operationId: secretPrefixRemove
+      summary: Remove a secret prefix
+      description: |
+        Removes exactly this prefix from the list. No key changes. This operation needs `acl:write`.
+      parameters:
+        - $ref: "#/components/parameters/prefix"
+        - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The prefix is removed.
+          content:
+            application/json:
+              schema:
+                type: boolean
+              example: true
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          description: The prefix is not in the list.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
+        "422":
+          $ref: "#/components/responses/TokenReused"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/WriteFailed"
+
   /v1/schemas:
     get:
       tags: [validation]
@@ -6990,7 +7132,7 @@ components:
       name: prefix
       in: path
       required: true
-      description: The key prefix to which the schema applies, of 1 to 512 bytes. It is encoded like a key.
+      description: A key prefix, encoded like a key. That of a schema has 1 to 512 bytes. A secret prefix has 1 to 200 bytes of UTF-8, and no `*`.
       schema:
         type: string
       example: app/
@@ -7026,7 +7168,7 @@ components:
     key_in_query:
       name: key
       in: query
-      description: Lists only the apps that have this key in a layer that the token may read, at least in part.
+      description: Lists only the apps that have this key in a layer that the token may read, at least in part. For secret prefixes, it selects the keys that `OtherKeysReadable` describes.
       schema:
         type: string
     all:
@@ -8578,6 +8720,9 @@ components:
         FaultDetail:
           type: string
           description: The place and cause of that fault.
+        HasSecrets:
+          type: boolean
+          description: In the response to `PUT`, whether a layer of the app or of a stored version can contain secret keys.
     AppVersion:
       type: object
       description: One version of an app.
@@ -8781,6 +8926,9 @@ components:
         FaultDetail:
           type: string
           description: The place and cause of the fault. It is empty if a layer is hidden.
+        HasSecrets:
+          type: boolean
+          description: Whether a layer of the app or of a stored version can contain secret keys.
         Counts:
           $ref: "#/components/schemas/AppCounts"
         Rollout:
@@ -9794,6 +9942,49 @@ components:
       required: [ID]
       properties:
         ID: {type: string}
+    SecretPrefixes:
+      type: object
+      description: The secret prefixes that concern a token.
+      required: [Prefixes, Filtered, OtherKeysReadable]
+      properties:
+        Prefixes:
+          type: array
+          description: The prefixes, sorted.
+          items:
+            type: string
+        Filtered:
+          type: boolean
+          description: Whether a prefix is omitted.
+        OtherKeysReadable:
+          type: boolean
+          description: Whether the token could read all keys that begin with the parameter `key` if none were secret.
+    SecretPrefixPreview:
+      type: object
+      description: The effect of adding a secret prefix.
+      required: [Exists, Enforced, LosingAccess]
+      properties:
+        Exists:
+          type: boolean
+          description: Whether the prefix is already in the list.
+        Enforced:
+          type: boolean
+          description: Whether this node enforces ACLs.
+        LosingAccess:
+          type: array
+          description: The objects that grant access to the prefix through a rule above it.
+          items:
+            type: object
+            required: [Kind, ID, Name]
+            properties:
+              Kind:
+                type: string
+                description: "`policy`; `role` or `token` for a templated policy; or `setting` for the default policy."
+              ID:
+                type: string
+                description: The object's ID. It is empty for a setting.
+              Name:
+                type: string
+                description: The name, or the description of a token.
     StoredSchema:
       type: object
       required: [Prefix, Format]

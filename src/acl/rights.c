@@ -2,6 +2,7 @@
 
 #include <stddef.h>
 
+#include "acl/secret_prefixes.h"
 #include "base/ascii.h"
 
 /* The objects that a token's rights come from. Changing or adding one raises `newest`, and deleting one lowers
@@ -46,6 +47,20 @@ static void add_token_or_role(const struct omap_node *rows, struct acl_rights *r
     }
 }
 
+/* Before the ACL bootstrap, anybody can obtain a management token, and no acl_index tracks changes of the list. */
+static void add_secrets(const struct omap_node *rows, struct acl_rights *rights,
+                        struct sources *sources)
+{
+    const struct secret_prefixes secrets = secret_prefixes_get(rows);
+
+    if (secrets.index > 0 && !rights->is_management && acl_mark_index(rows, ACL_CHANGED) > 0) {
+        rights->secrets = secrets.rules;
+        rights->rules_index =
+            secrets.index > rights->rules_index ? secrets.index : rights->rules_index;
+        sources->newest = secrets.index > sources->newest ? secrets.index : sources->newest;
+    }
+}
+
 void acl_rights_of_token(const struct omap_node *rows, const struct acl_item *token,
                          bool allows_by_default, struct acl_rights *ret)
 {
@@ -61,6 +76,7 @@ void acl_rights_of_token(const struct omap_node *rows, const struct acl_item *to
     while (acl_link_next(rows, ACL_ROLES, &links, &role)) {
         add_token_or_role(rows, ret, &sources, &role);
     }
+    add_secrets(rows, ret, &sources);
     ret->version = sources.newest * SOURCES_MAX + sources.count - 1;
     if (ret->has_too_many) {
         ret->count = 0;
@@ -99,7 +115,22 @@ static inline struct acl_rule best_of(const struct acl_rights *rights, struct ac
             best = rule;
         }
     }
+    if (rights->secrets.size > 0 && wanted.resource == ACL_KEY && wanted.is_prefix &&
+        match(rights->secrets, wanted, &rule) && rule.name.size > best.name.size) {
+        best = rule;
+    }
     return best;
+}
+
+/* Permissions can change only at the names in these rule sets: the token's own, and then the secret prefixes. */
+static uint32_t sets_count(const struct acl_rights *rights)
+{
+    return rights->count + (rights->secrets.size > 0);
+}
+
+static struct rk_bytes set_at(const struct acl_rights *rights, uint32_t place)
+{
+    return place < rights->count ? rights->rules[place] : rights->secrets;
 }
 
 static inline struct acl_rule best_match(const struct acl_rights *rights,
@@ -178,9 +209,9 @@ static bool has_verdict(const struct acl_rights *rights, struct acl_rule top, bo
         acl_allows(rights, top.resource, top.name, top.level) == verdict ||
         grants(rights, best_match(rights, top.resource, top.name, true), top.level) == verdict;
 
-    for (uint32_t i = 0; !has && i < 2 * rights->count; i++) {
+    for (uint32_t i = 0; !has && i < 2 * sets_count(rights); i++) {
         top.is_prefix = i % 2 != 0;
-        has = policy_has_below(rights, rights->rules[i / 2], &top, verdict);
+        has = policy_has_below(rights, set_at(rights, i / 2), &top, verdict);
     }
     return has;
 }
@@ -223,15 +254,33 @@ struct omap_cut acl_key_range_end(const struct acl_rights *rights, struct rk_byt
     if (grants(rights, over, ACL_READ) != acl_allows(rights, ACL_KEY, key, ACL_READ)) {
         return (struct omap_cut){.key = key, .side = OMAP_AFTER};
     }
-    for (uint32_t i = 0; i < 2 * rights->count; i++) {
+    for (uint32_t i = 0; i < 2 * sets_count(rights); i++) {
         const struct acl_rule here = {.resource = ACL_KEY, .is_prefix = i % 2 != 0, .name = key};
-        const struct rk_bytes rules = rights->rules[i / 2];
+        const struct rk_bytes rules = set_at(rights, i / 2);
         if (like_at(rules, acl_rules_rank(rules, &here), &here, &next) &&
             is_before(next.name, cut)) {
             cut = (struct omap_cut){.key = next.name, .side = OMAP_BEFORE};
         }
     }
     return cut;
+}
+
+struct acl_rights acl_rights_without_secrets(const struct acl_rights *rights)
+{
+    struct acl_rights copy = *rights;
+
+    copy.secrets.size = 0;
+    return copy;
+}
+
+/* Whether only a secret prefix denies the key, or some key with that prefix. */
+static bool is_denied_as_secret(const struct acl_rights *rights, struct rk_bytes key,
+                                enum acl_level level)
+{
+    const struct acl_rights broad = acl_rights_without_secrets(rights);
+
+    return acl_allows(rights, ACL_KEY, key, level) ? acl_allows_all(&broad, ACL_KEY, key, level)
+                                                   : acl_allows(&broad, ACL_KEY, key, level);
 }
 
 bool acl_refuse(const struct acl_rights *rights, enum acl_resource resource, struct rk_bytes name,
@@ -257,6 +306,9 @@ bool acl_refuse(const struct acl_rights *rights, enum acl_resource resource, str
     }
     if (rights->has_too_many) {
         rk_buf_append_text(why, ": the token and its roles have more than 128 policies");
+    } else if (resource == ACL_KEY && secret_prefixes_overlap(rights->secrets, name) &&
+               is_denied_as_secret(rights, name, level)) {
+        rk_buf_append_text(why, ": secret keys need a rule at or below their secret prefix");
     }
     return false;
 }

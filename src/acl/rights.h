@@ -3,6 +3,8 @@
  * An exact rule takes precedence, then the longest prefix rule. Among rules for the same name, the order
  * is deny, write, list, read. If no rule matches, the default policy applies, but it never grants `acl`.
  *
+ * A secret prefix acts as a `deny` rule that yields to any rule at or below it. Management tokens are exempt.
+ *
  * DNS lookups of services and nodes ignore case. With is_strict, such a name must therefore be allowed
  * both as spelled and by the rules that match it case-insensitively. The second check can only remove
  * permissions.
@@ -27,9 +29,10 @@ struct acl_rights {
      * rule, because members below feature level 9 must be able to read it. */
     bool is_management;
     uint32_t count;
-    uint64_t version;     /* differs once the token or one of its roles or policies has changed */
-    uint64_t rules_index; /* highest modify index of the objects that `rules` points into */
+    uint64_t version;     /* differs once the token, its roles, its policies or `secrets` change */
+    uint64_t rules_index; /* highest modify index of the rows of `secrets` and `rules` */
     uint64_t expires_ms;  /* Unix time, or 0 for never; the caller must check it */
+    struct rk_bytes secrets; /* the secret prefixes that restrict the token (secret_prefixes.h) */
     struct rk_bytes rules[ACL_RULE_SETS_MAX];
 };
 
@@ -40,6 +43,9 @@ bool acl_rights_of(const struct omap_node *rows, struct rk_uuid accessor, bool a
 /* The same for a token that need not be stored. */
 void acl_rights_of_token(const struct omap_node *rows, const struct acl_item *token,
                          bool allows_by_default, struct acl_rights *ret);
+
+/* Returns the permissions that the token would have if no prefix were secret. */
+struct acl_rights acl_rights_without_secrets(const struct acl_rights *rights);
 
 /* Test for ACL_READ or ACL_WRITE on one name, on all names with a prefix, or on at least some of them. */
 bool acl_allows(const struct acl_rights *rights, enum acl_resource resource, struct rk_bytes name,

@@ -18,6 +18,10 @@ static uint64_t rules_digest(const struct api_access *access)
         access->guard->sha256(rights->rules[i], digest);
         sum += rk_le_u64(digest);
     }
+    if (rights->secrets.size > 0) {
+        access->guard->sha256(rights->secrets, digest);
+        sum += rk_le_u64(digest + sizeof(sum)); /* differs from a policy with the same bytes */
+    }
     return sum;
 }
 

@@ -45,6 +45,7 @@ static const struct api_route *const tables[] = {
     app_definition_routes,
     app_report_routes,
     app_status_routes,
+    secret_prefix_routes,
     ui_routes,
 };
 enum { TABLES_COUNT = sizeof(tables) / sizeof(tables[0]) };

@@ -92,6 +92,7 @@ extern const struct api_route query_routes[];
 extern const struct api_route register_routes[];
 extern const struct api_route revert_routes[];
 extern const struct api_route schema_routes[];
+extern const struct api_route secret_prefix_routes[];
 extern const struct api_route session_routes[];
 extern const struct api_route session_read_routes[];
 extern const struct api_route snapshot_routes[];

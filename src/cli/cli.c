@@ -127,6 +127,7 @@ static enum cli_exit command_run(struct cli *cli, const char *addr, const struct
     (void)snprintf(cli->what, sizeof(cli->what), "%s",
                    command_name(command, COMMAND_WORDS_MAX, name) + 1);
     cli->json = args->json;
+    cli->shows_secrets = args_has(args, ARGS_SHOW_SECRETS);
     const enum cli_exit checked = command_check(cli, command, args);
     if (checked != CLI_DONE) {
         return checked;

@@ -22,6 +22,7 @@ struct cli {
     FILE *err;
     char what[COMMAND_NAME_SIZE]; /* the name of the command, for messages */
     bool json;                    /* print responses as JSON */
+    bool shows_secrets;           /* do not mask secret values */
     struct nodes nodes;           /* the nodes to contact */
     struct credentials credentials;
     int signal; /* the signal that ended the command, or 0; main() raises it again */

@@ -103,17 +103,21 @@
       "Replace the policies, roles, identities or description of an ACL token.")                   \
     X("app", "abort", 1, 1, NO_FLAGS, cmd_app_abort, "NAME",                                       \
       "Stop a rollout, and return its instances to the stable version.")                           \
-    X("app", "apply", 1, 1, ARGS_LIST(ARGS_DRY_RUN, ARGS_CHECK, ARGS_YES, ARGS_MESSAGE),           \
+    X("app", "apply", 1, 1,                                                                        \
+      ARGS_LIST(ARGS_DRY_RUN, ARGS_CHECK, ARGS_YES, ARGS_MESSAGE, ARGS_SHOW_SECRETS),              \
       cmd_app_apply, "{FILE | -} [--dry-run | --check | --yes] [-m TEXT]",                         \
       "Define many apps from one YAML file. Show a diff, and write the differences.")              \
     X("app", "delete", 1, 1, ARGS_LIST(ARGS_YES), cmd_app_delete, "NAME [--yes]",                  \
       "Delete an app and its versions. Its keys and running programs are not affected.")           \
-    X("app", "diff", 1, 2, NO_FLAGS, cmd_app_diff, "NAME[@VERSION] [NAME[@VERSION]]",              \
+    X("app", "diff", 1, 2, ARGS_LIST(ARGS_SHOW_SECRETS), cmd_app_diff,                             \
+      "NAME[@VERSION] [NAME[@VERSION]] [--show-secrets]",                                          \
       "Compare the settings of two apps or versions, or show the latest change of one.")           \
-    X("app", "get", 1, 1, ARGS_LIST(ARGS_APP_FORMAT, ARGS_EXPLAIN, ARGS_STALE, ARGS_CONSISTENT),   \
-      cmd_app_get, "NAME[@VERSION] [--format FORMAT | --explain] [--stale | --consistent]",        \
+    X("app", "get", 1, 1,                                                                          \
+      ARGS_LIST(ARGS_APP_FORMAT, ARGS_EXPLAIN, ARGS_STALE, ARGS_CONSISTENT, ARGS_SHOW_SECRETS),    \
+      cmd_app_get,                                                                                 \
+      "NAME[@VERSION] [--format FORMAT | --explain] [--stale | --consistent] [--show-secrets]",    \
       "Print the merged settings of an app.")                                                      \
-    X("app", "list", 0, 0, ARGS_LIST(ARGS_STALE), cmd_app_list, "[--stale]",                       \
+    X("app", "list", 0, 0, ARGS_LIST(ARGS_STALE, ARGS_SHOW_SECRETS), cmd_app_list, "[--stale]",    \
       "List the apps with their versions and health.")                                             \
     X("app", "log", 1, 1, NO_FLAGS, cmd_app_log, "NAME",                                           \
       "List the versions of an app, newest first.")                                                \
@@ -121,8 +125,8 @@
       "Continue a rollout that waits at a `pause` step.")                                          \
     X("app", "retry", 1, 1, NO_FLAGS, cmd_app_retry, "NAME",                                       \
       "Roll out the settings that are held back again.")                                           \
-    X("app", "rollback", 1, 1, ARGS_LIST(ARGS_TO_VERSION, ARGS_YES), cmd_app_rollback,             \
-      "NAME [--to VERSION] [--yes]",                                                               \
+    X("app", "rollback", 1, 1, ARGS_LIST(ARGS_TO_VERSION, ARGS_YES, ARGS_SHOW_SECRETS),            \
+      cmd_app_rollback, "NAME [--to VERSION] [--yes] [--show-secrets]",                            \
       "Make an earlier version stable again, without changing any key.")                           \
     X("app", "run", 2, ARGS_WORDS_MAX,                                                             \
       ARGS_LIST(ARGS_OF_INSTANCE, ARGS_TTL, ARGS_KILL_TIMEOUT, ARGS_DEBOUNCE, ARGS_SPLAY,          \
@@ -135,14 +139,15 @@
     X("app", "set", 1, 1,                                                                          \
       ARGS_LIST(ARGS_LAYER, ARGS_OPTIONAL_LAYER, ARGS_SERVICE, ARGS_SCHEMA, ARGS_PROFILE,          \
                 ARGS_STEPS, ARGS_BAKE, ARGS_READY_TIMEOUT, ARGS_MAX_FAILURES,                      \
-                ARGS_MAX_UNAVAILABLE, ARGS_MESSAGE),                                               \
+                ARGS_MAX_UNAVAILABLE, ARGS_MESSAGE, ARGS_SHOW_SECRETS),                            \
       cmd_app_set,                                                                                 \
       "NAME [--layer KEY]... [--optional-layer KEY]... [--service NAME] [--schema FILE] [--steps " \
       "STEP,...] [--bake TIME] [-m TEXT]",                                                         \
       "Create an app, or change the given parts of its definition.")                               \
     X("app", "show", 1, 1, NO_FLAGS, cmd_app_show, "NAME", "Print the definition of an app.")      \
-    X("app", "status", 1, 1, ARGS_LIST(ARGS_WAIT_ROLLOUT, ARGS_TIMEOUT, ARGS_STALE),               \
-      cmd_app_status, "NAME [--wait [--timeout TIME] | --stale]",                                  \
+    X("app", "status", 1, 1,                                                                       \
+      ARGS_LIST(ARGS_WAIT_ROLLOUT, ARGS_TIMEOUT, ARGS_STALE, ARGS_SHOW_SECRETS), cmd_app_status,   \
+      "NAME [--wait [--timeout TIME] | --stale] [--show-secrets]",                                 \
       "Show the rollout of an app, and the version and health of each instance.")                  \
     X("completion", NULL, 1, 1, ARGS_LIST(ARGS_OFFLINE), cmd_completion, "bash | zsh | fish",      \
       "Print a shell completion script for raftkv.")                                               \
@@ -192,11 +197,12 @@
       ARGS_LIST(ARGS_AT, ARGS_STALE, ARGS_CONSISTENT, ARGS_LIMIT, ARGS_START_AFTER), cmd_kv_list,  \
       "[PREFIX] [--at POINT] [--limit N] [--start-after KEY] [--stale | --consistent]",            \
       "List the keys that start with PREFIX, one per line.")                                       \
-    X("kv", "log", 0, 1, ARGS_LIST(ARGS_RECURSE, ARGS_LIMIT, ARGS_SINCE), cmd_kv_log,              \
-      "KEY [--recurse] [--since POINT] [--limit N]",                                               \
+    X("kv", "log", 0, 1, ARGS_LIST(ARGS_RECURSE, ARGS_LIMIT, ARGS_SINCE, ARGS_SHOW_SECRETS),       \
+      cmd_kv_log, "KEY [--recurse] [--since POINT] [--limit N] [--show-secrets]",                  \
       "Show who changed a key or folder, when and why, newest first.")                             \
-    X("kv", "diff", 0, 1, ARGS_LIST(ARGS_RECURSE, ARGS_SINCE, ARGS_FROM, ARGS_TO), cmd_kv_diff,    \
-      "KEY [--recurse] [--since POINT | --from POINT] [--to POINT]",                               \
+    X("kv", "diff", 0, 1,                                                                          \
+      ARGS_LIST(ARGS_RECURSE, ARGS_SINCE, ARGS_FROM, ARGS_TO, ARGS_SHOW_SECRETS), cmd_kv_diff,     \
+      "KEY [--recurse] [--since POINT | --from POINT] [--to POINT] [--show-secrets]",              \
       "Show the last change of a key or folder, or its changes between two points, as a unified "  \
       "diff.")                                                                                     \
     X("kv", "revert", 1, 1,                                                                        \
@@ -208,17 +214,19 @@
       "Permanently erase the history of a key or folder. Current values are kept.")                \
     X("kv", "grep", 1, 2,                                                                          \
       ARGS_LIST(ARGS_ENCRYPTION_KEY_FILE, ARGS_IGNORE_CASE, ARGS_KEYS_ONLY, ARGS_FROM_SNAPSHOT,    \
-                ARGS_STALE, ARGS_CONSISTENT),                                                      \
+                ARGS_STALE, ARGS_CONSISTENT, ARGS_SHOW_SECRETS),                                   \
       cmd_kv_grep,                                                                                 \
       "PATTERN [PREFIX] [--ignore-case] [--keys-only] [--from-snapshot FILE | --stale | "          \
-      "--consistent]",                                                                             \
+      "--consistent] [--show-secrets]",                                                            \
       "Search values for a regular expression, and print the matching lines.")                     \
     X("kv", "sync", 2, 2,                                                                          \
       ARGS_LIST(ARGS_DELETE, ARGS_EXPAND, ARGS_DRY_RUN, ARGS_CHECK, ARGS_YES, ARGS_BATCHES,        \
-                ARGS_EXCLUDE, ARGS_KEEP_ROLLBACKS, ARGS_WAIT_ROLLOUT, ARGS_TIMEOUT, ARGS_MESSAGE), \
+                ARGS_EXCLUDE, ARGS_KEEP_ROLLBACKS, ARGS_WAIT_ROLLOUT, ARGS_TIMEOUT, ARGS_MESSAGE,  \
+                ARGS_SHOW_SECRETS),                                                                \
       cmd_kv_sync,                                                                                 \
       "DIR PREFIX [--delete] [--expand] [--exclude PATTERN]... [--keep-rollbacks] "                \
-      "[--dry-run | --check | --yes] [--batches] [--wait [--timeout TIME]] [-m TEXT]",             \
+      "[--dry-run | --check | --yes] [--batches] [--wait [--timeout TIME]] [-m TEXT] "             \
+      "[--show-secrets]",                                                                          \
       "Make the keys under PREFIX match the files in DIR. Show a diff, and write the differences " \
       "atomically.")                                                                               \
     X("kv", "export", 0, 1,                                                                        \
@@ -286,6 +294,13 @@
       "PREFIX {FILE | -} [--format FORMAT] [--strict] [--dry-run]",                                \
       "Require the values under PREFIX to satisfy a JSON Schema, and list the stored keys that "   \
       "do not.")                                                                                   \
+    X("secret", "add", 1, 1, ARGS_LIST(ARGS_DRY_RUN, ARGS_YES), cmd_secret_add,                    \
+      "PREFIX [--dry-run | --yes]",                                                                \
+      "Make the keys under PREFIX secret, after listing the policies that lose access.")           \
+    X("secret", "list", 0, 0, ARGS_LIST(ARGS_STALE), cmd_secret_list, "[--stale]",                 \
+      "List the secret prefixes.")                                                                 \
+    X("secret", "remove", 1, 1, ARGS_LIST(ARGS_YES), cmd_secret_remove, "PREFIX [--yes]",          \
+      "Stop treating the keys under PREFIX as secret. No key is deleted.")                         \
     X("service", "deregister", 0, 1, ARGS_LIST(ARGS_NODE, ARGS_FILE, ARGS_DRY_RUN),                \
       cmd_service_deregister, "ID [--node NODE] | --file PATH [--dry-run]",                        \
       "Deregister a service instance, or those in Consul definition files.")                       \

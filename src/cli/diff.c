@@ -3,6 +3,7 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "base/equal.h"
 #include "base/heap.h"
 #include "base/utf8.h"
 #include "cli/output.h"
@@ -260,6 +261,23 @@ static void binary_print(FILE *out, struct diff_side before, struct diff_side af
     fprintf(out, " (%u bytes) differ\n", after.value.size);
 }
 
+static void labels_print(FILE *out, struct diff_side before, struct diff_side after)
+{
+    fputs("--- ", out);
+    output_escaped(out, before.label);
+    fputs("\n+++ ", out);
+    output_escaped(out, after.label);
+    fputc('\n', out);
+}
+
+void diff_print_masked(FILE *out, struct diff_side before, struct diff_side after)
+{
+    labels_print(out, before, after);
+    if (!rk_bytes_equal(before.value, after.value)) {
+        fputs("The secret value differs.\n", out);
+    }
+}
+
 void diff_print(FILE *out, struct diff_side before, struct diff_side after)
 {
     const bool is_equal = before.value.size == after.value.size &&
@@ -270,11 +288,7 @@ void diff_print(FILE *out, struct diff_side before, struct diff_side after)
         binary_print(out, before, after);
         return;
     }
-    fputs("--- ", out);
-    output_escaped(out, before.label);
-    fputs("\n+++ ", out);
-    output_escaped(out, after.label);
-    fputc('\n', out);
+    labels_print(out, before, after);
 
     const bool is_implied = !ends_with_newline(before.value) && !ends_with_newline(after.value);
     const struct diff diff = {.out = out,

@@ -25,4 +25,7 @@ struct diff_side {
  * first to the last changed line. */
 void diff_print(FILE *out, struct diff_side before, struct diff_side after);
 
+/* Prints the labels, but neither the values nor their sizes. There is no hunk that patch(1) could apply. */
+void diff_print_masked(FILE *out, struct diff_side before, struct diff_side after);
+
 #endif

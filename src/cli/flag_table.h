@@ -271,6 +271,8 @@
     VALUE(SERVICE_IDENTITY, "service-identity", "NAME", IDENTITIES, service_identities,            \
           "Grant the permissions that the service NAME needs. Append `:DC1,DC2` to limit them to " \
           "datacenters. May be repeated.")                                                         \
+    SWITCH(SHOW_SECRETS, "show-secrets",                                                           \
+           "Print secret values, and text that may quote them, instead of masking them.")          \
     VALUE(SIGNAL, "signal", "SIGNAL", SIGNAL, signal,                                              \
           "When the keys change, send SIGNAL to the command instead of restarting it. SIGNAL is "  \
           "one of HUP, INT, QUIT, TERM, USR1, USR2 and WINCH.")                                    \

@@ -19,7 +19,7 @@ static const char overview[] =
           "  member, leader              Change the members or the leader\n"
           "  snapshot, inspect, recover  Back up, restore and recover the cluster\n"
           "  migrate                     Copy data from Consul\n"
-          "  acl, login, logout          Manage tokens, policies and logins\n"
+          "  acl, secret, login, logout  Manage access to keys and services\n"
           "  tls, encryption, reload     Manage certificates and encryption keys\n"
           "  help, completion, version   Show help, shell completions or the version\n"
           "\n"

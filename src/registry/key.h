@@ -18,7 +18,7 @@
  * The modify index of an `s` entry in `orders` tracks the instance, its node, its checks, and the removal
  * of the preceding instance. It is not replicated: see registry_walk_service_unchanged().
  *
- * Rows that begin with `a` are ACL objects: acl/store.h.
+ * Rows that begin with `a` are ACL objects: acl/store.h. The row `xs` belongs to acl/secret_prefixes.h.
  *
  * The value of a check, node or instance row is its record. Names contain no NUL
  * (registry_name_is_legal()). The flags of a check row are the cluster time at which it expires, or 0. */

@@ -1,5 +1,6 @@
 #include <string.h>
 
+#include "acl/secret_prefixes.h"
 #include "acl/store.h"
 #include "base/assert.h"
 #include "registry/internal.h"
@@ -75,7 +76,7 @@ bool registry_row_is_legal(const struct omap_entry *row)
     return row->key.size > 1 && (row->flags == 0 || registry_row_may_end(row)) &&
            row->lock_index == 0 &&
            (index_is_legal(row) || item_is_legal(row) || maintenance_is_legal(row) ||
-            acl_row_is_legal(row));
+            acl_row_is_legal(row) || secret_prefixes_row_is_legal(row));
 }
 
 static void item_read(const struct omap_item *item, struct registry_item *ret)

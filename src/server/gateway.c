@@ -9,6 +9,7 @@
 #include "base/heap.h"
 #include "base/log_file.h"
 #include "server/gateway_internal.h"
+#include "server/read_summaries.h"
 
 enum {
     POOL_MAX = 256,
@@ -40,6 +41,7 @@ static struct call *call_new(struct gateway_loop *loop)
     call->fetches = NULL;
     call->revalidations_count = 0;
     rk_buf_init(&call->subjects, 2 * RK_COMMAND_SIZE_MAX);
+    rk_buf_init(&call->secrets, SIZE_MAX); /* bounded by the operations of a transaction */
     call->loop = loop;
     return call;
 }
@@ -54,6 +56,7 @@ static void call_free(struct call *call)
     rk_heap_free(call->give_up);
     if (loop->gateway->is_audited) {
         rk_buf_done(&call->subjects);
+        rk_buf_done(&call->secrets);
     }
     rk_buf_done(&call->request.frame);
     sm_result_done(&call->request.result);
@@ -170,6 +173,9 @@ static void answer(struct call *call)
     } else if (call->request.kind == CLIENT_ADMIN) {
         answer_admin(call, &response);
     } else if (call->request.kind == CLIENT_WRITE) {
+        if (loop->gateway->is_audited) {
+            gateway_audit_result(call);
+        }
         api_finish_write(&call->api, call->request.status, &call->request.result, &loop->view,
                          &response);
     } else {
@@ -553,6 +559,7 @@ void gateway_free(struct gateway *gateway)
         gateway_reads_done(&gateway->loops[i]);
     }
     gateway_audit_tick(gateway);
+    read_summaries_free(gateway->secret_reads);
     rk_log_file_close(gateway->audit_file);
     jwks_cache_free(gateway->jwks);
     rk_heap_free(gateway->loops);

@@ -1,22 +1,28 @@
-/* gateway_audit.c -- logs each write request to this node, successful or not, and each backup.
+/* gateway_audit.c -- logs each write request to this node, successful or not, each backup, and reads of secrets.
  *
  * The query, headers and body are never logged. Names come from the request's command or key. */
 #include <errno.h>
 #include <stdatomic.h>
 #include <stdio.h>
 
+#include "acl/secret_prefixes.h"
 #include "api/caller.h"
 #include "api/request.h"
 #include "api/router.h"
+#include "api/secret_reads.h"
+#include "base/clock.h"
 #include "base/frame.h"
 #include "base/log_file.h"
 #include "base/text/json_read.h"
 #include "http/listener.h"
 #include "server/gateway_internal.h"
+#include "server/read_summaries.h"
 #include "statemachine/access/subjects.h"
 
 /* Rejected requests are logged at a limited rate, so that anonymous clients cannot fill the disk. */
 enum { REFUSALS_PER_TICK_MAX = 100 };
+
+static read_summaries_report secret_read_write;
 
 enum rk_status gateway_audit_open(struct gateway *gateway, char *error)
 {
@@ -24,6 +30,8 @@ enum rk_status gateway_audit_open(struct gateway *gateway, char *error)
     char cause[64];
 
     gateway->is_audited = *path != '\0';
+    gateway->secret_reads =
+        gateway->is_audited ? read_summaries_new(secret_read_write, gateway) : NULL;
     if (!gateway->is_audited || strcmp(path, "-") == 0) {
         return RK_OK;
     }
@@ -58,6 +66,9 @@ void gateway_audit_tick(struct gateway *gateway)
     const uint64_t count = atomic_exchange(&gateway->refusals_left_out, 0);
     const struct rk_log_field fields[] = {RK_U64("count", count), RK_END};
 
+    if (gateway->secret_reads != NULL) {
+        read_summaries_tick(gateway->secret_reads, rk_monotonic_ms());
+    }
     gateway->refusals_count = 0;
     if (count > 0) {
         line_write(gateway, "refusals_left_out", fields);
@@ -232,12 +243,95 @@ static void refusal_write(const struct call *call, struct rk_log_field *fields, 
     line_write(gateway, "request", fields);
 }
 
+/* -- reads of secrets -- */
+
+/* `read` has a NUL-terminated string for each of the names. */
+static void secret_read_write(void *context, struct rk_bytes read, uint64_t count)
+{
+    static const char *const names[] = {"accessor", "from", "route", "subject", "what", "name"};
+    enum { NAMES_COUNT = sizeof(names) / sizeof(names[0]) };
+    struct rk_log_field fields[NAMES_COUNT + 2];
+    struct rk_log_field *field = fields;
+    const char *text = (const char *)read.data;
+
+    for (uint32_t i = 0; i < NAMES_COUNT; i++, text += strlen(text) + 1) {
+        if (*text != '\0') {
+            *field++ = RK_TEXT(names[i], text);
+        }
+    }
+    field[0] = RK_U64("count", count);
+    field[1] = RK_END;
+    line_write(context, "secret_read", fields);
+}
+
+static void secrets_report(const struct call *call)
+{
+    const struct api_access *access = call->api.access;
+    const char *first = (const char *)call->secrets.data;
+    char accessor[RK_UUID_TEXT_SIZE];
+    char from[RK_IP_TEXT_SIZE];
+    struct rk_log_field unused[4];
+    struct rk_buf read;
+
+    if (call->secrets.size == 0) {
+        return;
+    }
+    caller_text(&call->api, from);
+    const char *const reader[] = {accessor_of(access, accessor), from, call->api.route->path,
+                                  access != NULL ? access->subject : ""};
+    rk_buf_init(&read, RK_TARGET_SIZE_MAX);
+    for (size_t i = 0; i < sizeof(reader) / sizeof(reader[0]); i++) {
+        rk_buf_append(&read, reader[i], strlen(reader[i]) + 1);
+    }
+    const size_t reader_size = read.size;
+    for (const char *next = first; next < first + call->secrets.size;) {
+        const char *subject = next;
+        next = subject_take(subject, unused);
+        read.size = reader_size;
+        rk_buf_append(&read, subject, (size_t)(next - subject));
+        read_summaries_add(call->loop->gateway->secret_reads, rk_buf_bytes(&read),
+                           rk_monotonic_ms());
+    }
+    rk_buf_done(&read);
+}
+
+void gateway_audit_read(struct call *call, const struct sm_root *root)
+{
+    rk_buf_reset(&call->secrets);
+    secret_reads_of_read(&call->api, root, &call->secrets);
+}
+
+void gateway_audit_result(struct call *call)
+{
+    const struct gateway_loop *loop = call->loop;
+    const struct sm_root *root = root_acquire(loop->gateway->board, loop->slots_first);
+
+    secret_reads_of_write(&call->api, &call->request.result, root, &call->secrets);
+    root_release(loop->gateway->board, loop->slots_first);
+}
+
+void gateway_audit_stream(struct call *call, const struct sm_root *root, raft_index *secrets_index)
+{
+    const raft_index index = secret_prefixes_get(root->registry.rows).index;
+
+    if (index != *secrets_index) {
+        *secrets_index = index;
+        gateway_audit_read(call, root);
+        secrets_report(call);
+    }
+}
+
+/* -- the response -- */
+
 void gateway_audit_end(struct call *call, const struct http_response *response)
 {
     enum { COMMON_COUNT = 7 };
     char accessor[RK_UUID_TEXT_SIZE];
     char from[RK_IP_TEXT_SIZE];
 
+    if (response->status == 200 && !call->is_streaming) {
+        secrets_report(call);
+    }
     if (!is_audited(call, response)) {
         return;
     }

@@ -19,6 +19,7 @@ struct event_stream {
     struct call *call;         /* until the exchange ends: not after the last read */
     struct rk_buf chunk;       /* what is rendered */
     size_t chunk_sent;
+    raft_index secrets_index; /* see gateway_audit_stream() */
     struct gateway *gateway;
     size_t memory; /* its part of the gateway's streams_memory */
     bool is_over;  /* the chunk is the last */
@@ -71,6 +72,9 @@ static bool render(struct event_stream *events)
         root_release(board, loop->slots_first);
         finish(events, why);
         return false;
+    }
+    if (loop->gateway->is_audited) {
+        gateway_audit_stream(events->call, root, &events->secrets_index);
     }
     const enum api_events_status status =
         api_events_render(events->call->api.events, root, &events->chunk);

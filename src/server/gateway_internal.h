@@ -46,6 +46,7 @@ struct call {
     struct call_read read;
     struct api_access *access;      /* owned, reused with the call; active if api.access is set */
     struct rk_buf subjects;         /* for its audit lines: statemachine/access/subjects.h */
+    struct rk_buf secrets;          /* the same for the secrets in its response */
     bool is_fresh;                  /* restarted after api.wants_refresh */
     uint32_t revalidations_count;   /* see validate_again() */
     struct jwks_fetches *fetches;   /* owned, or NULL; see gateway_jwks_fetch() */
@@ -111,8 +112,9 @@ struct gateway {
     uint64_t memory_share;                 /* bytes; see gateway_held_memory_share() */
     struct jwks_cache *jwks;               /* owned */
     bool is_audited;
-    struct rk_log_file *audit_file;  /* owned; NULL: use the main log */
-    _Atomic uint64_t refusals_count; /* these two are reset by gateway_audit_tick() */
+    struct read_summaries *secret_reads; /* owned; NULL unless is_audited */
+    struct rk_log_file *audit_file;      /* owned; NULL: use the main log */
+    _Atomic uint64_t refusals_count;     /* these two are reset by gateway_audit_tick() */
     _Atomic uint64_t refusals_left_out;
     _Atomic uint64_t warning_due_ms[GATEWAY_WARNING_SLOTS]; /* when each may be logged again */
     uint32_t loops_count;
@@ -165,6 +167,11 @@ RK_MUST_USE enum rk_status gateway_audit_open(struct gateway *gateway, char *err
 /* If is_audited, call these while a new call still has its frame, and when it gets its response. */
 void gateway_audit_begin(struct call *call);
 void gateway_audit_end(struct call *call, const struct http_response *response);
+/* If is_audited, these note the secrets that the response will contain, for gateway_audit_end(). */
+void gateway_audit_read(struct call *call, const struct sm_root *root);
+void gateway_audit_result(struct call *call);
+/* Audits an open event stream again if the secret prefixes have changed since *secrets_index, and updates that. */
+void gateway_audit_stream(struct call *call, const struct sm_root *root, raft_index *secrets_index);
 
 /* gateway_warning.c. The call must have warnings. */
 void gateway_warning_log(const struct call *call);

@@ -97,6 +97,8 @@
     X(SM_COMMAND_APP_MERGED, 112, sm_kind_app_merged)                        \
     X(SM_COMMAND_APP_PLAN, 113, sm_kind_app_plan)                            \
     X(SM_COMMAND_APP_CONTROL, 114, sm_kind_app_control)                      \
+    X(SM_COMMAND_SECRET_ADD, 125, sm_kind_secret_add)                        \
+    X(SM_COMMAND_SECRET_REMOVE, 126, sm_kind_secret_remove)                  \
     X(SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS, 45, sm_kind_restore_begin_keep_tokens)
 
 #define SM_COMMAND_ENUM(type, value, kind) type = (value),
@@ -587,6 +589,7 @@ struct sm_command {
         struct sm_command_rename rename;
         struct sm_command_extra extra;
         struct sm_command_schema schema;
+        struct rk_bytes secret_prefix; /* rejections: SM_TOO_MANY_SERVICES, SM_KEY_MISSING */
         struct sm_command_guarded guarded;
         struct sm_command_annotated annotated;
         struct sm_command_versions_config versions_config;

@@ -180,6 +180,7 @@ static void finish_write(struct api_call *call, const struct node_view *node,
 static bool is_extension(const struct api_call *call)
 {
     return strncmp(call->route->path, "/v1/schema", 10) == 0 ||
+           strncmp(call->route->path, "/v1/secret-", 11) == 0 ||
            strncmp(call->route->path, "/v1/app", 7) == 0 ||
            strncmp(call->route->path, "/v1/history/", 12) == 0 ||
            (call->parameters.given & (PARAMETER(history) | PARAMETER(at))) != 0;

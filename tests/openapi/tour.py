@@ -45,6 +45,12 @@ class Tour:
         self.send("DELETE", "schema/app/", status=404)
         self.send("GET", "schema/app/", status=404)
 
+    def secrets(self):
+        self.send("PUT", "secret-prefix/vault/")
+        self.get("secret-prefixes", "secret-prefix/other/")
+        self.send("DELETE", "secret-prefix/vault/")
+        self.send("DELETE", "secret-prefix/vault/", status=404)
+
     def history(self):
         self.send("PUT", "history/config", {"Enabled": True, "Exclude": ["secrets/"]})
         self.send("PUT", "kv/old/a", "1")
@@ -168,5 +174,5 @@ class Tour:
         """`paths` is that section of openapi.yaml."""
         self.unknown_token(paths)
         for step in (self.schemas, self.history, self.apps, self.rollouts, self.catalog, self.logins,
-                     self.single_sign_on, self.status, self.members):
+                     self.single_sign_on, self.secrets, self.status, self.members):
             step()

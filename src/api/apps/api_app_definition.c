@@ -5,6 +5,7 @@
 #include "api/apps/app_response.h"
 #include "api/propose.h"
 #include "api/router.h"
+#include "api/secret_reads.h"
 #include "apps/merge.h"
 #include "base/equal.h"
 #include "base/heap.h"
@@ -96,6 +97,8 @@ static void draft_prepare(struct api_call *call, const struct sm_app_definition 
     definition_open(&draft->json, call->access, definition);
     rk_json_member_text(&draft->json, "Fault", sm_app_fault_text(merge->fault));
     rk_json_member_text(&draft->json, "FaultDetail", merge->detail);
+    rk_json_member_bool(&draft->json, "HasSecrets",
+                        secret_reads_app_has_any(call->root, definition));
 }
 
 static void draft_respond(struct api_call *call, bool is_changed, raft_index modify_index,

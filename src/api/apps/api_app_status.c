@@ -8,6 +8,7 @@
 #include "api/apps/app_rollout.h"
 #include "api/extra.h"
 #include "api/router.h"
+#include "api/secret_reads.h"
 #include "base/equal.h"
 #include "base/heap.h"
 
@@ -76,6 +77,7 @@ static void summary_open(struct listing *listing)
     rk_json_member_bool(json, "Pending", sm_app_is_stale(view->root, app));
     rk_json_member_text(json, "Fault", sm_app_fault_text(app->fault));
     app_text_render(json, "FaultDetail", is_readable ? app->fault_detail : extra_bytes(""));
+    rk_json_member_bool(json, "HasSecrets", secret_reads_app_has_any(view->root, &app->definition));
     app_rollout_render(json, view, &listing->rollout);
 }
 

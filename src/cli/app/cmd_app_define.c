@@ -8,6 +8,7 @@
 #include "cli/diff.h"
 #include "cli/flags.h"
 #include "cli/output.h"
+#include "cli/secrets.h"
 
 enum { STATUS_NOT_FOUND = 404 };
 
@@ -41,6 +42,7 @@ static bool definition_put(struct call *call, const char *name, const json_t *de
     call->request.body = output_text(body);
     const bool is_ok = call_fetch(call) != NULL;
     free(body);
+    secrets_mask_apps(call);
     return is_ok;
 }
 

@@ -7,6 +7,7 @@
 #include "cli/app/comparison.h"
 #include "cli/history/log_cells.h"
 #include "cli/output.h"
+#include "cli/secrets.h"
 
 static const char versions_path[] = "/v1/apps/versions/";
 
@@ -24,37 +25,40 @@ static struct document_node field_of(const struct document_node *object, const c
 }
 
 static void value_append(struct rk_buf *table, const struct document_node *setting,
-                         const char *if_missing)
+                         const char *if_missing, const struct secrets *secrets)
 {
     const struct document_member *value =
         setting->kind == DOCUMENT_OBJECT ? document_find(setting, output_text("Value")) : NULL;
 
-    if (value != NULL) {
+    if (value != NULL && secrets_hide_value_of(secrets, setting)) {
+        rk_buf_append_text(table, SECRETS_MASK);
+    } else if (value != NULL) {
         app_json_node(table, &value->value);
     } else {
         rk_buf_append_text(table, if_missing);
     }
 }
 
-static void setting_append(struct rk_buf *table, const struct document_node *setting)
+static void setting_append(struct rk_buf *table, const struct document_node *setting,
+                           const struct secrets *secrets)
 {
     const struct document_node overrides = field_of(setting, "Overrides", DOCUMENT_ARRAY);
 
     output_append_safe(table, field_of(setting, "Path", DOCUMENT_STRING).text);
     rk_buf_append_byte(table, '\t');
-    value_append(table, setting, "(removed)");
+    value_append(table, setting, "(removed)", secrets);
     rk_buf_append_byte(table, '\t');
     output_append_safe(table, field_of(setting, "Key", DOCUMENT_STRING).text);
     for (uint32_t i = 0; i < overrides.count; i++) {
         rk_buf_append_text(table, i > 0 ? ", " : "\t");
-        value_append(table, &overrides.items[i], "a value");
+        value_append(table, &overrides.items[i], "a value", secrets);
         rk_buf_append_text(table, " from ");
         output_append_safe(table, field_of(&overrides.items[i], "Key", DOCUMENT_STRING).text);
     }
     rk_buf_append_text(table, overrides.count > 0 ? "\n" : "\t-\n");
 }
 
-static enum cli_exit explanation_print(struct call *call)
+static enum cli_exit explanation_print(struct call *call, const struct args *args)
 {
     struct document *explanation = app_document_fetch(call);
     struct rk_buf table;
@@ -64,15 +68,24 @@ static enum cli_exit explanation_print(struct call *call)
     }
     const struct document_node settings =
         field_of(document_root(explanation), "Settings", DOCUMENT_ARRAY);
+    struct secrets secrets = secrets_fetch(call->cli, args, NULL);
+    bool is_ok = true;
     rk_buf_init(&table, CLIENT_BODY_SIZE_MAX);
-    rk_buf_append_text(&table, "SETTING\tVALUE\tFROM\tOVERRIDES\n");
-    for (uint32_t i = 0; i < settings.count; i++) {
-        setting_append(&table, &settings.items[i]);
+    if (args->json) {
+        is_ok = secrets_mask_json(&secrets, call->cli, rk_buf_bytes(&call->response.body), &table);
+        rk_buf_append_byte(&table, '\n');
+        output_bytes(call->cli->out, rk_buf_bytes(&table));
+    } else {
+        rk_buf_append_text(&table, "SETTING\tVALUE\tFROM\tOVERRIDES\n");
+        for (uint32_t i = 0; i < settings.count; i++) {
+            setting_append(&table, &settings.items[i], &secrets);
+        }
+        output_tabbed(call->cli->out, rk_buf_bytes(&table));
     }
-    output_tabbed(call->cli->out, rk_buf_bytes(&table));
+    secrets_done(&secrets);
     rk_buf_done(&table);
     document_free(explanation);
-    return CLI_DONE;
+    return is_ok ? CLI_DONE : CLI_REFUSED;
 }
 
 enum cli_exit cmd_app_get(struct cli *cli, const struct args *args)
@@ -87,9 +100,7 @@ enum cli_exit cmd_app_get(struct cli *cli, const struct args *args)
     url_parameter(&call.url, "format", args->given[ARGS_APP_FORMAT]);
     if (args_has(args, ARGS_EXPLAIN)) {
         url_query(&call.url, "explain");
-        if (!args->json) {
-            return call_end(&call, explanation_print(&call));
-        }
+        return call_end(&call, explanation_print(&call, args));
     }
     const enum cli_exit result = call_require(&call);
     const struct rk_bytes body = rk_buf_bytes(&call.response.body);

@@ -2,6 +2,7 @@
 #include "base/equal.h"
 #include "cli/app/rollout_wait.h"
 #include "cli/output.h"
+#include "cli/secrets.h"
 
 /* An instance can run a version from its cache that the cluster no longer has. */
 static void version_append(struct rk_buf *table, const json_t *object, const char *number,
@@ -34,16 +35,26 @@ static enum cli_exit apps_print(const struct cli *cli, const json_t *apps)
                              app_append);
 }
 
+static enum cli_exit masked_run(struct call call, call_printer *print)
+{
+    const enum cli_exit result = call_require(&call);
+
+    if (result != CLI_DONE) {
+        return call_end(&call, result);
+    }
+    if (call.name == NULL) { /* the list of apps */
+        cli_omission_tell(call.cli, call.what, &call.response);
+    }
+    secrets_mask_apps(&call);
+    return call_end(&call, call_print(&call, print));
+}
+
 enum cli_exit cmd_app_list(struct cli *cli, const struct args *args)
 {
     struct call call = call_begin(cli, "GET", "/v1/apps", NULL);
 
     url_flags(&call.url, args);
-    if (call_require(&call) != CLI_DONE) {
-        return call_end(&call, CLI_REFUSED);
-    }
-    cli_omission_tell(cli, call.what, &call.response);
-    return call_end(&call, call_print(&call, apps_print));
+    return masked_run(call, apps_print);
 }
 
 static void instance_append(struct rk_buf *table, const json_t *instance)
@@ -118,7 +129,7 @@ enum cli_exit cmd_app_status(struct cli *cli, const struct args *args)
     url_flags(&call.url, args);
     if (!args_has(args, ARGS_WAIT_ROLLOUT)) {
         return args_has(args, ARGS_TIMEOUT) ? call_end(&call, cli_usage(cli, args))
-                                            : call_run(call, status_print);
+                                            : masked_run(call, status_print);
     }
     const enum cli_exit result = rollout_wait(&call, args->timeout_ms);
     if (result != CLI_REFUSED) {

@@ -3,9 +3,11 @@
 #include <string.h>
 
 #include "apps/json.h"
+#include "base/assert.h"
 #include "base/equal.h"
 #include "cli/diff.h"
 #include "cli/output.h"
+#include "cli/secrets.h"
 
 bool app_reference_parse(const struct cli *cli, const char *operand, struct app_reference *ret)
 {
@@ -57,47 +59,108 @@ static void name_append(struct rk_buf *path, struct rk_bytes name)
     }
 }
 
-static void settings_append(struct rk_buf *lines, struct rk_buf *path,
-                            const struct document_node *object)
-{
-    const size_t parent_size = path->size;
-
-    for (uint32_t i = 0; i < object->count; i++) {
-        const struct document_node *value = &object->members[i].value;
-        name_append(path, object->members[i].key.text);
-        if (value->kind == DOCUMENT_OBJECT && value->count > 0) {
-            settings_append(lines, path, value);
-        } else {
-            rk_buf_append(lines, path->data, path->size);
-            rk_buf_append_text(lines, ": ");
-            app_json_node(lines, value);
-            rk_buf_append_byte(lines, '\n');
-        }
-        path->size = parent_size;
-    }
-}
-
 struct side {
     char label[sizeof(struct app_reference) + 1];
     struct rk_buf lines;
+    struct rk_buf path;       /* of the current setting, as it is printed */
+    struct rk_buf plain_path; /* the same as in an explanation, after a leading dot */
+    json_t *is_public;        /* by plain path; NULL if nothing is masked */
+    json_t *masked_values;    /* by path; shared by both sides */
 };
 
-static bool side_fetch(const struct cli *cli, const struct app_reference *reference,
-                       struct side *side)
+static const char *terminated(struct rk_buf *buf)
+{
+    rk_buf_append_byte(buf, '\0');
+    RK_ASSERT(rk_buf_status(buf) == RK_OK);
+    buf->size--;
+    return (const char *)buf->data;
+}
+
+static void setting_append(struct side *side, const struct document_node *value)
+{
+    struct rk_buf *lines = &side->lines;
+
+    rk_buf_append(lines, side->path.data, side->path.size);
+    rk_buf_append_text(lines, ": ");
+    const size_t start = lines->size;
+    app_json_node(lines, value);
+    if (side->is_public != NULL &&
+        !reply_is_true(side->is_public, terminated(&side->plain_path) + 1)) {
+        json_t *text = json_stringn_nocheck((const char *)lines->data + start, lines->size - start);
+        const json_t *before = json_object_get(side->masked_values, terminated(&side->path));
+        lines->size = start;
+        rk_buf_append_text(lines, before == NULL || json_equal(before, text) ? SECRETS_MASK
+                                                                             : "(secret, changed)");
+        (void)json_object_set_new(side->masked_values, terminated(&side->path), text);
+    }
+    rk_buf_append_byte(lines, '\n');
+}
+
+static void settings_append(struct side *side, const struct document_node *object)
+{
+    const size_t parent_size = side->path.size;
+    const size_t plain_size = side->plain_path.size;
+
+    for (uint32_t i = 0; i < object->count; i++) {
+        const struct rk_bytes name = object->members[i].key.text;
+        const struct document_node *value = &object->members[i].value;
+        name_append(&side->path, name);
+        rk_buf_append_byte(&side->plain_path, '.');
+        rk_buf_append(&side->plain_path, name.data, name.size);
+        (value->kind == DOCUMENT_OBJECT && value->count > 0 ? settings_append
+                                                            : setting_append)(side, value);
+        side->path.size = parent_size;
+        side->plain_path.size = plain_size;
+    }
+}
+
+/* Fills side->is_public, and pins the reference to the version that was explained. Two settings can have the same plain
+ * path, which is then public only if both are. */
+static bool sources_fetch(const struct cli *cli, const struct secrets *secrets,
+                          struct app_reference *reference, struct side *side)
 {
     struct call call = app_reference_call(cli, reference);
-    struct document *document = app_document_fetch(&call);
-    struct rk_buf path;
 
+    url_query(&call.url, "explain");
+    const bool is_ok = call_require(&call) == CLI_DONE;
+    const json_t *settings = json_object_get(call_json(&call), "Settings");
+    side->is_public = json_object();
+    for (size_t i = 0; i < json_array_size(settings); i++) {
+        const json_t *setting = json_array_get(settings, i);
+        const char *path = json_string_value(json_object_get(setting, "Path"));
+        if (!json_is_false(json_object_get(side->is_public, path))) {
+            (void)json_object_set_new(
+                side->is_public, path,
+                json_boolean(!secrets_hide(secrets, reply_bytes(setting, "Key"))));
+        }
+    }
+    if (settings != NULL) {
+        reply_take_text(json_object_get(call.json, "Version"), "ID", reference->version,
+                        sizeof(reference->version));
+    }
+    call_done(&call);
+    return is_ok;
+}
+
+static bool side_fetch(const struct cli *cli, const struct secrets *secrets,
+                       struct app_reference *reference, struct side *side)
+{
+    (void)snprintf(side->label, sizeof(side->label), "%s%s%s", reference->name,
+                   *reference->version != '\0' ? "@" : "", reference->version);
+    if (secrets_hide_any(secrets) && !sources_fetch(cli, secrets, reference, side)) {
+        return false;
+    }
+    struct call call = app_reference_call(cli, reference);
+    struct document *document = app_document_fetch(&call);
     call_done(&call);
     if (document == NULL) {
         return false;
     }
-    (void)snprintf(side->label, sizeof(side->label), "%s%s%s", reference->name,
-                   *reference->version != '\0' ? "@" : "", reference->version);
-    rk_buf_init(&path, CLIENT_BODY_SIZE_MAX);
-    settings_append(&side->lines, &path, document_root(document));
-    rk_buf_done(&path);
+    rk_buf_init(&side->path, CLIENT_BODY_SIZE_MAX);
+    rk_buf_init(&side->plain_path, CLIENT_BODY_SIZE_MAX);
+    settings_append(side, document_root(document));
+    rk_buf_done(&side->path);
+    rk_buf_done(&side->plain_path);
     document_free(document);
     return true;
 }
@@ -118,17 +181,23 @@ struct document *app_document_fetch(struct call *call)
 enum cli_exit comparison_print(const struct cli *cli, FILE *file, struct app_reference before,
                                struct app_reference after)
 {
-    struct side from;
-    struct side to;
+    struct secrets secrets = secrets_fetch(cli, NULL, NULL);
+    struct side from = {.masked_values = json_object()};
+    struct side to = {.masked_values = from.masked_values};
 
     rk_buf_init(&from.lines, CLIENT_BODY_SIZE_MAX);
     rk_buf_init(&to.lines, CLIENT_BODY_SIZE_MAX);
-    const bool is_ok = side_fetch(cli, &before, &from) && side_fetch(cli, &after, &to);
+    const bool is_ok =
+        side_fetch(cli, &secrets, &before, &from) && side_fetch(cli, &secrets, &after, &to);
     if (is_ok && !rk_bytes_equal(rk_buf_bytes(&from.lines), rk_buf_bytes(&to.lines))) {
         diff_print(file, (struct diff_side){output_text(from.label), rk_buf_bytes(&from.lines)},
                    (struct diff_side){output_text(to.label), rk_buf_bytes(&to.lines)});
     }
     rk_buf_done(&from.lines);
     rk_buf_done(&to.lines);
+    json_decref(from.is_public);
+    json_decref(to.is_public);
+    json_decref(from.masked_values);
+    secrets_done(&secrets);
     return is_ok ? CLI_DONE : CLI_REFUSED;
 }

@@ -22,7 +22,7 @@ struct call app_reference_call(const struct cli *cli, const struct app_reference
 /* Like call_fetch(), but numbers keep their digits. Free the result with document_free(). */
 struct document *app_document_fetch(struct call *call);
 
-/* Prints a unified diff with a line for each setting, or nothing if the documents are equal. */
+/* Prints a unified diff with a line for each setting, or nothing if the documents are equal. Secrets are masked. */
 enum cli_exit comparison_print(const struct cli *cli, FILE *file, struct app_reference before,
                                struct app_reference after);
 

@@ -5,6 +5,7 @@
 #include "base/min.h"
 #include "cli/app/app_definition.h"
 #include "cli/output.h"
+#include "cli/secrets.h"
 
 enum { PAUSE_MS_MIN = 50, PAUSE_MS_MAX = 1000, OUTAGE_MS_MAX = 60 * 1000, LINE_SIZE_MAX = 16384 };
 
@@ -139,6 +140,7 @@ static enum cli_exit poll_until(struct wait *wait, struct call *call, uint64_t d
          pause_ms = rk_min_u64(pause_ms + pause_ms / 4, PAUSE_MS_MAX)) {
         if (call_send(call) && call_json(call) != NULL) {
             responded_ms = rk_monotonic_ms();
+            secrets_mask_apps(call);
             if (response_follow(wait, call->json) == 0) {
                 fprintf(wait->cli->err,
                         "raftkv: %s: cannot wait: no app that this token may read uses the keys\n",

@@ -10,6 +10,7 @@
 #include "cli/history/revert_batches.h"
 #include "cli/output.h"
 #include "cli/reply.h"
+#include "cli/secrets.h"
 
 enum { PAGE_SIZE_MAX = 1000, STATUS_GONE = 410 };
 
@@ -26,6 +27,7 @@ struct comparison {
     struct side after;
     json_t *changed_keys; /* an object whose names are the keys with a version after before.index */
     json_t *erased; /* Maps each key or prefix whose history was erased to "key" or "prefix". */
+    struct secrets secrets;
     bool as_json;
     uint64_t count; /* differences printed so far */
 };
@@ -193,6 +195,12 @@ static bool member_differs(const json_t *before, const json_t *after, const char
     return !json_equal(json_object_get(before, name), json_object_get(after, name));
 }
 
+static bool is_hidden(const struct comparison *comparison, const json_t *before,
+                      const json_t *after)
+{
+    return secrets_hide(&comparison->secrets, reply_bytes(before != NULL ? before : after, "Key"));
+}
+
 static void unified_print(const struct comparison *comparison, const json_t *before,
                           const json_t *after)
 {
@@ -204,8 +212,9 @@ static void unified_print(const struct comparison *comparison, const json_t *bef
     label_make(&comparison->after, after, &labels[1]);
     history_value_take(before, &values[0]);
     history_value_take(after, &values[1]);
-    diff_print(out, (struct diff_side){rk_buf_bytes(&labels[0]), rk_buf_bytes(&values[0])},
-               (struct diff_side){rk_buf_bytes(&labels[1]), rk_buf_bytes(&values[1])});
+    (is_hidden(comparison, before, after) ? diff_print_masked : diff_print)(
+        out, (struct diff_side){rk_buf_bytes(&labels[0]), rk_buf_bytes(&values[0])},
+        (struct diff_side){rk_buf_bytes(&labels[1]), rk_buf_bytes(&values[1])});
     if (before != NULL && after != NULL && member_differs(before, after, "Flags")) {
         fputs("The flags differ.\n", out);
     }
@@ -215,9 +224,11 @@ static void unified_print(const struct comparison *comparison, const json_t *bef
     }
 }
 
-static void json_value_write(struct rk_json *json, const char *name, const json_t *entry)
+static void json_value_write(struct rk_json *json, const char *name, const json_t *entry,
+                             bool is_masked)
 {
-    const char *base64 = json_string_value(json_object_get(entry, "Value"));
+    const char *base64 =
+        is_masked ? SECRETS_MASK : json_string_value(json_object_get(entry, "Value"));
 
     rk_json_name(json, name);
     if (entry == NULL) {
@@ -231,6 +242,7 @@ static void json_print(const struct comparison *comparison, const json_t *before
                        const json_t *after)
 {
     const char *action = after == NULL ? "delete" : "update";
+    const bool is_masked = is_hidden(comparison, before, after);
     struct rk_json json;
     struct rk_buf text;
     struct rk_buf key;
@@ -241,8 +253,11 @@ static void json_print(const struct comparison *comparison, const json_t *before
     rk_json_object_begin(&json);
     rk_json_member_bytes(&json, "Key", "KeyBytes", rk_buf_bytes(&key));
     rk_json_member_text(&json, "Action", before == NULL ? "create" : action);
-    json_value_write(&json, "Before", before);
-    json_value_write(&json, "After", after);
+    json_value_write(&json, "Before", before, is_masked);
+    json_value_write(&json, "After", after, is_masked);
+    if (is_masked) {
+        rk_json_member_bool(&json, "Secret", true);
+    }
     rk_json_object_end(&json);
     fputc(comparison->count == 0 ? '[' : ',', comparison->call.http.cli->out);
     output_bytes(comparison->call.http.cli->out, rk_buf_bytes(&text));
@@ -353,7 +368,9 @@ enum cli_exit cmd_kv_diff(struct cli *cli, const struct args *args)
     }
     const bool is_complete = is_read && (!call->is_recursive || changed_keys_read(&comparison));
     if (is_complete) {
+        comparison.secrets = secrets_fetch(cli, args, NULL);
         sides_compare(&comparison);
+        secrets_done(&comparison.secrets);
     }
     json_decref(comparison.before.entries);
     json_decref(comparison.after.entries);

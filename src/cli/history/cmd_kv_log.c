@@ -4,16 +4,17 @@
 
 #include "base/assert.h"
 #include "base/min.h"
+#include "base/text/json_read.h"
 #include "base/utf8.h"
 #include "cli/history/history_call.h"
 #include "cli/history/log_cells.h"
-#include "cli/input.h"
 #include "cli/output.h"
 #include "cli/reply.h"
+#include "cli/secrets.h"
 
 enum { LIMIT_DEFAULT = 100, PAGE_SIZE_MAX = 1000, PREVIEW_SIZE_MAX = 32 };
 
-static void value_print(FILE *file, const json_t *version)
+static void value_print(FILE *file, const json_t *version, const struct secrets *secrets)
 {
     struct rk_buf value;
 
@@ -24,6 +25,8 @@ static void value_print(FILE *file, const json_t *version)
               file);
     } else if (json_is_true(json_object_get(version, "ValueMissing"))) {
         fputs("(not recorded)", file);
+    } else if (secrets_hide(secrets, reply_bytes(version, "Key"))) {
+        fputs(SECRETS_MASK, file);
     } else if (shown.size == 0) {
         fputs("(empty)", file);
     } else if (!rk_utf8_is_text(shown)) {
@@ -36,7 +39,8 @@ static void value_print(FILE *file, const json_t *version)
     rk_buf_done(&value);
 }
 
-static void row_print(FILE *file, const json_t *version, bool shows_key)
+static void row_print(FILE *file, const json_t *version, bool shows_key,
+                      const struct secrets *secrets)
 {
     const uint64_t index = reply_take_number(version, "Index"); /* 0: from a restored backup */
 
@@ -52,12 +56,13 @@ static void row_print(FILE *file, const json_t *version, bool shows_key)
         rk_buf_done(&key);
         fputc('\t', file);
     }
-    value_print(file, version);
+    value_print(file, version, secrets);
     fputc('\t', file);
     log_cells_attribution(file, version);
 }
 
-static void table_print(const struct history_call *call, bool is_first)
+static bool table_print(const struct history_call *call, const struct secrets *secrets,
+                        bool is_first)
 {
     char *text = NULL;
     size_t size = 0;
@@ -69,22 +74,40 @@ static void table_print(const struct history_call *call, bool is_first)
                 call->is_recursive ? "KEY\t" : "");
     }
     for (size_t i = 0; i < json_array_size(call->http.json); i++) {
-        row_print(table, json_array_get(call->http.json, i), call->is_recursive);
+        row_print(table, json_array_get(call->http.json, i), call->is_recursive, secrets);
     }
     (void)fclose(table);
     output_tabbed(call->http.cli->out,
                   (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)size});
     free(text);
+    return true;
 }
 
 /* Copies the elements of the page as the node wrote them, which keeps 64-bit flags exact. */
-static void elements_print(const struct history_call *call, bool is_first)
+static bool elements_print(const struct history_call *call, const struct secrets *secrets,
+                           bool is_first)
 {
-    const struct rk_bytes array = input_trim(rk_buf_bytes(&call->http.response.body));
+    const struct cli *cli = call->http.cli;
+    struct rk_json_value value;
+    struct rk_json_fault fault;
+    struct rk_json_walk walk;
+    struct rk_buf text;
+    bool is_ok = true;
 
-    fputc(is_first ? '[' : ',', call->http.cli->out);
-    output_bytes(call->http.cli->out,
-                 (struct rk_bytes){.data = array.data + 1, .size = array.size - 2});
+    if (rk_json_read(rk_buf_bytes(&call->http.response.body), &value, &fault) != RK_OK) {
+        fprintf(cli->err, "raftkv: kv log: cannot parse the response: %s\n", fault.reason);
+        return false;
+    }
+    rk_buf_init(&text, CLIENT_BODY_SIZE_MAX);
+    for (rk_json_walk_begin(&walk, &value); is_ok && rk_json_walk_element(&walk, &value);
+         is_first = false) {
+        rk_buf_reset(&text);
+        rk_buf_append_byte(&text, is_first ? '[' : ',');
+        is_ok = secrets_mask_json(secrets, cli, value.text, &text);
+        output_bytes(cli->out, rk_buf_bytes(&text));
+    }
+    rk_buf_done(&text);
+    return is_ok;
 }
 
 static enum cli_exit log_finish(const struct history_call *call, const struct args *args,
@@ -108,7 +131,8 @@ static enum cli_exit log_finish(const struct history_call *call, const struct ar
     return CLI_DONE;
 }
 
-static enum cli_exit log_print(struct history_call *call, const struct args *args)
+static enum cli_exit log_print(struct history_call *call, struct secrets *secrets,
+                               const struct args *args)
 {
     const struct point *since = args_has(args, ARGS_SINCE) ? &args->since : NULL;
     uint64_t limit = args_has(args, ARGS_LIMIT) ? args->limit : LIMIT_DEFAULT;
@@ -119,8 +143,14 @@ static enum cli_exit log_print(struct history_call *call, const struct args *arg
         if (!history_call_versions(call, since, rk_min_u64(limit - count, PAGE_SIZE_MAX))) {
             return CLI_REFUSED;
         }
-        if (json_array_size(call->http.json) > 0) {
-            (args->json ? elements_print : table_print)(call, count == 0);
+        if (json_array_size(call->http.json) == 0) {
+            continue;
+        }
+        if (count == 0) {
+            *secrets = secrets_fetch(call->http.cli, args, NULL);
+        }
+        if (!(args->json ? elements_print : table_print)(call, secrets, count == 0)) {
+            return CLI_REFUSED;
         }
         count += json_array_size(call->http.json);
     } while (call->http.cursor.size > 0 && count < limit && ferror(call->http.cli->out) == 0);
@@ -130,11 +160,13 @@ static enum cli_exit log_print(struct history_call *call, const struct args *arg
 enum cli_exit cmd_kv_log(struct cli *cli, const struct args *args)
 {
     struct history_call call;
+    struct secrets secrets = {.prefixes = NULL};
 
     if (!history_call_init(&call, cli, args)) {
         return CLI_USAGE;
     }
-    const enum cli_exit result = log_print(&call, args);
+    const enum cli_exit result = log_print(&call, &secrets, args);
+    secrets_done(&secrets);
     call_done(&call.http);
     return result;
 }

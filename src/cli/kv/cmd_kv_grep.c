@@ -18,6 +18,7 @@ struct search {
     const struct cli *cli;
     const struct args *args;
     struct regexp *regexp;
+    struct secrets secrets;
     uint64_t matches_count;
 };
 
@@ -25,6 +26,7 @@ struct match {
     struct rk_bytes key;
     uint32_t line; /* 0: only the key is reported */
     struct rk_bytes text;
+    bool is_secret;
 };
 
 static void match_print_json(const struct search *search, const struct match *match)
@@ -41,6 +43,9 @@ static void match_print_json(const struct search *search, const struct match *ma
         rk_json_name(&json, "Text");
         (void)rk_json_bytes(&json, match->text);
     }
+    if (match->is_secret) {
+        rk_json_member_bool(&json, "Secret", true);
+    }
     rk_json_object_end(&json);
     fputc(search->matches_count == 0 ? '[' : ',', search->cli->out);
     output_bytes(search->cli->out, rk_buf_bytes(&buf));
@@ -56,7 +61,7 @@ static void match_print(const struct search *search, const struct match *match)
         fprintf(out, ":%u:", match->line);
         output_escaped(out, match->text);
     } else if (!args_has(search->args, ARGS_KEYS_ONLY)) {
-        fputs(": binary value matches", out);
+        fputs(match->is_secret ? ": secret value matches" : ": binary value matches", out);
     }
     fputc('\n', out);
 }
@@ -80,13 +85,16 @@ static struct rk_bytes line_take(struct rk_bytes *rest)
 static bool on_key(void *context, const struct key_record *record)
 {
     struct search *search = context;
+    const bool is_secret = secrets_hide(&search->secrets, record->key);
     const bool has_lines =
-        !args_has(search->args, ARGS_KEYS_ONLY) && rk_utf8_is_text(record->value);
+        !is_secret && !args_has(search->args, ARGS_KEYS_ONLY) && rk_utf8_is_text(record->value);
     struct rk_bytes rest = record->value;
 
     for (uint32_t line = 1; line == 1 || rest.size > 0; line++) {
-        const struct match match = {
-            .key = record->key, .line = has_lines ? line : 0, .text = line_take(&rest)};
+        const struct match match = {.key = record->key,
+                                    .line = has_lines ? line : 0,
+                                    .text = line_take(&rest),
+                                    .is_secret = is_secret};
         if (regexp_matches(search->regexp, match.text)) {
             (search->args->json ? match_print_json : match_print)(search, &match);
             search->matches_count++;
@@ -115,14 +123,18 @@ static struct regexp *pattern_compile(const struct cli *cli, const struct args *
 enum cli_exit cmd_kv_grep(struct cli *cli, const struct args *args)
 {
     struct search search = {.cli = cli, .args = args, .regexp = pattern_compile(cli, args)};
-    struct key_source source = {
-        .what = "kv grep", .prefix = args_operand(args, 1), .on_key = on_key, .context = &search};
+    struct key_source source = {.what = "kv grep",
+                                .prefix = args_operand(args, 1),
+                                .on_key = on_key,
+                                .context = &search,
+                                .secrets = &search.secrets};
 
     if (search.regexp == NULL) {
         return failed;
     }
     const enum cli_exit result = key_source_read(cli, args, &source);
     regexp_free(search.regexp);
+    secrets_done(&search.secrets);
     if (result == CLI_DONE && args->json) {
         fputs(search.matches_count > 0 ? "]\n" : "[]\n", cli->out);
     }

@@ -6,6 +6,7 @@
 #include "backup/backup_keys.h"
 #include "backup/consul_snapshot.h"
 #include "cli/cluster/backup_disk.h"
+#include "cli/kv/backup_secrets.h"
 #include "cli/kv/kv_file.h"
 #include "cli/output.h"
 #include "cli/progress.h"
@@ -145,15 +146,23 @@ static enum cli_exit snapshot_read(struct reading *reading, const char *path)
     struct consul_snapshot_summary summary;
     char message[CONSUL_SNAPSHOT_MESSAGE_SIZE] = "";
     struct backup_disk disk;
+    struct secrets *secrets = reading->source->secrets;
     enum rk_status status = backup_disk_open(&disk, path, reading->cli->in);
     const char *why = strerror(errno);
 
+    if (status == RK_OK && secrets != NULL) {
+        *secrets = (struct secrets){.prefixes = backup_secrets_read(&disk),
+                                    .are_shown = reading->cli->shows_secrets};
+    }
     if (status == RK_OK) {
         status = backup_keys_read(backup_disk_read, &disk, on_backup_key, reading, &why);
     }
     if (status == RK_INVALID && disk.fd >= 0 && disk.size > 0) {
         status = consul_snapshot_verify(disk.fd, &summary, message);
         why = status == RK_INVALID ? why : message;
+        if (status == RK_OK && secrets != NULL) {
+            secrets->are_shown = true; /* Consul has no secret prefixes */
+        }
         if (status == RK_OK) {
             status = consul_snapshot_read(disk.fd, &visitor, &summary, message);
         }
@@ -175,6 +184,9 @@ enum cli_exit key_source_read(const struct cli *cli, const struct args *args,
         progress_begin(&reading.progress, cli->err, source->progress, "keys", 0);
     }
     if (!args_has(args, ARGS_FROM_SNAPSHOT)) {
+        if (source->secrets != NULL) {
+            *source->secrets = secrets_fetch(cli, args, NULL);
+        }
         return listing_read(&reading, args); /* the server selects the prefix */
     }
     reading.prefix = output_text(source->prefix + strspn(source->prefix, "/"));

@@ -7,6 +7,7 @@
 
 #include "cli/cli.h"
 #include "cli/kv/key_record.h"
+#include "cli/secrets.h"
 
 struct key_source {
     const char *what; /* the name of the command, for messages */
@@ -15,7 +16,8 @@ struct key_source {
     /* The record is valid during the call. To stop reading, report the cause and return false. */
     bool (*on_key)(void *context, const struct key_record *record);
     void *context;
-    bool is_partial; /* output: the token's rules may have hidden some keys */
+    struct secrets *secrets; /* optional output, set before the first key; the caller frees it */
+    bool is_partial;         /* output: the token's rules may have hidden some keys */
 };
 
 /* Reads the backup that --from-snapshot names, or else one listing from the cluster, for which --stale and

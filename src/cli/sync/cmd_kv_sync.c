@@ -17,6 +17,7 @@ struct sync {
     struct key_set wanted;
     struct key_set expanded; /* the key that each expanded file would have without --expand */
     struct key_set live;
+    struct secrets secrets;
 };
 
 static enum cli_exit wanted_read(struct sync *sync)
@@ -43,7 +44,20 @@ static enum cli_exit live_read(struct sync *sync)
     struct key_source source = {.what = what, .prefix = sync->folder.text, .progress = "reading"};
     const enum cli_exit result = key_set_fetch(&sync->live, sync->cli, sync->args, &source);
 
-    if (result == CLI_DONE && source.is_partial && args_has(sync->args, ARGS_DELETE, ARGS_CHECK)) {
+    if (result != CLI_DONE) {
+        return result;
+    }
+    sync->secrets = secrets_fetch(sync->cli, sync->args, sync->folder.text);
+    if (sync->secrets.prefixes == NULL && args_has(sync->args, ARGS_DELETE)) {
+        fprintf(sync->cli->err,
+                "raftkv: %s: --delete needs the list of secret prefixes; nothing was written\n",
+                what);
+        return CLI_REFUSED;
+    }
+    const bool misses_only_kept_keys =
+        sync->secrets.reads_other_keys && plan_keeps_secrets(&sync->secrets, &sync->folder);
+    if (source.is_partial && !misses_only_kept_keys &&
+        args_has(sync->args, ARGS_DELETE, ARGS_CHECK)) {
         fprintf(sync->cli->err,
                 "raftkv: %s: --%s needs a token that may read every key under the prefix\n", what,
                 args_has(sync->args, ARGS_DELETE) ? "delete" : "check");
@@ -90,7 +104,7 @@ static enum cli_exit plan_run(const struct sync *sync, const struct plan *plan,
 
     /* With --json, a user who is asked to confirm still needs to see the diff. */
     if (!args->json || !args_has(args, ARGS_YES, ARGS_DRY_RUN, ARGS_CHECK)) {
-        plan_print(plan, args->json ? cli->err : cli->out);
+        plan_print(plan, &sync->secrets, args->json ? cli->err : cli->out);
     }
     if (fflush(cli->out) != 0 || ferror(cli->out) != 0) {
         fprintf(cli->err, "raftkv: %s: cannot print the diff; nothing was written\n", what);
@@ -128,7 +142,8 @@ static enum cli_exit differences_sync(const struct sync *sync)
     uint32_t applied = 0;
     enum cli_exit result = CLI_USAGE;
 
-    plan_make(&plan, cli, sync->args, &sync->exclusions, &sync->wanted, &sync->live);
+    plan_make(&plan, cli, sync->args, &sync->exclusions, &sync->wanted, &sync->live,
+              &sync->secrets);
     if (!plan_check_documents(&plan, cli, &sync->wanted)) {
         fprintf(cli->err, "raftkv: %s: nothing was written\n", what);
     } else if (!rollback_check(cli, sync->args, &sync->folder, &plan)) {
@@ -182,6 +197,7 @@ enum cli_exit cmd_kv_sync(struct cli *cli, const struct args *args)
     if (result == CLI_DONE) {
         result = differences_sync(&sync);
     }
+    secrets_done(&sync.secrets);
     key_set_done(&sync.live);
     key_set_done(&sync.expanded);
     key_set_done(&sync.wanted);

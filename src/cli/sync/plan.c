@@ -51,11 +51,17 @@ static const char *keep_reason(const struct args *args, const struct key_folder 
     return key_file_name_fault(folder, key);
 }
 
+bool plan_keeps_secrets(const struct secrets *secrets, const struct key_folder *folder)
+{
+    return folder->size == 0 || !secrets_cover(secrets, output_text(folder->text));
+}
+
 void plan_make(struct plan *plan, const struct cli *cli, const struct args *args,
                const struct exclusions *exclusions, const struct key_set *wanted,
-               const struct key_set *live)
+               const struct key_set *live, const struct secrets *secrets)
 {
     const struct key_folder *folder = exclusions->folder;
+    const bool keeps_secrets = plan_keeps_secrets(secrets, folder);
     char text[128];
 
     *plan = (struct plan){
@@ -70,6 +76,9 @@ void plan_make(struct plan *plan, const struct cli *cli, const struct args *args
         const char *reason = exclusions_name_file_of(exclusions, record->key)
                                  ? "it may come from an excluded file"
                                  : keep_reason(args, folder, wanted, live, record);
+        if (keeps_secrets && secrets_cover(secrets, record->key)) {
+            reason = "it is secret, and the prefix of the sync is not";
+        }
         if (reason == NULL && args_has(args, ARGS_DELETE)) {
             plan->changes[plan->count++] = (struct plan_change){.key = record->key, .live = record};
             plan->deletes_count++;
@@ -136,7 +145,7 @@ void plan_set_aside_kept(struct plan *plan)
     }
 }
 
-void plan_print(const struct plan *plan, FILE *out)
+void plan_print(const struct plan *plan, const struct secrets *secrets, FILE *out)
 {
     const struct diff_side missing = {.label = output_text("/dev/null")};
 
@@ -153,7 +162,11 @@ void plan_print(const struct plan *plan, FILE *out)
         if (change->live != NULL && change->live->has_ttl) {
             fputs("The sync removes the TTL of the following key.\n", out);
         }
-        diff_print(out, before, after);
+        /* A key that seems new may be hidden from the token, under a prefix that it is not told about. */
+        const bool may_be_secret = change->live == NULL && secrets->is_filtered &&
+                                   !secrets->reads_other_keys && !secrets->are_shown;
+        (may_be_secret || secrets_hide(secrets, change->key) ? diff_print_masked
+                                                             : diff_print)(out, before, after);
     }
     if (plan->count > 0) {
         fprintf(out, "%u to create, %u to update, %u to delete.\n", plan->creates_count,

@@ -27,10 +27,13 @@ struct plan {
     uint32_t kept_count;
 };
 
+/* Only the sync of a secret folder deletes secret keys. */
+bool plan_keeps_secrets(const struct secrets *secrets, const struct key_folder *folder);
+
 /* Compares two sorted sets. With --delete, reports on cli->err each key that has no file and is still kept. */
 void plan_make(struct plan *plan, const struct cli *cli, const struct args *args,
                const struct exclusions *exclusions, const struct key_set *wanted,
-               const struct key_set *live);
+               const struct key_set *live, const struct secrets *secrets);
 void plan_done(struct plan *plan);
 
 /* Returns false, with the cause on cli->err, if the plan deletes the keys of an expanded file that has no settings. */
@@ -41,7 +44,7 @@ bool plan_check_documents(const struct plan *plan, const struct cli *cli,
 void plan_set_aside_kept(struct plan *plan);
 
 /* Prints a diff of each change, and a summary. */
-void plan_print(const struct plan *plan, FILE *out);
+void plan_print(const struct plan *plan, const struct secrets *secrets, FILE *out);
 void plan_print_json(const struct plan *plan, uint32_t applied_count, FILE *out);
 
 #endif

@@ -1,5 +1,6 @@
 #include "statemachine/image/restore.h"
 
+#include "acl/secret_prefixes.h"
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/heap.h"
@@ -107,8 +108,10 @@ void sm_restore_apply_begin(struct sm *sm, const struct sm_place *place,
     sm->restore = restore;
 }
 
-/* A backup without tokens keeps the current ones too. Otherwise anyone could bootstrap ACLs again. */
-static void records_end(const struct sm *sm, struct sm_restore *restore)
+/* A backup without tokens keeps the current ones too. Otherwise anyone could bootstrap ACLs again.
+ * The current policies rely on the current secret prefixes, and the backup's keys on the backup's, so both lists then
+ * apply. Returns false if they are too long together. */
+static bool records_end(const struct sm *sm, struct sm_restore *restore)
 {
     const uint8_t row = ACL_ROW;
 
@@ -118,7 +121,11 @@ static void records_end(const struct sm *sm, struct sm_restore *restore)
         (void)omap_delete_prefix(&registry->rows, (struct rk_bytes){.data = &row, .size = 1});
         registry->acl_index = sm->registry.acl_index;
         restore->is_copying_tokens = true;
+        return secret_prefixes_join(&registry->rows, restore->image.index,
+                                    secret_prefixes_get(sm->registry.rows.root).rules,
+                                    SECRET_PREFIXES_STORED_MAX);
     }
+    return true;
 }
 
 /* The rows cannot change between two slices, because any entry other than the end discards the restore. */
@@ -149,11 +156,10 @@ void sm_restore_apply_record(struct sm *sm, const struct sm_place *place,
     restore->next_index++;
     restore->digest = sm_restore_digest(restore->digest, command->record_type, command->body);
     restore->image.time_ms = place->time_ms > sm->time_ms ? place->time_ms : sm->time_ms;
-    if (sm_image_read(restore->reader, command->record_type, command->body) != RK_OK) {
+    if (sm_image_read(restore->reader, command->record_type, command->body) != RK_OK ||
+        (restore->number == restore->begin.number && !records_end(sm, restore))) {
         sm_restore_discard(sm);
         ret->reason = SM_RESTORE_BROKEN;
-    } else if (restore->number == restore->begin.number) {
-        records_end(sm, restore);
     }
 }
 

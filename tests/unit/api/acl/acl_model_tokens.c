@@ -283,11 +283,34 @@ static void change_token(uint32_t index)
     model.token_changes[index]++;
 }
 
+static void change_secret_prefix(char prefix[REF_NAME_SIZE])
+{
+    const char *added = random_prefix(3);
+
+    if (prefix[0] != '\0') {
+        manage(text("DELETE /v1/secret-prefix/%s", prefix), "");
+        prefix[0] = '\0';
+    } else {
+        for (uint32_t i = 0; i < REF_SECRETS; i++) {
+            if (strcmp(added, model.acls.secret_prefixes[i]) == 0) {
+                return;
+            }
+        }
+        manage(text("PUT /v1/secret-prefix/%s", added), "");
+        memcpy(prefix, added, REF_NAME_SIZE);
+    }
+    for (uint32_t token = 0; token < REF_TOKENS; token++) {
+        model.token_changes[token] += token != MANAGEMENT;
+    }
+}
+
 void change_acls(uint32_t token)
 {
     const uint32_t policy = pick(REF_POLICIES);
 
-    if (chance(45) || !ref_token_is_valid(&model.acls, token)) {
+    if (chance(15)) {
+        change_secret_prefix(model.acls.secret_prefixes[pick(REF_SECRETS)]);
+    } else if (chance(45) || !ref_token_is_valid(&model.acls, token)) {
         change_token(token);
     } else if (chance(30)) {
         change_role(pick(REF_ROLES));

@@ -5,6 +5,8 @@
 
 struct rule_list {
     uint32_t count;
+    uint32_t secrets_count;
+    const char *secrets[REF_SECRETS];
     struct ref_rule rules[(REF_POLICIES + REF_ROLES + 1) * REF_RULES_MAX];
 };
 
@@ -58,6 +60,12 @@ static void collect_rules(const struct ref_acls *acls, uint32_t token, enum ref_
                           struct rule_list *ret)
 {
     ret->count = 0;
+    ret->secrets_count = 0;
+    for (uint32_t s = 0; resource == REF_KEY && s < REF_SECRETS; s++) {
+        if (acls->secret_prefixes[s][0] != '\0') {
+            ret->secrets[ret->secrets_count++] = acls->secret_prefixes[s];
+        }
+    }
     collect_identities(&acls->tokens[token].grants, resource, ret);
     for (uint32_t r = 0; r < REF_ROLES; r++) {
         if (acls->tokens[token].has_role[r]) {
@@ -94,21 +102,29 @@ static bool grants(const struct rule_list *list, const char *name, enum ref_leve
             best = rule;
         }
     }
+    for (uint32_t s = 0; s < list->secrets_count; s++) {
+        if (ref_has_prefix(name, list->secrets[s]) &&
+            (best == NULL || !ref_has_prefix(best->name, list->secrets[s]))) {
+            return false;
+        }
+    }
     if (best == NULL) {
         return by_default;
     }
     return level == REF_WRITE ? best->level == REF_WRITE : best->level != REF_DENY;
 }
 
-/* Every name below the prefix is decided like one of these samples: the prefix or a rule's name, by itself or
- * followed by a character that no rule contains. */
+/* Every name below the prefix is decided like one of these samples: the prefix, a secret prefix or a rule's name, by
+ * itself or followed by a character that no rule contains. */
 static bool has_decision_below(const struct rule_list *list, struct ref_need need, bool by_default,
                                bool decision)
 {
     char longer[REF_NAME_SIZE + 1];
 
-    for (uint32_t i = 0; i <= list->count; i++) {
-        const char *name = i < list->count ? list->rules[i].name : need.name;
+    for (uint32_t i = 0; i <= list->count + list->secrets_count; i++) {
+        const char *name = i < list->count   ? list->rules[i].name
+                           : i > list->count ? list->secrets[i - list->count - 1]
+                                             : need.name;
         (void)snprintf(longer, sizeof(longer), "%s~", name);
         if (ref_has_prefix(name, need.name) &&
             (grants(list, name, need.level, by_default) == decision ||

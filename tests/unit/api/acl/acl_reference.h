@@ -8,6 +8,8 @@
 
 enum { REF_NAME_SIZE = 20, REF_RULES_MAX = 12, REF_POLICIES = 6, REF_ROLES = 3, REF_TOKENS = 6 };
 
+enum { REF_SECRETS = 3 };
+
 enum ref_resource {
     REF_KEY,
     REF_SESSION,
@@ -65,6 +67,7 @@ struct ref_token {
 struct ref_acls {
     bool allows_by_default;
     uint64_t now_ms;
+    char secret_prefixes[REF_SECRETS][REF_NAME_SIZE]; /* empty if unused */
     struct ref_policy policies[REF_POLICIES];
     struct ref_role roles[REF_ROLES];
     struct ref_token tokens[REF_TOKENS];

@@ -70,21 +70,46 @@ START_TEST(old_node_is_detected)
 }
 END_TEST
 
+#define GET_PREFIXES     "GET /v1/secret-prefixes "
+#define PREFIXES(prefix) OK_WITH("") "{\"Prefixes\":[\"0\",\"" prefix "\"]}"
+
+START_TEST(log_prints_only_values_that_are_known_to_be_public)
+{
+    static const struct {
+        const char *response;
+        bool is_public;
+    } cases[] = {{PREFIXES("ab"), true}, {ANSWER("404") "Invalid URL path: not a recognized", true},
+                 {PREFIXES("a"), false}, {ANSWER("404") "<html>", false},
+                 {ANSWER("403"), false}, {OK_WITH("") "{}", false}};
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        const struct http_stub_answer answers[] = {
+            {"/v1/secret-prefixes", cases[i].response},
+            {NULL, OK_WITH("") "[{\"Key\":\"a\",\"Cause\":\"put\",\"Value\":\"eHl6\"}]"}};
+        struct http_stub *node = http_stub_start(answers, 2);
+        (void)snprintf(addr, sizeof(addr), "127.0.0.1:%u", http_stub_port(node));
+        ck_assert_int_eq(RUN("kv", "log", "a"), CLI_DONE);
+        ck_assert_contains(out_text, cases[i].is_public ? "\txyz\t" : "\t(secret)\t");
+        http_stub_stop(node);
+    }
+}
+END_TEST
+
 START_TEST(log_escapes_what_users_wrote)
 {
-    struct http_stub *node = node_start(
+    START("kv", "log", "a", "--recurse");
+    node_serve(
+        "GET /v1/kv/a/?recurse&history&limit=100 ",
         OK_WITH("") "[{\"Key\":\"a/"
                     "\\u001b[2J\",\"Index\":7,\"Time\":\"T\",\"Cause\":\"put\",\"Value\":\"eAp5\","
                     "\"Author\":{\"AccessorID\":\"0123456789\",\"Description\":\"b\\tc\\u009b\","
                     "\"Address\":\"::1\"},"
                     "\"Message\":\"d\\n8\\u202e\"}]");
-
-    ck_assert_int_eq(RUN("kv", "log", "a", "--recurse"), CLI_DONE);
-    ck_assert_begins(http_stub_request(node), "GET /v1/kv/a/?recurse&history&limit=100 ");
-    ck_assert_contains(
-        out_text,
+    node_serve(GET_PREFIXES, PREFIXES("other/"));
+    process_prints(
+        "INDEX\tTIME\tCAUSE\tKEY\tVALUE\tAUTHOR\tMESSAGE"
         "\n7\tT\tput\ta/\\x1b[2J\tx\\ny\tb\\tc\\xc2\\x9b (01234567) ::1\td\\n8\\xe2\\x80\\xae\n");
-    http_stub_stop(node);
+    ck_assert_int_eq(process_end(), CLI_DONE);
 }
 END_TEST
 
@@ -93,6 +118,7 @@ START_TEST(log_joins_pages_into_one_array)
     START("kv", "log", "a", "--limit=3", "--json");
     node_serve("GET /v1/kv/a?history&limit=3 ",
                MORE("7%2Fa") "[{\"Cause\":\"put\",\"Flags\":18446744073709551615}]");
+    node_serve(GET_PREFIXES, PREFIXES("other/"));
     node_serve("GET /v1/kv/a?history&limit=2&start-after=7%2Fa ",
                OK_WITH("") "[{\"Cause\":\"delete\"}]\n");
     process_prints("[{\"Cause\":\"put\",\"Flags\":18446744073709551615},{\"Cause\":\"delete\"}]\n");
@@ -281,6 +307,7 @@ void history_tests_add(TCase *tcase)
     tcase_add_test(tcase, point_is_an_index_a_time_or_an_age);
     tcase_add_loop_test(tcase, old_node_is_detected, 0,
                         sizeof(for_old_node) / sizeof(for_old_node[0]));
+    tcase_add_test(tcase, log_prints_only_values_that_are_known_to_be_public);
     tcase_add_test(tcase, log_escapes_what_users_wrote);
     tcase_add_test(tcase, log_joins_pages_into_one_array);
     tcase_add_test(tcase, batches_continue_after_a_signal_and_an_outage);
