@@ -3,6 +3,7 @@ import { read } from './api.js';
 import { diffView } from './diff_view.js';
 import { div } from './dom.js';
 import { count } from './format.js';
+import { maskSetting, maskStatus } from './secrets.js';
 import { linkTo } from './url.js';
 
 const JSON_STRUCTURE = /"[^"\\]*(?:\\.[^"\\]*)*":?|[[\]{},]/g;
@@ -36,7 +37,7 @@ export const readApps = async (query = '') => await readOptional(`apps${query}`)
 export async function readStatus(name) {
   const status = await readOptional(appPath('apps/status', name));
   const versions = status && await readOptional(appPath('apps/versions', name));
-  return versions && { ...status, versions };
+  return versions && maskStatus({ ...status, versions });
 }
 
 /**
@@ -74,7 +75,10 @@ export async function readSettings(name, id) {
   if (!response.ok) {
     throw new Error('This version is no longer kept.');
   }
-  return parseKeepingValues(await response.text()).Settings.map((/** @type {Setting} */ one) => ({ ...one, Path: pathOf(one.Pointer) }));
+  return parseKeepingValues(await response.text()).Settings.map((/** @type {Setting} */ one) => {
+    [one, ...one.Overrides].forEach((source) => maskSetting(one.Pointer, source));
+    return { ...one, Path: pathOf(one.Pointer) };
+  });
 }
 
 /** @param {string} name @param {AppVersion} [version] */

@@ -6,6 +6,7 @@ import { EnvironmentsTab, SettingsTab } from './app_settings.js';
 import { VersionsTab } from './app_versions.js';
 import { button, div, emptyState, fill, h, heading, notice, span, state } from './dom.js';
 import { visible } from './format.js';
+import { isSecret, revealButton } from './secrets.js';
 import { linkTo, parameter, searchBox } from './url.js';
 
 /** @type {[string, new () => AppTab][]} */
@@ -21,6 +22,8 @@ export class AppPage {
     this.tab = new SettingsTab();
     this.summary = div('counts');
     this.search = searchBox('Filter', () => this.tab.show());
+    this.reveal = revealButton();
+    this.reveal.hidden = true;
     this.rollBack = button('Roll back', () => this.app && rollBackApp(this.app, this.app.Previous));
     this.fault = div('');
     this.rollout = new RolloutPanel();
@@ -28,7 +31,7 @@ export class AppPage {
     this.body = div('', this.rollout.element,
       div('heading', h('nav', { class: 'tabs', 'aria-label': 'App' }, ...this.links), div('tools', this.search)), this.tab.element);
     this.rollBack.hidden = this.body.hidden = true;
-    this.element = div('', heading(span('', h('a', { href: '#apps' }, 'Apps'), ` / ${visible(name)}`), this.summary, this.rollBack),
+    this.element = div('', heading(span('', h('a', { href: '#apps' }, 'Apps'), ` / ${visible(name)}`), this.summary, this.reveal, this.rollBack),
       this.fault, this.body);
   }
 
@@ -49,6 +52,7 @@ export class AppPage {
     }
     const { app } = this;
     this.body.hidden = !app;
+    this.reveal.hidden = !app || !isSecret(''); // another environment may have secrets
     this.rollBack.hidden = !app || !app.Previous;
     if (!app) {
       fill(this.summary);

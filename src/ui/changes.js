@@ -5,6 +5,7 @@ import { button, div, fill, h, heading, span } from './dom.js';
 import { bytesOf, count, matches, number, preview, textOf, visible } from './format.js';
 import { authorOf, causeOf, historyOff, timeOf, VersionList, writeIdOf } from './history.js';
 import { rollBack } from './rollback.js';
+import { isSecret, MASK } from './secrets.js';
 import { groupBy, Table } from './table.js';
 import { keyLink, searchBox } from './url.js';
 
@@ -64,7 +65,7 @@ function rowOf(versions, query, previous) {
 function cellsOf({ version, keys, values, prefixes }) {
   const folders = prefixes.map((prefix) =>
     span('', 'Deleted all keys under ', span('mono', visible(prefix) || '/'), span('muted', ' (too large to roll back)')));
-  const links = values.map(excerpts).map(([before, after], at) =>
+  const links = values.map((pair, at) => (isSecret(keys[at]) ? ['', MASK] : excerpts(pair))).map(([before, after], at) =>
     div('counts', h('a', { class: 'mono', href: keyLink(keys[at], { tab: 'history', version: writeIdOf(version) }) }, visible(keys[at])),
       before && h('s', { class: 'mono clip muted' }, visible(before)), after && span('mono clip', visible(after))));
   const undo = () => (keys.length > 1 ? rollBack(commonFolder(keys), version.Index - 1, new Set(keys)) : rollBack(keys[0], version.Index - 1));

@@ -10,6 +10,7 @@ import { jsonFault } from './highlight.js';
 import { authorOf, messageField, readHistory, timeOf } from './history.js';
 import { KeyHistory } from './key_history.js';
 import { readEntry, remove, save, valueOf, versionOf } from './kv.js';
+import { isHidden, isSecret, revealButton } from './secrets.js';
 import { linkTo, parameter, setParameters } from './url.js';
 import { ValueField } from './value.js';
 
@@ -70,8 +71,10 @@ export class Editor {
     this.valueTab = div('', this.conflict, this.violation, this.field.element,
       div('bar', this.field.verdict, div('buttons', this.deleteButton, this.saveButton)), this.lastChange);
     this.tabs = [button('Value', () => this.openTab('')), button('History', () => this.openTab('history'))];
+    this.cover = div('');
+    this.content = div('', this.users, this.valueTab, this.history.element);
     this.element = h('section', { class: 'card editor', tabindex: '-1', keydown: (event) => this.onKey(event) },
-      div('bar', h('h2', { class: 'mono' }, visible(key)), this.facts, div('tabs', ...this.tabs)), this.users, this.valueTab, this.history.element);
+      div('bar', h('h2', { class: 'mono' }, visible(key)), this.facts, div('tabs', ...this.tabs)), this.cover, this.content);
     this.showTab();
     this.enable();
   }
@@ -95,7 +98,7 @@ export class Editor {
 
   /** @param {KeyboardEvent} event */
   onKey(event) {
-    if ((event.ctrlKey || event.metaKey) && (event.key === 'Enter' || event.key === 's') && !this.valueTab.hidden) {
+    if ((event.ctrlKey || event.metaKey) && (event.key === 'Enter' || event.key === 's') && !this.valueTab.hidden && !this.content.hidden) {
       event.preventDefault();
       this.saveButton.click();
     }
@@ -108,6 +111,12 @@ export class Editor {
 
   async refresh() {
     const read = ++this.reads;
+    // A hidden value is not loaded, so the field never holds a mask that could be saved.
+    this.content.hidden = isHidden(this.key);
+    fill(this.cover, isSecret(this.key) && div('bar', span('muted', 'This key is secret.'), revealButton()));
+    if (this.content.hidden) {
+      return;
+    }
     const [entry, { versions: [latest], disabled }, apps] =
       await Promise.all([readEntry(this.key), readHistory(this.key, 'limit=1'), readApps(`?key=${encodeURIComponent(this.key)}`)]);
     if (read !== this.reads || this.isWriting) {

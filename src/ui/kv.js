@@ -1,6 +1,7 @@
 // Reads and writes keys through the API. Every write is a compare-and-set.
 import { escapeKey, read, write } from './api.js';
 import { bytesOf, preview } from './format.js';
+import { isSecret, loadSecrets, MASK, secrets } from './secrets.js';
 
 export const PAGE_SIZE = 100;
 const SCAN_SIZE = 10000;
@@ -46,13 +47,18 @@ export async function* search(folder, after, text) {
 
 /**
  * Reads the beginning of each value with one read-only transaction. A recursive listing would also read all subfolders.
- * @param {string[]} keys @returns {Promise<Map<string, string>>}
+ * Secrets are not read, so that browsing a folder does not count as reading them in the audit log.
+ * @param {string[]} names @returns {Promise<Map<string, string>>}
  */
-export async function readPreviews(keys) {
+export async function readPreviews(names) {
+  await (secrets.prefixes || loadSecrets());
+  const keys = names.filter((name) => !isSecret(name));
   const body = JSON.stringify(keys.map((Key) => ({ KV: { Verb: 'get-or-empty', Key } })));
   /** @type {{KV: Entry & {Key: string}}[]} */
   const results = keys.length > 0 ? (await (await read('txn', { method: 'PUT', body })).json()).Results : [];
-  return new Map(results.map(({ KV }) => [KV.Key, preview(KV.Value || '')]));
+  const previews = new Map(results.map(({ KV }) => [KV.Key, preview(KV.Value || '')]));
+  names.filter(isSecret).forEach((name) => previews.set(name, MASK));
+  return previews;
 }
 
 /**

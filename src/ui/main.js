@@ -12,6 +12,7 @@ import { Keys } from './keys.js';
 import { Locks } from './locks.js';
 import { Nodes } from './nodes.js';
 import { Overview } from './overview.js';
+import { loadSecrets, secrets } from './secrets.js';
 import { Services } from './services.js';
 import { onKey } from './shortcuts.js';
 import { displayed, fillSearchBoxes } from './url.js';
@@ -19,6 +20,7 @@ import { Watch } from './watch.js';
 
 const PULSE_MS = 1500;
 const STATUS_TIMEOUT_MS = 6000;
+const SECTIONS_WITH_VALUES = ['apps', 'keys', 'watch', 'changes'];
 
 /** @type {Record<string, new (signal: AbortSignal) => View>} */
 const VIEWS = {
@@ -71,7 +73,8 @@ async function refresh(node) {
   section.applied = node.last_applied;
   section.isBusy = true;
   try {
-    await section.view.refresh(node, changed);
+    await (changed && SECTIONS_WITH_VALUES.includes(section.name) && loadSecrets());
+    await (section === shown && section.view.refresh(node, changed));
     fill(section.errors);
     if (section.applied < 0) {
       pulse(); // the user navigated or wrote during the refresh
@@ -141,19 +144,24 @@ function showWarning(text) {
 }
 
 const hasUnsaved = () => Boolean(shown.view.hasUnsaved && shown.view.hasUnsaved());
+const redraw = () => (hasUnsaved() ? reload() : route(true));
 const labelToken = () => fill(byId('token'), token.get() ? 'Change token' : 'Token');
 
 addEventListener('hashchange', async () => {
   if (!hasUnsaved() || await ask('Discard your changes?', 'The value that you edited is not saved.', 'Discard')) {
-    route();
+    const wasRevealed = secrets.areRevealed;
+    secrets.areRevealed = false;
+    route(wasRevealed);
   } else {
     history.replaceState(null, '', displayed.fragment);
   }
 });
 addEventListener('tokenchange', () => {
   labelToken();
-  return hasUnsaved() ? reload() : route(true);
+  Object.assign(secrets, { prefixes: null, areRevealed: false });
+  redraw();
 });
+addEventListener('secretschange', redraw);
 addEventListener('beforeunload', (event) => hasUnsaved() && event.preventDefault());
 addEventListener('outdated', reload);
 addEventListener('written', (event) => showWarning(/** @type {CustomEvent} */ (event).detail));

@@ -6,6 +6,7 @@ import { div, h, notice, span, state } from './dom.js';
 import { count, number, visible } from './format.js';
 import { messageField } from './history.js';
 import { pathOf, readEntry } from './kv.js';
+import { isHidden } from './secrets.js';
 
 const LISTED_KEYS_MAX = 200;
 const SKIPPED = 'Locks, keys with a TTL and keys whose history was erased are skipped.';
@@ -41,6 +42,9 @@ function prefixView({ Changes }, selected) {
 
 /** @param {string} key @param {number} index */
 async function valueView(key, index) {
+  if (isHidden(key)) {
+    return [notice('plain', 'The value is secret. To compare it, open the key and press Reveal.')];
+  }
   const [current, target] = await Promise.all([readEntry(key), readEntry(key, `?at=${index}`)]);
   return [diffView(entrySide('Current value', current), entrySide('After the rollback', target))];
 }

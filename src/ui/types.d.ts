@@ -41,7 +41,7 @@ interface Violation { Key: string; Line: number; Column: number; Path: string; R
 
 interface App {
   Name: string; Service: string; Layers: { Name: string; Optional: boolean }[]; Policy: { Steps: string[] } | null;
-  Version: number; VersionID: string; Fault: string; FaultDetail: string; Rollout: Rollout | null;
+  Version: number; VersionID: string; Fault: string; FaultDetail: string; HasSecrets: boolean; Rollout: Rollout | null;
   Counts: { Instances: number; Healthy: number; Critical: number; Rejecting: number; Outdated: number };
 }
 

@@ -1,6 +1,7 @@
 // The Watch section: a live list of key changes, newest first.
 import { button, div, fill, h, heading, span, state } from './dom.js';
 import { count, matches, number, preview, timeNow, visible } from './format.js';
+import { isSecret, MASK } from './secrets.js';
 import { Stream } from './stream.js';
 import { Table } from './table.js';
 import { keyLink, searchBox } from './url.js';
@@ -11,7 +12,7 @@ const DRAW_MS = 200;
 /** @param {StreamEvent} event @param {number} id */
 function changeOf({ type, data }, id) {
   return { id, type, time: timeNow(), key: data.Key || data.Prefix || '', cause: data.Cause || type,
-    index: data.ModifyIndex || data.Index || 0, value: preview(data.Value || '') };
+    index: data.ModifyIndex || data.Index || 0, value: type === 'put' && isSecret(data.Key || '') ? MASK : preview(data.Value || '') };
 }
 
 /** @param {ReturnType<typeof changeOf>} change */
