@@ -6,7 +6,7 @@
 #include "sim/node/apps/internal.h"
 #include "statemachine/image/restore.h"
 
-enum { REQUEST_TIMEOUT_US = 1000 * MS };
+enum { REQUEST_TIMEOUT_US = 1000 * MS, NEVER_MS = 3600000 };
 
 void *sim_apps_allocate(struct world *world, size_t size)
 {
@@ -20,7 +20,9 @@ void *sim_apps_allocate(struct world *world, size_t size)
 static void adjust_knobs(struct world *world)
 {
     struct knobs *knobs = &world->knobs;
-    const uint32_t reap_ms = tape_log_between(&world->tape, TAPE_KNOB, 1000, 20000);
+    /* The removal of a critical instance ends a rollout too, which would hide a missing timeout. */
+    const uint32_t reap_ms =
+        draw(world, 3) == 0 ? NEVER_MS : tape_log_between(&world->tape, TAPE_KNOB, 1000, 20000);
 
     knobs->clients = 0;
     knobs->holders = 0;

@@ -185,19 +185,20 @@ static bool is_healthy(const struct world *world, const struct instance *instanc
 static void have_mishap(struct world *world, struct app_request *request)
 {
     struct instance *instance = request->instance;
-    const uint32_t dice = draw(world, 5);
+    enum { MAINTENANCE, SICKNESS, CRASH, SHUTDOWN, REMOVAL, MISHAPS_COUNT };
+    const uint32_t mishap = draw(world, MISHAPS_COUNT);
 
-    if (dice == 0) {
+    if (mishap == MAINTENANCE) {
         send_maintenance(world, request, true);
         return;
     }
-    instance->is_sick = dice == 1;
-    if (!instance->is_sick) {
+    instance->is_sick = mishap == SICKNESS;
+    if (mishap == CRASH || mishap == SHUTDOWN) {
         world_tell(world, NULL, "%s exits", instance->name);
         instance->process = (struct process){.is_registered = false};
         instance->up_us = draw(world, 6) == 0 ? UINT64_MAX : world->now_us + draw(world, DOWN_US);
     }
-    if (dice >= 3) {
+    if (mishap == SHUTDOWN || mishap == REMOVAL) { /* after a removal, it keeps running */
         app_request_send(world, request, HTTP_PUT, "/v1/agent/service/deregister/%s?node=%s",
                          instance->name, instance->name);
     } else {

@@ -1,4 +1,4 @@
-/* oracle_rollouts.c -- verifies how rollouts begin and end, and which version each reader gets (O23). oracle_plans.c
+/* oracle_rollouts.c -- verifies how rollouts begin and end, and which version is served (O23). oracle_plans.c
  * verifies the leader's decisions in between. */
 #include <inttypes.h>
 
@@ -18,6 +18,52 @@ void rollout_require(bool condition, const struct app *app, const char *fault)
 void oracle_rollout_open(struct world *world, struct app *app)
 {
     app->states[0].fleet = sim_apps_allocate(world, sizeof(struct fleet));
+}
+
+/* -- the version that a reader gets -- */
+
+static bool was_stable(const struct app *app, const struct known_version *version, raft_index index)
+{
+    while (index > 0 && app->states[index].stable != version) {
+        index--;
+    }
+    return index > 0;
+}
+
+static void review_target(const struct app *app, const struct instance *instance,
+                          const struct known_version *version, raft_index index)
+{
+    const struct app_state *state = &app->states[index];
+
+    if (instance == NULL || state->fleet->policy.steps.count == 0) {
+        rollout_require(version == state->stable, app, "a reader does not get the stable version");
+        return;
+    }
+    const struct member_model *member = &state->fleet->members[instance->number];
+    if (member->trial.version != NULL) {
+        rollout_require(version == member->trial.version, app,
+                        "an instance does not get the version that is assigned to it");
+    } else if (member->has_run_stable && member->is_healthy && member->rejected != state->stable) {
+        rollout_require(version == member->applied, app,
+                        "a healthy instance gets another version before its turn");
+    } else {
+        rollout_require(version == state->stable ||
+                            (version == member->applied && was_stable(app, version, index)),
+                        app, "an unchosen instance gets a candidate");
+    }
+}
+
+void oracle_rollout_served(struct world *world, const struct app_request *request)
+{
+    const struct app *app = request->app;
+    const struct app_state *state = &app->states[request->op.witness];
+    const struct known_version *version = request->version;
+
+    review_target(app, request->instance, version, request->op.witness);
+    if (state->fleet->candidate != NULL) {
+        world->counts->candidates_served += version == state->fleet->candidate;
+        world->counts->candidates_withheld += version != state->fleet->candidate;
+    }
 }
 
 /* -- the committed log -- */
@@ -157,6 +203,12 @@ void oracle_rollout_committed(struct world *world, const struct sm_root *root, s
         app->held_content = 0;
         return;
     }
+    /* A wrong answer may be possible too briefly for a request to get it. */
+    for (uint32_t i = 0; i < app->instances_count; i++) {
+        const struct rk_bytes name = bytes_of(app->instances[i].name);
+        const uint64_t number = sm_app_target_number(root, &stored, name, name);
+        review_target(app, &app->instances[i], version_by_number(world, root, app, number), index);
+    }
     review_change(world, app, command);
     if (stored.merged_index != app->states[index - 1].merged_index) {
         review_merge(world, app, &stored);
@@ -167,44 +219,6 @@ void oracle_rollout_committed(struct world *world, const struct sm_root *root, s
                 oracle_plan_committed(world, app, plan.seen_index);
             }
         }
-    }
-}
-
-/* -- responses -- */
-
-static bool was_stable(const struct app *app, const struct known_version *version, raft_index index)
-{
-    while (index > 0 && app->states[index].stable != version) {
-        index--;
-    }
-    return index > 0;
-}
-
-void oracle_rollout_served(struct world *world, const struct app_request *request)
-{
-    const struct app *app = request->app;
-    const struct app_state *state = &app->states[request->op.witness];
-    const struct known_version *version = request->version;
-
-    if (request->instance == NULL || state->fleet->policy.steps.count == 0) {
-        rollout_require(version == state->stable, app, "a reader does not get the stable version");
-        return;
-    }
-    const struct member_model *member = &state->fleet->members[request->instance->number];
-    if (member->trial.version != NULL) {
-        rollout_require(version == member->trial.version, app,
-                        "an instance does not get the version that is assigned to it");
-    } else if (member->has_run_stable && member->is_healthy && member->rejected != state->stable) {
-        rollout_require(version == member->applied, app,
-                        "a healthy instance gets another version before its turn");
-    } else {
-        rollout_require(version == state->stable || (version == member->applied &&
-                                                     was_stable(app, version, request->op.witness)),
-                        app, "an unchosen instance gets a candidate");
-    }
-    if (state->fleet->candidate != NULL) {
-        world->counts->candidates_served += version == state->fleet->candidate;
-        world->counts->candidates_withheld += version != state->fleet->candidate;
     }
 }
 
