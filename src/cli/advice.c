@@ -87,6 +87,9 @@ static const char *forbidden_advice(const struct client_response *response,
         return "use the token of the first bootstrap; if that is lost, write the reset index into "
                "acl-bootstrap-reset in the leader's data directory and bootstrap again";
     }
+    if (body_contains(response, "ACL not found: the auth method")) {
+        return "check the name; `raftkv acl auth-method list` shows the auth methods";
+    }
     if (body_contains(response, "ACL not found") && credentials_token_names_file(credentials)) {
         return "the token value is a file name: pass the file with --token-file or "
                "RAFTKV_TOKEN_FILE";

@@ -2,6 +2,7 @@
  * capture it. */
 #include <string.h>
 
+#include "acl/secret.h"
 #include "cli/reply.h"
 #include "cli/security/acl_grants.h"
 
@@ -87,10 +88,21 @@ enum cli_exit cmd_acl_token_clone(struct cli *cli, const struct args *args)
     return acl_run(call, flags_apply(args, json_object()), secret_print);
 }
 
+/* Only the command that creates a token prints its secret, even if ReadableSecrets is on. Accepts NULL. */
+static void secret_hide(json_t *token)
+{
+    (void)json_string_set(json_object_get(token, "SecretID"), ACL_HIDDEN);
+}
+
 enum cli_exit cmd_acl_token_list(struct cli *cli, const struct args *args)
 {
+    json_t *tokens = acl_fetch(call_begin(cli, "GET", "/v1/acl/tokens", NULL));
+
     (void)args;
-    return acl_run(call_begin(cli, "GET", "/v1/acl/tokens", NULL), NULL, tokens_print);
+    for (size_t i = 0; i < json_array_size(tokens); i++) {
+        secret_hide(json_array_get(tokens, i));
+    }
+    return acl_print(cli, tokens, tokens_print);
 }
 
 /* Removes the secret, which the response includes if it is readable. */
@@ -117,8 +129,10 @@ enum cli_exit cmd_acl_token_update(struct cli *cli, const struct args *args)
     if (token == NULL) {
         return CLI_REFUSED;
     }
-    return acl_run(call_begin(cli, "PUT", token_path, accessor_of(args)), flags_apply(args, token),
-                   NULL);
+    json_t *updated =
+        acl_send(call_begin(cli, "PUT", token_path, accessor_of(args)), flags_apply(args, token));
+    secret_hide(updated);
+    return acl_print(cli, updated, NULL);
 }
 
 /* A failed lookup counts as false, because the result only selects a warning. */

@@ -7,7 +7,8 @@ ROOT=5ec2e75e-0000-4000-8000-000000000000
 METHOD='{"Name": "ci", "Type": "jwt", "Config": {"OIDCDiscoveryURL": "http://127.0.0.1:1"}}'
 declare -A SECRET ACCESSOR QUERY
 
-setting() { RAFTKV_ADDR=${CLIENT[1]} RAFTKV_TOKEN=$ROOT "$RK_BUILD/raftkv" acl readable-secrets "$@"; }
+admin() { RAFTKV_ADDR=${CLIENT[1]} RAFTKV_TOKEN=$ROOT "$RK_BUILD/raftkv" "$@"; }
+setting() { admin acl readable-secrets "$@"; }
 
 # create NAME [PATH] -- a token that has acl:read, and a query with that token
 create() {
@@ -35,6 +36,14 @@ expect() {
     done
 }
 
+# expect_no_secret SUBCOMMAND... -- of `raftkv acl token`, whose output must describe the token "new"
+expect_no_secret() {
+    local text
+    text=$(admin acl token "$@" --json)
+    [[ $text == *"${ACCESSOR[new]}"* && $text != *"${SECRET[new]}"* && $text != *"${SECRET[clone]}"* ]] ||
+        fail "acl token $1 printed $text"
+}
+
 cluster_new 3 --acl on
 EXTRA[3]='--feature-level-max 8'
 cluster_start
@@ -55,9 +64,13 @@ node_start 3
 cluster_wait
 wait_for 20 "the feature level to rise" setting on
 as "$ROOT" 200 PUT 1 acl/auth-method -d "$METHOD"
+[[ $(admin login typo - <<<jwt 2>&1) == *"auth-method list"* ]] || fail "wrong advice for an unknown auth method"
 create new
 create clone "acl/token/${ACCESSOR[old]}/clone"
 as "$ROOT" 200 PUT 1 "acl/token/${ACCESSOR[new]}" -d '{"Description": "changed", "SecretID": "<hidden>"}'
+expect_no_secret list
+expect_no_secret read "${ACCESSOR[new]}"
+expect_no_secret update "${ACCESSOR[new]}" --description again
 expect shown new "$ROOT"
 expect shown clone "$ROOT"
 expect hidden new "${SECRET[old]}"
