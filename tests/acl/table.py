@@ -102,7 +102,8 @@ def verdict(answer, scope, resource):
 
 
 def faults_of(rests, method, path, rest, scope, resource, level):
-    target = f"{path}{rests.get(rest, NOBODY)}?node=box&since=0&enable=true&to=1"
+    name = "unused/" if path.endswith("secret-prefix/") else rests.get(rest, NOBODY)
+    target = f"{path}{name}?node=box&since=0&enable=true&to=1"
     body = None if method == "GET" else BODIES.get(path[len("/v1/"):])
     route, row = f"{method} {path}", []
     if "deregister" in path:
