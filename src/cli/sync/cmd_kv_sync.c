@@ -142,8 +142,7 @@ static enum cli_exit differences_sync(const struct sync *sync)
     uint32_t applied = 0;
     enum cli_exit result = CLI_USAGE;
 
-    plan_make(&plan, cli, sync->args, &sync->exclusions, &sync->wanted, &sync->live,
-              &sync->secrets);
+    plan_make(&plan, cli, &sync->exclusions, &sync->wanted, &sync->live, &sync->secrets);
     if (!plan_check_documents(&plan, cli, &sync->wanted)) {
         fprintf(cli->err, "raftkv: %s: nothing was written\n", what);
     } else if (!rollback_check(cli, sync->args, &sync->folder, &plan)) {

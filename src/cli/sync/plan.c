@@ -56,10 +56,11 @@ bool plan_keeps_secrets(const struct secrets *secrets, const struct key_folder *
     return folder->size == 0 || !secrets_cover(secrets, output_text(folder->text));
 }
 
-void plan_make(struct plan *plan, const struct cli *cli, const struct args *args,
-               const struct exclusions *exclusions, const struct key_set *wanted,
-               const struct key_set *live, const struct secrets *secrets)
+void plan_make(struct plan *plan, const struct cli *cli, const struct exclusions *exclusions,
+               const struct key_set *wanted, const struct key_set *live,
+               const struct secrets *secrets)
 {
+    const struct args *args = exclusions->args;
     const struct key_folder *folder = exclusions->folder;
     const bool keeps_secrets = plan_keeps_secrets(secrets, folder);
     char text[128];

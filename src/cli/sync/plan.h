@@ -31,9 +31,9 @@ struct plan {
 bool plan_keeps_secrets(const struct secrets *secrets, const struct key_folder *folder);
 
 /* Compares two sorted sets. With --delete, reports on cli->err each key that has no file and is still kept. */
-void plan_make(struct plan *plan, const struct cli *cli, const struct args *args,
-               const struct exclusions *exclusions, const struct key_set *wanted,
-               const struct key_set *live, const struct secrets *secrets);
+void plan_make(struct plan *plan, const struct cli *cli, const struct exclusions *exclusions,
+               const struct key_set *wanted, const struct key_set *live,
+               const struct secrets *secrets);
 void plan_done(struct plan *plan);
 
 /* Returns false, with the cause on cli->err, if the plan deletes the keys of an expanded file that has no settings. */
