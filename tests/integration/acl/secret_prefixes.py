@@ -105,7 +105,7 @@ def write_through_every_path(admin):
     admin.put("kv/base.yaml", "pool: 1\ngone: {a: 1}")
     admin.put("kv/s/app.yaml", f"gone: {{b: {MARKER}}}\nreplaced: {MARKER}\nsame: {MARKER}")
     admin.put("kv/top.yaml", "gone: null\nreplaced: visible")
-    for key, value in (("gone/c", "1"), ("host", "visible"), ("db/password", MARKER)):
+    for key, value in (("gone/c", MARKER), ("host", "visible"), ("db/password", MARKER)):
         admin.put(f"kv/mixed/{key}", value)
     admin.run("app set shop --layer base.yaml --layer s/app.yaml --layer mixed/ --layer top.yaml")
     version = admin.send("GET", "app/shop").headers["X-Raftkv-App-Version-Id"]
@@ -155,6 +155,7 @@ def test_marker_is_in_no_file_backup_or_masked_output():
     with secured(*flags, count=3) as (cluster, admin):
         wait_for("feature level 9", lambda: admin.put("secret-prefix/s/"), ignore=AssertionError)
         admin.run("secret add mixed/db/pass")
+        admin.run("secret add mixed/gone/c")
         admin.run("history enable")
         index = write_through_every_path(admin)
         admin.run("snapshot save backup")
