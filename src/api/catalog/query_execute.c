@@ -6,6 +6,7 @@
 #include "api/catalog/catalog_list.h"
 #include "api/catalog/host.h"
 #include "api/catalog/query_json.h"
+#include "base/assert.h"
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/prng.h"
@@ -124,6 +125,7 @@ static void note_filtering(struct api_access *caller, const struct query *query)
     struct api_access *access = query->token_access != NULL ? query->token_access : caller;
 
     if (caller != NULL) {
+        RK_ASSERT(access != NULL); /* GCC cannot derive this when it optimizes at link time */
         access_note_name(access, ACL_SERVICE, query_service(query));
         access_note_prefix(access, ACL_NODE, extra_bytes(NULL));
         caller->is_filtered |= access->is_filtered;

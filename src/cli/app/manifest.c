@@ -48,9 +48,15 @@ static bool fail(const struct manifest *manifest, const struct document_node *at
 static const struct document_node *find(const struct document_node *object, struct rk_bytes name)
 {
     const struct document_member *member =
-        object != NULL && object->kind == DOCUMENT_OBJECT ? document_find(object, name) : NULL;
+        object->kind == DOCUMENT_OBJECT ? document_find(object, name) : NULL;
 
     return member != NULL ? &member->value : NULL;
+}
+
+static const struct document_node *find_in_optional(const struct document_node *object,
+                                                    struct rk_bytes name)
+{
+    return object != NULL ? find(object, name) : NULL;
 }
 
 static const struct document_node *field_find(const struct manifest *manifest, const char *name)
@@ -58,7 +64,7 @@ static const struct document_node *field_find(const struct manifest *manifest, c
     const struct document_node *value = NULL;
 
     for (enum scope scope = 0; value == NULL && scope < SCOPES_COUNT; scope++) {
-        value = find(manifest->scopes[scope], output_text(name));
+        value = find_in_optional(manifest->scopes[scope], output_text(name));
     }
     return value;
 }
@@ -275,14 +281,14 @@ static bool app_read(struct manifest *manifest, const struct document_member *ap
     }
     for (uint32_t i = 0; i < environments->count; i++) {
         const struct document_node *name = environment_name(environments, i);
-        const struct document_node *shared = find(manifest->environments, name->text);
+        const struct document_node *shared = find_in_optional(manifest->environments, name->text);
         /* A misspelled environment would otherwise lose the fields of the real one. */
         if (!environment_is_known(manifest, name->text)) {
             return fail(manifest, name, "unknown environment");
         }
         manifest->environment = name;
         if (!scope_enter(manifest, SCOPE_ENVIRONMENT, shared) ||
-            !scope_enter(manifest, SCOPE_APP_ENVIRONMENT, find(own, name->text)) ||
+            !scope_enter(manifest, SCOPE_APP_ENVIRONMENT, find_in_optional(own, name->text)) ||
             !definition_read(manifest)) {
             return false;
         }

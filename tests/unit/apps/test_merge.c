@@ -310,14 +310,14 @@ static json_t *random_value(struct rk_prng *prng, uint32_t depth)
     if (kind >= 4) {
         return kind == 4 ? json_null() : json_integer((json_int_t)rk_prng_below(prng, 1000));
     }
-    json_t *value = kind == 3 ? json_array() : json_object();
+    json_t *parent = kind == 3 ? json_array() : json_object();
     for (uint64_t count = rk_prng_below(prng, 4); count > 0; count--) {
         const char *name = (const char *[]){"a", "b", "ab"}[rk_prng_below(prng, 3)];
         json_t *child = random_value(prng, depth + 1);
-        (void)(kind == 3 ? json_array_append_new(value, child)
-                         : json_object_set_new(value, name, child));
+        (void)(kind == 3 ? json_array_append_new(parent, child)
+                         : json_object_set_new(parent, name, child));
     }
-    return value;
+    return parent;
 }
 
 /* Returns a new reference. `target` may be NULL. */

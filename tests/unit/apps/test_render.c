@@ -178,7 +178,7 @@ static void random_value(struct rk_prng *prng, uint32_t depth)
     for (uint64_t i = 0, count = 1 + rk_prng_below(prng, 3); i < count; i++) {
         rk_buf_append_text(&fixture.text, i > 0 ? "," : kind == 0 ? "{" : "[");
         if (kind == 0) {
-            random_string(prng, (const char *[]){"x", "#", "1"}[i], 3);
+            random_string(prng, i == 0 ? "x" : i == 1 ? "#" : "1", 3);
             rk_buf_append_byte(&fixture.text, ':');
         }
         random_value(prng, depth + 1);
