@@ -103,7 +103,8 @@ static bool await_merge(struct blocking_queries *queries, struct client_request 
     struct sm_app app;
     const bool exists = sm_app_get(&root, wait->app, &app);
 
-    if (exists && wait->unmerged_index == 0) {
+    /* A restore creates the app again with new indexes, so an earlier cause no longer applies. */
+    if (exists && wait->unmerged_index < app.create_index) {
         wait->unmerged_index = sm_app_cause(&root, &app).index;
     }
     if (!exists || app.merged_index >= wait->unmerged_index) {

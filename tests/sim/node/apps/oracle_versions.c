@@ -142,11 +142,7 @@ static bool is_recent(const struct app_request *request)
     for (raft_index i = request->op.floor; i <= request->op.witness; i++) {
         const struct app_state *state = &request->app->states[i];
         const bool is_broken = state->exists && state->content == 0;
-        /* A backup may precede a merge, and a read that overlaps its restore need not wait for that merge. */
-        const bool is_from_backup = i > request->op.floor &&
-                                    sim_world->committed[i].restored != NULL &&
-                                    state->stable == request->version;
-        if (is_broken || is_from_backup ||
+        if (is_broken ||
             state->content == (request->version != NULL ? request->version->content : 0)) {
             return true;
         }

@@ -1,6 +1,8 @@
 /* The leader's merges of apps, and the reads that wait for them. */
 #include <poll.h>
 
+#include "statemachine/image/image.h"
+#include "statemachine/image/restore.h"
 #include "statemachine/size.h"
 #include "unit/node/apps/apps_fixture.h"
 
@@ -349,6 +351,56 @@ START_TEST(deletion_of_the_app_ends_the_wait)
 }
 END_TEST
 
+/* Restores a backup of the current state. */
+static void restore(void)
+{
+    enum { RECORDS_MAX = 16 };
+    struct sm_command command = {.type = SM_COMMAND_RESTORE_BEGIN_7, .restore.id = 1};
+    struct sm_image_writer writer;
+    struct rk_buf bodies[RECORDS_MAX];
+    uint8_t types[RECORDS_MAX];
+    uint32_t count = 0;
+
+    sm_image_writer_init(&writer, state());
+    rk_buf_init(&bodies[0], SM_IMAGE_RECORD_SIZE_MAX);
+    for (; sm_image_write(&writer, &bodies[count], &types[count]); rk_buf_reset(&bodies[count])) {
+        if (sm_restore_takes(types[count])) {
+            command.restore.digest = sm_restore_digest(command.restore.digest, types[count],
+                                                       rk_buf_bytes(&bodies[count]));
+            ck_assert_uint_lt(++count, RECORDS_MAX);
+            rk_buf_init(&bodies[count], SM_IMAGE_RECORD_SIZE_MAX);
+        }
+    }
+    rk_buf_done(&bodies[count]);
+    command.restore.number = count;
+    commit_command(&command);
+    command.type = SM_COMMAND_RESTORE_RECORD;
+    for (uint32_t i = 0; i < count; i++) {
+        command.restore.number = i + 1;
+        command.restore.record_type = types[i];
+        command.restore.body = rk_buf_bytes(&bodies[i]);
+        commit_command(&command);
+        rk_buf_done(&bodies[i]);
+    }
+    commit_command(&(struct sm_command){.type = SM_COMMAND_RESTORE_END, .restore.id = 1});
+}
+
+START_TEST(read_keeps_waiting_if_an_unmerged_app_is_restored)
+{
+    read_unmerged_shop();
+    const raft_index before = context->last_applied;
+    restore();
+    run_for(100);
+    ck_assert_uint_gt(app_of("shop").create_index, before);
+    ck_assert_uint_eq(exchange.answers, 0);
+    fixture.node->merges.pause_until_ms = 0;
+    run_for(100);
+    ck_assert_uint_eq(exchange.answers, 1);
+    ck_assert_int_eq(reader.status, RK_OK);
+    ck_assert(serves("shop", "{\"v\":\"2\"}"));
+}
+END_TEST
+
 START_TEST(blocking_query_wakes_for_its_own_app)
 {
     start_shop();
@@ -384,5 +436,6 @@ TEST_SUITE(merges)
     tcase_add_test(tcase, read_waits_for_earlier_writes_but_not_for_later_ones);
     tcase_add_loop_test(tcase, read_fails_instead_of_returning_an_old_version, 0, 2);
     tcase_add_test(tcase, deletion_of_the_app_ends_the_wait);
+    tcase_add_test(tcase, read_keeps_waiting_if_an_unmerged_app_is_restored);
     tcase_add_test(tcase, blocking_query_wakes_for_its_own_app);
 }
