@@ -15,6 +15,9 @@ struct decision {
 
 enum rounding { ROUND_DOWN = 0, ROUND_UP = 99 };
 
+/* Enough for a step that doubles its instances in each round to try 32,768 of them. */
+enum { WIDENING_ROUNDS_MAX = 16 };
+
 static uint32_t amount_of(struct sm_app_amount amount, uint32_t total, enum rounding rounding)
 {
     return amount.unit == SM_APP_PERCENT
@@ -89,13 +92,31 @@ static uint32_t missing_count(const struct decision *it)
     return (uint32_t)rk_min_u64(excess(wanted_count, it->chosen_count), it->eligible_count);
 }
 
+static bool can_choose_healthy(const struct decision *it)
+{
+    const uint32_t *groups = it->survey->tally.groups;
+
+    return it->eligible_count > groups[GROUP_FORMER_UNHEALTHY] + groups[GROUP_UNHEALTHY];
+}
+
+/* An unhealthy instance that is removed and registers again looks new, so a step may never run out of instances to try. */
+static bool has_tried_long_enough(const struct decision *it)
+{
+    const struct sm_app_policy *policy = &it->subject->app.definition.policy;
+    const struct survey_tally *tally = &it->survey->tally;
+    const uint64_t filled_ms = it->subject->rollout.filled_ms;
+
+    return tally->ready_count == 0 && tally->restarting_count == 0 && !can_choose_healthy(it) &&
+           it->eligible_count > 0 && filled_ms > 0 &&
+           survey_clock_has_run(&it->subject->clock, filled_ms,
+                                WIDENING_ROUNDS_MAX * (policy->bake_ms + policy->ready_timeout_ms));
+}
+
 /* No chosen instance is healthy with the candidate. If they were all unhealthy before, that proves nothing, so the step
  * tries one healthy instance, or else twice as many unhealthy ones. */
 static enum sm_plan_verdict widen(struct decision *it)
 {
     const struct survey_tally *tally = &it->survey->tally;
-    const uint32_t unhealthy_count =
-        tally->groups[GROUP_FORMER_UNHEALTHY] + tally->groups[GROUP_UNHEALTHY];
 
     if (it->eligible_count == 0 && tally->live_chosen_count == 0) {
         return SM_PLAN_WAIT;
@@ -103,8 +124,8 @@ static enum sm_plan_verdict widen(struct decision *it)
     if (it->eligible_count == 0 || it->subject->rollout.failures_count > 0) {
         return SM_PLAN_GIVE_UP;
     }
-    (void)choose(it, GROUP_FORMER_RESTARTING,
-                 it->eligible_count > unhealthy_count ? 1 : it->chosen_count);
+    it->plan->is_filled =
+        choose(it, GROUP_FORMER_RESTARTING, can_choose_healthy(it) ? 1 : it->chosen_count);
     return SM_PLAN_RUN;
 }
 
@@ -116,6 +137,9 @@ static enum sm_plan_verdict step_judge(struct decision *it)
     const uint64_t bake_ms = it->subject->app.definition.policy.bake_ms;
     const uint32_t missing = missing_count(it);
 
+    if (has_tried_long_enough(it)) {
+        return SM_PLAN_GIVE_UP;
+    }
     if (tally->suspect_count > 0) {
         return SM_PLAN_RUN;
     }

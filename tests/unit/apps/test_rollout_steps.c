@@ -358,6 +358,43 @@ START_TEST(step_tries_more_unhealthy_instances_until_one_is_healthy)
 }
 END_TEST
 
+/* Replaces the chosen ones among the first three instances with critical ones of the same IDs. */
+static void chosen_register_again(void)
+{
+    for (uint32_t i = 0; i < 3; i++) {
+        if (instance_of(i).is_chosen) {
+            member_report(id_of(i), (struct registry_report){.verb = REGISTRY_REPORT_REAP});
+            check_register(i, id_of(i), REGISTRY_CHECK_TTL, REGISTRY_CRITICAL);
+            send_report(i, 1, 0, SM_APP_REASON_NONE);
+        }
+    }
+}
+
+/* They are removed before the ready timeout if _i is 0, and otherwise after it. If _i is 2, a healthy one starts late. */
+START_TEST(step_ends_although_unhealthy_instances_keep_registering_again)
+{
+    fleet_start("1", 3);
+    for (uint32_t i = 0; i < 3; i++) {
+        update(i, REGISTRY_CRITICAL);
+    }
+    push(V2);
+    const uint64_t limit_ms = replica.time_ms + UINT64_C(16) * (BAKE_MS + TIMEOUT_MS);
+    while (replica.time_ms + TIMEOUT_MS + MARGIN_MS < limit_ms) {
+        wait_ms(_i == 0 ? TIMEOUT_MS / 2 : TIMEOUT_MS);
+        chosen_register_again();
+        EXPECT("running 1 111");
+    }
+    replica.time_ms = limit_ms + MARGIN_MS;
+    if (_i == 2) {
+        join();
+        wait_ms(MARGIN_MS);
+        adopt(3);
+    }
+    wait_ms(BAKE_MS);
+    EXPECT(_i == 2 ? "succeeded 1 2222" : "failed/no-healthy-instance 1 111");
+}
+END_TEST
+
 START_TEST(only_one_healthy_instance_follows_unhealthy_canaries)
 {
     fleet.definition.policy.max_unavailable.value = 100;
@@ -477,6 +514,7 @@ TEST_SUITE(rollout_steps)
     tcase_add_test(tcase, every_app_gets_its_turn);
     tcase_add_test(tcase, first_step_takes_healthy_instances_and_later_ones_unhealthy);
     tcase_add_loop_test(tcase, step_tries_more_unhealthy_instances_until_one_is_healthy, 0, 2);
+    tcase_add_loop_test(tcase, step_ends_although_unhealthy_instances_keep_registering_again, 0, 3);
     tcase_add_test(tcase, only_one_healthy_instance_follows_unhealthy_canaries);
     tcase_add_test(tcase, first_instance_to_start_is_the_canary);
     tcase_add_test(tcase, new_change_starts_again_with_an_instance_of_the_old_candidate);
