@@ -112,4 +112,13 @@ done
 directory_open database-3
 expect_field 'kv/key-?recurse' 'map(.Value | @base64d | tonumber) | sort == [range(1; 501)]' true
 node_stop 1
+
+# Of each pair, one is in the snapshot and one in the log.
+directory_open level-9-secrets
+TOKEN=057ef66d-15e7-88ea-b908-03fcd9e819dc
+expect_field secret-prefixes .Prefixes '["in-log/","in-snapshot/"]'
+expect_field acl/auth-methods 'map(.Type)' '["oidc","oidc"]'
+expect_field acl/tokens 'map(.SecretID[:8])' '["<hidden>","<hidden>","ff48c126","d0bf1ff0"]'
+expect_field acl/config .ReadableSecrets true
+node_stop 1
 finish
