@@ -35,7 +35,8 @@ from pathlib import Path
 
 DATA_LANGUAGES = ("text", "json", "hcl", "ini", "yaml", "nginx", "haproxy")
 PORT_PREFIXES = ("850", "830", "860", "808")
-FIXED_PORT = re.compile(r'(?:127\.0\.0\.1:|localhost:|--port |-p |"Port": )\d{1,4}\b(?!\$)')
+# No example listens on the port of a redirect URI.
+FIXED_PORT = re.compile(r'(?:127\.0\.0\.1:|localhost:|--port |-p |"Port": )\d{1,4}\b(?!\$|/oidc/callback)')
 
 
 class PageError(Exception):

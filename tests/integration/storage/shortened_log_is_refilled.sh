@@ -29,6 +29,7 @@ says_recovering() {
 wait_for 10 "node $cut says that it is recovering" says_recovering
 log_comes_to_say "$cut" 'event=log_shorter_than_high_water'
 [ "$(node_field "$cut" .role)" = recovering ] || fail "its role is $(node_field "$cut" .role)"
+wait_for 10 "node $third responds" curl -s -o /dev/null "$(url "$third")/healthz"
 http PUT "$(url "$third")/v1/kv/no" -d no # waits for a leader, longer than elections take
 expect_status 500
 [ "$(node_field "$third" .role)" != leader ] || fail "node $third leads with a shortened log's vote"
