@@ -1,7 +1,6 @@
 """The fleet of discovery_heartbeats.py at three nodes of etcd: a bare lease for each instance."""
 import contextlib
 import json
-import os
 import subprocess
 import tempfile
 
@@ -10,14 +9,7 @@ from discovery_heartbeats import Fleet, routes
 from harness.cases import check
 from harness.processes import free_port
 from harness.waiting import wait_for
-from programs import running
-
-
-def generator_build(work):
-    source = os.path.join(os.path.dirname(os.path.abspath(__file__)), "etcd_leases.go")
-    subprocess.run(["go", "build", "-o", f"{work}/etcd_leases", source], check=True,
-                   env={**os.environ, "GO111MODULE": "off", "GOPATH": "/usr/share/gocode"})
-    return f"{work}/etcd_leases"
+from programs import go_build, running
 
 
 def node_commands(work, urls):
@@ -53,7 +45,7 @@ def keep_alive(run, fleet, nodes, command):
 def etcd(run):
     fleet, urls = Fleet(run), [f"http://127.0.0.1:{free_port()}" for _ in range(3)]
     with tempfile.TemporaryDirectory(prefix="raftkv-bench-") as work, contextlib.ExitStack() as stack:
-        generator = [generator_build(work), f"-leases={fleet.instances}"]
+        generator = [go_build(work, "etcd_leases"), f"-leases={fleet.instances}"]
         # They would log a line for each of the thousands of streams that end.
         nodes = [stack.enter_context(running(command, stderr=subprocess.DEVNULL))
                  for command in node_commands(work, urls)]

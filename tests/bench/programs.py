@@ -32,6 +32,14 @@ def running(command, **options):
             process.kill()
 
 
+def go_build(work: str, name: str) -> str:
+    """Compiles NAME.go of this folder with Debian's Go libraries, and returns the path of the program."""
+    source = os.path.join(os.path.dirname(os.path.abspath(__file__)), f"{name}.go")
+    subprocess.run(["go", "build", "-o", f"{work}/{name}", source], check=True,
+                   env={**os.environ, "GO111MODULE": "off", "GOPATH": "/usr/share/gocode"})
+    return f"{work}/{name}"
+
+
 class Registry(Cluster):
     """Three nodes that take registrations and answer DNS, for the length of a `with` block."""
 
