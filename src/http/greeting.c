@@ -1,6 +1,6 @@
 /* greeting.c -- holds a new connection until its first bytes show whether it begins with a PROXY header (from
  * a trusted proxy only) and whether it uses TLS, and then adds it to a libmicrohttpd daemon. Meanwhile it
- * counts as a connection and has the deadline of a request head. */
+ * counts as a connection and has the deadline of a request head, except in the queue of handshake_queue.h. */
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -162,11 +162,25 @@ static bool take_proxy_header(struct http_connection *connection)
     return admit(connection);
 }
 
-void http_greeting_go_on(struct http_connection *connection)
+void http_greeting_start_handshake(struct http_connection *connection)
 {
     const struct http_server_options *options = &connection->server->options;
 
-    if (connection->awaits_proxy_header && !take_proxy_header(connection)) {
+    restart_deadline(connection);
+    if (!tls_is_accepted(options->tls, options->tls_port)) { /* after a reload */
+        refuse_tls(connection);
+    } else {
+        hand_over(connection, true);
+    }
+}
+
+void http_greeting_go_on(struct http_connection *connection)
+{
+    struct http_server *server = connection->server;
+    const struct http_server_options *options = &server->options;
+
+    if (connection->watch.phase == HTTP_PHASE_QUEUED ||
+        (connection->awaits_proxy_header && !take_proxy_header(connection))) {
         return;
     }
     const enum tls_first_bytes first = tls_first_bytes_peek(connection->watch.socket);
@@ -174,9 +188,10 @@ void http_greeting_go_on(struct http_connection *connection)
         hand_over(connection, false);
     } else if (first != TLS_FIRST_NONE && !tls_is_accepted(options->tls, options->tls_port)) {
         refuse_tls(connection);
+    } else if (first == TLS_FIRST_RECORD && options->tls_port == TLS_PEER_PORT) {
+        http_greeting_start_handshake(connection);
     } else if (first == TLS_FIRST_RECORD) {
-        restart_deadline(connection);
-        hand_over(connection, true);
+        http_reaper_enter(&server->reaper, &connection->watch, HTTP_PHASE_QUEUED, server->now_ms);
     }
 }
 
@@ -203,7 +218,9 @@ void http_greeting_begin(struct http_server *server, int socket)
         return;
     }
     connection->is_greeting = true;
-    if (!connection->awaits_proxy_header) {
-        (void)admit(connection);
+    if (!connection->awaits_proxy_header && admit(connection) &&
+        server->options.tls_port == TLS_CLIENT_PORT &&
+        tls_is_accepted(server->options.tls, TLS_CLIENT_PORT)) {
+        http_greeting_go_on(connection);
     }
 }

@@ -91,5 +91,6 @@ static void end_all_in(struct http_server *server, enum http_phase phase)
 void http_linger_end_all(struct http_server *server)
 {
     end_all_in(server, HTTP_PHASE_LINGER);
+    end_all_in(server, HTTP_PHASE_QUEUED);
     end_all_in(server, HTTP_PHASE_HEADERS); /* connections still in greeting.c */
 }

@@ -8,12 +8,13 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/heap.h"
+#include "base/min.h"
 #include "base/os/busy_poll.h"
 #include "base/queue.h"
 #include "base/thread.h"
+#include "http/handshake_queue.h"
 #include "http/overflow.h"
 #include "http/quotas.h"
-#include "http/secure.h"
 
 enum {
     TURN_WAIT_MS_MAX = 1000,
@@ -25,7 +26,6 @@ enum {
     OPEN_MS_MAX = 800,   /* a stop lets new ones in for no longer, quiet or not */
     HANDSHAKE_MS = 20,   /* those under way then may still end */
     ACCEPTS_PER_TURN_MAX = 64,
-    INBOX_CAPACITY = 1024,
 };
 
 enum loops_phase { LOOPS_SERVE, LOOPS_DRAIN, LOOPS_STOP };
@@ -105,13 +105,9 @@ static void hand_out(struct http_loops *loops, int socket, uint64_t now_ms)
 
 static void accept_waiting(struct http_loops *loops, uint64_t now_ms)
 {
-    /* No faster than handshakes are made: in the backlog no deadline runs. */
-    const int max = tls_is_accepted(loops->options.server.tls, TLS_CLIENT_PORT)
-                        ? HTTP_HANDSHAKES_PER_TURN_MAX
-                        : ACCEPTS_PER_TURN_MAX;
     enum rk_status status = RK_OK;
 
-    for (int i = 0; i < max && status == RK_OK; i++) {
+    for (int i = 0; i < ACCEPTS_PER_TURN_MAX && status == RK_OK; i++) {
         int socket = -1;
         status = http_listener_accept(loops->listener, &socket);
         if (status == RK_OK) {
@@ -176,7 +172,8 @@ static bool is_accepting(const struct loop *loop)
 
 static int wait_ms(struct loop *loop, uint64_t now_ms)
 {
-    uint64_t until_ms = http_server_deadline_ms(loop->server, now_ms);
+    uint64_t until_ms = rk_min_u64(http_server_deadline_ms(loop->server, now_ms),
+                                   http_handshake_queue_deadline_ms(loop->server));
     const uint64_t overflow_ms =
         is_first(loop) ? http_overflow_deadline_ms(loop->loops->overflow) : UINT64_MAX;
 
@@ -224,6 +221,7 @@ static void loop_turn(struct loop *loop)
         http_overflow_run(loop->loops->overflow, now_ms);
     }
     inbox_take(loop);
+    http_handshake_queue_run(loop->server, now_ms);
     http_server_run(loop->server, now_ms);
     publish(loop);
 }
@@ -325,7 +323,8 @@ static bool loop_open(struct http_loops *loops, uint32_t index)
         loop->meter = rk_meter_of(loops->options.meters, RK_METER_HTTP, index);
     }
     loop->loops = loops;
-    loop->inbox = rk_queue_new(INBOX_CAPACITY, sizeof(int));
+    /* A busy loop must not lose connections. The drain and the stop each add an INBOX_WAKE. */
+    loop->inbox = rk_queue_new(server.connections_max + 2, sizeof(int));
     loop->server = http_server_new(&server);
     loop->epoll = epoll_create1(EPOLL_CLOEXEC);
     atomic_store(&loop->turned_at_ms, rk_monotonic_ms());

@@ -54,7 +54,7 @@ static void watch_link(struct http_reaper *reaper, struct http_watch *watch, enu
 
     watch->phase = phase;
     watch->deadline_ms =
-        phase == HTTP_PHASE_SUSPENDED ? UINT64_MAX : now_ms + reaper->delays_ms[phase];
+        phase < HTTP_PHASE_HEADERS ? UINT64_MAX : now_ms + reaper->delays_ms[phase];
     watch->next = head;
     watch->previous = head->previous;
     head->previous->next = watch;
@@ -80,6 +80,13 @@ struct http_watch *http_reaper_first(const struct http_reaper *reaper, enum http
     struct http_watch *first = reaper->lists[phase].next;
 
     return first == &reaper->lists[phase] ? NULL : first;
+}
+
+struct http_watch *http_reaper_last(const struct http_reaper *reaper, enum http_phase phase)
+{
+    struct http_watch *last = reaper->lists[phase].previous;
+
+    return last == &reaper->lists[phase] ? NULL : last;
 }
 
 struct http_watch *http_reaper_next(const struct http_reaper *reaper,
@@ -164,6 +171,13 @@ static bool has_closed(int socket)
     return recv(socket, &byte, 1, MSG_PEEK | MSG_DONTWAIT) == 0;
 }
 
+bool http_watch_has_input(const struct http_watch *watch)
+{
+    char byte;
+
+    return recv(watch->socket, &byte, 1, MSG_PEEK | MSG_DONTWAIT) > 0;
+}
+
 static bool may_go_on(const struct http_reaper *reaper, struct http_watch *watch, uint64_t now_ms)
 {
     switch (watch->phase) {
@@ -177,6 +191,7 @@ static bool may_go_on(const struct http_reaper *reaper, struct http_watch *watch
         return linger_may_go_on(reaper, watch, now_ms);
     case HTTP_PHASE_NONE:
     case HTTP_PHASE_SUSPENDED:
+    case HTTP_PHASE_QUEUED:
     case HTTP_PHASE_HEADERS:
     case HTTP_PHASE_IDLE:
     case HTTP_PHASE_COUNT:

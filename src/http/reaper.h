@@ -27,6 +27,7 @@ enum { HTTP_BULK_BYTES_MIN = 1 << 20 };
 enum http_phase {
     HTTP_PHASE_NONE,      /* no deadline, and in no list */
     HTTP_PHASE_SUSPENDED, /* no deadline, but in a list */
+    HTTP_PHASE_QUEUED,    /* the same; see handshake_queue.h */
     HTTP_PHASE_HEADERS,
     HTTP_PHASE_BODY,
     HTTP_PHASE_ANSWER,
@@ -44,7 +45,7 @@ struct http_watch {
     uint64_t progress; /* BODY: bytes received; ANSWER: bytes acknowledged at the last check */
     int socket;
     enum http_phase phase;
-    uint32_t stalls_count; /* ANSWER, LINGER: consecutive checks without progress */
+    uint32_t stalls_count; /* consecutive checks without progress */
     bool is_bulk;          /* ANSWER: less than HTTP_BULK_BYTES_MIN per check is a stall */
 };
 
@@ -70,8 +71,9 @@ void http_watch_init(struct http_watch *watch, int socket);
 void http_reaper_enter(struct http_reaper *reaper, struct http_watch *watch, enum http_phase phase,
                        uint64_t now_ms);
 
-/* Returns the first watch in `phase`, or NULL. */
+/* Returns the first or last watch in `phase`, or NULL. */
 struct http_watch *http_reaper_first(const struct http_reaper *reaper, enum http_phase phase);
+struct http_watch *http_reaper_last(const struct http_reaper *reaper, enum http_phase phase);
 
 /* Returns the next watch in the same phase, or NULL. */
 struct http_watch *http_reaper_next(const struct http_reaper *reaper,
@@ -79,6 +81,9 @@ struct http_watch *http_reaper_next(const struct http_reaper *reaper,
 
 /* Returns the earliest deadline, or UINT64_MAX if there is none. */
 uint64_t http_reaper_deadline_ms(const struct http_reaper *reaper);
+
+/* Returns true if the socket has received bytes that nobody has read yet. */
+bool http_watch_has_input(const struct http_watch *watch);
 
 /* The time since the kernel last sent data on the watched socket; UINT32_MAX if it cannot tell. */
 uint32_t http_watch_unsent_ms(const struct http_watch *watch);

@@ -4,14 +4,23 @@
 #include <sys/socket.h>
 
 #include "base/heap.h"
+#include "base/min.h"
 #include "http/server_internal.h"
 #include "tls/first_bytes.h"
 #include "tls/report.h"
 #include "tls/session.h"
 
+enum {
+    STALL_MS_MAX = 4000,
+    STALL_HALVINGS_MAX = 4,
+    EVICTIONS_PER_HALVING = 128,
+    EVICTION_SERIES_END_MS = 10 * 1000,
+};
+
 struct http_secure {
     struct tls_session session; /* first, so that on_established() can cast it */
     struct http_connection *connection;
+    uint64_t started_at_ms;
     bool is_in_handshake;
 };
 
@@ -45,16 +54,65 @@ static void on_established(struct tls_session *session)
     handshake_end((struct http_secure *)session);
 }
 
+static uint32_t recent_evictions(const struct http_server *server)
+{
+    const struct http_handshakes *all = &server->handshakes;
+
+    return server->now_ms - all->evicted_at_ms < EVICTION_SERIES_END_MS ? all->evictions_count : 0;
+}
+
+/* An overloaded client needs seconds to respond. If every stalled handshake had that long, a flood of them would
+ * hold up the queue for minutes, so the time shrinks as handshakes turn out to be stalled. */
+static uint64_t stall_ms(const struct http_server *server)
+{
+    return STALL_MS_MAX >>
+           rk_min_u64(recent_evictions(server) / EVICTIONS_PER_HALVING, STALL_HALVINGS_MAX);
+}
+
+/* Returns the handshake that one more would evict, or NULL. */
+static const struct http_secure *next_to_evict(const struct http_server *server)
+{
+    uint32_t count = server->handshakes.count;
+
+    for (const struct http_connection *at = server->starting; at != NULL; at = at->next_starting) {
+        count += at->shard->is_tls;
+    }
+    return count < HTTP_HANDSHAKES_MAX ? NULL
+                                       : server->handshakes.open[count - HTTP_HANDSHAKES_MAX];
+}
+
+uint64_t http_secure_room_at_ms(const struct http_server *server)
+{
+    const struct http_secure *oldest = next_to_evict(server);
+
+    return oldest == NULL ? 0 : oldest->started_at_ms + stall_ms(server);
+}
+
+/* Unread input means that this thread is late, not the client. That excuse ends with the first halving, so
+ * that it does not protect a flood of handshakes that trickle. */
+bool http_secure_has_room(const struct http_server *server)
+{
+    const struct http_secure *oldest = next_to_evict(server);
+
+    return oldest == NULL ||
+           (server->now_ms >= oldest->started_at_ms + stall_ms(server) &&
+            (stall_ms(server) < STALL_MS_MAX || !http_watch_has_input(&oldest->connection->watch)));
+}
+
 static void handshake_begin(struct http_secure *secure)
 {
-    struct http_handshakes *all = &secure->connection->server->handshakes;
+    struct http_server *server = secure->connection->server;
+    struct http_handshakes *all = &server->handshakes;
 
     if (all->count == HTTP_HANDSHAKES_MAX) {
         report(all->open[0]->connection,
                "too many TLS handshakes are in progress: the oldest was closed");
         (void)shutdown(all->open[0]->session.socket, SHUT_RDWR);
         handshake_end(all->open[0]);
+        all->evictions_count = recent_evictions(server) + 1;
+        all->evicted_at_ms = server->now_ms;
     }
+    secure->started_at_ms = server->now_ms;
     all->open[all->count++] = secure;
     secure->is_in_handshake = true;
     secure->connection->shard->handshakes_count++;

@@ -15,7 +15,18 @@ enum {
 struct http_handshakes {
     struct http_secure *open[HTTP_HANDSHAKES_MAX]; /* the oldest first */
     uint32_t count;
+    uint32_t evictions_count; /* in the current series */
+    uint64_t evicted_at_ms;
+    /* For handshake_queue.c. */
+    uint64_t burst_until_ms;
+    uint64_t overload_until_ms;
+    uint32_t starts_count;
 };
+
+/* Returns true if another handshake can start without an eviction, or would evict one that has stalled. */
+bool http_secure_has_room(const struct http_server *server);
+/* Returns the earliest time at which there may be room, unless a handshake ends before that. */
+uint64_t http_secure_room_at_ms(const struct http_server *server);
 
 void http_secure_begin(struct http_connection *connection); /* after a TLS daemon accepts it */
 void http_secure_end(

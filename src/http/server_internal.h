@@ -68,6 +68,8 @@ void http_linger_end_all(struct http_server *server); /* after libmicrohttpd clo
  * Having no `mhd`, it is ended like one that lingers. */
 void http_greeting_begin(struct http_server *server, int socket);
 void http_greeting_go_on(struct http_connection *connection); /* call when more data arrives */
+/* Adds a connection whose ClientHello has arrived to a TLS daemon, or ends it if it cannot be served. */
+void http_greeting_start_handshake(struct http_connection *connection);
 /* Returns the connection that was added to a daemon with this socket, or NULL. The library may report a
  * connection while it is being added or during its next run. */
 struct http_connection *http_greeting_take_starting(struct http_server *server, int socket);

@@ -2,7 +2,6 @@
 
 #include <errno.h>
 #include <poll.h>
-#include <stdbool.h>
 #include <sys/socket.h>
 
 enum tls_first_bytes tls_first_bytes_parse(struct rk_bytes bytes)
@@ -17,7 +16,7 @@ enum tls_first_bytes tls_first_bytes_parse(struct rk_bytes bytes)
     return bytes.size < size && size <= TLS_RECORD_SIZE_MAX ? TLS_FIRST_PARTIAL : TLS_FIRST_RECORD;
 }
 
-static bool has_ended(int socket)
+bool tls_first_bytes_have_ended(int socket)
 {
     struct pollfd wanted = {.fd = socket, .events = POLLRDHUP};
 
@@ -34,5 +33,6 @@ enum tls_first_bytes tls_first_bytes_peek(int socket)
     }
     const enum tls_first_bytes first =
         tls_first_bytes_parse((struct rk_bytes){bytes, (uint32_t)size});
-    return first == TLS_FIRST_PARTIAL && has_ended(socket) ? TLS_FIRST_RECORD : first;
+    return first == TLS_FIRST_PARTIAL && tls_first_bytes_have_ended(socket) ? TLS_FIRST_RECORD
+                                                                            : first;
 }

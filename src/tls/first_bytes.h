@@ -2,6 +2,8 @@
 #ifndef RK_TLS_FIRST_BYTES_H
 #define RK_TLS_FIRST_BYTES_H
 
+#include <stdbool.h>
+
 #include "base/bytes.h"
 
 enum {
@@ -21,5 +23,8 @@ enum tls_first_bytes tls_first_bytes_parse(struct rk_bytes bytes);
 
 /* Neither consumes data nor blocks. A connection that closed without sending data counts as plaintext. */
 enum tls_first_bytes tls_first_bytes_peek(int socket);
+
+/* Returns true if the client has closed its side, even if input is still unread. */
+bool tls_first_bytes_have_ended(int socket);
 
 #endif
