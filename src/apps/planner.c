@@ -10,7 +10,7 @@ enum {
     APP_WORK = 4,
     PAUSE_MS_MIN = 50,
     /* The pause after a round grows with its work, which bounds the planner's share of the leader's time, and the rate at
-     * which assignments wake the readers of a large app. */
+     * which the blocking reads of a large app are examined. */
     WORK_PER_PAUSE_MS = 16,
 };
 

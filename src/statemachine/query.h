@@ -149,11 +149,17 @@ enum sm_topic_kind {
     SM_TOPIC_KINDS_COUNT
 };
 struct acl_rights;
+struct sm_topic_instance {
+    struct rk_bytes node;
+    struct rk_bytes id; /* empty for an unknown instance */
+};
 struct sm_topic {
     enum sm_topic_kind kind;
     struct rk_bytes key; /* borrowed: a key, prefix, service or app; empty for a table */
     const struct acl_rights
         *reader; /* borrowed; if set, a prefix or lookup covers only readable items */
+    /* Borrowed. If set, SM_TOPIC_APP also covers the version that is assigned to this instance. */
+    const struct sm_topic_instance *instance;
 };
 
 /* A topic's X-Consul-Index at a root. If nothing matches the topic, is_absent is set and the index is that

@@ -124,6 +124,21 @@ def test_candidate_and_failed_instance_are_shown_only_to_their_readers():
     assert '"Instances":2' in limited
 
 
+def test_assignment_wakes_only_its_instance():
+    define("woken", Policy={"Steps": ["pause", "1"], "ReadyTimeout": "1h"})
+    start_instance("woken", "first")
+    start_instance("woken", "second")
+    done(ROOT, "PUT", "kv/sec/woken/password", "new")
+    index = ask(PROGRAM, "GET", "app/woken").headers["X-Consul-Index"]
+    second, first = (send(PROGRAM, "GET", f"app/woken?instance={each}&index={index}")
+                     for each in ("second", "first"))
+    done(ROOT, "PUT", "apps/promote/woken")
+    assigned = receive(first)
+    assert '"new"' in assigned.text
+    done(ROOT, "PUT", "apps/abort/woken")
+    assert int(receive(second).headers["X-Consul-Index"]) > int(assigned.headers["X-Consul-Index"])
+
+
 def test_held_back_settings_need_permission_on_both_versions():
     done(ROOT, "PUT", "kv/cfg/both/port", "1")
     done(ROOT, "PUT", "kv/sec/both/pin", "1")

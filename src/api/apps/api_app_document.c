@@ -22,8 +22,9 @@ enum { ETAG_SIZE = 64 };
 /* The parsed request, in call->memo. */
 struct wanted {
     enum app_format format;
-    struct app_version_name version; /* with ?version */
-    struct host host;                /* with ?instance */
+    struct app_version_name version;  /* with ?version */
+    struct host host;                 /* with ?instance */
+    struct sm_topic_instance watched; /* with ?instance and ?index */
 };
 
 struct selection {
@@ -95,6 +96,20 @@ static void authorize_before_blocking(const struct api_call *call)
     http_response_done(&unused);
 }
 
+/* As in version_select(), an instance of a hidden service counts as unknown. */
+static void instance_watch(struct api_call *call)
+{
+    struct wanted *wanted = call->memo;
+    struct sm_app app;
+
+    wanted->watched = (struct sm_topic_instance){.node = host_name(&wanted->host)};
+    if (call->access == NULL || (sm_app_get(call->root, request_key(call), &app) &&
+                                 access_shows(call->access, ACL_SERVICE, app.definition.service))) {
+        wanted->watched.id = extra_bytes(call->parameters.instance);
+    }
+    call->topic.instance = &wanted->watched;
+}
+
 static bool instance_check(const struct api_call *call, struct http_response *response)
 {
     const char *fault = name_fault(REGISTRY_SERVICE, extra_bytes(call->parameters.instance));
@@ -131,6 +146,9 @@ static enum api_action document_begin(struct api_call *call, const struct node_v
     if (call->access != NULL && given->index > 0) {
         authorize_before_blocking(call);
     }
+    if (given->instance != NULL && given->index > 0) {
+        instance_watch(call);
+    }
     return API_READ;
 }
 
@@ -164,7 +182,7 @@ static raft_index document_data_index(struct api_call *call, const struct sm_roo
     }
     return is_unchanged || call->parameters.explain
                ? 0
-               : sm_app_topic_state(root, request_key(call)).index;
+               : sm_app_document_index(root, request_key(call));
 }
 
 static void version_headers_add(const struct selection *selection, struct http_response *response)
@@ -252,7 +270,7 @@ static void document_finish(struct api_call *call, const struct sm_root *root,
         }
         version_headers_add(&selection, response);
     }
-    answer_read_headers(response, node, sm_app_topic_state(root, request_key(call)).index);
+    answer_read_headers(response, node, sm_app_document_index(root, request_key(call)));
     api_name_cluster(response, node);
 }
 

@@ -249,12 +249,17 @@ bool sm_app_merged_next(struct rk_bytes *rest, struct sm_app_merged *ret);
 
 /* -- blocking queries -- */
 
-struct sm_topic_state sm_app_topic_state(const struct sm_root *root, struct rk_bytes name);
+struct sm_topic_state sm_app_topic_state(const struct sm_root *root, const struct sm_topic *topic);
+/* At least the index of the app's topic for every instance, so that all readers can share a response. */
+raft_index sm_app_document_index(const struct sm_root *root, struct rk_bytes name);
 raft_index sm_apps_index(const struct sm_root *root);          /* of SM_TOPIC_APPS; never 0 */
 raft_index sm_apps_deletion_index(const struct sm_root *root); /* of the last deleted app, or 0 */
 /* Visits the existing apps whose SM_TOPIC_APP changed after `index`. */
 bool sm_apps_visit_modified(const struct sm_root *root, raft_index index,
                             bool (*visit)(void *context, struct rk_bytes app_name), void *context);
+/* Visits the apps that may have assigned a version to an instance after `index`. */
+bool sm_apps_visit_planned(const struct sm_root *root, raft_index index,
+                           bool (*visit)(void *context, struct rk_bytes app_name), void *context);
 
 /* -- kv forget --
  *

@@ -247,3 +247,11 @@ bool sm_apps_visit_modified(const struct sm_root *root, raft_index index,
 
     return visit_rows(&apps, APP_ROW_STATUS, index);
 }
+
+bool sm_apps_visit_planned(const struct sm_root *root, raft_index index,
+                           bool (*visit)(void *context, struct rk_bytes app_name), void *context)
+{
+    const struct visitor apps = {.root = root, .visit = visit, .context = context};
+
+    return visit_rows(&apps, APP_ROW_ROLLOUT, index);
+}

@@ -1,4 +1,5 @@
 /* read.c -- reads definitions, versions and reports. Every row was validated before it was stored. */
+#include "base/min.h"
 #include "statemachine/apps/rows.h"
 
 static raft_index greater(raft_index a, raft_index b)
@@ -166,13 +167,54 @@ raft_index sm_apps_deletion_index(const struct sm_root *root)
     return sm_app_rows_total(root->apps.rows, APP_ROW_GONE).index_max;
 }
 
-struct sm_topic_state sm_app_topic_state(const struct sm_root *root, struct rk_bytes name)
+static raft_index row_index(const struct sm_root *root, struct rk_bytes key)
 {
-    const raft_index index = sm_app_status_get(root->apps.rows, name).modify_index;
+    struct omap_entry row;
 
-    return (struct sm_topic_state){.index =
-                                       index > 0 ? index : greater(sm_apps_deletion_index(root), 1),
-                                   .is_absent = index == 0};
+    return sm_app_row_find(root->apps.rows, key, &row) ? row.modify_index : 0;
+}
+
+/* Every plan rewrites the rollout, but concerns only an instance whose own rows have changed too. An instance without a
+ * report may have lost its assignment at any index, so every plan concerns it. */
+static raft_index plan_index(const struct sm_root *root, struct rk_bytes name,
+                             const struct sm_topic_instance *instance)
+{
+    const struct sm_app_report report = {
+        .app = name, .node = instance->node, .service_id = instance->id};
+    struct app_key key;
+    const raft_index planned = row_index(root, sm_app_key(&key, APP_ROW_ROLLOUT, name));
+
+    if (planned == 0 || instance->id.size == 0) {
+        return planned;
+    }
+    const raft_index reported =
+        row_index(root, sm_app_key_of_report(&key, APP_ROW_REPORT, &report));
+    const raft_index assigned =
+        row_index(root, sm_app_key_of_report(&key, APP_ROW_ASSIGNMENT, &report));
+    return reported == 0 ? planned : rk_min_u64(planned, greater(reported, assigned));
+}
+
+struct sm_topic_state sm_app_topic_state(const struct sm_root *root, const struct sm_topic *topic)
+{
+    struct app_key key;
+    raft_index index = row_index(root, sm_app_key(&key, APP_ROW_STATUS, topic->key));
+
+    if (index == 0) {
+        return (struct sm_topic_state){.index = greater(sm_apps_deletion_index(root), 1),
+                                       .is_absent = true};
+    }
+    if (topic->instance != NULL) {
+        index = greater(index, plan_index(root, topic->key, topic->instance));
+    }
+    return (struct sm_topic_state){.index = index};
+}
+
+raft_index sm_app_document_index(const struct sm_root *root, struct rk_bytes name)
+{
+    static const struct sm_topic_instance unknown;
+    const struct sm_topic topic = {.kind = SM_TOPIC_APP, .key = name, .instance = &unknown};
+
+    return sm_app_topic_state(root, &topic).index;
 }
 
 /* The removal of a report leaves no index in the table, but that of its instance does in the catalog. */

@@ -243,7 +243,6 @@ static void move_apply(struct edit *edit, const struct sm_move *move, raft_index
                                                      .health_before = move->health_before,
                                                      .since_ms = apps->time_ms};
         sm_apps_assign(apps, &report, &assignment);
-        edit->wakes_readers = true;
     }
 }
 

@@ -90,7 +90,7 @@ struct sm_topic_state sm_topic_state(const struct sm_root *root, const struct sm
         return state;
     }
     if (topic->kind == SM_TOPIC_APP) {
-        return sm_app_topic_state(root, topic->key);
+        return sm_app_topic_state(root, topic);
     }
     if (topic->kind == SM_TOPIC_SERVICE_LOOKUP) {
         return lookup_state(root, topic);

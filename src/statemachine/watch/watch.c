@@ -14,7 +14,8 @@
 /* With more changes in one root, or more groups touched, than this, looking at every group once is
  * the cheaper way. */
 enum { CHANGES_MAX = 2048, TOUCHES_MAX = 65536 };
-enum { RULE_COST = 2 }; /* of a reader's rule, in watchers that could be judged instead */
+enum { RULE_COST = 2 };     /* of a reader's rule, in watchers that could be judged instead */
+enum { INSTANCE_COST = 3 }; /* of an instance's lookups, in the same unit */
 
 static const struct rk_bytes everything = {.data = NULL, .size = 0};
 static const struct rk_bytes of_members = {.data = (const uint8_t *)SM_SERVICE_OF_MEMBERS,
@@ -344,6 +345,7 @@ static void touch_apps(struct sm_watch_set *set, const struct sm_root *root, raf
         touch_kind(set, SM_TOPIC_APP);
     } else {
         (void)sm_apps_visit_modified(root, after, touch_app, set);
+        (void)sm_apps_visit_planned(root, after, touch_app, set);
     }
 }
 
@@ -428,7 +430,8 @@ bool sm_watch_add(struct sm_watch_set *set, const struct sm_topic *topic, raft_i
         return false;
     }
     struct sm_watch_group *group = group_of(set, *topic);
-    *watcher = (struct sm_watcher){.group = group, .after = after, .reader = topic->reader};
+    *watcher = (struct sm_watcher){
+        .group = group, .after = after, .reader = topic->reader, .instance = topic->instance};
     watcher->was_absent = is_absent_to(set, watcher, &state);
     ring_push(&group->waiting, watcher);
     return true;
@@ -476,6 +479,21 @@ static bool is_woken(const struct sm_watch_set *set, struct sm_watcher *watcher,
     return state->index > watcher->after && !is_absent_still;
 }
 
+/* Adds the work to *cost. */
+static struct sm_topic_state state_for_watcher(const struct sm_watch_set *set,
+                                               const struct sm_watcher *watcher, uint32_t *cost)
+{
+    struct sm_topic topic = watcher->group->topic;
+
+    if (watcher->instance != NULL) {
+        topic.instance = watcher->instance;
+        *cost += INSTANCE_COST;
+        return sm_topic_state(&set->root, &topic);
+    }
+    return watcher->reader != NULL ? state_for_reader(set, topic, watcher->reader, cost)
+                                   : watcher->group->state;
+}
+
 /* The next of the group who is to be woken; NULL: none is left, or the budget is used up. */
 static struct sm_watcher *group_next(struct sm_watch_set *set, struct sm_watch_group *group,
                                      uint32_t *budget)
@@ -487,9 +505,7 @@ static struct sm_watcher *group_next(struct sm_watch_set *set, struct sm_watch_g
     while (*budget > 0 && !ring_is_empty(&group->touched)) {
         struct sm_watcher *watcher = group->touched.next;
         uint32_t cost = 1;
-        const struct sm_topic_state state =
-            watcher->reader != NULL ? state_for_reader(set, group->topic, watcher->reader, &cost)
-                                    : group->state;
+        const struct sm_topic_state state = state_for_watcher(set, watcher, &cost);
         *budget -= cost < *budget ? cost : *budget;
         if (is_woken(set, watcher, &state)) {
             (void)unregister(watcher);

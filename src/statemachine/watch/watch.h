@@ -28,8 +28,9 @@ struct sm_watcher {
     struct sm_watcher *next;
     struct sm_watch_group *group; /* NULL: not registered */
     raft_index after;
-    const struct acl_rights *reader; /* the topic's reader; borrowed while it waits */
-    bool was_absent;                 /* the topic was absent when last evaluated */
+    const struct acl_rights *reader;          /* the topic's reader; borrowed while it waits */
+    const struct sm_topic_instance *instance; /* likewise */
+    bool was_absent;                          /* the topic was absent when last evaluated */
 };
 
 struct sm_watch_set *sm_watch_set_new(void);

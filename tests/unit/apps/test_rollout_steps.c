@@ -1,5 +1,6 @@
 /* How steps choose instances, what evidence they need, and how restarts are paced. */
 #include "rollout_fixture.h"
+#include "statemachine/watch/watch.h"
 
 static bool is_awaited(const char *id)
 {
@@ -141,13 +142,54 @@ END_TEST
 START_TEST(reporting_the_candidate_does_not_make_an_instance_chosen)
 {
     rollout_start("1", 2);
-    const raft_index index = sm_app_topic_state(now(), bytes_of("a")).index;
-    ck_assert_uint_eq(index, replica.index); /* the assignment woke the readers */
+    const raft_index index = sm_app_document_index(now(), bytes_of("a"));
+    ck_assert_uint_eq(index, replica.index); /* of the assignment */
     send_report(1, 2, 0, SM_APP_REASON_NONE);
     adopt(0);
     tick();
     EXPECT("running 1 21");
-    ck_assert_uint_eq(sm_app_topic_state(now(), bytes_of("a")).index, index);
+    ck_assert_uint_eq(sm_app_document_index(now(), bytes_of("a")), index);
+}
+END_TEST
+
+/* The readers are three instances and a client without one. The first instance is the canary, which then leaves. */
+START_TEST(plan_wakes_only_the_instances_whose_version_changes)
+{
+    const struct sm_topic_instance instances[] = {{bytes_of("h"), bytes_of("c0")},
+                                                  {bytes_of("h"), bytes_of("c1")},
+                                                  {bytes_of("h"), bytes_of("c2")}};
+    struct sm_watcher watchers[4] = {{.group = NULL}};
+    struct sm_watch_set *set = sm_watch_set_new();
+    uint32_t budget = 100;
+    char woken[] = "....";
+
+    fleet_start("1,100%", 3);
+    push(V2);
+    if (_i == 1) {
+        tick();
+    }
+    sm_watch_advance(set, now());
+    for (size_t i = 0; i < 4; i++) {
+        const struct sm_topic topic = {
+            .kind = SM_TOPIC_APP, .key = bytes_of("a"), .instance = i < 3 ? &instances[i] : NULL};
+        ck_assert(sm_watch_add(set, &topic, sm_app_document_index(now(), topic.key), &watchers[i]));
+    }
+    if (_i == 1) {
+        leave(0);
+    }
+    replica.time_ms += TICK_MS;
+    (void)apply(plan_next());
+    sm_watch_advance(set, now());
+    for (const struct sm_watcher *it; (it = sm_watch_next(set, &budget)) != NULL;) {
+        woken[it - watchers] = 'w';
+    }
+    ck_assert_str_eq(woken, _i == 0 ? "w..." : "ww..");
+    for (size_t i = 0; i < 4; i++) {
+        if (watchers[i].group != NULL) {
+            sm_watch_remove(set, &watchers[i]);
+        }
+    }
+    sm_watch_set_free(set);
 }
 END_TEST
 
@@ -502,6 +544,7 @@ TEST_SUITE(rollout_steps)
     tcase_add_test(tcase, instance_becomes_ready_after_another_program_repairs_a_check);
     tcase_add_loop_test(tcase, warning_suffices_only_if_the_instance_had_one_before, 0, 2);
     tcase_add_test(tcase, reporting_the_candidate_does_not_make_an_instance_chosen);
+    tcase_add_loop_test(tcase, plan_wakes_only_the_instances_whose_version_changes, 0, 2);
     tcase_add_loop_test(tcase, outdated_plan_does_not_pass_a_step, 0, 4);
     tcase_add_test(tcase, outdated_plan_does_not_blame_an_instance_that_has_become_ready);
     tcase_add_test(tcase, step_ends_although_instances_keep_arriving);

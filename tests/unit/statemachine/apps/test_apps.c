@@ -566,7 +566,7 @@ START_TEST(restore_keeps_staleness_and_causes_at_lower_and_higher_indexes)
     ck_assert(!is_stale("current") && is_stale("stale") && is_stale("new"));
     ck_assert_uint_eq(app_of("new").merged_index, 0);
     ck_assert(rk_bytes_equal_text(cause_of("stale").author.message, "latest"));
-    ck_assert_uint_eq(sm_app_topic_state(now(), bytes_of("current")).index, replica.index);
+    ck_assert_uint_eq(sm_app_document_index(now(), bytes_of("current")), replica.index);
     merge("stale", SM_APP_NEW_VERSION);
     ck_assert(!is_stale("stale"));
     ck_assert_str_eq(versions_of("stale"), "2 1");
