@@ -164,11 +164,13 @@ void sm_apps_follow_check(struct sm_apps *apps, const struct registry_item *chec
 static void chosen_leave(struct sm_apps *apps, const struct sm_app_report *report,
                          const struct sm_app_assignment *assignment)
 {
-    struct sm_rollout rollout = sm_rollout_get(APPS_ROOT(apps), report->app);
     const bool has_lapsed = assignment->progress >= SM_APP_LAPSED;
 
-    if (!sm_rollout_has_chosen(&rollout, assignment) || !sm_app_was_healthy(assignment) ||
-        !(has_lapsed || apps->is_removing_failed)) {
+    if (!sm_app_was_healthy(assignment) || !(has_lapsed || apps->is_removing_failed)) {
+        return;
+    }
+    struct sm_rollout rollout = sm_rollout_get(APPS_ROOT(apps), report->app);
+    if (!sm_rollout_has_chosen(&rollout, assignment)) {
         return;
     }
     rollout.lost_count++;

@@ -115,7 +115,10 @@ void sm_apps_remove_report(struct sm_apps *apps, struct rk_bytes node, struct rk
     if (sm_app_report_get(APPS_ROOT(apps), node, service_id, &old)) {
         sm_apps_unassign(apps, &old);
         report_erase(apps, &old);
-        sm_apps_order_unsettled(apps, old.app);
+        /* A settled app stays settled, and a catalog node may take thousands of instances with it. */
+        if (omap_find(apps->orders.root, sm_app_key(&key, APP_ORDER_UNSETTLED, old.app)) != NULL) {
+            sm_apps_order_unsettled(apps, old.app);
+        }
     }
     (void)sm_app_key_prefix(&key, APP_ORDER_INSTANCE, node);
     (void)omap_delete(&apps->orders, sm_app_key_add(&key, service_id));

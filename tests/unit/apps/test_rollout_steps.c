@@ -41,6 +41,18 @@ START_TEST(good_change_passes_each_step_after_its_bake)
 }
 END_TEST
 
+START_TEST(app_settles_when_its_last_outdated_instance_leaves)
+{
+    rollout_start("1", 2);
+    adopt(0);
+    wait_ms(BAKE_MS);
+    EXPECT("succeeded 1 22");
+    ck_assert_uint_ne(app_planner_due_ms(fleet.planner, now()), UINT64_MAX);
+    leave(1);
+    ck_assert_uint_eq(app_planner_due_ms(fleet.planner, now()), UINT64_MAX);
+}
+END_TEST
+
 START_TEST(step_without_new_instances_bakes_too)
 {
     rollout_start("1,100%", 1);
@@ -537,6 +549,7 @@ TEST_SUITE(rollout_steps)
 {
     tcase_add_checked_fixture(tcase, rollout_open, rollout_close);
     tcase_add_test(tcase, good_change_passes_each_step_after_its_bake);
+    tcase_add_test(tcase, app_settles_when_its_last_outdated_instance_leaves);
     tcase_add_test(tcase, step_without_new_instances_bakes_too);
     tcase_add_test(tcase, steps_count_only_live_reporting_instances_with_checks);
     tcase_add_test(tcase, check_that_passed_before_the_report_is_no_evidence);
