@@ -8,15 +8,9 @@
 
 #include "storage/files.h"
 
-bool staged_file_open(struct staged_file *staged, const char *target)
+/* Takes over `fd`, the result of opening staged->path. */
+static bool stream_open(struct staged_file *staged, const char *target, int fd)
 {
-    const char *slash = strrchr(target, '/');
-    const char *name = slash != NULL ? slash + 1 : target;
-    const int size = snprintf(staged->path, sizeof(staged->path), "%.*s.XXXXXX%s",
-                              (int)(name - target), target, name);
-
-    errno = ENAMETOOLONG;
-    const int fd = size < PATH_MAX ? mkostemps(staged->path, (int)strlen(name), O_CLOEXEC) : -1;
     if (fd < 0) {
         staged->path[0] = '\0';
         return false;
@@ -28,6 +22,24 @@ bool staged_file_open(struct staged_file *staged, const char *target)
         staged_file_discard(staged);
     }
     return staged->file != NULL;
+}
+
+bool staged_file_open(struct staged_file *staged, const char *target)
+{
+    const char *slash = strrchr(target, '/');
+    const char *name = slash != NULL ? slash + 1 : target;
+    const int size = snprintf(staged->path, sizeof(staged->path), "%.*s.XXXXXX%s",
+                              (int)(name - target), target, name);
+
+    errno = ENAMETOOLONG;
+    const int fd = size < PATH_MAX ? mkostemps(staged->path, (int)strlen(name), O_CLOEXEC) : -1;
+    return stream_open(staged, target, fd);
+}
+
+bool staged_file_create(struct staged_file *staged, const char *target, unsigned mode)
+{
+    (void)snprintf(staged->path, sizeof(staged->path), "%s", target);
+    return stream_open(staged, target, open(target, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode));
 }
 
 bool staged_file_close(struct staged_file *staged)
@@ -45,12 +57,13 @@ bool staged_file_close(struct staged_file *staged)
 
 bool staged_file_commit(struct staged_file *staged)
 {
-    if (rename(staged->path, staged->target) != 0) {
+    if (strcmp(staged->path, staged->target) != 0 && rename(staged->path, staged->target) != 0) {
         staged_file_discard(staged);
         return false;
     }
     staged->path[0] = '\0';
-    return files_sync_directory_of(staged->target);
+    /* A directory that the user may not read, or that is on some network file systems, cannot be synced. */
+    return files_sync_directory_of(staged->target) || errno == EACCES || errno == EINVAL;
 }
 
 void staged_file_discard(struct staged_file *staged)
@@ -58,6 +71,10 @@ void staged_file_discard(struct staged_file *staged)
     const int error = errno;
 
     if (staged->path[0] != '\0') {
+        if (staged->file != NULL) {
+            (void)fclose(staged->file);
+            staged->file = NULL;
+        }
         (void)unlink(staged->path);
         staged->path[0] = '\0';
     }

@@ -18,11 +18,13 @@ struct staged_file {
 
 /* Creates the temporary file with mode 0600. It is hidden, and has the extension of `target`. */
 RK_MUST_USE bool staged_file_open(struct staged_file *staged, const char *target);
+/* Creates `target` itself in place of a temporary file. Fails with EEXIST instead of overwriting. */
+RK_MUST_USE bool staged_file_create(struct staged_file *staged, const char *target, unsigned mode);
 /* Also fails if a write to staged->file has failed. */
 RK_MUST_USE bool staged_file_close(struct staged_file *staged);
 /* Renames the closed file to its target. */
 RK_MUST_USE bool staged_file_commit(struct staged_file *staged);
-/* Removes the closed file, if there is one. Preserves errno. */
+/* Closes and removes the temporary file, if there is one. Preserves errno. */
 void staged_file_discard(struct staged_file *staged);
 
 #endif

@@ -1,44 +1,29 @@
 #include "cli/security/durable_file.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "storage/files.h"
+#include "cli/process/staged_file.h"
 
-/* Closes `fd`, and removes the file unless all was written. */
-static int fill(int fd, const char *path, struct rk_bytes contents)
+/* The stream is unbuffered, so that no copy of a key stays in freed memory. */
+static bool write_and_close(struct staged_file *staged, struct rk_bytes contents)
 {
-    if (fd < 0) {
-        return errno;
-    }
-    errno = ENOSPC; /* a short write does not set errno */
-    const int error =
-        write(fd, contents.data, contents.size) == (ssize_t)contents.size && fsync(fd) == 0 ? 0
-                                                                                            : errno;
-    (void)close(fd);
-    if (error != 0) {
-        (void)unlink(path);
-    }
-    return error;
-}
-
-/* A directory that the user may not read, or that is on some network file systems, cannot be synced. */
-static int directory_sync(const char *path)
-{
-    return files_sync_directory_of(path) || errno == EACCES || errno == EINVAL ? 0 : errno;
+    (void)setvbuf(staged->file, NULL, _IONBF, 0);
+    (void)fwrite(contents.data, 1, contents.size, staged->file);
+    return staged_file_close(staged);
 }
 
 int durable_file_create(const char *path, unsigned mode, struct rk_bytes contents)
 {
-    const int error =
-        fill(open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode), path, contents);
+    struct staged_file staged;
+    const bool is_created = staged_file_create(&staged, path, mode) &&
+                            write_and_close(&staged, contents) && staged_file_commit(&staged);
 
-    return error != 0 ? error : directory_sync(path);
+    return is_created ? 0 : errno;
 }
 
 /* Keeps the owner, in case root replaces a file that only the daemon's user may read. Other users cannot
@@ -46,19 +31,18 @@ int durable_file_create(const char *path, unsigned mode, struct rk_bytes content
 int durable_file_replace(const char *path, struct rk_bytes contents)
 {
     char target[PATH_MAX];
-    char temporary[PATH_MAX + 8];
+    struct staged_file staged;
     struct stat old;
 
-    if (realpath(path, target) == NULL || stat(target, &old) != 0) {
+    if (realpath(path, target) == NULL || stat(target, &old) != 0 ||
+        !staged_file_open(&staged, target)) {
         return errno;
     }
-    (void)snprintf(temporary, sizeof(temporary), "%s.XXXXXX", target);
-    int error = fill(mkostemp(temporary, O_CLOEXEC), temporary, contents);
-    if (error == 0 &&
-        !((chown(temporary, old.st_uid, old.st_gid) == 0 || errno == EPERM) &&
-          chmod(temporary, old.st_mode & ACCESSPERMS) == 0 && rename(temporary, target) == 0)) {
-        error = errno;
-        (void)unlink(temporary);
+    const int fd = fileno(staged.file);
+    if ((fchown(fd, old.st_uid, old.st_gid) != 0 && errno != EPERM) ||
+        fchmod(fd, old.st_mode & ACCESSPERMS) != 0) {
+        staged_file_discard(&staged);
+        return errno;
     }
-    return error != 0 ? error : directory_sync(target);
+    return write_and_close(&staged, contents) && staged_file_commit(&staged) ? 0 : errno;
 }
