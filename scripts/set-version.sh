@@ -10,6 +10,6 @@ old=$(sed -n 's/^AC_INIT(\[raftkv\], \[\([^]]*\)\].*/\1/p' configure.ac | sed 's
 sed -i "/^AC_INIT/s/$old/$1/" configure.ac
 sed -i "s/raftkv:$old/raftkv:$1/g" deploy/Dockerfile deploy/*.yaml
 # Descriptions that mention a release must keep its number.
-sed -i -E "/^ *version: |\"[^\"]*$old[^\"]*\"/s/([ \"])$old([^.0-9]|\$)/\\1$1\\2/g" openapi.yaml
+sed -i -E "/^ *version: |\"[^\"]*${old}[^\"]*\"/s/([ \"])$old([^.0-9]|\$)/\\1$1\\2/g" openapi.yaml
 python3 scripts/api_docs.py openapi.yaml >docs/reference/api.md.tmp
 mv docs/reference/api.md.tmp docs/reference/api.md
