@@ -59,7 +59,8 @@ def define_app(cluster: SecuredCluster, name: str) -> str:
     cluster.call("PUT", f"apps/definition/{name}",
                  {"Layers": [{"Name": layer} for layer in layers], "Policy": POLICY})
     rules = [f'key "{layer}" {{ policy = "read" }}' for layer in layers]
-    rules += [f'service "{name}" {{ policy = "write" }}', 'session_prefix "host-" { policy = "write" }']
+    rules += [f'service "{name}" {{ policy = "write" }}', 'node_prefix "host-" { policy = "read" }',
+              'session_prefix "host-" { policy = "write" }']
     cluster.call("PUT", "acl/policy", {"Name": name, "Rules": "\n".join(rules)})
     return cluster.call("PUT", "acl/token", {"Policies": [{"Name": name}]})["SecretID"]
 
@@ -90,6 +91,7 @@ class Fleet:
         cost = self.costs[name] = Cost(*(end - start for end, start in zip(self.totals(), before)))
         print(f"{self.size:,} instances, {name}: {cost.seconds:.1f} s, {cost.cpu_s:.1f} s of CPU time, "
               f"{cost.entries:,} entries, {cost.reads:,} reads; so far "
+              f"{sum(self.instances.counter('Handshakes')):,} handshakes, "
               f"{sum(self.instances.counter('Failures')):,} failed requests, "
               f"{cpu_s(self.instances.processes):.1f} s of CPU time in the instances, "
               f"term {self.get('status/node')['term']}", file=sys.stderr)
@@ -206,8 +208,8 @@ def main() -> int:
     parser.add_argument("sizes", type=int, nargs="*", default=[1000, 10_000])
     options = parser.parse_args()
     descriptors = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-    if not all(2 * APPS <= size <= descriptors - 1000 for size in options.sizes):
-        parser.error(f"a size must be at least {2 * APPS}, and 1,000 below `ulimit -Hn`")
+    if not all(2 * APPS <= size <= descriptors - 4000 for size in options.sizes):
+        parser.error(f"a size must be at least {2 * APPS}, and 4,000 below `ulimit -Hn`")
     resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors, descriptors))
     environment_prepare()
     results = {size: measure(options.build.resolve(), size) for size in options.sizes}

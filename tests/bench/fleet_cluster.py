@@ -17,7 +17,7 @@ from harness.processes import HOST, free_port
 from programs import go_build, running
 
 MANAGEMENT_TOKEN = str(uuid.uuid4())
-INSTANCES_PER_PROCESS = 5000
+INSTANCES_PER_PROCESS = 2500
 UPDATE_INTERVAL_S = 5
 STARTS_PER_INTERVAL = 2000
 
@@ -48,9 +48,8 @@ class SecuredCluster(Cluster):
             subprocess.run([build / "raftkv", *command], cwd=files, check=True, capture_output=True)
         (files / "token").touch(0o600)
         (files / "token").write_text(MANAGEMENT_TOKEN)
-        self.ca = (files / "ca.pem").read_text()
         for node in self.nodes:
-            node.context = ssl.create_default_context(cadata=self.ca)
+            node.context = ssl.create_default_context(cafile=files / "ca.pem")
 
     def make_node(self, number: int) -> Node:
         files = self.directory
@@ -80,7 +79,7 @@ class Instances:
                           for _ in range(math.ceil(size / INSTANCES_PER_PROCESS))]
         # Starting over a whole number of intervals spreads the TTL updates evenly.
         start_s = UPDATE_INTERVAL_S * math.ceil(size / STARTS_PER_INTERVAL)
-        config = {"Nodes": [node.client for node in cluster.nodes], "Tokens": tokens, "CA": cluster.ca,
+        config = {"Nodes": [node.client for node in cluster.nodes], "Tokens": tokens,
                   "Port": free_port(), "Rate": size // start_s}
         for first, process in enumerate(self.processes):
             numbers = list(range(first, size, len(self.processes)))

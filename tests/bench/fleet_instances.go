@@ -8,7 +8,6 @@ import (
 	"bufio"
 	"bytes"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -34,7 +33,6 @@ const (
 var config struct {
 	Nodes   []string
 	Tokens  []string // one for each app
-	CA      string
 	Port    int
 	Numbers []int // of the instances in this process
 	Rate    int   // of all processes together, in started instances per second
@@ -42,9 +40,9 @@ var config struct {
 
 var counters struct {
 	sync.Mutex
-	Started, Reads, Failures int
-	LongestGap               float64  // seconds between two acknowledged TTL updates of an instance
-	Crashed                  []string // IDs of the instances that got a bad version
+	Started, Handshakes, Reads, Failures int
+	LongestGap                           float64  // seconds between two acknowledged TTL updates of an instance
+	Crashed                              []string // IDs of the instances that got a bad version
 }
 
 func count(update func()) {
@@ -81,6 +79,7 @@ func (c *client) exchange(request string, timeout time.Duration) (r response, er
 		if err != nil {
 			return
 		}
+		count(func() { counters.Handshakes++ })
 		c.reader = bufio.NewReader(c.conn)
 	}
 	c.conn.SetDeadline(deadline)
@@ -239,13 +238,15 @@ func (it *instance) start(address net.IP) {
 	count(func() { counters.Started++ })
 }
 
-func simulate(number int, roots *x509.CertPool) {
+func simulate(number int) {
 	app := number % len(config.Tokens)
 	it := instance{app: fmt.Sprint("app-", app), id: fmt.Sprint("instance-", number),
 		host: fmt.Sprint("host-", number/hostSize)}
 	it.check = "service:" + it.id + ":heartbeat"
+	// The instances share the CPUs with the nodes, so they skip the verification and use Go's fastest curve.
 	it.client = client{token: config.Tokens[app], order: rand.Perm(len(config.Nodes)),
-		tls: &tls.Config{RootCAs: roots, ClientSessionCache: tls.NewLRUClientSessionCache(1)}}
+		tls: &tls.Config{InsecureSkipVerify: true, CurvePreferences: []tls.CurveID{tls.CurveP256},
+			ClientSessionCache: tls.NewLRUClientSessionCache(1)}}
 
 	time.Sleep(time.Duration(number) * time.Second / time.Duration(config.Rate))
 	it.start(net.IPv4(127, byte(1+number>>16), byte(number>>8), byte(number)))
@@ -270,14 +271,14 @@ func simulate(number int, roots *x509.CertPool) {
 }
 
 func main() {
-	input, roots := json.NewDecoder(os.Stdin), x509.NewCertPool()
-	if err := input.Decode(&config); err != nil || !roots.AppendCertsFromPEM([]byte(config.CA)) {
+	input := json.NewDecoder(os.Stdin)
+	if err := input.Decode(&config); err != nil {
 		log.Fatal("invalid configuration: ", err)
 	}
 	rand.Seed(int64(os.Getpid()))
 	counters.Crashed = []string{}
 	for _, number := range config.Numbers {
-		go simulate(number, roots)
+		go simulate(number)
 	}
 	for input.Decode(new(any)) == nil {
 		count(func() { json.NewEncoder(os.Stdout).Encode(&counters) })
