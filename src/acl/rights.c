@@ -29,8 +29,9 @@ static void add_source(struct acl_rights *rights, struct sources *sources,
         rights->has_too_many = true;
     } else if (is_new) {
         rights->rules[rights->count++] = rules;
-        rights->rules_index =
-            item->modify_index > rights->rules_index ? item->modify_index : rights->rules_index;
+        if (rules.size > ACL_SMALL_RULES_SIZE_MAX && item->modify_index > rights->rules_index) {
+            rights->rules_index = item->modify_index;
+        }
     }
 }
 

@@ -17,6 +17,8 @@
 
 /* The distinct policies of a token and its roles. The identities of the token or of a role count as one more. */
 enum { ACL_RULE_SETS_MAX = 128 };
+/* Rule sets of up to this many bytes are cheap enough to compare by content on every request. */
+enum { ACL_SMALL_RULES_SIZE_MAX = 1024 };
 
 /* A zeroed struct allows nothing. */
 struct acl_rights {
@@ -30,7 +32,7 @@ struct acl_rights {
     bool is_management;
     uint32_t count;
     uint64_t version;     /* differs once the token, its roles, its policies or `secrets` change */
-    uint64_t rules_index; /* highest modify index of the rows of `secrets` and `rules` */
+    uint64_t rules_index; /* highest modify index of `secrets` and the large `rules` */
     uint64_t expires_ms;  /* Unix time, or 0 for never; the caller must check it */
     struct rk_bytes secrets; /* the secret prefixes that restrict the token (secret_prefixes.h) */
     struct rk_bytes rules[ACL_RULE_SETS_MAX];

@@ -1,6 +1,7 @@
 #include "api/access.h"
 
 #include <stddef.h>
+#include <stdlib.h>
 #include <strings.h>
 
 #include "api/answer.h"
@@ -242,18 +243,32 @@ uint64_t access_time_left_ms(const struct api_access *access, uint64_t limit_ms)
     return left_ms < limit_ms ? left_ms : limit_ms;
 }
 
-/* A rule set is identified by its memory address, which is stable within a lineage until the rules change.
- * If the address is reused, the new rules have a greater rules_index. */
+static int rules_compare(const void *left, const void *right)
+{
+    return omap_bytes_compare(*(const struct rk_bytes *)left, *(const struct rk_bytes *)right);
+}
+
+/* A small rule set is identified by its content, because each token with a service identity has its own copy. A large
+ * one is identified by its address, which is stable within a lineage until the rules change. If the address is reused,
+ * the new rules have a greater rules_index. The order of the sets does not affect the rights. */
 void access_append_identity(const struct api_access *access, struct rk_buf *buf)
 {
     const struct acl_rights *rights = &access->token.rights;
+    const uint8_t traits[] = {access->secret != NULL, rights->has_too_many, rights->is_management,
+                              rights->secrets.size > 0, (uint8_t)rights->count};
+    struct rk_bytes sets[ACL_RULE_SETS_MAX];
 
-    rk_buf_append_byte(buf, access->secret != NULL);
-    rk_buf_append_byte(buf, rights->has_too_many);
-    rk_buf_append_hex64(buf, rights->rules_index);
-    rk_buf_append_byte(buf, (uint8_t)rights->count);
+    rk_buf_append(buf, traits, sizeof(traits));
+    rk_buf_append(buf, &rights->rules_index, sizeof(rights->rules_index));
+    memcpy(sets, rights->rules, rights->count * sizeof(sets[0]));
+    qsort(sets, rights->count, sizeof(sets[0]), rules_compare);
     for (uint32_t i = 0; i < rights->count; i++) {
-        rk_buf_append_hex64(buf, (uintptr_t)rights->rules[i].data);
+        rk_buf_append(buf, &sets[i].size, sizeof(sets[i].size));
+        if (sets[i].size <= ACL_SMALL_RULES_SIZE_MAX) {
+            rk_buf_append(buf, sets[i].data, sets[i].size);
+        } else {
+            rk_buf_append_hex64(buf, (uintptr_t)sets[i].data);
+        }
     }
 }
 

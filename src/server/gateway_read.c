@@ -336,7 +336,8 @@ void gateway_reads_init(struct gateway_loop *loop)
     response_cache_init(
         &loop->cache, rk_min_u64(CACHE_SIZE_MAX, gateway->memory_share / 4 / gateway->loops_count));
     loop->lookaheads = history_lookaheads_new();
-    rk_buf_init(&loop->identity, 2 * RK_TARGET_SIZE_MAX);
+    rk_buf_init(&loop->identity,
+                2 * RK_TARGET_SIZE_MAX + ACL_RULE_SETS_MAX * ACL_SMALL_RULES_SIZE_MAX);
     gateway_turns_init(&loop->renderings, RENDERINGS_MAX);
     gateway_turns_init(&loop->streams, STREAMS_MAX);
 }

@@ -242,7 +242,7 @@ void op_shared_response(uint32_t token)
         return;
     }
     for (uint32_t i = 0; i < 2; i++) {
-        rk_buf_init(&identities[i], TEXT_SIZE);
+        rk_buf_init(&identities[i], SIZE_MAX);
         exchange_begin(&exchange, tokens[i], "GET /v1/kv/?recurse&index=1", "");
         /* A secret in the query would make the identities differ whatever the permissions are. */
         exchange.call.fields_count = 0;

@@ -256,13 +256,13 @@ static const char *identity_of(const char *secret)
 
 static bool share_responses(const char *secret, const char *other)
 {
-    char first[256] = "";
+    char first[4096] = "";
 
-    (void)snprintf(first, sizeof(first), "%.255s", identity_of(secret));
+    (void)snprintf(first, sizeof(first), "%.4095s", identity_of(secret));
     return strcmp(first, identity_of(other)) == 0;
 }
 
-START_TEST(only_tokens_with_the_same_policies_share_responses)
+START_TEST(only_tokens_with_the_same_rules_share_responses)
 {
     const struct uuid reader = secured_token(READ_A);
     secured_do("PUT acl/token", "{'Policies':[{'Name':'global-management'}]}");
@@ -273,6 +273,34 @@ START_TEST(only_tokens_with_the_same_policies_share_responses)
     ck_assert(share_responses(ROOT_SECRET, manager.text));
     ck_assert(!share_responses(ROOT_SECRET, reader.text));
     ck_assert(!share_responses(empty.text, NULL)); /* anonymous gets no filter header */
+    ck_assert(share_responses(reader.text, secured_token(READ_A).text));
+    ck_assert(!share_responses(reader.text, secured_token("key b {policy=read}").text));
+}
+END_TEST
+
+static struct uuid token_of(const char *service, const char *first, const char *second)
+{
+    secured_do("PUT acl/token", formatted("{'ServiceIdentities':[{'ServiceName':'%s'}],"
+                                          "'Policies':[{'Name':'%s'},{'Name':'%s'}]}",
+                                          service, first, second));
+    return secured_uuid("SecretID");
+}
+
+START_TEST(tokens_of_one_service_share_responses)
+{
+    secured_do("PUT acl/policy", "{'Name':'small','Rules':'" READ_A "'}");
+    for (int i = 0; i < 2; i++) {
+        secured_do("PUT acl/policy",
+                   formatted("{'Name':'large%d','Rules':'key a%0600d {policy=read} "
+                             "key b%0600d {policy=read}'}",
+                             i, i, i));
+    }
+    secured_do("PUT secret-prefix/secrets/", ""); /* gives all tokens the same rules_index */
+    const struct uuid web = token_of("web", "small", "large0");
+
+    ck_assert(share_responses(web.text, token_of("web", "large0", "small").text));
+    ck_assert(!share_responses(web.text, token_of("api", "small", "large0").text));
+    ck_assert(!share_responses(web.text, token_of("web", "small", "large1").text));
 }
 END_TEST
 
@@ -425,7 +453,8 @@ TEST_SUITE(secured_tokens)
     tcase_add_loop_test(tcase, restore_replaces_tokens_unless_they_are_kept_or_the_backup_has_none,
                         0, 3);
     tcase_add_test(tcase, version_of_the_rights_changes_only_with_the_token_and_its_policies);
-    tcase_add_test(tcase, only_tokens_with_the_same_policies_share_responses);
+    tcase_add_test(tcase, only_tokens_with_the_same_rules_share_responses);
+    tcase_add_test(tcase, tokens_of_one_service_share_responses);
     tcase_add_test(tcase, idempotency_keys_are_separate_for_each_token);
     tcase_add_test(tcase, entry_is_authorized_with_its_own_default_policy_and_the_current_token);
     tcase_add_test(tcase, log_inspection_names_the_caller_and_the_changed_item);
