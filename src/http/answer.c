@@ -8,6 +8,7 @@
 
 enum {
     STREAM_BLOCK_SIZE = 64 * 1024,
+    IDLE_STREAM_BLOCK_SIZE = 1024,
     OWN_HEAD_SIZE_MAX =
         256, /* status line, Date, Connection and the length, which libmicrohttpd adds */
 };
@@ -43,8 +44,9 @@ static struct MHD_Response *answer_of_body(struct http_response *response,
 
     if (stream != NULL) {
         response->stream = NULL;
-        return MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, STREAM_BLOCK_SIZE, stream_read,
-                                                 stream, stream_close);
+        return MHD_create_response_from_callback(
+            MHD_SIZE_UNKNOWN, stream->is_mostly_idle ? IDLE_STREAM_BLOCK_SIZE : STREAM_BLOCK_SIZE,
+            stream_read, stream, stream_close);
     }
     if (response->body.size == 0) {
         return MHD_create_response_from_buffer(0, nothing, MHD_RESPMEM_PERSISTENT);

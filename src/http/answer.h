@@ -13,9 +13,10 @@ struct MHD_Response;
 struct http_answer {
     struct MHD_Response *mhd;
     uint32_t status;
-    uint32_t head_size; /* upper bound, in bytes */
-    bool is_bulk;       /* see struct http_response */
-    bool is_pooled;     /* belongs to answer_pool.h, and is kept until it is sent */
+    uint32_t head_size;     /* upper bound, in bytes */
+    uint32_t sharers_count; /* exchanges that use it besides the first; see answer_pool.h */
+    bool is_bulk;           /* see struct http_response */
+    bool is_pooled;         /* belongs to answer_pool.h, and is kept until it is sent */
     bool is_stream;
     struct rk_bytes body;               /* valid as long as `mhd`; empty for a stream */
     struct http_body_owner *body_owner; /* owner of a shared body, or NULL */

@@ -166,10 +166,10 @@ static struct spare_answer *spare_new(const struct http_response *response)
     return spare;
 }
 
-struct http_answer *http_answer_pool_make(struct http_answer_pool *pool,
-                                          struct http_response *response, bool closes_connection)
+static struct http_answer *answer_make(struct http_answer_pool *pool,
+                                       struct http_response *response, bool closes_connection)
 {
-    if (closes_connection || !can_be_spared(response)) {
+    if (!pool->keeps_spares || closes_connection || !can_be_spared(response)) {
         return http_answer_new(response, closes_connection);
     }
     struct spare_answer *spare = spare_take(pool, response);
@@ -191,11 +191,58 @@ struct http_answer *http_answer_pool_make(struct http_answer_pool *pool,
     return &spare->answer;
 }
 
+/* ---- sharing ---- */
+
+static bool equals_latest(const struct http_answer_pool *pool, const struct http_response *response)
+{
+    const struct http_answer *latest = pool->latest;
+
+    if (latest == NULL || latest->status != response->status ||
+        latest->body.size != response->body.size ||
+        pool->latest_head.headers_count != response->headers_count) {
+        return false;
+    }
+    for (uint32_t i = 0; i < response->headers_count; i++) {
+        const struct http_field *known = &pool->latest_head.headers[i];
+        const struct http_field *header = &response->headers[i];
+        if (known->name != header->name ||
+            (known->value != header->value && strcmp(known->value, header->value) != 0)) {
+            return false;
+        }
+    }
+    /* An answer without an owner has its own copy of a small body. */
+    return latest->body_owner != NULL
+               ? latest->body.data == response->body.data
+               : latest->body.size == 0 ||
+                     memcmp(latest->body.data, response->body.data, latest->body.size) == 0;
+}
+
+struct http_answer *http_answer_pool_make(struct http_answer_pool *pool,
+                                          struct http_response *response, bool closes_connection)
+{
+    if (response->body_owner == NULL || response->is_bulk || closes_connection) {
+        return answer_make(pool, response, closes_connection);
+    }
+    if (equals_latest(pool, response)) {
+        http_response_done(response);
+        pool->latest->sharers_count++;
+        return pool->latest;
+    }
+    http_response_done(&pool->latest_head);
+    http_response_init(&pool->latest_head, 0);
+    for (uint32_t i = 0; i < response->headers_count; i++) {
+        http_response_header_copy(&pool->latest_head, response, i);
+    }
+    pool->latest = answer_make(pool, response, false);
+    return pool->latest;
+}
+
 /* ---- keeping ---- */
 
-void http_answer_pool_init(struct http_answer_pool *pool)
+void http_answer_pool_init(struct http_answer_pool *pool, bool keeps_spares)
 {
-    *pool = (struct http_answer_pool){.spares_count = 0};
+    *pool = (struct http_answer_pool){.keeps_spares = keeps_spares};
+    http_response_init(&pool->latest_head, 0);
 }
 
 static void drop_first(struct http_answer_pool *pool, uint32_t place)
@@ -219,6 +266,13 @@ static void drop_one(struct http_answer_pool *pool)
 
 void http_answer_pool_put_back(struct http_answer_pool *pool, struct http_answer *answer)
 {
+    if (answer != NULL && answer->sharers_count > 0) {
+        answer->sharers_count--;
+        return;
+    }
+    if (answer == pool->latest) {
+        pool->latest = NULL;
+    }
     if (answer == NULL || !answer->is_pooled) {
         http_answer_drop(answer);
         return;
@@ -240,6 +294,7 @@ void http_answer_pool_put_back(struct http_answer_pool *pool, struct http_answer
 
 void http_answer_pool_done(struct http_answer_pool *pool)
 {
+    http_response_done(&pool->latest_head);
     for (uint32_t place = 0; place < HTTP_ANSWER_SHAPES; place++) {
         while (pool->spares[place] != NULL) {
             drop_first(pool, place);

@@ -88,6 +88,8 @@ void http_exchange_put_back(struct http_exchange_pool *pool, struct http_exchang
     exchange->state = EXCHANGE_HEAD;
     exchange->was_handed = false;
     exchange->is_stream = false;
+    exchange->has_long_wait = false;
+    exchange->was_deferred = false;
     exchange->user = NULL;
     exchange->body_received = 0;
     exchange->next_spare = pool->spares;

@@ -57,11 +57,13 @@ struct http_exchange {
     struct http_connection *connection;
     struct http_exchange *next_spare;
     enum http_exchange_state state;
-    bool was_handed;  /* on_request has run, so on_end must run too */
-    bool is_resuming; /* in on_complete; still suspended in libmicrohttpd */
-    bool is_held;     /* SUSPENDED, but not in libmicrohttpd, which polls it on every run */
-    bool is_stream;   /* SENDING a streamed response */
-    bool is_chunked;  /* the request body uses chunked encoding */
+    bool was_handed;    /* on_request has run, so on_end must run too */
+    bool is_resuming;   /* in on_complete; still suspended in libmicrohttpd */
+    bool is_held;       /* SUSPENDED, but not in libmicrohttpd, which polls it on every run */
+    bool is_stream;     /* SENDING a streamed response */
+    bool is_chunked;    /* the request body uses chunked encoding */
+    bool has_long_wait; /* it has watched for a hangup; see completions.c */
+    bool was_deferred;  /* see http_suspend_defer() */
     bool target_too_long;
     struct http_compat_target target_position;
     size_t room; /* bytes of connection memory left for the response head */

@@ -52,7 +52,7 @@ bool http_hangups_add_peeker(struct http_hangups *hangups, int socket, void *tag
 
 void http_hangups_remove(struct http_hangups *hangups, int socket)
 {
-    const int failed = epoll_ctl(hangups->epoll, EPOLL_CTL_DEL, socket, NULL);
+    const int failed = socket < 0 ? 0 : epoll_ctl(hangups->epoll, EPOLL_CTL_DEL, socket, NULL);
 
     RK_ASSERT(failed == 0);
     RK_ASSERT(hangups->count > 0);

@@ -27,6 +27,7 @@ RK_MUST_USE bool http_hangups_add(struct http_hangups *hangups, int socket, void
 RK_MUST_USE bool http_hangups_add_reader(struct http_hangups *hangups, int socket, void *tag);
 /* Like http_hangups_add_reader(), but edge-triggered, for callers that leave the data unread. */
 RK_MUST_USE bool http_hangups_add_peeker(struct http_hangups *hangups, int socket, void *tag);
+/* Pass -1 for a socket that is already closed, which the kernel has stopped watching. */
 void http_hangups_remove(struct http_hangups *hangups, int socket);
 
 /* Stores the tags of up to `max` sockets with pending events, and returns their number. */

@@ -43,7 +43,7 @@ struct http_answer *http_refuse_answer(struct http_exchange *exchange, struct ht
 {
     struct http_response response;
 
-    http_answer_drop(answer);
+    http_answer_pool_put_back(&exchange->connection->server->answers, answer);
     refusal_init(exchange, 431, "Request head too large: no room is left for the response headers",
                  &response);
     return http_answer_new(&response, true);

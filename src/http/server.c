@@ -77,10 +77,7 @@ void http_exchange_respond(struct http_exchange *exchange, struct http_response 
     struct http_server *server = exchange->connection->server;
     const bool closes = response->close_connection || server->is_draining;
 
-    /* The pool rewrites the body of an existing response, which the library's API does not provide for. */
-    answer_set(exchange, http_compat_is_legacy()
-                             ? http_answer_pool_make(&server->answers, response, closes)
-                             : http_answer_new(response, closes));
+    answer_set(exchange, http_answer_pool_make(&server->answers, response, closes));
 }
 
 enum MHD_Result http_server_send(struct http_exchange *exchange)
@@ -305,7 +302,7 @@ static enum MHD_Result on_progress(void *context, struct MHD_Connection *mhd, co
     }
     RK_ASSERT(exchange->state == EXCHANGE_BODY);
     if (*data_size == 0) {
-        return on_whole(exchange);
+        return http_suspend_defer(exchange) ? MHD_YES : on_whole(exchange);
     }
     const size_t size = *data_size;
     *data_size = 0;
@@ -388,6 +385,7 @@ static void on_connection(void *context, struct MHD_Connection *mhd, void **sock
     if (http_socket_id(connection->watch.socket) != connection->socket_id) {
         connection->watch.socket = -1;
     }
+    http_suspend_unwatch(connection);
     if (connection->exchange != NULL) {
         http_refuse_unread_head(connection->exchange);
         http_server_end_exchange(connection->exchange);
@@ -464,8 +462,9 @@ struct http_server *http_server_new(const struct http_server_options *options)
      * that is given up), so this queue is never full. */
     server->completions =
         rk_queue_new(2 * options->connections_max, sizeof(struct http_completion));
+    TAILQ_INIT(&server->backlog);
     http_exchange_pool_init(&server->exchanges, options->body_size_max);
-    http_answer_pool_init(&server->answers);
+    http_answer_pool_init(&server->answers, http_compat_is_legacy());
     http_reaper_init(&server->reaper, &timeouts);
     if (http_hangups_open(&server->hangups) == RK_OK) {
         server->shards = shards_open(server);
@@ -515,7 +514,7 @@ uint64_t http_server_deadline_ms(struct http_server *server, uint64_t now_ms)
 {
     const uint64_t reaper_ms = http_reaper_deadline_ms(&server->reaper);
 
-    if (http_shards_are_awake(server->shards)) {
+    if (http_shards_are_awake(server->shards) || !TAILQ_EMPTY(&server->backlog)) {
         return now_ms;
     }
     return reaper_ms < server->hold_due_ms ? reaper_ms : server->hold_due_ms;
@@ -557,7 +556,7 @@ void http_server_run_shards(struct http_server *server)
 void http_server_run(struct http_server *server, uint64_t now_ms)
 {
     server->now_ms = now_ms > server->now_ms ? now_ms : server->now_ms;
-    (void)http_suspend_complete_some(server);
+    (void)http_completions_run(server);
     http_suspend_hear_hangups(server);
     reap(server);
     http_suspend_wake_overdue(server);
@@ -572,14 +571,6 @@ void http_server_drain(struct http_server *server)
     server->is_draining = true;
 }
 
-/* A request may wait for this process to get the processor. */
-static bool has_sent(const struct http_watch *watch)
-{
-    char byte;
-
-    return recv(watch->socket, &byte, 1, MSG_PEEK | MSG_DONTWAIT) > 0;
-}
-
 /* Whose request has begun to come is waited for. */
 static void hang_up_silent(struct http_server *server, enum http_phase phase)
 {
@@ -589,7 +580,7 @@ static void hang_up_silent(struct http_server *server, enum http_phase phase)
          watch = next) {
         next = http_reaper_next(&server->reaper, watch);
         struct http_connection *connection = (struct http_connection *)watch;
-        if (connection->exchange != NULL || has_sent(watch)) {
+        if (connection->exchange != NULL || http_watch_has_input(watch)) {
             continue;
         }
         if (connection->is_greeting) {

@@ -117,7 +117,8 @@ uint32_t http_exchange_stalled_ms(const struct http_exchange *exchange);
  * pauses again. */
 void http_exchange_pause(struct http_exchange *exchange);
 
-/* Calls on_hangup once if the client disconnects before this suspended or paused exchange is completed. */
+/* Calls on_hangup once if the client disconnects before this suspended or paused exchange is completed.
+ * This marks the wait as long: from now on, other completions may overtake those of this exchange. */
 void http_exchange_watch_hangup(struct http_exchange *exchange);
 
 /* Returns a static reason if the current TLS settings would reject the request, or NULL. */

@@ -18,6 +18,7 @@ struct http_server {
     struct http_server_options options;
     struct http_shards *shards;
     struct rk_queue *completions;
+    TAILQ_HEAD(, http_shard) backlog; /* the shards whose backlog is not empty */
     struct http_reaper reaper;
     struct http_hangups hangups;
     struct http_exchange_pool exchanges;
@@ -84,9 +85,15 @@ bool http_admit_connection(struct http_connection *connection);
 uint32_t http_admit_head(struct http_exchange *exchange, bool has_body, const char **ret_text);
 bool http_admit_request(const struct http_exchange *exchange); /* false if rate-limited */
 
+/* completions.c: processes a bounded number of queued completions, and returns how many. */
+uint32_t http_completions_run(struct http_server *server);
+
 /* suspend.c */
-/* Runs a bounded number of queued completions, and returns how many. */
-uint32_t http_suspend_complete_some(struct http_server *server);
+/* Returns true if a complete request should be handled in the library's next run instead of this one. */
+bool http_suspend_defer(struct http_exchange *exchange);
+/* Calls on_complete, and returns the size of the body that is to be sent as a result. */
+size_t http_suspend_complete(struct http_server *server, const struct http_completion *one);
+void http_suspend_unwatch(struct http_connection *connection); /* call when its socket closes */
 void http_suspend_hear_hangups(struct http_server *server);
 /* Called when libmicrohttpd polls a held exchange. Suspends it if it has been held too long. */
 void http_suspend_look_at_held(struct http_exchange *exchange);

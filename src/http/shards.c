@@ -7,12 +7,14 @@
 
 #include "base/assert.h"
 #include "base/heap.h"
+#include "http/server.h"
 
 enum {
     EVENTS_PER_RUN_MAX = 64,
     QUIET_STREAM_RUNS_MAX = 8,
     WAKES_PER_IDLE_RUN = 6, /* 120 ms */
-    KINDS = 2,              /* plain and TLS */
+    SKIPS_AFTER_BACKLOG = 4,
+    KINDS = 2, /* plain and TLS */
 };
 
 struct http_shards {
@@ -37,6 +39,8 @@ static void shard_free(struct http_shard *shard)
     if (shard->daemon != NULL) {
         MHD_stop_daemon(shard->daemon);
     }
+    RK_ASSERT(shard->connections_count == 0);
+    rk_ring_done(&shard->backlog);
     rk_heap_free(shard);
 }
 
@@ -49,6 +53,7 @@ static struct http_shard *shard_open(struct http_shards *shards, bool is_tls)
     shard->owner = shards->options.owner;
     shard->shards = shards;
     shard->is_tls = is_tls;
+    rk_ring_init(&shard->backlog, sizeof(struct http_completion));
     /* One more than is let in, so that the limit that is met is ours. */
     shard->daemon = shards->options.start(shard, HTTP_SHARD_CONNECTIONS_MAX + 1);
     const union MHD_DaemonInfo *info =
@@ -87,9 +92,7 @@ void http_shards_free(struct http_shards *shards)
     }
     for (uint32_t i = 0; i < shards->count; i++) {
         RK_ASSERT(shards->shards[i] != NULL);
-        MHD_stop_daemon(shards->shards[i]->daemon);
-        RK_ASSERT(shards->shards[i]->connections_count == 0);
-        rk_heap_free(shards->shards[i]);
+        shard_free(shards->shards[i]);
     }
     if (shards->epoll >= 0) {
         (void)close(shards->epoll);
@@ -127,6 +130,7 @@ enum rk_status http_shard_add(struct http_shard *shard, int socket)
 
 void http_shard_wake(struct http_shard *shard)
 {
+    shard->skips_count = 0;
     if (!shard->is_awake) {
         shard->is_awake = true;
         shard->next_awake = shard->shards->awake;
@@ -215,8 +219,18 @@ static void daemon_run(struct http_shard *shard)
     RK_ASSERT(ran == MHD_YES);
 }
 
+static void shard_postpone(struct http_shard *shard, uint32_t skips_count)
+{
+    http_shard_wake(shard);
+    shard->skips_count = skips_count;
+}
+
 static void shard_run(struct http_shard *shard)
 {
+    if (shard->skips_count > 0) {
+        shard_postpone(shard, shard->skips_count - 1);
+        return;
+    }
     shard->is_stirred = false;
     /* One run queues the responses and the next sends them; they should not wait for another iteration. */
     if (shard->has_responses_to_queue) {
@@ -224,8 +238,12 @@ static void shard_run(struct http_shard *shard)
         daemon_run(shard);
     }
     daemon_run(shard);
+    /* The clients that were just served are about to send their next blocking queries. Reading before those arrive would
+     * cost three more system calls for each. A request on any other connection wakes the shard as usual. */
+    const bool expects_queries = shard->has_served_backlog && shard->busy_count == 0;
+    shard->has_served_backlog &= !expects_queries;
     if (has_more_to_do(shard)) {
-        http_shard_wake(shard);
+        shard_postpone(shard, expects_queries ? SKIPS_AFTER_BACKLOG : 0);
     }
 }
 

@@ -11,7 +11,9 @@
 
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
+#include "base/ring.h"
 #include "base/status.h"
 
 struct MHD_Daemon;
@@ -27,6 +29,7 @@ struct http_shard {
     bool is_awake;
     bool is_tls;               /* a daemon speaks either TLS or plain HTTP */
     uint32_t quiet_runs_count; /* consecutive runs without activity */
+    uint32_t skips_count;      /* runs that it skips although it is awake */
     /* The owner updates the following fields from the daemon's callbacks. */
     uint32_t connections_count;
     uint32_t handshakes_count;
@@ -34,7 +37,10 @@ struct http_shard {
     uint32_t busy_count;         /* requests being received or answered */
     uint32_t streams_count;      /* busy requests with a streamed response */
     bool is_stirred;             /* there was activity since the last run began */
-    bool has_responses_to_queue; /* for requests that were held */
+    bool has_responses_to_queue; /* for requests that were held or suspended */
+    bool has_served_backlog;     /* until those responses have been sent */
+    struct rk_ring backlog;      /* struct http_completion; see completions.c */
+    TAILQ_ENTRY(http_shard) in_backlog;
 };
 
 struct http_shards_options {

@@ -3,11 +3,10 @@
 #include <sys/socket.h>
 
 #include "base/assert.h"
+#include "http/answer.h"
 #include "http/server_internal.h"
 
 enum {
-    COMPLETIONS_BATCH = 256,
-    COMPLETIONS_PER_RUN_MAX = 4096,
     HANGUPS_PER_RUN_MAX = 64,
     HOLD_MS_MAX = 20, /* then it is suspended */
 };
@@ -55,6 +54,18 @@ void http_exchange_pause(struct http_exchange *exchange)
     wait_suspended(exchange, EXCHANGE_PAUSED);
 }
 
+/* A connection that has waited before will probably wait again. If it is suspended in the run that read its request,
+ * libmicrohttpd resumes it with a read that finds nothing and two epoll_ctl() calls. One run later, it needs none. */
+bool http_suspend_defer(struct http_exchange *exchange)
+{
+    if (exchange->was_deferred || !exchange->connection->is_hangup_watched ||
+        exchange->request.method != HTTP_GET) {
+        return false;
+    }
+    exchange->was_deferred = true;
+    return true;
+}
+
 /* ---- to hold ---- */
 
 /* To suspend and resume a connection costs libmicrohttpd two epoll_ctl() and a recv() that finds
@@ -97,6 +108,7 @@ void http_suspend_orphan(struct http_exchange *exchange)
     struct http_connection *connection = exchange->connection;
 
     hold_end(exchange);
+    http_suspend_unwatch(connection);
     connection->mhd = NULL;
     connection->watch.socket = -1;
     exchange->request.headers_count = 0;
@@ -126,26 +138,43 @@ void http_exchange_watch_hangup(struct http_exchange *exchange)
 
     RK_ASSERT(exchange->state == EXCHANGE_SUSPENDED || exchange->state == EXCHANGE_PAUSED);
     RK_ASSERT(!exchange->is_held && connection->mhd != NULL);
-    RK_ASSERT(!connection->is_hangup_watched && connection->server->options.on_hangup != NULL);
+    RK_ASSERT(!connection->is_blocking && connection->server->options.on_hangup != NULL);
     connection->is_blocking = true;
-    /* If this fails, a client that has gone is noticed when its wait ends. */
-    connection->is_hangup_watched =
-        http_hangups_add(&connection->server->hangups, connection->watch.socket, connection);
+    exchange->has_long_wait = true;
+    /* The socket stays registered between waits, which saves two system calls for each. If the registration fails, a
+     * client that has gone is noticed when its wait ends. */
+    if (!connection->is_hangup_watched) {
+        connection->is_hangup_watched =
+            http_hangups_add(&connection->server->hangups, connection->watch.socket, connection);
+    }
 }
 
-static void unwatch_hangup(struct http_connection *connection)
+void http_suspend_unwatch(struct http_connection *connection)
 {
-    connection->is_blocking = false;
     if (connection->is_hangup_watched) {
         connection->is_hangup_watched = false;
         http_hangups_remove(&connection->server->hangups, connection->watch.socket);
     }
 }
 
+/* Outside a wait, libmicrohttpd notices the hangup. If the client has sent another blocking query before it, that
+ * registers the socket again and gets a new report. */
+static void hangup_report(struct http_connection *connection)
+{
+    const struct http_server_options *options = &connection->server->options;
+
+    http_suspend_unwatch(connection);
+    if (connection->is_blocking) {
+        options->on_hangup(options->context, connection->exchange);
+    }
+}
+
 void http_suspend_hear_hangups(struct http_server *server)
 {
     void *tags[HANGUPS_PER_RUN_MAX];
-    const uint32_t max = tls_is_accepted(server->options.tls, server->options.tls_port)
+    /* On the peer port, each event may start a handshake. The client port queues them. */
+    const uint32_t max = server->options.tls_port == TLS_PEER_PORT &&
+                                 tls_is_accepted(server->options.tls, TLS_PEER_PORT)
                              ? HTTP_HANDSHAKES_PER_TURN_MAX
                              : HANGUPS_PER_RUN_MAX;
     const uint32_t count = http_hangups_next(&server->hangups, tags, max);
@@ -154,31 +183,15 @@ void http_suspend_hear_hangups(struct http_server *server)
         struct http_connection *connection = tags[i];
         if (connection->is_greeting) {
             http_greeting_go_on(connection);
-        } else if (connection->exchange == NULL) {
-            http_linger_go_on(connection);
+        } else if (connection->is_hangup_watched) {
+            hangup_report(connection);
         } else {
-            server->options.on_hangup(server->options.context, connection->exchange);
+            http_linger_go_on(connection);
         }
     }
 }
 
 /* ---- to complete ---- */
-
-void http_server_complete_many(struct http_server *server,
-                               const struct http_completion *completions, uint32_t count)
-{
-    const enum rk_status status = rk_queue_push(server->completions, completions, count);
-
-    RK_ASSERT(status == RK_OK);
-}
-
-void http_server_complete(struct http_server *server, struct http_exchange *exchange,
-                          void *completion)
-{
-    const struct http_completion one = {.exchange = exchange, .completion = completion};
-
-    http_server_complete_many(server, &one, 1);
-}
 
 /* Its answer is for nobody. */
 static void orphan_end(struct http_connection *connection)
@@ -195,7 +208,6 @@ static void held_answer(struct http_exchange *exchange)
 
     hold_end(exchange);
     http_reaper_enter(&server->reaper, &connection->watch, HTTP_PHASE_NONE, server->now_ms);
-    connection->shard->has_responses_to_queue = true;
     http_shard_wake(connection->shard);
 }
 
@@ -208,7 +220,7 @@ static void connection_resume(struct http_connection *connection, enum http_phas
     http_shard_wake(connection->shard);
 }
 
-static void complete_one(struct http_server *server, const struct http_completion *one)
+size_t http_suspend_complete(struct http_server *server, const struct http_completion *one)
 {
     struct http_exchange *exchange = one->exchange;
     struct http_connection *connection = exchange->connection;
@@ -217,47 +229,27 @@ static void complete_one(struct http_server *server, const struct http_completio
 
     RK_ASSERT(is_paused || exchange->state == EXCHANGE_SUSPENDED);
     RK_ASSERT(connection->server == server);
-    unwatch_hangup(connection);
+    connection->is_blocking = false;
     wait_end(exchange);
     exchange->state = is_paused ? EXCHANGE_SENDING : EXCHANGE_HANDED;
     exchange->is_resuming = true;
     server->options.on_complete(server->options.context, exchange, one->completion);
     exchange->is_resuming = false;
     if (exchange->state == EXCHANGE_SUSPENDED || exchange->state == EXCHANGE_PAUSED) {
-        return;
+        return 0;
     }
     RK_ASSERT(exchange->state == goes_on);
     if (connection->mhd == NULL) {
         orphan_end(connection);
-        return;
+        return 0;
     }
+    connection->shard->has_responses_to_queue = true;
     if (exchange->is_held) {
         held_answer(exchange);
-        return;
+    } else {
+        connection_resume(connection, is_paused ? HTTP_PHASE_ANSWER : HTTP_PHASE_NONE);
     }
-    connection_resume(connection, is_paused ? HTTP_PHASE_ANSWER : HTTP_PHASE_NONE);
-}
-
-/* A run reads a request of every client that has one. If it answered fewer, the others would wait until they are
- * suspended, which costs a sixth of the rate. Blocking reads are suspended anyway, and their answers may be
- * large: a crowd of them goes a batch at a time. */
-uint32_t http_suspend_complete_some(struct http_server *server)
-{
-    struct http_completion batch[COMPLETIONS_BATCH];
-    uint32_t count = COMPLETIONS_BATCH;
-    uint32_t total = 0;
-    uint32_t waited_count = 0;
-
-    while (count == COMPLETIONS_BATCH && total < COMPLETIONS_PER_RUN_MAX &&
-           waited_count < COMPLETIONS_BATCH) {
-        count = rk_queue_pop(server->completions, batch, COMPLETIONS_BATCH);
-        for (uint32_t i = 0; i < count; i++) {
-            waited_count += batch[i].exchange->connection->is_blocking;
-            complete_one(server, &batch[i]);
-        }
-        total += count;
-    }
-    return total;
+    return exchange->answer->body.size;
 }
 
 /* ---- the end ---- */
@@ -268,7 +260,7 @@ static void abandon_one(struct http_server *server, struct http_watch *watch)
     struct http_connection *connection = (struct http_connection *)watch;
     struct http_exchange *exchange = connection->exchange;
 
-    unwatch_hangup(connection);
+    connection->is_blocking = false;
     wait_end(exchange);
     exchange->state = exchange->state == EXCHANGE_PAUSED ? EXCHANGE_SENDING : EXCHANGE_CUT_OFF;
     /* The handler must learn of it now, because it could otherwise still complete the exchange. */
@@ -293,7 +285,7 @@ static void abandon_one(struct http_server *server, struct http_watch *watch)
 void http_server_abandon(struct http_server *server)
 {
     do { /* again, if a request that had come in was handed over, and suspended, meanwhile */
-        while (http_suspend_complete_some(server) > 0) {
+        while (http_completions_run(server) > 0) {
             /* What was completed in time is answered. */
         }
         for (struct http_watch *watch = http_reaper_first(&server->reaper, HTTP_PHASE_SUSPENDED);

@@ -68,6 +68,7 @@ struct http_stream {
     size_t (*read)(struct http_stream *stream, uint8_t *data, size_t size);
     /* Called exactly once, even if the response was not completely sent. */
     void (*close)(struct http_stream *stream);
+    bool is_mostly_idle; /* a small buffer matters more than throughput */
 };
 
 #define HTTP_STREAM_WAIT   SIZE_MAX

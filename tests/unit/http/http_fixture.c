@@ -192,7 +192,7 @@ static void on_complete(void *context, struct http_exchange *exchange, void *com
     struct fixture *fixture = context;
 
     (void)completion;
-    if (fixture->suspends_again) {
+    if (fixture->suspends_again || fixture->always_suspends_again) {
         fixture->suspends_again = false;
         http_exchange_suspend(exchange);
         return;

@@ -37,7 +37,8 @@ struct fixture {
     struct http_server *server;
     struct http_server_options options; /* to be changed before fixture_open() */
     enum fixture_mode mode;
-    bool suspends_again;             /* on_complete suspends once more */
+    bool suspends_again; /* on_complete suspends once more */
+    bool always_suspends_again;
     uint32_t requests_count;         /* on_request calls */
     uint32_t requests_run_count;     /* requests_count at the latest on_run_end */
     uint32_t ends_count;             /* on_end calls */

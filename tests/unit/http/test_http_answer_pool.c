@@ -16,7 +16,7 @@ static struct http_response response;
 
 static void setup(void)
 {
-    http_answer_pool_init(&pool);
+    http_answer_pool_init(&pool, true);
     http_response_init(&response, 4096);
 }
 
@@ -145,7 +145,7 @@ static void release_count(struct http_body_owner *owner)
     releases++;
 }
 
-static struct http_answer *make_shared(uint8_t *data, size_t size)
+static void respond_shared(uint8_t *data, size_t size)
 {
     static struct http_body_owner owner = {.release = release_count};
 
@@ -153,8 +153,47 @@ static struct http_answer *make_shared(uint8_t *data, size_t size)
     http_response_share_body(
         &response, &(struct rk_buf){.data = data, .size = size, .capacity = size, .size_max = size},
         &owner);
+}
+
+static struct http_answer *make_shared(uint8_t *data, size_t size)
+{
+    respond_shared(data, size);
     return make();
 }
+
+enum difference { NONE, STATUS, NAME, VALUE, FEWER_HEADERS, BODY, SIZE, CLOSES, DIFFERENCES };
+
+static struct http_answer *make_differing(enum difference difference, size_t size)
+{
+    static uint8_t bodies[2][4096] = {"a", "b"};
+
+    respond_shared(bodies[difference == BODY], size - (difference == SIZE));
+    response.status = difference == STATUS ? 404 : 200;
+    http_response_header_u64(&response, "X-Consul-Index", difference == VALUE ? 2 : 1);
+    if (difference != FEWER_HEADERS) {
+        http_response_header_static(&response, difference == NAME ? "X-A" : "X-B", "yes");
+    }
+    return http_answer_pool_make(&pool, &response, difference == CLOSES);
+}
+
+START_TEST(only_identical_responses_share_an_object)
+{
+    const enum difference difference = (enum difference)(_i / 4);
+    const size_t size = (_i & 1) != 0 ? 4096 : 10;
+
+    releases = 0;
+    pool.keeps_spares = (_i & 2) != 0;
+    struct http_answer *first = make_differing(NONE, size);
+    struct http_answer *second = make_differing(difference, size);
+    ck_assert((first == second) == (difference == NONE));
+    http_answer_pool_put_back(&pool, first);
+    http_answer_pool_put_back(&pool, make_differing(difference == VALUE ? NONE : VALUE, size));
+    assert_value(second, "X-Consul-Index", difference == VALUE ? "2" : "1");
+    http_answer_pool_put_back(&pool, second);
+    ck_assert_uint_eq(releases, 3);
+    ck_assert_ptr_null(pool.latest);
+}
+END_TEST
 
 START_TEST(large_shared_body_is_held_only_while_it_is_sent)
 {
@@ -243,6 +282,7 @@ TEST_SUITE(http_answer_pool)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, large_shared_body_is_held_only_while_it_is_sent);
+    tcase_add_loop_test(tcase, only_identical_responses_share_an_object, 0, 4 * DIFFERENCES);
     tcase_add_test(tcase, sent_answer_is_used_for_one_of_the_same_shape_with_its_own_values);
     tcase_add_test(tcase, values_are_compared_as_texts);
     tcase_add_test(tcase, answer_that_is_not_sent_yet_is_not_used_again);

@@ -193,56 +193,6 @@ START_TEST(what_is_held_for_long_beside_many_connections_is_suspended)
 }
 END_TEST
 
-enum { CROWD = 300 };
-
-static uint32_t awaited_count;
-
-static bool has_the_awaited(struct fixture *f)
-{
-    return f->requests_count == awaited_count;
-}
-
-/* All of a crowd are completed at once. Returns how many still wait after one turn. */
-static uint32_t left_of_a_crowd(enum fixture_mode mode)
-{
-    struct raw_client *clients[CROWD];
-    struct http_completion completions[CROWD];
-
-    fixture.options.connections_max = CROWD;
-    fixture.mode = mode;
-    fixture_open(&fixture);
-    for (uint32_t i = 0; i < CROWD; i++) {
-        clients[i] = raw_open(&fixture);
-        raw_text(clients[i], "GET / HTTP/1.1\r\nHost: h\r\n\r\n");
-        awaited_count = i + 1;
-        await_true(&fixture, has_the_awaited);
-        completions[i] = (struct http_completion){.exchange = fixture.suspended};
-        if (mode == FIXTURE_SUSPEND) {
-            http_exchange_watch_hangup(fixture.suspended);
-        }
-    }
-    http_server_complete_many(fixture.server, completions, CROWD);
-    fixture_turn(&fixture);
-    const uint32_t left = http_server_counts(fixture.server).suspended;
-    fixture_turn(&fixture);
-    for (uint32_t i = 0; i < CROWD; i++) {
-        raw_close(clients[i]);
-    }
-    return left;
-}
-
-START_TEST(one_turn_answers_a_crowd)
-{
-    ck_assert_uint_eq(left_of_a_crowd(FIXTURE_HOLD), 0);
-}
-END_TEST
-
-START_TEST(crowd_of_blocking_reads_takes_several_turns)
-{
-    ck_assert_uint_gt(left_of_a_crowd(FIXTURE_SUSPEND), 0);
-}
-END_TEST
-
 TEST_SUITE(http_hold)
 {
     tcase_add_checked_fixture(tcase, session_init, session_end);
@@ -256,6 +206,4 @@ TEST_SUITE(http_hold)
     tcase_add_test(tcase, stream_beside_a_held_exchange_goes_on_at_once);
     tcase_add_test(tcase, pipelined_request_beside_a_held_exchange_is_answered_at_once);
     tcase_add_test(tcase, what_is_held_for_long_beside_many_connections_is_suspended);
-    tcase_add_test(tcase, one_turn_answers_a_crowd);
-    tcase_add_test(tcase, crowd_of_blocking_reads_takes_several_turns);
 }
