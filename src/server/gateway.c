@@ -34,7 +34,7 @@ static struct call *call_new(struct gateway_loop *loop)
     call->read = (struct call_read){.ready_version = UINT64_MAX};
     call->give_up = NULL;
     call->completions_due = 0;
-    call->is_streaming = false;
+    call->events = NULL;
     call->monitor = NULL;
     call->has_waited = false;
     call->is_fresh = false;
@@ -199,6 +199,18 @@ static void submit_all(struct gateway_loop *loop)
     loop->submitted_count = 0;
 }
 
+void gateway_submit(struct call *call)
+{
+    struct gateway_loop *loop = call->loop;
+
+    call->completions_due++;
+    loop->submitted[loop->submitted_count] = &call->request;
+    loop->submitted_count++;
+    if (loop->submitted_count == GATEWAY_SUBMITTED_MAX) {
+        submit_all(loop);
+    }
+}
+
 static void on_run_end(void *context)
 {
     struct gateway_loop *loop = context;
@@ -238,13 +250,7 @@ static void submit(struct call *call, struct http_exchange *exchange, enum clien
     } else {
         http_exchange_suspend(exchange);
     }
-    call->completions_due++;
-    struct gateway_loop *loop = call->loop;
-    loop->submitted[loop->submitted_count] = request;
-    loop->submitted_count++;
-    if (loop->submitted_count == GATEWAY_SUBMITTED_MAX) {
-        submit_all(loop);
-    }
+    gateway_submit(call);
 }
 
 /* Many that began to wait together shall not all come back together. */
@@ -455,7 +461,10 @@ static void on_complete(void *context, struct http_exchange *exchange, void *com
     (void)context;
     (void)completion;
     call->completions_due--;
-    if (call->is_streaming) {
+    if (call->monitor != NULL) {
+        return; /* resumes its stream */
+    }
+    if (call->events != NULL) {
         gateway_events_complete(call, exchange);
         return;
     }

@@ -329,7 +329,7 @@ void gateway_audit_end(struct call *call, const struct http_response *response)
     char accessor[RK_UUID_TEXT_SIZE];
     char from[RK_IP_TEXT_SIZE];
 
-    if (response->status == 200 && !call->is_streaming) {
+    if (response->status == 200 && call->events == NULL && call->monitor == NULL) {
         secrets_report(call);
     }
     if (!is_audited(call, response)) {

@@ -110,13 +110,9 @@ static void wait_for_more(struct event_stream *events)
     request->wait.token = call->api.access != NULL ? &call->access->token : NULL;
     request->wait.until_ms =
         rk_monotonic_ms() + access_time_left_ms(call->api.access, KEEP_ALIVE_MS);
-    call->completions_due++;
     http_exchange_pause(exchange);
     http_exchange_watch_hangup(exchange);
-    if (node_submit(call->loop->gateway->node, &request, 1) != RK_OK) {
-        finish(events, "the node has reached its limit of waiting requests");
-        http_server_complete(server, exchange, request);
-    }
+    gateway_submit(call);
 }
 
 /* The chunk is empty, and the stream not over. */
@@ -133,6 +129,8 @@ static void go_on(struct event_stream *events)
         yield(call);
     } else if (call->has_waited && !node_has_caught_up(call->loop->gateway->node)) {
         finish(events, "the node was removed"); /* nothing would come any more (pitfall 86) */
+    } else if (call->request.status == RK_BUSY) {
+        finish(events, "the node has reached its limit of waiting requests");
     } else if (call->request.status != RK_OK) {
         finish(events, error_read_text(call->request.status));
     } else if (call->has_waited) {
@@ -143,19 +141,25 @@ static void go_on(struct event_stream *events)
     }
 }
 
-static size_t events_read(struct http_stream *stream, uint8_t *data, size_t size)
+/* Once the chunk has been sent, renders the next one or pauses the stream. */
+static void refill(struct event_stream *events)
 {
-    struct event_stream *events = (struct event_stream *)(void *)stream;
-
     if (events->chunk_sent == events->chunk.size && !events->is_over &&
         events->call->give_up == NULL) {
         rk_buf_done(&events->chunk); /* who waits holds nothing */
         rk_buf_init(&events->chunk, API_EVENTS_SIZE_MAX);
         events->chunk_sent = 0;
         go_on(events);
-        if (events->call->completions_due > 0) {
-            return HTTP_STREAM_WAIT;
-        }
+    }
+}
+
+static size_t events_read(struct http_stream *stream, uint8_t *data, size_t size)
+{
+    struct event_stream *events = (struct event_stream *)(void *)stream;
+
+    refill(events);
+    if (events->call->completions_due > 0) {
+        return HTTP_STREAM_WAIT;
     }
     return rk_buf_read(&events->chunk, &events->chunk_sent, data, size);
 }
@@ -173,11 +177,12 @@ struct http_stream *gateway_events_new(struct call *call)
 {
     struct event_stream *events = rk_heap_zalloc(1, sizeof(*events));
 
-    events->stream = (struct http_stream){.read = events_read, .close = events_close};
+    events->stream =
+        (struct http_stream){.read = events_read, .close = events_close, .is_mostly_idle = true};
     events->call = call;
     events->gateway = call->loop->gateway;
     rk_buf_init(&events->chunk, API_EVENTS_SIZE_MAX);
-    call->is_streaming = true;
+    call->events = events;
     return &events->stream;
 }
 
@@ -186,5 +191,7 @@ void gateway_events_complete(struct call *call, struct http_exchange *exchange)
     call->has_waited = true;
     if (call->completions_due > 0) {
         http_exchange_pause(exchange); /* its client has gone, and the other word is on its way */
+    } else {
+        refill(call->events); /* here, the rendering counts toward the server's time budget */
     }
 }

@@ -13,6 +13,7 @@ enum { GATEWAY_SUBMITTED_MAX = 64, GATEWAY_ANSWERED_MAX = 256, GATEWAY_BODY_ROOM
 enum { GATEWAY_WARNING_SLOTS = 32 };
 
 struct gateway_loop;
+struct event_stream;
 struct held_stream;
 struct gzip_packer;
 struct monitor;
@@ -52,7 +53,7 @@ struct call {
     struct jwks_fetches *fetches;   /* owned, or NULL; see gateway_jwks_fetch() */
     struct client_request *give_up; /* cancellation submitted when the client disconnected */
     uint32_t completions_due;       /* outstanding, for `request` and `give_up` */
-    bool is_streaming;              /* the response is an event stream (gateway_events.c) */
+    struct event_stream *events;    /* the stream, if it is a watch; owned by the response */
     struct monitor *monitor;        /* the stream, if it is the log; owned by the response */
     bool has_waited;                /* a wait has ended since the stream last sent data */
     struct gateway_loop *loop;
@@ -123,6 +124,8 @@ struct gateway {
 
 /* gateway.c: counts, audits and sends the response. */
 void gateway_respond(struct call *call, struct http_response *response);
+/* Passes call->request to the node in this iteration's batch. A completion follows, even on failure. */
+void gateway_submit(struct call *call);
 
 /* gateway_read.c */
 void gateway_reads_init(struct gateway_loop *loop);

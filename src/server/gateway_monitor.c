@@ -114,7 +114,6 @@ bool gateway_monitor_open(struct call *call, struct http_response *response)
         return false;
     }
     rk_buf_init(&monitor->chunk, LOG_TAP_READ_SIZE_MAX);
-    call->is_streaming = true;
     call->monitor = monitor;
     response->stream = &monitor->stream;
     return true;
