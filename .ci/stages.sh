@@ -36,6 +36,7 @@ asan_omitted_runs=(
     snapshot_goes_on_after_kills wiped_node_is_refused shortened_log_is_refilled
     quorum_lost_is_recovered command_line_fills_a_terminal command_line_closes_a_cluster
     encrypted_files_are_repaired python_client_follows_rollouts rollouts_outlive_killed_leaders
+    previous_release_is_upgraded
 )
 
 # ---- Builds. Each function enters its build directory and reuses what an earlier stage built there. ----
@@ -177,12 +178,18 @@ stage_sim() {
     as_one_test quietly sim.log make -s check-sim RUNS=2000
 }
 
-# Verifies that the tarball is complete. Only the tests that read files of the source tree run again.
+tarball_is_complete() {
+    tar -tf raftkv-*.tar.xz | cut -d / -f 2- >distributed
+    ! grep -vE '^\.(ci/|git)' "$tmp/committed" | grep -vxFf distributed | sed 's/^/not in the tarball: /' | grep .
+}
+
+# The tarball must hold every committed file, so the test programs need not be built and run again from it. One
+# of them shows that tests work with a read-only source tree and that distclean removes their results.
 stage_distcheck() {
-    local tests=(
-        tests/unit/{options,api,network,statemachine,node}_tests "\$(fuzz_targets)" tests/scenarios/run
-        tests/sim/raftkv-sim tests/mutants/check scripts/check-{docs,sizes,layering,deploy}
-    )
-    configure_in "$tmp/dist" &&
-        as_one_test build distcheck XZ_OPT=-0 DISTCHECK_CONFIGURE_FLAGS=CFLAGS=-O0 TESTS="${tests[*]}"
+    local program=tests/unit/options_tests
+    local tests=("$program" tests/mutants/check scripts/check-{docs,sizes,layering,deploy})
+    configure_in "$tmp/dist" || return 1
+    as_one_test build distcheck XZ_OPT=-0 DISTCHECK_CONFIGURE_FLAGS='CFLAGS=-O0 --disable-dependency-tracking' \
+        check_PROGRAMS=$program TESTS="${tests[*]}"
+    as_one_test tarball_is_complete
 }
