@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 
 #include "base/assert.h"
+#include "base/clock.h"
 #include "tls/report.h"
 
 enum { HANDSHAKE_SIZE_MAX = 64 * 1024 };
@@ -101,11 +102,14 @@ static void set_credentials(const struct tls_session *session)
 {
     const struct tls_credentials *credentials = session->credentials;
     const bool is_peer = session->port == TLS_PEER_PORT;
+    /* A client that resumes a session would not notice that the certificate has expired. */
+    const int64_t expires_s = credentials->modes.expires_s;
+    const bool resumes = !is_peer && (expires_s == 0 || (int64_t)(rk_wall_ms() / 1000) < expires_s);
     const bool is_set =
         gnutls_credentials_set(session->gnutls, GNUTLS_CRD_CERTIFICATE,
                                is_peer ? credentials->peer_x509 : credentials->x509) == 0 &&
         gnutls_priority_set(session->gnutls, credentials->priorities) == 0 &&
-        (is_peer ||
+        (!resumes ||
          gnutls_session_ticket_enable_server(session->gnutls, &credentials->ticket_key) == 0);
 
     RK_ASSERT(is_set);

@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "support/run.h"
@@ -48,6 +49,7 @@ static void teardown(void)
     sessions_close();
     tls_state_free(state);
     state = NULL;
+    gnutls_global_set_time_function(time);
     tls_fixture_close();
 }
 
@@ -229,6 +231,53 @@ START_TEST(only_the_client_port_resumes_sessions_and_only_until_a_reload)
 }
 END_TEST
 
+static time_t simulated_time(time_t *ret)
+{
+    const time_t now_s = (time_t)(tls.wall_ms / 1000);
+
+    if (ret != NULL) {
+        *ret = now_s;
+    }
+    return now_s;
+}
+
+/* Gets a ticket a minute before `expiry_s`, and presents it a minute after. Returns whether the session resumed. */
+static bool resumes_across(int64_t expiry_s, bool is_tls_1_2)
+{
+    const char *priorities = is_tls_1_2 ? "NORMAL:-VERS-TLS1.3" : "NORMAL";
+    gnutls_datum_t ticket;
+    char byte = 0;
+
+    state = state_make();
+    tls.wall_ms = (uint64_t)(expiry_s - 60) * 1000;
+    gnutls_global_set_time_function(simulated_time);
+    sessions_open(TLS_CLIENT_PORT, priorities);
+    ck_assert(handshake() && tls_session_refusal(&server) == NULL);
+    ck_assert_int_eq(gnutls_record_recv(client, &byte, 1), GNUTLS_E_AGAIN);
+    ck_assert_int_eq(gnutls_session_get_data2(client, &ticket), 0);
+    tls.wall_ms += 120 * 1000;
+    sessions_open(TLS_CLIENT_PORT, priorities);
+    ck_assert(gnutls_session_set_data(client, ticket.data, ticket.size) == 0 && handshake());
+    gnutls_free(ticket.data);
+    return gnutls_session_is_resumed(client) != 0;
+}
+
+START_TEST(resumed_session_with_an_expired_client_certificate_is_refused)
+{
+    (void)client_cert_make((struct cert_spec){.until_days = 1});
+    ck_assert(resumes_across(tls.start_s + DAY_S, _i));
+    const char *cause = tls_session_refusal(&server);
+    ck_assert(cause != NULL && strstr(cause, "expired") != NULL);
+}
+END_TEST
+
+START_TEST(node_with_an_expired_certificate_resumes_no_session)
+{
+    tls.settings.modes.client_certs = RK_CLIENT_CERTS_OFF;
+    ck_assert(!resumes_across(tls.start_s + (100 * DAY_S), _i));
+}
+END_TEST
+
 START_TEST(incomplete_handshake_is_logged_unless_the_client_disconnected)
 {
     sessions_open(TLS_CLIENT_PORT, "NORMAL:-VERS-TLS1.3:-CIPHER-ALL:+AES-128-CBC");
@@ -369,6 +418,8 @@ TEST_SUITE(tls_session)
     tcase_add_loop_test(tcase, each_port_presents_its_own_certificate, 0, 2);
     tcase_add_test(tcase, open_connection_is_verified_again_after_a_reload);
     tcase_add_loop_test(tcase, only_the_client_port_resumes_sessions_and_only_until_a_reload, 0, 2);
+    tcase_add_loop_test(tcase, resumed_session_with_an_expired_client_certificate_is_refused, 0, 2);
+    tcase_add_loop_test(tcase, node_with_an_expired_certificate_resumes_no_session, 0, 2);
     tcase_add_loop_test(tcase, incomplete_handshake_is_logged_unless_the_client_disconnected, 0, 3);
     tcase_add_test(tcase, handshake_message_of_more_than_64_kib_is_rejected);
     tcase_add_test(tcase, records_of_any_size_arrive_and_count_as_progress);
