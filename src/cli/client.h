@@ -51,7 +51,7 @@ struct client_request {
     const char *header;   /* a further header line; NULL: none */
     bool is_repeatable;   /* the write is idempotent */
     bool is_blocking;     /* a blocking query: a slow response does not cause a failover */
-    /* Only for a request that may be repeated. NULL: the request gets a connection of its own. */
+    /* Only for a request that may be repeated. NULL: only TLS connections are kept (tls_cache.h). */
     struct client_pool *pool;
     /* The request is abandoned when one of these descriptors becomes readable. 0 is unused. */
     int interrupts[CLIENT_INTERRUPTS_MAX];

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "cli/backoff.h"
 #include "cli/call.h"
 #include "cli/entry.h"
 #include "cli/events.h"
@@ -16,7 +17,7 @@ enum {
     STATUS_BUSY = 429,
     STATUS_FAILED = 500,
     SILENCE_S = 20, /* nodes send a keep-alive every 15 s */
-    PAUSE_MS = 250,
+    PAUSE_MS = 500,
     DENIED_PAUSE_MS = 1000, /* pause while waiting for a permission or a restore */
     VAIN_MS = 60 * 1000,    /* give up after this long without a response */
 };
@@ -239,7 +240,8 @@ static enum cli_exit watch_run(struct watch *watch, const char *url, uint64_t ti
         }
         client_response_done(&response);
         if (goes_on && watch->has_begun && !watch->is_over) {
-            client_pause(watch->lacks_right || watch->awaits_restore ? DENIED_PAUSE_MS : PAUSE_MS);
+            client_pause(jitter_ms(watch->lacks_right || watch->awaits_restore ? DENIED_PAUSE_MS
+                                                                               : PAUSE_MS));
         }
     }
     client_clear_deadline();

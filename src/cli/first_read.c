@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/min.h"
+#include "cli/backoff.h"
 
 enum {
     PAUSE_MS = 500,
@@ -27,6 +28,7 @@ bool first_read_pause(uint64_t until_ms, const int interrupts[CLIENT_INTERRUPTS_
 {
     const uint64_t now_ms = rk_monotonic_ms();
 
-    return now_ms < until_ms && client_rest(interrupts, rk_min_u64(until_ms - now_ms, PAUSE_MS)) &&
+    return now_ms < until_ms &&
+           client_rest(interrupts, rk_min_u64(until_ms - now_ms, jitter_ms(PAUSE_MS))) &&
            rk_monotonic_ms() < until_ms;
 }

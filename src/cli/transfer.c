@@ -11,7 +11,9 @@
 #include "base/heap.h"
 #include "base/min.h"
 #include "cli/advice.h"
+#include "cli/backoff.h"
 #include "cli/lookup.h"
+#include "cli/tls_cache.h"
 #include "cli/transfer_tls.h"
 #include "cli/warning.h"
 
@@ -21,6 +23,8 @@ enum {
     SILENCE_S = 5,            /* response timeout in that case */
     PORT_WAIT_MS = 1000,      /* time for a starting node to open its port */
     PORT_POLL_MS = 50,
+    RESTART_POLL_MS =
+        500, /* instead, once a node has responded: its other clients are polling too */
     PROGRESS_POLL_MS = 50,
     POLL_MS = 1000,
     STATUS_NO_ANSWER = 0,
@@ -32,10 +36,12 @@ enum {
 static struct nodes *nodes;
 static struct credentials *credentials;
 static const char *message;
+static bool has_had_response;
 static uint64_t requests_deadline_ms = UINT64_MAX;
 
 void client_choose(struct nodes *chosen, struct credentials *shown)
 {
+    has_had_response = false;
     nodes = chosen;
     credentials = shown;
 }
@@ -57,6 +63,7 @@ void client_clear_deadline(void)
 
 void client_skip_node(void)
 {
+    tls_cache_disconnect();
     nodes->current = (nodes->current + 1) % nodes->count;
 }
 
@@ -243,8 +250,10 @@ static void credentials_set(struct transfer *transfer)
         (void)snprintf(header, sizeof(header), "X-Consul-Token: %s", credentials->token);
         transfer->headers = curl_slist_append(transfer->headers, header);
     }
-    if (strcmp(nodes_scheme(transfer->response->node), "https://") == 0) {
-        transfer_tls_set(transfer->easy, credentials);
+    if (strcmp(nodes_scheme(transfer->response->node), "https://") == 0 &&
+        transfer_tls_set(transfer->easy, credentials)) {
+        tls_cache_attach(transfer->easy, !transfer->is_write || transfer->request->is_repeatable ||
+                                             transfer->request->pool != NULL);
     }
 }
 
@@ -409,6 +418,7 @@ void transfer_end(struct transfer *transfer, CURLcode code)
     struct client_response *response = transfer->response;
     long status = STATUS_NO_ANSWER;
 
+    tls_cache_record(transfer->easy);
     if (transfer->multi != NULL) {
         curl_multi_remove_handle(transfer->multi, transfer->easy);
     }
@@ -416,6 +426,7 @@ void transfer_end(struct transfer *transfer, CURLcode code)
         curl_easy_getinfo(transfer->easy, CURLINFO_RESPONSE_CODE, &status);
     }
     response->status = (uint32_t)status;
+    has_had_response |= status != STATUS_NO_ANSWER;
     if (code == CURLE_OK) {
         response->error[0] = '\0';
     } else {
@@ -502,7 +513,9 @@ static bool goes_on(const struct transfer *transfer, uint32_t asked, uint64_t un
     if (!transfer->is_refused || rk_monotonic_ms() >= until_ms) {
         return false;
     }
-    client_pause(PORT_POLL_MS);
+    client_pause(has_had_response
+                     ? (uint32_t)rk_min_u64(jitter_ms(RESTART_POLL_MS), time_until(until_ms))
+                     : PORT_POLL_MS);
     return true;
 }
 

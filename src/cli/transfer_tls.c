@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "base/heap.h"
+#include "cli/tls_cache.h"
 #include "tls/pem.h"
 
 /* The canonical form of a file, kept so that an unchanged bundle is not parsed for every request. */
@@ -83,6 +84,7 @@ static bool refresh(struct pem_file *file, const char *path)
     }
     if (text.size != file->original.size ||
         memcmp(text.data, file->original.data, text.size) != 0) {
+        tls_cache_clear();
         tls_pem_free(&file->original);
         tls_pem_free(&file->canonical);
         file->original = tls_pem_copy(text.data, text.size);
@@ -96,7 +98,7 @@ static bool refresh(struct pem_file *file, const char *path)
 }
 
 /* A file that cannot be converted is left to libcurl, which reads it or reports what is wrong with it. */
-static void file_set(CURL *easy, struct pem_file *file, const char *path)
+static bool file_set(CURL *easy, struct pem_file *file, const char *path)
 {
     bool is_converted = refresh(file, path);
 
@@ -106,9 +108,29 @@ static void file_set(CURL *easy, struct pem_file *file, const char *path)
         is_converted = curl_easy_setopt(easy, file->blob_option, &blob) == CURLE_OK;
     }
     curl_easy_setopt(easy, file->path_option, is_converted ? NULL : path);
+    return is_converted;
 }
 
-void transfer_tls_set(CURL *easy, const struct credentials *credentials)
+static void system_cas_check(CURL *easy)
+{
+    static const CURLINFO places[] = {CURLINFO_CAINFO, CURLINFO_CAPATH};
+    static struct timespec changed[2];
+
+    for (size_t i = 0; i < 2; i++) {
+        struct stat status = {.st_ino = 0};
+        char *path = NULL;
+        if (curl_easy_getinfo(easy, places[i], &path) == CURLE_OK && path != NULL) {
+            (void)stat(path, &status);
+        }
+        if (status.st_ctim.tv_sec != changed[i].tv_sec ||
+            status.st_ctim.tv_nsec != changed[i].tv_nsec) {
+            changed[i] = status.st_ctim;
+            tls_cache_clear();
+        }
+    }
+}
+
+bool transfer_tls_set(CURL *easy, const struct credentials *credentials)
 {
     static struct pem_file ca = {
         .parse = parse_cas, .path_option = CURLOPT_CAINFO, .blob_option = CURLOPT_CAINFO_BLOB};
@@ -116,15 +138,20 @@ void transfer_tls_set(CURL *easy, const struct credentials *credentials)
         .parse = parse_certs, .path_option = CURLOPT_SSLCERT, .blob_option = CURLOPT_SSLCERT_BLOB};
     static struct pem_file key = {
         .parse = parse_key, .path_option = CURLOPT_SSLKEY, .blob_option = CURLOPT_SSLKEY_BLOB};
+    bool is_tracked = true;
 
     if (credentials->ca != NULL) { /* trust only this CA, not the system's */
-        file_set(easy, &ca, credentials->ca);
+        is_tracked = file_set(easy, &ca, credentials->ca);
         curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
+    } else {
+        system_cas_check(easy);
     }
     if (credentials->cert != NULL) {
-        file_set(easy, &cert, credentials->cert);
-        file_set(easy, &key, credentials->key != NULL ? credentials->key : credentials->cert);
+        is_tracked &= file_set(easy, &cert, credentials->cert);
+        is_tracked &=
+            file_set(easy, &key, credentials->key != NULL ? credentials->key : credentials->cert);
     }
     curl_easy_setopt(easy, CURLOPT_KEYPASSWD, ""); /* never prompt for a passphrase */
     curl_easy_setopt(easy, CURLOPT_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
+    return is_tracked;
 }

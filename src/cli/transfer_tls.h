@@ -9,7 +9,8 @@
 
 #include "cli/credentials.h"
 
-/* Reads the files on every call, so that a long-running command follows their renewal. */
-void transfer_tls_set(CURL *easy, const struct credentials *credentials);
+/* Reads the files on every call, so that a long-running command follows their renewal. A change clears
+ * the cache of tls_cache.h. Returns false if changes cannot be detected, so that the cache must not be used. */
+bool transfer_tls_set(CURL *easy, const struct credentials *credentials);
 
 #endif

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/limits.h"
 #include "base/min.h"
+#include "cli/backoff.h"
 #include "cli/cli.h"
 #include "cli/kv/lock.h"
 #include "cli/kv/lock_hold.h"
@@ -66,7 +67,7 @@ static int session_open(struct waiting *waiting)
     enum lock_answer answer = lock_open(lock);
 
     while (answer == LOCK_UNCLEAR && rk_boottime_ms() < until_ms && !is_signalled(waiting)) {
-        (void)lock_rest(lock, RETRY_MS);
+        (void)lock_rest(lock, jitter_ms(RETRY_MS));
         answer = lock_open(lock);
     }
     if (answer == LOCK_YES) {
@@ -85,7 +86,7 @@ static void turn_await(const struct waiting *waiting, struct lock *lock, enum lo
     const uint64_t now_ms = rk_boottime_ms();
     const uint64_t left_ms = until_ms > now_ms ? until_ms - now_ms : 0;
     if (!is_held || lock_look(lock, left_ms) == LOCK_UNCLEAR) {
-        (void)lock_rest(lock, rk_min_u64(RETRY_MS, left_ms));
+        (void)lock_rest(lock, rk_min_u64(jitter_ms(RETRY_MS), left_ms));
     }
 }
 

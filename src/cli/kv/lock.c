@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/limits.h"
 #include "base/text/json_write.h"
+#include "cli/backoff.h"
 #include "cli/kv/kv_file.h"
 #include "cli/reply.h"
 
@@ -284,6 +285,6 @@ bool lock_give_back(struct lock *lock)
         if (is_released && session_end(lock) != LOCK_UNCLEAR) {
             return true;
         }
-    } while (lock_rest(lock, RETRY_MS) && rk_boottime_ms() < until_ms);
+    } while (lock_rest(lock, jitter_ms(RETRY_MS)) && rk_boottime_ms() < until_ms);
     return false;
 }

@@ -2,6 +2,7 @@
 
 #include "base/clock.h"
 #include "base/min.h"
+#include "cli/backoff.h"
 
 enum {
     REST_MS = 500,      /* pause after a failed request */
@@ -80,7 +81,7 @@ static void keep(struct holding *holding)
     } else if (answer == LOCK_YES) {
         tell(holding, 0, false);
     }
-    (void)lock_rest(lock, answer == LOCK_YES ? TURN_MS : REST_MS);
+    (void)lock_rest(lock, answer == LOCK_YES ? TURN_MS : jitter_ms(REST_MS));
 }
 
 enum rk_status lock_hold(struct lock *lock, const struct signals *signals, char **argv,

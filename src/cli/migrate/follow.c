@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "cli/backoff.h"
 #include "cli/signals.h"
 
 enum {
@@ -90,7 +91,7 @@ static uint64_t step(struct follower *follower)
         report_error_print(report, "; retrying");
         memcpy(follower->last_error, report->error, sizeof(follower->last_error));
     }
-    return RETRY_MS;
+    return jitter_ms(RETRY_MS);
 }
 
 static enum cli_exit final_pass(struct follower *follower)

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/min.h"
 #include "base/text/parse.h"
+#include "cli/backoff.h"
 #include "cli/first_read.h"
 #include "cli/readable.h"
 #include "cli/url.h"
@@ -343,7 +344,7 @@ void listing_watch_assume(struct listing_watch *watch, json_t *entries, const ch
 static uint64_t rest_ms(const struct listing_watch *watch)
 {
     if (watch->is_failing) {
-        return RETRY_MS;
+        return jitter_ms(RETRY_MS);
     }
     return watch->changes > 0 ? watch->debounce_ms : TURN_MS;
 }

@@ -1,6 +1,7 @@
 #include "cli/service/heartbeat.h"
 
 #include "base/clock.h"
+#include "cli/backoff.h"
 
 enum {
     HEARTBEATS_IN_TTL = 3,
@@ -93,7 +94,7 @@ static bool update_send(struct heartbeat *heartbeat)
                          (heartbeat->instance.call.response.is_denied && !heartbeat->is_denied);
 
     heartbeat->due_ms = is_taken ? sent_ms + heartbeat->instance.ttl_ms / HEARTBEATS_IN_TTL
-                                 : rk_boottime_ms() + RETRY_MS;
+                                 : rk_boottime_ms() + jitter_ms(RETRY_MS);
     loss_print(heartbeat);
     if (heartbeat->instance.is_replaced != was_replaced) {
         replacement_report(heartbeat);

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/text/json_write.h"
+#include "cli/backoff.h"
 #include "cli/reply.h"
 #include "cli/service/registration.h"
 
@@ -379,7 +380,7 @@ bool instance_deregister(struct instance *instance)
     }
     while (instance->may_be_registered && !deregister_own(instance)) {
         if (!client_may_pass(&instance->call.response) || rk_boottime_ms() >= until_ms ||
-            !client_rest(instance->interrupts, RETRY_MS)) {
+            !client_rest(instance->interrupts, jitter_ms(RETRY_MS))) {
             return false;
         }
     }

@@ -9,6 +9,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/clock.h"
+
 enum { DEADLINE_MS = 20 * 1000, TEXT_SIZE = 16 * 1024 };
 
 static pid_t pid;
@@ -18,6 +20,25 @@ static int errors;
 static int listener;
 static int connection;
 static char request[TEXT_SIZE];
+
+uint64_t fixed_random;
+static _Atomic uint32_t *random_draws; /* shared with the process */
+
+/* NOLINTNEXTLINE(bugprone-reserved-identifier): the linker requires these names for --wrap */
+__typeof__(rk_random_u64) __real_rk_random_u64, __wrap_rk_random_u64;
+
+uint64_t __wrap_rk_random_u64(void)
+{
+    if (random_draws != NULL) {
+        ++*random_draws;
+    }
+    return fixed_random != 0 ? fixed_random : __real_rk_random_u64();
+}
+
+uint32_t process_random_draws(void)
+{
+    return *random_draws;
+}
 
 static void listener_open(void)
 {
@@ -51,6 +72,9 @@ static _Noreturn void process_run(const char *const *words)
 
 void process_start(const char *const *words)
 {
+    random_draws = mmap(NULL, sizeof(*random_draws), PROT_READ | PROT_WRITE,
+                        MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    ck_assert(random_draws != MAP_FAILED);
     listener_open();
     errors = memfd_create("errors", MFD_CLOEXEC);
     ck_assert(errors >= 0 && pipe2(input, O_CLOEXEC) == 0 && pipe2(output, O_CLOEXEC) == 0);

@@ -11,10 +11,13 @@
 
 #define ANSWER(status) "HTTP/1.1 " status " X\r\nConnection: close\r\n\r\n"
 
+extern uint64_t fixed_random; /* the result of rk_random_u64(); 0: use the real generator */
+
 /* `words` ends with NULL. */
 void process_start(const char *const *words);
 #define START(...) process_start((const char *const[]){"raftkv", __VA_ARGS__, NULL})
 
+uint32_t process_random_draws(void); /* its calls of rk_random_u64() so far */
 void process_signal(int signal);
 /* Writes to its standard input. */
 void process_type(const char *text);

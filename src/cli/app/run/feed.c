@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/text/parse.h"
-#include "cli/app/run/backoff.h"
+#include "cli/backoff.h"
 #include "cli/first_read.h"
 #include "cli/service/registration.h"
 

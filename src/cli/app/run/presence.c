@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/text/json_write.h"
-#include "cli/app/run/backoff.h"
+#include "cli/backoff.h"
 #include "cli/service/registration.h"
 
 enum {

@@ -1,8 +1,8 @@
 /* Starts, reloads and restarts the program of `app run`, and judges whether a version has worked. */
 #include <string.h>
 
-#include "cli/app/run/backoff.h"
 #include "cli/app/run/wrapper.h"
+#include "cli/backoff.h"
 
 enum {
     MIN_UPTIME_DEFAULT_MS = 10 * 1000,

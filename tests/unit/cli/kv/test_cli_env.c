@@ -291,16 +291,6 @@ START_TEST(env_waits_for_the_splay_and_can_be_stopped_meanwhile)
 }
 END_TEST
 
-static uint64_t fixed_random; /* 0: use the real generator */
-
-/* NOLINTNEXTLINE(bugprone-reserved-identifier): the linker requires these names for --wrap */
-__typeof__(rk_random_u64) __real_rk_random_u64, __wrap_rk_random_u64;
-
-uint64_t __wrap_rk_random_u64(void)
-{
-    return fixed_random != 0 ? fixed_random : __real_rk_random_u64();
-}
-
 /* Copies that draw different random numbers restart at different times. The test has only a lower bound and the
  * usual deadline, so a slow machine cannot fail it. */
 START_TEST(env_restarts_after_the_random_part_of_the_splay)

@@ -1,0 +1,78 @@
+/* tls_cache.c -- see tls_cache.h. */
+#include "cli/tls_cache.h"
+
+#include <fcntl.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/assert.h"
+#include "cli/backoff.h"
+
+enum { LIFETIME_MS_MAX = 3600 * 1000 };
+
+static CURLSH *share;
+static uint64_t expires_ms; /* 0: `share` is NULL, or only running requests may use it */
+static curl_socket_t last_socket = CURL_SOCKET_BAD;
+
+/* A child command must not inherit an authenticated connection. */
+static int on_open(void *context, curl_socket_t socket, curlsocktype purpose)
+{
+    (void)context;
+    (void)purpose;
+    return fcntl(socket, F_SETFD, FD_CLOEXEC) == 0 ? CURL_SOCKOPT_OK : CURL_SOCKOPT_ERROR;
+}
+
+/* A forked guard process has a copy of the descriptor, so close() alone would not end the connection. */
+static int on_close(void *context, curl_socket_t socket)
+{
+    (void)context;
+    last_socket = socket == last_socket ? CURL_SOCKET_BAD : last_socket;
+    (void)shutdown(socket, SHUT_RDWR);
+    return close(socket);
+}
+
+void tls_cache_clear(void)
+{
+    expires_ms = 0;
+    if (share != NULL && curl_share_cleanup(share) == CURLSHE_OK) {
+        share = NULL;
+    }
+}
+
+void tls_cache_attach(CURL *easy, bool is_repeatable)
+{
+    if (rk_boottime_ms() >= expires_ms) {
+        tls_cache_clear();
+        if (share != NULL) {
+            return;
+        }
+        share = curl_share_init();
+        RK_ASSERT(share != NULL);
+        curl_share_setopt(share, CURLSHOPT_SHARE, CURL_LOCK_DATA_SSL_SESSION);
+        curl_share_setopt(share, CURLSHOPT_SHARE, CURL_LOCK_DATA_CONNECT);
+        expires_ms = rk_boottime_ms() + jitter_ms(LIFETIME_MS_MAX);
+    }
+    curl_easy_setopt(easy, CURLOPT_SHARE, share);
+    curl_easy_setopt(easy, CURLOPT_PRIVATE, share);
+    curl_easy_setopt(easy, CURLOPT_SOCKOPTFUNCTION, on_open);
+    curl_easy_setopt(easy, CURLOPT_CLOSESOCKETFUNCTION, on_close);
+    curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, (long)!is_repeatable);
+    curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, (long)!is_repeatable);
+}
+
+void tls_cache_record(CURL *easy)
+{
+    char *attached = NULL;
+
+    last_socket = CURL_SOCKET_BAD;
+    if (curl_easy_getinfo(easy, CURLINFO_PRIVATE, &attached) == CURLE_OK && attached != NULL) {
+        curl_easy_getinfo(easy, CURLINFO_ACTIVESOCKET, &last_socket);
+    }
+}
+
+void tls_cache_disconnect(void)
+{
+    if (last_socket != CURL_SOCKET_BAD) {
+        (void)shutdown(last_socket, SHUT_RDWR);
+    }
+}
