@@ -8,6 +8,7 @@ over the rounds.
 import argparse
 import collections
 import contextlib
+import json
 import math
 import re
 import shutil
@@ -25,12 +26,13 @@ SCRIPTS = Path(__file__).parent
 CLIENTS = 64
 SLICE_SECONDS = 0.1
 WARM_UP_SECONDS = 0.4  # covers the TLS handshakes
-Load = collections.namedtuple("Load", "name is_tls script options")
+Load = collections.namedtuple("Load", "name is_tls script options path", defaults=[""])
 # Writes come first, because they create the keys that are read.
 LOADS = [
     Load("put", False, "put.lua", []),
     Load("get", False, "get.lua", []),
     Load("get, new connections", False, "get.lua", ["-H", "Connection: close"]),
+    Load("lookup of 10 instances", False, None, [], "/v1/health/service/web?passing"),
     Load("put, TLS", True, "put.lua", []),
     Load("get, TLS", True, "get.lua", []),
 ]
@@ -52,13 +54,22 @@ def create_certificates(build: str, directory: str) -> None:
 
 def start_load(cluster: Cluster, load: Load) -> "subprocess.Popen[str]":
     url = "%s://%s:%d" % ("https" if load.is_tls else "http", *cluster.address(cluster.leader))
-    return subprocess.Popen(["wrk", "-t1", f"-c{CLIENTS}", "-d10m", "-s", str(SCRIPTS / load.script),
-                             *load.options, url], stdout=subprocess.PIPE, text=True)
+    script = ["-s", str(SCRIPTS / load.script)] if load.script else []
+    return subprocess.Popen(["wrk", "-t1", f"-c{CLIENTS}", "-d10m", *script, *load.options, url + load.path],
+                            stdout=subprocess.PIPE, text=True)
+
+
+def register_instances(cluster: Cluster) -> None:
+    for number in range(10):
+        instance = {"Node": f"h{number}", "Address": "127.0.1.1", "Service": {"Service": "web", "Port": 80},
+                    "Check": {"Name": "web", "ServiceID": "web", "Status": "passing"}}
+        ask("PUT", f"{cluster.url(cluster.leader)}/v1/catalog/register", json.dumps(instance).encode())
 
 
 def acknowledged(cluster: Cluster) -> int:
     metrics = ask("GET", f"{cluster.url(cluster.leader)}/metrics")[1]
-    return sum(map(int, re.findall(rb'requests_total.*"/v1/kv/",code="200"} (\d+)', metrics)))
+    counts = re.findall(rb'requests_total.*"/v1/(?:kv|health/service)/",code="200"} (\d+)', metrics)
+    return sum(map(int, counts))
 
 
 def take_turns(generators: list["subprocess.Popen[str]"], seconds: float) -> list[float]:
@@ -94,6 +105,8 @@ def run_round(builds: list[str], certificates: str | None, seconds: int) -> dict
     with contextlib.ExitStack() as stack:
         clusters = [stack.enter_context(tls_cluster(build, certificates) if certificates else Cluster(build))
                     for build in builds]
+        for cluster in clusters:
+            register_instances(cluster)
         return {load.name: measure(clusters, load, seconds)
                 for load in LOADS if load.is_tls == bool(certificates)}
 
