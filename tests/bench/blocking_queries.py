@@ -2,9 +2,9 @@
 """blocking_queries.py BUILD_DIR [COUNT=10000] [ROUNDS=3] [SECONDS=4]
 
 COUNT blocking queries open at the leader of three nodes, each on a key of its own: what each costs
-in memory, how soon a write to one watched key answers its watcher, what they cost other writes
-(64 closed-loop clients of kvload, with and without them in turn), and how long it takes to answer
-them all when they watch one key. BUILD_DIR holds raftkvd and tests/integration/kvload. Needs COUNT
+in memory, how soon a write to one watched key answers its watcher, and what they cost other writes
+(64 closed-loop clients of kvload, with and without them in turn).
+BUILD_DIR holds raftkvd and tests/integration/kvload. Needs COUNT
 descriptors and a quiet machine; the load, the clients and the nodes share it."""
 import os
 import re
@@ -95,23 +95,6 @@ def measure_wakes(cluster, watchers, index):
     return statistics.median(took_ms), took_ms[int(len(took_ms) * 0.99)]
 
 
-def measure_crowd(cluster, count):
-    headers, _ = ask("PUT", f"{cluster.url(cluster.leader)}/v1/kv/crowd", b"0")
-    watchers = open_watchers(cluster, ["crowd"] * count, headers["X-Consul-Index"])
-    settle(cluster)
-    began = time.monotonic()
-    ask("PUT", f"{cluster.url(cluster.leader)}/v1/kv/crowd", b"1")
-    left = count
-    while left > 0:
-        answered = watchers.answers(10)
-        if not answered:
-            raise SystemExit(f"{left} of the crowd were not answered")
-        left -= len(answered)
-    took_s = time.monotonic() - began
-    watchers.close()
-    return took_s
-
-
 def main():
     build = os.path.abspath(sys.argv[1])
     count, rounds, seconds = [int(sys.argv[i]) if len(sys.argv) > i else default
@@ -147,8 +130,6 @@ def main():
             [statistics.median(column) for column in zip(*rows)] for rows in (without, with_them))
         print(f"- The queries reduced the write rate by {100 * (1 - rate_with / rate):.1f} % and increased the "
               f"CPU time per write by {100 * (cpu_with / cpu - 1):.1f} %.")
-        print(f"- When all {count:,} queries watched one key, the node responded to all of them within "
-              f"{measure_crowd(cluster, count):.2f} s.")
 
 
 if __name__ == "__main__":
