@@ -10,6 +10,7 @@ import contextlib
 import resource
 import sys
 import time
+from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -84,17 +85,20 @@ class Fleet:
     def memory_mib(self, field: str) -> float:
         return max(resident_kib(node, field) for node in self.cluster.nodes) / 1024
 
+    def progress(self, event: str) -> None:
+        counter = self.instances.counter
+        failures = dict(sum(map(Counter, counter("Failures")), Counter()))
+        print(f"{time.strftime('%X')} {self.size:,} instances, {event}; so far "
+              f"{sum(counter('Handshakes')):,} handshakes, longest gap {max(counter('LongestGap')):.1f} s, "
+              f"failed requests {failures}", file=sys.stderr)
+
     @contextlib.contextmanager
     def phase(self, name: str) -> Iterator[None]:
         before = self.totals()
         yield
         cost = self.costs[name] = Cost(*(end - start for end, start in zip(self.totals(), before)))
-        print(f"{self.size:,} instances, {name}: {cost.seconds:.1f} s, {cost.cpu_s:.1f} s of CPU time, "
-              f"{cost.entries:,} entries, {cost.reads:,} reads; so far "
-              f"{sum(self.instances.counter('Handshakes')):,} handshakes, "
-              f"{sum(self.instances.counter('Failures')):,} failed requests, "
-              f"{cpu_s(self.instances.processes):.1f} s of CPU time in the instances, "
-              f"term {self.get('status/node')['term']}", file=sys.stderr)
+        self.progress(f"{name}: {cost.seconds:.1f} s, {cost.cpu_s:.1f} s of CPU time, "
+                      f"{cost.entries:,} entries, {cost.reads:,} reads")
 
     @contextlib.contextmanager
     def rollout(self, generation: int) -> Iterator[None]:
@@ -127,9 +131,14 @@ class Fleet:
         self.killed_cpu_s += cpu_s([node])
         self.killed_peak_mib = max(self.killed_peak_mib, self.memory_mib("VmHWM"))
         node.kill()
+        self.progress(f"killed {node.name}")
         sys.stderr.write(node.log())
         pause(DOWNTIME_S)
+        # The node's replay of its log would take CPU time from the others, unlike on separate machines.
+        wait_for("the failover", lambda: sum(self.instances.counter("Connected")) == self.size, 60, 0.2)
+        self.progress("all have reconnected")
         wait_for(f"{node.name} to be ready", node.start().is_ready, every_s=0.2)
+        self.progress(f"restarted {node.name}")
 
     def kill_leader_and_follower(self) -> None:
         """Each kill comes as a step begins, when many instances are switching."""

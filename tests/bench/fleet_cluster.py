@@ -17,7 +17,7 @@ from harness.processes import HOST, free_port
 from programs import go_build, running
 
 MANAGEMENT_TOKEN = str(uuid.uuid4())
-INSTANCES_PER_PROCESS = 2500
+INSTANCES_PER_PROCESS = 5000
 UPDATE_INTERVAL_S = 5
 STARTS_PER_INTERVAL = 2000
 

@@ -40,9 +40,10 @@ var config struct {
 
 var counters struct {
 	sync.Mutex
-	Started, Handshakes, Reads, Failures int
-	LongestGap                           float64  // seconds between two acknowledged TTL updates of an instance
-	Crashed                              []string // IDs of the instances that got a bad version
+	Started, Connected, Handshakes, Reads int
+	Failures                              map[string]int // by cause
+	LongestGap                            float64        // seconds between two acknowledged TTL updates of an instance
+	Crashed                               []string       // IDs of the instances that got a bad version
 }
 
 func count(update func()) {
@@ -71,18 +72,23 @@ type client struct {
 	reader *bufio.Reader
 }
 
+// A real instance has a CPU of its own. Here, thousands of simultaneous handshakes would delay each other and
+// the connected instances of the process until all of them time out. The wait still counts against the TTL.
+var connecting = make(chan bool, 100)
+
 func (c *client) exchange(request string, timeout time.Duration) (r response, err error) {
-	deadline := time.Now().Add(timeout)
 	if c.conn == nil {
 		dialer := net.Dialer{Timeout: connectTimeout, KeepAlive: -1}
+		connecting <- true
 		c.conn, err = tls.DialWithDialer(&dialer, "tcp", config.Nodes[c.order[0]], c.tls)
+		<-connecting
 		if err != nil {
 			return
 		}
-		count(func() { counters.Handshakes++ })
+		count(func() { counters.Handshakes++; counters.Connected++ })
 		c.reader = bufio.NewReader(c.conn)
 	}
-	c.conn.SetDeadline(deadline)
+	c.conn.SetDeadline(time.Now().Add(timeout))
 	if _, err = io.WriteString(c.conn, request); err != nil {
 		return
 	}
@@ -90,6 +96,20 @@ func (c *client) exchange(request string, timeout time.Duration) (r response, er
 		r.body, err = io.ReadAll(r.Body)
 	}
 	return
+}
+
+func (c *client) cause(r response, err error, wait time.Duration) string {
+	switch {
+	case err == nil:
+		return r.Status
+	case !os.IsTimeout(err):
+		return "closed or refused"
+	case c.conn == nil:
+		return "connect timeout"
+	case wait > 0:
+		return "blocking read timeout"
+	}
+	return "request timeout"
 }
 
 // call returns nil after a temporary failure. A request that does not block is tried on each node.
@@ -101,7 +121,7 @@ func (c *client) call(target, header, body string, wait time.Duration) *response
 		if err == nil && r.StatusCode < 400 {
 			return &r
 		}
-		count(func() { counters.Failures++ })
+		count(func() { counters.Failures[c.cause(r, err, wait)]++ })
 		if err == nil && r.StatusCode < 500 && r.StatusCode != http.StatusTooManyRequests {
 			log.Fatalf("%s: %s: %s", target, r.Status, r.body)
 		}
@@ -111,6 +131,7 @@ func (c *client) call(target, header, body string, wait time.Duration) *response
 		}
 		if c.conn != nil {
 			c.conn.Close()
+			count(func() { counters.Connected-- })
 		}
 		c.conn = nil
 		c.order = append(c.order[1:], c.order[0])
@@ -276,7 +297,7 @@ func main() {
 		log.Fatal("invalid configuration: ", err)
 	}
 	rand.Seed(int64(os.Getpid()))
-	counters.Crashed = []string{}
+	counters.Crashed, counters.Failures = []string{}, map[string]int{}
 	for _, number := range config.Numbers {
 		go simulate(number)
 	}
