@@ -8,6 +8,7 @@
 #include "base/heap.h"
 #include "http/answer.h"
 #include "http/caller.h"
+#include "http/handshake_queue.h"
 #include "http/server_internal.h"
 #include "tls/first_bytes.h"
 #include "tls/report.h"
@@ -179,12 +180,18 @@ void http_greeting_go_on(struct http_connection *connection)
     struct http_server *server = connection->server;
     const struct http_server_options *options = &server->options;
 
-    if (connection->watch.phase == HTTP_PHASE_QUEUED ||
-        (connection->awaits_proxy_header && !take_proxy_header(connection))) {
+    if (connection->watch.phase == HTTP_PHASE_QUEUED) {
+        (void)http_handshake_queue_drop_if_gone(connection);
+        return;
+    }
+    if (connection->awaits_proxy_header && !take_proxy_header(connection)) {
         return;
     }
     const enum tls_first_bytes first = tls_first_bytes_peek(connection->watch.socket);
     if (first == TLS_FIRST_PLAIN) {
+        if (connection->watch.deadline_ms <= server->now_ms) { /* this thread is late */
+            restart_deadline(connection);
+        }
         hand_over(connection, false);
     } else if (first != TLS_FIRST_NONE && !tls_is_accepted(options->tls, options->tls_port)) {
         refuse_tls(connection);

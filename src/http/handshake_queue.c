@@ -58,6 +58,18 @@ static struct http_connection *next_in_queue(const struct http_server *server)
                : first_in(server, HTTP_PHASE_QUEUED);
 }
 
+bool http_handshake_queue_drop_if_gone(struct http_connection *connection)
+{
+    struct http_server *server = connection->server;
+
+    if (!tls_first_bytes_have_ended(connection->watch.socket)) {
+        return false;
+    }
+    server->handshakes.overload_until_ms = server->now_ms + OVERLOAD_END_MS;
+    http_linger_end(connection);
+    return true;
+}
+
 static void start_some(struct http_server *server)
 {
     uint32_t started = 0;
@@ -67,10 +79,7 @@ static void start_some(struct http_server *server)
         if (connection == NULL || !http_secure_has_room(server)) {
             return;
         }
-        if (tls_first_bytes_have_ended(connection->watch.socket)) {
-            server->handshakes.overload_until_ms = server->now_ms + OVERLOAD_END_MS;
-            http_linger_end(connection);
-        } else {
+        if (!http_handshake_queue_drop_if_gone(connection)) {
             server->handshakes.starts_count++;
             started++;
             http_greeting_start_handshake(connection);
@@ -78,9 +87,11 @@ static void start_some(struct http_server *server)
     }
 }
 
-void http_handshake_queue_run(struct http_server *server, uint64_t now_ms)
+void http_handshake_queue_run(struct http_server *server)
 {
-    server->now_ms = now_ms > server->now_ms ? now_ms : server->now_ms;
+    if (server->options.tls_port == TLS_PEER_PORT) {
+        return;
+    }
     start_some(server);
     if (first_in(server, HTTP_PHASE_QUEUED) != NULL) {
         server->handshakes.burst_until_ms = server->now_ms + BURST_END_MS;

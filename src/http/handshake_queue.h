@@ -13,8 +13,13 @@
 
 #include "http/server.h"
 
-/* Call before each http_server_run(), with the same time. */
-void http_handshake_queue_run(struct http_server *server, uint64_t now_ms);
+struct http_connection;
+
+/* Starts some handshakes, and extends overdue deadlines where that is justified. Call it before reaping. */
+void http_handshake_queue_run(struct http_server *server);
+
+/* Ends a queued connection if its client has disconnected, and returns whether it did. */
+bool http_handshake_queue_drop_if_gone(struct http_connection *connection);
 
 /* Returns when the next handshake can start, or UINT64_MAX if the queue is empty. */
 uint64_t http_handshake_queue_deadline_ms(const struct http_server *server);

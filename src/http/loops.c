@@ -8,11 +8,9 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/heap.h"
-#include "base/min.h"
 #include "base/os/busy_poll.h"
 #include "base/queue.h"
 #include "base/thread.h"
-#include "http/handshake_queue.h"
 #include "http/overflow.h"
 #include "http/quotas.h"
 
@@ -172,8 +170,7 @@ static bool is_accepting(const struct loop *loop)
 
 static int wait_ms(struct loop *loop, uint64_t now_ms)
 {
-    uint64_t until_ms = rk_min_u64(http_server_deadline_ms(loop->server, now_ms),
-                                   http_handshake_queue_deadline_ms(loop->server));
+    uint64_t until_ms = http_server_deadline_ms(loop->server, now_ms);
     const uint64_t overflow_ms =
         is_first(loop) ? http_overflow_deadline_ms(loop->loops->overflow) : UINT64_MAX;
 
@@ -221,7 +218,6 @@ static void loop_turn(struct loop *loop)
         http_overflow_run(loop->loops->overflow, now_ms);
     }
     inbox_take(loop);
-    http_handshake_queue_run(loop->server, now_ms);
     http_server_run(loop->server, now_ms);
     publish(loop);
 }

@@ -13,7 +13,7 @@
 enum {
     STALL_MS_MAX = 4000,
     STALL_HALVINGS_MAX = 4,
-    EVICTIONS_PER_HALVING = 128,
+    EVICTIONS_PER_HALVING = HTTP_HANDSHAKES_MAX, /* one network pause can stall that many */
     EVICTION_SERIES_END_MS = 10 * 1000,
 };
 
@@ -51,7 +51,11 @@ static void handshake_end(struct http_secure *secure)
 
 static void on_established(struct tls_session *session)
 {
-    handshake_end((struct http_secure *)session);
+    struct http_secure *secure = (struct http_secure *)session;
+    struct http_handshakes *all = &secure->connection->server->handshakes;
+
+    all->evictions_count -= secure->is_in_handshake && all->evictions_count > 0;
+    handshake_end(secure);
 }
 
 static uint32_t recent_evictions(const struct http_server *server)
@@ -88,15 +92,15 @@ uint64_t http_secure_room_at_ms(const struct http_server *server)
     return oldest == NULL ? 0 : oldest->started_at_ms + stall_ms(server);
 }
 
-/* Unread input means that this thread is late, not the client. That excuse ends with the first halving, so
+/* Unread input means that this thread is late, not the client. That excuse ends with the last halving, so
  * that it does not protect a flood of handshakes that trickle. */
 bool http_secure_has_room(const struct http_server *server)
 {
     const struct http_secure *oldest = next_to_evict(server);
 
-    return oldest == NULL ||
-           (server->now_ms >= oldest->started_at_ms + stall_ms(server) &&
-            (stall_ms(server) < STALL_MS_MAX || !http_watch_has_input(&oldest->connection->watch)));
+    return oldest == NULL || (server->now_ms >= oldest->started_at_ms + stall_ms(server) &&
+                              (stall_ms(server) == STALL_MS_MAX >> STALL_HALVINGS_MAX ||
+                               !http_watch_has_input(&oldest->connection->watch)));
 }
 
 static void handshake_begin(struct http_secure *secure)

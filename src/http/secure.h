@@ -15,7 +15,7 @@ enum {
 struct http_handshakes {
     struct http_secure *open[HTTP_HANDSHAKES_MAX]; /* the oldest first */
     uint32_t count;
-    uint32_t evictions_count; /* in the current series */
+    uint32_t evictions_count; /* in the current series, less the handshakes that succeeded */
     uint64_t evicted_at_ms;
     /* For handshake_queue.c. */
     uint64_t burst_until_ms;

@@ -9,12 +9,14 @@
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/limits.h"
+#include "base/min.h"
 #include "base/queue.h"
 #include "http/answer.h"
 #include "http/caller.h"
 #include "http/compat.h"
 #include "http/exchange.h"
 #include "http/fields.h"
+#include "http/handshake_queue.h"
 #include "http/hangups.h"
 #include "http/reaper.h"
 #include "http/server_internal.h"
@@ -517,7 +519,8 @@ uint64_t http_server_deadline_ms(struct http_server *server, uint64_t now_ms)
     if (http_shards_are_awake(server->shards) || !TAILQ_EMPTY(&server->backlog)) {
         return now_ms;
     }
-    return reaper_ms < server->hold_due_ms ? reaper_ms : server->hold_due_ms;
+    return rk_min_u64(rk_min_u64(reaper_ms, server->hold_due_ms),
+                      http_handshake_queue_deadline_ms(server));
 }
 
 struct http_server_counts http_server_counts(const struct http_server *server)
@@ -558,6 +561,7 @@ void http_server_run(struct http_server *server, uint64_t now_ms)
     server->now_ms = now_ms > server->now_ms ? now_ms : server->now_ms;
     (void)http_completions_run(server);
     http_suspend_hear_hangups(server);
+    http_handshake_queue_run(server);
     reap(server);
     http_suspend_wake_overdue(server);
     http_server_run_shards(server);

@@ -4,8 +4,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "http/handshake_queue.h"
 #include "http/secure.h"
+#include "http/server.h"
 #include "support/run.h"
 #include "unit/support/log_capture.h"
 #include "unit/tls/tls_fixture.h"
@@ -91,7 +91,6 @@ static void connect_many(int count, bool with_hello)
 
 static void turn(void)
 {
-    http_handshake_queue_run(server, tls.monotonic_ms);
     http_server_run(server, tls.monotonic_ms);
     (void)log_capture_take();
 }
@@ -104,7 +103,6 @@ static void run_after(uint64_t elapsed_ms)
     do {
         turn();
     } while (poll(&events, 1, 0) > 0 ||
-             http_handshake_queue_deadline_ms(server) <= tls.monotonic_ms ||
              http_server_deadline_ms(server, tls.monotonic_ms) <= tls.monotonic_ms);
 }
 
@@ -136,7 +134,6 @@ START_TEST(one_iteration_starts_only_a_few_handshakes)
 {
     connect_many(HTTP_HANDSHAKES_PER_TURN_MAX + 1, true);
     turn();
-    http_server_run(server, tls.monotonic_ms);
     expect(0, HTTP_HANDSHAKES_PER_TURN_MAX);
 }
 END_TEST
@@ -147,7 +144,9 @@ START_TEST(stalled_handshakes_give_way_sooner_when_there_are_many)
     run_after(0);
     run_after(4000);
     expect(FULL, FULL);
-    run_after(250);
+    run_after(1999);
+    expect(FULL, FULL);
+    run_after(1);
     expect(FULL + 1, FULL);
 }
 END_TEST
@@ -190,6 +189,25 @@ START_TEST(client_that_gave_up_gets_no_handshake)
 }
 END_TEST
 
+START_TEST(client_that_gave_up_frees_its_connection_while_the_queue_is_stuck)
+{
+    connect_many(FULL + 3, true);
+    run_after(0);
+    (void)shutdown(clients[FULL + 1], SHUT_WR);
+    run_after(0);
+    ck_assert_uint_eq(http_server_counts(server).connections, FULL + 2);
+}
+END_TEST
+
+START_TEST(late_server_does_not_time_out_a_plaintext_client)
+{
+    connect_many(1, false);
+    ck_assert_int_eq(write(clients[0], "GET ", 4), 4);
+    run_after(10 * TIMEOUT_MS);
+    expect(0, 0);
+}
+END_TEST
+
 START_TEST(newest_clients_are_preferred_while_others_give_up)
 {
     char byte = 0;
@@ -197,7 +215,6 @@ START_TEST(newest_clients_are_preferred_while_others_give_up)
     connect_many(20, true);
     (void)shutdown(clients[0], SHUT_WR);
     turn();
-    http_server_run(server, tls.monotonic_ms);
     for (int i = 0; i < 20; i++) {
         ck_assert_int_eq(read(clients[i], &byte, 1) == 1,
                          i == 1 || i > 20 - HTTP_HANDSHAKES_PER_TURN_MAX);
@@ -215,5 +232,7 @@ TEST_SUITE(tls_handshake_queue)
     tcase_add_test(tcase, late_server_does_not_time_out_clients);
     tcase_add_test(tcase, slow_client_has_more_time_during_a_burst_but_not_forever);
     tcase_add_test(tcase, client_that_gave_up_gets_no_handshake);
+    tcase_add_test(tcase, client_that_gave_up_frees_its_connection_while_the_queue_is_stuck);
+    tcase_add_test(tcase, late_server_does_not_time_out_a_plaintext_client);
     tcase_add_test(tcase, newest_clients_are_preferred_while_others_give_up);
 }
