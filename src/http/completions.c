@@ -80,7 +80,7 @@ uint32_t http_completions_run(struct http_server *server)
     while (count == BATCH_COUNT && short_count < SHORT_WAITS_PER_RUN_MAX) {
         count = rk_queue_pop(server->completions, batch, BATCH_COUNT);
         for (uint32_t i = 0; i < count; i++) {
-            const bool is_long = batch[i].exchange->has_long_wait;
+            const bool is_long = batch[i].exchange->has_long_wait && !batch[i].is_urgent;
             if (is_long && long_count == LONG_WAITS_PER_RUN_MAX) {
                 backlog_add(server, &batch[i]);
             } else {

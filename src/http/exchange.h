@@ -62,7 +62,7 @@ struct http_exchange {
     bool is_held;       /* SUSPENDED, but not in libmicrohttpd, which polls it on every run */
     bool is_stream;     /* SENDING a streamed response */
     bool is_chunked;    /* the request body uses chunked encoding */
-    bool has_long_wait; /* it has watched for a hangup; see completions.c */
+    bool has_long_wait; /* it has paused or watched for a hangup; see completions.c */
     bool was_deferred;  /* see http_suspend_defer() */
     bool target_too_long;
     struct http_compat_target target_position;

@@ -132,6 +132,7 @@ void http_server_complete(struct http_server *server, struct http_exchange *exch
 struct http_completion {
     struct http_exchange *exchange;
     void *completion;
+    bool is_urgent; /* other requests depend on it, so it is not delayed even after a long wait */
 };
 void http_server_complete_many(struct http_server *server,
                                const struct http_completion *completions, uint32_t count);

@@ -51,6 +51,7 @@ void http_exchange_suspend(struct http_exchange *exchange)
 void http_exchange_pause(struct http_exchange *exchange)
 {
     RK_ASSERT(exchange->state == EXCHANGE_SENDING);
+    exchange->has_long_wait = true;
     wait_suspended(exchange, EXCHANGE_PAUSED);
 }
 

@@ -6,6 +6,17 @@
 #include "base/assert.h"
 #include "server/gateway_internal.h"
 
+static void resume(struct call *call)
+{
+    const struct http_completion completion = {
+        .exchange = call->request.exchange,
+        .completion = &call->request,
+        .is_urgent = call->read.turn != NULL || call->read.gzip != NULL,
+    };
+
+    http_server_complete_many(call->request.server, &completion, 1);
+}
+
 void gateway_wait(struct call *call, struct call_queue *queue)
 {
     RK_ASSERT(call->read.queue == NULL);
@@ -13,7 +24,7 @@ void gateway_wait(struct call *call, struct call_queue *queue)
     call->completions_due++;
     http_exchange_suspend(call->request.exchange);
     if (queue == NULL) {
-        http_server_complete(call->request.server, call->request.exchange, &call->request);
+        resume(call);
         return;
     }
     call->read.queue = queue;
@@ -31,7 +42,7 @@ void gateway_wait_cancel(struct call *call)
 static void wake(struct call *call)
 {
     gateway_wait_cancel(call);
-    http_server_complete(call->request.server, call->request.exchange, &call->request);
+    resume(call);
 }
 
 void gateway_wake_all(struct call_queue *queue)

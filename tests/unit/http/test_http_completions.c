@@ -98,6 +98,17 @@ START_TEST(later_completion_overtakes_the_backlog)
 }
 END_TEST
 
+START_TEST(urgent_completion_bypasses_the_backlog)
+{
+    crowd_open(true);
+    completions[CROWD - 1].is_urgent = true;
+    crowd_wake();
+    struct pollfd response = {.fd = crowd[CROWD - 1]->socket, .events = POLLIN};
+    ck_assert_int_eq(poll(&response, 1, FIXTURE_DEADLINE_MS), 1);
+    crowd_close_when_served();
+}
+END_TEST
+
 START_TEST(backlog_keeps_the_loop_running_even_if_nothing_is_sent)
 {
     crowd_open(true);
@@ -181,6 +192,7 @@ TEST_SUITE(http_completions)
     tcase_add_checked_fixture(tcase, setup, session_end);
     tcase_add_test(tcase, one_turn_ends_all_short_waits);
     tcase_add_loop_test(tcase, later_completion_overtakes_the_backlog, 0, 2);
+    tcase_add_test(tcase, urgent_completion_bypasses_the_backlog);
     tcase_add_test(tcase, backlog_keeps_the_loop_running_even_if_nothing_is_sent);
     tcase_add_test(tcase, abandoning_processes_the_backlog);
     tcase_add_test(tcase, next_requests_of_a_served_crowd_are_read);
