@@ -81,7 +81,7 @@ class Server(NamedTuple):
             self.send("PUT", "/v1/agent/check/pass/other")
 
     def unrelated_requests(self) -> list[tuple[str, str]]:
-        common = [("GET", "/v1/kv/other"), ("PUT", "/v1/agent/check/pass/other")]
+        common = [("GET", "/v1/kv/other"), ("GET", "/v1/kv/?keys"), ("PUT", "/v1/agent/check/pass/other")]
         others = {LIMIT: [], "etcd": [("GET", "/health")], "Consul": common}
         return others.get(self.name, [*common, ("GET", "/readyz")])
 
@@ -142,6 +142,7 @@ def longest_wait_s(server: Server, is_over: threading.Event) -> float:
                 began = time.monotonic()
                 request(connection, method, target)
                 longest = max(longest, time.monotonic() - began)
+            connection.close()  # so that accepting a connection is measured too
     return longest
 
 
@@ -197,7 +198,7 @@ def raftkv(build: str, work: str, reader: Reader, libraries: str = "") -> Server
              "f.restype = c_char_p; print(f().decode())")
     version = re.sub(r"\.\d+\n", "", subprocess.check_output([*env, sys.executable, "-c", probe], text=True))
     return Server(f"RaftKV, libmicrohttpd {version}", reader, port,
-                  [*env, *raftkv_command(build, port, False), f"{work}/{port}"])
+                  [*env, *raftkv_command(build, port, False), f"{work}/{port}", "--http-threads", "1"])
 
 
 def servers(build: str, work: str, reader: Reader) -> Iterator[Server]:
