@@ -36,7 +36,7 @@ struct removal_clock {
 struct check_clock {
     uint64_t real_ms; /* rk_monotonic_ms() of the last update */
     uint64_t now_ms;
-    uint64_t resumed_ms; /* the end of the last stall */
+    uint64_t resumed_ms; /* the end of the last stall, or the last loss of a member */
     struct removal_clock of_instances;
     struct removal_clock of_hosts;
     raft_index counted_index; /* the registry's index when the last survey began */

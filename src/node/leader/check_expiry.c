@@ -178,6 +178,15 @@ static void registration_applied(struct check_expiry *expiry,
 }
 
 /* Records the failures in an applied report. A check that only changes its output keeps its removal timer. */
+static bool is_loss_of_member(const struct check_expiry *expiry,
+                              const struct registry_report *report)
+{
+    const struct sm_root root = sm_view(expiry->context->sm);
+    struct sm_node member;
+
+    return report->verb == REGISTRY_REPORT_DOUBT && sm_node_get(&root, report->node, &member);
+}
+
 static void reports_applied(struct check_expiry *expiry, struct rk_bytes items)
 {
     const struct registry_root root = sm_registry(expiry->context->sm);
@@ -189,6 +198,8 @@ static void reports_applied(struct check_expiry *expiry, struct rk_bytes items)
             registry_get(&root, REGISTRY_CHECK, report.node, report.id, &item) &&
             item.modify_index == expiry->silence.applied.index && check_is_failing(&item)) {
             check_silence_failed(&expiry->silence, &root, &item, report.modify_index);
+        } else if (is_loss_of_member(expiry, &report)) {
+            expiry->clock.resumed_ms = expiry->clock.now_ms; /* its clients must reconnect */
         }
     }
 }

@@ -254,8 +254,8 @@ static uint64_t left_ms(uint64_t since_ms, uint64_t lasts_ms, uint64_t now_ms)
     return max_u64(since_ms + lasts_ms + 1, now_ms) - now_ms;
 }
 
-/* After a stall of the leader the timer restarts, so that clients can resend their updates. Stalls add at
- * most a third of `lasts_ms` in total, so they cannot keep a dead instance passing. */
+/* After a stall of the leader or the loss of a member, the timer restarts, so that clients can resend their updates.
+ * These events add at most a third of `lasts_ms` in total, so they cannot keep a dead instance passing. */
 static uint64_t silence_left_ms(const struct timed_check *check, uint64_t lasts_ms)
 {
     const struct check_timer *timer = check->timer;

@@ -247,6 +247,29 @@ START_TEST(dead_check_expires_however_often_the_leader_stalls)
 }
 END_TEST
 
+/* A doubt under any other name concerns the target of a probe. */
+START_TEST(loss_of_a_member_adds_a_third_of_the_ttl)
+{
+    const struct registry_report doubt = {.verb = REGISTRY_REPORT_DOUBT,
+                                          .node = bytes_of(_i == 0 ? "n2" : "other")};
+    struct rk_buf items;
+
+    apply(&(struct sm_command){.type = SM_COMMAND_NODE_SET,
+                               .node = {.term = 1,
+                                        .id = 2,
+                                        .name = bytes_of("n2"),
+                                        .address = bytes_of("192.0.2.2:8300"),
+                                        .status = SM_CHECK_PASSING}});
+    enroll("a", TTL("900ms"));
+    pass_ms(500);
+    rk_buf_init(&items, REGISTRY_REPORT_SIZE_MAX);
+    registry_report_put(&items, &doubt);
+    apply(&(struct sm_command){.type = SM_COMMAND_CHECK_REPORT, .reports = rk_buf_bytes(&items)});
+    rk_buf_done(&items);
+    expires_after(_i == 0 ? 700 : 400);
+}
+END_TEST
+
 START_TEST(expiry_that_the_log_refuses_is_proposed_again)
 {
     enroll("a", TTL("1s"));
@@ -303,6 +326,7 @@ TEST_SUITE(check_ttl)
     tcase_add_test(tcase, entries_of_removed_checks_do_not_accumulate);
     tcase_add_test(tcase, stall_does_not_count_and_adds_a_third_of_the_ttl);
     tcase_add_test(tcase, dead_check_expires_however_often_the_leader_stalls);
+    tcase_add_loop_test(tcase, loss_of_a_member_adds_a_third_of_the_ttl, 0, 2);
     tcase_add_test(tcase, expiry_that_the_log_refuses_is_proposed_again);
     tcase_add_test(tcase, very_many_expire_at_once_in_full_entries);
     tcase_add_test(tcase, timer_of_a_removed_check_is_forgotten);
