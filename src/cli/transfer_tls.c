@@ -111,25 +111,6 @@ static bool file_set(CURL *easy, struct pem_file *file, const char *path)
     return is_converted;
 }
 
-static void system_cas_check(CURL *easy)
-{
-    static const CURLINFO places[] = {CURLINFO_CAINFO, CURLINFO_CAPATH};
-    static struct timespec changed[2];
-
-    for (size_t i = 0; i < 2; i++) {
-        struct stat status = {.st_ino = 0};
-        char *path = NULL;
-        if (curl_easy_getinfo(easy, places[i], &path) == CURLE_OK && path != NULL) {
-            (void)stat(path, &status);
-        }
-        if (status.st_ctim.tv_sec != changed[i].tv_sec ||
-            status.st_ctim.tv_nsec != changed[i].tv_nsec) {
-            changed[i] = status.st_ctim;
-            tls_cache_clear();
-        }
-    }
-}
-
 bool transfer_tls_set(CURL *easy, const struct credentials *credentials)
 {
     static struct pem_file ca = {
@@ -143,8 +124,6 @@ bool transfer_tls_set(CURL *easy, const struct credentials *credentials)
     if (credentials->ca != NULL) { /* trust only this CA, not the system's */
         is_tracked = file_set(easy, &ca, credentials->ca);
         curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
-    } else {
-        system_cas_check(easy);
     }
     if (credentials->cert != NULL) {
         is_tracked &= file_set(easy, &cert, credentials->cert);
