@@ -8,6 +8,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/heap.h"
 #include "base/text/parse.h"
 #include "cli/lookup.h"
 #include "cli/transfer.h"
@@ -23,6 +24,21 @@ enum {
 };
 
 const int client_no_interrupts[CLIENT_INTERRUPTS_MAX] = {0};
+
+struct client_pool *client_pool_new(void)
+{
+    struct client_pool *pool = rk_heap_zalloc(1, sizeof(*pool));
+
+    pool->multi = curl_multi_init();
+    RK_ASSERT(pool->multi != NULL);
+    return pool;
+}
+
+void client_pool_free(struct client_pool *pool)
+{
+    curl_multi_cleanup(pool->multi);
+    rk_heap_free(pool);
+}
 
 void client_response_init(struct client_response *response)
 {

@@ -43,7 +43,7 @@ void tls_cache_attach(CURL *easy, bool is_repeatable)
 {
     if (rk_boottime_ms() >= expires_ms) {
         tls_cache_clear();
-        if (share != NULL) {
+        if (share != NULL) { /* a parallel request still uses it, so this one bypasses the cache */
             return;
         }
         share = curl_share_init();
@@ -60,6 +60,7 @@ void tls_cache_attach(CURL *easy, bool is_repeatable)
     curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, (long)!is_repeatable);
 }
 
+/* Only the socket of an attached request is recorded, because only on_close() can report that it was closed. */
 void tls_cache_record(CURL *easy)
 {
     char *attached = NULL;

@@ -14,11 +14,11 @@
 /* Lets a request resume a session and, if it `is_repeatable`, use a kept connection. libcurl silently sends a
  * request again when a kept connection breaks. */
 void tls_cache_attach(CURL *easy, bool is_repeatable);
-/* Call for every request when it has ended, before it is removed from its multi handle. */
+/* Records the connection for tls_cache_disconnect(). Call it after every request, before curl_multi_remove_handle(). */
 void tls_cache_record(CURL *easy);
 /* Ends the last request's connection, so that a load balancer can choose another node. Keeps the sessions. */
 void tls_cache_disconnect(void);
-/* No later request uses the current connections and sessions. */
+/* Discards all connections and sessions. Running requests are not affected. */
 void tls_cache_clear(void);
 
 #endif

@@ -8,7 +8,6 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
-#include "base/heap.h"
 #include "base/min.h"
 #include "cli/advice.h"
 #include "cli/backoff.h"
@@ -23,8 +22,7 @@ enum {
     SILENCE_S = 5,            /* response timeout in that case */
     PORT_WAIT_MS = 1000,      /* time for a starting node to open its port */
     PORT_POLL_MS = 50,
-    RESTART_POLL_MS =
-        500, /* instead, once a node has responded: its other clients are polling too */
+    RESTART_POLL_MS = 500, /* longer, because all clients of a restarting node poll it */
     PROGRESS_POLL_MS = 50,
     POLL_MS = 1000,
     STATUS_NO_ANSWER = 0,
@@ -252,8 +250,7 @@ static void credentials_set(struct transfer *transfer)
     }
     if (strcmp(nodes_scheme(transfer->response->node), "https://") == 0 &&
         transfer_tls_set(transfer->easy, credentials)) {
-        tls_cache_attach(transfer->easy, !transfer->is_write || transfer->request->is_repeatable ||
-                                             transfer->request->pool != NULL);
+        tls_cache_attach(transfer->easy, !transfer->is_write || transfer->request->is_repeatable);
     }
 }
 
@@ -271,6 +268,23 @@ static void message_set(struct transfer *transfer)
     RK_ASSERT(rk_buf_status(&header) == RK_OK);
     transfer->headers = curl_slist_append(transfer->headers, (const char *)header.data);
     rk_buf_done(&header);
+}
+
+/* libcurl calls this each time it is about to send the request. */
+/* NOLINTNEXTLINE(readability-non-const-parameter): libcurl defines the signature */
+static int on_send(void *context, char *remote_ip, char *local_ip, int remote_port, int local_port)
+{
+    struct transfer *transfer = context;
+    long connections = 0;
+
+    (void)remote_ip;
+    (void)local_ip;
+    (void)remote_port;
+    (void)local_port;
+    curl_easy_getinfo(transfer->easy, CURLINFO_NUM_CONNECTS, &connections);
+    transfer->has_reused_connection |= connections == 0;
+    transfer->sends_count++;
+    return CURL_PREREQFUNC_OK;
 }
 
 void transfer_begin(struct transfer *transfer, const struct client_request *request,
@@ -309,6 +323,8 @@ void transfer_begin(struct transfer *transfer, const struct client_request *requ
     curl_easy_setopt(easy, CURLOPT_HEADERDATA, response);
     if (transfer->is_write) {
         curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, request->method);
+        curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, on_send);
+        curl_easy_setopt(easy, CURLOPT_PREREQDATA, transfer);
     }
     if (transfer->is_write && strcmp(request->method, "DELETE") != 0) {
         const void *body = request->body.size > 0 ? (const void *)request->body.data : "";
@@ -437,6 +453,12 @@ void transfer_end(struct transfer *transfer, CURLcode code)
     if (response->is_denied && status == STATUS_NO_ANSWER) {
         denial_take(transfer);
     }
+    /* libcurl retries when a kept connection breaks. Even if the retry is rejected, the first attempt may have been
+     * applied. */
+    if (response->outcome == CLIENT_OUTCOME_NOT_DONE && transfer->has_reused_connection &&
+        (transfer->sends_count > 1 || status == STATUS_NO_ANSWER)) {
+        response->outcome = CLIENT_OUTCOME_UNKNOWN;
+    }
     curl_easy_cleanup(transfer->easy);
     curl_slist_free_all(transfer->headers);
     curl_slist_free_all(transfer->resolve);
@@ -513,29 +535,8 @@ static bool goes_on(const struct transfer *transfer, uint32_t asked, uint64_t un
     if (!transfer->is_refused || rk_monotonic_ms() >= until_ms) {
         return false;
     }
-    client_pause(has_had_response
-                     ? (uint32_t)rk_min_u64(jitter_ms(RESTART_POLL_MS), time_until(until_ms))
-                     : PORT_POLL_MS);
-    return true;
-}
-
-struct client_pool {
-    CURLM *multi; /* owns libcurl's connection cache */
-};
-
-struct client_pool *client_pool_new(void)
-{
-    struct client_pool *pool = rk_heap_zalloc(1, sizeof(*pool));
-
-    pool->multi = curl_multi_init();
-    RK_ASSERT(pool->multi != NULL);
-    return pool;
-}
-
-void client_pool_free(struct client_pool *pool)
-{
-    curl_multi_cleanup(pool->multi);
-    rk_heap_free(pool);
+    const uint32_t pause_ms = has_had_response ? jitter_ms(RESTART_POLL_MS) : PORT_POLL_MS;
+    return client_rest(transfer->request->interrupts, rk_min_u64(pause_ms, time_until(until_ms)));
 }
 
 /* Runs the transfer. False: the deadline has come, or the node has been silent for its share of the time.

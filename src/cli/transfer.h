@@ -14,6 +14,10 @@
 
 #include "cli/client.h"
 
+struct client_pool {
+    CURLM *multi; /* owns libcurl's connection cache */
+};
+
 struct transfer {
     CURL *easy;
     CURLM *multi; /* NULL until it is added */
@@ -26,6 +30,9 @@ struct transfer {
     bool is_stream;
     uint64_t silence_ms;   /* the node's share of the time until the deadline; 0: all of it */
     const char *own_fault; /* static description of a local failure, or NULL */
+    /* Recorded only for writes. */
+    uint32_t sends_count;
+    bool has_reused_connection;
     /* How it failed. */
     bool is_unsent;
     bool is_refused;
