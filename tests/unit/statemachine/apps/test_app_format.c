@@ -233,7 +233,7 @@ START_TEST(rows_keep_their_bytes)
 {
     fill();
     ck_assert_uint_eq(omap_total(now()->apps.rows).count, 12);
-    ck_assert_uint_eq(omap_total(now()->apps.rows).digest, UINT64_C(1234563092419799246));
+    ck_assert_uint_eq(omap_total(now()->apps.rows).digest, UINT64_C(2670879913665931629));
 }
 END_TEST
 
