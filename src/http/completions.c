@@ -44,7 +44,8 @@ static void backlog_add(struct http_server *server, const struct http_completion
     rk_ring_push(&shard->backlog, completion);
 }
 
-/* The shards take turns, so that one with frequent changes cannot starve the others. */
+/* The shards take turns, so that one with frequent changes cannot starve the others. On a saturated thread, runs are long
+ * and few, so a slice grows until it serves as many clients as got other responses since the last slice. */
 static uint32_t backlog_run_slice(struct http_server *server)
 {
     const uint64_t until_us = rk_monotonic_us() + SLICE_US;
@@ -59,7 +60,9 @@ static uint32_t backlog_run_slice(struct http_server *server)
             rk_ring_drop_first(&shard->backlog);
             size += http_suspend_complete(server, completion);
             count++;
-            is_full = count == SLICE_COUNT || size >= SLICE_SIZE || rk_monotonic_us() >= until_us;
+            is_full =
+                size >= SLICE_SIZE || (count >= server->other_responses_count &&
+                                       (count >= SLICE_COUNT || rk_monotonic_us() >= until_us));
         }
         shard->has_served_backlog = true;
         TAILQ_REMOVE(&server->backlog, shard, in_backlog);
@@ -90,6 +93,9 @@ uint32_t http_completions_run(struct http_server *server)
             }
         }
     }
-    return short_count + long_count +
-           (TAILQ_EMPTY(&server->backlog) ? 0 : backlog_run_slice(server));
+    if (!TAILQ_EMPTY(&server->backlog)) {
+        long_count += backlog_run_slice(server);
+    }
+    server->other_responses_count = 0;
+    return short_count + long_count;
 }

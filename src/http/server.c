@@ -79,6 +79,7 @@ void http_exchange_respond(struct http_exchange *exchange, struct http_response 
     struct http_server *server = exchange->connection->server;
     const bool closes = response->close_connection || server->is_draining;
 
+    server->other_responses_count += !exchange->has_long_wait;
     answer_set(exchange, http_answer_pool_make(&server->answers, response, closes));
 }
 

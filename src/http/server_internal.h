@@ -19,6 +19,7 @@ struct http_server {
     struct http_shards *shards;
     struct rk_queue *completions;
     TAILQ_HEAD(, http_shard) backlog; /* the shards whose backlog is not empty */
+    uint32_t other_responses_count;   /* responses without a long wait since the last slice */
     struct http_reaper reaper;
     struct http_hangups hangups;
     struct http_exchange_pool exchanges;

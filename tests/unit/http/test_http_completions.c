@@ -109,6 +109,19 @@ START_TEST(urgent_completion_bypasses_the_backlog)
 }
 END_TEST
 
+START_TEST(slice_grows_with_the_other_requests)
+{
+    for (uint32_t i = 0; i < CROWD; i++) {
+        crowd[i] = raw_open(&fixture);
+        raw_text(crowd[i], REQUEST);
+        completions[i] = await_request(i >= CROWD / 2);
+    }
+    crowd_wake();
+    ck_assert_uint_eq(waiting_count(), 0);
+    crowd_close_when_served();
+}
+END_TEST
+
 START_TEST(backlog_keeps_the_loop_running_even_if_nothing_is_sent)
 {
     crowd_open(true);
@@ -193,6 +206,7 @@ TEST_SUITE(http_completions)
     tcase_add_test(tcase, one_turn_ends_all_short_waits);
     tcase_add_loop_test(tcase, later_completion_overtakes_the_backlog, 0, 2);
     tcase_add_test(tcase, urgent_completion_bypasses_the_backlog);
+    tcase_add_test(tcase, slice_grows_with_the_other_requests);
     tcase_add_test(tcase, backlog_keeps_the_loop_running_even_if_nothing_is_sent);
     tcase_add_test(tcase, abandoning_processes_the_backlog);
     tcase_add_test(tcase, next_requests_of_a_served_crowd_are_read);
