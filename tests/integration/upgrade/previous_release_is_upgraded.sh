@@ -15,6 +15,7 @@ declare -A SERVER=([old]=${OLD_RAFTKVD:-$RAFTKVD} [new]=$RAFTKVD)
 declare -A CLI=([old]=$RK_BUILD/raftkv [new]=$RK_BUILD/raftkv)
 [ -z "${OLD_RAFTKVD:-}" ] || CLI[old]=$(dirname "$OLD_RAFTKVD")/raftkv
 ROUND=0 TOKENS=()
+COMPARED=. # a jq filter for the parts of the history that must not change
 
 start_version() { # VERSION NODE
     EXTRA[$2]=
@@ -55,7 +56,7 @@ END
 
 history_read() { # NODE
     as "$APP" 200 GET "$1" 'kv/app/conf/port?history'
-    BODY=$(jq -ce 'map({Value, Time, Message}) | select(length >= 3 and all(.Time))' <<<"$BODY") ||
+    BODY=$(jq -Sce 'select(length >= 3 and all(.Time))' <<<"$BODY") ||
         fail "node $1 has no history"
 }
 
@@ -91,7 +92,8 @@ expect_data() { # NODE
     as "$APP" 403 GET "$1" kv/other
     as "$APP" 422 PUT "$1" kv/app/conf/port -d $((ROUND + 1))
     history_read "$1"
-    [ "$BODY" = "$HISTORY" ] || fail "node $1 has the history $BODY instead of $HISTORY"
+    [ "$(jq "$COMPARED" <<<"$BODY")" = "$(jq "$COMPARED" <<<"$HISTORY")" ] ||
+        fail "node $1 has the history $BODY instead of $HISTORY"
     as "$ROOT" 200 GET "$1" health/checks/web
     [ "$(jq 'map(select(.Status == "passing")) | length' <<<"$BODY")" = $ROUND ] || fail "node $1 has the checks $BODY"
 }
@@ -106,12 +108,13 @@ expect_lock() { # NODE
 # Replaces the followers and then the leader. The first follower stays down until it needs a snapshot, which a leader
 # of the other version sends.
 roll_to() { # VERSION
-    local i first
+    local i first installed
     leader_wait
     first=$((LEADER % 3 + 1))
+    installed=$(grep -c event=installed "$WORK/n$first.log" || true)
     for i in $first $((first % 3 + 1)) "$LEADER"; do
         node_stop "$i"
-        [ "$i" != $first ] || put_range "$LEADER" load-filler 1 600
+        [ "$i" != $first ] || put_range "$LEADER" load-filler 1 1000
         writers_advance load 20
         start_version "$1" "$i"
         cluster_wait
@@ -119,6 +122,7 @@ roll_to() { # VERSION
         expect_lock "$i"
         use_old_features "$1" "$i"
     done
+    [ "$(grep -c event=installed "$WORK/n$first.log")" -gt "$installed" ] || fail "node $first got no snapshot"
 }
 
 # The leader may need a heartbeat to learn the level of a member that has just restarted.
@@ -192,6 +196,13 @@ writers_stop load
 load_verify_all load
 note "upgraded from and downgraded to ${OLD_RAFTKVD:-feature level $OLD_LEVEL}: $LOAD"
 
+for version in new old; do
+    restart_as $version
+    expect_data 1
+    expect_lock 2
+done
+
+COMPARED='map({Value, Time, Message})' # a restore assigns new indexes
 move_backup old new
 move_backup new old
 
