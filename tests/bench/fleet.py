@@ -46,6 +46,7 @@ class Row(NamedTuple):
     form: str = "{:,.0f}"
     is_linear: bool = True
     must_be_zero: bool = False
+    fixed: float = 0  # the part of the value that a cluster without instances has too
 
 
 def write_shared_layer(cluster: SecuredCluster, generation: int) -> None:
@@ -73,7 +74,9 @@ class Fleet:
         self.killed_cpu_s, self.killed_peak_mib = 0.0, 0.0
         cluster.wait_for_catalog()
         write_shared_layer(cluster, 0)
-        self.instances = Instances(cluster, size, [define_app(cluster, f"app-{i}") for i in range(APPS)])
+        tokens = [define_app(cluster, f"app-{i}") for i in range(APPS)]
+        self.empty_mib = self.memory_mib("VmRSS")
+        self.instances = Instances(cluster, size, tokens)
 
     def get(self, path: str) -> Any:
         return wait_for(path, lambda: [self.cluster.call("GET", path)], every_s=0.2, ignore=OSError)[0]
@@ -123,6 +126,7 @@ class Fleet:
         stable = self.get("apps/status/app-0")["VersionID"]
         self.cluster.call("PUT", "kv/config/app-0.json", {"crash": True})
         wait_for("the canary to fail", lambda: self.get("apps/status/app-0")["Rollout"]["State"] == "failed")
+        wait_for("the canary to get the stable version", lambda: sum(self.instances.counter("RolledBack")))
         self.cluster.call("PUT", "kv/config/app-0.json", {"name": "app-0"})
         check(self.get("apps/status/app-0")["VersionID"] == stable, "the bad version became stable")
 
@@ -179,17 +183,18 @@ class Fleet:
         steady, rollout, kills = (self.costs[name] for name in ("steady", "rollout", "kills"))
         return [
             Row("Steady state: CPU, all nodes", steady.cpu_s / steady.seconds, "{:.2f} cores"),
-            Row("Steady state: memory, largest node", steady_mib, "{:,.0f} MiB"),
+            Row("Steady state: memory, largest node", steady_mib, "{:,.0f} MiB", fixed=self.empty_mib),
             Row("Steady state: log entries", steady.entries + self.costs["steady again"].entries,
                 must_be_zero=True),
             Row("Rollout: duration", rollout.seconds, "{:.0f} s", is_linear=False),
             Row("Rollout: CPU time, all nodes", rollout.cpu_s, "{:.1f} s"),
             Row("Rollout: log entries", rollout.entries),
+            Row("Rollout: reads of apps per second", rollout.reads / rollout.seconds),
             Row("Rollout with two kills: duration", kills.seconds, "{:.0f} s", is_linear=False),
             Row("Rollout with two kills: CPU time, all nodes", kills.cpu_s, "{:.1f} s"),
             Row("Rollout with two kills: log entries", kills.entries),
             Row("Peak memory, largest node", max(self.killed_peak_mib, self.memory_mib("VmHWM")),
-                "{:,.0f} MiB"),
+                "{:,.0f} MiB", fixed=self.empty_mib),
             Row(f"Longest gap between TTL updates (TTL {TTL_S} s)", max(self.instances.counter("LongestGap")),
                 "{:.1f} s", is_linear=False),
             Row("Healthy instances marked critical", self.wrongly_critical(), must_be_zero=True)]
@@ -205,9 +210,10 @@ def violations(results: dict[int, list[Row]]) -> Iterator[str]:
     smallest = min(results)
     for size, rows in results.items():
         for row, base in zip(rows, results[smallest]):
+            linear = (base.value - base.fixed) * size / smallest
             if row.must_be_zero and row.value > 0:
                 yield f"{row.name}: {row.value:,} with {size:,} instances"
-            elif row.is_linear and row.value / size > NOISE * base.value / smallest:
+            elif row.is_linear and row.value - row.fixed > NOISE * linear:
                 yield f"{row.name}: grows faster than the fleet from {smallest:,} to {size:,} instances"
 
 

@@ -40,10 +40,10 @@ var config struct {
 
 var counters struct {
 	sync.Mutex
-	Started, Connected, Handshakes, Reads int
-	Failures                              map[string]int // by cause
-	LongestGap                            float64        // seconds between two acknowledged TTL updates of an instance
-	Crashed                               []string       // IDs of the instances that got a bad version
+	Started, Connected, Handshakes, Reads, RolledBack int
+	Failures                                          map[string]int // by cause
+	LongestGap                                        float64        // seconds between two acknowledged TTL updates of an instance
+	Crashed                                           []string       // IDs of the instances that got a bad version
 }
 
 func count(update func()) {
@@ -192,6 +192,8 @@ func (it *instance) apply() {
 		count(func() { counters.Crashed = append(counters.Crashed, it.id) })
 	} else if it.offered != it.applied {
 		it.applied, it.rejected = it.offered, ""
+	} else if it.rejected != "" {
+		count(func() { counters.RolledBack++ })
 	}
 	it.document, it.isReportDue, it.updateDue = nil, true, time.Now()
 }
