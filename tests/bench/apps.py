@@ -2,7 +2,7 @@
 """Measures apps: reads, a change to a layer of many apps, and the cost for writes to other keys.
 
 Loads that are compared run in alternating slices, as in compare.py.
-The exit status is 1 if a target is missed.
+The exit status is 3 if a target is missed.
 """
 import contextlib
 import json

@@ -2,7 +2,7 @@
 """Measures the cost of encryption at rest in write throughput.
 
 Two clusters, with and without a key, get the same load in alternating slices, as in compare.py.
-The exit status is 1 if the target is missed.
+The exit status is 3 if the target is missed.
 """
 import statistics
 import subprocess

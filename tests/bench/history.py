@@ -2,7 +2,7 @@
 """Measures the cost of key history: write throughput, memory, and listings of an earlier state.
 
 Two clusters, with and without history, get the same load in alternating slices, as in compare.py.
-The exit status is 1 if a target is missed.
+The exit status is 3 if a target is missed.
 """
 import argparse
 import base64
@@ -22,6 +22,7 @@ from harness.cases import check
 from harness.processes import resident_kib
 from harness.waiting import wait_for
 from page import table
+from record import TARGET_MISSED
 from programs import environment_prepare
 
 MIB = 1 << 20
@@ -132,7 +133,7 @@ def report(results: list[Result]) -> int:
     rows = [[each.name, each.measured, each.target + ("" if each.is_met else " (missed)")]
             for each in results]
     print("\n".join(table(["measurement", "result", "target"], rows)))
-    return 0 if all(each.is_met for each in results) else 1
+    return 0 if all(each.is_met for each in results) else TARGET_MISSED
 
 
 def prepare(description: str, seconds: int) -> argparse.Namespace:

@@ -13,15 +13,19 @@ import sys
 from page import machine, put_block
 
 SOURCE = os.path.normpath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../.."))
+# The exit status of a valid run that missed a target. It is recorded, or the page would show only lucky runs.
+TARGET_MISSED = 3
 
 
 def record(source: str, page: str, block: str, command: list[str]) -> None:
     label = machine(source)  # first, so that a modified source tree is rejected before a long run
     run = subprocess.run(command, stdout=subprocess.PIPE, encoding="utf-8", check=False)
     print(run.stdout, end="")
-    if run.returncode != 0:
+    if run.returncode not in (0, TARGET_MISSED):
         sys.exit(f"the benchmark failed, so {page} was not changed")
     put_block(os.path.join(source, page), block, [label, "", *run.stdout.strip().split("\n")])
+    if run.returncode == TARGET_MISSED:
+        sys.exit("the results were recorded, but a target was missed")
 
 
 def main() -> None:
