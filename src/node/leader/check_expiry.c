@@ -177,7 +177,6 @@ static void registration_applied(struct check_expiry *expiry,
     }
 }
 
-/* Records the failures in an applied report. A check that only changes its output keeps its removal timer. */
 static bool is_loss_of_member(const struct check_expiry *expiry,
                               const struct registry_report *report)
 {
@@ -187,6 +186,7 @@ static bool is_loss_of_member(const struct check_expiry *expiry,
     return report->verb == REGISTRY_REPORT_DOUBT && sm_node_get(&root, report->node, &member);
 }
 
+/* Records the failures in an applied report. A check that only changes its output keeps its removal timer. */
 static void reports_applied(struct check_expiry *expiry, struct rk_bytes items)
 {
     const struct registry_root root = sm_registry(expiry->context->sm);
