@@ -1,3 +1,4 @@
+#!/usr/bin/env python3
 """Usage: reconnect.py BUILDDIR [CLIENTS]
 
 Measures how one node serves 5,000 TLS clients that connect at once, and Consul too if $CONSUL names its
