@@ -4,7 +4,7 @@
 #   build     only what the build and scripts/simulate_cluster.sh need
 #   clients   also the third-party programs that make check-clients and make check-openapi run
 #   bench     also etcd, unbound, valgrind and the load generators
-#   ci        also the clients, clang and the linters
+#   ci        also the clients, ccache, clang and the linters
 set -eu
 . "$(dirname "$0")/lib.sh"
 
@@ -16,7 +16,7 @@ check='universal-ctags mandoc shellcheck binutils openssl patch python3 python3-
 if grep -qsx VERSION_CODENAME=bookworm /etc/os-release; then
     check="$check clang-format"
 fi
-ci='clang libclang-rt-dev procps xz-utils zsh fish clang-tidy flake8 mypy eslint node-v8-compile-cache
+ci='ccache clang libclang-rt-dev procps xz-utils zsh fish clang-tidy flake8 mypy eslint node-v8-compile-cache
     node-typescript chromium prometheus debootstrap systemd-container'
 clients='knot-dnsutils dnsmasq-base haproxy nginx patroni python3-jsonschema'
 bench='etcd-server golang-go golang-etcd-server-dev unbound dnsperf wrk valgrind'

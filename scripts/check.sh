@@ -9,14 +9,18 @@ usage='usage: scripts/check.sh [--quick]
 Installs missing packages, builds in build/, and runs make check and the integration tests.
 The last line of output is "N passed, N failed, N skipped".
 
-  --quick   leave out the integration tests and the slowest tests of make check
+  --quick   build in build-quick/ without link-time optimization, and leave out
+            the integration tests and the slowest tests of make check
 
 CONFIGURE_FLAGS in the environment are passed to configure.
 SKIP_INTEGRATION=1 leaves out only the integration tests.'
 
 case $#:${1:-} in
-0:) target=check ;;
-1:--quick) target=check-quick ;;
+0:) target=check directory=build ;;
+1:--quick)
+    # Its own directory keeps the slower raftkvd from being installed or measured.
+    target=check-quick directory=build-quick CONFIGURE_FLAGS="--disable-lto ${CONFIGURE_FLAGS:-}"
+    ;;
 1:-h | 1:--help)
     echo "$usage"
     exit 0
@@ -29,8 +33,8 @@ esac
 
 started=$(date +%s)
 scripts/bootstrap.sh
-tree_build
-cd build
+tree_build $directory
+cd $directory
 
 status=0
 tests_forget .

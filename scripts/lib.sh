@@ -46,15 +46,31 @@ packages_missing() {
     done
 }
 
-# Builds everything in build/, first configuring with CONFIGURE_FLAGS if needed. Call from the top directory.
+# Prints the directory for what is kept between runs. It may be deleted at any time between them.
+cache_directory() {
+    realpath -m -- "${RK_CACHE:-${XDG_CACHE_HOME:-${HOME:-$(getent passwd "$(id -u)" | cut -d : -f 6)}/.cache}/raftkv}"
+}
+
+# Makes the compilers run through ccache, if it is installed and the cache is writable. Where the compiler lists
+# dependencies (-MD), the depend mode saves a run of the preprocessor, which would make a miss up to 70 % slower.
+ccache_enable() {
+    ccache_directory=$(cache_directory)/ccache
+    if [ -d /usr/lib/ccache ] && mkdir -p "$ccache_directory" 2>/dev/null && [ -w "$ccache_directory" ]; then
+        export PATH="/usr/lib/ccache:$PATH" CCACHE_DIR="$ccache_directory" CCACHE_DEPEND=1
+    fi
+}
+
+# tree_build DIRECTORY: builds everything there, first configuring with CONFIGURE_FLAGS if needed. Call it from the
+# top directory.
 tree_build() {
+    ccache_enable
     if [ ! -x configure ] || [ ! -f Makefile.in ] || [ -n "$(find configure.ac -newer configure)" ]; then
         say "autoreconf"
         autoreconf -fi
     fi
-    mkdir -p build
+    mkdir -p "$1"
     (
-        cd build || exit 1
+        cd "$1" || exit 1
         if [ ! -f Makefile ] || [ "${CONFIGURE_FLAGS:-}" != "$(cat .configure-flags 2>/dev/null)" ]; then
             say "configure ${CONFIGURE_FLAGS:-}"
             # shellcheck disable=SC2086 # a list of flags

@@ -3,7 +3,7 @@
 # loses its leader to kill -9 under load, and goes on with every acknowledged write; then proves it
 # by reading everything back from every node. A service that was registered at the killed leader is found
 # at the others. Finally, a bad setting for 12 copies of a service reaches one of them and is rolled back.
-# Exit 0: all of it held. Leaves nothing behind but build/; with --keep the cluster stays
+# Exit 0: all of it held. Leaves nothing behind but build/ and ccache's files; with --keep the cluster stays
 # up, and how to reach and to stop it is printed.
 # With --tls clients and peers speak TLS only, under a CA that is made for this run.
 set -eu
@@ -21,7 +21,7 @@ for argument; do
 done
 
 scripts/bootstrap.sh build
-tree_build
+tree_build build
 set +e # from here on, what fails says so itself
 export RK_BUILD=$PWD/build
 # shellcheck source-path=SCRIPTDIR source=../tests/integration/lib.sh
