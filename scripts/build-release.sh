@@ -1,0 +1,37 @@
+#!/bin/sh
+# build-release.sh COMMIT DIR -- builds raftkvd and raftkv of an earlier commit, without optimization, and puts them
+# into the new directory DIR. Exits with 77 if the history lacks the commit, as in a tarball or a shallow clone.
+# RK_GIT_DIR names the repository if this tree was exported from one.
+set -eu
+top=$(cd "$(dirname "$0")/.." && pwd)
+# shellcheck source-path=SCRIPTDIR source=lib.sh
+. "$top/scripts/lib.sh"
+
+[ $# -eq 2 ] || die "usage: build-release.sh COMMIT DIR"
+commit=$1 output=$(realpath -m -- "$2") repository=${RK_GIT_DIR:-$top/.git}
+[ ! -e "$output" ] || die "$output already exists"
+
+# git exits with 1 for a missing commit. Any other failure must not turn into a skipped test.
+status=1
+if [ -e "$repository" ]; then
+    git --git-dir="$repository" rev-parse -q --verify "$commit^{commit}" >/dev/null && status=0 || status=$?
+fi
+[ "$status" -le 1 ] || die "cannot read $repository"
+[ "$status" -eq 0 ] || { echo "the git history lacks commit $commit" >&2; exit 77; }
+
+mkdir -p "${output%/*}"
+work=$(mktemp -d "$output-XXXXXX")
+trap 'rm -rf "$work"' EXIT
+trap 'exit 130' INT TERM HUP
+git --git-dir="$repository" archive -o "$work/source.tar" "$commit"
+cd "$work"
+tar -xf source.tar
+mkdir build programs
+cd build
+unset MAKEFLAGS srcdir # they belong to the build that runs the test
+ccache_enable
+quietly autoreconf.log autoreconf -fi ..
+quietly configure.log ../configure --without-tests --disable-dependency-tracking CPPFLAGS=-MD CFLAGS=-O0
+quietly build.log make -s -j"$(cores)" raftkvd raftkv
+mv raftkvd raftkv ../programs
+mv -T ../programs "$output"
