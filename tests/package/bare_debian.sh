@@ -1,6 +1,6 @@
 #!/bin/bash
-# bare_debian.sh [--release 12|13] [--http|--check|--arm64] [--folder DIR] -- tests this tree on a minimal Debian
-# system, which debootstrap installs from the host's mirror. Ends with "N passed, N failed, N skipped".
+# bare_debian.sh [--release 12|13] [--http|--check|--arm64|--tarball FILE] [--folder DIR] -- tests this tree on a
+# minimal Debian system, which debootstrap installs from the host's mirror. Ends with "N passed, N failed, N skipped".
 #
 # One copy of the system, "builder", runs scripts/simulate_cluster.sh, plain and with TLS, and builds the package.
 # Another, "target", has no compiler; it boots its own systemd without a network and runs installed.sh.
@@ -9,6 +9,7 @@
 #   --http          also runs the HTTP, TLS and contract tests (make check-http)
 #   --check         also runs scripts/check.sh
 #   --arm64         instead cross-compiles for arm64 and runs the unit tests under qemu-user
+#   --tarball FILE  builds FILE instead of this tree, and applies the checks of `make distcheck` to that build
 #   --folder DIR    keeps the systems in DIR/CODENAME and reuses them; by default they take about 2 GB of memory
 #
 # CONFIGURE_FLAGS are passed to configure. The test is skipped without root, a mirror, debootstrap or
@@ -18,8 +19,8 @@ here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source-path=SCRIPTDIR source=../../scripts/lib.sh
 . "$here/../../scripts/lib.sh"
 
-usage="usage: bare_debian.sh [--release 12|13] [--http|--check|--arm64] [--folder DIR]"
-export CODENAME=bookworm MODE='' FOLDER='' MIRROR='' CGROUP='' WORK=''
+usage="usage: bare_debian.sh [--release 12|13] [--http|--check|--arm64|--tarball FILE] [--folder DIR]"
+export CODENAME=bookworm CACHE='' MODE='' TARBALL='' FOLDER='' MIRROR='' CGROUP='' WORK=''
 while [ $# -gt 0 ]; do
     case $1 in
     --release)
@@ -34,11 +35,14 @@ while [ $# -gt 0 ]; do
         [ -z "$MODE" ] || die "$usage"
         MODE=${1#--}
         ;;
+    --tarball) TARBALL=$(realpath -e -- "${2:?--tarball needs a file}") && shift || exit 1 ;;
     --folder) FOLDER=$(realpath -e -- "${2:?--folder needs a directory}") && shift || exit 1 ;;
     *) die "$usage" ;;
     esac
     shift
 done
+[ -z "$MODE" ] || [ -z "$TARBALL" ] || die "$usage"
+CACHE=$(cache_directory)/debian/$CODENAME
 
 skip() {
     printf 'skipped: %s\n0 passed, 0 failed, 1 skipped\n' "$*"

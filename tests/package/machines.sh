@@ -1,6 +1,6 @@
 #!/bin/bash
 # machines.sh -- the steps of bare_debian.sh, which starts this as the first process of new namespaces and sets
-# WORK, FOLDER, MIRROR, CGROUP, CODENAME and MODE.
+# WORK, CACHE, FOLDER, TARBALL, MIRROR, CGROUP, CODENAME and MODE.
 # shellcheck disable=SC2317 # step calls them
 set -u
 [ $$ -eq 1 ] || { echo "machines.sh: run bare_debian.sh instead" >&2; exit 1; }
@@ -9,7 +9,7 @@ top=$(cd "$(dirname "$0")/../.." && pwd)
 . "$top/tests/package/lib.sh"
 umask 022
 systems=${FOLDER:-$WORK}/$CODENAME
-mount -t tmpfs tmpfs "$WORK" && mkdir -p "$systems" && cd "$systems" || exit 1
+mount -t tmpfs tmpfs "$WORK" && mkdir -p "$systems" "$CACHE" && cd "$systems" || exit 1
 RESULTS=$WORK/results
 APT=(apt-get -q -y --no-install-recommends)
 
@@ -22,15 +22,16 @@ inside() {
         shift
     fi
     # shellcheck disable=SC2016 # for the inner shell
-    env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root DEBIAN_FRONTEND=noninteractive RK_LOOPBACK_ONLY=1 \
+    env -i PATH=/usr/lib/ccache:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root DEBIAN_FRONTEND=noninteractive \
         http_proxy="${http_proxy:-}" no_proxy=localhost,127.0.0.1 CONFIGURE_FLAGS="${CONFIGURE_FLAGS:-}" \
-        unshare --mount "${network[@]}" sh -ec 'mount --bind "$1" "$1"; mount -t proc proc "$1/proc"
+        RK_LOOPBACK_ONLY=1 RK_CACHE=/cache CCACHE_DIR=/cache/ccache CCACHE_DEPEND=1 \
+        unshare --mount "${network[@]}" sh -ec 'mount --rbind "$1" "$1"; mount -t proc proc "$1/proc"
             mount -t devpts devpts "$1/dev/pts"; exec chroot "$@"' sh "$@"
 }
 
-debian_is_bootstrapped() {
-    [ ! -d target ] || return 0
-    [ -x builder/usr/bin/apt-get ] || debootstrap --variant=minbase "$CODENAME" builder "$MIRROR"
+# Installs only the tools of the test. Whatever RaftKV needs is installed by its own scripts and package in every run.
+systems_create() {
+    debootstrap --variant=minbase "$CODENAME" builder "$MIRROR"
     cp /etc/hosts builder/etc/hosts
     # No daemon may start on this machine's network.
     printf '#!/bin/sh\nexit 101\n' >builder/usr/sbin/policy-rc.d
@@ -38,17 +39,52 @@ debian_is_bootstrapped() {
     printf 'Acquire::Languages "none";\n' >builder/etc/apt/apt.conf.d/no-languages
     echo 'man-db man-db/auto-update boolean false' | inside builder debconf-set-selections
     cp -a builder target
+    inside builder "${APT[@]}" install ccache
+    inside target "${APT[@]}" install systemd-sysv dbus curl ldnsutils lintian
+    rm -f {builder,target}/var/cache/apt/archives/*.deb
 }
 
-target_gets_systemd() {
-    inside target "${APT[@]}" install systemd-sysv dbus curl ldnsutils lintian
+# The archive is used for a week, so that Debian's updates arrive, and only while its recipe is the same.
+systems_restore_or_create() {
+    local archive
+    archive=$CACHE/systems-$({ declare -f systems_create; echo "$MIRROR $HOSTTYPE ${APT[*]}"; } | sha256sum | cut -c -16).tar
+    find "$CACHE" -maxdepth 1 -name 'systems-*' -mtime +6 -delete
+    if ! tar -xf "$archive" --numeric-owner; then
+        rm -rf builder target
+        systems_create
+        tar -cf "$archive.${WORK##*-}" --numeric-owner builder target
+        mv "$archive.${WORK##*-}" "$archive"
+    fi
+}
+
+debian_is_bootstrapped() {
+    [ -x target/usr/bin/lintian ] || systems_restore_or_create
+    # The host's network and the mirror's packages may have changed since the systems were created.
+    cp /etc/{hosts,resolv.conf} builder/etc
+    cp /etc/{hosts,resolv.conf} target/etc
+    inside target "${APT[@]}" update
+    mkdir -p "$CACHE/ccache" builder/cache/ccache
+    mount --bind "$CACHE/ccache" builder/cache/ccache
 }
 
 source_is_copied() {
     rm -rf builder/source
     mkdir builder/source
-    tar -C "$top" -c --anchored --exclude={./.git,'./build*',./autom4te.cache,./configure} \
-        --exclude={./aclocal.m4,./Makefile.in,'./config.*'} . | tar -C builder/source -x --no-same-owner
+    if [ -n "$TARBALL" ]; then
+        tar -C builder/source -xf "$TARBALL" --no-same-owner --strip-components=1
+        # Only build/ is writable. File modes would not stop root.
+        mkdir builder/source/build
+        mount --bind builder/source builder/source
+        mount --bind builder/source/build builder/source/build
+        mount -o remount,bind,ro builder/source
+    else
+        tar -C "$top" -c --anchored --exclude={./.git,'./build*',./autom4te.cache,./configure} \
+            --exclude={./aclocal.m4,./Makefile.in,'./config.*'} . | tar -C builder/source -x --no-same-owner
+    fi
+}
+
+builder_make() { # ARGUMENT...
+    inside --offline builder make -s -C /source/build -j"$(nproc)" "$@"
 }
 
 cluster_is_simulated() {
@@ -61,7 +97,7 @@ cluster_is_simulated_with_tls() {
 
 http_tests_pass() {
     inside builder "${APT[@]}" install python3 openssl iproute2
-    inside --offline builder make -s -C /source/build -j"$(nproc)" check-http
+    builder_make check-http
 }
 
 arm64_tools_are_installed() {
@@ -92,6 +128,28 @@ packages_are_built() {
     inside target "${APT[@]}" install --download-only /srv/old.deb
 }
 
+# The steps of `make distcheck`, without another build. The tarball has every committed file, so one test program is
+# enough to show that tests work with a read-only source tree and that distclean removes their results.
+tarball_passes_distcheck() {
+    local program=tests/unit/options_tests
+    local tests=("$program" tests/mutants/check scripts/check-{docs,sizes,layering,deploy})
+    inside builder "${APT[@]}" install python3 python3-yaml universal-ctags mandoc
+    builder_make check check_PROGRAMS="$program" TESTS="${tests[*]}" VERBOSE=1
+    rm -rf builder/tmp/{prefix,staged}
+    builder_make install prefix=/tmp/prefix DESTDIR=/tmp/staged
+    [ ! -e builder/tmp/prefix ]
+    builder_make install prefix=/tmp/prefix
+    builder_make installcheck prefix=/tmp/prefix
+    diff -r builder/tmp/prefix builder/tmp/staged/tmp/prefix
+    builder_make uninstall prefix=/tmp/prefix DESTDIR=/tmp/staged
+    builder_make uninstall prefix=/tmp/prefix
+    not says . find builder/tmp/{prefix,staged} -type f
+    builder_make dist XZ_OPT=-0
+    rm builder/source/build/{raftkv-*.tar.xz,build.log,.configure-flags} # the last two are from tree_build
+    find builder/source/build -type f -name '*.d' -delete                # from CPPFLAGS=-MD, for ccache
+    builder_make distcleancheck
+}
+
 lintian_has_no_errors_or_warnings() {
     inside target runuser -u nobody -- lintian --fail-on error,warning /srv/old.deb
 }
@@ -113,7 +171,6 @@ target_boots_and_ends() {
 }
 
 finish() {
-    wait
     awk '{ n[$1]++ } END { printf "%d passed, %d failed, %d skipped\n", n["ok"], n["FAIL"], n["skipped"]
         exit n["FAIL"] > 0 }' "$RESULTS"
     exit
@@ -132,15 +189,14 @@ if [ "$MODE" = arm64 ]; then
     step arm64_unit_tests_pass
     finish
 fi
-step target_gets_systemd &
 needed cluster_is_simulated
 step cluster_is_simulated_with_tls
-wait
 case $MODE in
 http) step http_tests_pass ;;
 check) step all_tests_pass ;;
 esac
 needed packages_are_built
+[ -z "$TARBALL" ] || step tarball_passes_distcheck
 step lintian_has_no_errors_or_warnings
 if [ -n "$CGROUP" ]; then
     step target_boots_and_ends
