@@ -7,6 +7,7 @@
 declare tmp source counts
 jobs=$(cores)
 sanitized_jobs=6 # integration tests at a time under a sanitizer
+configure_flags=(--enable-werror --disable-dependency-tracking CPPFLAGS=-MD) # only ccache needs the dependencies
 gcc_flags=CFLAGS=-O2 # generates the same code as the default, -g -O2, in less time
 
 # Unit tests of code that uses threads.
@@ -36,15 +37,16 @@ asan_omitted_runs=(
     snapshot_goes_on_after_kills wiped_node_is_refused shortened_log_is_refilled
     quorum_lost_is_recovered command_line_fills_a_terminal command_line_closes_a_cluster
     encrypted_files_are_repaired python_client_follows_rollouts rollouts_outlive_killed_leaders
-    previous_release_is_upgraded
+    previous_release_is_upgraded level_8_cluster_is_upgraded
 )
 
 # ---- Builds. Each function enters its build directory and reuses what an earlier stage built there. ----
 
+# The path of the source is relative, so that ccache sees the same commands in every run.
 configure_in() { # DIRECTORY FLAG...
     mkdir -p "$1" && cd "$1" || return 1
     [ -f Makefile ] ||
-        quietly configure.log "$source/configure" -q --enable-werror --disable-dependency-tracking "${@:2}"
+        quietly configure.log "$(realpath --relative-to=. "$source")/configure" -q "${configure_flags[@]}" "${@:2}"
 }
 
 build() { # MAKE_ARGUMENT...
@@ -97,14 +99,29 @@ make_reporting() {
 
 stage_check() {
     local status=0
-    CONFIGURE_FLAGS="--enable-werror --disable-dependency-tracking $gcc_flags" \
+    CONFIGURE_FLAGS="${configure_flags[*]} $gcc_flags" \
         scripts/check.sh >"$tmp/check.log" 2>&1 || status=1
     sed 's/^/  /' "$tmp/check.log"
     counts_in "$tmp/check.log" | tail -n 1 >>"$counts"
     return $status
 }
 
+# Debian has no actionlint, but conda-forge does.
+workflows_lint() {
+    local PATH=$PATH:$RK_CACHE/actionlint/bin
+    if ! command -v actionlint >/dev/null && command -v micromamba >/dev/null; then
+        quietly "$tmp/actionlint.log" timeout 300 micromamba create -y -p "$RK_CACHE/actionlint" -c conda-forge actionlint
+    fi
+    if command -v actionlint >/dev/null; then
+        as_one_test actionlint "$source"/.github/workflows/*.yml
+    else
+        echo "SKIP: checking the hosted workflow needs actionlint"
+        echo "0 0 1" >>"$counts"
+    fi
+}
+
 stage_lint() {
+    workflows_lint
     configure_in "$tmp/lint" && as_one_test "$source/scripts/check-lint"
 }
 
@@ -183,13 +200,16 @@ tarball_is_complete() {
     ! grep -vE '^\.(ci/|git)' "$tmp/committed" | grep -vxFf distributed | sed 's/^/not in the tarball: /' | grep .
 }
 
-# The tarball must hold every committed file, so the test programs need not be built and run again from it. One
-# of them shows that tests work with a read-only source tree and that distclean removes their results.
-stage_distcheck() {
-    local program=tests/unit/options_tests
-    local tests=("$program" tests/mutants/check scripts/check-{docs,sizes,layering,deploy})
-    configure_in "$tmp/dist" || return 1
-    as_one_test build distcheck XZ_OPT=-0 DISTCHECK_CONFIGURE_FLAGS='CFLAGS=-O0 --disable-dependency-tracking' \
-        check_PROGRAMS=$program TESTS="${tests[*]}"
-    as_one_test tarball_is_complete
+# The debian12 stage builds and tests the tarball.
+stage_tarball() {
+    configure_in "$tmp/dist" && build dist XZ_OPT=-0 && as_one_test tarball_is_complete
+}
+
+# For use between commits: the checks that would otherwise fail late in a full run. The generated pages and the
+# layering rules are checked against programs and objects, which need no optimization.
+stage_quick() {
+    stage_tarball && configure_in "$tmp/quick" CFLAGS=-O0 || return 1
+    make_tests check -j"$jobs" check_PROGRAMS= \
+        TESTS="\$(filter scripts/%,\$(dist_check_SCRIPTS)) tests/mutants/check tests/unit/check-listed"
+    stage_lint
 }
