@@ -5,11 +5,14 @@
 
 enum { CONFIG_VERSION_MAX = 2 };
 
-static uint32_t level_of(uint8_t type, uint8_t version)
+static uint32_t level_of(struct rk_bytes command)
 {
-    const struct sm_command_kind *kind = sm_command_kind(type);
+    const struct sm_command_kind *kind = sm_command_kind(command.data[0]);
 
-    return kind != NULL && version == SM_COMMAND_VERSION ? kind->feature_level : 0;
+    if (kind == NULL || command.data[1] != SM_COMMAND_VERSION) {
+        return 0;
+    }
+    return kind->content_level != NULL ? kind->content_level(command) : kind->feature_level;
 }
 
 /* The command inside has had its own check, and is none that holds another. */
@@ -20,7 +23,7 @@ static uint32_t level_of_once(struct rk_bytes command, uint32_t level)
     if (sm_command_decode(command, &once) != RK_OK) {
         return 0;
     }
-    const uint32_t inside = level_of(once.once.command.data[0], once.once.command.data[1]);
+    const uint32_t inside = level_of(once.once.command);
     return inside > level ? inside : level;
 }
 
@@ -58,7 +61,7 @@ static inline uint32_t level_of_unguarded(struct rk_bytes command)
     if (command.size < 2) {
         return 0;
     }
-    const uint32_t level = level_of(command.data[0], command.data[1]);
+    const uint32_t level = level_of(command);
     if (level != 0 && sm_restore_carries_level((enum sm_command_type)command.data[0])) {
         return level_of_restore(command, level);
     }

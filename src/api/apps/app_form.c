@@ -97,35 +97,43 @@ static bool steps_take(struct app_form *form, const struct rk_json_value *policy
                         "must be an array of 1 to 16 strings such as \"1\", \"25%\" or \"pause\"");
 }
 
-static bool amount_take(struct app_form *form, const struct rk_json_value *policy, const char *name,
-                        struct sm_app_amount *ret)
-{
-    struct rk_bytes text;
-
-    return text_take(form, policy, name, &text) &&
-           (text.size == 0 || sm_app_amount_parse(text, ret) ||
-            record_fault(form->response, name,
-                         "must be a count or a percentage, such as \"3\" or \"25%\""));
-}
-
-static bool duration_take(struct app_form *form, const struct rk_json_value *policy,
-                          const char *name, uint64_t *ret_ms)
+static bool duration_parse(struct rk_bytes text, struct sm_app_amount *ret)
 {
     char duration[DURATION_SIZE_MAX] = "";
-    int64_t duration_ns = (int64_t)*ret_ms * NS_PER_MS;
-    struct rk_bytes text;
+    int64_t duration_ns = 0;
 
-    if (!text_take(form, policy, name, &text)) {
-        return false;
-    }
     if (text.size < sizeof(duration) && rk_utf8_is_text(text)) {
         rk_bytes_copy(duration, text);
     }
-    if (text.size > 0 && (rk_parse_duration(duration, &duration_ns) != RK_OK || duration_ns < 0)) {
-        return record_fault(form->response, name, "must be a duration, such as \"30s\"");
+    if (rk_parse_duration(duration, &duration_ns) != RK_OK || duration_ns < 0) {
+        return false;
     }
-    *ret_ms = ((uint64_t)duration_ns + NS_PER_MS - 1) / NS_PER_MS;
+    const uint64_t duration_ms = ((uint64_t)duration_ns + NS_PER_MS - 1) / NS_PER_MS;
+    *ret = (struct sm_app_amount){.value = duration_ms < UINT32_MAX ? (uint32_t)duration_ms
+                                                                    : UINT32_MAX};
     return true;
+}
+
+static bool field_take(struct app_form *form, const struct rk_json_value *policy,
+                       const struct sm_policy_field *field, struct sm_app_policy *ret)
+{
+    static const struct {
+        bool (*parse)(struct rk_bytes text, struct sm_app_amount *ret);
+        const char *fault;
+    } types[] = {
+        [SM_POLICY_DURATION] = {duration_parse, "must be a duration, such as \"30s\""},
+        [SM_POLICY_COUNT] = {sm_app_amount_parse, "must be a count, such as \"3\""},
+        [SM_POLICY_PERCENT] = {sm_app_amount_parse, "must be a percentage, such as \"25%\""},
+        [SM_POLICY_AMOUNT] = {sm_app_amount_parse,
+                              "must be a count or a percentage, such as \"3\" or \"25%\""},
+    };
+    struct sm_app_amount value;
+    struct rk_bytes text;
+
+    return text_take(form, policy, field->name, &text) &&
+           (text.size == 0 ||
+            (types[field->type].parse(text, &value) && sm_policy_set(field, ret, value)) ||
+            record_fault(form->response, field->name, types[field->type].fault));
 }
 
 static bool policy_take(struct app_form *form, struct sm_app_policy *ret)
@@ -138,12 +146,13 @@ static bool policy_take(struct app_form *form, struct sm_app_policy *ret)
     }
     *ret = sm_app_policy_default();
     rk_json_mark_has_defaults(&policy);
-    if (!steps_take(form, &policy, &ret->steps) ||
-        !duration_take(form, &policy, "Bake", &ret->bake_ms) ||
-        !duration_take(form, &policy, "ReadyTimeout", &ret->ready_timeout_ms) ||
-        !amount_take(form, &policy, "MaxFailures", &ret->max_failures) ||
-        !amount_take(form, &policy, "MaxUnavailable", &ret->max_unavailable)) {
+    if (!steps_take(form, &policy, &ret->steps)) {
         return false;
+    }
+    for (const struct sm_policy_field *field = sm_policy_fields; field->name != NULL; field++) {
+        if (!field_take(form, &policy, field, ret)) {
+            return false;
+        }
     }
     const char *problem = sm_app_policy_problem(ret);
     return problem == NULL || record_fault(form->response, "Policy:", problem);

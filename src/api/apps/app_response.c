@@ -62,12 +62,15 @@ static void policy_render(struct rk_json *json, const struct sm_app_policy *poli
 {
     rk_json_object_begin(json);
     app_steps_render(json, &policy->steps);
-    answer_duration_render(json, "Bake", policy->bake_ms);
-    answer_duration_render(json, "ReadyTimeout", policy->ready_timeout_ms);
-    rk_json_name(json, "MaxFailures");
-    amount_render(json, policy->max_failures);
-    rk_json_name(json, "MaxUnavailable");
-    amount_render(json, policy->max_unavailable);
+    for (const struct sm_policy_field *field = sm_policy_fields; field->name != NULL; field++) {
+        const struct sm_app_amount value = sm_policy_get(field, policy);
+        if (field->type == SM_POLICY_DURATION) {
+            answer_duration_render(json, field->name, value.value);
+        } else {
+            rk_json_name(json, field->name);
+            amount_render(json, value);
+        }
+    }
     rk_json_object_end(json);
 }
 

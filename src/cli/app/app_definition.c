@@ -7,18 +7,19 @@
 #include "cli/output.h"
 #include "cli/reply.h"
 #include "cli/schema/source.h"
+#include "statemachine/apps/apps.h"
+
+#define POLICY_FIELD(flag, name, ...) {name, ARGS_##flag, true},
 
 /* The steps create the policy, so they precede its other fields. */
-const struct app_field app_fields[APP_FIELDS_COUNT] = {
+const struct app_field app_fields[] = {
     {"Service", ARGS_SERVICE, false},
     {"Profile", ARGS_PROFILE, false},
     {"Steps", ARGS_STEPS, true},
-    {"Bake", ARGS_BAKE, true},
-    {"ReadyTimeout", ARGS_READY_TIMEOUT, true},
-    {"MaxFailures", ARGS_MAX_FAILURES, true},
-    {"MaxUnavailable", ARGS_MAX_UNAVAILABLE, true},
+    SM_POLICY_FIELDS(POLICY_FIELD) /* "Bake" and the rest */
     {"Schema", ARGS_SCHEMA, false},
 };
+const uint32_t app_fields_count = sizeof(app_fields) / sizeof(app_fields[0]);
 
 static json_t *steps_parse(const char *text)
 {
@@ -61,7 +62,7 @@ bool app_definition_equal(const json_t *a, const json_t *b)
 {
     bool is_equal = json_equal(json_object_get(a, "Layers"), json_object_get(b, "Layers"));
 
-    for (uint32_t i = 0; is_equal && i < APP_FIELDS_COUNT; i++) {
+    for (uint32_t i = 0; is_equal && i < app_fields_count; i++) {
         const char *member = app_fields[i].is_of_policy ? "Policy" : app_fields[i].member;
         is_equal = json_equal(json_object_get(a, member), json_object_get(b, member));
     }
@@ -122,7 +123,7 @@ void app_definition_describe(const json_t *definition, struct rk_buf *out)
             reply_append_cell(out, layer, "Name", '\n');
         }
     }
-    for (const struct app_field *field = app_fields; field < app_fields + APP_FIELDS_COUNT;
+    for (const struct app_field *field = app_fields; field < app_fields + app_fields_count;
          field++) {
         const json_t *parent =
             field->is_of_policy ? json_object_get(definition, "Policy") : definition;

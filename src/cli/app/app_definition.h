@@ -15,8 +15,8 @@ struct app_field {
     enum args_flag flag;
     bool is_of_policy;
 };
-enum { APP_FIELDS_COUNT = 8 };
-extern const struct app_field app_fields[APP_FIELDS_COUNT];
+extern const struct app_field app_fields[];
+extern const uint32_t app_fields_count;
 
 /* Sets a field from UTF-8 text. Steps are separated by commas, and a schema is read from the file `value`. The value "none"
  * removes the profile, the schema or the policy. The other fields of the policy have no effect unless it has steps.

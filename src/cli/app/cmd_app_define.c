@@ -98,7 +98,7 @@ static enum cli_exit definition_edit(const struct cli *cli, const struct args *a
     if (has_layers) {
         json_object_set_new(definition, "Layers", layers_of_flags(args));
     }
-    for (const struct app_field *field = app_fields; field < app_fields + APP_FIELDS_COUNT;
+    for (const struct app_field *field = app_fields; field < app_fields + app_fields_count;
          field++) {
         if (!args_has(args, field->flag)) {
             continue;

@@ -84,7 +84,7 @@ static bool scope_enter(struct manifest *manifest, enum scope scope,
         const struct document_node *key = &fields->members[i].key;
         bool is_known = rk_bytes_equal_text(key->text, "layers") ||
                         (scope == SCOPE_APP && rk_bytes_equal_text(key->text, "environments"));
-        for (uint32_t k = 0; !is_known && k < APP_FIELDS_COUNT; k++) {
+        for (uint32_t k = 0; !is_known && k < app_fields_count; k++) {
             is_known = rk_bytes_equal_text(key->text, flag_table[app_fields[k].flag].name);
         }
         if (!is_known) {
@@ -223,7 +223,7 @@ static bool definition_read(struct manifest *manifest)
     json_t *definition = json_pack("{s[]}", "Layers");
     json_object_set_new(manifest->definitions, name, definition);
     bool is_ok = layers_read(manifest, json_object_get(definition, "Layers"));
-    for (uint32_t i = 0; is_ok && i < APP_FIELDS_COUNT; i++) {
+    for (uint32_t i = 0; is_ok && i < app_fields_count; i++) {
         is_ok = field_read(manifest, &app_fields[i], definition);
     }
     return is_ok;

@@ -11,6 +11,7 @@
 #define RK_STATEMACHINE_APPS_APPS_H
 
 #include "acl/rights.h"
+#include "statemachine/apps/policy.h"
 #include "statemachine/command.h"
 
 enum {
@@ -29,42 +30,6 @@ enum {
     SM_APP_DETAIL_SIZE_MAX = 1024, /* free text of a fault or a report */
     SM_APP_KEPT_MAX = 256,         /* versions that the result of a forget names */
 };
-
-/* -- rollout policies -- */
-
-enum {
-    SM_APP_STEPS_MAX = 16,
-    SM_APP_AMOUNT_MAX = 1000000,
-    SM_APP_POLICY_MS_MAX = 7 * 24 * 60 * 60 * 1000,
-    SM_APP_AMOUNT_TEXT_SIZE = 12,
-};
-
-/* The values are stored on disk. */
-enum sm_app_unit { SM_APP_INSTANCES, SM_APP_PERCENT, SM_APP_PAUSE };
-
-struct sm_app_amount {
-    enum sm_app_unit unit; /* only a step can be SM_APP_PAUSE, with the value 0 */
-    uint32_t value;
-};
-struct sm_app_steps {
-    uint32_t count;
-    struct sm_app_amount items[SM_APP_STEPS_MAX];
-};
-struct sm_app_policy {
-    struct sm_app_steps steps; /* empty: the app has no policy, and the other fields are ignored */
-    uint64_t bake_ms;
-    uint64_t ready_timeout_ms;
-    struct sm_app_amount max_failures;
-    struct sm_app_amount max_unavailable;
-};
-
-/* Returns the default values, and no steps. */
-struct sm_app_policy sm_app_policy_default(void);
-/* Returns NULL if a policy with steps is valid, or else the cause, which names the field as the API does. */
-const char *sm_app_policy_problem(const struct sm_app_policy *policy);
-/* Accepts "3", "25%" and "pause". */
-bool sm_app_amount_parse(struct rk_bytes text, struct sm_app_amount *ret);
-void sm_app_amount_format(struct sm_app_amount amount, char text[SM_APP_AMOUNT_TEXT_SIZE]);
 
 /* -- definitions -- */
 

@@ -2,25 +2,84 @@
  *
  *   amount   u8 unit, u32 value
  *   steps    u8 count, amounts
- *   policy   steps; unless there are none: u32 bake_ms, u32 ready_timeout_ms, max_failures, max_unavailable
+ *   value    an amount for SM_POLICY_AMOUNT, and otherwise a u32
+ *   policy   steps; unless there are none: the value of each field without a tag, and then the tail
+ *   tail     u8 tag and value of each other field that differs from its default, by ascending tag
  */
+#include "statemachine/apps/policy.h"
+
 #include "base/assert.h"
 #include "base/equal.h"
 #include "registry/check.h"
 #include "statemachine/apps/record.h"
 
-struct sm_app_policy sm_app_policy_default(void)
+#define FIELD(flag, name, member, type, tag, level, default_value, min, max, range) \
+    {name,                                                                          \
+     name " must be " range,                                                        \
+     offsetof(struct sm_app_policy, member),                                        \
+     SM_POLICY_##type,                                                              \
+     tag,                                                                           \
+     level,                                                                         \
+     default_value,                                                                 \
+     min,                                                                           \
+     max},
+const struct sm_policy_field sm_policy_fields[] = {SM_POLICY_FIELDS(FIELD){.name = NULL}};
+#undef FIELD
+
+static struct sm_app_amount default_of(const struct sm_policy_field *field)
 {
-    return (struct sm_app_policy){.bake_ms = 30000,
-                                  .ready_timeout_ms = 60000,
-                                  .max_failures = {.unit = SM_APP_PERCENT, .value = 5},
-                                  .max_unavailable = {.unit = SM_APP_PERCENT, .value = 25}};
+    const bool is_percent = field->type == SM_POLICY_PERCENT || field->type == SM_POLICY_AMOUNT;
+
+    return (struct sm_app_amount){is_percent ? SM_APP_PERCENT : SM_APP_INSTANCES,
+                                  field->default_value};
 }
 
-static bool is_quantity(struct sm_app_amount amount, uint32_t min)
+struct sm_app_amount sm_policy_get(const struct sm_policy_field *field, const void *policy)
+{
+    const void *member = (const char *)policy + field->offset;
+
+    if (field->type == SM_POLICY_AMOUNT) {
+        return *(const struct sm_app_amount *)member;
+    }
+    const uint64_t number = *(const uint64_t *)member;
+    return (struct sm_app_amount){default_of(field).unit,
+                                  number < UINT32_MAX ? (uint32_t)number : UINT32_MAX};
+}
+
+bool sm_policy_set(const struct sm_policy_field *field, void *policy, struct sm_app_amount value)
+{
+    void *member = (char *)policy + field->offset;
+
+    if (field->type == SM_POLICY_AMOUNT) {
+        *(struct sm_app_amount *)member = value;
+        return true;
+    }
+    *(uint64_t *)member = value.value;
+    return value.unit == default_of(field).unit;
+}
+
+struct sm_app_policy sm_app_policy_default(void)
+{
+    struct sm_app_policy policy = {.steps.count = 0};
+
+    for (const struct sm_policy_field *field = sm_policy_fields; field->name != NULL; field++) {
+        (void)sm_policy_set(field, &policy, default_of(field));
+    }
+    return policy;
+}
+
+/* -- validation -- */
+
+static bool is_quantity(struct sm_app_amount amount, uint32_t min, uint32_t max)
 {
     return amount.unit != SM_APP_PAUSE && amount.value >= min &&
-           amount.value <= (amount.unit == SM_APP_PERCENT ? 100 : SM_APP_AMOUNT_MAX);
+           amount.value <= (amount.unit == SM_APP_PERCENT ? 100 : max);
+}
+
+static bool is_in_range(const struct sm_policy_field *field, struct sm_app_amount value)
+{
+    return field->type == SM_POLICY_AMOUNT ? is_quantity(value, field->min, field->max)
+                                           : value.value >= field->min && value.value <= field->max;
 }
 
 static const char *steps_problem(const struct sm_app_steps *steps)
@@ -35,7 +94,7 @@ static const char *steps_problem(const struct sm_app_steps *steps)
         if (step.unit == SM_APP_PAUSE && step.value == 0) {
             continue;
         }
-        if (!is_quantity(step, 1)) {
+        if (!is_quantity(step, 1, SM_APP_AMOUNT_MAX)) {
             return "each of the Steps must be 1 to 1000000 instances, 1% to 100%, or pause";
         }
         if (step.value < previous[step.unit]) {
@@ -49,17 +108,10 @@ static const char *steps_problem(const struct sm_app_steps *steps)
 
 const char *sm_app_policy_problem(const struct sm_app_policy *policy)
 {
-    if (policy->bake_ms > SM_APP_POLICY_MS_MAX) {
-        return "Bake must be at most 168h";
-    }
-    if (policy->ready_timeout_ms == 0 || policy->ready_timeout_ms > SM_APP_POLICY_MS_MAX) {
-        return "ReadyTimeout must be between 1ms and 168h";
-    }
-    if (!is_quantity(policy->max_failures, 0)) {
-        return "MaxFailures must be 0 to 1000000 instances, or 0% to 100%";
-    }
-    if (!is_quantity(policy->max_unavailable, 1)) {
-        return "MaxUnavailable must be 1 to 1000000 instances, or 1% to 100%";
+    for (const struct sm_policy_field *field = sm_policy_fields; field->name != NULL; field++) {
+        if (!is_in_range(field, sm_policy_get(field, policy))) {
+            return field->problem;
+        }
     }
     return steps_problem(&policy->steps);
 }
@@ -137,14 +189,70 @@ void sm_app_steps_read(struct rk_reader *in, struct sm_app_steps *ret)
     }
 }
 
+static bool is_encoded(const struct sm_policy_field *field, struct sm_app_amount value)
+{
+    return field->tag == 0 || value.unit != default_of(field).unit ||
+           value.value != field->default_value;
+}
+
+void sm_policy_fields_write(const struct sm_policy_field *fields, const void *policy,
+                            struct rk_buf *out)
+{
+    for (const struct sm_policy_field *field = fields; field->name != NULL; field++) {
+        const struct sm_app_amount value = sm_policy_get(field, policy);
+        if (!is_encoded(field, value)) {
+            continue;
+        }
+        if (field->tag != 0) {
+            rk_buf_append_byte(out, field->tag);
+        }
+        if (field->type == SM_POLICY_AMOUNT) {
+            amount_write(out, value);
+        } else {
+            rk_write_u32(out, value.value);
+        }
+    }
+}
+
+static bool tag_take(struct rk_reader *in, uint8_t tag)
+{
+    return in->rest.size > 0 && in->rest.data[0] == tag && rk_read_u8(in, tag, tag) == tag;
+}
+
+void sm_policy_fields_read(const struct sm_policy_field *fields, void *policy, struct rk_reader *in)
+{
+    for (const struct sm_policy_field *field = fields; field->name != NULL; field++) {
+        struct sm_app_amount value = default_of(field);
+        if (field->tag == 0 || tag_take(in, field->tag)) {
+            if (field->type == SM_POLICY_AMOUNT) {
+                value = amount_read(in);
+            } else {
+                value.value = rk_read_u32(in, 0, UINT32_MAX);
+            }
+            in->has_failed |= !is_in_range(field, value) || !is_encoded(field, value);
+        }
+        (void)sm_policy_set(field, policy, value);
+    }
+    in->has_failed |= in->rest.size > 0; /* a tag is unknown, repeated or out of order */
+}
+
+uint32_t sm_policy_fields_level(const struct sm_policy_field *fields, const void *policy)
+{
+    uint32_t level = SM_APPS_LEVEL;
+
+    for (const struct sm_policy_field *field = fields; field->name != NULL; field++) {
+        if (field->level > level && is_encoded(field, sm_policy_get(field, policy))) {
+            level = field->level;
+        }
+    }
+    return level;
+}
+
 void sm_app_policy_write(struct rk_buf *out, const struct sm_app_policy *policy)
 {
     sm_app_steps_write(out, &policy->steps);
     if (policy->steps.count > 0) {
-        rk_write_u32(out, (uint32_t)policy->bake_ms);
-        rk_write_u32(out, (uint32_t)policy->ready_timeout_ms);
-        amount_write(out, policy->max_failures);
-        amount_write(out, policy->max_unavailable);
+        sm_policy_fields_write(sm_policy_fields, policy, out);
     }
 }
 
@@ -153,9 +261,6 @@ void sm_app_policy_read(struct rk_reader *in, struct sm_app_policy *ret)
     *ret = sm_app_policy_default();
     sm_app_steps_read(in, &ret->steps);
     if (ret->steps.count > 0) {
-        ret->bake_ms = rk_read_u32(in, 0, SM_APP_POLICY_MS_MAX);
-        ret->ready_timeout_ms = rk_read_u32(in, 1, SM_APP_POLICY_MS_MAX);
-        ret->max_failures = amount_read(in);
-        ret->max_unavailable = amount_read(in);
+        sm_policy_fields_read(sm_policy_fields, ret, in);
     }
 }

@@ -71,6 +71,17 @@ static enum rk_status set_decode(struct rk_bytes bytes, struct sm_command *ret)
     return RK_OK;
 }
 
+static uint32_t set_content_level(struct rk_bytes bytes)
+{
+    struct sm_app_definition definition;
+    struct sm_command command;
+
+    return sm_command_decode(bytes, &command) == RK_OK &&
+                   definition_of(&command.app_set, &definition)
+               ? sm_policy_fields_level(sm_policy_fields, &definition.policy)
+               : SM_APPS_LEVEL;
+}
+
 static void set_apply(struct sm *sm, const struct sm_place *place, const struct sm_command *command,
                       struct sm_result *ret)
 {
@@ -156,6 +167,7 @@ const struct sm_command_kind sm_kind_app_set = {
     .decode = set_decode,
     .apply = set_apply,
     .show = set_show,
+    .content_level = set_content_level,
     .keys = SM_KEYS_UNTOUCHED,
     .authorize = set_authorize,
     .audit = set_audit,

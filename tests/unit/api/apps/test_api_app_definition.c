@@ -55,6 +55,7 @@ static const struct {
      400, "1 to 16"},
     {POLICY("`Steps`:[`0`]"), 400, "Steps"},
     {POLICY("`Steps`:[`100%`],`Bake`:`-1s`"), 400, "Bake must be a duration"},
+    {POLICY("`Steps`:[`100%`],`Bake`:`4294967297ms`"), 400, "Bake must be at most 168h"},
     {POLICY("`Steps`:[`100%`],`ReadyTimeout`:`9999h`"), 400, "ReadyTimeout"},
     {POLICY("`Steps`:[`100%`],`MaxFailures`:`few`"), 400, "MaxFailures must"},
     {POLICY("`Steps`:[`100%`],`MaxFailure`:0"), 400, "Policy.MaxFailure is not a known field"},
