@@ -7,7 +7,7 @@
 #include "apps/merger.h"
 #include "base/equal.h"
 #include "statemachine/apps/rollout.h"
-#include "statemachine/versions/revert.h"
+#include "statemachine/key_visitor.h"
 
 enum { USER_STEPS = 60, APP_STEPS = 200, LAYER_STEPS = 10 };
 
@@ -37,102 +37,37 @@ static void change_add(const struct collection *collection, struct app_change ch
     }
 }
 
-static void store_add(const struct collection *collection, struct rk_bytes key,
-                      struct rk_bytes value)
+static bool store_add(void *context, const struct sm_schema_value *value)
 {
-    change_add(collection, (struct app_change){.key = key, .value = value, .is_refusable = true});
+    change_add(context,
+               (struct app_change){.key = value->key, .value = value->value, .is_refusable = true});
+    return true;
 }
 
-static void deletion_add(const struct collection *collection, struct rk_bytes key, bool is_prefix)
+static bool deletion_add(void *context, struct rk_bytes key, enum sm_deletion deletion)
 {
-    change_add(collection,
-               (struct app_change){.key = key, .is_deletion = true, .is_prefix = is_prefix});
-}
-
-static void op_add(const struct collection *collection, const struct sm_kv_op *op)
-{
-    const enum sm_kv_verb verb = op->verb;
-
-    if (verb == SM_KV_SET || verb == SM_KV_CAS || verb == SM_KV_LOCK || verb == SM_KV_UNLOCK) {
-        store_add(collection, op->key, op->value);
-    } else if (verb == SM_KV_DELETE || verb == SM_KV_DELETE_CAS || verb == SM_KV_DELETE_TREE) {
-        deletion_add(collection, op->key, verb == SM_KV_DELETE_TREE);
-    }
-}
-
-static void txn_add(const struct collection *collection, struct rk_bytes ops)
-{
-    struct sm_kv_op op;
-
-    while (sm_kv_op_next(&ops, &op)) {
-        op_add(collection, &op);
-    }
-}
-
-static void rename_add(const struct collection *collection, const struct sm_command_rename *rename)
-{
-    struct sm_kv_entry source;
-
-    if (sm_kv_get(collection->root, rename->key, &source)) {
-        change_add(collection, (struct app_change){
-                                   .key = rename->key, .is_deletion = true, .is_refusable = true});
-        store_add(collection, rename->new_key, source.value);
-    }
-}
-
-static void revert_add(const struct collection *collection, const struct sm_command_revert *revert)
-{
-    struct sm_revert_change change;
-    struct sm_revert_plan plan;
-
-    if (!is_used(collection->root, revert->key, revert->is_prefix) ||
-        sm_revert_plan_init(&plan, collection->root, revert) != SM_VERSIONS_AVAILABLE) {
-        return;
-    }
-    while (sm_revert_plan_next(&plan, &change)) {
-        if (change.action == SM_REVERT_DELETE) {
-            deletion_add(collection, change.key, false);
-        } else if (change.action != SM_REVERT_SKIP) {
-            store_add(collection, change.key, change.value);
-        }
-    }
+    change_add(context, (struct app_change){.key = key,
+                                            .is_deletion = true,
+                                            .is_prefix = deletion == SM_DELETION_PREFIX,
+                                            .is_refusable = deletion == SM_DELETION_RENAME});
+    return true;
 }
 
 void app_guard_collect(const struct sm_root *root, const struct sm_command *command,
                        struct app_changes *ret)
 {
-    const struct collection collection = {.root = root, .changes = ret};
-
     app_changes_init(ret);
-    switch ((int)command->type) {
-    case SM_COMMAND_KV_PUT:
-    case SM_COMMAND_KV_PUT_TTL:
-        store_add(&collection, command->put.key, command->put.value);
-        break;
-    case SM_COMMAND_KV_OP:
-        op_add(&collection, &command->op);
-        break;
-    case SM_COMMAND_TXN:
-    case SM_COMMAND_TXN_REGISTRY:
-    case SM_COMMAND_TXN_NODES:
-        txn_add(&collection, command->txn.ops);
-        break;
-    case SM_COMMAND_KV_RENAME:
-        rename_add(&collection, &command->rename);
-        break;
-    case SM_COMMAND_KV_REVERT:
-    case SM_COMMAND_KV_REVERT_BATCH:
-        revert_add(&collection, &command->revert);
-        break;
-    case SM_COMMAND_KV_DELETE:
-        deletion_add(&collection, command->delete.key, false);
-        break;
-    case SM_COMMAND_KV_DELETE_PREFIX:
-        deletion_add(&collection, command->delete_prefix.prefix, true);
-        break;
-    default:
-        break;
+    if (root->apps.rows == NULL) {
+        return;
     }
+    struct collection collection = {.root = root, .changes = ret};
+    const struct sm_key_visitor visitor = {.root = root,
+                                           .context = &collection,
+                                           .on_store = store_add,
+                                           .on_delete = deletion_add,
+                                           .is_relevant = is_used,
+                                           .omits_skipped = true};
+    (void)sm_command_visit_keys(&visitor, command);
     app_changes_seal(ret);
 }
 

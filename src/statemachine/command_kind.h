@@ -13,7 +13,7 @@
 
 struct sm_authorizer;
 struct sm_growth;
-struct sm_value_visitor;
+struct sm_key_visitor;
 
 /* The effect of a client's command on keys. The history records the author of a command that deletes or
  * stores them. */
@@ -50,8 +50,8 @@ struct sm_command_kind {
     void (*audit)(const struct sm_command *command, struct rk_buf *texts);
     /* Reports the rows that it writes and removes, for max-state-size (growth.h). */
     void (*measure)(struct sm_growth *growth, const struct sm_command *command);
-    /* Only with SM_KEYS_STORED: visits each value that it may store, for validation (schemas.h). */
-    bool (*visit_values)(const struct sm_value_visitor *visitor, const struct sm_command *command);
+    /* Unless SM_KEYS_UNTOUCHED: reports the keys that it may store or delete, for schemas and apps (key_visitor.h). */
+    bool (*visit_keys)(const struct sm_key_visitor *visitor, const struct sm_command *command);
 };
 
 /* Returns NULL for a type that this version does not know. */

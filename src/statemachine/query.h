@@ -60,7 +60,8 @@ struct sm_apps_root {
 /* One immutable version of everything the state machine holds. */
 struct sm_root {
     const struct omap_node *kv;
-    const struct omap_node *locks; /* these five: see sm_internal.h */
+    const struct omap_node *locks; /* these six: see sm_internal.h */
+    const struct omap_node *held;
     const struct omap_node *delays;
     const struct omap_node *sessions;
     const struct omap_node *tokens;
@@ -184,6 +185,8 @@ struct sm_held_lock {
 };
 /* Finds the next lock by key, or the first if `after` is empty. Returns false at the end. */
 bool sm_lock_next(const struct sm_root *root, struct rk_bytes after, struct sm_held_lock *ret);
+/* Advances *key, which is empty at first, to the next key that the session has locked. Returns false at the end. */
+bool sm_lock_next_of(const struct sm_root *root, const struct rk_uuid *id, struct rk_bytes *key);
 
 /* Returns false, leaving *ret untouched, if the session does not exist. */
 bool sm_session_get(const struct sm_root *root, const struct rk_uuid *id, struct sm_session *ret);

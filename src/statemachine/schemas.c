@@ -1,7 +1,7 @@
 #include "statemachine/schemas.h"
 
 #include "omap/omap.h"
-#include "statemachine/command_kind.h"
+#include "statemachine/key_visitor.h"
 
 static bool schema_read(const struct omap_item *item, struct sm_schema *ret)
 {
@@ -75,28 +75,13 @@ bool sm_schema_next_of(const struct sm_root *root, const struct sm_schema_value 
     return true;
 }
 
-bool sm_visit_value(const struct sm_value_visitor *visitor, struct rk_bytes key,
-                    struct rk_bytes value)
-{
-    return visitor->visit(visitor->context, &(struct sm_schema_value){.key = key, .value = value});
-}
-
-bool sm_visit_op(const struct sm_value_visitor *visitor, const struct sm_kv_op *op)
-{
-    const bool stores = op->verb == SM_KV_SET || op->verb == SM_KV_CAS || op->verb == SM_KV_LOCK ||
-                        op->verb == SM_KV_UNLOCK;
-
-    return !stores || sm_visit_value(visitor, op->key, op->value);
-}
-
 bool sm_command_visit_values(const struct sm_root *root, const struct sm_command *command,
                              bool (*visit)(void *context, const struct sm_schema_value *value),
                              void *context)
 {
-    const struct sm_value_visitor visitor = {.root = root, .visit = visit, .context = context};
-    const struct sm_command_kind *kind = sm_kind_of(command);
+    const struct sm_key_visitor visitor = {.root = root, .context = context, .on_store = visit};
 
-    return kind->keys != SM_KEYS_STORED || kind->visit_values(&visitor, command);
+    return sm_command_visit_keys(&visitor, command);
 }
 
 struct validation {

@@ -53,16 +53,6 @@ bool sm_command_visit_values(const struct sm_root *root, const struct sm_command
                              bool (*visit)(void *context, const struct sm_schema_value *value),
                              void *context);
 
-/* For sm_command_kind.visit_values. The functions return false if the visit is to end. */
-struct sm_value_visitor {
-    const struct sm_root *root;
-    bool (*visit)(void *context, const struct sm_schema_value *value);
-    void *context;
-};
-bool sm_visit_value(const struct sm_value_visitor *visitor, struct rk_bytes key,
-                    struct rk_bytes value);
-bool sm_visit_op(const struct sm_value_visitor *visitor, const struct sm_kv_op *op);
-
 /* Whether a command that was validated at `validated_index`, or not at all if that is 0, must be validated again. */
 bool sm_validation_is_outdated(const struct sm_root *root, const struct sm_command *command,
                                raft_index validated_index);

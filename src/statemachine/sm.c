@@ -231,6 +231,7 @@ struct sm_root sm_view(const struct sm *sm)
     return (struct sm_root){
         .kv = sm->kv.root,
         .locks = sm->locks.root,
+        .held = sm->held.root,
         .delays = sm->delays.root,
         .sessions = sm->sessions.root,
         .tokens = sm->tokens.root,

@@ -100,6 +100,23 @@ bool sm_lock_next(const struct sm_root *root, struct rk_bytes after, struct sm_h
     return item != NULL;
 }
 
+bool sm_lock_next_of(const struct sm_root *root, const struct rk_uuid *id, struct rk_bytes *key)
+{
+    struct held_key name;
+    const struct omap_cut cut = {.key = held_make(&name, id, *key), .side = OMAP_AFTER};
+    struct sm_kv_entry entry;
+
+    for (struct omap_place at = omap_first_after(root->held, cut); held_is_of(&at, id);
+         at = omap_next(root->held, at)) {
+        *key = held_key_of(at.item);
+        /* The deletion of a prefix leaves stale rows in `held`. */
+        if (sm_kv_get(root, *key, &entry) && entry.is_locked && rk_uuid_equal(&entry.session, id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool sm_lock_is_of(const struct sm *sm, struct rk_bytes key, const struct rk_uuid *id)
 {
     struct rk_uuid holder;

@@ -8,6 +8,7 @@
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/growth.h"
+#include "statemachine/key_visitor.h"
 #include "statemachine/sm_internal.h"
 
 enum { FIXED_SIZE = 16, PREFIX_FIXED_SIZE = 8 };
@@ -83,6 +84,11 @@ static void audit(const struct sm_command *command, struct rk_buf *texts)
     sm_audit(texts, "delete", command->delete.key);
 }
 
+static bool visit_keys(const struct sm_key_visitor *visitor, const struct sm_command *command)
+{
+    return sm_visit_deletion(visitor, command->delete.key, SM_DELETION_KEY);
+}
+
 const struct sm_command_kind sm_kind_kv_delete = {
     .name = "delete",
     .feature_level = 1,
@@ -97,6 +103,7 @@ const struct sm_command_kind sm_kind_kv_delete = {
     .authorize = authorize,
     .audit = audit,
     .measure = sm_measure_nothing,
+    .visit_keys = visit_keys,
 };
 
 /* --- all keys with a prefix --- */
@@ -161,6 +168,12 @@ static void prefix_audit(const struct sm_command *command, struct rk_buf *texts)
     sm_audit(texts, "delete-prefix", command->delete_prefix.prefix);
 }
 
+static bool prefix_visit_keys(const struct sm_key_visitor *visitor,
+                              const struct sm_command *command)
+{
+    return sm_visit_deletion(visitor, command->delete_prefix.prefix, SM_DELETION_PREFIX);
+}
+
 const struct sm_command_kind sm_kind_kv_delete_prefix = {
     .name = "delete-prefix",
     .feature_level = 1,
@@ -174,4 +187,5 @@ const struct sm_command_kind sm_kind_kv_delete_prefix = {
     .authorize = prefix_authorize,
     .audit = prefix_audit,
     .measure = sm_measure_nothing,
+    .visit_keys = prefix_visit_keys,
 };

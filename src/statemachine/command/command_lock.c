@@ -5,7 +5,7 @@
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/growth.h"
-#include "statemachine/schemas.h"
+#include "statemachine/key_visitor.h"
 #include "statemachine/sm_internal.h"
 
 static void encode(const struct sm_command *command, struct rk_buf *buf)
@@ -91,7 +91,7 @@ static void measure(struct sm_growth *growth, const struct sm_command *command)
     }
 }
 
-static bool visit_values(const struct sm_value_visitor *visitor, const struct sm_command *command)
+static bool visit_keys(const struct sm_key_visitor *visitor, const struct sm_command *command)
 {
     return sm_visit_op(visitor, &command->op);
 }
@@ -109,5 +109,5 @@ const struct sm_command_kind sm_kind_kv_op = {
     .authorize = authorize,
     .audit = audit,
     .measure = measure,
-    .visit_values = visit_values,
+    .visit_keys = visit_keys,
 };

@@ -8,7 +8,7 @@
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/growth.h"
-#include "statemachine/schemas.h"
+#include "statemachine/key_visitor.h"
 #include "statemachine/sm_internal.h"
 
 enum { FIXED_SIZE = 28, TTL_SIZE = 8 };
@@ -139,7 +139,7 @@ static void measure(struct sm_growth *growth, const struct sm_command *command)
     sm_growth_put(growth, &command->put);
 }
 
-static bool visit_values(const struct sm_value_visitor *visitor, const struct sm_command *command)
+static bool visit_keys(const struct sm_key_visitor *visitor, const struct sm_command *command)
 {
     return sm_visit_value(visitor, command->put.key, command->put.value);
 }
@@ -149,7 +149,7 @@ static bool visit_values(const struct sm_value_visitor *visitor, const struct sm
         .name = "put", .feature_level = (level), .options = SM_OPTION_HAS_CAS,          \
         .may_be_once = true, .cause = SM_CAUSE_PUT, .encode = encode, .decode = decode, \
         .apply = apply, .show = show, .keys = SM_KEYS_STORED, .authorize = authorize,   \
-        .audit = audit, .measure = measure, .visit_values = visit_values                \
+        .audit = audit, .measure = measure, .visit_keys = visit_keys                    \
     }
 const struct sm_command_kind sm_kind_kv_put = PUT(1);
 const struct sm_command_kind sm_kind_kv_put_ttl = PUT(2);

@@ -6,7 +6,7 @@
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/growth.h"
-#include "statemachine/schemas.h"
+#include "statemachine/key_visitor.h"
 #include "statemachine/sm_internal.h"
 
 enum { FIXED_SIZE = 20 };
@@ -135,12 +135,13 @@ static void measure(struct sm_growth *growth, const struct sm_command *command)
                                                    .ttl_ms = source.ttl_ms});
 }
 
-static bool visit_values(const struct sm_value_visitor *visitor, const struct sm_command *command)
+static bool visit_keys(const struct sm_key_visitor *visitor, const struct sm_command *command)
 {
     struct sm_kv_entry source;
 
     return !sm_kv_get(visitor->root, command->rename.key, &source) ||
-           sm_visit_value(visitor, command->rename.new_key, source.value);
+           (sm_visit_deletion(visitor, command->rename.key, SM_DELETION_RENAME) &&
+            sm_visit_value(visitor, command->rename.new_key, source.value));
 }
 
 const struct sm_command_kind sm_kind_kv_rename = {
@@ -157,5 +158,5 @@ const struct sm_command_kind sm_kind_kv_rename = {
     .authorize = authorize,
     .audit = audit,
     .measure = measure,
-    .visit_values = visit_values,
+    .visit_keys = visit_keys,
 };

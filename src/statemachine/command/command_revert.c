@@ -17,7 +17,7 @@
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/growth.h"
-#include "statemachine/schemas.h"
+#include "statemachine/key_visitor.h"
 #include "statemachine/sm_internal.h"
 #include "statemachine/versions/revert.h"
 
@@ -351,34 +351,47 @@ static void measure(struct sm_growth *growth, const struct sm_command *command)
     }
 }
 
-static bool visit_values(const struct sm_value_visitor *visitor, const struct sm_command *command)
+static bool visit_change(const struct sm_key_visitor *visitor,
+                         const struct sm_revert_change *change, raft_index written_index)
 {
+    const struct sm_schema_value value = {
+        .key = change->key, .value = change->value, .written_index = written_index};
+
+    if (change->action == SM_REVERT_DELETE) {
+        return sm_visit_deletion(visitor, change->key, SM_DELETION_KEY);
+    }
+    return change->action == SM_REVERT_SKIP || visitor->on_store(visitor->context, &value);
+}
+
+static bool visit_keys(const struct sm_key_visitor *visitor, const struct sm_command *command)
+{
+    const struct sm_command_revert *revert = &command->revert;
     struct sm_revert_plan plan;
     struct sm_revert_change change;
 
-    if (sm_revert_plan_init(&plan, visitor->root, &command->revert) != SM_VERSIONS_AVAILABLE) {
+    if ((visitor->is_relevant != NULL &&
+         !visitor->is_relevant(visitor->root, revert->key, revert->is_prefix)) ||
+        sm_revert_plan_init(&plan, visitor->root, revert) != SM_VERSIONS_AVAILABLE) {
         return true;
     }
     while (sm_revert_plan_next(&plan, &change)) {
-        const struct sm_schema_value value = {
-            .key = change.key, .value = change.value, .written_index = change.index};
-        const bool stores = change.action == SM_REVERT_CREATE || change.action == SM_REVERT_UPDATE;
-        if (stores && !visitor->visit(visitor->context, &value)) {
+        if (!visit_change(visitor, &change, change.index)) {
             return false;
         }
     }
     return true;
 }
 
-static bool batch_visit_values(const struct sm_value_visitor *visitor,
-                               const struct sm_command *command)
+static bool batch_visit_keys(const struct sm_key_visitor *visitor, const struct sm_command *command)
 {
     struct rk_bytes changes = command->revert.changes;
     struct sm_revert_change change;
 
+    if (visitor->omits_skipped) {
+        return visit_keys(visitor, command);
+    }
     while (sm_revert_change_next(&changes, &change)) {
-        if (change.action != SM_REVERT_DELETE &&
-            !sm_visit_value(visitor, change.key, change.value)) {
+        if (!visit_change(visitor, &change, 0)) {
             return false;
         }
     }
@@ -399,7 +412,7 @@ const struct sm_command_kind sm_kind_kv_revert = {
     .authorize = authorize,
     .audit = audit,
     .measure = measure,
-    .visit_values = visit_values,
+    .visit_keys = visit_keys,
 };
 
 const struct sm_command_kind sm_kind_kv_revert_batch = {
@@ -415,5 +428,5 @@ const struct sm_command_kind sm_kind_kv_revert_batch = {
     .authorize = authorize,
     .audit = audit,
     .measure = measure,
-    .visit_values = batch_visit_values,
+    .visit_keys = batch_visit_keys,
 };

@@ -9,6 +9,7 @@
 #include "statemachine/access/subjects.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/growth.h"
+#include "statemachine/key_visitor.h"
 #include "statemachine/sm_internal.h"
 
 enum { FIXED_SIZE = SM_COMMAND_HEAD_SIZE + RK_UUID_SIZE, NEEDS_NODE = 1 };
@@ -174,6 +175,24 @@ static void measure(struct sm_growth *growth, const struct sm_command *command)
     }
 }
 
+static bool destroy_visit_keys(const struct sm_key_visitor *visitor,
+                               const struct sm_command *command)
+{
+    const struct rk_uuid *id = &command->session.id;
+    struct rk_bytes key = {.size = 0};
+    struct sm_session session;
+
+    if (!sm_session_get(visitor->root, id, &session) || session.record.behavior != SESSION_DELETE) {
+        return true;
+    }
+    while (sm_lock_next_of(visitor->root, id, &key)) {
+        if (!sm_visit_deletion(visitor, key, SM_DELETION_KEY)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 #define KIND(name_, level, apply_, cause_, keys_)                                         \
     .name = (name_), .feature_level = (level), .may_be_once = true, .cause = (cause_),    \
     .encode = encode, .decode = decode, .apply = (apply_), .show = show, .keys = (keys_), \
@@ -182,7 +201,8 @@ static void measure(struct sm_growth *growth, const struct sm_command *command)
 #define TIED(name_, level) KIND(name_, level, create_tied, SM_CAUSE_CHECK, SM_KEYS_UNTOUCHED)
 
 const struct sm_command_kind sm_kind_session_create = {PLAIN(create, SM_KEYS_UNTOUCHED)};
-const struct sm_command_kind sm_kind_session_destroy = {PLAIN(destroy, SM_KEYS_DELETED)};
+const struct sm_command_kind sm_kind_session_destroy = {PLAIN(destroy, SM_KEYS_DELETED),
+                                                        .visit_keys = destroy_visit_keys};
 const struct sm_command_kind sm_kind_session_renew = {PLAIN(renew, SM_KEYS_UNTOUCHED)};
 const struct sm_command_kind sm_kind_session_create_tied = {TIED("session-create-tied", 4),
                                                             .options = NEEDS_NODE};

@@ -10,7 +10,7 @@
 #include "statemachine/command/txn_registry.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/growth.h"
-#include "statemachine/schemas.h"
+#include "statemachine/key_visitor.h"
 
 enum { FIXED_SIZE = 8 };
 
@@ -264,7 +264,7 @@ static void measure(struct sm_growth *growth, const struct sm_command *command)
     }
 }
 
-static bool visit_values(const struct sm_value_visitor *visitor, const struct sm_command *command)
+static bool visit_keys(const struct sm_key_visitor *visitor, const struct sm_command *command)
 {
     struct rk_bytes ops = command->txn.ops;
     struct sm_kv_op op;
@@ -282,7 +282,7 @@ static bool visit_values(const struct sm_value_visitor *visitor, const struct sm
         .name = (name_), .feature_level = (level), .fallback = (older), .may_be_once = true,     \
         .cause = SM_CAUSE_TXN, .encode = encode, .decode = decode, .apply = apply, .show = show, \
         .keys = SM_KEYS_STORED, .authorize = authorize, .audit = audit, .measure = measure,      \
-        .visit_values = visit_values                                                             \
+        .visit_keys = visit_keys                                                                 \
     }
 const struct sm_command_kind sm_kind_txn = TXN("txn", 1, 0);
 /* With operations on nodes, services and checks too. */

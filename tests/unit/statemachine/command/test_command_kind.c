@@ -26,7 +26,7 @@ START_TEST(no_member_is_missing)
         EXPECT_SET(authorize, !kind->is_internal);
         EXPECT_SET(audit, !kind->is_internal);
         EXPECT_SET(measure, !kind->is_internal);
-        EXPECT_SET(visit_values, kind->keys == SM_KEYS_STORED);
+        EXPECT_SET(visit_keys, kind->keys > SM_KEYS_UNTOUCHED);
         if (kind->keys > SM_KEYS_UNTOUCHED) {
             EXPECT_SET(cause, true);
         }
