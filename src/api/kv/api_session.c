@@ -8,6 +8,7 @@
 #include "api/propose.h"
 #include "api/request.h"
 #include "api/router.h"
+#include "api/schema/validator.h"
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/text/json_read.h"
@@ -455,28 +456,29 @@ static enum api_action session_create_begin(struct api_call *call, const struct 
 }
 
 /* An id that no session can have is proposed as zeros: the answer has to be the log's. */
-static enum api_action named_begin(struct api_call *call, enum sm_command_type type)
+static enum api_action named_begin(struct api_call *call, enum sm_command_type type,
+                                   struct http_response *response)
 {
     struct sm_command command = {.type = type};
 
     request_session_id(request_key(call), &command.session.id);
-    return propose(call, &command, RK_UUID_SIZE);
+    return type == SM_COMMAND_SESSION_DESTROY
+               ? validator_propose(call, &command, RK_UUID_SIZE, response)
+               : propose(call, &command, RK_UUID_SIZE);
 }
 
 static enum api_action session_destroy_begin(struct api_call *call, const struct node_view *node,
                                              struct http_response *response)
 {
     (void)node;
-    (void)response;
-    return named_begin(call, SM_COMMAND_SESSION_DESTROY);
+    return named_begin(call, SM_COMMAND_SESSION_DESTROY, response);
 }
 
 static enum api_action session_renew_begin(struct api_call *call, const struct node_view *node,
                                            struct http_response *response)
 {
     (void)node;
-    (void)response;
-    return named_begin(call, SM_COMMAND_SESSION_RENEW);
+    return named_begin(call, SM_COMMAND_SESSION_RENEW, response);
 }
 
 /* -- answers -- */

@@ -178,6 +178,42 @@ START_TEST(revert_is_guarded)
 }
 END_TEST
 
+START_TEST(change_that_a_revert_batch_skips_is_not_judged)
+{
+    store("c/shop.yaml", "port: x");
+    const unsigned long long bad = harness.index;
+    store("c/shop.yaml", "port: 2");
+    secured_do(formatted("GET history/revert/c/?recurse&to=%llu&restores", bad), "");
+    const char *restore = strstr(secured.body, "\"Restore\":\"");
+    ck_assert_ptr_nonnull(restore);
+    restore += strlen("\"Restore\":\"");
+    store("c/shop.yaml", "port: 3");
+
+    expect_accepted(ROOT_SECRET, formatted("PUT history/revert/c/?recurse&cas=%llu", bad + 1),
+                    formatted("%.*s\n", (int)strcspn(restore, "\""), restore), NULL);
+}
+END_TEST
+
+START_TEST(destroying_a_session_warns_if_it_deletes_a_layer)
+{
+    enum { DELETES, RELEASES, HAS_LOST_THE_LOCK };
+    struct sm_command create = {
+        .type = SM_COMMAND_SESSION_CREATE,
+        .session.record = {.node = bytes_of("n"),
+                           .behavior = _i == RELEASES ? SESSION_RELEASE : SESSION_DELETE}};
+
+    ck_assert_int_eq(rk_uuid_parse(SESSION, &create.session.id), RK_OK);
+    apply(&create);
+    secured_do("PUT kv/a?acquire=" SESSION, "");
+    secured_do("PUT kv/s/db/user?acquire=" SESSION, "u");
+    if (_i == HAS_LOST_THE_LOCK) {
+        secured_do("DELETE kv/s/db/u?recurse", "");
+        store("s/db/user", "u");
+    }
+    expect_accepted(ROOT_SECRET, "PUT session/destroy/" SESSION, "", _i == DELETES ? BREAKS : NULL);
+}
+END_TEST
+
 enum result { ACCEPTED, WARNED, REFUSED };
 
 static const struct {
@@ -363,6 +399,8 @@ TEST_SUITE(guard)
     tcase_add_test(tcase, fault_in_another_layer_is_described_in_the_message);
     tcase_add_test(tcase, every_kind_of_write_is_guarded);
     tcase_add_test(tcase, revert_is_guarded);
+    tcase_add_test(tcase, change_that_a_revert_batch_skips_is_not_judged);
+    tcase_add_loop_test(tcase, destroying_a_session_warns_if_it_deletes_a_layer, 0, 3);
     tcase_add_loop_test(tcase, transaction_is_judged_as_a_whole, 0, COUNT(transactions));
     tcase_add_loop_test(tcase, plain_deletion_harms_an_app_without_being_refused, 0, 2);
     tcase_add_test(tcase, broken_app_blocks_nothing);
