@@ -57,7 +57,7 @@ struct args {
     const char *words[ARGS_WORDS_MAX + 1]; /* ends with NULL */
     uint32_t words_count;
     uint32_t words_behind; /* the number of words after "--" */
-    /* The field of an absent flag is zero or NULL. */
+    /* The field of an absent flag is zero or NULL, unless command_resolve_flags() has stored a default. */
     COMMAND_FLAGS(ARGS_NO_FIELD, ARGS_FIELD)
     GLOBAL_FLAGS(ARGS_NO_FIELD, ARGS_FIELD)
 };

@@ -113,7 +113,7 @@ static enum cli_exit nodes_choose(struct cli *cli, const char *addr, const struc
     return CLI_DONE;
 }
 
-static enum cli_exit command_run(struct cli *cli, const char *addr, const struct args *args)
+static enum cli_exit command_run(struct cli *cli, const char *addr, struct args *args)
 {
     const struct command *command = command_find(args->words);
     char name[COMMAND_NAME_SIZE];
@@ -132,11 +132,14 @@ static enum cli_exit command_run(struct cli *cli, const char *addr, const struct
     if (checked != CLI_DONE) {
         return checked;
     }
+    char message[1024];
+    if (!command_resolve_flags(command, args, message, sizeof(message))) {
+        return usage(cli, args, message, "");
+    }
     if (!args_list_contains(command->flags, ARGS_OFFLINE) &&
         !credentials_load(cli, args, !args_list_contains(command->flags, ARGS_NO_TOKEN))) {
         return CLI_USAGE;
     }
-    char message[1024];
     if (args->encryption_key_file != NULL &&
         keyring_load(args->encryption_key_file, false, message, sizeof(message)) != RK_OK) {
         fprintf(cli->err, "raftkv: %s: %s\n", cli->what, message);

@@ -67,7 +67,8 @@ static void command_flags(FILE *file, bool is_zsh, const struct command *command
     for (enum args_flag id = ARGS_FIRST; id < ARGS_FLAGS_END; id++) {
         if (command_accepts(command, id)) {
             const struct flag flag = command_flag(command, id);
-            candidate(file, is_zsh, "--", flag.name, flag.help);
+            char help[FLAG_HELP_SIZE];
+            candidate(file, is_zsh, "--", flag.name, flag_help(&flag, help));
         }
     }
     candidates_close(file, is_zsh);
@@ -154,8 +155,9 @@ static void fish_flags(FILE *file, const struct command *command)
     for (enum args_flag id = ARGS_FIRST; id < ARGS_FLAGS_END; id++) {
         if (command_accepts(command, id)) {
             const struct flag flag = command_flag(command, id);
+            char help[FLAG_HELP_SIZE];
             fish_line(file, condition, flag.placeholder != NULL ? "-r -l" : "-l", flag.name,
-                      flag.help);
+                      flag_help(&flag, help));
         }
     }
 }

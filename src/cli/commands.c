@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/assert.h"
 #include "cli/command_table.h"
 
 #define COMMAND_ROW(word, second, least, most, takes, function, operands_, help_) \
@@ -100,7 +101,43 @@ struct flag command_flag(const struct command *command, enum args_flag id)
         if (is_named(command, use->commands)) {
             flag.help = use->help;
             flag.placeholder = use->placeholder != NULL ? use->placeholder : flag.placeholder;
+            flag.default_value =
+                use->default_value != NULL ? use->default_value : flag.default_value;
+            flag.minimum = use->minimum != NULL ? use->minimum : flag.minimum;
+            flag.ignores_zero |= use->ignores_zero;
         }
     }
     return flag;
+}
+
+static void table_value_store(const struct flag *flag, const char *value, void *field)
+{
+    const bool is_valid = flag->type->store(value, field);
+
+    RK_ASSERT(is_valid);
+}
+
+bool command_resolve_flags(const struct command *command, struct args *args, char *message,
+                           size_t message_size)
+{
+    for (const enum args_flag *id = command->flags; *id != ARGS_NONE; id++) {
+        const struct flag flag = command_flag(command, *id);
+        const char *minimum = flag_minimum(&flag);
+        void *field = (char *)args + flag.field_offset;
+        if (flag.ignores_zero && *(uint64_t *)field == 0) {
+            args->given[*id] = NULL;
+        }
+        if (!args_has(args, *id) && flag.default_value != NULL) {
+            table_value_store(&flag, flag.default_value, field);
+        } else if (args_has(args, *id) && minimum != NULL) {
+            uint64_t lowest = 0;
+            table_value_store(&flag, minimum, &lowest);
+            if (*(uint64_t *)field < lowest) {
+                (void)snprintf(message, message_size, "--%s must be at least %s", flag.name,
+                               minimum);
+                return false;
+            }
+        }
+    }
+    return true;
 }

@@ -47,7 +47,12 @@ const char *command_name(const struct command *command, uint32_t count,
 /* Whether the flag is global or one of the command's own. */
 bool command_accepts(const struct command *command, enum args_flag id);
 
-/* Returns the flag's row, with the help and the placeholder that apply to this command. */
+/* Returns the flag's row, with the help, placeholder, default and minimum that apply to this command. */
 struct flag command_flag(const struct command *command, enum args_flag id);
+
+/* Stores the defaults of the command's absent flags in `args`. Returns false, with an error in `message`, if a given
+ * value is below its minimum. */
+RK_MUST_USE bool command_resolve_flags(const struct command *command, struct args *args,
+                                       char *message, size_t message_size);
 
 #endif

@@ -7,6 +7,12 @@
  * The options are `.letter` for a short form, `.conflicts` for flags that cannot be combined with this one, and
  * USES(IN(commands, help), ...) for help that is specific to some commands. If the row's own help is NULL, every command
  * that accepts the flag needs such an entry.
+ *
+ * A row or an IN() entry can also have these options, written as a user would type them. The help prints both.
+ *
+ *   .default_value  is stored in the field if the flag is absent. Use args_has() to test whether the flag was given. A
+ *                   default that is computed, or that the server applies, belongs in the help text instead.
+ *   .minimum        is the lowest valid value of a uint64_t field. For a TIME, it is 1ms unless specified.
  */
 #ifndef RK_CLI_FLAG_TABLE_H
 #define RK_CLI_FLAG_TABLE_H
@@ -94,12 +100,14 @@
            "Make the leader confirm its leadership with a quorum before the read, even if lease "  \
            "reads are enabled. Default reads are also linearizable.")                              \
     VALUE(DATA_DIR, "data-dir", "DIR", DIRECTORY, data_dir, "Data directory of the stopped node.") \
-    VALUE(DAYS, "days", "N", DAY_COUNT, days,                                                      \
-          "Validity period in days, from 1 to 36500 (default: 730).",                              \
-          USES(IN("tls init", "Validity period in days, from 1 to 36500 (default: 3650).")))       \
-    VALUE(DEBOUNCE, "debounce", "TIME", TIME, debounce_ms,                                         \
-          "After a change, wait until nothing has changed for TIME (default: 500ms). The total "   \
-          "wait is limited to ten times TIME.")                                                    \
+    VALUE(DAYS, "days", "N", DAY_COUNT, days, "Validity period in days, from 1 to 36500.",         \
+          .default_value = "730",                                                                  \
+          USES(IN("tls init", "Validity period in days, from 1 to 36500.",                         \
+                  .default_value = "3650")))                                                       \
+    VALUE(                                                                                         \
+        DEBOUNCE, "debounce", "TIME", TIME, debounce_ms,                                           \
+        "After a change, wait until nothing has changed for TIME, but at most ten times as long.", \
+        .default_value = "500ms", .minimum = "0s")                                                 \
     SWITCH(DELETE, "delete", "Also delete the keys under PREFIX that have no file.")               \
     VALUE(DESCRIPTION, "description", "TEXT", UTF8, description,                                   \
           "Free-form description of the ACL object.")                                              \
@@ -128,8 +136,8 @@
     SWITCH(EXPLAIN, "explain", "List each setting with its key and the values that it overrides.", \
            .conflicts = ARGS_LIST(ARGS_APP_FORMAT))                                                \
     VALUE(FENCE_ENV, "fence-env", "VARIABLE", VARIABLE, fence_env,                                 \
-          "Environment variable that passes the fencing token to the command (default: "           \
-          "`RAFTKV_FENCE`).")                                                                      \
+          "Environment variable that passes the fencing token to the command.",                    \
+          .default_value = "RAFTKV_FENCE")                                                         \
     VALUE(FILE, "file", "PATH", LIST, files,                                                       \
           "Consul service definition file in JSON or HCL, a directory of such files, or `-` for "  \
           "standard input. May be repeated.")                                                      \
@@ -141,9 +149,9 @@
            "After the copy, keep applying changes and deletions of keys. On SIGINT or SIGTERM, "   \
            "make a final pass and exit.")                                                          \
     VALUE(FOR, "for", "TIME", TIME, for_ms, "End maintenance mode automatically after TIME.")      \
-    VALUE(                                                                                         \
-        FORMAT, "format", "FORMAT", FORMAT, format,                                                \
-        "Format of the values: `json` (default) or `yaml`. The schema may be written in either.")  \
+    VALUE(FORMAT, "format", "FORMAT", FORMAT, format,                                              \
+          "Format of the values, which need not be that of the schema: `json` or `yaml`.",         \
+          .default_value = "json")                                                                 \
     VALUE(APP_FORMAT, "format", "FORMAT", APP_FORMAT, app_format,                                  \
           "Format of the document: `json` (default), `yaml`, `env` or `properties`.",              \
           .conflicts = ARGS_LIST(ARGS_JSON),                                                       \
@@ -181,7 +189,7 @@
            "Allow the bootstrap without `peer-tls = require`. Anyone who can reach a peer port "   \
            "can then bypass ACLs.")                                                                \
     VALUE(INTERVAL, "interval", "TIME", TIME, interval_ms,                                         \
-          "Interval between runs of each health check (default: 5s).")                             \
+          "Interval between runs of each health check.", .default_value = "5s")                    \
     SWITCH(KEEP_ROLLBACKS, "keep-rollbacks",                                                       \
            "Leave a key that `kv revert` rolled back alone until its file changes, apply the "     \
            "rest, and exit with status 3.")                                                        \
@@ -190,14 +198,16 @@
            "in the backup.")                                                                       \
     SWITCH(KEYS_ONLY, "keys-only", "Print only the keys whose values match.", .letter = 'l')       \
     VALUE(KILL_TIMEOUT, "kill-timeout", "TIME", TIME, kill_timeout_ms,                             \
-          "Time between SIGTERM and SIGKILL when raftkv stops the command (default: 30s).")        \
+          "Time between SIGTERM and SIGKILL when raftkv stops the command.",                       \
+          .default_value = "30s", .minimum = "0s")                                                 \
     VALUE(LAYER, "layer", "KEY", LAYERS, layers,                                                   \
           "Key that holds a settings file, or a folder that ends with a slash. May be repeated; "  \
           "later layers override earlier ones, and the list replaces the previous one.")           \
     SWITCH(LEARNER, "learner", "Add the node as a non-voting member and return immediately.")      \
-    VALUE(LIMIT, "limit", "N", NUMBER, limit, NULL,                                                \
-          USES(IN("kv list", "List at most N keys."),                                              \
-               IN("kv log", "List at most N versions (default: 100; 0 lists all).")))              \
+    VALUE(                                                                                         \
+        LIMIT, "limit", "N", NUMBER, limit, NULL,                                                  \
+        USES(IN("kv list", "List at most N keys."),                                                \
+             IN("kv log", "List at most N versions, or all if N is 0.", .default_value = "100")))  \
     VALUE(MAX_AGE, "max-age", "TIME", AGE, max_age_ms,                                             \
           "How long to keep old versions, such as 30d. With 0, there is no limit.")                \
     VALUE(MAX_FAILURES, "max-failures", "N", NAME, max_failures,                                   \
@@ -219,7 +229,8 @@
           "Metadata to include in the token's description. May be repeated.")                      \
     VALUE(MIN_UPTIME, "min-uptime", "TIME", TIME, min_uptime_ms,                                   \
           "Time for which the command must run with a version before that version counts as "      \
-          "working (default: 10s).")                                                               \
+          "working.",                                                                              \
+          .default_value = "10s")                                                                  \
     SWITCH(NO_EXCLUDE, "no-exclude", "Clear the list of excluded prefixes.")                       \
     SWITCH(NO_IDENTITIES, "no-identities", "Remove all existing service and node identities.")     \
     SWITCH(NO_POLICIES, "no-policies", "Detach all policies.")                                     \
@@ -244,7 +255,8 @@
           "Name or ID of an ACL policy to attach. May be repeated.",                               \
           .conflicts = ARGS_LIST(ARGS_NO_POLICIES))                                                \
     VALUE(PORT, "port", "N", PORT, port, "Port on which the service instance listens.",            \
-          USES(IN("login", "Local port to which the browser returns (default: 8550).")))           \
+          USES(IN("login", "Local port to which the browser returns.", .default_value = "8550",    \
+                  .ignores_zero = true)))                                                          \
     SWITCH(PRISTINE, "pristine", "Do not pass the existing environment variables to the command.") \
     VALUE(PROFILE, "profile", "NAME", NAME, profile,                                               \
           "Spring profile whose documents are merged too, or `none`.")                             \
@@ -280,7 +292,8 @@
           "Show the changes after POINT: an index, an RFC 3339 time, or an age such as 1h.")       \
     VALUE(SPLAY, "splay", "TIME", TIME, splay_ms,                                                  \
           "After a change, wait for a random time of up to TIME, so that the copies of a program " \
-          "do not restart at once.")                                                               \
+          "do not restart at once.",                                                               \
+          .default_value = "0s", .minimum = "0s")                                                  \
     SWITCH(STALE, "stale",                                                                         \
            "Read the contacted node's local state, which may be out of date. Stale reads work "    \
            "even when the cluster has no leader.",                                                 \
@@ -297,12 +310,12 @@
     VALUE(TAGS, "tags", "TAG,...", TEXT, tags,                                                     \
           "Comma-separated list of tags, as an alternative to repeating `--tag`.")                 \
     VALUE(TIMEOUT, "timeout", "TIME", TIME, timeout_ms, NULL,                                      \
-          USES(IN("member", "Maximum time to wait (default: 5m)."),                                \
+          USES(IN("member", "Maximum time to wait.", .default_value = "5m"),                       \
                IN("app status, kv sync", "With `--wait`, fail after TIME (default: no limit)."),   \
-               IN("login", "Maximum time to wait for the browser (default: 10m)."),                \
-               IN("snapshot restore", "Maximum time to wait (default: 1h)."),                      \
-               IN("app run, env, kv watch, service watch",                                         \
-                  "Retry the first read for up to TIME (default: no retry).")))                    \
+               IN("login", "Maximum time to wait for the browser.", .default_value = "10m"),       \
+               IN("snapshot restore", "Maximum time to wait.", .default_value = "1h"),             \
+               IN("app run, env, kv watch, service watch", "Retry the first read for up to TIME.", \
+                  .default_value = "0s", .minimum = "0s")))                                        \
     VALUE(TO, "to", "POINT", POINT, to, NULL,                                                      \
           USES(IN("kv diff",                                                                       \
                   "State to compare with: an index, an RFC 3339 time, or an age such as 1h."),     \
@@ -314,18 +327,23 @@
            .conflicts = ARGS_LIST(ARGS_WAIT))                                                      \
     VALUE(TTL, "ttl", "TIME", TIME, ttl_ms, NULL,                                                  \
           USES(IN("kv put", "Delete the key after TIME, unless it is written again first."),       \
-               IN("lock", "TTL of the session (default: 15s). If the holder dies, the lock stays " \
-                          "held for up to twice the TTL."),                                        \
-               IN("app run, service run",                                                          \
-                  "TTL of the instance's TTL check, at least 1s (default: 15s).")))                \
+               IN("lock",                                                                          \
+                  "TTL of the session. If the holder dies, the lock stays held for up to twice "   \
+                  "the TTL.",                                                                      \
+                  .default_value = "15s"),                                                         \
+               IN("app run, service run", "TTL of the instance's TTL check.",                      \
+                  .default_value = "15s", .minimum = "1s")))                                       \
     SWITCH(UPCASE, "upcase", "Convert variable names to upper case.")                              \
     VALUE(VALIDATE, "validate", "COMMAND", SHELL_COMMAND, validate,                                \
           "Shell command that checks new settings, which it receives as its environment. The "     \
           "settings are used only if it exits with status 0.")                                     \
     VALUE(VALIDATE_TIMEOUT, "validate-timeout", "TIME", TIME, validate_timeout_ms,                 \
-          "Reject the settings if their validation takes longer than TIME (default: 30s).")        \
+          "Reject the settings if their validation takes longer than TIME.",                       \
+          .default_value = "30s")                                                                  \
     VALUE(WAIT, "wait", "TIME", TIME, wait_ms,                                                     \
-          "Exit with status 75 if the lock is not acquired within TIME (default: no limit).")      \
+          "Instead of waiting indefinitely, exit with status 75 if the lock is not acquired "      \
+          "within TIME.",                                                                          \
+          .minimum = "0s")                                                                         \
     SWITCH(                                                                                        \
         WAIT_ROLLOUT, "wait", NULL, .conflicts = ARGS_LIST(ARGS_DRY_RUN, ARGS_CHECK, ARGS_STALE),  \
         USES(IN("app status",                                                                      \

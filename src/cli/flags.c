@@ -1,5 +1,6 @@
 #include "cli/flags.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/text/parse.h"
@@ -51,21 +52,22 @@ static bool days_store(const char *value, void *field)
     return number_store(value, field) && *(uint64_t *)field >= 1 && *(uint64_t *)field <= 36500;
 }
 
-/* A time below one millisecond would be rounded down to no wait at all. */
 static bool time_store(const char *value, void *field)
 {
     int64_t time_ns = 0;
 
-    if (rk_typed_duration(value, &time_ns) != RK_OK || time_ns < 1000000) {
+    if (rk_typed_duration(value, &time_ns) != RK_OK || time_ns < 0) {
         return false;
     }
     *(uint64_t *)field = (uint64_t)time_ns / 1000000;
     return true;
 }
 
+/* A time below one millisecond would be rounded down to 0, which means no limit. */
 static bool age_store(const char *value, void *field)
 {
-    return strcmp(value, "0") == 0 ? number_store(value, field) : time_store(value, field);
+    return time_store(value, field) &&
+           (*(uint64_t *)field > 0 || strpbrk(value, "123456789") == NULL);
 }
 
 static bool size_store(const char *value, void *field)
@@ -146,3 +148,27 @@ FLAG_TYPES(TYPE_ROW)
 
 const struct flag flag_table[ARGS_FLAGS_END] = {COMMAND_FLAGS(SWITCH_ROW, VALUE_ROW)
                                                     GLOBAL_FLAGS(SWITCH_ROW, VALUE_ROW)};
+
+const char *flag_minimum(const struct flag *flag)
+{
+    return flag->minimum == NULL && flag->type == &type_TIME ? "1ms" : flag->minimum;
+}
+
+const char *flag_help(const struct flag *flag, char buffer[FLAG_HELP_SIZE])
+{
+    const int size = (int)strlen(flag->help) - 1;
+
+    if (flag->default_value != NULL && flag->minimum != NULL) {
+        (void)snprintf(buffer, FLAG_HELP_SIZE, "%.*s (default: %s, minimum: %s).", size, flag->help,
+                       flag->default_value, flag->minimum);
+    } else if (flag->default_value != NULL) {
+        (void)snprintf(buffer, FLAG_HELP_SIZE, "%.*s (default: %s).", size, flag->help,
+                       flag->default_value);
+    } else if (flag->minimum != NULL) {
+        (void)snprintf(buffer, FLAG_HELP_SIZE, "%.*s (minimum: %s).", size, flag->help,
+                       flag->minimum);
+    } else {
+        return flag->help;
+    }
+    return buffer;
+}

@@ -13,11 +13,14 @@ struct flag_type {
     const char *expected; /* completes the error message "VALUE is not ..." */
 };
 
-/* The help of a flag in particular commands. */
+/* The properties of a flag in particular commands. A member that is NULL keeps the flag's own. */
 struct flag_use {
     const char *commands; /* names of commands or groups, such as "kv export, tls" */
     const char *help;
-    const char *placeholder; /* replaces the flag's placeholder unless it is NULL */
+    const char *placeholder;
+    const char *default_value;
+    const char *minimum;
+    bool ignores_zero;
 };
 
 struct flag {
@@ -28,10 +31,21 @@ struct flag {
     size_t field_offset;
     const enum args_flag *conflicts; /* may be NULL */
     const char *help;
+    const char *default_value;   /* may be NULL */
+    const char *minimum;         /* may be NULL */
+    bool ignores_zero;           /* a value of 0 is the same as omitting the flag */
     const struct flag_use *uses; /* NULL, or ends with an entry whose `commands` is NULL */
 };
 
 /* Indexed by enum args_flag, from ARGS_FIRST on. */
 extern const struct flag flag_table[ARGS_FLAGS_END];
+
+/* Returns the minimum of the row, otherwise that of its type, or NULL if there is none. */
+const char *flag_minimum(const struct flag *flag);
+
+enum { FLAG_HELP_SIZE = 512 };
+
+/* Returns the help, with the row's default and minimum before the final period. The result may point to `buffer`. */
+const char *flag_help(const struct flag *flag, char buffer[FLAG_HELP_SIZE]);
 
 #endif

@@ -38,13 +38,15 @@ static void command_print(FILE *file, const char *prefix, const struct command *
 
 static void flag_print(FILE *file, struct flag flag)
 {
+    char help[FLAG_HELP_SIZE];
+
     fputs("  ", file);
     if (flag.letter != '\0') {
         fprintf(file, "-%c, ", flag.letter);
     }
     fprintf(file, "--%s%s%s\n", flag.name, flag.placeholder != NULL ? " " : "",
             flag.placeholder != NULL ? flag.placeholder : "");
-    rk_wrap_print(file, RK_WRAP_INDENT, flag.help);
+    rk_wrap_print(file, RK_WRAP_INDENT, flag_help(&flag, help));
 }
 
 static void command_flags_print(FILE *file, const struct command *command)

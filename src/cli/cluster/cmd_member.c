@@ -21,7 +21,6 @@ enum {
     LOOK_PAUSE_MS = 200,
     LOOK_TIMEOUT_MS = 5000,
     ANSWER_MIN_MS = 2000,
-    WAIT_DEFAULT_MS = 5 * 60 * 1000,
 };
 
 /* -- list -- */
@@ -276,7 +275,7 @@ static enum cli_exit newcomer_take(struct watch *watch, const json_t *answer)
 static enum cli_exit newcomer_run(struct call call, const struct args *args)
 {
     const struct cli *cli = call.cli;
-    const uint64_t timeout_ms = args_has(args, ARGS_TIMEOUT) ? args->timeout_ms : WAIT_DEFAULT_MS;
+    const uint64_t timeout_ms = args->timeout_ms;
     struct watch watch = {.cli = cli,
                           .what = call.what,
                           .is_quiet = args->json,

@@ -307,8 +307,6 @@ enum cli_exit cmd_snapshot_save(struct cli *cli, const struct args *args)
 
 /* --- restore --- */
 
-enum { RESTORE_TIMEOUT_MS = 60 * 60 * 1000 };
-
 struct restoring {
     struct backup_disk disk;
     struct progress progress;
@@ -344,9 +342,7 @@ static enum cli_exit restore_send(const struct cli *cli, const struct args *args
     progress_begin(&restoring->progress, cli->err, "sending", NULL, restoring->disk.size);
     client_send(&(struct client_upload){.url = url,
                                         .size = restoring->disk.size,
-                                        .timeout_ms = args_has(args, ARGS_TIMEOUT)
-                                                          ? args->timeout_ms
-                                                          : RESTORE_TIMEOUT_MS,
+                                        .timeout_ms = args->timeout_ms,
                                         .read = restore_bytes,
                                         .context = restoring},
                 &response);

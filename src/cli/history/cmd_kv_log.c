@@ -12,7 +12,7 @@
 #include "cli/reply.h"
 #include "cli/secrets.h"
 
-enum { LIMIT_DEFAULT = 100, PAGE_SIZE_MAX = 1000, PREVIEW_SIZE_MAX = 32 };
+enum { PAGE_SIZE_MAX = 1000, PREVIEW_SIZE_MAX = 32 };
 
 static void value_print(FILE *file, const json_t *version, const struct secrets *secrets)
 {
@@ -135,10 +135,9 @@ static enum cli_exit log_print(struct history_call *call, struct secrets *secret
                                const struct args *args)
 {
     const struct point *since = args_has(args, ARGS_SINCE) ? &args->since : NULL;
-    uint64_t limit = args_has(args, ARGS_LIMIT) ? args->limit : LIMIT_DEFAULT;
+    const uint64_t limit = args->limit == 0 ? UINT64_MAX : args->limit;
     uint64_t count = 0;
 
-    limit = limit == 0 ? UINT64_MAX : limit;
     do {
         if (!history_call_versions(call, since, rk_min_u64(limit - count, PAGE_SIZE_MAX))) {
             return CLI_REFUSED;

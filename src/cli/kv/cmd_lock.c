@@ -8,13 +8,12 @@
 #include "base/limits.h"
 #include "base/min.h"
 #include "cli/backoff.h"
-#include "cli/cli.h"
+#include "cli/commands.h"
 #include "cli/kv/lock.h"
 #include "cli/kv/lock_hold.h"
 #include "cli/signals.h"
 
 enum {
-    TTL_DEFAULT_MS = 15000,
     RETRY_MS = 500,  /* between two requests of which the first was in vain */
     BY_SIGNAL = 128, /* added to its number: a shell's status of who ended so */
     FENCE_SIZE = 24,
@@ -203,12 +202,13 @@ static uint64_t wait_until(const struct args *args)
 enum cli_exit cmd_lock(struct cli *cli, const struct args *args)
 {
     char *argv[ARGS_WORDS_MAX + 1] = {NULL};
+    char default_ttl[32];
+    (void)snprintf(default_ttl, sizeof(default_ttl), "%s (the default)",
+                   command_flag(command_find(args->words), ARGS_TTL).default_value);
     struct waiting waiting = {.cli = cli,
-                              .ttl = args_has(args, ARGS_TTL) ? args->given[ARGS_TTL]
-                                                              : "15s (the default)",
+                              .ttl = args_has(args, ARGS_TTL) ? args->given[ARGS_TTL] : default_ttl,
                               .is_try = args_has(args, ARGS_TRY),
                               .until_ms = wait_until(args)};
-    const char *variable = args_has(args, ARGS_FENCE_ENV) ? args->fence_env : "RAFTKV_FENCE";
 
     if (!is_usable(args)) {
         fputs("raftkv: lock: usage: lock NAME [--try | --wait TIME] -- COMMAND [ARGUMENT]...\n",
@@ -222,10 +222,9 @@ enum cli_exit cmd_lock(struct cli *cli, const struct args *args)
         fprintf(cli->err, "raftkv: lock: %s\n", strerror(errno));
         return CLI_REFUSED;
     }
-    lock_init(&waiting.lock, cli, args->words[1],
-              args_has(args, ARGS_TTL) ? args->ttl_ms : TTL_DEFAULT_MS);
+    lock_init(&waiting.lock, cli, args->words[1], args->ttl_ms);
     waiting.lock.interrupts[0] = waiting.signals.fd;
-    const int result = lock_run(&waiting, variable, argv);
+    const int result = lock_run(&waiting, args->fence_env, argv);
     lock_done(&waiting.lock);
     signals_give_back(&waiting.signals);
     if (waiting.signal != SIGQUIT && result == BY_SIGNAL + waiting.signal) { /* no core of ours */

@@ -5,7 +5,7 @@
 
 #include "base/clock.h"
 
-enum { KILL_TIMEOUT_DEFAULT_MS = 30 * 1000, BY_SIGNAL = 128 };
+enum { BY_SIGNAL = 128 };
 
 static void failure_print(const struct child *child, const char *why)
 {
@@ -17,8 +17,7 @@ bool child_open(struct child *child, struct cli *cli, const struct args *args,
                 struct guard_command command)
 {
     *child = (struct child){.cli = cli, .command = command};
-    child->kill_timeout_ms =
-        args->kill_timeout_ms != 0 ? args->kill_timeout_ms : KILL_TIMEOUT_DEFAULT_MS;
+    child->kill_timeout_ms = args->kill_timeout_ms;
     if (signals_take_with_user(&child->signals) != RK_OK) {
         failure_print(child, strerror(errno));
         return false;

@@ -26,7 +26,7 @@ void listing_watch_init(struct listing_watch *watch, struct child *child, const 
 {
     *watch =
         (struct listing_watch){.child = child, .source = source, .timeout_ms = args->timeout_ms};
-    watch->debounce_ms = args->debounce_ms != 0 ? args->debounce_ms : DEBOUNCE_DEFAULT_MS;
+    watch->debounce_ms = args->debounce_ms;
     rk_buf_init(&watch->listing, LISTING_SIZE_MAX);
     rk_buf_init(&watch->answer.body, LISTING_SIZE_MAX);
 }

@@ -15,7 +15,6 @@
 #include "cli/process/child.h"
 
 enum {
-    DEBOUNCE_DEFAULT_MS = 500,
     DEBOUNCES_MAX = 10, /* so that constantly changing keys are still delivered */
 };
 

@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 
-enum { TIMEOUT_DEFAULT_MS = 30 * 1000, KILL_DELAY_MS = 1000 };
+enum { KILL_DELAY_MS = 1000 };
 
 /* On failure, errno is set. */
 static bool shell_start(struct guard *guard, const struct child *child, const struct args *args,
@@ -19,9 +19,7 @@ static bool shell_start(struct guard *guard, const struct child *child, const st
                                           .environment = environment,
                                           .input = open("/dev/null", O_RDONLY | O_CLOEXEC),
                                           .leftovers = GUARD_END};
-    const uint64_t term_ms =
-        rk_boottime_ms() +
-        (args->validate_timeout_ms != 0 ? args->validate_timeout_ms : TIMEOUT_DEFAULT_MS);
+    const uint64_t term_ms = rk_boottime_ms() + args->validate_timeout_ms;
     const struct guard_order order = {.term_ms = term_ms, .kill_ms = term_ms + KILL_DELAY_MS};
 
     if (command.input < 0) {

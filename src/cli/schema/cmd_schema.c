@@ -84,7 +84,7 @@ static enum cli_exit schema_put(const struct cli *cli, const struct args *args,
 {
     struct call call = call_begin(cli, "PUT", schema_path, args->words[2]);
 
-    url_parameter(&call.url, "format", args->format != NULL ? args->format : "json");
+    url_parameter(&call.url, "format", args->format);
     call.request.body = schema;
     if (args_has(args, ARGS_DRY_RUN)) {
         url_query(&call.url, "dry-run");

@@ -88,7 +88,7 @@ enum cli_exit cmd_login(struct cli *cli, const struct args *args)
     const char *path = args->words[2];
     enum cli_exit result = CLI_USAGE;
 
-    if (path != NULL && (args->port != 0 || args->timeout_ms != 0)) {
+    if (path != NULL && args_has(args, ARGS_PORT, ARGS_TIMEOUT)) {
         return cli_usage(cli, args);
     }
     json_t *request = request_make(cli, args);

@@ -7,8 +7,6 @@
 #include "cli/security/certificate_files.h"
 
 enum {
-    CA_DAYS = 3650,
-    CERT_DAYS = 730,
     DATE_SIZE = 32,
     NAME_SIZE_MAX = 64 /* X.509 common name */
 };
@@ -59,8 +57,7 @@ static enum cli_exit issue(const struct cli *cli, const struct order *order,
 
 enum cli_exit cmd_tls_init(struct cli *cli, const struct args *args)
 {
-    struct order order = {
-        .request = {.kind = CERTIFICATE_CA, .days = args->days > 0 ? args->days : CA_DAYS}};
+    struct order order = {.request = {.kind = CERTIFICATE_CA, .days = args->days}};
 
     if (args->dir != NULL && mkdir(args->dir, 0755) != 0 && errno != EEXIST) {
         fprintf(cli->err, "raftkv: tls: cannot make %s: %s\n", args->dir, strerror(errno));
@@ -103,7 +100,7 @@ static const char *order_parse(const struct args *args, const char *word, struct
     ret->request = (struct certificate_request){
         .kind = args_has(args, ARGS_CLIENT) ? CERTIFICATE_CLIENT : CERTIFICATE_NODE,
         .name = name,
-        .days = args->days > 0 ? args->days : CERT_DAYS};
+        .days = args->days};
     certificate_files_name(args->dir, name, &ret->files);
     return hosts_parse(rest, &ret->request);
 }
@@ -145,7 +142,6 @@ enum cli_exit cmd_tls_cert(struct cli *cli, const struct args *args)
 static bool renew_all(const struct cli *cli, const struct args *args,
                       const struct certificate_ca *ca, bool replaces)
 {
-    const uint64_t days = args->days > 0 ? args->days : CERT_DAYS;
     bool is_done = true;
 
     for (uint32_t i = 2; is_done && i < args->words_count; i++) {
@@ -153,7 +149,7 @@ static bool renew_all(const struct cli *cli, const struct args *args,
         struct certificate made;
         char date[DATE_SIZE];
         certificate_files_name(args->dir, args->words[i], &files);
-        is_done = certificate_files_renew(cli, &files, days, ca, &made) &&
+        is_done = certificate_files_renew(cli, &files, args->days, ca, &made) &&
                   (!replaces || certificate_files_replace(cli, &files, &made, ca));
         if (is_done && replaces) {
             fprintf(cli->out, "%s: renewed, valid until %s\n", files.crt, expiry_text(&made, date));

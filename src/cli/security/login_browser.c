@@ -11,7 +11,7 @@
 #include "cli/security/acl_call.h"
 #include "cli/security/login_listener.h"
 
-enum { DEFAULT_PORT = 8550, DEFAULT_TIMEOUT_MS = 10 * 60 * 1000, URL_TEXT_SIZE = 16 * 1024 };
+enum { URL_TEXT_SIZE = 16 * 1024 };
 
 /* The browser gets none of our streams, or $(raftkv login) would wait for it and capture its output. A failure is
  * ignored, because the user has the URL. */
@@ -96,7 +96,7 @@ static json_t *flow_run(const struct cli *cli, struct login_listener *listener, 
 
 json_t *login_browser(const struct cli *cli, const struct args *args, json_t *request)
 {
-    const uint16_t port = args->port != 0 ? (uint16_t)args->port : DEFAULT_PORT;
+    const uint16_t port = (uint16_t)args->port;
     struct login_listener *listener = login_listener_open(port);
 
     if (listener == NULL) {
@@ -109,8 +109,7 @@ json_t *login_browser(const struct cli *cli, const struct args *args, json_t *re
     (void)json_object_set_new(
         request, "ClientNonce",
         json_sprintf("%016" PRIx64 "%016" PRIx64, rk_random_u64(), rk_random_u64()));
-    json_t *token = flow_run(cli, listener, request,
-                             args->timeout_ms != 0 ? args->timeout_ms : DEFAULT_TIMEOUT_MS);
+    json_t *token = flow_run(cli, listener, request, args->timeout_ms);
     login_listener_close(listener, token != NULL
                                        ? "You are logged in to RaftKV. You can close this tab.\n"
                                        : "The login failed. Your terminal shows the cause.\n");

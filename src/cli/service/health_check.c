@@ -6,8 +6,6 @@
 
 #include "base/assert.h"
 
-enum { INTERVAL_DEFAULT_MS = 5000 };
-
 static const struct kind {
     const char *name;
     const char *member;
@@ -115,7 +113,6 @@ void health_check_write(const struct args *args, const char *text, struct rk_jso
     if (check.kind->tls_member != NULL) {
         rk_json_member_bool(json, check.kind->tls_member, true);
     }
-    health_check_time_write(json, "Interval",
-                            args->interval_ms != 0 ? args->interval_ms : INTERVAL_DEFAULT_MS);
+    health_check_time_write(json, "Interval", args->interval_ms);
     rk_json_object_end(json);
 }

@@ -10,8 +10,6 @@
 #include "cli/service/registration.h"
 
 enum {
-    TTL_DEFAULT_MS = 15 * 1000,
-    TTL_MIN_MS = 1000,
     ANSWERS_IN_TTL = 5, /* request timeouts per TTL, to leave time for failover */
     ANSWER_MIN_MS = 1000,
     ANSWER_MAX_MS = 3000,
@@ -55,7 +53,7 @@ static bool ids_make(struct instance *instance, const struct args *args, const c
 static const char *args_take(struct instance *instance, const struct args *args,
                              const char *service)
 {
-    instance->ttl_ms = args->ttl_ms != 0 ? args->ttl_ms : TTL_DEFAULT_MS;
+    instance->ttl_ms = args->ttl_ms;
     if (service[0] == '\0') {
         return "the service's name is empty";
     }
@@ -66,7 +64,7 @@ static const char *args_take(struct instance *instance, const struct args *args,
         (args->node != NULL && strlen(args->node) >= INSTANCE_NAME_SIZE)) {
         return "the id (NAME-PORT by default) and the node name must each be at most 255 bytes";
     }
-    return instance->ttl_ms < TTL_MIN_MS ? "--ttl must be at least 1s" : NULL;
+    return NULL;
 }
 
 bool instance_init(struct instance *instance, const struct cli *cli, const struct args *args,

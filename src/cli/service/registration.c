@@ -114,7 +114,7 @@ static bool checks_are_usable(const struct cli *cli, const struct args *args, co
             return false;
         }
     }
-    if (args->interval_ms != 0 && args->checks.count == 0) {
+    if (args_has(args, ARGS_INTERVAL) && args->checks.count == 0) {
         fprintf(cli->err, "raftkv: %s: --interval needs --check\n", what);
         return false;
     }

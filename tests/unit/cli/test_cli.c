@@ -541,6 +541,7 @@ TEST_SUITE(cli)
 {
     kv_tests_add(tcase);
     other_tests_add(tcase);
+    flags_tests_add(tcase);
     help_tests_add(tcase);
     kv_file_tests_add(tcase);
     blame_tests_add(tcase);

@@ -19,14 +19,13 @@ void offer_reject(struct wrapper *wrapper, const struct version *version, const 
 
 static void delay_begin(struct offer *offer, const struct args *args)
 {
-    const uint64_t debounce_ms = args->debounce_ms != 0 ? args->debounce_ms : DEBOUNCE_DEFAULT_MS;
     const uint64_t from_ms =
         rk_boottime_ms() + (args->splay_ms != 0 ? rk_random_u64() % args->splay_ms : 0);
 
     if (offer->latest_ms == 0) {
-        offer->latest_ms = from_ms + (DEBOUNCES_MAX * debounce_ms);
+        offer->latest_ms = from_ms + (DEBOUNCES_MAX * args->debounce_ms);
     }
-    offer->due_ms = rk_min_u64(from_ms + debounce_ms, offer->latest_ms);
+    offer->due_ms = rk_min_u64(from_ms + args->debounce_ms, offer->latest_ms);
 }
 
 /* While the instance stays on the version that it returned to, its report keeps the cause for `app status`. */

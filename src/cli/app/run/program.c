@@ -5,7 +5,6 @@
 #include "cli/backoff.h"
 
 enum {
-    MIN_UPTIME_DEFAULT_MS = 10 * 1000,
     STARTUP_MS = 1000, /* time for a program to install its signal handlers, or to crash again */
     DRAIN_MS = 250,    /* time for the clients that have just looked the instance up */
     REVIEW_MS = 1000,
@@ -16,11 +15,6 @@ enum {
 };
 
 static const char restarting[] = "the program is restarting with a new version";
-
-static uint64_t min_uptime_ms(const struct wrapper *wrapper)
-{
-    return wrapper->args->min_uptime_ms != 0 ? wrapper->args->min_uptime_ms : MIN_UPTIME_DEFAULT_MS;
-}
 
 /* A failed candidate returns to the stable version before it. Until a version has worked, one that has not crashed is
  * better than none. */
@@ -70,7 +64,7 @@ static uint64_t probation_ms(const struct wrapper *wrapper)
     if (exits == 0) {
         return HEARTBEAT_FIRST_MS;
     }
-    return rk_min_u64(min_uptime_ms(wrapper), exits == 1 ? STARTUP_MS : UINT64_MAX);
+    return rk_min_u64(wrapper->args->min_uptime_ms, exits == 1 ? STARTUP_MS : UINT64_MAX);
 }
 
 static void start(struct wrapper *wrapper)
@@ -142,7 +136,7 @@ void program_reap(struct wrapper *wrapper)
         program->due_ms = 0;
         return;
     }
-    const bool is_early = rk_boottime_ms() < program->started_ms + min_uptime_ms(wrapper);
+    const bool is_early = rk_boottime_ms() < program->started_ms + wrapper->args->min_uptime_ms;
     (void)snprintf(cause, sizeof(cause), "the program exited with status %d", program->status);
     program->early_exits = is_early ? program->early_exits : 0;
     restart_schedule(wrapper, cause);
@@ -160,7 +154,7 @@ static uint64_t version_review(struct wrapper *wrapper)
 {
     struct program *program = &wrapper->program;
     const struct version *current = &wrapper->current;
-    const uint64_t proven_ms = program->applied_ms + min_uptime_ms(wrapper);
+    const uint64_t proven_ms = program->applied_ms + wrapper->args->min_uptime_ms;
     const uint64_t due_ms = proven_ms > program->review_ms ? proven_ms : program->review_ms;
     const bool is_recorded = version_is(current, &wrapper->worked) &&
                              version_is(current, &wrapper->fallback) &&
