@@ -10,10 +10,11 @@ import uuid
 from pathlib import Path
 from typing import Any
 
+from compare import create_certificates
 from harness.cases import check
 from harness.client import TIMEOUT_S, Response
 from harness.cluster import Cluster, Node
-from harness.processes import HOST, free_port
+from harness.processes import free_port
 from programs import go_build, running
 
 MANAGEMENT_TOKEN = str(uuid.uuid4())
@@ -43,9 +44,9 @@ class SecuredCluster(Cluster):
     def __init__(self, build: Path) -> None:
         super().__init__(str(build / "raftkvd"))
         files = Path(self.directory)
-        certificates = [["tls", "cert", f"{node.name}={HOST}"] for node in self.nodes]
-        for command in [["encryption", "init", "keys"], ["tls", "init"], *certificates]:
-            subprocess.run([build / "raftkv", *command], cwd=files, check=True, capture_output=True)
+        create_certificates(str(build), self.directory)
+        subprocess.run([build / "raftkv", "encryption", "init", "keys"],
+                       cwd=files, check=True, capture_output=True)
         (files / "token").touch(0o600)
         (files / "token").write_text(MANAGEMENT_TOKEN)
         for node in self.nodes:

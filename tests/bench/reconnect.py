@@ -18,6 +18,7 @@ import time
 from pathlib import Path
 from typing import NamedTuple
 
+from compare import create_certificates
 from harness.cases import check
 from harness.processes import HOST, free_port
 from harness.waiting import wait_for
@@ -94,9 +95,7 @@ def main(build: Path, clients: int = 5000) -> int:
     with tempfile.TemporaryDirectory() as directory:
         work = Path(directory)
         go_build(directory, "reconnect")
-        for words in ["init"], ["cert", f"n1={HOST}"]:
-            subprocess.run([f"{build}/raftkv", "tls", *words], cwd=work, check=True,
-                           stdout=subprocess.DEVNULL)
+        create_certificates(str(build), directory)
         print(f"| {clients:,} TLS clients connect at once | Until all are served | Cut off in {RUNS} runs "
               "| Longest wait of an established connection |\n|---|---:|---:|---:|")
         port = free_port()
