@@ -139,6 +139,22 @@ START_TEST(renewal_keeps_names_and_mode)
 }
 END_TEST
 
+/* Only root can give a file to another user. */
+START_TEST(renewal_by_root_keeps_the_owner)
+{
+    struct stat file;
+
+    ca_make();
+    ck_assert_int_eq(RUN("tls", "cert", "n1", "--dir", dir), CLI_DONE);
+    ck_assert_int_eq(chown(path_of("n1.pem"), 12345, 23456), 0);
+    ck_assert_int_eq(RUN("tls", "renew", "n1", "--dir", dir), CLI_DONE);
+    ck_assert_int_eq(stat(path_of("n1.pem"), &file), 0);
+    ck_assert_uint_eq(file.st_uid, 12345);
+    ck_assert_uint_eq(file.st_gid, 23456);
+    ca_remove();
+}
+END_TEST
+
 START_TEST(one_bad_name_renews_no_certificate_at_all)
 {
     static const char *const bad[][2] = {
@@ -162,5 +178,8 @@ void tls_tests_add(TCase *tcase)
     tcase_add_test(tcase, key_is_private_and_never_overwritten);
     tcase_add_test(tcase, one_bad_name_makes_no_certificate_at_all);
     tcase_add_test(tcase, renewal_keeps_names_and_mode);
+    if (geteuid() == 0) {
+        tcase_add_test(tcase, renewal_by_root_keeps_the_owner);
+    }
     tcase_add_test(tcase, one_bad_name_renews_no_certificate_at_all);
 }
