@@ -110,7 +110,8 @@ stage_check() {
 workflows_lint() {
     local PATH=$PATH:$RK_CACHE/actionlint/bin
     if ! command -v actionlint >/dev/null && command -v micromamba >/dev/null; then
-        quietly "$tmp/actionlint.log" timeout 300 micromamba create -y -p "$RK_CACHE/actionlint" -c conda-forge actionlint
+        quietly "$tmp/actionlint.log" timeout 300 micromamba create -y -p "$RK_CACHE/actionlint" \
+            --override-channels -c conda-forge actionlint=1.7.12
     fi
     if command -v actionlint >/dev/null; then
         as_one_test actionlint "$source"/.github/workflows/*.yml

@@ -143,7 +143,7 @@ tarball_passes_distcheck() {
     diff -r builder/tmp/prefix builder/tmp/staged/tmp/prefix
     builder_make uninstall prefix=/tmp/prefix DESTDIR=/tmp/staged
     builder_make uninstall prefix=/tmp/prefix
-    not says . find builder/tmp/{prefix,staged} -type f
+    find builder/tmp/{prefix,staged} -type f | not grep .
     builder_make dist XZ_OPT=-0
     rm builder/source/build/{raftkv-*.tar.xz,build.log,.configure-flags} # the last two are from tree_build
     find builder/source/build -type f -name '*.d' -delete                # from CPPFLAGS=-MD, for ccache
