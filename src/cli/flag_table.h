@@ -13,6 +13,8 @@
  *   .default_value  is stored in the field if the flag is absent. Use args_has() to test whether the flag was given. A
  *                   default that is computed, or that the server applies, belongs in the help text instead.
  *   .minimum        is the lowest valid value of a uint64_t field. For a TIME, it is 1ms unless specified.
+ *
+ * With `.ignores_zero`, the value 0 selects the default. It keeps the released meaning of `login --port 0`.
  */
 #ifndef RK_CLI_FLAG_TABLE_H
 #define RK_CLI_FLAG_TABLE_H
@@ -104,10 +106,10 @@
           .default_value = "730",                                                                  \
           USES(IN("tls init", "Validity period in days, from 1 to 36500.",                         \
                   .default_value = "3650")))                                                       \
-    VALUE(                                                                                         \
-        DEBOUNCE, "debounce", "TIME", TIME, debounce_ms,                                           \
-        "After a change, wait until nothing has changed for TIME, but at most ten times as long.", \
-        .default_value = "500ms", .minimum = "0s")                                                 \
+    VALUE(DEBOUNCE, "debounce", "TIME", TIME, debounce_ms,                                         \
+          "After a change, wait until nothing has changed for TIME. The total wait is limited to " \
+          "ten times TIME.",                                                                       \
+          .default_value = "500ms", .minimum = "0s")                                               \
     SWITCH(DELETE, "delete", "Also delete the keys under PREFIX that have no file.")               \
     VALUE(DESCRIPTION, "description", "TEXT", UTF8, description,                                   \
           "Free-form description of the ACL object.")                                              \
@@ -150,7 +152,7 @@
            "make a final pass and exit.")                                                          \
     VALUE(FOR, "for", "TIME", TIME, for_ms, "End maintenance mode automatically after TIME.")      \
     VALUE(FORMAT, "format", "FORMAT", FORMAT, format,                                              \
-          "Format of the values, which need not be that of the schema: `json` or `yaml`.",         \
+          "Format of the values: `json` or `yaml`. The schema may be written in either.",          \
           .default_value = "json")                                                                 \
     VALUE(APP_FORMAT, "format", "FORMAT", APP_FORMAT, app_format,                                  \
           "Format of the document: `json` (default), `yaml`, `env` or `properties`.",              \
@@ -198,7 +200,8 @@
            "in the backup.")                                                                       \
     SWITCH(KEYS_ONLY, "keys-only", "Print only the keys whose values match.", .letter = 'l')       \
     VALUE(KILL_TIMEOUT, "kill-timeout", "TIME", TIME, kill_timeout_ms,                             \
-          "Time between SIGTERM and SIGKILL when raftkv stops the command.",                       \
+          "Time between SIGTERM and SIGKILL when raftkv stops the command. With 0s, SIGKILL "      \
+          "follows at once.",                                                                      \
           .default_value = "30s", .minimum = "0s")                                                 \
     VALUE(LAYER, "layer", "KEY", LAYERS, layers,                                                   \
           "Key that holds a settings file, or a folder that ends with a slash. May be repeated; "  \
@@ -314,7 +317,8 @@
                IN("app status, kv sync", "With `--wait`, fail after TIME (default: no limit)."),   \
                IN("login", "Maximum time to wait for the browser.", .default_value = "10m"),       \
                IN("snapshot restore", "Maximum time to wait.", .default_value = "1h"),             \
-               IN("app run, env, kv watch, service watch", "Retry the first read for up to TIME.", \
+               IN("app run, env, kv watch, service watch",                                         \
+                  "Retry the first read for up to TIME. With 0s, do not retry.",                   \
                   .default_value = "0s", .minimum = "0s")))                                        \
     VALUE(TO, "to", "POINT", POINT, to, NULL,                                                      \
           USES(IN("kv diff",                                                                       \
@@ -342,7 +346,7 @@
           .default_value = "30s")                                                                  \
     VALUE(WAIT, "wait", "TIME", TIME, wait_ms,                                                     \
           "Instead of waiting indefinitely, exit with status 75 if the lock is not acquired "      \
-          "within TIME.",                                                                          \
+          "within TIME. With 0s, try only once.",                                                  \
           .minimum = "0s")                                                                         \
     SWITCH(                                                                                        \
         WAIT_ROLLOUT, "wait", NULL, .conflicts = ARGS_LIST(ARGS_DRY_RUN, ARGS_CHECK, ARGS_STALE),  \

@@ -156,17 +156,20 @@ const char *flag_minimum(const struct flag *flag)
 
 const char *flag_help(const struct flag *flag, char buffer[FLAG_HELP_SIZE])
 {
-    const int size = (int)strlen(flag->help) - 1;
+    /* The values belong to the first sentence, which says what the flag is. */
+    const char *period = strstr(flag->help, ". ");
+    const char *rest = period != NULL ? period : flag->help + strlen(flag->help) - 1;
+    const int size = (int)(rest - flag->help);
 
     if (flag->default_value != NULL && flag->minimum != NULL) {
-        (void)snprintf(buffer, FLAG_HELP_SIZE, "%.*s (default: %s, minimum: %s).", size, flag->help,
-                       flag->default_value, flag->minimum);
+        (void)snprintf(buffer, FLAG_HELP_SIZE, "%.*s (default: %s, minimum: %s)%s", size,
+                       flag->help, flag->default_value, flag->minimum, rest);
     } else if (flag->default_value != NULL) {
-        (void)snprintf(buffer, FLAG_HELP_SIZE, "%.*s (default: %s).", size, flag->help,
-                       flag->default_value);
+        (void)snprintf(buffer, FLAG_HELP_SIZE, "%.*s (default: %s)%s", size, flag->help,
+                       flag->default_value, rest);
     } else if (flag->minimum != NULL) {
-        (void)snprintf(buffer, FLAG_HELP_SIZE, "%.*s (minimum: %s).", size, flag->help,
-                       flag->minimum);
+        (void)snprintf(buffer, FLAG_HELP_SIZE, "%.*s (minimum: %s)%s", size, flag->help,
+                       flag->minimum, rest);
     } else {
         return flag->help;
     }

@@ -45,7 +45,7 @@ const char *flag_minimum(const struct flag *flag);
 
 enum { FLAG_HELP_SIZE = 512 };
 
-/* Returns the help, with the row's default and minimum before the final period. The result may point to `buffer`. */
+/* Returns the help, with the row's default and minimum in its first sentence. The result may point to `buffer`. */
 const char *flag_help(const struct flag *flag, char buffer[FLAG_HELP_SIZE]);
 
 #endif

@@ -164,7 +164,8 @@ static bool changes_follow(struct env *env)
  * validation or a splay. Returns false if a stop signal has arrived. */
 static bool restart_prepare(struct env *env)
 {
-    if (env->child.stop_signal == 0 && !args_has(env->args, ARGS_VALIDATE, ARGS_SPLAY)) {
+    if (env->child.stop_signal == 0 && !args_has(env->args, ARGS_VALIDATE) &&
+        env->args->splay_ms == 0) {
         listing_watch_refresh(&env->keys);
         if (settings_are_new(env)) {
             (void)settings_accept(env);

@@ -53,6 +53,8 @@ START_TEST(every_default_and_minimum_is_valid_and_in_the_help)
     }
     ck_assert_int_eq(RUN("help", "service", "run"), CLI_DONE);
     ck_assert_contains(out_text, "TTL check (default: 15s, minimum: 1s).\n");
+    ck_assert_int_eq(RUN("help", "lock"), CLI_DONE);
+    ck_assert_contains(out_text, "TTL of the session (default: 15s). If");
 }
 END_TEST
 
