@@ -1981,7 +1981,7 @@ paths:
       description: |
         Invalidates the session and, in the same log entry, unlocks or deletes all keys that it has locked. Those
         keys cannot be locked again until the session's `LockDelay` has passed. The response is `true` even if the
-        session does not exist.
+        session does not exist. It has an `X-Raftkv-Warning` header if deleting the keys breaks an app.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/X-Raftkv-Message"

@@ -54,8 +54,8 @@ struct sm {
     struct sm_paused *paused;        /* the entry that sm_apply_slice() has begun; NULL: none */
     uint8_t cause;                   /* the enum sm_cause of the current entry's events */
 
-    /* Secondary indexes, which are not part of roots or images. A prefix deletion may leave stale keys in
-     * `held` and `deadlines`; `locks` and `ttls` are authoritative. */
+    /* Secondary indexes, which are not part of images. Only `held` is published in roots. A prefix deletion may
+     * leave stale keys in `held` and `deadlines`; `locks` and `ttls` are authoritative. */
     struct omap held;      /* key: session ID, locked key */
     struct omap checked;   /* key: member name, 0, ID of a session tied to its serfHealth */
     struct omap ties;      /* the same for registry checks: sm_ties.c */

@@ -196,7 +196,7 @@ END_TEST
 
 START_TEST(destroying_a_session_warns_if_it_deletes_a_layer)
 {
-    enum { DELETES, RELEASES, HAS_LOST_THE_LOCK };
+    enum { DELETES, RELEASES, HAS_LOST_THE_LOCK, MAY_NOT_SEE_THE_APP };
     struct sm_command create = {
         .type = SM_COMMAND_SESSION_CREATE,
         .session.record = {.node = bytes_of("n"),
@@ -209,6 +209,12 @@ START_TEST(destroying_a_session_warns_if_it_deletes_a_layer)
     if (_i == HAS_LOST_THE_LOCK) {
         secured_do("DELETE kv/s/db/u?recurse", "");
         store("s/db/user", "u");
+    }
+    if (_i == MAY_NOT_SEE_THE_APP) {
+        expect_accepted(secured_token("session_prefix `` { policy = `write` }").text,
+                        "PUT session/destroy/" SESSION, "", "the write breaks an app, which");
+        ck_assert_ptr_null(strstr(warning(), "user"));
+        return;
     }
     expect_accepted(ROOT_SECRET, "PUT session/destroy/" SESSION, "", _i == DELETES ? BREAKS : NULL);
 }
@@ -400,7 +406,7 @@ TEST_SUITE(guard)
     tcase_add_test(tcase, every_kind_of_write_is_guarded);
     tcase_add_test(tcase, revert_is_guarded);
     tcase_add_test(tcase, change_that_a_revert_batch_skips_is_not_judged);
-    tcase_add_loop_test(tcase, destroying_a_session_warns_if_it_deletes_a_layer, 0, 3);
+    tcase_add_loop_test(tcase, destroying_a_session_warns_if_it_deletes_a_layer, 0, 4);
     tcase_add_loop_test(tcase, transaction_is_judged_as_a_whole, 0, COUNT(transactions));
     tcase_add_loop_test(tcase, plain_deletion_harms_an_app_without_being_refused, 0, 2);
     tcase_add_test(tcase, broken_app_blocks_nothing);
