@@ -545,8 +545,10 @@ struct sm_app_report {
     struct rk_uuid applied;
     struct rk_uuid rejected;
     enum sm_app_reason reason;
-    struct rk_bytes detail;  /* about `rejected`; at most SM_APP_DETAIL_SIZE_MAX bytes */
-    raft_index modify_index; /* not part of the command */
+    struct rk_bytes detail; /* about `rejected`; at most SM_APP_DETAIL_SIZE_MAX bytes */
+    /* The remaining fields are not part of the command. */
+    raft_index modify_index;
+    uint64_t joined_ms; /* the time of the first report, or 0 once the instance has been healthy */
 };
 
 /* The values are stored on disk. */
@@ -564,6 +566,7 @@ struct sm_command_app_control {
     enum sm_app_action action;
     struct rk_bytes name;
     uint64_t number; /* the target of a rollback; 0: sm_app_previous_number() */
+    bool is_hurried; /* ?now: all instances switch at once; needs feature level 10 */
     bool has_expected;
     struct rk_uuid expected; /* the rollout's version, or for a rollback the stable one */
     struct rk_uuid new_id;   /* random, for the version that a retry creates */

@@ -141,7 +141,7 @@ static enum rk_status entry_begin(struct sm *sm, const struct sm_place *place,
     ret->index = place->index;
     sm_restore_pass(sm, place, &decoded);
     sm_versions_begin_entry(&sm->versions, place, sm->feature_level);
-    sm_apps_begin_entry(&sm->apps, place->index, place->time_ms);
+    sm_apps_begin_entry(&sm->apps, place->index, place->time_ms, sm->feature_level);
     sm_apply_command(sm, place, &decoded, ret);
     return RK_OK;
 }

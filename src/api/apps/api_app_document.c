@@ -27,9 +27,12 @@ struct wanted {
     struct sm_topic_instance watched; /* with ?instance and ?index */
 };
 
+enum turn { TURN_UNPACED, TURN_NOW, TURN_WAIT, TURNS_COUNT };
+
 struct selection {
     struct app_view view;
     struct sm_app_version version;
+    enum turn turn;
 };
 
 /* Finds the version to serve, whether or not the caller may read it. */
@@ -42,6 +45,7 @@ static bool version_select(const struct api_call *call, const struct sm_root *ro
 
     ret->view.access = call->access;
     ret->view.root = root;
+    ret->turn = TURN_UNPACED;
     if (!sm_app_get(root, name, app)) {
         return false;
     }
@@ -55,6 +59,11 @@ static bool version_select(const struct api_call *call, const struct sm_root *ro
     const uint64_t number = is_of_instance
                                 ? sm_app_target_number(root, app, host_name(&wanted->host), id)
                                 : app->served_number;
+    if (is_of_instance && sm_app_has_policy(&app->definition) &&
+        root->feature_level >= SM_GUARANTEES_LEVEL) {
+        ret->turn =
+            sm_app_must_wait(root, app, host_name(&wanted->host), id) ? TURN_WAIT : TURN_NOW;
+    }
     return sm_app_version_get(root, name, number, &ret->version);
 }
 
@@ -178,7 +187,8 @@ static raft_index document_data_index(struct api_call *call, const struct sm_roo
     if ((is_conditional || call->parameters.instance != NULL) &&
         version_select(call, root, &selection)) {
         is_unchanged = is_conditional && etag_compare(call, &selection.version, etag);
-        call->variant = 2 * selection.version.number + is_unchanged;
+        call->variant =
+            2 * (TURNS_COUNT * selection.version.number + selection.turn) + is_unchanged;
     }
     return is_unchanged || call->parameters.explain
                ? 0
@@ -200,6 +210,10 @@ static void version_headers_add(const struct selection *selection, struct http_r
     http_response_header_static(
         response, "X-Raftkv-App-Stage",
         sm_app_stage_text(selection->view.root, &selection->view.app, version->number));
+    if (selection->turn != TURN_UNPACED) {
+        http_response_header_static(response, "X-Raftkv-App-Turn",
+                                    selection->turn == TURN_WAIT ? "wait" : "now");
+    }
 }
 
 static void explanation_render(const struct api_call *call, const struct selection *selection,

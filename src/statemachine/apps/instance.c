@@ -14,6 +14,12 @@ bool sm_app_assignment_read(const struct omap_entry *row, struct sm_app_assignme
     ret->progress = (enum sm_app_progress)rk_read_u8(&in, SM_APP_SWITCHING, SM_APP_FAILED);
     ret->reason = (enum sm_rollout_reason)rk_read_u8(&in, 0, SM_ROLLOUT_SILENT);
     ret->health_before = (enum sm_app_health)rk_read_u8(&in, 0, SM_APP_MAINTENANCE);
+    ret->slot = sm_app_implied_slot(ret->health_before);
+    ret->has_stopped = false;
+    if (in.rest.size > 0) {
+        ret->slot = rk_read_u32(&in, 0, UINT32_MAX);
+        ret->has_stopped = rk_read_u8(&in, 0, 1) != 0;
+    }
     ret->since_ms = row->lock_index;
     ret->modify_index = row->modify_index;
     return rk_read_end(&in) == RK_OK;
@@ -31,6 +37,33 @@ struct sm_app_assignment sm_app_assignment_get(const struct sm_root *root,
         (void)sm_app_assignment_read(&row, &assignment); /* validated when it was stored */
     }
     return assignment;
+}
+
+bool sm_app_vacancy_read(const struct omap_entry *row, struct sm_app_vacancy *ret)
+{
+    struct rk_reader in = {.rest = row->value};
+    struct omap_entry rest = *row;
+
+    (void)registry_key_take(&rest.key);
+    ret->node = registry_key_take(&rest.key);
+    ret->service_id = rest.key;
+    ret->left_ms = rk_read_u64(&in, 0, UINT64_MAX);
+    rest.value = in.rest;
+    return sm_app_assignment_read(&rest, &ret->assignment) && !in.has_failed;
+}
+
+bool sm_app_vacancy_next(const struct sm_root *root, struct rk_bytes name,
+                         struct sm_app_vacancy *vacancy)
+{
+    struct app_key key;
+    const struct rk_bytes prefix = sm_app_key_prefix(&key, APP_ROW_VACANCY, name);
+    const struct omap_cut cut = {
+        .key = sm_app_key_add_instance(&key, vacancy->node, vacancy->service_id),
+        .side = OMAP_AFTER};
+    struct omap_entry row;
+
+    return sm_app_row_read(omap_first_after(root->apps.rows, cut).item, prefix, &row) &&
+           sm_app_vacancy_read(&row, vacancy);
 }
 
 /* An instance keeps an earlier stable version until the leader gives it its turn. One that has fallen back from the
@@ -63,6 +96,29 @@ uint64_t sm_app_target_number(const struct sm_root *root, const struct sm_app *a
         return app->served_number;
     }
     return target_of(root, app, &report, sm_app_assignment_get(root, &report).number);
+}
+
+/* For an instance without an assignment. It may run a version that a restore has removed, or a former candidate. */
+static bool must_wait(const struct sm_root *root, const struct sm_app_report *report,
+                      uint64_t target_number)
+{
+    return !sm_app_version_has_id(root, report->app, target_number, &report->applied) &&
+           !sm_app_version_has_id(root, report->app, target_number, &report->rejected) &&
+           !rk_uuid_equal(&report->applied, &(struct rk_uuid){.bytes = {0}}) &&
+           root->feature_level >= SM_GUARANTEES_LEVEL;
+}
+
+bool sm_app_must_wait(const struct sm_root *root, const struct sm_app *app, struct rk_bytes node,
+                      struct rk_bytes service_id)
+{
+    struct sm_app_report report;
+
+    if (!sm_app_report_get(root, node, service_id, &report) ||
+        !rk_bytes_equal(report.app, app->definition.name)) {
+        return true;
+    }
+    return sm_app_assignment_get(root, &report).number == 0 &&
+           must_wait(root, &report, target_of(root, app, &report, 0));
 }
 
 /* -- checks -- */
@@ -200,6 +256,16 @@ static uint64_t number_of(const struct sm_root *root, const struct sm_app *app,
     return version.number;
 }
 
+static bool is_unproven(const struct sm_root *root, const struct sm_app *app,
+                        const struct sm_rollout *rollout, uint64_t number)
+{
+    struct sm_app_version version;
+
+    return number > rollout->pace.proven_number && number != app->served_number &&
+           sm_app_version_get(root, app->definition.name, number, &version) &&
+           version.standing == SM_APP_UNPROMOTED;
+}
+
 void sm_app_instance_read(const struct sm_root *root, const struct sm_app *app,
                           const struct sm_rollout *rollout, const struct registry_item *item,
                           struct sm_app_instance *ret)
@@ -232,6 +298,10 @@ void sm_app_instance_read(const struct sm_root *root, const struct sm_app *app,
     ret->assignment = sm_app_assignment_get(root, &report);
     ret->target_number = target_of(root, app, &report, ret->assignment.number);
     ret->is_chosen = sm_rollout_has_chosen(rollout, &ret->assignment);
+    ret->must_wait = ret->assignment.number == 0 && ret->applied_number != ret->target_number &&
+                     must_wait(root, &report, ret->target_number);
+    ret->is_canary = is_unproven(root, app, rollout, ret->assignment.number) ||
+                     is_unproven(root, app, rollout, ret->applied_number);
 }
 
 const char *sm_app_health_text(enum sm_app_health health)

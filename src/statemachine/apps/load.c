@@ -61,6 +61,7 @@ bool sm_apps_row_is_legal(const struct omap_entry *row)
     struct sm_app_definition definition;
     struct sm_app_report report;
     struct sm_app_assignment assignment;
+    struct sm_app_vacancy vacancy;
     struct sm_rollout rollout;
     struct app_status status;
 
@@ -87,6 +88,8 @@ bool sm_apps_row_is_legal(const struct omap_entry *row)
     case APP_ROW_DETAIL:
         return report_key_read(row->key, &report) && row->value.size > 0 &&
                row->value.size <= SM_APP_DETAIL_SIZE_MAX;
+    case APP_ROW_VACANCY:
+        return report_key_read(row->key, &report) && sm_app_vacancy_read(row, &vacancy);
     case APP_ROW_VERSION:
         return version_is_legal(row);
     case APP_ROW_STATUS:
@@ -159,6 +162,7 @@ static bool numbers_are_valid(const struct sm_root *root,
     struct sm_app_version version = {.number = UINT64_MAX};
     bool has_stable = status->served_number == 0 && status->last_number == 0;
     bool has_pending = status->pending_number == 0;
+    bool has_former = rollout.pace.former_number == 0;
     uint64_t assigned_count = 0;
 
     while (sm_app_version_before(root, name, version.number, &version)) {
@@ -167,9 +171,10 @@ static bool numbers_are_valid(const struct sm_root *root,
         }
         has_stable |= version.number == status->served_number;
         has_pending |= version.number == status->pending_number;
+        has_former |= version.number == rollout.pace.former_number;
         assigned_count += sm_app_assigned_count(root, name, version.number, SM_APP_UNASSIGNED);
     }
-    return has_stable && has_pending &&
+    return has_stable && has_pending && has_former &&
            assigned_count == sm_app_assignments_total(root->apps.rows, name).count &&
            (!sm_rollout_is_active(&rollout) ||
             (sm_app_has_policy(definition) && rollout.number == status->pending_number));
@@ -205,6 +210,7 @@ static bool status_follow(const struct sm_apps *apps, const struct omap_entry *r
 static bool follow(struct sm_apps *apps, const struct omap_entry *row, raft_index *ret_cause_index)
 {
     struct sm_app_definition definition;
+    struct sm_app_report report;
     struct app_key key;
 
     switch (*row->key.data) {
@@ -222,6 +228,9 @@ static bool follow(struct sm_apps *apps, const struct omap_entry *row, raft_inde
     case APP_ROW_ASSIGNMENT:
     case APP_ROW_DETAIL:
         return report_follow(apps, row);
+    case APP_ROW_VACANCY:
+        (void)report_key_read(row->key, &report);
+        return has_row(apps, sm_app_key(&key, APP_ROW_ROLLOUT, report.app));
     case APP_ROW_VERSION:
         return version_follow(apps, row);
     case APP_ROW_STATUS:
@@ -270,7 +279,10 @@ static void status_restore(struct sm_apps *apps, struct rk_bytes name, raft_inde
         status.pending_number = 0;
         status.merged_index = restore_index - 1;
         status.good_index = 0;
-        sm_apps_begin_entry(apps, restore_index, 0);
+    }
+    /* The fields that later levels added describe the instances at the time of the backup, so they are dropped. */
+    if (rollout.modify_index > 0) {
+        sm_apps_begin_entry(apps, restore_index, 0, SM_APPS_LEVEL);
         sm_apps_put_rollout(apps, name, &rollout);
     }
     status.stable_index = 0;

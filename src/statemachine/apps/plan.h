@@ -13,6 +13,7 @@ enum sm_move_kind {
     SM_MOVE_TO_STABLE,
     SM_MOVE_TO_CANDIDATE, /* an instance that is already chosen must become ready again */
     SM_MOVE_FAIL,
+    SM_MOVE_RELEASE, /* frees the slot of a vacancy or an instance; needs SM_GUARANTEES_LEVEL */
 };
 
 /* A move is skipped if the instance's assignment has changed after the plan's seen_index, or its health differs. */
@@ -21,7 +22,8 @@ struct sm_move {
     struct rk_bytes node;
     struct rk_bytes service_id;
     enum sm_app_health own_health;
-    enum sm_app_health health_before; /* of the new assignment */
+    enum sm_app_health health_before; /* of the new assignment, like `slot` */
+    uint32_t slot;                    /* any but sm_app_implied_slot() needs SM_GUARANTEES_LEVEL */
     enum sm_rollout_reason reason;    /* of SM_MOVE_FAIL */
 };
 
@@ -34,6 +36,10 @@ enum sm_plan_verdict {
     /* These two are skipped if any assignment has changed after seen_index, or ready_count differs. */
     SM_PLAN_PASS,
     SM_PLAN_GIVE_UP, /* no instance is healthy with the candidate, and none is left to try */
+    /* The remaining ones need SM_GUARANTEES_LEVEL. */
+    SM_PLAN_YIELD,  /* the rollout no longer defers changes */
+    SM_PLAN_SETTLE, /* ends the trial of a rollback, and the effect of ?now */
+    SM_PLAN_UNDO,   /* the rollback has failed on the instances of the SM_MOVE_FAIL moves */
 };
 
 /* A plan is skipped if the app's definition, stable version or rollout has changed after seen_index, or if another
@@ -42,7 +48,8 @@ struct sm_plan {
     struct rk_bytes name;
     raft_index seen_index;
     enum sm_plan_verdict verdict;
-    bool is_filled; /* with these moves, the step has all its instances */
+    bool is_filled;  /* with these moves, the step has all its instances */
+    bool is_stalled; /* needs SM_GUARANTEES_LEVEL */
     uint32_t ready_count;
     uint32_t tolerated_count;
     struct rk_bytes moves;
@@ -53,5 +60,7 @@ void sm_plan_append(const struct sm_plan *plan, struct rk_buf *plans);
 /* These consume one item from *rest. They return false at the end, or if the item is invalid. */
 bool sm_move_next(struct rk_bytes *rest, struct sm_move *ret);
 bool sm_plan_next(struct rk_bytes *rest, struct sm_plan *ret);
+/* The feature level that is needed to read the items. */
+uint32_t sm_plans_level(struct rk_bytes plans);
 
 #endif

@@ -1,4 +1,4 @@
-/* progress.c -- stores assignments, and follows their instances through reports, check results and deregistrations. */
+/* progress.c -- stores assignments, and follows their instances through reports and check results. */
 #include "base/assert.h"
 #include "registry/check.h"
 #include "statemachine/apps/rows.h"
@@ -40,6 +40,25 @@ static void probes_restart(struct sm_apps *apps, const struct sm_app_report *rep
     }
 }
 
+void sm_apps_put_assignment(struct sm_apps *apps, uint8_t row, const struct sm_app_report *report,
+                            const struct sm_app_assignment *assignment)
+{
+    struct app_key key;
+
+    rk_write_u64(&apps->value, assignment->number);
+    rk_buf_append_byte(&apps->value, (uint8_t)assignment->progress);
+    rk_buf_append_byte(&apps->value, (uint8_t)assignment->reason);
+    rk_buf_append_byte(&apps->value, (uint8_t)assignment->health_before);
+    if (apps->has_guarantees) {
+        rk_write_u32(&apps->value, assignment->slot);
+        rk_buf_append_byte(&apps->value, assignment->has_stopped);
+    }
+    sm_apps_put_value(apps, (struct omap_entry){.key = sm_app_key_of_report(&key, row, report),
+                                                .create_index = apps->index,
+                                                .modify_index = apps->index,
+                                                .lock_index = assignment->since_ms});
+}
+
 void sm_apps_assign(struct sm_apps *apps, const struct sm_app_report *report,
                     const struct sm_app_assignment *assignment)
 {
@@ -48,15 +67,7 @@ void sm_apps_assign(struct sm_apps *apps, const struct sm_app_report *report,
 
     (void)omap_delete(&apps->orders, order_key(&key, report, &old));
     sm_apps_order_assignment(apps, report, assignment);
-    rk_write_u64(&apps->value, assignment->number);
-    rk_buf_append_byte(&apps->value, (uint8_t)assignment->progress);
-    rk_buf_append_byte(&apps->value, (uint8_t)assignment->reason);
-    rk_buf_append_byte(&apps->value, (uint8_t)assignment->health_before);
-    sm_apps_put_value(
-        apps, (struct omap_entry){.key = sm_app_key_of_report(&key, APP_ROW_ASSIGNMENT, report),
-                                  .create_index = apps->index,
-                                  .modify_index = apps->index,
-                                  .lock_index = assignment->since_ms});
+    sm_apps_put_assignment(apps, APP_ROW_ASSIGNMENT, report, assignment);
     if (sm_app_is_proving(APPS_ROOT(apps), report, assignment)) {
         probes_restart(apps, report);
     }
@@ -67,6 +78,7 @@ void sm_apps_unassign_all(struct sm_apps *apps, struct rk_bytes name)
     struct app_key key;
 
     (void)omap_delete_prefix(&apps->rows, sm_app_key_prefix(&key, APP_ROW_ASSIGNMENT, name));
+    (void)omap_delete_prefix(&apps->rows, sm_app_key_prefix(&key, APP_ROW_VACANCY, name));
     (void)omap_delete_prefix(&apps->orders, sm_app_key_prefix(&key, APP_ORDER_ASSIGNED, name));
 }
 
@@ -85,7 +97,7 @@ void sm_apps_set_progress(struct sm_apps *apps, const struct sm_app_report *repo
 
     assignment.progress = progress;
     assignment.reason = reason;
-    /* Otherwise an instance in a crash loop would count as restarting forever, and block all others. */
+    /* Otherwise an instance in a crash loop would never be overdue. */
     if (is_chosen(apps, report->app, &assignment)) {
         assignment.since_ms = apps->time_ms;
     }
@@ -101,6 +113,64 @@ struct app_checks sm_apps_checks(const struct sm_apps *apps, const struct sm_app
 
     RK_ASSERT(exists); /* a report is removed with its instance */
     return sm_app_checks_read(&root, &instance);
+}
+
+/* -- slots -- */
+
+/* An instance that has lapsed never becomes ready, so its slot is returned when it is healthy with any version. */
+static void slot_return(struct sm_apps *apps, const struct sm_app_report *report)
+{
+    struct sm_app_assignment assignment = sm_app_assignment_get(APPS_ROOT(apps), report);
+
+    if (apps->has_guarantees && assignment.slot != 0 &&
+        sm_apps_checks(apps, report).own_health <= SM_APP_WARNING) {
+        assignment.slot = 0;
+        sm_apps_assign(apps, report, &assignment);
+    }
+}
+
+/* An instance that fails soon after it was ready takes its slot again. Otherwise a version that fails late, and is not
+ * judged as a candidate, would reach all instances. */
+static void slot_retake(struct sm_apps *apps, const struct sm_app_report *report,
+                        struct sm_app_assignment assignment)
+{
+    const struct sm_rollout rollout = sm_rollout_get(APPS_ROOT(apps), report->app);
+    struct app_key key;
+    struct sm_app app;
+
+    if (!apps->has_guarantees || assignment.slot == 0 ||
+        omap_find(apps->orders.root, sm_app_key(&key, APP_ORDER_UNSETTLED, report->app)) == NULL ||
+        !sm_app_get(APPS_ROOT(apps), report->app, &app)) {
+        return;
+    }
+    const struct sm_app_policy *policy = &app.definition.policy;
+    const bool is_bystander = sm_rollout_is_active(&rollout) && rollout.pace.former_number == 0 &&
+                              assignment.number == app.served_number;
+    if (!is_bystander &&
+        apps->time_ms <= assignment.since_ms + policy->ready_timeout_ms + policy->bake_ms) {
+        assignment.progress = SM_APP_SWITCHING;
+        assignment.since_ms = apps->time_ms;
+        sm_apps_assign(apps, report, &assignment);
+    }
+}
+
+/* Whether the assignment no longer entitles the instance to restart. It has either fallen back and wants to try again, or the
+ * assignment is from a backup, in which the instance ran another version. */
+static bool needs_new_turn(const struct sm_apps *apps, const struct sm_app_report *report,
+                           const struct sm_app_assignment *assignment, bool has_switched)
+{
+    struct sm_app_version applied;
+
+    if (!apps->has_guarantees ||
+        sm_app_version_has_id(APPS_ROOT(apps), report->app, assignment->number, &report->applied)) {
+        return false;
+    }
+    if (assignment->progress >= SM_APP_LAPSED) {
+        return sm_apps_checks(apps, report).own_health <= SM_APP_WARNING;
+    }
+    return has_switched &&
+           (assignment->progress == SM_APP_READY ||
+            !sm_app_version_find(APPS_ROOT(apps), report->app, &report->applied, &applied));
 }
 
 /* -- events -- */
@@ -121,12 +191,30 @@ void sm_apps_follow_report(struct sm_apps *apps, const struct sm_app_report *rep
                                  report->reason == SM_APP_REASON_EXITED ? SM_ROLLOUT_EXITED
                                                                         : SM_ROLLOUT_REJECTED);
         }
+        if (report->reason != SM_APP_REASON_EXITED) { /* after an exit, the checks may lag */
+            slot_return(apps, report);
+        }
+    } else if (!is_on_trial && needs_new_turn(apps, report, &assignment, has_switched)) {
+        sm_apps_unassign(apps, report);
     } else if (assignment.progress >= SM_APP_LAPSED && !is_on_trial) {
         sm_apps_set_progress(apps, report, SM_APP_SWITCHING, SM_ROLLOUT_NO_REASON);
     } else if (has_switched && assignment.progress == SM_APP_SWITCHING) {
         sm_apps_assign(apps, report, &assignment); /* earlier check results are no evidence */
     } else if (has_switched && assignment.progress == SM_APP_READY && is_on_trial) {
         sm_apps_set_progress(apps, report, SM_APP_LAPSED, SM_ROLLOUT_EXITED);
+    }
+}
+
+static void start_end(struct sm_apps *apps, const struct sm_app_report *report)
+{
+    struct omap_entry row;
+    struct app_key key;
+
+    if (report->joined_ms != 0 && sm_apps_checks(apps, report).own_health <= SM_APP_WARNING &&
+        sm_app_row_find(apps->rows.root, sm_app_key_of_report(&key, APP_ROW_REPORT, report),
+                        &row)) {
+        row.lock_index = 0;
+        omap_put(&apps->rows, &row);
     }
 }
 
@@ -157,28 +245,12 @@ void sm_apps_follow_check(struct sm_apps *apps, const struct registry_item *chec
             sm_apps_set_progress(apps, &report, SM_APP_LAPSED,
                                  checks.is_silent ? SM_ROLLOUT_SILENT : SM_ROLLOUT_UNHEALTHY);
         }
+    } else if (assignment.progress == SM_APP_READY && status == REGISTRY_CRITICAL) {
+        slot_retake(apps, &report, assignment);
+    } else if (assignment.progress >= SM_APP_LAPSED) {
+        slot_return(apps, &report);
     }
-}
-
-/* A failure outlives its instance, so that no other instance takes its place. */
-static void chosen_leave(struct sm_apps *apps, const struct sm_app_report *report,
-                         const struct sm_app_assignment *assignment)
-{
-    const bool has_lapsed = assignment->progress >= SM_APP_LAPSED;
-
-    if (!sm_app_was_healthy(assignment) || !(has_lapsed || apps->is_removing_failed)) {
-        return;
-    }
-    struct sm_rollout rollout = sm_rollout_get(APPS_ROOT(apps), report->app);
-    if (!sm_rollout_has_chosen(&rollout, assignment)) {
-        return;
-    }
-    rollout.lost_count++;
-    if (assignment->progress != SM_APP_FAILED) {
-        sm_rollout_add_failure(&rollout, report,
-                               has_lapsed ? assignment->reason : SM_ROLLOUT_SILENT);
-    }
-    sm_apps_put_rollout(apps, report->app, &rollout);
+    start_end(apps, &report);
 }
 
 void sm_apps_unassign(struct sm_apps *apps, const struct sm_app_report *report)
@@ -187,7 +259,6 @@ void sm_apps_unassign(struct sm_apps *apps, const struct sm_app_report *report)
     struct app_key key;
 
     if (assignment.progress != SM_APP_UNASSIGNED) {
-        chosen_leave(apps, report, &assignment);
         (void)omap_delete(&apps->orders, order_key(&key, report, &assignment));
         (void)omap_delete(&apps->rows, sm_app_key_of_report(&key, APP_ROW_ASSIGNMENT, report));
     }
@@ -202,7 +273,9 @@ static bool is_settled(const struct sm_root *root, struct rk_bytes name)
     struct app_key key;
     struct sm_app app;
 
-    if (sm_rollout_is_active(&rollout)) {
+    if (sm_rollout_is_active(&rollout) || rollout.pace.former_number != 0 ||
+        rollout.pace.is_hurried || rollout.pace.is_stalled ||
+        sm_app_vacancy_next(root, name, &(struct sm_app_vacancy){.left_ms = 0})) {
         return false;
     }
     if (rollout.modify_index == 0 || !sm_app_get(root, name, &app) ||

@@ -127,6 +127,7 @@ bool sm_app_version_is_in_use(const struct sm_root *root, struct rk_bytes name,
     const struct app_status status = sm_app_status_get(root->apps.rows, name);
 
     return version->number == status.served_number || version->number == status.pending_number ||
+           version->number == sm_rollout_get(root, name).pace.former_number ||
            sm_app_running_count(root, name, &version->id) > 0 ||
            sm_app_assigned_count(root, name, version->number, SM_APP_UNASSIGNED) > 0;
 }
@@ -152,6 +153,7 @@ bool sm_app_report_get(const struct sm_root *root, struct rk_bytes node, struct 
     }
     sm_app_outcome_read(&(struct rk_reader){.rest = row.value}, &report);
     report.modify_index = row.modify_index;
+    report.joined_ms = row.lock_index;
     if (sm_app_row_find(root->apps.rows, sm_app_key_of_report(&key, APP_ROW_DETAIL, &report),
                         &row)) {
         report.detail = row.value;

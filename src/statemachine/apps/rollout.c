@@ -2,7 +2,10 @@
  *
  *   rollout   u8 state, u8 reason, u64 number, ID, u64 first_number, steps, u8 step, u64 step_ms, u64 filled_ms,
  *             u32 chosen_count, u32 ready_count, u32 failures_count, u32 lost_count,
- *             the failure: u8 reason, text node, text service ID
+ *             the failure: u8 reason, text node, text service ID;
+ *             since SM_GUARANTEES_LEVEL: u64 began_ms, u8 is_final, stops, pace
+ *   stops     u8 weight, u64 last_ms, u64 excused_until_ms
+ *   pace      u64 proven_number, u64 former_number, u64 written_off_ms, u8 is_hurried, u8 is_stalled
  */
 #include "statemachine/apps/rows.h"
 
@@ -26,13 +29,41 @@ void sm_rollout_write(struct rk_buf *out, const struct sm_rollout *rollout)
     sm_app_text_write(out, rollout->failure.service_id);
 }
 
+void sm_rollout_tail_write(struct rk_buf *out, const struct sm_rollout *rollout)
+{
+    rk_write_u64(out, rollout->began_ms);
+    rk_buf_append_byte(out, rollout->is_final);
+    rk_buf_append_byte(out, rollout->stops.weight);
+    rk_write_u64(out, rollout->stops.last_ms);
+    rk_write_u64(out, rollout->stops.excused_until_ms);
+    rk_write_u64(out, rollout->pace.proven_number);
+    rk_write_u64(out, rollout->pace.former_number);
+    rk_write_u64(out, rollout->pace.written_off_ms);
+    rk_buf_append_byte(out, rollout->pace.is_hurried);
+    rk_buf_append_byte(out, rollout->pace.is_stalled);
+}
+
+static void tail_read(struct rk_reader *in, struct sm_rollout *ret)
+{
+    ret->began_ms = rk_read_u64(in, 0, UINT64_MAX);
+    ret->is_final = rk_read_u8(in, 0, 1) != 0;
+    ret->stops.weight = rk_read_u8(in, 0, UINT8_MAX);
+    ret->stops.last_ms = rk_read_u64(in, 0, UINT64_MAX);
+    ret->stops.excused_until_ms = rk_read_u64(in, 0, UINT64_MAX);
+    ret->pace.proven_number = rk_read_u64(in, 0, INT64_MAX);
+    ret->pace.former_number = rk_read_u64(in, 0, INT64_MAX);
+    ret->pace.written_off_ms = rk_read_u64(in, 0, UINT64_MAX);
+    ret->pace.is_hurried = rk_read_u8(in, 0, 1) != 0;
+    ret->pace.is_stalled = rk_read_u8(in, 0, 1) != 0;
+}
+
 bool sm_rollout_read(const struct omap_entry *row, struct sm_rollout *ret)
 {
     struct rk_reader in = {.rest = row->value};
 
     *ret = (struct sm_rollout){.cause_index = row->lock_index, .modify_index = row->modify_index};
     ret->state = (enum sm_rollout_state)rk_read_u8(&in, 0, SM_ROLLOUT_CANCELLED);
-    ret->reason = (enum sm_rollout_reason)rk_read_u8(&in, 0, SM_ROLLOUT_RESTORED);
+    ret->reason = (enum sm_rollout_reason)rk_read_u8(&in, 0, SM_ROLLOUT_STOPPED);
     ret->number = rk_read_u64(&in, ret->state != SM_ROLLOUT_NONE, INT64_MAX);
     ret->id = sm_app_id_read(&in);
     ret->first_number = rk_read_u64(&in, 0, ret->number);
@@ -44,9 +75,12 @@ bool sm_rollout_read(const struct omap_entry *row, struct sm_rollout *ret)
     ret->ready_count = rk_read_u32(&in, 0, UINT32_MAX);
     ret->failures_count = rk_read_u32(&in, 0, UINT32_MAX);
     ret->lost_count = rk_read_u32(&in, 0, UINT32_MAX);
-    ret->failure.reason = (enum sm_rollout_reason)rk_read_u8(&in, 0, SM_ROLLOUT_SILENT);
+    ret->failure.reason = (enum sm_rollout_reason)rk_read_u8(&in, 0, SM_ROLLOUT_STOPPED);
     ret->failure.node = sm_app_text_read(&in);
     ret->failure.service_id = sm_app_text_read(&in);
+    if (in.rest.size > 0) {
+        tail_read(&in, ret);
+    }
     return rk_read_end(&in) == RK_OK &&
            (!sm_rollout_is_active(ret) || ret->step < ret->steps.count);
 }
@@ -83,6 +117,16 @@ struct sm_rollout sm_rollout_get(const struct sm_root *root, struct rk_bytes nam
         sm_rollout_count(root, name, &rollout);
     }
     return rollout;
+}
+
+bool sm_rollout_is_in_first_step(const struct sm_rollout *rollout)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i <= rollout->step; i++) {
+        count += rollout->steps.items[i].unit != SM_APP_PAUSE;
+    }
+    return count <= 1;
 }
 
 bool sm_app_next_unsettled(const struct sm_root *root, struct rk_bytes after, struct rk_bytes *ret)
@@ -172,6 +216,8 @@ static const struct description reasons[] = {
     [SM_ROLLOUT_REVERTED] = {"reverted", "The keys were changed back to the stable content."},
     [SM_ROLLOUT_POLICY_REMOVED] = {"policy-removed", "The rollout policy was removed."},
     [SM_ROLLOUT_RESTORED] = {"restored", "A backup was restored."},
+    [SM_ROLLOUT_STOPPED] = {"stopped",
+                            "Instances were stopped repeatedly while they ran the candidate."},
 };
 
 const char *sm_rollout_state_text(enum sm_rollout_state state)
@@ -188,5 +234,9 @@ const char *sm_rollout_message(const struct sm_rollout *rollout)
 {
     const char *message = reasons[rollout->reason].message;
 
+    if (rollout->state == SM_ROLLOUT_FAILED && rollout->steps.count == 0) {
+        return "Healthy instances failed with the target of the rollback, so the former version is "
+               "stable again.";
+    }
     return message != NULL ? message : states[rollout->state].message;
 }

@@ -43,12 +43,31 @@ enum sm_rollout_reason {
     SM_ROLLOUT_REVERTED,
     SM_ROLLOUT_POLICY_REMOVED,
     SM_ROLLOUT_RESTORED,
+    /* Another failure of an instance, since SM_GUARANTEES_LEVEL. */
+    SM_ROLLOUT_STOPPED,
 };
 
 struct sm_rollout_failure {
     enum sm_rollout_reason reason;
     struct rk_bytes node;
     struct rk_bytes service_id;
+};
+
+/* What each rollout of an app inherits from the previous one. */
+struct sm_pace {
+    uint64_t proven_number; /* the latest candidate that passed its first step */
+    /* While the instances try the target of a rollback: the version that is stable again if they fail. Otherwise 0. */
+    uint64_t former_number;
+    uint64_t written_off_ms; /* assignments up to this time hold no slot */
+    bool is_hurried; /* the instances switch to the stable version without waiting for slots */
+    bool is_stalled; /* an instance waits for a slot, and all holders are overdue */
+};
+
+/* The orderly stops of instances that ran the candidate in the first step. */
+struct sm_stops {
+    uint8_t weight;
+    uint64_t last_ms;
+    uint64_t excused_until_ms; /* other instances are leaving too */
 };
 
 struct sm_rollout {
@@ -70,6 +89,12 @@ struct sm_rollout {
         lost_count; /* failed instances that have left the catalog; they still count as chosen */
     struct sm_rollout_failure failure; /* the latest one, or zeros */
     raft_index modify_index;
+
+    /* The remaining fields are stored since SM_GUARANTEES_LEVEL, and are zero before. */
+    uint64_t began_ms; /* since when candidates have replaced each other without a verdict */
+    bool is_final;     /* see sm_rollout_defers_changes() */
+    struct sm_stops stops;
+    struct sm_pace pace;
 };
 
 /* Returns the current or last rollout. Its state is SM_ROLLOUT_NONE if there is none. O(log n). */
@@ -78,6 +103,15 @@ struct sm_rollout sm_rollout_get(const struct sm_root *root, struct rk_bytes nam
 static inline bool sm_rollout_is_active(const struct sm_rollout *rollout)
 {
     return rollout->state >= SM_ROLLOUT_RUNNING && rollout->state <= SM_ROLLOUT_PAUSED;
+}
+
+/* A pause belongs to the step before it. */
+bool sm_rollout_is_in_first_step(const struct sm_rollout *rollout);
+
+/* Whether changes of the keys must wait, because they have postponed the verdict of the first step for too long. */
+static inline bool sm_rollout_defers_changes(const struct sm_rollout *rollout)
+{
+    return rollout->is_final && sm_rollout_is_active(rollout);
 }
 
 /* Whether the keys hold content that is held back. The version app->pending_number has that content. */
@@ -99,9 +133,13 @@ uint64_t sm_app_previous_number(const struct sm_root *root, const struct sm_app 
 /* The version that an instance is served, or 0 if the app has none. The names need not be valid. */
 uint64_t sm_app_target_number(const struct sm_root *root, const struct sm_app *app,
                               struct rk_bytes node, struct rk_bytes service_id);
+/* Whether the instance should keep the version that it runs instead, because it has no report, or waits for its turn with
+ * a version that it cannot be served. The app must have a policy. */
+bool sm_app_must_wait(const struct sm_root *root, const struct sm_app *app, struct rk_bytes node,
+                      struct rk_bytes service_id);
 
-/* Finds the next app with a policy that has an active rollout, or an instance that is not on the stable version. An empty
- * `after` finds the first. */
+/* Finds the next app with a policy that has an active rollout, a rollback on trial, a vacancy, or an instance that is not on
+ * the stable version. An empty `after` finds the first. */
 bool sm_app_next_unsettled(const struct sm_root *root, struct rk_bytes after, struct rk_bytes *ret);
 
 /* -- instances -- */
@@ -120,9 +158,14 @@ enum sm_app_progress {
 struct sm_app_assignment {
     uint64_t number;
     enum sm_app_progress progress;
-    enum sm_rollout_reason reason; /* why it lapsed or failed */
-    enum sm_app_health health_before;
-    uint64_t since_ms; /* when it was assigned, or last made progress as a chosen instance */
+    enum sm_rollout_reason reason;    /* why it lapsed or failed */
+    enum sm_app_health health_before; /* only a version that made it worse is blamed */
+    /* Not 0 if the instance took one of the MaxUnavailable slots, perhaps with an earlier assignment. The value is the size
+     * of the fleet at that time, which shows when another instance has replaced it. See sm_app_slot_is_open(). */
+    uint32_t slot;
+    bool has_stopped; /* it has left the catalog once with this version before it was ready */
+    uint64_t
+        since_ms; /* when it was assigned, relapsed, or last made progress as a chosen instance */
     /* While it is switching, only check results after this index are evidence. */
     raft_index modify_index;
 };
@@ -136,6 +179,20 @@ static inline bool sm_rollout_has_chosen(const struct sm_rollout *rollout,
 static inline bool sm_app_was_healthy(const struct sm_app_assignment *assignment)
 {
     return assignment->health_before <= SM_APP_WARNING;
+}
+
+/* The slot of an assignment or a move that was written below SM_GUARANTEES_LEVEL. */
+static inline uint32_t sm_app_implied_slot(enum sm_app_health health_before)
+{
+    return health_before <= SM_APP_WARNING ? UINT32_MAX : 0;
+}
+
+/* Whether the instance took a slot, and neither its recovery nor a write-off has been recorded. */
+static inline bool sm_app_slot_is_open(const struct sm_rollout *rollout,
+                                       const struct sm_app_assignment *assignment)
+{
+    return assignment->slot != 0 && assignment->progress != SM_APP_READY &&
+           assignment->since_ms > rollout->pace.written_off_ms;
 }
 
 /* A warning removes an instance from `?passing` lookups, so it suffices only if the instance was not passing before. */
@@ -162,7 +219,18 @@ struct sm_app_instance {
     uint64_t target_number;
     struct sm_app_assignment assignment; /* zeros if it has none */
     bool is_chosen;                      /* for the active rollout */
+    bool must_wait;                      /* see sm_app_must_wait() */
+    bool is_canary; /* it runs or is assigned a candidate that has not passed its first step */
 };
+
+/* Whether the instance counts against MaxUnavailable. `is_overdue`: the ready timeout of its assignment has passed. */
+static inline bool sm_app_holds_slot(const struct sm_rollout *rollout,
+                                     const struct sm_app_instance *instance, bool is_overdue)
+{
+    return sm_app_slot_is_open(rollout, &instance->assignment) &&
+           (instance->own_health == SM_APP_CRITICAL ||
+            (instance->assignment.progress == SM_APP_SWITCHING && !is_overdue));
+}
 
 /* Whether the steps of a rollout count the instance. */
 static inline bool sm_app_instance_counts(const struct sm_app_instance *instance)
@@ -182,5 +250,20 @@ void sm_app_instance_read(const struct sm_root *root, const struct sm_app *app,
 
 /* Whether a result of this check that is not critical must be logged even if it changes nothing. */
 bool sm_app_awaits_check(const struct sm_root *root, const struct registry_item *check);
+
+/* -- vacancies -- */
+
+/* The slot of an instance that has left the catalog. The instance takes it again if it returns. */
+struct sm_app_vacancy {
+    struct rk_bytes node;
+    struct rk_bytes service_id;
+    uint64_t left_ms; /* 0 unless it was deregistered by request */
+    /* SM_APP_SWITCHING, or SM_APP_FAILED if it had failed with the version, which may no longer exist. */
+    struct sm_app_assignment assignment;
+};
+
+/* Replaces *vacancy, which starts zeroed, with the app's next one. Returns false at the end. */
+bool sm_app_vacancy_next(const struct sm_root *root, struct rk_bytes name,
+                         struct sm_app_vacancy *vacancy);
 
 #endif

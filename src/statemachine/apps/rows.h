@@ -6,9 +6,11 @@
  *   g                    empty; modified by the last deletion of an app, and by a restore
  *   l LAYER              the cause of the last change to a key in it; exists while a definition has this layer
  *   p APP                the rollout (rollout.c); lock_index: its cause_index. Every app with a policy has this row.
- *   r APP 0 NODE 0 ID    the outcome of a report
- *   s APP 0 NODE 0 ID    the assignment: u64 number, u8 progress, u8 reason, u8 health_before; lock_index: since_ms
+ *   r APP 0 NODE 0 ID    the outcome of a report; lock_index: its joined_ms
+ *   s APP 0 NODE 0 ID    the assignment: u64 number, u8 progress, u8 reason, u8 health_before, and since
+ *                        SM_GUARANTEES_LEVEL u32 slot, u8 has_stopped; lock_index: since_ms
  *   t APP 0 NODE 0 ID    the detail of the report, unless it is empty
+ *   u APP 0 NODE 0 ID    a vacancy: u64 left_ms and an assignment; lock_index: since_ms
  *   v APP 0 NUMBER 0     the document of a version; NUMBER is a big-endian u64
  *   v APP 0 NUMBER 1     the rest of that version; lock_index: its cause_index; flags: its standing
  *   w APP                the status: u64 served_number, u64 pending_number, u64 last_number, u64 stable_index,
@@ -44,6 +46,7 @@ enum {
     APP_ROW_REPORT = 'r',
     APP_ROW_ASSIGNMENT = 's',
     APP_ROW_DETAIL = 't',
+    APP_ROW_VACANCY = 'u',
     APP_ROW_VERSION = 'v',
     APP_ROW_STATUS = 'w',
 
@@ -114,7 +117,7 @@ struct app_status {
     enum sm_app_fault fault;
     struct rk_bytes fault_detail;
 };
-enum { APP_STATUS_FIXED_SIZE = 33, APP_ROLLOUT_SIZE_MIN = 71 };
+enum { APP_STATUS_FIXED_SIZE = 33, APP_ROLLOUT_SIZE_MIN = 71, APP_ROLLOUT_TAIL_SIZE = 52 };
 
 /* The version that the last merge without a fault produced. */
 static inline uint64_t sm_app_current_number(const struct app_status *status)
@@ -130,6 +133,7 @@ struct app_status sm_app_status_get(const struct omap_node *rows, struct rk_byte
 /* -- rollout.c -- */
 
 void sm_rollout_write(struct rk_buf *out, const struct sm_rollout *rollout);
+void sm_rollout_tail_write(struct rk_buf *out, const struct sm_rollout *rollout);
 /* Returns false if the row is invalid. */
 bool sm_rollout_read(const struct omap_entry *row, struct sm_rollout *ret);
 /* Updates chosen_count and ready_count of an active rollout. */
@@ -142,6 +146,7 @@ uint64_t sm_app_assigned_count(const struct sm_root *root, struct rk_bytes name,
 
 /* Returns false if the row is invalid. */
 bool sm_app_assignment_read(const struct omap_entry *row, struct sm_app_assignment *ret);
+bool sm_app_vacancy_read(const struct omap_entry *row, struct sm_app_vacancy *ret);
 /* Returns zeros if the instance has none. */
 struct sm_app_assignment sm_app_assignment_get(const struct sm_root *root,
                                                const struct sm_app_report *report);

@@ -18,8 +18,10 @@ void sm_apps_done(struct sm_apps *apps)
     rk_buf_done(&apps->value);
 }
 
-void sm_apps_begin_entry(struct sm_apps *apps, raft_index index, uint64_t time_ms)
+void sm_apps_begin_entry(struct sm_apps *apps, raft_index index, uint64_t time_ms,
+                         uint32_t feature_level)
 {
+    apps->has_guarantees = feature_level >= SM_GUARANTEES_LEVEL;
     apps->index = index;
     apps->time_ms = time_ms;
     apps->is_removing_failed = false;
@@ -113,6 +115,7 @@ void sm_apps_remove_report(struct sm_apps *apps, struct rk_bytes node, struct rk
         return;
     }
     if (sm_app_report_get(APPS_ROOT(apps), node, service_id, &old)) {
+        sm_apps_follow_departure(apps, &old);
         sm_apps_unassign(apps, &old);
         report_erase(apps, &old);
         /* A settled app stays settled, and a catalog node may take thousands of instances with it. */
@@ -140,21 +143,32 @@ void sm_apps_report(struct sm_apps *apps, raft_index index, const struct sm_app_
         reports_are_equal(&old, report)) {
         return;
     }
-    if (rk_bytes_equal(old.app, report->app)) {
-        report_erase(apps, &old);
-    } else {
+    const bool is_first = !rk_bytes_equal(old.app, report->app);
+    uint64_t joined_ms = old.joined_ms;
+    if (is_first) {
         sm_apps_remove_report(apps, report->node, report->service_id);
+        joined_ms =
+            apps->has_guarantees && sm_apps_checks(apps, report).own_health == SM_APP_CRITICAL
+                ? apps->time_ms
+                : 0;
+    } else {
+        report_erase(apps, &old);
     }
     sm_app_outcome_write(&apps->value, report);
     sm_apps_put_value(apps,
                       (struct omap_entry){.key = sm_app_key_of_report(&key, APP_ROW_REPORT, report),
                                           .create_index = index,
-                                          .modify_index = index});
+                                          .modify_index = index,
+                                          .lock_index = joined_ms});
     if (report->detail.size > 0) {
         put(apps, index, sm_app_key_of_report(&key, APP_ROW_DETAIL, report), report->detail);
     }
     sm_apps_order_report(apps, report);
-    sm_apps_follow_report(apps, report, !rk_uuid_equal(&old.applied, &report->applied));
+    if (is_first) {
+        sm_apps_follow_arrival(apps, report);
+    }
+    sm_apps_follow_report(apps, report,
+                          !is_first && !rk_uuid_equal(&old.applied, &report->applied));
     sm_apps_order_unsettled(apps, report->app);
 }
 

@@ -18,6 +18,7 @@ struct sm_apps {
     /* The current entry. */
     raft_index index;
     uint64_t time_ms;
+    bool has_guarantees; /* the cluster has SM_GUARANTEES_LEVEL */
     struct rk_buf cause; /* encoded; empty until it is known */
     bool
         is_removing_failed; /* the instances that it removes were not shut down in an orderly way */
@@ -31,7 +32,8 @@ static inline struct sm_apps_root sm_apps_view(const struct sm_apps *apps)
 /* The caller initializes and clears the maps. */
 void sm_apps_init(struct sm_apps *apps, struct registry *registry);
 void sm_apps_done(struct sm_apps *apps);
-void sm_apps_begin_entry(struct sm_apps *apps, raft_index index, uint64_t time_ms);
+void sm_apps_begin_entry(struct sm_apps *apps, raft_index index, uint64_t time_ms,
+                         uint32_t feature_level);
 void sm_apps_annotate(struct sm_apps *apps, const struct sm_command_annotated *wrapper);
 
 /* layers.c: makes the apps stale whose layers contain a written or deleted key. */
@@ -49,8 +51,9 @@ void sm_apps_remove_report(struct sm_apps *apps, struct rk_bytes node, struct rk
 /* Wakes the blocking queries of apps that no longer exist. */
 void sm_apps_record_deletion(struct sm_apps *apps, raft_index index);
 
-/* transitions.c */
+/* moves.c */
 void sm_apps_plan(struct sm_apps *apps, const struct sm_plan *plan);
+/* control.c */
 void sm_apps_control(struct sm_apps *apps, const struct sm_command_app_control *control,
                      struct sm_result *ret);
 
@@ -106,11 +109,18 @@ void sm_apps_put_rollout(struct sm_apps *apps, struct rk_bytes name,
 void sm_rollout_add_failure(struct sm_rollout *rollout, const struct sm_app_report *report,
                             enum sm_rollout_reason reason);
 
+/* departures.c: a reporting instance leaves the catalog, or has stored its first report. */
+void sm_apps_follow_departure(struct sm_apps *apps, const struct sm_app_report *report);
+void sm_apps_follow_arrival(struct sm_apps *apps, const struct sm_app_report *report);
+
 /* progress.c. A stored report identifies the instance. `has_switched`: its applied version has changed. */
 void sm_apps_follow_report(struct sm_apps *apps, const struct sm_app_report *report,
                            bool has_switched);
 void sm_apps_assign(struct sm_apps *apps, const struct sm_app_report *report,
                     const struct sm_app_assignment *assignment);
+/* Appends the assignment to apps->value, and stores that as the instance's row of this kind. */
+void sm_apps_put_assignment(struct sm_apps *apps, uint8_t row, const struct sm_app_report *report,
+                            const struct sm_app_assignment *assignment);
 void sm_apps_set_progress(struct sm_apps *apps, const struct sm_app_report *report,
                           enum sm_app_progress progress, enum sm_rollout_reason reason);
 void sm_apps_unassign(struct sm_apps *apps, const struct sm_app_report *report);

@@ -7,7 +7,7 @@
  *      no definition for a deletion            the detail
  *
  *   control                                                                  plan
- *    2 u16 options; bit 0: has_expected                                       4 one or more items (apps/plan.c)
+ *    2 u16 options; bit 0: has_expected, bit 1: is_hurried                    4 one or more items (apps/plan.c)
  *    4 u8 action, u64 number, ID expected, ID new_id, text name
  */
 #include "base/equal.h"
@@ -150,7 +150,10 @@ static void set_measure(struct sm_growth *growth, const struct sm_command *comma
                     APP_CAUSE_SIZE_MIN + it->record.size);
     measure_new(growth, sm_app_key(&key, APP_ROW_STATUS, it->name), APP_STATUS_FIXED_SIZE);
     if (sm_app_has_policy(&definition)) {
-        measure_new(growth, sm_app_key(&key, APP_ROW_ROLLOUT, it->name), APP_ROLLOUT_SIZE_MIN);
+        measure_new(growth, sm_app_key(&key, APP_ROW_ROLLOUT, it->name),
+                    APP_ROLLOUT_SIZE_MIN + (growth->root->feature_level >= SM_GUARANTEES_LEVEL
+                                                ? APP_ROLLOUT_TAIL_SIZE
+                                                : 0));
     }
     for (uint32_t i = 0; i < definition.layers.count; i++) {
         measure_new(growth, sm_app_key(&key, APP_ROW_LAYER, definition.layers.items[i].name),
@@ -368,6 +371,11 @@ static enum rk_status plan_decode(struct rk_bytes bytes, struct sm_command *ret)
     return RK_OK;
 }
 
+static uint32_t plan_content_level(struct rk_bytes bytes)
+{
+    return bytes.size > SM_COMMAND_HEAD_SIZE ? sm_plans_level(body_of(bytes)) : SM_APPS_LEVEL;
+}
+
 static void plan_apply(struct sm *sm, const struct sm_place *place,
                        const struct sm_command *command, struct sm_result *ret)
 {
@@ -382,15 +390,15 @@ static void plan_apply(struct sm *sm, const struct sm_place *place,
 
 static void plan_show(const struct sm_command *command, struct rk_json *json)
 {
-    static const char *const verdicts[] = {"keep",  "run",  "wait",   "suspend",
-                                           "blame", "pass", "give-up"};
+    static const char *const verdicts[] = {"keep", "run",     "wait",  "suspend", "blame",
+                                           "pass", "give-up", "yield", "settle",  "undo"};
     struct sm_plan plan;
     struct sm_move move;
 
     rk_json_name(json, "apps");
     rk_json_array_begin(json);
     for (struct rk_bytes rest = command->app_plan; sm_plan_next(&rest, &plan);) {
-        uint64_t counts[SM_MOVE_FAIL + 1] = {0};
+        uint64_t counts[SM_MOVE_RELEASE + 1] = {0};
         while (sm_move_next(&plan.moves, &move)) {
             counts[move.kind]++;
         }
@@ -400,6 +408,9 @@ static void plan_show(const struct sm_command *command, struct rk_json *json)
         rk_json_member_u64(json, "to_stable", counts[SM_MOVE_TO_STABLE]);
         rk_json_member_u64(json, "to_candidate", counts[SM_MOVE_TO_CANDIDATE]);
         rk_json_member_u64(json, "failed", counts[SM_MOVE_FAIL]);
+        if (counts[SM_MOVE_RELEASE] > 0) {
+            rk_json_member_u64(json, "released", counts[SM_MOVE_RELEASE]);
+        }
         rk_json_object_end(json);
     }
     rk_json_array_end(json);
@@ -412,10 +423,13 @@ const struct sm_command_kind sm_kind_app_plan = {
     .decode = plan_decode,
     .apply = plan_apply,
     .show = plan_show,
+    .content_level = plan_content_level,
     .is_internal = true,
 };
 
 /* -- control -- */
+
+enum { OPTION_IS_HURRIED = 2 };
 
 static const char *const actions[] = {"app-promote", "app-promote-all", "app-abort", "app-retry",
                                       "app-rollback"};
@@ -424,7 +438,9 @@ static void control_encode(const struct sm_command *command, struct rk_buf *buf)
 {
     const struct sm_command_app_control *it = &command->app_control;
 
-    head_append(buf, command->type, it->has_expected ? SM_OPTION_HAS_CAS : 0);
+    head_append(buf, command->type,
+                (uint16_t)((it->has_expected ? SM_OPTION_HAS_CAS : 0) |
+                           (it->is_hurried ? OPTION_IS_HURRIED : 0)));
     rk_buf_append_byte(buf, (uint8_t)it->action);
     rk_write_u64(buf, it->number);
     rk_buf_append(buf, it->expected.bytes, RK_UUID_SIZE);
@@ -434,7 +450,8 @@ static void control_encode(const struct sm_command *command, struct rk_buf *buf)
 
 static enum rk_status control_decode(struct rk_bytes bytes, struct sm_command *ret)
 {
-    struct sm_command_app_control it = {.has_expected = (bytes.data[2] & SM_OPTION_HAS_CAS) != 0};
+    struct sm_command_app_control it = {.is_hurried = (bytes.data[2] & OPTION_IS_HURRIED) != 0,
+                                        .has_expected = (bytes.data[2] & SM_OPTION_HAS_CAS) != 0};
     struct rk_reader in = {.rest = body_of(bytes)};
 
     it.action = (enum sm_app_action)rk_read_u8(&in, 0, SM_APP_ROLLBACK);
@@ -442,11 +459,26 @@ static enum rk_status control_decode(struct rk_bytes bytes, struct sm_command *r
     it.expected = sm_app_id_read(&in);
     it.new_id = sm_app_id_read(&in);
     it.name = sm_app_text_read(&in);
-    if (rk_read_end(&in) != RK_OK || !sm_app_name_is_valid(it.name)) {
+    if (rk_read_end(&in) != RK_OK || !sm_app_name_is_valid(it.name) ||
+        (it.is_hurried && it.action != SM_APP_PROMOTE_ALL && it.action != SM_APP_ROLLBACK)) {
         return RK_CORRUPT;
     }
     *ret = (struct sm_command){.type = SM_COMMAND_APP_CONTROL, .app_control = it};
     return RK_OK;
+}
+
+static uint32_t control_content_level(struct rk_bytes bytes)
+{
+    return bytes.size > 2 && (bytes.data[2] & ~SM_OPTION_HAS_CAS) != 0 ? SM_GUARANTEES_LEVEL
+                                                                       : SM_APPS_LEVEL;
+}
+
+static const char *action_text(const struct sm_command_app_control *control)
+{
+    if (control->is_hurried) {
+        return control->action == SM_APP_ROLLBACK ? "app-rollback-now" : "app-promote-all-now";
+    }
+    return actions[control->action];
 }
 
 static void control_apply(struct sm *sm, const struct sm_place *place,
@@ -461,7 +493,7 @@ static void control_show(const struct sm_command *command, struct rk_json *json)
     const struct sm_command_app_control *it = &command->app_control;
 
     sm_show_bytes(json, "app", it->name);
-    rk_json_member_text(json, "action", actions[it->action]);
+    rk_json_member_text(json, "action", action_text(it));
     if (it->number > 0) {
         rk_json_member_u64(json, "version", it->number);
     }
@@ -477,7 +509,7 @@ static bool control_authorize(const struct sm_authorizer *auth, const struct sm_
 
 static void control_audit(const struct sm_command *command, struct rk_buf *texts)
 {
-    sm_audit(texts, actions[command->app_control.action], command->app_control.name);
+    sm_audit(texts, action_text(&command->app_control), command->app_control.name);
 }
 
 /* Only a retry, which copies a version, needs room. The other actions must work in a full cluster. */
@@ -502,12 +534,13 @@ static void control_measure(struct sm_growth *growth, const struct sm_command *c
 const struct sm_command_kind sm_kind_app_control = {
     .name = "app-control",
     .feature_level = SM_APPS_LEVEL,
-    .options = SM_OPTION_HAS_CAS,
+    .options = SM_OPTION_HAS_CAS | OPTION_IS_HURRIED,
     .may_be_once = true,
     .encode = control_encode,
     .decode = control_decode,
     .apply = control_apply,
     .show = control_show,
+    .content_level = control_content_level,
     .keys = SM_KEYS_UNTOUCHED,
     .authorize = control_authorize,
     .audit = control_audit,

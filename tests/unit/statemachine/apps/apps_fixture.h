@@ -261,7 +261,8 @@ static inline struct sm_command choose_command(const char *node, const char *id)
     sm_move_append(&(struct sm_move){.kind = SM_MOVE_TO_CANDIDATE,
                                      .node = bytes_of(node),
                                      .service_id = bytes_of(id),
-                                     .health_before = SM_APP_WARNING},
+                                     .health_before = SM_APP_WARNING,
+                                     .slot = sm_app_implied_slot(SM_APP_WARNING)},
                    &moves);
     rk_buf_reset(&scratch);
     sm_plan_append(&(struct sm_plan){.name = bytes_of("a"),

@@ -1,0 +1,168 @@
+/* control.c -- applies an operator's action. The functions that return a text return NULL, or why they have changed nothing. */
+#include "base/equal.h"
+#include "base/min.h"
+#include "statemachine/apps/edit.h"
+
+static const char *retry(struct sm_edit *edit, const struct rk_uuid *id)
+{
+    struct sm_app_version version;
+
+    if (!sm_rollout_holds_back(&edit->rollout, &edit->app)) {
+        return "nothing is held back, so there is nothing to retry";
+    }
+    if (sm_app_version_find(APPS_ROOT(edit->apps), edit->name, id, &version)) {
+        return "this retry has already been applied";
+    }
+    version = sm_edit_version(edit, edit->status.pending_number);
+    version.id = *id;
+    sm_edit_add_version(edit, version);
+    return NULL;
+}
+
+/* Makes a version stable again, and holds the content of the keys back. */
+static void stable_restore(struct sm_edit *edit, const struct sm_app_version *target)
+{
+    struct app_status *status = &edit->status;
+    const struct sm_app_version stable = sm_edit_version(edit, status->served_number);
+    const struct sm_app_version current =
+        status->pending_number > 0 ? sm_edit_version(edit, status->pending_number) : stable;
+    sm_edit_set_standing(edit, stable.number, SM_APP_WITHDRAWN);
+    sm_edit_set_standing(edit, target->number, SM_APP_PROMOTED);
+    status->stable_index =
+        target->number == stable.number ? status->stable_index : target->cause_index;
+    status->served_number = target->number;
+    status->pending_number =
+        rk_bytes_equal(current.document, target->document) ? 0 : current.number;
+    if (status->pending_number == 0 && target->number != current.number) {
+        status->good_index = 0; /* the target's sources may hold older values than the keys */
+    }
+}
+
+/* Puts the new stable version on trial. After several rollbacks in a row, the version before the first one is the last that
+ * is known to run. */
+static void trial_begin(struct sm_edit *edit, uint64_t withdrawn_number)
+{
+    struct sm_pace *pace = &edit->rollout.pace;
+    const uint64_t former_number = pace->former_number > 0 ? pace->former_number : withdrawn_number;
+    const bool is_tried =
+        sm_app_has_policy(&edit->app.definition) && former_number != edit->status.served_number;
+
+    pace->former_number = is_tried ? former_number : 0;
+    pace->is_hurried = false;
+}
+
+void sm_edit_undo_rollback(struct sm_edit *edit)
+{
+    const struct sm_app_version former = sm_edit_version(edit, edit->rollout.pace.former_number);
+
+    stable_restore(edit, &former);
+    edit->rollout.pace.former_number = 0;
+}
+
+static const char *roll_back(struct sm_edit *edit, const struct sm_command_app_control *control)
+{
+    const uint64_t number = control->number;
+    struct app_status *status = &edit->status;
+    const bool is_active = sm_rollout_is_active(&edit->rollout);
+    struct sm_app_version target;
+
+    if (!sm_app_version_get(APPS_ROOT(edit->apps), edit->name,
+                            number > 0 ? number
+                                       : sm_app_previous_number(APPS_ROOT(edit->apps), &edit->app),
+                            &target)) {
+        return number > 0 ? "the app has no such version" : "the app has no earlier stable version";
+    }
+    if (target.standing == SM_APP_UNPROMOTED) {
+        return "that version has never been stable";
+    }
+    if (target.number == status->served_number && !is_active) {
+        return control->is_hurried ? NULL : "that version is already the stable one";
+    }
+    const struct sm_app_version stable = sm_edit_version(edit, status->served_number);
+    stable_restore(edit, &target);
+    trial_begin(edit, stable.number);
+    if (!is_active) {
+        sm_edit_renew_rollout(edit, &stable);
+    }
+    sm_edit_end_rollout(edit, SM_ROLLOUT_ROLLED_BACK, SM_ROLLOUT_REQUESTED);
+    return NULL;
+}
+
+/* Frees the slots of the overdue holders if they stall the app, and returns whether they did. */
+static bool holders_write_off(struct sm_edit *edit)
+{
+    const uint64_t now_ms = edit->apps->time_ms;
+    struct sm_pace *pace = &edit->rollout.pace;
+
+    if (!pace->is_stalled) {
+        return false;
+    }
+    pace->written_off_ms =
+        now_ms - rk_min_u64(now_ms, edit->app.definition.policy.ready_timeout_ms);
+    pace->is_stalled = false;
+    return true;
+}
+
+static const char *act(struct sm_edit *edit, const struct sm_command_app_control *control)
+{
+    if (control->action == SM_APP_ROLLBACK) {
+        return control->has_expected &&
+                       !sm_app_version_has_id(APPS_ROOT(edit->apps), edit->name,
+                                              edit->status.served_number, &control->expected)
+                   ? "the stable version is not the expected one"
+                   : roll_back(edit, control);
+    }
+    if (control->has_expected && !rk_uuid_equal(&control->expected, &edit->rollout.id)) {
+        return "the version of the rollout is not the expected one";
+    }
+    if (control->action == SM_APP_RETRY) {
+        return retry(edit, &control->new_id);
+    }
+    const bool has_written_off = control->action != SM_APP_ABORT && holders_write_off(edit);
+    if (!sm_rollout_is_active(&edit->rollout)) {
+        /* ?now also hurries a promotion that is still being paced. */
+        return has_written_off ||
+                       (control->is_hurried && edit->rollout.state == SM_ROLLOUT_SUCCEEDED)
+                   ? NULL
+                   : "no rollout is in progress";
+    }
+    if (control->action == SM_APP_ABORT) {
+        sm_edit_end_rollout(edit, SM_ROLLOUT_ABORTED, SM_ROLLOUT_REQUESTED);
+    } else if (control->action == SM_APP_PROMOTE_ALL) {
+        sm_edit_promote(edit, SM_ROLLOUT_REQUESTED);
+    } else if (has_written_off) {
+        return NULL; /* a pause needs its own approval */
+    } else if (edit->rollout.reason == SM_ROLLOUT_PAUSE_STEP) {
+        sm_edit_pass_step(edit);
+    } else {
+        return "the rollout is not at a pause step; promote with --all (?all) to skip the "
+               "remaining steps";
+    }
+    return NULL;
+}
+
+void sm_apps_control(struct sm_apps *apps, const struct sm_command_app_control *control,
+                     struct sm_result *ret)
+{
+    struct sm_edit edit;
+
+    if (!sm_edit_begin(&edit, apps, control->name)) {
+        ret->reason = SM_KEY_MISSING;
+        return;
+    }
+    const char *conflict = act(&edit, control);
+    if (conflict != NULL) {
+        ret->reason = SM_STALE_INDEX;
+        rk_buf_append_text(&ret->body, conflict);
+        return;
+    }
+    if (control->is_hurried && sm_app_has_policy(&edit.app.definition)) {
+        edit.rollout.pace.is_hurried = true;
+        edit.rollout.pace.former_number = 0;
+    }
+    sm_edit_store(&edit);
+    if (control->action == SM_APP_RETRY) {
+        sm_apps_evict(apps, control->name, SM_APP_VERSIONS_MAX);
+    }
+    ret->modify_index = apps->index;
+}

@@ -1,0 +1,135 @@
+/* departures.c -- keeps the slots and the failures of instances that leave the catalog, and may return.
+ *
+ * A supervisor stops a hanging program in the same orderly way as a healthy one. Only repeated stops show that the
+ * candidate is the cause. */
+#include "statemachine/apps/rows.h"
+#include "statemachine/apps/store.h"
+
+/* Two stops before readiness fail the first step, or three before the end of its bake. */
+enum { EARLY_STOP_WEIGHT = 3, LATE_STOP_WEIGHT = 2, FAILING_WEIGHT = 6 };
+
+static bool counts_stops(const struct sm_apps *apps, const struct sm_rollout *rollout)
+{
+    return apps->has_guarantees && sm_rollout_is_active(rollout) &&
+           sm_rollout_is_in_first_step(rollout) && rollout->reason != SM_ROLLOUT_PAUSE_STEP;
+}
+
+/* An instance without the candidate has left, as in a deployment. Each write of the rollout discards the leader's plan,
+ * so an excuse is renewed only when half of it has passed. */
+static void stops_excuse(struct sm_apps *apps, struct rk_bytes name, struct sm_rollout *rollout)
+{
+    struct sm_app app;
+
+    if (!counts_stops(apps, rollout) || !sm_app_get(APPS_ROOT(apps), name, &app)) {
+        return;
+    }
+    const uint64_t timeout_ms = app.definition.policy.ready_timeout_ms;
+    if (rollout->stops.excused_until_ms < apps->time_ms + timeout_ms / 2) {
+        rollout->stops = (struct sm_stops){.excused_until_ms = apps->time_ms + timeout_ms};
+        sm_apps_put_rollout(apps, name, rollout);
+    }
+}
+
+/* Records the orderly stop of a chosen instance that ran the candidate, and returns whether it is one too many. */
+static bool stop_add(const struct sm_apps *apps, struct sm_rollout *rollout,
+                     struct sm_app_assignment *assignment)
+{
+    const bool is_early = assignment->progress == SM_APP_SWITCHING;
+    const bool is_repeated = is_early && assignment->has_stopped;
+    struct sm_stops *stops = &rollout->stops;
+
+    assignment->has_stopped = is_early;
+    /* Instances that are stopped together, as in a scale-in, count once. */
+    if (counts_stops(apps, rollout) && apps->time_ms >= stops->excused_until_ms &&
+        assignment->since_ms >= stops->last_ms) {
+        stops->weight =
+            (uint8_t)(stops->weight + (is_early ? EARLY_STOP_WEIGHT : LATE_STOP_WEIGHT));
+        stops->last_ms = apps->time_ms;
+    }
+    return is_repeated || stops->weight >= FAILING_WEIGHT;
+}
+
+/* Returns whether the instance has failed. A failure outlives its instance, so that no other one takes its place. */
+static bool chosen_leave(struct sm_apps *apps, const struct sm_app_report *report,
+                         struct sm_rollout *rollout, struct sm_app_assignment *assignment)
+{
+    enum sm_rollout_reason reason = assignment->reason;
+    bool has_failed = true;
+
+    if (assignment->progress < SM_APP_LAPSED && apps->is_removing_failed) {
+        reason = SM_ROLLOUT_SILENT;
+    } else if (assignment->progress < SM_APP_LAPSED) {
+        /* A program that deregisters itself does so while it stops with the previous version. */
+        if (!apps->has_guarantees || !rk_uuid_equal(&report->applied, &rollout->id)) {
+            return false;
+        }
+        reason = SM_ROLLOUT_STOPPED;
+        has_failed = stop_add(apps, rollout, assignment);
+    }
+    rollout->lost_count += has_failed;
+    if (has_failed && assignment->progress != SM_APP_FAILED) {
+        sm_rollout_add_failure(rollout, report, reason);
+    }
+    if (has_failed || counts_stops(apps, rollout)) {
+        sm_apps_put_rollout(apps, report->app, rollout);
+    }
+    return has_failed;
+}
+
+void sm_apps_follow_departure(struct sm_apps *apps, const struct sm_app_report *report)
+{
+    struct sm_app_assignment assignment = sm_app_assignment_get(APPS_ROOT(apps), report);
+    struct sm_rollout rollout = sm_rollout_get(APPS_ROOT(apps), report->app);
+    const bool is_chosen = sm_rollout_has_chosen(&rollout, &assignment);
+    bool has_failed = assignment.progress >= SM_APP_LAPSED;
+
+    if (is_chosen && sm_app_was_healthy(&assignment)) {
+        has_failed = chosen_leave(apps, report, &rollout, &assignment);
+    } else if (!is_chosen && !sm_app_slot_is_open(&rollout, &assignment)) {
+        stops_excuse(apps, report->app, &rollout);
+    }
+    /* A canary keeps its slot even if it was ready, because the candidate may be why it is stopped. */
+    if (assignment.progress != SM_APP_READY ||
+        (is_chosen && sm_rollout_is_in_first_step(&rollout))) {
+        assignment.progress = has_failed ? SM_APP_FAILED : SM_APP_SWITCHING;
+    }
+    if (apps->has_guarantees && sm_app_slot_is_open(&rollout, &assignment)) {
+        rk_write_u64(&apps->value, apps->is_removing_failed ? 0 : apps->time_ms);
+        sm_apps_put_assignment(apps, APP_ROW_VACANCY, report, &assignment);
+        sm_apps_order_unsettled(apps, report->app);
+    }
+}
+
+void sm_apps_follow_arrival(struct sm_apps *apps, const struct sm_app_report *report)
+{
+    struct sm_app_vacancy vacancy;
+    struct omap_entry row;
+    struct app_key key;
+
+    if (!sm_app_row_find(apps->rows.root, sm_app_key_of_report(&key, APP_ROW_VACANCY, report),
+                         &row)) {
+        return;
+    }
+    const struct sm_rollout rollout = sm_rollout_get(APPS_ROOT(apps), report->app);
+    const uint64_t stable_number = sm_app_status_get(apps->rows.root, report->app).served_number;
+    struct sm_app_assignment *assignment = &vacancy.assignment;
+
+    (void)sm_app_vacancy_read(&row, &vacancy); /* validated when it was stored */
+    (void)omap_delete(&apps->rows, row.key);
+    if (!sm_app_slot_is_open(&rollout, assignment)) {
+        return;
+    }
+    if (sm_rollout_has_chosen(&rollout, assignment) && assignment->progress != SM_APP_FAILED) {
+        assignment->since_ms = apps->time_ms;
+    } else if (assignment->number != stable_number) {
+        *assignment = (struct sm_app_assignment){.number = stable_number,
+                                                 .health_before = SM_APP_CRITICAL,
+                                                 .slot = assignment->slot,
+                                                 .since_ms = apps->time_ms};
+    }
+    assignment->progress = SM_APP_SWITCHING;
+    assignment->reason = SM_ROLLOUT_NO_REASON;
+    sm_apps_assign(apps, report, assignment);
+    /* This wakes the instance's read, and discards a plan that may have counted the slot in neither place. */
+    sm_apps_put_rollout(apps, report->app, &rollout);
+}

@@ -1,0 +1,41 @@
+/* edit.h -- the transitions of one app's rollout (transitions.c), which merges, plans and operators' actions share.
+ *
+ * Thread: the node thread.
+ */
+#ifndef RK_STATEMACHINE_APPS_EDIT_H
+#define RK_STATEMACHINE_APPS_EDIT_H
+
+#include "statemachine/apps/rows.h"
+#include "statemachine/apps/store.h"
+
+/* A working copy of one app's state, which sm_edit_store() stores. */
+struct sm_edit {
+    struct sm_apps *apps;
+    struct rk_bytes name;
+    struct sm_app app; /* as it was before */
+    struct app_status status;
+    struct sm_rollout rollout;
+    bool wakes_readers;
+};
+
+/* Returns false if there is no such app. */
+bool sm_edit_begin(struct sm_edit *edit, struct sm_apps *apps, struct rk_bytes name);
+void sm_edit_store(struct sm_edit *edit);
+/* Only for a version that is in use, and therefore exists. */
+struct sm_app_version sm_edit_version(const struct sm_edit *edit, uint64_t number);
+void sm_edit_set_standing(const struct sm_edit *edit, uint64_t number,
+                          enum sm_app_standing standing);
+void sm_edit_set_state(struct sm_edit *edit, enum sm_rollout_state state,
+                       enum sm_rollout_reason reason);
+/* Replaces the rollout with an empty one for this version, which inherits the pace. */
+void sm_edit_renew_rollout(struct sm_edit *edit, const struct sm_app_version *version);
+void sm_edit_end_rollout(struct sm_edit *edit, enum sm_rollout_state state,
+                         enum sm_rollout_reason reason);
+void sm_edit_promote(struct sm_edit *edit, enum sm_rollout_reason reason);
+void sm_edit_pass_step(struct sm_edit *edit);
+/* Stores the version under the next number, as a candidate or as the stable one. */
+void sm_edit_add_version(struct sm_edit *edit, struct sm_app_version version);
+/* control.c: makes pace.former_number stable again. */
+void sm_edit_undo_rollback(struct sm_edit *edit);
+
+#endif
