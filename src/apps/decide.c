@@ -7,7 +7,8 @@ struct decision {
     const struct survey_subject *subject;
     uint32_t chosen_count;
     uint32_t eligible_count;
-    uint32_t restarts_left; /* healthy instances that may still be told to switch */
+    uint32_t slots_count;
+    uint32_t free_count; /* of the slots */
     struct rk_buf *moves;
     uint32_t moves_count;
     struct sm_plan *plan;
@@ -15,8 +16,12 @@ struct decision {
 
 enum rounding { ROUND_DOWN = 0, ROUND_UP = 99 };
 
-/* Enough for a step that doubles its instances in each round to try 32,768 of them. */
-enum { WIDENING_ROUNDS_MAX = 16 };
+/* Limits in rounds, each of which is a ready timeout and a bake. */
+enum {
+    FILLING_ROUNDS = 2,   /* for taking new instances into a step */
+    DEFERRING_ROUNDS = 2, /* for deferring changes until the first step has its verdict */
+    TRYING_ROUNDS = 16,   /* for trying one unhealthy instance after another */
+};
 
 static uint32_t amount_of(struct sm_app_amount amount, uint32_t total, enum rounding rounding)
 {
@@ -30,144 +35,226 @@ static uint32_t excess(uint32_t count, uint32_t limit)
     return count > limit ? count - limit : 0;
 }
 
+static bool have_rounds_passed(const struct decision *it, uint64_t since_ms, uint32_t count)
+{
+    const struct sm_app_policy *policy = &it->subject->app.definition.policy;
+
+    return since_ms > 0 &&
+           survey_clock_has_run(&it->subject->clock, since_ms,
+                                count * (policy->bake_ms + policy->ready_timeout_ms));
+}
+
+/* -- availability: every move passes through here -- */
+
+static bool is_paced(enum survey_group group)
+{
+    return group == GROUP_HEALTHY_CANARY || group == GROUP_PREFERRED || group == GROUP_HEALTHY ||
+           group == GROUP_RECOVERED || group == GROUP_OUTDATED;
+}
+
+/* Whether no slot is expected to become free. */
+static bool is_blocked(const struct decision *it)
+{
+    return it->survey->tally.overdue_holders_count >= it->slots_count;
+}
+
+static void move_add(struct decision *it, struct sm_move move)
+{
+    if (!it->subject->has_guarantees) { /* only the earlier health can express a slot */
+        if (move.slot != 0 && move.health_before > SM_APP_WARNING) {
+            move.health_before = SM_APP_WARNING;
+        }
+        move.slot = sm_app_implied_slot(move.health_before);
+    }
+    sm_move_append(&move, it->moves);
+    it->moves_count++;
+}
+
 /* Adds the moves of up to `count` instances of a group to the plan, and returns their number. */
 static uint32_t take(struct decision *it, enum survey_group group, uint32_t count)
 {
-    const bool is_paced =
-        group == GROUP_FORMER_HEALTHY || group == GROUP_HEALTHY || group == GROUP_OUTDATED;
     struct rk_bytes rest = rk_buf_bytes(&it->survey->moves[group]);
     struct sm_move move;
     uint32_t taken_count = 0;
 
     while (taken_count < count && it->moves_count < SM_PLAN_MOVES_MAX &&
-           (!is_paced || it->restarts_left > 0) && sm_move_next(&rest, &move)) {
-        sm_move_append(&move, it->moves);
-        it->restarts_left -= is_paced;
-        it->moves_count++;
+           sm_move_next(&rest, &move)) {
+        if (is_paced(group) && it->free_count == 0) {
+            it->plan->is_stalled = is_blocked(it) && it->subject->has_guarantees;
+            break;
+        }
+        if (is_paced(group)) {
+            it->free_count--;
+            move.slot = it->survey->tally.fleet_count;
+        }
+        move_add(it, move);
         taken_count++;
     }
     return taken_count;
 }
 
-/* Chooses `count` instances, beginning with the group `first`. An instance that must wait for its turn keeps its place.
- * Returns whether all of them are in the plan. */
-static bool choose(struct decision *it, enum survey_group first, uint32_t count)
+/* A holder that is gone has been replaced if the fleet is as large without it as when it took its slot. This holds whether
+ * the replacement came before or after the loss. */
+static void replaced_release(struct decision *it)
 {
-    bool is_complete = true;
+    struct rk_bytes rest = rk_buf_bytes(&it->survey->moves[GROUP_GONE]);
+    struct sm_move move;
 
-    for (uint32_t i = 0; i < GROUPS_ELIGIBLE_COUNT; i++) {
-        const enum survey_group group = (enum survey_group)((first + i) % GROUPS_ELIGIBLE_COUNT);
-        const uint32_t share = (uint32_t)rk_min_u64(count, it->survey->tally.groups[group]);
-        is_complete &= take(it, group, share) == share;
-        count -= share;
+    while (sm_move_next(&rest, &move)) {
+        if (it->survey->tally.fleet_count - it->moves_count > move.slot) {
+            move_add(it, move);
+        }
     }
-    return is_complete;
 }
 
-/* A pause belongs to the step before it. */
-static bool is_first_step(const struct sm_rollout *rollout)
+/* -- exposure: which instances get the candidate -- */
+
+/* Whether a chosen instance is or may become ready. */
+static bool has_hope(const struct decision *it)
 {
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i <= rollout->step; i++) {
-        count += rollout->steps.items[i].unit != SM_APP_PAUSE;
-    }
-    return count <= 1;
-}
-
-/* The instances that the step still needs. Each newcomer starts the bake again, so a step in a fleet that keeps changing
- * would never end unless it stopped taking them. */
-static uint32_t missing_count(const struct decision *it)
-{
-    const struct sm_app_policy *policy = &it->subject->app.definition.policy;
-    const struct sm_rollout *rollout = &it->subject->rollout;
-    const uint32_t wanted_count = amount_of(rollout->steps.items[rollout->step],
-                                            it->chosen_count + it->eligible_count, ROUND_UP);
-
-    if (rollout->filled_ms > 0 && it->survey->tally.ready_count > 0 &&
-        survey_clock_has_run(&it->subject->clock, rollout->filled_ms,
-                             2 * (policy->bake_ms + policy->ready_timeout_ms))) {
-        return 0;
-    }
-    return (uint32_t)rk_min_u64(excess(wanted_count, it->chosen_count), it->eligible_count);
+    return it->survey->tally.ready_count + it->survey->tally.undecided_count > 0;
 }
 
 static bool can_choose_healthy(const struct decision *it)
 {
     const uint32_t *groups = it->survey->tally.groups;
 
-    return it->eligible_count > groups[GROUP_FORMER_UNHEALTHY] + groups[GROUP_UNHEALTHY];
+    return groups[GROUP_HEALTHY_CANARY] + groups[GROUP_RESTARTING] + groups[GROUP_PREFERRED] +
+               groups[GROUP_HEALTHY] >
+           0;
+}
+
+/* The instances of a group that the step can count on. It waits for a starting instance to show its health, but not for long,
+ * because one that its supervisor keeps killing is always starting. */
+static uint32_t eligible_in(const struct decision *it, enum survey_group group)
+{
+    const struct survey_subject *subject = it->subject;
+    const bool is_ignored = group == GROUP_STARTING && has_hope(it) &&
+                            survey_clock_has_run(&subject->clock, subject->rollout.step_ms,
+                                                 subject->app.definition.policy.ready_timeout_ms);
+
+    return is_ignored ? 0 : it->survey->tally.groups[group];
+}
+
+/* Chooses `count` instances. One that must wait for its turn keeps its place. Later steps begin with the unhealthy
+ * instances, so that a fix reaches them early. Returns whether all of them are in the plan. */
+static bool choose(struct decision *it, uint32_t count)
+{
+    const bool is_first = sm_rollout_is_in_first_step(&it->subject->rollout);
+    const uint32_t first = is_first || !has_hope(it) ? GROUP_CANARY : GROUP_UNHEALTHY;
+    const bool takes_starting = !has_hope(it) && (!can_choose_healthy(it) || is_blocked(it));
+    uint32_t places_count = count;
+    uint32_t taken_count = 0;
+
+    for (uint32_t i = 0; i < GROUPS_ELIGIBLE_COUNT; i++) {
+        const enum survey_group group = (enum survey_group)((first + i) % GROUPS_ELIGIBLE_COUNT);
+        if (is_first &&
+            group == GROUP_RESTARTING) { /* every earlier canary occupies a place, chosen or not */
+            places_count = excess(count, it->survey->tally.canaries_count);
+        }
+        const uint32_t share = (uint32_t)rk_min_u64(places_count, eligible_in(it, group));
+        if (group != GROUP_STARTING || takes_starting) {
+            taken_count += take(it, group, share);
+        }
+        places_count -= is_paced(group) && is_blocked(it) ? 0 : share;
+    }
+    return taken_count == count;
+}
+
+/* The instances that the step still needs. Each newcomer starts the bake again, so a step in a fleet that keeps changing
+ * would never end unless it stopped taking them. A pause keeps the size of the step before it. */
+static uint32_t missing_count(const struct decision *it)
+{
+    const struct sm_rollout *rollout = &it->subject->rollout;
+    uint32_t step = rollout->step;
+
+    while (step > 0 && rollout->steps.items[step].unit == SM_APP_PAUSE) {
+        step--;
+    }
+    if (it->survey->tally.ready_count > 0 &&
+        have_rounds_passed(it, rollout->filled_ms, FILLING_ROUNDS)) {
+        return 0;
+    }
+    const uint32_t wanted_count =
+        amount_of(rollout->steps.items[step], it->chosen_count + it->eligible_count, ROUND_UP);
+    return (uint32_t)rk_min_u64(excess(wanted_count, it->chosen_count), it->eligible_count);
+}
+
+/* -- verdicts -- */
+
+/* An instance that was unhealthy and stays so proves nothing. Returns whether it makes room for another. */
+static bool uncured_return(struct decision *it)
+{
+    const uint32_t *groups = it->survey->tally.groups;
+    const bool is_needed = !has_hope(it) || (sm_rollout_is_in_first_step(&it->subject->rollout) &&
+                                             can_choose_healthy(it));
+
+    if (!is_needed || groups[GROUP_UNCURED] + groups[GROUP_RECOVERED] == 0) {
+        return false;
+    }
+    (void)take(it, GROUP_UNCURED, UINT32_MAX);
+    (void)take(it, GROUP_RECOVERED, UINT32_MAX);
+    it->plan->is_filled = true;
+    return true;
 }
 
 /* An unhealthy instance that is removed and registers again looks new, so a step may never run out of instances to try. */
-static bool has_tried_long_enough(const struct decision *it)
-{
-    const struct sm_app_policy *policy = &it->subject->app.definition.policy;
-    const struct survey_tally *tally = &it->survey->tally;
-    const uint64_t filled_ms = it->subject->rollout.filled_ms;
-
-    return tally->ready_count == 0 && tally->restarting_count == 0 && !can_choose_healthy(it) &&
-           it->eligible_count > 0 && filled_ms > 0 &&
-           survey_clock_has_run(&it->subject->clock, filled_ms,
-                                WIDENING_ROUNDS_MAX * (policy->bake_ms + policy->ready_timeout_ms));
-}
-
-/* No chosen instance is healthy with the candidate. If they were all unhealthy before, that proves nothing, so the step
- * tries one healthy instance, or else twice as many unhealthy ones. */
-static enum sm_plan_verdict widen(struct decision *it)
+static bool must_give_up(const struct decision *it)
 {
     const struct survey_tally *tally = &it->survey->tally;
 
-    if (it->eligible_count == 0 && tally->live_chosen_count == 0) {
-        return SM_PLAN_WAIT;
+    if (!has_hope(it) && tally->suspect_count == 0 && it->eligible_count == 0) {
+        return tally->live_chosen_count + tally->tried_count > 0;
     }
-    if (it->eligible_count == 0 || it->subject->rollout.failures_count > 0) {
-        return SM_PLAN_GIVE_UP;
-    }
-    it->plan->is_filled =
-        choose(it, GROUP_FORMER_RESTARTING, can_choose_healthy(it) ? 1 : it->chosen_count);
-    return SM_PLAN_RUN;
+    return tally->ready_count == 0 && tally->holders_count == tally->overdue_holders_count &&
+           !can_choose_healthy(it) && it->eligible_count > 0 &&
+           have_rounds_passed(it, it->subject->rollout.filled_ms, TRYING_ROUNDS);
 }
 
 static enum sm_plan_verdict step_judge(struct decision *it)
 {
     const struct survey_tally *tally = &it->survey->tally;
     const struct survey_clock *clock = &it->subject->clock;
-    const struct sm_rollout *rollout = &it->subject->rollout;
     const uint64_t bake_ms = it->subject->app.definition.policy.bake_ms;
     const uint32_t missing = missing_count(it);
 
-    if (has_tried_long_enough(it)) {
+    if (must_give_up(it)) {
         return SM_PLAN_GIVE_UP;
     }
     if (tally->suspect_count > 0) {
         return SM_PLAN_RUN;
     }
+    if (!has_hope(it) && it->eligible_count == 0) {
+        return SM_PLAN_WAIT;
+    }
+    if (uncured_return(it)) {
+        return SM_PLAN_RUN;
+    }
     if (missing > 0) {
-        it->plan->is_filled = choose(
-            it, is_first_step(rollout) ? GROUP_FORMER_RESTARTING : GROUP_FORMER_UNHEALTHY, missing);
+        it->plan->is_filled = choose(it, missing);
         return SM_PLAN_RUN;
     }
-    if (tally->undecided_count > 0) {
-        return SM_PLAN_RUN;
+    if (!has_hope(it)) {
+        return SM_PLAN_GIVE_UP; /* tolerated failures fill the step */
     }
-    if (tally->ready_count == 0) {
-        return widen(it);
-    }
-    return survey_clock_has_run(clock, tally->last_ready_ms, bake_ms) &&
-                   survey_clock_has_run(clock, rollout->step_ms, bake_ms)
+    return tally->undecided_count == 0 &&
+                   survey_clock_has_run(clock, tally->last_ready_ms, bake_ms) &&
+                   survey_clock_has_run(clock, it->subject->rollout.step_ms, bake_ms)
                ? SM_PLAN_PASS
                : SM_PLAN_RUN;
 }
 
 static enum sm_plan_verdict rollout_judge(struct decision *it)
 {
+    const struct survey_tally *tally = &it->survey->tally;
     const struct sm_rollout *rollout = &it->subject->rollout;
+    const enum sm_plan_verdict suspension =
+        rollout->state == SM_ROLLOUT_PAUSED ? SM_PLAN_KEEP : SM_PLAN_SUSPEND;
 
     if (!it->subject->clock.can_judge) {
-        return rollout->state == SM_ROLLOUT_PAUSED ? SM_PLAN_KEEP : SM_PLAN_SUSPEND;
+        return suspension;
     }
-    it->plan->tolerated_count = is_first_step(rollout)
+    it->plan->tolerated_count = sm_rollout_is_in_first_step(rollout)
                                     ? 0
                                     : amount_of(it->subject->app.definition.policy.max_failures,
                                                 it->chosen_count, ROUND_DOWN);
@@ -175,8 +262,15 @@ static enum sm_plan_verdict rollout_judge(struct decision *it)
         rollout->failures_count > it->plan->tolerated_count) {
         return SM_PLAN_BLAME;
     }
-    if (rollout->reason == SM_ROLLOUT_PAUSE_STEP || it->survey->tally.cut_off_count > 0) {
-        return rollout->state == SM_ROLLOUT_PAUSED ? SM_PLAN_KEEP : SM_PLAN_SUSPEND;
+    if (tally->cut_off_count > 0 || 3 * tally->unreachable_count > tally->reporting_count) {
+        return suspension;
+    }
+    if (rollout->reason == SM_ROLLOUT_PAUSE_STEP) {
+        (void)choose(it, missing_count(it));
+        return SM_PLAN_KEEP;
+    }
+    if (rollout->is_final && have_rounds_passed(it, rollout->step_ms, DEFERRING_ROUNDS)) {
+        return SM_PLAN_YIELD;
     }
     const enum sm_plan_verdict verdict = step_judge(it);
     const bool is_known = (verdict == SM_PLAN_RUN && rollout->state == SM_ROLLOUT_RUNNING) ||
@@ -184,29 +278,64 @@ static enum sm_plan_verdict rollout_judge(struct decision *it)
     return is_known ? SM_PLAN_KEEP : verdict;
 }
 
+static enum sm_plan_verdict rollback_judge(struct decision *it)
+{
+    const struct survey_tally *tally = &it->survey->tally;
+    const struct sm_app_policy *policy = &it->subject->app.definition.policy;
+
+    if (it->subject->clock.can_judge &&
+        tally->groups[GROUP_FAILING] >
+            amount_of(policy->max_failures, tally->switched_count, ROUND_DOWN)) {
+        (void)take(it, GROUP_FAILING, UINT32_MAX);
+        return SM_PLAN_UNDO;
+    }
+    const uint64_t last_ms =
+        tally->switched_count > 0 ? tally->last_switched_ms : it->subject->rollout.step_ms;
+    return tally->groups[GROUP_OUTDATED] == 0 && have_rounds_passed(it, last_ms, 1) ? SM_PLAN_SETTLE
+                                                                                    : SM_PLAN_KEEP;
+}
+
+static enum sm_plan_verdict judge(struct decision *it)
+{
+    const struct sm_rollout *rollout = &it->subject->rollout;
+
+    if (rollout->pace.is_hurried) {
+        it->free_count = UINT32_MAX;
+        return it->survey->tally.groups[GROUP_OUTDATED] == 0 ? SM_PLAN_SETTLE : SM_PLAN_KEEP;
+    }
+    if (sm_rollout_is_active(rollout)) {
+        return rollout_judge(it);
+    }
+    return rollout->pace.former_number != 0 ? rollback_judge(it) : SM_PLAN_KEEP;
+}
+
 uint32_t decide_plan(const struct survey *survey, const struct survey_subject *subject,
                      struct rk_buf *moves, struct sm_plan *ret)
 {
     const struct survey_tally *tally = &survey->tally;
     const uint32_t unavailable_max =
-        amount_of(subject->app.definition.policy.max_unavailable, tally->healthy_count, ROUND_DOWN);
-    struct decision it = {
-        .survey = survey,
-        .subject = subject,
-        .chosen_count = tally->chosen_count + subject->rollout.lost_count,
-        .restarts_left = excess(unavailable_max > 0 ? unavailable_max : 1, tally->restarting_count),
-        .moves = moves,
-        .plan = ret};
+        amount_of(subject->app.definition.policy.max_unavailable, tally->fleet_count, ROUND_DOWN);
+    struct decision it = {.survey = survey,
+                          .subject = subject,
+                          .chosen_count = tally->chosen_count + subject->rollout.lost_count,
+                          .slots_count = unavailable_max > 0 ? unavailable_max : 1,
+                          .moves = moves,
+                          .plan = ret};
 
-    for (uint32_t i = 0; i < GROUPS_ELIGIBLE_COUNT; i++) {
-        it.eligible_count += tally->groups[i];
+    it.free_count = excess(it.slots_count, tally->holders_count);
+    for (enum survey_group group = 0; group < GROUPS_ELIGIBLE_COUNT; group++) {
+        it.eligible_count += eligible_in(&it, group);
     }
     *ret = (struct sm_plan){.name = subject->app.definition.name,
                             .ready_count = tally->recorded_ready_count};
-    ret->verdict = sm_rollout_is_active(&subject->rollout) ? rollout_judge(&it) : SM_PLAN_KEEP;
-    if (ret->verdict != SM_PLAN_PASS) { /* it may change the stable version */
-        (void)take(&it, GROUP_UNPACED, UINT32_MAX);
-        (void)take(&it, GROUP_OUTDATED, UINT32_MAX);
+    replaced_release(&it);
+    if (it.moves_count == 0) { /* otherwise the tally is outdated */
+        ret->verdict = judge(&it);
+        if (ret->verdict != SM_PLAN_PASS &&
+            ret->verdict != SM_PLAN_UNDO) { /* they change the stable version */
+            (void)take(&it, GROUP_UNPACED, UINT32_MAX);
+            (void)take(&it, GROUP_OUTDATED, UINT32_MAX);
+        }
     }
     ret->moves = rk_buf_bytes(moves);
     return it.moves_count;

@@ -3,6 +3,7 @@
 #include "apps/decide.h"
 #include "base/assert.h"
 #include "base/heap.h"
+#include "registry/outage.h"
 
 /* Work is measured in visits of an instance. */
 enum {
@@ -21,6 +22,7 @@ struct name {
 
 struct app_planner {
     struct survey_clock clock;
+    bool suspects_network;
     uint64_t due_ms;
     uint64_t round_work;
     bool has_backlog; /* a plan of this round had no room for all its moves */
@@ -69,6 +71,14 @@ void app_planner_free(struct app_planner *planner)
     }
 }
 
+void app_planner_suspect_network(struct app_planner *planner, bool is_suspected)
+{
+    if (planner->suspects_network && !is_suspected) {
+        planner->clock.can_judge = false; /* the next slice starts the timers */
+    }
+    planner->suspects_network = is_suspected;
+}
+
 /* Begins the survey of the next app. Returns false at the end of a round. */
 static bool app_begin(struct app_planner *planner, const struct sm_root *root)
 {
@@ -91,13 +101,21 @@ static bool app_begin(struct app_planner *planner, const struct sm_root *root)
     return true;
 }
 
-static void app_end(struct app_planner *planner, const struct survey_subject *subject)
+/* The vacancies come last, so that the slot of an instance that has left during the survey is not missed. */
+static void app_end(struct app_planner *planner, const struct sm_root *root,
+                    const struct survey_subject *subject)
 {
+    struct sm_app_vacancy vacancy = {.left_ms = 0};
     struct sm_plan plan;
 
+    while (sm_app_vacancy_next(root, subject->app.definition.name, &vacancy)) {
+        survey_add_vacancy(&planner->survey, subject, &vacancy);
+        planner->round_work++;
+    }
     rk_buf_reset(&planner->moves);
     const uint32_t moves_count = decide_plan(&planner->survey, subject, &planner->moves, &plan);
-    if (moves_count > 0 || plan.verdict != SM_PLAN_KEEP) {
+    if (moves_count > 0 || plan.verdict != SM_PLAN_KEEP ||
+        plan.is_stalled != subject->rollout.pace.is_stalled) {
         plan.seen_index = planner->seen_index;
         sm_plan_append(&plan, &planner->plans);
     }
@@ -110,7 +128,8 @@ static void app_continue(struct app_planner *planner, const struct sm_root *root
                          uint64_t work_limit)
 {
     struct survey_subject subject = {.rollout = sm_rollout_get(root, name_bytes(&planner->app)),
-                                     .clock = planner->clock};
+                                     .clock = planner->clock,
+                                     .has_guarantees = root->feature_level >= SM_GUARANTEES_LEVEL};
     struct sm_app_instance instance;
     struct registry_walk walk;
     struct registry_item item;
@@ -125,14 +144,16 @@ static void app_continue(struct app_planner *planner, const struct sm_root *root
     registry_walk_service_seek(&walk, name_bytes(&planner->node), name_bytes(&planner->service_id));
     while (registry_walk_next(&walk, &item)) {
         sm_app_instance_read(root, &subject.app, &subject.rollout, &item, &instance);
-        survey_add(&planner->survey, &subject, &instance);
+        survey_add(&planner->survey, &subject, &instance,
+                   planner->suspects_network && instance.own_health == SM_APP_CRITICAL &&
+                       outage_is_silent(&root->registry, &item));
         if (++planner->round_work >= work_limit) {
             name_set(&planner->node, item.node);
             name_set(&planner->service_id, item.id);
             return;
         }
     }
-    app_end(planner, &subject);
+    app_end(planner, root, &subject);
 }
 
 struct rk_bytes app_planner_run(struct app_planner *planner, const struct sm_root *root,

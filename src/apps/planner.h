@@ -15,6 +15,10 @@ struct app_planner;
 struct app_planner *app_planner_new(void);
 void app_planner_free(struct app_planner *planner); /* accepts NULL */
 
+/* While a network fault is suspected, an instance that does not respond is not blamed, and can pause its app's rollout.
+ * The timers start again afterwards. */
+void app_planner_suspect_network(struct app_planner *planner, bool is_suspected);
+
 /* Runs one slice if it is due, and is cheap otherwise. `now_ms` is the cluster time. While `can_judge` is false, no
  * rollout advances or fails, and the timers start again afterwards.
  *

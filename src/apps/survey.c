@@ -28,172 +28,326 @@ void survey_done(struct survey *survey)
 
 void survey_reset(struct survey *survey)
 {
-    survey->tally = (struct survey_tally){.healthy_count = 0};
+    survey->tally = (struct survey_tally){.fleet_count = 0};
     for (uint32_t i = 0; i < GROUPS_COUNT; i++) {
         rk_buf_reset(&survey->moves[i]);
     }
 }
 
-static void group_add(struct survey *survey, enum survey_group group,
-                      const struct sm_app_instance *instance, struct sm_move move)
+/* One instance or vacancy that is being judged. */
+struct visit {
+    struct survey *survey;
+    const struct survey_subject *subject;
+    const struct sm_app_instance *instance;
+    bool is_healthy;
+    bool is_starting; /* it has never been healthy, but is still within its ready timeout */
+    bool is_overdue;
+    bool is_cut_off;
+    bool holds_slot;
+    bool is_restarting; /* it holds a slot, and may still recover in time */
+};
+
+static void raise_to(uint64_t *latest_ms, uint64_t time_ms)
 {
-    move.node = instance->item.node;
-    move.service_id = instance->item.id;
-    move.own_health = instance->own_health;
-    if (survey->tally.groups[group]++ < SM_PLAN_MOVES_MAX) {
-        sm_move_append(&move, &survey->moves[group]);
-    }
+    *latest_ms = time_ms > *latest_ms ? time_ms : *latest_ms;
 }
 
-static bool is_healthy(const struct sm_app_instance *instance)
+static bool has_timed_out(const struct survey_subject *subject, uint64_t since_ms)
 {
-    return instance->is_checked && instance->own_health <= SM_APP_WARNING;
-}
-
-static bool is_overdue(const struct survey_subject *subject, const struct sm_app_instance *instance)
-{
-    return survey_clock_has_run(&subject->clock, instance->assignment.since_ms,
+    return survey_clock_has_run(&subject->clock, since_ms,
                                 subject->app.definition.policy.ready_timeout_ms);
 }
 
-/* Whether the instance counts towards max_unavailable. One that has lapsed may be restarting with its last good version. */
-static bool is_restarting(const struct survey_subject *subject,
-                          const struct sm_app_instance *instance)
+/* A holder keeps its slot through every move. */
+static void group_add(const struct visit *it, enum survey_group group, struct sm_move move)
 {
-    const enum sm_app_progress progress = instance->assignment.progress;
+    move.node = it->instance->item.node;
+    move.service_id = it->instance->item.id;
+    move.own_health = it->instance->own_health;
+    move.slot = it->holds_slot ? it->instance->assignment.slot : move.slot;
+    if (it->survey->tally.groups[group]++ < SM_PLAN_MOVES_MAX) {
+        sm_move_append(&move, &it->survey->moves[group]);
+    }
+}
 
-    return instance->is_checked && instance->own_health != SM_APP_MAINTENANCE &&
-           sm_app_was_healthy(&instance->assignment) &&
-           (progress == SM_APP_SWITCHING || (progress == SM_APP_LAPSED && !is_healthy(instance))) &&
-           !is_overdue(subject, instance);
+static struct sm_move move_to_stable(const struct visit *it)
+{
+    return (struct sm_move){.kind = SM_MOVE_TO_STABLE, .health_before = it->instance->own_health};
+}
+
+static void holder_add(const struct visit *it)
+{
+    it->survey->tally.holders_count++;
+    it->survey->tally.overdue_holders_count += it->is_overdue;
+    if (it->instance->is_silent && it->subject->has_guarantees) {
+        group_add(it, GROUP_GONE, (struct sm_move){.kind = SM_MOVE_RELEASE});
+    }
 }
 
 /* -- chosen instances -- */
 
-/* Why a chosen instance is not and will not be ready, or SM_ROLLOUT_NO_REASON. */
-static enum sm_rollout_reason trouble_of(const struct survey_subject *subject,
-                                         const struct sm_app_instance *instance)
+/* Why an instance is not and will not be ready, or SM_ROLLOUT_NO_REASON. */
+static enum sm_rollout_reason trouble_of(const struct visit *it)
 {
-    const struct sm_app_assignment *assignment = &instance->assignment;
+    const struct sm_app_assignment *assignment = &it->instance->assignment;
 
-    if (assignment->progress == SM_APP_SWITCHING && is_overdue(subject, instance)) {
-        return instance->is_silent ? SM_ROLLOUT_SILENT : SM_ROLLOUT_NOT_READY;
+    if (assignment->progress == SM_APP_SWITCHING && it->is_overdue) {
+        return it->instance->is_silent ? SM_ROLLOUT_SILENT : SM_ROLLOUT_NOT_READY;
     }
     if (assignment->progress == SM_APP_READY &&
-        !sm_app_health_suffices(assignment, instance->own_health)) {
+        !sm_app_health_suffices(assignment, it->instance->own_health)) {
         return SM_ROLLOUT_UNHEALTHY; /* by a registration, which the state machine does not follow */
     }
     return assignment->reason;
 }
 
-static uint64_t grace_ms(const struct survey_subject *subject,
-                         const struct sm_app_assignment *assignment)
+static uint64_t grace_ms(const struct survey_subject *subject)
 {
-    return assignment->reason == SM_ROLLOUT_SILENT
-               ? rk_min_u64(SILENCE_GRACE_MS, subject->app.definition.policy.ready_timeout_ms)
-               : 0;
+    return rk_min_u64(SILENCE_GRACE_MS, subject->app.definition.policy.ready_timeout_ms);
 }
 
-/* A check that failed while the cluster could not judge health says nothing about the candidate. A rejection does. */
-static bool is_forgiven(const struct survey_subject *subject,
-                        const struct sm_app_assignment *assignment)
+static void troubled_add(const struct visit *it, enum sm_rollout_reason trouble)
 {
-    return (assignment->reason == SM_ROLLOUT_UNHEALTHY ||
-            assignment->reason == SM_ROLLOUT_SILENT) &&
-           assignment->since_ms < subject->clock.judging_since_ms + grace_ms(subject, assignment);
+    const struct sm_app_assignment *assignment = &it->instance->assignment;
+    const struct survey_clock *clock = &it->subject->clock;
+    const uint64_t doubt_ms = assignment->reason == SM_ROLLOUT_SILENT ? grace_ms(it->subject) : 0;
+    const bool was_unjudged = assignment->progress == SM_APP_LAPSED &&
+                              assignment->since_ms < clock->judging_since_ms + doubt_ms;
+
+    /* A check that failed while the cluster could not judge health says nothing about the candidate. A rejection does. */
+    if (trouble >= SM_ROLLOUT_NOT_READY && (was_unjudged || it->is_cut_off)) {
+        it->survey->tally.suspect_count++;
+        group_add(it, GROUP_UNPACED,
+                  (struct sm_move){.kind = SM_MOVE_TO_CANDIDATE,
+                                   .health_before = assignment->health_before,
+                                   .slot = assignment->slot});
+    } else if (!survey_clock_has_run(clock, assignment->since_ms, doubt_ms)) {
+        it->survey->tally.suspect_count++;
+    } else if (sm_app_was_healthy(assignment)) {
+        group_add(it, GROUP_FAILING, (struct sm_move){.kind = SM_MOVE_FAIL, .reason = trouble});
+    } else {
+        group_add(it, it->is_healthy && !it->holds_slot ? GROUP_RECOVERED : GROUP_UNCURED,
+                  move_to_stable(it));
+    }
 }
 
-static void chosen_add(struct survey *survey, const struct survey_subject *subject,
-                       const struct sm_app_instance *instance)
+static void chosen_add(const struct visit *it)
 {
-    const struct sm_app_assignment *assignment = &instance->assignment;
-    const enum sm_rollout_reason trouble = trouble_of(subject, instance);
-    struct survey_tally *tally = &survey->tally;
+    const struct sm_app_assignment *assignment = &it->instance->assignment;
+    const enum sm_rollout_reason trouble = trouble_of(it);
+    struct survey_tally *tally = &it->survey->tally;
 
     tally->chosen_count++;
-    tally->live_chosen_count += sm_app_instance_counts(instance);
-    if (assignment->progress == SM_APP_FAILED || !subject->clock.can_judge) {
+    tally->live_chosen_count += sm_app_instance_counts(it->instance);
+    if (assignment->progress == SM_APP_FAILED || !it->subject->clock.can_judge) {
         return;
     }
-    tally->cut_off_count += instance->is_cut_off;
-    if (trouble == SM_ROLLOUT_NO_REASON && assignment->progress == SM_APP_READY) {
+    tally->cut_off_count += it->is_cut_off;
+    if (trouble != SM_ROLLOUT_NO_REASON) {
+        troubled_add(it, trouble);
+    } else if (assignment->progress == SM_APP_READY) {
         tally->ready_count++;
-        if (assignment->since_ms > tally->last_ready_ms) {
-            tally->last_ready_ms = assignment->since_ms;
-        }
-    } else if (trouble == SM_ROLLOUT_NO_REASON) {
+        raise_to(&tally->last_ready_ms, assignment->since_ms);
+    } else {
         tally->undecided_count++;
-    } else if (is_forgiven(subject, assignment) ||
-               (trouble == SM_ROLLOUT_SILENT && instance->is_cut_off)) {
-        tally->suspect_count++;
-        group_add(survey, GROUP_UNPACED, instance,
-                  (struct sm_move){.kind = SM_MOVE_TO_CANDIDATE,
-                                   .health_before = assignment->health_before});
-    } else if (!survey_clock_has_run(&subject->clock, assignment->since_ms,
-                                     grace_ms(subject, assignment))) {
-        tally->suspect_count++;
-    } else if (sm_app_was_healthy(assignment)) {
-        group_add(survey, GROUP_FAILING, instance,
-                  (struct sm_move){.kind = SM_MOVE_FAIL, .reason = trouble});
     }
 }
 
 /* -- other instances -- */
 
-static enum survey_group eligible_group(bool is_former, bool is_underway, bool is_well)
+static bool has_replaced_candidate(const struct visit *it)
 {
-    if (is_underway) {
-        return is_former ? GROUP_FORMER_RESTARTING : GROUP_RESTARTING;
-    }
-    if (is_well) {
-        return is_former ? GROUP_FORMER_HEALTHY : GROUP_HEALTHY;
-    }
-    return is_former ? GROUP_FORMER_UNHEALTHY : GROUP_UNHEALTHY;
+    return sm_rollout_is_active(&it->subject->rollout) &&
+           it->instance->assignment.number >= it->subject->rollout.first_number;
 }
 
-static void other_add(struct survey *survey, const struct survey_subject *subject,
-                      const struct sm_app_instance *instance)
+/* Whether the current step has returned the instance, because the candidate did not cure it. */
+static bool was_tried(const struct visit *it)
 {
-    const bool is_active = sm_rollout_is_active(&subject->rollout);
-    const bool is_former =
-        is_active && instance->assignment.number >= subject->rollout.first_number;
-    /* An instance in the middle of a switch is redirected at no cost, and keeps the health that it had before. */
-    const bool is_underway = instance->assignment.progress == SM_APP_SWITCHING &&
-                             !instance->is_silent && is_restarting(subject, instance);
-    struct sm_move move = {.kind = SM_MOVE_TO_CANDIDATE,
-                           .health_before = is_underway ? instance->assignment.health_before
-                                                        : instance->own_health};
+    const struct sm_app_assignment *assignment = &it->instance->assignment;
+    const uint64_t filled_ms = it->subject->rollout.filled_ms;
 
-    if (is_active && sm_app_instance_counts(instance)) {
-        group_add(survey, eligible_group(is_former, is_underway, is_healthy(instance)), instance,
-                  move);
+    return !it->is_healthy && !sm_app_was_healthy(assignment) && filled_ms > 0 &&
+           assignment->since_ms > filled_ms;
+}
+
+static enum survey_group eligible_group(const struct visit *it)
+{
+    const bool is_paced = it->is_healthy && !it->holds_slot;
+
+    if (it->instance->is_canary) {
+        return is_paced ? GROUP_HEALTHY_CANARY : GROUP_CANARY;
     }
-    if (instance->target_number == subject->app.served_number ||
-        (is_former && (is_underway || is_healthy(instance)))) {
+    if (is_paced) {
+        const raft_index cause_index = it->subject->rollout.cause_index;
+        return has_replaced_candidate(it) || it->instance->item.create_index > cause_index
+                   ? GROUP_PREFERRED
+                   : GROUP_HEALTHY;
+    }
+    if (it->is_restarting) {
+        return GROUP_RESTARTING;
+    }
+    return it->is_starting ? GROUP_STARTING : GROUP_UNHEALTHY;
+}
+
+/* An instance that is only starting or restarting is expected to become healthy, so the candidate is blamed if it does not. */
+static void eligible_add(const struct visit *it)
+{
+    const struct sm_app_assignment *assignment = &it->instance->assignment;
+    struct sm_move move = {.kind = SM_MOVE_TO_CANDIDATE, .health_before = it->instance->own_health};
+
+    if (it->is_restarting && sm_app_was_healthy(assignment)) {
+        move.health_before = assignment->health_before;
+    } else if (!it->is_healthy && (it->is_restarting || it->is_starting)) {
+        move.health_before = SM_APP_WARNING;
+    }
+    group_add(it, eligible_group(it), move);
+}
+
+/* A restore loses the slots. An instance with an unknown version may have held one, so it counts as a holder unless it is
+ * healthy, and the healthy ones wait until all have had time to report. */
+static void unknown_add(const struct visit *it)
+{
+    struct sm_move move = move_to_stable(it);
+
+    if (it->is_healthy) {
+        if (survey_clock_has_run(&it->subject->clock, 0, grace_ms(it->subject))) {
+            group_add(it, GROUP_OUTDATED, move);
+        }
         return;
     }
-    move.kind = SM_MOVE_TO_STABLE;
-    group_add(survey, is_healthy(instance) && !is_underway ? GROUP_OUTDATED : GROUP_UNPACED,
-              instance, move);
+    it->survey->tally.holders_count++;
+    if (!it->is_starting) { /* otherwise it may be serving, and only its checks are new */
+        move.slot = UINT32_MAX;
+        group_add(it, GROUP_UNPACED, move);
+    }
+}
+
+/* Undoing a rollback brings back what an operator has withdrawn, so a brief lapse is not enough. */
+static void rollback_judge(const struct visit *it)
+{
+    const struct sm_app_assignment *assignment = &it->instance->assignment;
+    const struct sm_rollout *rollout = &it->subject->rollout;
+
+    if (rollout->pace.former_number == 0 || sm_rollout_is_active(rollout) ||
+        assignment->number != it->subject->app.served_number || !sm_app_was_healthy(assignment)) {
+        return;
+    }
+    it->survey->tally.switched_count++;
+    raise_to(&it->survey->tally.last_switched_ms, assignment->since_ms);
+    if (assignment->progress >= SM_APP_LAPSED ||
+        (it->holds_slot && it->is_overdue && !it->is_cut_off)) {
+        group_add(it, GROUP_FAILING,
+                  (struct sm_move){.kind = SM_MOVE_FAIL, .reason = trouble_of(it)});
+    }
+}
+
+static void other_add(const struct visit *it)
+{
+    const struct sm_app_instance *instance = it->instance;
+    const bool counts = sm_app_instance_counts(instance);
+    const bool is_eligible =
+        counts && sm_rollout_is_active(&it->subject->rollout) && !was_tried(it);
+    const bool is_underway =
+        counts && it->is_restarting && instance->assignment.progress == SM_APP_SWITCHING;
+
+    it->survey->tally.tried_count += counts && was_tried(it);
+    it->survey->tally.canaries_count += instance->is_canary && (is_eligible || !it->is_overdue);
+    if (is_eligible) {
+        eligible_add(it);
+    }
+    rollback_judge(it);
+    if ((instance->target_number == it->subject->app.served_number && !instance->must_wait) ||
+        (has_replaced_candidate(it) && (is_underway || it->is_healthy))) {
+        return;
+    }
+    if (instance->must_wait && counts && !it->subject->rollout.pace.is_hurried) {
+        unknown_add(it);
+    } else {
+        group_add(it, it->is_healthy && !it->holds_slot ? GROUP_OUTDATED : GROUP_UNPACED,
+                  move_to_stable(it));
+    }
 }
 
 void survey_add(struct survey *survey, const struct survey_subject *subject,
-                const struct sm_app_instance *instance)
+                const struct sm_app_instance *instance, bool is_unreachable)
 {
     if (!instance->is_reporting) {
         return;
     }
+    const uint64_t joined_ms =
+        instance->own_health == SM_APP_CRITICAL ? instance->report.joined_ms : 0;
     const bool has_withdrawn =
         instance->assignment.progress < SM_APP_LAPSED &&
         (instance->own_health == SM_APP_MAINTENANCE || !instance->is_checked);
+    struct survey_tally *tally = &survey->tally;
+    struct visit it = {.survey = survey,
+                       .subject = subject,
+                       .instance = instance,
+                       .is_healthy = instance->is_checked && instance->own_health <= SM_APP_WARNING,
+                       .is_starting =
+                           joined_ms > 0 &&
+                           subject->clock.now_ms <
+                               joined_ms + subject->app.definition.policy.ready_timeout_ms,
+                       .is_overdue = has_timed_out(subject, instance->assignment.since_ms),
+                       .is_cut_off = instance->is_cut_off || is_unreachable};
 
-    survey->tally.restarting_count += is_restarting(subject, instance);
-    survey->tally.healthy_count += is_restarting(subject, instance) || is_healthy(instance);
-    survey->tally.recorded_ready_count +=
+    it.holds_slot = sm_app_holds_slot(&subject->rollout, instance, it.is_overdue);
+    it.is_restarting = it.holds_slot && !it.is_overdue;
+    tally->reporting_count++;
+    tally->unreachable_count += is_unreachable;
+    tally->fleet_count += it.holds_slot || it.is_healthy;
+    tally->recorded_ready_count +=
         instance->is_chosen && instance->assignment.progress == SM_APP_READY;
+    raise_to(&tally->last_joined_ms, joined_ms);
+    if (it.holds_slot) {
+        holder_add(&it);
+    }
     if (instance->is_chosen && !has_withdrawn) {
-        chosen_add(survey, subject, instance);
+        chosen_add(&it);
     } else {
-        other_add(survey, subject, instance);
+        other_add(&it);
+    }
+}
+
+/* -- vacancies -- */
+
+void survey_add_vacancy(struct survey *survey, const struct survey_subject *subject,
+                        const struct sm_app_vacancy *vacancy)
+{
+    const struct sm_app_assignment *assignment = &vacancy->assignment;
+    const struct sm_rollout *rollout = &subject->rollout;
+    const struct sm_app_instance absent = {
+        .item = {.node = vacancy->node, .id = vacancy->service_id},
+        .is_silent = true,
+        .assignment = *assignment};
+    const struct visit it = {
+        .survey = survey,
+        .subject = subject,
+        .instance = &absent,
+        .holds_slot = true,
+        .is_overdue =
+            has_timed_out(subject, vacancy->left_ms > 0 ? vacancy->left_ms : assignment->since_ms)};
+    struct survey_tally *tally = &survey->tally;
+    /* If a newcomer does not become healthy, the instance was not scaled in, but replaced without success. */
+    const bool is_scaled_in = vacancy->left_ms > tally->last_joined_ms && it.is_overdue;
+
+    if (is_scaled_in || !sm_app_slot_is_open(rollout, assignment)) {
+        group_add(&it, GROUP_UNPACED, (struct sm_move){.kind = SM_MOVE_RELEASE});
+        return;
+    }
+    tally->fleet_count++;
+    holder_add(&it);
+    rollback_judge(&it);
+    if (assignment->progress == SM_APP_FAILED || it.is_overdue) {
+        return;
+    }
+    /* A program that has deregistered itself still runs, and gets its assignment back. */
+    if (sm_rollout_has_chosen(rollout, assignment) && sm_rollout_is_in_first_step(rollout)) {
+        tally->chosen_count++;
+        tally->undecided_count++;
+    } else if (assignment->number > rollout->pace.proven_number &&
+               assignment->number != subject->app.served_number) {
+        tally->canaries_count++;
     }
 }

@@ -22,28 +22,47 @@ struct survey_subject {
     struct sm_app app;
     struct sm_rollout rollout;
     struct survey_clock clock;
+    bool has_guarantees; /* the cluster has SM_GUARANTEES_LEVEL */
 };
 
+/* An instance of a group that is marked as paced needs a free slot for its move. */
 enum survey_group {
-    /* Those that a step can choose, in the order of the first step. A "former" one had a replaced candidate. */
-    GROUP_FORMER_RESTARTING,
-    GROUP_FORMER_HEALTHY,
+    /* Those that a step can choose, in the order of the first step. */
+    GROUP_CANARY,
+    GROUP_HEALTHY_CANARY, /* paced */
     GROUP_RESTARTING,
-    GROUP_HEALTHY,
-    GROUP_FORMER_UNHEALTHY,
+    GROUP_PREFERRED, /* paced; it has a replaced candidate, or is too new for a deployment to stop it next */
+    GROUP_HEALTHY, /* paced */
+    GROUP_STARTING,
     GROUP_UNHEALTHY,
     GROUPS_ELIGIBLE_COUNT,
 
-    GROUP_FAILING = GROUPS_ELIGIBLE_COUNT,
-    GROUP_UNPACED,  /* their moves make no healthy instance unavailable */
-    GROUP_OUTDATED, /* healthy instances that wait for their turn to switch to the stable version */
+    GROUP_FAILING =
+        GROUPS_ELIGIBLE_COUNT, /* with the candidate, or with the target of a rollback */
+    GROUP_UNCURED,             /* chosen instances that were unhealthy, and have stayed so */
+    GROUP_RECOVERED, /* paced; the same, but healthy again after a lapse, perhaps with another version */
+    GROUP_GONE,      /* silent holders and vacancies, whose slots a replacement frees */
+    GROUP_UNPACED,  /* moves that are always made */
+    GROUP_OUTDATED, /* paced; it waits for its turn to switch to the stable version */
     GROUPS_COUNT,
 };
 
 struct survey_tally {
     uint32_t groups[GROUPS_COUNT];
-    uint32_t healthy_count; /* includes the restarting ones */
-    uint32_t restarting_count;
+    uint32_t reporting_count;
+    uint32_t unreachable_count;
+    uint64_t last_joined_ms; /* of an instance that has never been healthy */
+
+    uint32_t fleet_count; /* healthy instances and holders of slots */
+    uint32_t holders_count;
+    uint32_t overdue_holders_count;
+    uint32_t
+        canaries_count; /* not chosen, but perhaps running a change that has not passed its first step */
+    uint32_t tried_count; /* uncured instances that this step has returned */
+
+    uint32_t
+        switched_count; /* healthy instances that were told to switch to the target of a rollback */
+    uint64_t last_switched_ms;
 
     uint32_t chosen_count;
     uint32_t live_chosen_count;
@@ -63,7 +82,11 @@ struct survey {
 void survey_init(struct survey *survey);
 void survey_done(struct survey *survey);
 void survey_reset(struct survey *survey);
+/* `is_unreachable`: the instance does not respond, and a network fault is suspected. */
 void survey_add(struct survey *survey, const struct survey_subject *subject,
-                const struct sm_app_instance *instance);
+                const struct sm_app_instance *instance, bool is_unreachable);
+/* Call this after all instances have been added. */
+void survey_add_vacancy(struct survey *survey, const struct survey_subject *subject,
+                        const struct sm_app_vacancy *vacancy);
 
 #endif

@@ -86,6 +86,11 @@ static struct verdict instance_verdict(const struct registry_root *root,
     return worst;
 }
 
+bool outage_is_silent(const struct registry_root *root, const struct registry_item *instance)
+{
+    return instance_verdict(root, instance).health == HEALTH_SILENT;
+}
+
 /* --- the survey --- */
 
 static struct rk_bytes name_bytes(const struct outage_name *name)

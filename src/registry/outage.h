@@ -26,6 +26,8 @@
 
 #include "registry/check.h"
 
+bool outage_is_silent(const struct registry_root *root, const struct registry_item *instance);
+
 struct outage_name {
     uint32_t size;
     uint8_t bytes[REGISTRY_NAME_SIZE_MAX];

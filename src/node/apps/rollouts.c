@@ -41,7 +41,7 @@ static bool has_network_fault(struct app_rollouts *rollouts, const struct sm_roo
     return others == 0 || 3 * (clock->surveyed.critical - chosen) > others;
 }
 
-/* Returns NULL if health can be judged. */
+/* Returns NULL unless the health of all instances is in doubt. */
 static const char *suspension_cause(struct app_rollouts *rollouts, const struct sm_root *root)
 {
     const struct node_context *context = rollouts->proposals->context;
@@ -56,22 +56,25 @@ static const char *suspension_cause(struct app_rollouts *rollouts, const struct 
     if (context->now_ms < rollouts->blocked_until_ms) {
         return "the log does not accept entries";
     }
-    if (has_unattended_checks(context, root)) {
-        return "a member that runs health checks is unreachable";
-    }
-    return has_network_fault(rollouts, root) ? "many instances are unreachable" : NULL;
+    return has_unattended_checks(context, root) ? "a member that runs health checks is unreachable"
+                                                : NULL;
 }
 
-static void update_suspension(struct app_rollouts *rollouts, const struct sm_root *root)
+/* Returns whether health can be judged. A network fault pauses only the rollouts whose own instances it affects. */
+static bool update_suspension(struct app_rollouts *rollouts, const struct sm_root *root)
 {
-    const char *cause = suspension_cause(rollouts, root);
+    const char *general_cause = suspension_cause(rollouts, root);
+    const bool suspects_network = general_cause == NULL && has_network_fault(rollouts, root);
+    const char *cause = suspects_network ? "many instances are unreachable" : general_cause;
 
+    app_planner_suspect_network(rollouts->planner, suspects_network);
     if (cause != NULL && !rollouts->is_suspended) {
         rk_log(RK_LOG_WARN, "apps", "rollouts_paused", RK_TEXT("cause", cause), RK_END);
     } else if (cause == NULL && rollouts->is_suspended) {
         rk_log(RK_LOG_INFO, "apps", "rollouts_resumed", RK_END);
     }
     rollouts->is_suspended = cause != NULL;
+    return general_cause == NULL;
 }
 
 /* -- log events -- */
@@ -131,11 +134,10 @@ static void plan(struct app_rollouts *rollouts, const struct sm_root *root)
     uint64_t due_ms = app_planner_due_ms(rollouts->planner, root);
 
     if (due_ms <= cluster_ms) {
-        update_suspension(rollouts, root);
+        const bool can_judge = update_suspension(rollouts, root);
         const struct sm_command command = {
             .type = SM_COMMAND_APP_PLAN,
-            .app_plan =
-                app_planner_run(rollouts->planner, root, cluster_ms, !rollouts->is_suspended)};
+            .app_plan = app_planner_run(rollouts->planner, root, cluster_ms, can_judge)};
         if (command.app_plan.size > 0) {
             rollouts->proposed = proposals_add_own(rollouts->proposals, &command);
         }

@@ -148,7 +148,9 @@ static void slot_retake(struct sm_apps *apps, const struct sm_app_report *report
                               assignment.number == app.served_number;
     if (!is_bystander &&
         apps->time_ms <= assignment.since_ms + policy->ready_timeout_ms + policy->bake_ms) {
-        assignment.progress = SM_APP_SWITCHING;
+        /* It may still recover with the stable version, but must leave any other. */
+        assignment.progress =
+            assignment.number == app.served_number ? SM_APP_SWITCHING : SM_APP_LAPSED;
         assignment.since_ms = apps->time_ms;
         sm_apps_assign(apps, report, &assignment);
     }

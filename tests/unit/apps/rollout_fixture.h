@@ -24,6 +24,8 @@ static struct {
 static inline void rollout_open(void)
 {
     apps_open();
+    (void)apply((struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
+                                    .feature_level.level = SM_GUARANTEES_LEVEL});
     memset(&fleet, 0, sizeof(fleet));
     fleet.planner = app_planner_new();
     fleet.definition = definition_of("a", "a.json");

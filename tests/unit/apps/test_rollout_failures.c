@@ -150,9 +150,15 @@ START_TEST(orderly_shutdown_is_replaced_and_the_bake_starts_again)
     wait_ms(BAKE_MS - MARGIN_MS);
     if (_i == 0) {
         leave(0);
+        wait_ms(TIMEOUT_MS - MARGIN_MS);
+        EXPECT("running 1 111");
+        replica.time_ms += MARGIN_MS;
     } else {
         check_register(0, REGISTRY_SERVICE_MAINTENANCE ":c0", 0, REGISTRY_CRITICAL);
         update(0, REGISTRY_CRITICAL);
+        wait_ms(0);
+        EXPECT("running 1 111"); /* it still runs the candidate */
+        adopt(0);
     }
     tick();
     adopt(1);
@@ -246,6 +252,28 @@ START_TEST(silence_on_an_unreachable_member_pauses_the_rollout)
 }
 END_TEST
 
+/* _i: the instances of the app that fall silent: none, one of four, the canary, or two of four. */
+START_TEST(network_fault_pauses_only_a_rollout_that_it_affects)
+{
+    rollout_start("1,pause", 4);
+    adopt(0);
+    app_planner_suspect_network(fleet.planner, true);
+    if (_i > 0) {
+        fall_silent(_i == 2 ? 0 : 1);
+    }
+    if (_i == 3) {
+        fall_silent(2);
+    }
+    wait_ms(TIMEOUT_MS + MARGIN_MS);
+    EXPECT(_i < 2 ? "paused/pause 2 2111" : "paused/health-unknown 1 2111");
+    app_planner_suspect_network(fleet.planner, false);
+    wait_ms(TIMEOUT_MS - MARGIN_MS);
+    adopt(0);
+    wait_ms(BAKE_MS);
+    EXPECT("paused/pause 2 2111");
+}
+END_TEST
+
 START_TEST(rejection_during_a_fault_counts_afterwards)
 {
     rollout_start("1", 2);
@@ -328,6 +356,7 @@ TEST_SUITE(rollout_failures)
     tcase_add_loop_test(tcase, rollout_neither_passes_nor_fails_while_health_is_unknown, 0, 4);
     tcase_add_loop_test(tcase, output_of_a_ttl_check_is_shown_before_that_of_a_probe, 0, 2);
     tcase_add_loop_test(tcase, silence_on_an_unreachable_member_pauses_the_rollout, 0, 2);
+    tcase_add_loop_test(tcase, network_fault_pauses_only_a_rollout_that_it_affects, 0, 4);
     tcase_add_test(tcase, rejection_during_a_fault_counts_afterwards);
     tcase_add_test(tcase, abort_returns_instances_while_health_is_unknown);
     tcase_add_loop_test(tcase, new_leader_starts_the_timers_again, 0, 2);

@@ -49,6 +49,7 @@ START_TEST(app_settles_when_its_last_outdated_instance_leaves)
     EXPECT("succeeded 1 22");
     ck_assert_uint_ne(app_planner_due_ms(fleet.planner, now()), UINT64_MAX);
     leave(1);
+    wait_ms(TIMEOUT_MS);
     ck_assert_uint_eq(app_planner_due_ms(fleet.planner, now()), UINT64_MAX);
 }
 END_TEST
@@ -158,9 +159,9 @@ START_TEST(reporting_the_candidate_does_not_make_an_instance_chosen)
     ck_assert_uint_eq(index, replica.index); /* of the assignment */
     send_report(1, 2, 0, SM_APP_REASON_NONE);
     adopt(0);
+    ck_assert_uint_eq(sm_app_document_index(now(), bytes_of("a")), index);
     tick();
     EXPECT("running 1 21");
-    ck_assert_uint_eq(sm_app_document_index(now(), bytes_of("a")), index);
 }
 END_TEST
 
@@ -188,6 +189,8 @@ START_TEST(plan_wakes_only_the_instances_whose_version_changes)
     }
     if (_i == 1) {
         leave(0);
+        sm_watch_advance(set, now()); /* the fixture frees the previous root */
+        replica.time_ms += TIMEOUT_MS;
     }
     replica.time_ms += TICK_MS;
     (void)apply(plan_next());
@@ -301,7 +304,7 @@ START_TEST(instance_that_has_recovered_since_the_plan_waits_for_its_turn)
 END_TEST
 
 /* _i: whether it keeps reporting crashes. */
-START_TEST(stuck_instance_delays_the_others_only_for_the_ready_timeout)
+START_TEST(stuck_instance_stalls_the_others_until_it_is_written_off)
 {
     fleet_start("pause", 3);
     push(V2);
@@ -314,7 +317,11 @@ START_TEST(stuck_instance_delays_the_others_only_for_the_ready_timeout)
         send_report(0, 2, _i == 1 ? 2 : 0, SM_APP_REASON_EXITED);
         wait_ms(TIMEOUT_MS / 2);
     }
+    EXPECT("succeeded 1 211");
+    ck_assert(rollout_now().pace.is_stalled && control(SM_APP_PROMOTE, 0));
+    wait_ms(MARGIN_MS);
     EXPECT("succeeded 1 221");
+    ck_assert(!rollout_now().pace.is_stalled && !control(SM_APP_PROMOTE, 0));
 }
 END_TEST
 
@@ -393,7 +400,7 @@ START_TEST(first_step_takes_healthy_instances_and_later_ones_unhealthy)
 END_TEST
 
 /* _i: whether the candidate repairs one of them. */
-START_TEST(step_tries_more_unhealthy_instances_until_one_is_healthy)
+START_TEST(step_tries_one_unhealthy_instance_after_another)
 {
     fleet_start("1", 4);
     for (uint32_t i = 0; i < 4; i++) {
@@ -401,9 +408,11 @@ START_TEST(step_tries_more_unhealthy_instances_until_one_is_healthy)
     }
     push(V2);
     wait_ms(TIMEOUT_MS);
-    EXPECT("running 1 2211");
+    EXPECT("running 1 1211");
     wait_ms(TIMEOUT_MS);
-    EXPECT("running 1 2222");
+    EXPECT("running 1 1121");
+    wait_ms(TIMEOUT_MS);
+    EXPECT("running 1 1112");
     if (_i == 1) {
         adopt(3);
     }
@@ -420,11 +429,13 @@ static void chosen_register_again(void)
             member_report(id_of(i), (struct registry_report){.verb = REGISTRY_REPORT_REAP});
             check_register(i, id_of(i), REGISTRY_CHECK_TTL, REGISTRY_CRITICAL);
             send_report(i, 1, 0, SM_APP_REASON_NONE);
+            update(i, REGISTRY_PASSING); /* or it would only be starting */
+            update(i, REGISTRY_CRITICAL);
         }
     }
 }
 
-/* They are removed before the ready timeout if _i is 0, and otherwise after it. If _i is 2, a healthy one starts late. */
+/* _i: whether a healthy one starts late. */
 START_TEST(step_ends_although_unhealthy_instances_keep_registering_again)
 {
     fleet_start("1", 3);
@@ -434,22 +445,22 @@ START_TEST(step_ends_although_unhealthy_instances_keep_registering_again)
     push(V2);
     const uint64_t limit_ms = replica.time_ms + UINT64_C(16) * (BAKE_MS + TIMEOUT_MS);
     while (replica.time_ms + TIMEOUT_MS + MARGIN_MS < limit_ms) {
-        wait_ms(_i == 0 ? TIMEOUT_MS / 2 : TIMEOUT_MS);
+        wait_ms(TIMEOUT_MS / 2);
         chosen_register_again();
         EXPECT("running 1 111");
     }
     replica.time_ms = limit_ms + MARGIN_MS;
-    if (_i == 2) {
+    if (_i == 1) {
         join();
         wait_ms(MARGIN_MS);
         adopt(3);
     }
     wait_ms(BAKE_MS);
-    EXPECT(_i == 2 ? "succeeded 1 2222" : "failed/no-healthy-instance 1 111");
+    EXPECT(_i == 1 ? "succeeded 1 2222" : "failed/no-healthy-instance 1 111");
 }
 END_TEST
 
-START_TEST(only_one_healthy_instance_follows_unhealthy_canaries)
+START_TEST(healthy_instances_replace_canaries_that_stay_unhealthy)
 {
     fleet.definition.policy.max_unavailable.value = 100;
     fleet_start("2", 2);
@@ -460,7 +471,7 @@ START_TEST(only_one_healthy_instance_follows_unhealthy_canaries)
     join();
     join();
     wait_ms(TIMEOUT_MS);
-    EXPECT("running 1 2221");
+    EXPECT("running 1 1122");
 }
 END_TEST
 
@@ -564,14 +575,14 @@ TEST_SUITE(rollout_steps)
     tcase_add_test(tcase, promotion_and_rollback_are_paced_except_for_unhealthy_instances);
     tcase_add_test(tcase, share_of_restarts_is_that_of_the_healthy_instances);
     tcase_add_test(tcase, instance_that_has_recovered_since_the_plan_waits_for_its_turn);
-    tcase_add_loop_test(tcase, stuck_instance_delays_the_others_only_for_the_ready_timeout, 0, 2);
+    tcase_add_loop_test(tcase, stuck_instance_stalls_the_others_until_it_is_written_off, 0, 2);
     tcase_add_test(tcase, instance_that_fell_back_is_still_offered_the_stable_version);
     tcase_add_test(tcase, large_fleet_is_planned_in_slices);
     tcase_add_test(tcase, every_app_gets_its_turn);
     tcase_add_test(tcase, first_step_takes_healthy_instances_and_later_ones_unhealthy);
-    tcase_add_loop_test(tcase, step_tries_more_unhealthy_instances_until_one_is_healthy, 0, 2);
-    tcase_add_loop_test(tcase, step_ends_although_unhealthy_instances_keep_registering_again, 0, 3);
-    tcase_add_test(tcase, only_one_healthy_instance_follows_unhealthy_canaries);
+    tcase_add_loop_test(tcase, step_tries_one_unhealthy_instance_after_another, 0, 2);
+    tcase_add_loop_test(tcase, step_ends_although_unhealthy_instances_keep_registering_again, 0, 2);
+    tcase_add_test(tcase, healthy_instances_replace_canaries_that_stay_unhealthy);
     tcase_add_test(tcase, first_instance_to_start_is_the_canary);
     tcase_add_test(tcase, new_change_starts_again_with_an_instance_of_the_old_candidate);
     tcase_add_test(tcase, canary_that_is_still_restarting_also_tries_the_next_change);
