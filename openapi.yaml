@@ -1046,12 +1046,13 @@ paths:
       operationId: appPromote
       summary: Promote a rollout
       description: |
-        Continues a rollout that waits at a `pause` step, or with `all` makes its candidate stable. The token needs
-        `app:write`.
+        Continues a rollout that waits at a `pause` step, or with `all` makes its candidate stable. It also writes off
+        the instances that stall the app. The token needs `app:write`.
       parameters:
         - $ref: "#/components/parameters/app"
         - $ref: "#/components/parameters/expect"
         - $ref: "#/components/parameters/all"
+        - $ref: "#/components/parameters/now"
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/dc"
@@ -1156,7 +1157,7 @@ paths:
       operationId: appRetry
       summary: Retry a rollout
       description: |
-        Makes a new version of the content that is held back, and rolls it out. The token needs `app:write`.
+        Releases all settings that are held back, and rolls them out. The token needs `app:write`.
       parameters:
         - $ref: "#/components/parameters/app"
         - $ref: "#/components/parameters/expect"
@@ -1188,17 +1189,67 @@ paths:
           $ref: "#/components/responses/WriteFailed"
 
   /v1/apps/rollback/{app}:
+    get:
+      tags: [apps]
+      operationId: appRollbackPreview
+      summary: Preview a rollback
+      description: Returns the secrets that a rollback with the same parameters would keep. Nothing is changed.
+      parameters:
+        - $ref: "#/components/parameters/app"
+        - $ref: "#/components/parameters/version"
+        - $ref: "#/components/parameters/secrets"
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/leader"
+        - $ref: "#/components/parameters/cached"
+        - $ref: "#/components/parameters/max_stale"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The preview.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [Version, KeptSecrets]
+                properties:
+                  Version:
+                    type: integer
+                    description: The target.
+                  KeptSecrets:
+                    type: array
+                    items:
+                      type: string
+                    description: The first 1,000 names. Empty unless the token may read both versions.
+              example: {Version: 1, KeptSecrets: [db.password]}
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          $ref: "#/components/responses/NoApp"
+        "409":
+          $ref: "#/components/responses/AppConflict"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
     put:
       tags: [apps]
       operationId: appRollback
       summary: Roll an app back
       description: |
-        Makes an earlier stable version stable again, and holds back the current content. The default is `Previous` in
-        the status. No key is changed. The token needs `app:write`.
+        Makes an earlier stable version stable again, and holds back the settings that differ. The default is `Previous`
+        in the status. If secrets are kept, the result is a new version, and `X-Raftkv-Warning` names them.
+        No key is changed. The token needs `app:write`.
       parameters:
         - $ref: "#/components/parameters/app"
         - $ref: "#/components/parameters/expect"
         - $ref: "#/components/parameters/version"
+        - $ref: "#/components/parameters/secrets"
+        - $ref: "#/components/parameters/now"
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/dc"
@@ -7178,6 +7229,20 @@ components:
       allowEmptyValue: true
       schema:
         type: boolean
+    now:
+      name: now
+      in: query
+      description: Switch all instances at once, regardless of `MaxUnavailable`. A promotion also needs `all`.
+      schema:
+        type: boolean
+    secrets:
+      name: secrets
+      in: query
+      description: |
+        `keep` the current values of all secrets, or `restore` the old ones. By default, only secrets that were rotated on
+        their own are kept.
+      schema:
+        type: string
     expect:
       name: expect
       in: query
@@ -8815,6 +8880,11 @@ components:
       properties:
         Version:
           $ref: "#/components/schemas/AppVersion"
+        HeldBack:
+          type: array
+          items:
+            type: string
+          description: The settings that the app holds back now, as in its status.
         Settings:
           type: array
           items:
@@ -8892,7 +8962,7 @@ components:
           description: The ID of that instance.
         Held:
           type: boolean
-          description: Whether the keys have content that is held back.
+          description: Whether no rollout is active, and settings are held back.
     AppSummary:
       type: object
       description: The state of an app.
@@ -8919,7 +8989,10 @@ components:
           description: The ID of that version.
         Pending:
           type: boolean
-          description: Whether a change has not been merged yet.
+          description: Whether a change has not been merged yet, or another attempt may be about to start.
+        Deferred:
+          type: boolean
+          description: Whether changes wait for the first step of the running rollout.
         Fault:
           type: string
           description: Empty, or `missing-layer`, `syntax`, `schema`, `limit` or `no-space` for a broken app.
@@ -9013,7 +9086,7 @@ components:
                 Shell commands that revert the changed layers, as far as they are readable and in the key history.
             Previous:
               type: integer
-              description: The default target of a rollback, or 0 if there is none.
+              description: The default target of a rollback, or 0 if there is none or the latest rollout failed.
     AppReport:
       type: object
       description: The versions that an instance applied and rejected.

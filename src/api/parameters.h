@@ -102,6 +102,8 @@ enum { KV_LIST_LIMIT_MAX = 10000 }; /* the largest ?limit */
     ROW(explain, "explain", FLAG)                                   \
     ROW(used_key, "key", TEXT)                                      \
     ROW(all, "all", SWITCH)                                         \
+    ROW(now, "now", SWITCH)                                         \
+    ROW(secrets, "secrets", TEXT)                                   \
     ROW(expect, "expect", TEXT)                                     \
     ROW(app_cas, "cas", UNSIGNED(0, UINT64_MAX))                    \
     ROW(token, "token", TEXT)

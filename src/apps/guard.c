@@ -2,14 +2,14 @@
 
 #include <stdlib.h>
 
-#include "apps/held.h"
+#include "apps/attempt.h"
 #include "apps/json.h"
 #include "apps/merger.h"
 #include "base/equal.h"
 #include "statemachine/apps/rollout.h"
 #include "statemachine/key_visitor.h"
 
-enum { USER_STEPS = 60, APP_STEPS = 200, LAYER_STEPS = 10 };
+enum { USER_STEPS = 60, APP_STEPS = 200, LAYER_STEPS = 10, HOLD_BYTE_STEPS = 2 };
 
 /* ---- the changes of a command ---- */
 
@@ -170,20 +170,31 @@ static bool merges(struct guard *guard, const struct sm_app *app, const struct a
     return merge->fault == SM_APP_OK;
 }
 
-static bool stays_held(struct guard *guard, const struct sm_app *app, struct rk_bytes document)
+static enum app_outcome hold_judge(struct guard *guard, const struct sm_app *app,
+                                   struct app_merge *merge)
 {
     const struct sm_root *root = guard->trial.root;
     const struct rk_bytes name = app->definition.name;
     const struct sm_rollout rollout = sm_rollout_get(root, name);
+    struct sm_app_version pending = {.number = 0};
     struct sm_app_version stable;
-    struct sm_app_version held;
+    struct sm_app_layers layers;
 
-    return sm_rollout_holds_back(&rollout, app) &&
-           sm_app_version_get(root, name, app->served_number, &stable) &&
-           sm_app_version_get(root, name, app->pending_number, &held) &&
-           schema_budget_spend(&guard->trial.budget, (uint64_t)stable.document.size +
-                                                         held.document.size + document.size) &&
-           app_held_remains(stable.document, held.document, document);
+    if (!(app->hold.has_held || sm_rollout_holds_back(&rollout, app)) ||
+        !sm_app_version_get(root, name, app->served_number, &stable)) {
+        return APP_UNHARMED;
+    }
+    (void)sm_app_version_get(root, name, app->pending_number, &pending);
+    if (!schema_budget_spend(&guard->trial.budget,
+                             HOLD_BYTE_STEPS * (merge->document.size + stable.document.size +
+                                                pending.document.size + app->hold.record.size))) {
+        return APP_UNHARMED;
+    }
+    app_attempt_make(&guard->trial, app, merge, &layers);
+    if (merge->fault == SM_APP_SCHEMA && root->feature_level >= SM_GUARANTEES_LEVEL) {
+        return APP_HARMED;
+    }
+    return merge->held.count > 0 ? APP_HELD : APP_UNHARMED;
 }
 
 /* A command is refused only if its refusable changes alone would also break the app. Otherwise a valid write could make
@@ -195,7 +206,7 @@ static enum app_outcome app_judge(struct guard *guard, const struct sm_app *app,
     enum app_outcome outcome = APP_UNHARMED;
 
     if (merges(guard, app, guard->changes, false, merge)) {
-        return stays_held(guard, app, rk_buf_bytes(&merge->document)) ? APP_HELD : APP_UNHARMED;
+        return hold_judge(guard, app, merge);
     }
     if (merges(guard, app, NULL, false, &other)) {
         outcome = exposure.key.size > 0 ? APP_REFUSED : APP_HARMED;

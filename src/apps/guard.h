@@ -20,7 +20,7 @@ void app_guard_collect(const struct sm_root *root, const struct sm_command *comm
 enum app_outcome {
     APP_UNHARMED,
     APP_UNCHECKED, /* the work limit was reached before an app was found to break */
-    APP_HELD,      /* the new document of an app still has all the settings that are held back */
+    APP_HELD,      /* settings of an app stay held back; merge.held has them */
     APP_HARMED, /* an app breaks, but only because of deletions or of layers that are not guarded */
     APP_REFUSED,
 };

@@ -1,126 +1,391 @@
+/* The record lists the settings in order: u8 state, u8 flags, u32 change, u32 group, u64 digest, u32 size, path.
+ *
+ * Without new writes the attempts end: each failure sets a flag of the oldest change or holds that change back, and a
+ * change that was set aside returns only once. */
 #include "apps/held.h"
 
 #include "apps/json.h"
-#include "base/equal.h"
+#include "base/codec.h"
+#include "statemachine/apps/rollout.h"
 
-/* The values of one name in the three documents. Each is NULL if its document lacks the name. */
-struct values {
-    const struct document_node *stable;
-    const struct document_node *held;
-    const struct document_node *other;
+/* Stored values. The states from WAITING on are held back. */
+enum state {
+    TRYING,
+    JOINED,  /* its group has failed, and is being tried with a later change */
+    WAITING, /* it was set aside, perhaps wrongly, and is tried when the later changes are decided */
+    SUSPECT, /* it failed together with later changes, and is to blame if they pass without it */
+    FAILED,
+    WITHDRAWN,
+};
+enum { FAILED_WITH_GROUP = 1, FAILED_WITHOUT_GROUP = 2, HAS_WAITED = 4, FLAGS_MAX = 7 };
+
+struct setting {
+    enum state state;
+    uint8_t flags;
+    uint32_t change; /* the same for settings that one merge found changed; higher is later */
+    uint32_t group;  /* the same for settings that failed together; higher is later; 0: none */
+    uint64_t digest; /* of its value in the keys */
 };
 
-struct comparison {
-    struct rk_buf name;
-    bool (*visit)(void *context, struct rk_bytes name); /* NULL: compare with `other` instead */
-    void *context;
-};
-
-/* Members are sorted, so equal objects have them in the same order. */
-static bool are_equal(const struct document_node *a, const struct document_node *b)
+static struct setting *setting_at(const struct app_held *held, size_t place)
 {
-    if (a == NULL || b == NULL || a->kind != b->kind || a->count != b->count) {
-        return a == b;
-    }
-    bool is_equal = a->kind >= DOCUMENT_ARRAY || rk_bytes_equal(a->text, b->text);
-    for (uint32_t i = 0; is_equal && i < a->count; i++) {
-        is_equal = a->kind == DOCUMENT_ARRAY
-                       ? are_equal(&a->items[i], &b->items[i])
-                       : are_equal(&a->members[i].key, &b->members[i].key) &&
-                             are_equal(&a->members[i].value, &b->members[i].value);
-    }
-    return is_equal;
+    return held->settings.at[place].item;
 }
 
-static bool is_object(const struct document_node *node)
+static bool has_any(const struct app_held *held, enum state state, uint8_t flags)
 {
-    return node != NULL && node->kind == DOCUMENT_OBJECT;
-}
-
-static const struct document_node *member_of(const struct document_node *node, struct rk_bytes name)
-{
-    const struct document_member *member = is_object(node) ? document_find(node, name) : NULL;
-
-    return member != NULL ? &member->value : NULL;
-}
-
-/* Returns the name of the member at `place`, or NULL if there is none. `node` is an object or NULL. */
-static const struct rk_bytes *name_at(const struct document_node *node, uint32_t place)
-{
-    return node != NULL && place < node->count ? &node->members[place].key.text : NULL;
-}
-
-static bool is_setting(struct values values)
-{
-    return (values.stable != NULL && !is_object(values.stable)) ||
-           (values.held != NULL && !is_object(values.held)) ||
-           (name_at(values.stable, 0) == NULL && name_at(values.held, 0) == NULL);
-}
-
-static bool compare(struct comparison *it, struct values values)
-{
-    const size_t parent_size = it->name.size;
-    uint32_t stable_place = 0;
-    uint32_t held_place = 0;
-
-    if (is_setting(values)) {
-        return are_equal(values.stable, values.held) ||
-               (it->visit != NULL ? it->visit(it->context, rk_buf_bytes(&it->name))
-                                  : are_equal(values.held, values.other));
-    }
-    for (;;) {
-        const struct rk_bytes *name = name_at(values.stable, stable_place);
-        const struct rk_bytes *held_name = name_at(values.held, held_place);
-        if (name == NULL || (held_name != NULL && app_name_compare(*held_name, *name) < 0)) {
-            name = held_name;
-        }
-        if (name == NULL) {
+    for (size_t i = 0; i < held->settings.count; i++) {
+        if (setting_at(held, i)->state == state && (setting_at(held, i)->flags & flags) == flags) {
             return true;
         }
-        const struct values inner = {.stable = member_of(values.stable, *name),
-                                     .held = member_of(values.held, *name),
-                                     .other = member_of(values.other, *name)};
-        stable_place += inner.stable != NULL;
-        held_place += inner.held != NULL;
-        it->name.size = parent_size;
-        rk_buf_append_text(&it->name, parent_size > 0 ? "." : "");
-        rk_buf_append(&it->name, name->data, name->size);
-        if (!compare(it, inner)) {
-            return false;
+    }
+    return false;
+}
+
+static void move_all(struct app_held *held, enum state from, enum state to)
+{
+    for (size_t i = 0; i < held->settings.count; i++) {
+        if (setting_at(held, i)->state == from) {
+            setting_at(held, i)->state = to;
         }
     }
 }
 
-static bool documents_compare(struct comparison *it, struct rk_bytes stable_text,
-                              struct rk_bytes held_text, const struct document_node *other)
+static uint32_t next_number(const struct app_held *held)
 {
-    struct document *stable = app_json_parse(stable_text);
-    struct document *held = app_json_parse(held_text);
+    uint32_t last = 0;
 
-    rk_buf_init(&it->name, (size_t)stable_text.size + held_text.size);
-    const bool is_complete = stable != NULL && held != NULL &&
-                             compare(it, (struct values){.stable = document_root(stable),
-                                                         .held = document_root(held),
-                                                         .other = other});
-    rk_buf_done(&it->name);
+    for (size_t i = 0; i < held->settings.count; i++) {
+        const struct setting *it = setting_at(held, i);
+        last = it->change > last ? it->change : last;
+        last = it->group > last ? it->group : last;
+    }
+    return last + 1;
+}
+
+/* -- verdicts -- */
+
+static bool is_in_group(const struct setting *setting)
+{
+    return setting->state == FAILED || setting->state == SUSPECT;
+}
+
+/* Returns whether the group has members. */
+static bool group_join(struct app_held *held, uint32_t group)
+{
+    bool has_members = false;
+
+    for (size_t i = 0; i < held->settings.count; i++) {
+        struct setting *it = setting_at(held, i);
+        if (is_in_group(it) && it->group == group) {
+            it->state = JOINED;
+            has_members = true;
+        }
+    }
+    return has_members;
+}
+
+static uint32_t latest_group(const struct app_held *held)
+{
+    uint32_t group = 0;
+
+    for (size_t i = 0; i < held->settings.count; i++) {
+        const struct setting *it = setting_at(held, i);
+        group = is_in_group(it) && it->group > group ? it->group : group;
+    }
+    return group;
+}
+
+/* Holds one change back. The later ones have failed with it, so they are now tried without it. */
+static void change_set_aside(struct app_held *held, struct setting oldest)
+{
+    const uint32_t group = oldest.group != 0 ? oldest.group : next_number(held);
+
+    for (size_t i = 0; i < held->settings.count; i++) {
+        struct setting *it = setting_at(held, i);
+        if (it->state == TRYING && it->change == oldest.change) {
+            it->state = (it->flags & HAS_WAITED) != 0 ? FAILED : SUSPECT;
+            it->group = group;
+        } else if (it->state == TRYING) {
+            it->flags = FAILED_WITH_GROUP;
+        }
+    }
+}
+
+/* The oldest change decides what is next, because a key that keeps changing is always new. */
+static void attempt_fail(struct app_held *held)
+{
+    const bool had_group = has_any(held, JOINED, 0);
+    const struct setting *oldest = NULL;
+
+    move_all(held, had_group ? JOINED : SUSPECT, had_group ? FAILED : WAITING);
+    for (size_t i = 0; i < held->settings.count; i++) {
+        struct setting *it = setting_at(held, i);
+        if (it->state == TRYING) {
+            it->flags |= had_group ? FAILED_WITH_GROUP : FAILED_WITHOUT_GROUP;
+            if (oldest == NULL || it->change < oldest->change ||
+                (it->change == oldest->change && it->group > oldest->group)) {
+                oldest = it;
+            }
+        }
+    }
+    if (oldest == NULL || (oldest->flags & FAILED_WITHOUT_GROUP) == 0) {
+        return;
+    }
+    if ((oldest->flags & FAILED_WITH_GROUP) != 0 ||
+        !(group_join(held, oldest->group) || group_join(held, latest_group(held)))) {
+        change_set_aside(held, *oldest);
+    }
+}
+
+/* Once nothing else is being tried, the waiting settings become one change. */
+static void waiting_resume(struct app_held *held)
+{
+    if (!held->has_policy || has_any(held, TRYING, 0) || has_any(held, JOINED, 0)) {
+        return;
+    }
+    move_all(held, SUSPECT, FAILED);
+    for (size_t i = 0; i < held->settings.count; i++) {
+        struct setting *it = setting_at(held, i);
+        if (it->state == WAITING) {
+            *it = (struct setting){
+                .state = TRYING, .flags = FAILED_WITH_GROUP | HAS_WAITED, .digest = it->digest};
+        }
+    }
+}
+
+/* No attempt may start by itself after an operator has stopped one. */
+static void attempt_withdraw(struct app_held *held)
+{
+    move_all(held, TRYING, WITHDRAWN);
+    move_all(held, JOINED, WITHDRAWN);
+    move_all(held, WAITING, FAILED);
+}
+
+bool app_held_skip(struct app_held *held)
+{
+    const bool has_choice =
+        has_any(held, JOINED, 0) ||
+        (has_any(held, TRYING, 0) && (latest_group(held) != 0 || has_any(held, WAITING, 0)));
+
+    if (!held->has_policy || !has_choice) {
+        return false;
+    }
+    attempt_fail(held);
+    waiting_resume(held);
+    return true;
+}
+
+/* -- the record -- */
+
+static void record_read(struct rk_bytes record, struct app_paths *ret)
+{
+    struct rk_reader in = {.rest = record};
+
+    app_paths_init(ret);
+    while (in.rest.size > 0 && !in.has_failed) {
+        struct setting it = {.state = (enum state)rk_read_u8(&in, 0, WITHDRAWN)};
+        it.flags = rk_read_u8(&in, 0, FLAGS_MAX);
+        it.change = rk_read_u32(&in, 0, UINT32_MAX);
+        it.group = rk_read_u32(&in, 0, UINT32_MAX);
+        it.digest = rk_read_u64(&in, 0, UINT64_MAX);
+        const struct rk_bytes path = rk_read_bytes(&in, rk_read_u32(&in, 1, record.size));
+        if (!in.has_failed) {
+            app_paths_add(ret, path, &it, sizeof(it));
+        }
+    }
+}
+
+/* Omits the untried changes up to this one. They are found again in the pending version, as one oldest change. */
+static bool record_write(const struct app_held *held, uint32_t omitted_change,
+                         struct rk_buf *record)
+{
+    rk_buf_reset(record);
+    for (size_t i = 0; i < held->settings.count; i++) {
+        const struct rk_bytes path = held->settings.at[i].path;
+        const struct setting *it = setting_at(held, i);
+        if (it->state != TRYING || it->flags != 0 || it->group != 0 ||
+            it->change > omitted_change) {
+            rk_buf_append_byte(record, (uint8_t)it->state);
+            rk_buf_append_byte(record, it->flags);
+            rk_write_u32(record, it->change);
+            rk_write_u32(record, it->group);
+            rk_write_u64(record, it->digest);
+            rk_write_u32(record, path.size);
+            rk_buf_append(record, path.data, path.size);
+        }
+    }
+    return !record->overflowed;
+}
+
+bool app_held_encode(const struct app_held *held, struct rk_buf *record)
+{
+    bool is_one_change = true;
+
+    for (size_t i = 0; i < held->settings.count; i++) {
+        const struct setting *it = setting_at(held, i);
+        is_one_change &=
+            it->state == TRYING && it->group == 0 && it->change == setting_at(held, 0)->change;
+    }
+    return (held->has_policy && !is_one_change && record_write(held, 0, record)) ||
+           record_write(held, UINT32_MAX, record);
+}
+
+/* Adds the settings in which the pending version differs, unless the record knows better what the keys hold. */
+static void pending_add(struct app_held *held, struct rk_bytes text,
+                        const struct app_paths *recorded, bool is_withdrawn)
+{
+    struct document *pending = app_json_parse(text);
+    struct app_paths changed;
+
+    if (pending == NULL) {
+        return;
+    }
+    app_paths_compare(held->stable, document_root(pending), &changed);
+    for (size_t i = 0; i < changed.count; i++) {
+        const struct rk_bytes path = changed.at[i].path;
+        const struct app_path *known = app_paths_find(recorded, path);
+        if (known == NULL) {
+            const struct setting it = {.digest = app_path_digest(document_root(pending), path)};
+            app_paths_add(&held->settings, path, &it, sizeof(it));
+        } else if (is_withdrawn) {
+            ((struct setting *)known->item)->state = WITHDRAWN;
+        }
+    }
+    app_paths_done(&changed);
+    document_free(pending);
+}
+
+void app_held_open(const struct sm_root *root, const struct sm_app *app,
+                   const struct document_node *stable, struct app_held *ret)
+{
+    const struct sm_rollout rollout = sm_rollout_get(root, app->definition.name);
+    const bool has_policy = sm_app_has_policy(&app->definition);
+    const bool has_ended = app->pending_number != 0 && !sm_rollout_is_active(&rollout);
+    const bool has_failed =
+        has_policy && rollout.state == SM_ROLLOUT_FAILED && rollout.steps.count > 0;
+    struct sm_app_version pending;
+    struct app_paths recorded;
+
+    *ret = (struct app_held){.stable = stable, .has_policy = has_policy};
+    app_paths_init(&ret->settings);
+    record_read(app->hold.record, &recorded);
+    if (sm_app_version_get(root, app->definition.name, app->pending_number, &pending)) {
+        pending_add(ret, pending.document, &recorded, has_ended && !has_failed);
+    }
+    for (size_t i = 0; i < recorded.count; i++) {
+        const struct setting *it = recorded.at[i].item;
+        if (it->digest != app_path_digest(stable, recorded.at[i].path)) {
+            app_paths_add(&ret->settings, recorded.at[i].path, it, sizeof(*it));
+        }
+    }
+    app_paths_done(&recorded);
+    app_paths_sort(&ret->settings);
+    if (has_ended) {
+        (has_failed ? attempt_fail : attempt_withdraw)(ret);
+    }
+    waiting_resume(ret);
+}
+
+void app_held_close(struct app_held *held)
+{
+    app_paths_done(&held->settings);
+}
+
+/* -- changes of the keys -- */
+
+/* Revises the plan for the settings that have changed again, and initializes *ret with the others. */
+static void changes_notice(struct app_held *held, const struct document_node *keys,
+                           struct app_paths *ret)
+{
+    const bool is_second_attempt = has_any(held, TRYING, FAILED_WITHOUT_GROUP);
+    bool has_same_cause = false;
+    bool has_new_evidence = false;
+    bool *has_changed = arena_alloc(&held->settings.arena, held->settings.count + 1);
+
+    for (size_t i = 0; i < held->settings.count; i++) {
+        const struct setting *it = setting_at(held, i);
+        const uint8_t flags = it->state == TRYING ? it->flags : 0;
+        has_changed[i] = it->digest != app_path_digest(keys, held->settings.at[i].path);
+        has_same_cause |= (flags & FAILED_WITHOUT_GROUP) != 0 && !has_changed[i];
+        has_new_evidence |= flags != 0 && has_changed[i];
+    }
+    if (is_second_attempt && !has_same_cause) {
+        move_all(held, JOINED, FAILED); /* the change that might have needed the group is gone */
+    }
+    for (size_t i = 0; held->has_policy && i < held->settings.count; i++) {
+        if (has_changed[i] && is_in_group(setting_at(held, i))) {
+            (void)group_join(held, setting_at(held, i)->group);
+        }
+    }
+    if (has_new_evidence) {
+        move_all(held, SUSPECT, WAITING); /* the replaced value may have been the bad one */
+    }
+    app_paths_init(ret);
+    for (size_t i = 0; i < held->settings.count; i++) {
+        if (!has_changed[i]) {
+            app_paths_add(ret, held->settings.at[i].path, setting_at(held, i),
+                          sizeof(struct setting));
+        }
+    }
+}
+
+void app_held_follow(struct app_held *held, const struct document_node *keys)
+{
+    const uint32_t change = next_number(held);
+    struct app_paths unchanged;
+    struct app_paths different;
+    struct app_paths settings;
+
+    changes_notice(held, keys, &unchanged);
+    app_paths_compare(held->stable, keys, &different);
+    app_paths_init(&settings);
+    for (size_t i = 0; i < different.count; i++) {
+        const struct rk_bytes path = different.at[i].path;
+        const struct app_path *before = app_paths_find(&held->settings, path);
+        /* A rollback can change the type of a parent, and with it what counts as one setting. */
+        const struct app_path *same = app_paths_above(&unchanged, path);
+        struct setting it = {.state = TRYING, .change = change};
+        same = same != NULL ? same : app_paths_below(&unchanged, path);
+        if (same != NULL) {
+            it = *(const struct setting *)same->item;
+        } else if (before != NULL) {
+            it.group = ((const struct setting *)before->item)->group;
+        }
+        it.digest = app_path_digest(keys, path);
+        app_paths_add(&settings, path, &it, sizeof(it));
+    }
+    app_paths_done(&unchanged);
+    app_paths_done(&different);
+    app_paths_done(&held->settings);
+    held->settings = settings;
+    waiting_resume(held);
+}
+
+void app_held_paths(const struct app_held *held, struct app_paths *ret)
+{
+    app_paths_init(ret);
+    for (size_t i = 0; i < held->settings.count; i++) {
+        if (setting_at(held, i)->state >= WAITING) {
+            app_paths_add(ret, held->settings.at[i].path, NULL, 0);
+        }
+    }
+}
+
+void app_held_list(const struct sm_root *root, const struct sm_app *app, struct app_paths *ret)
+{
+    const struct sm_rollout rollout = sm_rollout_get(root, app->definition.name);
+    struct sm_app_version version;
+    struct app_held held;
+
+    if (!(app->hold.has_held || sm_rollout_holds_back(&rollout, app)) ||
+        !sm_app_version_get(root, app->definition.name, app->served_number, &version)) {
+        app_paths_init(ret);
+        return;
+    }
+    struct document *stable = app_json_parse(version.document);
+    app_held_open(root, app, stable != NULL ? document_root(stable) : NULL, &held);
+    app_held_paths(&held, ret);
+    app_held_close(&held);
     document_free(stable);
-    document_free(held);
-    return is_complete;
-}
-
-void app_held_visit(struct rk_bytes stable, struct rk_bytes held,
-                    bool (*visit)(void *context, struct rk_bytes name), void *context)
-{
-    (void)documents_compare(&(struct comparison){.visit = visit, .context = context}, stable, held,
-                            NULL);
-}
-
-bool app_held_remains(struct rk_bytes stable, struct rk_bytes held, struct rk_bytes document)
-{
-    struct document *other = app_json_parse(document);
-    const bool remains = other != NULL && documents_compare(&(struct comparison){.visit = NULL},
-                                                            stable, held, document_root(other));
-
-    document_free(other);
-    return remains;
 }

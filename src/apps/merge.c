@@ -1,5 +1,7 @@
 #include "apps/merge.h"
 
+#include <stdio.h>
+
 #include "apps/combine.h"
 #include "apps/layer.h"
 #include "schema/cache.h"
@@ -91,10 +93,7 @@ static void merge(struct app_trial *trial, const struct sm_app_definition *defin
 {
     struct merger merger = {.trial = trial, .definition = definition, .result = ret};
 
-    *ret = (struct app_merge){.fault = SM_APP_OK, .layer = SM_APP_LAYERS_MAX};
-    rk_buf_init(&ret->document, SM_APP_DOCUMENT_SIZE_MAX);
-    rk_buf_init(&ret->sources, SM_APP_SOURCES_SIZE_MAX);
-    rk_buf_init(&ret->key, SIZE_MAX);
+    app_merge_init(ret);
     if (!merger_spend(&merger, START_STEPS) || !layers_read(&merger) || !schema_load(&merger) ||
         !combine(&merger, has_sources) || !validate(&merger)) {
         rk_buf_reset(&ret->document);
@@ -123,4 +122,44 @@ void app_merge_done(struct app_merge *merge)
     rk_buf_done(&merge->document);
     rk_buf_done(&merge->sources);
     rk_buf_done(&merge->key);
+    rk_buf_done(&merge->record);
+    app_paths_done(&merge->held);
+}
+
+void app_merge_init(struct app_merge *merge)
+{
+    *merge = (struct app_merge){.fault = SM_APP_OK, .layer = SM_APP_LAYERS_MAX};
+    rk_buf_init(&merge->document, SM_APP_DOCUMENT_SIZE_MAX);
+    rk_buf_init(&merge->sources, SM_APP_SOURCES_SIZE_MAX);
+    rk_buf_init(&merge->key, SIZE_MAX);
+    rk_buf_init(&merge->record, SM_APP_HOLD_SIZE_MAX);
+}
+
+void app_merge_fail(struct app_merge *merge, enum sm_app_fault fault, const char *detail)
+{
+    merge->fault = fault;
+    (void)snprintf(merge->detail, sizeof(merge->detail), "%s", detail);
+    rk_buf_reset(&merge->document);
+    rk_buf_reset(&merge->sources);
+}
+
+/* The detail names only the rule, because the document may have settings from layers that the definition lacks. */
+void app_merge_validate(struct app_trial *trial, const struct sm_app_definition *definition,
+                        struct app_merge *merge)
+{
+    struct merger merger = {.trial = trial, .definition = definition, .result = merge};
+    char detail[SM_APP_DETAIL_SIZE_MAX];
+
+    if (!schema_load(&merger) || merger.schema == NULL) {
+        return;
+    }
+    const enum rk_status status = schema_validate(merger.schema, rk_buf_bytes(&merge->document),
+                                                  DOCUMENT_JSON, &trial->budget, &merge->violation);
+    if (status == RK_INVALID) {
+        (void)snprintf(detail, sizeof(detail), "the document violates the schema's rule \"%s\"",
+                       merge->violation.rule);
+        app_merge_fail(merge, SM_APP_SCHEMA, detail);
+    } else if (status != RK_OK) {
+        app_merge_fail(merge, SM_APP_LIMIT, "the document is too complex to validate");
+    }
 }

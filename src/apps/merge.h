@@ -8,6 +8,7 @@
 #ifndef RK_APPS_MERGE_H
 #define RK_APPS_MERGE_H
 
+#include "apps/paths.h"
 #include "base/buf.h"
 #include "schema/budget.h"
 #include "schema/violation.h"
@@ -31,6 +32,10 @@ struct app_merge {
     struct schema_violation violation; /* the line is 0 if the fault has no position in `key` */
     /* The only layer about which the fault reveals anything, or SM_APP_LAYERS_MAX if it involves the others. */
     uint32_t layer;
+
+    /* Empty until app_attempt_make(). */
+    struct app_paths held;
+    struct rk_buf record; /* see struct sm_app_hold */
 };
 
 void app_merge(const struct sm_root *root, const struct sm_app_definition *definition,
@@ -49,5 +54,11 @@ struct app_trial {
 /* Like app_merge(), but within trial->budget, and without sources. */
 void app_merge_try(struct app_trial *trial, const struct sm_app_definition *definition,
                    struct app_merge *ret);
+
+/* For a document that is not merged from keys: initializes an empty result, gives it a fault, and validates its document. */
+void app_merge_init(struct app_merge *merge);
+void app_merge_fail(struct app_merge *merge, enum sm_app_fault fault, const char *detail);
+void app_merge_validate(struct app_trial *trial, const struct sm_app_definition *definition,
+                        struct app_merge *merge);
 
 #endif

@@ -1,6 +1,8 @@
 #include "apps/result.h"
 
+#include "apps/attempt.h"
 #include "base/equal.h"
+#include "statemachine/apps/rollout.h"
 
 static bool layers_are_equal(const struct sm_app_layers *a, const struct sm_app_layers *b)
 {
@@ -8,16 +10,16 @@ static bool layers_are_equal(const struct sm_app_layers *a, const struct sm_app_
 
     for (uint32_t i = 0; is_equal && i < a->count; i++) {
         is_equal = rk_bytes_equal(a->items[i].name, b->items[i].name) &&
-                   a->items[i].is_optional == b->items[i].is_optional;
+                   a->items[i].is_optional == b->items[i].is_optional &&
+                   a->items[i].is_mixed == b->items[i].is_mixed;
     }
     return is_equal;
 }
 
+/* `current_number`: the version that needs no successor if it has the same document. */
 static enum sm_app_change change_of(const struct sm_root *root, const struct sm_app *app,
-                                    const struct sm_app_version *result)
+                                    uint64_t current_number, const struct sm_app_version *result)
 {
-    const uint64_t current_number =
-        app->pending_number > 0 ? app->pending_number : app->served_number;
     struct sm_app_version old;
 
     if (sm_app_version_get(root, app->definition.name, current_number, &old) &&
@@ -35,10 +37,50 @@ static enum sm_app_change change_of(const struct sm_root *root, const struct sm_
     return SM_APP_NEW_VERSION;
 }
 
-void app_result_make(const struct sm_root *root, const struct sm_app *app,
-                     const struct app_merge *merge, const struct rk_uuid *id, uint64_t wall_ms,
-                     struct sm_app_merged *ret)
+/* Without a record, the pending version says all that is needed as long as the keys still merge into it. */
+static bool needs_record(const struct sm_root *root, const struct sm_app *app,
+                         const struct app_merge *merge)
 {
+    struct sm_app_version pending;
+
+    return root->feature_level >= SM_GUARANTEES_LEVEL && merge->fault == SM_APP_OK &&
+           app->served_number > 0 &&
+           (app->hold.record.size > 0 ||
+            (sm_app_version_get(root, app->definition.name, app->pending_number, &pending) &&
+             !rk_bytes_equal(pending.document, rk_buf_bytes(&merge->document))));
+}
+
+static void change_decide(const struct sm_root *root, const struct sm_app *app,
+                          struct sm_app_merged *item)
+{
+    const struct sm_rollout rollout = sm_rollout_get(root, app->definition.name);
+    /* The record takes over from a pending version whose rollout has ended. */
+    const uint64_t pending_number =
+        item->has_hold && !sm_rollout_is_active(&rollout) ? 0 : app->pending_number;
+    struct sm_app_version stable;
+
+    if (item->hold.has_held && sm_app_version_get(root, item->name, app->served_number, &stable) &&
+        rk_bytes_equal(stable.document, item->version.document)) {
+        item->version = stable; /* its sources are more complete than composed ones */
+    }
+    item->change = change_of(
+        root, app, app->pending_number > 0 ? pending_number : app->served_number, &item->version);
+    if (item->change == SM_APP_NEW_VERSION && sm_rollout_defers_changes(&rollout)) {
+        item->change = SM_APP_KEEP_VERSION;
+        item->hold = (struct sm_app_hold){.is_deferred = true};
+    }
+}
+
+void app_result_make(const struct sm_root *root, const struct sm_app *app, struct app_merge *merge,
+                     const struct rk_uuid *id, uint64_t wall_ms, struct sm_app_merged *ret)
+{
+    const bool has_hold = needs_record(root, app, merge);
+    struct sm_app_layers layers = app->definition.layers;
+
+    if (has_hold) {
+        app_attempt_make(&(struct app_trial){.root = root, .budget = {APP_MERGE_STEPS}}, app, merge,
+                         &layers);
+    }
     *ret = (struct sm_app_merged){.name = app->definition.name,
                                   .definition_index = app->modify_index,
                                   .merged_index = root->last_applied,
@@ -56,8 +98,11 @@ void app_result_make(const struct sm_root *root, const struct sm_app *app,
                                            .cause_index = cause.index,
                                            .wall_ms = cause.wall_ms > 0 ? cause.wall_ms : wall_ms,
                                            .author = cause.author,
-                                           .layers = app->definition.layers,
+                                           .layers = layers,
                                            .document = rk_buf_bytes(&merge->document),
                                            .sources = rk_buf_bytes(&merge->sources)};
-    ret->change = change_of(root, app, &ret->version);
+    ret->has_hold = has_hold;
+    ret->hold = (struct sm_app_hold){.record = rk_buf_bytes(&merge->record),
+                                     .has_held = merge->held.count > 0};
+    change_decide(root, app, ret);
 }

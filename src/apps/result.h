@@ -8,9 +8,9 @@
 #include "apps/merge.h"
 
 /* `merge` is the result of app_merge() for `app` in `root`, and *ret borrows from all three. A new version gets the random
- * `id`, and `wall_ms` if its cause has no time. ret->keep is SM_APP_VERSIONS_MAX. */
-void app_result_make(const struct sm_root *root, const struct sm_app *app,
-                     const struct app_merge *merge, const struct rk_uuid *id, uint64_t wall_ms,
-                     struct sm_app_merged *ret);
+ * `id`, and `wall_ms` if its cause has no time. ret->keep is SM_APP_VERSIONS_MAX. Settings that are held back are removed
+ * from *merge. */
+void app_result_make(const struct sm_root *root, const struct sm_app *app, struct app_merge *merge,
+                     const struct rk_uuid *id, uint64_t wall_ms, struct sm_app_merged *ret);
 
 #endif

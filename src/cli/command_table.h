@@ -121,12 +121,15 @@
       "List the apps with their versions and health.")                                             \
     X("app", "log", 1, 1, NO_FLAGS, cmd_app_log, "NAME",                                           \
       "List the versions of an app, newest first.")                                                \
-    X("app", "promote", 1, 1, ARGS_LIST(ARGS_ALL), cmd_app_promote, "NAME [--all]",                \
-      "Continue a rollout that waits at a `pause` step.")                                          \
+    X("app", "promote", 1, 1, ARGS_LIST(ARGS_ALL, ARGS_NOW), cmd_app_promote,                      \
+      "NAME [--all [--now]]",                                                                      \
+      "Continue a rollout that waits at a `pause` step, or write off the instances that stall "    \
+      "it.")                                                                                       \
     X("app", "retry", 1, 1, NO_FLAGS, cmd_app_retry, "NAME",                                       \
       "Roll out the settings that are held back again.")                                           \
-    X("app", "rollback", 1, 1, ARGS_LIST(ARGS_TO_VERSION, ARGS_YES, ARGS_SHOW_SECRETS),            \
-      cmd_app_rollback, "NAME [--to VERSION] [--yes] [--show-secrets]",                            \
+    X("app", "rollback", 1, 1,                                                                     \
+      ARGS_LIST(ARGS_TO_VERSION, ARGS_SECRETS, ARGS_NOW, ARGS_YES, ARGS_SHOW_SECRETS),             \
+      cmd_app_rollback, "NAME [--to VERSION] [--secrets CHOICE] [--now] [--yes] [--show-secrets]", \
       "Make an earlier version stable again, without changing any key.")                           \
     X("app", "run", 2, ARGS_WORDS_MAX,                                                             \
       ARGS_LIST(ARGS_OF_INSTANCE, ARGS_TTL, ARGS_KILL_TIMEOUT, ARGS_DEBOUNCE, ARGS_SPLAY,          \

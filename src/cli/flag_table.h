@@ -246,6 +246,7 @@
     VALUE(NODE_IDENTITY, "node-identity", "NAME:DC", IDENTITIES, node_identities,                  \
           "Grant the permissions that the catalog node NAME needs in datacenter DC. May be "       \
           "repeated.")                                                                             \
+    SWITCH(NOW, "now", "Switch all instances at once, regardless of `--max-unavailable`.")         \
     SWITCH(ONCE, "once", "Read the keys once instead of watching them for changes.",               \
            .conflicts = ARGS_LIST(ARGS_SPLAY, ARGS_SIGNAL, ARGS_DEBOUNCE))                         \
     VALUE(OPTIONAL_LAYER, "optional-layer", "KEY", LAYERS, optional_layers,                        \
@@ -283,6 +284,9 @@
     VALUE(                                                                                         \
         SERVICE, "service", "NAME", NAME, service,                                                 \
         "Service whose instances run the app (default: the app's name with dashes for slashes).")  \
+    VALUE(SECRETS, "secrets", "CHOICE", TEXT, secrets_choice,                                      \
+          "`keep` the current values of all secrets, or `restore` the old ones. By default, only " \
+          "secrets that were rotated on their own are kept.")                                      \
     VALUE(SERVICE_IDENTITY, "service-identity", "NAME", IDENTITIES, service_identities,            \
           "Grant the permissions that the service NAME needs. Append `:DC1,DC2` to limit them to " \
           "datacenters. May be repeated.")                                                         \

@@ -569,7 +569,9 @@ struct sm_command_app_control {
     bool is_hurried; /* ?now: all instances switch at once; needs feature level 10 */
     bool has_expected;
     struct rk_uuid expected; /* the rollout's version, or for a rollback the stable one */
-    struct rk_uuid new_id;   /* random, for the version that a retry creates */
+    struct rk_uuid new_id;   /* random, for the version that a retry or a rollback creates */
+    /* Empty, or what a rollback makes stable in place of its target (sm_app_content_encode()); needs feature level 10. */
+    struct rk_bytes version;
 };
 
 /* Whether the encoded command creates ACL tokens, by bootstrap or restore, or is sent in the name of one. */

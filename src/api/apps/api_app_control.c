@@ -1,38 +1,60 @@
 /* api_app_control.c -- promotes, aborts and retries rollouts, and rolls an app back. */
+#include <stdio.h>
+
 #include "api/answer.h"
 #include "api/apps/app_request.h"
+#include "api/apps/app_rollout.h"
+#include "api/propose.h"
 #include "api/router.h"
+#include "api/warning.h"
+#include "apps/rollback.h"
 #include "base/clock.h"
 #include "base/le.h"
+#include "base/limits.h"
 
-static enum api_action control_propose(struct api_call *call, enum sm_app_action action,
-                                       uint64_t number, struct http_response *response)
+/* Returns false after it has responded with an error. */
+static bool control_parse(const struct api_call *call, enum sm_app_action action,
+                          struct http_response *response, struct sm_command *ret)
 {
     const char *expected = call->parameters.expect;
-    struct sm_command command = {.type = SM_COMMAND_APP_CONTROL,
-                                 .app_control = {.action = action,
-                                                 .name = request_key(call),
-                                                 .number = number,
-                                                 .has_expected = expected != NULL}};
 
+    *ret = (struct sm_command){.type = SM_COMMAND_APP_CONTROL,
+                               .app_control = {.action = action,
+                                               .name = request_key(call),
+                                               .is_hurried = call->parameters.now,
+                                               .has_expected = expected != NULL}};
     if (!app_name_check(call, response)) {
-        return API_RESPOND;
+        return false;
     }
-    if (expected != NULL && rk_uuid_parse(expected, &command.app_control.expected) != RK_OK) {
-        return answer_text(response, 400, "Invalid value for ?expect: expected a version ID");
+    if (expected != NULL && rk_uuid_parse(expected, &ret->app_control.expected) != RK_OK) {
+        answer_text(response, 400, "Invalid value for ?expect: expected a version ID");
+        return false;
     }
-    if (action == SM_APP_RETRY) {
-        rk_le_put_u64(command.app_control.new_id.bytes, rk_random_u64());
-        rk_le_put_u64(command.app_control.new_id.bytes + sizeof(uint64_t), rk_random_u64());
+    if (action == SM_APP_RETRY || action == SM_APP_ROLLBACK) {
+        rk_le_put_u64(ret->app_control.new_id.bytes, rk_random_u64());
+        rk_le_put_u64(ret->app_control.new_id.bytes + sizeof(uint64_t), rk_random_u64());
     }
-    return app_propose(call, &command, command.app_control.name.size, response);
+    return true;
+}
+
+static enum api_action control_propose(struct api_call *call, enum sm_app_action action,
+                                       struct http_response *response)
+{
+    struct sm_command command;
+
+    return control_parse(call, action, response, &command)
+               ? app_propose(call, &command, command.app_control.name.size, response)
+               : API_RESPOND;
 }
 
 static enum api_action promote_begin(struct api_call *call, const struct node_view *node,
                                      struct http_response *response)
 {
     (void)node;
-    return control_propose(call, call->parameters.all ? SM_APP_PROMOTE_ALL : SM_APP_PROMOTE, 0,
+    if (call->parameters.now && !call->parameters.all) {
+        return answer_text(response, 400, "?now needs ?all");
+    }
+    return control_propose(call, call->parameters.all ? SM_APP_PROMOTE_ALL : SM_APP_PROMOTE,
                            response);
 }
 
@@ -40,37 +62,168 @@ static enum api_action abort_begin(struct api_call *call, const struct node_view
                                    struct http_response *response)
 {
     (void)node;
-    return control_propose(call, SM_APP_ABORT, 0, response);
+    return control_propose(call, SM_APP_ABORT, response);
 }
 
 static enum api_action retry_begin(struct api_call *call, const struct node_view *node,
                                    struct http_response *response)
 {
     (void)node;
-    return control_propose(call, SM_APP_RETRY, 0, response);
+    return control_propose(call, SM_APP_RETRY, response);
+}
+
+/* -- rollbacks -- */
+
+struct rollback {
+    struct app_version_name name;
+    enum app_secrets secrets;
+    struct app_view view;
+    struct sm_app_version stable;
+    struct sm_app_version target;
+    struct app_rollback plan;
+};
+
+/* Returns false after it has responded with an error. */
+static bool rollback_parse(const struct api_call *call, const struct sm_root *root,
+                           struct http_response *response, struct rollback *ret)
+{
+    const char *secrets = call->parameters.secrets;
+
+    *ret = (struct rollback){.secrets = APP_SECRETS_ROTATED,
+                             .view = {.access = call->access, .root = root}};
+    if (secrets != NULL && strcmp(secrets, "keep") != 0 && strcmp(secrets, "restore") != 0) {
+        answer_text(response, 400, "Invalid value for ?secrets: expected keep or restore");
+        return false;
+    }
+    if (secrets != NULL) {
+        ret->secrets = strcmp(secrets, "keep") == 0 ? APP_SECRETS_KEEP : APP_SECRETS_RESTORE;
+    }
+    return app_version_parse(call, response, &ret->name);
+}
+
+/* Returns whether the app and both versions exist. */
+static bool rollback_find(const struct api_call *call, struct rollback *it)
+{
+    const struct sm_root *root = it->view.root;
+    const struct rk_bytes name = request_key(call);
+
+    return sm_app_get(root, name, &it->view.app) &&
+           sm_app_version_get(root, name, it->view.app.served_number, &it->stable) &&
+           (call->parameters.version != NULL
+                ? app_version_look_up(root, name, &it->name, &it->target)
+                : sm_app_version_get(root, name, app_default_target(&it->view), &it->target));
+}
+
+/* Returns false after it has responded with an error. Call app_rollback_done() in any case. */
+static bool rollback_plan(struct rollback *it, struct http_response *response)
+{
+    app_rollback_plan(it->view.root, &it->view.app, &it->stable, &it->target, it->secrets,
+                      &it->plan);
+    if (it->plan.merge.fault != SM_APP_OK) {
+        answer_text(response, 409, "cannot keep the current secrets, because ");
+        rk_buf_append_text(&response->body, it->plan.merge.detail);
+        rk_buf_append_text(&response->body,
+                           "; restore the old ones with --secrets restore (?secrets=restore)");
+    }
+    return it->plan.merge.fault == SM_APP_OK;
+}
+
+static const struct app_paths *kept_shown(const struct rollback *it)
+{
+    static const struct app_paths none;
+
+    return app_access_reads(it->view.access, &it->stable.layers) &&
+                   app_access_reads(it->view.access, &it->target.layers)
+               ? &it->plan.kept
+               : &none;
+}
+
+/* The command carries the whole version, so the old secrets are never stable, not even until the next merge. */
+static enum api_action keeping_propose(struct api_call *call, const struct rollback *it,
+                                       struct sm_command command)
+{
+    struct sm_command_app_control *control = &command.app_control;
+    char names[APP_NAMES_TEXT_SIZE];
+    char text[WARNINGS_SIZE_MAX];
+    struct rk_buf version;
+
+    app_names_format(kept_shown(it), names);
+    (void)snprintf(text, sizeof(text), "the rollback keeps the current values of secrets%s", names);
+    warning_add(call, text);
+    rk_buf_init(&version, RK_COMMAND_SIZE_MAX);
+    sm_app_content_encode(
+        &(struct sm_app_version){.layers = it->plan.layers,
+                                 .document = rk_buf_bytes(&it->plan.merge.document),
+                                 .sources = rk_buf_bytes(&it->plan.merge.sources)},
+        &version);
+    control->version = rk_buf_bytes(&version);
+    control->number = it->target.number;
+    control->expected = control->has_expected ? control->expected : it->stable.id;
+    control->has_expected = true;
+    const enum api_action action = propose(call, &command, control->name.size + version.size);
+    rk_buf_done(&version);
+    return action;
 }
 
 static enum api_action rollback_begin(struct api_call *call, const struct node_view *node,
                                       struct http_response *response)
 {
-    struct app_version_name target = {.number = 0};
-    struct sm_app_version version;
+    enum api_action action = API_RESPOND;
+    struct sm_command command;
+    struct rollback it;
 
     (void)node;
-    if (!app_name_check(call, response) || !app_version_parse(call, response, &target)) {
+    if (!control_parse(call, SM_APP_ROLLBACK, response, &command) ||
+        !rollback_parse(call, call->root, response, &it)) {
         return API_RESPOND;
     }
-    if (call->parameters.version != NULL && target.number == 0) {
-        if (api_waits_for_refresh(call)) {
-            return API_READ;
-        }
-        /* An unknown ID is rejected like an unknown number, after the authorization. */
-        target.number = app_version_look_up(call->root, request_key(call), &target, &version)
-                            ? version.number
-                            : UINT64_MAX;
+    if (api_waits_for_refresh(call)) {
+        return API_READ;
     }
-    return control_propose(call, SM_APP_ROLLBACK, target.number, response);
+    bool needs_plan = rollback_find(call, &it);
+    if (call->parameters.version != NULL) {
+        /* An unknown version is rejected by the state machine, after the authorization. */
+        command.app_control.number = needs_plan ? it.target.number : UINT64_MAX;
+    }
+    if (!access_may_do(call->access, call->root, &command)) {
+        rk_buf_reset(&call->access->why); /* propose() denies it again, for the audit log */
+        needs_plan = false;
+    }
+    if (!needs_plan || propose_is_retry(call) || rollback_plan(&it, response)) {
+        action = it.plan.kept.count > 0
+                     ? keeping_propose(call, &it, command)
+                     : app_propose(call, &command, command.app_control.name.size, response);
+    }
+    app_rollback_done(&it.plan);
+    return action;
 }
+
+static void preview_finish(struct api_call *call, const struct sm_root *root,
+                           const struct node_view *node, struct http_response *response,
+                           bool *ret_streams)
+{
+    struct rollback it;
+    struct rk_json json;
+
+    (void)ret_streams;
+    answer_standing_headers(response, node);
+    if (!rollback_parse(call, root, response, &it) ||
+        !app_find(call, root, response, &it.view.app)) {
+        return;
+    }
+    if (!rollback_find(call, &it)) {
+        app_answer_error(call, response, 404, "has no such version");
+    } else if (rollback_plan(&it, response)) {
+        answer_json_begin(call, response, &json);
+        rk_json_object_begin(&json);
+        rk_json_member_u64(&json, "Version", it.target.number);
+        app_names_render(&json, "KeptSecrets", kept_shown(&it));
+        rk_json_object_end(&json);
+    }
+    app_rollback_done(&it.plan);
+}
+
+/* -- routes -- */
 
 static void control_finish(struct api_call *call, const struct sm_result *result,
                            struct http_response *response)
@@ -96,7 +249,7 @@ const struct api_route app_control_routes[] = {
      APP_PATH("/v1/apps/promote/"),
      .needs = NEEDS_TO_WRITE(APP),
      .begin = promote_begin,
-     CONTROL(PARAMETER(all))},
+     CONTROL(PARAMETER(all) | PARAMETER(now))},
     {.method = HTTP_PUT,
      APP_PATH("/v1/apps/abort/"),
      .needs = NEEDS_TO_WRITE(APP),
@@ -116,6 +269,13 @@ const struct api_route app_control_routes[] = {
      APP_PATH("/v1/apps/rollback/"),
      .needs = NEEDS_TO_WRITE(APP),
      .begin = rollback_begin,
-     CONTROL(PARAMETER(version))},
+     CONTROL(PARAMETER(version) | PARAMETER(secrets) | PARAMETER(now))},
+    {.method = HTTP_GET,
+     APP_PATH("/v1/apps/rollback/"),
+     .needs = NEEDS_FOR_FOUND(APP),
+     .topic = SM_TOPIC_APP,
+     .parameters = PARAMETERS_UNBLOCKED_READ | PARAMETER(version) | PARAMETER(secrets),
+     .begin = app_read_begin,
+     .finish_read = preview_finish},
     {.path = NULL},
 };

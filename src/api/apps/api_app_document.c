@@ -5,6 +5,7 @@
 #include "api/answer_list.h"
 #include "api/apps/app_request.h"
 #include "api/apps/app_response.h"
+#include "api/apps/app_rollout.h"
 #include "api/catalog/host.h"
 #include "api/extra.h"
 #include "api/name.h"
@@ -225,6 +226,7 @@ static void explanation_render(const struct api_call *call, const struct selecti
     rk_json_object_begin(&json);
     rk_json_name(&json, "Version");
     app_version_render(&json, &selection->view, &selection->version);
+    app_held_render(&json, &selection->view);
     rk_json_name(&json, "Settings");
     app_explain(&selection->version, &json);
     rk_json_object_end(&json);

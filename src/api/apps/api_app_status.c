@@ -75,6 +75,7 @@ static void summary_open(struct listing *listing)
     rk_json_member_u64(json, "Version", app->served_number);
     app_id_render(json, "VersionID", &listing->version.id);
     rk_json_member_bool(json, "Pending", sm_app_is_stale(view->root, app));
+    rk_json_member_bool(json, "Deferred", app->hold.is_deferred);
     rk_json_member_text(json, "Fault", sm_app_fault_text(app->fault));
     app_text_render(json, "FaultDetail", is_readable ? app->fault_detail : extra_bytes(""));
     rk_json_member_bool(json, "HasSecrets", secret_reads_app_has_any(view->root, &app->definition));

@@ -189,7 +189,7 @@ static const char *layer_fault(const struct api_options *options,
 static bool layer_add(struct app_form *form, const struct rk_json_value *object,
                       struct sm_app_layers *layers)
 {
-    struct sm_app_layer layer;
+    struct sm_app_layer layer = {.is_optional = false};
     bool is_hidden = false;
     char place[32];
 

@@ -1,5 +1,7 @@
 #include "api/apps/app_rollout.h"
 
+#include <stdio.h>
+
 #include "api/apps/app_instance.h"
 #include "apps/held.h"
 #include "statemachine/versions/versions.h"
@@ -36,17 +38,86 @@ void app_rollout_render(struct rk_json *json, const struct app_view *view,
     rk_json_object_end(json);
 }
 
-struct held_names {
-    struct rk_json *json;
-    uint32_t count;
-};
-
-static bool held_name_render(void *context, struct rk_bytes name)
+void app_names_render(struct rk_json *json, const char *member, const struct app_paths *paths)
 {
-    struct held_names *names = context;
+    struct rk_buf name;
 
-    (void)rk_json_bytes(names->json, name);
-    return ++names->count < HELD_NAMES_MAX;
+    rk_buf_init(&name, SM_APP_DOCUMENT_SIZE_MAX);
+    rk_json_name(json, member);
+    rk_json_array_begin(json);
+    for (size_t i = 0; i < paths->count && i < HELD_NAMES_MAX; i++) {
+        rk_buf_reset(&name);
+        app_path_print(&name, paths->at[i].path);
+        (void)rk_json_bytes(json, rk_buf_bytes(&name));
+    }
+    rk_json_array_end(json);
+    rk_buf_done(&name);
+}
+
+void app_names_format(const struct app_paths *paths, char text[APP_NAMES_TEXT_SIZE])
+{
+    const size_t size_max = APP_NAMES_TEXT_SIZE - sizeof(" and 18446744073709551615 more");
+    struct rk_buf names;
+    size_t count = 0;
+    size_t size = 0;
+
+    rk_buf_init(&names, size_max);
+    for (; count < paths->count; count++) {
+        rk_buf_append_text(&names, count > 0 ? ", " : ": ");
+        app_path_print(&names, paths->at[count].path);
+        if (names.overflowed) {
+            break;
+        }
+        size = names.size;
+    }
+    for (size_t i = 0; i < size; i++) {
+        text[i] = (char)(names.data[i] >= ' ' && names.data[i] <= '~' ? names.data[i] : '?');
+    }
+    text[size] = '\0';
+    if (count > 0 && count < paths->count) {
+        (void)snprintf(text + size, APP_NAMES_TEXT_SIZE - size, " and %zu more",
+                       paths->count - count);
+    }
+    rk_buf_done(&names);
+}
+
+/* Until the current definition has been merged, the names may come from the layers of any version. */
+bool app_held_is_shown(const struct app_view *view)
+{
+    const struct sm_app *app = &view->app;
+    const bool is_merged =
+        app->fault == SM_APP_OK && !app->hold.is_deferred && app->merged_index >= app->modify_index;
+    struct sm_app_version version = {.number = UINT64_MAX};
+    bool is_shown = app_access_reads(view->access, &app->definition.layers);
+
+    while (is_shown &&
+           sm_app_version_before(view->root, app->definition.name, version.number, &version)) {
+        is_shown = (is_merged && version.number != app->served_number &&
+                    version.number != app->pending_number) ||
+                   app_access_reads(view->access, &version.layers);
+    }
+    return is_shown;
+}
+
+void app_held_render(struct rk_json *json, const struct app_view *view)
+{
+    struct app_paths held = {.count = 0};
+
+    if (app_held_is_shown(view)) {
+        app_held_list(view->root, &view->app, &held);
+    }
+    app_names_render(json, "HeldBack", &held);
+    app_paths_done(&held);
+}
+
+uint64_t app_default_target(const struct app_view *view)
+{
+    const struct sm_app_definition *definition = &view->app.definition;
+
+    return sm_app_has_policy(definition) &&
+                   sm_rollout_get(view->root, definition->name).state == SM_ROLLOUT_FAILED
+               ? 0
+               : sm_app_previous_number(view->root, &view->app);
 }
 
 static void shell_word_append(struct rk_buf *command, struct rk_bytes word)
@@ -95,28 +166,22 @@ void app_recovery_render(struct rk_json *json, const struct app_view *view,
 {
     const struct sm_app *app = &view->app;
     struct sm_app_version stable = {.number = 0};
-    struct sm_app_version held = {.number = 0};
-    const bool is_held =
+    bool can_revert =
         sm_rollout_holds_back(rollout, app) &&
-        sm_app_version_get(view->root, app->definition.name, app->served_number, &stable) &&
-        sm_app_version_get(view->root, app->definition.name, app->pending_number, &held);
+        sm_app_version_get(view->root, app->definition.name, app->served_number, &stable);
 
-    rk_json_name(json, "HeldBack");
-    rk_json_array_begin(json);
-    if (is_held && app_access_reads(view->access, &stable.layers) &&
-        app_access_reads(view->access, &held.layers)) {
-        app_held_visit(stable.document, held.document, held_name_render,
-                       &(struct held_names){.json = json});
+    for (uint32_t i = 0; i < stable.layers.count; i++) {
+        can_revert &= !stable.layers.items[i].is_mixed; /* the keys never had that content */
     }
-    rk_json_array_end(json);
+    app_held_render(json, view);
     rk_json_name(json, "Revert");
     rk_json_array_begin(json);
-    for (uint32_t i = 0; is_held && i < app->definition.layers.count; i++) {
+    for (uint32_t i = 0; can_revert && i < app->definition.layers.count; i++) {
         const struct rk_bytes layer = app->definition.layers.items[i].name;
         if (sm_app_layers_have(&stable.layers, layer)) { /* reverting a new layer would delete it */
             revert_render(json, view, layer, app->stable_index);
         }
     }
     rk_json_array_end(json);
-    rk_json_member_u64(json, "Previous", sm_app_previous_number(view->root, app));
+    rk_json_member_u64(json, "Previous", app_default_target(view));
 }

@@ -5,6 +5,7 @@
 #include "api/access.h"
 #include "api/answer.h"
 #include "api/app_access.h"
+#include "api/apps/app_rollout.h"
 #include "api/propose.h"
 #include "api/warning.h"
 #include "apps/guard.h"
@@ -225,6 +226,15 @@ static void verdict_warn(struct api_call *call, const struct app_verdict *verdic
     if (verdict->outcome == APP_UNCHECKED) {
         warning_add(call,
                     "the apps that use these keys are too many or too large to check them all");
+    } else if (verdict->outcome == APP_HELD && call->root->feature_level >= SM_GUARANTEES_LEVEL) {
+        char names[APP_NAMES_TEXT_SIZE] = "";
+        if (app_held_is_shown(&(struct app_view){
+                .access = call->access, .root = call->root, .app = verdict->app})) {
+            app_names_format(&verdict->merge.held, names);
+        }
+        app_describe(call, &verdict->app.definition, app, sizeof(app));
+        (void)snprintf(text, sizeof(text), "settings of %s stay held back%s", app, names);
+        warning_add(call, text);
     } else if (verdict->outcome == APP_HELD) {
         app_describe(call, &verdict->app.definition, app, sizeof(app));
         (void)snprintf(text, sizeof(text),

@@ -58,6 +58,24 @@ static void setting_append(struct rk_buf *table, const struct document_node *set
     rk_buf_append_text(table, overrides.count > 0 ? "\n" : "\t-\n");
 }
 
+static void held_print(FILE *file, const struct document_node *explanation)
+{
+    const struct document_node names = field_of(explanation, "HeldBack", DOCUMENT_ARRAY);
+    struct rk_buf line;
+
+    rk_buf_init(&line, CLIENT_BODY_SIZE_MAX);
+    for (uint32_t i = 0; i < names.count && names.items[i].kind == DOCUMENT_STRING; i++) {
+        rk_buf_append_text(
+            &line, i > 0 ? ", " : "\nThe keys have other values, which are held back, for: ");
+        output_append_safe(&line, names.items[i].text);
+    }
+    if (line.size > 0) {
+        rk_buf_append_byte(&line, '\n');
+        output_bytes(file, rk_buf_bytes(&line));
+    }
+    rk_buf_done(&line);
+}
+
 static enum cli_exit explanation_print(struct call *call, const struct args *args)
 {
     struct document *explanation = app_document_fetch(call);
@@ -81,6 +99,7 @@ static enum cli_exit explanation_print(struct call *call, const struct args *arg
             setting_append(&table, &settings.items[i], &secrets);
         }
         output_tabbed(call->cli->out, rk_buf_bytes(&table));
+        held_print(call->cli->out, document_root(explanation));
     }
     secrets_done(&secrets);
     rk_buf_done(&table);
@@ -139,7 +158,7 @@ static enum cli_exit change_print(const struct cli *cli, const struct app_refere
         return CLI_REFUSED;
     }
     return comparison_print(cli, cli->out, app_reference_of(reference->name, before),
-                            app_reference_of(reference->name, after));
+                            app_reference_of(reference->name, after), NULL);
 }
 
 enum cli_exit cmd_app_diff(struct cli *cli, const struct args *args)
@@ -156,7 +175,7 @@ enum cli_exit cmd_app_diff(struct cli *cli, const struct args *args)
     }
     if (args->words[3] != NULL) {
         return app_reference_parse(cli, args->words[3], &second)
-                   ? comparison_print(cli, cli->out, first, second)
+                   ? comparison_print(cli, cli->out, first, second, NULL)
                    : CLI_USAGE;
     }
     struct call call = call_begin(cli, "GET", versions_path, first.name);

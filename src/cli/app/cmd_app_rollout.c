@@ -1,12 +1,21 @@
 /* raftkv app promote, abort, retry and rollback: steer the rollout of an app. */
+#include "base/equal.h"
 #include "cli/app/comparison.h"
 #include "cli/app/rollout_wait.h"
 #include "cli/confirm.h"
+#include "cli/output.h"
 
 enum cli_exit cmd_app_promote(struct cli *cli, const struct args *args)
 {
     struct call call = call_begin(cli, "PUT", "/v1/apps/promote/", args->words[2]);
 
+    if (args_has(args, ARGS_NOW) && !args_has(args, ARGS_ALL)) {
+        fputs("raftkv: app promote: --now needs --all\n", cli->err);
+        return call_end(&call, CLI_USAGE);
+    }
+    if (args_has(args, ARGS_NOW)) {
+        url_query(&call.url, "now");
+    }
     if (args_has(args, ARGS_ALL)) {
         url_query(&call.url, "all");
     }
@@ -23,6 +32,52 @@ enum cli_exit cmd_app_retry(struct cli *cli, const struct args *args)
     return call_run(call_begin(cli, "PUT", "/v1/apps/retry/", args->words[2]), NULL);
 }
 
+static struct call rollback_call(const struct cli *cli, const struct args *args, const char *method,
+                                 uint64_t target)
+{
+    struct call call = call_begin(cli, method, "/v1/apps/rollback/", args->words[2]);
+
+    url_number(&call.url, "version", target);
+    url_parameter(&call.url, "secrets", args->secrets_choice);
+    return call;
+}
+
+static void kept_print(FILE *report, const json_t *kept)
+{
+    struct rk_buf line;
+
+    rk_buf_init(&line, CLIENT_BODY_SIZE_MAX);
+    rk_buf_append_text(&line, "These secrets keep their current values (see --secrets): ");
+    reply_append_joined(&line, kept, ", ");
+    rk_buf_append_byte(&line, '\n');
+    output_bytes(report, rk_buf_bytes(&line));
+    rk_buf_done(&line);
+}
+
+/* Prints what the rollback will change. A server of version 0.3.0 has no preview, and restores all secrets. */
+static enum cli_exit preview_print(const struct cli *cli, const struct args *args, FILE *report,
+                                   uint64_t undone, uint64_t target)
+{
+    const char *name = args->words[2];
+    struct call call = rollback_call(cli, args, "GET", target);
+    const bool has_preview = call_send(&call);
+
+    if (!has_preview && call.response.status != 405) {
+        return call_end(&call, call_refused(&call));
+    }
+    if (!has_preview && args->secrets_choice != NULL && strcmp(args->secrets_choice, "keep") == 0) {
+        fputs("raftkv: app rollback: the server is too old for --secrets keep\n", cli->err);
+        return call_end(&call, CLI_REFUSED);
+    }
+    const json_t *kept = has_preview ? json_object_get(call_json(&call), "KeptSecrets") : NULL;
+    const enum cli_exit result = comparison_print(cli, report, app_reference_of(name, undone),
+                                                  app_reference_of(name, target), kept);
+    if (result == CLI_DONE && json_array_size(kept) > 0) {
+        kept_print(report, kept);
+    }
+    return call_end(&call, result);
+}
+
 static enum cli_exit rollback_run(const struct cli *cli, const struct args *args,
                                   const json_t *status)
 {
@@ -33,6 +88,12 @@ static enum cli_exit rollback_run(const struct cli *cli, const struct args *args
     const json_t *rollout = json_object_get(status, "Rollout");
     FILE *report = args->json ? cli->err : cli->out;
 
+    if (target == 0 && rk_bytes_equal_text(reply_bytes(rollout, "State"), "failed")) {
+        fputs("raftkv: app rollback: the latest rollout failed and is already undone; to withdraw "
+              "the stable version too, name a version with --to\n",
+              cli->err);
+        return CLI_REFUSED;
+    }
     if (target == 0) {
         fputs("raftkv: app rollback: there is no earlier version to restore\n", cli->err);
         return CLI_REFUSED;
@@ -41,16 +102,19 @@ static enum cli_exit rollback_run(const struct cli *cli, const struct args *args
     const uint64_t undone = target == stable && rollout_is_in_progress(rollout)
                                 ? reply_take_number(rollout, "Version")
                                 : stable;
-    if (comparison_print(cli, report, app_reference_of(name, undone),
-                         app_reference_of(name, target)) != CLI_DONE) {
+    if (preview_print(cli, args, report, undone, target) != CLI_DONE) {
         return CLI_REFUSED;
     }
     (void)fflush(report);
-    if (!confirm_ask(cli, args, cli->what, "Restore these settings?")) {
+    if (!confirm_ask(cli, args, cli->what,
+                     args_has(args, ARGS_NOW) ? "Restore these settings on all instances at once?"
+                                              : "Restore these settings?")) {
         return CLI_REFUSED;
     }
-    struct call call = call_begin(cli, "PUT", "/v1/apps/rollback/", name);
-    url_number(&call.url, "version", target);
+    struct call call = rollback_call(cli, args, "PUT", target);
+    if (args_has(args, ARGS_NOW)) {
+        url_query(&call.url, "now");
+    }
     /* The diff that the user confirmed is right only for this stable version. */
     url_parameter(&call.url, "expect", json_string_value(json_object_get(status, "VersionID")));
     const enum cli_exit result = call_run(call, NULL);
@@ -66,7 +130,12 @@ static enum cli_exit rollback_run(const struct cli *cli, const struct args *args
 enum cli_exit cmd_app_rollback(struct cli *cli, const struct args *args)
 {
     struct call call = call_begin(cli, "GET", "/v1/apps/status/", args->words[2]);
+    const char *secrets = args->secrets_choice;
 
+    if (secrets != NULL && strcmp(secrets, "keep") != 0 && strcmp(secrets, "restore") != 0) {
+        fputs("raftkv: app rollback: --secrets must be keep or restore\n", cli->err);
+        return call_end(&call, CLI_USAGE);
+    }
     return call_end(&call,
                     call_fetch(&call) != NULL ? rollback_run(cli, args, call.json) : CLI_REFUSED);
 }

@@ -66,6 +66,7 @@ struct side {
     struct rk_buf plain_path; /* the same as in an explanation, after a leading dot */
     json_t *is_public;        /* by plain path; NULL if nothing is masked */
     json_t *masked_values;    /* by path; shared by both sides */
+    json_t *is_omitted;       /* by plain path; also shared */
 };
 
 static const char *terminated(struct rk_buf *buf)
@@ -107,8 +108,10 @@ static void settings_append(struct side *side, const struct document_node *objec
         name_append(&side->path, name);
         rk_buf_append_byte(&side->plain_path, '.');
         rk_buf_append(&side->plain_path, name.data, name.size);
-        (value->kind == DOCUMENT_OBJECT && value->count > 0 ? settings_append
-                                                            : setting_append)(side, value);
+        if (!reply_is_true(side->is_omitted, terminated(&side->plain_path) + 1)) {
+            (value->kind == DOCUMENT_OBJECT && value->count > 0 ? settings_append
+                                                                : setting_append)(side, value);
+        }
         side->path.size = parent_size;
         side->plain_path.size = plain_size;
     }
@@ -179,12 +182,16 @@ struct document *app_document_fetch(struct call *call)
 }
 
 enum cli_exit comparison_print(const struct cli *cli, FILE *file, struct app_reference before,
-                               struct app_reference after)
+                               struct app_reference after, const json_t *omitted)
 {
     struct secrets secrets = secrets_fetch(cli, NULL, NULL);
-    struct side from = {.masked_values = json_object()};
-    struct side to = {.masked_values = from.masked_values};
+    struct side from = {.masked_values = json_object(), .is_omitted = json_object()};
+    struct side to = {.masked_values = from.masked_values, .is_omitted = from.is_omitted};
 
+    for (size_t i = 0; i < json_array_size(omitted); i++) {
+        (void)json_object_set_new(from.is_omitted, json_string_value(json_array_get(omitted, i)),
+                                  json_true());
+    }
     rk_buf_init(&from.lines, CLIENT_BODY_SIZE_MAX);
     rk_buf_init(&to.lines, CLIENT_BODY_SIZE_MAX);
     const bool is_ok =
@@ -198,6 +205,7 @@ enum cli_exit comparison_print(const struct cli *cli, FILE *file, struct app_ref
     json_decref(from.is_public);
     json_decref(to.is_public);
     json_decref(from.masked_values);
+    json_decref(from.is_omitted);
     secrets_done(&secrets);
     return is_ok ? CLI_DONE : CLI_REFUSED;
 }

@@ -22,8 +22,9 @@ struct call app_reference_call(const struct cli *cli, const struct app_reference
 /* Like call_fetch(), but numbers keep their digits. Free the result with document_free(). */
 struct document *app_document_fetch(struct call *call);
 
-/* Prints a unified diff with a line for each setting, or nothing if the documents are equal. Secrets are masked. */
+/* Prints a unified diff with a line for each setting, or nothing if the documents are equal. Secrets are masked.
+ * `omitted` is NULL, or an array with the names of settings to leave out. */
 enum cli_exit comparison_print(const struct cli *cli, FILE *file, struct app_reference before,
-                               struct app_reference after);
+                               struct app_reference after, const json_t *omitted);
 
 #endif

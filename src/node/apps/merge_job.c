@@ -83,12 +83,13 @@ static struct fit fit_version(const struct merge_job *job, const struct sm_app *
  * the version. Otherwise returns 0. */
 static uint32_t charge(struct merge_job *job, const struct sm_app *app, struct sm_app_merged *item)
 {
-    const uint32_t size = version_size(&item->version);
+    const uint32_t size = version_size(&item->version) + item->hold.record.size;
     const struct fit fit = fit_version(job, app, size);
 
     if (fit.keep == 0) {
         item->change = SM_APP_KEEP_VERSION;
         item->fault = SM_APP_NO_SPACE;
+        item->has_hold = false;
         item->fault_detail = (struct rk_bytes){no_space, sizeof(no_space) - 1};
         return size;
     }

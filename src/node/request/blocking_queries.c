@@ -105,7 +105,7 @@ static bool await_merge(struct blocking_queries *queries, struct client_request 
 
     /* A restore creates the app again with new indexes, so an earlier cause no longer applies. */
     if (exists && wait->unmerged_index < app.create_index) {
-        wait->unmerged_index = sm_app_cause(&root, &app).index;
+        wait->unmerged_index = sm_app_due_index(&root, &app);
     }
     if (!exists || app.merged_index >= wait->unmerged_index) {
         wait->unmerged_index = 0;

@@ -27,6 +27,7 @@ enum {
     SM_APP_RECORD_SIZE_MAX = SM_APP_SCHEMA_SIZE_MAX + (20 << 10), /* an encoded definition */
     SM_APP_DOCUMENT_SIZE_MAX = 512 << 10,
     SM_APP_SOURCES_SIZE_MAX = 384 << 10,
+    SM_APP_HOLD_SIZE_MAX = 96 << 10, /* fits in one command with the largest version */
     SM_APP_VERSIONS_MAX = 20,
     SM_APP_DETAIL_SIZE_MAX = 1024, /* free text of a fault or a report */
     SM_APP_KEPT_MAX = 256,         /* versions that the result of a forget names */
@@ -41,6 +42,8 @@ struct sm_app_layer {
     struct rk_bytes name; /* a key, or a folder if it ends with a slash; no NUL bytes */
     bool is_optional;
     bool is_guarded; /* the definer could write it, so writes that break the app are rejected */
+    /* Only in a version: some settings are not as the layer had them at cause_index, but as in an earlier version. */
+    bool is_mixed;
 };
 struct sm_app_layers {
     uint32_t count; /* at least 1 */
@@ -91,6 +94,19 @@ enum sm_app_fault {
 /* "", "missing-layer", "syntax", "schema", "limit" or "no-space". */
 const char *sm_app_fault_text(enum sm_app_fault fault);
 
+/* What the last merge left out. All zeros below SM_GUARANTEES_LEVEL. */
+struct sm_app_hold {
+    struct rk_bytes record; /* opaque here (apps/held.h); has names and digests, but no values */
+    bool has_held;          /* the record holds settings back */
+    bool is_deferred;       /* changes of the keys wait for the running rollout */
+    raft_index due_index;   /* of the entry since which another merge is needed, or 0 */
+};
+
+static inline bool sm_app_hold_is_empty(const struct sm_app_hold *hold)
+{
+    return hold->record.size == 0 && !hold->is_deferred && hold->due_index == 0;
+}
+
 struct sm_app {
     struct sm_app_definition definition;
     raft_index create_index;
@@ -98,12 +114,13 @@ struct sm_app {
     /* last_applied of the state that was merged last, successfully or not; 0: not yet */
     raft_index merged_index;
     uint64_t served_number; /* the stable version; 0: no version yet */
-    /* The version that the keys hold, if it is a candidate or is held back (rollout.h); otherwise 0. */
+    /* The candidate, or a version that is held back and that `hold` does not account for yet; otherwise 0. */
     uint64_t pending_number;
     /* The latest index at which the layers are known to have merged into the stable document; 0 after a restore. */
     raft_index stable_index;
     enum sm_app_fault fault;      /* of that merge; a new definition clears it */
     struct rk_bytes fault_detail; /* may quote the layers of the current definition */
+    struct sm_app_hold hold;
 };
 
 /* The functions that return false leave *ret untouched. */
@@ -141,6 +158,8 @@ bool sm_app_version_find(const struct sm_root *root, struct rk_bytes name, const
 /* Newest first: pass UINT64_MAX, then ret->number. */
 bool sm_app_version_before(const struct sm_root *root, struct rk_bytes name, uint64_t number,
                            struct sm_app_version *ret);
+/* Appends the `version` of a rollback (struct sm_command_app_control): the layers, sources and document. */
+void sm_app_content_encode(const struct sm_app_version *version, struct rk_buf *buf);
 /* Counts the reports that have this version as `applied`. O(log n). */
 uint64_t sm_app_running_count(const struct sm_root *root, struct rk_bytes name,
                               const struct rk_uuid *id);
@@ -166,7 +185,9 @@ struct sm_app_cause {
 struct sm_app_cause sm_app_cause(const struct sm_root *root, const struct sm_app *app);
 /* The index of the last change to a key in the layer, or 0 if no definition has the layer. */
 raft_index sm_app_layer_index(const struct sm_root *root, struct rk_bytes layer);
-/* sm_app_cause().index > app->merged_index */
+/* The index that a merge must have seen: that of the cause, or hold.due_index. */
+raft_index sm_app_due_index(const struct sm_root *root, const struct sm_app *app);
+/* sm_app_due_index() > app->merged_index */
 bool sm_app_is_stale(const struct sm_root *root, const struct sm_app *app);
 /* The highest cause index of all apps, or 0. It can fall when an app is deleted. O(log n). */
 raft_index sm_apps_input_index(const struct sm_root *root);
@@ -187,12 +208,13 @@ enum sm_app_change {
     SM_APP_KEEP_VERSION,   /* same document and provenance, or a fault */
     SM_APP_NEW_PROVENANCE, /* same document: replaces only `layers` and `sources` */
     SM_APP_NEW_VERSION,    /* a candidate if the app has a policy and a stable version */
-    /* The stable document again, with its new provenance. It cancels a rollout, and nothing is held back any more. */
+    /* The stable document again, with its new provenance. It cancels a rollout, and no version is pending any more. */
     SM_APP_BACK_TO_STABLE,
 };
 
 /* An item is ignored unless the app exists with this definition_index, served_number and pending_number, and merged_index
- * is above the stored one and not below the app's last `kv forget`. An app that stays stale must be merged again. */
+ * is above the stored one and not below the app's last `kv forget` or, since SM_GUARANTEES_LEVEL, the end of
+ * its last rollout. An app that stays stale must be merged again. */
 struct sm_app_merged {
     struct rk_bytes name;
     raft_index definition_index;
@@ -206,7 +228,9 @@ struct sm_app_merged {
     uint8_t keep;
     enum sm_app_change change;
     struct sm_app_version
-        version; /* `number`, `index` and `standing` are assigned when it is applied */
+        version;   /* `number`, `index` and `standing` are assigned when it is applied */
+    bool has_hold; /* the merge has considered what is held back; needs SM_GUARANTEES_LEVEL */
+    struct sm_app_hold hold; /* the stored record stays after a fault, and if is_deferred */
 };
 void sm_app_merged_append(const struct sm_app_merged *merged, struct rk_buf *items);
 uint32_t sm_app_merged_size(const struct sm_app_merged *merged);

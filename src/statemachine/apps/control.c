@@ -7,8 +7,18 @@ static const char *retry(struct sm_edit *edit, const struct rk_uuid *id)
 {
     struct sm_app_version version;
 
-    if (!sm_rollout_holds_back(&edit->rollout, &edit->app)) {
+    if (!edit->app.hold.has_held && !sm_rollout_holds_back(&edit->rollout, &edit->app)) {
         return "nothing is held back, so there is nothing to retry";
+    }
+    /* No version has the content of the keys. A fault may be due to the hold itself. */
+    if (!sm_app_hold_is_empty(&edit->app.hold) ||
+        (edit->apps->has_guarantees && edit->app.fault != SM_APP_OK)) {
+        if (!sm_rollout_is_active(&edit->rollout)) {
+            edit->status.pending_number = 0;
+            edit->status.good_index = 0;
+        }
+        sm_edit_request_merge(edit, (struct sm_app_hold){.has_held = false});
+        return NULL;
     }
     if (sm_app_version_find(APPS_ROOT(edit->apps), edit->name, id, &version)) {
         return "this retry has already been applied";
@@ -59,6 +69,30 @@ void sm_edit_undo_rollback(struct sm_edit *edit)
     edit->rollout.pace.former_number = 0;
 }
 
+/* Replaces *target with a new version that has the command's content. The versions from the target on are withdrawn, so that
+ * the next rollback goes further back, as it would from the target itself. */
+static void target_replace(struct sm_edit *edit, const struct sm_command_app_control *control,
+                           struct sm_app_version *target)
+{
+    const struct sm_app_cause cause =
+        sm_app_cause_read(&(struct rk_reader){.rest = sm_apps_entry_cause(edit->apps)});
+    struct sm_app_version skipped = {.number = UINT64_MAX};
+
+    while (sm_app_version_before(APPS_ROOT(edit->apps), edit->name, skipped.number, &skipped) &&
+           skipped.number >= target->number) {
+        if (skipped.standing == SM_APP_PROMOTED) {
+            sm_edit_set_standing(edit, skipped.number, SM_APP_WITHDRAWN);
+        }
+    }
+    sm_app_content_read(&(struct rk_reader){.rest = control->version}, target);
+    target->id = control->new_id;
+    if (cause.wall_ms > 0) {
+        target->wall_ms = cause.wall_ms;
+        target->author = cause.author;
+    }
+    sm_edit_put_version(edit, target);
+}
+
 static const char *roll_back(struct sm_edit *edit, const struct sm_command_app_control *control)
 {
     const uint64_t number = control->number;
@@ -66,6 +100,11 @@ static const char *roll_back(struct sm_edit *edit, const struct sm_command_app_c
     const bool is_active = sm_rollout_is_active(&edit->rollout);
     struct sm_app_version target;
 
+    if (number == 0 && edit->apps->has_guarantees && sm_app_has_policy(&edit->app.definition) &&
+        edit->rollout.state == SM_ROLLOUT_FAILED) {
+        return "the latest rollout failed and is already undone; to withdraw the stable version "
+               "too, name a version with --to (?version)";
+    }
     if (!sm_app_version_get(APPS_ROOT(edit->apps), edit->name,
                             number > 0 ? number
                                        : sm_app_previous_number(APPS_ROOT(edit->apps), &edit->app),
@@ -79,6 +118,9 @@ static const char *roll_back(struct sm_edit *edit, const struct sm_command_app_c
         return control->is_hurried ? NULL : "that version is already the stable one";
     }
     const struct sm_app_version stable = sm_edit_version(edit, status->served_number);
+    if (control->version.size > 0) {
+        target_replace(edit, control, &target);
+    }
     stable_restore(edit, &target);
     trial_begin(edit, stable.number);
     if (!is_active) {
@@ -161,7 +203,7 @@ void sm_apps_control(struct sm_apps *apps, const struct sm_command_app_control *
         edit.rollout.pace.former_number = 0;
     }
     sm_edit_store(&edit);
-    if (control->action == SM_APP_RETRY) {
+    if (control->action == SM_APP_RETRY || control->version.size > 0) {
         sm_apps_evict(apps, control->name, SM_APP_VERSIONS_MAX);
     }
     ret->modify_index = apps->index;

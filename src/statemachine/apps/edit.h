@@ -16,6 +16,7 @@ struct sm_edit {
     struct app_status status;
     struct sm_rollout rollout;
     bool wakes_readers;
+    bool has_verdict; /* a rollout has ended, or a rollback has changed the stable version */
 };
 
 /* Returns false if there is no such app. */
@@ -33,9 +34,16 @@ void sm_edit_end_rollout(struct sm_edit *edit, enum sm_rollout_state state,
                          enum sm_rollout_reason reason);
 void sm_edit_promote(struct sm_edit *edit, enum sm_rollout_reason reason);
 void sm_edit_pass_step(struct sm_edit *edit);
+/* Stores the version under the next number, and sets its number and index. */
+void sm_edit_put_version(struct sm_edit *edit, struct sm_app_version *version);
 /* Stores the version under the next number, as a candidate or as the stable one. */
 void sm_edit_add_version(struct sm_edit *edit, struct sm_app_version version);
 /* control.c: makes pace.former_number stable again. */
 void sm_edit_undo_rollback(struct sm_edit *edit);
+
+/* hold.c: stores the hold, and makes the app stale. */
+void sm_edit_request_merge(struct sm_edit *edit, struct sm_app_hold hold);
+/* Requests a merge if the edit has outdated the hold. */
+void sm_edit_review_hold(struct sm_edit *edit);
 
 #endif

@@ -38,7 +38,8 @@ static bool any_changed(const struct forgetting *it, const struct sm_app_layers 
 {
     for (uint32_t i = 0; i < layers->count; i++) {
         const raft_index index = sm_app_layer_index(APPS_ROOT(it->apps), layers->items[i].name);
-        if (overlaps(it->scope, layers->items[i].name) && (index == 0 || index > after)) {
+        if (overlaps(it->scope, layers->items[i].name) &&
+            (layers->items[i].is_mixed || index == 0 || index > after)) {
             return true;
         }
     }

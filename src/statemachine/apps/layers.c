@@ -151,9 +151,16 @@ raft_index sm_app_layer_index(const struct sm_root *root, struct rk_bytes layer)
     return row.modify_index;
 }
 
+raft_index sm_app_due_index(const struct sm_root *root, const struct sm_app *app)
+{
+    const raft_index index = sm_app_cause(root, app).index;
+
+    return index > app->hold.due_index ? index : app->hold.due_index;
+}
+
 bool sm_app_is_stale(const struct sm_root *root, const struct sm_app *app)
 {
-    return sm_app_cause(root, app).index > app->merged_index;
+    return sm_app_due_index(root, app) > app->merged_index;
 }
 
 raft_index sm_apps_input_index(const struct sm_root *root)

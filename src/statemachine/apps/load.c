@@ -74,6 +74,10 @@ bool sm_apps_row_is_legal(const struct omap_entry *row)
         return definition_read(row, &definition);
     case APP_ROW_GONE:
         return row->key.size == 1 && row->value.size == 0;
+    case APP_ROW_HOLD:
+        (void)sm_app_hold_read(&in);
+        return sm_app_name_is_valid(sm_app_key_rest(row->key, 1)) && rk_read_end(&in) == RK_OK &&
+               row->lock_index <= row->modify_index;
     case APP_ROW_LAYER:
         (void)sm_app_cause_read(&in);
         return sm_app_layer_name_is_valid(sm_app_key_rest(row->key, 1)) &&
@@ -222,6 +226,7 @@ static bool follow(struct sm_apps *apps, const struct omap_entry *row, raft_inde
         return omap_prefix_total(apps->orders.root, sm_app_key_prefix(&key, APP_ORDER_USER,
                                                                       sm_app_key_rest(row->key, 1)))
                    .count > 0;
+    case APP_ROW_HOLD:
     case APP_ROW_ROLLOUT:
         return has_row(apps, sm_app_key(&key, APP_ROW_DEFINITION, sm_app_key_rest(row->key, 1)));
     case APP_ROW_REPORT:
@@ -259,6 +264,8 @@ static void renumber(struct omap_entry *row, raft_index cause_index, raft_index 
     if (letter == APP_ROW_STATUS) {
         row->lock_index = merge_renumber(row->lock_index, cause_index, restore_index);
         row->flags = merge_renumber(row->flags, cause_index, restore_index);
+    } else if (letter == APP_ROW_HOLD) {
+        row->lock_index = restore_index;
     } else {
         row->lock_index =
             letter == APP_ROW_DEFINITION || letter == APP_ROW_LAYER ? row->modify_index : 0;
@@ -270,6 +277,7 @@ static void renumber(struct omap_entry *row, raft_index cause_index, raft_index 
 /* Cancels a rollout without holding its content back. The app becomes stale, so the leader starts a new rollout. */
 static void status_restore(struct sm_apps *apps, struct rk_bytes name, raft_index restore_index)
 {
+    const struct sm_app_hold hold = sm_app_hold_get(apps->rows.root, name);
     struct sm_rollout rollout = sm_rollout_get(APPS_ROOT(apps), name);
     struct app_status status = sm_app_status_get(apps->rows.root, name);
 
@@ -277,6 +285,10 @@ static void status_restore(struct sm_apps *apps, struct rk_bytes name, raft_inde
         rollout.state = SM_ROLLOUT_CANCELLED;
         rollout.reason = SM_ROLLOUT_RESTORED;
         status.pending_number = 0;
+        status.merged_index = restore_index - 1;
+        status.good_index = 0;
+    }
+    if (!sm_app_hold_is_empty(&hold)) { /* a merge may have been due */
         status.merged_index = restore_index - 1;
         status.good_index = 0;
     }

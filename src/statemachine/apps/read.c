@@ -31,6 +31,7 @@ static bool app_read(const struct sm_root *root, const struct omap_item *item, s
     ret->stable_index = status.stable_index;
     ret->fault = status.fault;
     ret->fault_detail = status.fault_detail;
+    ret->hold = sm_app_hold_get(root->apps.rows, ret->definition.name);
     return true;
 }
 

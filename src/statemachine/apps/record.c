@@ -1,21 +1,26 @@
 /* Integers are little-endian. A text has a u8 size, and a part has a u32 size.
  *
  *   cause       u64 wall_ms, the author (sm_author_encode())
- *   layers      u8 count; each: u8 flags (1: optional, 2: guarded), u16 size, name
+ *   layers      u8 count; each: u8 flags (1: optional, 2: guarded, 4: mixed), u16 size, name
  *   definition  text service, text profile, layers, part schema, policy (policy.c)
  *   version     ID, cause, layers, part sources
+ *   content     layers, part sources, part document
+ *   hold        u8 flags (1: has_held, 2: is_deferred), part record
  *   outcome     ID applied, ID rejected, u8 reason
  *   merged      text name, u64 definition_index, u64 merged_index, u64 served_number, u64 pending_number, u8 fault,
  *               u8 keep, u8 change, part fault_detail;
  *               for SM_APP_NEW_PROVENANCE and SM_APP_BACK_TO_STABLE: layers, part sources;
- *               for SM_APP_NEW_VERSION: version, u64 cause_index, part document
+ *               for SM_APP_NEW_VERSION: version, u64 cause_index, part document;
+ *               if CHANGE_HAS_HOLD is added to the change: hold
  */
 #include "statemachine/apps/record.h"
 
 #include "base/assert.h"
 #include "base/equal.h"
 
-enum { LAYER_IS_OPTIONAL = 1, LAYER_IS_GUARDED = 2, LAYER_FIXED_SIZE = 3, PART_FIXED_SIZE = 4 };
+enum { LAYER_IS_OPTIONAL = 1, LAYER_IS_GUARDED = 2, LAYER_IS_MIXED = 4 };
+enum { HOLD_HAS_HELD = 1, HOLD_IS_DEFERRED = 2, CHANGE_HAS_HOLD = 4 };
+enum { LAYER_FIXED_SIZE = 3, PART_FIXED_SIZE = 4 };
 
 const char *sm_app_fault_text(enum sm_app_fault fault)
 {
@@ -117,7 +122,8 @@ static void layers_write(struct rk_buf *out, const struct sm_app_layers *layers)
     for (uint32_t i = 0; i < layers->count; i++) {
         const struct sm_app_layer *layer = &layers->items[i];
         rk_buf_append_byte(out, (uint8_t)((layer->is_optional ? LAYER_IS_OPTIONAL : 0) |
-                                          (layer->is_guarded ? LAYER_IS_GUARDED : 0)));
+                                          (layer->is_guarded ? LAYER_IS_GUARDED : 0) |
+                                          (layer->is_mixed ? LAYER_IS_MIXED : 0)));
         rk_write_u16(out, (uint16_t)layer->name.size);
         rk_buf_append(out, layer->name.data, layer->name.size);
     }
@@ -137,11 +143,13 @@ static void layers_read(struct rk_reader *in, struct sm_app_layers *ret)
 {
     ret->count = rk_read_u8(in, 1, SM_APP_LAYERS_MAX);
     for (uint32_t i = 0; i < ret->count; i++) {
-        const uint8_t flags = rk_read_u8(in, 0, LAYER_IS_OPTIONAL | LAYER_IS_GUARDED);
+        const uint8_t flags =
+            rk_read_u8(in, 0, LAYER_IS_OPTIONAL | LAYER_IS_GUARDED | LAYER_IS_MIXED);
         ret->items[i] = (struct sm_app_layer){
             .name = rk_read_bytes(in, rk_read_u16(in, 1, SM_APP_LAYER_SIZE_MAX)),
             .is_optional = (flags & LAYER_IS_OPTIONAL) != 0,
-            .is_guarded = (flags & LAYER_IS_GUARDED) != 0};
+            .is_guarded = (flags & LAYER_IS_GUARDED) != 0,
+            .is_mixed = (flags & LAYER_IS_MIXED) != 0};
         in->has_failed |= !sm_app_layer_name_is_valid(ret->items[i].name);
     }
 }
@@ -174,7 +182,7 @@ bool sm_app_definition_is_valid(const struct sm_app_definition *definition)
 
     for (uint32_t i = 0; is_valid && i < layers->count; i++) {
         is_valid = sm_app_layer_name_is_valid(layers->items[i].name) &&
-                   layer_place(layers, layers->items[i].name) == i;
+                   !layers->items[i].is_mixed && layer_place(layers, layers->items[i].name) == i;
     }
     return is_valid &&
            (!sm_app_has_policy(definition) || sm_app_policy_problem(&definition->policy) == NULL);
@@ -228,6 +236,34 @@ void sm_app_version_read(struct rk_reader *in, struct sm_app_version *ret)
     provenance_read(in, ret);
 }
 
+void sm_app_content_encode(const struct sm_app_version *version, struct rk_buf *buf)
+{
+    provenance_write(buf, version);
+    registry_part_put(buf, version->document);
+}
+
+void sm_app_content_read(struct rk_reader *in, struct sm_app_version *ret)
+{
+    provenance_read(in, ret);
+    ret->document = part_read(in, 1, SM_APP_DOCUMENT_SIZE_MAX);
+}
+
+void sm_app_hold_write(struct rk_buf *out, const struct sm_app_hold *hold)
+{
+    rk_buf_append_byte(out, (uint8_t)((hold->has_held ? HOLD_HAS_HELD : 0) |
+                                      (hold->is_deferred ? HOLD_IS_DEFERRED : 0)));
+    registry_part_put(out, hold->record);
+}
+
+struct sm_app_hold sm_app_hold_read(struct rk_reader *in)
+{
+    const uint8_t flags = rk_read_u8(in, 0, HOLD_HAS_HELD | HOLD_IS_DEFERRED);
+
+    return (struct sm_app_hold){.record = part_read(in, 0, SM_APP_HOLD_SIZE_MAX),
+                                .has_held = (flags & HOLD_HAS_HELD) != 0,
+                                .is_deferred = (flags & HOLD_IS_DEFERRED) != 0};
+}
+
 void sm_app_outcome_write(struct rk_buf *out, const struct sm_app_report *report)
 {
     rk_buf_append(out, report->applied.bytes, RK_UUID_SIZE);
@@ -253,7 +289,7 @@ void sm_app_merged_append(const struct sm_app_merged *merged, struct rk_buf *ite
     rk_write_u64(items, merged->pending_number);
     rk_buf_append_byte(items, (uint8_t)merged->fault);
     rk_buf_append_byte(items, merged->keep);
-    rk_buf_append_byte(items, (uint8_t)merged->change);
+    rk_buf_append_byte(items, (uint8_t)(merged->change | (merged->has_hold ? CHANGE_HAS_HOLD : 0)));
     registry_part_put(items, merged->fault_detail);
     if (merged->change == SM_APP_NEW_PROVENANCE || merged->change == SM_APP_BACK_TO_STABLE) {
         provenance_write(items, &merged->version);
@@ -261,6 +297,9 @@ void sm_app_merged_append(const struct sm_app_merged *merged, struct rk_buf *ite
         sm_app_version_write(items, &merged->version);
         rk_write_u64(items, merged->version.cause_index);
         registry_part_put(items, merged->version.document);
+    }
+    if (merged->has_hold) {
+        sm_app_hold_write(items, &merged->hold);
     }
 }
 
@@ -279,7 +318,7 @@ uint32_t sm_app_merged_size(const struct sm_app_merged *merged)
     if (merged->change == SM_APP_NEW_VERSION) {
         size += VERSION_FIXED_SIZE + sm_author_size(&version->author) + version->document.size;
     }
-    return size;
+    return size + (merged->has_hold ? 1 + PART_FIXED_SIZE + merged->hold.record.size : 0);
 }
 
 bool sm_app_merged_next(struct rk_bytes *rest, struct sm_app_merged *ret)
@@ -293,8 +332,11 @@ bool sm_app_merged_next(struct rk_bytes *rest, struct sm_app_merged *ret)
     it.pending_number = rk_read_u64(&in, 0, UINT64_MAX);
     it.fault = (enum sm_app_fault)rk_read_u8(&in, 0, SM_APP_NO_SPACE);
     it.keep = rk_read_u8(&in, 0, SM_APP_VERSIONS_MAX);
-    it.change = (enum sm_app_change)rk_read_u8(
-        &in, 0, it.fault == SM_APP_OK ? SM_APP_BACK_TO_STABLE : SM_APP_KEEP_VERSION);
+    const uint8_t change = rk_read_u8(
+        &in, 0,
+        it.fault == SM_APP_OK ? CHANGE_HAS_HOLD | SM_APP_BACK_TO_STABLE : SM_APP_KEEP_VERSION);
+    it.change = (enum sm_app_change)(change & ~CHANGE_HAS_HOLD);
+    it.has_hold = (change & CHANGE_HAS_HOLD) != 0;
     it.fault_detail = part_read(&in, 0, SM_APP_DETAIL_SIZE_MAX);
     if (it.change == SM_APP_NEW_PROVENANCE || it.change == SM_APP_BACK_TO_STABLE) {
         provenance_read(&in, &it.version);
@@ -302,6 +344,9 @@ bool sm_app_merged_next(struct rk_bytes *rest, struct sm_app_merged *ret)
         sm_app_version_read(&in, &it.version);
         it.version.cause_index = rk_read_u64(&in, 0, it.merged_index);
         it.version.document = part_read(&in, 1, SM_APP_DOCUMENT_SIZE_MAX);
+    }
+    if (it.has_hold) {
+        it.hold = sm_app_hold_read(&in);
     }
     if (in.has_failed || !sm_app_name_is_valid(it.name)) {
         return false;

@@ -39,6 +39,13 @@ void sm_app_definition_read(struct rk_reader *in, struct sm_app_definition *ret)
 void sm_app_version_write(struct rk_buf *out, const struct sm_app_version *version);
 void sm_app_version_read(struct rk_reader *in, struct sm_app_version *ret);
 
+/* Reads what sm_app_content_encode() wrote. */
+void sm_app_content_read(struct rk_reader *in, struct sm_app_version *ret);
+
+/* Neither includes due_index. */
+void sm_app_hold_write(struct rk_buf *out, const struct sm_app_hold *hold);
+struct sm_app_hold sm_app_hold_read(struct rk_reader *in);
+
 /* The two versions and the reason of a report. */
 void sm_app_outcome_write(struct rk_buf *out, const struct sm_app_report *report);
 void sm_app_outcome_read(struct rk_reader *in, struct sm_app_report *ret);

@@ -4,6 +4,7 @@
  *
  *   d APP                a cause and the definition
  *   g                    empty; modified by the last deletion of an app, and by a restore
+ *   h APP                the hold, unless it is empty; lock_index: its due_index. Since SM_GUARANTEES_LEVEL.
  *   l LAYER              the cause of the last change to a key in it; exists while a definition has this layer
  *   p APP                the rollout (rollout.c); lock_index: its cause_index. Every app with a policy has this row.
  *   r APP 0 NODE 0 ID    the outcome of a report; lock_index: its joined_ms
@@ -41,6 +42,7 @@
 enum {
     APP_ROW_DEFINITION = 'd',
     APP_ROW_GONE = 'g',
+    APP_ROW_HOLD = 'h',
     APP_ROW_LAYER = 'l',
     APP_ROW_ROLLOUT = 'p',
     APP_ROW_REPORT = 'r',
@@ -129,6 +131,9 @@ static inline uint64_t sm_app_current_number(const struct app_status *status)
 bool sm_app_status_read(const struct omap_entry *row, struct app_status *ret);
 /* Returns zeros if there is no such app. */
 struct app_status sm_app_status_get(const struct omap_node *rows, struct rk_bytes name);
+
+/* hold.c: returns zeros if the app has none. */
+struct sm_app_hold sm_app_hold_get(const struct omap_node *rows, struct rk_bytes name);
 
 /* -- rollout.c -- */
 

@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "base/equal.h"
+#include "base/min.h"
 #include "statemachine/apps/rows.h"
 
 void sm_apps_init(struct sm_apps *apps, struct registry *registry)
@@ -322,6 +323,7 @@ static void delete_app(struct sm_apps *apps, raft_index index, const struct sm_a
     (void)omap_delete(&apps->rows, sm_app_key(&key, APP_ROW_DEFINITION, old->name));
     (void)omap_delete(&apps->orders, sm_app_key(&key, APP_ORDER_FORMER, old->name));
     (void)omap_delete(&apps->rows, sm_app_key(&key, APP_ROW_ROLLOUT, old->name));
+    (void)omap_delete(&apps->rows, sm_app_key(&key, APP_ROW_HOLD, old->name));
     sm_apps_order_unsettled(apps, old->name);
     sm_apps_record_deletion(apps, index);
 }
@@ -403,12 +405,56 @@ static bool merge_is_current(const struct sm_apps *apps, raft_index index,
            merged->merged_index >= status->forget_index && merged->merged_index < index;
 }
 
+/* The leader raises the feature level just before it proposes a merge, which it made under the rules of the old level. */
+static bool merge_overlooks_hold(const struct sm_apps *apps, const struct sm_app_merged *merged)
+{
+    const struct sm_rollout rollout = sm_rollout_get(APPS_ROOT(apps), merged->name);
+
+    return apps->has_guarantees && !merged->has_hold && merged->change == SM_APP_NEW_VERSION &&
+           merged->pending_number != 0 && !sm_rollout_is_active(&rollout);
+}
+
+static void hold_update(struct sm_apps *apps, const struct sm_app_merged *merged)
+{
+    struct sm_app_hold hold = merged->hold;
+
+    if (merged->fault != SM_APP_OK || hold.is_deferred) {
+        hold = sm_app_hold_get(apps->rows.root, merged->name);
+        hold.is_deferred = merged->hold.is_deferred;
+        hold.due_index = 0;
+    }
+    sm_apps_put_hold(apps, merged->name, &hold);
+}
+
+/* Records how recently the current and the stable version agreed with the keys. */
+static void indexes_update(struct app_status *status, const struct sm_app_merged *merged)
+{
+    const bool is_stable = merged->change == SM_APP_BACK_TO_STABLE ||
+                           (merged->change != SM_APP_NEW_VERSION && status->pending_number == 0);
+
+    status->merged_index = merged->merged_index;
+    if (merged->fault != SM_APP_OK || merged->hold.is_deferred) {
+        return;
+    }
+    status->good_index = is_stable && merged->hold.has_held
+                             ? rk_min_u64(status->stable_index, merged->merged_index)
+                             : merged->merged_index;
+    if (is_stable) {
+        status->stable_index = status->good_index;
+    }
+}
+
 void sm_apps_merged(struct sm_apps *apps, raft_index index, const struct sm_app_merged *merged)
 {
     struct app_status status = sm_app_status_get(apps->rows.root, merged->name);
     struct sm_app_version version;
 
     if (!merge_is_current(apps, index, merged, &status)) {
+        return;
+    }
+    status.modify_index = index;
+    if (merge_overlooks_hold(apps, merged)) {
+        sm_apps_put_status(apps, merged->name, &status); /* makes the leader merge again */
         return;
     }
     if (merged->change == SM_APP_NEW_PROVENANCE || merged->change == SM_APP_BACK_TO_STABLE) {
@@ -422,13 +468,8 @@ void sm_apps_merged(struct sm_apps *apps, raft_index index, const struct sm_app_
         version.sources = merged->version.sources;
         sm_apps_put_version(apps, merged->name, &version);
     }
-    status.modify_index = index;
-    status.merged_index = merged->merged_index;
-    status.good_index = merged->fault == SM_APP_OK ? merged->merged_index : status.good_index;
-    if (merged->fault == SM_APP_OK && merged->change != SM_APP_NEW_VERSION &&
-        status.pending_number == 0) {
-        status.stable_index = merged->merged_index;
-    }
+    indexes_update(&status, merged);
+    hold_update(apps, merged);
     status.fault = merged->fault;
     status.fault_detail = merged->fault_detail;
     sm_apps_put_status(apps, merged->name, &status);

@@ -85,6 +85,8 @@ struct app_status;
 struct rk_bytes sm_apps_entry_cause(struct sm_apps *apps);
 void sm_apps_put_status(struct sm_apps *apps, struct rk_bytes name,
                         const struct app_status *status);
+/* hold.c */
+void sm_apps_put_hold(struct sm_apps *apps, struct rk_bytes name, const struct sm_app_hold *hold);
 /* Stores the row with the contents of apps->value, and empties that buffer. */
 void sm_apps_put_value(struct sm_apps *apps, struct omap_entry row);
 /* Stores everything but the document. */

@@ -32,6 +32,7 @@ bool sm_edit_begin(struct sm_edit *edit, struct sm_apps *apps, struct rk_bytes n
     edit->status = sm_app_status_get(apps->rows.root, name);
     edit->rollout = sm_rollout_get(APPS_ROOT(apps), name);
     edit->wakes_readers = false;
+    edit->has_verdict = false;
     return sm_app_get(APPS_ROOT(apps), name, &edit->app);
 }
 
@@ -44,6 +45,7 @@ void sm_edit_store(struct sm_edit *edit)
     } else {
         (void)omap_delete(&edit->apps->rows, sm_app_key(&key, APP_ROW_ROLLOUT, edit->name));
     }
+    sm_edit_review_hold(edit);
     if (edit->wakes_readers) {
         edit->status.modify_index = edit->apps->index;
         sm_apps_put_status(edit->apps, edit->name, &edit->status);
@@ -133,6 +135,7 @@ void sm_edit_end_rollout(struct sm_edit *edit, enum sm_rollout_state state,
 {
     sm_rollout_count(APPS_ROOT(edit->apps), edit->name, &edit->rollout);
     sm_edit_set_state(edit, state, reason);
+    edit->has_verdict = state != SM_ROLLOUT_CANCELLED;
     edit->rollout.step_ms = edit->apps->time_ms;
     edit->wakes_readers = true;
 }
@@ -169,27 +172,35 @@ void sm_edit_pass_step(struct sm_edit *edit)
     }
 }
 
+void sm_edit_put_version(struct sm_edit *edit, struct sm_app_version *version)
+{
+    struct app_key key;
+
+    version->number = ++edit->status.last_number;
+    version->index = edit->apps->index;
+    omap_put(&edit->apps->rows,
+             &(struct omap_entry){
+                 .key = sm_app_key_of_version(&key, edit->name, version->number, APP_PART_DOCUMENT),
+                 .value = version->document,
+                 .create_index = version->index,
+                 .modify_index = version->index});
+    sm_apps_put_version(edit->apps, edit->name, version);
+    edit->wakes_readers = true;
+}
+
 void sm_edit_add_version(struct sm_edit *edit, struct sm_app_version version)
 {
     const bool is_candidate =
         sm_app_has_policy(&edit->app.definition) && edit->status.served_number > 0;
-    struct app_key key;
 
-    version.number = ++edit->status.last_number;
-    version.index = edit->apps->index;
     version.standing = is_candidate ? SM_APP_UNPROMOTED : SM_APP_PROMOTED;
-    omap_put(&edit->apps->rows,
-             &(struct omap_entry){
-                 .key = sm_app_key_of_version(&key, edit->name, version.number, APP_PART_DOCUMENT),
-                 .value = version.document,
-                 .create_index = version.index,
-                 .modify_index = version.index});
-    sm_apps_put_version(edit->apps, edit->name, &version);
-    edit->wakes_readers = true;
+    sm_edit_put_version(edit, &version);
     if (is_candidate) {
         start(edit, &version);
-    } else {
-        stable_set(edit, version.number);
+        return;
+    }
+    stable_set(edit, version.number);
+    if (!edit->app.hold.has_held) { /* otherwise the last rollout still explains the hold */
         edit->rollout = (struct sm_rollout){.state = SM_ROLLOUT_NONE};
     }
 }
@@ -198,14 +209,18 @@ void sm_edit_add_version(struct sm_edit *edit, struct sm_app_version version)
 
 void sm_apps_follow_merge(struct sm_apps *apps, const struct sm_app_merged *merged)
 {
+    const struct sm_rollout rollout = sm_rollout_get(APPS_ROOT(apps), merged->name);
     struct sm_edit edit;
+    /* The rollout may have stopped deferring since the merge. Storing it otherwise would void the plan in flight. */
+    const bool is_overdue = merged->hold.is_deferred && !sm_rollout_defers_changes(&rollout);
 
-    if (merged->change < SM_APP_NEW_VERSION || !sm_edit_begin(&edit, apps, merged->name)) {
+    if ((merged->change < SM_APP_NEW_VERSION && !is_overdue) ||
+        !sm_edit_begin(&edit, apps, merged->name)) {
         return;
     }
     if (merged->change == SM_APP_NEW_VERSION) {
         sm_edit_add_version(&edit, merged->version);
-    } else {
+    } else if (merged->change == SM_APP_BACK_TO_STABLE) {
         stable_set(&edit, edit.status.served_number);
         if (sm_rollout_is_active(&edit.rollout)) {
             sm_edit_end_rollout(&edit, SM_ROLLOUT_CANCELLED, SM_ROLLOUT_REVERTED);

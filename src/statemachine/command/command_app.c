@@ -8,7 +8,8 @@
  *
  *   control                                                                  plan
  *    2 u16 options; bit 0: has_expected, bit 1: is_hurried                    4 one or more items (apps/plan.c)
- *    4 u8 action, u64 number, ID expected, ID new_id, text name
+ *    4 u8 action, u64 number, ID expected, ID new_id, text name;
+ *      with bit 2 of the options: content
  */
 #include "base/equal.h"
 #include "statemachine/access/authorize.h"
@@ -311,6 +312,20 @@ static enum rk_status merged_decode(struct rk_bytes bytes, struct sm_command *re
     return RK_OK;
 }
 
+static uint32_t merged_content_level(struct rk_bytes bytes)
+{
+    struct rk_bytes rest =
+        bytes.size > SM_COMMAND_HEAD_SIZE ? body_of(bytes) : (struct rk_bytes){.size = 0};
+    struct sm_app_merged item;
+
+    while (sm_app_merged_next(&rest, &item)) {
+        if (item.has_hold) {
+            return SM_GUARANTEES_LEVEL;
+        }
+    }
+    return SM_APPS_LEVEL;
+}
+
 static void merged_apply(struct sm *sm, const struct sm_place *place,
                          const struct sm_command *command, struct sm_result *ret)
 {
@@ -347,6 +362,7 @@ const struct sm_command_kind sm_kind_app_merged = {
     .decode = merged_decode,
     .apply = merged_apply,
     .show = merged_show,
+    .content_level = merged_content_level,
     .is_internal = true,
 };
 
@@ -429,7 +445,7 @@ const struct sm_command_kind sm_kind_app_plan = {
 
 /* -- control -- */
 
-enum { OPTION_IS_HURRIED = 2 };
+enum { OPTION_IS_HURRIED = 2, OPTION_HAS_VERSION = 4 };
 
 static const char *const actions[] = {"app-promote", "app-promote-all", "app-abort", "app-retry",
                                       "app-rollback"};
@@ -440,12 +456,14 @@ static void control_encode(const struct sm_command *command, struct rk_buf *buf)
 
     head_append(buf, command->type,
                 (uint16_t)((it->has_expected ? SM_OPTION_HAS_CAS : 0) |
-                           (it->is_hurried ? OPTION_IS_HURRIED : 0)));
+                           (it->is_hurried ? OPTION_IS_HURRIED : 0) |
+                           (it->version.size > 0 ? OPTION_HAS_VERSION : 0)));
     rk_buf_append_byte(buf, (uint8_t)it->action);
     rk_write_u64(buf, it->number);
     rk_buf_append(buf, it->expected.bytes, RK_UUID_SIZE);
     rk_buf_append(buf, it->new_id.bytes, RK_UUID_SIZE);
     sm_app_text_write(buf, it->name);
+    rk_buf_append(buf, it->version.data, it->version.size);
 }
 
 static enum rk_status control_decode(struct rk_bytes bytes, struct sm_command *ret)
@@ -459,6 +477,11 @@ static enum rk_status control_decode(struct rk_bytes bytes, struct sm_command *r
     it.expected = sm_app_id_read(&in);
     it.new_id = sm_app_id_read(&in);
     it.name = sm_app_text_read(&in);
+    if ((bytes.data[2] & OPTION_HAS_VERSION) != 0) {
+        it.version = in.rest;
+        sm_app_content_read(&in, &(struct sm_app_version){.number = 0});
+        in.has_failed |= it.action != SM_APP_ROLLBACK || !it.has_expected;
+    }
     if (rk_read_end(&in) != RK_OK || !sm_app_name_is_valid(it.name) ||
         (it.is_hurried && it.action != SM_APP_PROMOTE_ALL && it.action != SM_APP_ROLLBACK)) {
         return RK_CORRUPT;
@@ -534,7 +557,7 @@ static void control_measure(struct sm_growth *growth, const struct sm_command *c
 const struct sm_command_kind sm_kind_app_control = {
     .name = "app-control",
     .feature_level = SM_APPS_LEVEL,
-    .options = SM_OPTION_HAS_CAS | OPTION_IS_HURRIED,
+    .options = SM_OPTION_HAS_CAS | OPTION_IS_HURRIED | OPTION_HAS_VERSION,
     .may_be_once = true,
     .encode = control_encode,
     .decode = control_decode,

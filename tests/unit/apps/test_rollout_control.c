@@ -1,6 +1,5 @@
 /* Policies, held-back content, the actions of operators, and the versions that a rollout needs. */
 #include "apps/guard.h"
-#include "apps/held.h"
 #include "rollout_fixture.h"
 #include "statemachine/growth.h"
 #include "statemachine/size.h"
@@ -104,26 +103,6 @@ START_TEST(failed_content_is_held_back_until_a_retry_or_a_change)
     adopt(0);
     wait_ms(BAKE_MS);
     EXPECT("succeeded 1 33");
-}
-END_TEST
-
-static bool name_add(void *context, struct rk_bytes name)
-{
-    rk_buf_append(context, name.data, name.size);
-    rk_buf_append_byte(context, ' ');
-    return true;
-}
-
-START_TEST(held_back_settings_are_the_differences)
-{
-    rk_buf_reset(&scratch);
-    app_held_visit(bytes_of("{\"a\":1,\"db\":{\"pool\":5,\"url\":\"x\"},\"gone\":{\"k\":1},\"l\":[{"
-                            "\"p\":1}],\"m\":[1],\"t\":1}"),
-                   bytes_of("{\"a\":\"1\",\"db\":{\"pool\":5,\"url\":\"y\"},\"e\":{},\"l\":[{\"q\":"
-                            "1}],\"m\":[1],\"t\":{\"u\":1}}"),
-                   name_add, &scratch);
-    rk_buf_append_byte(&scratch, 0);
-    ck_assert_str_eq((const char *)scratch.data, "a db.url e gone.k l t ");
 }
 END_TEST
 
@@ -312,7 +291,6 @@ TEST_SUITE(rollout_control)
     tcase_add_test(tcase, another_service_starts_at_the_first_step);
     tcase_add_test(tcase, deleted_app_leaves_no_rollout);
     tcase_add_loop_test(tcase, failed_content_is_held_back_until_a_retry_or_a_change, 0, 2);
-    tcase_add_test(tcase, held_back_settings_are_the_differences);
     tcase_add_test(tcase, write_that_keeps_the_failed_settings_gets_a_warning);
     tcase_add_test(tcase, stable_index_is_the_last_state_with_the_stable_content);
     tcase_add_test(tcase, merge_that_missed_a_candidate_is_ignored);

@@ -1,0 +1,197 @@
+#include "apps/compose.h"
+
+#include "apps/json.h"
+#include "apps/sources.h"
+#include "base/equal.h"
+
+static bool source_add(void *context, const struct sources_setting *setting)
+{
+    struct app_content *content = context;
+    struct rk_buf text;
+
+    if (setting->value == NULL || setting->layer == NULL) {
+        return true;
+    }
+    rk_buf_init(&text, SIZE_MAX);
+    sources_append_key(&text, setting->layer, setting->path);
+    const struct app_source source = {.layer = (uint32_t)(setting->layer - content->layers->items),
+                                      .key =
+                                          arena_copy(&content->sources.arena, rk_buf_bytes(&text)),
+                                      .overrides = setting->overrides};
+    rk_buf_reset(&text);
+    for (uint32_t i = 0; i < setting->path->count; i++) {
+        app_path_append(&text, setting->path->steps[i].name);
+    }
+    app_paths_add(&content->sources, rk_buf_bytes(&text), &source, sizeof(source));
+    rk_buf_done(&text);
+    return true;
+}
+
+void app_content_open(const struct sm_app_version *version, struct app_content *ret)
+{
+    *ret = (struct app_content){.layers = &version->layers,
+                                .document = app_json_parse(version->document)};
+    app_paths_init(&ret->sources);
+    if (ret->document != NULL) {
+        ret->root = document_root(ret->document);
+        sources_visit(ret->root, version->sources, ret->layers, source_add, ret);
+    }
+}
+
+void app_content_close(struct app_content *content)
+{
+    app_paths_done(&content->sources);
+    document_free(content->document);
+}
+
+enum side { BASE, OTHER };
+
+struct composer {
+    const struct app_content *sides[2];
+    const struct app_paths *taken;
+    struct rk_buf *document;
+    struct rk_buf *sources;
+    struct sm_app_layers *layers;
+    struct rk_buf path;
+    bool has_overrides;
+    bool has_too_many_layers;
+};
+
+static uint32_t layer_adopt(struct composer *it, const struct sm_app_layer *layer)
+{
+    struct sm_app_layers *layers = it->layers;
+    uint32_t place = 0;
+
+    while (place < layers->count && !rk_bytes_equal(layers->items[place].name, layer->name)) {
+        place++;
+    }
+    if (place == SM_APP_LAYERS_MAX) {
+        it->has_too_many_layers = true;
+        return 0;
+    }
+    if (place == layers->count) {
+        layers->items[layers->count++] = *layer;
+    }
+    layers->items[place].is_mixed = true;
+    return place;
+}
+
+static struct app_source source_of(const struct composer *it, enum side side)
+{
+    const struct app_paths *sources = &it->sides[side]->sources;
+    const struct app_path *found = app_paths_above(sources, rk_buf_bytes(&it->path));
+
+    found = found != NULL ? found : app_paths_below(sources, rk_buf_bytes(&it->path));
+    if (found == NULL) {
+        return (struct app_source){.layer = 0};
+    }
+    struct app_source source = *(const struct app_source *)found->item;
+    if (side == OTHER || !it->has_overrides || found->path.size != it->path.size) {
+        source.overrides.size = 0;
+    }
+    return source;
+}
+
+static void setting_write(struct composer *it, const struct document_node *value, enum side side)
+{
+    const struct app_source source = source_of(it, side);
+
+    app_json_node(it->document, value);
+    sources_append_head(it->sources, SOURCES_VALUE,
+                        side == BASE
+                            ? source.layer
+                            : layer_adopt(it, &it->sides[OTHER]->layers->items[source.layer]));
+    rk_buf_append(it->sources, source.overrides.data, source.overrides.size);
+}
+
+static bool object_write(struct composer *it, struct app_pair pair, enum side side);
+
+/* Returns false if the result lacks this member. */
+static bool value_write(struct composer *it, const struct app_pair *pair, enum side side)
+{
+    const struct app_path *taken = app_paths_below(it->taken, rk_buf_bytes(&it->path));
+    const bool is_split = taken != NULL && taken->path.size > it->path.size;
+
+    if (taken != NULL && !is_split) {
+        side = OTHER;
+        it->layers->items[source_of(it, BASE).layer].is_mixed |= pair->values[BASE] != NULL;
+    }
+    const struct document_node *value = pair->values[side];
+    if (!is_split && value == NULL) {
+        return false;
+    }
+    if (!is_split && (value->kind != DOCUMENT_OBJECT ||
+                      app_paths_find(&it->sides[side]->sources, rk_buf_bytes(&it->path)) != NULL)) {
+        setting_write(it, value, side);
+        return true;
+    }
+    sources_append_head(it->sources, SOURCES_OBJECT, 0);
+    const bool has_members = object_write(
+        it, (struct app_pair){.objects = {pair->values[BASE], pair->values[OTHER]}}, side);
+    sources_append_head(it->sources, SOURCES_END, 0);
+    return has_members || !is_split || pair->values[OTHER] != NULL;
+}
+
+/* Returns whether the object has members. */
+static bool object_write(struct composer *it, struct app_pair pair, enum side side)
+{
+    const size_t parent_size = it->path.size;
+    bool has_members = false;
+
+    rk_buf_append_byte(it->document, '{');
+    while (app_pair_next(&pair)) {
+        const size_t document_size = it->document->size;
+        const size_t sources_size = it->sources->size;
+        rk_buf_append_text(it->document, has_members ? "," : "");
+        app_json_string(it->document, pair.name);
+        rk_buf_append_byte(it->document, ':');
+        app_path_append(&it->path, pair.name);
+        if (value_write(it, &pair, side)) {
+            has_members = true;
+        } else {
+            it->document->size = document_size;
+            it->sources->size = sources_size;
+        }
+        it->path.size = parent_size;
+    }
+    rk_buf_append_byte(it->document, '}');
+    return has_members;
+}
+
+static void document_write(struct composer *it, bool has_overrides)
+{
+    it->has_overrides = has_overrides;
+    rk_buf_reset(it->document);
+    rk_buf_reset(it->sources);
+    rk_buf_append_byte(it->sources, SOURCES_VERSION);
+    (void)object_write(
+        it, (struct app_pair){.objects = {it->sides[BASE]->root, it->sides[OTHER]->root}}, BASE);
+}
+
+void app_compose(struct app_trial *trial, const struct sm_app_definition *definition,
+                 const struct app_content *base, const struct app_content *other,
+                 const struct app_paths *taken, struct app_merge *ret,
+                 struct sm_app_layers *ret_layers)
+{
+    struct composer it = {.sides = {base, other},
+                          .taken = taken,
+                          .document = &ret->document,
+                          .sources = &ret->sources,
+                          .layers = ret_layers};
+
+    app_merge_init(ret);
+    *ret_layers = *base->layers;
+    rk_buf_init(&it.path, SIZE_MAX);
+    document_write(&it, true);
+    if (ret->sources.overflowed) {
+        document_write(&it, false);
+    }
+    rk_buf_done(&it.path);
+    if (it.has_too_many_layers || ret->document.overflowed) {
+        app_merge_fail(ret, SM_APP_LIMIT,
+                       it.has_too_many_layers ? "the version would have too many layers"
+                                              : "the document would be too large");
+    } else {
+        app_merge_validate(trial, definition, ret);
+    }
+}

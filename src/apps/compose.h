@@ -1,0 +1,37 @@
+/* compose.h -- builds a document from one version, with some settings taken from another.
+ *
+ * Thread: any. Results borrow the names of layers from the versions.
+ */
+#ifndef RK_APPS_COMPOSE_H
+#define RK_APPS_COMPOSE_H
+
+#include "apps/merge.h"
+#include "apps/paths.h"
+
+struct app_source {
+    uint32_t layer;
+    struct rk_bytes key;
+    struct rk_bytes overrides;
+};
+
+/* A parsed version. */
+struct app_content {
+    const struct sm_app_layers *layers;
+    struct document *document;
+    const struct document_node *root; /* NULL if the document is corrupt */
+    struct app_paths sources; /* of struct app_source, for each setting whose layer is known */
+};
+
+/* *ret borrows the layers and sources of `version`. */
+void app_content_open(const struct sm_app_version *version, struct app_content *ret);
+void app_content_close(struct app_content *content);
+
+/* Initializes *ret with `base`, in which the settings `taken` are as in `other`, and validates it against the definition's
+ * schema. `taken` is a subset of what app_paths_compare() finds. *ret_layers gets the layers of `base` and those that supply
+ * a taken value, so the value needs the same permission as before. */
+void app_compose(struct app_trial *trial, const struct sm_app_definition *definition,
+                 const struct app_content *base, const struct app_content *other,
+                 const struct app_paths *taken, struct app_merge *ret,
+                 struct sm_app_layers *ret_layers);
+
+#endif
