@@ -1,7 +1,7 @@
 /* The record lists the settings in order: u8 state, u8 flags, u32 change, u32 group, u64 digest, u32 size, path.
  *
  * Without new writes the attempts end: each failure sets a flag of the oldest change or holds that change back, and a
- * change that was set aside returns only once. */
+ * change that was set aside returns only after a later one has been decided. */
 #include "apps/held.h"
 
 #include "apps/json.h"
@@ -65,11 +65,6 @@ static uint32_t next_number(const struct app_held *held)
 
 /* -- verdicts -- */
 
-static bool is_in_group(const struct setting *setting)
-{
-    return setting->state == FAILED || setting->state == SUSPECT;
-}
-
 /* Returns whether the group has members. */
 static bool group_join(struct app_held *held, uint32_t group)
 {
@@ -77,7 +72,7 @@ static bool group_join(struct app_held *held, uint32_t group)
 
     for (size_t i = 0; i < held->settings.count; i++) {
         struct setting *it = setting_at(held, i);
-        if (is_in_group(it) && it->group == group) {
+        if (it->state == FAILED && it->group == group) {
             it->state = JOINED;
             has_members = true;
         }
@@ -91,7 +86,7 @@ static uint32_t latest_group(const struct app_held *held)
 
     for (size_t i = 0; i < held->settings.count; i++) {
         const struct setting *it = setting_at(held, i);
-        group = is_in_group(it) && it->group > group ? it->group : group;
+        group = it->state == FAILED && it->group > group ? it->group : group;
     }
     return group;
 }
@@ -104,7 +99,7 @@ static void change_set_aside(struct app_held *held, struct setting oldest)
     for (size_t i = 0; i < held->settings.count; i++) {
         struct setting *it = setting_at(held, i);
         if (it->state == TRYING && it->change == oldest.change) {
-            it->state = (it->flags & HAS_WAITED) != 0 ? FAILED : SUSPECT;
+            it->state = SUSPECT;
             it->group = group;
         } else if (it->state == TRYING) {
             it->flags = FAILED_WITH_GROUP;
@@ -138,18 +133,26 @@ static void attempt_fail(struct app_held *held)
     }
 }
 
-/* Once nothing else is being tried, the waiting settings become one change. */
+/* Once nothing else is being tried, the oldest waiting change has its turn. It has already failed with the later changes, but
+ * may need one that waited before it. */
 static void waiting_resume(struct app_held *held)
 {
+    uint32_t change = UINT32_MAX;
+
     if (!held->has_policy || has_any(held, TRYING, 0) || has_any(held, JOINED, 0)) {
         return;
     }
+    const uint8_t flags = HAS_WAITED | (has_any(held, FAILED, HAS_WAITED) ? 0 : FAILED_WITH_GROUP);
     move_all(held, SUSPECT, FAILED);
     for (size_t i = 0; i < held->settings.count; i++) {
+        const struct setting *it = setting_at(held, i);
+        change = it->state == WAITING && it->change < change ? it->change : change;
+    }
+    for (size_t i = 0; i < held->settings.count; i++) {
         struct setting *it = setting_at(held, i);
-        if (it->state == WAITING) {
+        if (it->state == WAITING && it->change == change) {
             *it = (struct setting){
-                .state = TRYING, .flags = FAILED_WITH_GROUP | HAS_WAITED, .digest = it->digest};
+                .state = TRYING, .flags = flags, .change = change, .digest = it->digest};
         }
     }
 }
@@ -166,7 +169,8 @@ bool app_held_skip(struct app_held *held)
 {
     const bool has_choice =
         has_any(held, JOINED, 0) ||
-        (has_any(held, TRYING, 0) && (latest_group(held) != 0 || has_any(held, WAITING, 0)));
+        (has_any(held, TRYING, 0) &&
+         (latest_group(held) != 0 || has_any(held, SUSPECT, 0) || has_any(held, WAITING, 0)));
 
     if (!held->has_policy || !has_choice) {
         return false;
@@ -294,6 +298,20 @@ void app_held_close(struct app_held *held)
 
 /* -- changes of the keys -- */
 
+/* A value of the failed attempt was replaced, and may have been the bad one. A suspect is excused only once, or a key that
+ * keeps changing would bring it back for ever. */
+static void blame_reconsider(struct app_held *held)
+{
+    for (size_t i = 0; i < held->settings.count; i++) {
+        struct setting *it = setting_at(held, i);
+        if (it->state == SUSPECT && (it->flags & HAS_WAITED) == 0) {
+            it->state = WAITING;
+        } else if (it->state == TRYING) {
+            it->flags &= (uint8_t)~FAILED_WITHOUT_GROUP;
+        }
+    }
+}
+
 /* Revises the plan for the settings that have changed again, and initializes *ret with the others. */
 static void changes_notice(struct app_held *held, const struct document_node *keys,
                            struct app_paths *ret)
@@ -308,18 +326,18 @@ static void changes_notice(struct app_held *held, const struct document_node *ke
         const uint8_t flags = it->state == TRYING ? it->flags : 0;
         has_changed[i] = it->digest != app_path_digest(keys, held->settings.at[i].path);
         has_same_cause |= (flags & FAILED_WITHOUT_GROUP) != 0 && !has_changed[i];
-        has_new_evidence |= flags != 0 && has_changed[i];
+        has_new_evidence |= (flags != 0 || it->state == SUSPECT) && has_changed[i];
     }
     if (is_second_attempt && !has_same_cause) {
         move_all(held, JOINED, FAILED); /* the change that might have needed the group is gone */
     }
     for (size_t i = 0; held->has_policy && i < held->settings.count; i++) {
-        if (has_changed[i] && is_in_group(setting_at(held, i))) {
+        if (has_changed[i] && setting_at(held, i)->state == FAILED) {
             (void)group_join(held, setting_at(held, i)->group);
         }
     }
     if (has_new_evidence) {
-        move_all(held, SUSPECT, WAITING); /* the replaced value may have been the bad one */
+        blame_reconsider(held);
     }
     app_paths_init(ret);
     for (size_t i = 0; i < held->settings.count; i++) {

@@ -87,7 +87,7 @@ class Tour:
                                ("PUT", "retry/shop"), ("PUT", "promote/shop?all"), ("PUT", "rollback/shop")):
             self.get("apps/status/shop", "apps/versions/shop")
             self.send(method, f"apps/{action}")
-        self.get("apps")
+        self.get("apps", "apps/rollback/shop?version=1&secrets=keep")
         self.send("DELETE", "history/kv/shop/a_b")
         self.send("DELETE", "apps/definition/shop")
 

@@ -293,9 +293,30 @@ START_TEST(deferred_change_follows_the_verdict)
 }
 END_TEST
 
+/* _i: whether the bad setting arrives in one write with the busy one. */
+START_TEST(busy_key_brings_a_bad_setting_back_only_a_few_times)
+{
+    uint32_t failures_count = 0;
+    char text[64];
+
+    begin("1", "{}", _i == 0 ? "{`bad`:1}" : "{`bad`:1,`rate`:0}");
+    for (uint32_t rate = 1; rate <= 20; rate++) {
+        (void)snprintf(text, sizeof(text), "{`bad`:1,`rate`:%u}", rate);
+        keys_set(text);
+        const bool is_bad = strstr(candidate_text(), "bad") != NULL;
+        failures_count += is_bad;
+        verdict_give(is_bad ? SM_PLAN_GIVE_UP : SM_PLAN_PASS);
+        merge_if_due();
+    }
+    ck_assert_uint_le(failures_count, 2);
+    ck_assert_str_eq(stable_text(), "{`rate`:20}");
+}
+END_TEST
+
 TEST_SUITE(held)
 {
     tcase_add_checked_fixture(tcase, rollout_open, rollout_close);
+    tcase_add_loop_test(tcase, busy_key_brings_a_bad_setting_back_only_a_few_times, 0, 2);
     tcase_add_test(tcase, each_withdrawn_setting_is_held_until_it_changes_or_a_retry);
     tcase_add_loop_test(tcase, additions_removals_and_changes_of_type_are_held, 0,
                         sizeof(shapes) / sizeof(shapes[0]));

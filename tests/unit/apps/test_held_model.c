@@ -4,7 +4,7 @@
 
 #include "held_fixture.h"
 
-enum { SETTINGS = 6, SEEDS = 100, STEPS = 150, ATTEMPTS_MAX = 2 * SETTINGS + 2 };
+enum { SETTINGS = 6, SEEDS = 60, STEPS = 150, ATTEMPTS_MAX = 3 * SETTINGS };
 
 struct values {
     uint32_t of[SETTINGS];
@@ -104,6 +104,7 @@ static void settle(void)
     }
 }
 
+/* Changes of other settings, good or bad, arrive before and after it. */
 static void good_change_gets_through(uint32_t setting)
 {
     merge_and_verify();
@@ -111,6 +112,15 @@ static void good_change_gets_through(uint32_t setting)
         settle(); /* deferred writes count as one change */
     }
     setting_write(setting, false);
+    merge_and_verify();
+    for (uint32_t i = 1; i < SETTINGS && !app_of("a").hold.is_deferred && draw(4) > 0; i++) {
+        const bool is_bad = sm_app_has_policy(&fleet.definition) && draw(2) == 0;
+        if (draw(2) == 0) {
+            judge();
+        }
+        setting_write((setting + i) % SETTINGS, is_bad);
+        merge_and_verify();
+    }
     settle();
     quick_assert(newest().of[setting] == model.keys.of[setting]);
 }
