@@ -33,7 +33,7 @@ def start_instance(app, instance, status="passing"):
 def test_hidden_app_looks_like_a_missing_one():
     def responses():
         reads = "app/vip", "app/vip?index=999999999", "apps/status/vip", "apps/versions/vip", "apps?key=sec/"
-        answers = [ask(WRITER, "GET", path) for path in (*reads, "apps/definition/vip")]
+        answers = [ask(WRITER, "GET", path) for path in (*reads, "apps/definition/vip", "apps/rollback/vip")]
         answers += [ask(WRITER, "PUT", f"apps/{verb}/vip", {"Instance": "a"}) for verb in ("report", "abort")]
         return [(each.status, each.text, sorted(each.headers)) for each in answers]
 
@@ -149,6 +149,10 @@ def test_held_back_settings_need_permission_on_both_versions():
         done(ROOT, "PUT", f"apps/rollback/{name}")
         assert done(PROGRAM, "GET", f"apps/status/{name}")["HeldBack"] == ["pin", "port"]
         assert done(WATCHER, "GET", f"apps/status/{name}")["HeldBack"] == []
+    # The new version of "lost" has a value from a layer that its definition lacks.
+    assert "pin" not in ask(WRITER, "PUT", "kv/cfg/both/more", "1").headers["X-Raftkv-Warning"]
+    assert done(PROGRAM, "GET", "app/lost") == {"more": "1", "pin": "1"}
+    assert ask(WATCHER, "GET", "app/lost").status == 403
 
 
 def test_definition_does_not_reveal_a_hidden_service():

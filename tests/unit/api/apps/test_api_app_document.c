@@ -84,7 +84,7 @@ START_TEST(broken_app_serves_its_last_good_version_or_none)
         header("X-Raftkv-Warning"),
         quoted("the write breaks the app `shop/prod`, which keeps its last good version"));
     get(SHOP_STATUS);
-    has("`Pending`:true,`Fault`:``");
+    has("`Pending`:true,`Deferred`:false,`Fault`:``");
     change("/v1/apps/definition/new", "{" SHOP_LAYERS "}");
     get(SHOP_STATUS);
     has("`Pending`:false,`Fault`:`missing-layer`,`FaultDetail`:`base.yaml");
