@@ -16,15 +16,17 @@ enum state {
     SUSPECT, /* it failed together with later changes, and is to blame if they pass without it */
     FAILED,
     WITHDRAWN,
+    INVALID, /* it violates the schema while others are held, and is reconsidered at each merge */
 };
 enum { FAILED_WITH_GROUP = 1, FAILED_WITHOUT_GROUP = 2, HAS_WAITED = 4, FLAGS_MAX = 7 };
 
 struct setting {
     enum state state;
     uint8_t flags;
-    uint32_t change; /* the same for settings that one merge found changed; higher is later */
-    uint32_t group;  /* the same for settings that failed together; higher is later; 0: none */
-    uint64_t digest; /* of its value in the keys */
+    uint32_t change;  /* the same for settings that one merge found changed; higher is later */
+    uint32_t group;   /* the same for settings that failed together; higher is later; 0: none */
+    uint64_t digest;  /* of its value in the keys */
+    bool was_invalid; /* before this merge; not stored */
 };
 
 static struct setting *setting_at(const struct app_held *held, size_t place)
@@ -165,6 +167,26 @@ static void attempt_withdraw(struct app_held *held)
     move_all(held, WAITING, FAILED);
 }
 
+/* Holds back the settings that were invalid before, or with `is_latest` the latest change. Returns whether there are any. */
+static bool invalid_mark(struct app_held *held, bool is_latest)
+{
+    uint32_t latest = 0;
+    bool has_marked = false;
+
+    for (size_t i = 0; i < held->settings.count; i++) {
+        const struct setting *it = setting_at(held, i);
+        latest = it->state == TRYING && it->change > latest ? it->change : latest;
+    }
+    for (size_t i = 0; i < held->settings.count; i++) {
+        struct setting *it = setting_at(held, i);
+        if (it->state == TRYING && (is_latest ? it->change == latest : it->was_invalid)) {
+            it->state = INVALID;
+            has_marked = true;
+        }
+    }
+    return has_marked;
+}
+
 bool app_held_skip(struct app_held *held)
 {
     const bool has_choice =
@@ -172,10 +194,14 @@ bool app_held_skip(struct app_held *held)
         (has_any(held, TRYING, 0) &&
          (latest_group(held) != 0 || has_any(held, SUSPECT, 0) || has_any(held, WAITING, 0)));
 
-    if (!held->has_policy || !has_choice) {
+    if (invalid_mark(held, false)) {
+        return true;
+    }
+    if (held->has_policy && has_choice) {
+        attempt_fail(held);
+    } else if (!invalid_mark(held, true)) {
         return false;
     }
-    attempt_fail(held);
     waiting_resume(held);
     return true;
 }
@@ -188,7 +214,7 @@ static void record_read(struct rk_bytes record, struct app_paths *ret)
 
     app_paths_init(ret);
     while (in.rest.size > 0 && !in.has_failed) {
-        struct setting it = {.state = (enum state)rk_read_u8(&in, 0, WITHDRAWN)};
+        struct setting it = {.state = (enum state)rk_read_u8(&in, 0, INVALID)};
         it.flags = rk_read_u8(&in, 0, FLAGS_MAX);
         it.change = rk_read_u32(&in, 0, UINT32_MAX);
         it.group = rk_read_u32(&in, 0, UINT32_MAX);
@@ -378,6 +404,10 @@ void app_held_follow(struct app_held *held, const struct document_node *keys)
     app_paths_done(&held->settings);
     held->settings = settings;
     waiting_resume(held);
+    for (size_t i = 0; i < held->settings.count; i++) {
+        setting_at(held, i)->was_invalid = setting_at(held, i)->state == INVALID;
+    }
+    move_all(held, INVALID, TRYING);
 }
 
 void app_held_paths(const struct app_held *held, struct app_paths *ret)

@@ -23,7 +23,7 @@ void app_held_close(struct app_held *held);
 
 /* Accounts for the changes of the keys, which now merge into this document. */
 void app_held_follow(struct app_held *held, const struct document_node *keys);
-/* Moves on as if the planned attempt had failed. Returns false if there is no other way to try. */
+/* Plans another attempt, because this one violates the schema. Returns false if there is none. */
 bool app_held_skip(struct app_held *held);
 /* Initializes *ret with the settings that the next attempt leaves out. */
 void app_held_paths(const struct app_held *held, struct app_paths *ret);

@@ -250,12 +250,37 @@ START_TEST(document_that_violates_the_schema_is_never_tried)
     }
     keys_set("{`a`:1,`b`:1}");
     if (_i == 0) {
-        ck_assert_int_eq(app_of("a").fault, SM_APP_SCHEMA);
-        rests_holding("a");
+        rests_holding("a b");
         act(SM_APP_RETRY, 0);
     }
     fails("{`a`:1,`b`:1}");
     rests_holding("a b");
+}
+END_TEST
+
+START_TEST(change_that_needs_a_withdrawn_setting_waits_for_it_and_blocks_no_other)
+{
+    fleet.definition.schema =
+        bytes_of("{\"if\":{\"required\":[\"b\"]},\"then\":{\"required\":[\"a\"]}}");
+    begin("", "{}", "{`a`:1}");
+    act(SM_APP_ROLLBACK, 0);
+    keys_set("{`a`:1,`b`:1}");
+    keys_set("{`a`:1,`b`:1,`pin`:1}");
+    ck_assert_str_eq(stable_text(), "{`pin`:1}");
+    keys_set("{`a`:2,`b`:1,`pin`:1}");
+    ck_assert_str_eq(stable_text(), "{`a`:2,`b`:1,`pin`:1}");
+}
+END_TEST
+
+START_TEST(schema_that_forbids_the_stable_value_of_a_held_setting_is_a_fault)
+{
+    begin("", "{}", "{`a`:1}");
+    act(SM_APP_ROLLBACK, 0);
+    fleet.definition.schema = bytes_of("{\"required\":[\"a\"]}");
+    steps_set("");
+    keys_set("{`a`:1,`pin`:1}");
+    ck_assert_int_eq(app_of("a").fault, SM_APP_SCHEMA);
+    ck_assert_str_eq(stable_text(), "{}");
 }
 END_TEST
 
@@ -330,6 +355,8 @@ TEST_SUITE(held)
     tcase_add_test(tcase, change_of_a_member_is_tried_with_its_group_and_then_once_without);
     tcase_add_loop_test(tcase, changes_that_failed_together_are_tried_apart, 0, 2);
     tcase_add_loop_test(tcase, document_that_violates_the_schema_is_never_tried, 0, 2);
+    tcase_add_test(tcase, change_that_needs_a_withdrawn_setting_waits_for_it_and_blocks_no_other);
+    tcase_add_test(tcase, schema_that_forbids_the_stable_value_of_a_held_setting_is_a_fault);
     tcase_add_test(tcase, rollback_after_a_failure_needs_a_version);
     tcase_add_loop_test(tcase, deferred_change_follows_the_verdict, 0, 3);
 }
