@@ -1217,7 +1217,7 @@ paths:
                 properties:
                   Version:
                     type: integer
-                    description: The target.
+                    description: The target, or 0 if there is no default.
                   KeptSecrets:
                     type: array
                     items:

@@ -47,7 +47,8 @@ void app_attempt_make(struct app_trial *trial, const struct sm_app *app, struct 
             break;
         }
         app_merge_done(&composed);
-        app_compose(trial, &app->definition, &keys, &stable, &taken, &composed, ret_layers);
+        app_compose(&keys, &stable, &taken, &composed, ret_layers);
+        app_merge_validate(trial, &app->definition, &composed);
     } while (composed.fault == SM_APP_SCHEMA && ++count < COMPOSITIONS_MAX && app_held_skip(&held));
     if (taken.count > 0) {
         app_merge_done(merge);

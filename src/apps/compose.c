@@ -168,8 +168,7 @@ static void document_write(struct composer *it, bool has_overrides)
         it, (struct app_pair){.objects = {it->sides[BASE]->root, it->sides[OTHER]->root}}, BASE);
 }
 
-void app_compose(struct app_trial *trial, const struct sm_app_definition *definition,
-                 const struct app_content *base, const struct app_content *other,
+void app_compose(const struct app_content *base, const struct app_content *other,
                  const struct app_paths *taken, struct app_merge *ret,
                  struct sm_app_layers *ret_layers)
 {
@@ -191,7 +190,5 @@ void app_compose(struct app_trial *trial, const struct sm_app_definition *defini
         app_merge_fail(ret, SM_APP_LIMIT,
                        it.has_too_many_layers ? "the version would have too many layers"
                                               : "the document would be too large");
-    } else {
-        app_merge_validate(trial, definition, ret);
     }
 }

@@ -150,7 +150,7 @@ void app_merge_validate(struct app_trial *trial, const struct sm_app_definition 
     struct merger merger = {.trial = trial, .definition = definition, .result = merge};
     char detail[SM_APP_DETAIL_SIZE_MAX];
 
-    if (!schema_load(&merger) || merger.schema == NULL) {
+    if (merge->fault != SM_APP_OK || !schema_load(&merger) || merger.schema == NULL) {
         return;
     }
     const enum rk_status status = schema_validate(merger.schema, rk_buf_bytes(&merge->document),

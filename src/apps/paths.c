@@ -156,8 +156,9 @@ bool app_pair_next(struct app_pair *pair)
     bool has_next = false;
 
     for (size_t i = 0; i < 2; i++) {
-        if (is_object(pair->objects[i]) && pair->places[i] < pair->objects[i]->count) {
-            next[i] = &pair->objects[i]->members[pair->places[i]];
+        const struct document_node *object = pair->objects[i];
+        if (object != NULL && object->kind == DOCUMENT_OBJECT && pair->places[i] < object->count) {
+            next[i] = &object->members[pair->places[i]];
             if (!has_next || app_name_compare(next[i]->key.text, pair->name) < 0) {
                 pair->name = next[i]->key.text;
             }

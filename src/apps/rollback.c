@@ -121,9 +121,9 @@ void app_rollback_plan(const struct sm_root *root, const struct sm_app *app,
         }
     }
     if (ret->kept.count > 0) {
-        app_compose(&(struct app_trial){.root = root, .budget = {APP_MERGE_STEPS}},
-                    &app->definition, &it.target, &it.stable, &ret->kept, &ret->merge,
-                    &ret->layers);
+        app_compose(&it.target, &it.stable, &ret->kept, &ret->merge, &ret->layers);
+        app_merge_validate(&(struct app_trial){.root = root, .budget = {APP_MERGE_STEPS}},
+                           &app->definition, &ret->merge);
     }
     for (uint32_t i = 0; i < ret->layers.count; i++) {
         ret->layers.items[i].is_mixed = true; /* all values are older than the new version */

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "api/answer.h"
+#include "api/app_names.h"
 #include "api/apps/app_request.h"
 #include "api/apps/app_rollout.h"
 #include "api/propose.h"
@@ -211,9 +212,10 @@ static void preview_finish(struct api_call *call, const struct sm_root *root,
         !app_find(call, root, response, &it.view.app)) {
         return;
     }
-    if (!rollback_find(call, &it)) {
+    const bool has_target = rollback_find(call, &it);
+    if (!has_target && call->parameters.version != NULL) {
         app_answer_error(call, response, 404, "has no such version");
-    } else if (rollback_plan(&it, response)) {
+    } else if (!has_target || rollback_plan(&it, response)) {
         answer_json_begin(call, response, &json);
         rk_json_object_begin(&json);
         rk_json_member_u64(&json, "Version", it.target.number);

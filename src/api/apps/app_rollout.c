@@ -1,7 +1,6 @@
 #include "api/apps/app_rollout.h"
 
-#include <stdio.h>
-
+#include "api/app_names.h"
 #include "api/apps/app_instance.h"
 #include "apps/held.h"
 #include "statemachine/versions/versions.h"
@@ -54,56 +53,11 @@ void app_names_render(struct rk_json *json, const char *member, const struct app
     rk_buf_done(&name);
 }
 
-void app_names_format(const struct app_paths *paths, char text[APP_NAMES_TEXT_SIZE])
-{
-    const size_t size_max = APP_NAMES_TEXT_SIZE - sizeof(" and 18446744073709551615 more");
-    struct rk_buf names;
-    size_t count = 0;
-    size_t size = 0;
-
-    rk_buf_init(&names, size_max);
-    for (; count < paths->count; count++) {
-        rk_buf_append_text(&names, count > 0 ? ", " : ": ");
-        app_path_print(&names, paths->at[count].path);
-        if (names.overflowed) {
-            break;
-        }
-        size = names.size;
-    }
-    for (size_t i = 0; i < size; i++) {
-        text[i] = (char)(names.data[i] >= ' ' && names.data[i] <= '~' ? names.data[i] : '?');
-    }
-    text[size] = '\0';
-    if (count > 0 && count < paths->count) {
-        (void)snprintf(text + size, APP_NAMES_TEXT_SIZE - size, " and %zu more",
-                       paths->count - count);
-    }
-    rk_buf_done(&names);
-}
-
-/* Until the current definition has been merged, the names may come from the layers of any version. */
-bool app_held_is_shown(const struct app_view *view)
-{
-    const struct sm_app *app = &view->app;
-    const bool is_merged =
-        app->fault == SM_APP_OK && !app->hold.is_deferred && app->merged_index >= app->modify_index;
-    struct sm_app_version version = {.number = UINT64_MAX};
-    bool is_shown = app_access_reads(view->access, &app->definition.layers);
-
-    while (is_shown &&
-           sm_app_version_before(view->root, app->definition.name, version.number, &version)) {
-        is_shown = (is_merged && version.number != app->served_number &&
-                    version.number != app->pending_number) ||
-                   app_access_reads(view->access, &version.layers);
-    }
-    return is_shown;
-}
-
 void app_held_render(struct rk_json *json, const struct app_view *view)
 {
     struct app_paths held = {.count = 0};
 
-    if (app_held_is_shown(view)) {
+    if (app_held_is_shown(view->access, view->root, &view->app)) {
         app_held_list(view->root, &view->app, &held);
     }
     app_names_render(json, "HeldBack", &held);

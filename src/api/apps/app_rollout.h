@@ -15,18 +15,11 @@ void app_rollout_render(struct rk_json *json, const struct app_view *view,
 void app_recovery_render(struct rk_json *json, const struct app_view *view,
                          const struct sm_rollout *rollout);
 
-/* Whether the caller may see the names of the settings that are held back. */
-bool app_held_is_shown(const struct app_view *view);
 /* Adds the member HeldBack. */
 void app_held_render(struct rk_json *json, const struct app_view *view);
 /* The target of a rollback that names none, or 0 if it would be refused. */
 uint64_t app_default_target(const struct app_view *view);
-
-enum { APP_NAMES_TEXT_SIZE = 200 };
-
 /* Adds an array with the names of the first 1,000 settings. */
 void app_names_render(struct rk_json *json, const char *member, const struct app_paths *paths);
-/* Writes the end of a warning, such as ": a, db.url and 3 more", or nothing if no name fits. */
-void app_names_format(const struct app_paths *paths, char text[APP_NAMES_TEXT_SIZE]);
 
 #endif

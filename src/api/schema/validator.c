@@ -5,7 +5,7 @@
 #include "api/access.h"
 #include "api/answer.h"
 #include "api/app_access.h"
-#include "api/apps/app_rollout.h"
+#include "api/app_names.h"
 #include "api/propose.h"
 #include "api/warning.h"
 #include "apps/guard.h"
@@ -228,8 +228,7 @@ static void verdict_warn(struct api_call *call, const struct app_verdict *verdic
                     "the apps that use these keys are too many or too large to check them all");
     } else if (verdict->outcome == APP_HELD && call->root->feature_level >= SM_GUARANTEES_LEVEL) {
         char names[APP_NAMES_TEXT_SIZE] = "";
-        if (app_held_is_shown(&(struct app_view){
-                .access = call->access, .root = call->root, .app = verdict->app})) {
+        if (app_held_is_shown(call->access, call->root, &verdict->app)) {
             app_names_format(&verdict->merge.held, names);
         }
         app_describe(call, &verdict->app.definition, app, sizeof(app));

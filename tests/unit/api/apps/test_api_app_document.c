@@ -87,7 +87,7 @@ START_TEST(broken_app_serves_its_last_good_version_or_none)
     has("`Pending`:true,`Deferred`:false,`Fault`:``");
     change("/v1/apps/definition/new", "{" SHOP_LAYERS "}");
     get(SHOP_STATUS);
-    has("`Pending`:false,`Fault`:`missing-layer`,`FaultDetail`:`base.yaml");
+    has("`Pending`:false,`Deferred`:false,`Fault`:`missing-layer`,`FaultDetail`:`base.yaml");
     expect("GET", SHOP_DOCUMENT, "", 200, quoted("{`db`:{`pool`:1}}"));
     expect_containing("GET", "/v1/app/new", "", 404, "no version yet: missing-layer");
     ck_assert_uint_gt(header_u64("X-Consul-Index"), 1);
