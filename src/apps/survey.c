@@ -235,8 +235,10 @@ static void rollback_judge(const struct visit *it)
     }
     it->survey->tally.switched_count++;
     raise_to(&it->survey->tally.last_switched_ms, assignment->since_ms);
-    if (assignment->progress >= SM_APP_LAPSED ||
-        (it->holds_slot && it->is_overdue && !it->is_cut_off)) {
+    /* A write-off frees the slot, but the instance has still failed. */
+    const bool is_down = it->holds_slot || (assignment->progress == SM_APP_SWITCHING &&
+                                            it->instance->own_health == SM_APP_CRITICAL);
+    if (assignment->progress >= SM_APP_LAPSED || (is_down && it->is_overdue && !it->is_cut_off)) {
         group_add(it, GROUP_FAILING,
                   (struct sm_move){.kind = SM_MOVE_FAIL, .reason = trouble_of(it)});
     }

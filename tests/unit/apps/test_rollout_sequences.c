@@ -1,0 +1,36 @@
+/* Sequences in which slots and verdicts must survive deregistrations, write-offs and restores. */
+#include "unit/apps/rollout_fixture.h"
+
+/* Leaves all instances on version 2, and has told the first one to return to version 1, with which it hangs. */
+static void rollback_hang(uint32_t count)
+{
+    rollout_start("1", count);
+    ck_assert(control(SM_APP_PROMOTE_ALL, 0));
+    for (uint32_t i = 0; i < count; i++) {
+        adopt_range(i, i);
+    }
+    ck_assert(control(SM_APP_ROLLBACK, 0));
+    tick();
+    update(0, REGISTRY_CRITICAL);
+    send_report(0, 1, 0, SM_APP_REASON_NONE);
+}
+
+START_TEST(written_off_instance_still_counts_against_a_rollback)
+{
+    fleet.definition.policy.max_failures = (struct sm_app_amount){SM_APP_INSTANCES, 1};
+    rollback_hang(3);
+    wait_ms(TIMEOUT_MS);
+    ck_assert(control(SM_APP_PROMOTE, 0));
+    tick();
+    EXPECT("rolled-back/requested 1 112");
+    update(1, REGISTRY_CRITICAL);
+    wait_ms(TIMEOUT_MS);
+    EXPECT("failed/not-ready 1 222");
+}
+END_TEST
+
+TEST_SUITE(rollout_sequences)
+{
+    tcase_add_checked_fixture(tcase, rollout_open, rollout_close);
+    tcase_add_test(tcase, written_off_instance_still_counts_against_a_rollback);
+}
