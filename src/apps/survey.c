@@ -43,6 +43,7 @@ struct visit {
     bool is_starting; /* it has never been healthy, but is still within its ready timeout */
     bool is_overdue;
     bool is_cut_off;
+    bool may_return; /* it has only just been deregistered, perhaps by its own program */
     bool holds_slot;
     bool is_restarting; /* it holds a slot, and may still recover in time */
 };
@@ -79,7 +80,7 @@ static void holder_add(const struct visit *it)
 {
     it->survey->tally.holders_count++;
     it->survey->tally.overdue_holders_count += it->is_overdue;
-    if (it->instance->is_silent && it->subject->has_guarantees) {
+    if (it->instance->is_silent && !it->may_return && it->subject->has_guarantees) {
         group_add(it, GROUP_GONE, (struct sm_move){.kind = SM_MOVE_RELEASE});
     }
 }
@@ -327,19 +328,23 @@ void survey_add_vacancy(struct survey *survey, const struct survey_subject *subj
         .survey = survey,
         .subject = subject,
         .instance = &absent,
-        .holds_slot = true,
+        .may_return =
+            vacancy->left_ms > 0 && subject->clock.now_ms < vacancy->left_ms + grace_ms(subject),
+        .holds_slot = sm_app_slot_is_open(rollout, assignment),
         .is_overdue =
             has_timed_out(subject, vacancy->left_ms > 0 ? vacancy->left_ms : assignment->since_ms)};
     struct survey_tally *tally = &survey->tally;
     /* If a newcomer does not become healthy, the instance was not scaled in, but replaced without success. */
     const bool is_scaled_in = vacancy->left_ms > tally->last_joined_ms && it.is_overdue;
 
-    if (is_scaled_in || !sm_app_slot_is_open(rollout, assignment)) {
+    if (is_scaled_in || !(it.holds_slot || it.may_return)) {
         group_add(&it, GROUP_UNPACED, (struct sm_move){.kind = SM_MOVE_RELEASE});
         return;
     }
-    tally->fleet_count++;
-    holder_add(&it);
+    if (it.holds_slot) {
+        tally->fleet_count++;
+        holder_add(&it);
+    }
     rollback_judge(&it);
     if (assignment->progress == SM_APP_FAILED || it.is_overdue) {
         return;

@@ -81,6 +81,10 @@ void sm_apps_follow_departure(struct sm_apps *apps, const struct sm_app_report *
     struct sm_app_assignment assignment = sm_app_assignment_get(APPS_ROOT(apps), report);
     struct sm_rollout rollout = sm_rollout_get(APPS_ROOT(apps), report->app);
     const bool is_chosen = sm_rollout_has_chosen(&rollout, &assignment);
+    /* Its program may have deregistered it on the way to the candidate. It keeps its place even without a slot. */
+    const bool is_restarting = is_chosen && assignment.progress == SM_APP_SWITCHING &&
+                               !apps->is_removing_failed &&
+                               !rk_uuid_equal(&report->applied, &rollout.id);
     bool has_failed = assignment.progress >= SM_APP_LAPSED;
 
     if (is_chosen && sm_app_was_healthy(&assignment)) {
@@ -93,7 +97,7 @@ void sm_apps_follow_departure(struct sm_apps *apps, const struct sm_app_report *
         (is_chosen && sm_rollout_is_in_first_step(&rollout))) {
         assignment.progress = has_failed ? SM_APP_FAILED : SM_APP_SWITCHING;
     }
-    if (apps->has_guarantees && sm_app_slot_is_open(&rollout, &assignment)) {
+    if (apps->has_guarantees && (sm_app_slot_is_open(&rollout, &assignment) || is_restarting)) {
         rk_write_u64(&apps->value, apps->is_removing_failed ? 0 : apps->time_ms);
         sm_apps_put_assignment(apps, APP_ROW_VACANCY, report, &assignment);
         sm_apps_order_unsettled(apps, report->app);
@@ -116,7 +120,7 @@ void sm_apps_follow_arrival(struct sm_apps *apps, const struct sm_app_report *re
 
     (void)sm_app_vacancy_read(&row, &vacancy); /* validated when it was stored */
     (void)omap_delete(&apps->rows, row.key);
-    if (!sm_app_slot_is_open(&rollout, assignment)) {
+    if (assignment->since_ms <= rollout.pace.written_off_ms) {
         return;
     }
     if (sm_rollout_has_chosen(&rollout, assignment) && assignment->progress != SM_APP_FAILED) {

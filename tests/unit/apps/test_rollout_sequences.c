@@ -15,6 +15,13 @@ static void rollback_hang(uint32_t count)
     send_report(0, 1, 0, SM_APP_REASON_NONE);
 }
 
+/* Registers an instance that is starting with version 1. */
+static void arrive(uint32_t i)
+{
+    check_register(i, id_of(i), REGISTRY_CHECK_TTL, REGISTRY_CRITICAL);
+    send_report(i, 1, 0, SM_APP_REASON_NONE);
+}
+
 START_TEST(written_off_instance_still_counts_against_a_rollback)
 {
     fleet.definition.policy.max_failures = (struct sm_app_amount){SM_APP_INSTANCES, 1};
@@ -29,8 +36,36 @@ START_TEST(written_off_instance_still_counts_against_a_rollback)
 }
 END_TEST
 
+START_TEST(newcomer_does_not_replace_a_canary_that_deregisters_itself)
+{
+    rollout_start("1", 2);
+    leave(0);
+    join();
+    wait_ms(TICK_MS);
+    arrive(0);
+    tick();
+    EXPECT("running 1 211");
+}
+END_TEST
+
+START_TEST(unhealthy_canary_that_deregisters_itself_keeps_its_place)
+{
+    fleet_start("1", 2);
+    update(0, REGISTRY_CRITICAL);
+    update(1, REGISTRY_CRITICAL);
+    push(V2);
+    tick();
+    leave(0);
+    tick();
+    arrive(0);
+    EXPECT("running 1 21");
+}
+END_TEST
+
 TEST_SUITE(rollout_sequences)
 {
     tcase_add_checked_fixture(tcase, rollout_open, rollout_close);
     tcase_add_test(tcase, written_off_instance_still_counts_against_a_rollback);
+    tcase_add_test(tcase, newcomer_does_not_replace_a_canary_that_deregisters_itself);
+    tcase_add_test(tcase, unhealthy_canary_that_deregisters_itself_keeps_its_place);
 }

@@ -227,7 +227,7 @@ START_TEST(canaries_that_keep_being_replaced_fail_the_rollout)
         (are_ready ? adopt : hang)(canary);
         leave(canary);
         join();
-        wait_ms(0);
+        wait_ms(GRACE_MS);
     }
     ck_assert_int_eq(rollout_now().reason, _i < 2 ? SM_ROLLOUT_STOPPED : SM_ROLLOUT_NO_REASON);
 }
