@@ -58,6 +58,11 @@ static bool is_blocked(const struct decision *it)
     return it->survey->tally.overdue_holders_count >= it->slots_count;
 }
 
+static bool expects_recovery(const struct decision *it)
+{
+    return it->survey->tally.holders_count > it->survey->tally.overdue_holders_count;
+}
+
 static void move_add(struct decision *it, struct sm_move move)
 {
     if (!it->subject->has_guarantees) { /* only the earlier health can express a slot */
@@ -206,8 +211,8 @@ static bool must_give_up(const struct decision *it)
     if (!has_hope(it) && tally->suspect_count == 0 && it->eligible_count == 0) {
         return tally->live_chosen_count + tally->tried_count > 0;
     }
-    return tally->ready_count == 0 && tally->holders_count == tally->overdue_holders_count &&
-           !can_choose_healthy(it) && it->eligible_count > 0 &&
+    return tally->ready_count == 0 && !expects_recovery(it) && !can_choose_healthy(it) &&
+           it->eligible_count > 0 &&
            have_rounds_passed(it, it->subject->rollout.filled_ms, TRYING_ROUNDS);
 }
 
@@ -224,8 +229,9 @@ static enum sm_plan_verdict step_judge(struct decision *it)
     if (tally->suspect_count > 0) {
         return SM_PLAN_RUN;
     }
+    /* Waiting stops deferring changes, so it must not begin while the only instance is expected back. */
     if (!has_hope(it) && it->eligible_count == 0) {
-        return SM_PLAN_WAIT;
+        return expects_recovery(it) ? SM_PLAN_RUN : SM_PLAN_WAIT;
     }
     if (uncured_return(it)) {
         return SM_PLAN_RUN;

@@ -62,10 +62,23 @@ START_TEST(unhealthy_canary_that_deregisters_itself_keeps_its_place)
 }
 END_TEST
 
+START_TEST(restart_of_the_only_instance_does_not_end_the_deferral)
+{
+    rollout_start("1", 1);
+    replica.time_ms += TIMEOUT_MS + BAKE_MS;
+    leave(0);
+    push(V3);
+    tick();
+    const struct sm_rollout rollout = rollout_now();
+    ck_assert(sm_rollout_defers_changes(&rollout));
+}
+END_TEST
+
 TEST_SUITE(rollout_sequences)
 {
     tcase_add_checked_fixture(tcase, rollout_open, rollout_close);
     tcase_add_test(tcase, written_off_instance_still_counts_against_a_rollback);
     tcase_add_test(tcase, newcomer_does_not_replace_a_canary_that_deregisters_itself);
     tcase_add_test(tcase, unhealthy_canary_that_deregisters_itself_keeps_its_place);
+    tcase_add_test(tcase, restart_of_the_only_instance_does_not_end_the_deferral);
 }
