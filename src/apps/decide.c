@@ -297,8 +297,10 @@ static enum sm_plan_verdict rollback_judge(struct decision *it)
     }
     const uint64_t last_ms =
         tally->switched_count > 0 ? tally->last_switched_ms : it->subject->rollout.step_ms;
-    return tally->groups[GROUP_OUTDATED] == 0 && have_rounds_passed(it, last_ms, 1) ? SM_PLAN_SETTLE
-                                                                                    : SM_PLAN_KEEP;
+    return tally->groups[GROUP_OUTDATED] == 0 && !expects_recovery(it) &&
+                   have_rounds_passed(it, last_ms, 1)
+               ? SM_PLAN_SETTLE
+               : SM_PLAN_KEEP;
 }
 
 static enum sm_plan_verdict judge(struct decision *it)

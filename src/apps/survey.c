@@ -225,7 +225,7 @@ static void unknown_add(const struct visit *it)
 }
 
 /* Undoing a rollback brings back what an operator has withdrawn, so a brief lapse is not enough. */
-static void rollback_judge(const struct visit *it)
+static void rollback_judge(const struct visit *it, bool is_overdue)
 {
     const struct sm_app_assignment *assignment = &it->instance->assignment;
     const struct sm_rollout *rollout = &it->subject->rollout;
@@ -239,9 +239,12 @@ static void rollback_judge(const struct visit *it)
     /* A write-off frees the slot, but the instance has still failed. */
     const bool is_down = it->holds_slot || (assignment->progress == SM_APP_SWITCHING &&
                                             it->instance->own_health == SM_APP_CRITICAL);
-    if (assignment->progress >= SM_APP_LAPSED || (is_down && it->is_overdue && !it->is_cut_off)) {
+    if (assignment->progress >= SM_APP_LAPSED || (is_down && is_overdue && !it->is_cut_off)) {
+        const enum sm_rollout_reason trouble = trouble_of(it);
         group_add(it, GROUP_FAILING,
-                  (struct sm_move){.kind = SM_MOVE_FAIL, .reason = trouble_of(it)});
+                  (struct sm_move){
+                      .kind = SM_MOVE_FAIL,
+                      .reason = trouble != SM_ROLLOUT_NO_REASON ? trouble : SM_ROLLOUT_NOT_READY});
     }
 }
 
@@ -259,7 +262,7 @@ static void other_add(const struct visit *it)
     if (is_eligible) {
         eligible_add(it);
     }
-    rollback_judge(it);
+    rollback_judge(it, it->is_overdue);
     if ((instance->target_number == it->subject->app.served_number && !instance->must_wait) ||
         (has_replaced_candidate(it) && (is_underway || it->is_healthy))) {
         return;
@@ -345,7 +348,9 @@ void survey_add_vacancy(struct survey *survey, const struct survey_subject *subj
         tally->fleet_count++;
         holder_add(&it);
     }
-    rollback_judge(&it);
+    /* A liveness probe also stops each replacement, so the verdict cannot wait until the vacancy is overdue. */
+    rollback_judge(&it, vacancy->left_ms <= tally->last_joined_ms &&
+                            has_timed_out(subject, assignment->since_ms));
     if (assignment->progress == SM_APP_FAILED || it.is_overdue) {
         return;
     }

@@ -74,6 +74,18 @@ START_TEST(restart_of_the_only_instance_does_not_end_the_deferral)
 }
 END_TEST
 
+START_TEST(rollback_is_undone_if_the_replacement_of_its_first_instance_hangs)
+{
+    rollback_hang(1);
+    wait_ms(TIMEOUT_MS - MARGIN_MS);
+    leave(0);
+    wait_ms(BAKE_MS + 2 * MARGIN_MS);
+    arrive(1);
+    tick();
+    EXPECT("failed/not-ready 1 2");
+}
+END_TEST
+
 TEST_SUITE(rollout_sequences)
 {
     tcase_add_checked_fixture(tcase, rollout_open, rollout_close);
@@ -81,4 +93,5 @@ TEST_SUITE(rollout_sequences)
     tcase_add_test(tcase, newcomer_does_not_replace_a_canary_that_deregisters_itself);
     tcase_add_test(tcase, unhealthy_canary_that_deregisters_itself_keeps_its_place);
     tcase_add_test(tcase, restart_of_the_only_instance_does_not_end_the_deferral);
+    tcase_add_test(tcase, rollback_is_undone_if_the_replacement_of_its_first_instance_hangs);
 }
