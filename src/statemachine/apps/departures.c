@@ -49,6 +49,18 @@ static bool stop_add(const struct sm_apps *apps, struct sm_rollout *rollout,
     return is_repeated || stops->weight >= FAILING_WEIGHT;
 }
 
+/* An instance that has never been healthy may have used up its liveness probe's time before it was chosen. Its first report
+ * shows that, unless its program has deregistered it since, so no such stop counts early in a step. */
+static bool was_stop_due(const struct sm_apps *apps, const struct sm_app_report *report,
+                         const struct sm_rollout *rollout, uint64_t chosen_ms)
+{
+    struct sm_app app;
+
+    return report->joined_ms != 0 && sm_app_get(APPS_ROOT(apps), report->app, &app) &&
+           (2 * chosen_ms > report->joined_ms + apps->time_ms ||
+            apps->time_ms < rollout->step_ms + app.definition.policy.ready_timeout_ms);
+}
+
 /* Returns whether the instance has failed. A failure outlives its instance, so that no other one takes its place. */
 static bool chosen_leave(struct sm_apps *apps, const struct sm_app_report *report,
                          struct sm_rollout *rollout, struct sm_app_assignment *assignment)
@@ -61,6 +73,9 @@ static bool chosen_leave(struct sm_apps *apps, const struct sm_app_report *repor
     } else if (assignment->progress < SM_APP_LAPSED) {
         /* A program that deregisters itself does so while it stops with the previous version. */
         if (!apps->has_guarantees || !rk_uuid_equal(&report->applied, &rollout->id)) {
+            return false;
+        }
+        if (assignment->slot == 0 && was_stop_due(apps, report, rollout, assignment->since_ms)) {
             return false;
         }
         reason = SM_ROLLOUT_STOPPED;

@@ -86,6 +86,24 @@ START_TEST(rollback_is_undone_if_the_replacement_of_its_first_instance_hangs)
 }
 END_TEST
 
+START_TEST(fix_is_not_blamed_for_liveness_kills_that_were_already_due)
+{
+    fleet_start("1", 0);
+    while (fleet.count < 3) {
+        arrive(fleet.count++);
+    }
+    wait_ms(TIMEOUT_MS / 2);
+    push(V2);
+    for (uint32_t i = 0; i < 2; i++) {
+        tick();
+        send_report(i, 2, 0, SM_APP_REASON_NONE);
+        leave(i);
+    }
+    tick();
+    EXPECT("running 1 112");
+}
+END_TEST
+
 TEST_SUITE(rollout_sequences)
 {
     tcase_add_checked_fixture(tcase, rollout_open, rollout_close);
@@ -94,4 +112,5 @@ TEST_SUITE(rollout_sequences)
     tcase_add_test(tcase, unhealthy_canary_that_deregisters_itself_keeps_its_place);
     tcase_add_test(tcase, restart_of_the_only_instance_does_not_end_the_deferral);
     tcase_add_test(tcase, rollback_is_undone_if_the_replacement_of_its_first_instance_hangs);
+    tcase_add_test(tcase, fix_is_not_blamed_for_liveness_kills_that_were_already_due);
 }
