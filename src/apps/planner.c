@@ -136,8 +136,8 @@ static void app_continue(struct app_planner *planner, const struct sm_root *root
 
     planner->round_work += APP_WORK;
     if (!sm_app_get(root, name_bytes(&planner->app), &subject.app) ||
-        subject.rollout.modify_index > planner->seen_index) {
-        planner->is_surveying = false; /* its plan would be skipped */
+        subject.rollout.modify_index > planner->seen_index || survey_must_wait(&subject)) {
+        planner->is_surveying = false; /* its plan would be skipped, or rest on outdated facts */
         return;
     }
     registry_walk_service(&walk, &root->registry, subject.app.definition.service);

@@ -107,6 +107,15 @@ static uint64_t grace_ms(const struct survey_subject *subject)
     return rk_min_u64(SILENCE_GRACE_MS, subject->app.definition.policy.ready_timeout_ms);
 }
 
+/* A restore writes off the slots of the backup up to its own time, and `promote` only up to a ready timeout earlier. */
+bool survey_must_wait(const struct survey_subject *subject)
+{
+    const struct sm_pace *pace = &subject->rollout.pace;
+
+    return pace->written_off_ms > 0 && !pace->is_hurried &&
+           subject->clock.now_ms < pace->written_off_ms + grace_ms(subject);
+}
+
 static void troubled_add(const struct visit *it, enum sm_rollout_reason trouble)
 {
     const struct sm_app_assignment *assignment = &it->instance->assignment;
@@ -205,16 +214,14 @@ static void eligible_add(const struct visit *it)
     group_add(it, eligible_group(it), move);
 }
 
-/* A restore loses the slots. An instance with an unknown version may have held one, so it counts as a holder unless it is
- * healthy, and the healthy ones wait until all have had time to report. */
+/* A restore into another cluster loses the slots. An instance with an unknown version may have held one, so it counts as a
+ * holder unless it is healthy. */
 static void unknown_add(const struct visit *it)
 {
     struct sm_move move = move_to_stable(it);
 
     if (it->is_healthy) {
-        if (survey_clock_has_run(&it->subject->clock, 0, grace_ms(it->subject))) {
-            group_add(it, GROUP_OUTDATED, move);
-        }
+        group_add(it, GROUP_OUTDATED, move);
         return;
     }
     it->survey->tally.holders_count++;

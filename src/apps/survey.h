@@ -25,6 +25,9 @@ struct survey_subject {
     bool has_guarantees; /* the cluster has SM_GUARANTEES_LEVEL */
 };
 
+/* Whether the catalog may still show the health and the versions that the instances had in a restored backup. */
+bool survey_must_wait(const struct survey_subject *subject);
+
 /* An instance of a group that is marked as paced needs a free slot for its move. */
 enum survey_group {
     /* Those that a step can choose, in the order of the first step. */

@@ -170,7 +170,8 @@ static bool needs_new_turn(const struct sm_apps *apps, const struct sm_app_repor
     if (assignment->progress >= SM_APP_LAPSED) {
         return sm_apps_checks(apps, report).own_health <= SM_APP_WARNING;
     }
-    return has_switched &&
+    const struct sm_rollout rollout = sm_rollout_get(APPS_ROOT(apps), report->app);
+    return has_switched && !sm_app_slot_is_open(&rollout, assignment) &&
            (assignment->progress == SM_APP_READY ||
             !sm_app_version_find(APPS_ROOT(apps), report->app, &report->applied, &applied));
 }

@@ -115,6 +115,9 @@ void sm_rollout_add_failure(struct sm_rollout *rollout, const struct sm_app_repo
 void sm_apps_follow_departure(struct sm_apps *apps, const struct sm_app_report *report);
 void sm_apps_follow_arrival(struct sm_apps *apps, const struct sm_app_report *report);
 
+/* restored.c: `apps` has been loaded from a backup, and replaces the state `before`. */
+void sm_apps_follow_restore(struct sm_apps *apps, const struct sm_root *before);
+
 /* progress.c. A stored report identifies the instance. `has_switched`: its applied version has changed. */
 void sm_apps_follow_report(struct sm_apps *apps, const struct sm_app_report *report,
                            bool has_switched);

@@ -327,7 +327,7 @@ START_TEST(restore_cancels_a_rollout_without_holding_its_content_back)
     EXPECT("cancelled/restored 2 221");
     ck_assert(is_stale("a") && app_of("a").stable_index == 0);
     merge_layers();
-    tick();
+    wait_ms(GRACE_MS);
     EXPECT("running 1 321");
 }
 END_TEST

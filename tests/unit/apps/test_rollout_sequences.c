@@ -104,6 +104,35 @@ START_TEST(fix_is_not_blamed_for_liveness_kills_that_were_already_due)
 }
 END_TEST
 
+START_TEST(instance_that_has_not_recovered_keeps_its_slot_over_a_restore)
+{
+    rollback_hang(3);
+    replica_restore(&replica, &replica);
+    wait_ms(GRACE_MS);
+    EXPECT("rolled-back/requested 1 122");
+    adopt_range(0, 0);
+    EXPECT("rolled-back/requested 1 112");
+}
+END_TEST
+
+START_TEST(health_in_a_backup_does_not_let_instances_skip_their_turn)
+{
+    fleet_start("100%", 3);
+    for (uint32_t i = 0; i < 3; i++) {
+        update(i, REGISTRY_CRITICAL);
+    }
+    push(V2);
+    tick();
+    replica_restore(&replica, &replica);
+    merge_layers();
+    tick();
+    EXPECT("running 1 111");
+    adopt_range(0, 2);
+    wait_ms(GRACE_MS);
+    EXPECT("running 1 311");
+}
+END_TEST
+
 TEST_SUITE(rollout_sequences)
 {
     tcase_add_checked_fixture(tcase, rollout_open, rollout_close);
@@ -113,4 +142,6 @@ TEST_SUITE(rollout_sequences)
     tcase_add_test(tcase, restart_of_the_only_instance_does_not_end_the_deferral);
     tcase_add_test(tcase, rollback_is_undone_if_the_replacement_of_its_first_instance_hangs);
     tcase_add_test(tcase, fix_is_not_blamed_for_liveness_kills_that_were_already_due);
+    tcase_add_test(tcase, instance_that_has_not_recovered_keeps_its_slot_over_a_restore);
+    tcase_add_test(tcase, health_in_a_backup_does_not_let_instances_skip_their_turn);
 }

@@ -142,6 +142,7 @@ START_TEST(instances_with_a_version_that_the_backup_lacks_wait_for_their_turn)
 {
     promotion_start();
     all_adopt();
+    wait_ms(TIMEOUT_MS);
     replica_restore(&replica, &replica);
     for (uint32_t i = 0; i < 4; i++) {
         update(i, _i == 1 && i == 3 ? REGISTRY_CRITICAL : REGISTRY_PASSING);

@@ -1,0 +1,96 @@
+/* restored.c -- carries slots over a restore, which changes nothing about the instances that have not recovered. */
+#include "base/equal.h"
+#include "statemachine/apps/rows.h"
+#include "statemachine/apps/store.h"
+
+/* The holder is assigned the restored stable version. Its slot is a vacancy if the backup lacks its report. */
+static void slot_keep(struct sm_apps *apps, const struct sm_app *app,
+                      const struct sm_app_vacancy *holder)
+{
+    const struct sm_app_assignment assignment = {.number = app->served_number,
+                                                 .progress = SM_APP_SWITCHING,
+                                                 .health_before = SM_APP_CRITICAL,
+                                                 .slot = holder->assignment.slot,
+                                                 .since_ms = apps->time_ms};
+    struct sm_app_report report;
+
+    if (sm_app_report_get(APPS_ROOT(apps), holder->node, holder->service_id, &report) &&
+        rk_bytes_equal(report.app, app->definition.name)) {
+        sm_apps_assign(apps, &report, &assignment);
+        sm_apps_follow_report(apps, &report, false); /* it may have rejected that version */
+        return;
+    }
+    report = (struct sm_app_report){
+        .app = app->definition.name, .node = holder->node, .service_id = holder->service_id};
+    rk_write_u64(&apps->value, holder->left_ms);
+    sm_apps_put_assignment(apps, APP_ROW_VACANCY, &report, &assignment);
+}
+
+/* Like sm_app_vacancy_next(), but finds the assignments of the listed instances. */
+static bool assigned_next(const struct sm_root *root, struct rk_bytes name,
+                          struct sm_app_vacancy *it)
+{
+    struct app_key key;
+    const struct rk_bytes prefix = sm_app_key_prefix(&key, APP_ROW_ASSIGNMENT, name);
+    const struct omap_cut cut = {.key = sm_app_key_add_instance(&key, it->node, it->service_id),
+                                 .side = OMAP_AFTER};
+    struct omap_entry row;
+
+    if (!sm_app_row_read(omap_first_after(root->apps.rows, cut).item, prefix, &row)) {
+        return false;
+    }
+    it->service_id = sm_app_key_rest(row.key, prefix.size);
+    it->node = registry_key_take(&it->service_id);
+    return sm_app_assignment_read(&row, &it->assignment);
+}
+
+/* A turn that an instance had in the backup would let it restart now without a slot. */
+static void turns_cancel(struct sm_apps *apps, struct rk_bytes name)
+{
+    struct sm_app_vacancy it = {.left_ms = 0};
+    struct app_key key;
+
+    while (assigned_next(APPS_ROOT(apps), name, &it)) {
+        if (it.assignment.progress != SM_APP_READY) {
+            sm_apps_unassign(apps, &(struct sm_app_report){
+                                       .app = name, .node = it.node, .service_id = it.service_id});
+        }
+    }
+    (void)omap_delete_prefix(&apps->rows, sm_app_key_prefix(&key, APP_ROW_VACANCY, name));
+}
+
+static void slots_keep(struct sm_apps *apps, const struct sm_app *app, const struct sm_root *before)
+{
+    const struct sm_rollout rollout = sm_rollout_get(before, app->definition.name);
+    struct sm_app_vacancy listed = {.left_ms = 0};
+    struct sm_app_vacancy vacancy = {.left_ms = 0};
+
+    while (assigned_next(before, app->definition.name, &listed)) {
+        if (sm_app_slot_is_open(&rollout, &listed.assignment)) {
+            slot_keep(apps, app, &listed);
+        }
+    }
+    while (sm_app_vacancy_next(before, app->definition.name, &vacancy)) {
+        if (sm_app_slot_is_open(&rollout, &vacancy.assignment)) {
+            slot_keep(apps, app, &vacancy);
+        }
+    }
+}
+
+void sm_apps_follow_restore(struct sm_apps *apps, const struct sm_root *before)
+{
+    struct sm_app app = {.create_index = 0};
+
+    while (apps->has_guarantees && sm_app_next(APPS_ROOT(apps), app.definition.name, &app)) {
+        const struct rk_bytes name = app.definition.name;
+        if (!sm_app_has_policy(&app.definition) || app.served_number == 0) {
+            continue;
+        }
+        struct sm_rollout rollout = sm_rollout_get(APPS_ROOT(apps), name);
+        rollout.pace.written_off_ms = apps->time_ms > 0 ? apps->time_ms - 1 : 0;
+        sm_apps_put_rollout(apps, name, &rollout);
+        turns_cancel(apps, name);
+        slots_keep(apps, &app, before);
+        sm_apps_order_unsettled(apps, name);
+    }
+}
