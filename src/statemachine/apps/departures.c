@@ -91,6 +91,24 @@ static bool chosen_leave(struct sm_apps *apps, const struct sm_app_report *repor
     return has_failed;
 }
 
+/* A newcomer leaves without ever having been healthy. The holder before it was thus not scaled in, but replaced without
+ * success, and its slot must not be freed while the next replacement is not yet listed. */
+static void replacement_fail(struct sm_apps *apps, const struct sm_app_report *report)
+{
+    struct sm_app_vacancy vacancy = {.left_ms = 0};
+
+    while (sm_app_vacancy_next(APPS_ROOT(apps), report->app, &vacancy)) {
+        if (vacancy.left_ms > 0 && vacancy.left_ms <= report->joined_ms &&
+            vacancy.assignment.slot != 0) {
+            const struct sm_app_report holder = {
+                .app = report->app, .node = vacancy.node, .service_id = vacancy.service_id};
+            rk_write_u64(&apps->value, 0);
+            sm_apps_put_assignment(apps, APP_ROW_VACANCY, &holder, &vacancy.assignment);
+            return;
+        }
+    }
+}
+
 void sm_apps_follow_departure(struct sm_apps *apps, const struct sm_app_report *report)
 {
     struct sm_app_assignment assignment = sm_app_assignment_get(APPS_ROOT(apps), report);
@@ -106,6 +124,10 @@ void sm_apps_follow_departure(struct sm_apps *apps, const struct sm_app_report *
         has_failed = chosen_leave(apps, report, &rollout, &assignment);
     } else if (!is_chosen && !sm_app_slot_is_open(&rollout, &assignment)) {
         stops_excuse(apps, report->app, &rollout);
+    }
+    if (rollout.pace.former_number != 0 && report->joined_ms != 0 &&
+        assignment.progress == SM_APP_UNASSIGNED) {
+        replacement_fail(apps, report);
     }
     /* A canary keeps its slot even if it was ready, because the candidate may be why it is stopped. */
     if (assignment.progress != SM_APP_READY ||

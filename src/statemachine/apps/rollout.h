@@ -257,7 +257,7 @@ bool sm_app_awaits_check(const struct sm_root *root, const struct registry_item 
 struct sm_app_vacancy {
     struct rk_bytes node;
     struct rk_bytes service_id;
-    uint64_t left_ms; /* 0 unless it was deregistered by request */
+    uint64_t left_ms; /* 0 unless it was deregistered by request, and may have been scaled in */
     /* SM_APP_SWITCHING, or SM_APP_FAILED if it had failed with the version, which may no longer exist. */
     struct sm_app_assignment assignment;
 };

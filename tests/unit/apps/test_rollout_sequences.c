@@ -133,6 +133,17 @@ START_TEST(health_in_a_backup_does_not_let_instances_skip_their_turn)
 }
 END_TEST
 
+START_TEST(failed_replacement_shows_that_a_holder_was_not_scaled_in)
+{
+    rollback_hang(2);
+    leave(0);
+    arrive(2);
+    leave(2);
+    wait_ms(TIMEOUT_MS);
+    EXPECT("failed/silent 1 22");
+}
+END_TEST
+
 TEST_SUITE(rollout_sequences)
 {
     tcase_add_checked_fixture(tcase, rollout_open, rollout_close);
@@ -144,4 +155,5 @@ TEST_SUITE(rollout_sequences)
     tcase_add_test(tcase, fix_is_not_blamed_for_liveness_kills_that_were_already_due);
     tcase_add_test(tcase, instance_that_has_not_recovered_keeps_its_slot_over_a_restore);
     tcase_add_test(tcase, health_in_a_backup_does_not_let_instances_skip_their_turn);
+    tcase_add_test(tcase, failed_replacement_shows_that_a_holder_was_not_scaled_in);
 }
