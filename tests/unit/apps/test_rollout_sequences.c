@@ -144,6 +144,22 @@ START_TEST(failed_replacement_shows_that_a_holder_was_not_scaled_in)
 }
 END_TEST
 
+START_TEST(holder_that_returns_during_the_step_is_still_tried)
+{
+    rollout_start("2", 2);
+    update(0, REGISTRY_CRITICAL);
+    reject(0);
+    leave(0);
+    update(1, REGISTRY_CRITICAL);
+    push(V3);
+    tick();
+    arrive(0);
+    leave(1);
+    wait_ms(GRACE_MS);
+    EXPECT("running 1 31");
+}
+END_TEST
+
 TEST_SUITE(rollout_sequences)
 {
     tcase_add_checked_fixture(tcase, rollout_open, rollout_close);
@@ -156,4 +172,5 @@ TEST_SUITE(rollout_sequences)
     tcase_add_test(tcase, instance_that_has_not_recovered_keeps_its_slot_over_a_restore);
     tcase_add_test(tcase, health_in_a_backup_does_not_let_instances_skip_their_turn);
     tcase_add_test(tcase, failed_replacement_shows_that_a_holder_was_not_scaled_in);
+    tcase_add_test(tcase, holder_that_returns_during_the_step_is_still_tried);
 }
