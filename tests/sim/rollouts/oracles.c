@@ -1,0 +1,419 @@
+/* oracles.c -- checks the guarantees against what the programs do, without reading slots, assignments or held settings.
+ *
+ * These are all the conditions under which the guarantees are checked:
+ *
+ * - Policy. The app has a policy, and the cluster has SM_GUARANTEES_LEVEL. Holding back needs only the level. `--now` exempts
+ *   the version that it makes stable from pacing.
+ * - Detection. The cluster may act on facts that are DETECTION_MS old. An instance that died so recently counts towards
+ *   percentages, and its death counts against the version that it is then assigned.
+ * - Timeouts. A working program restarts within ReadyTimeout, and before its liveness probe gives up.
+ * - Replacement. Any instance that becomes healthy can replace a switched one whose `app run` has ended.
+ * - Legacy. After a restore, an upgrade or a new policy, the cluster does not know which changes have passed a first step.
+ *   Exposure is checked for the changes that follow once each instance runs the stable version or has switched.
+ * - Reloads. A program that silently refuses a reload counts as evidence for the version, because nothing shows the refusal.
+ * - Operator (run.c). Progress needs an operator who answers a pause or a reported stall with `promote`, retries a fix that
+ *   failed while instances were being killed, and uses `promote --all` if `app run` itself cannot live with the stable version.
+ * - Rollbacks (run.c). Under a liveness probe, a failing rollback may end in a reported stall if MaxFailures is not 0.
+ */
+#include <string.h>
+
+#include "sim/rollouts/world.h"
+
+enum { DETECTION_MS = TTL_MS + COMMIT_MS_MAX + TICK_MS };
+
+struct instance_facts {
+    uint64_t switched_ms; /* when it stopped serving for a version; 0 once it has recovered */
+    uint64_t deregistered_ms;
+    uint64_t arrived_ms; /* when it added to the serving fleet; 0 once it has replaced another */
+    uint64_t served_ms;
+    uint64_t alive_ms;
+    bool has_legacy; /* it loaded its version before a restore, or without the guarantees */
+    uint32_t serving_version;
+    uint64_t serving_since_ms;
+};
+
+struct version_facts {
+    uint64_t baked_ms;  /* when an instance had last served with it for the bake time */
+    uint64_t harmed_ms; /* when an instance that had served until its switch first exited with it */
+    uint32_t stops_count;
+    bool has_failed;
+    bool has_trouble; /* an instance was in trouble with it, for whatever cause */
+};
+
+struct value_facts {
+    bool is_proven;       /* it was in a version that passed its first step or was stable */
+    uint32_t fleet_count; /* the largest fleet while it was in a candidate */
+};
+
+static struct {
+    struct instance_facts instances[INSTANCES_MAX];
+    struct version_facts versions[VERSIONS_MAX];
+    struct value_facts values[VALUES_MAX];
+    struct document withdrawn; /* 0 for the other settings */
+    struct document saved_withdrawn;
+    uint32_t requested_version; /* the newest one at the last write or action */
+    uint32_t unpaced_version;
+    uint64_t exempt_ms; /* when the app last had no policy, or the cluster no guarantees */
+} facts;
+
+void oracles_open(void)
+{
+    memset(&facts, 0, sizeof(facts));
+}
+
+static bool is_recent(uint64_t time_ms)
+{
+    return time_ms != 0 && world.now_ms <= time_ms + DETECTION_MS;
+}
+
+static bool is_guaranteed(void)
+{
+    return world.has_policy && world.is_upgraded && !is_recent(facts.exempt_ms);
+}
+
+static bool has_timed_out(uint64_t time_ms)
+{
+    return time_ms != 0 && world.now_ms >= time_ms + world.knobs.policy.ready_timeout_ms;
+}
+
+static uint32_t amount_of(struct sm_app_amount amount, uint32_t total, bool rounds_up)
+{
+    const uint32_t count = amount.unit == SM_APP_PERCENT
+                               ? (total * amount.value + (rounds_up ? 99 : 0)) / 100
+                               : amount.value;
+
+    return count > 0 ? count : 1;
+}
+
+static uint32_t first_step(void)
+{
+    return world.knobs.policy.steps.items[0].unit == SM_APP_PAUSE;
+}
+
+/* -- availability -- */
+
+static bool replacement_take(uint64_t switched_ms)
+{
+    for (uint32_t i = 0; i < world.instances_count; i++) {
+        struct instance_facts *it = &facts.instances[i];
+        if (it->arrived_ms != 0 && it->arrived_ms + COMMIT_MS_MAX >= switched_ms) {
+            it->arrived_ms = 0;
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_unavailable(const struct instance *instance)
+{
+    const struct instance_facts *it = &facts.instances[instance->index];
+
+    return it->switched_ms != 0 && !instance_serves(instance) &&
+           (instance_is_alive(instance) || !has_timed_out(it->deregistered_ms));
+}
+
+static void recovery_follow(const struct instance *instance)
+{
+    struct instance_facts *it = &facts.instances[instance->index];
+
+    if (instance_serves(instance)) {
+        if (it->serving_version == 0 && it->switched_ms == 0) {
+            it->arrived_ms = world.now_ms;
+        }
+        it->served_ms = world.now_ms;
+        it->switched_ms = 0;
+    } else if (!is_guaranteed() || !is_unavailable(instance) ||
+               (!instance_is_alive(instance) && replacement_take(it->switched_ms))) {
+        it->switched_ms = 0;
+    }
+}
+
+void oracles_on_switch(const struct instance *instance, uint32_t version)
+{
+    uint32_t unavailable_count = 0;
+    uint32_t fleet_count = 0;
+
+    if (!is_guaranteed() || version == facts.unpaced_version) {
+        return;
+    }
+    for (uint32_t i = 0; i < world.instances_count; i++) {
+        const struct instance_facts *it = &facts.instances[i];
+        unavailable_count += is_unavailable(&world.instances[i]);
+        fleet_count += it->switched_ms != 0 || is_recent(it->served_ms);
+    }
+    const uint32_t limit = amount_of(world.knobs.policy.max_unavailable, fleet_count, false);
+    if (unavailable_count >= limit) {
+        violation(AVAILABILITY, "%s switches to v%u while %u of %u instances have not recovered",
+                  instance->name, version, unavailable_count, fleet_count);
+    }
+    world.counts[COUNT_LAST_SLOT] += unavailable_count + 1 == limit;
+    facts.instances[instance->index].switched_ms = world.now_ms;
+}
+
+static void overdue_write_off(void)
+{
+    world.counts[COUNT_WRITE_OFF]++;
+    for (uint32_t i = 0; i < world.instances_count; i++) {
+        struct instance_facts *it = &facts.instances[i];
+        if (it->switched_ms != 0 && has_timed_out(it->switched_ms - TICK_MS)) {
+            it->switched_ms = 0;
+        }
+    }
+}
+
+/* -- exposure -- */
+
+static void version_prove(uint32_t version)
+{
+    for (uint32_t i = 0; i < SETTINGS; i++) {
+        facts.values[world.versions[version].values[i]].is_proven = true;
+    }
+}
+
+static void exposure_follow(void)
+{
+    bool is_exempt = !is_guaranteed();
+    uint32_t fleet_count = 0;
+
+    for (uint32_t i = 0; i < world.instances_count; i++) {
+        const struct instance *instance = &world.instances[i];
+        is_exempt |= facts.instances[i].has_legacy && instance_is_alive(instance) &&
+                     instance->loaded != world.status.stable;
+        fleet_count +=
+            is_recent(facts.instances[i].alive_ms) || facts.instances[i].switched_ms != 0;
+    }
+    for (uint32_t i = 0; i < SETTINGS; i++) {
+        struct value_facts *it = &facts.values[world.versions[world.status.candidate].values[i]];
+        it->fleet_count = fleet_count > it->fleet_count ? fleet_count : it->fleet_count;
+    }
+    version_prove(world.status.stable);
+    if (is_exempt) {
+        version_prove(world.status.candidate);
+    }
+}
+
+void oracles_on_load(const struct instance *instance)
+{
+    exposure_follow();
+    facts.instances[instance->index].has_legacy = !is_guaranteed();
+    for (uint32_t setting = 0; setting < SETTINGS; setting++) {
+        const uint32_t value = world.versions[instance->loaded].values[setting];
+        uint32_t count = 0;
+        for (uint32_t i = 0; i < world.instances_count && !facts.values[value].is_proven; i++) {
+            const struct instance *other = &world.instances[i];
+            count += other->phase >= PHASE_STARTING &&
+                     document_has(&world.versions[other->loaded], value);
+        }
+        if (count > amount_of(world.knobs.policy.steps.items[first_step()],
+                              facts.values[value].fleet_count, true)) {
+            violation(EXPOSURE, "%u instances run the value %u, which has not passed a first step",
+                      count, value);
+        }
+    }
+}
+
+/* -- holding back -- */
+
+/* Withdraws the values of a version that the keys still have and the stable version lacks. */
+static void withdraw(uint32_t version)
+{
+    for (uint32_t i = 0; i < SETTINGS; i++) {
+        uint32_t *withdrawn = &facts.withdrawn.values[i];
+        if (world.is_upgraded && world.versions[version].values[i] == world.keys.values[i]) {
+            *withdrawn = world.keys.values[i];
+        }
+        if (*withdrawn == world.versions[world.status.stable].values[i]) {
+            *withdrawn = 0;
+        }
+    }
+}
+
+void oracles_on_write(const struct document *before)
+{
+    for (uint32_t i = 0; i < SETTINGS; i++) {
+        if (world.keys.values[i] != before->values[i]) {
+            facts.withdrawn.values[i] = 0;
+            facts.requested_version = world.versions_count;
+        }
+    }
+}
+
+void oracles_on_merge(const struct status *before, const struct document *keys)
+{
+    const uint32_t version =
+        world.status.candidate != 0 ? world.status.candidate : world.status.stable;
+
+    if (version == before->candidate || version == before->stable) {
+        return;
+    }
+    world.counts[COUNT_REPLACED] += before->candidate != 0;
+    world.counts[COUNT_HELD] += !documents_are_equal(&world.versions[version], keys);
+    for (uint32_t i = 0; i < SETTINGS; i++) {
+        const uint32_t value = world.versions[version].values[i];
+        if (value == facts.withdrawn.values[i]) {
+            violation(HOLDING_BACK, "v%u brings back the withdrawn value %u", version, value);
+        }
+    }
+    for (uint32_t old = facts.requested_version + 1; old < version; old++) {
+        if (facts.versions[old].has_failed &&
+            documents_are_equal(&world.versions[old], &world.versions[version])) {
+            violation(HOLDING_BACK, "v%u repeats the failed v%u without a write or a retry",
+                      version, old);
+        }
+    }
+}
+
+void oracles_on_backup(void)
+{
+    facts.saved_withdrawn = facts.withdrawn;
+}
+
+void oracles_on_restore(void)
+{
+    for (uint32_t i = 0; i < world.instances_count; i++) {
+        facts.instances[i].has_legacy = true;
+    }
+    facts.withdrawn = facts.saved_withdrawn;
+    facts.requested_version = world.versions_count;
+}
+
+/* -- evidence -- */
+
+static void trouble_record(const struct instance *instance)
+{
+    facts.versions[catalog_offer(instance).version].has_trouble = true;
+}
+
+void oracles_on_trouble(const struct instance *instance)
+{
+    struct version_facts *version = &facts.versions[instance->loaded];
+
+    trouble_record(instance);
+    if (facts.instances[instance->index].switched_ms != 0 && instance->effect == EFFECT_EXIT &&
+        version->harmed_ms == 0) {
+        version->harmed_ms = world.now_ms;
+    }
+}
+
+void oracles_on_stop(const struct instance *instance, bool is_orderly)
+{
+    facts.instances[instance->index].deregistered_ms = is_orderly ? world.now_ms : 0;
+    if (is_orderly) {
+        facts.versions[instance->wrapper.report.applied].stops_count++;
+    } else {
+        trouble_record(instance);
+    }
+}
+
+static void evidence_follow(const struct instance *instance)
+{
+    struct instance_facts *it = &facts.instances[instance->index];
+    const uint32_t version = instance_serves(instance) ? instance->wrapper.report.applied : 0;
+
+    if (version != it->serving_version) {
+        it->serving_version = version;
+        it->serving_since_ms = world.now_ms;
+    }
+    if (world.now_ms + DETECTION_MS >= it->serving_since_ms + world.knobs.policy.bake_ms) {
+        facts.versions[version].baked_ms = world.now_ms;
+    }
+    if (instance_is_alive(instance)) {
+        it->alive_ms = world.now_ms;
+    }
+}
+
+static void pass_check(const struct status *before)
+{
+    const struct document *document = &world.versions[before->candidate];
+
+    world.counts[COUNT_PASSED]++;
+    for (uint32_t i = 0; i < SETTINGS; i++) {
+        world.counts[COUNT_PAIR] +=
+            document_has(document, world.values[document->values[i]].partner);
+    }
+    if (!is_recent(facts.versions[before->candidate].baked_ms)) {
+        violation(EVIDENCE,
+                  "v%u passes a step, but no instance has served with it for the bake time",
+                  before->candidate);
+    }
+    if (is_guaranteed() && before->step == first_step() &&
+        facts.versions[before->candidate].harmed_ms != 0) {
+        violation(EVIDENCE, "v%u passes its first step, although it has stopped a healthy instance",
+                  before->candidate);
+    }
+    version_prove(before->candidate);
+}
+
+static void failure_check(uint32_t version)
+{
+    const struct version_facts *it = &facts.versions[version];
+    const enum sm_rollout_reason reason = world.status.reason;
+
+    world.counts[reason <= SM_ROLLOUT_NONE_HEALTHY ? COUNT_REJECTED + reason - SM_ROLLOUT_REJECTED
+                                                   : COUNT_STOPPED]++;
+    if (is_guaranteed() && !it->has_trouble && it->stops_count < 2 &&
+        document_works(&world.versions[version])) {
+        violation(EVIDENCE, "v%u fails as %s, but none of its instances was in trouble", version,
+                  sm_rollout_reason_text(reason));
+    }
+}
+
+/* -- events that concern several guarantees -- */
+
+void oracles_on_plan(const struct status *before)
+{
+    const struct status *after = &world.status;
+
+    for (uint32_t i = 0; i < world.instances_count; i++) {
+        const struct instance *instance = &world.instances[i];
+        if (instance->sick_until_ms != 0 ||
+            (!instance_is_alive(instance) && instance->may_be_listed &&
+             is_recent(instance->heartbeat_ms))) {
+            trouble_record(instance);
+        }
+    }
+
+    if (before->candidate != 0 && after->state == SM_ROLLOUT_FAILED) {
+        facts.versions[before->candidate].has_failed = true;
+        failure_check(before->candidate);
+    } else if (before->candidate != 0 && (after->step != before->step || after->candidate == 0)) {
+
+        pass_check(before);
+    } else if (after->stable != before->stable) {
+        world.counts[COUNT_UNDONE]++;
+        failure_check(before->stable);
+        withdraw(0);
+    }
+}
+
+void oracles_on_control(const struct status *before, enum sm_app_action action, bool is_hurried)
+{
+    facts.requested_version = world.versions_count;
+    version_prove(world.status.stable);
+    if (is_hurried) {
+        facts.unpaced_version = world.status.stable;
+    }
+    if (action == SM_APP_RETRY) {
+        facts.withdrawn = (struct document){.values = {0}};
+    } else if (action == SM_APP_ABORT || action == SM_APP_ROLLBACK) {
+        withdraw(before->candidate);
+        withdraw(before->stable);
+    } else if (before->is_stalled) {
+        overdue_write_off();
+    }
+}
+
+void oracles_tick(void)
+{
+    if (!world.has_policy || !world.is_upgraded) {
+        facts.exempt_ms = world.now_ms;
+    }
+    if (facts.unpaced_version != world.status.stable) {
+        facts.unpaced_version = 0;
+    }
+    for (uint32_t i = 0; i < world.instances_count; i++) {
+        recovery_follow(&world.instances[i]);
+        evidence_follow(&world.instances[i]);
+    }
+    exposure_follow();
+}
