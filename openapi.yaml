@@ -1004,6 +1004,7 @@ paths:
         - $ref: "#/components/parameters/app"
         - $ref: "#/components/parameters/node"
         - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/X-Raftkv-Sequence"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
@@ -1033,6 +1034,8 @@ paths:
             text/plain; charset=utf-8:
               schema:
                 type: string
+        "409":
+          $ref: "#/components/responses/LateSequence"
         "422":
           $ref: "#/components/responses/TokenReused"
         "429":
@@ -4315,6 +4318,7 @@ paths:
         only the output. It stores the first such update immediately, and then at most one every five minutes.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/X-Raftkv-Sequence"
         - $ref: "#/components/parameters/check"
         - $ref: "#/components/parameters/note"
         - $ref: "#/components/parameters/node"
@@ -4339,6 +4343,8 @@ paths:
           $ref: "#/components/responses/Denied"
         "404":
           $ref: "#/components/responses/UnknownRegistration"
+        "409":
+          $ref: "#/components/responses/LateSequence"
         "422":
           $ref: "#/components/responses/TokenReused"
         "429":
@@ -4354,6 +4360,7 @@ paths:
       description: Works like `PUT /v1/agent/check/pass/{check}`, but sets the status `warning`.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/X-Raftkv-Sequence"
         - $ref: "#/components/parameters/check"
         - $ref: "#/components/parameters/note"
         - $ref: "#/components/parameters/node"
@@ -4378,6 +4385,8 @@ paths:
           $ref: "#/components/responses/Denied"
         "404":
           $ref: "#/components/responses/UnknownRegistration"
+        "409":
+          $ref: "#/components/responses/LateSequence"
         "422":
           $ref: "#/components/responses/TokenReused"
         "429":
@@ -4393,6 +4402,7 @@ paths:
       description: Works like `PUT /v1/agent/check/pass/{check}`, but sets the status `critical`.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/X-Raftkv-Sequence"
         - $ref: "#/components/parameters/check"
         - $ref: "#/components/parameters/note"
         - $ref: "#/components/parameters/node"
@@ -4417,6 +4427,8 @@ paths:
           $ref: "#/components/responses/Denied"
         "404":
           $ref: "#/components/responses/UnknownRegistration"
+        "409":
+          $ref: "#/components/responses/LateSequence"
         "422":
           $ref: "#/components/responses/TokenReused"
         "429":
@@ -4432,6 +4444,7 @@ paths:
       description: Sets the status and output of the check and restarts its TTL.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/X-Raftkv-Sequence"
         - $ref: "#/components/parameters/check"
         - $ref: "#/components/parameters/node"
         - $ref: "#/components/parameters/pretty"
@@ -4468,6 +4481,8 @@ paths:
           $ref: "#/components/responses/Denied"
         "404":
           $ref: "#/components/responses/UnknownRegistration"
+        "409":
+          $ref: "#/components/responses/LateSequence"
         "413":
           $ref: "#/components/responses/TooLarge"
         "422":
@@ -7013,6 +7028,16 @@ components:
         minLength: 1
         maxLength: 128
       example: 5f0c2d6e-order-1138
+    X-Raftkv-Sequence:
+      name: X-Raftkv-Sequence
+      in: header
+      description: |
+        RaftKV extension. A number that [orders the reports and TTL updates](docs/reference/apps.md#reports) of an app's
+        instance. The response has the instance's highest number in the same header.
+      schema:
+        type: integer
+        minimum: 1
+      example: 17
     X-Raftkv-Message:
       name: X-Raftkv-Message
       in: header
@@ -8229,6 +8254,12 @@ components:
             type: string
     AppConflict:
       description: The action is not possible in the app's current state. The body gives the cause.
+      content:
+        text/plain; charset=utf-8:
+          schema:
+            type: string
+    LateSequence:
+      description: The instance has already sent a higher `X-Raftkv-Sequence`. Nothing was changed.
       content:
         text/plain; charset=utf-8:
           schema:

@@ -110,6 +110,25 @@ void registry_check_set(struct registry *registry, raft_index index,
     rk_buf_done(&record);
 }
 
+void registry_check_reset(struct registry *registry, raft_index index, struct rk_bytes node,
+                          struct rk_bytes id)
+{
+    const struct registry_root root = registry_view(registry);
+    struct registry_item check;
+    struct registry_key key;
+    struct rk_buf record;
+    const bool exists = registry_get(&root, REGISTRY_CHECK, node, id, &check);
+
+    RK_ASSERT(exists);
+    rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
+    registry_set_status(&check.record, REGISTRY_CRITICAL, REGISTRY_BYTES(""), &record);
+    registry_key_of(&key, REGISTRY_CHECK, node, id);
+    check.create_index = index; /* its member then schedules it like a new check */
+    row_put(registry, index, &check,
+            &(struct omap_entry){.key = registry_key_bytes(&key), .value = rk_buf_bytes(&record)});
+    rk_buf_done(&record);
+}
+
 void registry_check_touch(struct registry *registry, raft_index index, struct rk_bytes node,
                           struct rk_bytes id)
 {

@@ -104,6 +104,9 @@ void registry_check_set(struct registry *registry, raft_index index,
 /* Raises the modify index of an existing check, as if it had changed. */
 void registry_check_touch(struct registry *registry, raft_index index, struct rk_bytes node,
                           struct rk_bytes id);
+/* Makes an existing check critical and without a result, as if it had just been registered. */
+void registry_check_reset(struct registry *registry, raft_index index, struct rk_bytes node,
+                          struct rk_bytes id);
 
 /* Removes an instance with its checks, a check, or a node with everything on it. Returns false if the item
  * does not exist. An implicit host is removed with its last service or check. */

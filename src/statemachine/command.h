@@ -317,6 +317,7 @@ struct sm_command_check {
     struct rk_bytes node;
     struct rk_bytes id;
     struct rk_bytes output; /* at most REGISTRY_TEXT_SIZE_MAX bytes */
+    uint64_t sequence;      /* apps/sequence.h; 0: none */
 };
 
 /* The leader's clocks: node/leader/check_clock.h. All but the last count from the beginning of its term. */
@@ -546,6 +547,7 @@ struct sm_app_report {
     struct rk_uuid rejected;
     enum sm_app_reason reason;
     struct rk_bytes detail; /* about `rejected`; at most SM_APP_DETAIL_SIZE_MAX bytes */
+    uint64_t sequence;      /* apps/sequence.h; 0: none */
     /* The remaining fields are not part of the command. */
     raft_index modify_index;
     uint64_t joined_ms; /* the time of the first report, or 0 once the instance has been healthy */

@@ -6,6 +6,7 @@
 #include "api/body.h"
 #include "api/catalog/catalog_list.h"
 #include "api/catalog/filter_shapes.h"
+#include "api/catalog/sequence_header.h"
 #include "api/propose.h"
 #include "api/request.h"
 #include "api/router.h"
@@ -137,17 +138,22 @@ static enum api_action set_begin(struct api_call *call, const struct node_view *
                                  struct rk_bytes output)
 {
     struct host host;
+    uint64_t sequence = 0;
 
-    if (!host_find(call, node, response, &host) || !id_check(call, response)) {
+    if (!host_find(call, node, response, &host) || !id_check(call, response) ||
+        !sequence_header_parse(call, response, &sequence)) {
         return API_RESPOND;
     }
     output.size = rk_utf8_prefix_size(output.data, output.size, REGISTRY_TEXT_SIZE_MAX);
     call->token = NULL; /* no deduplication: a retried TTL update must also renew the TTL */
-    const struct sm_command command = {
-        .type = SM_COMMAND_CHECK_SET,
-        .check = {
-            .status = status, .node = host_name(&host), .id = request_key(call), .output = output}};
-    return propose(call, &command, sizeof(host.name) + request_key(call).size + output.size);
+    const struct sm_command command = {.type = SM_COMMAND_CHECK_SET,
+                                       .check = {.status = status,
+                                                 .node = host_name(&host),
+                                                 .id = request_key(call),
+                                                 .output = output,
+                                                 .sequence = sequence}};
+    return propose(call, &command,
+                   sizeof(host.name) + request_key(call).size + output.size + sizeof(sequence));
 }
 
 static enum api_action note_begin(struct api_call *call, const struct node_view *node,
@@ -232,6 +238,9 @@ static void known_finish(struct api_call *call, const struct sm_result *result,
 static void set_finish(struct api_call *call, const struct sm_result *result,
                        struct http_response *response)
 {
+    if (!sequence_header_finish(result, response)) {
+        return;
+    }
     known_finish(call, result, response);
     if (result->accepted) {
         host_source_header(call, response);

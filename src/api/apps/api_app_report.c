@@ -3,6 +3,7 @@
 #include "api/apps/app_form.h"
 #include "api/apps/app_request.h"
 #include "api/catalog/host.h"
+#include "api/catalog/sequence_header.h"
 #include "api/router.h"
 
 /* The command's own authorization would tell a missing app from a hidden one, and could name its service. */
@@ -31,12 +32,14 @@ static enum api_action report_begin(struct api_call *call, const struct node_vie
     struct host host;
 
     app_form_init(&form, call, response);
-    if (app_form_report(&form, report) && host_find(call, node, response, &host)) {
+    if (app_form_report(&form, report) && host_find(call, node, response, &host) &&
+        sequence_header_parse(call, response, &report->sequence)) {
         report->node = report->node.size > 0 ? report->node : host_name(&host);
-        action = app_propose(call, &command,
-                             (size_t)report->app.size + report->node.size +
-                                 report->service_id.size + report->detail.size,
-                             response);
+        action =
+            app_propose(call, &command,
+                        (size_t)report->app.size + report->node.size + report->service_id.size +
+                            report->detail.size + sizeof(report->sequence),
+                        response);
         hidden_app_deny(call);
     }
     app_form_done(&form);
@@ -46,6 +49,9 @@ static enum api_action report_begin(struct api_call *call, const struct node_vie
 static void report_finish(struct api_call *call, const struct sm_result *result,
                           struct http_response *response)
 {
+    if (!sequence_header_finish(result, response)) {
+        return;
+    }
     if (!result->accepted) {
         app_answer_error(
             call, response, 404,

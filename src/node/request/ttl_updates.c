@@ -4,6 +4,7 @@
 #include "node/common/context.h"
 #include "node/propose/proposals.h"
 #include "statemachine/apps/rollout.h"
+#include "statemachine/apps/sequence.h"
 #include "statemachine/command/command_guarded.h"
 
 /* Whether a rollout needs this update as evidence that its instance is healthy. */
@@ -15,6 +16,21 @@ static bool is_awaited(const struct sm *sm, const struct sm_command_check *updat
     return root.apps.rows != NULL && update->status != REGISTRY_CRITICAL &&
            registry_get(&root.registry, REGISTRY_CHECK, update->node, update->id, &check) &&
            sm_app_awaits_check(&root, &check);
+}
+
+static enum sm_sequence_order order_of(const struct sm *sm, const struct sm_command_check *update,
+                                       struct sm_result *ret)
+{
+    const struct sm_root root = sm_view(sm);
+    struct registry_item check;
+
+    if (update->sequence == 0 ||
+        !registry_get(&root.registry, REGISTRY_CHECK, update->node, update->id, &check)) {
+        return SM_SEQUENCE_CURRENT;
+    }
+    return sm_sequence_compare(&root, update->node,
+                               registry_text(&check.record, REGISTRY_CHECK_SERVICE_ID),
+                               update->sequence, ret);
 }
 
 /* Restarts the TTL if the ACL token permits it. Returns true if the update needs a log entry; otherwise
@@ -34,8 +50,13 @@ static bool restart_ttl(struct ttl_updates *updates, const struct rk_buf *frame,
         RK_ASSERT(status == RK_OK);
     }
     RK_ASSERT(command.type == SM_COMMAND_CHECK_SET);
+    const enum sm_sequence_order order = order_of(context->sm, &command.check, ret);
+    if (order == SM_SEQUENCE_LATE) {
+        return false;
+    }
     return check_expiry_renew(updates->expiry, &command.check, &ret->reason) ||
-           (ret->reason == SM_DONE && is_awaited(context->sm, &command.check));
+           (ret->reason == SM_DONE &&
+            (order == SM_SEQUENCE_NEW || is_awaited(context->sm, &command.check)));
 }
 
 enum rk_status ttl_updates_add(struct ttl_updates *updates, struct rk_buf *frame,

@@ -1,6 +1,6 @@
 /* ttl_updates.h -- the leader's handling of TTL check updates (SM_COMMAND_CHECK_SET).
  *
- * An update is proposed only if it changes the check or is the check's first in this term
+ * An update is proposed only if it changes the check, has a new sequence number, or is the check's first in this term
  * (check_silence.h). All others restart the TTL in memory and are answered once the leadership is
  * confirmed. Any later leader restarts the TTL after that point, so it cannot cut an acknowledged TTL short.
  *

@@ -65,8 +65,9 @@ bool sm_apps_row_is_legal(const struct omap_entry *row)
     struct sm_rollout rollout;
     struct app_status status;
 
-    if (row->key.size == 0 || (row->flags != 0 && *row->key.data != APP_ROW_STATUS &&
-                               *row->key.data != APP_ROW_VERSION)) {
+    if (row->key.size == 0 ||
+        (row->flags != 0 && *row->key.data != APP_ROW_STATUS && *row->key.data != APP_ROW_VERSION &&
+         *row->key.data != APP_ROW_REPORT)) {
         return false;
     }
     switch (*row->key.data) {

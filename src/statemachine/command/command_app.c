@@ -4,7 +4,7 @@
  *    2 u16 options; bit 0: has_cas           4 outcome                        4 one or more items
  *    4 u64 cas; 0 if unused                 37 text app, text node,
  *   12 text name, then the definition;         text service ID, then
- *      no definition for a deletion            the detail
+ *      no definition for a deletion            the detail and an optional sequence number (apps/sequence.h)
  *
  *   control                                                                  plan
  *    2 u16 options; bit 0: has_expected, bit 1: is_hurried                    4 one or more items (apps/plan.c)
@@ -15,6 +15,7 @@
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/apps/rows.h"
+#include "statemachine/apps/sequence.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/growth.h"
 #include "statemachine/sm_internal.h"
@@ -184,19 +185,23 @@ static void report_encode(const struct sm_command *command, struct rk_buf *buf)
 {
     const struct sm_app_report *it = &command->app_report;
 
-    head_append(buf, command->type, 0);
+    head_append(buf, command->type, it->sequence != 0 ? SM_OPTION_HAS_SEQUENCE : 0);
     sm_app_outcome_write(buf, it);
     sm_app_text_write(buf, it->app);
     sm_app_text_write(buf, it->node);
     sm_app_text_write(buf, it->service_id);
     rk_buf_append(buf, it->detail.data, it->detail.size);
+    sm_sequence_append(buf, it->sequence);
 }
 
 static enum rk_status report_decode(struct rk_bytes bytes, struct sm_command *ret)
 {
-    struct rk_reader in = {.rest = body_of(bytes)};
     struct sm_app_report it = {.modify_index = 0};
 
+    if (!sm_sequence_take(&bytes, &it.sequence)) {
+        return RK_CORRUPT;
+    }
+    struct rk_reader in = {.rest = body_of(bytes)};
     sm_app_outcome_read(&in, &it);
     it.app = sm_app_text_read(&in);
     it.node = sm_app_text_read(&in);
@@ -219,11 +224,16 @@ static void report_apply(struct sm *sm, const struct sm_place *place,
     struct registry_item instance;
     struct sm_app app;
 
+    if (sm_sequence_compare(&root, it->node, it->service_id, it->sequence, ret) ==
+        SM_SEQUENCE_LATE) {
+        return;
+    }
     if (sm_app_get(&root, it->app, &app) &&
         registry_get(&root.registry, REGISTRY_SERVICE, it->node, it->service_id, &instance) &&
         rk_bytes_equal(registry_text(&instance.record, REGISTRY_SERVICE_NAME),
                        app.definition.service)) {
         sm_apps_report(&sm->apps, place->index, it);
+        sm_sequence_store(&sm->apps, it->node, it->service_id, it->sequence);
     } else {
         ret->reason = SM_KEY_MISSING;
     }
@@ -264,31 +274,26 @@ static void report_audit(const struct sm_command *command, struct rk_buf *texts)
     sm_audit_on(texts, "app-report", command->app_report.service_id, command->app_report.node);
 }
 
-static void report_measure(struct sm_growth *growth, const struct sm_command *command)
+static uint32_t report_content_level(struct rk_bytes bytes)
 {
-    const struct sm_app_report *it = &command->app_report;
-    struct app_key key;
-
-    sm_growth_write(growth, SM_IMAGE_APPS, sm_app_key_of_report(&key, APP_ROW_REPORT, it),
-                    APP_OUTCOME_SIZE);
-    if (it->detail.size > 0) {
-        sm_growth_write(growth, SM_IMAGE_APPS, sm_app_key_of_report(&key, APP_ROW_DETAIL, it),
-                        it->detail.size);
-    }
+    return sm_sequence_level(bytes, SM_APPS_LEVEL);
 }
 
+/* A rollout depends on reports, so the quota admits them like check results. Each instance has only one. */
 const struct sm_command_kind sm_kind_app_report = {
     .name = "app-report",
     .feature_level = SM_APPS_LEVEL,
+    .options = SM_OPTION_HAS_SEQUENCE,
     .may_be_once = true,
     .encode = report_encode,
     .decode = report_decode,
     .apply = report_apply,
     .show = report_show,
+    .content_level = report_content_level,
     .keys = SM_KEYS_UNTOUCHED,
     .authorize = report_authorize,
     .audit = report_audit,
-    .measure = report_measure,
+    .measure = sm_measure_nothing,
 };
 
 /* -- merged -- */

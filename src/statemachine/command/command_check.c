@@ -1,34 +1,41 @@
 /* command_check.c -- updates the status of a TTL check.
  *
  *     4 u8 status, u8[3] 0
- *     8 node, ID, output: each u32 size and its bytes */
+ *     8 node, ID, output: each u32 size and its bytes
+ *       an optional sequence number (apps/sequence.h) */
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
+#include "statemachine/apps/rows.h"
+#include "statemachine/apps/sequence.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/growth.h"
 #include "statemachine/sm_internal.h"
 
-enum { FIXED_SIZE = 8 };
+enum { FIXED_SIZE = 8, FEATURE_LEVEL = 4 };
 
 static void encode(const struct sm_command *command, struct rk_buf *buf)
 {
     const struct sm_command_check *check = &command->check;
     uint8_t fixed[FIXED_SIZE];
 
-    sm_command_head(fixed, command->type, 0);
+    sm_command_head(fixed, command->type, check->sequence != 0 ? SM_OPTION_HAS_SEQUENCE : 0);
     rk_le_put_u32(&fixed[4], check->status);
     rk_buf_append(buf, fixed, sizeof(fixed));
     registry_part_put(buf, check->node);
     registry_part_put(buf, check->id);
     registry_part_put(buf, check->output);
+    sm_sequence_append(buf, check->sequence);
 }
 
 static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
 {
     const uint32_t status = rk_le_u32(&bytes.data[4]);
-    struct rk_bytes rest = sm_command_part(bytes, FIXED_SIZE, bytes.size - FIXED_SIZE);
     struct sm_command_check check;
 
+    if (!sm_sequence_take(&bytes, &check.sequence)) {
+        return RK_CORRUPT;
+    }
+    struct rk_bytes rest = sm_command_part(bytes, FIXED_SIZE, bytes.size - FIXED_SIZE);
     if (status < REGISTRY_PASSING || status > REGISTRY_CRITICAL ||
         !registry_part_take(&rest, &check.node) || !registry_part_take(&rest, &check.id) ||
         !registry_part_take(&rest, &check.output) || rest.size > 0 ||
@@ -40,6 +47,53 @@ static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
     *ret = (struct sm_command){.type = SM_COMMAND_CHECK_SET};
     ret->check = check;
     return RK_OK;
+}
+
+static uint32_t content_level(struct rk_bytes bytes)
+{
+    return sm_sequence_level(bytes, FEATURE_LEVEL);
+}
+
+/* A probe keeps passing for up to its interval after a restart, and would send clients to a program that does not
+ * listen yet. After the reset, it is critical until it reaches the new process. */
+static void probes_reset(struct registry *registry, raft_index index, struct rk_bytes node,
+                         struct rk_bytes service_id)
+{
+    const struct registry_root root = registry_view(registry);
+    struct rk_bytes ids[REGISTRY_CHECKS_MAX];
+    struct registry_item check;
+    struct registry_walk walk;
+    uint32_t count = 0;
+
+    registry_walk_checks(&walk, &root, node, service_id);
+    while (count < REGISTRY_CHECKS_MAX && registry_walk_next(&walk, &check)) {
+        if (sm_app_check_is_probed(&check)) {
+            ids[count++] = check.id;
+        }
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        registry_check_reset(registry, index, node, ids[i]);
+    }
+}
+
+static void status_set(struct sm *sm, raft_index index, const struct sm_command_check *update,
+                       const struct registry_item *check, struct sm_result *ret)
+{
+    const struct sm_root root = sm_view(sm);
+    const struct rk_bytes service_id = registry_text(&check->record, REGISTRY_CHECK_SERVICE_ID);
+    const enum sm_sequence_order order =
+        sm_sequence_compare(&root, update->node, service_id, update->sequence, ret);
+
+    if (order == SM_SEQUENCE_LATE) {
+        return;
+    }
+    registry_check_set(&sm->registry, index, check, update->status, update->output);
+    sm_sequence_store(&sm->apps, update->node, service_id, update->sequence);
+    if (order == SM_SEQUENCE_NEW && update->status == REGISTRY_CRITICAL) {
+        probes_reset(&sm->registry, index, update->node, service_id);
+    }
+    sm_apps_follow_check(&sm->apps, check, update->status);
+    ret->modify_index = index;
 }
 
 static void apply(struct sm *sm, const struct sm_place *place, const struct sm_command *command,
@@ -54,9 +108,7 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
     } else if (registry_text(&found.record, REGISTRY_CHECK_TTL).data == NULL) {
         ret->reason = SM_CHECK_HAS_NO_TTL;
     } else {
-        registry_check_set(&sm->registry, place->index, &found, check->status, check->output);
-        sm_apps_follow_check(&sm->apps, &found, check->status);
-        ret->modify_index = place->index;
+        status_set(sm, place->index, check, &found, ret);
     }
 }
 
@@ -80,13 +132,15 @@ static void audit(const struct sm_command *command, struct rk_buf *texts)
 
 const struct sm_command_kind sm_kind_check_set = {
     .name = "check-set",
-    .feature_level = 4,
+    .feature_level = FEATURE_LEVEL,
+    .options = SM_OPTION_HAS_SEQUENCE,
     .may_be_once = true,
     .cause = SM_CAUSE_CHECK,
     .encode = encode,
     .decode = decode,
     .apply = apply,
     .show = show,
+    .content_level = content_level,
     .keys = SM_KEYS_UNTOUCHED,
     .authorize = authorize,
     .audit = audit,

@@ -4,6 +4,7 @@
 #include "registry/endpoint.h"
 #include "registry/sidecar.h"
 #include "statemachine/access/authorize.h"
+#include "statemachine/apps/rows.h"
 #include "statemachine/sm_internal.h"
 
 enum {
@@ -62,13 +63,37 @@ static bool is_registered_by(const struct registry_registration *it, struct rk_b
             omap_bytes_compare(id, it->sidecar.id) == 0);
 }
 
+/* Whether a live process reports for the instance. It is critical while it restarts its program, and that program may
+ * register itself at the same port. */
+static bool is_supervised(const struct sm *sm, struct rk_bytes node, struct rk_bytes id)
+{
+    const struct sm_root root = sm_view(sm);
+    struct sm_app_report report;
+    struct registry_walk walk;
+    struct registry_item check;
+
+    if (sm->feature_level < SM_GUARANTEES_LEVEL || !sm_app_report_get(&root, node, id, &report)) {
+        return false;
+    }
+    registry_walk_checks(&walk, &root.registry, node, id);
+    while (registry_walk_next(&walk, &check)) {
+        if (registry_number(&check.record, REGISTRY_CHECK_TTL) != 0 &&
+            !rk_bytes_has_prefix(registry_text(&check.record, REGISTRY_CHECK_OUTPUT),
+                                 REGISTRY_BYTES(REGISTRY_TTL_EXPIRED_TEXT))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool instance_remove(struct sm *sm, raft_index index, const struct registry_registration *it,
                             struct rk_bytes node, struct rk_bytes id)
 {
     const struct registry_root root = sm_registry(sm);
     struct registry_item sidecar;
 
-    if (is_registered_by(it, node, id) || !is_authorized(sm, node, id)) {
+    if (is_registered_by(it, node, id) || is_supervised(sm, node, id) ||
+        !is_authorized(sm, node, id)) {
         return false;
     }
     const bool has_sidecar =

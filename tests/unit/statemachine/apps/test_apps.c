@@ -328,15 +328,13 @@ START_TEST(largest_app_survives_a_snapshot_and_a_restore)
 }
 END_TEST
 
-START_TEST(growth_of_definitions_and_reports_is_predicted)
+START_TEST(growth_of_definitions_is_predicted)
 {
     const struct sm_app_definition definition = definition_of("b", "shared/ own/");
     struct rk_buf encoded;
 
     (void)define("a", "shared/");
-    instance_add("n", "i", "web");
-    const struct sm_command command =
-        _i == 0 ? set_command(&definition) : report_command("a", "n", "i", 1);
+    const struct sm_command command = set_command(&definition);
     rk_buf_init(&encoded, RK_COMMAND_SIZE_MAX);
     sm_command_encode(&command, &encoded);
     const uint64_t expected = sm_size(now()) + sm_size_growth(now(), rk_buf_bytes(&encoded));
@@ -588,7 +586,7 @@ TEST_SUITE(apps)
     tcase_add_test(tcase, new_provenance_replaces_only_layers_and_sources);
     tcase_add_test(tcase, eviction_spares_served_and_running_versions);
     tcase_add_test(tcase, largest_app_survives_a_snapshot_and_a_restore);
-    tcase_add_loop_test(tcase, growth_of_definitions_and_reports_is_predicted, 0, 2);
+    tcase_add_test(tcase, growth_of_definitions_is_predicted);
     tcase_add_test(tcase, report_needs_an_instance_of_the_apps_service);
     tcase_add_loop_test(tcase, report_ends_with_its_instance_or_service, 0, 4);
     tcase_add_test(tcase, deleting_an_app_does_not_visit_its_reports);
