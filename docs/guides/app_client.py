@@ -26,7 +26,7 @@ def follow(app: str, port: int, apply: Callable[[Any], object], healthy: Callabl
             try:
                 headers, document = call(f"app/{app}?instance={me}&node={HOST}&index={index}&wait=1s")
                 index, version = headers["X-Consul-Index"], headers["X-Raftkv-App-Version-Id"]
-                if version != offered:
+                if version != offered and not (applied and headers["X-Raftkv-App-Turn"] == "wait"):
                     usable, rejection = headers, rejection if version == applied else {}
                     if not offered and headers["X-Raftkv-App-Stage"] != "stable":  # the last process died
                         usable, document = call(f"app/{app}")

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/text/json_write.h"
+#include "base/text/parse.h"
 #include "cli/backoff.h"
 #include "cli/reply.h"
 #include "cli/service/registration.h"
@@ -18,6 +19,7 @@ enum {
     HANDOVER_MS = 2000, /* only a successor that was killed takes this long */
     HANDOVER_POLL_MS = 50,
     PROBE_ID_SIZE = INSTANCE_NAME_SIZE + 32,
+    HEADERS_SIZE_MAX = 64 << 10,
     STATUS_OK = 200,
     STATUS_NOT_FOUND = 404,
     STATUS_CONFLICT = 409,
@@ -73,6 +75,8 @@ bool instance_init(struct instance *instance, const struct cli *cli, const struc
     *instance = (struct instance){.args = args};
     rk_buf_init(&instance->body, REGISTRATION_SIZE_MAX);
     instance->call = call_begin(cli, "GET", "", NULL);
+    rk_buf_init(&instance->headers, HEADERS_SIZE_MAX);
+    instance->call.response.headers = &instance->headers;
     const char *fault = args_take(instance, args, service);
     if (fault != NULL) {
         fprintf(cli->err, "raftkv: %s: %s\n", cli->what, fault);
@@ -99,6 +103,7 @@ void instance_done(struct instance *instance)
 {
     rk_buf_done(&instance->body);
     call_done(&instance->call);
+    rk_buf_done(&instance->headers);
 }
 
 uint32_t instance_timeout_ms(const struct instance *instance)
@@ -121,6 +126,35 @@ struct call *instance_call(struct instance *instance, const char *method, const 
     call->request.is_repeatable = true;
     memcpy(call->request.interrupts, instance->interrupts, sizeof(call->request.interrupts));
     return call;
+}
+
+static bool numbered_send(struct instance *instance)
+{
+    struct call *call = &instance->call;
+    char number[RK_U64_DIGITS_MAX + 1];
+    char header[sizeof("X-Raftkv-Sequence: ") + sizeof(number)];
+
+    (void)snprintf(header, sizeof(header), "X-Raftkv-Sequence: %" PRIu64, instance->sequence);
+    call->request.header = instance->sequence != 0 ? header : NULL;
+    const bool is_sent = call_send(call);
+    call->request.header = NULL;
+    client_header(&call->response, "X-Raftkv-Sequence:", number, sizeof(number));
+    if (rk_parse_u64(number, &instance->stored_sequence) != RK_OK) {
+        instance->stored_sequence = 0;
+    }
+    return is_sent;
+}
+
+/* The cluster can only have a higher number from an earlier run, whose clock was ahead. */
+bool instance_send_in_order(struct instance *instance)
+{
+    const bool is_sent = numbered_send(instance);
+
+    if (is_sent || instance->stored_sequence <= instance->sequence) {
+        return is_sent;
+    }
+    instance->sequence = instance->stored_sequence + 1;
+    return numbered_send(instance);
 }
 
 /* Prepares instance->call for a request about the instance's catalog node. */
@@ -201,19 +235,6 @@ enum instance_probes instance_probes_read(struct instance *instance)
     return INSTANCE_PROBES_PASS;
 }
 
-bool instance_probes_remove(struct instance *instance)
-{
-    char id[PROBE_ID_SIZE];
-
-    for (uint32_t i = 0; i < instance->args->checks.count; i++) {
-        if (!put_empty(instance, "/v1/agent/check/deregister/", probe_id(instance, i, id)) &&
-            instance->call.response.status != STATUS_NOT_FOUND) {
-            return false;
-        }
-    }
-    return true;
-}
-
 /* The check must never expire: if this run is killed, it stays on an instance that is healthy. */
 void instance_announce(struct instance *instance)
 {
@@ -288,7 +309,7 @@ static bool ttl_update(struct instance *instance)
     struct call *call = request_begin(instance, "PUT", path, instance->heartbeat_id);
 
     url_parameter(&call->url, "note", instance->failure);
-    const bool is_updated = call_send(call);
+    const bool is_updated = instance_send_in_order(instance);
     instance->is_registered = is_updated || client_may_pass(&instance->call.response);
     instance->was_lost = instance->was_lost || instance->call.response.status == STATUS_NOT_FOUND;
     return is_updated;

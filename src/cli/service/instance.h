@@ -24,6 +24,11 @@ struct instance {
     uint64_t ttl_ms;
     const char *failure;    /* if set, TTL updates are critical, with this output */
     uint64_t registered_ms; /* time of the last successful registration */
+    /* X-Raftkv-Sequence of TTL updates and reports; 0: none. The caller raises it for each change. */
+    uint64_t sequence;
+    uint64_t
+        stored_sequence; /* the last one that the cluster has confirmed; old clusters confirm none */
+    struct rk_buf headers;
     struct rk_buf body;
     struct source_address source;
     bool is_registered;     /* as far as is known */
@@ -46,7 +51,9 @@ bool instance_set_service(struct instance *instance, const char *service);
 /* Prepares instance->call for a repeatable request that ends in time for the next TTL update. */
 struct call *instance_call(struct instance *instance, const char *method, const char *path,
                            const char *name);
-/* The timeout of such a request. */
+/* Sends that request with instance->sequence. */
+bool instance_send_in_order(struct instance *instance);
+/* The timeout of each request. */
 uint32_t instance_timeout_ms(const struct instance *instance);
 
 /* Probes are the checks of --check. */
@@ -68,8 +75,6 @@ bool instance_heartbeat(struct instance *instance);
 /* Registers it again, which moves its node to this host's current address. Checks that others have added stay,
  * and after a failure heartbeats continue. */
 bool instance_move(struct instance *instance);
-/* Removes the probes, so that the next registration does not keep their results. */
-bool instance_probes_remove(struct instance *instance);
 /* Leaves another run's registration alone. Retries for about the length of an election, unless
  * interrupted. */
 bool instance_deregister(struct instance *instance);

@@ -3,121 +3,150 @@ import concurrent.futures
 import functools
 import json
 import os
-import shutil
 import signal
-import subprocess
 import sys
 import tempfile
 import time
 from pathlib import Path
 
 from harness.cases import cases_in, check, run_cases, same
-from harness.cluster import Node
 from harness.processes import free_port
 from harness.waiting import wait_for, wait_for_value
+from running_shop import PROGRAM, Shop, cached, cli, expect, expect_events, expect_text, stop, text
 
-RAFTKVD = os.path.abspath(sys.argv[1])
-PROGRAM = [sys.executable, "-BS", str(Path(__file__).resolve().with_name("running_program.py"))]
 PROBE = ["--address", "127.0.0.1", "--check", "tcp", "--interval", "1s"]
 QUICK = ["--min-uptime", "200ms"]
 NEVER_PROVEN = ["--min-uptime", "1h"]
+RELOAD = ["--file", "s.json", "--signal", "HUP"]
 PAUSED = {"Steps": ["1", "pause", "100%"], "Bake": "1s", "ReadyTimeout": "10m"}
 
 
-def text(name):
-    return Path(name).read_text() if os.path.exists(name) else ""
+def test_stable_version_is_retried_after_a_refused_reload(shop):
+    shop.define(Policy={"Steps": ["100%"], "Bake": "1s"})
+    shop.serve(*RELOAD, "--cache", "cache", "--min-uptime", "3s")
+    expect_text("log", "warning: --signal without --validate")
+    Path("refuse-b").touch()
+    shop.put("b")
+    expect(cached, "b")
+    Path("crash-a").write_text("1")
+    expect_text("log", "status 1")
+    os.remove("crash-a")
+    expect(shop.state, "passing 1, exited 2")
+    os.remove("refuse-b")
+    wait_for_value("the retry", shop.state, "passing 2", 30)
+    expect_events("start a, reload b, start b, start a, stop, start b")
 
 
-def expect(probe, wanted):
-    wait_for_value(probe.__name__, probe, wanted, 15)
+def test_version_is_validated_again_without_a_policy(shop):
+    shop.serve("--validate", "[ $V = a ] || { echo $V >>checked; [ -e fixed ]; }")
+    shop.put("b")
+    expect(shop.state, "passing 1, invalid 2")
+    Path("fixed").touch()
+    wait_for_value("the retry", shop.state, "passing 2", 30)
+    same(text("checked"), "b\nb\n")
 
 
-def expect_events(wanted):
-    wait_for_value("the events", lambda: ", ".join(text("events").splitlines()), wanted, 15)
+def test_cache_keeps_the_version_that_the_program_started_with(shop):
+    flags = [*RELOAD, "--cache", "cache"]
+    wrapper = shop.serve(*flags, *QUICK)
+    for name in "bc":
+        Path(f"refuse-{name}").touch()
+        shop.put(name)
+        expect(cached, name)
+    stop(wrapper)
+    wrapper = shop.run(*flags, *NEVER_PROVEN)
+    expect(shop.state, "passing 1, exited 3")
+    stop(wrapper)
+    same(shop.run(*flags, *NEVER_PROVEN, "--no-restart").wait(120), 1)
+    shop.run(*flags, *NEVER_PROVEN, "--no-restart")
+    expect(shop.state, "passing 1, exited 3")
 
 
-def expect_text(name, part, count=1):
-    wait_for(f"{part!r} in {name}", lambda: text(name).count(part) >= count, 15)
+def test_full_cluster_keeps_the_probe_and_takes_a_rejection(shop):
+    shop.node.kill()
+    shop.node.flags += ["--max-state-size", "256KiB"]
+    shop.start_node()
+    shop.serve(*PROBE, *NEVER_PROVEN)
+    Path("linger").touch()
+    Path("crash-b").write_text("3")
+    shop.put("b")
+    expect_events("start a, stop")
+    shop.api("PUT", "kv/filler", "x" * 200000)
+    shop.node.kill()
+    shop.node.flags[-1] = "128KiB"
+    shop.start_node()
+    same(shop.node.request("PUT", "/v1/kv/more", "x").status, 500)
+    os.remove("linger")
+    expect(shop.state, "passing 1, exited 2")
+    same(sorted(it["Type"] for it in shop.checks()), ["tcp", "ttl"])
 
 
-def cached():
-    return json.loads(json.loads(text("cache") or "{}")["Version"]["Document"])["v"]
+def test_late_requests_do_not_replace_newer_ones(shop):
+    def send(sequence, path, body=None):
+        return shop.node.request("PUT", f"/v1/{path}?node={it['Node']}", body,
+                                 headers={"X-Raftkv-Sequence": str(sequence)})
+
+    def update(sequence, verb):
+        return send(sequence, f"agent/check/{verb}/service:{it['ID']}:heartbeat")
+
+    shop.serve("--ttl", "1h")
+    it = shop.instance()
+    old = int(update(1, "fail").headers["X-Raftkv-Sequence"])
+    shop.put("b")
+    expect(shop.state, "passing 2")
+    report = {"Instance": it["ID"], "Applied": it["AppliedID"]}
+    same((send(old, "apps/report/shop/prod", report).status, update(old, "fail").status), (409, 409))
+    same([update(bad, "fail").status for bad in (0, -1, "x")], [400] * 3)
+    indexes = {update(old + 1000, "pass").headers["X-Consul-Index"] for _ in range(20)}
+    check(len(indexes) < 10, "unchanged updates were logged")
+    same((update(old + 999, "fail").status, shop.state()), (409, "passing 2"))
+    shop.put("c")  # the wrapper continues above the stored number
+    expect(shop.state, "passing 3")
 
 
-class Shop:
-    """A node with the app shop/prod, in the working directory."""
-
-    def __init__(self):
-        self.node, self.port, self.token, self.processes = Node(RAFTKVD, os.getcwd()), free_port(), "", []
-        os.environ["RAFTKV_ADDR"] = self.node.client
-
-    def start_node(self):
-        self.node.start()
-        wait_for("the node", self.node.is_ready)
-
-    def replace_node(self):
-        self.node.kill()
-        shutil.rmtree(self.node.data_dir)
-        self.start_node()
-
-    def api(self, method, path, body=None):
-        response = self.node.request(method, "/v1/" + path, body, token=self.token)
-        same(response.status, 200, f"{path}: {response.body}")
-        return json.loads(response.body or "null")
-
-    def define(self, **fields):
-        self.api("PUT", "apps/definition/shop/prod", {"Layers": [{"Name": "shop.json"}]} | fields)
-        self.api("GET", "app/shop/prod")
-
-    def put(self, name, **settings):
-        self.api("PUT", "kv/shop.json", {"v": name} | settings)
-        self.node.request("GET", "/v1/app/shop/prod", token=self.token)  # waits for the merge
-
-    def spawn(self, *words):
-        with open("log", "a") as log:
-            self.processes.append(subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *words], stderr=log))
-        return self.processes[-1]
-
-    def run(self, *flags, command=None):
-        debounce = [] if "--debounce" in flags else ["--debounce", "10ms"]
-        return self.spawn("raftkv", "app", "run", "shop/prod", "--port", str(self.port), *debounce, *flags,
-                          "--", *(command or [*PROGRAM, str(self.port)]))
-
-    def serve(self, *flags):
-        wrapper = self.run(*flags)
-        expect_events("start a")
-        expect(self.state, "passing 1")
-        return wrapper
-
-    def status(self):
-        return self.api("GET", "apps/status/shop/prod")
-
-    def instance(self):
-        return self.status()["Instances"][0]
-
-    def state(self):
-        it = self.instance()
-        return ("{Health} {Applied}" + (", {Reason} {Rejected}" if it["Reason"] else "")).format(**it)
-
-    def rollout(self):
-        return self.status()["Rollout"]["State"]
-
-    def checks(self, service="shop-prod"):
-        return self.api("GET", f"health/checks/{service}")
-
-    def heartbeat(self):
-        return [(it["Status"], it["Output"]) for it in self.checks() if it["Type"] == "ttl"][0]
+def test_program_that_registers_and_deregisters_itself_keeps_its_candidate(shop):
+    shop.define(Policy=PAUSED)
+    shop.serve(*PROBE, "--ttl", "3s", "--validate", "echo $V >>checked")
+    Path("linger").touch()
+    Path("deaf-b").touch()
+    shop.put("b")
+    expect_events("start a, stop")
+    shop.deregister()
+    expect(shop.state, "critical 1")
+    shop.deregister()
+    os.remove("linger")
+    expect(shop.state, "critical 2")
+    wait_for("a failed probe", lambda: "refused" in str(shop.checks()))
+    it = shop.instance()
+    for name, own_id in ("own", "own"), ("shop-prod", it["ID"]):
+        shop.api("PUT", f"agent/service/register?node={it['Node']}",
+                 {"Name": name, "ID": own_id, "Address": "127.0.0.1", "Port": shop.port})
+    os.remove("deaf-b")
+    expect(shop.rollout, "paused")
+    expect_events("start a, stop, start b")
+    same(text("checked"), "a\nb\n", "the candidate was never withdrawn")
 
 
-def cli(*words, status=0, says=""):
-    done = subprocess.run(["raftkv", *words], capture_output=True, text=True, timeout=120)
-    check(done.returncode == status and says in done.stderr, done)
-    return done.stdout.strip()
+def test_restore_restarts_one_program_at_a_time(shop):
+    def states():
+        return sorted(f"{it['Health']} {it['Applied']}" for it in shop.status()["Instances"])
 
-
-def stop(process):
-    process.terminate()
-    return process.wait(120)
+    shop.define(Policy={"Steps": ["100%"], "Bake": "1s"})
+    for _ in range(3):
+        shop.port = free_port()
+        shop.run()
+    expect(states, ["passing 1"] * 3)
+    cli("snapshot", "save", "backup")
+    shop.put("b")
+    expect(shop.rollout, "succeeded")
+    expect_text("events", "start b", 3)
+    Path("linger").touch()
+    cli("snapshot", "restore", "backup")
+    expect(states, ["critical 0", "passing 0", "passing 0"])
+    expect_text("events", "stop", 4)
+    same(states(), ["critical 0", "passing 0", "passing 0"])
+    os.remove("linger")
+    expect(states, ["passing 1"] * 3)
 
 
 def test_settings_become_variables(shop):
@@ -234,7 +263,7 @@ def test_heartbeats_continue_during_a_validation(shop):
                          "--validate", "echo $V >checked; [ $V = a ] || tail -f /dev/null")
     shop.put("b")
     expect_text("checked", "b")
-    shop.api("PUT", "agent/service/deregister/{ID}?node={Node}".format(**shop.instance()))
+    shop.deregister()
     expect(shop.state, "passing 1")
     same(stop(wrapper), 0)
 
@@ -444,17 +473,24 @@ def test_candidate_is_never_cached_and_a_late_exit_rejects_it(shop):
     expect(cached, "c")
 
 
-def test_withdrawn_candidate_is_not_started(shop):
-    shop.define(Policy=PAUSED)
-    os.mkfifo("verdict")
-    shop.serve("--validate-timeout", "1h", "--validate", "[ $V != b ] || cat verdict")
+def check_validation_is_cancelled(shop, action):
+    shop.serve("--validate-timeout", "1h", "--validate", "echo $V >checked; [ $V != b ] || tail -f /dev/null")
     shop.put("b")
-    verdict = wait_for("a reader", lambda: os.open("verdict", os.O_WRONLY | os.O_NONBLOCK), ignore=OSError)
+    expect_text("checked", "b")
+    shop.api("PUT", f"apps/{action}/shop/prod")
+    expect_text("log", "cancelled")
     shop.put("c")
-    wait_for("the new assignment", lambda: shop.instance()["Target"] == 3)
-    os.close(verdict)
     expect_events("start a, stop, start c")
-    check("version 2" not in text("log"), "a restart for the withdrawn candidate began")
+    check("version 2" not in text("log"), "the withdrawn version was started or rejected")
+
+
+def test_abort_cancels_a_validation(shop):
+    shop.define(Policy=PAUSED)
+    check_validation_is_cancelled(shop, "abort")
+
+
+def test_rollback_cancels_a_validation(shop):
+    check_validation_is_cancelled(shop, "rollback")
 
 
 def test_orderly_shutdown_does_not_fail_a_rollout(shop):
@@ -463,7 +499,7 @@ def test_orderly_shutdown_does_not_fail_a_rollout(shop):
     shop.put("b")
     expect(shop.state, "passing 2")
     stop(wrapper)
-    expect(shop.rollout, "waiting")
+    same(shop.checks(), [])
     shop.run()
     expect(shop.state, "passing 2")
     same(shop.rollout(), "running")

@@ -2,7 +2,7 @@
 
 It appends what happens to the file `events`. The setting `v` names a version, and files steer the program:
 it exits with the status in crash-V, does not listen while deaf-V exists
-and delays its exit while `linger` exists.
+and delays its exit while `linger` exists. While refuse-V exists, it neither reloads V nor starts with it.
 """
 import json
 import os
@@ -29,6 +29,8 @@ def load(event):
 def serve():
     signal.pthread_sigmask(signal.SIG_BLOCK, SIGNALS)
     name, listener, is_stopping = load("start"), None, False
+    if os.path.exists(f"refuse-{name}"):
+        sys.exit(1)
     while not is_stopping or os.path.exists("linger"):
         try:
             sys.exit(int(Path(f"crash-{name}").read_text()))
@@ -40,7 +42,8 @@ def serve():
             listener = socket.create_server(("127.0.0.1", int(sys.argv[1])), backlog=1000)
         if info := signal.sigtimedwait(SIGNALS, 0.03):
             if info.si_signo == signal.SIGHUP:
-                name = load("reload")
+                loaded = load("reload")
+                name = name if os.path.exists(f"refuse-{loaded}") else loaded
             else:
                 is_stopping = info.si_signo == signal.SIGTERM
                 record("stop" if is_stopping else "usr1")

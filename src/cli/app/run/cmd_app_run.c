@@ -10,6 +10,8 @@
 
 enum { VALIDATOR_POLL_MS = 20 };
 
+static const char predecessor_exited[] = "the instance's previous process exited";
+
 /* Forwards pending signals, except for a stop signal. Returns whether the wrapper continues. */
 static bool signals_handle(struct child *child)
 {
@@ -29,12 +31,14 @@ static void turn(struct wrapper *wrapper)
     presence_set_service(presence, feed->offered.service);
     if (feed->may_lack_report) {
         feed->may_lack_report = false;
-        presence_report_again(presence);
+        presence_refresh(presence);
     }
     uint64_t due_ms = offer_step(wrapper);
     due_ms = rk_min_u64(due_ms, program_step(wrapper));
     due_ms = rk_min_u64(due_ms, presence_step(presence));
-    if (wrapper->offer.is_validating) {
+    /* An instance that cannot report gets no turn, and a program that keeps crashing has nothing to lose. */
+    feed->skips_turn = wrapper->program.state == PROGRAM_DOWN && wrapper->program.early_exits > 2;
+    if (version_exists(&wrapper->offer.validating)) {
         (void)client_rest(wrapper->child.interrupts, VALIDATOR_POLL_MS);
     } else if (due_ms != 0) {
         feed_wait(feed, &presence->heartbeat.instance, due_ms);
@@ -66,8 +70,7 @@ static void predecessor_judge(struct wrapper *wrapper)
         feed_wait(&wrapper->feed, instance, 0);
     }
     if (wrapper->feed.offered.is_candidate) {
-        offer_reject(wrapper, &wrapper->feed.offered, "exited",
-                     "the instance's previous process exited");
+        offer_reject(wrapper, &wrapper->feed.offered, "exited", predecessor_exited);
     }
 }
 
@@ -83,6 +86,7 @@ static int supervise(struct wrapper *wrapper)
             break;
         }
         if (wrapper->program.state == PROGRAM_ENDED) {
+            fallback_save(wrapper);
             /* The instance stays listed, because a deregistration would hide the crash from a rollout. */
             presence_flush(&wrapper->presence);
             if (!heartbeat->instance.has_owned) {
@@ -140,8 +144,7 @@ static int first_offer_read(struct wrapper *wrapper)
     if (wrapper->cache.path == NULL) {
         return status;
     }
-    version_load(&wrapper->worked, &wrapper->cache);
-    version_copy(&wrapper->fallback, &wrapper->worked);
+    fallback_load(wrapper);
     if (status != CLI_REFUSED || !feed_is_cut_off(&wrapper->feed, wrapper->worked.cluster)) {
         return status;
     }
@@ -152,6 +155,32 @@ static int first_offer_read(struct wrapper *wrapper)
     return version_exists(&wrapper->worked) ? CLI_DONE : status;
 }
 
+static void cached_version_try(struct wrapper *wrapper, const struct version *version)
+{
+    if (!version_exists(&wrapper->current) && wrapper->child.stop_signal == 0 &&
+        version_exists(version) && !version_is(version, &wrapper->feed.offered)) {
+        cache_report(&wrapper->cache);
+        (void)first_version_try(wrapper, version);
+    }
+}
+
+static void first_version_choose(struct wrapper *wrapper)
+{
+    const struct version *offered = &wrapper->feed.offered;
+
+    if (strcmp(wrapper->retry.id, offered->id) == 0) {
+        cached_version_try(wrapper, &wrapper->started);
+    }
+    if (version_exists(&wrapper->current)) {
+        offer_reject(wrapper, offered, "exited", predecessor_exited);
+    } else if (wrapper->child.stop_signal == 0 && !first_version_try(wrapper, offered)) {
+        cached_version_try(wrapper, &wrapper->worked);
+        if (!version_is(&wrapper->started, &wrapper->worked)) {
+            cached_version_try(wrapper, &wrapper->started);
+        }
+    }
+}
+
 static int app_run(struct wrapper *wrapper)
 {
     const struct child *child = &wrapper->child;
@@ -160,11 +189,7 @@ static int app_run(struct wrapper *wrapper)
     if (status != CLI_DONE) {
         return status;
     }
-    if (!first_version_try(wrapper, &wrapper->feed.offered) && child->stop_signal == 0 &&
-        version_exists(&wrapper->worked) && !version_is(&wrapper->worked, &wrapper->feed.offered)) {
-        cache_report(&wrapper->cache);
-        (void)first_version_try(wrapper, &wrapper->worked);
-    }
+    first_version_choose(wrapper);
     if (child->stop_signal != 0) {
         return child_signal_status(child);
     }
@@ -227,6 +252,11 @@ enum cli_exit cmd_app_run(struct cli *cli, const struct args *args)
     if (!instance_args_are_valid(cli, args)) {
         return CLI_USAGE;
     }
+    if (args->signal != 0 && args->signal != SIGTERM && args->validate == NULL) {
+        fputs("raftkv: app run: warning: --signal without --validate cannot detect settings that "
+              "the program refuses to reload\n",
+              cli->err);
+    }
     if (!child_open(&wrapper.child, cli, args, command)) {
         return CLI_REFUSED;
     }
@@ -237,6 +267,8 @@ enum cli_exit cmd_app_run(struct cli *cli, const struct args *args)
     version_clear(&wrapper.current);
     version_clear(&wrapper.fallback);
     version_clear(&wrapper.worked);
+    version_clear(&wrapper.launched);
+    version_clear(&wrapper.started);
     delivery_done(&wrapper.delivery);
     feed_done(&wrapper.feed);
     return child_close(&wrapper.child, status);

@@ -10,7 +10,7 @@
 enum {
     FIRST_ANSWER_MS = 10 * 1000,
     WAIT_MS = 20 * 1000,
-    TURN_MS = 50, /* minimum interval between reads */
+    INTERVAL_MS = 50, /* minimum interval between reads */
     RETRY_MAX_MS = 4000,
     HEADERS_SIZE_MAX = 64 << 10,
     BODY_SIZE_MAX = 4 << 20,
@@ -34,7 +34,21 @@ void feed_done(struct feed *feed)
     rk_buf_done(&feed->headers);
 }
 
-static bool offer_take(struct feed *feed)
+static enum feed_turn turn_of(const struct client_response *response, const char *stage)
+{
+    char turn[8];
+
+    client_header(response, "X-Raftkv-App-Turn:", turn, sizeof(turn));
+    if (strcmp(turn, "wait") == 0) {
+        return FEED_WAIT;
+    }
+    if (strcmp(stage, "candidate") == 0) {
+        return FEED_CANDIDATE;
+    }
+    return turn[0] != '\0' ? FEED_NOW : FEED_UNPACED;
+}
+
+static bool offer_take(struct feed *feed, bool is_of_instance)
 {
     const struct client_response *response = &feed->call.response;
     struct version version = {.document = NULL};
@@ -49,6 +63,14 @@ static bool offer_take(struct feed *feed)
         return false;
     }
     const bool is_known = version_is(&feed->offered, &version);
+    const enum feed_turn turn = is_of_instance ? turn_of(response, stage) : FEED_UNKNOWN;
+    feed->may_lack_report = feed->may_lack_report || (turn == FEED_WAIT && feed->turn != FEED_WAIT);
+    feed->turn = turn;
+    /* The stable version is offered while an instance is deregistered, which must not withdraw its candidate. */
+    if (turn == FEED_WAIT && !is_known && !feed->skips_turn) {
+        memcpy(feed->offered.service, version.service, sizeof(version.service));
+        return true;
+    }
     /* The stage "old" covers both a former stable version and a failed or replaced candidate. */
     version.is_candidate =
         strcmp(stage, "stable") != 0 && (!is_known || feed->offered.is_candidate);
@@ -62,11 +84,12 @@ static bool offer_take(struct feed *feed)
     }
     version_clear(&feed->offered);
     feed->offered = version;
+    client_header(response, "ETag:", feed->etag, sizeof(feed->etag));
     return true;
 }
 
 /* Sends the prepared request, and returns whether feed->offered is up to date. */
-static bool offer_read(struct feed *feed)
+static bool offer_read(struct feed *feed, bool is_of_instance)
 {
     struct call *call = &feed->call;
     char condition[sizeof(feed->etag) + sizeof("If-None-Match: ")];
@@ -84,14 +107,13 @@ static bool offer_read(struct feed *feed)
     if (!is_answered) {
         return false;
     }
-    if (!offer_take(feed)) {
+    if (!offer_take(feed, is_of_instance)) {
         rk_buf_reset(&call->response.body); /* it would be printed, and may hold settings */
         rk_buf_append_text(&call->response.body, "the response is not a version of an app");
         feed->etag[0] = '\0';
         return false;
     }
     feed->index = call->response.index;
-    client_header(&call->response, "ETag:", feed->etag, sizeof(feed->etag));
     client_header(&call->response, "X-Raftkv-App-Version-Index:", version_index,
                   sizeof(version_index));
     const bool is_restored =
@@ -137,7 +159,7 @@ static bool first_read(struct feed *feed)
 
     call_next(&feed->call, "GET", "/v1/app/", feed->args->words[2]);
     feed->call.request.timeout_ms = FIRST_ANSWER_MS;
-    while (!offer_read(feed)) {
+    while (!offer_read(feed, false)) {
         const bool may_appear =
             response->status == STATUS_NOT_FOUND && rk_monotonic_ms() < until_ms;
         if (!may_appear && !first_read_may_retry(until_ms, response)) {
@@ -170,19 +192,14 @@ bool feed_is_cut_off(const struct feed *feed, const char *cluster)
            client_is_other_cluster(&feed->call.response, cluster);
 }
 
-void feed_wait(struct feed *feed, const struct instance *instance, uint64_t until_ms)
+static bool instance_read(struct feed *feed, const struct instance *instance, uint64_t wait_ms)
 {
     struct call *call = &feed->call;
-    const uint64_t now_ms = rk_boottime_ms();
-    const uint64_t wait_ms = until_ms > now_ms ? rk_min_u64(until_ms - now_ms, WAIT_MS) : 0;
+    const bool is_of_instance = instance->has_owned && !instance->is_replaced;
 
-    if (now_ms < feed->due_ms) {
-        (void)client_rest(feed->child->interrupts, rk_min_u64(feed->due_ms - now_ms, wait_ms));
-        return;
-    }
-    feed->due_ms = now_ms + TURN_MS;
+    feed->due_ms = rk_boottime_ms() + INTERVAL_MS;
     call_next(call, "GET", "/v1/app/", feed->args->words[2]);
-    if (instance->has_owned && !instance->is_replaced) {
+    if (is_of_instance) {
         url_parameter(&call->url, "instance", instance->id);
         url_parameter(&call->url, "node", registration_node(feed->args));
     }
@@ -194,7 +211,26 @@ void feed_wait(struct feed *feed, const struct instance *instance, uint64_t unti
         url_query(&call->url, "wait=");
         rk_duration_append(wait_ms, &call->url);
     }
-    if (!offer_read(feed)) {
+    const bool is_read = offer_read(feed, is_of_instance);
+    if (!is_read) {
         failure_record(feed);
+    }
+    return is_read;
+}
+
+bool feed_read(struct feed *feed, const struct instance *instance)
+{
+    return instance_read(feed, instance, 0);
+}
+
+void feed_wait(struct feed *feed, const struct instance *instance, uint64_t until_ms)
+{
+    const uint64_t now_ms = rk_boottime_ms();
+    const uint64_t wait_ms = until_ms > now_ms ? rk_min_u64(until_ms - now_ms, WAIT_MS) : 0;
+
+    if (now_ms < feed->due_ms) {
+        (void)client_rest(feed->child->interrupts, rk_min_u64(feed->due_ms - now_ms, wait_ms));
+    } else {
+        (void)instance_read(feed, instance, wait_ms);
     }
 }

@@ -7,11 +7,21 @@
 #include "cli/app/run/version.h"
 #include "cli/process/child.h"
 
+enum feed_turn {
+    FEED_UNKNOWN,   /* the offer is from the cache, or was not read for this instance */
+    FEED_UNPACED,   /* the app has no policy, or the cluster is too old to give turns */
+    FEED_CANDIDATE, /* a running rollout has chosen the instance */
+    FEED_NOW,       /* the cluster may have decided this from an outdated report */
+    FEED_WAIT,      /* the program must keep running */
+};
+
 struct feed {
     struct child *child; /* its interrupts cancel any wait */
     const struct args *args;
     struct version offered;
-    /* After an outage or a restore, the cluster may lack the instance's report. The caller clears this. */
+    enum feed_turn turn;
+    bool skips_turn; /* set by the caller: take a new offer even with FEED_WAIT */
+    /* After an outage, a restore or a deregistration, the cluster may lack the instance's report. The caller clears this. */
     bool may_lack_report;
     uint32_t failures;       /* consecutive failed reads */
     uint32_t failure_status; /* HTTP status of the failure that was printed last */
@@ -35,5 +45,7 @@ bool feed_is_cut_off(const struct feed *feed, const char *cluster);
 
 /* Waits for a new offer, but not beyond `until_ms` (rk_boottime_ms()) or an interrupt. May return earlier. */
 void feed_wait(struct feed *feed, const struct instance *instance, uint64_t until_ms);
+/* Reads the offer at once. Returns false on failure. */
+bool feed_read(struct feed *feed, const struct instance *instance);
 
 #endif

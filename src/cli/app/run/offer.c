@@ -1,11 +1,30 @@
 /* Decides whether and when `app run` accepts the version that the cluster offers. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "base/min.h"
 #include "cli/app/run/wrapper.h"
+#include "cli/backoff.h"
 #include "cli/process/listing_watch.h"
 #include "cli/process/validator.h"
+
+enum {
+    RETRY_FIRST_MS = 20 * 1000,
+    RETRY_DOUBLINGS_MAX = 6,
+    READ_MS = 1000,
+};
+
+static void retry_schedule(struct retry *retry, const struct version *version, const char *reason)
+{
+    if (strcmp(retry->id, version->id) != 0) {
+        *retry = (struct retry){.failures = 0};
+        memcpy(retry->id, version->id, sizeof(retry->id));
+    }
+    const uint64_t doublings = rk_min_u64(retry->failures++, RETRY_DOUBLINGS_MAX);
+    retry->due_ms = rk_boottime_ms() + jitter_ms((uint32_t)RETRY_FIRST_MS << doublings);
+    retry->has_exited = retry->has_exited || strcmp(reason, "exited") == 0;
+}
 
 void offer_reject(struct wrapper *wrapper, const struct version *version, const char *reason,
                   const char *detail)
@@ -14,6 +33,7 @@ void offer_reject(struct wrapper *wrapper, const struct version *version, const 
             version->number, detail);
     if (version_is(version, &wrapper->feed.offered)) {
         presence_set_rejected(&wrapper->presence, version->id, reason, detail);
+        retry_schedule(&wrapper->retry, version, reason);
     }
 }
 
@@ -46,6 +66,18 @@ static void rejection_review(struct wrapper *wrapper)
     }
 }
 
+/* Without a policy, a version that a later one has replaced may still start, or constant changes would prevent every
+ * restart. */
+static bool is_withdrawn(const struct wrapper *wrapper, const struct version *version)
+{
+    const struct version *offered = &wrapper->feed.offered;
+
+    return !version_is(version, offered) &&
+           (version->is_candidate || wrapper->feed.turn != FEED_UNPACED ||
+            strtoull(offered->number, NULL, 10) <= strtoull(version->number, NULL, 10) ||
+            version_has_settings_of(offered, &wrapper->current));
+}
+
 static void change_notice(struct wrapper *wrapper)
 {
     const struct version *offered = &wrapper->feed.offered;
@@ -53,8 +85,7 @@ static void change_notice(struct wrapper *wrapper)
     memcpy(wrapper->offer.id, offered->id, sizeof(offered->id));
     delay_begin(&wrapper->offer, wrapper->args);
     rejection_review(wrapper);
-    /* A withdrawn candidate must not start. A stable version may, or constant changes would prevent every restart. */
-    if (wrapper->accepted.is_candidate) {
+    if (is_withdrawn(wrapper, &wrapper->accepted)) {
         version_clear(&wrapper->accepted);
     }
 }
@@ -66,6 +97,15 @@ static bool is_urgent(const struct wrapper *wrapper)
            wrapper->program.state == PROGRAM_DOWN;
 }
 
+/* A retry takes its rejection back, which asks the leader for a new turn. */
+static void version_accept(struct wrapper *wrapper, const struct version *version)
+{
+    version_copy(&wrapper->accepted, version);
+    if (strcmp(wrapper->presence.rejected, version->id) == 0) {
+        presence_set_rejected(&wrapper->presence, "", "", "");
+    }
+}
+
 /* Staging also shows that the version can be delivered, before the program is stopped for it. */
 static void validation_begin(struct wrapper *wrapper)
 {
@@ -75,10 +115,12 @@ static void validation_begin(struct wrapper *wrapper)
     if (!delivery_stage(delivery, offered)) {
         offer_reject(wrapper, offered, "error", delivery->failure);
     } else if (wrapper->args->validate == NULL) {
-        version_copy(&wrapper->accepted, offered);
+        version_accept(wrapper, offered);
     } else if (validator_start(&wrapper->offer.validator, &wrapper->child, wrapper->args,
                                delivery->environment)) {
-        wrapper->offer.is_validating = true;
+        version_copy(&wrapper->offer.validating, offered);
+        wrapper->offer.is_cancelled = false;
+        wrapper->offer.read_ms = rk_boottime_ms() + READ_MS;
         return;
     } else {
         offer_reject(wrapper, offered, "error", "the validation command cannot be started");
@@ -88,36 +130,99 @@ static void validation_begin(struct wrapper *wrapper)
 
 static void validation_end(struct wrapper *wrapper)
 {
+    struct offer *offer = &wrapper->offer;
     char failure[VALIDATOR_FAILURE_SIZE];
+    const bool is_valid = validator_end(&offer->validator, failure);
 
-    if (validator_end(&wrapper->offer.validator, failure)) {
-        version_copy(&wrapper->accepted, &wrapper->feed.offered);
+    if (offer->is_cancelled) {
+        fputs("raftkv: app run: the validation of a withdrawn version is cancelled\n",
+              wrapper->child.cli->err);
+    } else if (is_valid) {
+        version_accept(wrapper, &offer->validating);
     } else {
-        offer_reject(wrapper, &wrapper->feed.offered, "invalid", failure);
+        offer_reject(wrapper, &offer->validating, "invalid", failure);
     }
-    wrapper->offer.is_validating = false;
+    version_clear(&offer->validating);
     delivery_unstage(&wrapper->delivery);
-    feed_wait(&wrapper->feed, &wrapper->presence.heartbeat.instance,
-              0); /* the offer may be withdrawn */
+}
+
+/* Polls the feed, because the validator's exit would not interrupt a blocking query. */
+static void validation_step(struct wrapper *wrapper)
+{
+    struct offer *offer = &wrapper->offer;
+    const bool has_ended = guard_has_ended(&offer->validator);
+
+    if (has_ended || rk_boottime_ms() >= offer->read_ms) {
+        feed_wait(&wrapper->feed, &wrapper->presence.heartbeat.instance, 0);
+        offer->read_ms = rk_boottime_ms() + READ_MS;
+    }
+    if (!offer->is_cancelled && is_withdrawn(wrapper, &offer->validating)) {
+        offer->is_cancelled = true;
+        validator_stop(&offer->validator);
+    }
+    if (has_ended) {
+        validation_end(wrapper);
+    }
 }
 
 void offer_cancel(struct wrapper *wrapper)
 {
     char failure[VALIDATOR_FAILURE_SIZE];
 
-    if (wrapper->offer.is_validating) {
+    if (version_exists(&wrapper->offer.validating)) {
         validator_stop(&wrapper->offer.validator);
         (void)validator_end(&wrapper->offer.validator, failure);
+        version_clear(&wrapper->offer.validating);
     }
+}
+
+/* After a restore or a fallback, the offer may rest on a report that no longer describes the instance. */
+uint64_t offer_confirm(struct wrapper *wrapper)
+{
+    struct feed *feed = &wrapper->feed;
+    struct offer *offer = &wrapper->offer;
+
+    if (feed->turn == FEED_UNPACED || feed->turn == FEED_CANDIDATE) {
+        return 0;
+    }
+    if (feed->turn == FEED_WAIT) {
+        return UINT64_MAX;
+    }
+    if (rk_boottime_ms() < offer->confirm_ms) {
+        return offer->confirm_ms;
+    }
+    if (!presence_confirm(&wrapper->presence) ||
+        !feed_read(feed, &wrapper->presence.heartbeat.instance)) {
+        offer->confirm_ms = rk_boottime_ms() + jitter_ms(2 * READ_MS);
+        return offer->confirm_ms;
+    }
+    return feed->turn != FEED_WAIT && version_is(&wrapper->accepted, &feed->offered)
+               ? 0
+               : rk_boottime_ms();
+}
+
+/* Returns when the offer may be tried, which is 0 unless the instance has rejected it. */
+static uint64_t retry_time_ms(const struct wrapper *wrapper)
+{
+    const struct version *offered = &wrapper->feed.offered;
+
+    if (strcmp(wrapper->presence.rejected, offered->id) != 0) {
+        return 0;
+    }
+    return offered->is_candidate || version_has_settings_of(offered, &wrapper->current)
+               ? UINT64_MAX
+               : wrapper->retry.due_ms;
 }
 
 /* Whether the offer needs no decision. Settings that the program already has only change their version. */
 static bool offer_settle(struct wrapper *wrapper)
 {
-    const struct version *offered = &wrapper->feed.offered;
+    struct version *offered = &wrapper->feed.offered;
 
-    if (strcmp(wrapper->presence.rejected, offered->id) == 0) {
-        return true;
+    /* Until its turn, an instance that fell back is offered the former stable version that it runs. */
+    if (version_is(offered, &wrapper->current) && !wrapper->current.is_candidate &&
+        wrapper->feed.turn != FEED_CANDIDATE) {
+        offered->is_candidate = false;
     }
     if (version_has_settings_of(offered, &wrapper->current)) {
         version_clear(&wrapper->accepted);
@@ -130,16 +235,20 @@ static bool offer_settle(struct wrapper *wrapper)
 uint64_t offer_step(struct wrapper *wrapper)
 {
     struct offer *offer = &wrapper->offer;
-    const bool was_validating = offer->is_validating;
+    const bool was_validating = version_exists(&offer->validating);
 
-    if (was_validating && !guard_has_ended(&offer->validator)) {
-        return UINT64_MAX;
-    }
     if (was_validating) {
-        validation_end(wrapper);
+        validation_step(wrapper);
+    }
+    if (version_exists(&offer->validating)) {
+        return UINT64_MAX;
     }
     if (strcmp(offer->id, wrapper->feed.offered.id) != 0) {
         change_notice(wrapper);
+    }
+    if (rk_boottime_ms() < retry_time_ms(wrapper)) {
+        offer->latest_ms = 0;
+        return retry_time_ms(wrapper);
     }
     if (!offer_settle(wrapper)) {
         if (was_validating) {

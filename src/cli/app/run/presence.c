@@ -10,6 +10,10 @@ enum {
     /* The cluster removes an instance that is critical for a minute after its last registration. */
     RENEWAL_MS = 20 * 1000,
     REFUSED_RETRY_MS = 30 * 1000,
+    PROBE_DELAY_MS = 1000, /* from the end of its interval to its stored result */
+    STALE_MAX_MS = 15 * 1000,
+    STATUS_NOT_FOUND = 404,
+    STATUS_FAILED = 500,
     FLUSH_MS = 5000,
     FLUSH_POLL_MS = 50,
 };
@@ -21,6 +25,8 @@ void presence_set_down(struct presence *presence, const char *output)
     presence->heartbeat.due_ms = 0;
     presence->up_ms = UINT64_MAX;
     presence->is_withdrawn = false;
+    presence->is_status_new = true;
+    presence->stale_until_ms = 0;
 }
 
 /* The check is critical already, unless another process owns it. Sending an output now could hide an exit status,
@@ -31,12 +37,27 @@ void presence_begin(struct presence *presence)
 
     presence_set_down(presence, "");
     presence->is_withdrawn = true;
+    heartbeat->instance.sequence = rk_wall_ms(); /* above the numbers of earlier runs */
     heartbeat->due_ms = rk_boottime_ms() + instance_timeout_ms(&heartbeat->instance);
 }
 
 void presence_set_up(struct presence *presence, uint64_t up_ms)
 {
     presence->up_ms = up_ms;
+}
+
+/* A critical TTL update with a new sequence number resets the probes. Below feature level 10, the instance waits for
+ * their next run instead. Removing them would be quicker, but a full cluster would refuse to register them again. */
+void presence_set_restarted(struct presence *presence)
+{
+    const struct instance *instance = &presence->heartbeat.instance;
+
+    if (instance->args->checks.count > 0 && instance->has_owned) {
+        presence->stale_until_ms =
+            rk_boottime_ms() +
+            rk_min_u64(instance->args->interval_ms + PROBE_DELAY_MS, STALE_MAX_MS);
+        presence->heartbeat.due_ms = 0;
+    }
 }
 
 void presence_set_service(struct presence *presence, const char *service)
@@ -52,6 +73,12 @@ void presence_report_again(struct presence *presence)
 {
     presence->is_report_due = true;
     presence->retry_ms = 0;
+}
+
+void presence_refresh(struct presence *presence)
+{
+    presence_report_again(presence);
+    presence->heartbeat.due_ms = 0;
 }
 
 void presence_set_applied(struct presence *presence, const char *id)
@@ -93,28 +120,20 @@ static bool report_send(struct presence *presence)
     }
     rk_json_object_end(&json);
     call->request.body = rk_buf_bytes(&body);
-    presence->is_report_due = !call_send(call);
+    instance->sequence++;
+    presence->is_report_due = !instance_send_in_order(instance);
     rk_buf_done(&body);
-    if (!presence->is_report_due && instance->failure == NULL) {
-        presence->heartbeat.due_ms =
-            0; /* a rollout waits for a TTL update that follows the report */
+    /* A rollout waits for a TTL update that follows the report, and only such an update can reset the probes. */
+    if (!presence->is_report_due && (instance->failure == NULL || presence->stale_until_ms != 0)) {
+        presence->heartbeat.due_ms = 0;
     }
     return !presence->is_report_due;
 }
 
-/* A probe keeps passing for up to its interval after a restart, and would send clients to a program that does not
- * listen yet. Registered anew, it is critical until it reaches the new process. */
 static bool registration_renew(struct presence *presence)
 {
     struct instance *instance = &presence->heartbeat.instance;
 
-    if (presence->has_stale_probes && presence->is_withdrawn) {
-        presence->is_registration_due = true;
-        if (!instance_probes_remove(instance)) {
-            return false;
-        }
-        presence->has_stale_probes = false;
-    }
     if (presence->is_registration_due && instance_move(instance)) {
         presence->is_registration_due = false;
         presence->is_report_due = true; /* a new service or a removal has erased the report */
@@ -125,8 +144,7 @@ static bool registration_renew(struct presence *presence)
 static bool has_updates(const struct presence *presence)
 {
     return presence->heartbeat.instance.is_registered &&
-           (presence->is_report_due || presence->is_registration_due ||
-            (presence->has_stale_probes && presence->is_withdrawn));
+           (presence->is_report_due || presence->is_registration_due);
 }
 
 static uint64_t retry_time_ms(struct presence *presence)
@@ -135,13 +153,28 @@ static uint64_t retry_time_ms(struct presence *presence)
            backoff_ms(++presence->failures, instance_timeout_ms(&presence->heartbeat.instance));
 }
 
+static bool updates_try(struct presence *presence)
+{
+    return registration_renew(presence) && (!presence->is_report_due || report_send(presence));
+}
+
 static void updates_send(struct presence *presence)
 {
     struct call *call = &presence->heartbeat.instance.call;
     const bool was_refused = presence->is_refused;
-    const bool is_sent =
-        registration_renew(presence) && (!presence->is_report_due || report_send(presence));
+    bool is_sent = updates_try(presence);
 
+    /* The program may have deregistered the instance, or registered its ID for another service. */
+    if (!is_sent && call->response.status == STATUS_NOT_FOUND) {
+        presence->is_registration_due = true;
+        is_sent = updates_try(presence);
+    }
+    /* A 0.3.0 leader at max-state-size accepts only a report that does not grow. */
+    if (!is_sent && call->response.status == STATUS_FAILED && !client_may_pass(&call->response) &&
+        !presence->is_registration_due && presence->detail[0] != '\0') {
+        presence->detail[0] = '\0';
+        is_sent = report_send(presence);
+    }
     presence->is_refused = !is_sent && !client_may_pass(&call->response);
     if (presence->is_refused && !was_refused) {
         call->response.outcome = CLIENT_OUTCOME_NONE; /* omit the advice to check or retry */
@@ -154,14 +187,22 @@ static void updates_send(struct presence *presence)
     }
 }
 
-static void ttl_update(struct presence *presence)
+/* Returns false after a failure that may pass. */
+static bool ttl_update(struct presence *presence)
 {
     struct heartbeat *heartbeat = &presence->heartbeat;
-    const struct instance *instance = &heartbeat->instance;
+    struct instance *instance = &heartbeat->instance;
     const uint64_t registered_ms = instance->registered_ms;
-    const bool is_sent = heartbeat_send(heartbeat);
 
+    if (presence->is_status_new || presence->stale_until_ms != 0) {
+        instance->sequence++;
+    }
+    const bool is_sent = heartbeat_send(heartbeat);
+    if (is_sent && instance->stored_sequence == instance->sequence) {
+        presence->stale_until_ms = 0;
+    }
     if (is_sent) {
+        presence->is_status_new = false;
         presence->failures = 0;
     } else {
         heartbeat->due_ms = retry_time_ms(presence);
@@ -171,6 +212,7 @@ static void ttl_update(struct presence *presence)
     }
     presence->is_withdrawn =
         instance->failure != NULL && (is_sent || !client_may_pass(&instance->call.response));
+    return is_sent || !client_may_pass(&instance->call.response);
 }
 
 /* Whether only the clock keeps the TTL check from passing. */
@@ -178,6 +220,11 @@ static bool may_come_up(const struct presence *presence)
 {
     return presence->heartbeat.instance.failure != NULL && presence->is_withdrawn &&
            (!has_updates(presence) || presence->is_refused);
+}
+
+static uint64_t up_time_ms(const struct presence *presence)
+{
+    return presence->up_ms > presence->stale_until_ms ? presence->up_ms : presence->stale_until_ms;
 }
 
 uint64_t presence_step(struct presence *presence)
@@ -189,21 +236,39 @@ uint64_t presence_step(struct presence *presence)
         presence->is_withdrawn) {
         presence->is_registration_due = true;
     }
+    /* With its rejection stored and its check still passing, the instance would seem to have recovered. */
+    if (instance->failure != NULL && !presence->is_withdrawn &&
+        rk_boottime_ms() >= heartbeat->due_ms) {
+        (void)ttl_update(presence);
+    }
     if (has_updates(presence) && rk_boottime_ms() >= presence->retry_ms) {
         updates_send(presence);
     }
-    if (may_come_up(presence) && rk_boottime_ms() >= presence->up_ms &&
+    if (may_come_up(presence) && rk_boottime_ms() >= up_time_ms(presence) &&
         !child_has_ended(heartbeat->child)) {
         instance->failure = NULL;
-        presence->has_stale_probes = false; /* if they could not be removed, it is too late now */
+        presence->is_status_new = true;
+        presence->stale_until_ms = 0;
         heartbeat->due_ms = 0;
     }
     if (rk_boottime_ms() >= heartbeat->due_ms) {
-        ttl_update(presence);
+        (void)ttl_update(presence);
     }
     const uint64_t due_ms =
         rk_min_u64(heartbeat->due_ms, has_updates(presence) ? presence->retry_ms : UINT64_MAX);
-    return rk_min_u64(due_ms, may_come_up(presence) ? presence->up_ms : UINT64_MAX);
+    return rk_min_u64(due_ms, may_come_up(presence) ? up_time_ms(presence) : UINT64_MAX);
+}
+
+bool presence_confirm(struct presence *presence)
+{
+    if (!ttl_update(presence)) {
+        return false;
+    }
+    presence_report_again(presence);
+    if (has_updates(presence)) {
+        updates_send(presence);
+    }
+    return !has_updates(presence) || presence->is_refused;
 }
 
 void presence_flush(struct presence *presence)

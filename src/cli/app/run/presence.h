@@ -18,7 +18,9 @@ struct presence {
     uint64_t up_ms; /* when the TTL check may pass; UINT64_MAX while the program is down */
     bool
         is_withdrawn; /* the cluster knows that the program is down, or will never accept that news */
-    bool has_stale_probes; /* their results describe an earlier process; set by the caller */
+    bool is_status_new; /* the next TTL update needs a new sequence number */
+    uint64_t
+        stale_until_ms; /* until then, the probes may describe an earlier process; 0 after their reset */
     bool is_registration_due;
     bool is_report_due;
     char applied[VERSION_ID_SIZE];
@@ -38,6 +40,8 @@ void presence_begin(struct presence *presence);
 void presence_set_down(struct presence *presence, const char *output);
 /* Lets the instance pass from `up_ms` on, once its report has been sent. */
 void presence_set_up(struct presence *presence, uint64_t up_ms);
+/* Keeps the instance from passing on the probe results of the previous process. */
+void presence_set_restarted(struct presence *presence);
 
 void presence_set_service(struct presence *presence, const char *service);
 void presence_set_applied(struct presence *presence, const char *id);
@@ -45,9 +49,14 @@ void presence_set_applied(struct presence *presence, const char *id);
 void presence_set_rejected(struct presence *presence, const char *id, const char *reason,
                            const char *detail);
 void presence_report_again(struct presence *presence);
+/* Also repeats the TTL update, which registers the instance if it is missing. */
+void presence_refresh(struct presence *presence);
 
 /* Sends the requests that are due. Returns the time of the next step. */
 uint64_t presence_step(struct presence *presence);
+
+/* Sends the TTL status and the report now. Returns false after a failure that may pass. */
+bool presence_confirm(struct presence *presence);
 
 /* Tries for a few seconds to deliver the report and the critical status, before the process exits. */
 void presence_flush(struct presence *presence);

@@ -1,4 +1,4 @@
-/* Starts, reloads and restarts the program of `app run`, and judges whether a version has worked. */
+/* Starts, reloads and restarts the program of `app run`. */
 #include <string.h>
 
 #include "cli/app/run/wrapper.h"
@@ -7,7 +7,6 @@
 enum {
     STARTUP_MS = 1000, /* time for a program to install its signal handlers, or to crash again */
     DRAIN_MS = 250,    /* time for the clients that have just looked the instance up */
-    REVIEW_MS = 1000,
     RESTART_MAX_MS = 30 * 1000,
     NOT_EXECUTABLE = 126,
     NOT_FOUND = 127,
@@ -26,6 +25,9 @@ void program_set_version(struct wrapper *wrapper, const struct version *version)
     if (!version_is(version, &wrapper->current) && !wrapper->current.is_candidate &&
         (version->is_candidate || is_best_known)) {
         version_copy(&wrapper->fallback, &wrapper->current);
+    }
+    if (!version->is_candidate && version_has_settings_of(version, &wrapper->launched)) {
+        version_copy(&wrapper->launched, version);
     }
     version_copy(&wrapper->current, version);
     presence_set_applied(&wrapper->presence, version->id);
@@ -83,39 +85,16 @@ static void start(struct wrapper *wrapper)
         restart_schedule(wrapper, "the program cannot be started");
         return;
     }
-    presence->has_stale_probes = program->starts > 0 && wrapper->args->checks.count > 0;
+    if (program->starts > 0) {
+        presence_set_restarted(presence);
+    }
+    version_copy(&wrapper->launched, &wrapper->current);
     program->starts++;
     program->state = PROGRAM_RUNNING;
     program->started_ms = rk_boottime_ms();
     program->applied_ms = program->started_ms;
     presence_set_applied(presence, wrapper->current.id);
     presence_set_up(presence, program->started_ms + probation_ms(wrapper));
-}
-
-/* Chooses the version for the restart after an exit. */
-static void exit_judge(struct wrapper *wrapper, const char *cause, bool is_early)
-{
-    struct presence *presence = &wrapper->presence;
-    const struct version *offered = &wrapper->feed.offered;
-    const bool is_unproven = version_exists(&wrapper->fallback) &&
-                             !version_has_settings_of(&wrapper->current, &wrapper->fallback);
-
-    if (wrapper->current.is_candidate || is_unproven) {
-        offer_reject(wrapper, &wrapper->current, "exited", cause);
-        if (wrapper->program.state == PROGRAM_DOWN && version_exists(&wrapper->fallback)) {
-            fprintf(wrapper->child.cli->err, "raftkv: app run: returning to version %s\n",
-                    wrapper->fallback.number);
-            version_copy(&wrapper->current, &wrapper->fallback);
-        }
-        return;
-    }
-    fprintf(wrapper->child.cli->err, "raftkv: app run: %s\n", cause);
-    /* The old version fails too, so the new one may be innocent, and may hold the only valid password. */
-    if (is_early && !offered->is_candidate && strcmp(presence->rejected, offered->id) == 0 &&
-        strcmp(presence->reason, "exited") == 0) {
-        version_copy(&wrapper->current, offered);
-        presence_set_rejected(presence, "", "", "");
-    }
 }
 
 void program_reap(struct wrapper *wrapper)
@@ -146,38 +125,7 @@ void program_reap(struct wrapper *wrapper)
         program->state = PROGRAM_ENDED; /* the command line is wrong */
         return;
     }
-    exit_judge(wrapper, cause, is_early);
-}
-
-/* A stable version has worked once the program has run it for --min-uptime, and its probes pass. */
-static uint64_t version_review(struct wrapper *wrapper)
-{
-    struct program *program = &wrapper->program;
-    const struct version *current = &wrapper->current;
-    const uint64_t proven_ms = program->applied_ms + wrapper->args->min_uptime_ms;
-    const uint64_t due_ms = proven_ms > program->review_ms ? proven_ms : program->review_ms;
-    const bool is_recorded = version_is(current, &wrapper->worked) &&
-                             version_is(current, &wrapper->fallback) &&
-                             strcmp(current->cluster, wrapper->worked.cluster) == 0 &&
-                             strcmp(current->service, wrapper->worked.service) == 0;
-
-    if (current->is_candidate || is_recorded) {
-        return UINT64_MAX;
-    }
-    if (rk_boottime_ms() < due_ms) {
-        return due_ms;
-    }
-    if (wrapper->presence.has_stale_probes ||
-        instance_probes_read(&wrapper->presence.heartbeat.instance) != INSTANCE_PROBES_PASS) {
-        program->review_ms = rk_boottime_ms() + REVIEW_MS;
-        return program->review_ms;
-    }
-    version_copy(&wrapper->worked, current);
-    version_copy(&wrapper->fallback, current);
-    if (wrapper->cache.path != NULL) {
-        version_save(current, &wrapper->cache);
-    }
-    return UINT64_MAX;
+    fallback_choose(wrapper, cause, is_early);
 }
 
 /* A program whose probes fail may hang, so it is restarted even with --signal. */
@@ -185,10 +133,16 @@ static uint64_t switch_begin(struct wrapper *wrapper)
 {
     struct program *program = &wrapper->program;
     const int signal = wrapper->args->signal;
-    const bool may_reload = signal != 0 && signal != SIGTERM;
+    const bool has_exited =
+        wrapper->retry.has_exited && strcmp(wrapper->retry.id, wrapper->accepted.id) == 0;
+    const bool may_reload = signal != 0 && signal != SIGTERM && !has_exited;
 
     if (may_reload && rk_boottime_ms() < program->started_ms + STARTUP_MS) {
         return program->started_ms + STARTUP_MS;
+    }
+    const uint64_t turn_ms = offer_confirm(wrapper);
+    if (turn_ms != 0) {
+        return rk_min_u64(turn_ms, fallback_step(wrapper));
     }
     const bool reloads =
         may_reload &&
@@ -204,6 +158,9 @@ static uint64_t switch_begin(struct wrapper *wrapper)
         program->state = PROGRAM_LEAVING;
     } else if (accepted_apply(wrapper)) {
         child_send(&wrapper->child, signal);
+        if (!version_exists(&wrapper->started) && !wrapper->launched.is_candidate) {
+            version_copy(&wrapper->started, &wrapper->launched); /* the best that is known so far */
+        }
     }
     return 0;
 }
@@ -238,7 +195,7 @@ uint64_t program_step(struct wrapper *wrapper)
     const struct program *program = &wrapper->program;
     const bool has_new_version = version_exists(&wrapper->accepted);
 
-    if (wrapper->offer.is_validating) {
+    if (version_exists(&wrapper->offer.validating)) {
         return UINT64_MAX;
     }
     switch (program->state) {
@@ -249,7 +206,7 @@ uint64_t program_step(struct wrapper *wrapper)
         start(wrapper);
         return 0;
     case PROGRAM_RUNNING:
-        return has_new_version ? switch_begin(wrapper) : version_review(wrapper);
+        return has_new_version ? switch_begin(wrapper) : fallback_step(wrapper);
     case PROGRAM_LEAVING:
     case PROGRAM_DRAINING:
         return stop_step(wrapper);

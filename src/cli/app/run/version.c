@@ -2,8 +2,6 @@
 
 #include <string.h>
 
-#include "base/text/json_write.h"
-
 const struct cache_kind version_cache_kind = {
     .what = "app run",
     .magic = "RaftKVAppCache",
@@ -37,39 +35,23 @@ bool version_has_settings_of(const struct version *version, const struct version
     return json_equal(version->document, other->document) != 0;
 }
 
-void version_save(const struct version *version, struct cache *cache)
+void version_write(const struct version *version, struct rk_json *json)
 {
-    struct rk_json json;
-    struct rk_buf text;
-
-    rk_buf_init(&text, CLIENT_BODY_SIZE_MAX);
-    rk_json_init(&json, &text, false);
-    rk_json_object_begin(&json);
-    rk_json_member_text(&json, "ID", version->id);
-    rk_json_member_text(&json, "Number", version->number);
-    rk_json_member_text(&json, "Service", version->service);
-    rk_json_member_text(&json, "Document", json_string_value(version->document));
-    rk_json_object_end(&json);
-    cache_save(cache, rk_buf_bytes(&text), version->cluster);
-    rk_buf_done(&text);
+    rk_json_member_text(json, "ID", version->id);
+    rk_json_member_text(json, "Number", version->number);
+    rk_json_member_text(json, "Service", version->service);
+    rk_json_member_text(json, "Document", json_string_value(version->document));
 }
 
-void version_load(struct version *version, struct cache *cache)
+void version_read(struct version *version, const json_t *data, const struct cache *cache)
 {
-    json_t *data = cache_load(cache);
-
-    if (data == NULL) {
-        return;
-    }
     reply_take_text(data, "ID", version->id, sizeof(version->id));
     reply_take_text(data, "Number", version->number, sizeof(version->number));
     reply_take_text(data, "Service", version->service, sizeof(version->service));
     memcpy(version->cluster, cache->cluster, sizeof(version->cluster));
     version->document = json_incref(json_object_get(data, "Document"));
-    json_decref(data);
     if (!json_is_string(version->document) || version->id[0] == '\0' ||
         version->service[0] == '\0') {
         version_clear(version);
-        cache->failure = cache->kind->corrupt;
     }
 }

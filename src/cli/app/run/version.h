@@ -4,6 +4,7 @@
 #ifndef RK_CLI_APP_RUN_VERSION_H
 #define RK_CLI_APP_RUN_VERSION_H
 
+#include "base/text/json_write.h"
 #include "cli/process/cache.h"
 #include "cli/service/instance.h"
 
@@ -32,8 +33,9 @@ void version_copy(struct version *to, const struct version *from);
 bool version_is(const struct version *version, const struct version *other);
 bool version_has_settings_of(const struct version *version, const struct version *other);
 
-void version_save(const struct version *version, struct cache *cache);
-/* Fills an empty version, or sets cache->failure. */
-void version_load(struct version *version, struct cache *cache);
+/* Writes the fields into an open JSON object. */
+void version_write(const struct version *version, struct rk_json *json);
+/* Fills an empty version from those fields. It stays empty if `data` is NULL or incomplete. */
+void version_read(struct version *version, const json_t *data, const struct cache *cache);
 
 #endif

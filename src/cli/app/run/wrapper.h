@@ -1,7 +1,7 @@
 /* wrapper.h -- the state of `raftkv app run`, and the steps of its event loop.
  *
- * A version moves from feed.offered to `accepted` (offer.c), and on to `current` and `fallback` (program.c). No step waits
- * for a process or a timer, so TTL updates continue during a validation, a slow shutdown and a backoff.
+ * A version moves from feed.offered to `accepted` (offer.c), to `current` (program.c) and to `fallback` (fallback.c).
+ * No step waits for a process or a timer, so TTL updates continue during a validation, a slow shutdown and a backoff.
  *
  * Thread: the main one. Times are those of rk_boottime_ms(). */
 #ifndef RK_CLI_APP_RUN_WRAPPER_H
@@ -34,8 +34,19 @@ struct offer {
     char id[VERSION_ID_SIZE]; /* the offer that the other fields describe */
     uint64_t due_ms;          /* end of the debounce time and the splay */
     uint64_t latest_ms;       /* limit of due_ms while offers keep changing; 0 if none is waiting */
-    bool is_validating;       /* the feed is not read meanwhile */
+    struct version validating; /* exists while the validator runs */
     struct guard validator;
+    bool is_cancelled;   /* the validator has been told to stop */
+    uint64_t read_ms;    /* next read of the feed during a validation */
+    uint64_t confirm_ms; /* earliest time at which to confirm the turn again */
+};
+
+/* The version that was rejected last. It is tried again while it is the stable one. */
+struct retry {
+    char id[VERSION_ID_SIZE];
+    uint32_t failures;
+    bool has_exited; /* only a start can show that it works */
+    uint64_t due_ms;
 };
 
 struct wrapper {
@@ -46,20 +57,26 @@ struct wrapper {
     struct presence presence;
     struct cache cache; /* path is NULL without --cache */
     struct offer offer;
+    struct retry retry;
     struct program program;
     struct version accepted; /* validated, and waiting for the restart or reload */
     struct version current;  /* the program runs it, or will be restarted with it */
     struct version fallback; /* replaces `current` if that fails */
     struct version worked;   /* the last version that worked, as in the cache */
+    /* A program may refuse a reload and stay healthy, so the versions that it starts with are kept too. */
+    struct version launched; /* of the latest process */
+    struct version started;  /* of the last process that worked */
 };
 
 /* Each step returns the time at which it must run again, or UINT64_MAX. */
 
 /* Debounces and validates the offered version. */
 uint64_t offer_step(struct wrapper *wrapper);
-/* Prints and reports a rejection. The version is not tried again until another one has been offered. */
+/* Prints and reports a rejection. Schedules a retry. */
 void offer_reject(struct wrapper *wrapper, const struct version *version, const char *reason,
                   const char *detail);
+/* Returns 0 if a serving program may switch to `accepted` now. Otherwise returns when to ask again. */
+uint64_t offer_confirm(struct wrapper *wrapper);
 /* Ends a validation that is still running. */
 void offer_cancel(struct wrapper *wrapper);
 
@@ -69,5 +86,14 @@ void program_set_version(struct wrapper *wrapper, const struct version *version)
 void program_reap(struct wrapper *wrapper);
 /* Starts, reloads or stops the program. */
 uint64_t program_step(struct wrapper *wrapper);
+
+/* Chooses the version for the restart after an exit. */
+void fallback_choose(struct wrapper *wrapper, const char *cause, bool is_early);
+/* Records the current version once it has worked. */
+uint64_t fallback_step(struct wrapper *wrapper);
+/* Reads the cache, or sets cache.failure. */
+void fallback_load(struct wrapper *wrapper);
+/* Writes the cache, if there is one and a version has worked. */
+void fallback_save(struct wrapper *wrapper);
 
 #endif
