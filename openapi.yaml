@@ -699,6 +699,8 @@ paths:
               $ref: "#/components/headers/X-Raftkv-App-Service"
             X-Raftkv-App-Stage:
               $ref: "#/components/headers/X-Raftkv-App-Stage"
+            X-Raftkv-App-Turn:
+              $ref: "#/components/headers/X-Raftkv-App-Turn"
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
           content:
@@ -729,6 +731,8 @@ paths:
               $ref: "#/components/headers/X-Raftkv-App-Service"
             X-Raftkv-App-Stage:
               $ref: "#/components/headers/X-Raftkv-App-Stage"
+            X-Raftkv-App-Turn:
+              $ref: "#/components/headers/X-Raftkv-App-Turn"
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
         "400":
@@ -761,6 +765,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/key_in_query"
         - $ref: "#/components/parameters/recurse"
+        - $ref: "#/components/parameters/at"
         - $ref: "#/components/parameters/stale"
         - $ref: "#/components/parameters/consistent"
         - $ref: "#/components/parameters/leader"
@@ -772,6 +777,9 @@ paths:
       responses:
         "200":
           description: The apps, sorted by name.
+          headers:
+            X-Raftkv-At:
+              $ref: "#/components/headers/X-Raftkv-At"
           content:
             application/json:
               schema:
@@ -965,8 +973,15 @@ paths:
       description: |
         Returns the fields of an `AppSummary`, the instances, and the ways to recover from a failed rollout. This
         operation does not block.
+
+        `key`, `recurse` and `version` affect only `Unserved`. If `version` is still kept, its settings stand for those of
+        the keys at `at`.
       parameters:
         - $ref: "#/components/parameters/app"
+        - $ref: "#/components/parameters/at"
+        - $ref: "#/components/parameters/key_in_query"
+        - $ref: "#/components/parameters/recurse"
+        - $ref: "#/components/parameters/version"
         - $ref: "#/components/parameters/stale"
         - $ref: "#/components/parameters/consistent"
         - $ref: "#/components/parameters/leader"
@@ -978,6 +993,9 @@ paths:
       responses:
         "200":
           description: The status.
+          headers:
+            X-Raftkv-At:
+              $ref: "#/components/headers/X-Raftkv-At"
           content:
             application/json:
               schema:
@@ -7512,6 +7530,8 @@ components:
         RaftKV extension. Reads the state after this log index or RFC 3339 time. The request fails with status 400 if
         the node has not applied the index yet, if the time is more than 5 seconds ahead of the node's clock, if a
         wrong clock has made the time ambiguous, or if the request also has `index`.
+
+        The list and the status of apps accept only an index. They return the current state, and add the field `Unserved`.
       schema:
         type: string
       example: "2030-01-31T12:00:00Z"
@@ -7861,8 +7881,16 @@ components:
       description: The stage of the version, which is `stable`, `candidate` or `old`.
       schema:
         type: string
+    X-Raftkv-App-Turn:
+      description: |
+        Sent with `instance` if the app has a rollout policy, from feature level 10 on. With `now`, the instance may
+        switch to this version. With `wait`, a running instance should keep its version, report it and read again.
+      schema:
+        type: string
     X-Raftkv-At:
-      description: The log index that a request with `at` has read. A 404 response has this header too.
+      description: |
+        The log index that a request with `at` has read. The 404 response for a key has this header too. Without `at`,
+        the list and the status of apps return the current index.
       schema:
         $ref: "#/components/schemas/Unsigned"
     X-Raftkv-Oldest-Index:
@@ -8969,7 +8997,7 @@ components:
           type: array
           items:
             type: string
-          description: The steps of this rollout.
+          description: The steps of this rollout. A `failed` rollout without steps is a rollback that was undone.
         Chosen:
           type: integer
           description: The number of instances that were chosen for the candidate.
@@ -8981,7 +9009,9 @@ components:
           description: The number of those that failed.
         Reason:
           type: string
-          description: A fixed code for why the rollout waits or has ended.
+          description: |
+            A fixed code for why the rollout waits or has ended. After a failure it is `rejected`, `exited`, `not-ready`,
+            `unhealthy`, `silent`, `no-healthy-instance`, or `stopped` if instances were stopped repeatedly with the candidate.
         Message:
           type: string
           description: A sentence that describes the state.
@@ -9091,6 +9121,54 @@ components:
         Progress:
           type: string
           description: Empty, or `switching`, `ready` or `failed`.
+        Stalled:
+          type: boolean
+          description: Whether an instance cannot switch because all holders of the `MaxUnavailable` slots are overdue.
+        Behind:
+          type: integer
+          description: |
+            With a policy, the number of healthy, reporting instances that run neither the stable version nor the
+            candidate, and have not rejected the stable version.
+        Switching:
+          type: integer
+          description: The number of instances that are down while they switch to the stable version, and are not overdue.
+        Unserved:
+          type: array
+          nullable: true
+          items:
+            $ref: "#/components/schemas/AppUnserved"
+          description: |
+            Only with `at`. The keys whose settings or removals at that index are missing from the stable version or the
+            candidate. With `key`, only the readable keys that match are compared. It is `null` if the key history lacks
+            that index, or if the layers could not be merged then.
+    AppUnserved:
+      type: object
+      description: A key with settings that are not in effect. A key is listed once for each state.
+      required: [Key, State]
+      properties:
+        Key:
+          type: string
+          description: The key. An empty one stands for all hidden keys, and for those after the first 100.
+        State:
+          type: string
+          enum: ["candidate", "held", "overwritten"]
+          description: |
+            `candidate` if the running rollout has the setting, `held` if only the keys have it, and otherwise
+            `overwritten`. While the app is `Pending` or `Deferred`, a `held` setting may yet be rolled out.
+    AppHolder:
+      type: object
+      description: An instance that counts against `MaxUnavailable`.
+      required: [Node, ID, Registered]
+      properties:
+        Node:
+          type: string
+          description: The node of the instance.
+        ID:
+          type: string
+          description: The ID of the instance.
+        Registered:
+          type: boolean
+          description: Whether it is still in the catalog.
     AppStatus:
       description: The state of an app and of its instances.
       allOf:
@@ -9103,6 +9181,11 @@ components:
               items:
                 $ref: "#/components/schemas/AppInstance"
               description: The instances that the token may read in the catalog.
+            Holders:
+              type: array
+              items:
+                $ref: "#/components/schemas/AppHolder"
+              description: The first 100 holders of slots that the token may read in the catalog.
             HeldBack:
               type: array
               items:

@@ -111,6 +111,13 @@ void app_merge(const struct sm_root *root, const struct sm_app_definition *defin
     merge(&(struct app_trial){.root = root, .budget = {APP_MERGE_STEPS}}, definition, true, ret);
 }
 
+void app_merge_changed(const struct sm_root *root, const struct app_changes *changes,
+                       const struct sm_app_definition *definition, struct app_merge *ret)
+{
+    merge(&(struct app_trial){.root = root, .changes = changes, .budget = {APP_MERGE_STEPS}},
+          definition, true, ret);
+}
+
 void app_merge_try(struct app_trial *trial, const struct sm_app_definition *definition,
                    struct app_merge *ret)
 {

@@ -51,6 +51,9 @@ struct app_trial {
     int64_t compile_steps;             /* increases if the schema was not in the cache */
 };
 
+/* Like app_merge(), with `changes` applied on top of `root`. */
+void app_merge_changed(const struct sm_root *root, const struct app_changes *changes,
+                       const struct sm_app_definition *definition, struct app_merge *ret);
 /* Like app_merge(), but within trial->budget, and without sources. */
 void app_merge_try(struct app_trial *trial, const struct sm_app_definition *definition,
                    struct app_merge *ret);

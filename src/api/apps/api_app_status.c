@@ -4,15 +4,20 @@
 #include "api/answer.h"
 #include "api/answer_list.h"
 #include "api/apps/app_instance.h"
+#include "api/apps/app_pacing.h"
 #include "api/apps/app_request.h"
 #include "api/apps/app_rollout.h"
+#include "api/apps/app_unserved.h"
 #include "api/extra.h"
 #include "api/router.h"
 #include "api/secret_reads.h"
-#include "base/equal.h"
 #include "base/heap.h"
+#include "base/text/parse.h"
 
-enum { SLICE_STEPS = 512 }; /* reading an instance takes a dozen lookups */
+enum {
+    SLICE_STEPS = 512,       /* reading an instance takes a dozen lookups */
+    SLICE_STEPS_MERGING = 4, /* with ?at, each app may have to be merged */
+};
 
 struct listing {
     struct answer_list list; /* must be first */
@@ -22,12 +27,30 @@ struct listing {
     struct sm_rollout rollout;
     struct registry_walk instances;
     struct app_counts counts;
+    struct app_pacing pacing;
     bool is_counting;
-    bool has_key; /* only the apps that use `key` are listed */
-    bool is_prefix;
-    uint32_t key_size;
+    raft_index at_index; /* 0 without ?at */
+    struct app_key_filter filter;
     uint8_t key[];
 };
+
+/* Returns 0 if ?at is absent or invalid. */
+static raft_index at_index_of(const struct api_call *call)
+{
+    raft_index index = 0;
+
+    return call->parameters.at != NULL && rk_parse_u64(call->parameters.at, &index) == RK_OK ? index
+                                                                                             : 0;
+}
+
+static enum api_action apps_begin(struct api_call *call, const struct node_view *node,
+                                  struct http_response *response)
+{
+    (void)node;
+    return call->parameters.at != NULL && at_index_of(call) == 0
+               ? answer_text(response, 400, "Invalid value for ?at: expected a log index from 1")
+               : API_READ;
+}
 
 static void listing_free(struct answer_list *list)
 {
@@ -45,17 +68,26 @@ static struct listing *listing_new(const struct api_call *call, const struct sm_
         (struct answer_list){.step = step, .free = listing_free, .steps_max = SLICE_STEPS};
     listing->root = *root;
     listing->view = (struct app_view){.access = call->access, .root = &listing->root};
-    listing->has_key = call->parameters.used_key != NULL;
-    listing->is_prefix = call->parameters.recurse;
-    listing->key_size = key.size;
+    listing->at_index = at_index_of(call);
+    listing->filter = (struct app_key_filter){.has_key = call->parameters.used_key != NULL,
+                                              .is_prefix = call->parameters.recurse,
+                                              .key = {listing->key, key.size}};
     rk_bytes_copy(listing->key, key);
     answer_list_begin(&listing->list, call, response);
     return listing;
 }
 
+static void at_header_add(const struct listing *listing, struct http_response *response)
+{
+    http_response_header_u64(response, "X-Raftkv-At",
+                             listing->at_index > 0 ? listing->at_index
+                                                   : listing->root.last_applied);
+}
+
 /* -- the summary of an app -- */
 
-static void summary_open(struct listing *listing)
+/* `substitute` is the version that ?version names, or NULL. */
+static void summary_open(struct listing *listing, const struct sm_app_version *substitute)
 {
     const struct app_view *view = &listing->view;
     const struct sm_app *app = &view->app;
@@ -66,6 +98,7 @@ static void summary_open(struct listing *listing)
     (void)sm_app_version_get(view->root, app->definition.name, app->served_number,
                              &listing->version);
     listing->counts = (struct app_counts){.instances = 0};
+    listing->pacing = (struct app_pacing){.view = view, .rollout = &listing->rollout};
     listing->is_counting = true;
     listing->rollout = sm_rollout_get(view->root, app->definition.name);
     registry_walk_service(&listing->instances, &view->root->registry, app->definition.service);
@@ -80,6 +113,9 @@ static void summary_open(struct listing *listing)
     app_text_render(json, "FaultDetail", is_readable ? app->fault_detail : extra_bytes(""));
     rk_json_member_bool(json, "HasSecrets", secret_reads_app_has_any(view->root, &app->definition));
     app_rollout_render(json, view, &listing->rollout);
+    if (listing->at_index > 0) {
+        app_unserved_render(json, view, &listing->filter, listing->at_index, substitute);
+    }
 }
 
 /* Whether to omit an instance that does not report to the app. It may run another app of the same service. A definition can
@@ -107,35 +143,29 @@ static bool instance_step(struct listing *listing, bool is_rendered)
         return true;
     }
     app_counts_add(&listing->counts, &instance, view->app.served_number);
+    app_pacing_add(&listing->pacing, &instance);
     if (is_rendered && app_instance_is_shown(view, item.node)) {
         app_instance_render(&listing->list.json, view, &instance);
     }
     return true;
 }
 
-static void summary_close(struct listing *listing)
+static void summary_close(struct listing *listing, bool has_holders)
 {
     app_counts_render(&listing->list.json, &listing->counts);
+    app_pacing_render(&listing->list.json, &listing->pacing, has_holders);
     rk_json_object_end(&listing->list.json);
     listing->is_counting = false;
 }
 
 /* -- all apps -- */
 
-/* A layer matches only if the caller may read a part of it, or its name could be guessed. */
 static bool uses_key(const struct listing *listing)
 {
     const struct sm_app_layers *layers = &listing->view.app.definition.layers;
-    const struct rk_bytes key = {.data = listing->key, .size = listing->key_size};
 
     for (uint32_t i = 0; i < layers->count; i++) {
-        const struct rk_bytes layer = layers->items[i].name;
-        const bool overlaps = rk_bytes_equal(layer, key) ||
-                              (listing->is_prefix && rk_bytes_has_prefix(layer, key)) ||
-                              (sm_app_layer_is_folder(layer) && rk_bytes_has_prefix(key, layer));
-        if (overlaps &&
-            (sm_app_layer_is_folder(layer) ? access_shows_below(listing->view.access, layer)
-                                           : access_shows(listing->view.access, ACL_KEY, layer))) {
+        if (app_key_filter_matches(&listing->filter, listing->view.access, layers->items[i].name)) {
             return true;
         }
     }
@@ -149,7 +179,7 @@ static bool apps_step(struct answer_list *list)
 
     if (listing->is_counting) {
         if (!instance_step(listing, false)) {
-            summary_close(listing);
+            summary_close(listing, false);
         }
         return true;
     }
@@ -157,9 +187,8 @@ static bool apps_step(struct answer_list *list)
         rk_json_array_end(&list->json);
         return false;
     }
-    if ((!listing->has_key || uses_key(listing)) &&
-        app_access_shows(listing->view.access, &app->definition)) {
-        summary_open(listing);
+    if (uses_key(listing) && app_access_shows(listing->view.access, &app->definition)) {
+        summary_open(listing, NULL);
     }
     return true;
 }
@@ -171,6 +200,8 @@ static void apps_finish(struct api_call *call, const struct sm_root *root,
     struct listing *listing = listing_new(call, root, apps_step, response);
 
     answer_standing_headers(response, node);
+    at_header_add(listing, response);
+    listing->list.steps_max = listing->at_index > 0 ? SLICE_STEPS_MERGING : SLICE_STEPS;
     rk_json_array_begin(&listing->list.json);
     answer_list_finish(&listing->list, response, ret_streams);
 }
@@ -198,8 +229,17 @@ static bool status_step(struct answer_list *list)
         return true;
     }
     rk_json_array_end(&list->json);
-    summary_close((struct listing *)list);
+    summary_close((struct listing *)list, true);
     return false;
+}
+
+static enum api_action status_begin(struct api_call *call, const struct node_view *node,
+                                    struct http_response *response)
+{
+    call->memo = rk_heap_alloc(sizeof(struct app_version_name));
+    return app_name_check(call, response) && app_version_parse(call, response, call->memo)
+               ? apps_begin(call, node, response)
+               : API_RESPOND;
 }
 
 static void status_finish(struct api_call *call, const struct sm_root *root,
@@ -207,6 +247,7 @@ static void status_finish(struct api_call *call, const struct sm_root *root,
                           bool *ret_streams)
 {
     struct listing *listing = listing_of_app(call, root, status_step, response);
+    struct sm_app_version substitute;
 
     answer_standing_headers(response, node);
     if (listing == NULL) {
@@ -214,7 +255,11 @@ static void status_finish(struct api_call *call, const struct sm_root *root,
     }
     access_note_name(call->access, ACL_SERVICE, listing->view.app.definition.service);
     access_note_prefix(call->access, ACL_NODE, extra_bytes(""));
-    summary_open(listing);
+    at_header_add(listing, response);
+    const bool has_substitute =
+        call->parameters.version != NULL &&
+        app_version_look_up(root, request_key(call), call->memo, &substitute);
+    summary_open(listing, has_substitute ? &substitute : NULL);
     app_recovery_render(&listing->list.json, &listing->view, &listing->rollout);
     rk_json_name(&listing->list.json, "Instances");
     rk_json_array_begin(&listing->list.json);
@@ -253,14 +298,17 @@ const struct api_route app_status_routes[] = {
     {.method = HTTP_GET,
      .path = "/v1/apps",
      .needs = NEEDS_FOR_EACH(APP),
-     .parameters = PARAMETERS_UNBLOCKED_READ | PARAMETER(used_key) | PARAMETER(recurse),
+     .parameters =
+         PARAMETERS_UNBLOCKED_READ | PARAMETER(used_key) | PARAMETER(recurse) | PARAMETER(at),
+     .begin = apps_begin,
      .finish_read = apps_finish},
     {.method = HTTP_GET,
      APP_PATH("/v1/apps/status/"),
      .needs = NEEDS_FOR_FOUND(APP),
      .topic = SM_TOPIC_APP,
-     .parameters = PARAMETERS_UNBLOCKED_READ,
-     .begin = app_read_begin,
+     .parameters = PARAMETERS_UNBLOCKED_READ | PARAMETER(used_key) | PARAMETER(recurse) |
+                   PARAMETER(at) | PARAMETER(version),
+     .begin = status_begin,
      .finish_read = status_finish},
     {.method = HTTP_GET,
      APP_PATH("/v1/apps/versions/"),

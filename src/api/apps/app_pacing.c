@@ -1,0 +1,87 @@
+#include "api/apps/app_pacing.h"
+
+enum { VACANCIES_MAX = 1000 };
+
+/* The time of the last entry lags in an idle cluster, but not behind a stall, which an entry records. */
+static bool is_overdue(const struct app_view *view, const struct sm_app_assignment *assignment)
+{
+    return view->root->time_ms >=
+           assignment->since_ms + view->app.definition.policy.ready_timeout_ms;
+}
+
+/* Whether an instance that was healthy may still become healthy with the stable version. */
+static bool is_switching(const struct app_pacing *pacing,
+                         const struct sm_app_assignment *assignment)
+{
+    return assignment->progress == SM_APP_SWITCHING &&
+           assignment->number == pacing->view->app.served_number &&
+           sm_app_slot_is_open(pacing->rollout, assignment) &&
+           !is_overdue(pacing->view, assignment);
+}
+
+static void holder_add(struct app_pacing *pacing, struct app_holder holder)
+{
+    if (pacing->holders_count < APP_HOLDERS_MAX &&
+        app_instance_is_shown(pacing->view, holder.node)) {
+        pacing->holders[pacing->holders_count++] = holder;
+    }
+}
+
+void app_pacing_add(struct app_pacing *pacing, const struct sm_app_instance *instance)
+{
+    const struct sm_rollout *rollout = pacing->rollout;
+    const struct sm_app *app = &pacing->view->app;
+
+    if (!instance->is_reporting || !sm_app_has_policy(&app->definition)) {
+        return;
+    }
+    if (sm_app_holds_slot(rollout, instance, is_overdue(pacing->view, &instance->assignment))) {
+        holder_add(pacing, (struct app_holder){instance->item.node, instance->item.id, true});
+    }
+    if (instance->rejected_number == app->served_number) {
+        return;
+    }
+    if (instance->health <= SM_APP_WARNING) {
+        pacing->behind_count +=
+            instance->applied_number != app->served_number &&
+            !(sm_rollout_is_active(rollout) && instance->applied_number == rollout->number);
+    } else if (instance->health == SM_APP_CRITICAL) {
+        pacing->switching_count += is_switching(pacing, &instance->assignment);
+    }
+}
+
+static void vacancies_add(struct app_pacing *pacing)
+{
+    const struct app_view *view = pacing->view;
+    struct sm_app_vacancy vacancy = {.left_ms = 0};
+
+    for (uint32_t i = 0;
+         i < VACANCIES_MAX && sm_app_vacancy_next(view->root, view->app.definition.name, &vacancy);
+         i++) {
+        pacing->switching_count += is_switching(pacing, &vacancy.assignment);
+        if (sm_app_slot_is_open(pacing->rollout, &vacancy.assignment)) {
+            holder_add(pacing, (struct app_holder){vacancy.node, vacancy.service_id, false});
+        }
+    }
+}
+
+void app_pacing_render(struct rk_json *json, struct app_pacing *pacing, bool has_holders)
+{
+    vacancies_add(pacing);
+    rk_json_member_bool(json, "Stalled", pacing->rollout->pace.is_stalled);
+    rk_json_member_u64(json, "Behind", pacing->behind_count);
+    rk_json_member_u64(json, "Switching", pacing->switching_count);
+    if (!has_holders) {
+        return;
+    }
+    rk_json_name(json, "Holders");
+    rk_json_array_begin(json);
+    for (uint32_t i = 0; i < pacing->holders_count; i++) {
+        rk_json_object_begin(json);
+        app_text_render(json, "Node", pacing->holders[i].node);
+        app_text_render(json, "ID", pacing->holders[i].id);
+        rk_json_member_bool(json, "Registered", pacing->holders[i].is_registered);
+        rk_json_object_end(json);
+    }
+    rk_json_array_end(json);
+}

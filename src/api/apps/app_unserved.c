@@ -1,0 +1,234 @@
+#include "api/apps/app_unserved.h"
+
+#include "apps/changes.h"
+#include "apps/merge.h"
+#include "apps/unserved.h"
+#include "base/equal.h"
+#include "statemachine/apps/rollout.h"
+#include "statemachine/versions/versions.h"
+
+enum {
+    NAMED_KEYS_MAX = 100,
+    PAST_KEYS_MAX = 100000, /* more than the settings that fit in a document */
+};
+
+bool app_key_filter_matches(const struct app_key_filter *filter, const struct api_access *access,
+                            struct rk_bytes layer)
+{
+    const bool is_folder = sm_app_layer_is_folder(layer);
+    const bool overlaps = rk_bytes_equal(layer, filter->key) ||
+                          (filter->is_prefix && rk_bytes_has_prefix(layer, filter->key)) ||
+                          (is_folder && rk_bytes_has_prefix(filter->key, layer));
+
+    return !filter->has_key || (overlaps && (is_folder ? access_shows_below(access, layer)
+                                                       : access_shows(access, ACL_KEY, layer)));
+}
+
+struct unserved_key {
+    struct rk_buf name;
+    uint32_t states; /* a bit for each enum app_unserved_state */
+};
+
+struct search {
+    const struct app_view *view;
+    const struct app_key_filter *filter;
+    struct app_unserved_query query;
+    uint32_t past_keys_count;
+    uint32_t count;
+    struct unserved_key keys[NAMED_KEYS_MAX];
+    struct unserved_key unnamed; /* all hidden keys, and those beyond the limit */
+};
+
+/* A hidden key never matches ?key, or its name could be guessed. */
+static bool key_is_selected(void *context, struct rk_bytes key)
+{
+    const struct search *search = context;
+    const struct app_key_filter *filter = search->filter;
+
+    return !filter->has_key || key.size == 0 ||
+           ((filter->is_prefix ? rk_bytes_has_prefix(key, filter->key)
+                               : rk_bytes_equal(key, filter->key)) &&
+            access_shows(search->view->access, ACL_KEY, key));
+}
+
+static struct unserved_key *key_entry(struct search *search, struct rk_bytes key)
+{
+    if (key.size == 0 || !access_shows(search->view->access, ACL_KEY, key)) {
+        return &search->unnamed;
+    }
+    for (uint32_t i = 0; i < search->count; i++) {
+        if (rk_bytes_equal(rk_buf_bytes(&search->keys[i].name), key)) {
+            return &search->keys[i];
+        }
+    }
+    if (search->count == NAMED_KEYS_MAX) {
+        return &search->unnamed;
+    }
+    struct unserved_key *entry = &search->keys[search->count++];
+    rk_buf_init(&entry->name, key.size);
+    rk_buf_append(&entry->name, key.data, key.size);
+    return entry;
+}
+
+static void key_add(void *context, struct rk_bytes key, enum app_unserved_state state)
+{
+    key_entry(context, key)->states |= 1U << state;
+}
+
+/* Adds the changes that return a layer to its content at the index. Returns false if that is unknown. */
+static bool layer_rewind(struct search *search, struct rk_bytes layer, struct app_changes *changes)
+{
+    const struct sm_root *root = search->view->root;
+    const raft_index index = search->query.index;
+    const struct sm_versions_scope scope = {layer, sm_app_layer_is_folder(layer)};
+    struct sm_versions_cursor cursor;
+    struct sm_versions_point oldest;
+    struct sm_kv_entry entry;
+
+    if (sm_versions_check(root, scope, index, &oldest) != SM_VERSIONS_AVAILABLE ||
+        sm_versions_erased_since(root, scope, index, &oldest)) {
+        return false;
+    }
+    app_changes_add(changes, (struct app_change){
+                                 .key = layer, .is_deletion = true, .is_prefix = scope.is_prefix});
+    if (!scope.is_prefix) {
+        if (sm_versions_get(root, layer, index, &entry)) {
+            app_changes_add(changes, (struct app_change){.key = layer, .value = entry.value});
+        }
+        return true;
+    }
+    sm_versions_cursor_init(&cursor, root, layer, index);
+    while (++search->past_keys_count < PAST_KEYS_MAX) {
+        const enum sm_versions_step step = sm_versions_cursor_next(&cursor, &entry);
+        if (step == SM_VERSIONS_END) {
+            return true;
+        }
+        if (step == SM_VERSIONS_FOUND) {
+            app_changes_add(changes, (struct app_change){.key = entry.key, .value = entry.value});
+        }
+    }
+    return false;
+}
+
+static bool layers_rewind(struct search *search, struct app_changes *changes)
+{
+    const struct app_view *view = search->view;
+    const struct sm_app_layers *layers = &view->app.definition.layers;
+
+    for (uint32_t i = 0; i < layers->count; i++) {
+        const struct rk_bytes layer = layers->items[i].name;
+        if (sm_app_layer_index(view->root, layer) > search->query.index &&
+            !layer_rewind(search, layer, changes)) {
+            if (app_key_filter_matches(search->filter, view->access, layer)) {
+                return false;
+            }
+            search->query.newer_layers |= 1U << i;
+        }
+    }
+    app_changes_seal(changes);
+    return search->past_keys_count < PAST_KEYS_MAX;
+}
+
+static bool merge_compare(const struct search *search, const struct app_merge *merge)
+{
+    const struct app_view *view = search->view;
+    const struct sm_app_version wanted = {.layers = view->app.definition.layers,
+                                          .document = rk_buf_bytes(&merge->document),
+                                          .sources = rk_buf_bytes(&merge->sources)};
+    struct app_unserved_query query = search->query;
+
+    query.wanted = &wanted;
+    return merge->fault == SM_APP_OK && app_unserved_visit(view->root, &view->app, &query);
+}
+
+static bool past_compare(struct search *search, const struct app_merge *current)
+{
+    struct app_changes changes;
+    struct app_merge past;
+
+    app_changes_init(&changes);
+    bool is_known = layers_rewind(search, &changes);
+    if (is_known && changes.count == 0) {
+        is_known = merge_compare(search, current);
+    } else if (is_known) {
+        app_merge_changed(search->view->root, &changes, &search->view->app.definition, &past);
+        is_known = merge_compare(search, &past);
+        app_merge_done(&past);
+    }
+    app_changes_done(&changes);
+    return is_known;
+}
+
+/* Most apps of a large sync are in this state, and need no merge. */
+static bool is_settled_since(const struct app_view *view, raft_index index)
+{
+    const struct sm_app *app = &view->app;
+    const struct sm_rollout rollout = sm_rollout_get(view->root, app->definition.name);
+
+    return app->fault == SM_APP_OK && !sm_rollout_is_active(&rollout) &&
+           !sm_rollout_holds_back(&rollout, app) && !sm_app_is_stale(view->root, app) &&
+           sm_app_cause(view->root, app).index <= index;
+}
+
+/* Returns false if the result is unknown. */
+static bool search_run(struct search *search)
+{
+    const struct app_view *view = search->view;
+    struct app_merge current;
+
+    if (search->query.index > view->root->last_applied) {
+        return false;
+    }
+    if (search->query.wanted == NULL && is_settled_since(view, search->query.index)) {
+        return true;
+    }
+    app_merge(view->root, &view->app.definition, &current);
+    search->query.current = rk_buf_bytes(&current.document);
+    const bool is_known = search->query.wanted != NULL
+                              ? app_unserved_visit(view->root, &view->app, &search->query)
+                              : past_compare(search, &current);
+    app_merge_done(&current);
+    return is_known;
+}
+
+static void key_render(struct rk_json *json, const struct unserved_key *key)
+{
+    static const char *const texts[] = {"candidate", "held", "overwritten"};
+
+    for (uint32_t state = 0; state <= APP_UNSERVED_OVERWRITTEN; state++) {
+        if (key->states >> state & 1) {
+            rk_json_object_begin(json);
+            app_text_render(json, "Key", rk_buf_bytes(&key->name));
+            rk_json_member_text(json, "State", texts[state]);
+            rk_json_object_end(json);
+        }
+    }
+}
+
+void app_unserved_render(struct rk_json *json, const struct app_view *view,
+                         const struct app_key_filter *filter, raft_index index,
+                         const struct sm_app_version *substitute)
+{
+    struct search search = {.view = view,
+                            .filter = filter,
+                            .query = {.index = index,
+                                      .wanted = substitute,
+                                      .selects = key_is_selected,
+                                      .visit = key_add,
+                                      .context = &search}};
+
+    rk_json_name(json, "Unserved");
+    if (search_run(&search)) {
+        rk_json_array_begin(json);
+        for (uint32_t i = 0; i < search.count; i++) {
+            key_render(json, &search.keys[i]);
+        }
+        key_render(json, &search.unnamed);
+        rk_json_array_end(json);
+    } else {
+        rk_json_null(json);
+    }
+    for (uint32_t i = 0; i < search.count; i++) {
+        rk_buf_done(&search.keys[i].name);
+    }
+}
