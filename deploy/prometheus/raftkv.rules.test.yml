@@ -468,3 +468,21 @@ tests:
               summary: A step of a rollout is more than 15 minutes overdue
               runbook: docs/operations/monitoring.md#apps-and-rollouts
       - {eval_time: 60m, alertname: RaftKVRolloutStuck}
+
+  - name: RaftKVAppStalled
+    interval: 1m
+    input_series:
+      - series: raftkv_apps_stalled{job="raftkv",instance="a"}
+        values: 0x9 1x19 0x30
+      - series: raftkv_apps_stalled{job="raftkv",instance="b"}
+        values: 0x9 1x19 0x30
+    alert_rule_test:
+      - {eval_time: 10m, alertname: RaftKVAppStalled}
+      - eval_time: 29m
+        alertname: RaftKVAppStalled
+        exp_alerts:
+          - exp_labels: {job: raftkv, severity: warning}
+            exp_annotations:
+              summary: Switched instances of an app have not recovered, so no others may switch
+              runbook: docs/operations/monitoring.md#apps-and-rollouts
+      - {eval_time: 60m, alertname: RaftKVAppStalled}

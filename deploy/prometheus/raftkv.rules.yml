@@ -214,3 +214,11 @@ groups:
         annotations:
           summary: "A step of a rollout is more than 15 minutes overdue"
           runbook: docs/operations/monitoring.md#apps-and-rollouts
+
+      - alert: RaftKVAppStalled
+        expr: max without (instance) (raftkv_apps_stalled) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Switched instances of an app have not recovered, so no others may switch"
+          runbook: docs/operations/monitoring.md#apps-and-rollouts

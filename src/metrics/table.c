@@ -88,6 +88,9 @@ const struct metrics_row metrics_rows[METRICS_COUNT] = {
     [METRIC_APPS] = {GAUGE("raftkv_apps", WHOLE, "Number of apps.")},
     [METRIC_APPS_BROKEN] = {GAUGE("raftkv_apps_broken", WHOLE,
                                   "Number of apps whose last merge failed.")},
+    [METRIC_APPS_STALLED] = {GAUGE(
+        "raftkv_apps_stalled", WHOLE,
+        "Number of apps that wait for switched instances that have not recovered.")},
     [METRIC_ROLLOUTS_RUNNING] =
         {GAUGE("raftkv_rollouts", WHOLE,
                "Number of rollouts. A failed one counts while its content is held back."),

@@ -10,6 +10,7 @@ static void count_app(struct app_census *census, const struct sm_root *root,
     uint64_t *counts = census->counts;
 
     counts[RK_FIGURE_APPS_BROKEN] += app->fault != SM_APP_OK;
+    counts[RK_FIGURE_APPS_STALLED] += rollout.pace.is_stalled;
     counts[RK_FIGURE_ROLLOUTS_RUNNING] += rollout.state == SM_ROLLOUT_RUNNING;
     counts[RK_FIGURE_ROLLOUTS_WAITING] += rollout.state == SM_ROLLOUT_WAITING;
     counts[RK_FIGURE_ROLLOUTS_PAUSED] += rollout.state == SM_ROLLOUT_PAUSED;
