@@ -109,15 +109,20 @@ export const findVersion = (app, number) => app.versions.find((version) => versi
 /** @param {Rollout | null} rollout */
 export const isActive = (rollout) => rollout !== null && ['running', 'waiting', 'paused'].includes(rollout.State);
 
+/** @param {Rollout} rollout @returns {[Tone, string]} */
+export const stateOf = ({ State, Steps }) => (State === 'failed' && Steps.length === 0 ? ['bad', 'Rollback failed'] : ROLLOUT_STATES[State]);
+
 /**
  * The conditions of an app that need attention.
  * @param {App} app
  */
-export function conditionsOf({ Fault, Rollout, Counts: { Critical, Healthy, Rejecting } }) {
+export function conditionsOf({ Fault, Rollout, Stalled, Counts: { Critical, Healthy, Rejecting } }) {
   return /** @type {[Tone, string][]} */ ([
     Fault && ['bad', `Broken (${Fault})`],
     Critical && (Healthy ? ['warn', `${count(Critical, 'instance')} failing`] : ['bad', 'No healthy instance']),
-    Rollout && (isActive(Rollout) || Rollout.Held) && ROLLOUT_STATES[Rollout.State],
+    Stalled && ['bad', 'Stalled'],
+    Rollout && (isActive(Rollout) || Rollout.Held)
+      && (['succeeded', 'cancelled'].includes(Rollout.State) ? ['warn', 'Settings held back'] : stateOf(Rollout)),
     Rejecting && ['warn', `${count(Rejecting, 'instance')} rejected a version`],
   ].filter(Boolean));
 }

@@ -1,12 +1,12 @@
 // The current or last rollout of an app, and the actions that control it.
 import { send } from './api.js';
-import { appPath, findVersion, isActive, ROLLOUT_STATES, versionDiff } from './app_data.js';
+import { appPath, findVersion, isActive, ROLLOUT_STATES, stateOf, versionDiff } from './app_data.js';
 import { explain, openDialog, toast } from './dialog.js';
 import { button, div, fill, h, span, state, tags } from './dom.js';
 import { count, number, visible } from './format.js';
 import { copyButton } from './instances.js';
 
-const HELD_SETTINGS_MAX = 20;
+const TAGS_MAX = 20;
 
 /**
  * Shows the settings that a rollback restores, and asks first. The rollback fails if the stable version has changed since.
@@ -38,7 +38,7 @@ function actionsOf(app, rollout) {
     submit: () => send('PUT', `${appPath(`apps/${route}`, app.Name)}?${query}expect=${rollout.VersionID}`),
   }, h('p', {}, text)), verb === 'Promote' ? 'primary' : '');
   return isActive(rollout) ? [
-    rollout.Steps[rollout.Step - 1] === 'pause' && action('Promote', 'promote', 'The rollout continues with its next step.'),
+    !app.Stalled && rollout.Steps[rollout.Step - 1] === 'pause' && action('Promote', 'promote', 'The rollout continues with its next step.'),
     action('Promote to all', 'promote', 'This version becomes stable now. The remaining steps and their health checks are skipped.', 'all&'),
     action('Abort', 'abort', 'The instances return to the stable version. The keys are not changed.'),
   ] : [rollout.Held && action('Retry', 'retry', 'The current content of the keys is rolled out as a new version.')];
@@ -55,36 +55,53 @@ function stepsOf({ Steps, Step, State, Ready, Chosen, Failures }) {
   }));
 }
 
+/** @param {AppStatus} app */
+function stallOf({ Name, Rollout, Holders = [] }) {
+  const submit = () => send('PUT', `${appPath('apps/promote', Name)}${Rollout ? `?expect=${Rollout.VersionID}` : ''}`);
+  return [
+    div('bar', h('h2', { title: Rollout ? Rollout.VersionID : '' }, state('bad', 'Stalled')), div('buttons', button('Promote', () => openDialog(
+      { title: `Write off the stalled instances of ${Name}?`, verb: 'Promote', isDanger: true, submit },
+      h('p', {}, 'More healthy instances will switch, and may fail in the same way.'))))),
+    div('', h('p', {}, 'Switched instances have not recovered, so no healthy one may switch. Repair them, or promote to write them off.'),
+      div('counts', tags(Holders.map(({ ID, Node, Registered }) => `${ID} on ${Node}${Registered ? '' : ' (not registered)'}`), TAGS_MAX))),
+  ];
+}
+
 export class RolloutPanel {
   constructor() {
     this.compared = ''; // identifies the diff on display, so that a refresh does not collapse it
     this.title = div('bar');
     this.progress = div('');
     this.diff = div('');
-    this.element = h('section', { class: 'card rollout', hidden: true }, this.title, this.progress, this.diff);
+    this.stall = h('section', { class: 'card rollout stall', hidden: true });
+    this.card = h('section', { class: 'card rollout', hidden: true }, this.title, this.progress, this.diff);
+    this.element = div('', this.card, this.stall);
   }
 
   /** @param {AppStatus} app */
   async load(app) {
     const rollout = app.Rollout;
+    this.stall.hidden = !app.Stalled;
+    fill(this.stall, ...app.Stalled ? stallOf(app) : []);
     if (!rollout) {
-      this.element.hidden = true;
+      this.card.hidden = true;
       return;
     }
     const { State, Version, VersionID, Message, Instance, Node, Held } = rollout;
-    const isOpen = isActive(rollout) || Held;
+    const isOpen = isActive(rollout) || (Held && State !== 'succeeded');
     const version = isOpen && Version !== app.Version && findVersion(app, Version);
     const compared = version ? app.VersionID + version.ID + version.Stage : '';
     if (compared !== this.compared) {
       this.diff.replaceChildren(...version ? [await versionDiff(app.Name, findVersion(app, app.Version), version)] : []);
       this.compared = compared;
     }
-    this.element.hidden = false;
+    this.card.hidden = false;
     // The ID in the title makes fill() replace the buttons whenever the version changes.
-    fill(this.title, h('h2', { title: VersionID }, state(...ROLLOUT_STATES[State]), `: version ${Version}`), div('buttons', ...actionsOf(app, rollout)));
-    fill(this.progress, isOpen && State !== 'rolled-back' && stepsOf(rollout),
+    fill(this.title, h('h2', { title: VersionID }, state(...stateOf(rollout)), `: version ${Version}`), div('buttons', ...actionsOf(app, rollout)));
+    fill(this.progress, isOpen && State !== 'rolled-back' && rollout.Steps.length > 0 && stepsOf(rollout),
       State !== 'succeeded' && h('p', {}, Message, Instance && span('', ' Instance: ', h('strong', {}, visible(Instance)), ` on ${visible(Node)}.`)),
-      Held && app.HeldBack.length > 0 && div('counts', 'Held back:', tags(app.HeldBack, HELD_SETTINGS_MAX)),
-      Held && app.Revert.length > 0 && div('counts', 'To revert the keys:', div('', ...app.Revert.map(copyButton))));
+      app.Deferred && h('p', {}, 'Newer changes wait for the first step of this rollout.'),
+      app.HeldBack.length > 0 && div('counts', 'Held back:', tags(app.HeldBack, TAGS_MAX)),
+      app.Revert.length > 0 && div('counts', 'To revert the keys:', div('', ...app.Revert.map(copyButton))));
   }
 }

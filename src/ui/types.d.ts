@@ -42,12 +42,14 @@ interface Violation { Key: string; Line: number; Column: number; Path: string; R
 interface App {
   Name: string; Service: string; Layers: { Name: string; Optional: boolean }[]; Policy: { Steps: string[] } | null;
   Version: number; VersionID: string; Fault: string; FaultDetail: string; HasSecrets: boolean; Rollout: Rollout | null;
+  Stalled: boolean; Deferred: boolean;
   Counts: { Instances: number; Healthy: number; Critical: number; Rejecting: number; Outdated: number };
 }
 
 /** The page adds `versions` from a second request. */
 interface AppStatus extends App {
   Instances: AppInstance[]; HeldBack: string[]; Revert: string[]; Previous: number; versions: AppVersion[];
+  Holders?: { Node: string; ID: string; Registered: boolean }[];
 }
 interface AppVersion extends Attribution { Number: number; ID: string; Stage: string; Running: number; Readable: boolean }
 

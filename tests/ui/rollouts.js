@@ -93,3 +93,20 @@ exports['the rollback of an app shows what it restores and asks first'] = async 
   await page.screenshot('app-rolled-back');
   assert.strictEqual(await app.pool(), 2);
 };
+
+exports['a stall names the instance that has not recovered, and is written off'] = async ({ page }) => {
+  const { node, app } = await openApp(page, 'reviews-worker/prod', 'instances');
+  const { Layers } = await app.status();
+  const define = (ReadyTimeout) => node.put(`apps/definition/${app.name}`, { Layers, Policy: { Steps: ['1', '100%'], ReadyTimeout } });
+  await app.change(40);
+  const { ID } = await app.canary();
+  await app.check(ID, 'critical');
+  await node.put(`apps/promote/${app.name}?all`, '');
+  await define('1s');
+  await page.sees('.stall .tag', ID);
+  await page.screenshot('rollout-stalled');
+  await act(page, 'Promote');
+  await page.misses('.stall h2');
+  await define('10m');
+  await app.follow();
+};
