@@ -352,12 +352,12 @@
           "Instead of waiting indefinitely, exit with status 75 if the lock is not acquired "      \
           "within TIME. With 0s, try only once.",                                                  \
           .minimum = "0s")                                                                         \
-    SWITCH(                                                                                        \
-        WAIT_ROLLOUT, "wait", NULL, .conflicts = ARGS_LIST(ARGS_DRY_RUN, ARGS_CHECK, ARGS_STALE),  \
-        USES(IN("app status",                                                                      \
-                "Follow the rollout, and exit with status 3 if it fails or the app is broken."),   \
-             IN("kv sync", "Follow the rollouts of the apps that use PREFIX, and exit with "       \
-                           "status 3 if one fails or an app is broken.")))                         \
+    SWITCH(WAIT_ROLLOUT, "wait", NULL,                                                             \
+           .conflicts = ARGS_LIST(ARGS_DRY_RUN, ARGS_CHECK, ARGS_STALE),                           \
+           USES(IN("app status",                                                                   \
+                   "Wait until the settings in the keys are in effect, or exit with status 3."),   \
+                IN("kv sync", "Wait until the settings are in effect in the apps that use "        \
+                              "PREFIX, or exit with status 3.")))                                  \
     SWITCH(WATCH, "watch", "Refresh the output every second until you press q or Ctrl-C.")         \
     SWITCH(YES, "yes", "Do not ask for confirmation.")
 

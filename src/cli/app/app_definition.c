@@ -74,7 +74,11 @@ bool app_definition_set(const struct cli *cli, json_t *definition, const struct 
 {
     if (strcmp(value, "none") == 0 &&
         args_list_contains(ARGS_LIST(ARGS_PROFILE, ARGS_SCHEMA, ARGS_STEPS), field->flag)) {
-        json_object_del(definition, field->is_of_policy ? "Policy" : field->member);
+        if (field->is_of_policy) {
+            json_object_set_new(definition, "Policy", json_null());
+        } else {
+            json_object_del(definition, field->member);
+        }
         return true;
     }
     if (field->flag == ARGS_SCHEMA) {

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "cli/app/app_definition.h"
+#include "cli/app/app_summary.h"
 #include "cli/app/manifest.h"
 #include "cli/call.h"
 #include "cli/confirm.h"
@@ -143,6 +144,7 @@ struct apply {
     FILE *report;    /* for the diff */
     json_t *wanted;  /* definitions by name */
     json_t *changes; /* [{"App", "ModifyIndex"}]; the index is 0 for a new app */
+    json_t *omitted; /* the apps, by name, that lose their policy because the file has no `steps` */
     size_t creates_count;
     size_t applied_count;
 };
@@ -186,9 +188,59 @@ static bool changes_plan(struct apply *apply)
             change_print(apply->report, name, live, call->json);
             json_array_append_new(apply->changes,
                                   json_pack("{sssI}", "App", name, "ModifyIndex", (json_int_t)cas));
+            if (app_definition_has_policy(live) &&
+                json_object_get(json_object_iter_value(at), "Policy") == NULL) {
+                json_object_set_new(apply->omitted, name, json_true());
+            }
             apply->creates_count += cas == 0;
         }
         json_decref(live);
+    }
+    return true;
+}
+
+/* Returns what all instances could get at once if the app lost its policy, or NULL. */
+static const char *unreleased_change(const json_t *status)
+{
+    const json_t *rollout = json_object_get(status, "Rollout");
+
+    if (rollout_is_in_progress(rollout) || reply_is_true(status, "Pending")) {
+        return "a change is being rolled out";
+    }
+    if (reply_is_true(rollout, "Held")) {
+        return "settings are held back";
+    }
+    return app_lag_of(status).healthy_count > 0 ? "its instances are still switching" : NULL;
+}
+
+/* The status reflects every write that was acknowledged before it, merged or not. */
+static bool omission_check(struct apply *apply, const char *name)
+{
+    if (json_object_get(apply->omitted, name) == NULL) {
+        return true;
+    }
+    call_next(&apply->call, "GET", "/v1/apps/status/", name);
+    if (call_fetch(&apply->call) == NULL) {
+        return false;
+    }
+    const char *change = unreleased_change(apply->call.json);
+    if (change != NULL) {
+        fprintf(apply->call.cli->err,
+                "raftkv: app apply: the file omits the rollout policy of %s while %s; add its "
+                "`steps`, or write `steps: none` to switch all instances at once\n",
+                name, change);
+    }
+    return change == NULL;
+}
+
+static bool omissions_check(struct apply *apply)
+{
+    for (void *at = json_object_iter(apply->omitted); at != NULL;
+         at = json_object_iter_next(apply->omitted, at)) {
+        if (!omission_check(apply, json_object_iter_key(at))) {
+            fputs("raftkv: app apply: no app was changed\n", apply->call.cli->err);
+            return false;
+        }
     }
     return true;
 }
@@ -204,6 +256,9 @@ static enum cli_exit changes_apply(struct apply *apply, const struct args *args)
     }
     fprintf(apply->report, "%zu to create, %zu to update.\n", apply->creates_count,
             count - apply->creates_count);
+    if (!args_has(args, ARGS_CHECK) && !omissions_check(apply)) {
+        return CLI_REFUSED;
+    }
     if (args_has(args, ARGS_CHECK, ARGS_DRY_RUN)) {
         return args_has(args, ARGS_CHECK) ? CLI_INCOMPLETE : CLI_DONE;
     }
@@ -217,7 +272,9 @@ static enum cli_exit changes_apply(struct apply *apply, const struct args *args)
     for (; apply->applied_count < count; apply->applied_count++) {
         const json_t *change = json_array_get(apply->changes, apply->applied_count);
         const char *name = json_string_value(json_object_get(change, "App"));
-        if (!definition_put(&apply->call, name, json_object_get(apply->wanted, name),
+        /* A rollout may have begun while the user read the diff. */
+        if (!omission_check(apply, name) ||
+            !definition_put(&apply->call, name, json_object_get(apply->wanted, name),
                             reply_take_number(change, "ModifyIndex"), false)) {
             fprintf(cli->err,
                     "raftkv: app apply: stopped at %s after %zu of %zu changes; run the command "
@@ -239,6 +296,7 @@ enum cli_exit cmd_app_apply(struct cli *cli, const struct args *args)
         return CLI_USAGE;
     }
     apply.changes = json_array();
+    apply.omitted = json_object();
     apply.call = call_begin(cli, "GET", definition_path, NULL);
     apply.call.is_paced = true;
     /* Check-and-set keeps a repeated write from overwriting a later one. */
@@ -253,6 +311,7 @@ enum cli_exit cmd_app_apply(struct cli *cli, const struct args *args)
     }
     client_pool_free(apply.call.request.pool);
     json_decref(apply.changes);
+    json_decref(apply.omitted);
     json_decref(apply.wanted);
     return call_end(&apply.call, result);
 }

@@ -25,7 +25,11 @@ static void app_append(struct rk_buf *table, const json_t *app)
     reply_append_field(table, "\t", counts, "Healthy");
     reply_append_field(table, "/", counts, "Instances");
     rk_buf_append_byte(table, '\t');
-    reply_append_cell(table, json_object_get(app, "Rollout"), "State", '\t');
+    if (reply_is_true(app, "Stalled")) {
+        rk_buf_append_text(table, "stalled\t");
+    } else {
+        reply_append_cell(table, json_object_get(app, "Rollout"), "State", '\t');
+    }
     reply_append_cell(table, app, "Fault", '\n');
 }
 
@@ -80,6 +84,43 @@ static void instance_append(struct rk_buf *table, const json_t *instance)
     rk_buf_append_text(table, table->size > start ? "\n" : "-\n");
 }
 
+static void stall_append(struct rk_buf *text, const json_t *app)
+{
+    const json_t *holders = json_object_get(app, "Holders");
+
+    rk_buf_append_text(text, "\nStalled:    ");
+    app_stall_describe(app, text);
+    for (size_t i = 0; i < json_array_size(holders); i++) {
+        const json_t *holder = json_array_get(holders, i);
+        reply_append_field(text, i == 0 ? "\nWaits for:  " : "\n            ", holder, "ID");
+        reply_append_field(text, " of node ", holder, "Node");
+        rk_buf_append_text(text, reply_is_true(holder, "Registered") ? "" : " (not registered)");
+    }
+}
+
+static void rollout_append(struct rk_buf *text, const json_t *app)
+{
+    if (json_is_object(json_object_get(app, "Rollout"))) {
+        rk_buf_append_text(text, "\nRollout:    ");
+        rollout_describe(app, text);
+    }
+    if (reply_is_true(app, "Deferred")) {
+        rk_buf_append_text(text,
+                           "\nDeferred:   newer changes wait for the first step of this rollout");
+    }
+    if (reply_is_true(app, "Stalled")) {
+        stall_append(text, app);
+    }
+    if (json_array_size(json_object_get(app, "HeldBack")) > 0) {
+        rk_buf_append_text(text, "\nHeld back:  ");
+        reply_append_joined(text, json_object_get(app, "HeldBack"), ", ");
+    }
+    if (json_array_size(json_object_get(app, "Revert")) > 0) {
+        rk_buf_append_text(text, "\nTo revert:  ");
+        reply_append_joined(text, json_object_get(app, "Revert"), "\n            ");
+    }
+}
+
 static enum cli_exit status_print(const struct cli *cli, const json_t *app)
 {
     const json_t *counts = json_object_get(app, "Counts");
@@ -99,18 +140,7 @@ static enum cli_exit status_print(const struct cli *cli, const json_t *app)
         rk_buf_append_text(&text, "\nBroken:     ");
         app_fault_describe(app, &text);
     }
-    if (json_is_object(json_object_get(app, "Rollout"))) {
-        rk_buf_append_text(&text, "\nRollout:    ");
-        rollout_describe(app, &text);
-    }
-    if (json_array_size(json_object_get(app, "HeldBack")) > 0) {
-        rk_buf_append_text(&text, "\nHeld back:  ");
-        reply_append_joined(&text, json_object_get(app, "HeldBack"), ", ");
-    }
-    if (json_array_size(json_object_get(app, "Revert")) > 0) {
-        rk_buf_append_text(&text, "\nTo revert:  ");
-        reply_append_joined(&text, json_object_get(app, "Revert"), "\n            ");
-    }
+    rollout_append(&text, app);
     rk_buf_append_byte(&text, '\n');
     output_bytes(cli->out, rk_buf_bytes(&text));
     rk_buf_done(&text);

@@ -3,133 +3,340 @@
 #include "base/clock.h"
 #include "base/equal.h"
 #include "base/min.h"
+#include "base/text/parse.h"
 #include "cli/app/app_definition.h"
 #include "cli/output.h"
 #include "cli/secrets.h"
 
-enum { PAUSE_MS_MIN = 50, PAUSE_MS_MAX = 1000, OUTAGE_MS_MAX = 60 * 1000, LINE_SIZE_MAX = 16384 };
+enum {
+    PAUSE_MS_MIN = 50,
+    PAUSE_MS_MAX = 1000,
+    OUTAGE_MS_MAX = 60 * 1000,
+    LINE_SIZE_MAX = 16384,
+    NS_PER_MS = 1000 * 1000,
+};
 
-static bool state_is(const json_t *rollout, const char *state)
-{
-    return rk_bytes_equal_text(reply_bytes(rollout, "State"), state);
-}
-
-bool rollout_is_in_progress(const json_t *rollout)
-{
-    return state_is(rollout, "running") || state_is(rollout, "waiting") ||
-           state_is(rollout, "paused");
-}
-
-void rollout_describe(const json_t *app, struct rk_buf *out)
-{
-    const json_t *rollout = json_object_get(app, "Rollout");
-
-    reply_append_field(out, "version ", rollout, "Version");
-    reply_append_field(out, rollout_is_in_progress(rollout) ? " is " : " ", rollout, "State");
-    if (rollout_is_in_progress(rollout) || state_is(rollout, "failed")) {
-        reply_append_field(out, " at step ", rollout, "Step");
-        rk_buf_append_text(out, " of ");
-        rk_buf_append_u64(out, json_array_size(json_object_get(rollout, "Steps")));
-    }
-    if (rollout_is_in_progress(rollout) && reply_take_number(rollout, "Chosen") > 0) {
-        reply_append_field(out, ", with ", rollout, "Ready");
-        reply_append_field(out, " of ", rollout, "Chosen");
-        rk_buf_append_text(out, " chosen instances ready");
-    }
-    if (!state_is(rollout, "failed") && reply_take_number(rollout, "Failures") > 0) {
-        reply_append_field(out, " (failures: ", rollout, "Failures");
-        rk_buf_append_text(out, ")");
-    }
-    if (state_is(rollout, "failed")) {
-        reply_append_field(out, " on ", rollout, "Instance");
-        reply_append_field(out, " of node ", rollout, "Node");
-    }
-    if (!state_is(rollout, "running")) {
-        reply_append_field(out, ". ", rollout, "Message");
-    }
-}
-
-void app_fault_describe(const json_t *app, struct rk_buf *out)
-{
-    reply_append_field(out, "", app, "Fault");
-    reply_append_field(out, ": ", app, "FaultDetail");
-}
+enum outcome { OUTCOME_OPEN, OUTCOME_DONE, OUTCOME_FAILED, OUTCOMES_COUNT };
 
 struct wait {
     const struct cli *cli;
-    json_t *lines;    /* by app: the line that was printed last */
-    json_t *followed; /* the apps that were seen during a rollout */
-    size_t unfinished_count;
-    size_t failed_count;
+    const struct waited_keys *keys; /* NULL: all keys of one app */
+    uint64_t index;                 /* at which the wait began; 0 with a 0.3.0 server */
+    /* An object for each app, by name:
+     *   Layers    those that it had at first
+     *   Line      the line that was printed last
+     *   Carrier   the ID of the first version that was seen to have all the settings
+     *   LaggedMs  when a healthy instance was last seen without them
+     *   Followed  true if the wait has followed the rollout of that version */
+    json_t *notes;
+    size_t counts[OUTCOMES_COUNT];
+    bool has_new_failure;
+    bool has_old_server;
 };
 
-/* Prints the line unless it repeats the app's previous one. */
-static void line_print(struct wait *wait, const char *name, struct rk_bytes line)
+/* One app in one response. */
+struct poll {
+    struct wait *wait;
+    const json_t *app;
+    json_t *note;
+    struct rk_buf line;
+};
+
+static void keys_select(const struct waited_keys *keys, struct call *call)
 {
-    if (!rk_bytes_equal(line, reply_bytes(wait->lines, name))) {
-        fprintf(wait->cli->err, "%s: %.*s\n", name, (int)line.size, (const char *)line.data);
-        (void)fflush(wait->cli->err);
-        json_object_set_new(wait->lines, name,
-                            json_stringn_nocheck((const char *)line.data, line.size));
+    if (keys != NULL && *keys->prefix != '\0') {
+        url_parameter(&call->url, "key", keys->prefix);
+        url_query(&call->url, "recurse");
     }
 }
 
-static void app_follow(struct wait *wait, const char *name, const json_t *app)
-{
-    const json_t *rollout = json_object_get(app, "Rollout");
-    struct rk_buf line;
+/* -- the outcome for one app -- */
 
-    rk_buf_init(&line, LINE_SIZE_MAX);
-    if (app == NULL) {
-        wait->failed_count++;
-        rk_buf_append_text(&line, "the app is no longer listed");
-    } else if (reply_is_true(app, "Pending")) {
-        wait->unfinished_count++;
-    } else if (reply_bytes(app, "Fault").size > 0) {
-        wait->failed_count++;
-        rk_buf_append_text(&line, "broken: ");
-        app_fault_describe(app, &line);
-    } else if (rollout_is_in_progress(rollout)) {
-        wait->unfinished_count++;
-        json_object_set_new(wait->followed, name, json_true());
-        rollout_describe(app, &line);
-    } else if (reply_is_true(rollout, "Held") ||
-               (json_object_get(wait->followed, name) != NULL && json_is_object(rollout) &&
-                !state_is(rollout, "succeeded"))) {
-        wait->failed_count++;
-        rollout_describe(app, &line);
-    } else {
-        reply_append_field(&line, "version ", app, "Version");
-        rk_buf_append_text(&line, " is stable");
-        if (!app_definition_has_policy(app)) {
-            rk_buf_append_text(&line, " (no rollout policy, so its instances were not checked)");
+static enum outcome fail(struct poll *poll, const char *cause)
+{
+    rk_buf_append_text(&poll->line, cause);
+    return OUTCOME_FAILED;
+}
+
+static enum outcome rollout_follow(struct poll *poll)
+{
+    rollout_describe(poll->app, &poll->line);
+    if (reply_is_true(poll->app, "Deferred")) {
+        rk_buf_append_text(&poll->line, " (newer changes wait for its first step)");
+    }
+    return OUTCOME_OPEN;
+}
+
+/* The server's clock for ready timeouts stands still while the log is idle, so the wait has its own. */
+static bool instances_are_late(const struct poll *poll, struct app_lag lag)
+{
+    const char *timeout =
+        json_string_value(json_object_get(json_object_get(poll->app, "Policy"), "ReadyTimeout"));
+    const uint64_t now_ms = rk_monotonic_ms();
+    int64_t timeout_ns = 0;
+
+    if (lag.healthy_count > 0 || json_object_get(poll->note, "LaggedMs") == NULL) {
+        json_object_set_new(poll->note, "LaggedMs", json_real((double)now_ms));
+    }
+    return timeout != NULL && rk_parse_duration(timeout, &timeout_ns) == RK_OK &&
+           now_ms - reply_take_number(poll->note, "LaggedMs") > (uint64_t)timeout_ns / NS_PER_MS;
+}
+
+/* The stable version has the settings. */
+static enum outcome instances_follow(struct poll *poll)
+{
+    const json_t *counts = json_object_get(poll->app, "Counts");
+    const struct app_lag lag = app_lag_of(poll->app);
+    const uint64_t count = lag.healthy_count + lag.switching_count;
+    struct rk_buf *line = &poll->line;
+
+    reply_append_field(line, "version ", poll->app, "Version");
+    rk_buf_append_text(line, " is stable");
+    if (!app_definition_has_policy(poll->app)) {
+        rk_buf_append_text(line, " (no rollout policy, so its instances were not checked)");
+    } else if (count > 0 && !instances_are_late(poll, lag)) {
+        rk_buf_append_text(line, ", and ");
+        rk_buf_append_u64(line, count);
+        rk_buf_append_text(line, count == 1 ? " instance has" : " instances have");
+        rk_buf_append_text(line, " yet to switch");
+        return OUTCOME_OPEN;
+    } else if (reply_take_number(counts, "Rejecting") > 0) {
+        reply_append_field(line, " (instances that reject their version: ", counts, "Rejecting");
+        rk_buf_append_byte(line, ')');
+    }
+    return OUTCOME_DONE;
+}
+
+static void carrier_note(const struct poll *poll, const json_t *version)
+{
+    if (json_object_get(poll->note, "Carrier") == NULL) {
+        json_object_set(poll->note, "Carrier", json_object_get(version, "VersionID"));
+    }
+}
+
+/* Returns the first entry of Unserved that has this state and is the caller's, or NULL. */
+static const json_t *unserved_find(const struct poll *poll, const char *state)
+{
+    const json_t *entries = json_object_get(poll->app, "Unserved");
+    const struct waited_keys *keys = poll->wait->keys;
+
+    for (size_t i = 0; i < json_array_size(entries); i++) {
+        const json_t *entry = json_array_get(entries, i);
+        if (rk_bytes_equal_text(reply_bytes(entry, "State"), state) &&
+            (keys == NULL || !keys->is_foreign(keys->context, reply_bytes(entry, "Key")))) {
+            return entry;
         }
     }
-    if (line.size > 0) {
-        line_print(wait, name, rk_buf_bytes(&line));
-    }
-    rk_buf_done(&line);
+    return NULL;
 }
 
-/* Returns the number of apps. One that vanishes during its rollout counts as failed. */
-static size_t response_follow(struct wait *wait, json_t *response)
+static enum outcome settings_follow(struct poll *poll)
 {
-    json_t *apps = json_copy(wait->followed);
-    const size_t count = json_is_object(response) ? 1 : json_array_size(response);
+    const json_t *rollout = json_object_get(poll->app, "Rollout");
+    const json_t *overwritten = unserved_find(poll, "overwritten");
+    const json_t *held = unserved_find(poll, "held");
+    const bool is_tried = unserved_find(poll, "candidate") != NULL;
 
-    for (size_t i = 0; i < count; i++) {
+    if (overwritten != NULL) {
+        rk_buf_append_text(&poll->line, "a setting");
+        reply_append_field(&poll->line, " of ", overwritten, "Key");
+        return fail(poll, " was overwritten by a later change");
+    }
+    if (held == NULL) {
+        carrier_note(poll, is_tried ? rollout : poll->app);
+        return is_tried ? rollout_follow(poll) : instances_follow(poll);
+    }
+    if (is_tried || reply_is_true(poll->app, "Deferred")) {
+        return rollout_follow(poll);
+    }
+    if (reply_is_true(rollout, "Held")) {
+        rollout_describe(poll->app, &poll->line);
+    }
+    rk_buf_append_text(&poll->line, poll->line.size > 0 ? " Settings" : "settings");
+    reply_append_field(&poll->line, " of ", held, "Key");
+    return fail(poll, " are held back.");
+}
+
+/* A 0.3.0 server does not compare settings, but its newest version has all that the keys hold. So that version will do if it
+ * is the first one, or if the caller's keys prove to be intact at the end. */
+static enum outcome versions_follow(struct poll *poll)
+{
+    const json_t *rollout = json_object_get(poll->app, "Rollout");
+
+    poll->wait->has_old_server = true;
+    if (reply_is_true(rollout, "Held")) {
+        rollout_describe(poll->app, &poll->line);
+        return OUTCOME_FAILED;
+    }
+    const json_t *newest = rollout_is_in_progress(rollout) ? rollout : poll->app;
+    carrier_note(poll, newest);
+    if (poll->wait->keys == NULL &&
+        !rk_bytes_equal(reply_bytes(poll->note, "Carrier"), reply_bytes(newest, "VersionID"))) {
+        return fail(poll, "the version was replaced, and this server cannot compare its settings");
+    }
+    return newest == rollout ? rollout_follow(poll) : instances_follow(poll);
+}
+
+/* The server compares only the layers of the current definition. */
+static bool has_lost_layer(const struct poll *poll)
+{
+    const struct waited_keys *keys = poll->wait->keys;
+    const struct rk_bytes folder = output_text(keys != NULL ? keys->prefix : "");
+    const json_t *before = json_object_get(poll->note, "Layers");
+    const json_t *now = json_object_get(poll->app, "Layers");
+    bool is_lost = keys == NULL && json_array_size(now) < json_array_size(before);
+
+    for (size_t i = 0; !is_lost && i < json_array_size(before); i++) {
+        const struct rk_bytes name = reply_bytes(json_array_get(before, i), "Name");
+        is_lost = name.size > 0 &&
+                  (rk_bytes_has_prefix(name, folder) || rk_bytes_has_prefix(folder, name));
+        for (size_t k = 0; is_lost && k < json_array_size(now); k++) {
+            is_lost = !rk_bytes_equal(name, reply_bytes(json_array_get(now, k), "Name"));
+        }
+    }
+    return is_lost;
+}
+
+static enum outcome outcome_of(struct poll *poll)
+{
+    const json_t *unserved = json_object_get(poll->app, "Unserved");
+
+    if (poll->app == NULL) {
+        return fail(poll, "the app is no longer listed");
+    }
+    if (reply_is_true(poll->app, "Pending")) {
+        return OUTCOME_OPEN;
+    }
+    if (reply_bytes(poll->app, "Fault").size > 0) {
+        rk_buf_append_text(&poll->line, "broken: ");
+        app_fault_describe(poll->app, &poll->line);
+        return OUTCOME_FAILED;
+    }
+    if (has_lost_layer(poll)) {
+        return fail(poll, "a layer was removed from the app");
+    }
+    if (json_is_null(unserved)) {
+        return fail(poll, "the keys were changed or restored, and the key history cannot show "
+                          "whether the settings remain");
+    }
+    return unserved != NULL ? settings_follow(poll) : versions_follow(poll);
+}
+
+/* Where the key history lacks the keys, a version that had the settings stands for them. */
+static enum outcome outcome_by_carrier(struct poll *poll, const char *name, const char *carrier)
+{
+    struct call call = call_begin(poll->wait->cli, "GET", "/v1/apps/status/", name);
+    const json_t *listed = poll->app;
+    enum outcome outcome = OUTCOME_OPEN;
+
+    keys_select(poll->wait->keys, &call);
+    url_number(&call.url, "at", poll->wait->index);
+    url_parameter(&call.url, "version", carrier);
+    if (call_send(&call) && call_json(&call) != NULL) {
+        secrets_mask_apps(&call);
+        poll->app = call.json;
+        outcome = outcome_of(poll);
+        poll->app = listed;
+    } else if (!client_may_pass(&call.response)) {
+        outcome = outcome_of(poll);
+    }
+    call_done(&call);
+    return outcome;
+}
+
+/* `app` is NULL if the response lacks it. */
+static void app_follow(struct wait *wait, const char *name, json_t *note, const json_t *app)
+{
+    const char *carrier = json_string_value(json_object_get(note, "Carrier"));
+    struct poll poll = {.wait = wait, .app = app, .note = note};
+
+    rk_buf_init(&poll.line, LINE_SIZE_MAX);
+    const enum outcome outcome = carrier != NULL && json_is_null(json_object_get(app, "Unserved"))
+                                     ? outcome_by_carrier(&poll, name, carrier)
+                                     : outcome_of(&poll);
+    wait->counts[outcome]++;
+    wait->has_new_failure |= outcome == OUTCOME_FAILED && reply_is_true(note, "Followed");
+    if (outcome == OUTCOME_OPEN && json_object_get(note, "Carrier") != NULL) {
+        json_object_set_new(note, "Followed", json_true());
+    }
+    if (outcome == OUTCOME_OPEN && poll.line.size > 0 && reply_is_true(app, "Stalled")) {
+        rk_buf_append_text(&poll.line, "; stalled: ");
+        app_stall_describe(app, &poll.line);
+    }
+    const struct rk_bytes line = rk_buf_bytes(&poll.line);
+    if (line.size > 0 && !rk_bytes_equal(line, reply_bytes(note, "Line"))) {
+        fprintf(wait->cli->err, "%s: %.*s\n", name, (int)line.size, (const char *)line.data);
+        (void)fflush(wait->cli->err);
+        json_object_set_new(note, "Line", json_stringn_nocheck((const char *)line.data, line.size));
+    }
+    rk_buf_done(&poll.line);
+}
+
+/* -- polling -- */
+
+/* Returns the apps of a response by name, and begins a note for each new one. The caller owns the result. */
+static json_t *apps_take(const struct wait *wait, json_t *response)
+{
+    json_t *apps = json_object();
+
+    for (size_t i = 0; i < (json_is_object(response) ? 1 : json_array_size(response)); i++) {
         json_t *app = json_is_object(response) ? response : json_array_get(response, i);
-        json_object_set(apps, json_string_value(json_object_get(app, "Name")), app);
+        const char *name = json_string_value(json_object_get(app, "Name"));
+        json_object_set(apps, name, app);
+        if (json_object_get(wait->notes, name) == NULL) {
+            json_object_set_new(wait->notes, name,
+                                json_pack("{sO?}", "Layers", json_object_get(app, "Layers")));
+        }
     }
-    wait->unfinished_count = 0;
-    wait->failed_count = 0;
-    for (void *at = json_object_iter(apps); at != NULL; at = json_object_iter_next(apps, at)) {
-        const json_t *app = json_object_iter_value(at);
-        app_follow(wait, json_object_iter_key(at), json_is_object(app) ? app : NULL);
+    return apps;
+}
+
+/* Returns whether the wait is over. */
+static bool response_follow(struct wait *wait, json_t *response)
+{
+    json_t *apps = apps_take(wait, response);
+
+    memset(wait->counts, 0, sizeof(wait->counts));
+    for (void *at = json_object_iter(wait->notes); at != NULL;
+         at = json_object_iter_next(wait->notes, at)) {
+        const char *name = json_object_iter_key(at);
+        app_follow(wait, name, json_object_iter_value(at), json_object_get(apps, name));
     }
-    const size_t apps_count = json_object_size(apps);
     json_decref(apps);
-    return apps_count;
+    /* Another app may stay paused for hours, so a failure ends the wait, unless it is older than the wait. */
+    return wait->has_new_failure || wait->counts[OUTCOME_OPEN] == 0;
+}
+
+static enum cli_exit keys_verify(const struct wait *wait)
+{
+    return wait->keys != NULL ? wait->keys->verify(wait->keys->context) : CLI_DONE;
+}
+
+/* Takes the index from the first response. Somebody may have overwritten the caller's keys even before that. */
+static enum cli_exit wait_begin(struct wait *wait, struct call *call)
+{
+    json_decref(apps_take(wait, call->json));
+    if (json_object_size(wait->notes) == 0) {
+        fprintf(wait->cli->err,
+                "raftkv: %s: cannot wait: no app that this token may read uses the keys\n",
+                call->what);
+        return CLI_REFUSED;
+    }
+    if (!call->response.has_at) {
+        (void)response_follow(wait, call->json);
+        return CLI_DONE;
+    }
+    wait->index = call->response.at_index;
+    url_number(&call->url, "at", wait->index);
+    return keys_verify(wait);
+}
+
+static enum cli_exit wait_end(const struct wait *wait)
+{
+    if (wait->counts[OUTCOME_FAILED] > 0) {
+        return CLI_INCOMPLETE;
+    }
+    return wait->has_old_server ? keys_verify(wait) : CLI_DONE;
 }
 
 static enum cli_exit poll_until(struct wait *wait, struct call *call, uint64_t deadline_ms)
@@ -141,15 +348,15 @@ static enum cli_exit poll_until(struct wait *wait, struct call *call, uint64_t d
         if (call_send(call) && call_json(call) != NULL) {
             responded_ms = rk_monotonic_ms();
             secrets_mask_apps(call);
-            if (response_follow(wait, call->json) == 0) {
-                fprintf(wait->cli->err,
-                        "raftkv: %s: cannot wait: no app that this token may read uses the keys\n",
-                        call->what);
-                return CLI_REFUSED;
+            if (json_object_size(wait->notes) == 0) {
+                const enum cli_exit result = wait_begin(wait, call);
+                if (result != CLI_DONE) {
+                    return result;
+                }
+                continue;
             }
-            /* Another app may stay paused for hours, so the first failure decides. */
-            if (wait->failed_count > 0 || wait->unfinished_count == 0) {
-                return wait->failed_count > 0 ? CLI_INCOMPLETE : CLI_DONE;
+            if (response_follow(wait, call->json)) {
+                return wait_end(wait);
             }
         } else if (!client_may_pass(&call->response) ||
                    rk_monotonic_ms() - responded_ms > OUTAGE_MS_MAX) {
@@ -162,34 +369,37 @@ static enum cli_exit poll_until(struct wait *wait, struct call *call, uint64_t d
         (void)call_refused(call);
     }
     fprintf(wait->cli->err, "raftkv: %s: timed out; this does not stop a rollout\n", call->what);
-    return CLI_REFUSED;
+    return wait->counts[OUTCOME_FAILED] > 0 ? CLI_INCOMPLETE : CLI_REFUSED;
 }
 
-enum cli_exit rollout_wait(struct call *call, uint64_t timeout_ms)
+static enum cli_exit wait_run(struct call *call, const struct waited_keys *keys,
+                              uint64_t timeout_ms)
 {
-    struct wait wait = {.cli = call->cli, .lines = json_object(), .followed = json_object()};
+    struct wait wait = {.cli = call->cli, .keys = keys, .notes = json_object()};
     const uint64_t deadline_ms = timeout_ms > 0 ? rk_monotonic_ms() + timeout_ms : UINT64_MAX;
 
     (void)fflush(call->cli->out);
     if (timeout_ms > 0) {
         client_set_deadline(deadline_ms);
     }
+    keys_select(keys, call);
     const enum cli_exit result = poll_until(&wait, call, deadline_ms);
     client_clear_deadline();
-    json_decref(wait.lines);
-    json_decref(wait.followed);
+    json_decref(wait.notes);
     return result;
 }
 
-enum cli_exit rollout_wait_for_users(const struct cli *cli, const char *prefix, uint64_t timeout_ms)
+enum cli_exit rollout_wait(struct call *call, uint64_t timeout_ms)
+{
+    return wait_run(call, NULL, timeout_ms);
+}
+
+enum cli_exit rollout_wait_for_users(const struct cli *cli, const struct waited_keys *keys,
+                                     uint64_t timeout_ms)
 {
     struct call call = call_begin(cli, "GET", "/v1/apps", NULL);
+    enum cli_exit result = wait_run(&call, keys, timeout_ms);
 
-    if (*prefix != '\0') {
-        url_parameter(&call.url, "key", prefix);
-        url_query(&call.url, "recurse");
-    }
-    enum cli_exit result = rollout_wait(&call, timeout_ms);
     /* The rollout of a hidden app may still fail, so the job must not pass. */
     if (result != CLI_INCOMPLETE && call.response.omission != NULL) {
         fprintf(cli->err,

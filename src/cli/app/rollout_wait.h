@@ -1,25 +1,31 @@
-/* rollout_wait.h -- follows the rollouts of apps until they end, for `app status --wait` and `kv sync --wait`.
+/* rollout_wait.h -- waits until the settings that the keys hold are in effect, for `app status --wait` and `kv sync --wait`.
+ *
+ * The first response fixes a log index. Each later one lists the keys whose settings at that index are not served yet.
  *
  * Thread: the main one.
  */
 #ifndef RK_CLI_APP_ROLLOUT_WAIT_H
 #define RK_CLI_APP_ROLLOUT_WAIT_H
 
+#include "cli/app/app_summary.h"
 #include "cli/call.h"
 
-bool rollout_is_in_progress(const json_t *rollout);
-
-/* These append one line, without its line break, about the field Rollout or Fault of an app's summary. */
-void rollout_describe(const json_t *app, struct rk_buf *out);
-void app_fault_describe(const json_t *app, struct rk_buf *out);
-
-/* Repeats `call`, which returns the summary of one app or a list of them, and prints each change on cli->err. `timeout_ms`
- * may be 0 for no limit. Returns CLI_INCOMPLETE if an app does not end up serving what its keys hold, and CLI_REFUSED if
- * the outcome is unknown. */
+/* Repeats `call`, which returns the status of an app, and prints each change on cli->err. `timeout_ms` may be 0 for no limit.
+ * Returns CLI_INCOMPLETE if the settings are held back or were overwritten, and CLI_REFUSED if a request fails or the time is up. */
 enum cli_exit rollout_wait(struct call *call, uint64_t timeout_ms);
 
-/* Waits for the apps that use a key with this prefix. Never succeeds if ACLs may hide one of them. */
-enum cli_exit rollout_wait_for_users(const struct cli *cli, const char *prefix,
+/* The keys that a command has written. */
+struct waited_keys {
+    const char *prefix;
+    /* Whether a key with the prefix belongs to somebody else. */
+    bool (*is_foreign)(const void *context, struct rk_bytes key);
+    /* Returns CLI_DONE if the keys are as the command left them. Otherwise reports the cause. */
+    enum cli_exit (*verify)(const void *context);
+    const void *context;
+};
+
+/* Waits for the apps that use these keys. Never succeeds if ACLs may hide one of them. */
+enum cli_exit rollout_wait_for_users(const struct cli *cli, const struct waited_keys *keys,
                                      uint64_t timeout_ms);
 
 #endif

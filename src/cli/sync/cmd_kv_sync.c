@@ -1,11 +1,11 @@
 /* raftkv kv sync: makes the keys under a prefix equal to the files of a directory. */
-#include "cli/app/rollout_wait.h"
 #include "cli/confirm.h"
 #include "cli/output.h"
 #include "cli/schema/precheck.h"
 #include "cli/sync/apply.h"
 #include "cli/sync/directory_read.h"
 #include "cli/sync/rollback.h"
+#include "cli/sync/wait.h"
 
 static const char what[] = "kv sync";
 
@@ -155,7 +155,8 @@ static enum cli_exit differences_sync(const struct sync *sync)
     }
     /* Also without changes, so that repeating a job whose rollout failed does not make it pass. */
     if (result == CLI_DONE && args_has(sync->args, ARGS_WAIT_ROLLOUT)) {
-        result = rollout_wait_for_users(cli, sync->folder.text, sync->args->timeout_ms);
+        result = sync_wait(cli, sync->args,
+                           &(struct synced){&sync->folder, &sync->wanted, &sync->live, &plan});
     }
     if (result == CLI_DONE && plan.kept_count > 0) {
         result = CLI_INCOMPLETE;

@@ -1,34 +1,10 @@
 """The cases of app_commands_work.sh. They share a node, so each uses its own names."""
 import json
-import shlex
 import subprocess
 from pathlib import Path
 
+from commands import definition, document, put, run, write
 from harness.cases import cases_in, run_cases, same
-
-
-def run(line, status=0, says="", stdin=""):
-    done = subprocess.run(["raftkv", *shlex.split(line)], input=stdin, capture_output=True, text=True,
-                          timeout=120)
-    assert done.returncode == status and says in done.stderr, done
-    return done.stdout
-
-
-def put(key, value, flags="", **expected):
-    run(f"kv put {key} - {flags}", stdin=value, **expected)
-
-
-def write(name, text):
-    Path(name).parent.mkdir(parents=True, exist_ok=True)
-    Path(name).write_text(text)
-
-
-def definition(name):
-    return json.loads(run(f"app show {name} --json"))
-
-
-def document(name):
-    return json.loads(run(f"app get {name}"))
 
 
 def changed_lines(diff):
@@ -147,6 +123,27 @@ def test_apply_writes_nothing_if_any_app_is_wrong():
         "environments: [dev, prod]\napps: {right: {layers: [a/], environments: [prod, prd]}}")
     run("app apply - --yes", 2, "at least one app", "")
     assert "right" not in run("app list")
+
+
+def test_apply_does_not_release_a_change_by_omitting_the_policy():
+    manifest = "apps: {first: {layers: [omit/]}, omit: {layers: [omit/]%s}}"
+    put("omit/a", "1")
+    run("app set omit --layer omit/ --steps 1,100%")
+    document("omit")
+    put("omit/a", "2")
+    for flag in "--yes", "--dry-run":
+        run(f"app apply - {flag}", 1, "omit while a change is being rolled out", manifest % "")
+    run("app apply - --check", 3, stdin=manifest % "")
+    run("app show first", 1, "404")
+    run("app abort omit")
+    run("app apply - --yes", 1, "held back", manifest % "")
+    run("app retry omit")
+    same(document("omit"), {"a": "1"})
+    run("app apply - --yes", stdin=manifest % ", steps: none")
+    same(document("omit"), {"a": "2"})
+    run("app set omit --steps 1,100%")
+    run("app apply - --yes", stdin=manifest % "")
+    same(definition("omit")["Policy"], None)
 
 
 def test_versions_are_explained_compared_and_rolled_back():

@@ -1,0 +1,77 @@
+#include "cli/app/app_summary.h"
+
+#include "base/equal.h"
+#include "base/min.h"
+#include "cli/app/app_definition.h"
+
+static bool state_is(const json_t *rollout, const char *state)
+{
+    return rk_bytes_equal_text(reply_bytes(rollout, "State"), state);
+}
+
+bool rollout_is_in_progress(const json_t *rollout)
+{
+    return state_is(rollout, "running") || state_is(rollout, "waiting") ||
+           state_is(rollout, "paused");
+}
+
+void rollout_describe(const json_t *app, struct rk_buf *out)
+{
+    const json_t *rollout = json_object_get(app, "Rollout");
+    const size_t steps_count = json_array_size(json_object_get(rollout, "Steps"));
+    const bool is_failed_rollback = state_is(rollout, "failed") && steps_count == 0;
+
+    reply_append_field(out, is_failed_rollback ? "the rollback to version " : "version ", rollout,
+                       "Version");
+    reply_append_field(out, rollout_is_in_progress(rollout) ? " is " : " ", rollout, "State");
+    if (rollout_is_in_progress(rollout) || (state_is(rollout, "failed") && !is_failed_rollback)) {
+        reply_append_field(out, " at step ", rollout, "Step");
+        rk_buf_append_text(out, " of ");
+        rk_buf_append_u64(out, steps_count);
+    }
+    if (rollout_is_in_progress(rollout) && reply_take_number(rollout, "Chosen") > 0) {
+        reply_append_field(out, ", with ", rollout, "Ready");
+        reply_append_field(out, " of ", rollout, "Chosen");
+        rk_buf_append_text(out, " chosen instances ready");
+    }
+    if (!state_is(rollout, "failed") && reply_take_number(rollout, "Failures") > 0) {
+        reply_append_field(out, " (failures: ", rollout, "Failures");
+        rk_buf_append_text(out, ")");
+    }
+    if (state_is(rollout, "failed")) {
+        reply_append_field(out, " on ", rollout, "Instance");
+        reply_append_field(out, " of node ", rollout, "Node");
+    }
+    if (!state_is(rollout, "running")) {
+        reply_append_field(out, ". ", rollout, "Message");
+    }
+}
+
+void app_fault_describe(const json_t *app, struct rk_buf *out)
+{
+    reply_append_field(out, "", app, "Fault");
+    reply_append_field(out, ": ", app, "FaultDetail");
+}
+
+void app_stall_describe(const json_t *app, struct rk_buf *out)
+{
+    rk_buf_append_text(out, "switched instances have not recovered, so no healthy one may switch. "
+                            "Repair them, or write them off with `raftkv app promote ");
+    reply_append_field(out, "", app, "Name");
+    rk_buf_append_text(out, "`.");
+}
+
+struct app_lag app_lag_of(const json_t *app)
+{
+    const json_t *counts = json_object_get(app, "Counts");
+
+    if (json_object_get(app, "Behind") != NULL || !app_definition_has_policy(app)) {
+        return (struct app_lag){reply_take_number(app, "Behind"),
+                                reply_take_number(app, "Switching")};
+    }
+    /* A 0.3.0 server does not count how many of the outdated instances are critical. */
+    uint64_t outdated = reply_take_number(counts, "Outdated");
+    outdated -= rk_min_u64(outdated, reply_take_number(counts, "Rejecting"));
+    const uint64_t critical = rk_min_u64(outdated, reply_take_number(counts, "Critical"));
+    return (struct app_lag){outdated - critical, critical};
+}

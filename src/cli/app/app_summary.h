@@ -1,0 +1,24 @@
+/* app_summary.h -- describes the state of an app, as the list and the status of apps return it.
+ *
+ * Thread: the main one.
+ */
+#ifndef RK_CLI_APP_APP_SUMMARY_H
+#define RK_CLI_APP_APP_SUMMARY_H
+
+#include "cli/reply.h"
+
+bool rollout_is_in_progress(const json_t *rollout);
+
+/* These append one line, without its line break, about the field Rollout, Fault or Stalled. */
+void rollout_describe(const json_t *app, struct rk_buf *out);
+void app_fault_describe(const json_t *app, struct rk_buf *out);
+void app_stall_describe(const json_t *app, struct rk_buf *out);
+
+/* The instances that have neither applied nor rejected the stable version. Both counts are 0 without a policy. */
+struct app_lag {
+    uint64_t healthy_count;
+    uint64_t switching_count; /* these may never become healthy */
+};
+struct app_lag app_lag_of(const json_t *app);
+
+#endif
