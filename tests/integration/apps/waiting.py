@@ -7,6 +7,7 @@ import json
 import os
 import pty
 import subprocess
+import time
 import urllib.request
 from pathlib import Path
 
@@ -246,6 +247,65 @@ def test_stall_names_its_holders_and_the_remedy():
     same([(one["ID"], one["Registered"]) for one in status("stall")["Holders"]], [(canary, False)])
     act("rollback --yes", "stall")
     job.exits(3, "held back")
+
+
+def test_second_attempt_without_an_older_failure_is_followed():
+    define("again")
+    instance, = register("again", 1)
+    old = status("again")["VersionID"]
+    put("again-top/password", "bad")
+    document("again")
+    job = sync("again").prints("version 3 is running at step 1 of 2, with")
+    report("again", instance, Applied=old, Rejected=status("again")["Rollout"]["VersionID"])
+    job.prints("version 4 is")
+    act("promote --all", "again")
+    report("again", instance, Applied=status("again")["VersionID"])
+    job.exits(0)
+    assert "Held back:  password" in run("app status again --wait", 3, "again-top/password are held back")
+
+
+def test_held_removal_fails_the_wait_after_another_change_has_passed():
+    define("part")
+    job = sync("part", "{a: 1, pool: 1}").prints("version 2 is")
+    act("abort", "part")
+    job.exits(3)
+    job = sync("part", "{a: 2, pool: 1}").prints("version 3 is")
+    act("promote --all", "part")
+    job.exits(3, "part/a.yaml are held back")
+    sync("part").exits(0)
+
+
+def test_deferred_change_is_followed():
+    define("busy")
+    instance, = register("busy", 1)
+    run("app set busy --bake 1s --ready-timeout 2s")
+
+    def is_deferred():
+        request("v1/kv/busy-top/clock", time.monotonic())
+        return status("busy")["Deferred"]
+
+    wait_for("a change is deferred", is_deferred)
+    run("app set busy --ready-timeout 1h")
+    job = sync("busy").prints("newer changes wait")
+    assert "Deferred:" in run("app status busy")
+    for _ in range(2):
+        act("promote --all", "busy")
+    report("busy", instance, Applied=status("busy")["VersionID"])
+    job.exits(0)
+
+
+def test_failed_rollback_leaves_the_settings_in_effect():
+    define("undo")
+    old = status("undo")["VersionID"]
+    put("undo/more/c", "2")
+    act("promote --all", "undo")
+    new = status("undo")["VersionID"]
+    instance, = register("undo", 1)
+    act("rollback --yes", "undo")
+    wait_for("the instance has its turn", lambda: status("undo")["Holders"])
+    report("undo", instance, Applied=new, Rejected=old)
+    wait_for("the rollback fails", lambda: status("undo")["VersionID"] == new)
+    assert "the rollback to version 1 failed on undo-0" in run("app status undo --wait")
 
 
 def test_restore_of_older_keys_fails_the_wait():
