@@ -6,6 +6,7 @@
 #include "base/frame.h"
 #include "node/common/command_frame.h"
 #include "node/peer/member_health.h"
+#include "statemachine/apps/apps.h"
 #include "statemachine/feature.h"
 
 enum {
@@ -116,6 +117,30 @@ static bool wants_best_versions_level(struct rk_bytes command)
            (decoded.versions_config.fields & SM_VERSIONS_FIELD_ENABLED) == 0;
 }
 
+/* Reports are left out, so that a cluster whose apps do not change can still be downgraded. */
+static bool changes_app(struct rk_bytes command)
+{
+    const uint8_t type = command_inner_type(command);
+
+    return type == SM_COMMAND_APP_SET || type == SM_COMMAND_APP_MERGED ||
+           type == SM_COMMAND_APP_PLAN || type == SM_COMMAND_APP_CONTROL;
+}
+
+/* Returns the level that the command needs, or a higher one that improves its effect and that all members support. */
+static uint32_t wanted_level(const struct node_context *context, const struct node_peers *peers,
+                             struct rk_bytes command)
+{
+    if (sm_feature_level(context->sm) >= SM_VERSIONS_LEVEL && wants_best_versions_level(command)) {
+        return best_versions_level(context, peers);
+    }
+    const uint32_t level = feature_level_of_command(command);
+    if (level == SM_APPS_LEVEL && changes_app(command) &&
+        feature_support(context, peers, SM_GUARANTEES_LEVEL) == FEATURE_SUPPORTED) {
+        return SM_GUARANTEES_LEVEL;
+    }
+    return level;
+}
+
 /* Chooses the cluster's next level for a command that needs `level`. 0: it is too early to choose. */
 static uint32_t level_to_propose(const struct node_context *context, const struct node_peers *peers,
                                  uint32_t level)
@@ -136,10 +161,7 @@ enum rk_status feature_admit(struct node_feature *feature, const struct node_con
                              const struct node_peers *peers, struct rk_bytes command,
                              uint32_t *ret_raise)
 {
-    const uint32_t level =
-        sm_feature_level(context->sm) >= SM_VERSIONS_LEVEL && wants_best_versions_level(command)
-            ? best_versions_level(context, peers)
-            : feature_level_of_command(command);
+    const uint32_t level = wanted_level(context, peers, command);
     uint32_t member_level = 0;
 
     RK_ASSERT(level > 0); /* this version proposes only commands that it knows */

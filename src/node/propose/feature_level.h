@@ -6,7 +6,8 @@
  *
  * Levels 8 and 9 also change the rules of key history. Instead of level 7, the leader therefore chooses
  * the highest level that all members support, and it raises the cluster to that level when an operator
- * configures key history.
+ * configures key history. Level 10 changes the rules of rollouts, so a change of an app raises the cluster to it if
+ * all members support it, and otherwise proceeds at level 9.
  *
  * Only the applied level counts. An entry that raises it can be lost before it commits, but then so is
  * every later entry that depends on it.

@@ -66,7 +66,7 @@ restore backup-7 'c b a'
 expect_level 8
 
 nodes_kill 1 2 3
-EXTRA=()
+EXTRA=([3]='--feature-level-max 9')
 cluster_start
 expect_level 8
 follower_find

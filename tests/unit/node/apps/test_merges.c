@@ -68,7 +68,7 @@ START_TEST(first_definition_raises_the_feature_level)
     ck_assert_uint_lt(sm_feature_level(context->sm), SM_APPS_LEVEL);
     ck_assert_int_eq(set_app(definition_of("shop", "shop/")), RK_NOT_LEADER);
     commit();
-    ck_assert_uint_eq(sm_feature_level(context->sm), SM_APPS_LEVEL);
+    ck_assert_uint_eq(sm_feature_level(context->sm), SM_GUARANTEES_LEVEL);
     start_shop();
     ck_assert(serves("shop", "{\"v\":\"1\"}"));
 }

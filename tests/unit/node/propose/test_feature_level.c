@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "statemachine/apps/apps.h"
+
 static const struct sm_command needs_level_2 = {.type = SM_COMMAND_FEATURE_LEVEL,
                                                 .feature_level.level = 2};
 
@@ -156,6 +158,34 @@ START_TEST(history_is_configured_at_level_7_while_a_member_is_older_or_absent)
 }
 END_TEST
 
+static const uint8_t app_types[] = {SM_COMMAND_APP_SET, SM_COMMAND_APP_MERGED, SM_COMMAND_APP_PLAN,
+                                    SM_COMMAND_APP_CONTROL, SM_COMMAND_APP_REPORT};
+
+/* Admission looks only at the head of a command. Returns 0 if it is admitted at the current level. */
+static uint32_t raise_before(uint8_t type, uint32_t level_of_n3)
+{
+    const uint8_t head[] = {type, 1, 0, 0};
+    uint32_t raise = 0;
+
+    fixture_peer("n3")->feature_level = level_of_n3;
+    const enum rk_status status = feature_admit(&proposals->feature, context, proposals->peers,
+                                                (struct rk_bytes){head, sizeof(head)}, &raise);
+    ck_assert_int_eq(status, raise == 0 ? RK_OK : RK_NOT_LEADER);
+    return raise;
+}
+
+START_TEST(change_of_an_app_raises_level_9_once_all_members_support_10)
+{
+    const uint8_t type = app_types[_i];
+
+    ck_assert_uint_eq(level_after(&level_7_commands[0], SM_APPS_LEVEL), SM_APPS_LEVEL);
+    ck_assert_uint_eq(raise_before(type, SM_APPS_LEVEL), 0);
+    ck_assert_uint_eq(raise_before(type, 0), 0);
+    ck_assert_uint_eq(raise_before(type, SM_GUARANTEES_LEVEL),
+                      type == SM_COMMAND_APP_REPORT ? 0 : SM_GUARANTEES_LEVEL);
+}
+END_TEST
+
 static bool may_forward(uint32_t leader_level)
 {
     struct rk_buf frame = command_frame(&needs_level_2);
@@ -219,6 +249,8 @@ TEST_SUITE(feature_level)
                         LEVEL_7_COMMANDS);
     tcase_add_loop_test(tcase, history_is_configured_at_level_7_while_a_member_is_older_or_absent,
                         0, 2);
+    tcase_add_loop_test(tcase, change_of_an_app_raises_level_9_once_all_members_support_10, 0,
+                        sizeof(app_types));
     tcase_add_test(tcase, command_is_not_forwarded_to_a_leader_that_cannot_read_it);
     tcase_add_test(tcase, unreadable_entry_reports_the_level_that_it_needs);
 }
