@@ -48,13 +48,24 @@ static bool is_evictable(const struct sm_root *root, const struct sm_app *app,
                : sm_app_running_count(root, app->definition.name, &version->id) == 0;
 }
 
+/* The target of a rollback once there is a newer version, or 0 if the state machine does not protect it. */
+static uint64_t previous_number(const struct sm_root *root, const struct sm_app *app)
+{
+    if (root->feature_level < SM_GUARANTEES_LEVEL) {
+        return 0;
+    }
+    return sm_app_has_policy(&app->definition)
+               ? sm_app_stable_before(root, app->definition.name, app->served_number)
+               : app->served_number;
+}
+
 struct fit {
-    uint8_t keep; /* 0: the version does not fit */
+    int keep; /* -1: the version does not fit */
     uint64_t growth;
 };
 
 /* Chooses how many versions the app keeps, including a new one of `size` bytes. Only the newest two may use the
- * reserve, so that old versions do not take the last room from keys. */
+ * reserve, so that old versions do not take the last room from keys. The previous stable version goes last. */
 static struct fit fit_version(const struct merge_job *job, const struct sm_app *app, uint32_t size)
 {
     const struct rk_bytes name = app->definition.name;
@@ -62,15 +73,17 @@ static struct fit fit_version(const struct merge_job *job, const struct sm_app *
     uint64_t freed[SM_APP_VERSIONS_MAX + 1] = {0}; /* by the highest `keep` that evicts them */
     struct sm_app_version old = {.number = UINT64_MAX};
     struct fit fit = {.keep = SM_APP_VERSIONS_MAX, .growth = size};
+    const uint64_t previous = previous_number(job->root, app);
     uint64_t next_number = 0;
 
     while (size > spare && sm_app_version_before(job->root, name, old.number, &old)) {
         next_number = next_number > 0 ? next_number : old.number + 1;
         if (is_evictable(job->root, app, &old)) {
-            freed[rk_min_u64(next_number - old.number, SM_APP_VERSIONS_MAX)] += version_size(&old);
+            const uint64_t age = old.number == previous ? 0 : next_number - old.number;
+            freed[rk_min_u64(age, SM_APP_VERSIONS_MAX)] += version_size(&old);
         }
     }
-    for (; fit.keep > 0; fit.keep--) {
+    for (; fit.keep >= 0; fit.keep--) {
         fit.growth -= rk_min_u64(fit.growth, freed[fit.keep]);
         if (fit.growth <= (fit.keep > 2 ? spare : job->room)) {
             break;
@@ -86,14 +99,14 @@ static uint32_t charge(struct merge_job *job, const struct sm_app *app, struct s
     const uint32_t size = version_size(&item->version) + item->hold.record.size;
     const struct fit fit = fit_version(job, app, size);
 
-    if (fit.keep == 0) {
+    if (fit.keep < 0) {
         item->change = SM_APP_KEEP_VERSION;
         item->fault = SM_APP_NO_SPACE;
         item->has_hold = false;
         item->fault_detail = (struct rk_bytes){no_space, sizeof(no_space) - 1};
         return size;
     }
-    item->keep = fit.keep;
+    item->keep = (uint8_t)fit.keep;
     job->room -= fit.growth;
     return 0;
 }
@@ -125,7 +138,7 @@ static void retry_parked(struct merge_job *job)
     for (struct queued_app *it = TAILQ_FIRST(&job->queue.parked), *next; it != NULL; it = next) {
         next = TAILQ_NEXT(it, in_list);
         if (!sm_app_get(job->root, it->name, &app) ||
-            fit_version(job, &app, it->parked_size).keep > 0) {
+            fit_version(job, &app, it->parked_size).keep >= 0) {
             merge_queue_unpark(&job->queue, it);
         }
     }

@@ -166,6 +166,8 @@ uint64_t sm_app_running_count(const struct sm_root *root, struct rk_bytes name,
 /* Whether the version is stable, pending, assigned or running. Such a version is never evicted or erased. */
 bool sm_app_version_is_in_use(const struct sm_root *root, struct rk_bytes name,
                               const struct sm_app_version *version);
+/* The newest version before `number` that was stable and has not been rolled back, or 0. */
+uint64_t sm_app_stable_before(const struct sm_root *root, struct rk_bytes name, uint64_t number);
 
 /* -- reports -- */
 
@@ -224,7 +226,7 @@ struct sm_app_merged {
     enum sm_app_fault fault;
     struct rk_bytes fault_detail;
     /* So many of the newest versions are kept, and also every older one that is in use. It is
-     * SM_APP_VERSIONS_MAX, or less near the quota. */
+     * SM_APP_VERSIONS_MAX, or less near the quota. Since SM_GUARANTEES_LEVEL, only 0 evicts the previous stable version. */
     uint8_t keep;
     enum sm_app_change change;
     struct sm_app_version
@@ -254,7 +256,7 @@ bool sm_apps_visit_planned(const struct sm_root *root, raft_index index,
 /* -- kv forget --
  *
  * SM_COMMAND_KV_FORGET erases every version with a layer that overlaps the key or prefix, unless it is in use:
- * stable, pending, assigned or running.
+ * stable, pending, assigned or running. Since SM_GUARANTEES_LEVEL, it spares those without a value of the key (key_search.h).
  * It also clears fault_detail and the report details of the apps with such a layer. The result's body lists
  * the kept versions that may hold an old value, because such a layer has changed since they were merged. */
 

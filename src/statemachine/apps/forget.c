@@ -3,8 +3,12 @@
  * The result's body is empty, or a u64 total followed by the kept versions: each a text with the app and a u64 number. */
 #include "base/equal.h"
 #include "base/le.h"
+#include "statemachine/apps/key_search.h"
 #include "statemachine/apps/rows.h"
 #include "statemachine/apps/store.h"
+
+/* One command searches so many bytes of versions, and assumes that the remaining ones hold the key. */
+enum { SEARCH_SIZE_MAX = 32 << 20 };
 
 struct forgetting {
     struct sm_apps *apps;
@@ -13,6 +17,7 @@ struct forgetting {
     const struct sm_command_forget *scope;
     struct rk_buf *body;
     uint64_t kept_count;
+    uint64_t searched_size;
 };
 
 static bool overlaps(const struct sm_command_forget *scope, struct rk_bytes layer)
@@ -26,6 +31,21 @@ static bool any_overlaps(const struct sm_command_forget *scope, const struct sm_
 {
     for (uint32_t i = 0; i < layers->count; i++) {
         if (overlaps(scope, layers->items[i].name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool may_hold(struct forgetting *it, const struct sm_app_version *version)
+{
+    for (uint32_t i = 0; i < version->layers.count; i++) {
+        if (!overlaps(it->scope, version->layers.items[i].name)) {
+            continue;
+        }
+        it->searched_size += version->document.size + version->sources.size;
+        if (!it->apps->has_guarantees || it->searched_size > SEARCH_SIZE_MAX ||
+            sm_app_version_may_hold(version, i, it->scope)) {
             return true;
         }
     }
@@ -58,7 +78,7 @@ static void kept_add(struct forgetting *it, struct rk_bytes name, uint64_t numbe
     }
 }
 
-/* Returns whether the version, which overlaps the scope, must stay. */
+/* Returns whether the version, which may hold the key, must stay. */
 static bool keeps(struct forgetting *it, struct rk_bytes name, const struct app_status *status,
                   const struct sm_app_version *version)
 {
@@ -81,7 +101,7 @@ static bool versions_forget(struct forgetting *it, struct rk_bytes name,
     struct app_key key;
     const struct omap_cut start = {.key = sm_app_key_prefix(&key, APP_ROW_VERSION, name),
                                    .side = OMAP_BEFORE};
-    struct sm_app_version version;
+    struct sm_app_version version = {.number = 0};
     struct omap_entry row;
     uint64_t first = 0; /* of the versions that wait to be erased */
     bool has_overlap = false;
@@ -89,14 +109,14 @@ static bool versions_forget(struct forgetting *it, struct rk_bytes name,
     for (struct omap_place at = omap_first_after(rows->root, start);
          sm_app_row_read(at.item, start.key, &row); at = omap_next(rows->root, at)) {
         if (row.key.data[row.key.size - 1] == APP_PART_DOCUMENT) {
+            version.document = row.value;
             continue;
         }
         sm_app_version_read(&(struct rk_reader){.rest = row.value}, &version);
         version.number = sm_app_key_number(row.key);
         version.cause_index = row.lock_index;
-        const bool is_affected = any_overlaps(it->scope, &version.layers);
-        has_overlap |= is_affected;
-        if (is_affected && !keeps(it, name, status, &version)) {
+        has_overlap |= any_overlaps(it->scope, &version.layers);
+        if (may_hold(it, &version) && !keeps(it, name, status, &version)) {
             first = first > 0 ? first : version.number;
         } else if (first > 0) {
             sm_apps_erase_versions(it->apps, name, first, version.number - 1);

@@ -163,17 +163,10 @@ const char *sm_app_stage_text(const struct sm_root *root, const struct sm_app *a
 
 uint64_t sm_app_previous_number(const struct sm_root *root, const struct sm_app *app)
 {
-    struct sm_app_version version = {.number = app->served_number};
-
     if (has_candidate(root, app)) {
         return app->served_number;
     }
-    while (sm_app_version_before(root, app->definition.name, version.number, &version)) {
-        if (version.standing == SM_APP_PROMOTED) {
-            return version.number;
-        }
-    }
-    return 0;
+    return sm_app_stable_before(root, app->definition.name, app->served_number);
 }
 
 /* -- texts -- */

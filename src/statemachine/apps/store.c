@@ -377,19 +377,6 @@ void sm_apps_put_version(struct sm_apps *apps, struct rk_bytes name,
                                                 .lock_index = version->cause_index});
 }
 
-void sm_apps_evict(struct sm_apps *apps, struct rk_bytes name, uint8_t keep)
-{
-    const uint64_t last_number = sm_app_status_get(apps->rows.root, name).last_number;
-    struct sm_app_version old;
-
-    old.number = last_number > keep ? last_number - keep + 1 : 0;
-    while (sm_app_version_before(APPS_ROOT(apps), name, old.number, &old)) {
-        if (!sm_app_version_is_in_use(APPS_ROOT(apps), name, &old)) {
-            sm_apps_erase_versions(apps, name, old.number, old.number);
-        }
-    }
-}
-
 static bool merge_is_current(const struct sm_apps *apps, raft_index index,
                              const struct sm_app_merged *merged, const struct app_status *status)
 {

@@ -92,7 +92,7 @@ void sm_apps_put_value(struct sm_apps *apps, struct omap_entry row);
 /* Stores everything but the document. */
 void sm_apps_put_version(struct sm_apps *apps, struct rk_bytes name,
                          const struct sm_app_version *version);
-/* Erases the unused versions that are not among the `keep` newest. */
+/* evict.c: erases the unused versions that `keep` does not cover (struct sm_app_merged). */
 void sm_apps_evict(struct sm_apps *apps, struct rk_bytes name, uint8_t keep);
 /* Deletes the app's versions from `first` to `last`, inclusive. */
 void sm_apps_erase_versions(struct sm_apps *apps, struct rk_bytes name, uint64_t first,

@@ -286,6 +286,31 @@ START_TEST(old_versions_leave_room_for_keys)
 }
 END_TEST
 
+START_TEST(previous_stable_version_is_evicted_only_for_a_change_that_needs_its_room)
+{
+    struct sm_app_definition definition = definition_of("shop", "shop/");
+    struct sm_app_version version;
+
+    start_shop();
+    definition.policy = sm_app_policy_default();
+    definition.policy.steps = (struct sm_app_steps){.count = 1, .items = {{SM_APP_PERCENT, 100}}};
+    fixture.options.max_state_size = 130000;
+    for (int number = 2; number <= 10; number++) {
+        put_filled("shop/v", (char)('a' + number), 20000);
+        run_for(50);
+        ck_assert(number != 3 || set_app(definition) == RK_OK);
+        ck_assert_uint_le(sm_size(state()), 130000);
+    }
+    ck_assert(served("shop").number == 3 && app_of("shop").pending_number == 10);
+    ck_assert(sm_app_version_get(state(), text("shop"), 2, &version));
+
+    put_filled("shop/v", 'z', 38000);
+    run_for(50);
+    ck_assert_uint_eq(app_of("shop").pending_number, 11);
+    ck_assert(!sm_app_version_get(state(), text("shop"), 2, &version));
+}
+END_TEST
+
 /* -- reads -- */
 
 static struct client_request reader;
@@ -433,6 +458,7 @@ TEST_SUITE(merges)
     tcase_add_test(tcase, node_commits_writes_while_the_thread_merges);
     tcase_add_loop_test(tcase, app_without_space_recovers_when_there_is_room, 0, 3);
     tcase_add_test(tcase, old_versions_leave_room_for_keys);
+    tcase_add_test(tcase, previous_stable_version_is_evicted_only_for_a_change_that_needs_its_room);
     tcase_add_test(tcase, read_waits_for_earlier_writes_but_not_for_later_ones);
     tcase_add_loop_test(tcase, read_fails_instead_of_returning_an_old_version, 0, 2);
     tcase_add_test(tcase, deletion_of_the_app_ends_the_wait);
