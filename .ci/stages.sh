@@ -37,7 +37,7 @@ asan_omitted_runs=(
     snapshot_goes_on_after_kills wiped_node_is_refused shortened_log_is_refilled
     quorum_lost_is_recovered command_line_fills_a_terminal command_line_closes_a_cluster
     encrypted_files_are_repaired python_client_follows_rollouts rollouts_outlive_killed_leaders
-    previous_release_is_upgraded level_8_cluster_is_upgraded
+    previous_release_is_upgraded level_8_cluster_is_upgraded rollouts_survive_the_upgrade
 )
 
 # ---- Builds. Each function enters its build directory and reuses what an earlier stage built there. ----

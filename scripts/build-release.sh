@@ -1,7 +1,7 @@
 #!/bin/sh
 # build-release.sh COMMIT DIR -- builds raftkvd and raftkv of an earlier commit, without optimization, and puts them
-# into the new directory DIR. Exits with 77 if the history lacks the commit, as in a tarball or a shallow clone.
-# RK_GIT_DIR names the repository if this tree was exported from one.
+# into the new directory DIR, with its Python client if it has one. Exits with 77 if the history lacks the commit, as in a
+# tarball or a shallow clone. RK_GIT_DIR names the repository if this tree was exported from one.
 set -eu
 top=$(cd "$(dirname "$0")/.." && pwd)
 # shellcheck source-path=SCRIPTDIR source=lib.sh
@@ -34,4 +34,5 @@ quietly autoreconf.log autoreconf -fi ..
 quietly configure.log ../configure --without-tests --disable-dependency-tracking CPPFLAGS=-MD CFLAGS=-O0
 quietly build.log make -s -j"$(cores)" raftkvd raftkv
 mv raftkvd raftkv ../programs
+[ ! -f ../docs/guides/app_client.py ] || mv ../docs/guides/app_client.py ../programs
 mv -T ../programs "$output"

@@ -1,23 +1,24 @@
 #!/bin/bash
 # A cluster of the previous release, which is built from the git history, is upgraded and downgraded. It keeps its
-# history, schemas, tokens, services, locks, secret prefixes and apps, with a paused and a held-back rollout.
+# history, schemas, tokens, services, locks, secret prefixes and apps, with a paused and a held-back rollout. Once an app
+# has changed without a limit on the feature level, that release rejects the data directory without damaging it.
+# shellcheck disable=SC2317 # wait_for calls the conditions
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
-
-OLD_COMMIT=9cf4c7c2767dea0e38782cf67cae654a78749dff # version 0.3.0
-OLD_LEVEL=9
-OLD_RAFTKVD=$RK_BUILD/tests/integration/releases/$OLD_COMMIT/raftkvd
-[ -x "$OLD_RAFTKVD" ] || "$TESTS_DIR/../scripts/build-release.sh" $OLD_COMMIT "${OLD_RAFTKVD%/*}"
-case $? in
-0) ;;
-77) skip "the git history lacks the previous release" ;;
-*) fail "cannot build the previous release" ;;
-esac
+# shellcheck source-path=SCRIPTDIR source=release.sh
+. "$HERE/release.sh"
 # shellcheck source-path=SCRIPTDIR source=rolling.sh
 . "$HERE/rolling.sh"
 
+merge_raises_the_level() {
+    as "$ROOT" 200 PUT 1 kv/mail.yaml -d "pool: 0 # $RANDOM"
+    as "$ROOT" 200 GET 1 app/mail
+    as "$ROOT" 200 GET 1 status/node
+    [ "$(jq .feature_level <<<"$BODY")" -gt "$OLD_LEVEL" ]
+}
+
+LIMITED_NODE=2
 upgrade_and_downgrade
-grep -q "RK_FEATURE_LEVEL_MAX = $OLD_LEVEL," "$TESTS_DIR/../src/base/limits.h" ||
-    fail "there is a new feature level: replace this check with expect_no_downgrade_after"
+expect_no_downgrade_after merge_raises_the_level
 expect_no_damage
 finish

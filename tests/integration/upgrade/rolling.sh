@@ -9,11 +9,13 @@ declare -A SERVER=([old]=${OLD_RAFTKVD:-$RAFTKVD} [new]=$RAFTKVD)
 declare -A CLI=([old]=$RK_BUILD/raftkv [new]=$RK_BUILD/raftkv)
 [ -z "${OLD_RAFTKVD:-}" ] || CLI[old]=$(dirname "$OLD_RAFTKVD")/raftkv
 ROUND=0 TOKENS=()
+LIMITED_NODE= # stays at OLD_LEVEL until the last upgrade, if using the old features would raise the level
 COMPARED=. # a jq filter for the parts of the history that must not change
 
 start_version() { # VERSION NODE
     EXTRA[$2]=
     [[ $1 = new || -n ${OLD_RAFTKVD:-} ]] || EXTRA[$2]="--feature-level-max $OLD_LEVEL"
+    [ "$2" != "$LIMITED_NODE" ] || EXTRA[$2]="--feature-level-max $OLD_LEVEL"
     RAFTKVD=${SERVER[$1]} node_start "$2"
 }
 
@@ -259,6 +261,7 @@ upgrade_and_downgrade() {
     move_backup old new
     move_backup new old
 
+    LIMITED_NODE=
     restart_as new
 }
 
