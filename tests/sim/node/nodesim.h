@@ -118,8 +118,6 @@
     X(candidates_withheld)    \
     X(restarts_at_limit)      \
     X(paced_moves_to_stable)  \
-    X(unhealthy_chosen)       \
-    X(former_canaries_chosen) \
     X(steps_passed)           \
     X(steps_interrupted)      \
     X(failures_tolerated)

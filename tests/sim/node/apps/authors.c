@@ -141,7 +141,7 @@ static void on_change(struct world *world, struct host *host, void *context, uin
 
     (void)host;
     (void)number;
-    if (rollout_is_paused(app) && draw(world, 2) == 0) {
+    if (rollout_needs_promotion(app) && draw(world, 2) == 0) {
         app_request_send(world, request, HTTP_PUT, "/v1/apps/promote/%s", app->name);
     } else if (world->is_healing) {
         change_later(world, app);

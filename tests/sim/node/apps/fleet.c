@@ -34,18 +34,21 @@ static void follow_assignment(struct world *world, const struct sm_root *root,
                               bool is_plan, struct trial *trial)
 {
     const bool is_restored = world->committed[root->last_applied].restored != NULL;
+    const bool is_planned = is_plan && assignment->modify_index == root->last_applied &&
+                            assignment->progress == SM_APP_SWITCHING;
 
     if (assignment->number == 0) {
         *trial = (struct trial){.version = NULL};
-    } else if (is_restored || (is_plan && assignment->modify_index == root->last_applied &&
-                               assignment->progress == SM_APP_SWITCHING)) {
+    } else if (is_restored || trial->version == NULL ||
+               (is_planned && assignment->since_ms == world->time_ms)) {
         *trial = (struct trial){
             .version = version_by_number(world, root, app, assignment->number),
-            .index = root->last_applied,
             .assigned_ms = world->time_ms,
             .was_healthy = sm_app_was_healthy(assignment),
             .may_be_blamed = is_restored, /* its history is unknown */
         };
+    } else if (is_planned) {
+        trial->passed_checks = 0; /* its slot was released */
     }
 }
 
@@ -78,8 +81,38 @@ static void follow_trouble(const struct fleet *fleet, const struct member_model 
     trial->has_lapsed |= is_baking && is_critical && before->is_healthy;
     trial->has_lapsed |= is_baking && member->applied != trial->version;
     trial->may_be_blamed |= trial->has_lapsed || rejects || (is_baking && is_critical);
-    trial->may_be_blamed |= !trial->is_ready && fleet_has_waited(fleet, trial->assigned_ms,
-                                                                 fleet->policy.ready_timeout_ms);
+    trial->may_be_blamed |= trial_is_overdue(fleet, trial);
+}
+
+static void follow_restart(const struct fleet *fleet, const struct member_model *before,
+                           bool is_plan, struct member_model *member)
+{
+    const struct trial *trial = &member->trial;
+    const bool is_late = sim_world->time_ms >= trial->assigned_ms + fleet->policy.ready_timeout_ms;
+
+    member->stopped_index = before->stopped_index;
+    if (is_plan && member->is_healthy && !before->has_slot &&
+        trial->version != before->trial.version && trial->version != member->applied) {
+        member->stopped_index = sim_world->committed_last;
+    } else if (trial->is_ready || !member->is_live ||
+               ((member->is_healthy || before->is_healthy) && (is_late || trial->may_be_blamed)) ||
+               trial->assigned_ms <= fleet->rollout.pace.written_off_ms ||
+               sim_world->committed[sim_world->committed_last].restored != NULL) {
+        member->stopped_index = 0;
+    }
+}
+
+static void follow_departures(const struct fleet *before, bool is_automatic, struct fleet *fleet)
+{
+    fleet->has_lost_instance = before->has_lost_instance;
+    fleet->stops_count = before->stops_count;
+    for (uint32_t i = 0; i < INSTANCES_MAX; i++) {
+        if (fleet_has_chosen(before, i) && !fleet->members[i].is_reporting) {
+            fleet->has_lost_instance |= is_automatic || before->members[i].trial.may_be_blamed;
+            fleet->stops_count++;
+            sim_world->counts->chosen_shut_down += !is_automatic;
+        }
+    }
 }
 
 const struct fleet *fleet_advance(struct world *world, const struct sm_root *root,
@@ -98,10 +131,6 @@ const struct fleet *fleet_advance(struct world *world, const struct sm_root *roo
     }
     fleet->policy = stored.definition.policy;
     fleet->rollout = sm_rollout_get(root, bytes_of(app->name));
-    if (fleet->rollout.reason == SM_ROLLOUT_HEALTH_UNKNOWN &&
-        before->rollout.reason != SM_ROLLOUT_HEALTH_UNKNOWN) {
-        fleet->timers_ms = world->time_ms;
-    }
     if (sm_rollout_is_active(&fleet->rollout)) {
         fleet->candidate = version_by_id(world, &fleet->rollout.id);
     }
@@ -126,14 +155,17 @@ const struct fleet *fleet_advance(struct world *world, const struct sm_root *roo
              world->committed[index].restored == NULL);
         read_health(root, &app->instances[i], member);
         member->trial = old->trial;
-        member->trial.is_replaced = fleet->candidate != NULL && !fleet_has_chosen(fleet, i) &&
-                                    (old->trial.is_replaced || fleet_has_chosen(before, i));
+        member->has_slot = sm_app_slot_is_open(&fleet->rollout, &instance.assignment);
         follow_assignment(world, root, app, &instance.assignment,
                           command_is(command, SM_COMMAND_APP_PLAN), &member->trial);
         if (member->trial.version != NULL) {
             follow_evidence(&app->instances[i], command, member);
             follow_trouble(fleet, old, member);
+            follow_restart(fleet, old, command_is(command, SM_COMMAND_APP_PLAN), member);
         }
+    }
+    if (fleet->candidate == before->candidate) {
+        follow_departures(before, command_is(command, SM_COMMAND_CHECK_REPORT), fleet);
     }
     return fleet;
 }

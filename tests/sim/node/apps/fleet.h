@@ -11,7 +11,6 @@
 /* The history of an instance since a version was last assigned to it. */
 struct trial {
     const struct known_version *version; /* NULL: none is assigned */
-    raft_index index;
     uint64_t assigned_ms;
     bool was_healthy;
     uint32_t
@@ -21,7 +20,6 @@ struct trial {
     bool has_lapsed; /* the leader must notice this */
     bool
         may_be_blamed; /* it has lapsed, or had trouble that the leader can miss between two looks */
-    bool is_replaced;  /* the active rollout has replaced this candidate */
 };
 
 /* All zeros unless the instance is in the catalog and has a report. */
@@ -33,6 +31,9 @@ struct member_model {
     const struct known_version *applied;
     const struct known_version *rejected;
     bool has_run_stable; /* `applied` has been the stable version while the instance reported it */
+    bool has_slot;       /* as the replica records it */
+    /* The plan that told it to switch while it was healthy; 0 once it may have recovered, or was written off. */
+    raft_index stopped_index;
     struct trial trial;
 };
 
@@ -40,7 +41,10 @@ struct fleet {
     struct sm_app_policy policy;
     struct sm_rollout rollout;             /* the names in it are not valid */
     const struct known_version *candidate; /* NULL unless the rollout is active */
-    uint64_t timers_ms; /* start of the term, or of the last pause for unknown health */
+    uint64_t timers_ms;                    /* start of the term */
+    /* Chosen instances that have left the catalog during this rollout. */
+    bool has_lost_instance; /* it was in trouble, or was removed as failed */
+    uint32_t stops_count;
     struct member_model members[INSTANCES_MAX];
 };
 
@@ -49,6 +53,12 @@ const struct fleet *fleet_advance(struct world *world, const struct sm_root *roo
                                   const struct app *app, const struct sm_command *command);
 /* Whether `duration_ms` has passed since both `since_ms` and the last restart of the timers. */
 bool fleet_has_waited(const struct fleet *fleet, uint64_t since_ms, uint64_t duration_ms);
+
+static inline bool trial_is_overdue(const struct fleet *fleet, const struct trial *trial)
+{
+    return !trial->is_ready &&
+           fleet_has_waited(fleet, trial->assigned_ms, fleet->policy.ready_timeout_ms);
+}
 
 static inline bool fleet_has_chosen(const struct fleet *fleet, uint32_t number)
 {

@@ -60,6 +60,7 @@ struct app_state {
     uint64_t content; /* of the reference merge; 0: the layers cannot be merged */
     const struct known_version *stable;
     raft_index merged_index;
+    bool may_hold_back; /* a change was withdrawn, and the layers have not been stable since */
     const struct fleet *fleet;
 };
 
@@ -72,7 +73,6 @@ struct app {
     uint64_t newest_number;
     const struct known_version *pending;
     uint64_t backup_hash;
-    uint64_t held_content; /* it has failed and must not start again; 0: none is known */
 };
 
 struct sim_apps {
@@ -146,7 +146,7 @@ void oracle_rollout_open(struct world *world, struct app *app);
 void oracle_rollout_committed(struct world *world, const struct sm_root *root, struct app *app,
                               const struct sm_command *command);
 void oracle_rollout_served(struct world *world, const struct app_request *request);
-bool rollout_is_paused(const struct app *app);
+bool rollout_needs_promotion(const struct app *app);
 bool rollout_has_settled(struct world *world, const struct app *app);
 
 #endif

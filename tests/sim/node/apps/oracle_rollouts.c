@@ -109,46 +109,8 @@ static void count_state(struct nodesim_counts *counts, const struct sm_rollout *
     counts->failed_by_silence += rollout->reason == SM_ROLLOUT_SILENT;
 }
 
-/* An instance that has failed keeps its place in the step when it leaves the catalog. Any other gives it up. */
-static void review_departures(struct world *world, const struct app *app,
-                              const struct fleet *before, const struct fleet *after,
-                              bool is_automatic)
-{
-    uint32_t lost_min = before->rollout.lost_count;
-    uint32_t lost_max = lost_min;
-
-    for (uint32_t i = 0; i < app->instances_count; i++) {
-        const struct trial *trial = &before->members[i].trial;
-        if (fleet_has_chosen(before, i) && trial->was_healthy && !after->members[i].is_reporting) {
-            lost_min += is_automatic || trial->has_lapsed;
-            lost_max += is_automatic || trial->may_be_blamed;
-            world->counts->chosen_shut_down += !is_automatic;
-        }
-    }
-    rollout_require(after->rollout.lost_count >= lost_min, app, "a failed instance is forgotten");
-    rollout_require(after->rollout.lost_count <= lost_max, app, "an orderly shutdown is a failure");
-}
-
-static void review_merge(struct world *world, struct app *app, const struct sm_app *stored)
-{
-    const struct app_state *state = &app->states[world->committed_last];
-    const struct known_version *candidate = state->fleet->candidate;
-    const uint64_t content = app->states[stored->merged_index].content;
-
-    if (content == 0) {
-        return;
-    }
-    if (content == app->held_content) {
-        rollout_require(candidate == NULL, app, "failed content starts again without a retry");
-        world->counts->merges_held_back++;
-    } else {
-        app->held_content = 0;
-    }
-    rollout_require(candidate == NULL || candidate->content == content, app,
-                    "a rollout continues although the document has changed");
-}
-
-static void review_change(struct world *world, struct app *app, const struct sm_command *command)
+static void review_change(struct world *world, const struct app *app,
+                          const struct sm_command *command)
 {
     const struct app_state *old = &app->states[world->committed_last - 1];
     const struct app_state *state = &app->states[world->committed_last];
@@ -159,23 +121,18 @@ static void review_change(struct world *world, struct app *app, const struct sm_
     const bool is_promoted = command_is(command, SM_COMMAND_APP_PLAN) &&
                              after->rollout.state == SM_ROLLOUT_SUCCEEDED &&
                              state->stable == before->candidate;
+    const bool is_undone = command_is(command, SM_COMMAND_APP_PLAN) &&
+                           before->rollout.pace.former_number != 0 &&
+                           after->rollout.state == SM_ROLLOUT_FAILED;
 
     rollout_require(state->stable == old->stable || old->stable == NULL ||
-                        after->policy.steps.count == 0 || is_requested || is_promoted,
+                        after->policy.steps.count == 0 || is_requested || is_promoted || is_undone,
                     app, "a version becomes stable without a rollout");
-    if (is_requested) {
-        app->held_content = 0;
-    }
-    if (after->candidate != NULL && after->candidate == before->candidate) {
-        review_departures(world, app, before, after, command_is(command, SM_COMMAND_CHECK_REPORT));
-    } else if (after->candidate != NULL) {
+    if (after->candidate != NULL && after->candidate != before->candidate) {
         rollout_require(after->rollout.step == 0, app,
                         "a rollout does not begin at its first step");
         world->counts->rollouts_replaced += before->candidate != NULL;
         world->counts->rollouts_retried += is_requested;
-    } else if (before->candidate != NULL && (after->rollout.state == SM_ROLLOUT_FAILED ||
-                                             after->rollout.state == SM_ROLLOUT_ABORTED)) {
-        app->held_content = before->candidate->content;
     }
 }
 
@@ -200,7 +157,6 @@ void oracle_rollout_committed(struct world *world, const struct sm_root *root, s
                                 app->states[world->apps->backup_index].fleet->candidate != NULL;
         rollout_require(!was_active || fleet->rollout.state == SM_ROLLOUT_CANCELLED, app,
                         "a restore does not cancel the rollout");
-        app->held_content = 0;
         return;
     }
     /* A wrong answer may be possible too briefly for a request to get it. */
@@ -210,9 +166,6 @@ void oracle_rollout_committed(struct world *world, const struct sm_root *root, s
         review_target(app, &app->instances[i], version_by_number(world, root, app, number), index);
     }
     review_change(world, app, command);
-    if (stored.merged_index != app->states[index - 1].merged_index) {
-        review_merge(world, app, &stored);
-    }
     if (command_is(command, SM_COMMAND_APP_PLAN)) {
         for (struct rk_bytes rest = command->app_plan; sm_plan_next(&rest, &plan);) {
             if (rk_bytes_equal(plan.name, bytes_of(app->name))) {
@@ -224,9 +177,11 @@ void oracle_rollout_committed(struct world *world, const struct sm_root *root, s
 
 /* -- liveness -- */
 
-bool rollout_is_paused(const struct app *app)
+bool rollout_needs_promotion(const struct app *app)
 {
-    return app->states[sim_world->committed_last].fleet->rollout.reason == SM_ROLLOUT_PAUSE_STEP;
+    const struct sm_rollout *rollout = &app->states[sim_world->committed_last].fleet->rollout;
+
+    return rollout->reason == SM_ROLLOUT_PAUSE_STEP || rollout->pace.is_stalled;
 }
 
 /* Many silent instances look like a network fault, which pauses rollouts for longer than a run lasts. */
@@ -249,7 +204,7 @@ static bool is_in_long_outage(struct world *world, const struct sm_root *root)
     return expired_count >= CHECK_CLOCK_MANY;
 }
 
-/* A pause step is no exception here, because the authors promote it. */
+/* Pause steps and stalls are no exceptions here, because the authors promote them. */
 bool rollout_has_settled(struct world *world, const struct app *app)
 {
     const struct app_state *state = &app->states[world->committed_last];
@@ -262,9 +217,10 @@ bool rollout_has_settled(struct world *world, const struct app *app)
     }
     const struct known_version *current = app->pending != NULL ? app->pending : state->stable;
     bool has_ended = true;
-    const bool is_merged = state->content == 0
-                               ? stored.fault != SM_APP_OK
-                               : current != NULL && current->content == state->content;
+    const bool is_merged =
+        state->content == 0
+            ? stored.fault != SM_APP_OK
+            : current != NULL && (state->may_hold_back || current->content == state->content);
 
     for (uint32_t i = 0; i < app->instances_count && state->stable != NULL; i++) {
         const struct instance *instance = &app->instances[i];
@@ -273,5 +229,6 @@ bool rollout_has_settled(struct world *world, const struct app *app)
                                                     instance->process.applied == state->stable ||
                                                     instance->process.rejected == state->stable;
     }
-    return is_merged && (has_ended || is_in_long_outage(world, &root));
+    return is_merged && !sm_app_is_stale(&root, &stored) &&
+           (has_ended || is_in_long_outage(world, &root));
 }

@@ -3,6 +3,7 @@
 
 #include "base/assert.h"
 #include "sim/node/apps/internal.h"
+#include "statemachine/apps/rollout.h"
 
 static void require(bool condition, const struct app *app, raft_index index, const char *fault)
 {
@@ -71,19 +72,20 @@ static void version_created(struct world *world, struct app *app, const struct s
     const raft_index index = world->committed_last;
     const struct known_version *stable = app->states[index - 1].stable;
     const uint64_t content = content_hash(version->document);
-    const bool is_retry = stored->merged_index == app->states[index - 1].merged_index;
 
     world_tell(world, NULL, "%s gets version %" PRIu64 " at %" PRIu64 ": %.*s", app->name,
                version->number, index, (int)version->document.size,
                (const char *)version->document.data);
     require(version_by_id(world, &version->id) == NULL, app, index, "a version ID is reused");
     require(version->number > app->newest_number, app, index, "a version number is reused");
-    /* A retry copies the pending version, which the layers need not hold any more. */
-    require(is_retry ? app->pending != NULL && content == app->pending->content
-                     : content == app->states[stored->merged_index].content,
-            app, index, "the new version is not the merge of its layers");
-    require(stable == NULL || stable->content != content, app, index,
-            "the new version equals the stable one");
+    if (app->states[index].may_hold_back) {
+        world->counts->merges_held_back++;
+    } else {
+        require(content == app->states[stored->merged_index].content, app, index,
+                "the new version is not the merge of its layers");
+        require(stable == NULL || stable->content != content, app, index,
+                "the new version equals the stable one");
+    }
     for (uint32_t i = 0; i < apps->versions_count; i++) {
         world->counts->numbers_with_new_id +=
             apps->versions[i].app == app && apps->versions[i].number == version->number;
@@ -101,6 +103,14 @@ static void version_created(struct world *world, struct app *app, const struct s
     world->counts->merges_by_next_leader +=
         version->cause_index != 0 &&
         world->committed[version->cause_index].term != world->committed[index].term;
+}
+
+static bool has_withdrawn(const struct sm_root *root, const struct app *app)
+{
+    const enum sm_rollout_state state = sm_rollout_get(root, bytes_of(app->name)).state;
+
+    return state == SM_ROLLOUT_FAILED || state == SM_ROLLOUT_ABORTED ||
+           state == SM_ROLLOUT_ROLLED_BACK;
 }
 
 void oracle_versions_committed(struct world *world, const struct sm_root *root, struct app *app)
@@ -122,6 +132,9 @@ void oracle_versions_committed(struct world *world, const struct sm_root *root, 
     state->content = is_restored || root->kv_index == index || stored.modify_index == index
                          ? reference_merge(root, &stored.definition.layers)
                          : app->states[index - 1].content;
+    state->may_hold_back =
+        has_withdrawn(root, app) ||
+        app->states[is_restored ? world->apps->backup_index : index - 1].may_hold_back;
     (void)sm_app_version_before(root, bytes_of(app->name), UINT64_MAX, &newest);
     if (is_restored) {
         app->newest_number = newest.number;
@@ -132,6 +145,10 @@ void oracle_versions_committed(struct world *world, const struct sm_root *root, 
     app->pending = version_by_number(world, root, app, stored.pending_number);
     state->stable = version_by_number(world, root, app, stored.served_number);
     require(state->stable != NULL || app->newest_number == 0, app, index, "no version is stable");
+    if (state->stable != NULL && state->stable->content == state->content && app->pending == NULL &&
+        !sm_app_is_stale(root, &stored)) {
+        state->may_hold_back = false;
+    }
 }
 
 /* -- responses -- */
