@@ -139,6 +139,23 @@ START_TEST(forget_names_only_the_running_versions_that_held_the_key)
 }
 END_TEST
 
+/* _i: the rollback withdraws the deletion of the key, or the removal of its layer. */
+START_TEST(forget_finds_an_old_value_that_a_hold_carries_into_new_versions)
+{
+    layers_set("a.json f/");
+    write_key("f/db/pass", "leak");
+    push(V1);
+    delete_tree("f/");
+    layers_set(_i == 0 ? "a.json f/" : "a.json");
+    merge_layers();
+    ck_assert(control(SM_APP_ROLLBACK, 0));
+    push_numbered(3, 4);
+    ck_assert_str_eq(forget("f/db/mistyped", false), "");
+    ck_assert_str_eq(forget("f/db/pass", false), "a:4");
+    ck_assert_str_eq(versions_of("a"), "4 2");
+}
+END_TEST
+
 START_TEST(truncated_version_may_hold_any_key)
 {
     const struct sm_command_forget scope = {.key = bytes_of("f/mistyped")};
@@ -177,6 +194,8 @@ TEST_SUITE(retention)
                         sizeof(cases) / sizeof(cases[0]));
     tcase_add_test(tcase, forget_at_level_9_erases_all_versions_with_the_layer);
     tcase_add_test(tcase, forget_names_only_the_running_versions_that_held_the_key);
+    tcase_add_loop_test(tcase, forget_finds_an_old_value_that_a_hold_carries_into_new_versions, 0,
+                        2);
     tcase_add_loop_test(tcase, truncated_version_may_hold_any_key, 0, 2);
     tcase_add_test(tcase, forget_erases_the_versions_that_it_has_no_time_to_search);
 }
