@@ -1,5 +1,5 @@
 #!/bin/bash
-# Data directories whose logs have every command of feature levels 5 to 9 still open, and replay to the same state.
+# Data directories whose logs have every command of feature levels 5 to 10 still open, and replay to the same state.
 # So does one in database format 3.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -12,6 +12,12 @@ expect_field() {
     http GET "$(url 1)/v1/$1" -H "X-Consul-Token: $TOKEN"
     expect_status 200
     [ "$(jq -c "$2" <<<"$BODY")" = "$3" ] || fail "$1: $2 is not $3 in $BODY"
+}
+
+# shellcheck disable=SC2317 # wait_for calls it
+has_version() { # PATH VERSION
+    as "$TOKEN" 200 GET 1 "$1"
+    [ "$(header X-Raftkv-App-Version)" = "$2" ]
 }
 
 directory_open() { # NAME
@@ -105,6 +111,36 @@ for name in level-9-apps level-9-apps-snapshot; do
     expect_field app/shop .pool 1
     as "$TOKEN" 200 PUT 1 'apps/promote/shop?all'
     expect_field app/shop .pool 2
+    node_stop 1
+done
+
+# tests/data/directories/record-level-10.sh describes these apps.
+for name in level-10-apps level-10-apps-snapshot; do
+    directory_open $name
+    expect_field apps 'map(.Rollout.State)' '["succeeded","failed",null,"rolled-back","rolled-back","running"]'
+
+    expect_field apps/status/vacancy '.Instances | map([.ID, .Target])' '[["vacancy-b",1]]'
+    as "$TOKEN" 200 PUT 1 agent/service/register -d '{"Name": "vacancy", "ID": "vacancy-a", "Check": {"TTL": "1h"}}'
+    as "$TOKEN" 200 PUT 1 apps/report/vacancy -d '{"Instance": "vacancy-a"}'
+    expect_field apps/status/vacancy '.Instances | map(.Target)' '[2,1]'
+
+    expect_field apps/status/trial '.Instances | map([.Applied, .Target])' '[[2,1],[2,2]]'
+    expect_field app/trial .pool 1
+    as "$TOKEN" 200 PUT 1 apps/report/trial \
+        -d "{\"Instance\": \"trial-a\", \"Reason\": \"invalid\", \"Rejected\": \"$(header X-Raftkv-App-Version-Id)\"}"
+    wait_for 10 "the rollback to be undone" has_version app/trial 2
+
+    expect_field app/kept . '{"db":{"password":"2"},"pool":"1"}'
+    expect_field app/aborted . '{"pool":1,"user":"x"}'
+    expect_field apps/status/aborted .HeldBack '["pool"]'
+    expect_field apps/status/failed .HeldBack '["pool","queue"]'
+    as "$TOKEN" 200 PUT 1 kv/failed.json -d '{"pool": 3, "queue": 2}'
+    expect_field app/failed . '{"pool":1}'
+    as "$TOKEN" 200 PUT 1 'apps/promote/failed?all'
+    expect_field app/failed . '{"pool":3,"queue":2}'
+
+    [ $name = level-10-apps-snapshot ] || as "$TOKEN" 200 DELETE 1 history/kv/forgot/password
+    expect_field apps/versions/forgot 'map(.Number)' '[3,1]'
     node_stop 1
 done
 

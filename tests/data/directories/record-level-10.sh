@@ -1,0 +1,111 @@
+#!/bin/bash
+# RK_BUILD=DIR record-level-10.sh -- records level-10-apps.tar.gz and level-10-apps-snapshot.tar.gz with the programs in DIR.
+# Do not replace those files once a release has feature level 10.
+# shellcheck disable=SC2317 # wait_for calls the conditions
+# shellcheck source-path=SCRIPTDIR source=../../integration/lib.sh
+. "$(dirname "$0")/../../integration/lib.sh"
+
+send() { # PATH [BODY]
+    as '' 200 PUT 1 "$1" -d "${2:-}"
+}
+
+change() { # APP DOCUMENT
+    send "kv/$1.json" "$2"
+    as '' 200 GET 1 "app/$1"
+}
+
+# No timer ends while a test has the directory open.
+define() { # APP
+    send "kv/$1.json" '{"pool": 1}'
+    send "apps/definition/$1" '{"Layers": [{"Name": "'"$1"'.json"}],
+        "Policy": {"Steps": ["1", "100%"], "Bake": "168h", "ReadyTimeout": "168h"}}'
+    as '' 200 GET 1 "app/$1"
+}
+
+is_offered() { # APP INSTANCE VERSION
+    as '' 200 GET 1 "app/$1?instance=$1-$2"
+    [ "$(header X-Raftkv-App-Version)" = "$3" ]
+}
+
+report() { # APP INSTANCE VERSION [FIELDS], where the last field gets the ID of the version
+    wait_for 10 "version $3 for $1-$2" is_offered "$@"
+    send "apps/report/$1" "{\"Instance\": \"$1-$2\", ${4:-\"Applied\"}: \"$(header X-Raftkv-App-Version-Id)\"}"
+}
+
+join() { # APP INSTANCE VERSION
+    send agent/service/register "{\"Name\": \"$1\", \"ID\": \"$1-$2\", \"Check\": {\"TTL\": \"1h\", \"Status\": \"passing\"}}"
+    report "$@"
+}
+
+pack() { # NAME
+    node_stop 1
+    tar --owner=0 --group=0 --numeric-owner --exclude=ballast --exclude=LOCK \
+        -czf "$HERE/$1.tar.gz" -C "$WORK/d1" . || fail "cannot pack $1"
+}
+
+cluster_new 1 --feature-level-max 10
+cluster_start
+
+# The canary stops with the candidate, and leaves a vacancy.
+define vacancy
+join vacancy a 1
+join vacancy b 1
+change vacancy '{"pool": 2}'
+report vacancy a 2
+send agent/service/deregister/vacancy-a
+
+# A promotion with ?now switches both instances. Its rollback is on trial, and has reached the first one.
+define trial
+join trial a 1
+join trial b 1
+change trial '{"pool": 2}'
+send 'apps/promote/trial?all&now'
+wait_for 10 "both instances to switch" is_offered trial b 2
+for instance in a b; do
+    report trial $instance 2
+    send agent/check/pass/service:trial-$instance
+done
+send apps/rollback/trial
+wait_for 10 "the rollback to begin" is_offered trial a 1
+
+# An aborted setting stays held back while another one becomes stable.
+define aborted
+change aborted '{"pool": 2}'
+send apps/abort/aborted
+change aborted '{"pool": 2, "user": "x"}'
+send 'apps/promote/aborted?all'
+
+# Two settings fail together.
+define failed
+join failed a 1
+change failed '{"pool": 2, "queue": 2}'
+report failed a 2 '"Reason": "invalid", "Rejected"'
+wait_for 10 "the rollout to fail" is_offered failed a 1
+
+# A rollback keeps a rotated secret, so its command carries a version.
+send secret-prefix/kept/db/
+send kv/kept/pool 1
+send kv/kept/db/password 1
+send apps/definition/kept '{"Layers": [{"Name": "kept/"}]}'
+as '' 200 GET 1 app/kept
+for key in pool db/password; do
+    send kv/kept/$key 2
+    as '' 200 GET 1 app/kept
+done
+send 'apps/rollback/kept?version=1'
+
+# Versions 1 and 3 never held the forgotten key. An erasure takes a snapshot, so only the second directory has it.
+send kv/forgot/pool 1
+send apps/definition/forgot '{"Layers": [{"Name": "forgot/"}]}'
+for method in PUT DELETE; do
+    as '' 200 GET 1 app/forgot
+    as '' 200 $method 1 kv/forgot/password
+done
+as '' 200 GET 1 app/forgot
+pack level-10-apps
+
+cluster_start
+as '' 200 DELETE 1 history/kv/forgot/password
+log_comes_to_say 1 event=erased
+pack level-10-apps-snapshot
+finish
