@@ -107,7 +107,7 @@ static uint64_t grace_ms(const struct survey_subject *subject)
     return rk_min_u64(SILENCE_GRACE_MS, subject->app.definition.policy.ready_timeout_ms);
 }
 
-/* A restore writes off the slots of the backup up to its own time, and `promote` only up to a ready timeout earlier. */
+/* Only a restore sets a recent written_off_ms. `promote` sets one that is a ready timeout in the past. */
 bool survey_must_wait(const struct survey_subject *subject)
 {
     const struct sm_pace *pace = &subject->rollout.pace;
@@ -141,6 +141,17 @@ static void troubled_add(const struct visit *it, enum sm_rollout_reason trouble)
     }
 }
 
+/* A program that registers itself may remove the instance's checks, or add some that are critical until their first result. */
+static bool awaits_checks(const struct visit *it)
+{
+    const struct sm_app_instance *instance = it->instance;
+
+    return it->subject->has_guarantees && !it->is_overdue &&
+           instance->assignment.progress < SM_APP_LAPSED &&
+           (!instance->is_checked || (instance->assignment.progress == SM_APP_READY &&
+                                      instance->own_health == SM_APP_CRITICAL));
+}
+
 static void chosen_add(const struct visit *it)
 {
     const struct sm_app_assignment *assignment = &it->instance->assignment;
@@ -153,7 +164,9 @@ static void chosen_add(const struct visit *it)
         return;
     }
     tally->cut_off_count += it->is_cut_off;
-    if (trouble != SM_ROLLOUT_NO_REASON) {
+    if (awaits_checks(it)) {
+        tally->suspect_count++;
+    } else if (trouble != SM_ROLLOUT_NO_REASON) {
         troubled_add(it, trouble);
     } else if (assignment->progress == SM_APP_READY) {
         tally->ready_count++;
@@ -290,9 +303,6 @@ void survey_add(struct survey *survey, const struct survey_subject *subject,
     }
     const uint64_t joined_ms =
         instance->own_health == SM_APP_CRITICAL ? instance->report.joined_ms : 0;
-    const bool has_withdrawn =
-        instance->assignment.progress < SM_APP_LAPSED &&
-        (instance->own_health == SM_APP_MAINTENANCE || !instance->is_checked);
     struct survey_tally *tally = &survey->tally;
     struct visit it = {.survey = survey,
                        .subject = subject,
@@ -304,6 +314,9 @@ void survey_add(struct survey *survey, const struct survey_subject *subject,
                                joined_ms + subject->app.definition.policy.ready_timeout_ms,
                        .is_overdue = has_timed_out(subject, instance->assignment.since_ms),
                        .is_cut_off = instance->is_cut_off || is_unreachable};
+    const bool has_withdrawn = instance->assignment.progress < SM_APP_LAPSED &&
+                               (instance->own_health == SM_APP_MAINTENANCE ||
+                                (!instance->is_checked && !awaits_checks(&it)));
 
     it.holds_slot = sm_app_holds_slot(&subject->rollout, instance, it.is_overdue);
     it.is_restarting = it.holds_slot && !it.is_overdue;

@@ -72,7 +72,7 @@ struct survey_tally {
     uint32_t ready_count;
     uint32_t recorded_ready_count; /* also those that are no longer healthy or in service */
     uint32_t undecided_count;      /* chosen instances that may still become ready */
-    uint32_t suspect_count; /* chosen instances that have lapsed, perhaps by a network fault */
+    uint32_t suspect_count; /* chosen instances whose health is in doubt, as in a network fault */
     uint32_t cut_off_count;
     uint64_t last_ready_ms;
 };

@@ -176,6 +176,25 @@ static bool needs_new_turn(const struct sm_apps *apps, const struct sm_app_repor
             !sm_app_version_find(APPS_ROOT(apps), report->app, &report->applied, &applied));
 }
 
+/* An instance that recovers with its old version, as after a partition, needs a new turn unless it still holds a slot.
+ * Otherwise it would restart at the same time as the next one. */
+static void turn_expire(struct sm_apps *apps, const struct sm_app_report *report,
+                        const struct sm_app_assignment *assignment)
+{
+    const struct sm_rollout rollout = sm_rollout_get(APPS_ROOT(apps), report->app);
+    struct sm_app app;
+
+    if (!apps->has_guarantees || sm_apps_checks(apps, report).own_health > SM_APP_WARNING ||
+        !sm_app_get(APPS_ROOT(apps), report->app, &app) ||
+        assignment->number != app.served_number) {
+        return;
+    }
+    if (!sm_app_slot_is_open(&rollout, assignment) ||
+        apps->time_ms >= assignment->since_ms + app.definition.policy.ready_timeout_ms) {
+        sm_apps_unassign(apps, report);
+    }
+}
+
 /* -- events -- */
 
 /* A chosen instance cannot take back a lapse, or a program that restarts quickly would hide its crashes. */
@@ -243,7 +262,9 @@ void sm_apps_follow_check(struct sm_apps *apps, const struct registry_item *chec
         }
     } else if (assignment.progress == SM_APP_READY && is_chosen(apps, report.app, &assignment)) {
         const struct app_checks checks = sm_apps_checks(apps, &report);
-        if (checks.own_health != SM_APP_MAINTENANCE &&
+        /* Another check may be critical only because it was just registered. */
+        const bool is_harmless = apps->has_guarantees && status == REGISTRY_PASSING;
+        if (!is_harmless && checks.own_health != SM_APP_MAINTENANCE &&
             !sm_app_health_suffices(&assignment, checks.own_health)) {
             sm_apps_set_progress(apps, &report, SM_APP_LAPSED,
                                  checks.is_silent ? SM_ROLLOUT_SILENT : SM_ROLLOUT_UNHEALTHY);
@@ -252,6 +273,9 @@ void sm_apps_follow_check(struct sm_apps *apps, const struct registry_item *chec
         slot_retake(apps, &report, assignment);
     } else if (assignment.progress >= SM_APP_LAPSED) {
         slot_return(apps, &report);
+    } else if (assignment.progress == SM_APP_SWITCHING &&
+               registry_check_status(check) == REGISTRY_CRITICAL) {
+        turn_expire(apps, &report, &assignment);
     }
     start_end(apps, &report);
 }

@@ -75,7 +75,7 @@ static const struct {
     {stay_critical, TIMEOUT_MS, SM_ROLLOUT_NOT_READY},
     {ignore_candidate, TIMEOUT_MS, SM_ROLLOUT_NOT_READY},
     {flap, 0, SM_ROLLOUT_UNHEALTHY},
-    {register_as_critical, 0, SM_ROLLOUT_UNHEALTHY},
+    {register_as_critical, TIMEOUT_MS, SM_ROLLOUT_UNHEALTHY},
     {fall_silent, TIMEOUT_MS, SM_ROLLOUT_SILENT},
     {fall_silent_later, GRACE_MS, SM_ROLLOUT_SILENT},
     {reject_and_leave, 0, SM_ROLLOUT_REJECTED},
@@ -166,6 +166,31 @@ START_TEST(orderly_shutdown_is_replaced_and_the_bake_starts_again)
     EXPECT("running 1 121");
     wait_ms(MARGIN_MS);
     EXPECT("paused/pause 2 121");
+}
+END_TEST
+
+/* The program registers the canary's ID without checks, and its wrapper adds them again. _i: whether the probe then fails. */
+START_TEST(canary_whose_checks_are_replaced_is_judged_by_their_results)
+{
+    rollout_start("1,pause", 2);
+    adopt(0);
+    struct sm_command command = {.type = SM_COMMAND_REGISTER,
+                                 .registration = registration_begin(&parts, "h", "192.0.2.1")};
+    registration_service(&parts, &command.registration, "c0", "web", 1);
+    command.registration.replaces_checks = true;
+    ck_assert_int_eq(apply(command), SM_DONE);
+    wait_ms(BAKE_MS);
+    EXPECT("running 1 21");
+    check_register(0, "c0", REGISTRY_CHECK_TTL, REGISTRY_CRITICAL);
+    check_register(0, "probe", REGISTRY_CHECK_TCP, REGISTRY_CRITICAL);
+    update(0, REGISTRY_PASSING);
+    wait_ms(MARGIN_MS);
+    EXPECT("running 1 21");
+    member_report("probe", (struct registry_report){.verb = REGISTRY_REPORT_STATUS,
+                                                    .status = _i == 1 ? REGISTRY_CRITICAL
+                                                                      : REGISTRY_PASSING});
+    wait_ms(0);
+    EXPECT(_i == 1 ? "failed/unhealthy 1 11" : "paused/pause 2 21");
 }
 END_TEST
 
@@ -352,6 +377,7 @@ TEST_SUITE(rollout_failures)
     tcase_add_loop_test(tcase, later_step_tolerates_failures_without_replacing_them, 0, 2);
     tcase_add_test(tcase, pause_after_the_first_step_tolerates_no_failure);
     tcase_add_loop_test(tcase, orderly_shutdown_is_replaced_and_the_bake_starts_again, 0, 2);
+    tcase_add_loop_test(tcase, canary_whose_checks_are_replaced_is_judged_by_their_results, 0, 2);
     tcase_add_test(tcase, candidate_is_not_blamed_for_a_check_of_the_node);
     tcase_add_loop_test(tcase, rollout_neither_passes_nor_fails_while_health_is_unknown, 0, 4);
     tcase_add_loop_test(tcase, output_of_a_ttl_check_is_shown_before_that_of_a_probe, 0, 2);

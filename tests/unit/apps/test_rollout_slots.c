@@ -137,6 +137,26 @@ START_TEST(instance_that_fell_back_needs_a_slot_to_try_again)
 }
 END_TEST
 
+/* _i: whether the holder of the slot is overdue when the partition ends. The others were assigned the version without one. */
+START_TEST(instances_that_return_from_a_partition_switch_one_at_a_time)
+{
+    promotion_start();
+    for (uint32_t i = 0; i < 3; i++) {
+        fall_silent(i);
+    }
+    wait_ms(_i == 1 ? TIMEOUT_MS : 0);
+    EXPECT("succeeded 1 2221");
+    for (uint32_t i = 0; i < 3; i++) {
+        update(i, REGISTRY_PASSING);
+    }
+    EXPECT(_i == 1 ? "succeeded 1 1111" : "succeeded 1 2111");
+    wait_ms(MARGIN_MS);
+    EXPECT("succeeded 1 2111");
+    all_adopt();
+    EXPECT("succeeded 1 2222");
+}
+END_TEST
+
 /* _i: whether the last one is down, perhaps because of a switch before the restore. */
 START_TEST(instances_with_a_version_that_the_backup_lacks_wait_for_their_turn)
 {
@@ -321,6 +341,7 @@ TEST_SUITE(rollout_slots)
     tcase_add_loop_test(tcase, healthy_replacement_frees_a_slot, 0, 2);
     tcase_add_test(tcase, instance_that_fails_soon_after_its_switch_takes_its_slot_again);
     tcase_add_test(tcase, instance_that_fell_back_needs_a_slot_to_try_again);
+    tcase_add_loop_test(tcase, instances_that_return_from_a_partition_switch_one_at_a_time, 0, 2);
     tcase_add_loop_test(tcase, instances_with_a_version_that_the_backup_lacks_wait_for_their_turn,
                         0, 2);
     tcase_add_loop_test(tcase, rollback_is_undone_if_healthy_instances_fail_with_it, 0, 4);
