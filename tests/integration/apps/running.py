@@ -473,6 +473,14 @@ def test_candidate_is_never_cached_and_a_late_exit_rejects_it(shop):
     expect(cached, "c")
 
 
+def test_paced_switch_is_not_delayed(shop):
+    shop.define(Policy={"Steps": ["pause"]})
+    shop.serve("--debounce", "1h", "--splay", "1h")
+    shop.put("b")
+    shop.api("PUT", "apps/promote/shop/prod")
+    expect_events("start a, stop, start b")
+
+
 def check_validation_is_cancelled(shop, action):
     shop.serve("--validate-timeout", "1h", "--validate", "echo $V >checked; [ $V != b ] || tail -f /dev/null")
     shop.put("b")

@@ -90,11 +90,12 @@ static void change_notice(struct wrapper *wrapper)
     }
 }
 
-/* The leader paces a rollout, and a program that is not serving has nothing to lose. */
+/* With a policy, the leader paces the switches, and a delay could outlast the instance's slot. A program that is not serving
+ * has nothing to lose. */
 static bool is_urgent(const struct wrapper *wrapper)
 {
     return wrapper->feed.offered.is_candidate || wrapper->current.is_candidate ||
-           wrapper->program.state == PROGRAM_DOWN;
+           wrapper->feed.turn == FEED_NOW || wrapper->program.state == PROGRAM_DOWN;
 }
 
 /* A retry takes its rejection back, which asks the leader for a new turn. */
