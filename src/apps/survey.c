@@ -378,8 +378,9 @@ void survey_add_vacancy(struct survey *survey, const struct survey_subject *subj
     if (sm_rollout_has_chosen(rollout, assignment) && sm_rollout_is_in_first_step(rollout)) {
         tally->chosen_count++;
         tally->undecided_count++;
-    } else if (assignment->number > rollout->pace.proven_number &&
-               assignment->number != subject->app.served_number) {
-        tally->canaries_count++;
+    } else if (assignment->number == subject->app.served_number
+                   ? it.may_return
+                   : assignment->number > rollout->pace.proven_number) {
+        tally->canaries_count++; /* on its way to the stable version, it may return as a canary */
     }
 }

@@ -102,7 +102,7 @@ int main(int argc, char **argv)
         return 2;
     }
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
-    (void)signal(SIGABRT, abort_report);
+    (void)sigaction(SIGABRT, &(struct sigaction){.sa_handler = abort_report}, NULL);
     for (uint64_t seed = options.seed; seed - options.seed < options.runs_count; seed++) {
         (void)snprintf(abort_text, sizeof(abort_text), "seed %" PRIu64 " aborted\n", seed);
         tape_record(&tape, seed);

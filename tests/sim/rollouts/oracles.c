@@ -10,7 +10,8 @@
  * - Replacement. Any instance that becomes healthy can replace a switched one whose `app run` has ended.
  * - Legacy. After a restore, an upgrade or a new policy, the cluster does not know which changes have passed a first step.
  *   Exposure is checked for the changes that follow once each instance runs the stable version or has switched.
- * - Reloads. A program that silently refuses a reload counts as evidence for the version, because nothing shows the refusal.
+ * - Reloads. A program that silently refuses a reload counts as having switched, because nothing shows the refusal.
+ * - Repeats. The search for settings that need each other may try a failed document a second time, but not a third.
  * - Operator (run.c). Progress needs an operator who answers a pause or a reported stall with `promote`, retries a fix that
  *   failed while instances were being killed, and uses `promote --all` if `app run` itself cannot live with the stable version.
  * - Rollbacks (run.c). Under a liveness probe, a failing rollback may end in a reported stall if MaxFailures is not 0.
@@ -202,7 +203,8 @@ void oracles_on_load(const struct instance *instance)
         for (uint32_t i = 0; i < world.instances_count && !facts.values[value].is_proven; i++) {
             const struct instance *other = &world.instances[i];
             count += other->phase >= PHASE_STARTING &&
-                     document_has(&world.versions[other->loaded], value);
+                     document_has(&world.versions[other->loaded], value) &&
+                     document_has(&world.versions[other->wrapper.report.applied], value);
         }
         if (count > amount_of(world.knobs.policy.steps.items[first_step()],
                               facts.values[value].fleet_count, true)) {
@@ -254,11 +256,12 @@ void oracles_on_merge(const struct status *before, const struct document *keys)
             violation(HOLDING_BACK, "v%u brings back the withdrawn value %u", version, value);
         }
     }
-    for (uint32_t old = facts.requested_version + 1; old < version; old++) {
-        if (facts.versions[old].has_failed &&
-            documents_are_equal(&world.versions[old], &world.versions[version])) {
-            violation(HOLDING_BACK, "v%u repeats the failed v%u without a write or a retry",
-                      version, old);
+    for (uint32_t old = facts.requested_version + 1, count = 0; old < version; old++) {
+        count += facts.versions[old].has_failed &&
+                 documents_are_equal(&world.versions[old], &world.versions[version]);
+        if (count == 2) {
+            violation(HOLDING_BACK, "the document of v%u has failed twice since the last request",
+                      version);
         }
     }
 }

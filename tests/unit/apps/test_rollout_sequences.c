@@ -160,6 +160,21 @@ START_TEST(holder_that_returns_during_the_step_is_still_tried)
 }
 END_TEST
 
+START_TEST(canary_that_deregisters_on_its_way_back_keeps_its_place)
+{
+    rollout_start("1", 8);
+    adopt(0);
+    ck_assert(control(SM_APP_ABORT, 0));
+    tick();
+    leave(0);
+    push(V3);
+    tick();
+    EXPECT("running 1 11111111");
+    wait_ms(GRACE_MS);
+    EXPECT("running 1 13111111");
+}
+END_TEST
+
 TEST_SUITE(rollout_sequences)
 {
     tcase_add_checked_fixture(tcase, rollout_open, rollout_close);
@@ -173,4 +188,5 @@ TEST_SUITE(rollout_sequences)
     tcase_add_test(tcase, health_in_a_backup_does_not_let_instances_skip_their_turn);
     tcase_add_test(tcase, failed_replacement_shows_that_a_holder_was_not_scaled_in);
     tcase_add_test(tcase, holder_that_returns_during_the_step_is_still_tried);
+    tcase_add_test(tcase, canary_that_deregisters_on_its_way_back_keeps_its_place);
 }
