@@ -209,9 +209,11 @@ void op_app_document(uint32_t token)
         layers = secrets_in_response();
     }
     need_layers(layers);
-    if (request(token, text("GET /v1/app/%s?%s%s", app_names[app], queries[pick(4)], version),
-                "")) {
-        require(secrets_in_response() == layers, "the document is incomplete");
+    const char *query = queries[pick(4)];
+    if (request(token, text("GET /v1/app/%s?%s%s", app_names[app], query, version), "")) {
+        /* An explanation also names the held settings, which may be from other readable layers. */
+        const uint32_t compared = strcmp(query, "explain") == 0 ? layers : UINT32_MAX;
+        require((secrets_in_response() & compared) == layers, "the document is incomplete");
     }
     require_no_leak(token);
 }
