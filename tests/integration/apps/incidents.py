@@ -8,8 +8,8 @@ def test_changes_after_a_bad_one_reuse_its_canary(fleet):
     before = len(fleet.starts())
     with constant_traffic(fleet, healthy_min=3):
         with fleet.holding(fleet.stable):  # the canary cannot recover
-            for _ in range(3):
-                fleet.wait_for_canary(fleet.change(fault="crash"))
+            for fault in "crash", "quit", "crash":  # an unchanged fault would be held back
+                fleet.wait_for_canary(fleet.change(fault=fault))
                 fleet.wait_for_rollout(State="failed")
         fleet.wait_until_all_run(fleet.stable)
     same(len({port for port, _ in fleet.starts()[before:]}), 1, "the number of restarted copies")
