@@ -9067,6 +9067,26 @@ components:
           $ref: "#/components/schemas/AppCounts"
         Rollout:
           $ref: "#/components/schemas/AppRollout"
+        Stalled:
+          type: boolean
+          description: Whether an instance cannot switch because all holders of the `MaxUnavailable` slots are overdue.
+        Behind:
+          type: integer
+          description: |
+            With a policy, the number of healthy, reporting instances that run neither the stable version nor the
+            candidate, and have not rejected the stable version.
+        Switching:
+          type: integer
+          description: The number of instances that are down while they switch to the stable version, and are not overdue.
+        Unserved:
+          type: array
+          nullable: true
+          items:
+            $ref: "#/components/schemas/AppUnserved"
+          description: |
+            Only with `at`. The keys whose settings or removals at that index are missing from the stable version or the
+            candidate. With `key`, only the readable keys that match are compared. It is `null` if the key history lacks
+            that index, or if the layers could not be merged then.
     AppInstance:
       type: object
       description: An instance of an app.
@@ -9121,26 +9141,6 @@ components:
         Progress:
           type: string
           description: Empty, or `switching`, `ready` or `failed`.
-        Stalled:
-          type: boolean
-          description: Whether an instance cannot switch because all holders of the `MaxUnavailable` slots are overdue.
-        Behind:
-          type: integer
-          description: |
-            With a policy, the number of healthy, reporting instances that run neither the stable version nor the
-            candidate, and have not rejected the stable version.
-        Switching:
-          type: integer
-          description: The number of instances that are down while they switch to the stable version, and are not overdue.
-        Unserved:
-          type: array
-          nullable: true
-          items:
-            $ref: "#/components/schemas/AppUnserved"
-          description: |
-            Only with `at`. The keys whose settings or removals at that index are missing from the stable version or the
-            candidate. With `key`, only the readable keys that match are compared. It is `null` if the key history lacks
-            that index, or if the layers could not be merged then.
     AppUnserved:
       type: object
       description: A key with settings that are not in effect. A key is listed once for each state.
