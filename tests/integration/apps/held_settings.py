@@ -8,7 +8,8 @@ from harness.cases import cases_in, run_cases, same
 
 
 def run(line, status=0, says=""):
-    done = subprocess.run(["raftkv", *shlex.split(line)], input="", capture_output=True, text=True, timeout=120)
+    done = subprocess.run(["raftkv", *shlex.split(line)], input="", capture_output=True, text=True,
+                          timeout=120)
     assert done.returncode == status and says in done.stderr, done
     return done.stdout
 
