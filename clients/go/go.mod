@@ -1,0 +1,3 @@
+module raftkv.example/raftkv/clients/go
+
+go 1.19
