@@ -171,7 +171,8 @@ void sm_apps_follow_arrival(struct sm_apps *apps, const struct sm_app_report *re
     struct sm_app_vacancy vacancy;
     struct app_key key;
 
-    if (!vacancy_find(apps, report, &vacancy)) {
+    /* Only a restore leaves a lapsed vacancy. Its instance frees it like any replacement, by becoming healthy. */
+    if (!vacancy_find(apps, report, &vacancy) || vacancy.assignment.progress == SM_APP_LAPSED) {
         return;
     }
     const struct sm_rollout rollout = sm_rollout_get(APPS_ROOT(apps), report->app);

@@ -2,12 +2,15 @@
 #include "base/equal.h"
 #include "statemachine/apps/edit.h"
 
-/* The holder is assigned the restored stable version. Its slot is a vacancy if the backup lacks its report. */
+/* The holder is assigned the restored stable version. Its slot is a vacancy if the backup lacks its report.
+ * A lapsed holder may have taken its slot again beyond the limit, so it needs a new turn if it recovers by itself. */
 static void slot_keep(struct sm_apps *apps, const struct sm_app *app,
                       const struct sm_app_vacancy *holder)
 {
+    const bool has_lapsed = holder->assignment.progress >= SM_APP_LAPSED;
     const struct sm_app_assignment assignment = {.number = app->served_number,
-                                                 .progress = SM_APP_SWITCHING,
+                                                 .progress =
+                                                     has_lapsed ? SM_APP_LAPSED : SM_APP_SWITCHING,
                                                  .health_before = SM_APP_CRITICAL,
                                                  .slot = holder->assignment.slot,
                                                  .since_ms = apps->time_ms};
@@ -16,7 +19,9 @@ static void slot_keep(struct sm_apps *apps, const struct sm_app *app,
     if (sm_app_report_get(APPS_ROOT(apps), holder->node, holder->service_id, &report) &&
         rk_bytes_equal(report.app, app->definition.name)) {
         sm_apps_assign(apps, &report, &assignment);
-        sm_apps_follow_report(apps, &report, false); /* it may have rejected that version */
+        if (!has_lapsed) {
+            sm_apps_follow_report(apps, &report, false); /* it may have rejected that version */
+        }
         return;
     }
     struct sm_app_vacancy vacancy = *holder;

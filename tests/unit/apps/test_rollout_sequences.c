@@ -115,6 +115,32 @@ START_TEST(instance_that_has_not_recovered_keeps_its_slot_over_a_restore)
 }
 END_TEST
 
+START_TEST(crashed_instance_that_recovers_after_a_restore_waits_for_its_turn)
+{
+    struct replica backup = replica_at_level(SM_GUARANTEES_LEVEL);
+    struct sm_app app;
+
+    fleet_start("1", 0);
+    replica_restore(&backup, &replica);
+    join();
+    join();
+    push(V2);
+    tick();
+    update(0, REGISTRY_CRITICAL);
+    send_report(0, 1, 2, SM_APP_REASON_EXITED);
+    replica_restore(&replica, &backup);
+    sm_free(backup.sm);
+    check_register(0, id_of(0), REGISTRY_CHECK_TTL, REGISTRY_CRITICAL);
+    send_report(0, 2, 0, SM_APP_REASON_NONE);
+    update(0, REGISTRY_PASSING);
+    ck_assert(sm_app_get(now(), fleet.definition.name, &app));
+    ck_assert(sm_app_target(now(), &app, bytes_of(node_of(0)), bytes_of(id_of(0))).must_wait);
+    wait_ms(GRACE_MS);
+    ck_assert(sm_app_get(now(), fleet.definition.name, &app));
+    ck_assert(!sm_app_target(now(), &app, bytes_of(node_of(0)), bytes_of(id_of(0))).must_wait);
+}
+END_TEST
+
 START_TEST(health_in_a_backup_does_not_let_instances_skip_their_turn)
 {
     fleet_start("100%", 3);
@@ -185,6 +211,7 @@ TEST_SUITE(rollout_sequences)
     tcase_add_test(tcase, rollback_is_undone_if_the_replacement_of_its_first_instance_hangs);
     tcase_add_test(tcase, fix_is_not_blamed_for_liveness_kills_that_were_already_due);
     tcase_add_test(tcase, instance_that_has_not_recovered_keeps_its_slot_over_a_restore);
+    tcase_add_test(tcase, crashed_instance_that_recovers_after_a_restore_waits_for_its_turn);
     tcase_add_test(tcase, health_in_a_backup_does_not_let_instances_skip_their_turn);
     tcase_add_test(tcase, failed_replacement_shows_that_a_holder_was_not_scaled_in);
     tcase_add_test(tcase, holder_that_returns_during_the_step_is_still_tried);
