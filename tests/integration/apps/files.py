@@ -115,6 +115,7 @@ def test_relative_file_needs_no_access_to_parent_directories(shop: Shop) -> None
     os.chdir("private/app")
     command = [*other_user(), "--clear-groups", "env", "HOME=.", "./raftkv", *ONCE, "--file", "etc/s.json"]
     same(shop.spawn(*command, "--", "grep", "-q", "a", "etc/s.json").wait(120), 0)
+    same(shop.spawn(*command, "--write", "v=./etc//s.json", "--", "true").wait(120), 1)
 
 
 def test_failed_write_in_an_unwritable_directory_restores_all_files(shop: Shop) -> None:

@@ -23,19 +23,34 @@ static const char *path_split(const char *path, char ret_directory[PATH_MAX])
     return name;
 }
 
+/* A relative path works even if the user may not search a parent of the working directory. realpath() fails then, but
+ * the kernel still knows the name of an open directory. */
+static bool directory_resolve(const char *directory, char ret[PATH_MAX])
+{
+    char link[32];
+
+    if (realpath(directory, ret) != NULL) {
+        return true;
+    }
+    const int fd = errno == EACCES ? open(directory, O_PATH | O_DIRECTORY | O_CLOEXEC) : -1;
+    if (fd < 0) {
+        return false;
+    }
+    (void)snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
+    const ssize_t size = readlink(link, ret, PATH_MAX - 1);
+    (void)close(fd);
+    ret[size > 0 ? size : 0] = '\0';
+    errno = EACCES;
+    return ret[0] == '/';
+}
+
 bool target_file_resolve(const char *path, char ret[PATH_MAX])
 {
     char directory[PATH_MAX];
     const char *name = path_split(path, directory);
 
-    if (realpath(directory, ret) == NULL) {
-        /* A relative path works even if the user may not search a parent of the working directory. An
-         * unresolved ".." could lead out of the staging folder. */
-        if (errno != EACCES || strstr(directory, "..") != NULL || access(directory, X_OK) != 0 ||
-            getcwd(ret, PATH_MAX) == NULL) {
-            return false;
-        }
-        name = path;
+    if (!directory_resolve(directory, ret)) {
+        return false;
     }
     const size_t size = strcmp(ret, "/") != 0 ? strlen(ret) : 0;
     errno = ENAMETOOLONG;
