@@ -9,6 +9,8 @@ enum {
     ITEMS_SIZE_MAX = RK_COMMAND_SIZE_MAX - 64,
     VERSION_ROWS_SIZE = 512,      /* roughly what a version costs besides its contents */
     QUEUED_MAX = 2 * SM_APPS_MAX, /* the queue also holds apps that have been deleted since */
+    REST_BYTES_PER_MS = 512,
+    REST_MS_MAX = 250, /* reads of the app wait for its next merge */
 };
 
 static const uint8_t no_space[] = "the new version does not fit in max-state-size";
@@ -144,11 +146,31 @@ static void retry_parked(struct merge_job *job)
     }
 }
 
+/* Each version holds the whole document. A client that writes many keys one by one would otherwise keep all members busy
+ * with versions that are outdated when they are stored. */
+static void rest_overtaken(struct merge_job *job)
+{
+    struct rk_bytes items = rk_buf_bytes(&job->items);
+    struct sm_app_merged item;
+    struct sm_app app;
+
+    while (sm_app_merged_next(&items, &item)) {
+        if (item.change == SM_APP_NEW_VERSION && item.version.document.size >= REST_BYTES_PER_MS &&
+            merge_queue_find(&job->queue, item.name) == NULL &&
+            sm_app_get(job->root, item.name, &app) && sm_app_is_stale(job->root, &app)) {
+            const uint64_t rest_ms =
+                rk_min_u64(item.version.document.size / REST_BYTES_PER_MS, REST_MS_MAX);
+            merge_queue_add_resting(&job->queue, item.name, job->now_ms + rest_ms);
+        }
+    }
+}
+
 static void find_work(struct merge_job *job)
 {
     if (job->queue.count > QUEUED_MAX) {
         merge_job_reset(job);
     }
+    job->wake_ms = merge_queue_wake(&job->queue, job->now_ms);
     if (job->retries_parked) {
         retry_parked(job);
     }
@@ -190,6 +212,7 @@ void merge_job_run(struct merge_job *job)
 {
     struct sm_app app;
 
+    rest_overtaken(job);
     rk_buf_reset(&job->items);
     find_work(job);
     const uint64_t until_ms = rk_monotonic_ms() + MERGE_BATCH_MS;

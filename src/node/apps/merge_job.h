@@ -13,6 +13,7 @@ enum { MERGE_BATCH_APPS = 128, MERGE_BATCH_SIZE = 256 << 10, MERGE_BATCH_MS = 20
 struct merge_job {
     /* The inputs of a run. */
     const struct sm_root *root; /* held by the caller */
+    uint64_t now_ms;
     uint64_t wall_ms;
     uint64_t room;    /* the bytes left under max-state-size */
     uint64_t reserve; /* the part of the room that old versions must leave free */
@@ -21,6 +22,7 @@ struct merge_job {
     /* Kept between runs. */
     raft_index seen_index; /* the changes up to this entry have been queued */
     struct merge_queue queue;
+    uint64_t wake_ms; /* when the next rest of a queued app ends */
 
     struct rk_buf items; /* the result, for SM_COMMAND_APP_MERGED; may be empty */
 };

@@ -69,6 +69,7 @@ static void begin_job(struct app_merges *merges)
     struct merge_job *job = &merges->job;
 
     job->root = root_acquire(merges->board, root_node_slot(merges->board));
+    job->now_ms = context->now_ms;
     job->wall_ms = member_clocks_wall_ms(proposals->peers, context);
     job->room = limit - rk_min_u64(limit, sm_size(job->root) + proposals->outcomes.growth);
     job->reserve = limit / RESERVE_DIVISOR;
@@ -89,7 +90,7 @@ static uint64_t next_job_ms(const struct app_merges *merges, const struct sm_roo
         omap_total(root->apps.rows).index_max > job->seen_index) {
         return merges->pause_until_ms;
     }
-    return job->queue.count > 0 ? merges->retry_parked_ms : UINT64_MAX;
+    return job->queue.count > 0 ? rk_min_u64(merges->retry_parked_ms, job->wake_ms) : UINT64_MAX;
 }
 
 void app_merges_turn(struct app_merges *merges)
