@@ -2,6 +2,7 @@
 
 #include "api/app_access.h"
 #include "api/warning.h"
+#include "apps/sample.h"
 #include "base/equal.h"
 
 /* Leaves room for the note about omissions. */
@@ -52,7 +53,6 @@ void app_warnings_report(struct rk_json *json, const struct api_access *access,
 enum {
     APPS_MAX = 32,
     VISITS_MAX = 2000,
-    FOLDER_KEYS_MAX = 500,
     PREDICTION_STEPS = SCHEMA_BUDGET_STEPS,
 };
 
@@ -71,7 +71,7 @@ static void app_predict(struct prediction *it, const struct sm_app_definition *d
     struct app_warnings after = {.count = 0};
 
     /* With Spring's rules, any key of a folder may activate a profile or belong to a list. */
-    it->trial.folder_keys_max = definition->is_spring ? 0 : FOLDER_KEYS_MAX;
+    it->trial.folder_keys_max = definition->is_spring ? 0 : APP_SAMPLE_KEYS;
     it->trial.changes = it->changes;
     it->trial.warnings = &after;
     app_warnings_collect(it->call->access, &it->trial, definition);

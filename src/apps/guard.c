@@ -5,6 +5,7 @@
 #include "apps/attempt.h"
 #include "apps/json.h"
 #include "apps/merger.h"
+#include "apps/sample.h"
 #include "base/equal.h"
 #include "statemachine/apps/rollout.h"
 #include "statemachine/key_visitor.h"
@@ -170,18 +171,23 @@ static bool merges(struct guard *guard, const struct sm_app *app, const struct a
     return merge->fault == SM_APP_OK;
 }
 
+static bool has_hold(const struct sm_root *root, const struct sm_app *app)
+{
+    const struct sm_rollout rollout = sm_rollout_get(root, app->definition.name);
+
+    return app->hold.has_held || sm_rollout_holds_back(&rollout, app);
+}
+
 static enum app_outcome hold_judge(struct guard *guard, const struct sm_app *app,
                                    struct app_merge *merge)
 {
     const struct sm_root *root = guard->trial.root;
     const struct rk_bytes name = app->definition.name;
-    const struct sm_rollout rollout = sm_rollout_get(root, name);
     struct sm_app_version pending = {.number = 0};
     struct sm_app_version stable;
     struct sm_app_layers layers;
 
-    if (!(app->hold.has_held || sm_rollout_holds_back(&rollout, app)) ||
-        !sm_app_version_get(root, name, app->served_number, &stable)) {
+    if (!has_hold(root, app) || !sm_app_version_get(root, name, app->served_number, &stable)) {
         return APP_UNHARMED;
     }
     (void)sm_app_version_get(root, name, app->pending_number, &pending);
@@ -205,6 +211,10 @@ static enum app_outcome app_judge(struct guard *guard, const struct sm_app *app,
     struct app_merge other = {.fault = SM_APP_OK};
     enum app_outcome outcome = APP_UNHARMED;
 
+    if (!has_hold(guard->trial.root, app) &&
+        app_sample_merges(&guard->trial, guard->changes, app)) {
+        return APP_UNHARMED;
+    }
     if (merges(guard, app, guard->changes, false, merge)) {
         return hold_judge(guard, app, merge);
     }

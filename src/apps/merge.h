@@ -55,7 +55,7 @@ struct app_trial {
     struct app_warnings *warnings;
     bool is_partial;        /* the definition lacks layers that the caller may not read */
     bool has_hidden_schema; /* and a schema, which might convert strings */
-    /* If not 0, further stored keys of a folder are left out, so only the warnings are meaningful. */
+    /* If not 0, further stored keys of a folder are left out. */
     uint32_t folder_keys_max;
 };
 

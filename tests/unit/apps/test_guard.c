@@ -398,6 +398,51 @@ START_TEST(write_is_accepted_when_the_budget_runs_out_on_other_guarded_apps)
 }
 END_TEST
 
+static void large_folder_store(void)
+{
+    for (int i = 0; i < 2000; i++) {
+        store(formatted("big/k%04d", i), formatted("%0100d", i));
+    }
+    store("big/z/db/user", "u");
+    store("big/z/db-name", "n");
+    define("large", "big/", "");
+}
+
+START_TEST(write_to_a_large_folder_is_judged_without_reading_all_of_it)
+{
+    const struct sm_command put = {.type = SM_COMMAND_KV_PUT,
+                                   .put = {.key = bytes_of("big/z/new"), .value = bytes_of("1")}};
+    struct app_changes changes;
+    struct app_verdict verdict;
+
+    large_folder_store();
+    const struct sm_root root = sm_view(harness.sm);
+    app_guard_collect(&root, &put, &changes);
+    app_guard_judge(&root, &changes, 100000, &verdict);
+    ck_assert_int_eq(verdict.outcome, APP_UNHARMED);
+    app_merge_done(&verdict.merge);
+    app_changes_done(&changes);
+}
+END_TEST
+
+START_TEST(last_keys_of_a_large_folder_still_refuse_a_write)
+{
+    static char large[320 << 10];
+
+    large_folder_store();
+    expect_refused("PUT kv/big/z/db", "x", "conflicts with");
+    expect_refused("PUT kv/big/z", "x", "conflicts with");
+    expect_refused("PUT kv/big/k1999/a/b", "x", "conflicts with");
+    expect_refused("PUT kv/big/z/db/user/name", "x", "conflicts with");
+    expect_refused("PUT kv/big/z//a", "x", "empty name");
+    memset(large, 'x', sizeof(large) - 1);
+    expect_refused("PUT kv/big/z/large", large, "larger than");
+    expect_accepted(ROOT_SECRET, "PUT txn", TXN("delete big/k1999", "set big/k1999/a x"), NULL);
+    define("large", "big/", "{maxProperties: 2001}");
+    expect_refused("PUT kv/big/more", "x", "maxProperties");
+}
+END_TEST
+
 TEST_SUITE(guard)
 {
     tcase_add_checked_fixture(tcase, setup, secured_close);
@@ -405,6 +450,8 @@ TEST_SUITE(guard)
     tcase_add_test(tcase, fault_in_another_layer_is_described_in_the_message);
     tcase_add_test(tcase, every_kind_of_write_is_guarded);
     tcase_add_test(tcase, revert_is_guarded);
+    tcase_add_test(tcase, write_to_a_large_folder_is_judged_without_reading_all_of_it);
+    tcase_add_test(tcase, last_keys_of_a_large_folder_still_refuse_a_write);
     tcase_add_test(tcase, change_that_a_revert_batch_skips_is_not_judged);
     tcase_add_loop_test(tcase, destroying_a_session_warns_if_it_deletes_a_layer, 0, 4);
     tcase_add_loop_test(tcase, transaction_is_judged_as_a_whole, 0, COUNT(transactions));
