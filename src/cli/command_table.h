@@ -139,7 +139,8 @@
                 ARGS_TIMEOUT, ARGS_SIGNAL, ARGS_PRISTINE, ARGS_VALIDATE, ARGS_VALIDATE_TIMEOUT,    \
                 ARGS_CACHE, ARGS_APP_FILE, ARGS_APP_FORMAT, ARGS_ENV_SEPARATOR, ARGS_MIN_UPTIME,   \
                 ARGS_NO_RESTART, ARGS_STOP_SIGNAL, ARGS_DRAIN, ARGS_PROBE_LISTEN, ARGS_JOB,        \
-                ARGS_WRITE, ARGS_RELOAD_COMMAND),                                                  \
+                ARGS_WRITE, ARGS_RELOAD_COMMAND, ARGS_METRICS, ARGS_METRICS_SELECT,                \
+                ARGS_METRICS_ERRORS),                                                              \
       cmd_app_run,                                                                                 \
       "NAME --port N [--check CHECK]... [--file FILE] [--write SETTING=PATH]... "                  \
       "[--signal SIGNAL | --reload-command COMMAND] [--validate COMMAND] "                         \

@@ -252,6 +252,13 @@
           "Record TEXT in the history as the reason for the change.", .letter = 'm')               \
     VALUE(META, "meta", "KEY=VALUE", LIST, meta,                                                   \
           "Metadata to include in the token's description. May be repeated.")                      \
+    VALUE(METRICS, "metrics", "TARGET", NAME, metrics,                                             \
+          "Prometheus endpoint from which to read request counts for rollouts: `http:/PATH` or a " \
+          "URL.")                                                                                  \
+    VALUE(METRICS_ERRORS, "metrics-errors", "SELECTOR", NAME, metrics_errors,                      \
+          "Series that count failed requests, instead of those with a 5xx status.")                \
+    VALUE(METRICS_SELECT, "metrics-select", "SELECTOR", NAME, metrics_select,                      \
+          "Series that count requests, instead of those of a known library.")                      \
     VALUE(MIN_UPTIME, "min-uptime", "TIME", TIME, min_uptime_ms,                                   \
           "Time for which the command must run with a version before that version counts as "      \
           "working.",                                                                              \

@@ -1,0 +1,21 @@
+/* exporter.h -- the HTTP client for the program's Prometheus endpoint.
+ *
+ * Thread: one at a time, except for exporter_cancel(). Memory: exporter_close() frees. */
+#ifndef RK_CLI_APP_METRICS_EXPORTER_H
+#define RK_CLI_APP_METRICS_EXPORTER_H
+
+#include "base/buf.h"
+
+struct exporter;
+
+struct exporter *exporter_open(const char *url);
+void exporter_close(struct exporter *exporter);
+
+/* Returns NULL and sets *ret, or returns the cause of the failure. Both are valid until the next call. */
+const char *exporter_get(struct exporter *exporter, struct rk_bytes *ret);
+/* Sleeps. Returns false if the client has been cancelled. */
+bool exporter_rest(struct exporter *exporter, uint64_t time_ms);
+/* Makes the two functions above return at once, now and in the future. */
+void exporter_cancel(struct exporter *exporter);
+
+#endif
