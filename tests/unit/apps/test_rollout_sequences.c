@@ -135,6 +135,8 @@ START_TEST(crashed_instance_that_recovers_after_a_restore_waits_for_its_turn)
     update(0, REGISTRY_PASSING);
     ck_assert(sm_app_get(now(), fleet.definition.name, &app));
     ck_assert(sm_app_target(now(), &app, bytes_of(node_of(0)), bytes_of(id_of(0))).must_wait);
+    arrive(1);
+    update(1, REGISTRY_PASSING);
     wait_ms(GRACE_MS);
     ck_assert(sm_app_get(now(), fleet.definition.name, &app));
     ck_assert(!sm_app_target(now(), &app, bytes_of(node_of(0)), bytes_of(id_of(0))).must_wait);
