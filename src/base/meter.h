@@ -70,10 +70,11 @@ enum {
 struct rk_meter {
     enum rk_measure_id first;
     uint32_t count;
-    _Atomic uint64_t busy_us;         /* total time spent working */
-    uint64_t woke_us;                 /* start of the current iteration, or 0 */
-    struct rk_tally *answers;         /* HTTP loops: responses by route and status */
-    struct rk_histogram histograms[]; /* for IDs first .. first + count - 1 */
+    _Atomic uint64_t busy_us;          /* total time spent working */
+    uint64_t woke_us;                  /* start of the current iteration, or 0 */
+    _Atomic uint64_t waiting_since_ms; /* HTTP loops: see rk_meter_waiting() */
+    struct rk_tally *answers;          /* HTTP loops: responses by route and status */
+    struct rk_histogram histograms[];  /* for IDs first .. first + count - 1 */
 };
 
 /* A copy of all meters. Histograms are summed over the loops of a role; busy time is per loop. */
@@ -87,6 +88,7 @@ struct rk_meters_values {
 enum rk_figure {
     /* Written by the node thread. */
     RK_FIGURE_WATCHERS,
+    RK_FIGURE_DELAY_MS,
     RK_FIGURE_SNAPSHOT_INDEX,
     RK_FIGURE_DISK_FREE_BYTES,
     RK_FIGURE_DISK_LIMIT_BYTES, /* 0 if the disk has not been checked */
@@ -197,6 +199,15 @@ static inline void rk_meter_rest(struct rk_meter *meter, uint64_t now_us)
 {
     if (meter != NULL && meter->woke_us != 0 && now_us > meter->woke_us) {
         rk_histogram_raise(&meter->busy_us, now_us - meter->woke_us);
+    }
+}
+
+/* Publishes since when a client may have been waiting for this loop, or 0 if none is. Other threads can thus see the
+ * delay grow while the loop is stuck. */
+static inline void rk_meter_waiting(struct rk_meter *meter, uint64_t since_ms)
+{
+    if (meter != NULL) {
+        atomic_store_explicit(&meter->waiting_since_ms, since_ms, memory_order_relaxed);
     }
 }
 

@@ -1,4 +1,4 @@
-/* min.h -- the minimum of two unsigned integers. */
+/* min.h -- the minimum and maximum of two unsigned integers. */
 #ifndef RK_BASE_MIN_H
 #define RK_BASE_MIN_H
 
@@ -7,6 +7,11 @@
 static inline uint64_t rk_min_u64(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
+}
+
+static inline uint64_t rk_max_u64(uint64_t a, uint64_t b)
+{
+    return a > b ? a : b;
 }
 
 #endif

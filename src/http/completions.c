@@ -34,12 +34,18 @@ void http_server_complete(struct http_server *server, struct http_exchange *exch
     http_server_complete_many(server, &one, 1);
 }
 
+static void shard_enqueue(struct http_server *server, struct http_shard *shard)
+{
+    shard->in_backlog_since_ms = server->now_ms;
+    TAILQ_INSERT_TAIL(&server->backlog, shard, in_backlog);
+}
+
 static void backlog_add(struct http_server *server, const struct http_completion *completion)
 {
     struct http_shard *shard = completion->exchange->connection->shard;
 
     if (shard->backlog.count == 0) {
-        TAILQ_INSERT_TAIL(&server->backlog, shard, in_backlog);
+        shard_enqueue(server, shard);
     }
     rk_ring_push(&shard->backlog, completion);
 }
@@ -67,7 +73,7 @@ static uint32_t backlog_run_slice(struct http_server *server)
         shard->has_served_backlog = true;
         TAILQ_REMOVE(&server->backlog, shard, in_backlog);
         if (shard->backlog.count > 0) {
-            TAILQ_INSERT_TAIL(&server->backlog, shard, in_backlog);
+            shard_enqueue(server, shard);
         }
     }
     return count;

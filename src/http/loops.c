@@ -8,11 +8,13 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/heap.h"
+#include "base/min.h"
 #include "base/os/busy_poll.h"
 #include "base/queue.h"
 #include "base/thread.h"
 #include "http/overflow.h"
 #include "http/quotas.h"
+#include "http/reaper.h"
 
 enum {
     TURN_WAIT_MS_MAX = 1000,
@@ -43,6 +45,7 @@ struct loop {
     uint32_t assigned_count;     /* sockets ever given to it; the accepting loop's own count */
     _Atomic uint32_t gone_count; /* of these, how many are closed */
     uint32_t taken_count;
+    uint64_t queued_since_ms; /* of the oldest work left for the next iteration; UINT64_MAX: none */
     _Atomic uint64_t turned_at_ms;
     _Atomic uint64_t asked_at_ms; /* when a request of its own last had come or was worked on */
     _Atomic uint32_t connections;
@@ -67,6 +70,18 @@ struct http_loops {
     uint32_t count;
     struct loop loops[];
 };
+
+/* Takes the last socket of a full batch, behind which others have waited about as long. Nothing has been sent on it, so
+ * the kernel's idle time is its age. */
+static void note_queue_age(struct loop *loop, int socket)
+{
+    const uint32_t age_ms = http_watch_unsent_ms(&(struct http_watch){.socket = socket});
+    const uint64_t now_ms = rk_monotonic_ms();
+
+    if (age_ms != UINT32_MAX && age_ms < now_ms) {
+        loop->queued_since_ms = rk_min_u64(loop->queued_since_ms, now_ms - age_ms);
+    }
+}
 
 /* ---- accepting: the first loop's ---- */
 
@@ -109,6 +124,9 @@ static void accept_waiting(struct http_loops *loops, uint64_t now_ms)
         int socket = -1;
         status = http_listener_accept(loops->listener, &socket);
         if (status == RK_OK) {
+            if (i == ACCEPTS_PER_TURN_MAX - 1) {
+                note_queue_age(&loops->loops[0], socket);
+            }
             hand_out(loops, socket, now_ms);
         } else if (status == RK_BUSY) {
             atomic_fetch_add(&loops->turned_away, 1);
@@ -123,6 +141,9 @@ static void inbox_take(struct loop *loop)
     int sockets[ACCEPTS_PER_TURN_MAX];
     const uint32_t count = rk_queue_pop(loop->inbox, sockets, ACCEPTS_PER_TURN_MAX);
 
+    if (count == ACCEPTS_PER_TURN_MAX) {
+        note_queue_age(loop, sockets[count - 1]);
+    }
     for (uint32_t i = 0; i < count; i++) {
         if (sockets[i] != INBOX_WAKE) {
             loop->taken_count++;
@@ -150,6 +171,9 @@ static void publish(struct loop *loop)
     const struct http_server_counts counts = http_server_counts(loop->server);
 
     note_asked(loop, &counts);
+    loop->queued_since_ms =
+        rk_min_u64(loop->queued_since_ms, http_server_queued_since_ms(loop->server));
+    rk_meter_waiting(loop->meter, loop->queued_since_ms == UINT64_MAX ? 0 : loop->queued_since_ms);
     atomic_store(&loop->gone_count, loop->taken_count - counts.connections);
     atomic_store_explicit(&loop->connections, counts.connections, memory_order_relaxed);
     atomic_store_explicit(&loop->suspended, counts.suspended, memory_order_relaxed);
@@ -206,6 +230,8 @@ static void loop_turn(struct loop *loop)
     bool may_accept = false;
 
     rk_meter_wake(loop->meter, now_us);
+    rk_meter_waiting(loop->meter, rk_min_u64(loop->queued_since_ms, now_ms));
+    loop->queued_since_ms = UINT64_MAX;
     (void)phase_follow(loop); /* what was completed since a drain began says that it closes */
     atomic_store_explicit(&loop->turned_at_ms, now_ms, memory_order_relaxed);
     for (int i = 0; i < count; i++) {
@@ -319,6 +345,7 @@ static bool loop_open(struct http_loops *loops, uint32_t index)
         loop->meter = rk_meter_of(loops->options.meters, RK_METER_HTTP, index);
     }
     loop->loops = loops;
+    loop->queued_since_ms = UINT64_MAX;
     /* A busy loop must not lose connections. The drain and the stop each add an INBOX_WAKE. */
     loop->inbox = rk_queue_new(server.connections_max + 2, sizeof(int));
     loop->server = http_server_new(&server);

@@ -524,6 +524,15 @@ uint64_t http_server_deadline_ms(struct http_server *server, uint64_t now_ms)
                       http_handshake_queue_deadline_ms(server));
 }
 
+uint64_t http_server_queued_since_ms(const struct http_server *server)
+{
+    const struct http_watch *hello = http_reaper_first(&server->reaper, HTTP_PHASE_QUEUED);
+    const struct http_shard *shard = TAILQ_FIRST(&server->backlog);
+
+    return rk_min_u64(hello != NULL ? hello->since_ms : UINT64_MAX,
+                      shard != NULL ? shard->in_backlog_since_ms : UINT64_MAX);
+}
+
 struct http_server_counts http_server_counts(const struct http_server *server)
 {
     return server->counts;

@@ -89,6 +89,8 @@ RK_MUST_USE enum rk_status http_server_add(struct http_server *server, int socke
 int http_server_fd(const struct http_server *server);
 uint64_t http_server_deadline_ms(struct http_server *server, uint64_t now_ms);
 void http_server_run(struct http_server *server, uint64_t now_ms);
+/* Returns since when a handshake or a response has been queued for a later run, or UINT64_MAX if none is. */
+uint64_t http_server_queued_since_ms(const struct http_server *server);
 
 /* Returns the slot for the handler's user data, which is initially NULL. */
 void **http_exchange_user(struct http_exchange *exchange);

@@ -41,6 +41,7 @@ struct http_shard {
     bool has_served_backlog;     /* until those responses have been sent */
     struct rk_ring backlog;      /* struct http_completion; see completions.c */
     TAILQ_ENTRY(http_shard) in_backlog;
+    uint64_t in_backlog_since_ms;
 };
 
 struct http_shards_options {

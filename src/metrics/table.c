@@ -71,6 +71,9 @@ const struct metrics_row metrics_rows[METRICS_COUNT] = {
     [METRIC_WATCHERS] = {GAUGE(
         "raftkv_watchers", WHOLE,
         "Number of blocking queries and event streams waiting on this node.")},
+    [METRIC_DELAY_MS] = {GAUGE(
+        "raftkv_request_delay_seconds", MILLI,
+        "Longest recent wait in this node's queues, up to 3. From 1, the node is overloaded.")},
     [METRIC_HOSTS] = {GAUGE("raftkv_hosts", WHOLE, "Number of registered catalog nodes.")},
     [METRIC_SERVICES] = {GAUGE("raftkv_services", WHOLE,
                                "Number of distinct registered service names.")},

@@ -48,6 +48,7 @@ struct wire_envelope {
     struct wire_quota quota;      /* likewise */
     uint64_t wall_ms;   /* the sender's Unix time, in heartbeat responses; 0: not reported */
     uint8_t encryption; /* likewise, its enum encryption_state */
+    uint64_t delay_ms;  /* likewise, how long requests wait in its queues */
 };
 
 /* The log's chain hash at the `previous` entry of an append request. */

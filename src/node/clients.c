@@ -42,6 +42,7 @@ void node_requests_turn(struct node *node, uint64_t now_us)
     const uint32_t count = rk_queue_pop(node->mailbox, requests, MAILBOX_TURN_MAX);
     const uint64_t give_up_ms = node->context.now_ms + context_leader_wait_ms(&node->context);
 
+    node->delay.mailbox_since_ms = count > 0 ? requests[0]->passed_us / 1000 : 0;
     if (count > 0) {
         rk_meter_add(node->context.meter, RK_MEASURE_TURN_REQUESTS, count, 1);
     }

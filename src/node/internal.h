@@ -19,6 +19,7 @@
 #include "node/consensus/consensus.h"
 #include "node/consensus/monitor.h"
 #include "node/consensus/receiver.h"
+#include "node/delay.h"
 #include "node/leader/announce.h"
 #include "node/leader/check_expiry.h"
 #include "node/leader/expire.h"
@@ -85,6 +86,7 @@ struct node {
     /* The event loop. */
     struct rk_queue *mailbox; /* struct client_request * items from other threads */
     struct node_sockets sockets;
+    struct node_delay delay;
     int epoll;
     pthread_t thread;
     uint64_t turned_us;          /* when this iteration began; 0: none has run */

@@ -146,6 +146,7 @@ static void finish_work(struct node *node)
     reads_applied(&node->reads);
     initial_token_turn(&node->initial_token);
     write_router_turn(&node->writes.router);
+    node_delay_turn(node);
     check_expiry_turn(&node->check_expiry);
     apps_turn(node);
     node_deliver_results(node);

@@ -97,6 +97,7 @@ static void read_figures(const struct rk_meters *meters, uint64_t *values)
 {
     static const enum metric metrics[RK_FIGURES] = {
         [RK_FIGURE_WATCHERS] = METRIC_WATCHERS,
+        [RK_FIGURE_DELAY_MS] = METRIC_DELAY_MS,
         [RK_FIGURE_SNAPSHOT_INDEX] = METRIC_SNAPSHOT_INDEX,
         [RK_FIGURE_DISK_FREE_BYTES] = METRIC_DISK_FREE_BYTES,
         [RK_FIGURE_DISK_LIMIT_BYTES] = METRIC_DISK_LIMIT_BYTES,

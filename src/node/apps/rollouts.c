@@ -50,6 +50,9 @@ static const char *suspension_cause(struct app_rollouts *rollouts, const struct 
         rollouts->health->resumed_ms > context->led_since_ms) {
         return "the leader was stalled";
     }
+    if (check_clock_is_overloaded(&rollouts->checks->clock)) {
+        return "a member is overloaded";
+    }
     if (proposals_are_blocked(rollouts->proposals)) {
         rollouts->blocked_until_ms = context->now_ms + ROLLOUTS_RECOVERY_MS;
     }

@@ -28,6 +28,7 @@ enum {
     CONTEXT_LEADER_WAIT_TIMEOUTS = 6, /* election timeouts for which a request waits for a leader */
     NODE_RETRY_MS = 5,                /* see context_retry_later() */
     NODE_FORWARD_TIMEOUT_MS = 5000, /* the shortest timeout of a request forwarded to the leader */
+    NODE_DELAY_MS_MAX = 3000,       /* a longer delay counts as this, so that it fades soon */
 };
 
 struct node_context {
@@ -41,6 +42,10 @@ struct node_context {
     /* Written by the event loop. */
     uint64_t now_ms;      /* rk_monotonic_ms() */
     bool is_handing_over; /* the node is stopping and transfers its leadership */
+
+    /* Written by delay.h. */
+    uint64_t delay_ms;         /* how long requests wait in this node's queues */
+    uint64_t cluster_delay_ms; /* on the leader: the longest delay of any member */
 
     /* Written by identity.h and bootstrap/. */
     enum standing standing;

@@ -3,6 +3,7 @@
 #include "base/clock.h"
 #include "base/frame.h"
 #include "base/heap.h"
+#include "base/min.h"
 #include "node/common/context.h"
 #include "node/log/block.h"
 #include "node/peer/appends.h"
@@ -213,6 +214,8 @@ static bool step_response(struct receiver *receiver, struct peer *peer,
         member_clocks_on_response(transport->peers, context, peer, outgoing->posted_ms,
                                   decoded->envelope.wall_ms);
         peer->encryption = decoded->envelope.encryption;
+        peer->delay_faded_at_ms =
+            context->now_ms + rk_min_u64(decoded->envelope.delay_ms, NODE_DELAY_MS_MAX);
     }
     standby_on_response(&peer->standby, &decoded->message);
     standby_choose(transport->peers, context);

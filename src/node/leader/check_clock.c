@@ -5,6 +5,11 @@
 
 enum { STEP_MS_MAX = 2 * CHECK_CLOCK_TICK_MS, SURVEY_SLICE = 1024 };
 
+bool check_clock_is_overloaded(const struct check_clock *clock)
+{
+    return clock->delay_ms >= CHECK_CLOCK_STALL_MS;
+}
+
 void check_clock_advance(struct check_clock *clock, uint64_t real_ms)
 {
     const uint64_t passed_ms = real_ms - clock->real_ms;
@@ -17,6 +22,9 @@ void check_clock_advance(struct check_clock *clock, uint64_t real_ms)
     clock->outage_ms += clock->is_outage ? step_ms : 0;
     if (passed_ms >= CHECK_CLOCK_STALL_MS) {
         clock->resumed_ms = clock->now_ms;
+    } else if (check_clock_is_overloaded(clock)) {
+        clock->overload_ms += step_ms;
+        clock->term_overload_ms += step_ms;
     }
 }
 
@@ -24,6 +32,7 @@ void check_clock_begin_term(struct check_clock *clock, uint64_t outage_ms)
 {
     clock->of_instances.term_began_ms = clock->of_instances.now_ms;
     clock->of_hosts.term_began_ms = clock->of_hosts.now_ms;
+    clock->term_overload_ms = 0;
     clock->counted_index = UINT64_MAX;
     clock->is_surveying = false;
     clock->survey_due_ms = 0;

@@ -4,6 +4,10 @@
  * A stalled leader receives no TTL updates, so a stall does not count towards a TTL. If much of the fleet is
  * unreachable, a network partition is more likely than a mass failure, so the removal clocks stop.
  *
+ * TTL updates may also be waiting in a member's queues (node/delay.h), so the longest such delay is added to every TTL.
+ * A delay as long as a stall is an overload: clients time out, and that time does not count either. An overload need not
+ * end, however, so the time that one check can gain from it is limited.
+ *
  * Thread: the node thread.
  */
 #ifndef RK_NODE_LEADER_CHECK_CLOCK_H
@@ -16,6 +20,7 @@ enum {
     CHECK_CLOCK_TICK_MS = 100,   /* update interval; one update adds at most two ticks */
     CHECK_CLOCK_STALL_MS = 1000, /* a gap this long between updates is a stall, and extends TTLs */
     CHECK_CLOCK_MANY = 3,        /* removals halt if this many, and over a third, are critical */
+    CHECK_CLOCK_OVERLOAD_MS_MAX = 60 * 1000, /* by which overload can extend a TTL */
     /* After an outage this long, the survey's unordered_tally can resume removals (registry/outage.h). */
     CHECK_CLOCK_OUTAGE_MS = 15 * 60 * 1000,
     /* A registration is recent if it precedes the outage by at most this time. */
@@ -36,7 +41,10 @@ struct removal_clock {
 struct check_clock {
     uint64_t real_ms; /* rk_monotonic_ms() of the last update */
     uint64_t now_ms;
-    uint64_t resumed_ms; /* the end of the last stall, or the last loss of a member */
+    uint64_t resumed_ms;       /* the end of the last stall, or the last loss of a member */
+    uint64_t delay_ms;         /* the longest delay of any member; set by the owner */
+    uint64_t overload_ms;      /* the part of now_ms during which a member was overloaded */
+    uint64_t term_overload_ms; /* the same, in this term */
     struct removal_clock of_instances;
     struct removal_clock of_hosts;
     raft_index counted_index; /* the registry's index when the last survey began */
@@ -51,6 +59,7 @@ struct check_clock {
     uint64_t outage_ms; /* for how long `is_outage` has held, also under earlier leaders */
 };
 
+bool check_clock_is_overloaded(const struct check_clock *clock);
 void check_clock_advance(struct check_clock *clock, uint64_t real_ms);
 /* Discards the surveys of earlier terms, and resumes from the previous leader's `outage_ms`. */
 void check_clock_begin_term(struct check_clock *clock, uint64_t outage_ms);

@@ -407,7 +407,7 @@ static uint64_t clock_entry_due_ms(const struct check_expiry *expiry)
 static void propose_clock_entry(struct check_expiry *expiry)
 {
     const struct check_clock *clock = &expiry->clock;
-    const uint64_t elapsed_ms = clock->now_ms - expiry->term_began_ms;
+    const uint64_t elapsed_ms = clock->now_ms - expiry->term_began_ms - clock->term_overload_ms;
     struct sm_command command = {.type = SM_COMMAND_TTL_CLOCK, .ttl_clock_ms = elapsed_ms};
 
     if (needs_removal_clock(expiry)) {
@@ -445,6 +445,7 @@ void check_expiry_turn(struct check_expiry *expiry)
     if (had_outage && expiry->clock.outage_ms == 0) {
         expiry->clock_entry_ms = expiry->clock.now_ms; /* log the end of the outage at once */
     }
+    expiry->clock.delay_ms = context->cluster_delay_ms;
     expiry->has_more = follow_changes(expiry, &root);
     if (is_due(expiry) && context_may_propose(context, expiry->proposed) &&
         context->now_ms >= expiry->batch_until_ms) {

@@ -129,11 +129,6 @@ bool check_timer_read(const struct check_timer *timer, const struct registry_roo
 
 /* --- properties of a check --- */
 
-static uint64_t max_u64(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
 static uint64_t duration_ms(const struct registry_item *check, uint8_t tag)
 {
     return (registry_number(&check->record, tag) + NS_PER_MS - 1) / NS_PER_MS;
@@ -192,6 +187,7 @@ static void keep_note(struct check_timer *timer, const struct rk_bytes *note)
 void check_restart_ttl(const struct timed_check *check)
 {
     check->timer->restarted_ms = check->clock->now_ms;
+    check->timer->overload_ms = check->clock->overload_ms;
     check->timer->inherited_ms = 0;
 }
 
@@ -251,7 +247,7 @@ bool check_renew(const struct timed_check *check, const struct sm_command_check 
 /* Adds a millisecond, because part of the first one had already passed. */
 static uint64_t left_ms(uint64_t since_ms, uint64_t lasts_ms, uint64_t now_ms)
 {
-    return max_u64(since_ms + lasts_ms + 1, now_ms) - now_ms;
+    return rk_max_u64(since_ms + lasts_ms + 1, now_ms) - now_ms;
 }
 
 /* After a stall of the leader or the loss of a member, the timer restarts, so that clients can resend their updates.
@@ -259,10 +255,13 @@ static uint64_t left_ms(uint64_t since_ms, uint64_t lasts_ms, uint64_t now_ms)
 static uint64_t silence_left_ms(const struct timed_check *check, uint64_t lasts_ms)
 {
     const struct check_timer *timer = check->timer;
-    const uint64_t since_ms = rk_min_u64(max_u64(timer->restarted_ms, check->clock->resumed_ms),
+    const uint64_t since_ms = rk_min_u64(rk_max_u64(timer->restarted_ms, check->clock->resumed_ms),
                                          timer->restarted_ms + lasts_ms / 3);
+    const uint64_t excused_ms =
+        rk_min_u64(check->clock->overload_ms - timer->overload_ms + check->clock->delay_ms,
+                   CHECK_CLOCK_OVERLOAD_MS_MAX);
 
-    return left_ms(since_ms, lasts_ms - rk_min_u64(timer->inherited_ms, lasts_ms),
+    return left_ms(since_ms + excused_ms, lasts_ms - rk_min_u64(timer->inherited_ms, lasts_ms),
                    check->clock->now_ms);
 }
 
@@ -287,7 +286,7 @@ uint64_t check_removal_after_ms(const struct timed_check *check)
     if (!check_is_failing(check->item)) {
         return 0;
     }
-    return own_ms > 0 ? max_u64(own_ms, CHECK_REMOVAL_MS_MIN) : check->reap_after_ms;
+    return own_ms > 0 ? rk_max_u64(own_ms, CHECK_REMOVAL_MS_MIN) : check->reap_after_ms;
 }
 
 uint64_t check_removal_left_ms(const struct timed_check *check)
@@ -303,8 +302,8 @@ uint64_t check_removal_left_ms(const struct timed_check *check)
         return UINT64_MAX;
     }
     const uint64_t rest_ms = after_ms - rk_min_u64(timer->carried_ms, after_ms);
-    return max_u64(left_ms(timer->critical_since_ms, rest_ms, clock->now_ms),
-                   clock->is_halted ? recheck_ms : 0);
+    return rk_max_u64(left_ms(timer->critical_since_ms, rest_ms, clock->now_ms),
+                      clock->is_halted ? recheck_ms : 0);
 }
 
 /* --- reports --- */

@@ -29,6 +29,7 @@ struct check_timer {
     bool is_revived;  /* for a critical serfHealth: a TTL update of its host has arrived */
 
     uint64_t restarted_ms;      /* when the TTL last restarted */
+    uint64_t overload_ms;       /* the clock's overload_ms at that time */
     uint64_t inherited_ms;      /* how much of that TTL had passed under earlier leaders */
     uint64_t critical_since_ms; /* on the removal clock */
     uint64_t carried_ms;        /* for how long it had been failing under earlier leaders */

@@ -74,8 +74,9 @@ struct peer {
     uint64_t reported_incarnation; /* reported by the peer during bootstrap; 0: none */
     char reported_client_address[RK_ADDRESS_SIZE_MAX + 1];
 
-    struct member_clock clock; /* on the leader */
-    struct catch_up catch_up;  /* on the leader */
+    struct member_clock clock;  /* on the leader */
+    struct catch_up catch_up;   /* on the leader */
+    uint64_t delay_faded_at_ms; /* on the leader: the time of its last report, plus its delay */
     bool was_alive;
     uint64_t stable_since_ms; /* Unix time at which was_alive last changed, for display */
 };

@@ -67,7 +67,7 @@ static void on_end(void *context, struct http_exchange *exchange)
     ((struct loop_context *)context)->ends_count++;
 }
 
-static void open_loops(void)
+static void create_loops(void)
 {
     char error[HTTP_LISTENER_ERROR_SIZE] = "";
     struct http_listener *listener = NULL;
@@ -77,6 +77,11 @@ static void open_loops(void)
     loops = http_loops_new(&options, &listener);
     ck_assert_ptr_nonnull(loops);
     ck_assert_ptr_null(listener);
+}
+
+static void open_loops(void)
+{
+    create_loops();
     ck_assert_int_eq(http_loops_start(loops), RK_OK);
 }
 
@@ -521,6 +526,38 @@ START_TEST(stop_answers_what_was_sent_while_the_loop_stood_still)
 }
 END_TEST
 
+START_TEST(stuck_loop_shows_since_when_clients_have_waited_to_be_accepted)
+{
+    enum { COUNT = 100, WAIT_MS = 200 };
+    int fds[COUNT];
+
+    options.loops_count = 1;
+    options.meters = rk_meters_new(1, 0);
+    const struct rk_meter *meter = rk_meter_of(options.meters, RK_METER_HTTP, 0);
+    create_loops();
+    for (int i = 0; i < COUNT; i++) {
+        fds[i] = dial();
+    }
+    atomic_store(&is_kept_busy, true);
+    ask(fds[COUNT - 1], "/busy");
+    const uint64_t dialled_ms = rk_monotonic_ms();
+    wait_for_ms(dialled_ms + WAIT_MS);
+    ck_assert_int_eq(http_loops_start(loops), RK_OK);
+    while (meter->waiting_since_ms == 0 || meter->waiting_since_ms >= dialled_ms + WAIT_MS) {
+        ck_assert_uint_lt(rk_monotonic_ms(), dialled_ms + DEADLINE_MS);
+        (void)poll(NULL, 0, 1);
+    }
+    atomic_store(&is_kept_busy, false);
+    expect(fds[COUNT - 1], "/busy");
+    for (int i = 0; i < COUNT; i++) {
+        ck_assert_int_eq(close(fds[i]), 0);
+    }
+    ck_assert_int_eq(http_loops_stop(loops, DEADLINE_MS), RK_OK);
+    ck_assert_uint_eq(meter->waiting_since_ms, 0);
+    rk_meters_free(options.meters);
+}
+END_TEST
+
 START_TEST(stop_cuts_off_what_nobody_completes)
 {
     open_loops();
@@ -617,6 +654,7 @@ TEST_SUITE(http_loops)
     tcase_add_test(tcase, draining_answers_what_is_in_flight_and_who_still_comes);
     tcase_add_test(tcase, stop_resets_nobody_who_was_let_in);
     tcase_add_test(tcase, stop_answers_what_was_sent_while_the_loop_stood_still);
+    tcase_add_test(tcase, stuck_loop_shows_since_when_clients_have_waited_to_be_accepted);
     tcase_add_test(tcase, stop_cuts_off_what_nobody_completes);
     tcase_add_test(tcase, stop_closes_idle_connections_at_once);
     tcase_add_test(tcase, idle_loop_turns_all_the_same);

@@ -410,10 +410,11 @@ void fixture_form(void)
 void fixture_reply(const char *path, const char *name, const struct raft_message *message)
 {
     const struct peer *peer = fixture_peer(name);
-    const struct wire_envelope envelope = fixture_envelope(peer);
+    struct wire_envelope envelope = fixture_envelope(peer);
     struct raft_message addressed = *message;
     struct rk_buf body;
 
+    envelope.delay_ms = fixture.others_delay_ms;
     addressed.from = peer->id;
     addressed.to = fixture.node->context.id;
     rk_buf_init(&body, POST_BODY_MAX);

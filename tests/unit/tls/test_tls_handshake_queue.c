@@ -222,6 +222,20 @@ START_TEST(newest_clients_are_preferred_while_others_give_up)
 }
 END_TEST
 
+START_TEST(server_reports_the_arrival_of_the_oldest_queued_client)
+{
+    const uint64_t arrived_ms = tls.monotonic_ms;
+
+    connect_many(HTTP_HANDSHAKES_PER_TURN_MAX + 1, true);
+    tls.monotonic_ms += 2000;
+    connect_many(1, true);
+    turn();
+    ck_assert_uint_eq(http_server_queued_since_ms(server), arrived_ms);
+    turn();
+    ck_assert_uint_eq(http_server_queued_since_ms(server), UINT64_MAX);
+}
+END_TEST
+
 TEST_SUITE(tls_handshake_queue)
 {
     tcase_set_timeout(tcase, 120);
@@ -235,4 +249,5 @@ TEST_SUITE(tls_handshake_queue)
     tcase_add_test(tcase, client_that_gave_up_frees_its_connection_while_the_queue_is_stuck);
     tcase_add_test(tcase, late_server_does_not_time_out_a_plaintext_client);
     tcase_add_test(tcase, newest_clients_are_preferred_while_others_give_up);
+    tcase_add_test(tcase, server_reports_the_arrival_of_the_oldest_queued_client);
 }

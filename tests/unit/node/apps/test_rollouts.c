@@ -243,6 +243,21 @@ START_TEST(bake_starts_again_after_a_gap_in_the_checks)
 }
 END_TEST
 
+START_TEST(canary_behind_an_overloaded_follower_is_not_blamed)
+{
+    start("h", 1);
+    fixture.others_delay_ms = NODE_DELAY_MS_MAX;
+    silence_from(2);
+    live_for(2 * READY_MS);
+    ck_assert_int_eq(rollout().state, SM_ROLLOUT_PAUSED);
+    ck_assert_uint_eq(rollout().step, 0);
+    ck_assert_uint_eq(registry_tally(&state()->registry, REGISTRY_SERVICE).critical, 0);
+    fixture.others_delay_ms = 0;
+    silence_from(UINT64_MAX);
+    assert_succeeds();
+}
+END_TEST
+
 START_TEST(overdue_step_is_stuck_unless_it_is_a_pause)
 {
     define_shop(instances(1), (struct sm_app_amount){SM_APP_PAUSE, 0});
@@ -288,6 +303,7 @@ TEST_SUITE(rollouts)
     tcase_add_loop_test(tcase, silent_canaries_are_blamed, 0, 2);
     tcase_add_loop_test(tcase, network_fault_pauses_until_it_ends_or_lasts_too_long, 0, 2);
     tcase_add_test(tcase, canary_on_a_dead_member_is_not_blamed);
+    tcase_add_test(tcase, canary_behind_an_overloaded_follower_is_not_blamed);
     tcase_add_loop_test(tcase, bake_starts_again_after_a_gap_in_the_checks, 0, 4);
     tcase_add_loop_test(tcase, overdue_step_is_stuck_unless_it_is_a_pause, 0, 2);
     tcase_add_test(tcase, broken_apps_are_counted_across_slices);

@@ -91,6 +91,14 @@ static void stall(uint32_t ms)
     turn();
 }
 
+static void overload(uint32_t ms)
+{
+    context.cluster_delay_ms = CHECK_CLOCK_STALL_MS;
+    pass_ms(ms);
+    context.cluster_delay_ms = 0;
+    turn();
+}
+
 START_TEST(deposed_leader_expires_nothing_and_the_next_grants_a_whole_ttl)
 {
     enroll("a", TTL("1s"));
@@ -306,6 +314,44 @@ START_TEST(timer_of_a_removed_check_is_forgotten)
 }
 END_TEST
 
+START_TEST(short_delay_of_a_member_is_added_to_the_ttl_once)
+{
+    context.cluster_delay_ms = 600;
+    enroll("a", TTL("10s"));
+    expires_after(10600);
+}
+END_TEST
+
+START_TEST(only_overload_since_the_last_update_extends_a_ttl)
+{
+    enroll("a", TTL("10s"));
+    overload(50000);
+    ck_assert(!update_ttl("a", REGISTRY_PASSING, ""));
+    overload(20000);
+    pass_ms(4000);
+    overload(20000);
+    expires_after(6000);
+}
+END_TEST
+
+START_TEST(dead_check_expires_during_an_endless_overload)
+{
+    context.cluster_delay_ms = NODE_DELAY_MS_MAX;
+    enroll("a", TTL("10s"));
+    expires_after(10000 + CHECK_CLOCK_OVERLOAD_MS_MAX);
+}
+END_TEST
+
+START_TEST(next_leader_does_not_inherit_overload_as_silence)
+{
+    enroll("a", TTL("10s"));
+    elect_after(100);
+    overload(30000);
+    elect_after(100);
+    expires_after(10000);
+}
+END_TEST
+
 TEST_SUITE(check_ttl)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -330,4 +376,8 @@ TEST_SUITE(check_ttl)
     tcase_add_test(tcase, expiry_that_the_log_refuses_is_proposed_again);
     tcase_add_test(tcase, very_many_expire_at_once_in_full_entries);
     tcase_add_test(tcase, timer_of_a_removed_check_is_forgotten);
+    tcase_add_test(tcase, short_delay_of_a_member_is_added_to_the_ttl_once);
+    tcase_add_test(tcase, only_overload_since_the_last_update_extends_a_ttl);
+    tcase_add_test(tcase, dead_check_expires_during_an_endless_overload);
+    tcase_add_test(tcase, next_leader_does_not_inherit_overload_as_silence);
 }
