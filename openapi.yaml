@@ -1075,6 +1075,65 @@ paths:
         "500":
           $ref: "#/components/responses/ReadFailed"
 
+  /v1/apps/heartbeat/{app}:
+    put:
+      tags: [apps]
+      operationId: appHeartbeat
+      summary: Send the heartbeat of an instance
+      description: |
+        Registers an instance, stores its health and version, and waits until it should run another version or send the next
+        heartbeat. The token needs the app's identity, or `service:write` on its service and `key:read` on its layers.
+        Here `wait` only shortens the wait, which is a third of the TTL, and `0s` means no wait.
+      parameters:
+        - $ref: "#/components/parameters/app"
+        - $ref: "#/components/parameters/wait"
+        - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      requestBody:
+        required: true
+        description: The whole state of the instance. Unknown fields are rejected.
+        content:
+          application/json:
+            schema:
+              $ref: "#/components/schemas/AppHeartbeat"
+            example: {"Instance": "shop-8080", "Node": "web1", "Incarnation": 1798518555123, "Sequence": 1, "Status": "passing"}
+      responses:
+        "200":
+          description: The leader has counted the heartbeat.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/AppOffer"
+              example: {"Stable": "3277778a-440f-4907-227a-fc7fb2c39571"}
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          description: The app does not exist, or has no version yet.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
+        "409":
+          description: The incarnation has ended, the request is late, or `Check` does not match. Nothing has changed.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/AppHeartbeatConflict"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/WriteFailed"
+        "501":
+          description: The cluster is below feature level 10.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
+
   /v1/apps/report/{app}:
     put:
       tags: [apps]
@@ -9510,6 +9569,86 @@ components:
             Previous:
               type: integer
               description: The default target of a rollback, or 0 if there is none or the latest rollout failed.
+    AppHeartbeat:
+      type: object
+      description: The state of an instance.
+      required: [Instance, Node, Incarnation, Sequence, Status]
+      properties:
+        Instance:
+          type: string
+          description: The service ID.
+        Node:
+          type: string
+          description: The catalog node.
+        Incarnation:
+          type: integer
+          description: The start time of the process in milliseconds, below 2^53.
+        Sequence:
+          type: integer
+          description: Rises by 1 with each request, from 1.
+        Status:
+          type: string
+          description: One of `passing`, `warning`, `critical` and `stopped`.
+        Output:
+          type: string
+          description: The output of the TTL check.
+        TTL:
+          type: string
+          description: From `100ms` to `24h`. The default is `15s`.
+        Service:
+          type: object
+          description: A registration as in the agent API, without `ID`, `Name` and a sidecar.
+        Check:
+          type: object
+          description: Instead of `Service`, the `ID` and `Notes` of a TTL check that the client has registered.
+        Received:
+          type: string
+          description: The ID of the last version that a response had.
+        Applied:
+          type: string
+          description: The ID of the version that it runs.
+        Rejected:
+          type: string
+          description: The ID of a version that it rejected.
+        Reason:
+          type: string
+          description: As in a report.
+        Detail:
+          type: string
+          description: As in a report.
+        Restarts:
+          type: integer
+          description: A higher number resets the HTTP, TCP and gRPC checks.
+        Traffic:
+          type: object
+          description: The totals `Requests`, `Errors` and `Seconds` of this incarnation.
+    AppOffer:
+      type: object
+      description: The response to a heartbeat. It is empty after `stopped`, and has only `Stable` if there is no version to apply.
+      properties:
+        Stable:
+          type: string
+          description: The ID of the stable version.
+        Version:
+          type: object
+          description: The `ID`, `Number` and `Stage` of the version to apply now.
+        Service:
+          type: string
+          description: The app's service.
+        Document:
+          type: object
+          description: The settings of that version.
+    AppHeartbeatConflict:
+      type: object
+      description: A rejected heartbeat.
+      required: [Error]
+      properties:
+        Error:
+          type: string
+          description: The cause.
+        NextIncarnation:
+          type: integer
+          description: Present if the sender may continue with this incarnation.
     AppReport:
       type: object
       description: The versions that an instance applied and rejected.

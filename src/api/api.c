@@ -26,6 +26,8 @@ static void call_init(struct api_call *call, const struct api_options *options,
     call->request = request;
     call->route = NULL;
     call->wants_refresh = false;
+    call->waits_after_write = false;
+    call->is_newcomer = false;
     call->is_proposal = false;
     call->action = API_RESPOND;
     call->consistency = API_DEFAULT;
@@ -505,6 +507,16 @@ void api_finish_write(struct api_call *call, enum rk_status status, const struct
         call->route->finish_write(call, result, response);
     }
     seal(call, response);
+}
+
+void api_continue_as_read(struct api_call *call, const struct sm_result *result)
+{
+    struct http_response unused;
+
+    http_response_init(&unused, 0);
+    call->route->finish_write(call, result, &unused);
+    http_response_done(&unused);
+    call->action = API_READ;
 }
 
 bool api_is_still_allowed(struct api_call *call, const struct sm_root *root,

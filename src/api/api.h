@@ -79,6 +79,9 @@ struct api_call {
     bool is_fresh;      /* `root` has everything that was committed before the request arrived */
     bool is_proposal;   /* `frame` holds a proposal, even if it is then denied */
     bool wants_refresh; /* API_READ: restart the request once the root is up to date */
+    bool waits_after_write; /* API_PROPOSE: see api_continue_as_read() */
+    bool awaits_merge;      /* and that read needs the latest change of its app */
+    bool is_newcomer;       /* a heartbeat of an unregistered instance that runs nothing */
     enum api_action action;
     enum api_consistency consistency;
     uint64_t cached_age_max_ms; /* ?cached: staleness limit; 0 forbids stale reads */
@@ -180,6 +183,8 @@ void api_finish_write(struct api_call *call, enum rk_status status, const struct
 /* After a write failed with RK_BEHIND: replaces `frame` by a reduced command that older members can read, and adds a
  * warning. The server then proposes `frame` again. Returns false if the request has no such command. */
 bool api_fall_back(struct api_call *call);
+/* After an accepted write with waits_after_write: turns the call into an API_READ that blocks on its content. */
+void api_continue_as_read(struct api_call *call, const struct sm_result *result);
 /* After a write ended with SM_VALIDATION_OUTDATED: turns the call into an API_READ with wants_refresh. */
 void api_validate_again(struct api_call *call);
 

@@ -44,6 +44,7 @@ static const struct api_route *const tables[] = {
     app_control_routes,
     app_definition_routes,
     app_preview_routes,
+    app_heartbeat_routes,
     app_report_routes,
     app_status_routes,
     secret_prefix_routes,

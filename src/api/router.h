@@ -27,6 +27,7 @@ struct api_route {
     bool has_raw_body;  /* the body is used without body_read(): api/warning.h */
     bool takes_message; /* a write that can change keys: api/attribution.h */
     bool is_rescue;     /* ?stale accepts a token however long the node has been without a leader */
+    bool is_heartbeat;  /* the server names the protocol and the cluster in every response */
     const char *rest;   /* the name of the path's variable suffix, which may be empty */
     const char *rest_missing; /* if set, the text of the 400 for an empty suffix */
     bool rest_is_key;         /* decode the suffix into call->key, without leading slashes */
@@ -74,6 +75,7 @@ extern const struct api_route agent_service_routes[];
 extern const struct api_route app_control_routes[];
 extern const struct api_route app_definition_routes[];
 extern const struct api_route app_document_routes[];
+extern const struct api_route app_heartbeat_routes[];
 extern const struct api_route app_preview_routes[];
 extern const struct api_route app_report_routes[];
 extern const struct api_route app_status_routes[];

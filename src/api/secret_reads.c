@@ -96,6 +96,12 @@ static bool path_is(const struct api_call *call, const char *path)
     return strcmp(call->route->path, path) == 0;
 }
 
+/* The variant of a heartbeat's response is the number of the version in it. */
+static bool returns_document(const struct api_call *call)
+{
+    return path_is(call, "/v1/app/") || (call->route->is_heartbeat && call->variant != 0);
+}
+
 void secret_reads_of_read(const struct api_call *call, const struct sm_root *root,
                           struct rk_buf *texts)
 {
@@ -115,7 +121,7 @@ void secret_reads_of_read(const struct api_call *call, const struct sm_root *roo
     } else if (path_is(call, "/v1/txn") &&
                sm_command_decode(rk_buf_bytes(&call->frame), &command) == RK_OK) {
         operations_find(&finder, command.txn.ops);
-    } else if (path_is(call, "/v1/app/") && sm_app_get(root, name, &app) &&
+    } else if (returns_document(call) && sm_app_get(root, name, &app) &&
                app_has_any(call->parameters.partial ? call->access : NULL, root, &app.definition)) {
         sm_audit(texts, "app", name);
     }

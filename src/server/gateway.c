@@ -4,6 +4,7 @@
 
 #include "api/api.h"
 #include "api/cached.h"
+#include "api/router.h"
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/heap.h"
@@ -89,23 +90,30 @@ void gateway_respond(struct call *call, struct http_response *response)
     if (call->loop->gateway->is_audited) {
         gateway_audit_end(call, response);
     }
-    if (response->status == 403) { /* a new cluster knows no tokens until it is restored */
+    const bool is_heartbeat = call->api.route != NULL && call->api.route->is_heartbeat;
+    if (is_heartbeat && response->status != 501) {
+        http_response_header_static(response, "X-Raftkv-Heartbeat", "1");
+    }
+    /* A new cluster knows no tokens or apps until it is restored. */
+    if (response->status == 403 || is_heartbeat) {
         api_name_cluster(response, &call->loop->view);
     }
     gateway_acl_say_default(call->loop, response);
     http_exchange_respond(call->request.exchange, response);
 }
 
-/* Keys and the documents of apps do not need readiness and health, which cost a copy of the whole view. */
+/* Keys, heartbeats and the documents of apps do not need readiness and health, which cost a copy of the whole view. */
 static const struct node_view *view_for(struct gateway_loop *loop,
                                         const struct http_request *request)
 {
     static const char kv[] = "/v1/kv/";
     static const char app[] = "/v1/app/";
+    static const char heartbeat[] = "/v1/apps/heartbeat/";
 
     node_view_refresh(loop->gateway->node, &loop->view, &loop->view_version);
     if (strncmp(request->target, kv, sizeof(kv) - 1) == 0 ||
-        strncmp(request->target, app, sizeof(app) - 1) == 0) {
+        strncmp(request->target, app, sizeof(app) - 1) == 0 ||
+        strncmp(request->target, heartbeat, sizeof(heartbeat) - 1) == 0) {
         return &loop->view;
     }
     node_view_copy(loop->gateway->node, &loop->judged);
@@ -244,7 +252,8 @@ static void submit(struct call *call, struct http_exchange *exchange, enum clien
     }
     const bool is_short =
         kind == CLIENT_WRITE || (kind == CLIENT_READ && call->api.topic.kind == SM_TOPIC_NONE);
-    const bool may_repeat = call->api.wants_refresh || call->api.fallback_frame.size > 0;
+    const bool may_repeat =
+        call->api.wants_refresh || call->api.waits_after_write || call->api.fallback_frame.size > 0;
     if (is_short && !may_repeat && !call->is_fresh) {
         http_exchange_hold(exchange);
     } else {
@@ -344,6 +353,9 @@ static void begin_to_wait(struct call *call, struct http_exchange *exchange, enu
 {
     switch (action) {
     case API_PROPOSE:
+        if (call->api.waits_after_write) {
+            call->until_ms = rk_monotonic_ms() + call->api.wait_us / 1000;
+        }
         submit(call, exchange, CLIENT_WRITE);
         return;
     case API_ADMIN:
@@ -422,7 +434,7 @@ static void begin_again(struct call *call, struct http_exchange *exchange)
     begin(call, exchange, http_exchange_request(exchange));
 }
 
-static void request_reset(struct call *call, struct http_exchange *exchange)
+void gateway_request_reset(struct call *call, struct http_exchange *exchange)
 {
     rk_buf_done(&call->request.frame);
     sm_result_done(&call->request.result);
@@ -433,7 +445,7 @@ static void request_reset(struct call *call, struct http_exchange *exchange)
 
 static void submit_fallback(struct call *call, struct http_exchange *exchange)
 {
-    request_reset(call, exchange);
+    gateway_request_reset(call, exchange);
     gateway_warning_log(call);
     submit(call, exchange, CLIENT_WRITE);
 }
@@ -448,7 +460,7 @@ static bool must_validate_again(const struct call *call)
 
 static void validate_again(struct call *call, struct http_exchange *exchange)
 {
-    request_reset(call, exchange);
+    gateway_request_reset(call, exchange);
     call->revalidations_count++;
     api_validate_again(&call->api);
     submit(call, exchange, CLIENT_READ);
@@ -459,7 +471,7 @@ static void await_restored_state(struct call *call, struct http_exchange *exchan
 {
     struct client_restore *done = call->request.restore;
 
-    request_reset(call, exchange);
+    gateway_request_reset(call, exchange);
     call->request.kind = CLIENT_READ;
     call->request.restore = done;
     http_exchange_suspend(exchange);
@@ -500,6 +512,10 @@ static void on_complete(void *context, struct http_exchange *exchange, void *com
         validate_again(call, exchange);
     } else if (call->request.status == RK_BEHIND && api_fall_back(&call->api)) {
         submit_fallback(call, exchange);
+    } else if (call->api.waits_after_write) {
+        if (!gateway_heartbeat_wait(call)) {
+            answer(call);
+        }
     } else if (!may_wait_again(call) || !wait_again(call, exchange)) {
         answer(call);
     }

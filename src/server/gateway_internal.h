@@ -56,6 +56,8 @@ struct call {
     struct event_stream *events;    /* the stream, if it is a watch; owned by the response */
     struct monitor *monitor;        /* the stream, if it is the log; owned by the response */
     bool has_waited;                /* a wait has ended since the stream last sent data */
+    uint64_t until_ms;              /* with api.waits_after_write: the end of the wait */
+    raft_index written_index;       /* and the index at which the leader accepted the write */
     struct gateway_loop *loop;
     struct call *next; /* in the pool */
 };
@@ -126,6 +128,11 @@ struct gateway {
 void gateway_respond(struct call *call, struct http_response *response);
 /* Passes call->request to the node in this iteration's batch. A completion follows, even on failure. */
 void gateway_submit(struct call *call);
+/* Prepares a completed call->request for another submission. */
+void gateway_request_reset(struct call *call, struct http_exchange *exchange);
+
+/* gateway_heartbeat.c: handles each completion of a call with api.waits_after_write. Returns false if it is time to respond. */
+bool gateway_heartbeat_wait(struct call *call);
 
 /* gateway_read.c */
 void gateway_reads_init(struct gateway_loop *loop);

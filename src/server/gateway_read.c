@@ -49,10 +49,10 @@ static void identify(struct reading *reading)
     if (!api_is_still_allowed(api, reading->root, &loop->view)) {
         return;
     }
+    reading->data_index = data_index_of(api, reading->root);
     if (loop->gateway->is_audited) {
         gateway_audit_read(reading->call, reading->root);
     }
-    reading->data_index = data_index_of(api, reading->root);
     if (reading->data_index == 0) {
         if (!is_of_crowd(api)) {
             return;

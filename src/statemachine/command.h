@@ -98,6 +98,7 @@
     X(SM_COMMAND_APP_MERGED, 112, sm_kind_app_merged)                        \
     X(SM_COMMAND_APP_PLAN, 113, sm_kind_app_plan)                            \
     X(SM_COMMAND_APP_CONTROL, 114, sm_kind_app_control)                      \
+    X(SM_COMMAND_APP_HEARTBEAT, 115, sm_kind_app_heartbeat)                  \
     X(SM_COMMAND_SECRET_ADD, 125, sm_kind_secret_add)                        \
     X(SM_COMMAND_SECRET_REMOVE, 126, sm_kind_secret_remove)                  \
     X(SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS, 45, sm_kind_restore_begin_keep_tokens)
@@ -559,6 +560,33 @@ struct sm_app_report {
     uint64_t joined_ms; /* the time of the first report, or 0 once the instance has been healthy */
 };
 
+#define SM_HEARTBEAT_NUMBER_MAX ((UINT64_C(1) << 53) - 1) /* exact in every JSON parser */
+enum { SM_HEARTBEAT_REGISTRATION_SIZE_MAX = 256 << 10 };
+
+/* The whole state of an instance (apps/heartbeat.h). Rejections: SM_STALE_INDEX (a late copy), SM_NOT_HOLDER (the
+ * incarnation has ended; the body may have a u64 with which to continue), SM_CHECK_UNKNOWN (`notes` do not match),
+ * SM_KEY_MISSING (no such app), SM_VALIDATION_OUTDATED (it needs a current registration), and those of a registration. */
+struct sm_command_heartbeat {
+    struct sm_app_report report;
+    struct rk_uuid received;
+    uint64_t incarnation;
+    uint64_t sequence;
+    uint64_t restarts;
+    enum registry_status status;
+    uint32_t digest; /* changes with the registration, even if that is not attached */
+    struct rk_bytes check_id;
+    struct rk_bytes output;
+    struct rk_bytes notes; /* of the check, if the client registers itself; otherwise empty */
+    struct rk_bytes registration; /* an encoded SM_COMMAND_REGISTER_DISPLACING, or empty */
+    bool is_stopped;
+    bool has_traffic;
+    struct {
+        uint64_t requests;
+        uint64_t errors;
+        uint64_t microseconds;
+    } traffic;
+};
+
 /* The values are stored on disk. */
 enum sm_app_action {
     SM_APP_PROMOTE,
@@ -611,6 +639,7 @@ struct sm_command {
         struct sm_command_revert revert;
         struct sm_command_app_set app_set;
         struct sm_app_report app_report;
+        struct sm_command_heartbeat heartbeat;
         struct rk_bytes app_merged; /* one or more items from sm_app_merged_append() */
         struct rk_bytes app_plan;   /* one or more items from sm_plan_append() */
         struct sm_command_app_control app_control;

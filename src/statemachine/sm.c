@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/heap.h"
+#include "statemachine/apps/incarnation.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/feature.h"
 #include "statemachine/schemas.h"
@@ -50,6 +51,7 @@ static void instance_left(void *owner, const struct registry_item *instance)
     struct sm *sm = owner;
 
     sm_apps_remove_report(&sm->apps, instance->node, instance->id);
+    sm_incarnation_leave(&sm->apps, instance->node, instance->id);
 }
 
 struct sm *sm_new(void)

@@ -22,8 +22,8 @@ FIXED = {"GET /v1/history/config": "operator:read", "PUT /v1/history/config": "o
          "PUT /v1/agent/reencrypt": "operator:write",
          r"(PUT|DELETE) /v1/schema/": "operator:write", "GET /v1/app.*": "app:read",
          "GET /v1/secret-prefix/": "acl:read", "(PUT|DELETE) /v1/secret-prefix/": "acl:write",
-         "PUT /v1/apps/report/": "service:write", "POST /v1/apps/preview": "app:read",
-         r"(?!GET)\w+ /v1/apps/(?!report|preview).*": "app:write"}
+         "PUT /v1/apps/(report|heartbeat)/": "service:write", "POST /v1/apps/preview": "app:read",
+         r"(?!GET)\w+ /v1/apps/(?!report|heartbeat|preview).*": "app:write"}
 # Patterns that may appear in a response only if the token can read the resource.
 MARKS = {"key": "the-key", "session": "the-session", "service": "the-tag", "event": "the-event",
          "query": "the-query", "node": r'node-note|127\.0\.0\.9|"Coord":\{|\[\{"Name":"n1","Addr"'}
@@ -33,6 +33,8 @@ CHECK = {"ID": "beat", "Name": "beat", "ServiceID": "web", "TTL": "1h", "Status"
 QUERY = {"Name": "the-query", "Service": {"Service": "web"}}
 BODIES = {
     "apps/definition/": {"Layers": [{"Name": "the-key/", "Optional": True}], "Service": "web"},
+    "apps/heartbeat/": {"Instance": "beating", "Node": "box", "Incarnation": 1, "Sequence": 1,
+                        "Status": "stopped"},
     "apps/preview": {"Apps": ["the-app"], "Changes": []},
     "apps/report/": {"Instance": "web"},
     "history/config": {"Enabled": True},

@@ -80,6 +80,11 @@ class Tour:
         self.send("PUT", "apps/report/shop", report, 404)
         self.send("PUT", "agent/service/register", {"Name": "shop"})
         self.send("PUT", "apps/report/shop", report)
+        beat = {"Instance": "beating", "Node": "box", "Incarnation": 1, "Sequence": 1, "Status": "passing"}
+        self.send("PUT", "apps/heartbeat/none", beat, 404)
+        self.send("PUT", "apps/heartbeat/shop?wait=0s", beat)
+        self.send("PUT", "apps/heartbeat/shop", beat | {"Status": "stopped"})
+        self.send("PUT", "apps/heartbeat/shop", beat, 409)
         self.get("app/shop", "app/shop?format=yaml", "app/shop?format=properties", "app/shop?explain", "apps",
                  "apps/definition/shop")
 

@@ -82,9 +82,8 @@ static void map_join(struct rk_bytes map, const struct registry_record *service,
     rk_buf_done(&own);
 }
 
-/* `field` names the changed field in the error response. */
-static bool service_replace(struct registration *registration, struct registry_record *service,
-                            const char *field)
+bool agent_service_replace(struct registration *registration, struct registry_record *service,
+                           const char *field)
 {
     struct rk_buf record;
 
@@ -119,7 +118,7 @@ bool agent_address_default(const struct api_call *call, struct registration *reg
     if (registry_text(&service, REGISTRY_SERVICE_ADDRESS).size == 0) {
         service.fields[REGISTRY_SERVICE_ADDRESS] = text_bytes(registration->origin);
     }
-    return service_replace(registration, &service, "Address");
+    return agent_service_replace(registration, &service, "Address");
 }
 
 bool agent_addresses_take(struct registration *registration)
@@ -141,7 +140,7 @@ bool agent_addresses_take(struct registration *registration)
     rk_buf_init(&map, REGISTRY_RECORD_SIZE_MAX);
     map_join(given, &service, is_ip(address, true), &map);
     service.fields[REGISTRY_SERVICE_TAGGED_ADDRESSES] = rk_buf_bytes(&map);
-    const bool fits = service_replace(registration, &service, "TaggedAddresses");
+    const bool fits = agent_service_replace(registration, &service, "TaggedAddresses");
     rk_buf_done(&map);
     return fits;
 }

@@ -16,4 +16,8 @@ bool agent_address_default(const struct api_call *call, struct registration *reg
  * record becomes too large. */
 bool agent_addresses_take(struct registration *registration);
 
+/* Stores an edited copy of the service's record. `field` names the changed field in the error response. */
+bool agent_service_replace(struct registration *registration, struct registry_record *service,
+                           const char *field);
+
 #endif

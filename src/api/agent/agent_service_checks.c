@@ -160,7 +160,8 @@ bool agent_service_checks_take(struct registration *registration, const struct r
     enum { TEXT_SIZE_MAX = 1024 };
     const struct rk_json_value one = record_pick(body, "Check", NULL);
     const struct rk_json_value many = record_pick(body, "Checks", NULL);
-    struct numbering numbering = {.count = defines_check(&one)};
+    const uint32_t reserved = registration->has_heartbeat;
+    struct numbering numbering = {.number = reserved, .count = reserved + defines_check(&one)};
     struct rk_json_walk walk;
     struct rk_json_value check;
 

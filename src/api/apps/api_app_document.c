@@ -111,9 +111,7 @@ static bool version_find(const struct api_call *call, const struct sm_root *root
     } else if (call->parameters.version != NULL) {
         app_answer_error(call, response, 404, "has no such version");
     } else {
-        app_answer_error(call, response, 404, "has no version yet");
-        rk_buf_append_text(&response->body, ret->view.app.fault != SM_APP_OK ? ": " : "");
-        rk_buf_append_text(&response->body, sm_app_fault_text(ret->view.app.fault));
+        app_answer_no_version(call, &ret->view.app, response);
     }
     return false;
 }

@@ -6,22 +6,6 @@
 #include "api/catalog/sequence_header.h"
 #include "api/router.h"
 
-/* The command's own authorization would tell a missing app from a hidden one, and could name its service. */
-static void hidden_app_deny(const struct api_call *call)
-{
-    const struct rk_bytes name = request_key(call);
-    struct sm_app app;
-
-    if (access_shows(call->access, ACL_APP, name) || app_access_is_instance(call->access, name)) {
-        return;
-    }
-    const bool is_denied = call->access->why.size > 0;
-    if (!sm_app_get(call->root, name, &app) ||
-        (is_denied && !app_access_shows(call->access, &app.definition))) {
-        app_access_deny(call->access, name);
-    }
-}
-
 static enum api_action report_begin(struct api_call *call, const struct node_view *node,
                                     struct http_response *response)
 {
@@ -40,7 +24,7 @@ static enum api_action report_begin(struct api_call *call, const struct node_vie
                         (size_t)report->app.size + report->node.size + report->service_id.size +
                             report->detail.size + sizeof(report->sequence),
                         response);
-        hidden_app_deny(call);
+        app_deny_if_hidden(call);
     }
     app_form_done(&form);
     return action;

@@ -46,15 +46,14 @@ static bool unknown_field_refuse(void *context, const struct rk_json_unused *fie
 }
 
 /* A warning would not do: a misspelled field could remove a rollout policy, or lose a rejection. */
-static bool has_only_known_fields(const struct app_form *form)
+bool app_form_has_only_known_fields(const struct app_form *form)
 {
     rk_json_usage_visit(form->call->body_usage, unknown_field_refuse, form->response);
     return form->response->status == 200;
 }
 
-/* A null is an empty string. */
-static bool string_take(struct app_form *form, const struct rk_json_value *value, const char *name,
-                        struct rk_bytes *ret)
+bool app_form_string(struct app_form *form, const struct rk_json_value *value, const char *name,
+                     struct rk_bytes *ret)
 {
     const size_t start = form->texts.size;
     const bool is_string =
@@ -70,7 +69,7 @@ static bool text_take(struct app_form *form, const struct rk_json_value *object,
 {
     const struct rk_json_value value = record_pick(object, name, NULL);
 
-    return string_take(form, &value, name, ret);
+    return app_form_string(form, &value, name, ret);
 }
 
 /* -- rollout policies; a missing or empty field keeps its default -- */
@@ -89,7 +88,7 @@ static bool steps_take(struct app_form *form, const struct rk_json_value *policy
     }
     while (is_valid && rk_json_walk_element(&walk, &element)) {
         is_valid = ret->count < SM_APP_STEPS_MAX && element.kind == RK_JSON_TEXT &&
-                   string_take(form, &element, "Steps", &text) &&
+                   app_form_string(form, &element, "Steps", &text) &&
                    sm_app_amount_parse(text, &ret->items[ret->count++]);
     }
     return (is_valid && ret->count > 0) ||
@@ -97,7 +96,7 @@ static bool steps_take(struct app_form *form, const struct rk_json_value *policy
                         "must be an array of 1 to 16 strings such as \"1\", \"25%\" or \"pause\"");
 }
 
-static bool duration_parse(struct rk_bytes text, struct sm_app_amount *ret)
+bool app_form_duration(struct rk_bytes text, struct sm_app_amount *ret)
 {
     char duration[DURATION_SIZE_MAX] = "";
     int64_t duration_ns = 0;
@@ -121,7 +120,7 @@ static bool field_take(struct app_form *form, const struct rk_json_value *policy
         bool (*parse)(struct rk_bytes text, struct sm_app_amount *ret);
         const char *fault;
     } types[] = {
-        [SM_POLICY_DURATION] = {duration_parse, "must be a duration, such as \"30s\""},
+        [SM_POLICY_DURATION] = {app_form_duration, "must be a duration, such as \"30s\""},
         [SM_POLICY_COUNT] = {sm_app_amount_parse, "must be a count, such as \"3\""},
         [SM_POLICY_PERCENT] = {sm_app_amount_parse, "must be a percentage, such as \"25%\""},
         [SM_POLICY_AMOUNT] = {sm_app_amount_parse,
@@ -284,17 +283,18 @@ bool app_form_definition(struct app_form *form, struct sm_app_definition *ret)
         return false;
     }
     rk_json_pick(&form->body, read_only, sizeof(read_only) / sizeof(read_only[0]), ignored);
-    return has_only_known_fields(form);
+    return app_form_has_only_known_fields(form);
 }
 
 /* -- reports -- */
 
-static bool id_take(struct app_form *form, const char *name, struct rk_uuid *ret)
+bool app_form_id(struct app_form *form, const struct rk_json_value *value, const char *name,
+                 struct rk_uuid *ret)
 {
     char id[RK_UUID_TEXT_SIZE] = "";
     struct rk_bytes text;
 
-    if (!text_take(form, &form->body, name, &text)) {
+    if (!app_form_string(form, value, name, &text)) {
         return false;
     }
     if (text.size < sizeof(id)) {
@@ -305,11 +305,12 @@ static bool id_take(struct app_form *form, const char *name, struct rk_uuid *ret
                         "must be a version ID, as in X-Raftkv-App-Version-Id");
 }
 
-static bool reason_take(struct app_form *form, enum sm_app_reason *ret)
+static bool reason_take(struct app_form *form, const struct rk_json_value *value,
+                        enum sm_app_reason *ret)
 {
     struct rk_bytes text;
 
-    if (!text_take(form, &form->body, "Reason", &text)) {
+    if (!app_form_string(form, value, "Reason", &text)) {
         return false;
     }
     for (uint32_t i = SM_APP_REASON_NONE; i <= SM_APP_REASON_ERROR; i++) {
@@ -338,19 +339,28 @@ static bool job_take(struct app_form *form, enum sm_app_job *ret)
     return true;
 }
 
-bool app_form_report(struct app_form *form, struct sm_app_report *ret)
+bool app_form_outcome(struct app_form *form, struct sm_app_report *ret)
 {
+    enum { INSTANCE, NODE, APPLIED, REJECTED, REASON, DETAIL, FIELDS_COUNT };
+    static const char *const names[] = {"Instance", "Node",   "Applied",
+                                        "Rejected", "Reason", "Detail"};
     static const struct rk_uuid none;
+    struct rk_json_value fields[FIELDS_COUNT];
 
     *ret = (struct sm_app_report){.app = request_key(form->call)};
-    if (!body_take(form) || !text_take(form, &form->body, "Instance", &ret->service_id) ||
+    if (!body_take(form)) {
+        return false;
+    }
+    rk_json_pick(&form->body, names, FIELDS_COUNT, fields);
+    if (!app_form_string(form, &fields[INSTANCE], "Instance", &ret->service_id) ||
         !record_name_check(REGISTRY_SERVICE, "Instance", ret->service_id, form->response) ||
-        !text_take(form, &form->body, "Node", &ret->node) ||
+        !app_form_string(form, &fields[NODE], "Node", &ret->node) ||
         (ret->node.size > 0 &&
          !record_name_check(REGISTRY_NODE, "Node", ret->node, form->response)) ||
-        !id_take(form, "Applied", &ret->applied) || !id_take(form, "Rejected", &ret->rejected) ||
-        !reason_take(form, &ret->reason) || !job_take(form, &ret->job) ||
-        !text_take(form, &form->body, "Detail", &ret->detail)) {
+        !app_form_id(form, &fields[APPLIED], "Applied", &ret->applied) ||
+        !app_form_id(form, &fields[REJECTED], "Rejected", &ret->rejected) ||
+        !reason_take(form, &fields[REASON], &ret->reason) ||
+        !app_form_string(form, &fields[DETAIL], "Detail", &ret->detail)) {
         return false;
     }
     if (ret->reason == SM_APP_REASON_NONE && !rk_uuid_equal(&ret->rejected, &none)) {
@@ -362,5 +372,11 @@ bool app_form_report(struct app_form *form, struct sm_app_report *ret)
             rk_utf8_prefix_size(ret->detail.data, ret->detail.size, SM_APP_DETAIL_SIZE_MAX);
         warning_add(form->call, "the detail is truncated to 1024 bytes");
     }
-    return has_only_known_fields(form);
+    return true;
+}
+
+bool app_form_report(struct app_form *form, struct sm_app_report *ret)
+{
+    return app_form_outcome(form, ret) && job_take(form, &ret->job) &&
+           app_form_has_only_known_fields(form);
 }

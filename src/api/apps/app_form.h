@@ -24,4 +24,17 @@ bool app_form_definition(struct app_form *form, struct sm_app_definition *ret);
 /* ret->node is empty if the body names none. */
 bool app_form_report(struct app_form *form, struct sm_app_report *ret);
 
+/* -- for heartbeat_form.c -- */
+
+/* Reads the body, and parses the fields that reports and heartbeats share. */
+bool app_form_outcome(struct app_form *form, struct sm_app_report *ret);
+/* A null is an empty string, and an empty ID leaves *ret unchanged. */
+bool app_form_string(struct app_form *form, const struct rk_json_value *value, const char *name,
+                     struct rk_bytes *ret);
+bool app_form_id(struct app_form *form, const struct rk_json_value *value, const char *name,
+                 struct rk_uuid *ret);
+/* Parses milliseconds. The caller reports the error. */
+bool app_form_duration(struct rk_bytes text, struct sm_app_amount *ret);
+bool app_form_has_only_known_fields(const struct app_form *form);
+
 #endif

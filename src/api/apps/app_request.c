@@ -54,6 +54,21 @@ enum api_action app_propose(struct api_call *call, const struct sm_command *comm
                                        : app_answer_error(call, response, 404, "does not exist");
 }
 
+void app_deny_if_hidden(const struct api_call *call)
+{
+    const struct rk_bytes name = request_key(call);
+    struct sm_app app;
+
+    if (access_shows(call->access, ACL_APP, name) || app_access_is_instance(call->access, name)) {
+        return;
+    }
+    const bool is_denied = call->access->why.size > 0;
+    if (!sm_app_get(call->root, name, &app) ||
+        (is_denied && !app_access_shows(call->access, &app.definition))) {
+        app_access_deny(call->access, name);
+    }
+}
+
 bool app_version_parse(const struct api_call *call, struct http_response *response,
                        struct app_version_name *ret)
 {
@@ -88,4 +103,12 @@ enum api_action app_answer_error(const struct api_call *call, struct http_respon
     rk_buf_append_text(&response->body, "\" ");
     rk_buf_append_text(&response->body, problem);
     return API_RESPOND;
+}
+
+void app_answer_no_version(const struct api_call *call, const struct sm_app *app,
+                           struct http_response *response)
+{
+    app_answer_error(call, response, 404, "has no version yet");
+    rk_buf_append_text(&response->body, app->fault != SM_APP_OK ? ": " : "");
+    rk_buf_append_text(&response->body, sm_app_fault_text(app->fault));
 }

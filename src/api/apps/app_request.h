@@ -24,6 +24,9 @@ bool app_find(const struct api_call *call, const struct sm_root *root,
 /* Like propose(), for a command that needs the app in the path to exist. */
 enum api_action app_propose(struct api_call *call, const struct sm_command *command,
                             size_t bytes_size, struct http_response *response);
+/* Call this after proposing an instance's command, whose own authorization would tell a missing app from a hidden one, and
+ * could name its service. */
+void app_deny_if_hidden(const struct api_call *call);
 
 /* The value of ?version. */
 struct app_version_name {
@@ -39,5 +42,7 @@ bool app_version_look_up(const struct sm_root *root, struct rk_bytes app,
 /* Responds with `The app "NAME" PROBLEM`. */
 enum api_action app_answer_error(const struct api_call *call, struct http_response *response,
                                  uint32_t status, const char *problem);
+void app_answer_no_version(const struct api_call *call, const struct sm_app *app,
+                           struct http_response *response);
 
 #endif

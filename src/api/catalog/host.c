@@ -97,7 +97,12 @@ static void neighbour_set(struct host *host, const struct node_view *node, const
 
 void host_of(const struct api_call *call, const struct node_view *node, struct host *ret)
 {
-    const char *named = call->parameters.host;
+    host_named(call, node, call->parameters.host, ret);
+}
+
+void host_named(const struct api_call *call, const struct node_view *node, const char *named,
+                struct host *ret)
+{
     uint8_t caller[RK_IP_SIZE];
 
     *ret = (struct host){.address = ""};

@@ -25,6 +25,9 @@ bool host_find(const struct api_call *call, const struct node_view *node,
                struct http_response *response, struct host *ret);
 /* The same, for a call that host_find() has already validated. */
 void host_of(const struct api_call *call, const struct node_view *node, struct host *ret);
+/* The same, with a valid name or NULL in place of `?node=`. */
+void host_named(const struct api_call *call, const struct node_view *node, const char *named,
+                struct host *ret);
 
 /* Returns the caller's address as other machines see it, regardless of `?node=`. */
 void host_origin(const struct api_call *call, const struct node_view *node,

@@ -163,6 +163,20 @@ bool registration_take_service(struct registration *registration,
            service_check(registration);
 }
 
+bool registration_take_instance(struct registration *registration,
+                                const struct rk_json_value *service, struct rk_bytes name,
+                                struct rk_bytes id)
+{
+    struct registry_writer writer = {.kind = REGISTRY_SERVICE,
+                                     .buf = &registration->service_record};
+    const bool fits = registry_put_text(&writer, REGISTRY_SERVICE_NAME, name);
+
+    RK_ASSERT(fits);
+    rk_buf_append(&registration->service_id, id.data, id.size);
+    return record_take(service, 1, LAST_TAG, &writer, registration->response) &&
+           service_check(registration);
+}
+
 /* --- a check --- */
 
 static bool check_id_take(struct registration *registration, const struct rk_json_value *check,
@@ -318,18 +332,11 @@ static bool has_node_id(const struct registration *registration)
            registry_text(&node, REGISTRY_NODE_ID).size > 0;
 }
 
-enum api_action registration_propose(struct api_call *call, const struct registration *registration,
-                                     const struct registry_registration *options)
+struct sm_command registration_command(const struct registration *registration,
+                                       const struct registry_registration *options)
 {
     struct sm_command command = {.type = SM_COMMAND_REGISTER, .registration = *options};
-    const size_t size = registration->node.size + registration->node_record.size +
-                        registration->service_id.size + registration->service_record.size +
-                        registration->checks.size + options->sidecar.id.size +
-                        options->sidecar.record.size + options->sidecar.checks.size + COMMAND_ROOM;
 
-    if (registration->checks.overflowed || size > RK_COMMAND_SIZE_MAX) {
-        return answer_text(registration->response, 413, "Request body too large");
-    }
     if (registration->is_of_catalog && (!options->has_node || has_node_id(registration))) {
         command.type = SM_COMMAND_CATALOG_REGISTER;
     } else if (registration->service_id.size > 0) {
@@ -340,6 +347,21 @@ enum api_action registration_propose(struct api_call *call, const struct registr
     command.registration.service_id = rk_buf_bytes(&registration->service_id);
     command.registration.service_record = rk_buf_bytes(&registration->service_record);
     command.registration.checks = rk_buf_bytes(&registration->checks);
+    return command;
+}
+
+enum api_action registration_propose(struct api_call *call, const struct registration *registration,
+                                     const struct registry_registration *options)
+{
+    const struct sm_command command = registration_command(registration, options);
+    const size_t size = registration->node.size + registration->node_record.size +
+                        registration->service_id.size + registration->service_record.size +
+                        registration->checks.size + options->sidecar.id.size +
+                        options->sidecar.record.size + options->sidecar.checks.size + COMMAND_ROOM;
+
+    if (registration->checks.overflowed || size > RK_COMMAND_SIZE_MAX) {
+        return answer_text(registration->response, 413, "Request body too large");
+    }
     return propose(call, &command, size);
 }
 

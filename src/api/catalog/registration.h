@@ -24,6 +24,7 @@ struct registration {
     struct rk_buf check_id; /* these two: the check that was parsed last */
     struct rk_buf check_record;
     bool is_of_catalog;                /* from catalog/register or a transaction */
+    bool has_heartbeat;                /* its first check is not in the JSON */
     const struct api_options *options; /* set, like `origin`, by registration_set_caller() */
     char origin[RK_ADDRESS_SIZE_MAX + 1];
 };
@@ -41,6 +42,10 @@ bool registration_take_node(struct registration *registration, const struct rk_j
 /* `name` is the JSON field that holds the service's name. The ID defaults to that name. */
 bool registration_take_service(struct registration *registration,
                                const struct rk_json_value *service, const char *name);
+/* The same for JSON without a name and an ID, which may be null. `name` and `id` are valid. */
+bool registration_take_instance(struct registration *registration,
+                                const struct rk_json_value *service, struct rk_bytes name,
+                                struct rk_bytes id);
 
 /* Context and defaults for parsing a check. */
 struct registration_check {
@@ -60,6 +65,9 @@ bool registration_take_check(struct registration *registration, const struct rk_
 void registration_add_check(struct registration *registration, struct rk_bytes id,
                             const struct registry_record *check);
 
+/* The result has the flags in `options`, and points into `registration`. */
+struct sm_command registration_command(const struct registration *registration,
+                                       const struct registry_registration *options);
 /* Proposes the registration with the flags in `options`, or rejects it if it is too large. */
 enum api_action registration_propose(struct api_call *call, const struct registration *registration,
                                      const struct registry_registration *options);

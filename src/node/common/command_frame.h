@@ -43,6 +43,13 @@ static inline uint8_t command_frame_type(const struct rk_buf *frame)
     return *sm_command_unguarded(rk_frame_body(rk_buf_bytes(frame))).data;
 }
 
+static inline bool command_frame_renews_ttl(const struct rk_buf *frame)
+{
+    const uint8_t type = command_frame_type(frame);
+
+    return type == SM_COMMAND_CHECK_SET || type == SM_COMMAND_APP_HEARTBEAT;
+}
+
 /* Returns the type of the encoded command inside all of its wrappers. The bytes need not be a valid command. */
 static inline uint8_t command_inner_type(struct rk_bytes command)
 {

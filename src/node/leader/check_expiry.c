@@ -213,7 +213,7 @@ static bool decode_relevant(struct rk_bytes bytes, struct sm_command *ret)
          type != SM_COMMAND_REGISTER_DISPLACING && type != SM_COMMAND_CATALOG_REGISTER &&
          type != SM_COMMAND_CHECK_REPORT && type != SM_COMMAND_TTL_CLOCK &&
          type != SM_COMMAND_REMOVAL_CLOCK && type != SM_COMMAND_RESTORE_END &&
-         type != SM_COMMAND_ONCE) ||
+         type != SM_COMMAND_APP_HEARTBEAT && type != SM_COMMAND_ONCE) ||
         sm_command_decode(bytes, ret) != RK_OK) {
         return false;
     }
@@ -231,6 +231,12 @@ void check_expiry_applied(struct check_expiry *expiry, struct raft_entry_id id,
     check_silence_applied(&expiry->silence, id);
     if (command.size == 0 || !decode_relevant(sm_command_unguarded(command), &decoded)) {
         return;
+    }
+    if (decoded.type == SM_COMMAND_APP_HEARTBEAT) {
+        restart_applied(expiry, decoded.heartbeat.report.node, decoded.heartbeat.check_id, true);
+        if (sm_command_decode(decoded.heartbeat.registration, &decoded) != RK_OK) {
+            return; /* it has no registration */
+        }
     }
     if (decoded.type == SM_COMMAND_CHECK_SET) {
         restart_applied(expiry, decoded.check.node, decoded.check.id, false);

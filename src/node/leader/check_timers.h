@@ -37,6 +37,10 @@ struct check_timer {
     uint8_t *note;              /* owned; the latest note if it is not logged, otherwise NULL */
     uint32_t note_size;
 
+    /* The last heartbeat of an app's instance that needed no log entry. */
+    uint64_t incarnation;
+    uint64_t sequence;
+
     uint32_t key_size;
     uint8_t key[]; /* the check's key in the registry */
 };

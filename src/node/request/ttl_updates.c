@@ -3,6 +3,7 @@
 #include "node/common/command_frame.h"
 #include "node/common/context.h"
 #include "node/propose/proposals.h"
+#include "node/request/heartbeats.h"
 #include "statemachine/apps/rollout.h"
 #include "statemachine/apps/sequence.h"
 #include "statemachine/command/command_guarded.h"
@@ -49,6 +50,9 @@ static bool restart_ttl(struct ttl_updates *updates, const struct rk_buf *frame,
         const enum rk_status status = sm_command_decode(command.guarded.command, &command);
         RK_ASSERT(status == RK_OK);
     }
+    if (command.type == SM_COMMAND_APP_HEARTBEAT) {
+        return heartbeat_renew(updates->expiry, &command.heartbeat, ret);
+    }
     RK_ASSERT(command.type == SM_COMMAND_CHECK_SET);
     const enum sm_sequence_order order = order_of(context->sm, &command.check, ret);
     if (order == SM_SEQUENCE_LATE) {
@@ -76,13 +80,14 @@ enum rk_status ttl_updates_add(struct ttl_updates *updates, struct rk_buf *frame
 void ttl_updates_turn(struct ttl_updates *updates)
 {
     for (uint32_t i = 0; i < CONFIRMED_WRITES_TURN_MAX; i++) {
-        const struct queued_write *update = confirmed_writes_next(&updates->queue);
+        struct queued_write *update = confirmed_writes_next(&updates->queue);
         struct sm_result result;
         if (update == NULL) {
             break;
         }
         sm_result_init(&result);
         if (restart_ttl(updates, &update->frame, &result)) {
+            heartbeat_drop_traffic(&update->frame);
             confirmed_writes_propose(&updates->queue);
         } else {
             confirmed_writes_answer(&updates->queue, &result);

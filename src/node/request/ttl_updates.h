@@ -1,4 +1,4 @@
-/* ttl_updates.h -- the leader's handling of TTL check updates (SM_COMMAND_CHECK_SET).
+/* ttl_updates.h -- the leader's handling of TTL check updates (SM_COMMAND_CHECK_SET), and of heartbeats (heartbeats.h).
  *
  * An update is proposed only if it changes the check, has a new sequence number, or is the check's first in this term
  * (check_silence.h). All others restart the TTL in memory and are answered once the leadership is

@@ -53,7 +53,7 @@ void write_router_submit(struct write_router *router, struct rk_buf *frame, stru
     const uint8_t type = command_frame_type(frame);
     enum rk_status status = RK_OK;
 
-    if (type == SM_COMMAND_CHECK_SET) {
+    if (command_frame_renews_ttl(frame)) {
         status = ttl_updates_add(&router->ttl_updates, frame, origin);
     } else if (type == SM_COMMAND_ACL_BOOTSTRAP) {
         status = acl_bootstrap_add(&router->acl_bootstrap, frame, origin);

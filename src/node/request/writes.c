@@ -39,7 +39,7 @@ void writes_take(struct node_writes *writes, struct client_request *request)
     const uint32_t count = writes->waiting.count + writes->large.own.count;
 
     /* A backlog of other writes must not make healthy checks expire. */
-    if (command_frame_type(&request->frame) == SM_COMMAND_CHECK_SET) {
+    if (command_frame_renews_ttl(&request->frame)) {
         client_list_push(&writes->ttl_updates, request);
     } else if (count >= writes->context->options->max_pending_writes ||
                (write_is_large(request) && large_is_full(&writes->large))) {

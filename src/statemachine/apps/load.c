@@ -1,4 +1,5 @@
 /* load.c -- validates and loads the rows of a snapshot or a backup, which arrive in key order. */
+#include "statemachine/apps/incarnation.h"
 #include "statemachine/apps/rows.h"
 #include "statemachine/apps/store.h"
 
@@ -79,6 +80,8 @@ bool sm_apps_row_is_legal(const struct omap_entry *row)
         (void)sm_app_hold_read(&in);
         return sm_app_name_is_valid(sm_app_key_rest(row->key, 1)) && rk_read_end(&in) == RK_OK &&
                row->lock_index <= row->modify_index;
+    case APP_ROW_INCARNATION:
+        return sm_incarnation_row_is_legal(row);
     case APP_ROW_LAYER:
         (void)sm_app_cause_read(&in);
         return sm_app_layer_name_is_valid(sm_app_key_rest(row->key, 1)) &&
@@ -223,6 +226,9 @@ static bool follow(struct sm_apps *apps, const struct omap_entry *row, raft_inde
         (void)definition_read(row, &definition);
         sm_apps_order_layers(apps, &definition);
         return true;
+    case APP_ROW_INCARNATION:
+        sm_incarnation_order(apps, row);
+        return true;
     case APP_ROW_LAYER:
         return omap_prefix_total(apps->orders.root, sm_app_key_prefix(&key, APP_ORDER_USER,
                                                                       sm_app_key_rest(row->key, 1)))
@@ -307,6 +313,10 @@ bool sm_apps_load(struct sm_apps *apps, const struct omap_entry *row, raft_index
     struct omap_entry stored = *row;
     raft_index cause_index = 0;
 
+    /* Without its incarnation, a running instance must send its state again before it is offered anything. */
+    if (restore_index > 0 && *row->key.data == APP_ROW_INCARNATION) {
+        return true;
+    }
     if (!follow(apps, row, &cause_index)) {
         return false;
     }

@@ -19,9 +19,9 @@ void sm_apps_order_assignment(struct sm_apps *apps, const struct sm_app_report *
     omap_put(&apps->orders, &(struct omap_entry){.key = order_key(&key, report, assignment)});
 }
 
-/* The result of a probe is discarded if its check has changed since the probe began. Touching the checks thus keeps a
- * response of the previous version from counting as evidence. */
-static void probes_restart(struct sm_apps *apps, const struct sm_app_report *report)
+static void probes_change(struct sm_apps *apps, struct rk_bytes node, struct rk_bytes service_id,
+                          void (*change)(struct registry *registry, raft_index index,
+                                         struct rk_bytes node, struct rk_bytes id))
 {
     const struct registry_root root = registry_view(apps->registry);
     struct rk_bytes ids[REGISTRY_CHECKS_MAX];
@@ -29,15 +29,20 @@ static void probes_restart(struct sm_apps *apps, const struct sm_app_report *rep
     struct registry_walk walk;
     uint32_t count = 0;
 
-    registry_walk_checks(&walk, &root, report->node, report->service_id);
+    registry_walk_checks(&walk, &root, node, service_id);
     while (count < REGISTRY_CHECKS_MAX && registry_walk_next(&walk, &check)) {
         if (sm_app_check_is_probed(&check)) {
             ids[count++] = check.id;
         }
     }
     for (uint32_t i = 0; i < count; i++) {
-        registry_check_touch(apps->registry, apps->index, report->node, ids[i]);
+        change(apps->registry, apps->index, node, ids[i]);
     }
+}
+
+void sm_apps_reset_probes(struct sm_apps *apps, struct rk_bytes node, struct rk_bytes service_id)
+{
+    probes_change(apps, node, service_id, registry_check_reset);
 }
 
 /* Appends the assignment to apps->value, and stores that as the instance's row of this kind. */
@@ -83,7 +88,9 @@ void sm_apps_assign(struct sm_apps *apps, const struct sm_app_report *report,
     sm_apps_order_assignment(apps, report, assignment);
     assignment_put(apps, APP_ROW_ASSIGNMENT, report, assignment);
     if (sm_app_is_proving(APPS_ROOT(apps), report, assignment)) {
-        probes_restart(apps, report);
+        /* The result of a probe is discarded if its check has changed since the probe began. Touching the checks thus keeps a
+ * response of the previous version from counting as evidence. */
+        probes_change(apps, report->node, report->service_id, registry_check_touch);
     }
 }
 

@@ -1,4 +1,5 @@
 /* read.c -- reads definitions, versions and reports. Every row was validated before it was stored. */
+#include "base/equal.h"
 #include "base/min.h"
 #include "statemachine/apps/rows.h"
 
@@ -161,6 +162,13 @@ bool sm_app_report_get(const struct sm_root *root, struct rk_bytes node, struct 
     }
     *ret = report;
     return true;
+}
+
+bool sm_app_reports_are_equal(const struct sm_app_report *a, const struct sm_app_report *b)
+{
+    return rk_bytes_equal(a->app, b->app) && rk_uuid_equal(&a->applied, &b->applied) &&
+           rk_uuid_equal(&a->rejected, &b->rejected) && a->reason == b->reason &&
+           rk_bytes_equal(a->detail, b->detail);
 }
 
 /* -- blocking queries -- */

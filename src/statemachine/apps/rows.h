@@ -5,6 +5,8 @@
  *   d APP                a cause and the definition
  *   g                    empty; modified by the last deletion of an app, and by a restore
  *   h APP                the hold, unless it is empty; lock_index: its due_index. Since SM_GUARANTEES_LEVEL.
+ *   i NODE 0 ID          an incarnation: u64 number, u64 sequence, u64 restarts, u32 digest, u8 state;
+ *                        lock_index: the time of its last change. Since SM_GUARANTEES_LEVEL.
  *   l LAYER              the cause of the last change to a key in it; exists while a definition has this layer
  *   p APP                the rollout (rollout.c); lock_index: its cause_index. Every app with a policy has this row.
  *   r APP 0 NODE 0 ID    the outcome of a report; lock_index: its joined_ms
@@ -24,6 +26,7 @@
  *
  *   a APP 0 NUMBER PROGRESS NODE 0 ID    the instance has this assignment
  *   b APP                    the app is unsettled
+ *   d TIME i NODE 0 ID       the instance of this incarnation left the catalog at TIME, a big-endian u64
  *   f APP                    a version may have a former layer, which the definition lacks. It can be outdated.
  *   i NODE 0 ID              the name of the app that the instance reports. Deleting an app leaves these in place,
  *                            which bounds its work, so the `r` row is authoritative.
@@ -43,6 +46,7 @@ enum {
     APP_ROW_DEFINITION = 'd',
     APP_ROW_GONE = 'g',
     APP_ROW_HOLD = 'h',
+    APP_ROW_INCARNATION = 'i',
     APP_ROW_LAYER = 'l',
     APP_ROW_ROLLOUT = 'p',
     APP_ROW_REPORT = 'r',
@@ -54,6 +58,7 @@ enum {
 
     APP_ORDER_ASSIGNED = 'a',
     APP_ORDER_UNSETTLED = 'b',
+    APP_ORDER_DEPARTED = 'd',
     APP_ORDER_FORMER = 'f',
     APP_ORDER_INSTANCE = 'i',
     APP_ORDER_RUNNING = 'n',
@@ -132,6 +137,9 @@ static inline uint64_t sm_app_current_number(const struct app_status *status)
 bool sm_app_status_read(const struct omap_entry *row, struct app_status *ret);
 /* Returns zeros if there is no such app. */
 struct app_status sm_app_status_get(const struct omap_node *rows, struct rk_bytes name);
+
+/* read.c: compares the apps, the versions and the rejections. */
+bool sm_app_reports_are_equal(const struct sm_app_report *a, const struct sm_app_report *b);
 
 /* hold.c: returns zeros if the app has none. */
 struct sm_app_hold sm_app_hold_get(const struct omap_node *rows, struct rk_bytes name);

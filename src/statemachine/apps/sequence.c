@@ -46,6 +46,14 @@ static bool report_row_find(const struct sm_root *root, struct rk_bytes node,
                            ret);
 }
 
+uint64_t sm_sequence_get(const struct sm_root *root, struct rk_bytes node,
+                         struct rk_bytes service_id)
+{
+    struct omap_entry row;
+
+    return report_row_find(root, node, service_id, &row) ? row.flags : 0;
+}
+
 enum sm_sequence_order sm_sequence_compare(const struct sm_root *root, struct rk_bytes node,
                                            struct rk_bytes service_id, uint64_t sequence,
                                            struct sm_result *ret)

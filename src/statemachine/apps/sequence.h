@@ -22,6 +22,10 @@ bool sm_sequence_take(struct rk_bytes *command, uint64_t *ret);
 /* Returns the feature level of a command that needs `level` without a sequence number. */
 uint32_t sm_sequence_level(struct rk_bytes command, uint32_t level);
 
+/* Returns the number that is stored with the instance's report, or 0. */
+uint64_t sm_sequence_get(const struct sm_root *root, struct rk_bytes node,
+                         struct rk_bytes service_id);
+
 enum sm_sequence_order { SM_SEQUENCE_LATE, SM_SEQUENCE_CURRENT, SM_SEQUENCE_NEW };
 
 /* Compares `sequence` with the instance's number, and writes the higher one to ret->body as a u64. A late one also sets

@@ -128,20 +128,13 @@ void sm_apps_remove_report(struct sm_apps *apps, struct rk_bytes node, struct rk
     (void)omap_delete(&apps->orders, sm_app_key_add(&key, service_id));
 }
 
-static bool reports_are_equal(const struct sm_app_report *a, const struct sm_app_report *b)
-{
-    return rk_bytes_equal(a->app, b->app) && rk_uuid_equal(&a->applied, &b->applied) &&
-           rk_uuid_equal(&a->rejected, &b->rejected) && a->reason == b->reason &&
-           rk_bytes_equal(a->detail, b->detail);
-}
-
 void sm_apps_report(struct sm_apps *apps, raft_index index, const struct sm_app_report *report)
 {
     struct sm_app_report old = {.modify_index = 0};
     struct app_key key;
 
     if (sm_app_report_get(APPS_ROOT(apps), report->node, report->service_id, &old) &&
-        reports_are_equal(&old, report)) {
+        sm_app_reports_are_equal(&old, report)) {
         return;
     }
     const bool is_first = !rk_bytes_equal(old.app, report->app);

@@ -61,6 +61,9 @@ void sm_apps_control(struct sm_apps *apps, const struct sm_command_app_control *
  * check as it was before. */
 void sm_apps_follow_check(struct sm_apps *apps, const struct registry_item *check,
                           enum registry_status status);
+/* A probe keeps passing for up to its interval after a restart, and would send clients to a program that does not
+ * listen yet. After the reset, it is critical until it reaches the new process. */
+void sm_apps_reset_probes(struct sm_apps *apps, struct rk_bytes node, struct rk_bytes service_id);
 
 /* forget.c: appends the list of kept versions (apps.h) to the empty `body`, if there are any. */
 void sm_apps_forget(struct sm_apps *apps, raft_index index, const struct sm_command_forget *forget,

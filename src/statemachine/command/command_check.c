@@ -5,7 +5,6 @@
  *       an optional sequence number (apps/sequence.h) */
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
-#include "statemachine/apps/rows.h"
 #include "statemachine/apps/sequence.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/growth.h"
@@ -54,28 +53,6 @@ static uint32_t content_level(struct rk_bytes bytes)
     return sm_sequence_level(bytes, FEATURE_LEVEL);
 }
 
-/* A probe keeps passing for up to its interval after a restart, and would send clients to a program that does not
- * listen yet. After the reset, it is critical until it reaches the new process. */
-static void probes_reset(struct registry *registry, raft_index index, struct rk_bytes node,
-                         struct rk_bytes service_id)
-{
-    const struct registry_root root = registry_view(registry);
-    struct rk_bytes ids[REGISTRY_CHECKS_MAX];
-    struct registry_item check;
-    struct registry_walk walk;
-    uint32_t count = 0;
-
-    registry_walk_checks(&walk, &root, node, service_id);
-    while (count < REGISTRY_CHECKS_MAX && registry_walk_next(&walk, &check)) {
-        if (sm_app_check_is_probed(&check)) {
-            ids[count++] = check.id;
-        }
-    }
-    for (uint32_t i = 0; i < count; i++) {
-        registry_check_reset(registry, index, node, ids[i]);
-    }
-}
-
 static void status_set(struct sm *sm, raft_index index, const struct sm_command_check *update,
                        const struct registry_item *check, struct sm_result *ret)
 {
@@ -90,7 +67,7 @@ static void status_set(struct sm *sm, raft_index index, const struct sm_command_
     registry_check_set(&sm->registry, index, check, update->status, update->output);
     sm_sequence_store(&sm->apps, update->node, service_id, update->sequence);
     if (order == SM_SEQUENCE_NEW && update->status == REGISTRY_CRITICAL) {
-        probes_reset(&sm->registry, index, update->node, service_id);
+        sm_apps_reset_probes(&sm->apps, update->node, service_id);
     }
     sm_apps_follow_check(&sm->apps, check, update->status);
     ret->modify_index = index;

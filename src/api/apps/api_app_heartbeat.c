@@ -1,0 +1,298 @@
+/* api_app_heartbeat.c -- PUT /v1/apps/heartbeat/{app}: stores the state of an instance, and waits for its next version. */
+#include "api/answer.h"
+#include "api/answer_list.h"
+#include "api/apps/app_request.h"
+#include "api/apps/heartbeat_form.h"
+#include "api/caller.h"
+#include "api/catalog/registration.h"
+#include "api/propose.h"
+#include "api/router.h"
+#include "base/heap.h"
+#include "base/le.h"
+#include "base/min.h"
+#include "statemachine/apps/heartbeat.h"
+#include "statemachine/apps/rollout.h"
+
+enum {
+    TRAFFIC_WAIT_MS = 5000,
+    CRITICAL_WAIT_MS = 20000, /* a critical instance is removed a minute after its last heartbeat */
+    COMMAND_FIXED_SIZE = 144,
+};
+
+/* What the request keeps while it waits, in call->memo. */
+struct waiter {
+    struct sm_command_heartbeat beat; /* without its output and registration */
+    struct sm_topic_instance watched;
+    uint8_t texts[];
+};
+
+/* -- the write -- */
+
+/* Returns the size of the texts that it has copied. */
+static size_t waiter_keep(struct api_call *call, struct sm_command_heartbeat beat)
+{
+    struct rk_bytes *const texts[] = {&beat.report.node,   &beat.report.service_id,
+                                      &beat.report.detail, &beat.check_id,
+                                      &beat.notes,         NULL};
+    size_t size = 0;
+
+    for (uint32_t i = 0; texts[i] != NULL; i++) {
+        size += texts[i]->size;
+    }
+    struct waiter *waiter = rk_heap_alloc(sizeof(*waiter) + size);
+    uint8_t *at = waiter->texts;
+    for (uint32_t i = 0; texts[i] != NULL; i++) {
+        rk_bytes_copy(at, *texts[i]);
+        texts[i]->data = at;
+        at += texts[i]->size;
+    }
+    beat.output = (struct rk_bytes){.size = 0};
+    waiter->beat = beat;
+    waiter->watched =
+        (struct sm_topic_instance){.node = beat.report.node, .id = beat.report.service_id};
+    call->memo = waiter;
+    call->topic = (struct sm_topic){
+        .kind = SM_TOPIC_APP, .key = beat.report.app, .instance = &waiter->watched};
+    return size;
+}
+
+static uint64_t wait_ms_of(const struct heartbeat_form *form)
+{
+    const struct api_parameters *given = &form->base.call->parameters;
+    uint64_t wait_ms = form->ttl_ms / 3;
+
+    if (form->beat.has_traffic) {
+        wait_ms = rk_min_u64(wait_ms, TRAFFIC_WAIT_MS);
+    }
+    if (form->beat.status == REGISTRY_CRITICAL) {
+        wait_ms = rk_min_u64(wait_ms, CRITICAL_WAIT_MS);
+    }
+    if ((given->given & PARAMETER(wait_ns)) != 0) {
+        wait_ms = rk_min_u64(wait_ms, given->wait_ns > 0 ? (uint64_t)given->wait_ns / 1000000 : 0);
+    }
+    return wait_ms;
+}
+
+/* Denies the request if it returns false. */
+static bool may_read(const struct api_call *call, const struct sm_app_version *version)
+{
+    if (app_access_reads(call->access, &version->layers) ||
+        app_access_is_instance(call->access, request_key(call))) {
+        return true;
+    }
+    rk_buf_append_text(&call->access->why,
+                       "Permission denied: the token lacks 'key:read' on a layer of this version");
+    return false;
+}
+
+/* A running instance keeps its registration without the permission to read, but a newcomer would never start. */
+static bool is_permitted(struct api_call *call, const struct sm_heartbeat_match *match)
+{
+    struct sm_app_version stable;
+
+    if (call->access == NULL) {
+        return true;
+    }
+    if (call->access->why.size == 0 && call->is_newcomer &&
+        sm_app_version_get(call->root, request_key(call), match->app.served_number, &stable)) {
+        (void)may_read(call, &stable);
+    }
+    if (call->access->why.size > 0 || (!match->has_app && match->refusal != SM_DONE)) {
+        app_deny_if_hidden(call);
+    }
+    return call->access->why.size == 0;
+}
+
+/* Proposing the command would raise the feature level, which only a change of an app may do. */
+static enum api_action unavailable(struct api_call *call, const struct sm_heartbeat_match *match,
+                                   struct http_response *response)
+{
+    if (api_waits_for_refresh(call)) {
+        return API_READ;
+    }
+    if (!match->has_app) {
+        return app_answer_error(call, response, 404, "does not exist");
+    }
+    return answer_text(response, 501,
+                       "Heartbeats need feature level 10: upgrade all members, and then store "
+                       "or change any app");
+}
+
+/* If this node's state was too old to see that a registration is needed, the leader makes the request begin again. */
+static enum api_action form_propose(const struct heartbeat_form *form, const struct node_view *node,
+                                    struct rk_buf *registration)
+{
+    struct sm_command command = {.type = SM_COMMAND_APP_HEARTBEAT, .heartbeat = form->beat};
+    const struct sm_command_heartbeat *beat = &form->beat;
+    struct api_call *call = form->base.call;
+    struct sm_heartbeat_match match;
+
+    sm_heartbeat_match(call->root, beat, &match);
+    if (match.needs_registration && access_may_do(call->access, call->root, &command) &&
+        !heartbeat_registration_encode(form, node, match.app.definition.service, registration)) {
+        return API_RESPOND;
+    }
+    if (call->access != NULL) {
+        rk_buf_reset(&call->access->why); /* propose() repeats a denial */
+    }
+    command.heartbeat.registration = rk_buf_bytes(registration);
+    call->token = NULL; /* a retry must also renew the TTL */
+    call->wait_us = 1000 * wait_ms_of(form);
+    call->waits_after_write = !beat->is_stopped;
+    /* A slow merge must not delay the next heartbeat of a running instance. */
+    call->awaits_merge = !sm_app_id_is_set(&beat->report.applied);
+    call->is_newcomer = call->awaits_merge && !match.has_check && !beat->is_stopped;
+    (void)propose(call, &command,
+                  COMMAND_FIXED_SIZE + waiter_keep(call, *beat) + beat->report.app.size +
+                      beat->output.size + registration->size);
+    return is_permitted(call, &match) && call->root->feature_level < SM_GUARANTEES_LEVEL
+               ? unavailable(call, &match, form->base.response)
+               : API_PROPOSE;
+}
+
+static enum api_action heartbeat_begin(struct api_call *call, const struct node_view *node,
+                                       struct http_response *response)
+{
+    struct heartbeat_form form = {.ttl_ms = 0};
+    struct rk_buf registration;
+
+    app_form_init(&form.base, call, response);
+    rk_buf_init(&registration, SM_HEARTBEAT_REGISTRATION_SIZE_MAX);
+    const enum api_action action =
+        heartbeat_form_parse(&form) ? form_propose(&form, node, &registration) : API_RESPOND;
+    rk_buf_done(&registration);
+    app_form_done(&form.base);
+    return action;
+}
+
+static void write_finish(struct api_call *call, const struct sm_result *result,
+                         struct http_response *response)
+{
+    static const char *const conflicts[SM_REASONS_COUNT] = {
+        [SM_STALE_INDEX] = "A heartbeat with a higher sequence number has already arrived",
+        [SM_NOT_HOLDER] =
+            "This incarnation has stopped, or another process has taken its instance ID",
+        [SM_CHECK_UNKNOWN] =
+            "The instance is not registered for the app's service with this check"};
+    struct rk_json json;
+
+    if (result->reason == SM_KEY_MISSING) {
+        app_answer_error(call, response, 404, "does not exist");
+    } else if (result->reason == SM_DONE && call->waits_after_write) {
+        registration_log(result);
+    } else if (result->reason != SM_DONE && conflicts[result->reason] == NULL) {
+        registration_refused(result, response);
+    } else {
+        answer_json_begin(call, response, &json);
+        rk_json_object_begin(&json);
+        if (result->reason != SM_DONE) {
+            response->status = 409;
+            rk_json_member_text(&json, "Error", conflicts[result->reason]);
+        }
+        if (result->body.size == sizeof(uint64_t)) {
+            rk_json_member_u64(&json, "NextIncarnation", rk_le_u64(result->body.data));
+        }
+        rk_json_object_end(&json);
+    }
+}
+
+/* -- the wait -- */
+
+static bool heartbeat_is_unchanged(struct api_call *call, const struct sm_root *root,
+                                   const struct node_view *node)
+{
+    const struct sm_command_heartbeat *beat = &((const struct waiter *)call->memo)->beat;
+    struct sm_heartbeat_match match;
+
+    (void)node;
+    sm_heartbeat_match(root, beat, &match);
+    return match.is_stored && match.app.served_number != 0 &&
+           sm_heartbeat_offer(root, beat, &match) == 0 &&
+           !sm_heartbeat_is_awaited(root, beat, &match);
+}
+
+static uint64_t offer_of(const struct api_call *call, const struct sm_root *root)
+{
+    const struct sm_command_heartbeat *beat = &((const struct waiter *)call->memo)->beat;
+    struct sm_heartbeat_match match;
+
+    sm_heartbeat_match(root, beat, &match);
+    return sm_heartbeat_offer(root, beat, &match);
+}
+
+/* All instances that are offered the same version share a response. */
+static raft_index heartbeat_data_index(struct api_call *call, const struct sm_root *root)
+{
+    call->variant = offer_of(call, root);
+    return call->variant != 0 ? sm_app_document_index(root, request_key(call)) : 0;
+}
+
+static void id_render(struct rk_json *json, const char *name, const struct rk_uuid *id)
+{
+    char text[RK_UUID_TEXT_SIZE];
+
+    rk_uuid_format(id, text);
+    rk_json_member_text(json, name, text);
+}
+
+static void offer_render(struct rk_json *json, const struct sm_root *root, const struct sm_app *app,
+                         const struct sm_app_version *version)
+{
+    rk_json_name(json, "Version");
+    rk_json_object_begin(json);
+    id_render(json, "ID", &version->id);
+    rk_json_member_u64(json, "Number", version->number);
+    rk_json_member_text(json, "Stage", sm_app_stage_text(root, app, version->number));
+    rk_json_object_end(json);
+    rk_json_name(json, "Service");
+    (void)rk_json_bytes(json, app->definition.service);
+    rk_json_name(json, "Document");
+    rk_json_number(json, version->document); /* copies any JSON text */
+}
+
+static void read_finish(struct api_call *call, const struct sm_root *root,
+                        const struct node_view *node, struct http_response *response,
+                        bool *ret_streams)
+{
+    const struct rk_bytes name = request_key(call);
+    struct sm_app_version version;
+    char source[RK_IP_TEXT_SIZE];
+    struct rk_json json;
+    struct sm_app app;
+
+    (void)node;
+    (void)ret_streams;
+    if (!sm_app_get(root, name, &app)) {
+        app_answer_error(call, response, 404, "does not exist");
+        return;
+    }
+    if (!sm_app_version_get(root, name, app.served_number, &version)) {
+        app_answer_no_version(call, &app, response);
+        return;
+    }
+    response->body.size_max = ANSWER_ELEMENT_SIZE_MAX;
+    answer_json_begin(call, response, &json);
+    rk_json_object_begin(&json);
+    id_render(&json, "Stable", &version.id);
+    if (!sm_app_version_get(root, name, offer_of(call, root), &version)) {
+        caller_text(call, source);
+        http_response_header(response, "X-Raftkv-Source", source);
+    } else if (may_read(call, &version)) {
+        offer_render(&json, root, &app, &version);
+    }
+    rk_json_object_end(&json);
+}
+
+const struct api_route app_heartbeat_routes[] = {
+    {.method = HTTP_PUT,
+     APP_PATH("/v1/apps/heartbeat/"),
+     .needs = NEEDS_TO_WRITE(SERVICE),
+     .is_heartbeat = true,
+     .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(wait_ns),
+     .begin = heartbeat_begin,
+     .finish_write = write_finish,
+     .is_unchanged = heartbeat_is_unchanged,
+     .data_index = heartbeat_data_index,
+     .finish_read = read_finish},
+    {.path = NULL},
+};
