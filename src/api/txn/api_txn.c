@@ -35,6 +35,7 @@ struct txn_reading {
     uint32_t emptied_count; /* operations with lacks_value */
     uint32_t first_emptied;
     bool has_registered; /* an operation on a node, a service or a check */
+    bool has_checks;
     bool has_nodes;
 };
 
@@ -81,6 +82,7 @@ static void op_take(struct txn_reading *reading, const struct txn_op *op)
     }
     reading->has_registered |= op->kind != NULL;
     reading->has_nodes |= op->kind != NULL && *op->op.key.data == REGISTRY_ROW_NODE;
+    reading->has_checks |= op->kind != NULL && *op->op.key.data == REGISTRY_ROW_CHECK;
     reading->trees += is_tree(op->op.verb) ? 1 : 0;
     reading->is_read_only = reading->is_read_only && sm_kv_verb_reads(op->op.verb);
     reading->size += sm_kv_op_size(&op->op);
@@ -178,6 +180,12 @@ static enum api_action command_make(struct api_call *call, const struct txn_read
     };
 
     if (!reading->is_read_only) {
+        if (reading->has_checks) {
+            if (api_waits_for_refresh(call)) {
+                return API_READ;
+            }
+            txn_services_collect(&call->root->registry, command.txn.ops, &call->prepared_body);
+        }
         trees_note(call->access, command.txn.ops);
         return validator_propose(call, &command, reading->ops.size, response);
     }
@@ -380,7 +388,7 @@ static void errors_render(struct api_call *call, struct rk_json *json, struct rk
     txn_parser_done(&parser);
 }
 
-static void results_render(struct rk_json *json, const char *datacenter, struct rk_bytes rest)
+static void results_render(struct api_call *call, struct rk_json *json, struct rk_bytes rest)
 {
     struct sm_kv_entry entry;
     bool has_value = false;
@@ -391,7 +399,7 @@ static void results_render(struct rk_json *json, const char *datacenter, struct 
             return;
         }
         if (is_registered) {
-            txn_registered_render(json, datacenter, &entry);
+            txn_registered_render(json, call->options->datacenter, &entry, &call->prepared_body);
             continue;
         }
         rk_json_object_begin(json);
@@ -412,7 +420,7 @@ static void txn_render(struct api_call *call, const struct sm_result *result,
     rk_json_name(&json, "Results");
     if (result->accepted) {
         rk_json_array_begin(&json);
-        results_render(&json, call->options->datacenter, rk_buf_bytes(&result->body));
+        results_render(call, &json, rk_buf_bytes(&result->body));
         rk_json_array_end(&json);
         rk_json_name(&json, "Errors");
         rk_json_null(&json);
@@ -454,6 +462,7 @@ static void txn_read_finish(struct api_call *call, const struct sm_root *root,
     }
     sm_result_init(&result);
     sm_txn_read(root, &command.txn, &result);
+    txn_services_collect(&root->registry, command.txn.ops, &call->prepared_body);
     if (call->access != NULL) {
         sm_authorize_result(&call->access->token.rights, &result);
         trees_note(call->access, command.txn.ops);

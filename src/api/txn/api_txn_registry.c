@@ -241,8 +241,63 @@ void txn_registered_what(struct rk_buf *what, const struct txn_op *op,
     }
 }
 
+static void service_append(const struct registry_item *service, struct rk_buf *services)
+{
+    const struct rk_bytes *fields = service->record.fields;
+    struct registry_key key;
+
+    registry_key_of(&key, REGISTRY_SERVICE, service->node, service->id);
+    rk_list_put(services, registry_key_bytes(&key));
+    rk_list_put(services, fields[REGISTRY_SERVICE_NAME]);
+    rk_list_put(services, fields[REGISTRY_SERVICE_TAGS]);
+}
+
+/* Sets only the name and the tags of *ret. The last entry for an instance is its latest state. */
+static void service_find(struct rk_bytes services, const struct registry_item *check,
+                         struct registry_item *ret)
+{
+    struct registry_key wanted;
+    struct rk_bytes key;
+    struct rk_bytes name;
+    struct rk_bytes tags;
+
+    registry_key_of(&wanted, REGISTRY_SERVICE, check->node,
+                    registry_text(&check->record, REGISTRY_CHECK_SERVICE_ID));
+    while (rk_list_next(&services, &key) && rk_list_next(&services, &name) &&
+           rk_list_next(&services, &tags)) {
+        if (catalog_bytes_compare(key, registry_key_bytes(&wanted)) == 0) {
+            ret->record.fields[REGISTRY_SERVICE_NAME] = name;
+            ret->record.fields[REGISTRY_SERVICE_TAGS] = tags;
+        }
+    }
+}
+
+void txn_services_collect(const struct registry_root *root, struct rk_bytes ops,
+                          struct rk_buf *services)
+{
+    struct registry_item check;
+    struct registry_item service;
+    struct sm_kv_op op;
+
+    while (sm_kv_op_next(&ops, &op)) {
+        if (op.verb < SM_REGISTRY_GET || *op.key.data != REGISTRY_ROW_CHECK) {
+            continue;
+        }
+        struct rk_bytes id = {.data = op.key.data + 1, .size = op.key.size - 1};
+        const struct rk_bytes node = registry_key_take(&id);
+        const bool is_known = sets(op.verb)
+                                  ? registry_record_read(REGISTRY_CHECK, op.value, &check.record)
+                                  : registry_get(root, REGISTRY_CHECK, node, id, &check);
+        if (is_known &&
+            registry_get(root, REGISTRY_SERVICE, node,
+                         registry_text(&check.record, REGISTRY_CHECK_SERVICE_ID), &service)) {
+            service_append(&service, services);
+        }
+    }
+}
+
 void txn_registered_render(struct rk_json *json, const char *datacenter,
-                           const struct sm_kv_entry *entry)
+                           const struct sm_kv_entry *entry, struct rk_buf *services)
 {
     const struct omap_entry row = {.key = entry->key,
                                    .value = entry->value,
@@ -260,8 +315,14 @@ void txn_registered_render(struct rk_json *json, const char *datacenter,
         catalog_node_render(json, datacenter, &node);
     } else if (kind == REGISTRY_SERVICE) {
         catalog_service_render(json, &node.item);
+        service_append(&node.item, services);
     } else {
-        catalog_check_render(json, &node.item, NULL);
+        struct registry_item service = {.record.kind = REGISTRY_SERVICE};
+        /* The state machine's limit on the results does not include the tags. */
+        if (json->buf->size < SM_TXN_COST_MAX / 2) {
+            service_find(rk_buf_bytes(services), &node.item, &service);
+        }
+        catalog_check_render(json, &node.item, &service);
     }
     rk_json_object_end(json);
 }

@@ -150,6 +150,18 @@ START_TEST(check_that_moves_to_a_full_instance_is_refused)
 }
 END_TEST
 
+START_TEST(check_has_the_name_and_current_tags_of_its_service)
+{
+    static const char tagged[] = "\"ServiceName\":\"web\",\"ServiceTags\":[\"v2\"]";
+
+    txn(ALL, 200, "\"ServiceName\":\"web\",\"ServiceTags\":[]");
+    txn("[" SERVICE("set", ",\"Tags\":[\"v2\"]") "," CHECK("get", "") "]", 200, tagged);
+    txn("[" CHECK("get", "") "]", 200, tagged);
+    txn("[" CHECK("set", ",\"ServiceID\":\"web\"") "," SERVICE("delete", "") "]", 200, tagged);
+    txn("[" SERVICE("set", "") "," CHECK("set", "") "]", 200, "\"ServiceName\":\"\"");
+}
+END_TEST
+
 TEST_SUITE(api_txn_registry)
 {
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
@@ -160,4 +172,5 @@ TEST_SUITE(api_txn_registry)
     tcase_add_test(tcase, what_is_no_operation_is_said);
     tcase_add_test(tcase, limits_hold_for_all_of_a_transaction);
     tcase_add_test(tcase, check_that_moves_to_a_full_instance_is_refused);
+    tcase_add_test(tcase, check_has_the_name_and_current_tags_of_its_service);
 }
