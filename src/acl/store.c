@@ -1,5 +1,6 @@
 #include "acl/store.h"
 
+#include "acl/read_only.h"
 #include "acl/secret.h"
 #include "base/le.h"
 #include "base/list.h"
@@ -159,7 +160,7 @@ bool acl_link_next(const struct omap_node *rows, enum acl_table table, struct rk
     bool exists = false;
 
     for (; !exists && links->size > 0; links->data += RK_UUID_SIZE, links->size -= RK_UUID_SIZE) {
-        exists = acl_get(rows, table, id_at(links->data), ret);
+        exists = acl_resolve_id(rows, table, id_at(links->data), ret);
     }
     return exists;
 }
@@ -228,6 +229,28 @@ bool acl_find(const struct omap_node *rows, enum acl_table table, struct rk_byte
     return handle.size <= ACL_ROLE_NAME_SIZE_MAX &&
            row_read(omap_find(rows, key_of(key, (int)table + BY_HANDLE, handle)), &row) &&
            acl_get(rows, table, id_at(row.value.data), ret);
+}
+
+bool acl_resolve_id(const struct omap_node *rows, enum acl_table table, struct rk_uuid id,
+                    struct acl_item *ret)
+{
+    if (acl_get(rows, table, id, ret)) {
+        return true;
+    }
+    if (!acl_is_read_only_policy(table, &id)) {
+        return false;
+    }
+    *ret = acl_read_only_policy;
+    return true;
+}
+
+bool acl_resolve_name(const struct omap_node *rows, enum acl_table table, struct rk_bytes name,
+                      struct acl_item *ret)
+{
+    return acl_find(rows, table, name, ret) ||
+           (table == ACL_POLICIES &&
+            omap_bytes_compare(name, acl_read_only_policy.fields[ACL_HANDLE]) == 0 &&
+            acl_resolve_id(rows, table, acl_read_only_policy.id, ret));
 }
 
 bool acl_next(const struct omap_node *rows, enum acl_table table, struct rk_uuid id,

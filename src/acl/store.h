@@ -130,6 +130,11 @@ bool acl_find(const struct omap_node *rows, enum acl_table table, struct rk_byte
               struct acl_item *ret);
 bool acl_next(const struct omap_node *rows, enum acl_table table, struct rk_uuid id,
               struct acl_item *ret);
+/* Like acl_get() and acl_find(), but fall back to the builtin policy of read_only.h. */
+bool acl_resolve_id(const struct omap_node *rows, enum acl_table table, struct rk_uuid id,
+                    struct acl_item *ret);
+bool acl_resolve_name(const struct omap_node *rows, enum acl_table table, struct rk_bytes name,
+                      struct acl_item *ret);
 /* O(log n). */
 uint64_t acl_count(const struct omap_node *rows, enum acl_table table);
 /* Returns the index at which the mark was last set, or 0 if never. */

@@ -1,6 +1,7 @@
 #include "statemachine/feature.h"
 
 #include "acl/identity.h"
+#include "acl/read_only.h"
 #include "base/equal.h"
 #include "statemachine/apps/apps.h"
 #include "statemachine/command_kind.h"
@@ -55,7 +56,7 @@ static bool grants_app_identity(const struct acl_item *item)
            acl_identities_have_app(item->fields[ACL_IDENTITIES]);
 }
 
-/* Older members cannot decode `app` rules or app identities. */
+/* Older members cannot decode `app` rules or app identities, and lack the builtin read-only policy. */
 static uint32_t level_of_acl_object(struct rk_bytes command, uint32_t level)
 {
     struct sm_command put;
@@ -69,6 +70,10 @@ static uint32_t level_of_acl_object(struct rk_bytes command, uint32_t level)
     }
     if (item.table == ACL_POLICIES && acl_rules_cover_apps(item.fields[ACL_POLICY_RULES])) {
         return SM_APPS_LEVEL;
+    }
+    if ((item.table == ACL_TOKENS || item.table == ACL_ROLES) &&
+        acl_links_have(item.fields[ACL_POLICY_LINKS], &acl_read_only_policy.id)) {
+        return ACL_READ_ONLY_LEVEL;
     }
     return grants_app_identity(&item) ? SM_GUARANTEES_LEVEL : level;
 }

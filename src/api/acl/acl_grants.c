@@ -57,8 +57,8 @@ static bool link_take(struct acl_form *form, const struct rk_json_value *link, e
     const struct rk_bytes text = extra_bytes(acl_word_of(is_by_name ? &name : &id, word));
     struct acl_item item;
 
-    if (is_by_name ? acl_find(rows, table, text, &item)
-                   : acl_id_parse(text, &item.id) && acl_get(rows, table, item.id, &item)) {
+    if (is_by_name ? acl_resolve_name(rows, table, text, &item)
+                   : acl_id_parse(text, &item.id) && acl_resolve_id(rows, table, item.id, &item)) {
         if (!acl_links_have(rk_buf_bytes(links), &item.id)) {
             rk_buf_append(links, item.id.bytes, RK_UUID_SIZE);
         }

@@ -117,7 +117,7 @@ static void link_bind(struct acl_form *form, enum acl_table table, struct rk_byt
     struct rk_buf *links = &form->fields[table == ACL_ROLES ? ACL_TOKEN_ROLES : ACL_POLICY_LINKS];
     struct acl_item item;
 
-    if (acl_find(form->call->access->root->registry.rows, table, name, &item) &&
+    if (acl_resolve_name(form->call->access->root->registry.rows, table, name, &item) &&
         !acl_links_have(rk_buf_bytes(links), &item.id)) {
         rk_buf_append(links, item.id.bytes, RK_UUID_SIZE);
     }

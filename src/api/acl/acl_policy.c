@@ -1,6 +1,7 @@
 /* Converts ACL policies from and to JSON; see acl_json.h. */
 #include <stdio.h>
 
+#include "acl/read_only.h"
 #include "api/acl/acl_json.h"
 #include "api/catalog/catalog_render.h"
 #include "api/extra.h"
@@ -37,6 +38,10 @@ static bool name_check(struct acl_form *form)
 
 static bool builtin_check(struct acl_form *form)
 {
+    if (acl_is_read_only_policy(ACL_POLICIES, &form->item.id)) {
+        return acl_form_fault(form,
+                              "Changing the builtin/global-read-only policy is not permitted");
+    }
     return !rk_uuid_equal(&form->item.id, &acl_management_id) ||
            (form->fields[ACL_POLICY_DATACENTERS].size == 0 &&
             catalog_bytes_compare(form->item.fields[ACL_POLICY_TEXT],

@@ -3,6 +3,7 @@
 #include "api/acl/api_acl.h"
 
 #include "acl/identity.h"
+#include "acl/read_only.h"
 #include "api/acl/acl_auth.h"
 #include "api/acl/acl_secrets.h"
 #include "api/answer.h"
@@ -377,6 +378,10 @@ static enum api_action delete_begin(struct api_call *call, const struct node_vie
         return answer_text(
             response, 500,
             "Delete operation not permitted on the builtin global-management policy");
+    }
+    if (acl_is_read_only_policy(item.table, &item.id)) {
+        return answer_text(response, 500,
+                           "Delete operation not permitted on the builtin/global-read-only policy");
     }
     return delete_propose(call, &item);
 }

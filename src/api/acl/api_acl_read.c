@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "acl/identity.h"
+#include "acl/read_only.h"
 #include "api/acl/acl_auth.h"
 #include "api/acl/acl_secrets.h"
 #include "api/answer.h"
@@ -53,7 +54,7 @@ bool acl_named_get(const struct api_call *call, const struct sm_root *root,
 
     if (table == ACL_METHODS ? acl_find(rows, table, request_key(call), ret)
                              : acl_id_parse(request_key(call), &id) &&
-                                   acl_get(rows, table, id, ret) && is_alive(rows, ret)) {
+                                   acl_resolve_id(rows, table, id, ret) && is_alive(rows, ret)) {
         return true;
     }
     acl_respond_missing(call, response);
@@ -195,7 +196,7 @@ static void by_name_finish(struct api_call *call, const struct sm_root *root,
     struct acl_item item;
 
     (void)ret_streams;
-    if (acl_find(root->registry.rows, acl_table_of(call), request_key(call), &item)) {
+    if (acl_resolve_name(root->registry.rows, acl_table_of(call), request_key(call), &item)) {
         item_answer(call, root, node, &item, response);
     } else {
         acl_respond_missing(call, response);
@@ -223,6 +224,7 @@ struct list {
     const struct api_guard *guard;
     const struct omap_node *rows;
     bool with_secrets;
+    bool ends_with_read_only;
     struct acl_item last;
     /* The filters. Each is empty if the request does not have it. */
     char policy[RK_UUID_TEXT_SIZE];
@@ -270,6 +272,9 @@ static bool list_step(struct answer_list *base)
     struct list *list = (struct list *)base;
 
     if (!acl_next(list->rows, list->last.table, list->last.id, &list->last)) {
+        if (list->ends_with_read_only) {
+            item_render(&base->json, list->guard, list->rows, &acl_read_only_policy, false, false);
+        }
         rk_json_array_end(&base->json);
         return false;
     }
@@ -323,6 +328,9 @@ static void list_finish(struct api_call *call, const struct sm_root *root,
                           .rows = root->registry.rows,
                           .with_secrets = acl_may_read_secrets(call->access),
                           .last = {.table = acl_table_of(call)}};
+    /* Below that level, the list must equal that of an older member. */
+    list->ends_with_read_only =
+        list->last.table == ACL_POLICIES && root->feature_level >= ACL_READ_ONLY_LEVEL;
     if (list->last.table == ACL_TOKENS && !acl_keeps_secrets(list->rows)) {
         warning_add(call, ACL_HIDDEN_WARNING);
     }

@@ -2,7 +2,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "acl/read_only.h"
+#include "base/frame.h"
+#include "statemachine/feature.h"
 #include "support/run.h"
+#include "support/sm_commands.h"
 #include "unit/api/acl/secured_api.h"
 
 #define ACCESSOR        "acce5502-0000-4000-8000-000000000000"
@@ -10,6 +14,7 @@
 #define IDS             "'AccessorID':'" ACCESSOR "','SecretID':'" SECRET "'"
 #define HIDDEN          "\\u003chidden\\u003e"
 #define MANAGEMENT_LINK "{'ID':'" MANAGEMENT_ID "','Name':'global-management'}"
+#define READ_ONLY_PATH  "acl/policy/00000000-0000-0000-0000-000000000102"
 #define NO_TOKEN        "Requested token does not exist: ACL not found"
 #define NO_POLICY       "Requested policy does not exist: ACL not found"
 #define DECODE          "Request decode failed: "
@@ -381,6 +386,51 @@ START_TEST(there_are_at_most_4096_policies)
 }
 END_TEST
 
+START_TEST(read_only_policy_reads_everything_but_secrets)
+{
+    secured_do("PUT kv/a", "1");
+    secured_do("PUT kv/vault/b", "2");
+    secured_do("PUT secret-prefix/vault/", "");
+    secured_do(_i == 0 ? "PUT acl/token" : "PUT acl/role",
+               "{'Name':'r','Policies':[{'Name':'builtin/global-read-only'}]}");
+    ck_assert_uint_eq(feature_level_of_command(rk_frame_body(rk_buf_bytes(&secured.frame))), 10);
+    if (_i == 1) {
+        secured_do("PUT acl/token", "{'Roles':[{'Name':'r'}]}");
+    }
+    const struct uuid reader = secured_uuid("SecretID");
+    secured_expect(reader.text, "GET kv/?keys", "", 200, "['a']");
+    secured_expect(reader.text, "GET acl/tokens", "", 200, HIDDEN);
+    secured_expect(reader.text, "GET kv/vault/b", "", 403, "secret prefix");
+    secured_expect(reader.text, "GET snapshot", "", 403, "");
+    secured_expect(reader.text, "PUT kv/a", "3", 403, "");
+}
+END_TEST
+
+START_TEST(read_only_policy_is_listed_and_cannot_change)
+{
+    const struct sm_command raise = {.type = SM_COMMAND_FEATURE_LEVEL, .feature_level.level = 10};
+
+    secured_expect(ROOT_SECRET, "GET acl/policy/name/builtin/global-read-only", "", 200, "0102");
+    secured_expect(ROOT_SECRET, "PUT " READ_ONLY_PATH, "{'Name':'x'}", 500, "not permitted");
+    secured_expect(ROOT_SECRET, "DELETE " READ_ONLY_PATH, "", 500, "not permitted");
+    ck_assert(sm_do(harness.sm, ++harness.index, &raise).accepted);
+    secured_expect(ROOT_SECRET, "GET acl/policies", "", 200, "'builtin/global-read-only'");
+}
+END_TEST
+
+START_TEST(read_only_policy_enforces_its_text)
+{
+    const struct rk_bytes *fields = acl_read_only_policy.fields;
+    struct acl_fault fault;
+    struct rk_buf rules;
+
+    rk_buf_init(&rules, ACL_COMPILED_SIZE_MAX);
+    ck_assert(acl_compile(fields[ACL_POLICY_TEXT], &rules, &fault));
+    ck_assert_int_eq(omap_bytes_compare(rk_buf_bytes(&rules), fields[ACL_POLICY_RULES]), 0);
+    rk_buf_done(&rules);
+}
+END_TEST
+
 TEST_SUITE(secured_admin)
 {
     tcase_add_checked_fixture(tcase, secured_open, secured_close);
@@ -400,4 +450,7 @@ TEST_SUITE(secured_admin)
     tcase_add_test(tcase, token_links_at_most_32_distinct_policies);
     tcase_add_test(tcase, sizes_are_limited);
     tcase_add_test(tcase, there_are_at_most_4096_policies);
+    tcase_add_loop_test(tcase, read_only_policy_reads_everything_but_secrets, 0, 2);
+    tcase_add_test(tcase, read_only_policy_is_listed_and_cannot_change);
+    tcase_add_test(tcase, read_only_policy_enforces_its_text);
 }
