@@ -7,6 +7,7 @@
 #include "node/common/command_frame.h"
 #include "node/peer/member_health.h"
 #include "statemachine/apps/apps.h"
+#include "statemachine/command/displace.h"
 #include "statemachine/feature.h"
 
 enum {
@@ -126,6 +127,14 @@ static bool changes_app(struct rk_bytes command)
            type == SM_COMMAND_APP_PLAN || type == SM_COMMAND_APP_CONTROL;
 }
 
+static bool displaces_live_instance(const struct sm *sm, struct rk_bytes command)
+{
+    const uint8_t type = command_inner_type(command);
+
+    return (type == SM_COMMAND_REGISTER_DISPLACING || type == SM_COMMAND_CATALOG_REGISTER) &&
+           sm_displace_hits_live(sm, command);
+}
+
 /* Returns the level that the command needs, or a higher one that improves its effect and that all members support. */
 static uint32_t wanted_level(const struct node_context *context, const struct node_peers *peers,
                              struct rk_bytes command)
@@ -134,7 +143,8 @@ static uint32_t wanted_level(const struct node_context *context, const struct no
         return best_versions_level(context, peers);
     }
     const uint32_t level = feature_level_of_command(command);
-    if (level == SM_APPS_LEVEL && changes_app(command) &&
+    if (((level == SM_APPS_LEVEL && changes_app(command)) ||
+         displaces_live_instance(context->sm, command)) &&
         feature_support(context, peers, SM_GUARANTEES_LEVEL) == FEATURE_SUPPORTED) {
         return SM_GUARANTEES_LEVEL;
     }

@@ -4,7 +4,7 @@
 #include "registry/endpoint.h"
 #include "registry/sidecar.h"
 #include "statemachine/access/authorize.h"
-#include "statemachine/apps/rows.h"
+#include "statemachine/apps/apps.h"
 #include "statemachine/sm_internal.h"
 
 enum {
@@ -63,19 +63,15 @@ static bool is_registered_by(const struct registry_registration *it, struct rk_b
             omap_bytes_compare(id, it->sidecar.id) == 0);
 }
 
-/* Whether a live process reports for the instance. It is critical while it restarts its program, and that program may
- * register itself at the same port. */
-static bool is_supervised(const struct sm *sm, struct rk_bytes node, struct rk_bytes id)
+/* Such an instance may be alive and share its port, as the services of one gRPC server do. If it is dead, its TTL will
+ * expire, and the new process cannot make that check pass. */
+static bool has_unexpired_ttl(const struct registry_root *root, struct rk_bytes node,
+                              struct rk_bytes id)
 {
-    const struct sm_root root = sm_view(sm);
-    struct sm_app_report report;
     struct registry_walk walk;
     struct registry_item check;
 
-    if (sm->feature_level < SM_GUARANTEES_LEVEL || !sm_app_report_get(&root, node, id, &report)) {
-        return false;
-    }
-    registry_walk_checks(&walk, &root.registry, node, id);
+    registry_walk_checks(&walk, root, node, id);
     while (registry_walk_next(&walk, &check)) {
         if (registry_number(&check.record, REGISTRY_CHECK_TTL) != 0 &&
             !rk_bytes_has_prefix(registry_text(&check.record, REGISTRY_CHECK_OUTPUT),
@@ -92,7 +88,8 @@ static bool instance_remove(struct sm *sm, raft_index index, const struct regist
     const struct registry_root root = sm_registry(sm);
     struct registry_item sidecar;
 
-    if (is_registered_by(it, node, id) || is_supervised(sm, node, id) ||
+    if (is_registered_by(it, node, id) ||
+        (sm->feature_level >= SM_GUARANTEES_LEVEL && has_unexpired_ttl(&root, node, id)) ||
         !is_authorized(sm, node, id)) {
         return false;
     }
@@ -160,4 +157,46 @@ void sm_displace(struct sm *sm, raft_index index, const struct registry_registra
     if (is_host_reused) {
         host_check_reset(sm, index, it);
     }
+}
+
+static bool would_displace_live(const struct sm *sm, const struct registry_registration *it)
+{
+    const struct registry_root root = sm_registry(sm);
+    struct registry_item instance = {.node = it->node, .id = it->service_id};
+    struct rk_bytes *address = &instance.record.fields[REGISTRY_SERVICE_ADDRESS];
+    struct registry_item host;
+    struct rk_buf found;
+    struct rk_bytes node;
+    struct rk_bytes id;
+    bool is_live = false;
+
+    if (!sm_displace_is_new(sm, it) ||
+        !registry_record_read(REGISTRY_SERVICE, it->service_record, &instance.record)) {
+        return false;
+    }
+    if (address->size == 0 &&
+        !registry_get(&root, REGISTRY_NODE, it->node, REGISTRY_BYTES(""), &host) &&
+        registry_record_read(REGISTRY_NODE, it->node_record, &host.record)) {
+        *address = registry_text(&host.record, REGISTRY_NODE_ADDRESS);
+    }
+    rk_buf_init(&found, FOUND_SIZE_MAX);
+    registry_endpoint_find_failed(&root, UINT64_MAX, &instance, true, &found);
+    struct rk_bytes rest = rk_buf_bytes(&found);
+    while (!is_live && registry_part_take(&rest, &node) && registry_part_take(&rest, &id)) {
+        is_live = !is_registered_by(it, node, id) && has_unexpired_ttl(&root, node, id);
+    }
+    rk_buf_done(&found);
+    return is_live;
+}
+
+bool sm_displace_hits_live(const struct sm *sm, struct rk_bytes command)
+{
+    const struct rk_bytes inner = sm_command_unguarded(command);
+    struct sm_command decoded;
+
+    if (sm->feature_level >= SM_GUARANTEES_LEVEL || sm_command_decode(inner, &decoded) != RK_OK) {
+        return false;
+    }
+    return decoded.type == SM_COMMAND_ONCE ? sm_displace_hits_live(sm, decoded.once.command)
+                                           : would_displace_live(sm, &decoded.registration);
 }

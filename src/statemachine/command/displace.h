@@ -16,5 +16,7 @@ bool sm_displace_is_new(const struct sm *sm, const struct registry_registration 
  * deregister. Appends the node name and the ID of each, both followed by a NUL. */
 void sm_displace(struct sm *sm, raft_index index, const struct registry_registration *it,
                  struct rk_bytes new_id, struct rk_buf *ret_displaced);
+/* Whether `command`, an encoded registration, would displace an instance that feature level 10 keeps. */
+bool sm_displace_hits_live(const struct sm *sm, struct rk_bytes command);
 
 #endif

@@ -94,7 +94,7 @@ START_TEST(only_numbered_commands_need_level_10)
 }
 END_TEST
 
-START_TEST(level_10_displaces_no_reporting_instance_before_its_ttl_expires)
+START_TEST(level_10_displaces_no_instance_before_its_ttl_expires)
 {
     if (_i == 1) {
         level_raise();
@@ -111,7 +111,7 @@ START_TEST(level_10_displaces_no_reporting_instance_before_its_ttl_expires)
     ttl_instance_add("new");
     ck_assert_int_eq(status_of("live"), _i == 1 ? REGISTRY_CRITICAL : 0);
     ck_assert_int_eq(status_of("dead"), 0);
-    ck_assert_int_eq(status_of("plain"), 0);
+    ck_assert_int_eq(status_of("plain"), _i == 1 ? REGISTRY_CRITICAL : 0);
 }
 END_TEST
 
@@ -120,6 +120,5 @@ TEST_SUITE(app_presence)
     tcase_add_checked_fixture(tcase, apps_open, apps_close);
     tcase_add_test(tcase, late_commands_are_rejected_also_after_a_snapshot);
     tcase_add_test(tcase, only_numbered_commands_need_level_10);
-    tcase_add_loop_test(tcase, level_10_displaces_no_reporting_instance_before_its_ttl_expires, 0,
-                        2);
+    tcase_add_loop_test(tcase, level_10_displaces_no_instance_before_its_ttl_expires, 0, 2);
 }
