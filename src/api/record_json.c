@@ -246,6 +246,8 @@ static bool value_take(struct taking *taking, const struct rk_json_value *value)
         return status_take(taking, value);
     case REGISTRY_LIST:
         return texts_take(taking, value);
+    case REGISTRY_PORTS:
+        return record_ports_take(taking, value);
     case REGISTRY_NO_FIELD:
     case REGISTRY_HEADER:
     case REGISTRY_ADDRESSES:

@@ -1,4 +1,4 @@
-/* record_taking.h -- internals shared by record_json.c and record_pairs.c. */
+/* record_taking.h -- internals shared by record_json.c, record_pairs.c and record_ports.c. */
 #ifndef RK_API_RECORD_TAKING_H
 #define RK_API_RECORD_TAKING_H
 
@@ -26,5 +26,7 @@ bool record_text_put(const struct taking *taking);
 
 /* Parses a JSON object of metadata or tagged addresses. */
 bool record_pairs_take(struct taking *taking, const struct rk_json_value *value);
+/* Parses a JSON array of named ports. */
+bool record_ports_take(struct taking *taking, const struct rk_json_value *value);
 
 #endif

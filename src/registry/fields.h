@@ -26,7 +26,8 @@
     X(SERVICE_TAGGED_ADDRESSES, 6, ENDPOINTS, REGISTRY_LIST_SIZE_MAX, "TaggedAddresses", "tagged_addresses") \
     X(SERVICE_KIND, 9, TEXT, REGISTRY_NAME_SIZE_MAX, "Kind", NULL) \
     X(SERVICE_SOCKET_PATH, 10, TEXT, REGISTRY_NAME_SIZE_MAX, "SocketPath", "socket_path") \
-    X(SERVICE_TAG_OVERRIDE, 11, FLAG, 1, "EnableTagOverride", "enable_tag_override")
+    X(SERVICE_TAG_OVERRIDE, 11, FLAG, 1, "EnableTagOverride", "enable_tag_override") \
+    X(SERVICE_PORTS, 13, PORTS, REGISTRY_LIST_SIZE_MAX, "Ports", NULL) /* needs feature level 10 */
 #define REGISTRY_WEIGHTS_FIELDS(X) \
     X(SERVICE_WEIGHT_PASSING, 7, NUMBER, 65535, "Passing", NULL, .fallback = 1) \
     X(SERVICE_WEIGHT_WARNING, 8, NUMBER, 65535, "Warning", NULL, .fallback = 1)

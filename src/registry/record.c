@@ -113,6 +113,7 @@ static bool field_is_legal(const struct registry_field *field, struct rk_bytes b
         return bytes.size > 0 && bytes.size <= field->max;
     case REGISTRY_LIST:
     case REGISTRY_HEADER:
+    case REGISTRY_PORTS:
         return bytes.size <= field->max && list_is_legal(bytes, false);
     case REGISTRY_META:
     case REGISTRY_ADDRESSES:
@@ -155,6 +156,17 @@ bool registry_record_read(enum registry_kind kind, struct rk_bytes bytes,
         bytes.size -= HEAD_SIZE + value.size;
     }
     return record_has_required_fields(ret);
+}
+
+bool registry_record_has(struct rk_bytes bytes, uint8_t tag)
+{
+    for (size_t at = 0; at + HEAD_SIZE <= bytes.size;
+         at += HEAD_SIZE + (size_t)rk_le_u16(&bytes.data[at + 1])) {
+        if (bytes.data[at] == tag) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* --- writing --- */

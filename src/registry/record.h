@@ -42,6 +42,7 @@ enum registry_type {
     REGISTRY_META,      /* a map of strings */
     REGISTRY_ADDRESSES, /* a map of addresses */
     REGISTRY_ENDPOINTS, /* a map whose values are a u16 port and an address */
+    REGISTRY_PORTS,     /* see ports.h */
 };
 
 enum {
@@ -94,6 +95,9 @@ struct registry_record {
 /* The fields point into `bytes`. Returns false, with *ret undefined, if the record is invalid. */
 bool registry_record_read(enum registry_kind kind, struct rk_bytes bytes,
                           struct registry_record *ret);
+
+/* Whether an encoded record has the field. Does not validate the record. */
+bool registry_record_has(struct rk_bytes bytes, uint8_t tag);
 
 uint64_t registry_number(const struct registry_record *record, uint8_t tag);
 /* Returns a string, or an encoded list or map. */

@@ -32,6 +32,7 @@ void agent_service_render(struct rk_json *json, const char *datacenter,
     catalog_list_render(json, registry_text(record, REGISTRY_SERVICE_TAGS));
     catalog_map_render(json, "Meta", registry_text(record, REGISTRY_SERVICE_META));
     rk_json_member_u64(json, "Port", registry_number(record, REGISTRY_SERVICE_PORT));
+    catalog_ports_render(json, "Ports", record);
     catalog_member_bytes(json, "Address", registry_text(record, REGISTRY_SERVICE_ADDRESS));
     catalog_optional_render(json, "SocketPath",
                             registry_text(record, REGISTRY_SERVICE_SOCKET_PATH));

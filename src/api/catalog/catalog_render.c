@@ -3,6 +3,7 @@
 #include "api/catalog/catalog_checks.h"
 #include "base/le.h"
 #include "base/net/network.h"
+#include "registry/ports.h"
 
 const char *catalog_status_text(uint64_t status)
 {
@@ -123,6 +124,27 @@ void catalog_addresses_render(struct rk_json *json, const char *name, struct rk_
     rk_json_object_end(json);
 }
 
+void catalog_ports_render(struct rk_json *json, const char *name,
+                          const struct registry_record *record)
+{
+    struct rk_bytes ports = registry_text(record, REGISTRY_SERVICE_PORTS);
+    struct registry_port port;
+
+    if (ports.size == 0) {
+        return;
+    }
+    rk_json_name(json, name);
+    rk_json_array_begin(json);
+    while (registry_port_next(&ports, &port)) {
+        rk_json_object_begin(json);
+        catalog_member_bytes(json, "Name", port.name);
+        rk_json_member_u64(json, "Port", port.number);
+        rk_json_member_bool(json, "Default", port.is_default);
+        rk_json_object_end(json);
+    }
+    rk_json_array_end(json);
+}
+
 void catalog_weights_render(struct rk_json *json, const char *name,
                             const struct registry_record *record)
 {
@@ -176,6 +198,7 @@ void catalog_service_render(struct rk_json *json, const struct registry_item *se
                              registry_text(record, REGISTRY_SERVICE_TAGGED_ADDRESSES));
     catalog_map_render(json, "Meta", registry_text(record, REGISTRY_SERVICE_META));
     rk_json_member_u64(json, "Port", registry_number(record, REGISTRY_SERVICE_PORT));
+    catalog_ports_render(json, "Ports", record);
     catalog_optional_render(json, "SocketPath",
                             registry_text(record, REGISTRY_SERVICE_SOCKET_PATH));
     catalog_weights_render(json, "Weights", record);
@@ -209,6 +232,7 @@ void catalog_instance_render(struct rk_json *json, const char *datacenter,
     catalog_weights_render(json, "ServiceWeights", record);
     catalog_map_render(json, "ServiceMeta", registry_text(record, REGISTRY_SERVICE_META));
     rk_json_member_u64(json, "ServicePort", registry_number(record, REGISTRY_SERVICE_PORT));
+    catalog_ports_render(json, "ServicePorts", record);
     catalog_member_bytes(json, "ServiceSocketPath",
                          registry_text(record, REGISTRY_SERVICE_SOCKET_PATH));
     rk_json_member_bool(json, "ServiceEnableTagOverride",

@@ -32,6 +32,8 @@ void catalog_member_bytes(struct rk_json *json, const char *name, struct rk_byte
 void catalog_list_render(struct rk_json *json, struct rk_bytes list);
 void catalog_map_render(struct rk_json *json, const char *name, struct rk_bytes map);
 void catalog_addresses_render(struct rk_json *json, const char *name, struct rk_bytes map);
+void catalog_ports_render(struct rk_json *json, const char *name,
+                          const struct registry_record *record);
 void catalog_weights_render(struct rk_json *json, const char *name,
                             const struct registry_record *service);
 void catalog_connect_render(struct rk_json *json, const char *name,

@@ -14,6 +14,7 @@
 #define SHAPE_OF_LIST      "[\"\"]"
 #define SHAPE_OF_META      "{\"*\":\"\"}"
 #define SHAPE_OF_ADDRESSES SHAPE_OF_META
+#define SHAPE_OF_PORTS     "[{\"Name\":\"\",\"Port\":0,\"Default\":false}]"
 #define SHAPE_OF_ENDPOINTS "{\"*\":{\"Address\":\"\",\"Port\":0}}"
 
 #define SHAPE_FIELD(identifier, tag, type, max, name, ...)    "\"" name "\":" SHAPE_OF_##type ","

@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "base/text/json_usage.h"
 #include "registry/check.h"
+#include "registry/ports.h"
 
 enum { PART_SIZE_MAX = 1 << 10, COMMAND_ROOM = 512, LAST_TAG = REGISTRY_FIELDS_MAX - 1 };
 
@@ -100,23 +101,40 @@ static bool is_wildcard(struct rk_bytes address)
            rk_bytes_equal_text(address, "[::]");
 }
 
-/* Consul's catalog replaces invalid weights with the defaults. Its Go client sends 0 and 0 if none are set. */
-static void weights_reset(struct registration *registration, struct registry_record *service)
+/* `service` may point into the old record. */
+static void service_rewrite(struct registration *registration,
+                            const struct registry_record *service)
 {
     struct rk_buf record;
 
-    service->fields[REGISTRY_SERVICE_WEIGHT_PASSING] = (struct rk_bytes){.data = NULL};
-    service->fields[REGISTRY_SERVICE_WEIGHT_WARNING] = (struct rk_bytes){.data = NULL};
     rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
     registry_record_write(service, &record);
     rk_buf_done(&registration->service_record);
     registration->service_record = record;
 }
 
+/* Copies the default of the named ports into a missing Port, which DNS and most clients use. Returns whether it did. */
+static bool port_fill(struct registry_record *service, uint8_t room[sizeof(uint16_t)])
+{
+    struct rk_bytes ports = registry_text(service, REGISTRY_SERVICE_PORTS);
+    struct registry_port port;
+
+    while (registry_port_next(&ports, &port)) {
+        if (port.is_default && registry_number(service, REGISTRY_SERVICE_PORT) == 0) {
+            rk_le_put_u16(room, port.number);
+            service->fields[REGISTRY_SERVICE_PORT] =
+                (struct rk_bytes){.data = room, .size = room[1] != 0 ? 2 : 1};
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool service_check(struct registration *registration)
 {
     const struct rk_bytes bytes = rk_buf_bytes(&registration->service_record);
     struct registry_record record;
+    uint8_t port[sizeof(uint16_t)];
 
     if (!registry_record_read(REGISTRY_SERVICE, bytes, &record)) {
         return record_fault(registration->response, "Service", "is too long");
@@ -129,14 +147,19 @@ static bool service_check(struct registration *registration)
         answer_text(registration->response, 400, "Invalid service address");
         return false;
     }
-    if (registry_number(&record, REGISTRY_SERVICE_WEIGHT_PASSING) > 0) {
-        return true;
-    }
-    if (!registration->is_of_catalog) {
+    const bool has_weights = registry_number(&record, REGISTRY_SERVICE_WEIGHT_PASSING) > 0;
+    if (!has_weights && !registration->is_of_catalog) {
         answer_text(registration->response, 400, "Invalid Weights: Passing must be greater than 0");
         return false;
     }
-    weights_reset(registration, &record);
+    /* Consul's catalog replaces invalid weights with the defaults. Its Go client sends 0 and 0 if none are set. */
+    if (!has_weights) {
+        record.fields[REGISTRY_SERVICE_WEIGHT_PASSING] = (struct rk_bytes){.data = NULL};
+        record.fields[REGISTRY_SERVICE_WEIGHT_WARNING] = (struct rk_bytes){.data = NULL};
+    }
+    if (port_fill(&record, port) || !has_weights) {
+        service_rewrite(registration, &record);
+    }
     return true;
 }
 

@@ -173,7 +173,7 @@ static const char *failure_reason(const struct selection *selection, enum item_k
         return "without its NamespaceRules, all logins would get the default namespace's rights";
     }
     if (kind == ITEM_SERVICE && has_only_named_ports(object) && default_port_find(object) == NULL) {
-        return "RaftKV stores one port, but none of its Ports is the default";
+        return "none of its Ports is the default";
     }
     if (kind == ITEM_TOKEN && has_legacy_rules(object) &&
         !are_translatable(member_text(object, "Rules"))) {

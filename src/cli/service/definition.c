@@ -222,6 +222,7 @@ static const struct block lists_map = {.fields = FIELDS(PLAIN("", STRINGS))};
 #define AS_LIST      FIELD_STRINGS
 #define AS_HEADER    FIELD_MAP, .block = &lists_map
 #define AS_META      FIELD_MAP, .block = &strings_map
+#define AS_PORTS     FIELD_BLOCKS, .block = &port_block
 #define AS_ENDPOINTS FIELD_MAP, .block = &addresses_map
 
 static const struct field check_fields[] = {
@@ -254,6 +255,8 @@ static const struct block weights_block = {
     (const struct field[]){REGISTRY_WEIGHTS_FIELDS(ROW){.name = NULL}}, weights_finish};
 static const struct block address_block = {
     .fields = FIELDS(PLAIN("Address", STRING), PLAIN("Port", PORT))};
+static const struct block port_block = {
+    .fields = FIELDS(PLAIN("Name", STRING), PLAIN("Port", PORT), PLAIN("Default", BOOLEAN))};
 static const struct block addresses_map = {.fields = FIELDS(NESTED("", BLOCK, address_block))};
 
 static const struct field service_fields[] = {

@@ -12,6 +12,7 @@
  * notes. catalog-register and catalog-deregister have the layouts of register and deregister.
  * Each name or record (src/registry/record.h) is a u32 size followed by the bytes. */
 #include "registry/check.h"
+#include "registry/ports.h"
 #include "registry/sidecar.h"
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
@@ -110,6 +111,21 @@ static enum rk_status register_decode(struct rk_bytes bytes, struct sm_command *
     *ret = (struct sm_command){.type = (enum sm_command_type)bytes.data[0]};
     ret->registration = it;
     return RK_OK;
+}
+
+static uint32_t register_level(struct rk_bytes bytes)
+{
+    enum { PARTS_COUNT = 4 }; /* up to the instance's record */
+    const uint32_t head_size =
+        bytes.size < SM_COMMAND_HEAD_SIZE ? bytes.size : SM_COMMAND_HEAD_SIZE;
+    struct rk_bytes rest = sm_command_part(bytes, head_size, bytes.size - head_size);
+    struct rk_bytes part = {0};
+
+    for (uint32_t i = 0; i < PARTS_COUNT && registry_part_take(&rest, &part); i++) {
+    }
+    return registry_record_has(part, REGISTRY_SERVICE_PORTS)
+               ? REGISTRY_PORTS_LEVEL
+               : sm_command_kind(bytes.data[0])->feature_level;
 }
 
 static void refuse(const struct registry_fault *fault, struct sm_result *ret)
@@ -484,7 +500,7 @@ static void deregister_audit(const struct sm_command *command, struct rk_buf *te
 #define REGISTER                                                                            \
     .options = REGISTER_OPTIONS, .encode = register_encode, .decode = register_decode,      \
     .show = register_show, .authorize = sm_authorize_registration, .audit = register_audit, \
-    .measure = register_measure
+    .measure = register_measure, .content_level = register_level
 #define DEREGISTER(authorize_)                                                       \
     .options = MUST_EXIST, .encode = deregister_encode, .decode = deregister_decode, \
     .show = deregister_show, .authorize = (authorize_), .audit = deregister_audit,   \

@@ -14,7 +14,7 @@ from mock_consul import Consul, write_snapshot
 RAFTKV, ADDRESS, WORK = sys.argv[1:]
 TOP = pathlib.Path(__file__).resolve().parents[3]
 TABLE = (TOP / "src/registry/fields.h").read_text().replace("\\\n", "")
-LAST_TAGS = {"NODE": 5, "SERVICE": 12, "CHECK": 36}  # the highest tags that have a feature level
+LAST_TAGS = {"NODE": 5, "SERVICE": 13, "CHECK": 36}  # the highest tags that have a feature level
 
 
 def sample(group, duration="{}s".format):
@@ -26,6 +26,7 @@ def sample(group, duration="{}s".format):
                    "NUMBER": int(tag), "FLAG": True, "DURATION": duration(int(tag)), "STATUS": "warning",
                    "LIST": [f"b{tag}", "a"], "HEADER": {"A": ["1", "2"], "B": [tag]},
                    "META": {"a": "1", "b": tag}, "ADDRESSES": {"wan": f"127.0.1.{tag}"},
+                   "PORTS": [{"Name": name, "Port": 3, "Default": name == "a"} for name in "ba"],
                    "ENDPOINTS": {"wan": {"Address": f"127.0.1.{tag}", "Port": 1}}}[kind]
             for tag, kind, name in rows}
 
@@ -71,6 +72,8 @@ def conditions(prefix, fields):
     for name, value in fields.items():
         if isinstance(value, dict):
             yield from conditions(f"{prefix}{name}.", value)
+        elif isinstance(value, list) and isinstance(value[0], dict):
+            yield from conditions(f"{prefix}{name}.", value[0])
         elif isinstance(value, list):
             yield f'"{value[0]}" in {prefix}{name}'
         else:
@@ -112,6 +115,15 @@ def registration_stores_every_field():
     call("PUT", "catalog/register", dict(NODE, NodeMeta=META, Service=dict(SERVICE, Service="web"),
                                          Check=dict(CHECK, Definition=DEFINITION)))
     expect_everything(SERVICE)
+
+
+def default_of_the_named_ports_becomes_the_port():
+    call("PUT", "catalog/register", NODE)
+    for port in 80, 256, 65535:
+        ports = [{"Name": "admin", "Port": 9, "Default": False}, {"Name": "a", "Port": port, "Default": True}]
+        service = {"ID": "web-1", "Service": "web", "Ports": ports}
+        call("PUT", "txn", [{"Service": {"Verb": "set", "Node": "host", "Service": service}}])
+        expect_service({"Port": port, "Ports": ports})
 
 
 def migrate(origin):
@@ -168,6 +180,7 @@ def every_tag_has_a_feature_level():
 
 for case in (registration_stores_every_field, migration_from_a_server_copies_every_field,
              migration_from_a_snapshot_copies_every_field, definition_file_sets_every_field,
+             default_of_the_named_ports_becomes_the_port,
              every_tag_has_a_feature_level, every_field_is_documented):
     print(" ", case.__name__, flush=True)
     call("PUT", "catalog/deregister", {"Node": "host"})

@@ -200,14 +200,13 @@ def fields_are_copied_or_listed():
         output = migrate(0, path, *flags)
         assert [line.split(": ")[1] for line in output.splitlines() if line.startswith("left out")] == [
             f"field Future of policy {uuid(70)} (future)", f"field Later of policy {uuid(70)} (future)",
-            "field Locality of node modern", *(f"field Ports of service modern/multi{i}" for i in range(3)),
-            "field Type of check modern/c"], output
+            "field Locality of node modern", "field Type of check modern/c"], output
     services = get("catalog/node/modern")["Services"]
     assert [services[f"multi{i}"]["Port"] for i in range(3)] == [7000, 7001, 7002]
     assert services["native"]["Connect"] == {"Native": True}
     method = {"Name": "scoped", "Type": "jwt", "NamespaceRules": [{"BindNamespace": "hr"}]}
     path = snapshot((REGISTRATION, node), service("none", Ports=ports(None)), (METHOD, method))
-    migrate_without_writes(3, path, says=["modern/none: RaftKV stores one port", "its NamespaceRules"])
+    migrate_without_writes(3, path, says=["modern/none: none of its Ports", "its NamespaceRules"])
 
 
 def rules_and_templates_of_current_consul_are_copied():

@@ -77,6 +77,15 @@ done
 field_is session/list '[.[].NodeChecks[]] | length' 0 || fail "a session depends on a member"
 handover_check
 
+# The old member cannot decode named ports.
+ported='{"Name": "p", "Service": "p", "Ports": [{"Name": "http", "Port": 81, "Default": true}]}'
+for request in "agent/service/register $ported" \
+    'catalog/register {"Node": "n1", "SkipNodeUpdate": true, "Service": '"$ported}" \
+    'txn [{"Service": {"Verb": "set", "Node": "n1", "Service": '"$ported}}]"; do
+    http PUT "$(url 1)/v1/${request%% *}" -H "X-Consul-Token: $ROOT" -d "${request#* }"
+    [[ $STATUS != 200 && $BODY == *level* ]] || fail "named ports got status $STATUS: $BODY"
+done
+
 node_stop 3
 EXTRA[3]=
 node_start 3
@@ -84,6 +93,10 @@ cluster_wait
 handover_check
 
 put_as "$ROOT" 1 agent/check/fail/service:orders
+put_as "$ROOT" 2 agent/service/register '{"Name": "sibling", "Port": 80}'
+field_is catalog/service/orders length 1 || fail "displaced before its TTL expired"
+put_as "$ROOT" 1 agent/service/register '{"Name": "orders", "Port": 80, "Check": {"TTL": "100ms"}}'
+wait_for 20 "the expiry of the TTL" field_is health/checks/orders '.[0].Output[:11]' 'TTL expired'
 token_for 'service "billing" { policy = "write" }'
 put_as "$TOKEN" 2 agent/service/register '{"Name": "billing", "Port": 80}'
 field_is catalog/service/orders length 1 || fail "displaced without the right to deregister it"

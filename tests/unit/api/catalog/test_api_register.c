@@ -492,6 +492,23 @@ START_TEST(durations_may_have_the_names_of_the_go_client)
 }
 END_TEST
 
+START_TEST(invalid_named_ports_are_refused)
+{
+    static const char *const cases[][2] = {
+        {"{}", "an array"},
+        {"[80]", "with a Port"},
+        {"[{\"Name\":\"a\",\"Port\":65536,\"Default\":true}]", "with a Port"},
+        {"[{\"Port\":1,\"Default\":true}]", "names"},
+        {"[{\"Name\":\"a\",\"Port\":1,\"Default\":true},{\"Name\":\"a\",\"Port\":2}]", "names"},
+        {"[{\"Name\":\"a\",\"Port\":1,\"Default\":false}]", "exactly one"},
+    };
+    char body[256];
+
+    (void)snprintf(body, sizeof(body), "{\"Name\":\"web\",\"Ports\":%s}", cases[_i][0]);
+    expect_containing("PUT", "/v1/agent/service/register", body, 400, cases[_i][1]);
+}
+END_TEST
+
 TEST_SUITE(api_register)
 {
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
@@ -517,4 +534,5 @@ TEST_SUITE(api_register)
     tcase_add_test(tcase, zero_weights_mean_one);
     tcase_add_loop_test(tcase, long_output_is_truncated_between_characters, 0, 3);
     tcase_add_test(tcase, fields_without_effect_cause_a_warning);
+    tcase_add_loop_test(tcase, invalid_named_ports_are_refused, 0, 6);
 }
