@@ -1836,7 +1836,7 @@ paths:
         then has a `ContinueAfter` field; pass that value as `start-after` to get the rest.
       parameters:
         - $ref: "#/components/parameters/key"
-        - $ref: "#/components/parameters/to"
+        - $ref: "#/components/parameters/to_in_plan"
         - $ref: "#/components/parameters/cas"
         - $ref: "#/components/parameters/restores"
         - $ref: "#/components/parameters/recurse"
@@ -7508,6 +7508,7 @@ components:
     enable:
       name: enable
       in: query
+      required: true
       description: Use `true` to enable maintenance mode and `false` to disable it.
       schema:
         type: string
@@ -7719,6 +7720,14 @@ components:
       schema:
         type: string
       example: "2030-01-31T12:00:00Z"
+    to_in_plan:
+      name: to
+      in: query
+      required: true
+      description: The log index or RFC 3339 time to revert to. The rules for `at` apply.
+      schema:
+        type: string
+      example: "40"
     to:
       name: to
       in: query
@@ -10353,6 +10362,7 @@ components:
         Tags: {type: array, items: {type: string}}
         Address: {type: string}
         Port: {type: integer}
+        Ports: {$ref: "#/components/schemas/NamedPorts"}
         SocketPath: {type: string}
         TaggedAddresses: {$ref: "#/components/schemas/ServiceAddresses"}
         Meta: {type: object, additionalProperties: {type: string}}
@@ -10432,6 +10442,18 @@ components:
         Definition: {$ref: "#/components/schemas/CheckDefinition"}
         CreateIndex: {$ref: "#/components/schemas/Unsigned"}
         ModifyIndex: {$ref: "#/components/schemas/Unsigned"}
+    NamedPorts:
+      description: |
+        Up to 64 ports with different names. Exactly one is the default, which becomes the instance's `Port` unless that is
+        set. Needs feature level 10.
+      type: array
+      items:
+        type: object
+        required: [Name, Port]
+        properties:
+          Name: {type: string}
+          Port: {type: integer}
+          Default: {type: boolean}
     CatalogInstance:
       description: A service instance, whose fields start with `Service`, and its catalog node.
       type: object
@@ -10452,6 +10474,7 @@ components:
         ServiceWeights: {$ref: "#/components/schemas/Weights"}
         ServiceMeta: {type: object, additionalProperties: {type: string}}
         ServicePort: {type: integer}
+        ServicePorts: {$ref: "#/components/schemas/NamedPorts"}
         ServiceSocketPath: {type: string}
         ServiceEnableTagOverride: {type: boolean}
         ServiceProxy: {$ref: "#/components/schemas/Proxy"}
@@ -10483,6 +10506,7 @@ components:
         Tags: {type: array, items: {type: string}}
         Address: {type: string}
         Port: {type: integer}
+        Ports: {$ref: "#/components/schemas/NamedPorts"}
         SocketPath: {type: string}
         TaggedAddresses: {$ref: "#/components/schemas/ServiceAddresses"}
         Meta: {type: object, additionalProperties: {type: string}}

@@ -244,13 +244,15 @@ static void read_schema(const struct reader *reader, const char *key, const char
         return;
     }
     snprintf(text, sizeof(text), "%s: %s", reader->parameter, type);
-    words_add(&documented, text);
+    if (!words_have(&documented, text)) {
+        words_add(&documented, text);
+    }
 }
 
-/* A parameter of queries that has the name of one in paths has the key NAME_in_query. Leaves NAME of it. */
+/* A query parameter that shares its name with another has a key such as NAME_in_query. Leaves NAME of it. */
 static bool suffix_strip(char *key)
 {
-    char *suffix = strstr(key, "_in_query");
+    char *suffix = strstr(key, "_in_");
 
     if (suffix != NULL) {
         *suffix = '\0';
