@@ -1029,6 +1029,35 @@ paths:
         "500":
           $ref: "#/components/responses/ReadFailed"
 
+  /v1/apps/traffic/{app}:
+    get:
+      tags: [apps]
+      operationId: appTraffic
+      summary: Read the traffic of a rollout
+      description: Returns the leader's measurements, which last until the next candidate or leader.
+      parameters:
+        - $ref: "#/components/parameters/app"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The measurements.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/AppTrafficSeries"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          $ref: "#/components/responses/NoApp"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
+
   /v1/apps/status/{app}:
     get:
       tags: [apps]
@@ -8996,7 +9025,7 @@ components:
           type: array
           items:
             type: string
-          description: Up to 16 steps. Each is a number of instances, a percentage or `pause`.
+          description: Up to 16 steps. Each is a number of instances, a percentage or `pause`. `25%:10m` has its own bake time.
         Bake:
           type: string
           description: How long the instances of a step must stay healthy. The default is `30s`.
@@ -9010,6 +9039,21 @@ components:
         MaxUnavailable:
           type: string
           description: The number or percentage of healthy instances that may switch at once. The default is `25%`.
+        MinRequests:
+          type: string
+          description: The requests that a candidate must serve in the first step. Responses omit the default, `0`.
+        ErrorMargin:
+          type: string
+          description: The points by which its error rate may be higher. Responses omit the default, `5%`.
+        LatencyMargin:
+          type: string
+          description: How much higher its mean latency may be. Responses omit the default, `50%`.
+        WarmUp:
+          type: string
+          description: How long requests are ignored after a switch. Responses omit the default, `30s`.
+        TrafficInterval:
+          type: string
+          description: The length of the intervals that are compared. Responses omit the default, `5s`.
     AppDefinition:
       type: object
       description: The definition of an app.
@@ -9368,7 +9412,7 @@ components:
           type: string
           description: |
             A fixed code for why the rollout waits or has ended. After a failure it is `rejected`, `exited`, `not-ready`,
-            `unhealthy`, `silent`, `no-healthy-instance`, or `stopped` if instances were stopped repeatedly with the candidate.
+            `unhealthy`, `silent`, `no-healthy-instance`, `stopped` or `traffic`.
         Message:
           type: string
           description: A sentence that describes the state.
@@ -9381,6 +9425,69 @@ components:
         Held:
           type: boolean
           description: Whether no rollout is active, and settings are held back.
+        Traffic:
+          $ref: "#/components/schemas/AppTraffic"
+    AppTraffic:
+      type: object
+      description: The last verdict on the candidate's requests. It is omitted if the app sends no counts and needs none.
+      required: [State, Message, StableVersion, Candidate, Stable]
+      properties:
+        State:
+          type: string
+          enum: [comparing, min-requests, missing, outage, no-stable, idle, errors, latency]
+          description: Why the step waits, is left to health checks, or has failed.
+        Message:
+          type: string
+          description: A sentence about the state or, after the rollout, about the numbers.
+        StableVersion:
+          type: integer
+          description: The version that the candidate was compared with.
+        Candidate:
+          $ref: "#/components/schemas/AppTrafficGroup"
+        Stable:
+          $ref: "#/components/schemas/AppTrafficGroup"
+    AppTrafficGroup:
+      type: object
+      description: The requests of one version.
+      required: [Requests, ErrorRate, Latency]
+      properties:
+        Requests:
+          type: integer
+          description: Their number on all instances, or 0 if there are no data.
+        ErrorRate:
+          type: number
+          description: The share that failed on a typical instance, from 0 to 1.
+        Latency:
+          type: number
+          description: Their mean duration on a typical instance, in seconds.
+    AppTrafficInterval:
+      type: object
+      description: The requests in one interval.
+      required: [Time, Candidate, Stable]
+      properties:
+        Time:
+          type: string
+          description: The end of the interval.
+        Candidate:
+          $ref: "#/components/schemas/AppTrafficGroup"
+        Stable:
+          $ref: "#/components/schemas/AppTrafficGroup"
+    AppTrafficSeries:
+      type: object
+      description: The measurements of a candidate.
+      required: [Version, Requests, Intervals]
+      properties:
+        Version:
+          type: integer
+          description: The latest candidate that this leader has measured, or 0.
+        Requests:
+          type: integer
+          description: The requests that count towards `MinRequests`.
+        Intervals:
+          type: array
+          items:
+            $ref: "#/components/schemas/AppTrafficInterval"
+          description: The last 60 intervals, oldest first.
     AppSummary:
       type: object
       description: The state of an app.

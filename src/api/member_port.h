@@ -6,6 +6,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/bytes.h"
 #include "base/limits.h"
 #include "base/status.h"
 #include "raft/types.h"
@@ -36,6 +37,9 @@ struct admin_request {
     raft_index cas;
     uint32_t items_count; /* 0 .. RAFT_VOTERS_MAX */
     struct admin_item items[RAFT_VOTERS_MAX];
+    /* With ADMIN_LOOK, the leader fills in the traffic of `app`, unless `traffic` is NULL. The call owns both. */
+    struct rk_bytes app;
+    struct traffic_series *traffic;
 };
 
 /* Reasons for rejecting a request. The comments describe `who` and `numbers` of struct admin_outcome. */
@@ -62,6 +66,7 @@ enum admin_refusal {
 struct admin_outcome {
     enum rk_status status; /* RK_OK: see `refusal`; otherwise as for a write (api/error.h) */
     enum admin_refusal refusal;
+    bool is_app_missing;
     char who[RK_ADDRESS_SIZE_MAX + 1];
     uint64_t numbers[3];
     raft_index index; /* on success, the configuration's index */

@@ -47,6 +47,7 @@ static const struct api_route *const tables[] = {
     app_heartbeat_routes,
     app_report_routes,
     app_status_routes,
+    app_traffic_routes,
     secret_prefix_routes,
     ui_routes,
 };

@@ -1,5 +1,6 @@
 #include "apps/decide.h"
 
+#include "apps/traffic_judge.h"
 #include "base/min.h"
 
 struct decision {
@@ -12,6 +13,7 @@ struct decision {
     struct rk_buf *moves;
     uint32_t moves_count;
     struct sm_plan *plan;
+    bool awaits_traffic;
 };
 
 enum rounding { ROUND_DOWN = 0, ROUND_UP = 99 };
@@ -40,7 +42,8 @@ static bool have_rounds_passed(const struct decision *it, uint64_t since_ms, uin
     const struct sm_app_policy *policy = &it->subject->app.definition.policy;
 
     return since_ms > 0 &&
-           survey_clock_has_run(&it->subject->clock, since_ms, count * sm_app_round_ms(policy));
+           survey_clock_has_run(&it->subject->clock, since_ms,
+                                count * sm_rollout_round_ms(&it->subject->rollout, policy));
 }
 
 /* -- availability: every move passes through here -- */
@@ -220,7 +223,8 @@ static enum sm_plan_verdict step_judge(struct decision *it)
 {
     const struct survey_tally *tally = &it->survey->tally;
     const struct survey_clock *clock = &it->subject->clock;
-    const uint64_t bake_ms = it->subject->app.definition.policy.bake_ms;
+    const uint64_t bake_ms =
+        sm_rollout_bake_ms(&it->subject->rollout, &it->subject->app.definition.policy);
     const uint32_t missing = missing_count(it);
 
     if (must_give_up(it)) {
@@ -243,11 +247,41 @@ static enum sm_plan_verdict step_judge(struct decision *it)
     if (!has_hope(it)) {
         return SM_PLAN_GIVE_UP; /* tolerated failures fill the step */
     }
+    if (it->awaits_traffic) {
+        return SM_PLAN_RUN;
+    }
     return tally->undecided_count == 0 &&
                    survey_clock_has_run(clock, tally->last_ready_ms, bake_ms) &&
                    survey_clock_has_run(clock, it->subject->rollout.step_ms, bake_ms)
                ? SM_PLAN_PASS
                : SM_PLAN_RUN;
+}
+
+static uint64_t later(uint64_t a_ms, uint64_t b_ms)
+{
+    return a_ms > b_ms ? a_ms : b_ms;
+}
+
+/* Adds the verdict on the candidate's traffic to the plan. */
+static void traffic_consult(struct decision *it)
+{
+    const struct survey_tally *tally = &it->survey->tally;
+    const struct survey_subject *subject = it->subject;
+    const bool is_baking = tally->ready_count > 0 && tally->undecided_count == 0;
+    const bool is_pause = subject->rollout.reason == SM_ROLLOUT_PAUSE_STEP;
+    const uint64_t began_ms =
+        later(is_pause ? 0 : subject->rollout.step_ms, subject->clock.judging_since_ms);
+    const struct traffic_step step = {.app = &subject->app,
+                                      .rollout = &subject->rollout,
+                                      .now_ms = subject->clock.now_ms,
+                                      .baking_since_ms = is_baking
+                                                             ? later(began_ms, tally->last_ready_ms)
+                                                             : subject->clock.now_ms,
+                                      .has_stable = tally->stable_count > 0};
+
+    if (subject->has_guarantees && tally->chosen_count > 0) {
+        it->awaits_traffic = !traffic_judge(subject->traffic, &step, &it->plan->traffic);
+    }
 }
 
 static enum sm_plan_verdict rollout_judge(struct decision *it)
@@ -270,6 +304,10 @@ static enum sm_plan_verdict rollout_judge(struct decision *it)
     }
     if (tally->cut_off_count > 0 || 3 * tally->unreachable_count > tally->reporting_count) {
         return suspension;
+    }
+    traffic_consult(it);
+    if (sm_traffic_has_failed(&it->plan->traffic)) {
+        return SM_PLAN_BLAME;
     }
     if (rollout->reason == SM_ROLLOUT_PAUSE_STEP) {
         (void)choose(it, missing_count(it));

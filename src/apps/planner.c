@@ -22,6 +22,7 @@ struct name {
 
 struct app_planner {
     struct survey_clock clock;
+    struct traffic_meter *meter;
     bool suspects_network;
     uint64_t due_ms;
     uint64_t round_work;
@@ -55,6 +56,7 @@ struct app_planner *app_planner_new(void)
 {
     struct app_planner *planner = rk_heap_zalloc(1, sizeof(*planner));
 
+    planner->meter = traffic_meter_new();
     survey_init(&planner->survey);
     rk_buf_init(&planner->moves, RK_COMMAND_SIZE_MAX);
     rk_buf_init(&planner->plans, RK_COMMAND_SIZE_MAX);
@@ -64,6 +66,7 @@ struct app_planner *app_planner_new(void)
 void app_planner_free(struct app_planner *planner)
 {
     if (planner != NULL) {
+        traffic_meter_free(planner->meter);
         survey_done(&planner->survey);
         rk_buf_done(&planner->moves);
         rk_buf_done(&planner->plans);
@@ -77,6 +80,27 @@ void app_planner_suspect_network(struct app_planner *planner, bool is_suspected)
         planner->clock.can_judge = false; /* the next slice starts the timers */
     }
     planner->suspects_network = is_suspected;
+}
+
+void app_planner_count(struct app_planner *planner, const struct sm_root *root, uint64_t now_ms,
+                       struct rk_bytes name, const struct traffic_sample *sample)
+{
+    struct sm_app_version stable;
+    struct sm_app app;
+
+    if (sm_app_get(root, name, &app) && sm_app_has_policy(&app.definition) &&
+        sm_app_version_get(root, name, app.served_number, &stable)) {
+        const struct sm_rollout rollout = sm_rollout_get(root, name);
+        const struct traffic_subject subject = {
+            .now_ms = now_ms, .app = &app, .stable_id = stable.id, .rollout = &rollout};
+        traffic_meter_add(planner->meter, &subject, sample);
+    }
+}
+
+const struct traffic_series *app_planner_traffic(const struct app_planner *planner,
+                                                 const struct sm_app *app)
+{
+    return traffic_meter_series(planner->meter, app);
 }
 
 /* Begins the survey of the next app. Returns false at the end of a round. */
@@ -115,7 +139,9 @@ static void app_end(struct app_planner *planner, const struct sm_root *root,
     rk_buf_reset(&planner->moves);
     const uint32_t moves_count = decide_plan(&planner->survey, subject, &planner->moves, &plan);
     if (moves_count > 0 || plan.verdict != SM_PLAN_KEEP ||
-        plan.is_stalled != subject->rollout.pace.is_stalled) {
+        plan.is_stalled != subject->rollout.pace.is_stalled ||
+        (plan.traffic.state != SM_TRAFFIC_NONE &&
+         plan.traffic.state != subject->rollout.traffic.state)) {
         plan.seen_index = planner->seen_index;
         sm_plan_append(&plan, &planner->plans);
     }
@@ -153,6 +179,7 @@ static void app_continue(struct app_planner *planner, const struct sm_root *root
             return;
         }
     }
+    subject.traffic = app_planner_traffic(planner, &subject.app);
     app_end(planner, root, &subject);
 }
 

@@ -1,13 +1,14 @@
 /* planner.h -- decides how the rollouts of all apps continue, and paces the instances that switch to a stable version.
  *
  * The planner visits the unsettled apps in rounds, a bounded slice at a time. It does no I/O and reads no clock.
- * A leader creates one for each term, which starts the bake times and ready timeouts again.
+ * A leader creates one for each term, which starts the bake times, ready timeouts and request counts again.
  *
  * Thread: the owner's. It keeps no reference to a root between calls.
  */
 #ifndef RK_APPS_PLANNER_H
 #define RK_APPS_PLANNER_H
 
+#include "apps/traffic_meter.h"
 #include "statemachine/apps/plan.h"
 
 struct app_planner;
@@ -18,6 +19,13 @@ void app_planner_free(struct app_planner *planner); /* accepts NULL */
 /* While a network fault is suspected, an instance that does not respond is not blamed, and can pause its app's rollout.
  * The timers start again afterwards. */
 void app_planner_suspect_network(struct app_planner *planner, bool is_suspected);
+
+/* Takes the request counts of a heartbeat, also between rollouts. They are ignored unless the app has a policy. */
+void app_planner_count(struct app_planner *planner, const struct sm_root *root, uint64_t now_ms,
+                       struct rk_bytes name, const struct traffic_sample *sample);
+/* The result is valid until the next counts arrive. */
+const struct traffic_series *app_planner_traffic(const struct app_planner *planner,
+                                                 const struct sm_app *app);
 
 /* Runs one slice if it is due, and is cheap otherwise. `now_ms` is the cluster time. While `can_judge` is false, no
  * rollout advances or fails, and the timers start again afterwards.

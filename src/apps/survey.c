@@ -352,6 +352,8 @@ void survey_add(struct survey *survey, const struct survey_subject *subject,
     it.is_restarting = it.holds_slot && !it.is_overdue;
     tally->reporting_count++;
     tally->unreachable_count += is_unreachable;
+    tally->stable_count += instance->target_number == subject->app.served_number &&
+                           (it.is_healthy || it.is_starting || it.is_restarting);
     tally->fleet_count += it.holds_slot || it.is_healthy;
     tally->recorded_ready_count +=
         instance->is_chosen && instance->assignment.progress == SM_APP_READY;

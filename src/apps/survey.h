@@ -5,6 +5,7 @@
 #ifndef RK_APPS_SURVEY_H
 #define RK_APPS_SURVEY_H
 
+#include "apps/traffic_series.h"
 #include "statemachine/apps/plan.h"
 
 struct survey_clock {
@@ -22,6 +23,7 @@ struct survey_subject {
     struct sm_app app;
     struct sm_rollout rollout;
     struct survey_clock clock;
+    const struct traffic_series *traffic;
     bool has_guarantees; /* the cluster has SM_GUARANTEES_LEVEL */
 };
 
@@ -56,6 +58,7 @@ struct survey_tally {
     uint32_t groups[GROUPS_COUNT];
     uint32_t reporting_count;
     uint32_t unreachable_count;
+    uint32_t stable_count;   /* instances whose traffic a candidate could be compared with */
     uint64_t last_joined_ms; /* of an instance that has never been healthy */
 
     uint32_t fleet_count; /* healthy instances and holders of slots */

@@ -149,8 +149,9 @@
     X("app", "set", 1, 1,                                                                          \
       ARGS_LIST(ARGS_LAYER, ARGS_OPTIONAL_LAYER, ARGS_SERVICE, ARGS_SCHEMA, ARGS_PROFILE,          \
                 ARGS_MERGE, ARGS_KEEP_ORDER, ARGS_NO_KEEP_ORDER, ARGS_STEPS, ARGS_BAKE,            \
-                ARGS_READY_TIMEOUT, ARGS_MAX_FAILURES, ARGS_MAX_UNAVAILABLE, ARGS_MESSAGE,         \
-                ARGS_SHOW_SECRETS),                                                                \
+                ARGS_READY_TIMEOUT, ARGS_MAX_FAILURES, ARGS_MAX_UNAVAILABLE, ARGS_MIN_REQUESTS,    \
+                ARGS_ERROR_MARGIN, ARGS_LATENCY_MARGIN, ARGS_WARM_UP, ARGS_TRAFFIC_INTERVAL,       \
+                ARGS_MESSAGE, ARGS_SHOW_SECRETS),                                                  \
       cmd_app_set,                                                                                 \
       "NAME [--layer KEY]... [--optional-layer KEY]... [--service NAME] [--schema FILE] [--steps " \
       "STEP,...] [--bake TIME] [-m TEXT]",                                                         \

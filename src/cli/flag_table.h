@@ -137,6 +137,8 @@
     VALUE(ENV_SEPARATOR, "env-separator", "TEXT", SEPARATOR, env_separator,                        \
           "Join nested names in variables with TEXT instead of `_`. Use `__` for .NET and "        \
           "pydantic.")                                                                             \
+    VALUE(ERROR_MARGIN, "error-margin", "PERCENT", NAME, error_margin,                             \
+          "Percentage points by which a candidate's error rate may be higher (default: 5%).")      \
     VALUE(EXCLUDE, "exclude", "PREFIX", PREFIXES, excludes, NULL,                                  \
           .conflicts = ARGS_LIST(ARGS_NO_EXCLUDE),                                                 \
           USES(IN("kv sync",                                                                       \
@@ -223,6 +225,8 @@
           "Time between SIGTERM and SIGKILL when raftkv stops the command. With 0s, SIGKILL "      \
           "follows at once.",                                                                      \
           .default_value = "30s", .minimum = "0s")                                                 \
+    VALUE(LATENCY_MARGIN, "latency-margin", "PERCENT", NAME, latency_margin,                       \
+          "How much higher a candidate's mean latency may be (default: 50%).")                     \
     VALUE(LAYER, "layer", "KEY", LAYERS, layers,                                                   \
           "Key that holds a settings file, or a folder that ends with a slash. May be repeated; "  \
           "later layers override earlier ones, and the list replaces the previous one.")           \
@@ -259,6 +263,8 @@
           "Series that count failed requests, instead of those with a 5xx status.")                \
     VALUE(METRICS_SELECT, "metrics-select", "SELECTOR", NAME, metrics_select,                      \
           "Series that count requests, instead of those of a known library.")                      \
+    VALUE(MIN_REQUESTS, "min-requests", "N", NAME, min_requests,                                   \
+          "Requests that a candidate must serve in the first step (default: 0).")                  \
     VALUE(MIN_UPTIME, "min-uptime", "TIME", TIME, min_uptime_ms,                                   \
           "Time for which the command must run with a version before that version counts as "      \
           "working.",                                                                              \
@@ -348,8 +354,8 @@
     VALUE(START_AFTER, "start-after", "KEY", TEXT, start_after,                                    \
           "List only the keys that sort after KEY.")                                               \
     VALUE(STEPS, "steps", "STEP,...", NAME, steps,                                                 \
-          "Roll out each change in these steps, such as `1,25%,pause,100%`. With `none`, changes " \
-          "reach all instances at once.")                                                          \
+          "Roll out each change in these steps, such as `1,25%,pause,100%`. A step such as "       \
+          "`25%:10m` has its own bake time. With `none`, changes reach all instances at once.")    \
     VALUE(STOP_SIGNAL, "stop-signal", "SIGNAL", SIGNAL, stop_signal,                               \
           "Stop the command with SIGNAL, and its descendants only after it has exited. By "        \
           "default, all of them receive SIGTERM at once.")                                         \
@@ -376,6 +382,8 @@
                   "State to revert to: an index, an RFC 3339 time, or an age such as 1h.")))       \
     VALUE(TO_VERSION, "to", "VERSION", NUMBER, to_version,                                         \
           "Number of the version to restore (default: the previous stable version).")              \
+    VALUE(TRAFFIC_INTERVAL, "traffic-interval", "TIME", NAME, traffic_interval,                    \
+          "Length of the intervals in which requests are compared (default: 5s).")                 \
     SWITCH(TRY, "try", "Exit with status 75 instead of waiting if another client holds the lock.", \
            .conflicts = ARGS_LIST(ARGS_WAIT))                                                      \
     VALUE(TTL, "ttl", "TIME", TIME, ttl_ms, NULL,                                                  \
@@ -403,6 +411,8 @@
                    "Wait until the settings in the keys are in effect, or exit with status 3."),   \
                 IN("kv sync", "Wait until the settings are in effect in the apps that use "        \
                               "PREFIX, or exit with status 3.")))                                  \
+    VALUE(WARM_UP, "warm-up", "TIME", NAME, warm_up,                                               \
+          "How long to ignore an instance's requests after a switch (default: 30s).")              \
     SWITCH(WATCH, "watch", "Refresh the output every second until you press q or Ctrl-C.")         \
     VALUE(WRITE, "write", "SETTING=PATH", LIST, writes,                                            \
           "Write the text of one setting to PATH, and pass no settings as variables. SETTING is "  \

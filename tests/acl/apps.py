@@ -34,6 +34,7 @@ def test_hidden_app_looks_like_a_missing_one():
     def responses():
         reads = "app/vip", "app/vip?index=999999999", "apps/status/vip", "apps/versions/vip", "apps?key=sec/"
         answers = [ask(WRITER, "GET", path) for path in (*reads, "apps/definition/vip", "apps/rollback/vip")]
+        answers += [ask(WRITER, "GET", "apps/traffic/vip")]
         answers += [ask(WRITER, "PUT", f"apps/{verb}/vip", {"Instance": "a"}) for verb in ("report", "abort")]
         return [(each.status, each.text, sorted(each.headers)) for each in answers]
 
@@ -72,6 +73,7 @@ def test_blocked_readers_are_authorized_for_the_new_version():
 def test_unreadable_version_has_no_author_message_or_size():
     define("log")
     assert done(PROGRAM, "GET", "apps/versions/log")[0]["Message"] == "add the password"
+    assert done(WATCHER, "GET", "apps/traffic/log")["Intervals"] == []
     version = done(WATCHER, "GET", "apps/versions/log")[0]
     assert [version[name] for name in ("Readable", "Author", "Message", "Size")] == [False, None, "", 0]
     assert version["Layers"][1] == {"Name": "", "Optional": False, "Hidden": True}

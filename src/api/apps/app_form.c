@@ -74,28 +74,6 @@ static bool text_take(struct app_form *form, const struct rk_json_value *object,
 
 /* -- rollout policies; a missing or empty field keeps its default -- */
 
-static bool steps_take(struct app_form *form, const struct rk_json_value *policy,
-                       struct sm_app_steps *ret)
-{
-    const struct rk_json_value list = record_pick(policy, "Steps", NULL);
-    bool is_valid = list.kind == RK_JSON_ARRAY;
-    struct rk_json_value element;
-    struct rk_json_walk walk;
-    struct rk_bytes text;
-
-    if (is_valid) {
-        rk_json_walk_begin(&walk, &list);
-    }
-    while (is_valid && rk_json_walk_element(&walk, &element)) {
-        is_valid = ret->count < SM_APP_STEPS_MAX && element.kind == RK_JSON_TEXT &&
-                   app_form_string(form, &element, "Steps", &text) &&
-                   sm_app_amount_parse(text, &ret->items[ret->count++]);
-    }
-    return (is_valid && ret->count > 0) ||
-           record_fault(form->response, "Steps",
-                        "must be an array of 1 to 16 strings such as \"1\", \"25%\" or \"pause\"");
-}
-
 bool app_form_duration(struct rk_bytes text, struct sm_app_amount *ret)
 {
     char duration[DURATION_SIZE_MAX] = "";
@@ -111,6 +89,44 @@ bool app_form_duration(struct rk_bytes text, struct sm_app_amount *ret)
     *ret = (struct sm_app_amount){.value = duration_ms < UINT32_MAX ? (uint32_t)duration_ms
                                                                     : UINT32_MAX};
     return true;
+}
+
+/* Appends a step such as "25%" or "25%:10m". */
+static bool step_parse(struct rk_bytes text, struct sm_app_steps *steps)
+{
+    const uint8_t *colon = text.size > 0 ? memchr(text.data, ':', text.size) : NULL;
+    const uint32_t size = colon != NULL ? (uint32_t)(colon - text.data) : text.size;
+    struct sm_app_amount bake = {.value = 0};
+
+    if (colon != NULL &&
+        !app_form_duration((struct rk_bytes){colon + 1, text.size - size - 1}, &bake)) {
+        return false;
+    }
+    steps->has_bake[steps->count] = colon != NULL;
+    steps->bakes_ms[steps->count] = bake.value;
+    return sm_app_amount_parse((struct rk_bytes){text.data, size}, &steps->items[steps->count++]);
+}
+
+static bool steps_take(struct app_form *form, const struct rk_json_value *policy,
+                       struct sm_app_steps *ret)
+{
+    const struct rk_json_value list = record_pick(policy, "Steps", NULL);
+    bool is_valid = list.kind == RK_JSON_ARRAY;
+    struct rk_json_value element;
+    struct rk_json_walk walk;
+    struct rk_bytes text;
+
+    if (is_valid) {
+        rk_json_walk_begin(&walk, &list);
+    }
+    while (is_valid && rk_json_walk_element(&walk, &element)) {
+        is_valid = ret->count < SM_APP_STEPS_MAX && element.kind == RK_JSON_TEXT &&
+                   app_form_string(form, &element, "Steps", &text) && step_parse(text, ret);
+    }
+    return (is_valid && ret->count > 0) ||
+           record_fault(form->response, "Steps",
+                        "must be an array of 1 to 16 strings such as \"1\", \"25%\", \"25%:10m\" "
+                        "or \"pause\"");
 }
 
 static bool field_take(struct app_form *form, const struct rk_json_value *policy,

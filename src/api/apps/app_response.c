@@ -2,6 +2,7 @@
 
 #include "api/answer.h"
 #include "api/attribution.h"
+#include "base/text/parse.h"
 #include "statemachine/apps/rollout.h"
 
 void app_text_render(struct rk_json *json, const char *name, struct rk_bytes text)
@@ -48,12 +49,29 @@ static void amount_render(struct rk_json *json, struct sm_app_amount amount)
     rk_json_text(json, text);
 }
 
+static void step_render(struct rk_json *json, const struct sm_app_steps *steps, uint32_t step)
+{
+    enum { STEP_SIZE_MAX = 64 };
+    char amount[SM_APP_AMOUNT_TEXT_SIZE];
+    struct rk_buf text;
+
+    sm_app_amount_format(steps->items[step], amount);
+    rk_buf_init(&text, STEP_SIZE_MAX);
+    rk_buf_append_text(&text, amount);
+    if (steps->has_bake[step]) {
+        rk_buf_append_byte(&text, ':');
+        rk_duration_append(steps->bakes_ms[step], &text);
+    }
+    (void)rk_json_bytes(json, rk_buf_bytes(&text));
+    rk_buf_done(&text);
+}
+
 void app_steps_render(struct rk_json *json, const struct sm_app_steps *steps)
 {
     rk_json_name(json, "Steps");
     rk_json_array_begin(json);
     for (uint32_t i = 0; i < steps->count; i++) {
-        amount_render(json, steps->items[i]);
+        step_render(json, steps, i);
     }
     rk_json_array_end(json);
 }
@@ -64,6 +82,9 @@ static void policy_render(struct rk_json *json, const struct sm_app_policy *poli
     app_steps_render(json, &policy->steps);
     for (const struct sm_policy_field *field = sm_policy_fields; field->name != NULL; field++) {
         const struct sm_app_amount value = sm_policy_get(field, policy);
+        if (!sm_policy_is_explicit(field, value)) {
+            continue;
+        }
         if (field->type == SM_POLICY_DURATION) {
             answer_duration_render(json, field->name, value.value);
         } else {

@@ -3,6 +3,7 @@
 #include "api/app_names.h"
 #include "api/apps/app_instance.h"
 #include "api/apps/app_readable.h"
+#include "api/apps/app_traffic.h"
 #include "apps/held.h"
 #include "statemachine/versions/versions.h"
 
@@ -31,10 +32,17 @@ void app_rollout_render(struct rk_json *json, const struct app_view *view,
     rk_json_member_u64(json, "Ready", rollout->ready_count);
     rk_json_member_u64(json, "Failures", rollout->failures_count);
     rk_json_member_text(json, "Reason", sm_rollout_reason_text(rollout->reason));
-    rk_json_member_text(json, "Message", sm_rollout_message(rollout));
+    if (sm_traffic_has_failed(&rollout->traffic)) {
+        app_traffic_message_render(json, &view->app.definition.policy, rollout);
+    } else {
+        rk_json_member_text(json, "Message", sm_rollout_message(rollout));
+    }
     app_text_render(json, "Node", failure->node);
     app_text_render(json, "Instance", failure->service_id);
     rk_json_member_bool(json, "Held", sm_rollout_holds_back(rollout, &view->app));
+    if (rollout->traffic.state != SM_TRAFFIC_NONE) {
+        app_traffic_render(json, &view->app.definition.policy, rollout);
+    }
     rk_json_object_end(json);
 }
 

@@ -1,8 +1,12 @@
 #include "cli/app/app_summary.h"
 
+#include "base/clock.h"
 #include "base/equal.h"
 #include "base/min.h"
 #include "cli/app/app_definition.h"
+#include "cli/call.h"
+
+enum { LEADER_TIMEOUT_MS = 1000 }; /* `app status --stale` must work without a leader */
 
 static bool state_is(const json_t *rollout, const char *state)
 {
@@ -13,6 +17,11 @@ bool rollout_is_in_progress(const json_t *rollout)
 {
     return state_is(rollout, "running") || state_is(rollout, "waiting") ||
            state_is(rollout, "paused");
+}
+
+static bool rollout_failed_by_traffic(const json_t *rollout)
+{
+    return rk_bytes_equal_text(reply_bytes(rollout, "Reason"), "traffic");
 }
 
 void rollout_describe(const json_t *app, struct rk_buf *out)
@@ -43,8 +52,36 @@ void rollout_describe(const json_t *app, struct rk_buf *out)
         reply_append_field(out, " of node ", rollout, "Node");
     }
     if (!state_is(rollout, "running")) {
-        reply_append_field(out, ". ", rollout, "Message");
+        reply_append_field(out, rollout_failed_by_traffic(rollout) ? ": " : ". ", rollout,
+                           "Message");
+    } else {
+        reply_append_field(out, ". ", json_object_get(rollout, "Traffic"), "Message");
     }
+}
+
+void app_traffic_describe(const struct cli *cli, const json_t *app, const char *label,
+                          struct rk_buf *out)
+{
+    const json_t *rollout = json_object_get(app, "Rollout");
+    const json_t *traffic = json_object_get(rollout, "Traffic");
+
+    if (traffic == NULL || rollout_failed_by_traffic(rollout)) {
+        return;
+    }
+    if (!state_is(rollout, "running")) {
+        reply_append_field(out, label, traffic, "Message");
+        return;
+    }
+    struct call call = call_begin(cli, "GET", "/v1/apps/traffic/",
+                                  json_string_value(json_object_get(app, "Name")));
+    client_set_deadline(rk_monotonic_ms() + LEADER_TIMEOUT_MS);
+    if (call_send(&call) &&
+        reply_take_number(call_json(&call), "Version") == reply_take_number(rollout, "Version")) {
+        reply_append_field(out, label, call.json, "Requests");
+        rk_buf_append_text(out, " requests to the candidate so far");
+    }
+    client_clear_deadline();
+    call_done(&call);
 }
 
 void app_fault_describe(const json_t *app, struct rk_buf *out)

@@ -13,6 +13,9 @@ bool rollout_is_in_progress(const json_t *rollout);
 void rollout_describe(const json_t *app, struct rk_buf *out);
 void app_fault_describe(const json_t *app, struct rk_buf *out);
 void app_stall_describe(const json_t *app, struct rk_buf *out);
+/* Appends `label` and what rollout_describe() omits about the traffic, if anything. It may send a request. */
+void app_traffic_describe(const struct cli *cli, const json_t *app, const char *label,
+                          struct rk_buf *out);
 
 /* The instances that have neither applied nor rejected the stable version. Both counts are 0 without a policy. */
 struct app_lag {

@@ -99,11 +99,12 @@ static void stall_append(struct rk_buf *text, const json_t *app)
     }
 }
 
-static void rollout_append(struct rk_buf *text, const json_t *app)
+static void rollout_append(const struct cli *cli, struct rk_buf *text, const json_t *app)
 {
     if (json_is_object(json_object_get(app, "Rollout"))) {
         rk_buf_append_text(text, "\nRollout:    ");
         rollout_describe(app, text);
+        app_traffic_describe(cli, app, "\nTraffic:    ", text);
     }
     if (reply_is_true(app, "Deferred")) {
         rk_buf_append_text(text,
@@ -141,7 +142,7 @@ static enum cli_exit status_print(const struct cli *cli, const json_t *app)
         rk_buf_append_text(&text, "\nBroken:     ");
         app_fault_describe(app, &text);
     }
-    rollout_append(&text, app);
+    rollout_append(cli, &text, app);
     if (reply_is_true(app, "Partial")) {
         rk_buf_append_text(&text, "\nPartial:    " APP_PARTIAL_TEXT);
     }

@@ -27,7 +27,7 @@ static void count_app(struct app_census *census, const struct sm_root *root,
     counts[RK_FIGURE_ROLLOUTS_PAUSED] += rollout.state == SM_ROLLOUT_PAUSED;
     counts[RK_FIGURE_ROLLOUTS_FAILED] += has_open_failure(app, &rollout);
     if (sm_rollout_is_active(&rollout) && rollout.reason != SM_ROLLOUT_PAUSE_STEP) {
-        const uint64_t limit_ms = sm_app_round_ms(policy) + APP_CENSUS_STUCK_MS;
+        const uint64_t limit_ms = sm_rollout_round_ms(&rollout, policy) + APP_CENSUS_STUCK_MS;
         counts[RK_FIGURE_ROLLOUTS_STUCK] += cluster_ms > rollout.step_ms + limit_ms;
         census->has_active = true;
     }

@@ -1,6 +1,7 @@
 #include "node/apps/rollouts.h"
 
 #include "apps/planner.h"
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/min.h"
 #include "node/peer/member_health.h"
@@ -88,6 +89,20 @@ struct changes {
     uint64_t after_ms;
 };
 
+static void log_traffic_failure(const char *app, const struct sm_rollout *rollout)
+{
+    const struct sm_traffic *traffic = &rollout->traffic;
+
+    rk_log(RK_LOG_WARN, "apps", "rollout_failed", RK_TEXT("app", app),
+           RK_U64("version", rollout->number),
+           RK_TEXT("reason", sm_rollout_reason_text(rollout->reason)),
+           RK_U64("requests", traffic->candidate.requests_count),
+           RK_U64("errors_ppm", traffic->candidate.errors_ppm),
+           RK_U64("stable_errors_ppm", traffic->stable.errors_ppm),
+           RK_U64("latency_us", traffic->candidate.latency_us),
+           RK_U64("stable_latency_us", traffic->stable.latency_us), RK_END);
+}
+
 static void log_failure(const char *app, const struct sm_rollout *rollout)
 {
     char node[REGISTRY_NAME_SIZE_MAX + 1] = "";
@@ -114,7 +129,9 @@ static bool log_change(void *context, struct rk_bytes name)
         return true;
     }
     rk_bytes_copy(app, name);
-    if (rollout.state == SM_ROLLOUT_FAILED) {
+    if (rollout.reason == SM_ROLLOUT_TRAFFIC) {
+        log_traffic_failure(app, &rollout);
+    } else if (rollout.state == SM_ROLLOUT_FAILED) {
         log_failure(app, &rollout);
     } else if (!sm_rollout_is_active(&rollout)) {
         rk_log(RK_LOG_INFO, "apps", "rollout_ended", RK_TEXT("app", app),
@@ -128,12 +145,60 @@ static bool log_change(void *context, struct rk_bytes name)
     return true;
 }
 
+/* -- traffic -- */
+
+static bool has_current_planner(const struct app_rollouts *rollouts, const struct sm_root *root)
+{
+    return rollouts->term == rollouts->proposals->context->view.hard_state.term &&
+           rollouts->lineage == root->lineage;
+}
+
+static uint64_t cluster_now_ms(const struct app_rollouts *rollouts)
+{
+    return cluster_time_ms(rollouts->checks->time, rollouts->proposals->context->now_ms);
+}
+
+void app_rollouts_count(struct app_rollouts *rollouts, const struct sm_command_heartbeat *beat)
+{
+    const struct sm_root root = sm_view(rollouts->proposals->context->sm);
+    const struct traffic_sample sample = {
+        .node = beat->report.node,
+        .service_id = beat->report.service_id,
+        .incarnation = beat->incarnation,
+        .sequence = beat->sequence,
+        .applied = beat->report.applied,
+        .counts = {beat->traffic.requests, beat->traffic.errors, beat->traffic.microseconds}};
+
+    if (has_current_planner(rollouts, &root)) {
+        app_planner_count(rollouts->planner, &root, cluster_now_ms(rollouts), beat->report.app,
+                          &sample);
+    }
+}
+
+bool app_rollouts_traffic(const struct app_rollouts *rollouts, struct rk_bytes name,
+                          struct traffic_series *ret)
+{
+    const struct sm_root root = sm_view(rollouts->proposals->context->sm);
+    struct sm_app app;
+
+    if (!sm_app_get(&root, name, &app)) {
+        return false;
+    }
+    *ret = has_current_planner(rollouts, &root) ? *app_planner_traffic(rollouts->planner, &app)
+                                                : (struct traffic_series){.number = 0};
+    const uint64_t wall_ms = rk_wall_ms();
+    for (uint32_t i = 0; i < ret->intervals_count; i++) {
+        ret->intervals[i].end_ms = wall_ms - (cluster_now_ms(rollouts) - ret->intervals[i].end_ms);
+    }
+    return true;
+}
+
 /* -- the event loop -- */
 
 static void plan(struct app_rollouts *rollouts, const struct sm_root *root)
 {
     const uint64_t now_ms = rollouts->proposals->context->now_ms;
-    const uint64_t cluster_ms = cluster_time_ms(rollouts->checks->time, now_ms);
+    const uint64_t cluster_ms = cluster_now_ms(rollouts);
     uint64_t due_ms = app_planner_due_ms(rollouts->planner, root);
 
     if (due_ms <= cluster_ms) {
@@ -160,7 +225,7 @@ void app_rollouts_turn(struct app_rollouts *rollouts, const struct sm_root *root
         !context_has_applied_earlier_terms(context)) {
         return;
     }
-    if (rollouts->term != context->view.hard_state.term || rollouts->lineage != root->lineage) {
+    if (!has_current_planner(rollouts, root)) {
         app_planner_free(rollouts->planner);
         rollouts->planner = app_planner_new();
         rollouts->term = context->view.hard_state.term;

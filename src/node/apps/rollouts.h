@@ -7,6 +7,7 @@
 #ifndef RK_NODE_APPS_ROLLOUTS_H
 #define RK_NODE_APPS_ROLLOUTS_H
 
+#include "apps/traffic_series.h"
 #include "node/apps/silent_count.h"
 #include "node/leader/check_expiry.h"
 #include "node/leader/health.h"
@@ -36,5 +37,11 @@ void app_rollouts_close(struct app_rollouts *rollouts);
 /* `root` is the applied state. Call it after health_turn() and check_expiry_turn(). */
 void app_rollouts_turn(struct app_rollouts *rollouts, const struct sm_root *root);
 uint64_t app_rollouts_deadline_ms(const struct app_rollouts *rollouts); /* UINT64_MAX: none */
+
+/* Takes the request counts of an accepted heartbeat. A second call for the same heartbeat is harmless. */
+void app_rollouts_count(struct app_rollouts *rollouts, const struct sm_command_heartbeat *beat);
+/* Copies the app's series, with wall-clock times in its intervals. Returns false if the app does not exist. */
+bool app_rollouts_traffic(const struct app_rollouts *rollouts, struct rk_bytes name,
+                          struct traffic_series *ret);
 
 #endif

@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "node/apps/rollouts.h"
 #include "node/common/context.h"
 #include "node/consensus/consensus.h"
 #include "node/membership/config_edit.h"
@@ -162,6 +163,10 @@ void admin_serve_begin(struct admin_serve *serve, struct admin_job *job)
     const enum admin_type type = job->call->admin->type;
 
     if (type == ADMIN_LOOK) {
+        const struct admin_request *request = job->call->admin;
+        job->outcome.is_app_missing =
+            request->traffic != NULL &&
+            !app_rollouts_traffic(serve->rollouts, request->app, request->traffic);
         admin_job_finish(job, RK_OK);
     } else if (type == ADMIN_REPAIR) {
         repair(serve, job);

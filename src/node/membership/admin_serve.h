@@ -9,7 +9,8 @@
 
 /* One change and one transfer may be in progress. A second is refused with ADMIN_IN_FLIGHT. */
 struct admin_serve {
-    struct proposals *proposals; /* borrowed */
+    struct proposals *proposals;         /* borrowed */
+    const struct app_rollouts *rollouts; /* borrowed */
 
     struct admin_job *change; /* NULL: none */
     raft_index change_index;  /* log index of the proposed configuration */

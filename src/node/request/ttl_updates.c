@@ -1,5 +1,6 @@
 #include "node/request/ttl_updates.h"
 
+#include "node/apps/rollouts.h"
 #include "node/common/command_frame.h"
 #include "node/common/context.h"
 #include "node/propose/proposals.h"
@@ -51,7 +52,11 @@ static bool restart_ttl(struct ttl_updates *updates, const struct rk_buf *frame,
         RK_ASSERT(status == RK_OK);
     }
     if (command.type == SM_COMMAND_APP_HEARTBEAT) {
-        return heartbeat_renew(updates->expiry, &command.heartbeat, ret);
+        const bool needs_entry = heartbeat_renew(updates->expiry, &command.heartbeat, ret);
+        if (ret->reason == SM_DONE && command.heartbeat.has_traffic) {
+            app_rollouts_count(updates->rollouts, &command.heartbeat);
+        }
+        return needs_entry;
     }
     RK_ASSERT(command.type == SM_COMMAND_CHECK_SET);
     const enum sm_sequence_order order = order_of(context->sm, &command.check, ret);

@@ -13,7 +13,8 @@
 #include "node/request/confirmed_writes.h"
 
 struct ttl_updates {
-    struct check_expiry *expiry; /* borrowed */
+    struct check_expiry *expiry;   /* borrowed */
+    struct app_rollouts *rollouts; /* borrowed */
     struct confirmed_writes queue;
 };
 

@@ -68,6 +68,14 @@ static void verdict_apply(struct sm_edit *edit, const struct sm_plan *plan, bool
 {
     struct sm_rollout *rollout = &edit->rollout;
 
+    if (plan->traffic.state != SM_TRAFFIC_NONE) {
+        rollout->traffic = plan->traffic;
+    }
+    if (sm_traffic_has_failed(&plan->traffic)) {
+        rollout->failure = (struct sm_rollout_failure){.reason = SM_ROLLOUT_NO_REASON};
+        sm_edit_end_rollout(edit, SM_ROLLOUT_FAILED, SM_ROLLOUT_TRAFFIC);
+        return;
+    }
     if (plan->verdict == SM_PLAN_BLAME && rollout->failures_count > plan->tolerated_count) {
         sm_edit_end_rollout(edit, SM_ROLLOUT_FAILED, rollout->failure.reason);
     }

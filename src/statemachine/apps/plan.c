@@ -1,12 +1,13 @@
 /*   move   u8 kind, u8 own_health, u8 health_before, u8 reason, text node, text service ID,
  *          and u32 slot if MOVE_HAS_SLOT is added to the kind
- *   plan   text name, u64 seen_index, u8 verdict, u8 flags, u32 ready_count, u32 tolerated_count, part moves
+ *   plan   text name, u64 seen_index, u8 verdict, u8 flags, u32 ready_count, u32 tolerated_count, part moves,
+ *          and traffic (traffic.c) with PLAN_HAS_TRAFFIC
  */
 #include "statemachine/apps/plan.h"
 
 #include "statemachine/apps/record.h"
 
-enum { MOVE_HAS_SLOT = 4, PLAN_IS_FILLED = 1, PLAN_IS_STALLED = 2 };
+enum { MOVE_HAS_SLOT = 4, PLAN_IS_FILLED = 1, PLAN_IS_STALLED = 2, PLAN_HAS_TRAFFIC = 4 };
 
 static bool has_slot(const struct sm_move *move)
 {
@@ -49,11 +50,14 @@ void sm_plan_append(const struct sm_plan *plan, struct rk_buf *plans)
     sm_app_text_write(plans, plan->name);
     rk_write_u64(plans, plan->seen_index);
     rk_buf_append_byte(plans, (uint8_t)plan->verdict);
-    rk_buf_append_byte(plans, (uint8_t)((plan->is_filled ? PLAN_IS_FILLED : 0) |
-                                        (plan->is_stalled ? PLAN_IS_STALLED : 0)));
+    rk_buf_append_byte(plans,
+                       (uint8_t)((plan->is_filled ? PLAN_IS_FILLED : 0) |
+                                 (plan->is_stalled ? PLAN_IS_STALLED : 0) |
+                                 (plan->traffic.state != SM_TRAFFIC_NONE ? PLAN_HAS_TRAFFIC : 0)));
     rk_write_u32(plans, plan->ready_count);
     rk_write_u32(plans, plan->tolerated_count);
     registry_part_put(plans, plan->moves);
+    sm_traffic_write(plans, &plan->traffic);
 }
 
 bool sm_plan_next(struct rk_bytes *rest, struct sm_plan *ret)
@@ -64,12 +68,16 @@ bool sm_plan_next(struct rk_bytes *rest, struct sm_plan *ret)
     ret->name = sm_app_text_read(&in);
     ret->seen_index = rk_read_u64(&in, 0, UINT64_MAX);
     ret->verdict = (enum sm_plan_verdict)rk_read_u8(&in, 0, SM_PLAN_UNDO);
-    const uint8_t flags = rk_read_u8(&in, 0, PLAN_IS_FILLED | PLAN_IS_STALLED);
+    const uint8_t flags = rk_read_u8(&in, 0, PLAN_IS_FILLED | PLAN_IS_STALLED | PLAN_HAS_TRAFFIC);
     ret->is_filled = (flags & PLAN_IS_FILLED) != 0;
     ret->is_stalled = (flags & PLAN_IS_STALLED) != 0;
     ret->ready_count = rk_read_u32(&in, 0, UINT32_MAX);
     ret->tolerated_count = rk_read_u32(&in, 0, UINT32_MAX);
     ret->moves = rk_read_bytes(&in, rk_read_u32(&in, 0, RK_COMMAND_SIZE_MAX));
+    ret->traffic = (struct sm_traffic){.state = SM_TRAFFIC_NONE};
+    if ((flags & PLAN_HAS_TRAFFIC) != 0) {
+        sm_traffic_read(&in, &ret->traffic);
+    }
     struct rk_bytes moves = ret->moves;
     for (uint32_t count = 0; moves.size > 0; count++) {
         if (count == SM_PLAN_MOVES_MAX || !sm_move_next(&moves, &move)) {
@@ -87,7 +95,8 @@ uint32_t sm_plans_level(struct rk_bytes plans)
     bool is_newer = false;
 
     while (!is_newer && sm_plan_next(&plans, &plan)) {
-        is_newer = plan.verdict > SM_PLAN_GIVE_UP || plan.is_stalled;
+        is_newer = plan.verdict > SM_PLAN_GIVE_UP || plan.is_stalled ||
+                   plan.traffic.state != SM_TRAFFIC_NONE;
         while (!is_newer && sm_move_next(&plan.moves, &move)) {
             is_newer = move.kind == SM_MOVE_RELEASE || has_slot(&move);
         }

@@ -53,6 +53,8 @@ struct sm_plan {
     uint32_t ready_count;
     uint32_t tolerated_count;
     struct rk_bytes moves;
+    /* Replaces that of the rollout, unless its state is SM_TRAFFIC_NONE. A failure ends the rollout. */
+    struct sm_traffic traffic;
 };
 
 void sm_move_append(const struct sm_move *move, struct rk_buf *moves);

@@ -1,7 +1,7 @@
 /* policy.c -- validates and encodes rollout policies.
  *
  *   amount   u8 unit, u32 value
- *   steps    u8 count, amounts
+ *   steps    u8 count, and for each an amount, followed by u32 bake_ms if STEP_HAS_BAKE is added to its unit
  *   value    an amount for SM_POLICY_AMOUNT, and otherwise a u32
  *   policy   steps; unless there are none: the value of each field without a tag, and then the tail
  *   tail     u8 tag and value of each other field that differs from its default, by ascending tag
@@ -12,6 +12,8 @@
 #include "base/equal.h"
 #include "registry/check.h"
 #include "statemachine/apps/record.h"
+
+enum { STEP_HAS_BAKE = 4 };
 
 #define FIELD(flag, name, member, type, tag, level, default_value, min, max, range) \
     {name,                                                                          \
@@ -91,6 +93,12 @@ static const char *steps_problem(const struct sm_app_steps *steps)
     }
     for (uint32_t i = 0; i < steps->count; i++) {
         const struct sm_app_amount step = steps->items[i];
+        if (steps->has_bake[i] && step.unit == SM_APP_PAUSE) {
+            return "a pause in Steps cannot have a bake time";
+        }
+        if (steps->has_bake[i] && steps->bakes_ms[i] > SM_APP_POLICY_MS_MAX) {
+            return "a bake time in Steps must be at most 168h";
+        }
         if (step.unit == SM_APP_PAUSE && step.value == 0) {
             continue;
         }
@@ -177,7 +185,12 @@ void sm_app_steps_write(struct rk_buf *out, const struct sm_app_steps *steps)
     RK_ASSERT(steps->count <= SM_APP_STEPS_MAX);
     rk_buf_append_byte(out, (uint8_t)steps->count);
     for (uint32_t i = 0; i < steps->count; i++) {
-        amount_write(out, steps->items[i]);
+        rk_buf_append_byte(
+            out, (uint8_t)(steps->items[i].unit | (steps->has_bake[i] ? STEP_HAS_BAKE : 0)));
+        rk_write_u32(out, steps->items[i].value);
+        if (steps->has_bake[i]) {
+            rk_write_u32(out, steps->bakes_ms[i]);
+        }
     }
 }
 
@@ -185,11 +198,19 @@ void sm_app_steps_read(struct rk_reader *in, struct sm_app_steps *ret)
 {
     ret->count = rk_read_u8(in, 0, SM_APP_STEPS_MAX);
     for (uint32_t i = 0; i < ret->count; i++) {
-        ret->items[i] = amount_read(in);
+        const uint8_t unit = rk_read_u8(in, 0, STEP_HAS_BAKE | SM_APP_PERCENT);
+        ret->items[i].unit = (enum sm_app_unit)(unit & ~STEP_HAS_BAKE);
+        ret->items[i].value = rk_read_u32(in, 0, SM_APP_AMOUNT_MAX);
+        ret->has_bake[i] = (unit & STEP_HAS_BAKE) != 0;
+        ret->bakes_ms[i] = ret->has_bake[i] ? rk_read_u32(in, 0, SM_APP_POLICY_MS_MAX) : 0;
+        if (ret->items[i].unit > SM_APP_PAUSE) {
+            ret->items[i].unit = SM_APP_PAUSE;
+            in->has_failed = true;
+        }
     }
 }
 
-static bool is_encoded(const struct sm_policy_field *field, struct sm_app_amount value)
+bool sm_policy_is_explicit(const struct sm_policy_field *field, struct sm_app_amount value)
 {
     return field->tag == 0 || value.unit != default_of(field).unit ||
            value.value != field->default_value;
@@ -200,7 +221,7 @@ void sm_policy_fields_write(const struct sm_policy_field *fields, const void *po
 {
     for (const struct sm_policy_field *field = fields; field->name != NULL; field++) {
         const struct sm_app_amount value = sm_policy_get(field, policy);
-        if (!is_encoded(field, value)) {
+        if (!sm_policy_is_explicit(field, value)) {
             continue;
         }
         if (field->tag != 0) {
@@ -229,7 +250,7 @@ void sm_policy_fields_read(const struct sm_policy_field *fields, void *policy, s
             } else {
                 value.value = rk_read_u32(in, 0, UINT32_MAX);
             }
-            in->has_failed |= !is_in_range(field, value) || !is_encoded(field, value);
+            in->has_failed |= !is_in_range(field, value) || !sm_policy_is_explicit(field, value);
         }
         (void)sm_policy_set(field, policy, value);
     }
@@ -241,9 +262,20 @@ uint32_t sm_policy_fields_level(const struct sm_policy_field *fields, const void
     uint32_t level = SM_APPS_LEVEL;
 
     for (const struct sm_policy_field *field = fields; field->name != NULL; field++) {
-        if (field->level > level && is_encoded(field, sm_policy_get(field, policy))) {
+        if (field->level > level && sm_policy_is_explicit(field, sm_policy_get(field, policy))) {
             level = field->level;
         }
+    }
+    return level;
+}
+
+uint32_t sm_app_policy_level(const struct sm_app_policy *policy)
+{
+    uint32_t level =
+        policy->steps.count > 0 ? sm_policy_fields_level(sm_policy_fields, policy) : SM_APPS_LEVEL;
+
+    for (uint32_t i = 0; i < policy->steps.count && level < SM_GUARANTEES_LEVEL; i++) {
+        level = policy->steps.has_bake[i] ? SM_GUARANTEES_LEVEL : level;
     }
     return level;
 }

@@ -22,7 +22,13 @@
     X(MAX_FAILURES, "MaxFailures", max_failures, AMOUNT, 0, 9, 5, 0, SM_APP_AMOUNT_MAX, \
       "0 to 1000000 instances, or 0% to 100%") \
     X(MAX_UNAVAILABLE, "MaxUnavailable", max_unavailable, AMOUNT, 0, 9, 25, 1, SM_APP_AMOUNT_MAX, \
-      "1 to 1000000 instances, or 1% to 100%")
+      "1 to 1000000 instances, or 1% to 100%") \
+    X(MIN_REQUESTS, "MinRequests", min_requests, COUNT, 1, 10, 0, 0, 1000000, "at most 1000000") \
+    X(ERROR_MARGIN, "ErrorMargin", error_margin_percent, PERCENT, 2, 10, 5, 1, 100, "1% to 100%") \
+    X(LATENCY_MARGIN, "LatencyMargin", latency_margin_percent, PERCENT, 3, 10, 50, 10, 100000, "10% to 100000%") \
+    X(WARM_UP, "WarmUp", warm_up_ms, DURATION, 4, 10, 30000, 0, SM_APP_POLICY_MS_MAX, "at most 168h") \
+    X(TRAFFIC_INTERVAL, "TrafficInterval", traffic_interval_ms, DURATION, 5, 10, 5000, 100, 3600000, \
+      "between 100ms and 1h")
 /* clang-format on */
 
 enum sm_policy_type {
@@ -37,6 +43,7 @@ enum {
     SM_APP_AMOUNT_MAX = 1000000,
     SM_APP_POLICY_MS_MAX = 7 * 24 * 60 * 60 * 1000,
     SM_APP_AMOUNT_TEXT_SIZE = 12,
+    SM_APP_TRAFFIC_INTERVALS = 10, /* that a step compares before it passes */
 };
 
 /* The values are stored on disk. */
@@ -49,6 +56,9 @@ struct sm_app_amount {
 struct sm_app_steps {
     uint32_t count;
     struct sm_app_amount items[SM_APP_STEPS_MAX];
+    /* A step with its own bake time needs SM_GUARANTEES_LEVEL. */
+    bool has_bake[SM_APP_STEPS_MAX];
+    uint32_t bakes_ms[SM_APP_STEPS_MAX];
 };
 
 #define SM_POLICY_TYPE_DURATION                         uint64_t
@@ -68,10 +78,18 @@ static inline uint64_t sm_app_round_ms(const struct sm_app_policy *policy)
     return policy->ready_timeout_ms + policy->bake_ms;
 }
 
+/* The time after which request counts are considered to have stopped. It allows for two heartbeats at their slowest. */
+static inline uint64_t sm_app_traffic_timeout_ms(const struct sm_app_policy *policy)
+{
+    return SM_APP_TRAFFIC_INTERVALS * policy->traffic_interval_ms + 10000;
+}
+
 /* Returns the default values, and no steps. */
 struct sm_app_policy sm_app_policy_default(void);
 /* Returns NULL if a policy with steps is valid, or else the cause, which names the field as the API does. */
 const char *sm_app_policy_problem(const struct sm_app_policy *policy);
+/* Returns the feature level that is needed to read the policy. */
+uint32_t sm_app_policy_level(const struct sm_app_policy *policy);
 /* Accepts "3", "25%" and "pause". */
 bool sm_app_amount_parse(struct rk_bytes text, struct sm_app_amount *ret);
 void sm_app_amount_format(struct sm_app_amount amount, char text[SM_APP_AMOUNT_TEXT_SIZE]);
@@ -97,6 +115,8 @@ struct sm_app_amount sm_policy_get(const struct sm_policy_field *field, const vo
 /* Returns false if the field's type cannot hold the unit. The range is not checked. */
 bool sm_policy_set(const struct sm_policy_field *field, void *policy, struct sm_app_amount value);
 
+/* A field with a tag is neither stored nor shown while it has its default, so that older members can read the policy. */
+bool sm_policy_is_explicit(const struct sm_policy_field *field, struct sm_app_amount value);
 /* Equal policies have equal encodings. The reader validates the values, and fails unless they end the input. */
 void sm_policy_fields_write(const struct sm_policy_field *fields, const void *policy,
                             struct rk_buf *out);

@@ -206,7 +206,7 @@ static uint8_t options_of(const struct sm_app_definition *definition)
 
 uint32_t sm_app_definition_level(const struct sm_app_definition *definition)
 {
-    const uint32_t level = sm_policy_fields_level(sm_policy_fields, &definition->policy);
+    const uint32_t level = sm_app_policy_level(&definition->policy);
 
     return options_of(definition) != 0 && level < SM_GUARANTEES_LEVEL ? SM_GUARANTEES_LEVEL : level;
 }

@@ -3,7 +3,7 @@
  *   rollout   u8 state, u8 reason, u64 number, ID, u64 first_number, steps, u8 step, u64 step_ms, u64 filled_ms,
  *             u32 chosen_count, u32 ready_count, u32 failures_count, u32 lost_count,
  *             the failure: u8 reason, text node, text service ID;
- *             since SM_GUARANTEES_LEVEL: u64 began_ms, u8 is_final, stops, pace
+ *             since SM_GUARANTEES_LEVEL: u64 began_ms, u8 is_final, stops, pace, and traffic (traffic.c) if it has any
  *   stops     u8 weight, u64 last_ms, u64 excused_until_ms
  *   pace      u64 proven_number, u64 former_number, u64 written_off_ms, u8 is_hurried, u8 is_stalled
  */
@@ -41,6 +41,7 @@ void sm_rollout_tail_write(struct rk_buf *out, const struct sm_rollout *rollout)
     rk_write_u64(out, rollout->pace.written_off_ms);
     rk_buf_append_byte(out, rollout->pace.is_hurried);
     rk_buf_append_byte(out, rollout->pace.is_stalled);
+    sm_traffic_write(out, &rollout->traffic);
 }
 
 static void tail_read(struct rk_reader *in, struct sm_rollout *ret)
@@ -55,6 +56,9 @@ static void tail_read(struct rk_reader *in, struct sm_rollout *ret)
     ret->pace.written_off_ms = rk_read_u64(in, 0, UINT64_MAX);
     ret->pace.is_hurried = rk_read_u8(in, 0, 1) != 0;
     ret->pace.is_stalled = rk_read_u8(in, 0, 1) != 0;
+    if (in->rest.size > 0) {
+        sm_traffic_read(in, &ret->traffic);
+    }
 }
 
 bool sm_rollout_read(const struct omap_entry *row, struct sm_rollout *ret)
@@ -63,7 +67,7 @@ bool sm_rollout_read(const struct omap_entry *row, struct sm_rollout *ret)
 
     *ret = (struct sm_rollout){.cause_index = row->lock_index, .modify_index = row->modify_index};
     ret->state = (enum sm_rollout_state)rk_read_u8(&in, 0, SM_ROLLOUT_CANCELLED);
-    ret->reason = (enum sm_rollout_reason)rk_read_u8(&in, 0, SM_ROLLOUT_STOPPED);
+    ret->reason = (enum sm_rollout_reason)rk_read_u8(&in, 0, SM_ROLLOUT_TRAFFIC);
     ret->number = rk_read_u64(&in, ret->state != SM_ROLLOUT_NONE, INT64_MAX);
     ret->id = sm_app_id_read(&in);
     ret->first_number = rk_read_u64(&in, 0, ret->number);
@@ -130,6 +134,22 @@ bool sm_rollout_is_in_first_step(const struct sm_rollout *rollout)
         count += rollout->steps.items[i].unit != SM_APP_PAUSE;
     }
     return count <= 1;
+}
+
+uint64_t sm_rollout_bake_ms(const struct sm_rollout *rollout, const struct sm_app_policy *policy)
+{
+    return rollout->steps.has_bake[rollout->step] ? rollout->steps.bakes_ms[rollout->step]
+                                                  : policy->bake_ms;
+}
+
+uint64_t sm_rollout_round_ms(const struct sm_rollout *rollout, const struct sm_app_policy *policy)
+{
+    const uint64_t bake_ms = sm_rollout_bake_ms(rollout, policy);
+    const uint64_t traffic_ms = rollout->traffic.state != SM_TRAFFIC_NONE
+                                    ? policy->warm_up_ms + sm_app_traffic_timeout_ms(policy)
+                                    : 0;
+
+    return policy->ready_timeout_ms + (bake_ms > traffic_ms ? bake_ms : traffic_ms);
 }
 
 bool sm_app_next_unsettled(const struct sm_root *root, struct rk_bytes after, struct rk_bytes *ret)
@@ -214,6 +234,7 @@ static const struct description reasons[] = {
     [SM_ROLLOUT_RESTORED] = {"restored", "A backup was restored."},
     [SM_ROLLOUT_STOPPED] = {"stopped",
                             "Instances were stopped repeatedly while they ran the candidate."},
+    [SM_ROLLOUT_TRAFFIC] = {"traffic", NULL},
 };
 
 const char *sm_rollout_state_text(enum sm_rollout_state state)

@@ -10,6 +10,7 @@
 #define RK_STATEMACHINE_APPS_ROLLOUT_H
 
 #include "statemachine/apps/apps.h"
+#include "statemachine/apps/traffic.h"
 
 /* -- rollouts. The values of the enums in this file are stored on disk. -- */
 
@@ -45,6 +46,7 @@ enum sm_rollout_reason {
     SM_ROLLOUT_RESTORED,
     /* Another failure of an instance, since SM_GUARANTEES_LEVEL. */
     SM_ROLLOUT_STOPPED,
+    SM_ROLLOUT_TRAFFIC, /* a failure of the candidate as a whole */
 };
 
 struct sm_rollout_failure {
@@ -96,6 +98,7 @@ struct sm_rollout {
     bool is_final;     /* see sm_rollout_defers_changes() */
     struct sm_stops stops;
     struct sm_pace pace;
+    struct sm_traffic traffic; /* as of the last plan */
 };
 
 /* Returns the current or last rollout. Its state is SM_ROLLOUT_NONE if there is none. O(log n). */
@@ -108,6 +111,11 @@ static inline bool sm_rollout_is_active(const struct sm_rollout *rollout)
 
 /* A pause belongs to the step before it. */
 bool sm_rollout_is_in_first_step(const struct sm_rollout *rollout);
+
+/* The bake time of the current step. */
+uint64_t sm_rollout_bake_ms(const struct sm_rollout *rollout, const struct sm_app_policy *policy);
+/* Like sm_app_round_ms(), but for the current step, and including the time to judge its traffic. */
+uint64_t sm_rollout_round_ms(const struct sm_rollout *rollout, const struct sm_app_policy *policy);
 
 /* Whether changes of the keys must wait, because they have postponed the verdict of the first step for too long. */
 static inline bool sm_rollout_defers_changes(const struct sm_rollout *rollout)

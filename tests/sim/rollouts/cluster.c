@@ -268,6 +268,11 @@ void cluster_tick(void)
     }
 }
 
+void cluster_count(const struct traffic_sample *sample)
+{
+    app_planner_count(cluster.planner, &cluster.root, world.now_ms, bytes_of("shop"), sample);
+}
+
 /* -- faults and maintenance -- */
 
 static void planner_renew(void)

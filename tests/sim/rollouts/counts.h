@@ -51,6 +51,7 @@
     X(SILENT, "rollouts failed: silent")                            \
     X(NONE_HEALTHY, "rollouts failed: no-healthy-instance")         \
     X(STOPPED, "rollouts failed: stopped")                          \
+    X(TRAFFIC, "rollouts failed: traffic")                          \
     X(UNDONE, "rollbacks undone")                                   \
     X(RESCUE, "fixes written while every instance was down")        \
     X(BYPASS, "unrelated changes written beside a bad setting")     \

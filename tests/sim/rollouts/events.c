@@ -33,7 +33,9 @@ void events_write(uint32_t setting, enum effect effect)
 
 static void write_good(void)
 {
-    events_write(setting_draw(), EFFECT_NONE);
+    const uint32_t value = traffic_value_new();
+
+    value_write(setting_draw(), value);
 }
 
 static void write_any(void)

@@ -342,6 +342,7 @@ static void pass_check(const struct status *before)
     const struct document *document = &world.versions[before->candidate];
 
     world.counts[COUNT_PASSED]++;
+    traffic_on_pass(before);
     for (uint32_t i = 0; i < SETTINGS; i++) {
         world.counts[COUNT_PAIR] +=
             document_has(document, world.values[document->values[i]].partner);
@@ -364,6 +365,10 @@ static void failure_check(uint32_t version)
     const struct version_facts *it = &facts.versions[version];
     const enum sm_rollout_reason reason = world.status.reason;
 
+    if (reason == SM_ROLLOUT_TRAFFIC) {
+        traffic_on_failure(version);
+        return;
+    }
     world.counts[reason <= SM_ROLLOUT_NONE_HEALTHY ? COUNT_REJECTED + reason - SM_ROLLOUT_REJECTED
                                                    : COUNT_STOPPED]++;
     if (is_guaranteed() && !it->has_trouble && it->stops_count < 2 &&

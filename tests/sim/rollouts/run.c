@@ -14,6 +14,7 @@ static void tick(void)
     world.now_ms += TICK_MS - world.now_ms % TICK_MS;
     cluster_tick();
     supervisor_tick();
+    traffic_tick();
     oracles_tick();
 }
 
@@ -214,6 +215,7 @@ void run(struct tape *tape, bool is_traced)
 
     oracles_open();
     events_open();
+    traffic_open();
     cluster_open();
     supervisor_open();
     cluster_define(true);

@@ -41,7 +41,7 @@ enum effect document_effect(const struct document *document)
 
 bool document_works(const struct document *document)
 {
-    return document_effect(document) <= EFFECT_SLOW_START;
+    return document_effect(document) <= EFFECT_SLOW_START && !traffic_fails_with(document);
 }
 
 struct document document_from_json(struct rk_bytes json)

@@ -5,6 +5,7 @@
 #ifndef RK_TESTS_SIM_ROLLOUTS_WORLD_H
 #define RK_TESTS_SIM_ROLLOUTS_WORLD_H
 
+#include "apps/traffic_meter.h"
 #include "sim/rollouts/counts.h"
 #include "sim/tape.h"
 #include "statemachine/apps/rollout.h"
@@ -45,6 +46,7 @@ enum effect {
 struct value {
     enum effect effect;
     uint32_t partner; /* the program exits unless the document also has this value; 0: none */
+    bool fails_requests;
 };
 
 struct document {
@@ -210,6 +212,7 @@ uint32_t cluster_version(uint64_t number);
 void cluster_define(bool has_policy);
 void cluster_write(struct document keys);
 bool cluster_control(enum sm_app_action action, uint64_t number, bool is_hurried);
+void cluster_count(const struct traffic_sample *sample);
 void cluster_elect(void);
 void cluster_blind(void);
 void cluster_upgrade(void);
@@ -243,6 +246,15 @@ void supervisor_scale(uint32_t count);
 void supervisor_redeploy(void);
 bool supervisor_is_deploying(void);
 uint32_t supervisor_fleet_count(void);
+
+/* -- traffic.c -- */
+
+void traffic_open(void);
+void traffic_tick(void);
+uint32_t traffic_value_new(void); /* one that no health check objects to */
+bool traffic_fails_with(const struct document *document);
+void traffic_on_pass(const struct status *before);
+void traffic_on_failure(uint32_t version);
 
 /* -- events.c -- */
 

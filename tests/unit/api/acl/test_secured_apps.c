@@ -75,6 +75,7 @@ START_TEST(identity_reads_only_the_offered_document)
                                          "GET kv/vault/password",
                                          "GET apps/status/shop/prod",
                                          "GET apps/versions/shop/prod",
+                                         "GET apps/traffic/shop/prod",
                                          "GET apps/definition/shop/prod",
                                          "PUT apps/rollback/shop/prod",
                                          "DELETE apps/definition/shop/prod",

@@ -53,6 +53,12 @@ static const struct {
     {POLICY(
          "`Steps`:[`1`,`2`,`3`,`4`,`5`,`6`,`7`,`8`,`9`,`10`,`11`,`12`,`13`,`14`,`15`,`16`,`17`]"),
      400, "1 to 16"},
+    {POLICY("`Steps`:[`1:`]"), 400, "Steps must"},
+    {POLICY("`Steps`:[`:1s`]"), 400, "Steps must"},
+    {POLICY("`Steps`:[`1:169h`]"), 400, "a bake time in Steps must be at most 168h"},
+    {POLICY("`Steps`:[`1`,`pause:1m`]"), 400, "a pause in Steps cannot have a bake time"},
+    {POLICY("`Steps`:[`1`],`ErrorMargin`:`5`"), 400, "ErrorMargin must be a percentage"},
+    {POLICY("`Steps`:[`1`],`TrafficInterval`:`0s`"), 400, "TrafficInterval must be between"},
     {POLICY("`Steps`:[`0`]"), 400, "Steps"},
     {POLICY("`Steps`:[`100%`],`Bake`:`-1s`"), 400, "Bake must be a duration"},
     {POLICY("`Steps`:[`100%`],`Bake`:`4294967297ms`"), 400, "Bake must be at most 168h"},

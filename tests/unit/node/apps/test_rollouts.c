@@ -103,7 +103,8 @@ static void define_shop(struct sm_app_amount first, struct sm_app_amount second)
     struct sm_app_definition definition = definition_of("shop", "shop/");
 
     definition.policy = sm_app_policy_default();
-    definition.policy.steps = (struct sm_app_steps){3, {first, second, {SM_APP_PERCENT, 100}}};
+    definition.policy.steps =
+        (struct sm_app_steps){.count = 3, .items = {first, second, {SM_APP_PERCENT, 100}}};
     definition.policy.bake_ms = BAKE_MS;
     definition.policy.ready_timeout_ms = READY_MS;
     definition.policy.max_unavailable = (struct sm_app_amount){SM_APP_PERCENT, 50};

@@ -148,7 +148,8 @@ START_TEST(command_needs_the_level_of_each_field_that_it_sets)
 
     for (const struct sm_policy_field *field = sm_policy_fields; field->name != NULL; field++) {
         definition.policy = sm_app_policy_default();
-        definition.policy.steps = (struct sm_app_steps){1, {{SM_APP_PERCENT, 100}}};
+        definition.policy.steps =
+            (struct sm_app_steps){.count = 1, .items = {{SM_APP_PERCENT, 100}}};
         expect_level(&definition, SM_APPS_LEVEL);
         struct sm_app_amount value = sm_policy_get(field, &definition.policy);
         value.value = field->min + (value.value == field->min);

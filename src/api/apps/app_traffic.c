@@ -1,0 +1,182 @@
+#include "api/apps/app_traffic.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "api/answer.h"
+#include "api/apps/app_request.h"
+#include "api/cluster/api_members.h"
+#include "api/extra.h"
+#include "api/router.h"
+#include "api/timestamp.h"
+#include "apps/traffic_series.h"
+#include "base/heap.h"
+
+enum { MESSAGE_SIZE = 256, NUMBER_SIZE = 32 };
+
+/* -- verdicts -- */
+
+/* The figures of a group, rounded for a message. */
+struct figures {
+    char percent[NUMBER_SIZE];
+    char ms[NUMBER_SIZE];
+};
+
+static void figure_format(double value, char text[NUMBER_SIZE])
+{
+    (void)snprintf(text, NUMBER_SIZE, value < 10 ? "%.2g" : "%.0f", value);
+}
+
+static struct figures figures_of(const struct sm_traffic_group *group)
+{
+    struct figures figures;
+
+    figure_format(100.0 * group->errors_ppm / SM_TRAFFIC_MILLION, figures.percent);
+    figure_format(group->latency_us / 1000.0, figures.ms);
+    return figures;
+}
+
+static void numbers_describe(const struct sm_traffic *traffic, char text[MESSAGE_SIZE])
+{
+    const struct figures own = figures_of(&traffic->candidate);
+    const struct figures other = figures_of(&traffic->stable);
+    const uint64_t count = traffic->candidate.requests_count;
+
+    if (traffic->state == SM_TRAFFIC_ERRORS) {
+        (void)snprintf(text, MESSAGE_SIZE,
+                       "%s%% of %" PRIu64 " requests failed, against %s%% with version %" PRIu64
+                       ".",
+                       own.percent, count, other.percent, traffic->stable_number);
+    } else if (traffic->state == SM_TRAFFIC_LATENCY) {
+        (void)snprintf(text, MESSAGE_SIZE,
+                       "%" PRIu64
+                       " requests took %s ms on average, against %s ms with version %" PRIu64 ".",
+                       count, own.ms, other.ms, traffic->stable_number);
+    } else {
+        (void)snprintf(text, MESSAGE_SIZE,
+                       "%" PRIu64 " requests took %s ms on average and %s%% failed, against %s ms "
+                       "and %s%% with version %" PRIu64 ".",
+                       count, own.ms, own.percent, other.ms, other.percent, traffic->stable_number);
+    }
+}
+
+void app_traffic_message_render(struct rk_json *json, const struct sm_app_policy *policy,
+                                const struct sm_rollout *rollout)
+{
+    static const char *const messages[SM_TRAFFIC_LATENCY + 1] = {
+        [SM_TRAFFIC_COMPARING] = "Comparing the candidate's requests with the stable version's.",
+        [SM_TRAFFIC_MISSING] = "Waiting for request counts, which no chosen instance sends.",
+        [SM_TRAFFIC_OUTAGE] = "Waiting for the end of an outage that affects both versions.",
+        [SM_TRAFFIC_NO_STABLE] = "No stable instance reports requests, so health decides.",
+        [SM_TRAFFIC_IDLE] = "There are too few requests to compare, so health decides.",
+    };
+    const struct sm_traffic *traffic = &rollout->traffic;
+    char text[MESSAGE_SIZE] = "No requests were compared.";
+    const char *message = text;
+
+    if (!sm_rollout_is_active(rollout) || sm_traffic_has_failed(traffic)) {
+        if (traffic->candidate.requests_count > 0) {
+            numbers_describe(traffic, text);
+        }
+    } else if (traffic->state == SM_TRAFFIC_MIN_REQUESTS) {
+        (void)snprintf(text, sizeof(text),
+                       "Waiting until the candidate has served %" PRIu64 " requests.",
+                       policy->min_requests);
+    } else {
+        message = messages[traffic->state];
+    }
+    rk_json_member_text(json, "Message", message);
+}
+
+static void millionths_render(struct rk_json *json, const char *member, uint32_t value)
+{
+    char text[NUMBER_SIZE];
+
+    (void)snprintf(text, sizeof(text), "%" PRIu32 ".%06" PRIu32, value / SM_TRAFFIC_MILLION,
+                   value % SM_TRAFFIC_MILLION);
+    rk_json_name(json, member);
+    rk_json_number(json, extra_bytes(text));
+}
+
+static void group_render(struct rk_json *json, const char *member,
+                         const struct sm_traffic_group *group)
+{
+    rk_json_name(json, member);
+    rk_json_object_begin(json);
+    rk_json_member_u64(json, "Requests", group->requests_count);
+    millionths_render(json, "ErrorRate", group->errors_ppm);
+    millionths_render(json, "Latency", group->latency_us);
+    rk_json_object_end(json);
+}
+
+void app_traffic_render(struct rk_json *json, const struct sm_app_policy *policy,
+                        const struct sm_rollout *rollout)
+{
+    rk_json_name(json, "Traffic");
+    rk_json_object_begin(json);
+    rk_json_member_text(json, "State", sm_traffic_state_text(rollout->traffic.state));
+    app_traffic_message_render(json, policy, rollout);
+    rk_json_member_u64(json, "StableVersion", rollout->traffic.stable_number);
+    group_render(json, "Candidate", &rollout->traffic.candidate);
+    group_render(json, "Stable", &rollout->traffic.stable);
+    rk_json_object_end(json);
+}
+
+/* -- measurements -- */
+
+/* The member that receives the request authorizes it. The leader runs this again, without a token or a state. */
+static enum api_action series_begin(struct api_call *call, const struct node_view *node,
+                                    struct http_response *response)
+{
+    struct sm_app app;
+
+    (void)node;
+    if (!app_name_check(call, response) ||
+        (call->access != NULL &&
+         (api_waits_for_refresh(call) || !app_find(call, call->root, response, &app))) ||
+        admin_look(call, response) != API_ADMIN) {
+        return API_RESPOND;
+    }
+    call->memo = rk_heap_zalloc(1, sizeof(struct traffic_series));
+    call->admin->app = request_key(call);
+    call->admin->traffic = call->memo;
+    return API_ADMIN;
+}
+
+static void series_finish(struct api_call *call, const struct admin_outcome *outcome,
+                          const struct node_view *node, struct http_response *response)
+{
+    const struct traffic_series *series = call->admin->traffic;
+    struct rk_json json;
+
+    (void)node;
+    if (outcome->is_app_missing) {
+        app_answer_error(call, response, 404, "does not exist");
+        return;
+    }
+    answer_json_begin(call, response, &json);
+    rk_json_object_begin(&json);
+    rk_json_member_u64(&json, "Version", series->number);
+    rk_json_member_u64(&json, "Requests", series->requests_count);
+    rk_json_name(&json, "Intervals");
+    rk_json_array_begin(&json);
+    for (uint32_t i = 0; i < series->intervals_count; i++) {
+        rk_json_object_begin(&json);
+        timestamp_render(&json, "Time", series->intervals[i].end_ms);
+        group_render(&json, "Candidate", &series->intervals[i].candidate);
+        group_render(&json, "Stable", &series->intervals[i].stable);
+        rk_json_object_end(&json);
+    }
+    rk_json_array_end(&json);
+    rk_json_object_end(&json);
+}
+
+const struct api_route app_traffic_routes[] = {
+    {.method = HTTP_GET,
+     APP_PATH("/v1/apps/traffic/"),
+     .needs = NEEDS_FOR_FOUND(APP),
+     .parameters = PARAMETERS_LOCAL | PARAMETER(pretty),
+     .begin = series_begin,
+     .finish_admin = series_finish},
+    {.path = NULL},
+};

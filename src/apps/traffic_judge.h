@@ -1,0 +1,25 @@
+/* traffic_judge.h -- decides whether a candidate serves its requests worse than the stable version.
+ *
+ * docs/reference/traffic.md explains the test, and tests/unit/apps/test_traffic_accuracy.c measures how often it is wrong.
+ *
+ * Thread: any; no state.
+ */
+#ifndef RK_APPS_TRAFFIC_JUDGE_H
+#define RK_APPS_TRAFFIC_JUDGE_H
+
+#include "apps/traffic_series.h"
+
+/* The current step of an active rollout. */
+struct traffic_step {
+    const struct sm_app *app;
+    const struct sm_rollout *rollout;
+    uint64_t now_ms;
+    uint64_t baking_since_ms;
+    bool has_stable; /* an instance that stays on the stable version is, or may soon be, healthy */
+};
+
+/* Sets *ret to the verdict, and returns whether the traffic allows the step to pass. */
+bool traffic_judge(const struct traffic_series *series, const struct traffic_step *step,
+                   struct sm_traffic *ret);
+
+#endif

@@ -1,0 +1,111 @@
+"""Scenarios of request_counts_decide_rollouts.sh."""
+import json
+import os
+import re
+import sys
+import threading
+from pathlib import Path
+from typing import Any
+
+from fleet import APP, KEY, Fleet, wait
+from harness.cases import cases_in, check, same
+from harness.cluster import Cluster
+
+MANIFEST = f"""environments:
+  prod:
+apps:
+  shop:
+    layers: [{KEY}]
+    steps: [1:0s, 100%:10ms]
+    bake: 1h
+    max-unavailable: 100%
+    min-requests: 200
+    error-margin: 10%
+    latency-margin: 80%
+    warm-up: 100ms
+    traffic-interval: 100ms
+"""
+INSTANCES = 4
+reached: dict[str, set[int]] = {}  # the instances that have run each release
+stopped = threading.Event()
+
+
+def run_instance(cluster: Cluster, number: int) -> None:
+    """Reports 100 more requests with each heartbeat, which behave as its settings say."""
+    node = cluster.nodes[number % len(cluster.nodes)]
+    counts: dict[str, float] = {"Requests": 0, "Errors": 0, "Seconds": 0}
+    beat: dict[str, Any] = {"Instance": f"shop-{number}", "Node": "web", "Incarnation": 1, "Sequence": 0,
+                            "Status": "passing", "TTL": "10m", "Traffic": counts}
+    settings: dict[str, Any] = {}
+    while not stopped.wait(0.08):
+        beat["Sequence"] += 1
+        counts["Requests"] += 100
+        counts["Errors"] += settings.get("errors", 1)
+        counts["Seconds"] += settings.get("seconds", 1)
+        response = node.request("PUT", f"/v1/apps/heartbeat/{APP}?wait=0s", beat)
+        offer = json.loads(response.body) if response.status == 200 else {}
+        if "Version" in offer:
+            settings = offer["Document"]
+            beat["Received"] = beat["Applied"] = offer["Version"]["ID"]
+            reached.setdefault(settings["release"], set()).add(number)
+
+
+def expect_output(output: str, pattern: str) -> None:
+    check(re.search(pattern, output), f"expected {pattern} in:\n{output}")
+
+
+def test_errors_stop_at_one_instance_and_every_member_shows_them(fleet: Fleet) -> None:
+    release = fleet.change(errors=31)
+    expect_output(fleet.cli("app", "status", APP, "--wait", status=3),
+                  r"version 2 failed at step 1 of 2: 31% of \d+00 requests failed, against 1% with version 1\.")
+    same(len(reached[release]), 1, "the instances that ran the candidate")
+    for node in fleet.cluster.nodes:
+        rollout = node.json(f"/v1/apps/status/{APP}")["Rollout"]
+        same((rollout["Reason"], rollout["Traffic"]["State"], rollout["Held"]), ("traffic", "errors", True), "verdict")
+        series = node.json(f"/v1/apps/traffic/{APP}")
+        last = series["Intervals"][-1]
+        same((series["Version"], last["Candidate"]["ErrorRate"], last["Stable"]["Latency"]), (2, 0.31, 0.01), "series")
+        same(node.request("GET", "/v1/apps/traffic/other").status, 404, "the status for an unknown app")
+
+
+def test_good_change_waits_for_its_requests(fleet: Fleet) -> None:
+    fleet.cli("app", "set", APP, "--min-requests", "1000000")
+    release = fleet.change()
+    pattern = r"Waiting until the candidate has served 1000000 requests\.\nTraffic: +\d{4,} requests"
+    wait("the status to show the requests", lambda: re.search(pattern, fleet.cli("app", "status", APP)))
+    fleet.cli("app", "set", APP, "--min-requests", "200")
+    expect_output(fleet.cli("app", "status", APP, "--wait"),
+                  r"Traffic: +\d+ requests took 10 ms on average and 1% failed, against 10 ms and 1% with version 1\.")
+    same(len(reached[release]), INSTANCES, "the instances that ran the candidate")
+
+
+def test_new_leader_finds_a_slow_candidate(fleet: Fleet) -> None:
+    fleet.cli("app", "set", APP, "--warm-up", "1h")
+    release = fleet.change(seconds=5)
+    fleet.wait_for_rollout(State="running", Ready=1)
+    fleet.kill_leader()
+    fleet.cli("app", "set", APP, "--warm-up", "0s")
+    expect_output(fleet.cli("app", "status", APP, "--wait", status=3),
+                  r"failed at step 1 of 2: \d+ requests took 50 ms on average, against 10 ms with version 3\.")
+    same(len(reached[release]), 1, "the instances that ran the candidate")
+
+
+def main() -> None:
+    with Cluster(sys.argv[1], 3, sys.argv[2:], os.getcwd()) as cluster:
+        cluster.wait_for_catalog()
+        fleet = Fleet(cluster, None)
+        fleet.change()
+        Path("apps.yaml").write_text(MANIFEST)
+        fleet.cli("app", "apply", "apps.yaml", "--yes")
+        for number in range(INSTANCES):
+            threading.Thread(target=run_instance, args=(cluster, number), daemon=True).start()
+        try:
+            wait("all instances to be healthy", lambda: fleet.status()["Counts"]["Healthy"] == INSTANCES)
+            for scenario in cases_in(globals()):
+                scenario(fleet)
+                print(f"PASS: {scenario.__name__}", flush=True)
+        finally:
+            stopped.set()
+
+
+main()

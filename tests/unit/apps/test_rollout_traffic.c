@@ -1,0 +1,347 @@
+/* Rollouts of instances that stay healthy, and send request counts. Durations are in intervals of five seconds. */
+#include "unit/apps/rollout_fixture.h"
+
+enum { COUNT = 4, INTERVAL_MS = 5000, WARM_UP = 6, STEP = 20, LONG = 100 };
+
+/* What an instance does in one interval. */
+struct load {
+    uint64_t requests;
+    uint64_t errors;
+    uint64_t latency_ms;
+    bool sends_nothing;
+};
+static const struct load good = {.requests = 100, .latency_ms = 10};
+static const struct load failing = {.requests = 100, .errors = 40, .latency_ms = 10};
+static const struct load slow = {.requests = 100, .latency_ms = 300};
+static const struct load idle = {.requests = 0};
+static const struct load mute = {.sends_nothing = true};
+
+static struct load loads[5]; /* by version */
+static struct host {
+    struct load extra;
+    bool has_left;
+    struct traffic_sample sample;
+} hosts[COUNT];
+
+static void sample_send(uint32_t i, struct traffic_sample sample)
+{
+    sample.node = bytes_of(node_of(i));
+    sample.service_id = bytes_of(id_of(i));
+    app_planner_count(fleet.planner, now(), replica.time_ms, bytes_of("a"), &sample);
+}
+
+static void host_serve(uint32_t i)
+{
+    const struct load load = loads[target_of(i)];
+    struct traffic_sample *sample = &hosts[i].sample;
+
+    if (instance_of(i).applied_number != target_of(i)) {
+        adopt(i);
+    }
+    sample->sequence++;
+    sample->applied = version_id(target_of(i));
+    sample->counts.requests += load.requests;
+    sample->counts.errors += load.errors + hosts[i].extra.errors;
+    sample->counts.time_us += 1000 * load.requests * (load.latency_ms + hosts[i].extra.latency_ms);
+    if (!load.sends_nothing) {
+        sample_send(i, *sample);
+    }
+}
+
+static void serve(uint32_t intervals_count)
+{
+    while (intervals_count-- > 0) {
+        replica.time_ms += INTERVAL_MS - TICK_MS;
+        for (uint32_t i = 0; i < fleet.count; i++) {
+            if (!hosts[i].has_left) {
+                host_serve(i);
+            }
+        }
+        tick();
+    }
+}
+
+static void traffic_open(void)
+{
+    rollout_open();
+    memset(hosts, 0, sizeof(hosts));
+    for (size_t i = 0; i < sizeof(loads) / sizeof(loads[0]); i++) {
+        loads[i] = good;
+    }
+}
+
+static void change_start(const char *steps, uint32_t count, struct load candidate)
+{
+    fleet_start(steps, count);
+    serve(STEP);
+    loads[2] = candidate;
+    push(V2);
+    tick();
+}
+
+static void leader_change(void)
+{
+    app_planner_free(fleet.planner);
+    fleet.planner = app_planner_new();
+}
+
+static void expect_after(uint32_t intervals_count, const char *text, enum sm_traffic_state state)
+{
+    serve(intervals_count);
+    EXPECT(text);
+    ck_assert_str_eq(sm_traffic_state_text(rollout_now().traffic.state),
+                     sm_traffic_state_text(state));
+}
+
+START_TEST(bad_traffic_fails_a_step_without_a_bake_time)
+{
+    fleet.definition.policy.bake_ms = 0;
+    change_start("1,100%", COUNT, _i == 0 ? failing : slow);
+    expect_after(STEP, "failed/traffic 1 1111", _i == 0 ? SM_TRAFFIC_ERRORS : SM_TRAFFIC_LATENCY);
+    const struct sm_traffic traffic = rollout_now().traffic;
+    ck_assert_uint_eq(traffic.stable_number, 1);
+    ck_assert_uint_eq(traffic.candidate.requests_count, 800);
+    ck_assert_uint_eq(traffic.candidate.errors_ppm, _i == 0 ? 400000 : 0);
+    ck_assert_uint_eq(traffic.candidate.latency_us, _i == 0 ? 10000 : 300000);
+    ck_assert_uint_eq(traffic.stable.requests_count, 2400);
+    ck_assert_uint_eq(traffic.stable.latency_us, 10000);
+}
+END_TEST
+
+START_TEST(difference_within_the_margin_passes)
+{
+    fleet.definition.policy.error_margin_percent = 45;
+    fleet.definition.policy.latency_margin_percent = 3000;
+    change_start("1,100%", COUNT, _i == 0 ? failing : slow);
+    expect_after(2 * STEP, "succeeded 2 2222", SM_TRAFFIC_NO_STABLE);
+    ck_assert_uint_gt(rollout_now().traffic.candidate.requests_count, 0);
+}
+END_TEST
+
+START_TEST(warm_up_is_ignored_and_begins_with_the_first_request)
+{
+    fleet.definition.policy.warm_up_ms = (uint64_t)STEP * INTERVAL_MS;
+    change_start("1,pause", COUNT, idle);
+    serve(STEP);
+    loads[2] = slow;
+    expect_after(STEP, "running 1 2111", SM_TRAFFIC_COMPARING);
+    loads[2] = good;
+    expect_after(STEP, "paused/pause 2 2111", SM_TRAFFIC_COMPARING);
+}
+END_TEST
+
+START_TEST(late_fault_fails_a_pause_or_a_later_step_despite_good_intervals)
+{
+    fleet.definition.policy.max_failures.value = 100;
+    change_start("1,pause,50%,100%", COUNT, good);
+    expect_after(LONG, "paused/pause 2 2111", SM_TRAFFIC_COMPARING);
+    if (_i == 1) {
+        ck_assert(control(SM_APP_PROMOTE, 0));
+        expect_after(WARM_UP + 6, "running 3 2211", SM_TRAFFIC_COMPARING);
+    }
+    loads[2].errors = 10;
+    expect_after(18, _i == 0 ? "failed/traffic 2 1111" : "failed/traffic 3 1111",
+                 SM_TRAFFIC_ERRORS);
+}
+END_TEST
+
+START_TEST(canary_is_not_blamed_for_its_host)
+{
+    hosts[0].extra = (struct load){.errors = 15, .latency_ms = 40};
+    change_start("1,pause", _i == 0 ? COUNT : 2, good);
+    expect_after(LONG, _i == 0 ? "paused/pause 2 2111" : "paused/pause 2 21", SM_TRAFFIC_COMPARING);
+}
+END_TEST
+
+START_TEST(sick_stable_instance_does_not_hide_a_fault)
+{
+    change_start("1,100%", COUNT, _i == 0 ? failing : slow);
+    hosts[3].extra = (struct load){.errors = 100, .latency_ms = 5000};
+    expect_after(STEP, "failed/traffic 1 1111", _i == 0 ? SM_TRAFFIC_ERRORS : SM_TRAFFIC_LATENCY);
+}
+END_TEST
+
+START_TEST(outage_blames_nothing_and_passes_only_a_better_candidate)
+{
+    change_start("1,pause", COUNT, good);
+    loads[1] = loads[2] = _i % 2 == 0 ? failing : slow;
+    loads[2].errors *= 2;
+    expect_after(LONG, "running 1 2111", SM_TRAFFIC_OUTAGE);
+    loads[2] = good;
+    loads[1] = _i < 2 ? good : loads[1];
+    expect_after(STEP, "paused/pause 2 2111", SM_TRAFFIC_COMPARING);
+}
+END_TEST
+
+START_TEST(first_step_waits_for_min_requests)
+{
+    fleet.definition.policy.min_requests = 5000;
+    loads[1] = mute;
+    change_start("1", 1, mute);
+    expect_after(LONG, "running 1 2", SM_TRAFFIC_MISSING);
+    loads[2] = good;
+    expect_after(50, "running 1 2", SM_TRAFFIC_MIN_REQUESTS);
+    expect_after(WARM_UP + 2, "succeeded 1 2", SM_TRAFFIC_NO_STABLE);
+}
+END_TEST
+
+START_TEST(missing_counts_never_pass_even_under_a_new_leader)
+{
+    change_start("1,100%", COUNT, good);
+    serve(4 * (uint32_t)_i);
+    loads[2] = mute;
+    expect_after(LONG, "running 1 2111", SM_TRAFFIC_MISSING);
+    loads[1] = mute;
+    leader_change();
+    expect_after(LONG, "running 1 2111", SM_TRAFFIC_MISSING);
+}
+END_TEST
+
+START_TEST(health_decides_without_a_comparison)
+{
+    static const enum sm_traffic_state states[] = {SM_TRAFFIC_NONE, SM_TRAFFIC_NO_STABLE,
+                                                   SM_TRAFFIC_IDLE};
+    const struct load candidates[] = {mute, failing, idle};
+
+    loads[1] = _i < 2 ? mute : good;
+    change_start("1,pause", COUNT, candidates[_i]);
+    expect_after(_i == 0 ? BAKE_MS / INTERVAL_MS + 2 : STEP + 2, "paused/pause 2 2111", states[_i]);
+}
+END_TEST
+
+START_TEST(single_instance_needs_only_its_bake_time)
+{
+    change_start("1", 1, good);
+    expect_after(BAKE_MS / INTERVAL_MS + 2, "succeeded 1 2", SM_TRAFFIC_NO_STABLE);
+}
+END_TEST
+
+START_TEST(suspect_canary_does_not_pass_by_losing_its_traffic)
+{
+    change_start("1,100%", COUNT, failing);
+    serve(WARM_UP + 5);
+    loads[2] = idle;
+    expect_after(LONG, "running 1 2111", SM_TRAFFIC_COMPARING);
+}
+END_TEST
+
+START_TEST(light_traffic_is_judged_in_longer_intervals)
+{
+    loads[1].requests = 1;
+    change_start("1,100%", COUNT, (struct load){.requests = 1, .errors = 1});
+    expect_after(LONG, "failed/traffic 1 1111", SM_TRAFFIC_ERRORS);
+}
+END_TEST
+
+START_TEST(new_leader_or_canary_still_finds_the_fault)
+{
+    fleet.definition.policy.bake_ms = 0;
+    change_start("1,100%", COUNT, failing);
+    serve(WARM_UP + 2);
+    if (_i == 0) {
+        leader_change();
+        wait_ms(MARGIN_MS);
+    } else {
+        leave(0);
+        hosts[0].has_left = true;
+    }
+    expect_after(LONG, "failed/traffic 1 1111", SM_TRAFFIC_ERRORS);
+}
+END_TEST
+
+/* The time with version 2 must neither count against version 3, nor become a baseline that excuses it. */
+START_TEST(replacing_candidate_is_judged_by_its_own_requests)
+{
+    fleet.definition.policy.error_margin_percent = 100;
+    change_start("1,pause", COUNT, failing);
+    serve(LONG);
+    loads[3] = _i == 0 ? good : failing;
+    push(V3);
+    fleet.definition.policy.error_margin_percent = 5;
+    steps_set("1,pause");
+    expect_after(STEP + 2, _i == 0 ? "paused/pause 2 3111" : "failed/traffic 1 1111",
+                 _i == 0 ? SM_TRAFFIC_COMPARING : SM_TRAFFIC_ERRORS);
+}
+END_TEST
+
+START_TEST(late_copies_and_resets_add_no_requests)
+{
+    fleet.definition.policy.warm_up_ms = 0;
+    change_start("1,pause", COUNT, good);
+    serve(2);
+    const struct traffic_sample late = hosts[0].sample;
+    serve(2);
+    sample_send(0, late);
+    serve(1);
+    hosts[0].sample.counts = (struct traffic_counts){.requests = 0};
+    serve(2);
+    hosts[0].sample.counts.requests = UINT64_MAX / 2;
+    serve(2);
+    const struct sm_app app = app_of("a");
+    ck_assert_uint_eq(app_planner_traffic(fleet.planner, &app)->requests_count, 600);
+}
+END_TEST
+
+START_TEST(full_meter_makes_room_once_instances_are_silent)
+{
+    const struct sm_rollout rollout = {.state = SM_ROLLOUT_NONE};
+    struct sm_app app = {.definition.policy = sm_app_policy_default()};
+    struct traffic_subject subject = {.now_ms = 1, .app = &app, .rollout = &rollout};
+    struct traffic_meter *meter = traffic_meter_new();
+    uint32_t name = 0;
+    const struct traffic_sample sample = {.service_id = {(const uint8_t *)&name, sizeof(name)},
+                                          .sequence = 1};
+
+    for (; name <= TRAFFIC_INSTANCES_MAX; name++) {
+        app.create_index = name / 1000;
+        traffic_meter_add(meter, &subject, &sample);
+    }
+    ck_assert_uint_eq(traffic_meter_series(meter, &app)->received_ms, 0);
+    subject.now_ms = SM_APP_POLICY_MS_MAX;
+    traffic_meter_add(meter, &subject, &sample);
+    ck_assert_uint_eq(traffic_meter_series(meter, &app)->received_ms, subject.now_ms);
+    traffic_meter_free(meter);
+}
+END_TEST
+
+START_TEST(step_may_have_its_own_bake_time)
+{
+    struct sm_app_steps *steps = &fleet.definition.policy.steps;
+
+    loads[1] = loads[2] = mute;
+    fleet_start("1,2,3", COUNT);
+    steps->has_bake[0] = steps->has_bake[1] = true;
+    steps->bakes_ms[1] = LONG * INTERVAL_MS;
+    ck_assert_uint_eq(sm_app_policy_level(&fleet.definition.policy), SM_GUARANTEES_LEVEL);
+    ck_assert(apply(set_command(&fleet.definition)) == SM_DONE);
+    push(V2);
+    expect_after(3, "running 2 2211", SM_TRAFFIC_NONE);
+    expect_after(LONG - 1, "running 2 2211", SM_TRAFFIC_NONE);
+    expect_after(6, "running 3 2221", SM_TRAFFIC_NONE);
+    expect_after(6, "succeeded 3 2222", SM_TRAFFIC_NONE);
+}
+END_TEST
+
+TEST_SUITE(rollout_traffic)
+{
+    tcase_add_checked_fixture(tcase, traffic_open, rollout_close);
+    tcase_add_loop_test(tcase, bad_traffic_fails_a_step_without_a_bake_time, 0, 2);
+    tcase_add_loop_test(tcase, difference_within_the_margin_passes, 0, 2);
+    tcase_add_test(tcase, warm_up_is_ignored_and_begins_with_the_first_request);
+    tcase_add_loop_test(tcase, late_fault_fails_a_pause_or_a_later_step_despite_good_intervals, 0,
+                        2);
+    tcase_add_loop_test(tcase, canary_is_not_blamed_for_its_host, 0, 2);
+    tcase_add_loop_test(tcase, sick_stable_instance_does_not_hide_a_fault, 0, 2);
+    tcase_add_loop_test(tcase, outage_blames_nothing_and_passes_only_a_better_candidate, 0, 4);
+    tcase_add_test(tcase, first_step_waits_for_min_requests);
+    tcase_add_loop_test(tcase, missing_counts_never_pass_even_under_a_new_leader, 0, 4);
+    tcase_add_loop_test(tcase, health_decides_without_a_comparison, 0, 3);
+    tcase_add_test(tcase, single_instance_needs_only_its_bake_time);
+    tcase_add_test(tcase, suspect_canary_does_not_pass_by_losing_its_traffic);
+    tcase_add_test(tcase, light_traffic_is_judged_in_longer_intervals);
+    tcase_add_loop_test(tcase, new_leader_or_canary_still_finds_the_fault, 0, 2);
+    tcase_add_loop_test(tcase, replacing_candidate_is_judged_by_its_own_requests, 0, 2);
+    tcase_add_test(tcase, late_copies_and_resets_add_no_requests);
+    tcase_add_test(tcase, full_meter_makes_room_once_instances_are_silent);
+    tcase_add_test(tcase, step_may_have_its_own_bake_time);
+}
