@@ -1,5 +1,6 @@
 /* raftkv service run: registers a command as a service instance for as long as it runs. Once started, the
  * command is never stopped because of the cluster. */
+#include "base/clock.h"
 #include "cli/service/heartbeat.h"
 
 static int command_run(struct heartbeat *heartbeat, struct child *child)
@@ -7,7 +8,16 @@ static int command_run(struct heartbeat *heartbeat, struct child *child)
     if (!child_start(child)) {
         return CLI_REFUSED;
     }
-    heartbeat_keep(heartbeat);
+    heartbeat->due_ms = rk_boottime_ms() + HEARTBEAT_FIRST_MS;
+    while (child->stop_signal == 0 && !child_has_ended(child)) {
+        const uint64_t now_ms = rk_boottime_ms();
+        if (client_rest(child->interrupts,
+                        heartbeat->due_ms > now_ms ? heartbeat->due_ms - now_ms : 0)) {
+            (void)heartbeat_send(heartbeat);
+        } else if (child_signal_take(child) && child->stop_signal == 0) {
+            child_signal_pass(child);
+        }
+    }
     if (child->stop_signal != 0) { /* deregister first, to stop new traffic */
         (void)instance_deregister(&heartbeat->instance);
         child_signal_pass(child);

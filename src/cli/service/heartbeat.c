@@ -165,22 +165,6 @@ int heartbeat_begin(struct heartbeat *heartbeat, struct child *child)
                                                    : registration_begin(heartbeat);
 }
 
-void heartbeat_keep(struct heartbeat *heartbeat)
-{
-    struct child *child = heartbeat->child;
-
-    heartbeat->due_ms = rk_boottime_ms() + HEARTBEAT_FIRST_MS;
-    while (child->stop_signal == 0 && !child_has_ended(child)) {
-        const uint64_t now_ms = rk_boottime_ms();
-        if (client_rest(child->interrupts,
-                        heartbeat->due_ms > now_ms ? heartbeat->due_ms - now_ms : 0)) {
-            (void)heartbeat_send(heartbeat);
-        } else if (child_signal_take(child) && child->stop_signal == 0) {
-            child_signal_pass(child);
-        }
-    }
-}
-
 void heartbeat_end(struct heartbeat *heartbeat)
 {
     if (!instance_deregister(&heartbeat->instance)) {

@@ -27,9 +27,6 @@ int heartbeat_begin(struct heartbeat *heartbeat, struct child *child);
 /* Sends a TTL update unless another process owns the instance, and sets due_ms. Returns false if a request failed. */
 bool heartbeat_send(struct heartbeat *heartbeat);
 
-/* Sends TTL updates until the command exits or a stop signal arrives. The caller forwards that signal. */
-void heartbeat_keep(struct heartbeat *heartbeat);
-
 /* Deregisters the instance, and reports a failure. */
 void heartbeat_end(struct heartbeat *heartbeat);
 
