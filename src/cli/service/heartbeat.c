@@ -4,7 +4,6 @@
 #include "cli/backoff.h"
 
 enum {
-    HEARTBEATS_IN_TTL = 3,
     TAKEOVER_MS = 5000, /* enough for a command to fail because its port is in use */
     RETRY_MS = 300,
     RELEASE_POLL_MS = 200,   /* while waiting to take over */
@@ -84,21 +83,14 @@ static bool is_waiting_to_take_over(struct heartbeat *heartbeat)
     return true;
 }
 
-/* Sends a TTL update, and reports the start and end of an outage. An interrupted request is not an outage. */
-static bool update_send(struct heartbeat *heartbeat)
+/* An interrupted request is not an outage. */
+void heartbeat_record(struct heartbeat *heartbeat, uint64_t sent_ms, bool is_taken)
 {
-    const uint64_t sent_ms = rk_boottime_ms();
-    const bool was_replaced = heartbeat->instance.is_replaced;
-    const bool is_taken = instance_heartbeat(&heartbeat->instance);
     const bool is_news = !heartbeat->is_failing ||
                          (heartbeat->instance.call.response.is_denied && !heartbeat->is_denied);
 
     heartbeat->due_ms = is_taken ? sent_ms + heartbeat->instance.ttl_ms / HEARTBEATS_IN_TTL
                                  : rk_boottime_ms() + jitter_ms(RETRY_MS);
-    loss_print(heartbeat);
-    if (heartbeat->instance.is_replaced != was_replaced) {
-        replacement_report(heartbeat);
-    }
     if (heartbeat->instance.is_replaced) {
         heartbeat->due_ms = rk_boottime_ms() + REPLACED_POLL_MS;
     } else if (is_taken && heartbeat->is_failing) {
@@ -112,12 +104,23 @@ static bool update_send(struct heartbeat *heartbeat)
     if (is_taken && !heartbeat->instance.is_replaced) {
         address_follow(heartbeat);
     }
-    return is_taken;
 }
 
 bool heartbeat_send(struct heartbeat *heartbeat)
 {
-    return is_waiting_to_take_over(heartbeat) || update_send(heartbeat);
+    if (is_waiting_to_take_over(heartbeat)) {
+        return true;
+    }
+    const uint64_t sent_ms = rk_boottime_ms();
+    const bool was_replaced = heartbeat->instance.is_replaced;
+    const bool is_taken = instance_heartbeat(&heartbeat->instance);
+
+    loss_print(heartbeat);
+    if (heartbeat->instance.is_replaced != was_replaced) {
+        replacement_report(heartbeat);
+    }
+    heartbeat_record(heartbeat, sent_ms, is_taken);
+    return is_taken;
 }
 
 static int registration_begin(struct heartbeat *heartbeat)

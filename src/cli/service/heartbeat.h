@@ -7,7 +7,10 @@
 #include "cli/process/child.h"
 #include "cli/service/instance.h"
 
-enum { HEARTBEAT_FIRST_MS = 100 }; /* a command that fails at once should never pass */
+enum {
+    HEARTBEAT_FIRST_MS = 100, /* a command that fails at once should never pass */
+    HEARTBEATS_IN_TTL = 3,
+};
 
 struct heartbeat {
     struct child *child;
@@ -26,6 +29,9 @@ int heartbeat_begin(struct heartbeat *heartbeat, struct child *child);
 
 /* Sends a TTL update unless another process owns the instance, and sets due_ms. Returns false if a request failed. */
 bool heartbeat_send(struct heartbeat *heartbeat);
+/* Handles the response to a TTL update in instance.call: sets due_ms, reports the start and end of an outage, and follows
+ * the host's address. heartbeat_send() includes this. */
+void heartbeat_record(struct heartbeat *heartbeat, uint64_t sent_ms, bool is_taken);
 
 /* Deregisters the instance, and reports a failure. */
 void heartbeat_end(struct heartbeat *heartbeat);

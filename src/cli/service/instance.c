@@ -141,6 +141,7 @@ struct call *instance_call(struct instance *instance, const char *method, const 
     call_next(call, method, path, name);
     call->request.timeout_ms = instance_timeout_ms(instance);
     call->request.is_repeatable = true;
+    call->request.is_blocking = false;
     memcpy(call->request.interrupts, instance->interrupts, sizeof(call->request.interrupts));
     return call;
 }

@@ -13,6 +13,7 @@ from pathlib import Path
 from harness.cases import cases_in, check, run_cases, same
 from harness.processes import free_port
 from harness.waiting import wait_for
+from request_log import HEARTBEAT, RequestLog
 from running import PAUSED, RELOAD, started
 from running_shop import Shop, cli, expect, expect_events, expect_text, stop, text
 
@@ -248,6 +249,29 @@ def test_bad_flags_name_their_cause(_shop: Shop) -> None:
                           *((f"--probe-listen={it}", "such as :8081") for it in addresses)):
         cli("app", "run", "shop/prod", "--port=80", flag, "--", "true", status=2, says=message)
     cli("service", "register", "web", "--check=cmd:true", status=2, says="only `raftkv app run`")
+
+
+def test_idle_instance_sends_only_heartbeats(shop: Shop) -> None:
+    log = RequestLog(shop.node.client)
+    shop.define(Policy={"Steps": ["100%"], "Bake": "1s"})
+    shop.serve(log.flag, "--ttl", "3s")
+    shop.put("b")
+    expect(shop.rollout, "succeeded")
+    same([it for it in log.requests if "/report/" in it or "/check/" in it], [])
+    shop.deregister()
+    expect_text("log", "is registered again")
+    log.wait_until_idle()
+    same(shop.state(), "passing 2")
+
+
+def test_instance_outlasts_a_proxy_that_drops_waiting_heartbeats(shop: Shop) -> None:
+    log = RequestLog(shop.node.client)
+    log.dropped = HEARTBEAT + "1s"
+    shop.serve(log.flag, "--ttl", "3s")
+    wait_for("further attempts", lambda: log.requests.count(HEARTBEAT + "1s") >= 4, 30)
+    same(shop.state(), "passing 1")
+    shop.put("b")
+    expect(shop.state, "passing 2")
 
 
 if __name__ == "__main__":

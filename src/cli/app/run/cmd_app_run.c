@@ -49,7 +49,7 @@ static void turn(struct wrapper *wrapper)
     if (version_exists(&wrapper->offer.validating) || wrapper->reload.is_running) {
         (void)client_rest(wrapper->child.interrupts, VALIDATOR_POLL_MS);
     } else if (due_ms != 0) {
-        feed_wait(feed, &presence->heartbeat.instance, due_ms);
+        presence_wait(presence, due_ms);
     }
 }
 
@@ -110,7 +110,7 @@ static int supervise(struct wrapper *wrapper)
     struct heartbeat *heartbeat = &wrapper->presence.heartbeat;
 
     predecessor_judge(wrapper);
-    presence_begin(&wrapper->presence);
+    presence_begin(&wrapper->presence, &wrapper->feed);
     while (signals_handle(&wrapper->child)) {
         program_reap(wrapper);
         if (wrapper->child.stop_signal != 0) {

@@ -326,14 +326,47 @@ bool feed_read(struct feed *feed, const struct instance *instance)
     return instance_read(feed, instance, 0);
 }
 
-void feed_wait(struct feed *feed, const struct instance *instance, uint64_t until_ms)
+static uint64_t wait_time_ms(uint64_t until_ms)
 {
     const uint64_t now_ms = rk_boottime_ms();
-    const uint64_t wait_ms = until_ms > now_ms ? rk_min_u64(until_ms - now_ms, WAIT_MS) : 0;
 
-    if (now_ms < feed->due_ms) {
-        (void)client_rest(feed->child->interrupts, rk_min_u64(feed->due_ms - now_ms, wait_ms));
-    } else {
-        (void)instance_read(feed, instance, wait_ms);
+    return until_ms > now_ms ? rk_min_u64(until_ms - now_ms, WAIT_MS) : 0;
+}
+
+/* Returns false, without sleeping, if the next request may be sent. */
+static bool rest(const struct feed *feed, uint64_t until_ms)
+{
+    if (rk_boottime_ms() >= feed->due_ms) {
+        return false;
     }
+    (void)client_rest(feed->child->interrupts, wait_time_ms(rk_min_u64(feed->due_ms, until_ms)));
+    return true;
+}
+
+void feed_wait(struct feed *feed, const struct instance *instance, uint64_t until_ms)
+{
+    if (!rest(feed, until_ms)) {
+        (void)instance_read(feed, instance, wait_time_ms(until_ms));
+    }
+}
+
+bool feed_is_settled(const struct feed *feed, const char *applied_id)
+{
+    return feed->index != 0 && (feed->turn == FEED_UNPACED || feed->turn == FEED_NOW) &&
+           !feed->offered.is_candidate && strcmp(feed->offered.id, applied_id) == 0;
+}
+
+uint64_t feed_wait_begin(struct feed *feed, uint64_t until_ms)
+{
+    if (rest(feed, until_ms)) {
+        return 0;
+    }
+    feed->due_ms = rk_boottime_ms() + INTERVAL_MS;
+    return wait_time_ms(until_ms);
+}
+
+void feed_invalidate(struct feed *feed, bool has_failed)
+{
+    feed->index = 0;
+    feed->due_ms = has_failed ? rk_boottime_ms() + backoff_ms(1, RETRY_MAX_MS) : 0;
 }

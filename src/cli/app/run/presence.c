@@ -2,13 +2,12 @@
 
 #include <string.h>
 
-#include "base/text/json_write.h"
+#include "cli/app/run/report.h"
 #include "cli/backoff.h"
 #include "cli/service/health_check.h"
-#include "cli/service/registration.h"
 
 enum {
-    /* The cluster removes an instance that is critical for a minute after its last registration. */
+    /* The cluster removes an instance that is critical for a minute after its last registration or heartbeat. */
     RENEWAL_MS = 20 * 1000,
     REFUSED_RETRY_MS = 30 * 1000,
     PROBE_DELAY_MS = 1000, /* from the end of its interval to its stored result */
@@ -17,6 +16,8 @@ enum {
     STATUS_FAILED = 500,
     FLUSH_MS = 5000,
     FLUSH_POLL_MS = 50,
+    BEAT_RETRY_TTLS = 4, /* limits the time until an upgrade of the cluster is noticed */
+    BEAT_GAP_MS = 100,   /* time for the event loop between two heartbeats that wait */
 };
 
 void presence_set_failing(struct presence *presence, const char *output)
@@ -37,13 +38,15 @@ void presence_set_down(struct presence *presence, const char *output)
 
 /* The check is critical already, unless another process owns it. Sending an output now could hide an exit status,
  * because the cluster stores only one change of the output in five minutes while the status stays the same. */
-void presence_begin(struct presence *presence)
+void presence_begin(struct presence *presence, struct feed *feed)
 {
     struct heartbeat *heartbeat = &presence->heartbeat;
 
     presence_set_down(presence, "");
     presence->is_withdrawn = true;
-    heartbeat->instance.sequence = rk_wall_ms(); /* above the numbers of earlier runs */
+    presence->feed = feed;
+    presence->incarnation = rk_wall_ms();
+    heartbeat->instance.sequence = presence->incarnation; /* above the numbers of earlier runs */
     heartbeat->due_ms = rk_boottime_ms() + instance_timeout_ms(&heartbeat->instance);
 }
 
@@ -52,13 +55,14 @@ void presence_set_up(struct presence *presence, uint64_t up_ms)
     presence->up_ms = up_ms;
 }
 
-/* A critical TTL update with a new sequence number resets the probes. Below feature level 10, the instance waits for
+/* A heartbeat or a numbered TTL update resets the probes. Below feature level 10, the instance waits for
  * their next run instead. Removing them would be quicker, but a full cluster would refuse to register them again. */
 void presence_set_restarted(struct presence *presence)
 {
     const struct instance *instance = &presence->heartbeat.instance;
 
     if (health_check_remote_count(instance->args) > 0 && instance->has_owned) {
+        presence->restarts++;
         presence->stale_until_ms =
             rk_boottime_ms() +
             rk_min_u64(instance->args->interval_ms + PROBE_DELAY_MS, STALE_MAX_MS);
@@ -105,33 +109,11 @@ void presence_set_rejected(struct presence *presence, const char *id, const char
     presence_report_again(presence);
 }
 
-static bool report_send(struct presence *presence)
+static bool report_update(struct presence *presence)
 {
-    struct instance *instance = &presence->heartbeat.instance;
-    struct call *call =
-        instance_call(instance, "PUT", "/v1/apps/report/", instance->args->words[2]);
-    struct rk_json json;
-    struct rk_buf body;
+    const struct instance *instance = &presence->heartbeat.instance;
 
-    rk_buf_init(&body, REGISTRATION_SIZE_MAX);
-    rk_json_init(&json, &body, false);
-    rk_json_object_begin(&json);
-    rk_json_member_text(&json, "Instance", instance->id);
-    rk_json_member_text(&json, "Node", registration_node(instance->args));
-    rk_json_member_text(&json, "Applied", presence->applied);
-    if (presence->job != NULL) {
-        rk_json_member_text(&json, "Job", presence->job);
-    }
-    if (presence->rejected[0] != '\0') {
-        rk_json_member_text(&json, "Rejected", presence->rejected);
-        rk_json_member_text(&json, "Reason", presence->reason);
-        rk_json_member_text(&json, "Detail", presence->detail);
-    }
-    rk_json_object_end(&json);
-    call->request.body = rk_buf_bytes(&body);
-    instance->sequence++;
-    presence->is_report_due = !instance_send_in_order(instance);
-    rk_buf_done(&body);
+    presence->is_report_due = !report_send(presence);
     /* A rollout waits for a TTL update that follows the report, and only such an update can reset the probes. */
     if (!presence->is_report_due && (instance->failure == NULL || presence->stale_until_ms != 0)) {
         presence->heartbeat.due_ms = 0;
@@ -170,7 +152,7 @@ static uint64_t retry_time_ms(struct presence *presence)
 
 static bool updates_try(struct presence *presence)
 {
-    return registration_renew(presence) && (!presence->is_report_due || report_send(presence));
+    return registration_renew(presence) && (!presence->is_report_due || report_update(presence));
 }
 
 static void updates_send(struct presence *presence)
@@ -188,7 +170,7 @@ static void updates_send(struct presence *presence)
     if (!is_sent && call->response.status == STATUS_FAILED && !client_may_pass(&call->response) &&
         !presence->is_registration_due && presence->detail[0] != '\0') {
         presence->detail[0] = '\0';
-        is_sent = report_send(presence);
+        is_sent = report_update(presence);
     }
     presence->is_refused = !is_sent && !client_may_pass(&call->response);
     if (presence->is_refused && !was_refused) {
@@ -202,8 +184,54 @@ static void updates_send(struct presence *presence)
     }
 }
 
-/* Returns false after a failure that may pass. */
-static bool ttl_update(struct presence *presence)
+/* -- the TTL status -- */
+
+static void setback_record(struct setback *setback, const struct instance *instance,
+                           bool has_failed)
+{
+    setback->count = has_failed ? setback->count + 1 : 0;
+    setback->until_ms =
+        has_failed
+            ? rk_boottime_ms() + backoff_ms(setback->count, BEAT_RETRY_TTLS * instance->ttl_ms)
+            : 0;
+}
+
+/* A heartbeat always includes the report, so it cannot be used while that is held back. */
+static bool may_beat(const struct presence *presence)
+{
+    return presence->heartbeat.instance.is_registered && !presence->is_registration_due &&
+           !presence->holds_report && rk_boottime_ms() >= presence->refused_beats.until_ms;
+}
+
+static bool is_counted(enum beat_result result)
+{
+    return result == BEAT_COUNTED || result == BEAT_NEW_OFFER;
+}
+
+/* A refusal needs no message. The separate requests that follow either repair its cause or report it. */
+static enum beat_result beat(struct presence *presence, uint64_t wait_ms)
+{
+    struct heartbeat *heartbeat = &presence->heartbeat;
+    const uint64_t sent_ms = rk_boottime_ms();
+    const enum beat_result result = report_beat(presence, wait_ms);
+
+    if (result != BEAT_FAILED) {
+        setback_record(&presence->refused_beats, &heartbeat->instance, result == BEAT_REFUSED);
+    }
+    if (is_counted(result)) {
+        presence->is_report_due = false;
+        presence->is_refused = false;
+        presence->beat_ms = sent_ms;
+        presence->stale_until_ms = 0;
+    }
+    /* A request that waits tries only one node, so its failure is not yet an outage. */
+    if (is_counted(result) || (result == BEAT_FAILED && wait_ms == 0)) {
+        heartbeat_record(heartbeat, sent_ms, is_counted(result));
+    }
+    return result;
+}
+
+static bool ttl_send(struct presence *presence)
 {
     struct heartbeat *heartbeat = &presence->heartbeat;
     struct instance *instance = &heartbeat->instance;
@@ -216,19 +244,34 @@ static bool ttl_update(struct presence *presence)
     if (is_sent && instance->stored_sequence == instance->sequence) {
         presence->stale_until_ms = 0;
     }
+    if (instance->registered_ms != registered_ms) {
+        presence_report_again(presence);
+    }
+    return is_sent;
+}
+
+/* Returns false after a failure that may pass. */
+static bool ttl_update(struct presence *presence)
+{
+    const struct instance *instance = &presence->heartbeat.instance;
+    const enum beat_result result = may_beat(presence) ? beat(presence, 0) : BEAT_REFUSED;
+    const bool is_sent = result == BEAT_REFUSED ? ttl_send(presence) : is_counted(result);
+
     if (is_sent) {
         presence->is_status_new = false;
         presence->failures = 0;
     } else {
-        heartbeat->due_ms = retry_time_ms(presence);
+        presence->heartbeat.due_ms = retry_time_ms(presence);
     }
-    if (instance->registered_ms != registered_ms) {
-        presence_report_again(presence);
+    if (result == BEAT_FAILED) {
+        presence->retry_ms = presence->heartbeat.due_ms;
     }
     presence->is_withdrawn =
         instance->failure != NULL && (is_sent || !client_may_pass(&instance->call.response));
     return is_sent || !client_may_pass(&instance->call.response);
 }
+
+/* -- steps -- */
 
 /* Whether only the clock keeps the TTL check from passing. */
 static bool may_come_up(const struct presence *presence)
@@ -256,12 +299,15 @@ uint64_t presence_step(struct presence *presence)
     struct instance *instance = &heartbeat->instance;
 
     if (instance->failure != NULL && rk_boottime_ms() >= instance->registered_ms + RENEWAL_MS &&
-        presence->is_withdrawn) {
+        rk_boottime_ms() >= presence->beat_ms + RENEWAL_MS && presence->is_withdrawn) {
         presence->is_registration_due = true;
     }
     /* With its rejection stored and its check still passing, the instance would seem to have recovered. */
     if (instance->failure != NULL && !presence->is_withdrawn &&
         rk_boottime_ms() >= heartbeat->due_ms) {
+        (void)ttl_update(presence);
+    }
+    if (rk_boottime_ms() >= updates_time_ms(presence) && may_beat(presence)) {
         (void)ttl_update(presence);
     }
     if (rk_boottime_ms() >= updates_time_ms(presence)) {
@@ -277,16 +323,52 @@ uint64_t presence_step(struct presence *presence)
     if (rk_boottime_ms() >= heartbeat->due_ms) {
         (void)ttl_update(presence);
     }
-    const uint64_t due_ms = rk_min_u64(heartbeat->due_ms, updates_time_ms(presence));
-    return rk_min_u64(due_ms, may_come_up(presence) ? up_time_ms(presence) : UINT64_MAX);
+    return rk_min_u64(updates_time_ms(presence),
+                      may_come_up(presence) ? up_time_ms(presence) : UINT64_MAX);
+}
+
+static bool is_idle(const struct presence *presence)
+{
+    return presence->failures == 0 && presence->refused_beats.count == 0 && may_beat(presence) &&
+           rk_boottime_ms() >= presence->failed_waits.until_ms &&
+           feed_is_settled(presence->feed, presence->applied);
+}
+
+void presence_wait(struct presence *presence, uint64_t until_ms)
+{
+    struct heartbeat *heartbeat = &presence->heartbeat;
+    const struct instance *instance = &heartbeat->instance;
+
+    if (until_ms <= rk_boottime_ms() || !is_idle(presence)) {
+        feed_wait(presence->feed, instance, rk_min_u64(until_ms, heartbeat->due_ms));
+        return;
+    }
+    const uint64_t wait_ms =
+        rk_min_u64(feed_wait_begin(presence->feed, until_ms), instance->ttl_ms / HEARTBEATS_IN_TTL);
+    if (wait_ms == 0) {
+        return;
+    }
+    const enum beat_result result = beat(presence, wait_ms);
+    if (result == BEAT_FAILED && !client_rest(instance->interrupts, 0)) {
+        return;
+    }
+    setback_record(&presence->failed_waits, instance, result == BEAT_FAILED);
+    if (result != BEAT_COUNTED) {
+        feed_invalidate(presence->feed, result == BEAT_FAILED);
+    }
+    if (!is_counted(result)) {
+        heartbeat->due_ms = rk_min_u64(heartbeat->due_ms, presence->feed->due_ms);
+    } else if (heartbeat->due_ms < rk_boottime_ms() + BEAT_GAP_MS) {
+        heartbeat->due_ms = rk_boottime_ms() + BEAT_GAP_MS;
+    }
 }
 
 bool presence_confirm(struct presence *presence)
 {
+    presence_report_again(presence);
     if (!ttl_update(presence)) {
         return false;
     }
-    presence_report_again(presence);
     if (has_updates(presence)) {
         updates_send(presence);
     }

@@ -1,18 +1,32 @@
 /* presence.h -- keeps the instance's registration, TTL check and report in line with the state of its program.
  *
  * The setters only record that state. presence_step() sends it, and repeats whatever the cluster may have lost.
+ * It uses heartbeats (report.h). After the cluster has refused one, it uses separate requests for a while.
  *
  * Thread: the main one. Times are those of rk_boottime_ms(). */
 #ifndef RK_CLI_APP_RUN_PRESENCE_H
 #define RK_CLI_APP_RUN_PRESENCE_H
 
 #include "cli/app/run/delivery.h"
+#include "cli/app/run/feed.h"
 #include "cli/service/heartbeat.h"
 
 enum { PRESENCE_OUTPUT_SIZE = 64 };
 
+/* Consecutive failures of a kind of request, which is avoided until `until_ms`. */
+struct setback {
+    uint32_t count;
+    uint64_t until_ms;
+};
+
 struct presence {
     struct heartbeat heartbeat;
+    struct feed *feed; /* borrowed */
+    uint64_t incarnation;
+    uint64_t restarts;
+    uint64_t beat_ms; /* of the last heartbeat that was counted */
+    struct setback refused_beats;
+    struct setback failed_waits; /* a proxy may cut off every request that waits */
     char service[INSTANCE_NAME_SIZE];
     char output[PRESENCE_OUTPUT_SIZE]; /* of the TTL check while it is critical */
     uint64_t up_ms; /* when the TTL check may pass; UINT64_MAX while the program is down */
@@ -37,7 +51,7 @@ struct presence {
 };
 
 /* Call after heartbeat_begin(). The program counts as down. */
-void presence_begin(struct presence *presence);
+void presence_begin(struct presence *presence, struct feed *feed);
 
 /* Makes the instance critical. Everybody who may read the service sees `output`, so it must not quote the settings. */
 void presence_set_down(struct presence *presence, const char *output);
@@ -57,8 +71,10 @@ void presence_report_again(struct presence *presence);
 /* Also repeats the TTL update, which registers the instance if it is missing. */
 void presence_refresh(struct presence *presence);
 
-/* Sends the requests that are due. Returns the time of the next step. */
+/* Sends the requests that are due. Returns the time of the next step, apart from the next TTL update. */
 uint64_t presence_step(struct presence *presence);
+/* Like feed_wait(), but keeps the TTL in mind. An idle instance waits in a heartbeat instead of a read. */
+void presence_wait(struct presence *presence, uint64_t until_ms);
 
 /* Sends the TTL status and the report now. Returns false after a failure that may pass. */
 bool presence_confirm(struct presence *presence);

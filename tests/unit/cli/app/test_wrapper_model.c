@@ -1,13 +1,15 @@
 /* Runs the event loop of `app run` against a seeded model of its program, its check and the cluster, on a virtual clock.
  *
  * The linker replaces the functions that reach a process or the network. The replacements assert the manual's rules from what
- * an outside observer sees, and never read the wrapper's state. The loop index is the seed. */
+ * an outside observer sees, and never read the wrapper's state. The loop index is the seed. It also decides
+ * whether the cluster has the heartbeat route from the start, from the middle of the run, or never. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "base/min.h"
 #include "base/prng.h"
+#include "base/text/parse.h"
 #include "cli/app/run/wrapper.h"
 #include "support/run.h"
 
@@ -16,12 +18,15 @@
 #define REQUIRE(condition) require((condition), #condition)
 
 enum {
-    SEEDS = 100,
+    SEEDS = 150,
     EVENTS = 300,
     MIN_UPTIME_MS = 10000,
     DRAIN_MS = 2000,
     RETRY_MIN_MS = 10000,
+    BEAT_MS = 5000,
     SETTLE_MS = 45000, /* above the longest restart delay plus the probation */
+    IDLE_MS = 70000,   /* above the longest time for which a route is avoided */
+    CHECK_INTERVAL_MS = 10000,
 };
 
 struct process {
@@ -54,6 +59,13 @@ static struct world {
     uint64_t critical_ms; /* since when the cluster has the instance as critical; 0 if it passes */
     uint64_t ready_ms;
     uint64_t last_ready_ms;
+    struct child *child;
+    uint32_t upgrade_event; /* the heartbeat route exists from this event on */
+    bool is_deregistered;
+    uint64_t updated_ms; /* last attempt to update the TTL check */
+    uint64_t sequence;
+    uint32_t polls; /* of an unfinished check, each of which ends a wait */
+    uint32_t beats, other_requests;
 } world;
 
 static void require(bool holds, const char *rule)
@@ -216,6 +228,7 @@ FAKE(local_check_poll);
 bool fake_local_check_poll(struct local_check *check)
 {
     if (below(3) == 0) {
+        world.polls++;
         return false;
     }
     world.process.is_passing = check->failure[0] == '\0';
@@ -238,6 +251,7 @@ void fake_probe_server_set(struct probe_server *server, bool is_live, uint64_t r
 
 static bool request_answer(struct instance *instance)
 {
+    world.other_requests++;
     instance->call.response.status = world.is_cut_off ? 503 : 200;
     return !world.is_cut_off;
 }
@@ -252,31 +266,49 @@ bool fake_instance_move(struct instance *instance)
 FAKE(heartbeat_begin);
 int fake_heartbeat_begin(struct heartbeat *heartbeat, struct child *child)
 {
-    heartbeat->child = child;
+    world.child = heartbeat->child = child;
     heartbeat->instance.interrupts = child->interrupts;
     heartbeat->instance.is_registered = true;
     heartbeat->instance.has_owned = true;
     return CLI_DONE;
 }
 
-FAKE(heartbeat_send);
-bool fake_heartbeat_send(struct heartbeat *heartbeat)
+static void update_attempt(void)
+{
+    REQUIRE(world.now_ms <= world.updated_ms + BEAT_MS + 500);
+    world.updated_ms = world.now_ms;
+}
+
+static void status_store(bool is_passing)
 {
     const struct process *process = &world.process;
 
-    heartbeat->due_ms = world.now_ms + 5000;
-    if (!request_answer(&heartbeat->instance)) {
-        return false;
-    }
-    if (heartbeat->instance.failure != NULL) {
+    if (!is_passing) {
         world.critical_ms = world.critical_ms != 0 ? world.critical_ms : world.now_ms;
-        return true;
+        return;
     }
     REQUIRE(process->is_running && !process->is_stopping && process->is_passing);
     REQUIRE(world.reported == process->version);
     REQUIRE(world.exits_min < 2 || world.now_ms >= process->started_ms + MIN_UPTIME_MS);
     world.critical_ms = 0;
+}
+
+FAKE(heartbeat_send);
+bool fake_heartbeat_send(struct heartbeat *heartbeat)
+{
+    update_attempt();
+    heartbeat->due_ms = world.now_ms + BEAT_MS;
+    if (!request_answer(&heartbeat->instance)) {
+        return false;
+    }
+    world.is_deregistered = false;
+    status_store(heartbeat->instance.failure == NULL);
     return true;
+}
+
+static uint32_t version_of(const json_t *body, const char *name)
+{
+    return (uint32_t)strtoul(json_string_value(json_object_get(body, name)), NULL, 10);
 }
 
 FAKE(instance_send_in_order);
@@ -286,8 +318,7 @@ bool fake_instance_send_in_order(struct instance *instance)
     json_t *report = json_loadb((const char *)body.data, body.size, 0, NULL);
 
     if (!world.is_cut_off) {
-        world.reported =
-            (uint32_t)strtoul(json_string_value(json_object_get(report, "Applied")), NULL, 10);
+        world.reported = version_of(report, "Applied");
     }
     json_decref(report);
     return request_answer(instance);
@@ -329,7 +360,7 @@ int fake_feed_begin(struct feed *feed)
 
 static void event_draw(void)
 {
-    switch (below(9)) {
+    switch (below(10)) {
     case 0:
         world.stable = world.offered = ++world.newest;
         break;
@@ -349,14 +380,27 @@ static void event_draw(void)
     case 6:
         world.is_crashing = below(3) == 0;
         break;
+    case 7:
+        world.is_deregistered = true;
+        break;
     default:
         world.process.exit_ms = rk_min_u64(world.process.exit_ms, world.now_ms);
     }
     world.event_ms = world.now_ms + below(below(2) == 0 ? 1500 : 30000);
 }
 
-/* After the random events, the faults end, and a last version must reach the program. */
-static void event_run(struct child *child)
+static void idle_requests_verify(void)
+{
+    if (world.events < world.upgrade_event) {
+        REQUIRE(world.beats <= 3);
+        return;
+    }
+    REQUIRE(world.other_requests == 0);
+    REQUIRE(world.beats <= (IDLE_MS / BEAT_MS) + (IDLE_MS / CHECK_INTERVAL_MS) + world.polls);
+}
+
+/* After the random events, the faults end, and a last version must reach the program. Then the instance idles. */
+static void event_run(void)
 {
     if (++world.events < EVENTS) {
         event_draw();
@@ -364,11 +408,32 @@ static void event_run(struct child *child)
         world.is_crashing = world.is_sick = world.is_cut_off = false;
         world.stable = world.offered = ++world.newest;
         world.event_ms = world.now_ms + SETTLE_MS;
-    } else {
-        REQUIRE(world.process.version == world.stable);
+    } else if (world.events <= EVENTS + 2) {
+        REQUIRE(world.process.version == world.stable && !world.is_deregistered);
         REQUIRE(world.critical_ms == 0 && world.now_ms >= world.ready_ms);
+        world.beats = world.other_requests = world.polls = 0;
+        world.event_ms = world.now_ms + IDLE_MS;
+    } else {
+        idle_requests_verify();
         world.is_ending = true;
-        child->signal = child->stop_signal = SIGTERM;
+        world.child->signal = world.child->stop_signal = SIGTERM;
+    }
+}
+
+/* -- requests that wait -- */
+
+static bool has_news(void)
+{
+    return !world.is_cut_off && (world.delivered != world.offered ||
+                                 world.is_candidate_delivered != (world.offered != world.stable));
+}
+
+static void event_wait(uint64_t until_ms)
+{
+    REQUIRE(!has_news());
+    clock_advance(rk_min_u64(until_ms, world.event_ms));
+    if (world.now_ms >= world.event_ms) {
+        event_run();
     }
 }
 
@@ -376,14 +441,61 @@ FAKE(feed_wait);
 void fake_feed_wait(struct feed *feed, const struct instance *instance, uint64_t until_ms)
 {
     (void)instance;
-    clock_advance(rk_min_u64(until_ms, world.event_ms));
-    if (world.now_ms >= world.event_ms) {
-        event_run(feed->child);
+    world.other_requests++;
+    if (!has_news()) {
+        event_wait(until_ms);
     }
-    if (!world.is_cut_off && (world.delivered != world.offered ||
-                              world.is_candidate_delivered != (world.offered != world.stable))) {
+    if (has_news()) {
         offer_deliver(feed);
     }
+    feed->index = world.is_cut_off ? 0 : 1;
+}
+
+/* Returns the HTTP status. */
+static uint32_t beat_answer(const json_t *body, uint64_t wait_ms, struct rk_buf *response)
+{
+    const uint64_t sequence = (uint64_t)json_integer_value(json_object_get(body, "Sequence"));
+    const uint32_t received = version_of(body, "Received");
+
+    REQUIRE(sequence > world.sequence && received == world.delivered);
+    world.sequence = sequence;
+    world.beats++;
+    if (!world.is_cut_off && (world.events < world.upgrade_event || world.is_deregistered)) {
+        return world.events < world.upgrade_event ? 501 : 409;
+    }
+    update_attempt();
+    if (world.is_cut_off) {
+        return 503;
+    }
+    world.reported = version_of(body, "Applied");
+    status_store(strcmp(json_string_value(json_object_get(body, "Status")), "passing") == 0);
+    if (wait_ms > 0 && received == world.offered) {
+        event_wait(world.now_ms + wait_ms);
+    }
+    rk_buf_append_text(response, received == world.offered ? "{}" : "{\"Version\":{}}");
+    return world.is_cut_off ? 503 : 200;
+}
+
+FAKE(call_send);
+bool fake_call_send(struct call *call)
+{
+    static const char path[] = "/v1/apps/heartbeat/shop?wait=";
+    const char *url = url_text(&call->url);
+    json_t *body =
+        json_loadb((const char *)call->request.body.data, call->request.body.size, 0, NULL);
+    int64_t wait_ns = 0;
+
+    REQUIRE(strncmp(url, path, strlen(path)) == 0);
+    REQUIRE(rk_parse_duration(url + strlen(path), &wait_ns) == RK_OK);
+    const uint64_t wait_ms = (uint64_t)wait_ns / 1000000;
+    REQUIRE(call->request.timeout_ms > wait_ms);
+    json_decref(call->json);
+    call->json = NULL;
+    client_response_reset(&call->response);
+    call->response.node = "node";
+    call->response.status = beat_answer(body, wait_ms, &call->response.body);
+    json_decref(body);
+    return call->response.status == 200;
 }
 
 START_TEST(wrapper_keeps_its_rules_through_random_events)
@@ -391,6 +503,7 @@ START_TEST(wrapper_keeps_its_rules_through_random_events)
     const char *words[] = {"raftkv",    "app",        "run",        "shop",
                            "--port=80", "--pristine", "--drain=2s", "--check=cmd:check",
                            "--",        "program",    NULL};
+    const uint32_t upgrade_events[] = {0, EVENTS / 2, UINT32_MAX};
     FILE *null = fopen("/dev/null", "r+e");
     struct cli cli = {.in = null, .out = null, .err = null};
 
@@ -401,6 +514,8 @@ START_TEST(wrapper_keeps_its_rules_through_random_events)
                            .stable = 1,
                            .offered = 1,
                            .critical_ms = 1,
+                           .updated_ms = 1000,
+                           .upgrade_event = upgrade_events[_i % 3],
                            .ready_ms = UINT64_MAX};
     rk_prng_seed(&world.prng, (uint64_t)_i);
     const int count = (int)(sizeof(words) / sizeof(words[0])) - 1;

@@ -1,0 +1,97 @@
+#include "cli/app/run/report.h"
+
+#include "base/text/json_write.h"
+#include "base/text/parse.h"
+#include "cli/service/registration.h"
+
+/* Opens the request's object, and writes the fields that both requests have. The caller frees `body`. */
+static void body_begin(const struct presence *presence, struct rk_json *json, struct rk_buf *body)
+{
+    const struct instance *instance = &presence->heartbeat.instance;
+
+    rk_buf_init(body, REGISTRATION_SIZE_MAX);
+    rk_json_init(json, body, false);
+    rk_json_object_begin(json);
+    rk_json_member_text(json, "Instance", instance->id);
+    rk_json_member_text(json, "Node", registration_node(instance->args));
+    rk_json_member_text(json, "Applied", presence->applied);
+    if (presence->job != NULL) {
+        rk_json_member_text(json, "Job", presence->job);
+    }
+    if (presence->rejected[0] != '\0') {
+        rk_json_member_text(json, "Rejected", presence->rejected);
+        rk_json_member_text(json, "Reason", presence->reason);
+        rk_json_member_text(json, "Detail", presence->detail);
+    }
+}
+
+bool report_send(struct presence *presence)
+{
+    struct instance *instance = &presence->heartbeat.instance;
+    struct call *call =
+        instance_call(instance, "PUT", "/v1/apps/report/", instance->args->words[2]);
+    struct rk_json json;
+    struct rk_buf body;
+
+    body_begin(presence, &json, &body);
+    rk_json_object_end(&json);
+    call->request.body = rk_buf_bytes(&body);
+    instance->sequence++;
+    const bool is_sent = instance_send_in_order(instance);
+    rk_buf_done(&body);
+    return is_sent;
+}
+
+static void beat_write(const struct presence *presence, struct rk_json *json)
+{
+    const struct instance *instance = &presence->heartbeat.instance;
+
+    rk_json_member_u64(json, "Incarnation", presence->incarnation);
+    rk_json_member_u64(json, "Sequence", instance->sequence);
+    rk_json_member_text(json, "Status", instance->failure != NULL ? "critical" : "passing");
+    rk_json_member_text(json, "Output", instance->failure != NULL ? instance->failure : "");
+    rk_json_member_text(json, "TTL", "1m"); /* with Check, this only limits ?wait */
+    rk_json_member_text(json, "Received", presence->feed->offered.id);
+    /* If the number were always sent, an upgrade or a restore would reset the probes of a healthy program. */
+    if (presence->stale_until_ms != 0) {
+        rk_json_member_u64(json, "Restarts", presence->restarts);
+    }
+    rk_json_name(json, "Check");
+    rk_json_object_begin(json);
+    rk_json_member_text(json, "ID", instance->heartbeat_id);
+    rk_json_member_text(json, "Notes", instance->notes);
+    rk_json_object_end(json);
+}
+
+/* The feed reads a new version itself, because the parser would not keep the digits of the document's numbers. */
+static enum beat_result beat_send(struct call *call)
+{
+    if (!call_send(call)) {
+        return client_may_pass(&call->response) ? BEAT_FAILED : BEAT_REFUSED;
+    }
+    const json_t *response = call_json(call);
+    return response == NULL || json_object_get(response, "Version") != NULL ? BEAT_NEW_OFFER
+                                                                            : BEAT_COUNTED;
+}
+
+enum beat_result report_beat(struct presence *presence, uint64_t wait_ms)
+{
+    struct instance *instance = &presence->heartbeat.instance;
+    struct call *call =
+        instance_call(instance, "PUT", "/v1/apps/heartbeat/", instance->args->words[2]);
+    struct rk_json json;
+    struct rk_buf body;
+
+    url_query(&call->url, "wait=");
+    rk_duration_append(wait_ms, &call->url);
+    call->request.is_blocking = wait_ms > 0;
+    call->request.timeout_ms += (uint32_t)wait_ms;
+    instance->sequence++;
+    body_begin(presence, &json, &body);
+    beat_write(presence, &json);
+    rk_json_object_end(&json);
+    call->request.body = rk_buf_bytes(&body);
+    const enum beat_result result = beat_send(call);
+    rk_buf_done(&body);
+    return result;
+}

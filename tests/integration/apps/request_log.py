@@ -1,0 +1,46 @@
+"""A proxy that records the requests of `app run`, which uses a connection for each."""
+import contextlib
+import select
+import socket
+import socketserver
+import threading
+
+from harness.waiting import wait_for
+
+HEARTBEAT = "PUT /v1/apps/heartbeat/shop/prod?wait="
+
+
+class RequestLog(socketserver.ThreadingTCPServer):
+    daemon_threads = True
+
+    def __init__(self, node_address: str) -> None:
+        super().__init__(("127.0.0.1", 0), Relay)
+        host, port = node_address.rsplit(":", 1)
+        self.node = (host, int(port))
+        self.flag = f"--addr=127.0.0.1:{self.server_address[1]}"
+        self.requests: list[str] = []
+        self.dropped: str | None = None  # requests that begin with this get no response
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def wait_until_idle(self) -> None:
+        """Waits for three consecutive heartbeats of an instance with a TTL of three seconds."""
+        self.requests.clear()
+        wait_for("nothing but heartbeats", lambda: self.requests[-3:] == [HEARTBEAT + "1s"] * 3, 30)
+
+
+class Relay(socketserver.BaseRequestHandler):
+    server: RequestLog
+
+    def handle(self) -> None:
+        log = self.server
+        with contextlib.suppress(OSError), socket.create_connection(log.node) as node:
+            line = self.request.recv(4096, socket.MSG_PEEK).partition(b" HTTP/")[0].decode()
+            log.requests.append(line)
+            if log.dropped and line.startswith(log.dropped):
+                return
+            while True:
+                sender = select.select([self.request, node], [], [])[0][0]
+                data = sender.recv(65536)
+                if not data:
+                    return
+                (self.request if sender is node else node).sendall(data)

@@ -1,0 +1,61 @@
+"""The cases of wrapper_follows_the_upgrade.sh. Usage: upgraded_wrapper.py OLD_RAFTKVD [CASE...]"""
+import os
+
+import running
+from harness.cases import same
+from harness.waiting import wait_for
+from request_log import HEARTBEAT, RequestLog
+from running import PAUSED, PROBE, run_all
+from running_shop import Shop, expect, expect_events, expect_text, stop
+
+SHARED_CASES = [
+    running.test_instance_leaves_discovery_before_the_program_stops,
+    running.test_validator_rejects_without_revealing_settings,
+    running.test_report_is_repeated_after_a_restore,
+    running.test_candidate_is_never_cached_and_a_late_exit_rejects_it,
+    running.test_candidate_of_a_killed_wrapper_is_rejected,
+    running.test_no_restart_leaves_the_instance_critical,
+]
+
+
+def upgrade(shop: Shop) -> None:
+    shop.node.stop()
+    shop.node.program = os.environ["NEW_RAFTKVD"]
+    shop.start_node()
+    shop.define(Policy=PAUSED | {"ReadyTimeout": "11m"})  # raises the feature level
+
+
+def test_canary_changes_to_heartbeats_without_a_restart(shop: Shop) -> None:
+    log = RequestLog(shop.node.client)
+    shop.define(Policy=PAUSED)
+    shop.serve(log.flag, "--ttl", "3s", *PROBE)
+    shop.put("b")
+    expect(shop.rollout, "paused")
+    created = [it["CreateIndex"] for it in shop.checks()]
+    upgrade(shop)
+    log.requests.clear()
+    wait_for("heartbeats instead of TTL updates",
+             lambda: [it for it in log.requests if it.startswith("PUT")][-2:] == [HEARTBEAT + "0s"] * 2, 30)
+    shop.api("PUT", "apps/promote/shop/prod")
+    expect(shop.rollout, "succeeded")
+    log.wait_until_idle()
+    same((shop.state(), [it["CreateIndex"] for it in shop.checks()]), ("passing 2", created))
+    expect_events("start a, stop, start b")
+
+
+def test_releases_take_an_instance_over_from_each_other(shop: Shop) -> None:
+    upgrade(shop)
+    log = RequestLog(shop.node.client)
+    shop.serve(log.flag, "--ttl", "3s")
+    old = shop.spawn(os.environ["OLD_RELEASE"] + "/raftkv", "app", "run", "shop/prod", "--port", str(shop.port),
+                     "--", "tail", "-f", "/dev/null")
+    expect_text("log", "was taken over")
+    stop(old)
+    expect_text("log", "was released")
+    log.wait_until_idle()
+    same(shop.state(), "passing 1")
+    expect_events("start a")
+
+
+if __name__ == "__main__":
+    run_all(globals() | {case.__name__: case for case in SHARED_CASES})

@@ -1,0 +1,13 @@
+#!/bin/bash
+# `raftkv app run` works with a server of the previous release, and changes to heartbeats when that is upgraded.
+# shellcheck source-path=SCRIPTDIR source=../lib.sh
+. "$(dirname "$0")/../lib.sh"
+# shellcheck source-path=SCRIPTDIR source=release.sh
+. "$HERE/release.sh"
+
+export OLD_RELEASE NEW_RAFTKVD
+NEW_RAFTKVD=$(realpath "$RAFTKVD")
+PATH=$(realpath "$RK_BUILD"):$PATH
+PYTHONPATH+=:$HERE/../apps
+TMPDIR=$WORK python3 -B "$HERE/upgraded_wrapper.py" "$OLD_RAFTKVD" "$@" || fail "upgraded_wrapper.py"
+finish
