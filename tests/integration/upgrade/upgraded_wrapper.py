@@ -43,6 +43,11 @@ def test_canary_changes_to_heartbeats_without_a_restart(shop: Shop) -> None:
     expect_events("start a, stop, start b")
 
 
+def test_request_counts_are_not_ignored_silently(shop: Shop) -> None:
+    shop.serve("--metrics", "http:/metrics")
+    expect_text("log", "--metrics has no effect")
+
+
 def test_releases_take_an_instance_over_from_each_other(shop: Shop) -> None:
     upgrade(shop)
     log = RequestLog(shop.node.client)

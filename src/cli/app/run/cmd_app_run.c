@@ -43,6 +43,8 @@ static void turn(struct wrapper *wrapper)
         due_ms = rk_min_u64(due_ms, program_step(wrapper));
     }
     due_ms = rk_min_u64(due_ms, health_step(wrapper));
+    scraper_follow(presence->scraper,
+                   child_is_started(&wrapper->child) ? wrapper->program.applied_ms : 0);
     due_ms = rk_min_u64(due_ms, presence_step(presence));
     /* An instance that cannot report gets no turn, and a program that keeps crashing has nothing to lose. */
     feed->skips_turn = wrapper->program.state == PROGRAM_DOWN && wrapper->program.early_exits > 2;
@@ -78,6 +80,7 @@ static int shut_down(struct wrapper *wrapper)
     int status = child_signal_status(child);
 
     health_suspend(wrapper);
+    scraper_follow(wrapper->presence.scraper, 0);
     worker_release(&wrapper->worker); /* a successor may start before the program has exited */
     if (child_is_started(child)) {
         (void)instance_deregister(&wrapper->presence.heartbeat.instance);
@@ -324,7 +327,8 @@ enum cli_exit cmd_app_run(struct cli *cli, const struct args *args)
         fprintf(cli->err, "raftkv: app run: %s\n", fault);
         return CLI_USAGE;
     }
-    if (!instance_args_are_valid(cli, args)) {
+    if (!instance_args_are_valid(cli, args) ||
+        !scraper_open(args, cli->err, &wrapper.presence.scraper)) {
         return CLI_USAGE;
     }
     if (((args->signal != 0 && args->signal != SIGTERM) || args->reload_command != NULL) &&
@@ -335,11 +339,13 @@ enum cli_exit cmd_app_run(struct cli *cli, const struct args *args)
                 args->signal != 0 ? "--signal" : "--reload-command");
     }
     if (!child_open(&wrapper.child, cli, args, command)) {
+        scraper_close(wrapper.presence.scraper);
         return CLI_REFUSED;
     }
     delivery_init(&wrapper.delivery, args);
     feed_init(&wrapper.feed, &wrapper.child, args);
     const int status = delivery_open(&wrapper.delivery, cli->err) ? app_run(&wrapper) : CLI_REFUSED;
+    scraper_close(wrapper.presence.scraper);
     health_done(&wrapper.health);
     version_clear(&wrapper.accepted);
     version_clear(&wrapper.current);

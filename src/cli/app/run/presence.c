@@ -17,6 +17,7 @@ enum {
     FLUSH_MS = 5000,
     FLUSH_POLL_MS = 50,
     BEAT_RETRY_TTLS = 4, /* limits the time until an upgrade of the cluster is noticed */
+    TRAFFIC_MS = 5000,   /* longest interval between request counts */
     BEAT_GAP_MS = 100,   /* time for the event loop between two heartbeats that wait */
 };
 
@@ -203,6 +204,12 @@ static bool may_beat(const struct presence *presence)
            !presence->holds_report && rk_boottime_ms() >= presence->refused_beats.until_ms;
 }
 
+static uint64_t beat_interval_ms(const struct presence *presence)
+{
+    return rk_min_u64(presence->heartbeat.instance.ttl_ms / HEARTBEATS_IN_TTL,
+                      presence->scraper != NULL ? TRAFFIC_MS : UINT64_MAX);
+}
+
 static bool is_counted(enum beat_result result)
 {
     return result == BEAT_COUNTED || result == BEAT_NEW_OFFER;
@@ -228,6 +235,7 @@ static enum beat_result beat(struct presence *presence, uint64_t wait_ms)
     if (is_counted(result) || (result == BEAT_FAILED && wait_ms == 0)) {
         heartbeat_record(heartbeat, sent_ms, is_counted(result));
     }
+    heartbeat->due_ms = rk_min_u64(heartbeat->due_ms, sent_ms + beat_interval_ms(presence));
     return result;
 }
 
@@ -344,7 +352,7 @@ void presence_wait(struct presence *presence, uint64_t until_ms)
         return;
     }
     const uint64_t wait_ms =
-        rk_min_u64(feed_wait_begin(presence->feed, until_ms), instance->ttl_ms / HEARTBEATS_IN_TTL);
+        rk_min_u64(feed_wait_begin(presence->feed, until_ms), beat_interval_ms(presence));
     if (wait_ms == 0) {
         return;
     }

@@ -7,6 +7,7 @@
 #ifndef RK_CLI_APP_RUN_PRESENCE_H
 #define RK_CLI_APP_RUN_PRESENCE_H
 
+#include "cli/app/metrics/scraper.h"
 #include "cli/app/run/delivery.h"
 #include "cli/app/run/feed.h"
 #include "cli/service/heartbeat.h"
@@ -21,7 +22,8 @@ struct setback {
 
 struct presence {
     struct heartbeat heartbeat;
-    struct feed *feed; /* borrowed */
+    struct feed *feed;       /* borrowed */
+    struct scraper *scraper; /* set and freed by the caller; NULL without --metrics */
     uint64_t incarnation;
     uint64_t restarts;
     uint64_t beat_ms; /* of the last heartbeat that was counted */

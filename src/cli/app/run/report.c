@@ -4,6 +4,8 @@
 #include "base/text/parse.h"
 #include "cli/service/registration.h"
 
+enum { STATUS_NOT_FOUND = 404, STATUS_NOT_IMPLEMENTED = 501 };
+
 /* Opens the request's object, and writes the fields that both requests have. The caller frees `body`. */
 static void body_begin(const struct presence *presence, struct rk_json *json, struct rk_buf *body)
 {
@@ -56,11 +58,21 @@ static void beat_write(const struct presence *presence, struct rk_json *json)
     if (presence->stale_until_ms != 0) {
         rk_json_member_u64(json, "Restarts", presence->restarts);
     }
+    scraper_write(presence->scraper, json);
     rk_json_name(json, "Check");
     rk_json_object_begin(json);
     rk_json_member_text(json, "ID", instance->heartbeat_id);
     rk_json_member_text(json, "Notes", instance->notes);
     rk_json_object_end(json);
+}
+
+static bool is_unsupported(const struct client_response *response)
+{
+    char support[8];
+
+    client_header(response, "X-Raftkv-Heartbeat:", support, sizeof(support));
+    return support[0] == '\0' &&
+           (response->status == STATUS_NOT_FOUND || response->status == STATUS_NOT_IMPLEMENTED);
 }
 
 /* The feed reads a new version itself, because the parser would not keep the digits of the document's numbers. */
@@ -93,5 +105,8 @@ enum beat_result report_beat(struct presence *presence, uint64_t wait_ms)
     call->request.body = rk_buf_bytes(&body);
     const enum beat_result result = beat_send(call);
     rk_buf_done(&body);
+    if (is_unsupported(&call->response)) {
+        scraper_warn_unsupported(presence->scraper);
+    }
     return result;
 }
