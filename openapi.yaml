@@ -993,6 +993,45 @@ paths:
         "500":
           $ref: "#/components/responses/ReadFailed"
 
+  /v1/apps/causes:
+    get:
+      tags: [apps]
+      operationId: appCauses
+      summary: List the writes that made apps fail
+      description: |
+        Groups failing apps by the write that caused the failure. For a broken app, and for settings that are held back, the node
+        searches the key history for the write, among the last 32 to the app's layers since its definition changed.
+
+        If that fails, or if instances fail with the stable version, the cause is the last write before the failing version,
+        and is not `Certain`. Critical checks without a rejection count only for an hour after that write.
+        Apps without a known cause are omitted, and so are the apps and keys that the token may not read.
+      parameters:
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/leader"
+        - $ref: "#/components/parameters/cached"
+        - $ref: "#/components/parameters/max_stale"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: Up to 20 writes, newest first.
+          content:
+            application/json:
+              schema:
+                type: array
+                items:
+                  $ref: "#/components/schemas/AppCause"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
+
   /v1/apps/versions/{app}:
     get:
       tags: [apps]
@@ -9288,6 +9327,55 @@ components:
         Readable:
           type: boolean
           description: Whether the token may read it. If not, `Author`, `Message` and `Size` are empty.
+    AppCause:
+      type: object
+      description: A write that made apps fail.
+      required: [Index, Time, Author, Message, Keys, Truncated, Apps, Certain]
+      properties:
+        Index:
+          type: integer
+          description: The index of the write.
+        Time:
+          type: string
+          format: date-time
+          nullable: true
+          description: The time of the write.
+        Author:
+          $ref: "#/components/schemas/Author"
+        Message:
+          type: string
+          description: The message of the write. Like `Author`, it needs permission to read one of the keys, or all layers of the first app.
+        Keys:
+          type: array
+          items:
+            $ref: "#/components/schemas/AppCauseKey"
+          description: Up to 256 keys that the write changed, as far as the key history has them. A change of a definition has none.
+        Truncated:
+          type: boolean
+          description: Whether the write changed too many keys to list them.
+        Apps:
+          type: array
+          items:
+            type: string
+          description: The names of the failing apps.
+        Certain:
+          type: boolean
+          description: Whether the key history shows that this write broke an app or made a setting that is held back.
+    AppCauseKey:
+      type: object
+      description: A key that a write changed.
+      required: [Key, ChangedSince]
+      properties:
+        Key:
+          type: string
+          description: The name of the key.
+        KeyBytes:
+          type: string
+          format: byte
+          description: The name in base64, if it is not valid UTF-8 or begins with a slash.
+        ChangedSince:
+          type: boolean
+          description: Whether the key has been written or deleted again.
     AppOverride:
       type: object
       description: A value that a later layer replaced.

@@ -64,6 +64,10 @@ def furnish():
     done(ROOT, "PUT", "event/fire/the-event")
     done(ROOT, "PUT", "schema/the-key", {"type": "object"})  # which the key violates
     done(ROOT, "PUT", "apps/definition/the-app", BODIES["apps/definition/"])
+    done(ROOT, "PUT", "kv/the-key.yaml", "{}")
+    done(ROOT, "PUT", "apps/definition/broken", {"Layers": [{"Name": "the-key.yaml"}]})
+    done(ROOT, "DELETE", "kv/the-key.yaml")
+    wait_for("a cause", lambda: done(ROOT, "GET", "apps/causes"))
     return {"": "", "app": "the-app", "key": "the-key", "prefix": "the-key",
             "session": session, "service": "web",
             "check": "beat", "node-name": "box", "state": "any", "event": "the-event",

@@ -1,17 +1,15 @@
 #include "api/apps/app_unserved.h"
 
-#include "apps/changes.h"
+#include "api/apps/app_rewind.h"
 #include "apps/merge.h"
 #include "apps/unserved.h"
 #include "base/equal.h"
 #include "statemachine/apps/rollout.h"
-#include "statemachine/versions/versions.h"
 
 enum {
     /* A client must know whose keys are held or overwritten. An unnamed candidate only makes it wait for the rollout. */
     NAMED_CANDIDATES_MAX = 100,
     NAMES_SIZE_MAX = 2 << 20, /* for each state, including repetitions */
-    PAST_KEYS_MAX = 100000,   /* more than the settings that fit in a document */
 };
 
 bool app_key_filter_matches(const struct app_key_filter *filter, const struct api_access *access,
@@ -70,41 +68,6 @@ static void key_add(void *context, struct rk_bytes key, enum app_unserved_state 
     keys->names_size += key.size;
 }
 
-/* Adds the changes that return a layer to its content at the index. Returns false if that is unknown. */
-static bool layer_rewind(struct search *search, struct rk_bytes layer, struct app_changes *changes)
-{
-    const struct sm_root *root = search->view->root;
-    const raft_index index = search->query.index;
-    const struct sm_versions_scope scope = {layer, sm_app_layer_is_folder(layer)};
-    struct sm_versions_cursor cursor;
-    struct sm_versions_point oldest;
-    struct sm_kv_entry entry;
-
-    if (sm_versions_check(root, scope, index, &oldest) != SM_VERSIONS_AVAILABLE ||
-        sm_versions_erased_since(root, scope, index, &oldest)) {
-        return false;
-    }
-    app_changes_add(changes, (struct app_change){
-                                 .key = layer, .is_deletion = true, .is_prefix = scope.is_prefix});
-    if (!scope.is_prefix) {
-        if (sm_versions_get(root, layer, index, &entry)) {
-            app_changes_add(changes, (struct app_change){.key = layer, .value = entry.value});
-        }
-        return true;
-    }
-    sm_versions_cursor_init(&cursor, root, layer, index);
-    while (++search->past_keys_count < PAST_KEYS_MAX) {
-        const enum sm_versions_step step = sm_versions_cursor_next(&cursor, &entry);
-        if (step == SM_VERSIONS_END) {
-            return true;
-        }
-        if (step == SM_VERSIONS_FOUND) {
-            app_changes_add(changes, (struct app_change){.key = entry.key, .value = entry.value});
-        }
-    }
-    return false;
-}
-
 static bool layers_rewind(struct search *search, struct app_changes *changes)
 {
     const struct app_view *view = search->view;
@@ -113,7 +76,8 @@ static bool layers_rewind(struct search *search, struct app_changes *changes)
     for (uint32_t i = 0; i < layers->count; i++) {
         const struct rk_bytes layer = layers->items[i].name;
         if (sm_app_layer_index(view->root, layer) > search->query.index &&
-            !layer_rewind(search, layer, changes)) {
+            !app_rewind_layer(view->root, layer, search->query.index, changes,
+                              &search->past_keys_count)) {
             if (app_key_filter_matches(search->filter, view->access, layer)) {
                 return false;
             }
@@ -121,7 +85,7 @@ static bool layers_rewind(struct search *search, struct app_changes *changes)
         }
     }
     app_changes_seal(changes);
-    return search->past_keys_count < PAST_KEYS_MAX;
+    return search->past_keys_count < APP_REWIND_KEYS_MAX;
 }
 
 static bool merge_compare(const struct search *search, const struct app_merge *merge)

@@ -297,6 +297,11 @@ static void list_prefix(const struct sm_root *root, struct page *page)
     rk_heap_free(search.heap);
 }
 
+uint64_t sm_versions_position_after(const struct sm_root *root, raft_index index)
+{
+    return 2 * versions_position(&root->versions.state, index) + 1;
+}
+
 uint32_t sm_versions_log(const struct sm_root *root, const struct sm_versions_query *query,
                          struct sm_version *ret, uint32_t capacity)
 {

@@ -144,6 +144,9 @@ struct sm_versions_query {
     struct rk_bytes after_key; /* key of the same version */
 };
 
+/* Returns the after_position of a page that begins with the versions of `index`, which must not precede the last restore. */
+uint64_t sm_versions_position_after(const struct sm_root *root, raft_index index);
+
 /* Stores up to `capacity` versions, newest first and by key within one index, and returns their number. Request one
  * more than a page holds to learn whether more remain. The log of a single key also has the values whose writes are
  * not in the history. The work is linear in `capacity` plus the scope's records that precede the page. */
