@@ -22,7 +22,7 @@ export const appPath = (route, name) => `${route}/${encodeURIComponent(name)}`;
  * Returns null if the item does not exist.
  * @param {string} path
  */
-async function readOptional(path) {
+export async function readOptional(path) {
   const response = await read(path);
   return response.ok ? response.json() : null;
 }

@@ -1,10 +1,10 @@
 // The Changes section: the recorded history of all keys under a prefix, one row per write.
 import { explain, toast } from './dialog.js';
-import { commonEnds, diffRows } from './diff.js';
+import { diffRows } from './diff.js';
 import { button, div, fill, h, heading, span } from './dom.js';
 import { bytesOf, count, matches, number, preview, textOf, visible } from './format.js';
 import { authorOf, causeOf, historyOff, timeOf, VersionList, writeIdOf } from './history.js';
-import { rollBack } from './rollback.js';
+import { commonFolder, rollBack } from './rollback.js';
 import { isSecret, MASK } from './secrets.js';
 import { groupBy, Table } from './table.js';
 import { keyLink, searchBox } from './url.js';
@@ -41,15 +41,6 @@ function excerpts(values) {
  */
 const predecessors = (versions) =>
   new Map([...groupBy(versions, ({ Key }) => Key).values()].flatMap((all) => all.map((version, at) => [version, all[at + 1]])));
-
-/**
- * The deepest folder that contains all the keys.
- * @param {string[]} keys
- */
-function commonFolder(keys) {
-  const prefix = keys.reduce((common, key) => common.slice(0, commonEnds(common, key)[0]));
-  return prefix.slice(0, prefix.lastIndexOf('/') + 1);
-}
 
 /** @param {Version[]} versions those of one write @param {string} query @param {Map<Version, Version>} previous @returns {Row[]} */
 function rowOf(versions, query, previous) {

@@ -4,6 +4,7 @@ import { deadline, isDenied, readJson, request } from './api.js';
 import { readApps } from './app_data.js';
 import { appTable, urgentFirst } from './apps.js';
 import { CatalogPoller, URGENT_MS_PER_ITEM } from './catalog.js';
+import { Causes } from './causes.js';
 import { div, fill, h, heading, notice, span, state } from './dom.js';
 import { count, number, visible } from './format.js';
 import { checkProblems, healthOf, lagOf, memberProblems, nodeProblems, spareVoters, worstFirst } from './health.js';
@@ -68,6 +69,7 @@ export class Overview {
     this.apps = [];
     this.poller = new CatalogPoller(signal, () => this.readCatalog(), URGENT_MS_PER_ITEM);
     this.problems = div('problems');
+    this.causes = new Causes();
     this.figures = h('dl', { class: 'card figures' });
     this.table = new Table('members', ['Member', 'Health', 'Role', 'Lag', 'Clients', 'Peers'], (row) => row.name, cellsOf);
     this.cluster = div('', this.figures, this.table.element);
@@ -75,14 +77,14 @@ export class Overview {
     this.links = div('');
     this.team = h('div', { hidden: true }, this.appTable.element, this.links,
       div('caption', 'Cluster members are shown to tokens with operator:read.'));
-    this.element = div('', heading('Overview', null), this.problems, this.cluster, this.team);
+    this.element = div('', heading('Overview', null), this.problems, this.causes.element, this.cluster, this.team);
   }
 
   /** @param {NodeStatus} node @param {boolean} changed */
   async refresh(node, changed) {
     const [{ members, leader, fault, isTeam = false }] = await Promise.all([readMembers(node), this.poller.refresh(node, changed)]);
     const problems = [...nodeProblems(node), ...memberProblems(members, leader), ...this.catalogProblems];
-    fill(this.problems, ...problems.sort(worstFirst).map(problemLine), fault && notice('warn', fault), !problems.length && !fault &&
+    fill(this.problems, ...problems.sort(worstFirst).map(problemLine), fault && notice('warn', fault), !problems.length && !fault && !this.causes.cards.size &&
       (isTeam ? notice('plain', 'Nothing that your token can see is failing.') : notice('good', 'All members are healthy, and no check is failing.')));
     this.cluster.hidden = isTeam;
     this.team.hidden = !isTeam;
@@ -110,7 +112,7 @@ export class Overview {
     const [critical, apps] = await Promise.all([readJson('health/state/critical'), readApps()]);
     const instances = critical.length > 0 ? await readInstances() : [];
     this.apps = apps;
-    this.catalogProblems = [...appProblems(apps), ...serviceProblems(instances, apps), ...checkProblems(critical)];
+    this.catalogProblems = [...appProblems(await this.causes.load(apps)), ...serviceProblems(instances, apps), ...checkProblems(critical)];
     return apps.length + instances.length;
   }
 }

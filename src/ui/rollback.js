@@ -1,6 +1,7 @@
 // Rolls a key or prefix back, after showing what would change.
 import { hasStatus, messageOf, readJson, send } from './api.js';
 import { explain, openDialog, toast } from './dialog.js';
+import { commonEnds } from './diff.js';
 import { diffView, entrySide } from './diff_view.js';
 import { div, h, notice, span, state } from './dom.js';
 import { count, number, visible } from './format.js';
@@ -14,8 +15,17 @@ const SKIPPED = 'Locks, keys with a TTL and keys whose history was erased are sk
 /** @type {Record<string, Tone>} */
 const TONES = { create: 'good', update: 'warn', delete: 'bad', skip: 'plain' };
 
+/**
+ * The deepest folder that contains all the keys.
+ * @param {string[]} keys
+ */
+export function commonFolder(keys) {
+  const prefix = keys.reduce((common, key) => common.slice(0, commonEnds(common, key)[0]));
+  return prefix.slice(0, prefix.lastIndexOf('/') + 1);
+}
+
 /** @param {RevertPlan['Changes']} changes @param {string} label */
-function planView(changes, label) {
+export function planView(changes, label) {
   const totals = Object.keys(TONES).map((action) => {
     const total = changes.filter(({ Action }) => Action === action).length;
     return total > 0 && state(TONES[action], `${count(total, 'key')} to ${action}`);
@@ -41,7 +51,7 @@ function prefixView({ Changes }, selected) {
 }
 
 /** @param {string} key @param {number} index */
-async function valueView(key, index) {
+export async function valueView(key, index) {
   if (isHidden(key)) {
     return [notice('plain', 'The value is secret. To compare it, open the key and press Reveal.')];
   }

@@ -36,7 +36,9 @@ interface Version extends Attribution {
   Key: string; Index: number; Cause: string; Deleted: boolean; Value: string | null; Flags: string;
   Prefix?: boolean; ValueMissing?: boolean;
 }
-interface RevertPlan { Index: number; Changes: { Key: string; Action: string; Erased?: string }[]; ContinueAfter?: string }
+interface RevertPlan { Index: number; Changes: { Key: string; Action: string; Erased?: string; Restore?: string }[]; ContinueAfter?: string }
+interface CauseKey { Key: string; KeyBytes?: string; ChangedSince: boolean }
+interface Cause extends Attribution { Index: number; Keys: CauseKey[]; Truncated: boolean; Apps: string[]; Certain: boolean }
 interface Violation { Key: string; Line: number; Column: number; Path: string; Rule: string; Message: string; App?: string }
 
 interface App {
@@ -89,7 +91,7 @@ interface StreamEvent {
 
 type Tone = 'good' | 'warn' | 'bad' | 'busy' | 'plain';
 type Child = Node | string | false | null | undefined;
-interface Problem { tone: Tone; subject?: string; text: string; href?: string }
+interface Problem { tone: Tone; subject?: string; text: string; href?: string; apps?: App[] }
 
 /** One section of the page. It is created with a signal that aborts when the user leaves the section. */
 interface View {

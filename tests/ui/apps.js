@@ -14,7 +14,7 @@ exports['broken and crashing apps come first among 90, and are in the Overview']
   await Promise.all(dead.ids.map((id) => dead.check(id, 'critical', 'exited with status 1')));
   await flaky.check(flaky.ids[2], 'critical', 'exited with status 7');
   await node.call('DELETE', `kv/${broken.key}`);
-  await page.sees('.problems .bad', 'mail/staging: Broken (missing-layer)');
+  await page.sees('.affected', 'Broken (missing-layer).mail/staging');
   await page.sees('.problems .bad', 'search/prod: No healthy instance');
   await page.sees('.problems .warn', 'catalog/prod: 1 instance failing');
   await page.screenshot('apps-overview');

@@ -76,7 +76,7 @@ class App {
   }
 }
 
-async function start() {
+async function startCompany() {
   const { node, manager } = await startSecured();
   await node.put('kv/config/shared.yaml', 'db:\n  host: localhost\n  port: 5432\ndebug: true\nlog:\n  level: info\nregions: [eu, us]\n');
   await Promise.all(SERVICES.map((service) => node.put(`kv/config/${service}/base.json`, '{"rate": 1.10, "tenant": 9007199254740993}')));
@@ -86,7 +86,7 @@ async function start() {
 }
 
 let started;
-const company = () => (started = started || start());
+const company = () => (started = started || startCompany());
 
 // Opens a tab of an app with the management token. The tests share the company, so each changes only its own apps.
 async function openApp(page, name, tab = '') {
@@ -95,4 +95,4 @@ async function openApp(page, name, tab = '') {
   return { node, apps, app: apps[name] };
 }
 
-module.exports = { company, openApp };
+module.exports = { company, openApp, startCompany };

@@ -45,8 +45,8 @@ exports['a failed rollout is explained and retried, and an abort affects only th
   await page.portray('rollout-failed');
   await app.follow();
   await page.press('1');
-  await page.sees('.problems .bad', 'shipping/prod: Rollout failed');
-  await page.click('.problems a[href*=shipping]');
+  await page.sees('.affected', 'Rollout failed.shipping/prod');
+  await page.click('.affected a[href*=shipping]');
   await act(page, 'Retry');
   await page.sees('.rollout h2', 'version 3');
   await page.sees('.steps', '0 of 1 ready');

@@ -1,0 +1,68 @@
+// Undoes one write. Unlike a rollback, this never undoes a later write, because the write's own index guards each key.
+import { hasStatus, readJson, send } from './api.js';
+import { explain, openDialog, toast } from './dialog.js';
+import { h, notice } from './dom.js';
+import { count, number } from './format.js';
+import { messageField } from './history.js';
+import { pathOf } from './kv.js';
+import { commonFolder, planView, valueView } from './rollback.js';
+
+/**
+ * With KeyBytes, `Key` is not the exact name, and would address another key.
+ * @param {CauseKey} key
+ */
+export const isRevertible = ({ ChangedSince, KeyBytes }) => !ChangedSince && !KeyBytes;
+
+/** @param {string} key @param {number} index */
+const revertPath = (key, index) => `${pathOf(key, 'history/revert')}?to=${index - 1}&cas=${index}`;
+
+/**
+ * Plans each key separately. The plan of their folder would need the history of all its other keys.
+ * @param {Cause} cause @returns {Promise<RevertPlan['Changes']>}
+ */
+async function readPlan({ Keys, Index }) {
+  return (await Promise.all(Keys.map(async (key) => {
+    const plan = isRevertible(key) && await readJson(`${revertPath(key.Key, Index)}${Keys.length > 1 ? '&restores' : ''}`);
+    return plan && !plan.Conflict ? plan.Changes : [{ Key: key.Key, Action: 'skip' }];
+  }))).flat();
+}
+
+/**
+ * A transaction could restore the values too, but `kv sync --keep-rollbacks` recognizes only reverts.
+ * @param {RevertPlan['Changes']} changes @param {number} index @param {string} message @returns {Promise<number>} the number of reverted keys
+ */
+async function apply(changes, index, message) {
+  const keys = changes.map(({ Key }) => Key);
+  const [path, body] = keys.length === 1 ? [revertPath(keys[0], index)]
+    : [`${pathOf(commonFolder(keys), 'history/revert')}?recurse&cas=${index}`, changes.map(({ Restore }) => Restore).join('\n')];
+  const response = await send('PUT', path, body, message).catch((error) => {
+    throw hasStatus(error, 409) ? new Error(`${error.message}. Nothing was reverted.`) : error;
+  });
+  return (await response.json()).Changed;
+}
+
+/** @param {Cause} cause */
+async function confirmAndApply(cause) {
+  const { Index } = cause;
+  const plan = await readPlan(cause);
+  const changes = plan.filter(({ Action }) => Action !== 'skip');
+  if (changes.length === 0) {
+    throw new Error('Nothing can be reverted: the keys have changed again, or are locked.');
+  }
+  const message = messageField(`Revert the change at index ${Index}`);
+  const submit = async () => {
+    const done = await apply(changes, Index, message.value);
+    if (done < changes.length) {
+      toast(`Reverted ${number(done)} of ${count(changes.length, 'key')}. The others changed in the meantime.`, 'warn');
+    } else {
+      toast(`Reverted ${count(done, 'key')}`);
+    }
+  };
+  await openDialog({ title: 'Revert this change?', verb: 'Revert', isDanger: true, size: changes.length === 1 ? 'wide' : 'medium', submit },
+    h('p', {}, 'These keys return to their previous values, for all apps that use them. If they are synced from a repository, correct it too.'),
+    ...planView(plan, 'Keys'), ...changes.length === 1 ? await valueView(changes[0].Key, Index - 1) : [],
+    changes.length < plan.length && notice('warn', 'Only a part of the change is reverted. Keys that have changed again or are locked are skipped.'), message);
+}
+
+/** @param {Cause} cause */
+export const revertCause = (cause) => confirmAndApply(cause).catch((error) => toast(explain(error), 'bad'));
