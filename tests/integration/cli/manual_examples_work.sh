@@ -5,7 +5,7 @@
 . "$(dirname "$0")/../lib.sh"
 
 top=$TESTS_DIR/..
-[ $# -gt 0 ] || set -- "$top/README.md" "$top"/docs/guides/*.md
+[ $# -gt 0 ] || set -- "$top/README.md" "$top"/docs/guides/*.md "$top/docs/operations/on-call.md"
 
 ranges=
 for _ in client peer dns service; do
