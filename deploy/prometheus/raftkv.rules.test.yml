@@ -449,76 +449,229 @@ tests:
               runbook: docs/operations/encryption.md#members-without-a-key
       - {eval_time: 60m, alertname: RaftKVMemberNotEncrypted}
 
-  - name: RaftKVAppBroken
+  - name: RaftKVAppBroken without names, then for an old app and a new one, then with one unnamed
     interval: 1m
     input_series:
       - series: raftkv_apps_broken{job="raftkv",instance="a"}
-        values: 0x9 1x19 0x30
+        values: 0x9 1x9 1x9 2x9 3x9 0x10
+      - series: raftkv_app_attention{job="raftkv",instance="a",state="broken",app_name="old"}
+        values: _x20 1x29 stale
       - series: raftkv_apps_broken{job="raftkv",instance="b"}
-        values: 0x9 1x19 0x30
+        values: 0x9 1x9 1x9 2x9 3x9 0x10
+      - series: raftkv_app_attention{job="raftkv",instance="b",state="broken",app_name="old"}
+        values: _x20 1x29 stale
+      - series: raftkv_app_attention{job="raftkv",instance="a",state="broken",app_name="new"}
+        values: _x30 1x19 stale
     alert_rule_test:
       - {eval_time: 10m, alertname: RaftKVAppBroken}
-      - eval_time: 29m
+      - eval_time: 19m
         alertname: RaftKVAppBroken
         exp_alerts:
           - exp_labels: {job: raftkv, severity: warning}
             exp_annotations:
               summary: An app cannot be merged, so changes do not reach it
-              runbook: docs/operations/monitoring.md#apps-and-rollouts
+              runbook: docs/operations/on-call.md#alerts
+      - eval_time: 39m
+        alertname: RaftKVAppBroken
+        exp_alerts:
+          - exp_labels: {job: raftkv, app_name: old, state: broken, severity: warning}
+            exp_annotations:
+              summary: old cannot be merged, so changes do not reach it
+              runbook: docs/operations/on-call.md#alerts
+          - exp_labels: {job: raftkv, app_name: new, state: broken, severity: warning}
+            exp_annotations:
+              summary: new cannot be merged, so changes do not reach it
+              runbook: docs/operations/on-call.md#alerts
+      - eval_time: 49m
+        alertname: RaftKVAppBroken
+        exp_alerts:
+          - exp_labels: {job: raftkv, app_name: old, state: broken, severity: warning}
+            exp_annotations:
+              summary: old cannot be merged, so changes do not reach it
+              runbook: docs/operations/on-call.md#alerts
+          - exp_labels: {job: raftkv, app_name: new, state: broken, severity: warning}
+            exp_annotations:
+              summary: new cannot be merged, so changes do not reach it
+              runbook: docs/operations/on-call.md#alerts
+          - exp_labels: {job: raftkv, severity: warning}
+            exp_annotations:
+              summary: An app cannot be merged, so changes do not reach it
+              runbook: docs/operations/on-call.md#alerts
       - {eval_time: 60m, alertname: RaftKVAppBroken}
 
-  - name: RaftKVRolloutFailed
+  - name: RaftKVRolloutFailed without names, then for an old app and a new one, then with one unnamed
     interval: 1m
     input_series:
       - series: raftkv_rollouts{job="raftkv",instance="a",state="failed"}
-        values: 0x9 1x19 0x30
+        values: 0x9 1x9 1x9 2x9 3x9 0x10
+      - series: raftkv_app_attention{job="raftkv",instance="a",state="failed",app_name="old"}
+        values: _x20 1x29 stale
       - series: raftkv_rollouts{job="raftkv",instance="b",state="failed"}
-        values: 0x9 1x19 0x30
+        values: 0x9 1x9 1x9 2x9 3x9 0x10
+      - series: raftkv_app_attention{job="raftkv",instance="b",state="failed",app_name="old"}
+        values: _x20 1x29 stale
+      - series: raftkv_app_attention{job="raftkv",instance="a",state="failed",app_name="new"}
+        values: _x30 1x19 stale
       - series: raftkv_rollouts{job="raftkv",instance="a",state="running"}
         values: 1x60
     alert_rule_test:
       - {eval_time: 9m, alertname: RaftKVRolloutFailed}
-      - eval_time: 29m
+      - eval_time: 19m
         alertname: RaftKVRolloutFailed
         exp_alerts:
           - exp_labels: {job: raftkv, state: failed, severity: warning}
             exp_annotations:
-              summary: The settings of a failed rollout are held back, or a rollback has failed
-              runbook: docs/operations/monitoring.md#apps-and-rollouts
+              summary: A rollout or rollback of an app has failed
+              runbook: docs/operations/on-call.md#alerts
+      - eval_time: 39m
+        alertname: RaftKVRolloutFailed
+        exp_alerts:
+          - exp_labels: {job: raftkv, app_name: old, state: failed, severity: warning}
+            exp_annotations:
+              summary: A rollout or rollback of old has failed
+              runbook: docs/operations/on-call.md#alerts
+          - exp_labels: {job: raftkv, app_name: new, state: failed, severity: warning}
+            exp_annotations:
+              summary: A rollout or rollback of new has failed
+              runbook: docs/operations/on-call.md#alerts
+      - eval_time: 49m
+        alertname: RaftKVRolloutFailed
+        exp_alerts:
+          - exp_labels: {job: raftkv, app_name: old, state: failed, severity: warning}
+            exp_annotations:
+              summary: A rollout or rollback of old has failed
+              runbook: docs/operations/on-call.md#alerts
+          - exp_labels: {job: raftkv, app_name: new, state: failed, severity: warning}
+            exp_annotations:
+              summary: A rollout or rollback of new has failed
+              runbook: docs/operations/on-call.md#alerts
+          - exp_labels: {job: raftkv, state: failed, severity: warning}
+            exp_annotations:
+              summary: A rollout or rollback of an app has failed
+              runbook: docs/operations/on-call.md#alerts
       - {eval_time: 60m, alertname: RaftKVRolloutFailed}
 
-  - name: RaftKVRolloutStuck
+  - name: A second failure of the same app is a new alert
+    interval: 1m
+    input_series:
+      - series: raftkv_rollouts{job="raftkv",instance="a",state="failed"}
+        values: 1x20
+      - series: raftkv_app_attention{job="raftkv",instance="a",state="failed",app_name="shop",app_version="2"}
+        values: 1x9 stale
+      - series: raftkv_app_attention{job="raftkv",instance="a",state="failed",app_name="shop",app_version="3"}
+        values: _x10 1x10
+    alert_rule_test:
+      - eval_time: 9m
+        alertname: RaftKVRolloutFailed
+        exp_alerts:
+          - exp_labels: {job: raftkv, app_name: shop, app_version: "2", state: failed, severity: warning}
+            exp_annotations:
+              summary: A rollout or rollback of shop has failed
+              runbook: docs/operations/on-call.md#alerts
+      - eval_time: 10m
+        alertname: RaftKVRolloutFailed
+        exp_alerts:
+          - exp_labels: {job: raftkv, app_name: shop, app_version: "3", state: failed, severity: warning}
+            exp_annotations:
+              summary: A rollout or rollback of shop has failed
+              runbook: docs/operations/on-call.md#alerts
+
+  - name: RaftKVRolloutStuck without names, then for an old app and a new one, then with one unnamed
     interval: 1m
     input_series:
       - series: raftkv_rollouts_stuck{job="raftkv",instance="a"}
-        values: 0x9 1x19 0x30
+        values: 0x9 1x9 1x9 2x9 3x9 0x10
+      - series: raftkv_app_attention{job="raftkv",instance="a",state="stuck",app_name="old"}
+        values: _x20 1x29 stale
       - series: raftkv_rollouts_stuck{job="raftkv",instance="b"}
-        values: 0x9 1x19 0x30
+        values: 0x9 1x9 1x9 2x9 3x9 0x10
+      - series: raftkv_app_attention{job="raftkv",instance="b",state="stuck",app_name="old"}
+        values: _x20 1x29 stale
+      - series: raftkv_app_attention{job="raftkv",instance="a",state="stuck",app_name="new"}
+        values: _x30 1x19 stale
     alert_rule_test:
       - {eval_time: 10m, alertname: RaftKVRolloutStuck}
-      - eval_time: 29m
+      - eval_time: 19m
         alertname: RaftKVRolloutStuck
         exp_alerts:
           - exp_labels: {job: raftkv, severity: warning}
             exp_annotations:
-              summary: A step of a rollout is more than 15 minutes overdue
-              runbook: docs/operations/monitoring.md#apps-and-rollouts
+              summary: A step of the rollout of an app is more than 15 minutes overdue
+              runbook: docs/operations/on-call.md#alerts
+      - eval_time: 39m
+        alertname: RaftKVRolloutStuck
+        exp_alerts:
+          - exp_labels: {job: raftkv, app_name: old, state: stuck, severity: warning}
+            exp_annotations:
+              summary: A step of the rollout of old is more than 15 minutes overdue
+              runbook: docs/operations/on-call.md#alerts
+          - exp_labels: {job: raftkv, app_name: new, state: stuck, severity: warning}
+            exp_annotations:
+              summary: A step of the rollout of new is more than 15 minutes overdue
+              runbook: docs/operations/on-call.md#alerts
+      - eval_time: 49m
+        alertname: RaftKVRolloutStuck
+        exp_alerts:
+          - exp_labels: {job: raftkv, app_name: old, state: stuck, severity: warning}
+            exp_annotations:
+              summary: A step of the rollout of old is more than 15 minutes overdue
+              runbook: docs/operations/on-call.md#alerts
+          - exp_labels: {job: raftkv, app_name: new, state: stuck, severity: warning}
+            exp_annotations:
+              summary: A step of the rollout of new is more than 15 minutes overdue
+              runbook: docs/operations/on-call.md#alerts
+          - exp_labels: {job: raftkv, severity: warning}
+            exp_annotations:
+              summary: A step of the rollout of an app is more than 15 minutes overdue
+              runbook: docs/operations/on-call.md#alerts
       - {eval_time: 60m, alertname: RaftKVRolloutStuck}
 
-  - name: RaftKVAppStalled
+  - name: RaftKVAppStalled without names, then for an old app and a new one, then with one unnamed
     interval: 1m
     input_series:
       - series: raftkv_apps_stalled{job="raftkv",instance="a"}
-        values: 0x9 1x19 0x30
+        values: 0x9 1x9 1x9 2x9 3x9 0x10
+      - series: raftkv_app_attention{job="raftkv",instance="a",state="stalled",app_name="old"}
+        values: _x20 1x29 stale
       - series: raftkv_apps_stalled{job="raftkv",instance="b"}
-        values: 0x9 1x19 0x30
+        values: 0x9 1x9 1x9 2x9 3x9 0x10
+      - series: raftkv_app_attention{job="raftkv",instance="b",state="stalled",app_name="old"}
+        values: _x20 1x29 stale
+      - series: raftkv_app_attention{job="raftkv",instance="a",state="stalled",app_name="new"}
+        values: _x30 1x19 stale
     alert_rule_test:
       - {eval_time: 10m, alertname: RaftKVAppStalled}
-      - eval_time: 29m
+      - eval_time: 19m
         alertname: RaftKVAppStalled
         exp_alerts:
           - exp_labels: {job: raftkv, severity: warning}
             exp_annotations:
               summary: Switched instances of an app have not recovered, so no others may switch
-              runbook: docs/operations/monitoring.md#apps-and-rollouts
+              runbook: docs/operations/on-call.md#alerts
+      - eval_time: 39m
+        alertname: RaftKVAppStalled
+        exp_alerts:
+          - exp_labels: {job: raftkv, app_name: old, state: stalled, severity: warning}
+            exp_annotations:
+              summary: Switched instances of old have not recovered, so no others may switch
+              runbook: docs/operations/on-call.md#alerts
+          - exp_labels: {job: raftkv, app_name: new, state: stalled, severity: warning}
+            exp_annotations:
+              summary: Switched instances of new have not recovered, so no others may switch
+              runbook: docs/operations/on-call.md#alerts
+      - eval_time: 49m
+        alertname: RaftKVAppStalled
+        exp_alerts:
+          - exp_labels: {job: raftkv, app_name: old, state: stalled, severity: warning}
+            exp_annotations:
+              summary: Switched instances of old have not recovered, so no others may switch
+              runbook: docs/operations/on-call.md#alerts
+          - exp_labels: {job: raftkv, app_name: new, state: stalled, severity: warning}
+            exp_annotations:
+              summary: Switched instances of new have not recovered, so no others may switch
+              runbook: docs/operations/on-call.md#alerts
+          - exp_labels: {job: raftkv, severity: warning}
+            exp_annotations:
+              summary: Switched instances of an app have not recovered, so no others may switch
+              runbook: docs/operations/on-call.md#alerts
       - {eval_time: 60m, alertname: RaftKVAppStalled}

@@ -207,33 +207,51 @@ groups:
           summary: "{{ $labels.instance }} stores in plaintext what other members encrypt"
           runbook: docs/operations/encryption.md#members-without-a-key
 
+      # The following rules raise one alert for each app. Their second part raises one without a name if a node counts more
+      # apps than it names, for example because the token of Prometheus lacks app:read.
       - alert: RaftKVAppBroken
-        expr: max without (instance) (raftkv_apps_broken) > 0
+        expr: |
+          max without (instance) (raftkv_app_attention{state="broken"})
+          or max without (instance) (raftkv_apps_broken) > 0
+            unless ignoring (state) max without (instance) (raftkv_apps_broken) <= ignoring (state)
+              count without (app_name) (max without (instance, app_version) (raftkv_app_attention{state="broken"}))
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "An app cannot be merged, so changes do not reach it"
-          runbook: docs/operations/monitoring.md#apps-and-rollouts
+          summary: '{{ or $labels.app_name "An app" }} cannot be merged, so changes do not reach it'
+          runbook: docs/operations/on-call.md#alerts
 
       - alert: RaftKVRolloutFailed
-        expr: max without (instance) (raftkv_rollouts{state="failed"}) > 0
+        expr: |
+          max without (instance) (raftkv_app_attention{state="failed"})
+          or max without (instance) (raftkv_rollouts{state="failed"}) > 0
+            unless ignoring (state) max without (instance) (raftkv_rollouts{state="failed"}) <= ignoring (state)
+              count without (app_name) (max without (instance, app_version) (raftkv_app_attention{state="failed"}))
         labels: {severity: warning}
         annotations:
-          summary: "The settings of a failed rollout are held back, or a rollback has failed"
-          runbook: docs/operations/monitoring.md#apps-and-rollouts
+          summary: 'A rollout or rollback of {{ or $labels.app_name "an app" }} has failed'
+          runbook: docs/operations/on-call.md#alerts
 
       - alert: RaftKVRolloutStuck
-        expr: max without (instance) (raftkv_rollouts_stuck) > 0
+        expr: |
+          max without (instance) (raftkv_app_attention{state="stuck"})
+          or max without (instance) (raftkv_rollouts_stuck) > 0
+            unless ignoring (state) max without (instance) (raftkv_rollouts_stuck) <= ignoring (state)
+              count without (app_name) (max without (instance, app_version) (raftkv_app_attention{state="stuck"}))
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "A step of a rollout is more than 15 minutes overdue"
-          runbook: docs/operations/monitoring.md#apps-and-rollouts
+          summary: 'A step of the rollout of {{ or $labels.app_name "an app" }} is more than 15 minutes overdue'
+          runbook: docs/operations/on-call.md#alerts
 
       - alert: RaftKVAppStalled
-        expr: max without (instance) (raftkv_apps_stalled) > 0
+        expr: |
+          max without (instance) (raftkv_app_attention{state="stalled"})
+          or max without (instance) (raftkv_apps_stalled) > 0
+            unless ignoring (state) max without (instance) (raftkv_apps_stalled) <= ignoring (state)
+              count without (app_name) (max without (instance, app_version) (raftkv_app_attention{state="stalled"}))
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Switched instances of an app have not recovered, so no others may switch"
-          runbook: docs/operations/monitoring.md#apps-and-rollouts
+          summary: 'Switched instances of {{ or $labels.app_name "an app" }} have not recovered, so no others may switch'
+          runbook: docs/operations/on-call.md#alerts

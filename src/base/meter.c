@@ -136,13 +136,13 @@ static void collect(struct rk_meters *meters, uint64_t now_us, struct rk_meters_
     }
 }
 
-static void lock(struct rk_meters *meters)
+void rk_meters_lock(struct rk_meters *meters)
 {
     const int failed = pthread_mutex_lock(&meters->lock);
     RK_ASSERT(failed == 0);
 }
 
-static void unlock(struct rk_meters *meters)
+void rk_meters_unlock(struct rk_meters *meters)
 {
     const int failed = pthread_mutex_unlock(&meters->lock);
     RK_ASSERT(failed == 0);
@@ -154,12 +154,12 @@ void rk_meters_keep(struct rk_meters *meters, uint64_t now_us)
         return;
     }
     meters->keep_due_us = now_us + RK_METER_KEEP_US;
-    lock(meters);
+    rk_meters_lock(meters);
     struct rk_meters_values *oldest = meters->kept[0];
     meters->kept[0] = meters->kept[1];
     meters->kept[1] = oldest;
     collect(meters, now_us, oldest);
-    unlock(meters);
+    rk_meters_unlock(meters);
 }
 
 static void subtract(struct rk_meters_values *values, const struct rk_meters_values *earlier)
@@ -180,8 +180,8 @@ void rk_meters_read(struct rk_meters *meters, uint64_t now_us, bool recent,
         collect(meters, now_us, ret);
         return;
     }
-    lock(meters); /* what is kept is not newer than what is read then */
+    rk_meters_lock(meters); /* what is kept is not newer than what is read then */
     collect(meters, now_us, ret);
     subtract(ret, meters->kept[0]);
-    unlock(meters);
+    rk_meters_unlock(meters);
 }

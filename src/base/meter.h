@@ -114,14 +114,28 @@ enum rk_figure {
     RK_FIGURES,
 };
 
+enum { RK_APP_ALERTS_MAX = 500, RK_APP_ALERT_NAME_SIZE = 129 };
+
+/* The apps that need attention, and the reason for each. */
+struct rk_app_alerts {
+    uint32_t count;
+    struct rk_app_alert {
+        char name[RK_APP_ALERT_NAME_SIZE];
+        const char *state; /* static */
+        uint64_t version;  /* 0: none */
+        uint64_t index;    /* of the log; the highest ones are kept if there are too many */
+    } items[RK_APP_ALERTS_MAX];
+};
+
 struct rk_buf;
 struct rk_json;
 
-/* Writes all metrics of the process: as Prometheus' text, or as Consul's JSON. Thread: any. */
+/* Writes all metrics of the process: as Prometheus' text, or as Consul's JSON. `access` is the caller's struct api_access.
+ * Thread: any. */
 struct rk_exporter {
     void *context;
-    void (*write_text)(void *context, struct rk_buf *buf);
-    void (*write_json)(void *context, struct rk_json *json);
+    void (*write_text)(void *context, const void *access, struct rk_buf *buf);
+    void (*write_json)(void *context, const void *access, struct rk_json *json);
 };
 
 struct rk_meters {
@@ -132,7 +146,9 @@ struct rk_meters {
     uint64_t keep_due_us; /* used only by the node thread */
     pthread_mutex_t lock;
     struct rk_meters_values *kept[2]; /* older and newer saved totals; protected by `lock` */
-    struct rk_meter *meters[];        /* node, disk, HTTP loops */
+    /* Protected by `lock`, which also keeps the figures of apps consistent with it. */
+    struct rk_app_alerts app_alerts;
+    struct rk_meter *meters[]; /* node, disk, HTTP loops */
 };
 
 struct rk_meters *rk_meters_new(uint32_t http_count, uint64_t now_us);
@@ -210,6 +226,9 @@ static inline void rk_meter_waiting(struct rk_meter *meter, uint64_t since_ms)
         atomic_store_explicit(&meter->waiting_since_ms, since_ms, memory_order_relaxed);
     }
 }
+
+void rk_meters_lock(struct rk_meters *meters);
+void rk_meters_unlock(struct rk_meters *meters);
 
 /* Saves the totals every RK_METER_KEEP_US, as the baseline for recent readings. */
 void rk_meters_keep(struct rk_meters *meters, uint64_t now_us);

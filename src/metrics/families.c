@@ -45,6 +45,27 @@ static void walk_values(struct walk *walk)
     }
 }
 
+/* Scrape configurations often attach the labels `app` and `version` to the target, which would displace ours. */
+static void walk_apps(struct walk *walk)
+{
+    char version[24];
+
+    begin(
+        walk,
+        (struct metrics_family){
+            "raftkv_app_attention", METRICS_GAUGE, METRICS_WHOLE,
+            "1 for each app that is broken or stalled, or whose rollout has failed or is stuck."});
+    for (uint32_t i = 0; i < walk->reading->app_alerts.count; i++) {
+        const struct rk_app_alert *app = &walk->reading->app_alerts.items[i];
+        (void)snprintf(version, sizeof(version), "%llu", (unsigned long long)app->version);
+        add(walk,
+            (struct metrics_series){.labels = {{"app_name", app->name},
+                                               {"state", app->state},
+                                               {app->version != 0 ? "app_version" : NULL, version}},
+                                    .value = 1});
+    }
+}
+
 static void walk_peers(struct walk *walk)
 {
     for (uint32_t i = 0; i < PEER_METRICS_COUNT; i++) {
@@ -131,6 +152,7 @@ void metrics_walk(const struct metrics_reading *reading, const struct metrics_fo
 
     walk_info(&walk);
     walk_values(&walk);
+    walk_apps(&walk);
     walk_peers(&walk);
     walk_answers(&walk);
     walk_threads(&walk);

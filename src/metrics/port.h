@@ -114,6 +114,7 @@ struct metrics_reading {
     const char *version;
     uint64_t wall_ms; /* Unix time */
     uint64_t values[METRICS_COUNT];
+    struct rk_app_alerts app_alerts;
     uint32_t peers_count;
     struct metrics_peer peers[RAFT_MEMBERS_MAX];
     uint32_t answers_count;

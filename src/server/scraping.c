@@ -1,5 +1,7 @@
 #include "server/scraping.h"
 
+#include "api/access.h"
+#include "api/extra.h"
 #include "api/router.h"
 #include "base/clock.h"
 #include "base/heap.h"
@@ -129,6 +131,17 @@ static void read_figures(const struct rk_meters *meters, uint64_t *values)
     }
 }
 
+/* The permission to read metrics does not cover the names of apps. */
+static void read_app_alerts(const struct rk_app_alerts *all, const struct api_access *access,
+                            struct rk_app_alerts *shown)
+{
+    for (uint32_t i = 0; i < all->count; i++) {
+        if (access_shows(access, ACL_APP, extra_bytes(all->items[i].name))) {
+            shown->items[shown->count++] = all->items[i];
+        }
+    }
+}
+
 static void read_busy_poll(uint64_t *values)
 {
     const struct rk_busy_poll_totals totals = rk_busy_poll_totals();
@@ -212,7 +225,7 @@ static void read_meters(struct rk_meters *meters, struct rk_tally *sum,
     }
 }
 
-static struct scrape *scrape_new(struct scraping *scraping)
+static struct scrape *scrape_new(struct scraping *scraping, const struct api_access *access)
 {
     struct scrape *scrape = rk_heap_zalloc(1, sizeof(*scrape));
     struct metrics_reading *reading = &scrape->reading;
@@ -226,7 +239,10 @@ static struct scrape *scrape_new(struct scraping *scraping)
     read_raft(&scrape->view, reading->values);
     read_members(&scrape->view, reading);
     read_busy_poll(reading->values);
+    rk_meters_lock(meters);
     read_figures(meters, reading->values);
+    read_app_alerts(&meters->app_alerts, access, &reading->app_alerts);
+    rk_meters_unlock(meters);
     read_meters(meters, &scrape->answers, reading);
     read_state(scraping, reading->values);
     read_server(scraping, reading->values);
@@ -234,17 +250,17 @@ static struct scrape *scrape_new(struct scraping *scraping)
     return scrape;
 }
 
-static void write_text(void *scraping, struct rk_buf *buf)
+static void write_text(void *scraping, const void *access, struct rk_buf *buf)
 {
-    struct scrape *scrape = scrape_new(scraping);
+    struct scrape *scrape = scrape_new(scraping, access);
 
     metrics_write_prometheus(&scrape->reading, buf);
     rk_heap_free(scrape);
 }
 
-static void write_json(void *scraping, struct rk_json *json)
+static void write_json(void *scraping, const void *access, struct rk_json *json)
 {
-    struct scrape *scrape = scrape_new(scraping);
+    struct scrape *scrape = scrape_new(scraping, access);
 
     metrics_write_consul(&scrape->reading, json);
     rk_heap_free(scrape);

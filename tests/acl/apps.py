@@ -79,6 +79,22 @@ def test_unreadable_version_has_no_author_message_or_size():
     assert version["Layers"][1] == {"Name": "", "Optional": False, "Hidden": True}
 
 
+def test_metrics_and_causes_name_only_what_the_token_may_read():
+    for name in "red", "blue":
+        define(name)
+        done(ROOT, "DELETE", f"kv/sec/{name}/password", headers={"X-Raftkv-Message": "tidy up"})
+    wait_for("the series", lambda: 'app_name="blue"' in ask(ROOT, "GET", "/metrics").text)
+    team = Token(rules("agent_prefix  read", "app red read"))
+    for path in "/metrics", "agent/metrics", "apps/causes":
+        assert '"blue"' not in expect(200, '"red"', team, "GET", path).text
+        assert '"red"' not in expect(200, "", Token('operator = "read"'), "GET", path).text
+    [cause] = done(team, "GET", "apps/causes")
+    assert (cause["Keys"], cause["Author"], cause["Message"]) == ([], None, "")
+    assert done(PROGRAM, "GET", "apps/causes")[0]["Message"] == "tidy up"
+    for name in "red", "blue":
+        done(ROOT, "DELETE", f"apps/definition/{name}")
+
+
 def test_rejected_write_reveals_nothing_of_other_layers():
     define("strict", Schema=json.dumps({"dependentRequired": {"password": ["port"]}}))
     expect(422, '"App":"strict"', ROOT, "PUT", "kv/cfg/strict.yaml", "{}")

@@ -15,13 +15,12 @@ static enum api_action prometheus_begin(struct api_call *call, const struct node
 {
     const struct rk_exporter *exporter = exporter_of(node);
 
-    (void)call;
     if (exporter == NULL) {
         return answer_text(response, 404, "this node exports no metrics");
     }
     http_response_header_static(response, "Content-Type",
                                 "text/plain; version=0.0.4; charset=utf-8");
-    exporter->write_text(exporter->context, &response->body);
+    exporter->write_text(exporter->context, call->access, &response->body);
     return API_RESPOND;
 }
 
@@ -53,7 +52,7 @@ static enum api_action agent_metrics_begin(struct api_call *call, const struct n
         return prometheus_begin(call, node, response);
     }
     answer_json_begin(call, response, &json);
-    exporter->write_json(exporter->context, &json);
+    exporter->write_json(exporter->context, call->access, &json);
     return API_RESPOND;
 }
 

@@ -1,4 +1,4 @@
-/* census.h -- counts broken apps and rollouts for the metrics, on every member and a slice at a time.
+/* census.h -- counts and names broken apps and rollouts for the metrics, on every member and a slice at a time.
  *
  * Thread: the node thread. */
 #ifndef RK_NODE_APPS_CENSUS_H
@@ -22,6 +22,7 @@ struct app_census {
     uint8_t last_name[SM_APP_NAME_SIZE_MAX];
     uint32_t last_name_size; /* 0: between rounds */
     uint64_t counts[RK_FIGURES];
+    struct rk_app_alerts alerts;
 };
 
 /* Counts one slice if it is due. Sets the figures at the end of a round. Returns true if the round continues. */

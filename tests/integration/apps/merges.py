@@ -51,12 +51,13 @@ def test_blocking_queries_return_the_new_version(cluster):
         same([read.result() for read in reads], ["new"] * 3)
 
 
-def test_broken_app_is_logged_and_counted_without_its_name(cluster):
-    send(cluster.nodes[0], "PUT", "apps/definition/unnamed", {"Layers": [{"Name": "missing/"}]})
+def test_broken_app_is_logged_counted_and_named(cluster):
+    send(cluster.nodes[0], "PUT", "apps/definition/lost", {"Layers": [{"Name": "missing/"}]})
     for node in cluster.nodes:
         wait_for("the metric", lambda: b"\nraftkv_apps_broken 1\n" in node.request("GET", "/metrics").body)
-        check(b"unnamed" not in node.request("GET", "/metrics").body, "the metrics name an app")
-    wait_for("the event", lambda: any("app=unnamed fault=missing-layer" in it.log() for it in cluster.nodes))
+        same([line for line in node.request("GET", "/metrics").body.splitlines() if b"app_name" in line],
+             [b'raftkv_app_attention{app_name="lost",state="broken"} 1'])
+    wait_for("the event", lambda: any("app=lost fault=missing-layer" in it.log() for it in cluster.nodes))
 
 
 def test_rollout_is_logged(cluster):

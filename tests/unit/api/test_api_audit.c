@@ -190,14 +190,16 @@ START_TEST(route_that_declares_a_filter_can_apply_it)
 }
 END_TEST
 
-static void write_text(void *context, struct rk_buf *buf)
+static void write_text(void *context, const void *access, struct rk_buf *buf)
 {
+    (void)access;
     (void)context;
     rk_buf_append_text(buf, "text");
 }
 
-static void write_json(void *context, struct rk_json *json)
+static void write_json(void *context, const void *access, struct rk_json *json)
 {
+    (void)access;
     (void)context;
     rk_json_null(json);
 }

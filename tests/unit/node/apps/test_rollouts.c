@@ -297,6 +297,32 @@ START_TEST(broken_apps_are_counted_across_slices)
 }
 END_TEST
 
+START_TEST(newest_failures_are_named_when_there_are_too_many)
+{
+    const struct rk_app_alerts *alerts = &fixture.node->status.meters->app_alerts;
+    uint32_t new_count = 0;
+    char name[16];
+
+    for (uint32_t i = 0; i < RK_APP_ALERTS_MAX + 3; i++) {
+        (void)snprintf(name, sizeof(name), "old%u", i);
+        ck_assert_int_eq(set_app(definition_of(name, "bad/")), RK_OK);
+    }
+    run_for(2 * APP_CENSUS_INTERVAL_MS);
+    ck_assert_int_eq(set_app(definition_of("a-new", "bad/")), RK_OK);
+    ck_assert_int_eq(set_app(definition_of("z-new", "bad/")), RK_OK);
+    run_for(2 * APP_CENSUS_INTERVAL_MS);
+    ck_assert_uint_eq(figure(RK_FIGURE_APPS_BROKEN), RK_APP_ALERTS_MAX + 5);
+    ck_assert_uint_eq(alerts->count, RK_APP_ALERTS_MAX);
+    for (uint32_t i = 0; i < alerts->count; i++) {
+        new_count += strstr(alerts->items[i].name, "-new") != NULL;
+    }
+    ck_assert_uint_eq(new_count, 2);
+    put("bad/v", "1");
+    run_for(2 * APP_CENSUS_INTERVAL_MS);
+    ck_assert_uint_eq(alerts->count, 0);
+}
+END_TEST
+
 TEST_SUITE(rollouts)
 {
     tcase_add_checked_fixture(tcase, apps_open, fixture_close);
@@ -308,4 +334,5 @@ TEST_SUITE(rollouts)
     tcase_add_loop_test(tcase, bake_starts_again_after_a_gap_in_the_checks, 0, 4);
     tcase_add_loop_test(tcase, overdue_step_is_stuck_unless_it_is_a_pause, 0, 2);
     tcase_add_test(tcase, broken_apps_are_counted_across_slices);
+    tcase_add_test(tcase, newest_failures_are_named_when_there_are_too_many);
 }
