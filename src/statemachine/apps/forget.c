@@ -136,8 +136,8 @@ static void app_forget(struct forgetting *it, struct rk_bytes name, bool has_lay
     struct app_status status = sm_app_status_get(it->apps->rows.root, name);
     struct app_key key;
 
-    if (status.forget_index != it->index && (versions_forget(it, name, &status) || has_layer)) {
-        status.forget_index = it->index;
+    if (status.fence_index != it->index && (versions_forget(it, name, &status) || has_layer)) {
+        status.fence_index = it->index;
         status.modify_index = it->index;
         status.fault_detail.size = 0;
         sm_apps_put_status(it->apps, name, &status);

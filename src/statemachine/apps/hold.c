@@ -35,7 +35,7 @@ void sm_edit_request_merge(struct sm_edit *edit, struct sm_app_hold hold)
     hold.is_deferred = false;
     hold.due_index = edit->apps->index;
     sm_apps_put_hold(edit->apps, edit->name, &hold);
-    edit->status.forget_index = edit->apps->index;
+    edit->status.fence_index = edit->apps->index;
     edit->wakes_readers = true;
 }
 
@@ -44,8 +44,7 @@ void sm_edit_review_hold(struct sm_edit *edit)
     const struct sm_app_hold hold = sm_app_hold_get(edit->apps->rows.root, edit->name);
 
     if (edit->has_verdict && edit->apps->has_guarantees) {
-        edit->status.forget_index =
-            edit->apps->index; /* a merge in flight would undo the verdict */
+        edit->status.fence_index = edit->apps->index; /* a merge in flight would undo the verdict */
     }
     if ((edit->has_verdict && !sm_app_hold_is_empty(&hold)) ||
         (hold.is_deferred && !sm_rollout_defers_changes(&edit->rollout))) {

@@ -123,7 +123,7 @@ bool sm_app_status_read(const struct omap_entry *row, struct app_status *ret)
 {
     struct rk_reader in = {.rest = row->value};
 
-    *ret = (struct app_status){.forget_index = row->create_index,
+    *ret = (struct app_status){.fence_index = row->create_index,
                                .modify_index = row->modify_index,
                                .merged_index = row->lock_index,
                                .good_index = row->flags};

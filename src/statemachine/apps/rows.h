@@ -113,7 +113,8 @@ bool sm_app_version_has_id(const struct sm_root *root, struct rk_bytes name, uin
                            const struct rk_uuid *id);
 
 struct app_status {
-    raft_index forget_index; /* create_index: older merges are ignored */
+    /* create_index: merges of an older state are ignored, because they would undo a verdict, an action or a `kv forget` */
+    raft_index fence_index;
     raft_index modify_index; /* the index of SM_TOPIC_APP */
     raft_index merged_index; /* lock_index */
     raft_index good_index;   /* flags: merged_index of the last merge without a fault */

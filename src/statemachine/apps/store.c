@@ -69,8 +69,8 @@ void sm_apps_put_status(struct sm_apps *apps, struct rk_bytes name, const struct
     rk_buf_append(&apps->value, status->fault_detail.data, status->fault_detail.size);
     sm_apps_put_value(apps, (struct omap_entry){.key = sm_app_key(&key, APP_ROW_STATUS, name),
                                                 .flags = status->good_index,
-                                                .create_index = status->forget_index > 0
-                                                                    ? status->forget_index
+                                                .create_index = status->fence_index > 0
+                                                                    ? status->fence_index
                                                                     : status->modify_index,
                                                 .modify_index = status->modify_index,
                                                 .lock_index = status->merged_index});
@@ -379,7 +379,7 @@ static bool merge_is_current(const struct sm_apps *apps, raft_index index,
            merged->served_number == status->served_number &&
            merged->pending_number == status->pending_number &&
            merged->merged_index > status->merged_index &&
-           merged->merged_index >= status->forget_index && merged->merged_index < index;
+           merged->merged_index >= status->fence_index && merged->merged_index < index;
 }
 
 /* The leader raises the feature level just before it proposes a merge, which it made under the rules of the old level. */
