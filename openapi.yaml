@@ -1259,7 +1259,8 @@ paths:
       summary: Promote a rollout
       description: |
         Continues a rollout that waits at a `pause` step, or with `all` makes its candidate stable. It also writes off
-        the instances that stall the app. The token needs `app:write`.
+        the instances that stall the app. Without a pause, a stall or parameters, it overrides the app's `Gate`. The token
+        needs `app:write`.
       parameters:
         - $ref: "#/components/parameters/app"
         - $ref: "#/components/parameters/expect"
@@ -9124,6 +9125,11 @@ components:
           type: string
           enum: [patch, spring]
           description: The rules for merging the layers. Responses omit the default, `patch`.
+        After:
+          type: string
+          description: |
+            The predecessor, in which changes of shared layers must become stable first. Responses omit it if there is none,
+            and have `(hidden)` if the caller may not see that app. Sending `(hidden)` keeps the stored one.
         KeepOrder:
           type: boolean
           description: Whether settings keep the order of the layers. Responses omit the default, `false`.
@@ -9247,6 +9253,13 @@ components:
         Deferred:
           type: boolean
           description: Whether the change would wait for the running rollout.
+        Waits:
+          type: boolean
+          description: Whether the change would wait for a predecessor. Omitted without one, or if its layers are unreadable.
+        Untested:
+          type: array
+          items: {type: string}
+          description: The changed shared settings that no predecessor would try. Omitted like `Waits`.
         Settings:
           type: array
           items:
@@ -9576,6 +9589,36 @@ components:
           items:
             $ref: "#/components/schemas/AppTrafficInterval"
           description: The last 60 intervals, oldest first.
+    AppGate:
+      type: object
+      description: What an app with a predecessor waits for. The list of apps omits `Settings`, `Untested` and `Partial`.
+      required: [State, App, Reason, Message]
+      properties:
+        State:
+          type: string
+          enum: [open, waiting, held]
+          description: Whether a change waits for a predecessor, or otherwise whether settings are held back because of one.
+        App:
+          type: string
+          description: The predecessor that is the cause. Empty if the gate is open or that app is hidden.
+        Reason:
+          type: string
+          enum: ["", rollout, held, no-policy, broken, missing]
+          description: The state of that app.
+        Message:
+          type: string
+          description: The same in words.
+        Settings:
+          type: array
+          items: {type: string}
+          description: The settings that cause this state.
+        Untested:
+          type: array
+          items: {type: string}
+          description: The shared settings whose current or next value no predecessor has tried.
+        Partial:
+          type: boolean
+          description: Whether the lists are truncated, or empty because a layer of the app or of a predecessor is unreadable.
     AppSummary:
       type: object
       description: The state of an app.
@@ -9606,6 +9649,11 @@ components:
         Deferred:
           type: boolean
           description: Whether changes wait for the first step of the running rollout.
+        After:
+          type: string
+          description: The predecessor, as in the definition.
+        Gate:
+          $ref: "#/components/schemas/AppGate"
         Fault:
           type: string
           description: Empty, or `missing-layer`, `syntax`, `schema`, `limit` or `no-space` for a broken app.
@@ -9718,7 +9766,7 @@ components:
           enum: ["candidate", "held", "overwritten"]
           description: |
             `candidate` if the running rollout has the setting, `held` if only the keys have it, and otherwise
-            `overwritten`. While the app is `Deferred`, a `held` setting may yet be rolled out.
+            `overwritten`. While the app is `Deferred` or its `Gate` is `waiting`, a `held` setting may yet be rolled out.
     AppHolder:
       type: object
       description: An instance that counts against `MaxUnavailable`.

@@ -35,8 +35,8 @@ void app_names_format(const struct app_paths *paths, char text[APP_NAMES_TEXT_SI
 bool app_held_is_shown(const struct api_access *access, const struct sm_root *root,
                        const struct sm_app *app)
 {
-    const bool is_merged =
-        app->fault == SM_APP_OK && !app->hold.is_deferred && app->merged_index >= app->modify_index;
+    const bool is_merged = app->fault == SM_APP_OK && !sm_app_hold_postpones(&app->hold) &&
+                           app->merged_index >= app->modify_index;
     struct sm_app_version version = {.number = UINT64_MAX};
     bool is_shown = app_access_reads(access, &app->definition.layers);
 

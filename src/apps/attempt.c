@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "apps/compose.h"
+#include "apps/gate.h"
 #include "apps/held.h"
 #include "base/assert.h"
 
@@ -40,6 +41,8 @@ void app_attempt_make(struct app_trial *trial, const struct sm_app *app, struct 
     app_content_open(&merged, &keys);
     app_held_open(trial->root, app, stable.root, &held);
     app_held_follow(&held, keys.root);
+    struct app_gate *gate =
+        merged.sources.size > 0 ? app_gate_new(trial, app, &stable, &keys, &held) : NULL;
     do {
         app_paths_done(&taken);
         app_held_paths(&held, &taken);
@@ -58,6 +61,9 @@ void app_attempt_make(struct app_trial *trial, const struct sm_app *app, struct 
         *ret_layers = merged.layers;
     }
     merge->held = taken;
+    if (gate != NULL) {
+        app_gate_finish(gate, merge);
+    }
     if (merge->fault != SM_APP_OK) {
         fault_explain(merge);
     } else if (!app_held_encode(&held, &merge->record)) {

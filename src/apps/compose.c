@@ -16,7 +16,7 @@ static bool source_add(void *context, const struct sources_setting *setting)
                                 .is_defined = setting->is_defined};
     struct rk_buf text;
 
-    if (setting->value == NULL || (setting->layer == NULL && !setting->is_defined)) {
+    if (setting->layer == NULL && !setting->is_defined) {
         return true;
     }
     rk_buf_init(&text, SIZE_MAX);
@@ -29,7 +29,8 @@ static bool source_add(void *context, const struct sources_setting *setting)
     for (uint32_t i = 0; i < setting->path->count; i++) {
         app_path_append(&text, setting->path->steps[i].name);
     }
-    app_paths_add(&content->sources, rk_buf_bytes(&text), &source, sizeof(source));
+    app_paths_add(setting->value != NULL ? &content->sources : &content->removals,
+                  rk_buf_bytes(&text), &source, sizeof(source));
     rk_buf_done(&text);
     return true;
 }
@@ -63,16 +64,19 @@ void app_content_open(const struct sm_app_version *version, struct app_content *
                                 .stored_sources = version->sources,
                                 .document = app_json_parse(version->document)};
     app_paths_init(&ret->sources);
+    app_paths_init(&ret->removals);
     if (ret->document != NULL) {
         ret->root = document_root(ret->document);
         sources_visit(ret->root, version->sources, ret->layers, source_add, ret);
         app_paths_sort(&ret->sources);
+        app_paths_sort(&ret->removals);
     }
 }
 
 void app_content_close(struct app_content *content)
 {
     app_paths_done(&content->sources);
+    app_paths_done(&content->removals);
     document_free(content->document);
 }
 

@@ -28,7 +28,8 @@ struct app_content {
     struct rk_bytes stored_sources;
     struct document *document;
     const struct document_node *root; /* NULL if the document is corrupt */
-    struct app_paths sources; /* of struct app_source, for each setting whose layer is known */
+    struct app_paths sources;  /* of struct app_source, for each setting whose layer is known */
+    struct app_paths removals; /* the same, for each name that a null has removed */
 };
 
 /* *ret borrows the layers, document and sources of `version`. */

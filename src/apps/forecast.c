@@ -17,6 +17,7 @@ void app_forecast_make(const struct sm_root *root, const struct app_changes *cha
     app_merge_changed(root, changes, &app->definition, &ret->merge);
     app_result_make(root, app, &ret->merge, &no_id, 0, &result);
     ret->version = result.version;
+    ret->hold = result.hold;
     ret->is_deferred = app->pending_number > 0 && result.hold.is_deferred;
     if (result.fault != SM_APP_OK) {
         (void)sm_app_version_get(

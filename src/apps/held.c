@@ -7,6 +7,7 @@
 #include "apps/json.h"
 #include "apps/order.h"
 #include "base/codec.h"
+#include "base/equal.h"
 #include "statemachine/apps/rollout.h"
 
 /* Stored values. The states from WAITING on are held back. */
@@ -17,16 +18,20 @@ enum state {
     SUSPECT, /* it failed together with later changes, and is to blame if they pass without it */
     FAILED,
     WITHDRAWN,
-    INVALID, /* it violates the schema while others are held, and is reconsidered at each merge */
+    INVALID,   /* it violates the schema while others are held, and is reconsidered at each merge */
+    INHERITED, /* a predecessor holds it back */
 };
 enum { FAILED_WITH_GROUP = 1, FAILED_WITHOUT_GROUP = 2, HAS_WAITED = 4, FLAGS_MAX = 7 };
+enum { STORED_IS_PROMOTED = 8 }; /* added to the stored flags */
 
 struct setting {
     enum state state;
     uint8_t flags;
-    uint32_t change;  /* the same for settings that one merge found changed; higher is later */
-    uint32_t group;   /* the same for settings that failed together; higher is later; 0: none */
-    uint64_t digest;  /* of its value in the keys */
+    uint32_t change; /* the same for settings that one merge found changed; higher is later */
+    uint32_t group;  /* the same for settings that failed together; higher is later; 0: none */
+    uint64_t digest; /* of its value in the keys */
+    bool is_promoted;
+    bool is_marked;   /* by app_held_mark_inherited(); not stored */
     bool was_invalid; /* before this merge; not stored */
 };
 
@@ -154,9 +159,50 @@ static void waiting_resume(struct app_held *held)
     for (size_t i = 0; i < held->settings.count; i++) {
         struct setting *it = setting_at(held, i);
         if (it->state == WAITING && it->change == change) {
-            *it = (struct setting){
-                .state = TRYING, .flags = flags, .change = change, .digest = it->digest};
+            it->state = TRYING;
+            it->flags = flags;
+            it->group = 0;
+            it->was_invalid = false;
         }
+    }
+}
+
+/* Returns whether the attempt had marked settings. */
+static bool marked_remove(struct app_held *held)
+{
+    struct setting *member = NULL; /* of the joined group */
+    bool had_evidence = false;
+    bool had_any = false;
+
+    for (size_t i = 0; i < held->settings.count; i++) {
+        struct setting *it = setting_at(held, i);
+        had_any |= it->is_marked && it->state < WAITING;
+        if (it->is_marked && it->state == JOINED) {
+            it->state = FAILED;
+            member = it;
+        } else if (it->is_marked && it->state == TRYING) {
+            had_evidence |= it->flags != 0;
+            it->flags = 0;
+            it->state = INHERITED;
+        }
+    }
+    if (had_evidence) { /* the removed value may have been the bad one */
+        move_all(held, SUSPECT, WAITING);
+    }
+    /* If nothing is left of the group, the attempt with it would only repeat the one that has failed without it. */
+    if (member != NULL && !has_any(held, JOINED, 0) &&
+        has_any(held, TRYING, FAILED_WITHOUT_GROUP)) {
+        member->state = JOINED;
+        attempt_fail(held);
+    }
+    return had_any;
+}
+
+/* Takes the marked settings out of the attempt, which may give a waiting change its turn. */
+static void marked_exclude(struct app_held *held)
+{
+    while (marked_remove(held)) {
+        waiting_resume(held);
     }
 }
 
@@ -204,6 +250,7 @@ bool app_held_skip(struct app_held *held)
         return false;
     }
     waiting_resume(held);
+    marked_exclude(held);
     return true;
 }
 
@@ -212,8 +259,10 @@ bool app_held_skip(struct app_held *held)
 /* Returns false at the end of the record. */
 static bool setting_read(struct rk_reader *in, struct setting *ret, struct rk_bytes *ret_path)
 {
-    *ret = (struct setting){.state = (enum state)rk_read_u8(in, 0, INVALID)};
-    ret->flags = rk_read_u8(in, 0, FLAGS_MAX);
+    *ret = (struct setting){.state = (enum state)rk_read_u8(in, 0, INHERITED)};
+    const uint8_t flags = rk_read_u8(in, 0, FLAGS_MAX | STORED_IS_PROMOTED);
+    ret->flags = flags & FLAGS_MAX;
+    ret->is_promoted = (flags & STORED_IS_PROMOTED) != 0;
     ret->change = rk_read_u32(in, 0, UINT32_MAX);
     ret->group = rk_read_u32(in, 0, UINT32_MAX);
     ret->digest = rk_read_u64(in, 0, UINT64_MAX);
@@ -256,9 +305,10 @@ static bool record_write(const struct app_held *held, uint32_t omitted_change,
         const struct rk_bytes path = held->settings.at[i].path;
         const struct setting *it = setting_at(held, i);
         if (it->state != TRYING || it->flags != 0 || it->group != 0 ||
-            it->change > omitted_change) {
+            it->change > omitted_change || (it->is_promoted && omitted_change == 0)) {
             rk_buf_append_byte(record, (uint8_t)it->state);
-            rk_buf_append_byte(record, it->flags);
+            rk_buf_append_byte(record,
+                               (uint8_t)(it->flags | (it->is_promoted ? STORED_IS_PROMOTED : 0)));
             rk_write_u32(record, it->change);
             rk_write_u32(record, it->group);
             rk_write_u64(record, it->digest);
@@ -275,8 +325,8 @@ bool app_held_encode(const struct app_held *held, struct rk_buf *record)
 
     for (size_t i = 0; i < held->settings.count; i++) {
         const struct setting *it = setting_at(held, i);
-        is_one_change &=
-            it->state == TRYING && it->group == 0 && it->change == setting_at(held, 0)->change;
+        is_one_change &= it->state == TRYING && it->group == 0 && !it->is_promoted &&
+                         it->change == setting_at(held, 0)->change;
     }
     return (held->has_policy && !is_one_change && record_write(held, 0, record)) ||
            record_write(held, UINT32_MAX, record);
@@ -417,6 +467,7 @@ void app_held_follow(struct app_held *held, const struct document_node *keys)
         same = same != NULL ? same : app_paths_below(&unchanged, path);
         if (same != NULL) {
             it = *(const struct setting *)same->item;
+            it.is_promoted &= same->path.size <= path.size;
         } else if (before != NULL) {
             it.group = ((const struct setting *)before->item)->group;
         }
@@ -433,6 +484,55 @@ void app_held_follow(struct app_held *held, const struct document_node *keys)
     }
     move_all(held, INVALID, TRYING);
 }
+
+/* -- predecessors -- */
+
+bool app_held_blames(const struct app_held *held, struct rk_bytes path)
+{
+    const struct app_paths *settings = &held->settings;
+    const struct app_path *at = app_paths_above(settings, path);
+
+    path = at != NULL ? at->path : path;
+    for (at = app_paths_below(settings, path);
+         at != NULL && at < settings->at + settings->count && rk_bytes_has_prefix(at->path, path);
+         at++) {
+        const struct setting *it = at->item;
+        if (it->was_invalid || (it->state >= WAITING && it->state != INHERITED)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void app_held_promote(struct app_held *held, size_t place)
+{
+    setting_at(held, place)->is_promoted = true;
+}
+
+bool app_held_is_promoted(const struct app_held *held, struct rk_bytes path)
+{
+    const struct app_path *found = app_paths_find(&held->settings, path);
+
+    return found != NULL && ((const struct setting *)found->item)->is_promoted;
+}
+
+void app_held_mark_inherited(struct app_held *held, size_t place)
+{
+    setting_at(held, place)->is_marked = true;
+}
+
+void app_held_inherit(struct app_held *held)
+{
+    move_all(held, INHERITED, TRYING);
+    marked_exclude(held);
+}
+
+bool app_held_is_inherited(const struct app_held *held, size_t place)
+{
+    return setting_at(held, place)->state == INHERITED;
+}
+
+/* -- results -- */
 
 void app_held_paths(const struct app_held *held, struct app_paths *ret)
 {
@@ -457,6 +557,9 @@ void app_held_list(const struct sm_root *root, const struct sm_app *app, struct 
     }
     struct document *stable = app_json_parse(version.document);
     app_held_open(root, app, stable != NULL ? document_root(stable) : NULL, &held);
+    if (app->hold.is_waiting && !app->hold.inherits) { /* the record is older than their release */
+        move_all(&held, INHERITED, TRYING);
+    }
     app_held_paths(&held, ret);
     app_held_close(&held);
     document_free(stable);

@@ -30,6 +30,17 @@ void app_held_paths(const struct app_held *held, struct app_paths *ret);
 /* Replaces the contents of `record`. Returns false if they do not fit. */
 bool app_held_encode(const struct app_held *held, struct rk_buf *record);
 
+/* For the gate (gate.h), after app_held_follow(). A `place` is an index of held->settings. */
+/* Whether the app holds any part of the setting back for a reason of its own. */
+bool app_held_blames(const struct app_held *held, struct rk_bytes path);
+/* A promoted setting bypasses the gate until its value changes. */
+void app_held_promote(struct app_held *held, size_t place);
+bool app_held_is_promoted(const struct app_held *held, struct rk_bytes path);
+/* app_held_inherit() keeps the marked settings out of all attempts, and releases those that were inherited before. */
+void app_held_mark_inherited(struct app_held *held, size_t place);
+void app_held_inherit(struct app_held *held);
+bool app_held_is_inherited(const struct app_held *held, size_t place);
+
 /* Initializes *ret with the settings that are held back now. */
 void app_held_list(const struct sm_root *root, const struct sm_app *app, struct app_paths *ret);
 /* Whether the record has settings of a failed rollout, and not only those that an operator withdrew. Parses no document. */

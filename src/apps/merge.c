@@ -96,6 +96,7 @@ static void merge(struct app_trial *trial, const struct sm_app_definition *defin
     struct merger merger = {.trial = trial, .definition = definition, .result = ret};
 
     app_merge_init(ret);
+    ret->changes = trial->changes;
     rk_buf_init(&merger.properties, SIZE_MAX); /* the budget limits its size */
     if (!merger_spend(&merger, START_STEPS) || !layers_read(&merger) || !schema_load(&merger) ||
         !(definition->is_spring ? spring_combine(&merger, has_sources)
@@ -172,6 +173,7 @@ void app_merge_done(struct app_merge *merge)
     rk_buf_done(&merge->sources);
     rk_buf_done(&merge->key);
     rk_buf_done(&merge->record);
+    rk_buf_done(&merge->gate.report);
     app_paths_done(&merge->held);
 }
 
@@ -182,6 +184,7 @@ void app_merge_init(struct app_merge *merge)
     rk_buf_init(&merge->sources, SM_APP_SOURCES_SIZE_MAX);
     rk_buf_init(&merge->key, SIZE_MAX);
     rk_buf_init(&merge->record, SM_APP_HOLD_SIZE_MAX);
+    rk_buf_init(&merge->gate.report, SM_APP_GATE_SIZE_MAX);
 }
 
 void app_merge_fail(struct app_merge *merge, enum sm_app_fault fault, const char *detail)

@@ -35,9 +35,17 @@ struct app_merge {
     /* The only layer about which the fault reveals anything, or SM_APP_LAYERS_MAX if it involves the others. */
     uint32_t layer;
 
+    const struct app_changes *changes; /* those of the trial, borrowed; may be NULL */
+
     /* Empty until app_attempt_make(). */
     struct app_paths held;
     struct rk_buf record; /* see struct sm_app_hold */
+    struct {
+        bool is_closed; /* the document has to wait for a predecessor */
+        bool inherits;
+        bool retracts; /* the running candidate must not go on while the document waits */
+        struct rk_buf report;
+    } gate;
 };
 
 void app_merge(const struct sm_root *root, const struct sm_app_definition *definition,

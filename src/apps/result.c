@@ -46,13 +46,24 @@ static bool needs_record(const struct sm_root *root, const struct sm_app *app,
 
     return root->feature_level >= SM_GUARANTEES_LEVEL && merge->fault == SM_APP_OK &&
            app->served_number > 0 &&
-           (app->hold.record.size > 0 ||
+           (app->hold.record.size > 0 || app->definition.after.size > 0 ||
             (sm_app_version_get(root, app->definition.name, app->pending_number, &pending) &&
              !rk_bytes_equal(pending.document, rk_buf_bytes(&merge->document))));
 }
 
+/* Replaces a new version with a note that it has to wait. */
+static void change_postpone(const struct app_merge *merge, bool is_deferred,
+                            struct sm_app_merged *item)
+{
+    item->change = merge->gate.retracts ? SM_APP_BACK_TO_STABLE : SM_APP_KEEP_VERSION;
+    item->hold = (struct sm_app_hold){.is_deferred = is_deferred,
+                                      .is_waiting = !is_deferred,
+                                      .inherits = item->hold.inherits,
+                                      .gate_report = item->hold.gate_report};
+}
+
 static void change_decide(const struct sm_root *root, const struct sm_app *app,
-                          struct sm_app_merged *item)
+                          const struct app_merge *merge, struct sm_app_merged *item)
 {
     const struct sm_rollout rollout = sm_rollout_get(root, app->definition.name);
     /* The record takes over from a pending version whose rollout has ended. */
@@ -66,9 +77,9 @@ static void change_decide(const struct sm_root *root, const struct sm_app *app,
     }
     item->change = change_of(
         root, app, app->pending_number > 0 ? pending_number : app->served_number, &item->version);
-    if (item->change == SM_APP_NEW_VERSION && sm_rollout_defers_changes(&rollout)) {
-        item->change = SM_APP_KEEP_VERSION;
-        item->hold = (struct sm_app_hold){.is_deferred = true};
+    const bool is_deferred = sm_rollout_defers_changes(&rollout);
+    if (item->change == SM_APP_NEW_VERSION && (is_deferred || merge->gate.is_closed)) {
+        change_postpone(merge, is_deferred, item);
     }
 }
 
@@ -79,8 +90,10 @@ void app_result_make(const struct sm_root *root, const struct sm_app *app, struc
     struct sm_app_layers layers = app->definition.layers;
 
     if (has_hold) {
-        app_attempt_make(&(struct app_trial){.root = root, .budget = {APP_MERGE_STEPS}}, app, merge,
-                         &layers);
+        app_attempt_make(&(struct app_trial){.root = root,
+                                             .changes = merge->changes,
+                                             .budget = {APP_MERGE_STEPS}},
+                         app, merge, &layers);
     }
     *ret = (struct sm_app_merged){.name = app->definition.name,
                                   .definition_index = app->modify_index,
@@ -104,6 +117,8 @@ void app_result_make(const struct sm_root *root, const struct sm_app *app, struc
                                            .sources = rk_buf_bytes(&merge->sources)};
     ret->has_hold = has_hold;
     ret->hold = (struct sm_app_hold){.record = rk_buf_bytes(&merge->record),
-                                     .has_held = merge->held.count > 0};
-    change_decide(root, app, ret);
+                                     .has_held = merge->held.count > 0,
+                                     .inherits = merge->gate.inherits,
+                                     .gate_report = rk_buf_bytes(&merge->gate.report)};
+    change_decide(root, app, merge, ret);
 }

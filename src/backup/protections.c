@@ -106,8 +106,9 @@ static void app_add(struct protections *list, const struct sm_root *root, const 
     struct rk_buf text;
 
     rk_buf_init(&text, TEXT_SIZE_MAX);
-    if (sm_app_has_policy(definition)) {
+    if (sm_app_has_policy(definition) || definition->after.size > 0) {
         sm_app_policy_write(&text, &definition->policy);
+        rk_buf_append(&text, definition->after.data, definition->after.size);
         add(list, ROLLOUT_POLICY, definition->name, checksum_add(0, rk_buf_bytes(&text)));
     }
     if (definition->schema.size > 0) {

@@ -148,13 +148,13 @@
       "Run a command as an instance of an app, and restart or signal it for each new version.")    \
     X("app", "set", 1, 1,                                                                          \
       ARGS_LIST(ARGS_LAYER, ARGS_OPTIONAL_LAYER, ARGS_SERVICE, ARGS_SCHEMA, ARGS_PROFILE,          \
-                ARGS_MERGE, ARGS_KEEP_ORDER, ARGS_NO_KEEP_ORDER, ARGS_STEPS, ARGS_BAKE,            \
-                ARGS_READY_TIMEOUT, ARGS_MAX_FAILURES, ARGS_MAX_UNAVAILABLE, ARGS_MIN_REQUESTS,    \
-                ARGS_ERROR_MARGIN, ARGS_LATENCY_MARGIN, ARGS_WARM_UP, ARGS_TRAFFIC_INTERVAL,       \
-                ARGS_MESSAGE, ARGS_SHOW_SECRETS),                                                  \
+                ARGS_MERGE, ARGS_KEEP_ORDER, ARGS_NO_KEEP_ORDER, ARGS_AFTER, ARGS_STEPS,           \
+                ARGS_BAKE, ARGS_READY_TIMEOUT, ARGS_MAX_FAILURES, ARGS_MAX_UNAVAILABLE,            \
+                ARGS_MIN_REQUESTS, ARGS_ERROR_MARGIN, ARGS_LATENCY_MARGIN, ARGS_WARM_UP,           \
+                ARGS_TRAFFIC_INTERVAL, ARGS_MESSAGE, ARGS_SHOW_SECRETS),                           \
       cmd_app_set,                                                                                 \
       "NAME [--layer KEY]... [--optional-layer KEY]... [--service NAME] [--schema FILE] [--steps " \
-      "STEP,...] [--bake TIME] [-m TEXT]",                                                         \
+      "STEP,...] [--bake TIME] [--after APP] [-m TEXT]",                                           \
       "Create an app, or change the given parts of its definition.")                               \
     X("app", "show", 1, 1, NO_FLAGS, cmd_app_show, "NAME", "Print the definition of an app.")      \
     X("app", "status", 1, 1,                                                                       \

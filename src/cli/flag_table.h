@@ -63,6 +63,8 @@
     VALUE(ADDRESS, "address", "HOST", TEXT, address,                                               \
           "Address at which clients reach the service instance (default: the address of its "      \
           "catalog node).")                                                                        \
+    VALUE(AFTER, "after", "APP", NAME, after,                                                      \
+          "Let changes of shared layers wait until they are stable in APP, or `none`.")            \
     SWITCH(ALL, "all", NULL,                                                                       \
            USES(IN("service maintenance",                                                          \
                    "Apply to all instances of the service NAME, on every host."),                  \

@@ -74,6 +74,10 @@ class Tour:
         self.send("PUT", "apps/definition/shop", {"Layers": [{"Name": "none/"}]}, 422)
         self.send("PUT", "kv/shop.yaml", "[", 422)
         self.send("PUT", "apps/definition/shop?dry-run", definition)
+        for query in "", "?dry-run":
+            self.send("PUT", f"apps/definition/shop2{query}", {**definition, "After": "shop"})
+        self.get("apps/status/shop2")
+        self.send("DELETE", "apps/definition/shop2")
         self.send("POST", "apps/preview", {"Apps": ["shop"], "Changes": [{"Key": "shop/c", "Value": "MQ=="}]})
         self.send("GET", "app/shop?format=env", status=422)
         report = {"Instance": "shop", "Applied": self.send("GET", "apps/versions/shop")[0]["ID"]}

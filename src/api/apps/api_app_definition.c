@@ -1,6 +1,7 @@
 /* api_app_definition.c -- /v1/apps/definition/{app}: reads, replaces and deletes the definition of an app. */
 #include "api/answer.h"
 #include "api/app_warnings.h"
+#include "api/apps/app_chain.h"
 #include "api/apps/app_form.h"
 #include "api/apps/app_preview.h"
 #include "api/apps/app_redefinition.h"
@@ -26,7 +27,7 @@ _Static_assert(SM_APPS_MAX == 10000 && SM_APP_DISTINCT_LAYERS_MAX == 65536,
 
 /* Leaves the object open. A schema names settings, so it is as secret as they are. */
 static void definition_open(struct rk_json *json, const struct api_access *access,
-                            const struct sm_app_definition *definition)
+                            const struct sm_root *root, const struct sm_app_definition *definition)
 {
     const bool is_readable = app_access_reads(access, &definition->layers);
 
@@ -41,6 +42,7 @@ static void definition_open(struct rk_json *json, const struct api_access *acces
     if (definition->keeps_order) {
         rk_json_member_bool(json, "KeepOrder", true);
     }
+    app_after_render(json, access, root, definition);
     app_text_render(json, "Schema",
                     is_readable ? definition->schema : (struct rk_bytes){.size = 0});
 }
@@ -62,7 +64,7 @@ static void get_finish(struct api_call *call, const struct sm_root *root,
     (void)ret_streams;
     if (app_find(call, root, response, &app)) {
         answer_json_begin(call, response, &json);
-        definition_open(&json, call->access, &app.definition);
+        definition_open(&json, call->access, root, &app.definition);
         if (root->feature_level >= SM_GUARANTEES_LEVEL &&
             !sm_app_service_is_allowed(&app.definition)) {
             rk_json_member_bool(&json, "ServiceDenied", true);
@@ -94,6 +96,8 @@ static void rejection_respond(const struct api_call *call, enum sm_reason reason
                              : "has changed during the request");
     } else if (reason == SM_KEY_MISSING) {
         app_answer_error(call, response, 404, "does not exist");
+    } else if (reason == SM_INVALID_CHAIN) {
+        app_chain_refuse(call, response);
     } else { /* not 429, because retrying does not help */
         answer_text(response, 413,
                     "A cluster can have at most 10,000 apps, with 65,536 distinct layers");
@@ -122,7 +126,7 @@ static void draft_prepare(struct api_call *call, const struct sm_app_definition 
     call->memo = draft;
     draft->create_index = create_index;
     rk_json_init(&draft->json, &call->prepared_body, call->parameters.pretty);
-    definition_open(&draft->json, call->access, definition);
+    definition_open(&draft->json, call->access, call->root, definition);
     app_warnings_report(&draft->json, call->access, call->root, definition);
     rk_json_member_text(&draft->json, "Fault", sm_app_fault_text(merge->fault));
     rk_json_member_text(&draft->json, "FaultDetail", fault_detail(call, definition, merge));
@@ -203,7 +207,7 @@ static bool change_check(const struct api_call *call, const struct sm_app *old,
         app_answer_error(call, response, 422, "would break with this definition: ");
         rk_buf_append_text(&response->body, fault_detail(call, definition, merge));
     }
-    return response->status == 200;
+    return response->status == 200 && app_chain_check(call, &old->definition, definition, response);
 }
 
 static bool is_stored(const struct sm_app *app, const struct sm_app_definition *definition)

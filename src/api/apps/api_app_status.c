@@ -5,6 +5,7 @@
 #include "api/answer_list.h"
 #include "api/app_names.h"
 #include "api/app_warnings.h"
+#include "api/apps/app_chain.h"
 #include "api/apps/app_instance.h"
 #include "api/apps/app_pacing.h"
 #include "api/apps/app_readable.h"
@@ -118,6 +119,7 @@ static void summary_open(struct listing *listing, const struct sm_app_version *s
         rk_json_member_bool(json, "Partial", !app_held_is_shown(view->access, view->root, app));
     }
     rk_json_member_bool(json, "HasSecrets", secret_reads_app_has_any(view->root, &app->definition));
+    app_gate_render(json, view, listing->is_of_one_app);
     app_rollout_render(json, view, &listing->rollout);
     if (listing->at_index > 0) {
         app_unserved_render(json, view, &listing->filter, listing->at_index, substitute);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "api/answer.h"
+#include "api/apps/app_chain.h"
 #include "api/apps/app_request.h"
 #include "api/body.h"
 #include "api/record_json.h"
@@ -277,6 +278,14 @@ static bool merge_take(struct app_form *form, struct sm_app_definition *ret)
            record_fault(form->response, "Merge", "must be patch or spring");
 }
 
+static bool after_take(struct app_form *form, struct rk_bytes *ret)
+{
+    return text_take(form, &form->body, "After", ret) &&
+           (ret->size == 0 || sm_app_name_is_valid(*ret) ||
+            rk_bytes_equal_text(*ret, APP_AFTER_HIDDEN) ||
+            record_fault(form->response, "After", "must be the name of an app"));
+}
+
 bool app_form_definition(struct app_form *form, struct sm_app_definition *ret)
 {
     static const char *const read_only[] = {"Name",        "Changed",       "Fault",
@@ -287,7 +296,7 @@ bool app_form_definition(struct app_form *form, struct sm_app_definition *ret)
     if (!body_take(form) || !layers_take(form, &ret->layers) || !service_take(form, ret) ||
         !flag_take(form, &form->body, "GrantService", &ret->is_service_granted) ||
         !policy_take(form, &ret->policy) || !merge_take(form, ret) ||
-        !text_take(form, &form->body, "Profile", &ret->profile) ||
+        !after_take(form, &ret->after) || !text_take(form, &form->body, "Profile", &ret->profile) ||
         !text_take(form, &form->body, "Schema", &ret->schema)) {
         return false;
     }

@@ -5,6 +5,7 @@
 #include "acl/secret_prefixes.h"
 #include "api/app_names.h"
 #include "api/app_warnings.h"
+#include "api/apps/app_chain.h"
 #include "api/apps/app_response.h"
 #include "apps/forecast.h"
 #include "apps/guard.h"
@@ -264,6 +265,9 @@ void app_preview_render(struct rk_json *json, const struct api_access *access,
     rk_json_member_text(json, "Schema", schema_verdict(&it));
     rk_json_member_bool(json, "Partial", it.is_partial);
     rk_json_member_bool(json, "Deferred", it.after.is_deferred);
+    if (!it.is_partial) {
+        app_gate_preview_render(json, &(struct app_view){access, root, it.planned}, &it.after.hold);
+    }
     size_t omitted_count = settings_render(json, &it);
     omitted_count += held_render(json, &it.after.merge.held);
     rk_json_member_u64(json, "Omitted", omitted_count);

@@ -1,6 +1,8 @@
 #include "api/apps/app_redefinition.h"
 
 #include "api/answer.h"
+#include "api/apps/app_chain.h"
+#include "base/equal.h"
 
 /* A hidden app counts as missing, or the response would confirm a guess of its definition. */
 static bool stored_find(const struct api_call *call, struct rk_bytes name, struct sm_app *ret)
@@ -29,6 +31,10 @@ bool app_redefinition_complete(const struct api_call *call, struct sm_app_defini
     struct sm_app old;
 
     if (stored_find(call, definition->name, &old)) {
+        if (rk_bytes_equal_text(definition->after, APP_AFTER_HIDDEN) &&
+            old.definition.after.size > 0) {
+            definition->after = old.definition.after;
+        }
         const struct sm_app_definition shown = masked(call->access, &old.definition);
         /* Below that level the write would be denied, with the name of a hidden layer. */
         const bool may_unmask = call->root->feature_level >= SM_GUARANTEES_LEVEL;
@@ -37,6 +43,10 @@ bool app_redefinition_complete(const struct api_call *call, struct sm_app_defini
             definition->layers = old.definition.layers;
             definition->schema = old.definition.schema;
         }
+    }
+    if (rk_bytes_equal_text(definition->after, APP_AFTER_HIDDEN)) {
+        answer_text(response, 400, "Request decode failed: After must be the name of an app");
+        return false;
     }
     for (uint32_t i = 0; i < definition->layers.count; i++) {
         if (definition->layers.items[i].name.size == 0) {

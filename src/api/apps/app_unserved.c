@@ -124,7 +124,7 @@ static bool is_settled_since(const struct app_view *view, raft_index index)
     const struct sm_app *app = &view->app;
     const struct sm_rollout rollout = sm_rollout_get(view->root, app->definition.name);
 
-    return app->fault == SM_APP_OK && !sm_rollout_is_active(&rollout) &&
+    return app->fault == SM_APP_OK && !app->hold.is_waiting && !sm_rollout_is_active(&rollout) &&
            !sm_rollout_holds_back(&rollout, app) && sm_app_cause(view->root, app).index <= index;
 }
 
@@ -135,7 +135,7 @@ static void current_merge(const struct app_view *view, struct app_merge *ret)
     const struct sm_rollout rollout = sm_rollout_get(view->root, app->definition.name);
     struct sm_app_version candidate;
 
-    if (app->fault != SM_APP_OK || app->hold.has_held || app->hold.is_deferred ||
+    if (app->fault != SM_APP_OK || app->hold.has_held || sm_app_hold_postpones(&app->hold) ||
         !sm_rollout_is_active(&rollout) ||
         !sm_app_version_get(view->root, app->definition.name, rollout.number, &candidate)) {
         app_merge(view->root, &app->definition, ret);

@@ -19,6 +19,7 @@ const struct app_field app_fields[] = {
     {"Profile", ARGS_PROFILE, false},
     {"Steps", ARGS_STEPS, true},
     SM_POLICY_FIELDS(POLICY_FIELD) /* "Bake" and the rest */
+    {"After", ARGS_AFTER, false},
     {"Schema", ARGS_SCHEMA, false},
 };
 const uint32_t app_fields_count = sizeof(app_fields) / sizeof(app_fields[0]);
@@ -76,7 +77,8 @@ bool app_definition_set(const struct cli *cli, json_t *definition, const struct 
                         const char *value)
 {
     if (strcmp(value, "none") == 0 &&
-        args_list_contains(ARGS_LIST(ARGS_PROFILE, ARGS_SCHEMA, ARGS_STEPS), field->flag)) {
+        args_list_contains(ARGS_LIST(ARGS_AFTER, ARGS_PROFILE, ARGS_SCHEMA, ARGS_STEPS),
+                           field->flag)) {
         if (field->is_of_policy) {
             json_object_set_new(definition, "Policy", json_null());
         } else {

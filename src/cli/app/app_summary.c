@@ -24,6 +24,11 @@ static bool rollout_failed_by_traffic(const json_t *rollout)
     return rk_bytes_equal_text(reply_bytes(rollout, "Reason"), "traffic");
 }
 
+bool app_gate_is(const json_t *app, const char *state)
+{
+    return state_is(json_object_get(app, "Gate"), state);
+}
+
 void rollout_describe(const json_t *app, struct rk_buf *out)
 {
     const json_t *rollout = json_object_get(app, "Rollout");

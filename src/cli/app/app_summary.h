@@ -24,4 +24,7 @@ struct app_lag {
 };
 struct app_lag app_lag_of(const json_t *app);
 
+/* Whether the app has a predecessor, and its gate has this state. */
+bool app_gate_is(const json_t *app, const char *state);
+
 #endif

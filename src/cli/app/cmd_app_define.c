@@ -158,6 +158,7 @@ struct apply {
     json_t *wanted;  /* definitions by name */
     json_t *changes; /* [{"App", "ModifyIndex"}]; the index is 0 for a new app */
     json_t *omitted; /* the apps, by name, that lose their policy because the file has no `steps` */
+    json_t *unsettled; /* the apps, by name, that the file changes, and their successors */
     size_t creates_count;
     size_t applied_count;
     bool is_dry_run;
@@ -206,6 +207,29 @@ static void preview_note(struct apply *apply)
     }
 }
 
+/* The server cannot judge a predecessor that the file has yet to create or change. manifest_read() has checked it, so the
+ * dry run keeps the present one. It still has the field, so that a 0.3.0 server refuses it. */
+static bool definition_try(struct apply *apply, const char *name, json_t *wanted,
+                           const json_t *live)
+{
+    const uint64_t cas = reply_take_number(live, "ModifyIndex");
+    json_t *after = json_object_get(wanted, "After");
+
+    if (after == NULL || json_object_get(apply->unsettled, json_string_value(after)) == NULL) {
+        return definition_put(&apply->call, name, wanted, cas, true);
+    }
+    json_t *present = json_object_get(live, "After");
+    json_t *trial = json_copy(wanted);
+    json_object_set_new(trial, "After", present != NULL ? json_incref(present) : json_string(""));
+    const bool is_ok = definition_put(&apply->call, name, trial, cas, true);
+    if (is_ok) {
+        json_object_set(apply->call.json, "After", after);
+    }
+    json_object_set_new(apply->unsettled, name, json_true());
+    json_decref(trial);
+    return is_ok;
+}
+
 /* The server validates every definition before the first one is written. */
 static bool changes_plan(struct apply *apply)
 {
@@ -216,7 +240,7 @@ static bool changes_plan(struct apply *apply)
         const char *name = json_object_iter_key(at);
         json_t *live = definition_fetch(call, name);
         const uint64_t cas = reply_take_number(live, "ModifyIndex");
-        if (live == NULL || !definition_put(call, name, json_object_iter_value(at), cas, true)) {
+        if (live == NULL || !definition_try(apply, name, json_object_iter_value(at), live)) {
             fprintf(call->cli->err, "raftkv: app apply: cannot define %s; no app was changed\n",
                     name);
             json_decref(live);
@@ -230,6 +254,7 @@ static bool changes_plan(struct apply *apply)
         if (!app_definition_equal(live, call->json)) {
             change_print(apply->report, name, live, call->json);
             preview_note(apply);
+            json_object_set_new(apply->unsettled, name, json_true());
             json_array_append_new(apply->changes,
                                   json_pack("{sssI}", "App", name, "ModifyIndex", (json_int_t)cas));
             if (app_definition_has_policy(live) &&
@@ -248,7 +273,8 @@ static const char *unreleased_change(const json_t *status)
 {
     const json_t *rollout = json_object_get(status, "Rollout");
 
-    if (rollout_is_in_progress(rollout) || reply_is_true(status, "Pending")) {
+    if (rollout_is_in_progress(rollout) || reply_is_true(status, "Pending") ||
+        app_gate_is(status, "waiting")) {
         return "a change is being rolled out";
     }
     if (reply_is_true(rollout, "Held")) {
@@ -349,6 +375,7 @@ enum cli_exit cmd_app_apply(struct cli *cli, const struct args *args)
     }
     apply.changes = json_array();
     apply.omitted = json_object();
+    apply.unsettled = json_object();
     apply.is_dry_run = args_has(args, ARGS_DRY_RUN);
     preview_init(&apply.preview, cli);
     apply.preview.is_checked = true;
@@ -371,6 +398,7 @@ enum cli_exit cmd_app_apply(struct cli *cli, const struct args *args)
     preview_done(&apply.preview);
     json_decref(apply.changes);
     json_decref(apply.omitted);
+    json_decref(apply.unsettled);
     json_decref(apply.wanted);
     return call_end(&apply.call, result);
 }

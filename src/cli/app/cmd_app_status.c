@@ -28,6 +28,9 @@ static void app_append(struct rk_buf *table, const json_t *app)
     rk_buf_append_byte(table, '\t');
     if (reply_is_true(app, "Stalled")) {
         rk_buf_append_text(table, "stalled\t");
+    } else if (app_gate_is(app, "waiting") &&
+               !rollout_is_in_progress(json_object_get(app, "Rollout"))) {
+        rk_buf_append_text(table, "waiting\t");
     } else {
         reply_append_cell(table, json_object_get(app, "Rollout"), "State", '\t');
     }
@@ -99,6 +102,25 @@ static void stall_append(struct rk_buf *text, const json_t *app)
     }
 }
 
+static void gate_append(struct rk_buf *text, const json_t *app)
+{
+    const json_t *gate = json_object_get(app, "Gate");
+
+    reply_append_field(text, "\nAfter:      ", app, "After");
+    reply_append_field(text, "; ", gate, "Message");
+    if (json_array_size(json_object_get(gate, "Settings")) > 0) {
+        rk_buf_append_text(text, ": ");
+        reply_append_joined(text, json_object_get(gate, "Settings"), ", ");
+    }
+    if (reply_is_true(gate, "Partial")) {
+        rk_buf_append_text(text, " (not all waiting or untested settings can be shown)");
+    }
+    if (json_array_size(json_object_get(gate, "Untested")) > 0) {
+        rk_buf_append_text(text, "\nUntested:   ");
+        reply_append_joined(text, json_object_get(gate, "Untested"), ", ");
+    }
+}
+
 static void rollout_append(const struct cli *cli, struct rk_buf *text, const json_t *app)
 {
     if (json_is_object(json_object_get(app, "Rollout"))) {
@@ -142,6 +164,7 @@ static enum cli_exit status_print(const struct cli *cli, const json_t *app)
         rk_buf_append_text(&text, "\nBroken:     ");
         app_fault_describe(app, &text);
     }
+    gate_append(&text, app);
     rollout_append(cli, &text, app);
     if (reply_is_true(app, "Partial")) {
         rk_buf_append_text(&text, "\nPartial:    " APP_PARTIAL_TEXT);

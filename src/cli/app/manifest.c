@@ -8,7 +8,7 @@
 #include "cli/input.h"
 #include "cli/output.h"
 #include "schema/document.h"
-#include "statemachine/apps/apps.h"
+#include "statemachine/apps/chain.h"
 
 enum { TEXT_SIZE_MAX = 4096 };
 
@@ -205,6 +205,29 @@ static bool field_read(struct manifest *manifest, const struct app_field *field,
     return text != NULL && app_definition_set(manifest->cli, definition, field, text);
 }
 
+/* A shared `after` also applies to the app that it names. That app takes the value of the next scope instead. */
+static bool after_read(struct manifest *manifest, const struct app_field *field, json_t *definition)
+{
+    for (enum scope scope = 0; scope < SCOPES_COUNT; scope++) {
+        const struct document_node *value =
+            find_in_optional(manifest->scopes[scope], output_text("after"));
+        if (value == NULL) {
+            continue;
+        }
+        const char *name = text_append(manifest, value) ? text_take(manifest, value) : NULL;
+        if (name == NULL) {
+            return false;
+        }
+        if (!sm_app_name_is_valid(output_text(name))) {
+            return fail(manifest, value, "invalid name of an app");
+        }
+        if (json_object_get(manifest->definitions, name) != definition) {
+            return app_definition_set(manifest->cli, definition, field, name);
+        }
+    }
+    return true;
+}
+
 static bool definition_read(struct manifest *manifest)
 {
     struct rk_buf *text = &manifest->text;
@@ -233,7 +256,9 @@ static bool definition_read(struct manifest *manifest)
     json_object_set_new(manifest->definitions, name, definition);
     bool is_ok = layers_read(manifest, json_object_get(definition, "Layers"));
     for (uint32_t i = 0; is_ok && i < app_fields_count; i++) {
-        is_ok = field_read(manifest, &app_fields[i], definition);
+        const struct app_field *field = &app_fields[i];
+        is_ok = field->flag == ARGS_AFTER ? after_read(manifest, field, definition)
+                                          : field_read(manifest, field, definition);
     }
     return is_ok;
 }
@@ -333,6 +358,41 @@ static bool root_read(struct manifest *manifest, const struct document_node *roo
     return is_ok;
 }
 
+/* Adds the app to `ordered`, after those of its predecessors that the file defines. */
+static bool chain_add(const struct manifest *manifest, const char *name, uint32_t depth,
+                      json_t *ordered)
+{
+    json_t *definition = json_object_get(manifest->definitions, name);
+    const char *after = json_string_value(json_object_get(definition, "After"));
+    const json_t *predecessor =
+        after != NULL ? json_object_get(manifest->definitions, after) : NULL;
+
+    if (predecessor != NULL &&
+        (depth == SM_APP_CHAIN_MAX || !app_definition_has_policy(predecessor))) {
+        fprintf(manifest->cli->err, "raftkv: %s: %s: %s cannot come after %s%s\n",
+                manifest->cli->what, manifest->path, name, after,
+                depth == SM_APP_CHAIN_MAX ? ": the apps form a cycle, or too long a chain"
+                                          : ", which has no `steps`");
+        return false;
+    }
+    return (predecessor == NULL || chain_add(manifest, after, depth + 1, ordered)) &&
+           json_object_set(ordered, name, definition) == 0;
+}
+
+static bool definitions_order(struct manifest *manifest)
+{
+    json_t *ordered = json_object();
+    bool is_ok = true;
+
+    for (void *at = json_object_iter(manifest->definitions); is_ok && at != NULL;
+         at = json_object_iter_next(manifest->definitions, at)) {
+        is_ok = chain_add(manifest, json_object_iter_key(at), 0, ordered);
+    }
+    json_decref(manifest->definitions);
+    manifest->definitions = ordered;
+    return is_ok;
+}
+
 json_t *manifest_read(const struct cli *cli, const char *path)
 {
     struct manifest manifest = {.cli = cli, .path = path, .definitions = json_object()};
@@ -348,7 +408,7 @@ json_t *manifest_read(const struct cli *cli, const char *path)
                                 &violation) != RK_OK) {
         is_ok = fail(&manifest, &(struct document_node){.line = violation.line}, violation.message);
     }
-    is_ok = is_ok && root_read(&manifest, document_root(document));
+    is_ok = is_ok && root_read(&manifest, document_root(document)) && definitions_order(&manifest);
     document_free(document);
     rk_buf_done(&manifest.text);
     rk_buf_done(&input);

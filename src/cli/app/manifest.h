@@ -9,8 +9,8 @@
 
 #include "cli/cli.h"
 
-/* Returns an object that maps the name of each app to its definition, in the order of the file. The caller owns it.
- * Returns NULL after it has reported an error. */
+/* Returns an object that maps the name of each app to its definition, in the order of the file, except that an app
+ * follows its predecessor. The caller owns it. Returns NULL after it has reported an error. */
 json_t *manifest_read(const struct cli *cli, const char *path);
 
 #endif

@@ -158,6 +158,17 @@ static const json_t *unserved_find(const struct poll *poll, const char *state)
     return NULL;
 }
 
+/* The reason is empty if the predecessor is hidden. The other reasons last until somebody acts. */
+static enum outcome gate_follow(struct poll *poll)
+{
+    const json_t *gate = json_object_get(poll->app, "Gate");
+    const struct rk_bytes reason = reply_bytes(gate, "Reason");
+
+    reply_append_field(&poll->line, "", gate, "Message");
+    return reason.size == 0 || rk_bytes_equal_text(reason, "rollout") ? OUTCOME_OPEN
+                                                                      : OUTCOME_FAILED;
+}
+
 static enum outcome settings_follow(struct poll *poll)
 {
     const json_t *rollout = json_object_get(poll->app, "Rollout");
@@ -179,7 +190,13 @@ static enum outcome settings_follow(struct poll *poll)
     if ((is_tried && !is_paused) || reply_is_true(poll->app, "Deferred")) {
         return rollout_follow(poll);
     }
-    if (reply_is_true(rollout, "Held")) {
+    if (app_gate_is(poll->app, "waiting")) {
+        return gate_follow(poll);
+    }
+    if (app_gate_is(poll->app, "held")) {
+        reply_append_field(&poll->line, "", json_object_get(poll->app, "Gate"), "Message");
+        rk_buf_append_byte(&poll->line, '.');
+    } else if (reply_is_true(rollout, "Held")) {
         rollout_describe(poll->app, &poll->line);
     }
     rk_buf_append_text(&poll->line, poll->line.size > 0 ? " Settings" : "settings");

@@ -119,11 +119,19 @@ static void outcome_print(FILE *file, const json_t *entry)
     }
 }
 
+static void names_print(FILE *file, const char *label, const json_t *names)
+{
+    for (size_t i = 0; i < json_array_size(names); i++) {
+        fputs(i == 0 ? label : ", ", file);
+        output_escaped(file, output_text(json_string_value(json_array_get(names, i))));
+    }
+    fputs(json_array_size(names) > 0 ? "\n" : "", file);
+}
+
 static void entry_print(FILE *file, const json_t *entry)
 {
     const json_t *apps = json_object_get(entry, "Apps");
     const json_t *settings = json_object_get(entry, "Settings");
-    const json_t *held = json_object_get(entry, "HeldBack");
     const unsigned long long omitted_count = reply_take_number(entry, "Omitted");
 
     for (size_t i = 0; i < json_array_size(apps); i++) {
@@ -133,13 +141,13 @@ static void entry_print(FILE *file, const json_t *entry)
     for (size_t i = 0; i < json_array_size(settings); i++) {
         setting_print(file, json_array_get(settings, i));
     }
-    for (size_t i = 0; i < json_array_size(held); i++) {
-        fputs(i == 0 ? "  Held back: " : ", ", file);
-        output_escaped(file, output_text(json_string_value(json_array_get(held, i))));
-    }
-    fputs(json_array_size(held) > 0 ? "\n" : "", file);
+    names_print(file, "  Held back: ", json_object_get(entry, "HeldBack"));
+    names_print(file, "  Untested by any predecessor: ", json_object_get(entry, "Untested"));
     if (omitted_count > 0) {
         fprintf(file, "  ... and %llu more settings\n", omitted_count);
+    }
+    if (reply_is_true(entry, "Waits")) {
+        fputs("  The change would wait for a predecessor.\n", file);
     }
     if (reply_is_true(entry, "Deferred")) {
         fputs("  The change would wait for the running rollout.\n", file);

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/limits.h"
 #include "base/min.h"
+#include "statemachine/apps/chain.h"
 
 enum {
     ITEMS_SIZE_MAX = RK_COMMAND_SIZE_MAX - 64,
@@ -98,7 +99,8 @@ static struct fit fit_version(const struct merge_job *job, const struct sm_app *
  * the version. Otherwise returns 0. */
 static uint32_t charge(struct merge_job *job, const struct sm_app *app, struct sm_app_merged *item)
 {
-    const uint32_t size = version_size(&item->version) + item->hold.record.size;
+    const uint32_t size =
+        version_size(&item->version) + item->hold.record.size + item->hold.gate_report.size;
     const struct fit fit = fit_version(job, app, size);
 
     if (fit.keep < 0) {
@@ -131,6 +133,21 @@ static bool consider(void *context, struct rk_bytes name)
         merge_queue_unpark(&job->queue, queued);
     }
     return true;
+}
+
+struct descent {
+    struct merge_job *job;
+    uint32_t depth;
+};
+
+static bool consider_with_successors(void *context, struct rk_bytes name)
+{
+    const struct descent *at = context;
+    struct descent next = {.job = at->job, .depth = at->depth + 1};
+
+    return consider(at->job, name) &&
+           (at->depth == SM_APP_CHAIN_MAX ||
+            sm_apps_visit_successors(at->job->root, name, consider_with_successors, &next));
 }
 
 static void retry_parked(struct merge_job *job)
@@ -175,7 +192,11 @@ static void find_work(struct merge_job *job)
         retry_parked(job);
     }
     /* If the state machine ignored an item, its app was modified after the merge and is still stale. */
-    (void)sm_apps_visit_modified(job->root, job->seen_index, consider, job);
+    (void)sm_apps_visit_modified(job->root, job->seen_index, consider_with_successors,
+                                 &(struct descent){.job = job});
+    if (sm_apps_deletion_index(job->root) > job->seen_index) {
+        (void)sm_apps_visit_successors(job->root, (struct rk_bytes){.size = 0}, consider, job);
+    }
     (void)sm_apps_visit_changed(job->root, job->seen_index, consider, job);
     job->seen_index = job->root->last_applied;
 }

@@ -107,7 +107,8 @@ static bool await_merge(struct blocking_queries *queries, struct client_request 
     if (exists && wait->unmerged_index < app.create_index) {
         wait->unmerged_index = sm_app_due_index(&root, &app);
     }
-    if (!exists || app.merged_index >= wait->unmerged_index) {
+    /* An earlier merge can make the change of a predecessor irrelevant. No further merge follows then. */
+    if (!exists || app.merged_index >= wait->unmerged_index || !sm_app_is_stale(&root, &app)) {
         wait->unmerged_index = 0;
         return false;
     }

@@ -28,6 +28,7 @@ enum {
     SM_APP_DOCUMENT_SIZE_MAX = 512 << 10,
     SM_APP_SOURCES_SIZE_MAX = 384 << 10,
     SM_APP_HOLD_SIZE_MAX = 96 << 10, /* fits in one command with the largest version */
+    SM_APP_GATE_SIZE_MAX = 8 << 10,  /* and so does this, in addition */
     SM_APP_VERSIONS_MAX = 20,
     SM_APP_DETAIL_SIZE_MAX = 1024, /* free text of a fault or a report */
     SM_APP_KEPT_MAX = 256,         /* versions that the result of a forget names */
@@ -74,6 +75,7 @@ struct sm_app_definition {
     bool is_service_denied;  /* they could not */
     bool is_spring;          /* the layers are merged by Spring's rules */
     bool keeps_order;        /* members stay in the order of the layers */
+    struct rk_bytes after;   /* the name of the predecessor (chain.h); may be empty */
 };
 
 static inline bool sm_app_has_policy(const struct sm_app_definition *definition)
@@ -88,7 +90,7 @@ uint32_t sm_app_definition_level(const struct sm_app_definition *definition);
 /* Appends the record of SM_COMMAND_APP_SET, which does not contain the name. */
 void sm_app_definition_encode(const struct sm_app_definition *definition, struct rk_buf *buf);
 
-/* Whether `definition` differs from `old` at most in its policy and in what is recorded about the definer's permissions. */
+/* Whether `definition` differs from `old` at most in its policy, its predecessor and the record of the definer's permissions. */
 bool sm_app_definition_is_like(const struct sm_app_definition *definition,
                                const struct sm_app_definition *old);
 
@@ -112,11 +114,24 @@ struct sm_app_hold {
     bool has_held;          /* the record holds settings back */
     bool is_deferred;       /* changes of the keys wait for the running rollout */
     raft_index due_index;   /* of the entry since which another merge is needed, or 0 */
+
+    /* For an app with a predecessor. */
+    bool is_waiting;             /* changes of the keys wait for a predecessor */
+    bool inherits;               /* settings are held back because a predecessor holds them */
+    bool is_promoted;            /* the next merge overrides the first of those two that applies */
+    struct rk_bytes gate_report; /* opaque here (apps/gate_report.h) */
 };
+
+/* Whether the last merge left the changes of the keys for later, so that neither a version nor the record has them. */
+static inline bool sm_app_hold_postpones(const struct sm_app_hold *hold)
+{
+    return hold->is_deferred || hold->is_waiting;
+}
 
 static inline bool sm_app_hold_is_empty(const struct sm_app_hold *hold)
 {
-    return hold->record.size == 0 && !hold->is_deferred && hold->due_index == 0;
+    return hold->record.size == 0 && hold->gate_report.size == 0 && !sm_app_hold_postpones(hold) &&
+           hold->due_index == 0;
 }
 
 struct sm_app {
@@ -199,7 +214,7 @@ struct sm_app_cause {
 struct sm_app_cause sm_app_cause(const struct sm_root *root, const struct sm_app *app);
 /* The index of the last change to a key in the layer, or 0 if no definition has the layer. */
 raft_index sm_app_layer_index(const struct sm_root *root, struct rk_bytes layer);
-/* The index that a merge must have seen: that of the cause, or hold.due_index. */
+/* The index that a merge must have seen: that of the cause, hold.due_index, or sm_app_chain_index(). */
 raft_index sm_app_due_index(const struct sm_root *root, const struct sm_app *app);
 /* sm_app_due_index() > app->merged_index */
 bool sm_app_is_stale(const struct sm_root *root, const struct sm_app *app);
@@ -222,7 +237,8 @@ enum sm_app_change {
     SM_APP_KEEP_VERSION,   /* same document and provenance, or a fault */
     SM_APP_NEW_PROVENANCE, /* same document: replaces only `layers` and `sources` */
     SM_APP_NEW_VERSION,    /* a candidate if the app has a policy and a stable version */
-    /* The stable document again, with its new provenance. It cancels a rollout, and no version is pending any more. */
+    /* The stable document again, with its new provenance. It cancels a rollout, and no version is pending any more.
+     * If the hold postpones changes, the provenance is theirs and is ignored. */
     SM_APP_BACK_TO_STABLE,
 };
 
@@ -244,7 +260,7 @@ struct sm_app_merged {
     struct sm_app_version
         version;   /* `number`, `index` and `standing` are assigned when it is applied */
     bool has_hold; /* the merge has considered what is held back; needs SM_GUARANTEES_LEVEL */
-    struct sm_app_hold hold; /* the stored record stays after a fault, and if is_deferred */
+    struct sm_app_hold hold; /* the stored record stays after a fault, and if it postpones */
 };
 void sm_app_merged_append(const struct sm_app_merged *merged, struct rk_buf *items);
 uint32_t sm_app_merged_size(const struct sm_app_merged *merged);

@@ -10,14 +10,15 @@ static const char *retry(struct sm_edit *edit, const struct rk_uuid *id)
     if (!edit->app.hold.has_held && !sm_rollout_holds_back(&edit->rollout, &edit->app)) {
         return "nothing is held back, so there is nothing to retry";
     }
-    /* No version has the content of the keys. A fault may be due to the hold itself. */
-    if (!sm_app_hold_is_empty(&edit->app.hold) ||
+    /* No version has the content of the keys. A fault may be due to the hold itself. Only a merge consults the predecessors. */
+    if (!sm_app_hold_is_empty(&edit->app.hold) || edit->app.definition.after.size > 0 ||
         (edit->apps->has_guarantees && edit->app.fault != SM_APP_OK)) {
         if (!sm_rollout_is_active(&edit->rollout)) {
             edit->status.pending_number = 0;
             edit->status.good_index = 0;
         }
-        sm_edit_request_merge(edit, (struct sm_app_hold){.has_held = false});
+        sm_edit_request_merge(edit,
+                              (struct sm_app_hold){.gate_report = edit->app.hold.gate_report});
         return NULL;
     }
     if (sm_app_version_find(APPS_ROOT(edit->apps), edit->name, id, &version)) {
@@ -144,6 +145,36 @@ static bool holders_write_off(struct sm_edit *edit)
     return true;
 }
 
+/* A stall and a pause come first. A request with ?expect is meant for the rollout that it names. */
+static bool promotes_past_gate(const struct sm_edit *edit,
+                               const struct sm_command_app_control *control)
+{
+    const struct sm_app_hold *hold = &edit->app.hold;
+
+    return control->action == SM_APP_PROMOTE && !control->has_expected &&
+           !edit->rollout.pace.is_stalled && edit->rollout.reason != SM_ROLLOUT_PAUSE_STEP &&
+           (hold->is_waiting || (hold->inherits && !sm_rollout_is_active(&edit->rollout)));
+}
+
+static const char *gate_override(struct sm_edit *edit)
+{
+    struct sm_app_hold hold = edit->app.hold;
+
+    if (sm_app_cause(APPS_ROOT(edit->apps), &edit->app).index > edit->app.merged_index) {
+        return "the app has just changed; check its status and promote again";
+    }
+    hold.is_promoted = true;
+    sm_edit_request_merge(edit, hold);
+    return NULL;
+}
+
+static const char *idle_conflict(const struct sm_edit *edit)
+{
+    return edit->app.hold.is_waiting ? "no rollout is in progress, because the change waits for a "
+                                       "predecessor; promote without options to start it"
+                                     : "no rollout is in progress";
+}
+
 static const char *act(struct sm_edit *edit, const struct sm_command_app_control *control)
 {
     if (control->action == SM_APP_ROLLBACK) {
@@ -159,13 +190,16 @@ static const char *act(struct sm_edit *edit, const struct sm_command_app_control
     if (control->action == SM_APP_RETRY) {
         return retry(edit, &control->new_id);
     }
+    if (promotes_past_gate(edit, control)) {
+        return gate_override(edit);
+    }
     const bool has_written_off = control->action != SM_APP_ABORT && holders_write_off(edit);
     if (!sm_rollout_is_active(&edit->rollout)) {
         /* ?now also hurries a promotion that is still being paced. */
         return has_written_off ||
                        (control->is_hurried && edit->rollout.state == SM_ROLLOUT_SUCCEEDED)
                    ? NULL
-                   : "no rollout is in progress";
+                   : idle_conflict(edit);
     }
     if (control->action == SM_APP_ABORT) {
         sm_edit_end_rollout(edit, SM_ROLLOUT_ABORTED, SM_ROLLOUT_REQUESTED);

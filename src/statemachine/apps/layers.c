@@ -2,6 +2,7 @@
  *
  * A write updates one row for each layer that contains its key, however many apps have that layer. */
 #include "base/min.h"
+#include "statemachine/apps/chain.h"
 #include "statemachine/apps/rows.h"
 #include "statemachine/apps/store.h"
 
@@ -153,7 +154,9 @@ raft_index sm_app_layer_index(const struct sm_root *root, struct rk_bytes layer)
 
 raft_index sm_app_due_index(const struct sm_root *root, const struct sm_app *app)
 {
-    const raft_index index = sm_app_cause(root, app).index;
+    const raft_index caused = sm_app_cause(root, app).index;
+    const raft_index chained = sm_app_chain_index(root, app);
+    const raft_index index = caused > chained ? caused : chained;
 
     return index > app->hold.due_index ? index : app->hold.due_index;
 }
@@ -179,7 +182,7 @@ struct visitor {
     void *context;
 };
 
-/* Visits the apps of the APP_ORDER_USER entries with this prefix. */
+/* Visits the apps of the APP_ORDER_USER or APP_ORDER_SUCCESSOR entries with this prefix. */
 static bool visit_orders(const struct visitor *visitor, struct rk_bytes prefix)
 {
     const struct omap_node *orders = visitor->root->apps.orders;
@@ -218,6 +221,16 @@ bool sm_apps_visit_users(const struct sm_root *root, struct rk_bytes key, bool i
     }
     return !is_prefix || !sm_versions_key_is_legal(key) ||
            visit_orders(&visitor, sm_app_key(&below, APP_ORDER_USER, key));
+}
+
+bool sm_apps_visit_successors(const struct sm_root *root, struct rk_bytes name,
+                              bool (*visit)(void *context, struct rk_bytes app_name), void *context)
+{
+    const struct visitor visitor = {.root = root, .visit = visit, .context = context};
+    struct app_key key;
+
+    return visit_orders(&visitor, name.size > 0 ? sm_app_key_prefix(&key, APP_ORDER_SUCCESSOR, name)
+                                                : sm_app_key(&key, APP_ORDER_SUCCESSOR, name));
 }
 
 /* Visits the names of the rows of one kind that were modified after `index`. */

@@ -224,7 +224,7 @@ static bool follow(struct sm_apps *apps, const struct omap_entry *row, raft_inde
     switch (*row->key.data) {
     case APP_ROW_DEFINITION:
         (void)definition_read(row, &definition);
-        sm_apps_order_layers(apps, &definition);
+        sm_apps_order_definition(apps, &definition);
         return true;
     case APP_ROW_INCARNATION:
         sm_incarnation_order(apps, row);

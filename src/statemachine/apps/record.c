@@ -3,10 +3,12 @@
  *   cause       u64 wall_ms, the author (sm_author_encode())
  *   layers      u8 count; each: u8 flags (1: optional, 2: guarded, 4: mixed), u16 size, name
  *   definition  if it has options: a zero byte, u8 options (1: is_service_granted, 2: is_spring, 4: keeps_order,
- *               8: is_service_denied); text service, text profile, layers, part schema, policy (policy.c)
+ *               8: is_service_denied, 16: text after follows);
+ *               text service, text profile, layers, part schema, policy (policy.c)
  *   version     ID, cause, layers, part sources
  *   content     layers, part sources, part document
- *   hold        u8 flags (1: has_held, 2: is_deferred), part record
+ *   hold        u8 flags (1: has_held, 2: is_deferred, 4: is_waiting, 8: inherits, 16: is_promoted), part record;
+ *               with flag 32: part gate_report
  *   outcome     ID applied, ID rejected, u8 reason
  *   merged      text name, u64 definition_index, u64 merged_index, u64 served_number, u64 pending_number, u8 fault,
  *               u8 keep, u8 change, part fault_detail;
@@ -25,9 +27,19 @@ enum {
     OPTION_SPRING = 2,
     OPTION_KEEPS_ORDER = 4,
     OPTION_SERVICE_DENIED = 8,
-    OPTIONS_ALL = 15
+    OPTION_AFTER = 16,
+    OPTIONS_ALL = 31
 };
-enum { HOLD_HAS_HELD = 1, HOLD_IS_DEFERRED = 2, CHANGE_HAS_HOLD = 4 };
+enum {
+    HOLD_HAS_HELD = 1,
+    HOLD_IS_DEFERRED = 2,
+    HOLD_IS_WAITING = 4,
+    HOLD_INHERITS = 8,
+    HOLD_IS_PROMOTED = 16,
+    HOLD_HAS_REPORT = 32,
+    HOLD_FLAGS_ALL = 63
+};
+enum { CHANGE_HAS_HOLD = 4 };
 enum { LAYER_FIXED_SIZE = 3, PART_FIXED_SIZE = 4 };
 
 const char *sm_app_fault_text(enum sm_app_fault fault)
@@ -184,6 +196,7 @@ bool sm_app_definition_is_valid(const struct sm_app_definition *definition)
     const struct sm_app_layers *layers = &definition->layers;
     bool is_valid = sm_app_name_is_valid(definition->name) &&
                     registry_name_is_legal(definition->service) &&
+                    (definition->after.size == 0 || sm_app_name_is_valid(definition->after)) &&
                     definition->profile.size <= SM_APP_PROFILE_SIZE_MAX &&
                     definition->schema.size <= SM_APP_SCHEMA_SIZE_MAX && layers->count > 0 &&
                     layers->count <= SM_APP_LAYERS_MAX;
@@ -201,6 +214,7 @@ static uint8_t options_of(const struct sm_app_definition *definition)
     return (uint8_t)((definition->is_service_granted ? OPTION_SERVICE_GRANTED : 0) |
                      (definition->is_service_denied ? OPTION_SERVICE_DENIED : 0) |
                      (definition->is_spring ? OPTION_SPRING : 0) |
+                     (definition->after.size > 0 ? OPTION_AFTER : 0) |
                      (definition->keeps_order ? OPTION_KEEPS_ORDER : 0));
 }
 
@@ -214,8 +228,8 @@ uint32_t sm_app_definition_level(const struct sm_app_definition *definition)
 bool sm_app_definition_is_like(const struct sm_app_definition *definition,
                                const struct sm_app_definition *old)
 {
-    const int permissions = OPTION_SERVICE_GRANTED | OPTION_SERVICE_DENIED;
-    bool is_like = (options_of(definition) | permissions) == (options_of(old) | permissions) &&
+    const int ignored = OPTION_AFTER | OPTION_SERVICE_GRANTED | OPTION_SERVICE_DENIED;
+    bool is_like = (options_of(definition) | ignored) == (options_of(old) | ignored) &&
                    rk_bytes_equal(definition->service, old->service) &&
                    rk_bytes_equal(definition->profile, old->profile) &&
                    rk_bytes_equal(definition->schema, old->schema) &&
@@ -236,6 +250,9 @@ void sm_app_definition_encode(const struct sm_app_definition *definition, struct
         rk_buf_append_byte(buf, 0);
         rk_buf_append_byte(buf, options_of(definition));
     }
+    if (definition->after.size > 0) {
+        sm_app_text_write(buf, definition->after);
+    }
     sm_app_text_write(buf, definition->service);
     sm_app_text_write(buf, definition->profile);
     layers_write(buf, &definition->layers);
@@ -247,9 +264,13 @@ void sm_app_definition_read(struct rk_reader *in, struct sm_app_definition *ret)
 {
     uint8_t options = 0;
 
+    ret->after = (struct rk_bytes){.size = 0};
     ret->service = sm_app_text_read(in);
     if (ret->service.size == 0) {
         options = rk_read_u8(in, 1, OPTIONS_ALL);
+        if ((options & OPTION_AFTER) != 0) {
+            ret->after = rk_read_bytes(in, rk_read_u8(in, 1, SM_APP_NAME_SIZE_MAX));
+        }
         ret->service = sm_app_text_read(in);
     }
     ret->is_service_granted = (options & OPTION_SERVICE_GRANTED) != 0;
@@ -307,17 +328,31 @@ void sm_app_content_read(struct rk_reader *in, struct sm_app_version *ret)
 void sm_app_hold_write(struct rk_buf *out, const struct sm_app_hold *hold)
 {
     rk_buf_append_byte(out, (uint8_t)((hold->has_held ? HOLD_HAS_HELD : 0) |
-                                      (hold->is_deferred ? HOLD_IS_DEFERRED : 0)));
+                                      (hold->is_deferred ? HOLD_IS_DEFERRED : 0) |
+                                      (hold->is_waiting ? HOLD_IS_WAITING : 0) |
+                                      (hold->inherits ? HOLD_INHERITS : 0) |
+                                      (hold->is_promoted ? HOLD_IS_PROMOTED : 0) |
+                                      (hold->gate_report.size > 0 ? HOLD_HAS_REPORT : 0)));
     registry_part_put(out, hold->record);
+    if (hold->gate_report.size > 0) {
+        registry_part_put(out, hold->gate_report);
+    }
 }
 
 struct sm_app_hold sm_app_hold_read(struct rk_reader *in)
 {
-    const uint8_t flags = rk_read_u8(in, 0, HOLD_HAS_HELD | HOLD_IS_DEFERRED);
+    const uint8_t flags = rk_read_u8(in, 0, HOLD_FLAGS_ALL);
+    struct sm_app_hold hold = {.record = part_read(in, 0, SM_APP_HOLD_SIZE_MAX),
+                               .has_held = (flags & HOLD_HAS_HELD) != 0,
+                               .is_deferred = (flags & HOLD_IS_DEFERRED) != 0,
+                               .is_waiting = (flags & HOLD_IS_WAITING) != 0,
+                               .inherits = (flags & HOLD_INHERITS) != 0,
+                               .is_promoted = (flags & HOLD_IS_PROMOTED) != 0};
 
-    return (struct sm_app_hold){.record = part_read(in, 0, SM_APP_HOLD_SIZE_MAX),
-                                .has_held = (flags & HOLD_HAS_HELD) != 0,
-                                .is_deferred = (flags & HOLD_IS_DEFERRED) != 0};
+    if ((flags & HOLD_HAS_REPORT) != 0) {
+        hold.gate_report = part_read(in, 1, SM_APP_GATE_SIZE_MAX);
+    }
+    return hold;
 }
 
 void sm_app_outcome_write(struct rk_buf *out, const struct sm_app_report *report)
@@ -373,6 +408,9 @@ uint32_t sm_app_merged_size(const struct sm_app_merged *merged)
     }
     if (merged->change == SM_APP_NEW_VERSION) {
         size += VERSION_FIXED_SIZE + sm_author_size(&version->author) + version->document.size;
+    }
+    if (merged->has_hold && merged->hold.gate_report.size > 0) {
+        size += PART_FIXED_SIZE + merged->hold.gate_report.size;
     }
     return size + (merged->has_hold ? 1 + PART_FIXED_SIZE + merged->hold.record.size : 0);
 }

@@ -31,6 +31,7 @@
  *   i NODE 0 ID              the name of the app that the instance reports. Deleting an app leaves these in place,
  *                            which bounds its work, so the `r` row is authoritative.
  *   n APP 0 UUID NODE 0 ID   the instance runs this version
+ *   s PREDECESSOR 0 APP      the definition names this predecessor
  *   u LAYER 0 APP            the definition has this layer
  *
  * Thread: any, on a held root.
@@ -62,6 +63,7 @@ enum {
     APP_ORDER_FORMER = 'f',
     APP_ORDER_INSTANCE = 'i',
     APP_ORDER_RUNNING = 'n',
+    APP_ORDER_SUCCESSOR = 's',
     APP_ORDER_USER = 'u',
 };
 enum app_version_part { APP_PART_DOCUMENT, APP_PART_REST };

@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/equal.h"
 #include "base/min.h"
+#include "statemachine/apps/chain.h"
 #include "statemachine/apps/rows.h"
 
 void sm_apps_init(struct sm_apps *apps, struct registry *registry)
@@ -183,10 +184,20 @@ static uint64_t users_count(const struct sm_apps *apps, struct rk_bytes layer)
         .count;
 }
 
-void sm_apps_order_layers(struct sm_apps *apps, const struct sm_app_definition *definition)
+static struct rk_bytes successor_key(struct app_key *key,
+                                     const struct sm_app_definition *definition)
+{
+    (void)sm_app_key_prefix(key, APP_ORDER_SUCCESSOR, definition->after);
+    return sm_app_key_add(key, definition->name);
+}
+
+void sm_apps_order_definition(struct sm_apps *apps, const struct sm_app_definition *definition)
 {
     struct app_key key;
 
+    if (definition->after.size > 0) {
+        omap_put(&apps->orders, &(struct omap_entry){.key = successor_key(&key, definition)});
+    }
     for (uint32_t i = 0; i < definition->layers.count; i++) {
         (void)sm_app_key_prefix(&key, APP_ORDER_USER, definition->layers.items[i].name);
         omap_put(&apps->orders,
@@ -273,6 +284,11 @@ static enum sm_reason define(struct sm_apps *apps, raft_index index,
         !layers_fit(apps, &old->definition.layers, &definition.layers)) {
         return SM_TOO_MANY_SERVICES;
     }
+    /* Two concurrent definitions can each pass the API's check, and form a cycle together. */
+    if (!rk_bytes_equal(definition.after, old->definition.after) &&
+        !sm_app_chain_of(APPS_ROOT(apps), &definition).is_valid) {
+        return SM_INVALID_CHAIN;
+    }
     for (uint32_t i = 0; i < definition.layers.count; i++) {
         const struct rk_bytes row =
             sm_app_key(&key, APP_ROW_LAYER, definition.layers.items[i].name);
@@ -281,7 +297,8 @@ static enum sm_reason define(struct sm_apps *apps, raft_index index,
         }
     }
     layers_release(apps, &old->definition, &definition.layers);
-    sm_apps_order_layers(apps, &definition);
+    (void)omap_delete(&apps->orders, successor_key(&key, &old->definition));
+    sm_apps_order_definition(apps, &definition);
     const bool has_new_service = !rk_bytes_equal(old->definition.service, definition.service);
     if (has_new_service) {
         reports_remove_all(apps, set->name); /* those instances could never replace them */
@@ -307,6 +324,7 @@ static void delete_app(struct sm_apps *apps, raft_index index, const struct sm_a
     struct app_key key;
 
     layers_release(apps, old, &(struct sm_app_layers){.count = 0});
+    (void)omap_delete(&apps->orders, successor_key(&key, old));
     reports_remove_all(apps, old->name);
     (void)omap_delete_prefix(&apps->rows, sm_app_key_prefix(&key, APP_ROW_VERSION, old->name));
     (void)omap_delete(&apps->rows, sm_app_key(&key, APP_ROW_STATUS, old->name));
@@ -395,10 +413,12 @@ static void hold_update(struct sm_apps *apps, const struct sm_app_merged *merged
 {
     struct sm_app_hold hold = merged->hold;
 
-    if (merged->fault != SM_APP_OK || hold.is_deferred) {
-        hold = sm_app_hold_get(apps->rows.root, merged->name);
-        hold.is_deferred = merged->hold.is_deferred;
-        hold.due_index = 0;
+    if (merged->fault != SM_APP_OK || sm_app_hold_postpones(&hold)) {
+        const struct sm_app_hold stored = sm_app_hold_get(apps->rows.root, merged->name);
+        hold = merged->fault == SM_APP_OK ? hold
+                                          : (struct sm_app_hold){.gate_report = stored.gate_report};
+        hold.record = stored.record;
+        hold.has_held = stored.has_held;
     }
     sm_apps_put_hold(apps, merged->name, &hold);
 }
@@ -406,14 +426,15 @@ static void hold_update(struct sm_apps *apps, const struct sm_app_merged *merged
 /* Records how recently the current and the stable version agreed with the keys. */
 static void indexes_update(struct app_status *status, const struct sm_app_merged *merged)
 {
+    const bool is_postponed = sm_app_hold_postpones(&merged->hold);
     const bool is_stable = merged->change == SM_APP_BACK_TO_STABLE ||
                            (merged->change != SM_APP_NEW_VERSION && status->pending_number == 0);
 
     status->merged_index = merged->merged_index;
-    if (merged->fault != SM_APP_OK || merged->hold.is_deferred) {
+    if (merged->fault != SM_APP_OK || (is_postponed && merged->change != SM_APP_BACK_TO_STABLE)) {
         return;
     }
-    status->good_index = is_stable && merged->hold.has_held
+    status->good_index = is_stable && (merged->hold.has_held || is_postponed)
                              ? rk_min_u64(status->stable_index, merged->merged_index)
                              : merged->merged_index;
     if (is_stable) {
@@ -434,7 +455,8 @@ void sm_apps_merged(struct sm_apps *apps, raft_index index, const struct sm_app_
         sm_apps_put_status(apps, merged->name, &status); /* makes the leader merge again */
         return;
     }
-    if (merged->change == SM_APP_NEW_PROVENANCE || merged->change == SM_APP_BACK_TO_STABLE) {
+    if (merged->change == SM_APP_NEW_PROVENANCE ||
+        (merged->change == SM_APP_BACK_TO_STABLE && !sm_app_hold_postpones(&merged->hold))) {
         const uint64_t number = merged->change == SM_APP_BACK_TO_STABLE
                                     ? status.served_number
                                     : sm_app_current_number(&status);

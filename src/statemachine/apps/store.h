@@ -101,7 +101,7 @@ void sm_apps_evict(struct sm_apps *apps, struct rk_bytes name, uint8_t keep);
 void sm_apps_erase_versions(struct sm_apps *apps, struct rk_bytes name, uint64_t first,
                             uint64_t last);
 /* These add the secondary index entries of a definition, a report and the layers of a version. */
-void sm_apps_order_layers(struct sm_apps *apps, const struct sm_app_definition *definition);
+void sm_apps_order_definition(struct sm_apps *apps, const struct sm_app_definition *definition);
 void sm_apps_order_report(struct sm_apps *apps, const struct sm_app_report *report);
 void sm_apps_order_version(struct sm_apps *apps, struct rk_bytes name,
                            const struct sm_app_layers *layers);
