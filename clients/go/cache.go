@@ -3,7 +3,9 @@ package raftkv
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 )
@@ -23,14 +25,18 @@ func readFile(path string) ([]byte, error) {
 		return nil, err
 	}
 	if !info.Mode().IsRegular() || info.Size() > maxBodySize {
-		return nil, fmt.Errorf("%s is not a regular file of at most %d bytes", path, maxBodySize)
+		return nil, &fs.PathError{Op: "read", Path: path, Err: errors.New("not a regular file of at most 4 MiB")}
 	}
 	data, err := os.ReadFile(path)
 	return bytes.TrimPrefix(data, []byte("\ufeff")), err
 }
 
+// loadCache returns nil if the file is missing or empty.
 func loadCache(path, app string) (*cache, error) {
 	data, err := readFile(path)
+	if errors.Is(err, fs.ErrNotExist) || (err == nil && len(bytes.TrimSpace(data)) == 0) {
+		return nil, nil
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -40,6 +46,8 @@ func loadCache(path, app string) (*cache, error) {
 	}
 	return &c, nil
 }
+
+func (c *cache) settings() *Settings { return &Settings{version: c.Version, document: c.Document} }
 
 // save replaces the file atomically, so that a crash leaves either version.
 func (c *cache) save(path string) error {

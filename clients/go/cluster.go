@@ -20,7 +20,7 @@ const (
 )
 
 // errCredentials marks a token file or login file that is unusable.
-var errCredentials = errors.New("cannot read the credentials")
+var errCredentials = errors.New("cannot read the token file or login file")
 
 // StatusError is a response with another status than 200.
 type StatusError struct {
@@ -100,7 +100,7 @@ func (c *cluster) send(ctx context.Context, method, path, token string, body, re
 func readSecret(path string) (string, error) {
 	data, err := readFile(path)
 	if err != nil {
-		return "", fmt.Errorf("%w: %v", errCredentials, err)
+		return "", fmt.Errorf("%w: %v", errCredentials, errors.Unwrap(err)) // the path may be a misplaced secret
 	}
 	words := strings.Fields(string(data))
 	if len(words) != 1 {

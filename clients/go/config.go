@@ -28,6 +28,10 @@ type Config struct {
 	Address string
 	Tags    []string
 	Meta    map[string]string
+	// Checks are further health checks, with the fields of Consul's service registration.
+	Checks []map[string]any
+	// Health applies until the first call of Instance.SetHealth.
+	Health error
 
 	// ID must be unique on Node. The default consists of the app's name and Port, or the process ID
 	// if there is no port. A crash is noticed sooner if the next process has the same ID.
@@ -38,7 +42,8 @@ type Config struct {
 	TTL time.Duration
 
 	// CacheFile stores the last stable version that worked, for starting during an outage.
-	// It contains the app's secrets, and only its owner can read it.
+	// It contains the app's secrets, and only its owner can read it. A file with other content is
+	// neither used nor replaced.
 	CacheFile string
 
 	// Servers lists the cluster's nodes as URLs or as host:port. The default is RAFTKV_ADDR, or else
@@ -70,6 +75,7 @@ func (c *Config) complete() (err error) {
 		c.Token, c.TokenFile = os.Getenv("RAFTKV_TOKEN"), os.Getenv("RAFTKV_TOKEN_FILE")
 		c.LoginMethod, c.LoginFile = os.Getenv("RAFTKV_LOGIN_METHOD"), os.Getenv("RAFTKV_LOGIN_FILE")
 	}
+	c.Token = strings.TrimSpace(c.Token)
 	switch {
 	case c.App == "":
 		return errors.New("the app's name is missing")
@@ -77,7 +83,7 @@ func (c *Config) complete() (err error) {
 		return fmt.Errorf("port %d is out of range", c.Port)
 	case c.TTL < time.Second:
 		return fmt.Errorf("the TTL must be at least 1s, not %v", c.TTL)
-	case (c.LoginMethod == "") != (c.LoginFile == ""):
+	case c.Token+c.TokenFile == "" && (c.LoginMethod == "") != (c.LoginFile == ""):
 		return errors.New("a login needs both a method and a file")
 	}
 	if c.ID == "" {
@@ -117,14 +123,18 @@ func serverURLs(servers []string, usesTLS bool) ([]string, error) {
 	}
 	var urls []string
 	for _, server := range servers {
-		if !strings.Contains(server, "://") {
+		isURL := strings.Contains(server, "://")
+		if !isURL {
 			server = scheme + server
 		}
 		parsed, err := url.Parse(server)
 		if err != nil || parsed.Host == "" || (parsed.Scheme != "http" && parsed.Scheme != "https") {
 			return nil, fmt.Errorf("%q is not the address of a server", server)
 		}
-		urls = append(urls, strings.TrimSuffix(server, "/"))
+		if !isURL && parsed.Port() == "" {
+			parsed.Host += ":8500"
+		}
+		urls = append(urls, strings.TrimSuffix(parsed.String(), "/"))
 	}
 	return urls, nil
 }
@@ -145,7 +155,10 @@ func tlsFromEnvironment() (*tls.Config, error) {
 			return nil, fmt.Errorf("RAFTKV_CA: %s contains no certificate", ca)
 		}
 	}
-	if cert+key != "" {
+	if key == "" {
+		key = cert // one file may hold both
+	}
+	if key != "" {
 		// Each handshake reads the files, so that a renewed certificate needs no restart.
 		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
 			pair, err := tls.LoadX509KeyPair(cert, key)

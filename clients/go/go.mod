@@ -1,3 +1,3 @@
-module raftkv.example/raftkv/clients/go
+module raftkv.example/raftkv.git/clients/go
 
 go 1.19

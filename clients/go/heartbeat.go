@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io/fs"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -28,6 +27,7 @@ type service struct {
 	Address string            `json:",omitempty"`
 	Tags    []string          `json:",omitempty"`
 	Meta    map[string]string `json:",omitempty"`
+	Checks  []map[string]any  `json:",omitempty"`
 }
 
 type state struct {
@@ -64,6 +64,9 @@ type follower struct {
 	hasOffer  bool
 	failures  int // in a row
 	lastError string
+	retried   string    // the rejected stable version
+	retryAt   time.Time // zero while no retry is planned
+	retryIn   time.Duration
 }
 
 func newFollower(instance *Instance) *follower {
@@ -73,12 +76,13 @@ func newFollower(instance *Instance) *follower {
 		Node:        c.Node,
 		Incarnation: time.Now().UnixMilli(),
 		TTL:         fmt.Sprint(c.TTL.Milliseconds(), "ms"),
-		Service:     service{c.Port, c.Address, c.Tags, c.Meta},
+		Service:     service{c.Port, c.Address, c.Tags, c.Meta, c.Checks},
 	}}
 	if c.CacheFile != "" {
 		var err error
-		if f.cache, err = loadCache(c.CacheFile, c.App); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			instance.log(err)
+		if f.cache, err = loadCache(c.CacheFile, c.App); err != nil {
+			instance.log(fmt.Errorf("running without a cache: %w", err))
+			c.CacheFile = "" // a wrong path must destroy nothing
 		}
 	}
 	return f
@@ -128,10 +132,31 @@ func (f *follower) beat(ctx context.Context) time.Duration {
 		// Most calls of Apply end within this time. Abandoning a request would cost the connection.
 		return f.config.TTL / 10
 	}
+	f.retryRejected(reply.Stable)
 	if waits && f.request.Status == "passing" && f.request.Applied == reply.Stable {
 		f.saveCache()
 	}
 	return 50*time.Millisecond - time.Since(began) // in case a server or proxy does not wait
+}
+
+// retryRejected withdraws the rejection of a stable version after a while, because its cause may have
+// been temporary. The cluster offers the version again when it is this instance's turn.
+func (f *follower) retryRejected(stable string) {
+	if f.retried != stable {
+		f.retried, f.retryAt, f.retryIn = stable, time.Time{}, 20*time.Second
+	}
+	switch {
+	case f.request.Rejected != stable:
+		f.retryAt = time.Time{}
+	case f.retryAt.IsZero():
+		f.retryAt = time.Now().Add(f.cluster.jitter(f.retryIn))
+		if f.retryIn *= 2; f.retryIn > 20*time.Minute {
+			f.retryIn = 20 * time.Minute
+		}
+	case time.Now().After(f.retryAt):
+		f.retryAt, f.request.Received = time.Time{}, f.request.Applied
+		f.instance.clearRejection()
+	}
 }
 
 func (f *follower) send(ctx context.Context, waits bool) (result reply, err error) {
@@ -173,7 +198,7 @@ func (f *follower) handleFailure(err error) time.Duration {
 		f.instance.log(err)
 	}
 	f.lastError = err.Error()
-	seconds, _ := strconv.ParseUint(refusal.header.Get("Retry-After"), 10, 8)
+	seconds, _ := strconv.ParseUint(refusal.header.Get("Retry-After"), 10, 9)
 	if refusal.Status == http.StatusTooManyRequests && seconds > 0 && !f.hasOffer {
 		return time.Duration(seconds)*time.Second + f.cluster.jitter(time.Second)
 	}
@@ -187,7 +212,7 @@ func (f *follower) handleFailure(err error) time.Duration {
 	} else {
 		f.cluster.nextServer()
 		if !f.hasOffer && f.failures >= len(f.config.Servers) {
-			f.startWithoutCluster(err, refusal.Status)
+			f.startWithoutCluster(err, refusal)
 		}
 	}
 	limit := 250 * time.Millisecond
@@ -199,12 +224,13 @@ func (f *follower) handleFailure(err error) time.Duration {
 
 // startWithoutCluster uses the cache during an outage, or if the cluster has been replaced and not yet
 // restored. The cache does not override a refusal by the cluster that it came from.
-func (f *follower) startWithoutCluster(err error, status int) {
+func (f *follower) startWithoutCluster(err error, refusal *StatusError) {
+	status := refusal.Status
 	isRefused := status == http.StatusBadRequest || status == http.StatusForbidden ||
-		status == http.StatusNotFound || errors.Is(err, errCredentials)
+		(status == http.StatusNotFound && !lacksRoute(refusal)) || errors.Is(err, errCredentials)
 	if f.cache != nil && (!isRefused || (f.cluster.id != "" && f.cluster.id != f.cache.Cluster)) {
 		f.hasOffer = true
-		f.instance.offer(&Settings{version: f.cache.Version, document: f.cache.Document})
+		f.instance.offer(f.cache.settings())
 	} else if isRefused {
 		trySend(f.instance.started, err)
 	}

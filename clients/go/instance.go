@@ -31,10 +31,10 @@ type Instance struct {
 	traffic traffic
 }
 
-// Start returns once the instance has accepted its first settings, from the cluster or, if no server
-// is available, from the cache file. It retries until ctx ends, but fails at once if the cluster
-// refuses the instance or Apply rejects the settings. After Start has returned, ctx has no effect,
-// and the instance keeps its settings through any failure.
+// Start returns once the instance has accepted its first settings, from the cluster or else from
+// the cache file. It retries until ctx ends, but fails at once if the cluster refuses the instance
+// or Apply rejects both versions. After Start has returned, ctx has no effect, and the instance keeps
+// its settings through any failure.
 func Start(ctx context.Context, config Config) (*Instance, error) {
 	if err := config.complete(); err != nil {
 		return nil, fmt.Errorf("raftkv: %w", err)
@@ -47,10 +47,11 @@ func Start(ctx context.Context, config Config) (*Instance, error) {
 		started: make(chan error, 1),
 		stop:    stop,
 		stopped: make(chan struct{}),
-		state:   state{Status: "passing"},
 	}
+	i.SetHealth(config.Health)
 	i.follower = newFollower(i)
-	go i.applyOffers(background)
+	cached, overdue := i.follower.cache, make(chan struct{})
+	go i.applyOffers(background, cached, overdue)
 	go func() {
 		defer close(i.stopped)
 		i.follower.run(background)
@@ -60,7 +61,14 @@ func Start(ctx context.Context, config Config) (*Instance, error) {
 	select {
 	case err = <-i.started:
 	case <-ctx.Done():
-		err = ctx.Err()
+		// Servers that hang can use up the time before all of them have been tried.
+		if err = ctx.Err(); cached != nil && err == context.DeadlineExceeded {
+			select {
+			case overdue <- struct{}{}:
+				err = <-i.started
+			default: // Apply is what takes too long
+			}
+		}
 	}
 	if err == nil {
 		return i, nil
@@ -120,40 +128,58 @@ func (i *Instance) Close(ctx context.Context) (err error) {
 	return err
 }
 
+func (i *Instance) clearRejection() {
+	i.mutex.Lock()
+	defer i.mutex.Unlock()
+	i.state.rejection = rejection{}
+}
+
 // offer passes a version to Apply, in place of one that is still waiting.
 func (i *Instance) offer(settings *Settings) {
-	i.mutex.Lock()
-	i.state.rejection = rejection{}
-	i.mutex.Unlock()
+	i.clearRejection()
 	drain(i.offers)
 	i.offers <- settings
 }
 
-func (i *Instance) applyOffers(ctx context.Context) {
+func (i *Instance) applyOffers(ctx context.Context, cached *cache, overdue <-chan struct{}) {
 	for ctx.Err() == nil {
 		select {
 		case <-ctx.Done():
+		case <-overdue:
+			if i.Settings() == nil {
+				trySend(i.started, i.try(cached.settings()))
+			}
 		case settings := <-i.offers:
-			err := i.apply(settings)
-			i.mutex.Lock()
-			if err == nil {
-				i.settings.Store(settings)
-				i.state.Applied = settings.ID()
-			} else {
-				i.state.rejection = rejection{settings.ID(), "invalid", excerpt(err)}
+			err := i.try(settings)
+			if err != nil && settings.isCandidate {
+				continue // the cluster will offer the stable version
 			}
-			trySend(i.changed, struct{}{})
-			i.mutex.Unlock()
-			if err != nil {
-				err = fmt.Errorf("version %d is rejected: %w", settings.Number(), err)
-				i.log(err)
+			if i.Settings() == nil && cached != nil && cached.Version != settings.version &&
+				i.try(cached.settings()) == nil {
+				err = nil
 			}
-			// After a rejected candidate, the cluster offers the stable version.
-			if err == nil || !settings.isCandidate {
-				trySend(i.started, err)
-			}
+			trySend(i.started, err)
 		}
 	}
+}
+
+// try applies a version and reports the result.
+func (i *Instance) try(settings *Settings) error {
+	err := i.apply(settings)
+	i.mutex.Lock()
+	if err == nil {
+		i.settings.Store(settings)
+		i.state.Applied = settings.ID()
+	} else {
+		i.state.rejection = rejection{settings.ID(), "invalid", excerpt(err)}
+	}
+	trySend(i.changed, struct{}{})
+	i.mutex.Unlock()
+	if err != nil {
+		err = fmt.Errorf("version %d is rejected: %w", settings.Number(), err)
+		i.log(err)
+	}
+	return err
 }
 
 func (i *Instance) apply(settings *Settings) (err error) {

@@ -154,3 +154,25 @@ func TestBadConfigurationNamesTheCause(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyABareHostGetsTheDefaultPort(t *testing.T) {
+	urls, err := serverURLs([]string{"n1", "[::1]", "n2:1", "http://n3/"}, true)
+	if fmt.Sprint(urls) != "[https://n1:8500 https://[::1]:8500 https://n2:1 http://n3]" {
+		t.Fatal(urls, err)
+	}
+}
+
+func TestCacheIsUsedIfTheServerHangsUntilTheDeadline(t *testing.T) {
+	s, offer := newScript(t), offerOf(1)
+	s.config.CacheFile = filepath.Join(t.TempDir(), "cache")
+	if err := (&cache{"shop", "", *offer.Version, offer.Document}).save(s.config.CacheFile); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	instance, err := Start(ctx, s.config)
+	if err != nil || instance.Settings().Number() != 1 {
+		t.Fatal(err)
+	}
+	_ = instance.Close(context.Background())
+}
