@@ -45,6 +45,7 @@ include src/snapshots/module.am
 include src/node/module.am
 include src/server/module.am
 include src/cli/module.am
+include clients/module.am
 include etc/module.am
 include docs/module.am
 include deploy/module.am

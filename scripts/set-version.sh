@@ -11,6 +11,7 @@ sed -i "/^AC_INIT/s/$old/$1/" configure.ac
 sed -i "s/raftkv:$old/raftkv:$1/g" deploy/Dockerfile deploy/*.yaml deploy/helm/values.yaml \
     docs/guides/kubernetes.md docs/operations/installing.md
 sed -i "/ersion: /s/$old/$1/" deploy/helm/Chart.yaml
+sed -i "/^version = /s/$old/$1/" clients/python/pyproject.toml
 # Descriptions that mention a release must keep its number.
 sed -i -E "/^ *version: |\"[^\"]*${old}[^\"]*\"/s/([ \"])$old([^.0-9]|\$)/\\1$1\\2/g" openapi.yaml
 python3 scripts/api_docs.py openapi.yaml >docs/reference/api.md.tmp

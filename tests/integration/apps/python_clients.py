@@ -11,7 +11,7 @@ SUPERVISOR = """trap 'kill $!; wait; exit' TERM; until "$@" & wait $!; do :; don
 
 
 def supervised_program(port):
-    return ["env", f"PYTHONPATH={HERE.parents[2]}/docs/guides", "no_proxy=*", "sh", "-c", SUPERVISOR, "sh",
+    return ["env", "no_proxy=*", "sh", "-c", SUPERVISOR, "sh",
             sys.executable, HERE / "sample_service.py", str(port)]
 
 

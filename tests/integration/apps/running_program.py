@@ -56,7 +56,6 @@ def apply(settings):
 
 
 if sys.argv[2:]:
-    sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "docs/guides"))
     from app_client import follow
     follow("shop/prod", int(sys.argv[1]), apply, lambda: not os.path.exists("sick"))
 else:

@@ -1,4 +1,4 @@
-"""sample_service.py PORT -- like sample_service.c, but reloads its settings with the guide's client."""
+"""sample_service.py PORT -- like sample_service.c, but reloads its settings with app_client.py."""
 import http.server
 import os
 import sys

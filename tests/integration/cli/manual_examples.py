@@ -3,7 +3,7 @@
 usage: manual_examples.py WORK PORT,PORT,PORT,PORT SECONDS PAGE...
 
 The examples of a page run in order, in one bash, in a new directory, with WORK/build on the PATH.
-Like the source directory, it has `build` and `docs`.
+Like the source directory, it has `build`, `clients` and `docs`.
 
 - In a `sh` block every command must succeed. Its output is ignored.
 - In a `console` block each command follows `$ `, and continues on indented lines after a backslash or a pipe.
@@ -14,6 +14,7 @@ Like the source directory, it has `build` and `docs`.
 HTML comments on the lines directly above a block change this:
 
     <!-- test: skip, REASON -->     The block is not run.
+    <!-- test: needs PROGRAM -->    The block is run only if PROGRAM is installed.
     <!-- test: retry -->            Each command is repeated until its output matches.
     <!-- test: varies WORD... -->   In the output, these words and timestamps match any word.
 
@@ -24,6 +25,7 @@ import os
 import re
 import select
 import shlex
+import shutil
 import signal
 import subprocess
 import sys
@@ -87,12 +89,14 @@ def page_examples(text: str) -> Iterator[Example]:
     markers: dict[str, str] = {}
     previous = ""
     for number, line in lines:
-        if marker := re.fullmatch(r"<!-- test: (skip(?=, \w)|retry|varies),? ?(.*) -->", line):
+        if marker := re.fullmatch(r"<!-- test: (skip(?=, \w)|needs(?= \w)|retry|varies),? ?(.*) -->", line):
             markers[marker[1]] = marker[2]
         elif line.startswith("```"):
             body = list(iter(lambda: next_in_block(lines), None))
             if "skip" in markers or line[3:] in DATA_LANGUAGES:
                 pass
+            elif "needs" in markers and not shutil.which(markers["needs"]):
+                print(f"skipping line {number}, which needs {markers['needs']}")
             elif line == "```sh":
                 yield Example(number, "\n".join(code for _, code in body), markers, None)
             elif line == "```console":
@@ -122,9 +126,11 @@ class Shell:
         self.files = Path(tempfile.mkdtemp(dir=work))
         self.directory = Path(tempfile.mkdtemp(dir=work))
         (self.directory / "build").symlink_to(work / "build")
-        (self.directory / "docs").symlink_to(Path(__file__).resolve().parents[3] / "docs")
+        for name in "clients", "docs":
+            (self.directory / name).symlink_to(Path(__file__).resolve().parents[3] / name)
         # The user's RAFTKV_* and proxy variables would direct the examples to other servers.
-        kept = {name: value for name, value in os.environ.items() if re.match(r"RK_|\w+SAN_OPTIONS", name)}
+        kept = {name: value for name, value in os.environ.items()
+                if re.match(r"RK_|\w+SAN_OPTIONS|GOCACHE|GOPROXY|PYTHONDONTWRITEBYTECODE", name)}
         own = {"PATH": f"{work}/build:{os.environ['PATH']}", "HOME": str(self.files), "TMPDIR": str(work)}
         self.bash = subprocess.Popen(
             ["bash", "-o", "pipefail"], cwd=self.directory, env=kept | own | defaults, start_new_session=True,

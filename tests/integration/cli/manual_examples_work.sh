@@ -13,6 +13,13 @@ for _ in client peer dns service; do
     ranges+=${ranges:+,}$PORT
 done
 
+# Compiling Go's standard library can take longer than an example may.
+if command -v go >/dev/null; then
+    GOCACHE=$(go env GOCACHE)
+    export GOCACHE GOPROXY=off
+    go build net/http
+fi
+
 mkdir "$WORK/build"
 ln -s "$(realpath "$RAFTKVD")" "$WORK/build/raftkvd"
 ln -s "$(realpath "$RK_BUILD/raftkv")" "$WORK/build/raftkv"

@@ -17,7 +17,7 @@ def old_wrapper(port):
 
 
 def old_python_client(port):
-    return ["env", f"PYTHONPATH={OLD_RELEASE}", "no_proxy=*", sys.executable,
+    return ["env", f"PYTHONPATH={OLD_RELEASE}", "PYTHONSAFEPATH=1", "no_proxy=*", sys.executable,
             Path(__file__).resolve().parents[1] / "apps/sample_service.py", str(port)]
 
 

@@ -1,5 +1,5 @@
-"""Follows a RaftKV app without a wrapper. Call follow() in the main thread, and serve in other threads."""
-import contextlib, http.client, json, os, random, signal, socket, sys, time, urllib.request  # noqa: E401
+"""A client that uses the routes of version 0.3.0. Call follow() in the main thread."""
+import contextlib, http.client, json, os, random, select, signal, socket, sys, urllib.request  # noqa: E401
 from typing import Any, Callable
 
 NODES, HOST = os.environ.get("RAFTKV_ADDR", "127.0.0.1:8500").split(","), socket.gethostname()
@@ -50,5 +50,5 @@ def follow(app: str, port: int, apply: Callable[[Any], object], healthy: Callabl
             except (OSError, http.client.HTTPException) as error:  # keep the settings, and try the next node
                 print(f"raftkv: {error}", file=sys.stderr)
                 index, sent, NODES[:] = "0", "", NODES[1:] + NODES[:1]
-                time.sleep(random.uniform(0.2, 2))
+                select.select([], [], [], random.uniform(0.2, 2))
     call(f"agent/service/deregister/{me}?node={HOST}", {})

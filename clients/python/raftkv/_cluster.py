@@ -1,0 +1,246 @@
+"""Requests to the cluster: the choice of a node, TLS, tokens and login."""
+import contextlib
+import http.client
+import json
+import math
+import os
+import random
+import re
+import socket
+import ssl
+import threading
+import time
+from dataclasses import dataclass, field
+from datetime import datetime
+from typing import Any, NamedTuple
+from urllib.parse import urlsplit
+
+from ._types import Error, log
+
+BODY_SIZE_MAX = 4 << 20
+SECRET_SIZE_MAX = 32 << 10
+LOGIN_S = 10  # a node may need 5 s to fetch the issuer's keys
+FAILURES = (Error, OSError, ValueError, http.client.HTTPException)
+
+
+@dataclass(frozen=True, kw_only=True)
+class Cluster:
+    """How to reach the cluster. An empty field defaults to its variable, such as RAFTKV_ADDR for `addr`."""
+    addr: str = ""
+    ca: str = ""
+    cert: str = ""
+    key: str = ""
+    token: str = field(default="", repr=False)
+    token_file: str = ""
+    login_method: str = ""
+    login_file: str = ""
+
+
+def resolve(given: Cluster) -> Cluster:
+    """Applies the environment. Credentials that the program passes override all those from there."""
+    values = {name: value or os.environ.get(f"RAFTKV_{name.upper()}", "")
+              for name, value in vars(given).items()}
+    if given.token or given.token_file or given.login_method:
+        values.update(token=given.token, token_file=given.token_file)
+    for name in "ca", "cert", "key", "token_file", "login_file":  # the program may change its directory
+        values[name] = values[name] and os.path.abspath(values[name])
+    return Cluster(**values)
+
+
+class Interrupted(Exception):
+    """Another thread abandoned the request."""
+
+
+class Response(NamedTuple):
+    status: int
+    headers: http.client.HTTPMessage
+    body: bytes
+
+    def json(self) -> dict[str, Any]:
+        content = json.loads(self.body)
+        if not isinstance(content, dict):
+            raise ValueError("the response is not a JSON object")
+        return content
+
+    def __str__(self) -> str:
+        return f"{self.status} {' '.join(self.body[:300].decode(errors='replace').split())}"
+
+
+def check_secret(text: str, source: str) -> str:
+    if len(text) > SECRET_SIZE_MAX or not re.fullmatch(r"[!-~]+", text.strip()):
+        raise Error(f"{source}: expected a token and nothing else")
+    return text.strip()
+
+
+def read_secret(path: str, source: str) -> str:
+    """Errors omit the path, which may be a misplaced secret."""
+    if not os.path.isfile(path):
+        raise Error(f"{source}: no such regular file")
+    try:
+        with open(path, encoding="utf-8-sig", errors="replace") as file:
+            return check_secret(file.read(SECRET_SIZE_MAX + 1), source)
+    except OSError as error:
+        raise Error(f"{source}: {error.strerror}") from None
+
+
+def parse_address(address: str, scheme: str) -> tuple[str, str, int]:
+    with contextlib.suppress(ValueError):
+        url = urlsplit(address if "://" in address else f"{scheme}://{address}")
+        is_bare = not url.path.strip("/") and not re.search(r"[\s@?#]", address)
+        if url.scheme in ("http", "https") and url.hostname and is_bare:
+            default = {"http": 80, "https": 443}[url.scheme] if "://" in address else 8500
+            return url.scheme, url.hostname, url.port or default
+    raise Error(f"RAFTKV_ADDR: expected HOST, HOST:PORT or http[s]://HOST:PORT, not {address!r}")
+
+
+def tls_context(cluster: Cluster) -> ssl.SSLContext:
+    source = "RAFTKV_CA"
+    try:
+        context = ssl.create_default_context(cafile=cluster.ca or None)
+        source = "RAFTKV_CERT or RAFTKV_KEY"
+        if cluster.cert:
+            context.load_cert_chain(cluster.cert, cluster.key or None, password="")  # never prompt
+    except OSError as error:
+        raise Error(f"{source}: {error}") from None
+    return context
+
+
+def lifetime_s(token: dict[str, Any]) -> float:
+    """Both times are the cluster's, so this host's clock may be wrong."""
+    if not token.get("ExpirationTime"):
+        return math.inf
+    created, expires = (datetime.fromisoformat(token[name][:19]) for name in ("CreateTime", "ExpirationTime"))
+    return (expires - created).total_seconds()
+
+
+class Connection:
+    """A persistent connection to one node at a time. Other threads may call only interrupt()."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster = cluster
+        scheme = "https" if cluster.ca or cluster.cert else "http"
+        self.nodes = [parse_address(it.strip(), scheme) for it in (cluster.addr or "127.0.0.1").split(",")]
+        random.SystemRandom().shuffle(self.nodes)  # spreads a fleet over the nodes
+        self._http: http.client.HTTPConnection | None = None
+        self._lock = threading.Lock()
+        self._waiting: socket.socket | None = None
+        self.is_interrupted = False
+        self._token = ""
+        self._login_at = 0.0
+        self._logs_in = False
+        if cluster.key and not cluster.cert:
+            raise Error("RAFTKV_KEY needs its certificate in RAFTKV_CERT")
+        if scheme == "https":
+            tls_context(cluster)
+        if cluster.token:
+            self._token = check_secret(cluster.token, "RAFTKV_TOKEN")
+        elif cluster.token_file:
+            self._token = read_secret(cluster.token_file, "RAFTKV_TOKEN_FILE")
+        elif cluster.login_method or cluster.login_file:
+            if not (cluster.login_method and cluster.login_file):
+                raise Error("set both RAFTKV_LOGIN_METHOD and RAFTKV_LOGIN_FILE, or neither")
+            read_secret(cluster.login_file, "RAFTKV_LOGIN_FILE")
+            self._logs_in = True
+
+    def __str__(self) -> str:
+        return "{}://{}:{}".format(*self.nodes[0])
+
+    def put(self, path: str, body: object, timeout_s: float) -> Response:
+        """Raises Interrupted or one of FAILURES. A refused login is returned as the response."""
+        if self._logs_in and not self._token:
+            if refusal := self._log_in(LOGIN_S):
+                return refusal
+        elif self._logs_in and time.monotonic() >= self._login_at:
+            self._renew(min(2, timeout_s / 2))
+        response = self._send("PUT", path, body, self._token, timeout_s)
+        if response.status != 403:
+            return response
+        denied = self._token
+        if self._logs_in and response.body.strip() == b"ACL not found":
+            response = self._log_in(LOGIN_S) or response
+        elif self._cluster.token_file and not self._cluster.token:
+            self._token = read_secret(self._cluster.token_file, "RAFTKV_TOKEN_FILE")
+        return response if self._token == denied else self._send("PUT", path, body, self._token, timeout_s)
+
+    def interrupt(self) -> None:
+        """Makes put() raise Interrupted, until its caller clears `is_interrupted`."""
+        with self._lock, contextlib.suppress(OSError):
+            self.is_interrupted = True
+            if self._waiting:
+                # SSLSocket.shutdown() would also discard the TLS state, which the other thread is using.
+                socket.socket.shutdown(self._waiting, socket.SHUT_RDWR)
+
+    def next_node(self) -> None:
+        self._disconnect()
+        self.nodes.append(self.nodes.pop(0))
+
+    def close(self) -> None:
+        if self._logs_in and self._token:
+            with contextlib.suppress(*FAILURES):
+                self._send("POST", "/v1/acl/logout", {}, self._token, 1)
+        self._disconnect()
+
+    def _log_in(self, timeout_s: float) -> Response | None:
+        jwt = read_secret(self._cluster.login_file, "RAFTKV_LOGIN_FILE")
+        body = {"AuthMethod": self._cluster.login_method, "BearerToken": jwt}
+        response = self._send("POST", "/v1/acl/login", body, "", timeout_s)
+        if response.status != 200:  # the error page of a proxy may quote the request
+            return response._replace(body=b"cannot log in: " + response.body.replace(jwt.encode(), b"..."))
+        token = response.json()
+        self._token = check_secret(str(token.get("SecretID", "")), "the response to the login")
+        self._login_at = time.monotonic() + lifetime_s(token) * random.uniform(1 / 2, 2 / 3)
+        return None
+
+    def _renew(self, timeout_s: float) -> None:
+        """The old token still works, so a failure must not cost a heartbeat."""
+        self._login_at = time.monotonic() + random.uniform(5, 10)
+        try:
+            if refusal := self._log_in(timeout_s):
+                raise Error(str(refusal))
+        except FAILURES as error:
+            log.warning("cannot renew the token: %s", error)
+
+    def _disconnect(self) -> None:
+        if self._http:
+            self._http.close()
+        self._http = None
+
+    def _connect(self, timeout_s: float) -> http.client.HTTPConnection:
+        if not self._http or not self._http.sock:
+            scheme, host, port = self.nodes[0]
+            if scheme == "https":  # a new context picks up renewed certificates
+                self._http = http.client.HTTPSConnection(host, port, context=tls_context(self._cluster))
+            else:
+                self._http = http.client.HTTPConnection(host, port)
+            self._http.timeout = timeout_s
+            self._http.connect()
+        self._http.sock.settimeout(timeout_s)
+        return self._http
+
+    def _send(self, method: str, path: str, body: object, token: str, timeout_s: float) -> Response:
+        headers = {"Content-Type": "application/json"} | ({"X-Consul-Token": token} if token else {})
+        may_interrupt = method == "PUT"  # an abandoned login would leave a token behind
+        is_reusable = False
+        try:
+            connection = self._connect(timeout_s)
+            with self._lock:
+                if may_interrupt and self.is_interrupted:
+                    is_reusable = True
+                    raise Interrupted
+                self._waiting = connection.sock if may_interrupt else None
+            connection.request(method, path, json.dumps(body).encode(), headers)
+            with connection.getresponse() as response:
+                content = response.read(BODY_SIZE_MAX)
+                if len(content) == BODY_SIZE_MAX or response.length:
+                    raise Error("the response is incomplete or too large")
+            is_reusable = True
+            return Response(response.status, response.headers, content)
+        except FAILURES:
+            if self._waiting and self.is_interrupted:
+                raise Interrupted from None
+            raise
+        finally:
+            with self._lock:
+                if not is_reusable or (self._waiting and self.is_interrupted):
+                    self._disconnect()
+                self._waiting = None
