@@ -143,6 +143,7 @@ stage_fleet() {
 stage_programs() {
     gcc_build all || return 1
     make_reporting check-clients-discovery
+    make_reporting check-libraries
     make_reporting check-metrics
     make_reporting check-openapi
     make_reporting check-ui

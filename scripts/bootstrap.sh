@@ -4,7 +4,7 @@
 #   build     only what the build and scripts/simulate_cluster.sh need
 #   clients   also the third-party programs that make check-clients and make check-openapi run
 #   bench     also etcd, unbound, valgrind and the load generators
-#   ci        also the clients, ccache, clang and the linters
+#   ci        also the clients, ccache, clang, Go, pip and the linters
 set -eu
 . "$(dirname "$0")/lib.sh"
 
@@ -17,7 +17,8 @@ if grep -qsx VERSION_CODENAME=bookworm /etc/os-release; then
     check="$check clang-format"
 fi
 ci='ccache clang libclang-rt-dev procps xz-utils zsh fish clang-tidy flake8 mypy eslint node-v8-compile-cache
-    node-typescript chromium prometheus debootstrap systemd-container musl-tools'
+    node-typescript chromium prometheus debootstrap systemd-container musl-tools golang-go python3-pip python3-setuptools
+    python3-wheel'
 clients='knot-dnsutils dnsmasq-base gunicorn haproxy nginx patroni python3-jsonschema redis-server'
 bench='etcd-server golang-go golang-etcd-server-dev unbound dnsperf wrk valgrind'
 # The client tests need npm. Use an existing installation if there is one.

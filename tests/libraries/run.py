@@ -1,0 +1,37 @@
+#!/usr/bin/env python3
+"""run.py BUILD [WORD...] -- runs the tests of clients/ whose file or name contains a WORD, or all of them."""
+import concurrent.futures
+import functools
+import os
+import shutil
+import sys
+import tempfile
+
+import conformance
+import installing
+import python_api
+import under_gunicorn
+from harness.cases import cases_in, run_cases
+from world import HERE, run, run_alone
+
+JOBS = 6  # the cases mostly wait
+
+
+def main() -> None:
+    build, *words = sys.argv[1:]
+    cases = [case for module in (installing, conformance, under_gunicorn, python_api)
+             for case in cases_in(vars(module))
+             if any(word in f"{module.__name__}.{case.__name__}" for word in words or [""])]
+    for name in [name for name in os.environ if name.startswith("RAFTKV_")]:
+        del os.environ[name]  # they would direct the tests to the user's cluster
+    with tempfile.TemporaryDirectory() as programs, concurrent.futures.ProcessPoolExecutor(JOBS) as pool:
+        os.environ.update(PATH=f"{programs}:{os.path.abspath(build)}:{os.environ['PATH']}", no_proxy="*",
+                          GOFLAGS="-buildvcs=false", GOPROXY="off", GOTOOLCHAIN="local")
+        if shutil.which("go"):
+            run("go", "build", "-race", "-o", f"{programs}/go-driver", cwd=HERE / "go")
+        run_cases([functools.wraps(case)(functools.partial(pool.submit(run_alone, case).result))
+                   for case in cases])
+
+
+if __name__ == "__main__":
+    main()
