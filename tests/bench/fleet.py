@@ -37,7 +37,7 @@ class Cost(NamedTuple):
     seconds: float
     cpu_s: float
     entries: int
-    reads: int
+    requests: int
 
 
 class Row(NamedTuple):
@@ -68,7 +68,7 @@ def define_app(cluster: SecuredCluster, name: str) -> str:
 
 
 class Fleet:
-    def __init__(self, cluster: SecuredCluster, size: int) -> None:
+    def __init__(self, cluster: SecuredCluster, size: int, is_baseline: bool) -> None:
         self.cluster, self.size = cluster, size
         self.costs: dict[str, Cost] = {}
         self.killed_cpu_s, self.killed_peak_mib = 0.0, 0.0
@@ -76,14 +76,14 @@ class Fleet:
         write_shared_layer(cluster, 0)
         tokens = [define_app(cluster, f"app-{i}") for i in range(APPS)]
         self.empty_mib = self.memory_mib("VmRSS")
-        self.instances = Instances(cluster, size, tokens)
+        self.instances = Instances(cluster, size, tokens, is_baseline)
 
     def get(self, path: str) -> Any:
         return wait_for(path, lambda: [self.cluster.call("GET", path)], every_s=0.2, ignore=OSError)[0]
 
     def totals(self) -> Cost:
         return Cost(time.monotonic(), self.killed_cpu_s + cpu_s(self.cluster.nodes),
-                    self.get("status/node")["last_index"], sum(self.instances.counter("Reads")))
+                    self.get("status/node")["last_index"], sum(self.instances.counter("Requests")))
 
     def memory_mib(self, field: str) -> float:
         return max(resident_kib(node, field) for node in self.cluster.nodes) / 1024
@@ -101,7 +101,7 @@ class Fleet:
         yield
         cost = self.costs[name] = Cost(*(end - start for end, start in zip(self.totals(), before)))
         self.progress(f"{name}: {cost.seconds:.1f} s, {cost.cpu_s:.1f} s of CPU time, "
-                      f"{cost.entries:,} entries, {cost.reads:,} reads")
+                      f"{cost.entries:,} entries, {cost.requests:,} requests")
 
     @contextlib.contextmanager
     def rollout(self, generation: int) -> Iterator[None]:
@@ -163,47 +163,67 @@ class Fleet:
         check(not crashed & never_critical, "the failure of the canary's check was not detected")
         return self.size - len(crashed | never_critical)
 
-    def run(self) -> list[Row]:
+    def idle(self) -> float:
+        """Starts the fleet, and returns the cores that the nodes then use."""
         with self.phase("start"):
             wait_for("the instances", lambda: sum(self.instances.counter("Started")) == self.size, 60, 0.5)
             pause(2)
         with self.phase("steady"):
             pause(STEADY_S)
+        return self.costs["steady"].cpu_s / self.costs["steady"].seconds
+
+    def run(self, kill_runs: int) -> list[Row]:
+        idle_cores = self.idle()
         steady_mib = self.memory_mib("VmRSS")
         with self.phase("rollout"), self.rollout(1):
             pass
         with self.phase("canary"):
             self.fail_canary()
-        with self.phase("kills"), self.rollout(2):
-            self.kill_leader_and_follower()
+        kill_phases = [f"kills {number + 1}" for number in range(kill_runs)]
+        for generation, name in enumerate(kill_phases, 2):
+            with self.phase(name), self.rollout(generation):
+                self.kill_leader_and_follower()
         with self.phase("recovery"):
             pause(TTL_S - STEADY_S)
         with self.phase("steady again"):
             pause(STEADY_S)
-        steady, rollout, kills = (self.costs[name] for name in ("steady", "rollout", "kills"))
+        steady, rollout = self.costs["steady"], self.costs["rollout"]
+        kills = max(self.costs[name] for name in kill_phases)  # the slowest
         return [
-            Row("Steady state: CPU, all nodes", steady.cpu_s / steady.seconds, "{:.2f} cores"),
+            Row("Steady state: CPU, all nodes", idle_cores, "{:.2f} cores"),
             Row("Steady state: memory, largest node", steady_mib, "{:,.0f} MiB", fixed=self.empty_mib),
             Row("Steady state: log entries", steady.entries + self.costs["steady again"].entries,
                 must_be_zero=True),
             Row("Rollout: duration", rollout.seconds, "{:.0f} s", is_linear=False),
             Row("Rollout: CPU time, all nodes", rollout.cpu_s, "{:.1f} s"),
             Row("Rollout: log entries", rollout.entries),
-            Row("Rollout: reads of apps per second", rollout.reads / rollout.seconds),
+            Row("Rollout: requests per second", rollout.requests / rollout.seconds),
+            Row("Rollout with two kills: runs, all successful", kill_runs, is_linear=False),
             Row("Rollout with two kills: duration", kills.seconds, "{:.0f} s", is_linear=False),
             Row("Rollout with two kills: CPU time, all nodes", kills.cpu_s, "{:.1f} s"),
             Row("Rollout with two kills: log entries", kills.entries),
             Row("Peak memory, largest node", max(self.killed_peak_mib, self.memory_mib("VmHWM")),
                 "{:,.0f} MiB", fixed=self.empty_mib),
-            Row(f"Longest gap between TTL updates (TTL {TTL_S} s)", max(self.instances.counter("LongestGap")),
+            Row(f"Longest gap between heartbeats (TTL {TTL_S} s)", max(self.instances.counter("LongestGap")),
                 "{:.1f} s", is_linear=False),
             Row("Healthy instances marked critical", self.wrongly_critical(), must_be_zero=True)]
 
 
-def measure(build: Path, size: int) -> list[Row]:
-    with SecuredCluster(build) as cluster:
+@contextlib.contextmanager
+def running_fleet(build: Path, size: int, is_baseline: bool = False) -> Iterator[Fleet]:
+    with SecuredCluster(build.resolve()) as cluster:
         cluster.cleanup.callback(lambda: sys.stderr.writelines(node.log() for node in cluster.nodes))
-        return Fleet(cluster, size).run()
+        yield Fleet(cluster, size, is_baseline)
+
+
+def measure(options: argparse.Namespace, size: int) -> list[Row]:
+    rows = []
+    if options.baseline:
+        with running_fleet(options.baseline, size, is_baseline=True) as fleet:
+            rows.append(Row("Steady state: CPU of version 0.3.0", fleet.idle(), "{:.2f} cores",
+                            is_linear=False))
+    with running_fleet(options.build, size) as fleet:
+        return rows + fleet.run(options.kill_runs)
 
 
 def violations(results: dict[int, list[Row]]) -> Iterator[str]:
@@ -221,13 +241,17 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path)
     parser.add_argument("sizes", type=int, nargs="*", default=[1000, 10_000])
+    parser.add_argument("--baseline", type=Path, help="a build of 0.3.0, for an idle fleet on its routes")
+    parser.add_argument("--kill-runs", type=int, default=1, help="rollouts with kills; the slowest is shown")
     options = parser.parse_args()
+    if options.kill_runs < 1:
+        parser.error("--kill-runs must be at least 1")
     descriptors = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     if not all(2 * APPS <= size <= descriptors - 4000 for size in options.sizes):
         parser.error(f"a size must be at least {2 * APPS}, and 4,000 below `ulimit -Hn`")
     resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors, descriptors))
     environment_prepare()
-    results = {size: measure(options.build.resolve(), size) for size in options.sizes}
+    results = {size: measure(options, size) for size in options.sizes}
     lines = [[rows[0].name, *(row.form.format(row.value) for row in rows)] for rows in zip(*results.values())]
     print(*table(["Measurement", *(f"{size:,} instances" for size in results)], lines), sep="\n")
     failures = list(violations(results))

@@ -1,5 +1,5 @@
-// Simulates instances of apps for fleet.py. Each has its own TLS connection, and sends the requests of
-// `raftkv app run --file FILE --signal HUP` with the same intervals, timeouts and retries.
+// Simulates instances of apps for fleet.py. Each has its own TLS connection, and sends heartbeats with the
+// timeouts and retries of docs/reference/heartbeats.md.
 //
 // The first line of standard input is the configuration. Each further line prints the counters.
 package main
@@ -16,34 +16,34 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"strconv"
 	"sync"
 	"time"
 )
 
 const (
-	ttl            = 15 * time.Second
-	connectTimeout = 2 * time.Second
-	requestTimeout = 3 * time.Second
-	readInterval   = 50 * time.Millisecond
-	debounce       = 500 * time.Millisecond
-	readBackoffMax = 4 * time.Second
-	hostSize       = 10 // instances
+	ttl      = 15 * time.Second
+	interval = ttl / 3
+	timeout  = interval + ttl/5 // of a request, including its handshake
+	hostSize = 10               // instances
 )
 
 var config struct {
-	Nodes   []string
-	Tokens  []string // one for each app
-	Port    int
-	Numbers []int // of the instances in this process
-	Rate    int   // of all processes together, in started instances per second
+	Nodes      []string
+	Tokens     []string // one for each app
+	Port       int
+	Numbers    []int // of the instances in this process
+	Rate       int   // of all processes together, in started instances per second
+	IsBaseline bool  // idle with the requests of version 0.3.0
 }
 
 var counters struct {
 	sync.Mutex
-	Started, Connected, Handshakes, Reads, RolledBack int
-	Failures                                          map[string]int // by cause
-	LongestGap                                        float64        // seconds between two acknowledged TTL updates of an instance
-	Crashed                                           []string       // IDs of the instances that got a bad version
+	Started, Connected, Handshakes, Requests, RolledBack int
+
+	Failures   map[string]int // by cause
+	LongestGap float64        // seconds between two acknowledged heartbeats of an instance
+	Crashed    []string       // IDs of the instances that got a bad version
 }
 
 func count(update func()) {
@@ -52,9 +52,10 @@ func count(update func()) {
 	update()
 }
 
-func backoff(failures int, limit time.Duration) time.Duration {
-	if failures < 5 && 250*time.Millisecond<<failures < limit {
-		limit = 250 * time.Millisecond << failures
+func backoff(failures int) time.Duration {
+	limit := ttl / 5
+	if failures < 5 {
+		limit = 125 * time.Millisecond << failures
 	}
 	return limit/2 + time.Duration(rand.Int63n(int64(limit/2)))
 }
@@ -65,231 +66,195 @@ type response struct {
 }
 
 type client struct {
-	token  string
-	order  []int // of the nodes, beginning with the current one
-	tls    *tls.Config
-	conn   *tls.Conn
-	reader *bufio.Reader
+	token    string
+	order    []int // of the nodes, beginning with the current one
+	tls      *tls.Config
+	conn     *tls.Conn
+	reader   *bufio.Reader
+	failures int // consecutive
+
+	isEstablished bool // the connection has had a response
 }
 
-// A real instance has a CPU of its own. Here, thousands of simultaneous handshakes would delay each other and
-// the connected instances of the process until all of them time out. The wait still counts against the TTL.
-var connecting = make(chan bool, 100)
-
-func (c *client) exchange(request string, timeout time.Duration) (r response, err error) {
+func (c *client) exchange(request string) (r response, err error) {
+	deadline := time.Now().Add(timeout)
 	if c.conn == nil {
-		dialer := net.Dialer{Timeout: connectTimeout, KeepAlive: -1}
-		connecting <- true
-		c.conn, err = tls.DialWithDialer(&dialer, "tcp", config.Nodes[c.order[0]], c.tls)
-		<-connecting
-		if err != nil {
+		dialer := net.Dialer{Deadline: deadline, KeepAlive: -1}
+		if c.conn, err = tls.DialWithDialer(&dialer, "tcp", config.Nodes[c.order[0]], c.tls); err != nil {
 			return
 		}
 		count(func() { counters.Handshakes++; counters.Connected++ })
-		c.reader = bufio.NewReader(c.conn)
+		c.reader, c.isEstablished = bufio.NewReader(c.conn), false
 	}
-	c.conn.SetDeadline(time.Now().Add(timeout))
+	c.conn.SetDeadline(deadline)
 	if _, err = io.WriteString(c.conn, request); err != nil {
 		return
 	}
 	if r.Response, err = http.ReadResponse(c.reader, nil); err == nil {
 		r.body, err = io.ReadAll(r.Body)
+		c.isEstablished = true
 	}
 	return
 }
 
-func (c *client) cause(r response, err error, wait time.Duration) string {
+func (c *client) cause(r response, err error) string {
 	switch {
 	case err == nil:
-		return r.Status
+		return fmt.Sprintf("%d %.40s", r.StatusCode, r.body)
 	case !os.IsTimeout(err):
 		return "closed or refused"
 	case c.conn == nil:
 		return "connect timeout"
-	case wait > 0:
-		return "blocking read timeout"
+	case !c.isEstablished:
+		return "timeout of the first request"
 	}
-	return "request timeout"
+	return "timeout on an established connection"
 }
 
-// call returns nil after a temporary failure. A request that does not block is tried on each node.
-func (c *client) call(target, header, body string, wait time.Duration) *response {
-	request := fmt.Sprintf("%s HTTP/1.1\r\nHost: raftkv\r\nX-Consul-Token: %s\r\n%sContent-Length: %d\r\n\r\n%s",
-		target, c.token, header, len(body), body)
-	for range config.Nodes {
-		r, err := c.exchange(request, requestTimeout+wait+wait/16)
-		if err == nil && r.StatusCode < 400 {
-			return &r
-		}
-		count(func() { counters.Failures[c.cause(r, err, wait)]++ })
-		if err == nil && r.StatusCode < 500 && r.StatusCode != http.StatusTooManyRequests {
-			log.Fatalf("%s: %s: %s", target, r.Status, r.body)
-		}
-		if err == nil && !bytes.HasPrefix(r.body, []byte("No cluster leader")) &&
-			!bytes.HasPrefix(r.body, []byte("this node")) {
-			break
-		}
+// try returns nil after a temporary failure, when it is time for the next attempt.
+func (c *client) try(target, header, body string) *response {
+	r, err := c.exchange(fmt.Sprintf(
+		"%s HTTP/1.1\r\nHost: raftkv\r\nX-Consul-Token: %s\r\n%sContent-Length: %d\r\n\r\n%s",
+		target, c.token, header, len(body), body))
+	if err == nil && r.StatusCode < 400 {
+		c.failures = 0
+		count(func() { counters.Requests++ })
+		return &r
+	}
+	c.failures++
+	count(func() { counters.Failures[c.cause(r, err)]++ })
+	pause := backoff(c.failures)
+	if err != nil || r.StatusCode >= 500 {
 		if c.conn != nil {
 			c.conn.Close()
 			count(func() { counters.Connected-- })
 		}
-		c.conn = nil
-		c.order = append(c.order[1:], c.order[0])
-		if wait > 0 {
-			break
-		}
+		c.conn, c.order = nil, append(c.order[1:], c.order[0])
+	} else if r.StatusCode != http.StatusTooManyRequests {
+		log.Fatalf("%s: %s: %s", target, r.Status, r.body)
+	} else if seconds, err := strconv.Atoi(r.Header.Get("Retry-After")); err == nil {
+		pause = time.Duration(seconds) * time.Second
 	}
+	time.Sleep(pause)
 	return nil
 }
 
+func (c *client) call(target, header, body string) (r *response) {
+	for r == nil {
+		r = c.try(target, header, body)
+	}
+	return
+}
+
+// The exported fields are the body of a heartbeat.
 type instance struct {
+	Instance, Node, Status, Received, Applied string
+	Rejected, Reason                          string `json:",omitempty"`
+	Incarnation, Sequence                     int64
+	Service                                   struct {
+		Address string
+		Port    int
+	}
+
 	client
-	app, id, host, check                    string
-	index, etag, offered, applied, rejected string
-	isReportDue, isDown                     bool
-	readFailures, writeFailures             int
-	document                                []byte // offered, and not yet applied
-	readDue, applyDue, updateDue, updated   time.Time
-}
-
-func (it *instance) put(path, body string) bool {
-	return it.call("PUT /v1/"+path, "", body, 0) != nil
-}
-
-func (it *instance) read(wait time.Duration) bool {
-	target, header := "GET /v1/app/"+it.app, ""
-	if it.etag != "" {
-		target += "?instance=" + it.id + "&node=" + it.host
-		header = "If-None-Match: " + it.etag + "\r\n"
-	}
-	if it.index == "" {
-		wait = 0
-	} else {
-		target += fmt.Sprintf("&index=%s&wait=%dms", it.index, wait.Milliseconds()+1)
-	}
-	it.readDue = time.Now().Add(readInterval)
-	r := it.call(target, header, "", wait)
-	if r == nil {
-		it.readFailures++
-		it.index, it.readDue = "", time.Now().Add(backoff(it.readFailures, readBackoffMax))
-		return false
-	}
-	count(func() { counters.Reads++ })
-	it.index, it.etag = r.Header.Get("X-Consul-Index"), r.Header.Get("Etag")
-	if it.readFailures > 0 {
-		it.isReportDue, it.updateDue, it.readFailures = true, time.Now(), 0
-	}
-	if version := r.Header.Get("X-Raftkv-App-Version-Id"); version != it.offered {
-		it.offered, it.document, it.applyDue = version, r.body, time.Now().Add(debounce)
-	}
-	return true
+	app      string
+	lastBeat time.Time
 }
 
 // A document with the setting "crash" ends the program, which then starts with its previous version.
-func (it *instance) apply() {
-	if bytes.Contains(it.document, []byte(`"crash"`)) {
-		it.rejected, it.isDown = it.offered, true
-		count(func() { counters.Crashed = append(counters.Crashed, it.id) })
-	} else if it.offered != it.applied {
-		it.applied, it.rejected = it.offered, ""
-	} else if it.rejected != "" {
+func (it *instance) apply(version string, document []byte) {
+	if it.Rejected != "" && version == it.Applied {
 		count(func() { counters.RolledBack++ })
 	}
-	it.document, it.isReportDue, it.updateDue = nil, true, time.Now()
-}
-
-func (it *instance) report() bool {
-	body := fmt.Sprintf(`{"Instance":%q,"Node":%q,"Applied":%q`, it.id, it.host, it.applied)
-	if it.rejected != "" {
-		body += fmt.Sprintf(`,"Rejected":%q,"Reason":"exited"`, it.rejected)
-	}
-	return it.put("apps/report/"+it.app, body+"}")
-}
-
-// The wrapper reads its check before each update, to find out whether another process has taken over.
-func (it *instance) readOwner() {
-	it.call("GET /v1/agent/checks?node="+it.host+"&filter=ServiceID%3D%3D%60"+it.id+"%60", "", "", 0)
-}
-
-func (it *instance) update() bool {
-	it.isReportDue = it.isReportDue && !it.report()
-	sent, status := time.Now(), "pass"
-	if it.isDown {
-		status = "fail"
-	}
-	it.readOwner()
-	isUpdated := it.put("agent/check/"+status+"/"+it.check+"?node="+it.host, "")
-	if isUpdated {
-		count(func() {
-			if gap := time.Since(it.updated).Seconds(); !it.updated.IsZero() && gap > counters.LongestGap {
-				counters.LongestGap = gap
-			}
-		})
-		it.updated, it.isDown = time.Now(), false
-	}
-	if isUpdated && !it.isReportDue {
-		it.updateDue, it.writeFailures = sent.Add(ttl/3), 0
+	it.Received, it.Rejected, it.Reason = version, "", ""
+	if bytes.Contains(document, []byte(`"crash"`)) {
+		it.Rejected, it.Reason, it.Status = version, "exited", "critical"
+		count(func() { counters.Crashed = append(counters.Crashed, it.Instance) })
 	} else {
-		it.writeFailures++
-		it.updateDue = time.Now().Add(backoff(it.writeFailures, requestTimeout))
-	}
-	return isUpdated
-}
-
-func retry(attempt func() bool) {
-	for failures := 1; !attempt(); failures++ {
-		time.Sleep(backoff(failures, requestTimeout))
+		it.Applied = version
 	}
 }
 
-func (it *instance) start(address net.IP) {
-	service := fmt.Sprintf(`{"Name":%q,"ID":%q,"Address":%q,"Port":%d,"Check":{"CheckID":%q,`+
-		`"Name":"raftkv app run","Notes":"run-%016x","TTL":%q,"DeregisterCriticalServiceAfter":"1m"}}`,
-		it.app, it.id, address, config.Port, it.check, rand.Uint64(), ttl)
-	// The wrapper has no session. This one shows whether the check has ever been critical: see fleet.py.
-	session := fmt.Sprintf(`{"Name":%q,"Node":%q,"NodeChecks":[],"ServiceChecks":[{"ID":%q}]}`,
-		it.id, it.host, it.check)
-
-	retry(func() bool { return it.read(0) })
-	it.apply()
-	it.readOwner()
-	retry(func() bool {
-		return it.put("agent/service/register?replace-existing-checks=true&node="+it.host, service)
+// beat returns whether the heartbeat was acknowledged without a new version.
+func (it *instance) beat(waits bool) bool {
+	target := "PUT /v1/apps/heartbeat/" + it.app
+	if !waits || it.failures > 0 {
+		target += "?wait=0s"
+	}
+	it.Sequence++
+	body, _ := json.Marshal(it)
+	r := it.try(target, "", string(body))
+	if r == nil {
+		return false
+	}
+	count(func() {
+		if gap := time.Since(it.lastBeat).Seconds(); !it.lastBeat.IsZero() && gap > counters.LongestGap {
+			counters.LongestGap = gap
+		}
 	})
-	retry(it.update)
-	retry(func() bool { return it.put("session/create", session) })
+	it.lastBeat, it.Status = time.Now(), "passing"
+	var offer struct{ Version *struct{ ID string } }
+	if err := json.Unmarshal(r.body, &offer); err != nil {
+		log.Fatalf("%s: %s", target, err)
+	}
+	if offer.Version != nil {
+		it.apply(offer.Version.ID, r.body)
+	}
+	return offer.Version == nil
+}
+
+// A real instance has no session. This one shows whether the check has ever been critical: see fleet.py.
+func (it *instance) finishStart() {
+	it.call("PUT /v1/session/create", "", fmt.Sprintf(
+		`{"Name":%q,"Node":%q,"NodeChecks":[],"ServiceChecks":[{"ID":"service:%[1]s"}]}`, it.Instance, it.Node))
 	count(func() { counters.Started++ })
+}
+
+func (it *instance) run() {
+	for !it.beat(false) || it.Applied == "" {
+	}
+	it.finishStart()
+	for {
+		it.beat(true)
+	}
+}
+
+// In each interval, `raftkv app run` of version 0.3.0 waits for its app, reads its check and updates it.
+func (it *instance) idleAsBaseline() {
+	id, node := it.Instance, "?node="+it.Node
+	read, pass := "GET /v1/app/"+it.app+node+"&instance="+id, "PUT /v1/agent/check/pass/service:"+id+node
+	r := it.call("GET /v1/app/"+it.app, "", "")
+	it.call("PUT /v1/agent/service/register"+node, "", fmt.Sprintf(
+		`{"Name":%q,"ID":%q,"Address":%q,"Port":%d,"Check":{"TTL":%q,"DeregisterCriticalServiceAfter":"1m"}}`,
+		it.app, id, it.Service.Address, it.Service.Port, ttl))
+	it.call("PUT /v1/apps/report/"+it.app, "", fmt.Sprintf(
+		`{"Instance":%q,"Node":%q,"Applied":%q}`, id, it.Node, r.Header.Get("X-Raftkv-App-Version-Id")))
+	it.call(pass, "", "")
+	it.finishStart()
+	for {
+		r = it.call(fmt.Sprintf("%s&index=%s&wait=%s", read, r.Header.Get("X-Consul-Index"), interval),
+			"If-None-Match: "+r.Header.Get("Etag")+"\r\n", "")
+		it.call("GET /v1/agent/checks"+node+"&filter=ServiceID%3D%3D%60"+id+"%60", "", "")
+		it.call(pass, "", "")
+	}
 }
 
 func simulate(number int) {
 	app := number % len(config.Tokens)
-	it := instance{app: fmt.Sprint("app-", app), id: fmt.Sprint("instance-", number),
-		host: fmt.Sprint("host-", number/hostSize)}
-	it.check = "service:" + it.id + ":heartbeat"
+	it := instance{app: fmt.Sprint("app-", app), Instance: fmt.Sprint("instance-", number),
+		Node: fmt.Sprint("host-", number/hostSize), Status: "passing", Incarnation: time.Now().UnixMilli()}
+	it.Service.Address = net.IPv4(127, byte(1+number>>16), byte(number>>8), byte(number)).String()
+	it.Service.Port = config.Port
 	// The instances share the CPUs with the nodes, so they skip the verification and use Go's fastest curve.
 	it.client = client{token: config.Tokens[app], order: rand.Perm(len(config.Nodes)),
 		tls: &tls.Config{InsecureSkipVerify: true, CurvePreferences: []tls.CurveID{tls.CurveP256},
 			ClientSessionCache: tls.NewLRUClientSessionCache(1)}}
 
 	time.Sleep(time.Duration(number) * time.Second / time.Duration(config.Rate))
-	it.start(net.IPv4(127, byte(1+number>>16), byte(number>>8), byte(number)))
-	for {
-		wait, rest := time.Until(it.updateDue), time.Until(it.readDue)
-		if it.document != nil && it.applyDue.Before(it.updateDue) {
-			wait = time.Until(it.applyDue)
-		}
-		switch {
-		case it.document != nil && time.Until(it.applyDue) <= 0:
-			it.apply()
-		case wait <= 0:
-			it.update()
-		case rest <= 0:
-			it.read(wait)
-		case rest < wait:
-			time.Sleep(rest)
-		default:
-			time.Sleep(wait)
-		}
+	if config.IsBaseline {
+		it.idleAsBaseline()
+	} else {
+		it.run()
 	}
 }
 
