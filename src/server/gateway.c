@@ -353,10 +353,9 @@ static void begin_to_wait(struct call *call, struct http_exchange *exchange, enu
 {
     switch (action) {
     case API_PROPOSE:
-        if (call->api.waits_after_write) {
-            call->until_ms = rk_monotonic_ms() + call->api.wait_us / 1000;
+        if (!call->api.waits_after_write || gateway_heartbeat_admit(call)) {
+            submit(call, exchange, CLIENT_WRITE);
         }
-        submit(call, exchange, CLIENT_WRITE);
         return;
     case API_ADMIN:
         submit(call, exchange, CLIENT_ADMIN);

@@ -1,12 +1,47 @@
-/* gateway_heartbeat.c -- continues an accepted heartbeat as a blocking query.
+/* gateway_heartbeat.c -- admits a heartbeat, and continues it after its write as a blocking query.
  *
  * The leader has confirmed its leadership for the write, so the write's index serves as the read index. A node that
  * has not applied that index yet may already wait, because catching up wakes the query. It must not respond, though. */
 #include "api/request.h"
 #include "api/router.h"
 #include "base/clock.h"
+#include "node/leader/check_clock.h"
 #include "server/gateway_internal.h"
 #include "statemachine/apps/apps.h"
+
+enum { TICK_MS = 100, ALIGNED_WAIT_MS_MIN = 3000 };
+
+/* The random time keeps the newcomers from returning together. */
+static void defer(struct call *call)
+{
+    static const char *const seconds[] = {"2", "3", "4", "5", "6"};
+    struct http_response response;
+
+    http_response_init(&response, 128);
+    http_response_text(&response, 429,
+                       "This node is overloaded, and serves running instances first");
+    http_response_header_static(
+        &response, "Retry-After",
+        seconds[rk_prng_below(&call->loop->prng, sizeof(seconds) / sizeof(seconds[0]))]);
+    api_seal_refusal(call->api.request->method, &response);
+    gateway_respond(call, &response);
+}
+
+bool gateway_heartbeat_admit(struct call *call)
+{
+    const struct rk_meters *meters = node_meters(call->loop->gateway->node);
+    const uint64_t wait_ms = call->api.wait_us / 1000;
+
+    if (call->api.is_newcomer && meters->figures[RK_FIGURE_DELAY_MS] >= CHECK_CLOCK_STALL_MS) {
+        defer(call);
+        return false;
+    }
+    /* Waits that end on the same tick bring their next heartbeats together. Those then share the wake-ups of the threads,
+     * the message to the leader and its round of Raft heartbeats, which cost more than the requests themselves. */
+    call->until_ms = rk_monotonic_ms() + wait_ms;
+    call->until_ms -= wait_ms >= ALIGNED_WAIT_MS_MIN ? call->until_ms % TICK_MS : 0;
+    return true;
+}
 
 static void write_end(struct call *call)
 {

@@ -131,7 +131,10 @@ void gateway_submit(struct call *call);
 /* Prepares a completed call->request for another submission. */
 void gateway_request_reset(struct call *call, struct http_exchange *exchange);
 
-/* gateway_heartbeat.c: handles each completion of a call with api.waits_after_write. Returns false if it is time to respond. */
+/* gateway_heartbeat.c, for calls with api.waits_after_write */
+/* Call it before the write. Returns false if it has told a newcomer to come back later. */
+bool gateway_heartbeat_admit(struct call *call);
+/* Handles each completion. Returns false if it is time to respond. */
 bool gateway_heartbeat_wait(struct call *call);
 
 /* gateway_read.c */

@@ -52,6 +52,9 @@ static const char *suspension_cause(struct app_rollouts *rollouts, const struct 
         return "the leader was stalled";
     }
     if (check_clock_is_overloaded(&rollouts->checks->clock)) {
+        rollouts->overloaded_until_ms = context->now_ms + ROLLOUTS_RECOVERY_MS;
+    }
+    if (context->now_ms < rollouts->overloaded_until_ms) {
         return "a member is overloaded";
     }
     if (proposals_are_blocked(rollouts->proposals)) {

@@ -24,8 +24,9 @@ struct app_rollouts {
     raft_term term;
     uint64_t lineage;
     struct raft_entry_id proposed;
-    uint64_t blocked_until_ms; /* the end of the recovery from a blocked log */
-    uint64_t due_ms;           /* 0: none */
+    uint64_t blocked_until_ms;    /* the end of the recovery from a blocked log */
+    uint64_t overloaded_until_ms; /* and from an overload */
+    uint64_t due_ms;              /* 0: none */
     struct silent_count silent;
     raft_index logged_index; /* the events up to this entry and its cluster time are logged */
     uint64_t logged_ms;

@@ -202,6 +202,17 @@ static void correct_write_time(const struct proposals *proposals, struct rk_buf 
     }
 }
 
+/* TTL updates have a reserve, because after an election every instance of a fleet needs an entry. */
+static bool is_backlog_full(const struct proposals *proposals, const struct rk_buf *frame)
+{
+    enum { TTL_UPDATES_FACTOR = 4 };
+    const uint32_t count = pending_count(&proposals->outcomes.pending);
+    const uint32_t limit = proposals->context->options->max_pending_writes;
+
+    return count >= limit &&
+           (count >= limit * TTL_UPDATES_FACTOR || !command_frame_renews_ttl(frame));
+}
+
 enum rk_status proposals_add(struct proposals *proposals, struct rk_buf *frame,
                              struct origin origin)
 {
@@ -219,7 +230,7 @@ enum rk_status proposals_add(struct proposals *proposals, struct rk_buf *frame,
     }
     feature_fall_back(context, proposals->peers, frame);
     correct_write_time(proposals, frame);
-    if (pending_count(&proposals->outcomes.pending) >= context->options->max_pending_writes) {
+    if (is_backlog_full(proposals, frame)) {
         return RK_BUSY;
     }
     status = admit_feature_level(proposals, frame);

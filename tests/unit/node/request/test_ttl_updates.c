@@ -153,6 +153,19 @@ START_TEST(update_that_changes_the_check_is_logged_even_in_a_full_state)
 }
 END_TEST
 
+START_TEST(logged_update_is_admitted_beyond_the_limit_of_pending_writes)
+{
+    fixture.options.max_pending_writes = 1;
+    const struct client_request *update = submit(warning());
+    turn();
+    replicate();
+    (void)put(1, SMALL);
+    confirm_leadership();
+    confirm_leadership();
+    ck_assert_int_eq(status_of(update), RK_OK);
+}
+END_TEST
+
 START_TEST(update_that_is_not_admitted_fails)
 {
     fixture.options.max_pending_writes = 0;
@@ -252,6 +265,7 @@ TEST_SUITE(ttl_updates)
     tcase_add_test(tcase, ttl_restarts_on_arrival_and_again_on_acknowledgement);
     tcase_add_test(tcase, update_of_an_unknown_check_fails_without_an_entry);
     tcase_add_test(tcase, update_that_changes_the_check_is_logged_even_in_a_full_state);
+    tcase_add_test(tcase, logged_update_is_admitted_beyond_the_limit_of_pending_writes);
     tcase_add_test(tcase, update_that_is_not_admitted_fails);
     tcase_add_test(tcase, update_that_is_not_admitted_yet_is_retried);
     tcase_add_loop_test(tcase, deposed_leader_acknowledges_nothing, 0, 2);
