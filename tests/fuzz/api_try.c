@@ -9,6 +9,7 @@
 #include "base/frame.h"
 #include "base/heap.h"
 #include "base/text/json_read.h"
+#include "statemachine/apps/apps.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/sm.h"
 #include "support/bytes.h"
@@ -43,6 +44,23 @@ static void store_put(const char *key, const char *value)
                                      .put = {.key = bytes_of(key), .value = bytes_of(value)}});
 }
 
+/* A heartbeat's Service is parsed only if its app exists. */
+static void store_define_app(void)
+{
+    const struct sm_app_definition app = {
+        .name = bytes_of("fuzzed"),
+        .service = bytes_of("fuzzed"),
+        .layers = {.count = 1, .items = {{.name = bytes_of("fuzzed/")}}}};
+    struct rk_buf record;
+
+    rk_buf_init(&record, RK_COMMAND_SIZE_MAX);
+    sm_app_definition_encode(&app, &record);
+    store_apply(
+        &(struct sm_command){.type = SM_COMMAND_APP_SET,
+                             .app_set = {.name = app.name, .record = rk_buf_bytes(&record)}});
+    rk_buf_done(&record);
+}
+
 static void store_make(void)
 {
     store = sm_new();
@@ -55,6 +73,7 @@ static void store_make(void)
     store_put("b", "two");
     store_apply(&(struct sm_command){
         .type = SM_COMMAND_SCHEMA, .schema = {.prefix = bytes_of("a/x"), .text = bytes_of("{}")}});
+    store_define_app();
 }
 
 static const char *header(const struct http_response *response, const char *name)

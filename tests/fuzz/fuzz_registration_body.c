@@ -14,6 +14,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         "/v1/coordinate/update",
         "/v1/query/q",
         "/v1/event/fire/e",
+        "/v1/apps/heartbeat/fuzzed",
     };
 
     for (size_t i = 0; i < sizeof(targets) / sizeof(targets[0]); i++) {

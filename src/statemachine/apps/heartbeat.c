@@ -164,6 +164,10 @@ void sm_heartbeat_match(const struct sm_root *root, const struct sm_command_hear
     }
     const bool is_holder = beat->incarnation == ret->holder.number;
     if (beat->is_stopped) {
+        /* Otherwise a candidate that hangs its program until a liveness probe stops it would never fail. */
+        if (sm_app_id_is_set(&beat->received) && !sm_app_id_is_set(&sent->rejected)) {
+            ret->report.applied = beat->received;
+        }
         ret->is_stored = is_holder && ret->holder.state == SM_INCARNATION_STOPPED;
         return;
     }

@@ -1,4 +1,6 @@
 """The cases of heartbeats_drive_instances.sh."""
+import contextlib
+import http.client
 import itertools
 import json
 import os
@@ -27,7 +29,7 @@ def send(method: str, path: str, body: Any = None, status: int = 200, token: str
     response = wait_for(path, attempt)
     same(response.status, status, f"{path}: {response.body}")
     if "heartbeat" in path:
-        same(response.headers["X-Raftkv-Heartbeat"], None if status == 501 else "1")
+        same(response.headers["X-Raftkv-Heartbeat"], "1")
         same(len(response.headers.get_all("X-Raftkv-Cluster")), 1)
     is_json = response.headers["Content-Type"] == "application/json"
     return json.loads(response.body) if is_json else response.body
@@ -140,6 +142,15 @@ def test_rollout_wakes_the_request_and_asks_for_evidence_at_once() -> None:
     it.beat()
     app.wait_for("succeeded")
     same(it.beat(), {"Stable": it.state["Applied"]})
+
+
+def test_abandoned_request_ends() -> None:
+    it = Process(App("gone")).start()
+    for node in cluster.nodes:
+        with contextlib.closing(http.client.HTTPConnection(node.client)) as link:
+            link.request("PUT", "/v1/apps/heartbeat/gone", json.dumps(it.state), {"X-Consul-Token": ROOT})
+            wait_for("the wait", is_waiting)
+        wait_for("the end of the wait", lambda: not is_waiting())
 
 
 def test_crashed_canary_fails_the_rollout_and_its_successor_gets_the_stable_version() -> None:
@@ -282,11 +293,23 @@ def test_restored_version_is_offered_to_one_instance_at_a_time() -> None:
     same([offer["Document"] for offer in offers], [{"v": 1}])
 
 
+def test_older_feature_level_gets_501() -> None:
+    with Cluster(sys.argv[1], 1, [*sys.argv[2:], "--feature-level-max", "9"]) as old:
+        node = old.nodes[0]
+        node.request("PUT", "/v1/apps/definition/old", {"Layers": [{"Name": "old/", "Optional": True}]})
+        response = node.request("PUT", "/v1/apps/heartbeat/old", Process(App("old"), Sequence=1).state)
+        same((response.status, response.headers["X-Raftkv-Heartbeat"]), (501, None))
+
+
 def test_late_copy_is_harmless_under_the_next_leader() -> None:
     app = App("late")
     it = Process(app).start()
-    it.beat(Sequence=4)
-    cluster.wait_for_leader().stop()
+    leader = cluster.wait_for_leader()
+    waiting = POOL.submit(leader.request, "PUT", "/v1/apps/heartbeat/late", it.state | {"Sequence": 4},
+                          token=app.token)
+    wait_for("the wait", is_waiting)
+    leader.stop()
+    same(waiting.result().status, 200, "the response of a stopping node")
     it.beat(409, Sequence=3, Status="critical")
     same(app.health(), ["passing"])
 

@@ -184,7 +184,14 @@ static void apply(struct exchange *exchange)
     struct sm_result result;
 
     require(sm_apply(model.sm, &place, command, &result) == RK_OK, "cannot apply the command");
-    api_finish_write(&exchange->call, RK_OK, &result, &model.node, &exchange->response);
+    if (result.accepted && exchange->call.waits_after_write) {
+        const struct sm_root root = sm_publish(model.sm);
+        bool streams = false;
+        api_continue_as_read(&exchange->call, &result);
+        api_finish_read(&exchange->call, &root, &model.node, &exchange->response, &streams);
+    } else {
+        api_finish_write(&exchange->call, RK_OK, &result, &model.node, &exchange->response);
+    }
     sm_result_done(&result);
 }
 

@@ -143,6 +143,7 @@ void op_app_partial(uint32_t token);
 void op_app_hidden_write(uint32_t token);
 void op_app_secret_prefix(uint32_t token);
 void op_app_report(uint32_t token);
+void op_app_heartbeat(uint32_t token);
 void op_app_status(uint32_t token);
 void op_app_list(uint32_t token);
 void op_app_layer(uint32_t token);

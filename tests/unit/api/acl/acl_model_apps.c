@@ -368,6 +368,24 @@ void op_app_report(uint32_t token)
     (void)request_ok(token, text("PUT /v1/apps/report/%s", app_names[app]), body);
 }
 
+void op_app_heartbeat(uint32_t token)
+{
+    const uint32_t app = pick(APPS);
+    const struct ref_need service = {REF_SERVICE, REF_WRITE, REF_NAME, service_names[app]};
+    struct exchange exchange;
+    char body[TEXT_SIZE] = "";
+
+    append(body, text("{\"Instance\":\"i%u\",\"Node\":\"%s\",\"Incarnation\":%u,\"Sequence\":1,"
+                      "\"Status\":\"passing\"}",
+                      app, node_names[pick(NODES)], model.step + 1));
+    exchange_begin(&exchange, token, text("PUT /v1/apps/heartbeat/%s", app_names[app]), body);
+    exchange_finish(&exchange);
+    exchange_end(&exchange);
+    require_no_leak(token);
+    require(model.status != 200 || ref_allows(&model.acls, token, service),
+            "a heartbeat was accepted without service:write");
+}
+
 /* --- listings --- */
 
 void op_app_status(uint32_t token)

@@ -91,9 +91,9 @@ END_TEST
 START_TEST(apps_reveal_only_what_the_reference_allows)
 {
     static void (*const app_operations[])(uint32_t token) = {
-        change_acls,   op_app_change,  op_app_change,       op_app_document,
-        op_app_report, op_app_status,  op_app_status,       op_app_list,
-        op_app_layer,  op_app_partial, op_app_hidden_write, op_app_secret_prefix};
+        change_acls,         op_app_change,        op_app_change,   op_app_document, op_app_report,
+        op_app_status,       op_app_status,        op_app_list,     op_app_layer,    op_app_partial,
+        op_app_hidden_write, op_app_secret_prefix, op_app_heartbeat};
 
     model_open(setting("ACL_MODEL_SEED", 1) + (uint64_t)_i);
     tokens_open();
