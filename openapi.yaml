@@ -9883,13 +9883,22 @@ components:
           description: The ID of the stable version.
         Version:
           type: object
-          description: The `ID`, `Number` and `Stage` of the version to apply now.
+          description: The version to apply now.
+          properties:
+            ID:
+              type: string
+              description: Its ID.
+            Number:
+              type: integer
+              description: Its number.
+            Stage:
+              type: string
+              description: One of `stable`, `candidate` and `old`.
         Service:
           type: string
           description: The app's service.
         Document:
-          type: object
-          description: The settings of that version.
+          description: The settings of that version, as an object.
     AppHeartbeatConflict:
       type: object
       description: A rejected heartbeat.
