@@ -52,8 +52,8 @@ def test_releases_take_an_instance_over_from_each_other(shop: Shop) -> None:
     upgrade(shop)
     log = RequestLog(shop.node.client)
     shop.serve(log.flag, "--ttl", "3s")
-    old = shop.spawn(os.environ["OLD_RELEASE"] + "/raftkv", "app", "run", "shop/prod", "--port", str(shop.port),
-                     "--", "tail", "-f", "/dev/null")
+    old = shop.spawn(os.environ["OLD_RELEASE"] + "/raftkv", "app", "run", "shop/prod",
+                     "--port", str(shop.port), "--", "tail", "-f", "/dev/null")
     expect_text("log", "was taken over")
     stop(old)
     expect_text("log", "was released")
