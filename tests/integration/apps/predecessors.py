@@ -13,7 +13,8 @@ from harness.waiting import wait_for
 
 def request(path: str, body: object = None) -> tuple[http.client.HTTPResponse, bytes]:
     connection = http.client.HTTPConnection(os.environ["RAFTKV_ADDR"], timeout=60)
-    connection.request("GET" if body is None else "PUT", f"/v1/{path}", None if body is None else json.dumps(body),
+    connection.request("GET" if body is None else "PUT", f"/v1/{path}",
+                       None if body is None else json.dumps(body),
                        {"X-Consul-Token": os.environ["RAFTKV_TOKEN"]})
     response = connection.getresponse()
     content = response.read()
@@ -58,7 +59,8 @@ def test_typo_in_a_layer_of_90_apps_reaches_one_instance() -> None:
     put("fleet.yaml", "{pool: 1, log: info}")
     teams = [f"team{i}" for i in range(45)]
     run("app apply - --yes", stdin=json.dumps({
-        "defaults": {"layers": ["fleet.yaml"], "steps": [1, "100%"], "bake": "1ms", "after": "pilot/staging"},
+        "defaults": {"layers": ["fleet.yaml"], "steps": [1, "100%"], "bake": "1ms",
+                     "after": "pilot/staging"},
         "environments": {"prod": {"after": "{app}/staging"}, "staging": None},
         "apps": {**dict.fromkeys(teams), "pilot": {"environments": ["staging"]}}}))
     apps = [f"{team}/{environment}" for team in teams for environment in ("staging", "prod")]
@@ -129,7 +131,8 @@ def test_wait_fails_when_somebody_has_to_act() -> None:
 
 def test_hidden_predecessor_is_neither_revealed_nor_lost() -> None:
     define("acl")
-    run("acl policy create prod -", stdin='key_prefix "acl/" { policy = "write" } app "acl/prod" { policy = "write" }')
+    run("acl policy create prod -",
+        stdin='key_prefix "acl/" { policy = "write" } app "acl/prod" { policy = "write" }')
     token = "--token " + run("acl token create --policy prod").strip()
     write("acl/all.yaml", "{a: 2, b: 2}")
     assert "Untested" not in run(f"kv sync acl acl --dry-run {token}")
@@ -146,7 +149,8 @@ def test_hidden_predecessor_is_neither_revealed_nor_lost() -> None:
 
 def test_unusable_predecessors_are_refused() -> None:
     define("bad")
-    for name, problem in ("bad/absent", "does not exist"), ("bad/prod", "no rollout policy"), ("a//b", "name of an"):
+    for name, problem in (("bad/absent", "does not exist"), ("bad/prod", "no rollout policy"),
+                          ("a//b", "must be the name of an app")):
         run(f"app set bad/new --layer bad/all.yaml --after {name}", 1, problem)
     for name in "bad/staging", "bad/prod":
         run(f"app set bad/staging --after {name}", 1, "cycle")
