@@ -27,20 +27,28 @@ static uint64_t http_delay_ms(const struct node *node)
     return delay_ms;
 }
 
-/* A leader times one entry after another. A follower times the oldest write for which it has no free batch. Up to an
- * election timeout is normal, because the members may be distant. */
+/* Returns the arrival of a follower's oldest read that waits for entries, or write that waits for a free batch. */
+static uint64_t oldest_blocked_ms(const struct node *node)
+{
+    const struct client_request *unsent = node->writes.waiting.first;
+    uint64_t give_up_ms = node->reads.batches.first != NULL ? node->reads.give_up_ms : UINT64_MAX;
+
+    if (unsent != NULL && node->writes.forwards.in_flight[false] == FORWARDS_MAX) {
+        give_up_ms = rk_min_u64(give_up_ms, unsent->give_up_ms);
+    }
+    return give_up_ms == UINT64_MAX ? 0
+                                    : excess(give_up_ms, context_leader_wait_ms(&node->context));
+}
+
+/* A leader times one entry after another. Up to an election timeout is normal, because the members may be distant. */
 static uint64_t log_delay_ms(struct node *node)
 {
     const struct node_context *context = &node->context;
-    const struct client_request *unsent = node->writes.waiting.first;
     struct node_delay *delay = &node->delay;
 
     if (!context_is_leader(context)) {
-        const bool is_blocked =
-            unsent != NULL && node->writes.forwards.in_flight[false] == FORWARDS_MAX;
         delay->awaited_index = 0;
-        delay->log_since_ms =
-            is_blocked ? excess(unsent->give_up_ms, context_leader_wait_ms(context)) : 0;
+        delay->log_since_ms = oldest_blocked_ms(node);
     } else if (context->last_applied >= delay->awaited_index) {
         delay->awaited_index = context->view.last.index;
         delay->log_since_ms = context->now_ms;

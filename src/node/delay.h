@@ -15,7 +15,7 @@ struct node;
 /* Starts zeroed. A time is 0 if nothing waits. */
 struct node_delay {
     uint64_t mailbox_since_ms; /* of the oldest request that this iteration took from the mailbox */
-    uint64_t log_since_ms;     /* since when writes have waited for the leader or its log */
+    uint64_t log_since_ms;     /* since when requests have waited for the leader or its log */
     raft_index awaited_index;  /* on the leader, the last entry at that time */
     uint64_t faded_at_ms;
 };

@@ -137,11 +137,15 @@ static void expire_batches(struct node_reads *reads)
     const struct node_context *context = reads->consensus->context;
     const bool is_led = context_has_leader(context) || context_is_leader(context);
 
+    reads->give_up_ms = UINT64_MAX;
     for (struct read_batch *batch = reads->batches.first; batch != NULL; batch = batch->next) {
         while (batch->clients.first != NULL &&
                batch->clients.first->give_up_ms <= context->now_ms) {
             completions_add(context->completions, client_list_pop(&batch->clients),
                             batch->is_confirmed && is_led ? RK_LAGGING : RK_NO_LEADER);
+        }
+        if (batch->clients.first != NULL) {
+            reads->give_up_ms = rk_min_u64(reads->give_up_ms, batch->clients.first->give_up_ms);
         }
     }
 }

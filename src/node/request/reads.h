@@ -25,8 +25,10 @@ struct node_reads {
     uint64_t number;      /* number of the latest batch that was passed to the core */
     uint64_t number_over; /* number of the latest batch whose read index is confirmed and applied */
     uint64_t expire_ms;   /* when the batches are next searched for timed-out reads */
-    uint32_t in_flight;   /* read-index requests to the leader */
-    bool wants_round;     /* start a heartbeat round even if no read waits */
+    uint64_t
+        give_up_ms;     /* of the oldest read that the last search left waiting; UINT64_MAX: none */
+    uint32_t in_flight; /* read-index requests to the leader */
+    bool wants_round;   /* start a heartbeat round even if no read waits */
 };
 
 /* `reads` must be zeroed. */

@@ -72,10 +72,27 @@ START_TEST(follower_counts_writes_that_it_cannot_forward)
 }
 END_TEST
 
+START_TEST(follower_counts_reads_that_wait_for_entries)
+{
+    lead();
+    depose();
+    struct read_batch *batch = read_batches_add(&fixture.node->reads.batches);
+    batch->is_confirmed = true;
+    batch->read_index = last_index() + 1;
+    put(1, SMALL)->kind = CLIENT_READ;
+    client_list_move(&batch->clients, &writes->waiting);
+    fixture_advance(fixture.options.election_timeout_ms);
+    turn();
+    ck_assert_uint_eq(delay_after(700), 700);
+    reads_stop(&fixture.node->reads);
+}
+END_TEST
+
 TEST_SUITE(node_delay)
 {
     tcase_add_checked_fixture(tcase, write_fixture_open, write_fixture_close);
     tcase_add_test(tcase, follower_reports_its_slowest_http_thread_until_the_delay_has_faded);
     tcase_add_test(tcase, leader_counts_slow_commits_but_not_idle_time);
     tcase_add_test(tcase, follower_counts_writes_that_it_cannot_forward);
+    tcase_add_test(tcase, follower_counts_reads_that_wait_for_entries);
 }
