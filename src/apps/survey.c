@@ -352,12 +352,14 @@ void survey_add(struct survey *survey, const struct survey_subject *subject,
     it.is_restarting = it.holds_slot && !it.is_overdue;
     tally->reporting_count++;
     tally->unreachable_count += is_unreachable;
-    tally->stable_count += instance->target_number == subject->app.served_number &&
-                           (it.is_healthy || it.is_starting || it.is_restarting);
     tally->fleet_count += it.holds_slot || it.is_healthy;
     tally->recorded_ready_count +=
         instance->is_chosen && instance->assignment.progress == SM_APP_READY;
     raise_to(&tally->last_joined_ms, joined_ms);
+    if (instance->target_number == subject->app.served_number) {
+        tally->stable_count++;
+        tally->live_stable_count += it.is_healthy || it.is_starting || it.is_restarting;
+    }
     if (it.holds_slot) {
         holder_add(&it);
     }

@@ -58,8 +58,9 @@ struct survey_tally {
     uint32_t groups[GROUPS_COUNT];
     uint32_t reporting_count;
     uint32_t unreachable_count;
-    uint32_t stable_count;   /* instances whose traffic a candidate could be compared with */
-    uint64_t last_joined_ms; /* of an instance that has never been healthy */
+    uint32_t stable_count;      /* instances that are served the stable version */
+    uint32_t live_stable_count; /* those that are, or may soon be, healthy */
+    uint64_t last_joined_ms;    /* of an instance that has never been healthy */
 
     uint32_t fleet_count; /* healthy instances and holders of slots */
     uint32_t holders_count;

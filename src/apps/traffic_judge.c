@@ -59,24 +59,25 @@ struct run {
         double candidate;
         double stable;
         double limit;
-    } errors, latency;
+    } errors, latency; /* in millionths of an error, and in microseconds */
     double expected_errors;
 };
 
 static void errors_add(struct run *run, const struct sm_app_policy *policy,
                        const struct traffic_interval *it)
 {
-    const double millions = (double)it->candidate.requests_count / SM_TRAFFIC_MILLION;
-    const double errors = millions * it->candidate.errors_ppm;
-    const double expected = millions * (it->stable.errors_ppm + larger(it->errors_offset_ppm, 0));
-    const double margin = millions * (double)policy->error_margin_percent * PPM_PER_PERCENT;
+    const double count = (double)it->candidate.requests_count;
+    const double errors = count * it->candidate.errors_ppm;
+    const double expected = count * (it->stable.errors_ppm + larger(it->errors_offset_ppm, 0));
+    const double margin = count * (double)policy->error_margin_percent * PPM_PER_PERCENT;
 
     /* A few requests without an error say little in the candidate's favor. */
-    run->errors.score += errors > expected + margin / 2 ? 1 : larger(-1, -(expected + margin));
+    run->errors.score +=
+        errors > expected + margin / 2 ? 1 : larger(-1, -(expected + margin) / SM_TRAFFIC_MILLION);
     run->errors.candidate += errors;
-    run->errors.stable += millions * it->stable.errors_ppm;
+    run->errors.stable += count * it->stable.errors_ppm;
     run->errors.limit += expected + margin;
-    run->expected_errors += expected;
+    run->expected_errors += expected / SM_TRAFFIC_MILLION;
 }
 
 /* A baseline may be outdated, so even an instance that was faster than the others keeps half of the margin. */
@@ -116,14 +117,13 @@ static void run_describe(const struct run *run, struct sm_traffic *ret)
 {
     const double count = (double)run->requests_count;
 
-    ret->candidate = (struct sm_traffic_group){
-        .requests_count = run->requests_count,
-        .errors_ppm = (uint32_t)(run->errors.candidate * SM_TRAFFIC_MILLION / count),
-        .latency_us = (uint32_t)(run->latency.candidate / count)};
-    ret->stable = (struct sm_traffic_group){
-        .requests_count = run->stable_requests_count,
-        .errors_ppm = (uint32_t)(run->errors.stable * SM_TRAFFIC_MILLION / count),
-        .latency_us = (uint32_t)(run->latency.stable / count)};
+    ret->candidate =
+        (struct sm_traffic_group){.requests_count = run->requests_count,
+                                  .errors_ppm = (uint32_t)(run->errors.candidate / count),
+                                  .latency_us = (uint32_t)(run->latency.candidate / count)};
+    ret->stable = (struct sm_traffic_group){.requests_count = run->stable_requests_count,
+                                            .errors_ppm = (uint32_t)(run->errors.stable / count),
+                                            .latency_us = (uint32_t)(run->latency.stable / count)};
 }
 
 /* A long step gives chance more attempts, so the score rises a little, until the series is full. */
@@ -158,7 +158,8 @@ static double runs_test(const struct traffic_series *series, const struct sm_app
         run_describe(&run, ret);
         highest = larger(highest, larger(score_of(&run.errors), score_of(&run.latency)));
         if (score_of(&run.errors) >= failing &&
-            traffic_exceeds_chance(run.errors.candidate, run.expected_errors, ERRORS_DEVIATIONS)) {
+            traffic_exceeds_chance(run.errors.candidate / SM_TRAFFIC_MILLION, run.expected_errors,
+                                   ERRORS_DEVIATIONS)) {
             ret->state = SM_TRAFFIC_ERRORS;
         } else if (score_of(&run.latency) >= failing) {
             ret->state = SM_TRAFFIC_LATENCY;
@@ -212,7 +213,8 @@ static bool step_judge(const struct traffic_series *series, const struct traffic
         *ret = is_missing ? SM_TRAFFIC_MISSING : SM_TRAFFIC_MIN_REQUESTS;
         return false;
     }
-    if (!step->has_stable) {
+    /* An outage may show in the checks of the stable instances before it does in those of the canary. */
+    if (!step->has_live_stable && !(step->has_stable && is_recent(step, series->stable_ms))) {
         *ret = SM_TRAFFIC_NO_STABLE;
         return true;
     }

@@ -15,7 +15,8 @@ struct traffic_step {
     const struct sm_rollout *rollout;
     uint64_t now_ms;
     uint64_t baking_since_ms;
-    bool has_stable; /* an instance that stays on the stable version is, or may soon be, healthy */
+    bool has_stable;      /* an instance stays on the stable version */
+    bool has_live_stable; /* such an instance is, or may soon be, healthy */
 };
 
 /* Sets *ret to the verdict, and returns whether the traffic allows the step to pass. */

@@ -173,6 +173,15 @@ START_TEST(outage_blames_nothing_and_passes_only_a_better_candidate)
 }
 END_TEST
 
+START_TEST(outage_that_fails_only_the_stable_checks_passes_nothing)
+{
+    change_start("1,pause", 2, failing);
+    loads[1] = failing;
+    update(1, REGISTRY_CRITICAL);
+    expect_after(LONG, "running 1 21", SM_TRAFFIC_OUTAGE);
+}
+END_TEST
+
 START_TEST(first_step_waits_for_min_requests)
 {
     fleet.definition.policy.min_requests = 5000;
@@ -333,6 +342,7 @@ TEST_SUITE(rollout_traffic)
     tcase_add_loop_test(tcase, canary_is_not_blamed_for_its_host, 0, 2);
     tcase_add_loop_test(tcase, sick_stable_instance_does_not_hide_a_fault, 0, 2);
     tcase_add_loop_test(tcase, outage_blames_nothing_and_passes_only_a_better_candidate, 0, 4);
+    tcase_add_test(tcase, outage_that_fails_only_the_stable_checks_passes_nothing);
     tcase_add_test(tcase, first_step_waits_for_min_requests);
     tcase_add_loop_test(tcase, missing_counts_never_pass_even_under_a_new_leader, 0, 4);
     tcase_add_loop_test(tcase, health_decides_without_a_comparison, 0, 3);

@@ -123,7 +123,7 @@ static bool step_fails(const struct scenario *scenario, uint64_t *seconds)
     const struct sm_app app = {.definition.policy = sm_app_policy_default(), .served_number = 1};
     struct sm_rollout rollout = {.number = 2, .id = {{2}}};
     struct traffic_subject subject = {.app = &app, .stable_id = {{1}}, .rollout = &rollout};
-    struct traffic_step step = {.app = &app, .rollout = &rollout, .has_stable = true};
+    struct traffic_step step = {.app = &app, .rollout = &rollout, .has_live_stable = true};
     struct traffic_meter *meter = traffic_meter_new();
     struct host hosts[HOSTS_MAX] = {{.name = 0}};
     const uint32_t count = 2 + (uint32_t)rk_prng_below(&prng, HOSTS_MAX - 1);
