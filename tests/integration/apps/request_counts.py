@@ -57,14 +57,17 @@ def expect_output(output: str, pattern: str) -> None:
 def test_errors_stop_at_one_instance_and_every_member_shows_them(fleet: Fleet) -> None:
     release = fleet.change(errors=31)
     expect_output(fleet.cli("app", "status", APP, "--wait", status=3),
-                  r"version 2 failed at step 1 of 2: 31% of \d+00 requests failed, against 1% with version 1\.")
+                  r"version 2 failed at step 1 of 2: "
+                  r"31% of \d+00 requests failed, against 1% with version 1\.")
     same(len(reached[release]), 1, "the instances that ran the candidate")
     for node in fleet.cluster.nodes:
         rollout = node.json(f"/v1/apps/status/{APP}")["Rollout"]
-        same((rollout["Reason"], rollout["Traffic"]["State"], rollout["Held"]), ("traffic", "errors", True), "verdict")
+        same((rollout["Reason"], rollout["Traffic"]["State"], rollout["Held"]),
+             ("traffic", "errors", True), "verdict")
         series = node.json(f"/v1/apps/traffic/{APP}")
         last = series["Intervals"][-1]
-        same((series["Version"], last["Candidate"]["ErrorRate"], last["Stable"]["Latency"]), (2, 0.31, 0.01), "series")
+        same((series["Version"], last["Candidate"]["ErrorRate"], last["Stable"]["Latency"]),
+             (2, 0.31, 0.01), "series")
         same(node.request("GET", "/v1/apps/traffic/other").status, 404, "the status for an unknown app")
 
 
@@ -75,7 +78,8 @@ def test_good_change_waits_for_its_requests(fleet: Fleet) -> None:
     wait("the status to show the requests", lambda: re.search(pattern, fleet.cli("app", "status", APP)))
     fleet.cli("app", "set", APP, "--min-requests", "200")
     expect_output(fleet.cli("app", "status", APP, "--wait"),
-                  r"Traffic: +\d+ requests took 10 ms on average and 1% failed, against 10 ms and 1% with version 1\.")
+                  r"Traffic: +\d+ requests took 10 ms on average and 1% failed, "
+                  r"against 10 ms and 1% with version 1\.")
     same(len(reached[release]), INSTANCES, "the instances that ran the candidate")
 
 
@@ -86,7 +90,8 @@ def test_new_leader_finds_a_slow_candidate(fleet: Fleet) -> None:
     fleet.kill_leader()
     fleet.cli("app", "set", APP, "--warm-up", "0s")
     expect_output(fleet.cli("app", "status", APP, "--wait", status=3),
-                  r"failed at step 1 of 2: \d+ requests took 50 ms on average, against 10 ms with version 3\.")
+                  r"failed at step 1 of 2: \d+ requests took 50 ms on average, "
+                  r"against 10 ms with version 3\.")
     same(len(reached[release]), 1, "the instances that ran the candidate")
 
 
