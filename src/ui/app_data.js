@@ -126,17 +126,28 @@ export const isActive = (rollout) => rollout !== null && ['running', 'waiting', 
 /** @param {Rollout} rollout @returns {[Tone, string]} */
 export const stateOf = ({ State, Steps }) => (State === 'failed' && Steps.length === 0 ? ['bad', 'Rollback failed'] : ROLLOUT_STATES[State]);
 
+/** @param {Gate} gate which is not open @returns {[Tone, string]} */
+export function gateStateOf({ State, App, Reason }) {
+  const name = App || 'its predecessor';
+  if (State === 'held') {
+    return ['warn', `Held back by ${name}`];
+  }
+  return ['missing', 'broken', 'no-policy'].includes(Reason) ? ['bad', `Blocked by ${name} (${Reason})`] : ['busy', `Waits for ${name}`];
+}
+
 /**
  * The conditions of an app that need attention.
  * @param {App} app
  */
-export function conditionsOf({ Fault, Rollout, Stalled, Counts: { Critical, Healthy, Rejecting } }) {
+export function conditionsOf({ Fault, Gate, Rollout, Stalled, Counts: { Critical, Healthy, Rejecting } }) {
+  const isInherited = Gate && Gate.State === 'held';
   return /** @type {[Tone, string][]} */ ([
     Fault && ['bad', `Broken (${Fault})`],
     Critical && (Healthy ? ['warn', `${count(Critical, 'instance')} failing`] : ['bad', 'No healthy instance']),
     Stalled && ['bad', 'Stalled'],
     Rollout && (isActive(Rollout) || Rollout.Held)
-      && (['succeeded', 'cancelled'].includes(Rollout.State) ? ['warn', 'Settings held back'] : stateOf(Rollout)),
+      && (['succeeded', 'cancelled'].includes(Rollout.State) ? !isInherited && ['warn', 'Settings held back'] : stateOf(Rollout)),
+    Gate && Gate.State !== 'open' && gateStateOf(Gate),
     Rejecting && ['warn', `${count(Rejecting, 'instance')} rejected a version`],
   ].filter(Boolean));
 }

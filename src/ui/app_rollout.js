@@ -1,9 +1,11 @@
 // The current or last rollout of an app, and the actions that control it.
 import { readJson, send } from './api.js';
 import { appPath, findVersion, isActive, ROLLOUT_STATES, stateOf, versionDiff } from './app_data.js';
+import { gateView } from './app_gate.js';
+import { TrafficPanel } from './app_traffic.js';
 import { openDialog } from './dialog.js';
 import { button, div, fill, h, span, state, tags } from './dom.js';
-import { count, number, visible } from './format.js';
+import { count, number, shortDurations, visible } from './format.js';
 import { copyButton } from './instances.js';
 
 const TAGS_MAX = 20;
@@ -25,14 +27,24 @@ function actionsOf(app, rollout) {
   ] : [rollout.Held && action('Retry', 'retry', 'The current content of the keys is rolled out as a new version.')];
 }
 
-/** @param {Rollout} rollout */
-function stepsOf({ Steps, Step, State, Ready, Chosen, Failures }) {
+/**
+ * Names the fields like the flags of `raftkv app set`.
+ * @param {App} app
+ */
+function policyOf({ Policy, After }) {
+  const fields = Object.entries(Policy || {}).map(([name, value]) => `${name.replace(/\B[A-Z]/g, '-$&').toLowerCase()} ${shortDurations(String(value))}`);
+  return tags(After ? [`after ${After}`, ...fields] : fields);
+}
+
+/** @param {Rollout} rollout @param {App['Policy']} policy */
+function stepsOf({ Steps, Step, State, Ready, Chosen, Failures }, policy) {
   return h('ol', { class: 'steps' }, ...Steps.map((step, at) => {
+    const [size, bake = step !== 'pause' && policy && policy.Bake] = step.split(':');
     const isCurrent = at + 1 === Step;
     const progress = State === 'running' ? `${number(Ready)} of ${number(Chosen)} ready${Failures ? `, ${number(Failures)} failed` : ''}` : State;
     const [tone, text] = isCurrent ? [ROLLOUT_STATES[State][0], step === 'pause' ? '' : progress] : at < Step ? ['good', 'passed'] : ['', ''];
     return h('li', { class: tone, 'aria-current': isCurrent && 'step' },
-      h('strong', {}, /^\d+$/.test(step) ? count(Number(step), 'instance') : step), ' ', span('muted', text));
+      h('strong', {}, /^\d+$/.test(size) ? count(Number(size), 'instance') : size), bake && ` for ${shortDurations(bake)}`, ' ', span('muted', text));
   }));
 }
 
@@ -60,17 +72,24 @@ export class RolloutPanel {
     this.title = div('bar');
     this.progress = div('');
     this.diff = div('');
+    this.traffic = new TrafficPanel();
+    this.policy = div('policy');
+    this.gate = h('section', { class: 'card rollout gate' });
     this.stall = h('section', { class: 'card rollout stall', hidden: true });
-    this.card = h('section', { class: 'card rollout', hidden: true }, this.title, this.progress, this.diff);
-    this.element = div('', this.stall, this.card);
+    this.card = h('section', { class: 'card rollout', hidden: true }, this.title, this.progress, this.traffic.element, this.diff);
+    this.element = div('', this.policy, this.gate, this.stall, this.card);
   }
 
   /** @param {AppStatus} app */
   async load(app) {
     const rollout = app.Rollout;
+    fill(this.policy, policyOf(app));
+    fill(this.gate, ...gateView(app));
     this.stall.hidden = !app.Stalled;
     fill(this.stall, ...app.Stalled ? stallOf(app) : []);
-    if (!rollout) {
+    // The last rollout has nothing to do with settings that only a predecessor holds back.
+    const isInherited = app.Gate && app.Gate.State === 'held' && app.HeldBack.length <= (app.Gate.Settings || []).length;
+    if (!rollout || (isInherited && !isActive(rollout))) {
       this.card.hidden = true;
       return;
     }
@@ -85,10 +104,11 @@ export class RolloutPanel {
     this.card.hidden = false;
     // The ID in the title makes fill() replace the buttons whenever the version changes.
     fill(this.title, h('h2', { title: VersionID }, state(...stateOf(rollout)), `: version ${Version}`), div('buttons', ...actionsOf(app, rollout)));
-    fill(this.progress, isOpen && State !== 'rolled-back' && rollout.Steps.length > 0 && stepsOf(rollout),
+    fill(this.progress, isOpen && State !== 'rolled-back' && rollout.Steps.length > 0 && stepsOf(rollout, app.Policy),
       State !== 'succeeded' && h('p', {}, Message, Instance && span('', ' Instance: ', h('strong', {}, visible(Instance)), ` on ${visible(Node)}.`)),
       app.Deferred && h('p', {}, 'Newer changes wait for the first step of this rollout.'),
       app.HeldBack.length > 0 && div('counts', app.Partial ? 'Held back (partial):' : 'Held back:', tags(app.HeldBack, TAGS_MAX)),
       app.Revert.length > 0 && div('counts', 'To revert the keys:', div('', ...app.Revert.map(copyButton))));
+    await this.traffic.load(app);
   }
 }

@@ -3,7 +3,7 @@ import { appHref, conditionsOf, isActive, readApps } from './app_data.js';
 import { AppPage } from './app_page.js';
 import { CatalogPoller, URGENT_MS_PER_ITEM } from './catalog.js';
 import { div, fill, h, heading, span, state } from './dom.js';
-import { count, matches, number } from './format.js';
+import { count, matches, number, shortDurations } from './format.js';
 import { severityOf } from './health.js';
 import { Table } from './table.js';
 import { parameter, searchBox } from './url.js';
@@ -26,7 +26,7 @@ function cellsOf(app) {
   return [h('a', { class: 'title', href: appHref(app) }, app.Name),
     `${Version ? `v${Version}` : '–'}${Rollout && isActive(Rollout) ? ` → v${Rollout.Version}` : ''}`,
     div('counts', ...statusOf(app).map((status) => state(...status))), Instances ? `${number(Healthy)} of ${number(Instances)} healthy` : '–',
-    span('muted', app.Policy ? app.Policy.Steps.join(' → ') : 'All at once')];
+    span('muted', app.Policy ? shortDurations(app.Policy.Steps.join(' → ')) : 'All at once', app.After && `, after ${app.After}`)];
 }
 
 /** @returns {Table<App>} */

@@ -29,6 +29,12 @@ export function duration(ms) {
 }
 
 /**
+ * Drops the zero units from the durations in a text: "1h0m0s" becomes "1h".
+ * @param {string} text
+ */
+export const shortDurations = (text) => text.replace(/(\dm)0s/g, '$1').replace(/(\dh)0m\b/g, '$1');
+
+/**
  * Escapes characters that could make one name look like another.
  * @param {string} text
  */

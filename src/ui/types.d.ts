@@ -42,9 +42,9 @@ interface Cause extends Attribution { Index: number; Keys: CauseKey[]; Truncated
 interface Violation { Key: string; Line: number; Column: number; Path: string; Rule: string; Message: string; App?: string }
 
 interface App {
-  Name: string; Service: string; Layers: { Name: string; Optional: boolean }[]; Policy: { Steps: string[] } | null;
+  Name: string; Service: string; Layers: { Name: string; Optional: boolean }[]; Policy: { Steps: string[]; Bake: string } | null;
   Version: number; VersionID: string; Fault: string; FaultDetail: string; HasSecrets: boolean; Rollout: Rollout | null;
-  Stalled: boolean; Deferred: boolean;
+  Stalled: boolean; Deferred: boolean; After?: string; Gate?: Gate;
   Counts: { Instances: number; Healthy: number; Critical: number; Rejecting: number; Outdated: number };
 }
 
@@ -62,8 +62,13 @@ interface AppInstance {
 
 interface Rollout {
   State: string; Version: number; VersionID: string; Step: number; Steps: string[]; Chosen: number; Ready: number; Failures: number;
-  Message: string; Node: string; Instance: string; Held: boolean;
+  Message: string; Node: string; Instance: string; Held: boolean; Traffic?: Traffic;
 }
+
+interface Gate { State: string; App: string; Reason: string; Message: string; Settings?: string[]; Untested?: string[]; Partial?: boolean }
+interface TrafficCounts { Requests: number; ErrorRate: number; Latency: number }
+interface Traffic { State: string; Message: string; StableVersion: number; Candidate: TrafficCounts; Stable: TrafficCounts }
+interface TrafficInterval { Time: string; Candidate: TrafficCounts; Stable: TrafficCounts }
 
 /** `Value` is JSON text here, so that numbers keep their digits. A removed setting has no value. */
 interface Setting { Path: string; plainPath: string; Pointer: string; Value?: string; Layer: string; Key: string; Overrides: { Layer: string; Key: string; Value?: string }[] }

@@ -96,6 +96,30 @@ exports['a cause hides its author and keys from a token that cannot read them'] 
   await app.change(20);
 };
 
+exports['apps wait for their pilot, are listed under its failure, and can be promoted past it'] = async ({ page }) => {
+  const { node, apps: { 'billing/prod': pilot, ...others } } = await openOverview(page);
+  const good = await node.value(SHARED);
+  await Promise.all(Object.values(others).map(async (app) => {
+    const { Layers, Policy } = await app.status();
+    await node.put(`apps/definition/${app.name}`, { Layers, Policy, After: pilot.name });
+    await app.pool();
+  }));
+  await node.put(`kv/${SHARED}`, good.replace('5432', '543'));
+  await page.sees('.problems', '89 apps: Waits for billing/prod');
+  await crash(pilot);
+  await page.sees('.cause h2', '90 apps');
+  await page.sees('.affected', 'Held back by billing/prod');
+  await page.screenshot('cause-pilot');
+  await page.click('.affected a', 'billing-web/prod');
+  await page.sees('.gate .tag', 'db.port');
+  await page.sees('.policy', 'after billing/prod');
+  await page.portray('gate');
+  await page.click('.gate button');
+  await page.click('dialog button', 'Promote');
+  await page.sees('.rollout ins', 'db.port = 543');
+  await node.put(`kv/${SHARED}`, good);
+};
+
 exports['a cause has its author without a history, and a healthy app is not listed'] = async ({ page }) => {
   const { node, manager, apps } = await openOverview(page);
   await node.put('history/config', { Enabled: false });

@@ -14,7 +14,7 @@ exports['a rollout shows its steps, instances and diff live, and is promoted at 
   await app.change(40);
   const { ID } = await app.canary();
   await page.sees('.app-instances tbody tr:first-child', `${ID}Passingv1 → v2Switching`);
-  await page.sees('.steps [aria-current]', '1 instance 0 of 1 ready');
+  await page.sees('.steps [aria-current]', '1 instance for 1s 0 of 1 ready');
   assert.deepStrictEqual(await page.texts('del, ins'), ['db.pool = 20', 'db.pool = 40']);
   await app.followUntil('paused');
   await page.sees('.steps [aria-current]', 'pause');
