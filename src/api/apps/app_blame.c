@@ -157,8 +157,10 @@ static void held_blame(struct past *past, const struct sm_rollout *rollout, stru
     if (stable != NULL) {
         held_trace(past, stable, &held, blame);
     }
-    if (held.count > 0 && blame->count == 0 && rollout->state >= SM_ROLLOUT_FAILED &&
-        rollout->state <= SM_ROLLOUT_ROLLED_BACK && rollout->number != app->served_number) {
+    /* The last rollout says nothing about settings that a predecessor holds back. */
+    if (held.count > 0 && blame->count == 0 && !app->hold.inherits &&
+        rollout->state >= SM_ROLLOUT_FAILED && rollout->state <= SM_ROLLOUT_ROLLED_BACK &&
+        rollout->number != app->served_number) {
         blame_add(blame, rollout->cause_index, false);
     }
     app_paths_done(&held);
