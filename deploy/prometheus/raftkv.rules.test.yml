@@ -596,33 +596,33 @@ tests:
         exp_alerts:
           - exp_labels: {job: raftkv, severity: warning}
             exp_annotations:
-              summary: A step of the rollout of an app is more than 15 minutes overdue
+              summary: The rollout of an app is overdue or blocked by its predecessor
               runbook: docs/operations/on-call.md#alerts
       - eval_time: 39m
         alertname: RaftKVRolloutStuck
         exp_alerts:
           - exp_labels: {job: raftkv, app_name: old, state: stuck, severity: warning}
             exp_annotations:
-              summary: A step of the rollout of old is more than 15 minutes overdue
+              summary: The rollout of old is overdue or blocked by its predecessor
               runbook: docs/operations/on-call.md#alerts
           - exp_labels: {job: raftkv, app_name: new, state: stuck, severity: warning}
             exp_annotations:
-              summary: A step of the rollout of new is more than 15 minutes overdue
+              summary: The rollout of new is overdue or blocked by its predecessor
               runbook: docs/operations/on-call.md#alerts
       - eval_time: 49m
         alertname: RaftKVRolloutStuck
         exp_alerts:
           - exp_labels: {job: raftkv, app_name: old, state: stuck, severity: warning}
             exp_annotations:
-              summary: A step of the rollout of old is more than 15 minutes overdue
+              summary: The rollout of old is overdue or blocked by its predecessor
               runbook: docs/operations/on-call.md#alerts
           - exp_labels: {job: raftkv, app_name: new, state: stuck, severity: warning}
             exp_annotations:
-              summary: A step of the rollout of new is more than 15 minutes overdue
+              summary: The rollout of new is overdue or blocked by its predecessor
               runbook: docs/operations/on-call.md#alerts
           - exp_labels: {job: raftkv, severity: warning}
             exp_annotations:
-              summary: A step of the rollout of an app is more than 15 minutes overdue
+              summary: The rollout of an app is overdue or blocked by its predecessor
               runbook: docs/operations/on-call.md#alerts
       - {eval_time: 60m, alertname: RaftKVRolloutStuck}
 

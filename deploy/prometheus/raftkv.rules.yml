@@ -241,7 +241,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: 'A step of the rollout of {{ or $labels.app_name "an app" }} is more than 15 minutes overdue'
+          summary: 'The rollout of {{ or $labels.app_name "an app" }} is overdue or blocked by its predecessor'
           runbook: docs/operations/on-call.md#alerts
 
       - alert: RaftKVAppStalled

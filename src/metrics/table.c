@@ -102,9 +102,9 @@ const struct metrics_row metrics_rows[METRICS_COUNT] = {
     [METRIC_ROLLOUTS_WAITING] = {.label = {"state", "waiting"}},
     [METRIC_ROLLOUTS_PAUSED] = {.label = {"state", "paused"}},
     [METRIC_ROLLOUTS_FAILED] = {.label = {"state", "failed"}},
-    [METRIC_ROLLOUTS_STUCK] = {GAUGE(
-        "raftkv_rollouts_stuck", WHOLE,
-        "Number of rollouts whose step is more than 15 minutes overdue.")},
+    [METRIC_ROLLOUTS_STUCK] = {GAUGE("raftkv_rollouts_stuck", WHOLE,
+                                     "Number of rollouts whose step is more than 15 minutes "
+                                     "overdue, or whose predecessor is unusable.")},
     [METRIC_CONNECTIONS] = {GAUGE("raftkv_http_connections", WHOLE,
                                   "Number of open client connections.")},
     [METRIC_CONNECTIONS_MAX] = {GAUGE("raftkv_http_max_connections", WHOLE,

@@ -1,5 +1,6 @@
 #include "node/apps/census.h"
 
+#include "apps/gate_report.h"
 #include "apps/held.h"
 #include "statemachine/apps/rollout.h"
 
@@ -60,7 +61,10 @@ static void count_app(struct app_census *census, const struct sm_root *root,
                   (struct rk_app_alert){
                       .state = "failed", .version = version, .index = rollout.modify_index});
     }
-    if (sm_rollout_is_active(&rollout) && rollout.reason != SM_ROLLOUT_PAUSE_STEP) {
+    if (app_gate_is_blocked(&app->hold)) {
+        alert_add(census, app, RK_FIGURE_ROLLOUTS_STUCK,
+                  (struct rk_app_alert){.state = "stuck", .index = app->merged_index});
+    } else if (sm_rollout_is_active(&rollout) && rollout.reason != SM_ROLLOUT_PAUSE_STEP) {
         const uint64_t limit_ms = sm_rollout_round_ms(&rollout, policy) + APP_CENSUS_STUCK_MS;
         if (cluster_ms > rollout.step_ms + limit_ms) {
             alert_add(census, app, RK_FIGURE_ROLLOUTS_STUCK,

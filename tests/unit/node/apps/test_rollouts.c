@@ -182,6 +182,7 @@ START_TEST(silent_canaries_are_blamed)
     ck_assert_int_eq(rollout().state, SM_ROLLOUT_FAILED);
     ck_assert_int_eq(rollout().reason, SM_ROLLOUT_SILENT);
     ck_assert_uint_eq(figure(RK_FIGURE_ROLLOUTS_FAILED), 1);
+    ck_assert_uint_eq(fixture.node->status.meters->app_alerts.items[0].version, 2);
     put("shop/v", "1");
     live_for(2 * APP_CENSUS_INTERVAL_MS);
     ck_assert_uint_eq(figure(RK_FIGURE_ROLLOUTS_FAILED), 0);
@@ -297,6 +298,21 @@ START_TEST(broken_apps_are_counted_across_slices)
 }
 END_TEST
 
+START_TEST(change_that_waits_for_a_missing_predecessor_is_stuck)
+{
+    struct sm_app_definition definition = definition_of("shop", "shop/");
+
+    definition.after = text("pilot");
+    put("shop/v", "1");
+    ck_assert_int_eq(set_app(definition), RK_OK);
+    for (uint32_t i = 0; i < 3; i++) {
+        put("shop/v", i == 1 ? "2" : "1");
+        run_for(2 * APP_CENSUS_INTERVAL_MS);
+        ck_assert_uint_eq(figure(RK_FIGURE_ROLLOUTS_STUCK), i == 1);
+    }
+}
+END_TEST
+
 START_TEST(newest_failures_are_named_when_there_are_too_many)
 {
     const struct rk_app_alerts *alerts = &fixture.node->status.meters->app_alerts;
@@ -334,5 +350,6 @@ TEST_SUITE(rollouts)
     tcase_add_loop_test(tcase, bake_starts_again_after_a_gap_in_the_checks, 0, 4);
     tcase_add_loop_test(tcase, overdue_step_is_stuck_unless_it_is_a_pause, 0, 2);
     tcase_add_test(tcase, broken_apps_are_counted_across_slices);
+    tcase_add_test(tcase, change_that_waits_for_a_missing_predecessor_is_stuck);
     tcase_add_test(tcase, newest_failures_are_named_when_there_are_too_many);
 }
