@@ -9649,6 +9649,9 @@ components:
         Deferred:
           type: boolean
           description: Whether changes wait for the first step of the running rollout.
+        OnlyInherited:
+          type: boolean
+          description: Present if settings are held back only because a predecessor holds them, and not because of `Rollout`.
         After:
           type: string
           description: The predecessor, as in the definition.

@@ -270,18 +270,29 @@ static bool setting_read(struct rk_reader *in, struct setting *ret, struct rk_by
     return !in->has_failed;
 }
 
-bool app_held_has_failure(struct rk_bytes record)
+static bool record_has(struct rk_bytes record, enum state first, enum state last)
 {
     struct rk_reader in = {.rest = record};
     struct rk_bytes path;
     struct setting it;
 
     while (setting_read(&in, &it, &path)) {
-        if (it.state >= JOINED && it.state <= FAILED) {
+        if (it.state >= first && it.state <= last) {
             return true;
         }
     }
     return false;
+}
+
+bool app_held_has_failure(struct rk_bytes record)
+{
+    return record_has(record, JOINED, FAILED);
+}
+
+bool app_held_is_only_inherited(const struct sm_app *app)
+{
+    return app->hold.inherits && app->pending_number == 0 &&
+           !record_has(app->hold.record, JOINED, WITHDRAWN);
 }
 
 static void record_read(struct rk_bytes record, struct app_paths *ret)

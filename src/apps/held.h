@@ -45,5 +45,7 @@ bool app_held_is_inherited(const struct app_held *held, size_t place);
 void app_held_list(const struct sm_root *root, const struct sm_app *app, struct app_paths *ret);
 /* Whether the record has settings of a failed rollout, and not only those that an operator withdrew. Parses no document. */
 bool app_held_has_failure(struct rk_bytes record);
+/* Whether the app has no rollout in progress, and holds settings back only because a predecessor does. Parses no document. */
+bool app_held_is_only_inherited(const struct sm_app *app);
 
 #endif

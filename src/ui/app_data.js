@@ -139,14 +139,13 @@ export function gateStateOf({ State, App, Reason }) {
  * The conditions of an app that need attention.
  * @param {App} app
  */
-export function conditionsOf({ Fault, Gate, Rollout, Stalled, Counts: { Critical, Healthy, Rejecting } }) {
-  const isInherited = Gate && Gate.State === 'held';
+export function conditionsOf({ Fault, Gate, OnlyInherited, Rollout, Stalled, Counts: { Critical, Healthy, Rejecting } }) {
   return /** @type {[Tone, string][]} */ ([
     Fault && ['bad', `Broken (${Fault})`],
     Critical && (Healthy ? ['warn', `${count(Critical, 'instance')} failing`] : ['bad', 'No healthy instance']),
     Stalled && ['bad', 'Stalled'],
-    Rollout && (isActive(Rollout) || Rollout.Held)
-      && (['succeeded', 'cancelled'].includes(Rollout.State) ? !isInherited && ['warn', 'Settings held back'] : stateOf(Rollout)),
+    Rollout && !OnlyInherited && (isActive(Rollout) || Rollout.Held)
+      && (['succeeded', 'cancelled'].includes(Rollout.State) ? ['warn', 'Settings held back'] : stateOf(Rollout)),
     Gate && Gate.State !== 'open' && gateStateOf(Gate),
     Rejecting && ['warn', `${count(Rejecting, 'instance')} rejected a version`],
   ].filter(Boolean));

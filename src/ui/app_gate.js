@@ -36,6 +36,6 @@ export function gateView({ Name, Gate: gate }) {
     return untested ? [div('bar', untested)] : [];
   }
   return [div('bar', h('h2', {}, state(...gateStateOf(gate))), button('Promote', () => confirmPromotion(Name, gate))),
-    div('', h('p', {}, `${Message.replace(/^the/, 'The')}. `, App && h('a', { href: linkTo('apps', { app: App }) }, `Open ${App}`)),
+    div('', h('p', {}, `${Message.replace(/^./, (first) => first.toUpperCase())}. `, App && h('a', { href: linkTo('apps', { app: App }) }, `Open ${App}`)),
       list('Settings', Settings), untested)];
 }

@@ -87,9 +87,7 @@ export class RolloutPanel {
     fill(this.gate, ...gateView(app));
     this.stall.hidden = !app.Stalled;
     fill(this.stall, ...app.Stalled ? stallOf(app) : []);
-    // The last rollout has nothing to do with settings that only a predecessor holds back.
-    const isInherited = app.Gate && app.Gate.State === 'held' && app.HeldBack.length <= (app.Gate.Settings || []).length;
-    if (!rollout || (isInherited && !isActive(rollout))) {
+    if (!rollout || app.OnlyInherited) {
       this.card.hidden = true;
       return;
     }

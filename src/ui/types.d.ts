@@ -44,7 +44,7 @@ interface Violation { Key: string; Line: number; Column: number; Path: string; R
 interface App {
   Name: string; Service: string; Layers: { Name: string; Optional: boolean }[]; Policy: { Steps: string[]; Bake: string } | null;
   Version: number; VersionID: string; Fault: string; FaultDetail: string; HasSecrets: boolean; Rollout: Rollout | null;
-  Stalled: boolean; Deferred: boolean; After?: string; Gate?: Gate;
+  Stalled: boolean; Deferred: boolean; After?: string; Gate?: Gate; OnlyInherited?: boolean;
   Counts: { Instances: number; Healthy: number; Critical: number; Rejecting: number; Outdated: number };
 }
 

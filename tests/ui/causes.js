@@ -108,7 +108,8 @@ exports['apps wait for their pilot, are listed under its failure, and can be pro
   await page.sees('.problems', '89 apps: Waits for billing/prod');
   await crash(pilot);
   await page.sees('.cause h2', '90 apps');
-  await page.sees('.affected', 'Held back by billing/prod');
+  await page.sees('.affected', 'and 83 more');
+  assert.deepStrictEqual(await page.texts('.affected .state'), ['Rollout failed.', 'Held back by billing/prod.']);
   await page.screenshot('cause-pilot');
   await page.click('.affected a', 'billing-web/prod');
   await page.sees('.gate .tag', 'db.port');

@@ -15,6 +15,7 @@
 #include "api/extra.h"
 #include "api/router.h"
 #include "api/secret_reads.h"
+#include "apps/held.h"
 #include "base/heap.h"
 #include "base/text/parse.h"
 
@@ -113,6 +114,9 @@ static void summary_open(struct listing *listing, const struct sm_app_version *s
     app_id_render(json, "VersionID", &listing->version.id);
     rk_json_member_bool(json, "Pending", sm_app_is_stale(view->root, app));
     rk_json_member_bool(json, "Deferred", app->hold.is_deferred);
+    if (app_held_is_only_inherited(app)) {
+        rk_json_member_bool(json, "OnlyInherited", true);
+    }
     rk_json_member_text(json, "Fault", sm_app_fault_text(app->fault));
     app_readable_fault_render(json, view, listing->is_of_one_app);
     if (listing->is_of_one_app) {

@@ -158,7 +158,7 @@ static void held_blame(struct past *past, const struct sm_rollout *rollout, stru
         held_trace(past, stable, &held, blame);
     }
     /* The last rollout says nothing about settings that a predecessor holds back. */
-    if (held.count > 0 && blame->count == 0 && !app->hold.inherits &&
+    if (held.count > 0 && blame->count == 0 && !app_held_is_only_inherited(app) &&
         rollout->state >= SM_ROLLOUT_FAILED && rollout->state <= SM_ROLLOUT_ROLLED_BACK &&
         rollout->number != app->served_number) {
         blame_add(blame, rollout->cause_index, false);
