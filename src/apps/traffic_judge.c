@@ -198,6 +198,13 @@ static bool is_recent(const struct traffic_step *step, uint64_t time_ms)
     return traffic_is_recent(&step->app->definition.policy, time_ms, step->now_ms);
 }
 
+/* Stricter than is_recent(), so that counts that have only just stopped are not taken for a lack of requests. */
+static bool still_arrives(const struct traffic_step *step, uint64_t counted_ms)
+{
+    return counted_ms > 0 &&
+           counted_ms + sm_app_traffic_timeout_ms(&step->app->definition.policy) / 2 > step->now_ms;
+}
+
 static bool step_judge(const struct traffic_series *series, const struct traffic_step *step,
                        double score, enum sm_traffic_state *ret)
 {
@@ -207,6 +214,7 @@ static bool step_judge(const struct traffic_series *series, const struct traffic
     const bool is_early = is_recent(step, warm_ms) || is_recent(step, series->warming_ms);
     const bool is_missing = !is_early && !is_recent(step, series->counted_ms);
     const bool is_flowing = is_early || is_recent(step, evidence.last_ms);
+    const bool stable_serves = is_recent(step, series->stable_ms);
 
     if (sm_rollout_is_in_first_step(step->rollout) &&
         series->requests_count < policy->min_requests) {
@@ -214,7 +222,13 @@ static bool step_judge(const struct traffic_series *series, const struct traffic
         return false;
     }
     /* An outage may show in the checks of the stable instances before it does in those of the canary. */
-    if (!step->has_live_stable && !(step->has_stable && is_recent(step, series->stable_ms))) {
+    if (!step->has_live_stable && !(step->has_stable && stable_serves)) {
+        *ret = SM_TRAFFIC_NO_STABLE;
+        return true;
+    }
+    /* Many programs have no counts until their first request, which a quiet app may not get. */
+    if (is_missing && !stable_serves && still_arrives(step, series->stable_counted_ms) &&
+        series->requests_count == 0) {
         *ret = SM_TRAFFIC_NO_STABLE;
         return true;
     }
@@ -222,14 +236,22 @@ static bool step_judge(const struct traffic_series *series, const struct traffic
         *ret = is_missing ? SM_TRAFFIC_MISSING : SM_TRAFFIC_OUTAGE;
         return false;
     }
-    /* A load balancer may have ejected a suspect canary, so its lack of requests must not acquit it. */
-    if (is_flowing || (score >= SUSPECT_SCORE && is_recent(step, series->stable_ms))) {
-        *ret = SM_TRAFFIC_COMPARING;
-        return evidence.fresh_count == SM_APP_TRAFFIC_INTERVALS && score <= 0;
+    /* Requests that hang are never counted, and a load balancer may eject a bad canary. A new leader has not seen the
+     * requests stop, so it relies on the logged state. */
+    const bool has_stopped = !is_flowing && (series->has_lost_requests || score >= SUSPECT_SCORE);
+    const bool was_missing =
+        step->rollout->traffic.state == SM_TRAFFIC_MISSING && evidence.last_ms == 0;
+    if ((has_stopped || was_missing) && (stable_serves || is_early)) {
+        *ret = SM_TRAFFIC_MISSING;
+        return false;
     }
-    *ret = is_recent(step, series->stable_ms) ? SM_TRAFFIC_IDLE : SM_TRAFFIC_NO_STABLE;
-    /* Counts that have only just stopped are about to be reported as missing. */
-    return series->counted_ms + sm_app_traffic_timeout_ms(policy) / 2 > step->now_ms;
+    if (is_flowing) {
+        *ret = SM_TRAFFIC_COMPARING;
+        return evidence.fresh_count == SM_APP_TRAFFIC_INTERVALS && score <= 0 &&
+               !series->has_lost_requests;
+    }
+    *ret = stable_serves ? SM_TRAFFIC_IDLE : SM_TRAFFIC_NO_STABLE;
+    return still_arrives(step, series->counted_ms);
 }
 
 bool traffic_judge(const struct traffic_series *series, const struct traffic_step *step,

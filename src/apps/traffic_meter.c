@@ -10,6 +10,8 @@
 enum {
     FORGET_MS = 60 * 60 * 1000,
     FORGET_COUNT = 2, /* for each sample, which adds at most one instance */
+    /* Once each stable instance has served so many, chance does not explain a candidate with too few requests. */
+    AMPLE_REQUESTS = 3 * TRAFFIC_REQUESTS_MIN,
 };
 
 struct instance {
@@ -22,6 +24,8 @@ struct instance {
     uint64_t received_ms;
     uint64_t used_ms; /* the start of its warm-up; 0 until its first request */
     bool is_counted;  /* its last sample was usable */
+    bool
+        shares_load; /* it serves at the same time as others, unlike a standby; a rollout does not clear this */
     struct traffic_member member;
 };
 TAILQ_HEAD(instances, instance);
@@ -180,6 +184,7 @@ static void baselines_learn(struct app *app, const struct traffic_subject *subje
          it = TAILQ_NEXT(it, in_app)) {
         if (role_of(it, subject) == ROLE_STABLE) {
             traffic_member_learn(&it->member, &typical);
+            it->shares_load &= !it->is_counted || it->member.counts.requests > 0;
         }
     }
 }
@@ -191,14 +196,22 @@ static void interval_end(struct app *app, const struct traffic_subject *subject)
     struct traffic_group groups[ROLES_COUNT] = {{.members_count = 0}};
     const struct traffic_group *stable = &groups[ROLE_STABLE];
     uint64_t counted[ROLES_COUNT] = {0};
+    uint32_t serving_count = 0;
+    bool expects_requests = false;
     struct instance *it = NULL;
 
     for (it = TAILQ_FIRST(&app->instances); it != NULL; it = TAILQ_NEXT(it, in_app)) {
         const enum role role = role_of(it, subject);
-        traffic_group_add(&groups[role], &it->member);
-        counted[role] +=
+        const bool is_counted =
             it->is_counted && traffic_is_recent(policy, it->received_ms, subject->now_ms);
+        traffic_group_add(&groups[role], &it->member);
+        counted[role] += is_counted;
+        serving_count += it->member.counts.requests > 0;
+        expects_requests |= role == ROLE_CANDIDATE && is_counted && it->shares_load;
     }
+    app->series.has_lost_requests = expects_requests &&
+                                    groups[ROLE_CANDIDATE].requests_count < TRAFFIC_REQUESTS_MIN &&
+                                    stable->requests_count > AMPLE_REQUESTS * counted[ROLE_STABLE];
     if (sm_rollout_is_active(subject->rollout)) {
         struct traffic_interval interval = traffic_groups_compare(&groups[ROLE_CANDIDATE], stable);
         if (!traffic_is_comparable(&interval) && counted[ROLE_CANDIDATE] > 0 &&
@@ -216,6 +229,7 @@ static void interval_end(struct app *app, const struct traffic_subject *subject)
         return;
     }
     for (it = TAILQ_FIRST(&app->instances); it != NULL; it = TAILQ_NEXT(it, in_app)) {
+        it->shares_load |= serving_count > 1 && it->member.counts.requests > 0;
         it->member.counts = (struct traffic_counts){.requests = 0};
     }
 }
@@ -305,7 +319,8 @@ void traffic_meter_add(struct traffic_meter *meter, const struct traffic_subject
         series->counted_ms = subject->now_ms;
     } else if (role == ROLE_CANDIDATE) {
         series->warming_ms = subject->now_ms;
-    } else if (role == ROLE_STABLE && count > 0) {
-        series->stable_ms = subject->now_ms;
+    } else if (role == ROLE_STABLE && it->is_counted) {
+        series->stable_counted_ms = subject->now_ms;
+        series->stable_ms = count > 0 ? subject->now_ms : series->stable_ms;
     }
 }

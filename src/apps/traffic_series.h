@@ -28,10 +28,14 @@ struct traffic_series {
     double usual_latency_us; /* before the rollout; 0: unknown */
 
     /* When each of these last happened, or 0. */
-    uint64_t received_ms; /* any instance sent counts */
-    uint64_t counted_ms;  /* an instance of the candidate sent usable counts, if only zeros */
-    uint64_t warming_ms;  /* an instance of the candidate was warming up */
-    uint64_t stable_ms;   /* a stable instance served a request */
+    uint64_t received_ms;       /* any instance sent counts */
+    uint64_t counted_ms;        /* an instance of the candidate sent usable counts, if only zeros */
+    uint64_t warming_ms;        /* an instance of the candidate was warming up */
+    uint64_t stable_ms;         /* a stable instance served a request */
+    uint64_t stable_counted_ms; /* a stable instance sent usable counts, if only zeros */
+
+    /* The candidate's instances used to share the load, but only the stable ones serve in the open interval. */
+    bool has_lost_requests;
 
     uint32_t intervals_count;
     struct traffic_interval intervals[TRAFFIC_INTERVALS_MAX]; /* oldest first */

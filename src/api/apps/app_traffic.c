@@ -65,7 +65,7 @@ void app_traffic_message_render(struct rk_json *json, const struct sm_app_policy
 {
     static const char *const messages[SM_TRAFFIC_LATENCY + 1] = {
         [SM_TRAFFIC_COMPARING] = "Comparing the candidate's requests with the stable version's.",
-        [SM_TRAFFIC_MISSING] = "Waiting for request counts, which no chosen instance sends.",
+        [SM_TRAFFIC_MISSING] = "Waiting, as the chosen instances send no counts or serve nothing.",
         [SM_TRAFFIC_OUTAGE] = "Waiting for the end of an outage that affects both versions.",
         [SM_TRAFFIC_NO_STABLE] = "No stable instance reports requests, so health decides.",
         [SM_TRAFFIC_IDLE] = "There are too few requests to compare, so health decides.",

@@ -20,6 +20,7 @@ static struct load loads[5]; /* by version */
 static struct host {
     struct load extra;
     bool has_left;
+    bool is_standby;
     struct traffic_sample sample;
 } hosts[COUNT];
 
@@ -32,7 +33,7 @@ static void sample_send(uint32_t i, struct traffic_sample sample)
 
 static void host_serve(uint32_t i)
 {
-    const struct load load = loads[target_of(i)];
+    const struct load load = hosts[i].is_standby ? idle : loads[target_of(i)];
     struct traffic_sample *sample = &hosts[i].sample;
 
     if (instance_of(i).applied_number != target_of(i)) {
@@ -209,10 +210,12 @@ END_TEST
 START_TEST(health_decides_without_a_comparison)
 {
     static const enum sm_traffic_state states[] = {SM_TRAFFIC_NONE, SM_TRAFFIC_NO_STABLE,
-                                                   SM_TRAFFIC_IDLE};
-    const struct load candidates[] = {mute, failing, idle};
+                                                   SM_TRAFFIC_IDLE, SM_TRAFFIC_NO_STABLE};
+    const struct load stables[] = {mute, mute, good, idle};
+    const struct load candidates[] = {mute, failing, idle, mute};
 
-    loads[1] = _i < 2 ? mute : good;
+    loads[1] = stables[_i];
+    hosts[0].is_standby = states[_i] == SM_TRAFFIC_IDLE;
     change_start("1,pause", COUNT, candidates[_i]);
     expect_after(_i == 0 ? BAKE_MS / INTERVAL_MS + 2 : STEP + 2, "paused/pause 2 2111", states[_i]);
 }
@@ -230,7 +233,43 @@ START_TEST(suspect_canary_does_not_pass_by_losing_its_traffic)
     change_start("1,100%", COUNT, failing);
     serve(WARM_UP + 5);
     loads[2] = idle;
-    expect_after(LONG, "running 1 2111", SM_TRAFFIC_COMPARING);
+    expect_after(LONG, "running 1 2111", SM_TRAFFIC_MISSING);
+}
+END_TEST
+
+/* The requests hang from the switch, during the test, or shortly before the end of the bake. */
+START_TEST(canary_whose_requests_hang_waits_even_under_a_new_leader)
+{
+    fleet.definition.policy.bake_ms = (uint64_t)(STEP + 5) * INTERVAL_MS;
+    change_start("1,pause", COUNT, good);
+    serve(STEP / 2 * (uint32_t)_i);
+    loads[2] = idle;
+    expect_after(LONG, "running 1 2111", SM_TRAFFIC_MISSING);
+    leader_change();
+    expect_after(LONG, "running 1 2111", SM_TRAFFIC_MISSING);
+    loads[2] = good;
+    expect_after(STEP, "paused/pause 2 2111", SM_TRAFFIC_COMPARING);
+}
+END_TEST
+
+START_TEST(canary_that_was_drained_before_the_change_is_idle)
+{
+    fleet_start("1,pause", COUNT);
+    serve(STEP);
+    hosts[0].is_standby = true;
+    serve(3);
+    push(V2);
+    expect_after(STEP + 2, "paused/pause 2 2111", SM_TRAFFIC_IDLE);
+}
+END_TEST
+
+START_TEST(absurd_counts_are_clamped)
+{
+    change_start("1,100%", COUNT,
+                 (struct load){.requests = 7, .errors = 1ULL << 55, .latency_ms = 1ULL << 45});
+    expect_after(STEP, "failed/traffic 1 1111", SM_TRAFFIC_ERRORS);
+    ck_assert_uint_eq(rollout_now().traffic.candidate.errors_ppm, SM_TRAFFIC_MILLION);
+    ck_assert_uint_eq(rollout_now().traffic.candidate.latency_us, UINT32_MAX);
 }
 END_TEST
 
@@ -345,9 +384,12 @@ TEST_SUITE(rollout_traffic)
     tcase_add_test(tcase, outage_that_fails_only_the_stable_checks_passes_nothing);
     tcase_add_test(tcase, first_step_waits_for_min_requests);
     tcase_add_loop_test(tcase, missing_counts_never_pass_even_under_a_new_leader, 0, 4);
-    tcase_add_loop_test(tcase, health_decides_without_a_comparison, 0, 3);
+    tcase_add_loop_test(tcase, health_decides_without_a_comparison, 0, 4);
     tcase_add_test(tcase, single_instance_needs_only_its_bake_time);
     tcase_add_test(tcase, suspect_canary_does_not_pass_by_losing_its_traffic);
+    tcase_add_loop_test(tcase, canary_whose_requests_hang_waits_even_under_a_new_leader, 0, 3);
+    tcase_add_test(tcase, canary_that_was_drained_before_the_change_is_idle);
+    tcase_add_test(tcase, absurd_counts_are_clamped);
     tcase_add_test(tcase, light_traffic_is_judged_in_longer_intervals);
     tcase_add_loop_test(tcase, new_leader_or_canary_still_finds_the_fault, 0, 2);
     tcase_add_loop_test(tcase, replacing_candidate_is_judged_by_its_own_requests, 0, 2);

@@ -44,6 +44,8 @@ static const struct scenario {
     {"good", 10, 1800, 0, 1, false, 40, 5},
     {"good", 2, 1800, 0, 1, false, 40, 10},
     {"good, under a new leader", 10, 120, 0, 1, true, 200, 10},
+    {"10 points of errors, under a new leader", 10, 120, 0.1, 1, true, 200, 10},
+    {"triple latency, under a new leader", 10, 120, 0, 3, true, 200, 30},
 };
 
 struct host {
