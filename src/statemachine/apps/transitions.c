@@ -114,7 +114,8 @@ static void first_step_inherit(struct sm_edit *edit, const struct sm_rollout *ol
                               now_ms < old->step_ms + policy->ready_timeout_ms;
 
     edit->rollout.began_ms = is_replaced || was_deferred ? old->began_ms : now_ms;
-    edit->rollout.is_final = now_ms >= edit->rollout.began_ms + sm_app_round_ms(policy);
+    edit->rollout.is_final =
+        now_ms >= edit->rollout.began_ms + sm_rollout_round_ms(&edit->rollout, policy);
 }
 
 static void start(struct sm_edit *edit, const struct sm_app_version *candidate)
@@ -122,9 +123,9 @@ static void start(struct sm_edit *edit, const struct sm_app_version *candidate)
     const struct sm_rollout old = edit->rollout;
 
     sm_edit_renew_rollout(edit, candidate);
-    first_step_inherit(edit, &old);
     edit->rollout.first_number = sm_rollout_is_active(&old) ? old.first_number : candidate->number;
     edit->rollout.steps = edit->app.definition.policy.steps;
+    first_step_inherit(edit, &old);
     edit->status.pending_number = candidate->number;
     step_begin(edit, 0);
 }

@@ -370,6 +370,37 @@ START_TEST(step_may_have_its_own_bake_time)
 }
 END_TEST
 
+static void long_step_start(void)
+{
+    loads[1] = loads[2] = mute;
+    fleet_start("1", COUNT);
+    fleet.definition.policy.steps.has_bake[0] = true;
+    fleet.definition.policy.steps.bakes_ms[0] = LONG * INTERVAL_MS;
+    ck_assert(apply(set_command(&fleet.definition)) == SM_DONE);
+    push(V2);
+    serve(2);
+}
+
+START_TEST(changes_replace_each_other_for_the_bake_time_of_the_first_step)
+{
+    long_step_start();
+    replica.time_ms += TIMEOUT_MS + (uint64_t)(_i == 0 ? BAKE_MS : LONG * INTERVAL_MS);
+    push(V3);
+    ck_assert_int_eq(rollout_now().is_final, _i);
+}
+END_TEST
+
+START_TEST(rollback_does_not_inherit_the_bake_time_of_a_step)
+{
+    long_step_start();
+    expect_after(LONG + STEP, "succeeded 1 2222", SM_TRAFFIC_NONE);
+    ck_assert(control(SM_APP_ROLLBACK, 1));
+    ck_assert_uint_eq(rollout_now().pace.former_number, 2);
+    serve(STEP + (TIMEOUT_MS + BAKE_MS) / INTERVAL_MS);
+    ck_assert_uint_eq(rollout_now().pace.former_number, 0);
+}
+END_TEST
+
 TEST_SUITE(rollout_traffic)
 {
     tcase_add_checked_fixture(tcase, traffic_open, rollout_close);
@@ -396,4 +427,7 @@ TEST_SUITE(rollout_traffic)
     tcase_add_test(tcase, late_copies_and_resets_add_no_requests);
     tcase_add_test(tcase, full_meter_makes_room_once_instances_are_silent);
     tcase_add_test(tcase, step_may_have_its_own_bake_time);
+    tcase_add_loop_test(tcase, changes_replace_each_other_for_the_bake_time_of_the_first_step, 0,
+                        2);
+    tcase_add_test(tcase, rollback_does_not_inherit_the_bake_time_of_a_step);
 }
