@@ -29,11 +29,23 @@ bool app_gate_is(const json_t *app, const char *state)
     return state_is(json_object_get(app, "Gate"), state);
 }
 
+static bool rollback_has_failed(const json_t *rollout)
+{
+    return state_is(rollout, "failed") && json_array_size(json_object_get(rollout, "Steps")) == 0;
+}
+
+/* A failed rollback holds nothing back, but still raises an alert. */
+bool app_only_inherits(const json_t *app)
+{
+    return reply_is_true(app, "OnlyInherited") &&
+           !rollback_has_failed(json_object_get(app, "Rollout"));
+}
+
 void rollout_describe(const json_t *app, struct rk_buf *out)
 {
     const json_t *rollout = json_object_get(app, "Rollout");
     const size_t steps_count = json_array_size(json_object_get(rollout, "Steps"));
-    const bool is_failed_rollback = state_is(rollout, "failed") && steps_count == 0;
+    const bool is_failed_rollback = rollback_has_failed(rollout);
 
     reply_append_field(out, is_failed_rollback ? "the rollback to version " : "version ", rollout,
                        "Version");

@@ -26,5 +26,7 @@ struct app_lag app_lag_of(const json_t *app);
 
 /* Whether the app has a predecessor, and its gate has this state. */
 bool app_gate_is(const json_t *app, const char *state);
+/* Whether a predecessor holds settings back, and the app's own last rollout needs no attention. */
+bool app_only_inherits(const json_t *app);
 
 #endif

@@ -31,6 +31,8 @@ static void app_append(struct rk_buf *table, const json_t *app)
     } else if (app_gate_is(app, "waiting") &&
                !rollout_is_in_progress(json_object_get(app, "Rollout"))) {
         rk_buf_append_text(table, "waiting\t");
+    } else if (app_only_inherits(app)) {
+        rk_buf_append_text(table, "held\t");
     } else {
         reply_append_cell(table, json_object_get(app, "Rollout"), "State", '\t');
     }
@@ -123,7 +125,8 @@ static void gate_append(struct rk_buf *text, const json_t *app)
 
 static void rollout_append(const struct cli *cli, struct rk_buf *text, const json_t *app)
 {
-    if (json_is_object(json_object_get(app, "Rollout"))) {
+    /* An old failure would look like the reason for a hold that comes from a predecessor. */
+    if (json_is_object(json_object_get(app, "Rollout")) && !app_only_inherits(app)) {
         rk_buf_append_text(text, "\nRollout:    ");
         rollout_describe(app, text);
         app_traffic_describe(cli, app, "\nTraffic:    ", text);

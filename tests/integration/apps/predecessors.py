@@ -129,6 +129,31 @@ def test_wait_fails_when_somebody_has_to_act() -> None:
     assert "Gate" not in status("stuck/prod")
 
 
+def test_inherited_hold_is_not_explained_by_an_old_rollout() -> None:
+    def abort(app: str, key: str, value: str) -> None:
+        put(key, value)
+        document(app)
+        run(f"app abort {app}")
+
+    def shown() -> tuple[str, bool]:
+        text = run("app status old/prod")
+        row = next(line for line in run("app list").splitlines() if line.startswith("old/prod"))
+        return row.split()[4], "\nRollout:" in text
+
+    define("old")
+    put("old/prod.yaml", "c: 1")
+    run("app set old/prod --layer old/all.yaml --layer old/prod.yaml")
+    document("old/prod")
+    run("app set old/prod --steps 1")
+    abort("old/prod", "old/prod.yaml", "c: 2")
+    abort("old/staging", "old/all.yaml", "{a: 2, b: 1}")
+    wait_for("both are held", lambda: status("old/prod")["HeldBack"] == ["a", "c"])
+    same(shown(), ("aborted", True))
+    put("old/prod.yaml", "c: 1")
+    wait_for("only the inherited hold is left", lambda: status("old/prod").get("OnlyInherited"))
+    same(shown(), ("held", False))
+
+
 def test_hidden_predecessor_is_neither_revealed_nor_lost() -> None:
     define("acl")
     run("acl policy create prod -",
