@@ -142,6 +142,28 @@ START_TEST(apps_share_entries_of_bounded_size)
 }
 END_TEST
 
+START_TEST(stream_of_writes_to_a_large_app_creates_few_versions)
+{
+    enum { WRITES = 40 };
+
+    put_filled("big/filler", 'x', 128 << 10);
+    define("big", "big/");
+    start_shop();
+    for (uint32_t i = 0; i < WRITES; i++) {
+        put("big/v", name_of(i));
+        put("shop/v", name_of(i));
+        run_for(10);
+    }
+    ck_assert_uint_ge(served("shop").number, WRITES / 4);
+    const raft_index written = context->view.last.index;
+    put("big/v", "last");
+    run_for(300);
+    ck_assert_uint_gt(app_of("big").merged_index, written);
+    ck_assert_uint_lt(served("big").number, WRITES / 4);
+    assert_quiet();
+}
+END_TEST
+
 START_TEST(constant_writes_starve_no_app)
 {
     put("shared/v", "1");
@@ -450,6 +472,7 @@ TEST_SUITE(merges)
     tcase_add_test(tcase, only_a_changed_document_gets_a_version_with_a_new_id);
     tcase_add_test(tcase, broken_app_keeps_its_version_until_it_is_repaired);
     tcase_add_loop_test(tcase, apps_share_entries_of_bounded_size, 0, 2);
+    tcase_add_test(tcase, stream_of_writes_to_a_large_app_creates_few_versions);
     tcase_add_test(tcase, constant_writes_starve_no_app);
     tcase_add_test(tcase, small_change_overtakes_a_large_one);
     tcase_add_test(tcase, merge_that_a_leader_change_interrupts_is_repeated);
