@@ -9603,7 +9603,7 @@ components:
           description: The predecessor that is the cause. Empty if the gate is open or that app is hidden.
         Reason:
           type: string
-          enum: ["", rollout, held, no-policy, broken, missing]
+          enum: ["", rollout, held, no-policy, broken, missing, unproven]
           description: The state of that app.
         Message:
           type: string

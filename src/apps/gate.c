@@ -202,6 +202,13 @@ static bool gets_change(const struct app_gate *gate, const struct predecessor *i
            ours->kind != theirs->kind || app_path_digest(it->keys.root, path) == change->digest;
 }
 
+/* A first version is stable without a rollout. If it counted, recreating a predecessor would release the change that
+ * had failed there. */
+static bool is_unproven(const struct app_gate *gate, const struct predecessor *it)
+{
+    return it->app.served_number == 1 && it->app.create_index > gate->app->stable_index;
+}
+
 static void change_judge(const struct app_gate *gate, const struct predecessor *it, uint8_t place,
                          struct change *change)
 {
@@ -221,6 +228,9 @@ static void change_judge(const struct app_gate *gate, const struct predecessor *
                                 : change->digest;
     if (app_setting_has_digest(it->stable.root, path, digest)) {
         change->cause.verdict = is_awaited ? APP_GATE_ROLLOUT : APP_GATE_PASSED;
+        if (is_unproven(gate, it)) {
+            change->cause = (struct app_gate_cause){APP_GATE_UNPROVEN, place};
+        }
         change->is_decided = true;
         return;
     }

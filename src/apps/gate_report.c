@@ -9,7 +9,7 @@ enum { TRUNCATED_OFFSET = 2, SETTING_FIXED_SIZE = 13 };
 static struct app_gate_cause cause_read(struct rk_reader *in)
 {
     struct app_gate_cause cause = {.verdict =
-                                       (enum app_gate_verdict)rk_read_u8(in, 0, APP_GATE_MISSING)};
+                                       (enum app_gate_verdict)rk_read_u8(in, 0, APP_GATE_UNPROVEN)};
 
     cause.place = rk_read_u8(in, 0, SM_APP_CHAIN_MAX - 1);
     return cause;

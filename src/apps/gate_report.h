@@ -17,6 +17,7 @@ enum app_gate_verdict {
     APP_GATE_NO_POLICY,
     APP_GATE_BROKEN,
     APP_GATE_MISSING,
+    APP_GATE_UNPROVEN, /* it has the value only because its first version needed no rollout */
 };
 
 struct app_gate_cause {

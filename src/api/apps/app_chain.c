@@ -99,6 +99,7 @@ static void cause_render(struct rk_json *json, const struct app_view *view,
         [APP_GATE_NO_POLICY] = {"no-policy", ", which has no rollout policy"},
         [APP_GATE_BROKEN] = {"broken", ", which is broken"},
         [APP_GATE_MISSING] = {"missing", ", which does not exist"},
+        [APP_GATE_UNPROVEN] = {"unproven", ", which is new and has yet to complete a rollout"},
     };
     const struct sm_app_chain chain = sm_app_chain_of(view->root, &view->app.definition);
     const bool is_open = cause.verdict < APP_GATE_HELD;
@@ -107,13 +108,18 @@ static void cause_render(struct rk_json *json, const struct app_view *view,
                           is_shown(view->access, view->root, chain.names[cause.place]);
     char name[SM_APP_NAME_SIZE_MAX + 1] = "";
     char message[2 * SM_APP_NAME_SIZE_MAX];
+    const char *remark = "";
 
     if (is_named) {
+        const struct sm_rollout rollout = sm_rollout_get(view->root, chain.names[cause.place]);
         rk_bytes_copy(name, chain.names[cause.place]);
+        remark = cause.verdict == APP_GATE_ROLLOUT && rollout.reason == SM_ROLLOUT_NO_INSTANCES
+                     ? ", which has no instances"
+                     : texts[cause.verdict].remark;
     }
     (void)snprintf(message, sizeof(message), "%s %s%s",
                    is_held ? "settings are held back in" : "the change waits until it is stable in",
-                   is_named ? name : "a predecessor", is_named ? texts[cause.verdict].remark : "");
+                   is_named ? name : "a predecessor", remark);
     rk_json_member_text(json, "State", is_open ? "open" : is_held ? "held" : "waiting");
     rk_json_member_text(json, "App", name);
     rk_json_member_text(json, "Reason", is_named ? texts[cause.verdict].reason : "");

@@ -229,7 +229,8 @@ static const struct description reasons[] = {
     [SM_ROLLOUT_HEALTH_UNKNOWN] =
         {"health-unknown", "Waiting until the cluster can judge the health of instances again."},
     [SM_ROLLOUT_REQUESTED] = {"requested", NULL},
-    [SM_ROLLOUT_REVERTED] = {"reverted", "The keys were changed back to the stable content."},
+    [SM_ROLLOUT_REVERTED] = {"reverted",
+                             "Its settings were reverted in the keys, or are now held back."},
     [SM_ROLLOUT_POLICY_REMOVED] = {"policy-removed", "The rollout policy was removed."},
     [SM_ROLLOUT_RESTORED] = {"restored", "A backup was restored."},
     [SM_ROLLOUT_STOPPED] = {"stopped",

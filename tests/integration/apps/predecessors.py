@@ -103,8 +103,8 @@ def test_preview_status_and_wait_show_the_predecessor() -> None:
     preview = run("kv sync shown shown --dry-run")
     assert "Untested by any predecessor: b\n  The change would wait for a predecessor." in preview, preview
     run("kv sync shown shown --yes")
-    text = run("app status shown/prod")
-    assert "waits until it is stable in shown/staging: a\nUntested:   b\n" in text, text
+    text = "waits until it is stable in shown/staging, which has no instances: a\nUntested:   b\n"
+    wait_for("the status names the cause", lambda: text in run("app status shown/prod"))
     with subprocess.Popen("raftkv app status shown/prod --wait --timeout 1m".split(), text=True,
                           stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as job:
         assert job.stderr and "waits until it is stable" in job.stderr.readline()
@@ -123,6 +123,8 @@ def test_wait_fails_when_somebody_has_to_act() -> None:
     same(status("stuck/prod")["HeldBack"], ["a"])
     run("app delete stuck/staging --yes")
     run("app status stuck/prod --wait", 3, "stuck/staging, which does not exist")
+    run("app set stuck/staging --layer stuck/all.yaml --steps 1")
+    run("app status stuck/prod --wait", 3, "has yet to complete a rollout")
     run("app promote stuck/prod")
     same(document("stuck/prod"), {"a": 2, "b": 1})
     run("app set stuck/prod --after none")

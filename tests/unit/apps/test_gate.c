@@ -156,6 +156,44 @@ START_TEST(unfit_predecessor_approves_nothing)
 }
 END_TEST
 
+START_TEST(recreated_predecessor_approves_nothing_before_its_first_rollout)
+{
+    start(STAGING, PROD);
+    change("all.yaml", "{a: 2, b: 1}");
+    rollout_end("staging", false);
+    prod_expect("{`a`:1,`b`:1}", APP_GATE_HELD);
+    (void)undefine("staging");
+    (void)definition_store(STAGING);
+    prod_expect("{`a`:1,`b`:1}", APP_GATE_UNPROVEN);
+    change("all.yaml", "{a: 3, b: 1}");
+    rollout_end("staging", true);
+    prod_expect("{`a`:3,`b`:1}", APP_GATE_PASSED);
+}
+END_TEST
+
+START_TEST(return_to_the_first_version_of_the_predecessor_does_not_wait)
+{
+    start(STAGING, PROD);
+    change("prod.yaml", "{a: 5}");
+    rollout_end("prod", true);
+    change("prod.yaml", "{}");
+    prod_expect("{`a`:1,`b`:1}", APP_GATE_PASSED);
+}
+END_TEST
+
+START_TEST(removal_of_all_settings_waits)
+{
+    struct sm_app_definition prod = PROD;
+
+    prod.is_spring = _i == 1;
+    start(STAGING, prod);
+    change("all.yaml", "{}");
+    prod_expect("{`a`:1,`b`:1}", APP_GATE_ROLLOUT);
+    rollout_end("staging", true);
+    prod_expect("{}", APP_GATE_PASSED);
+}
+END_TEST
+
 START_TEST(promotion_covers_only_what_was_waiting)
 {
     start(STAGING, PROD);
@@ -254,6 +292,9 @@ TEST_SUITE(gate)
     tcase_add_test(tcase, override_is_reported_while_its_value_is_in_use);
     tcase_add_loop_test(tcase, unfit_predecessor_approves_nothing, APP_GATE_NO_POLICY,
                         APP_GATE_MISSING + 1);
+    tcase_add_test(tcase, recreated_predecessor_approves_nothing_before_its_first_rollout);
+    tcase_add_test(tcase, return_to_the_first_version_of_the_predecessor_does_not_wait);
+    tcase_add_loop_test(tcase, removal_of_all_settings_waits, 0, 2);
     tcase_add_test(tcase, promotion_covers_only_what_was_waiting);
     tcase_add_loop_test(tcase, merge_rules_and_profiles_may_differ, 0, 4);
     tcase_add_test(tcase, converted_value_waits);

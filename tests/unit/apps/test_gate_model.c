@@ -14,7 +14,7 @@ static const char *const names[APPS] = {"pilot", "staging", "prod"};
 static const char *const own_layers[APPS] = {"0.yaml", "1.yaml", "2.yaml"};
 
 struct values {
-    uint32_t of[SETTINGS];
+    uint32_t of[SETTINGS + 1]; /* the last one is never shared */
 };
 
 static struct {
@@ -49,7 +49,7 @@ static void values_put(const char *key, struct values values)
 {
     char text[128] = "#\n";
 
-    for (uint32_t i = 0; i < SETTINGS; i++) {
+    for (uint32_t i = 0; i <= SETTINGS; i++) {
         if (values.of[i] != 0) {
             (void)snprintf(text + strlen(text), sizeof(text) - strlen(text), "%c: %u\n",
                            'a' + (int)i, values.of[i]);
@@ -90,6 +90,7 @@ static void repair(uint32_t app)
     for (uint32_t i = 0; i < SETTINGS; i++) {
         own.of[i] = model.uses[app][i] ? 0 : value_new(GOOD);
     }
+    own.of[SETTINGS] = value_new(GOOD);
     values_put(own_layers[app], own);
     quick_assert(definition_store(definition_for(app)) == SM_DONE);
     model.is_unfit[app] = false;
@@ -250,10 +251,11 @@ static void good_values_arrive(void)
 {
     const uint32_t setting = draw(SETTINGS);
 
-    for (uint32_t app = 0; app < APPS; app++) {
-        repair(app);
+    /* A recreated app must complete a rollout, and its first attempt may include a bad value. */
+    for (uint32_t i = 0; i < 3 * APPS; i++) {
+        repair(i / 3);
+        settle();
     }
-    settle();
     shared_write(setting, value_new(GOOD));
     settle();
     arrival_verify(setting);
