@@ -208,7 +208,7 @@ static void preview_note(struct apply *apply)
 }
 
 /* The server cannot judge a predecessor that the file has yet to create or change. manifest_read() has checked it, so the
- * dry run keeps the present one. It still has the field, so that a 0.3.0 server refuses it. */
+ * dry run keeps the present one. */
 static bool definition_try(struct apply *apply, const char *name, json_t *wanted,
                            const json_t *live)
 {
@@ -221,7 +221,11 @@ static bool definition_try(struct apply *apply, const char *name, json_t *wanted
     json_t *present = json_object_get(live, "After");
     json_t *trial = json_copy(wanted);
     json_object_set_new(trial, "After", present != NULL ? json_incref(present) : json_string(""));
-    const bool is_ok = definition_put(&apply->call, name, trial, cas, true);
+    bool is_ok = definition_put(&apply->call, name, trial, cas, true);
+    if (is_ok && json_object_get(apply->call.json, "Preview") == NULL) {
+        /* A 0.3.0 server ignores the empty field. It must refuse the real one before anything is written. */
+        is_ok = definition_put(&apply->call, name, wanted, cas, true);
+    }
     if (is_ok) {
         json_object_set(apply->call.json, "After", after);
     }
