@@ -20,8 +20,8 @@ static void fault_explain(struct app_merge *merge)
     app_merge_fail(merge, merge->fault, detail);
 }
 
-void app_attempt_make(struct app_trial *trial, const struct sm_app *app, struct app_merge *merge,
-                      struct sm_app_layers *ret_layers)
+void app_attempt_make(struct app_trial *trial, const struct sm_app *app, bool has_gate,
+                      struct app_merge *merge, struct sm_app_layers *ret_layers)
 {
     const struct sm_app_version merged = {.layers = app->definition.layers,
                                           .document = rk_buf_bytes(&merge->document),
@@ -41,8 +41,7 @@ void app_attempt_make(struct app_trial *trial, const struct sm_app *app, struct 
     app_content_open(&merged, &keys);
     app_held_open(trial->root, app, stable.root, &held);
     app_held_follow(&held, keys.root);
-    struct app_gate *gate =
-        merged.sources.size > 0 ? app_gate_new(trial, app, &stable, &keys, &held) : NULL;
+    struct app_gate *gate = has_gate ? app_gate_new(trial, app, &stable, &keys, &held) : NULL;
     do {
         app_paths_done(&taken);
         app_held_paths(&held, &taken);

@@ -8,9 +8,9 @@
 #include "apps/merge.h"
 
 /* Replaces *merge, which has no fault, with that document or with a fault, and sets merge->record and merge->held. The app
- * must have a stable version. *ret_layers borrows from the root. The predecessors are consulted only if *merge has
- * sources; otherwise the inherited settings stay as they are. */
-void app_attempt_make(struct app_trial *trial, const struct sm_app *app, struct app_merge *merge,
-                      struct sm_app_layers *ret_layers);
+ * must have a stable version. *ret_layers borrows from the root. With `has_gate`, *merge must have sources, and the
+ * predecessors are merged outside the budget of `trial`. Without it, the inherited settings stay as they are. */
+void app_attempt_make(struct app_trial *trial, const struct sm_app *app, bool has_gate,
+                      struct app_merge *merge, struct sm_app_layers *ret_layers);
 
 #endif

@@ -196,7 +196,7 @@ static enum app_outcome hold_judge(struct guard *guard, const struct sm_app *app
                                                 pending.document.size + app->hold.record.size))) {
         return APP_UNHARMED;
     }
-    app_attempt_make(&guard->trial, app, merge, &layers);
+    app_attempt_make(&guard->trial, app, false, merge, &layers);
     if (merge->fault == SM_APP_SCHEMA && root->feature_level >= SM_GUARANTEES_LEVEL) {
         return APP_HARMED;
     }

@@ -93,7 +93,7 @@ void app_result_make(const struct sm_root *root, const struct sm_app *app, struc
         app_attempt_make(&(struct app_trial){.root = root,
                                              .changes = merge->changes,
                                              .budget = {APP_MERGE_STEPS}},
-                         app, merge, &layers);
+                         app, true, merge, &layers);
     }
     *ret = (struct sm_app_merged){.name = app->definition.name,
                                   .definition_index = app->modify_index,

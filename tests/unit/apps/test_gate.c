@@ -1,4 +1,5 @@
 /* The app "prod" comes after "staging". Both have all.yaml and a layer of their own. */
+#include "apps/guard.h"
 #include "gate_fixture.h"
 
 #define STAGING chained("staging", "all.yaml staging.yaml", "")
@@ -194,6 +195,28 @@ START_TEST(removal_of_all_settings_waits)
 }
 END_TEST
 
+START_TEST(check_of_a_write_notices_an_inherited_hold)
+{
+    const struct sm_command put = {
+        .type = SM_COMMAND_KV_PUT,
+        .put = {.key = bytes_of("prod.yaml"), .value = bytes_of("c: 1")}};
+    struct sm_app_definition prod = PROD;
+    struct app_changes changes;
+    struct app_verdict verdict;
+
+    prod.is_spring = _i == 1;
+    start(STAGING, prod);
+    change("all.yaml", "{a: 2, b: 1}");
+    rollout_end("staging", false);
+    merge_all();
+    app_guard_collect(now(), &put, &changes);
+    app_guard_judge(now(), &changes, APP_MERGE_STEPS, &verdict);
+    ck_assert_int_eq(verdict.outcome, APP_HELD);
+    app_merge_done(&verdict.merge);
+    app_changes_done(&changes);
+}
+END_TEST
+
 START_TEST(promotion_covers_only_what_was_waiting)
 {
     start(STAGING, PROD);
@@ -295,6 +318,7 @@ TEST_SUITE(gate)
     tcase_add_test(tcase, recreated_predecessor_approves_nothing_before_its_first_rollout);
     tcase_add_test(tcase, return_to_the_first_version_of_the_predecessor_does_not_wait);
     tcase_add_loop_test(tcase, removal_of_all_settings_waits, 0, 2);
+    tcase_add_loop_test(tcase, check_of_a_write_notices_an_inherited_hold, 0, 2);
     tcase_add_test(tcase, promotion_covers_only_what_was_waiting);
     tcase_add_loop_test(tcase, merge_rules_and_profiles_may_differ, 0, 4);
     tcase_add_test(tcase, converted_value_waits);
