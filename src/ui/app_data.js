@@ -132,7 +132,8 @@ export function gateStateOf({ State, App, Reason }) {
   if (State === 'held') {
     return ['warn', `Held back by ${name}`];
   }
-  return ['missing', 'broken', 'no-policy'].includes(Reason) ? ['bad', `Blocked by ${name} (${Reason})`] : ['busy', `Waits for ${name}`];
+  return ['missing', 'broken', 'no-policy', 'unproven'].includes(Reason)
+    ? ['bad', `Blocked by ${name} (${Reason})`] : ['busy', `Waits for ${name}`];
 }
 
 /**
