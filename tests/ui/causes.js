@@ -26,11 +26,11 @@ const setOperation = (Key, text) => ({ KV: { Verb: 'set', Key, Value: Buffer.fro
 exports['a typo in the layer of 90 apps is one cause, which one button reverts'] = async ({ page }) => {
   const { node, apps } = await openOverview(page);
   const good = await node.value(SHARED);
-  await node.putAs(await node.authorToken('Alice Meyer'), SHARED, good.replace('level: info', 'level: wran'), 'Log less');
+  await node.putAs(await node.authorToken('Platform team'), SHARED, good.replace('level: info', 'level: wran'), 'Log less');
   await page.sees('.problems', '30 apps: Rolling out');
   await Promise.all(Object.values(apps).map(crash));
   await page.sees('.cause h2', 'One change affects 90 apps');
-  await page.sees('.cause .author', 'Alice Meyer');
+  await page.sees('.cause .author', 'Platform team');
   await page.sees('.cause ins', 'level: wran');
   await page.misses('.problems .notice');
   page.requests.splice(0);

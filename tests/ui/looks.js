@@ -33,10 +33,10 @@ async function writeShop(node) {
   for (let batch = 0; batch < 5; batch++) {
     await node.setAll(Array.from({ length: 1000 }, (_, i) => `shop/${TEAMS[i % 10]}/setting-${batch * 1000 + i}`));
   }
-  const [alice, pipeline] = [await node.authorToken('Alice Meyer'), await node.authorToken('Config sync')];
+  const [platform, pipeline] = [await node.authorToken('Platform team'), await node.authorToken('Config sync')];
   for (const [author, changes, message] of [[pipeline, { timeout_ms: 2000, providers: ['card'] }, 'Import from git'],
-    [alice, { timeout_ms: 2000 }, 'Accept invoices'], [pipeline, { retries: 0, sandbox: true }, 'Release 2.4'],
-    [alice, {}, 'Leave the sandbox and retry again']]) {
+    [platform, { timeout_ms: 2000 }, 'Accept invoices'], [pipeline, { retries: 0, sandbox: true }, 'Release 2.4'],
+    [platform, {}, 'Leave the sandbox and retry again']]) {
     await node.putAs(author, 'shop/checkout.json', JSON.stringify({ ...CONFIG, ...changes }, null, 2), message);
   }
   await node.setAll(Array.from({ length: 40 }, (_, i) => `shop/coupons/spring-${i}`));
