@@ -1,6 +1,7 @@
 #include "statemachine/access/app_identity.h"
 
 #include "base/equal.h"
+#include "registry/check.h"
 
 static bool has_default_service(const struct sm_app_definition *app)
 {
@@ -69,6 +70,16 @@ bool sm_app_identity_has_service(const struct sm_root *root, const struct acl_ri
         }
     }
     return false;
+}
+
+bool sm_app_identity_owns(const struct acl_rights *rights, const struct registry_record *instance)
+{
+    struct rk_bytes app;
+
+    return registry_map_get(registry_text(instance, REGISTRY_SERVICE_META),
+                            REGISTRY_BYTES("raftkv-app"), &app) &&
+           acl_has_app_identity(rights, app) &&
+           !acl_denies_by_name(rights, ACL_SERVICE, registry_text(instance, REGISTRY_SERVICE_NAME));
 }
 
 void sm_app_identity_explain(const struct sm_root *root, const struct acl_rights *rights,

@@ -23,6 +23,8 @@ bool sm_app_identity_runs(const struct acl_rights *rights, const struct sm_app_d
 /* Whether that is true of some app with this service. */
 bool sm_app_identity_has_service(const struct sm_root *root, const struct acl_rights *rights,
                                  struct rk_bytes service);
+/* Whether the instance's metadata names an app whose identity the token has. Whoever put it there could write the instance. */
+bool sm_app_identity_owns(const struct acl_rights *rights, const struct registry_record *instance);
 /* Appends the cause to a denial, if the token has the identity of an app that is not allowed its service `service`. */
 void sm_app_identity_explain(const struct sm_root *root, const struct acl_rights *rights,
                              struct rk_bytes service, struct rk_buf *why);

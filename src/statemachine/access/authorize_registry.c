@@ -27,20 +27,13 @@ static bool authorize_service(const struct sm_authorizer *auth, struct rk_bytes 
     return false;
 }
 
-/* When an app's service changes, its identity must be able to move the instances, although it has lost their service.
- * Whoever put the app's name into an instance's metadata could write that instance. */
+/* When an app's service changes, its identity must be able to move the instances, although it has lost their service. */
 static bool is_moved_by_its_app(const struct sm_authorizer *auth,
                                 const struct registry_item *instance)
 {
-    struct rk_bytes app;
-
     return auth->registration != NULL && rk_bytes_equal(auth->registration->node, instance->node) &&
            rk_bytes_equal(auth->registration->service_id, instance->id) &&
-           registry_map_get(registry_text(&instance->record, REGISTRY_SERVICE_META),
-                            REGISTRY_BYTES("raftkv-app"), &app) &&
-           acl_has_app_identity(auth->rights, app) &&
-           !acl_denies_by_name(auth->rights, ACL_SERVICE,
-                               registry_text(&instance->record, REGISTRY_SERVICE_NAME));
+           sm_app_identity_owns(auth->rights, &instance->record);
 }
 
 /* If a check names an instance that does not exist, either the same command registers that instance, which

@@ -5,6 +5,7 @@
  *    82 app, node, instance, detail, check ID, notes, output, registration: each u32 size and its bytes
  *       with has_traffic, which is never in the log: u64 requests, u64 errors, u64 microseconds */
 #include "base/equal.h"
+#include "statemachine/access/app_identity.h"
 #include "statemachine/access/authorize.h"
 #include "statemachine/access/subjects.h"
 #include "statemachine/apps/heartbeat.h"
@@ -199,6 +200,7 @@ static bool authorize(const struct sm_authorizer *auth, const struct sm_command 
 {
     const struct sm_command_heartbeat *it = &command->heartbeat;
     struct sm_command part = report_of(&it->report);
+    struct registry_item instance;
 
     if (!sm_authorize_command(auth, &part) ||
         (registration_of(it, &part) && !sm_authorize_command(auth, &part))) {
@@ -206,6 +208,12 @@ static bool authorize(const struct sm_authorizer *auth, const struct sm_command 
     }
     if (!it->is_stopped &&
         sm_app_status_get(auth->root->apps.rows, it->report.app).modify_index > 0) {
+        return true;
+    }
+    /* An identity keeps its running instances when its app is deleted or gets another service. */
+    if (registry_get(&auth->root->registry, REGISTRY_SERVICE, it->report.node,
+                     it->report.service_id, &instance) &&
+        sm_app_identity_owns(auth->rights, &instance.record)) {
         return true;
     }
     part = deregistration_of(it);

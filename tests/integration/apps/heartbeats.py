@@ -190,10 +190,25 @@ def test_heartbeat_repairs_what_other_routes_change() -> None:
     waiting.result()
     it.beat()
     same((app.health(), send("GET", "health/checks/mixed")), (["passing"], []))
-    send("DELETE", "apps/definition/mixed")
-    it.token = token_with("renamed", 'service "renamed" { policy = "write" }')
-    it.beat(404, Status="warning")
-    same(app.health(), ["warning"])
+
+
+def test_instances_outlive_their_app() -> None:
+    app, other = App("deleted"), App("stranger")
+    it = Process(app).start()
+    send("DELETE", "apps/definition/deleted")
+    for _ in cluster.nodes:
+        send("GET", "apps/definition/deleted", status=404)
+    Process(app, Instance="newcomer").beat(404)
+    writer = token_with("deleted", 'service "deleted" { policy = "write" }')
+    for it.token, status in (app.token, "warning"), (writer, "passing"):
+        it.beat(404, Status=status)
+        same(app.health(), [status])
+    it.token = other.token
+    for status in "critical", "stopped":
+        it.beat(403, Status=status)
+    it.token = app.token
+    it.beat(Status="stopped")
+    same(app.health(), [])
 
 
 def test_client_may_register_itself() -> None:
