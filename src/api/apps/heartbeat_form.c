@@ -128,11 +128,11 @@ static bool seconds_take(struct heartbeat_form *form, const struct rk_json_value
         rk_bytes_copy(text, value->text);
         seconds = strtod(text, NULL);
     }
-    if (seconds < 0 || seconds > 1e12) {
-        return record_fault(form->base.response, "Traffic.Seconds",
-                            "must be a number from 0 to 1e12");
+    if (seconds < 0) {
+        return record_fault(form->base.response, "Traffic.Seconds", "must be a number from 0");
     }
-    form->beat.traffic.microseconds = (uint64_t)(seconds * 1e6);
+    /* The sum only grows, so refusing it would end the heartbeats of a program that measures in the wrong unit. */
+    form->beat.traffic.microseconds = (uint64_t)((seconds < 1e12 ? seconds : 1e12) * 1e6);
     return true;
 }
 

@@ -56,7 +56,10 @@ static enum sm_reason refusal_of(const struct sm_root *root,
                    ? SM_STALE_INDEX
                    : SM_DONE;
     }
-    if (beat->incarnation < holder->number ||
+    /* The highest number has no successor, so it must not reserve the ID of an instance that has left. */
+    const bool is_free =
+        holder->number == SM_HEARTBEAT_NUMBER_MAX && holder->state != SM_INCARNATION_LISTED;
+    if ((beat->incarnation < holder->number && !is_free) ||
         (is_holder && holder->state == SM_INCARNATION_STOPPED && !beat->is_stopped)) {
         return SM_NOT_HOLDER;
     }

@@ -178,6 +178,18 @@ def test_ended_incarnation_changes_nothing() -> None:
     same(app.health(), ["passing"])
 
 
+def test_highest_incarnation_does_not_reserve_the_id() -> None:
+    app = App("highest")
+    Process(app, Incarnation=2 ** 53 - 1).beat(Status="stopped")
+    Process(app).start()
+    same(app.health(), ["passing"])
+
+
+def test_absurd_latency_does_not_end_the_heartbeats() -> None:
+    it = Process(App("slow"), Traffic={"Requests": 1, "Seconds": 1e300}).start()
+    same(it.app.health(), ["passing"])
+
+
 def test_heartbeat_repairs_what_other_routes_change() -> None:
     app = App("mixed")
     it = Process(app).start()
