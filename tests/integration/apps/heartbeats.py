@@ -151,6 +151,21 @@ def test_abandoned_request_ends() -> None:
             link.request("PUT", "/v1/apps/heartbeat/gone", json.dumps(it.state), {"X-Consul-Token": ROOT})
             wait_for("the wait", is_waiting)
         wait_for("the end of the wait", lambda: not is_waiting())
+        for port in range(1, 6):  # these are abandoned during their write
+            body = it.state | {"Instance": f"gone-{node.name}", "Service": {"Port": port}}
+            with contextlib.closing(http.client.HTTPConnection(node.client)) as link:
+                link.request("PUT", "/v1/apps/heartbeat/gone?wait=0s", json.dumps(body),
+                             {"X-Consul-Token": ROOT})
+    it.beat()
+
+
+def test_revocation_ends_the_wait() -> None:
+    it = Process(App("revoked")).start()
+    accessor = send("GET", "acl/token/self", token=it.token)["AccessorID"]
+    waiting = POOL.submit(it.beat, 403, "1h")
+    wait_for("the wait", is_waiting)
+    send("DELETE", f"acl/token/{accessor}")
+    same(waiting.result(), b"ACL not found")
 
 
 def test_crashed_canary_fails_the_rollout_and_its_successor_gets_the_stable_version() -> None:
