@@ -398,6 +398,14 @@ def test_newcomer_obeys_retry_after(world: World) -> None:
             check(second.at - first.at >= 2.9, f"{it.name} returned after {second.at - first.at:.1f} s")
 
 
+def test_running_library_ignores_retry_after(world: World) -> None:
+    for it in serve(prepare(world, only_libraries=True), relayed=True):
+        it.relay.refusal = Response(429, b"overloaded", {"Retry-After": "300"})
+        it.expect_log("overloaded")
+        it.relay.refusal = None
+        change([it], "b", "a b", "passing 2")
+
+
 def test_idle_instance_sends_one_request_for_each_heartbeat(world: World) -> None:
     subjects = serve(prepare(world), 6, relayed=True)
     for it in subjects:

@@ -174,7 +174,8 @@ class Follower:
                 return 0
             self._warn(f"another process has the instance ID {self._id}")
             return self._options.ttl_s / 3
-        if response.status == 429 and (seconds := response.headers.get("Retry-After", "")).isdecimal():
+        seconds = response.headers.get("Retry-After", "")
+        if response.status == 429 and seconds.isdecimal() and not self._workers.applied:
             self._warn("the cluster is overloaded")
             return min(max(int(seconds), 1), RETRY_AFTER_MAX_S)
         lacks_route = response.status in (404, 405) and "X-Raftkv-Heartbeat" not in response.headers

@@ -9,28 +9,13 @@ import socket
 import sys
 import threading
 from collections.abc import Callable, Mapping, Sequence
-from typing import Any, Protocol
+from typing import Any
 
 from ._cluster import Cluster, resolve
 from ._follower import Follower, Options
+from ._reporter import Link
 from ._types import HEALTHS, Error, Health, Settings, Snapshot, Traffic, Version, clip, log
 from ._workers import Worker
-
-
-class Reporter(Protocol):
-    """A Follower, or the link to one in another process."""
-
-    def join(self, worker: Worker) -> None:
-        ...
-
-    def answer(self, worker: Worker, error: str) -> None:
-        ...
-
-    def set_health(self, worker: Worker, health: Health, output: str) -> None:
-        ...
-
-    def close(self, failure: str = "") -> None:
-        ...
 
 
 class Instance:
@@ -75,7 +60,7 @@ class Instance:
         has_failed = error.code if isinstance(error, SystemExit) else isinstance(error, Exception)
         self._stop(f"the program ended with {type(error).__name__}" if has_failed else "")
 
-    def _start(self, reporter: Reporter) -> None:
+    def _start(self, reporter: Follower | Link) -> None:
         self._reporter, self._pid, self._counting = reporter, os.getpid(), threading.Lock()
         self._offers: queue.SimpleQueue[Version | str] = queue.SimpleQueue()
         self._worker = Worker(self._offers.put, "", *self._health)
