@@ -1196,7 +1196,7 @@ paths:
         "500":
           $ref: "#/components/responses/WriteFailed"
         "501":
-          description: The cluster is below feature level 10.
+          description: The request has `Check`, and the cluster is below feature level 10.
           content:
             text/plain; charset=utf-8:
               schema:

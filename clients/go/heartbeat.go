@@ -187,7 +187,7 @@ func (f *follower) send(ctx context.Context, waits bool) (result reply, err erro
 
 func lacksRoute(e *StatusError) bool {
 	isUnknown := e.Status == http.StatusNotFound || e.Status == http.StatusMethodNotAllowed
-	return e.Status == http.StatusNotImplemented || (isUnknown && e.header.Get("X-Raftkv-Heartbeat") == "")
+	return isUnknown && e.header.Get("X-Raftkv-Heartbeat") == ""
 }
 
 // handleFailure returns the time until the next heartbeat.

@@ -178,8 +178,7 @@ class Follower:
         if response.status == 429 and seconds.isdecimal() and not self._workers.applied:
             self._warn("the cluster is overloaded")
             return min(max(int(seconds), 1), RETRY_AFTER_MAX_S)
-        lacks_route = response.status in (404, 405) and "X-Raftkv-Heartbeat" not in response.headers
-        if lacks_route or response.status == 501:
+        if response.status in (404, 405) and "X-Raftkv-Heartbeat" not in response.headers:
             return self._fail(f"the cluster is too old, and needs feature level 10 ({response})")
         # A cache must not hide a deleted app or a revoked token. Another cluster may not be restored yet.
         is_same_cluster = not self._cached or response.headers["X-Raftkv-Cluster"] == self._cached.cluster

@@ -103,7 +103,8 @@ static bool is_permitted(struct api_call *call, const struct sm_heartbeat_match 
     return call->access->why.size == 0;
 }
 
-/* Proposing the command would raise the feature level, which only a change of an app may do. */
+/* A client that registers itself can use the older routes. It must not raise the feature level, or upgrading `app run`
+ * would prevent a downgrade of the cluster. */
 static enum api_action unavailable(struct api_call *call, const struct sm_heartbeat_match *match,
                                    struct http_response *response)
 {
@@ -114,8 +115,8 @@ static enum api_action unavailable(struct api_call *call, const struct sm_heartb
         return app_answer_error(call, response, 404, "does not exist");
     }
     return answer_text(response, 501,
-                       "Heartbeats need feature level 10: upgrade all members, and then store "
-                       "or change any app");
+                       "A heartbeat with Check needs feature level 10: upgrade all members, and "
+                       "then store or change any app");
 }
 
 /* If this node's state was too old to see that a registration is needed, the leader makes the request begin again. */
@@ -145,7 +146,8 @@ static enum api_action form_propose(const struct heartbeat_form *form, const str
     (void)propose(call, &command,
                   COMMAND_FIXED_SIZE + waiter_keep(call, *beat) + beat->report.app.size +
                       beat->output.size + registration->size);
-    return is_permitted(call, &match) && call->root->feature_level < SM_GUARANTEES_LEVEL
+    return is_permitted(call, &match) && beat->notes.size > 0 &&
+                   call->root->feature_level < SM_GUARANTEES_LEVEL
                ? unavailable(call, &match, form->base.response)
                : API_PROPOSE;
 }

@@ -375,6 +375,9 @@ void op_app_heartbeat(uint32_t token)
     struct exchange exchange;
     char body[TEXT_SIZE] = "";
 
+    if (sm_feature_level(model.sm) < SM_GUARANTEES_LEVEL) {
+        return; /* the model has no leader that would raise the level */
+    }
     append(body, text("{\"Instance\":\"i%u\",\"Node\":\"%s\",\"Incarnation\":%u,\"Sequence\":1,"
                       "\"Status\":\"passing\"}",
                       app, node_names[pick(NODES)], model.step + 1));
