@@ -6,6 +6,8 @@
 . "$(dirname "$0")/../../integration/lib.sh"
 
 TOKEN=11ba8095-5c03-5bf5-b00a-d0512eeaaeb7
+STEPS='"Steps": ["1", "100%"], "Bake": "168h"'
+declare -A SEQUENCE APPLIED
 
 send() { # PATH [BODY]
     as "$TOKEN" 200 PUT 1 "$1" -d "${2:-}"
@@ -17,10 +19,10 @@ change() { # APP DOCUMENT
 }
 
 # No timer ends while a test has the directory open.
-define() { # APP
+define() { # APP [POLICY FIELDS]
     send "kv/$1.json" '{"pool": 1}'
     send "apps/definition/$1" '{"Layers": [{"Name": "'"$1"'.json"}],
-        "Policy": {"Steps": ["1", "100%"], "Bake": "168h", "ReadyTimeout": "168h"}}'
+        "Policy": {'"${2:-$STEPS}"', "ReadyTimeout": "168h"}}'
     as "$TOKEN" 200 GET 1 "app/$1"
 }
 
@@ -37,6 +39,33 @@ report() { # APP INSTANCE VERSION [FIELDS], where the last field gets the ID of 
 join() { # APP INSTANCE VERSION
     send agent/service/register "{\"Name\": \"$1\", \"ID\": \"$1-$2\", \"Check\": {\"TTL\": \"1h\", \"Status\": \"passing\"}}"
     report "$@"
+}
+
+beat() { # APP INSTANCE [STATUS [FIELDS]], which accepts any version that it is offered
+    local id=$1-$2
+    SEQUENCE[$id]=$((${SEQUENCE[$id]:-0} + 1))
+    send "apps/heartbeat/$1?wait=0s" "{\"Instance\": \"$id\", \"Node\": \"box\", \"TTL\": \"24h\",
+        \"Incarnation\": 7, \"Sequence\": ${SEQUENCE[$id]}, \"Status\": \"${3:-passing}\",
+        \"Received\": \"${APPLIED[$id]:-}\", \"Applied\": \"${APPLIED[$id]:-}\" ${4:+,$4}}"
+    APPLIED[$id]=$(jq -r --arg old "${APPLIED[$id]:-}" '.Version.ID // $old' <<<"$BODY")
+}
+
+status_has() { # APP FILTER
+    as "$TOKEN" 200 GET 1 "apps/status/$1"
+    jq -e "$2" <<<"$BODY" >/dev/null
+}
+
+canary_is_ready() {
+    beat with-beats a
+    status_has with-beats '.Rollout.Ready == 1'
+}
+
+# Half of the canary's requests fail.
+traffic_is_judged() {
+    served=$((${served:-0} + 100))
+    beat with-traffic a passing "\"Traffic\": {\"Requests\": $served, \"Errors\": $((served / 2))}"
+    beat with-traffic b passing "\"Traffic\": {\"Requests\": $served}"
+    status_has with-traffic '.Rollout.State == "failed"'
 }
 
 pack() { # NAME
@@ -113,6 +142,29 @@ send kv/rules/db/pool 2
 send apps/definition/with-order '{"Layers": [{"Name": "rules.yaml"}], "KeepOrder": true}'
 send apps/definition/with-spring '{"Layers": [{"Name": "rules.yaml"}, {"Name": "rules/"}], "Merge": "spring"}'
 as "$TOKEN" 200 GET 1 app/with-spring
+
+# One instance has stopped, and the other is the canary of a step with its own bake time. A second app waits for it.
+define with-beats '"Steps": ["1:168h", "100%"], "Bake": "0s"'
+send apps/definition/with-predecessor '{"Layers": [{"Name": "with-beats.json"}], "After": "with-beats"}'
+as "$TOKEN" 200 GET 1 app/with-predecessor
+for instance in a a b b; do
+    beat with-beats $instance
+done
+beat with-beats b stopped
+change with-beats '{"pool": 2}'
+wait_for 10 "the canary to be ready" canary_is_ready
+
+# A candidate has failed because of its traffic.
+define with-traffic "$STEPS"', "MinRequests": "200", "ErrorMargin": "10%", "LatencyMargin": "80%",
+    "WarmUp": "100ms", "TrafficInterval": "200ms"'
+for instance in a a b b; do
+    beat with-traffic $instance
+done
+change with-traffic '{"pool": 2}'
+wait_for 60 "the verdict" traffic_is_judged
+
+send agent/service/register '{"Name": "ported",
+    "Ports": [{"Name": "http", "Port": 80, "Default": true}, {"Name": "admin", "Port": 81}]}'
 
 # Versions 1 and 3 never held the forgotten key. An erasure takes a snapshot, so only the second directory has it.
 send kv/forgot/pool 1

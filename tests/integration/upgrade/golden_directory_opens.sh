@@ -118,7 +118,21 @@ done
 for name in level-10-apps level-10-apps-snapshot; do
     directory_open $name
     expect_field apps 'map(.Rollout.State)' \
-        '["succeeded","failed",null,"rolled-back","rolled-back","running","running",null,null]'
+        '["succeeded","failed",null,"rolled-back","rolled-back","running","running","running",null,null,null,"failed"]'
+
+    # A logged heartbeat would drop the expired record of the stopped incarnation, so that one comes first.
+    beat='"Node": "box", "Incarnation": 7, "Status": "passing"'
+    as "$TOKEN" 409 PUT 1 apps/heartbeat/with-beats -d "{$beat, \"Instance\": \"with-beats-b\", \"Sequence\": 99}"
+    as "$TOKEN" 409 PUT 1 apps/heartbeat/with-beats -d "{$beat, \"Instance\": \"with-beats-a\", \"Sequence\": 1}"
+    expect_field apps/status/with-beats '.Instances | map([.ID, .Applied, .Progress])' '[["with-beats-a",2,"ready"]]'
+    expect_field apps/definition/with-beats .Policy.Steps '["1:168h0m0s","100%"]'
+    expect_field apps/status/with-predecessor '.Gate | [.State, .App, .Settings]' '["waiting","with-beats",["pool"]]'
+    as "$TOKEN" 200 PUT 1 'apps/promote/with-beats?all'
+    wait_for 10 "the waiting change" has_version app/with-predecessor 2
+    expect_field apps/definition/with-traffic '.Policy | [.MinRequests, .ErrorMargin, .LatencyMargin, .WarmUp, .TrafficInterval]' \
+        '["200","10%","80%","100ms","200ms"]'
+    expect_field apps/status/with-traffic '.Rollout.Traffic | [.State, .Candidate.ErrorRate, .Stable.ErrorRate]' '["errors",0.5,0]'
+    expect_field health/service/ported '.[0].Service.Ports | map([.Name, .Port])' '[["http",80],["admin",81]]'
 
     expect_field apps/status/vacancy '.Instances | map([.ID, .Target])' '[["vacancy-b",1]]'
     as "$TOKEN" 200 PUT 1 agent/service/register -d '{"Name": "vacancy", "ID": "vacancy-a", "Check": {"TTL": "1h"}}'
