@@ -8,7 +8,6 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
-#include "base/heap.h"
 #include "base/text/parse.h"
 #include "cli/auto_login.h"
 #include "cli/lookup.h"
@@ -40,21 +39,6 @@ void client_tick(void)
     if (ticker != NULL) {
         ticker(ticker_context);
     }
-}
-
-struct client_pool *client_pool_new(void)
-{
-    struct client_pool *pool = rk_heap_zalloc(1, sizeof(*pool));
-
-    pool->multi = curl_multi_init();
-    RK_ASSERT(pool->multi != NULL);
-    return pool;
-}
-
-void client_pool_free(struct client_pool *pool)
-{
-    curl_multi_cleanup(pool->multi);
-    rk_heap_free(pool);
 }
 
 void client_response_init(struct client_response *response)

@@ -36,12 +36,6 @@ enum client_outcome {
     CLIENT_OUTCOME_UNKNOWN,  /* the write may have been applied, or may still be */
 };
 
-/* Keeps connections open between requests. A long series of requests would otherwise use up the local ports. */
-struct client_pool;
-
-struct client_pool *client_pool_new(void);
-void client_pool_free(struct client_pool *pool);
-
 struct client_request {
     const char *method;   /* GET, PUT, POST, PATCH, DELETE */
     const char *url;      /* path and query, or a full URL to address one node */
@@ -51,8 +45,9 @@ struct client_request {
     const char *header;   /* a further header line; NULL: none */
     bool is_repeatable;   /* the write is idempotent */
     bool is_blocking;     /* a blocking query: a slow response does not cause a failover */
-    /* Only for a request that may be repeated. NULL: only TLS connections are kept (tls_cache.h). */
-    struct client_pool *pool;
+    /* Also without TLS (connections.h), so that a long series of requests does not use up the local ports. Only for a
+     * request that may be repeated. */
+    bool keeps_connection;
     /* The request is abandoned when one of these descriptors becomes readable. 0 is unused. */
     int interrupts[CLIENT_INTERRUPTS_MAX];
 };

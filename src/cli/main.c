@@ -5,8 +5,8 @@
 #include <unistd.h>
 
 #include "cli/cli.h"
+#include "cli/connections.h"
 #include "cli/init.h"
-#include "cli/tls_cache.h"
 
 /* A connection to a node would take the place of a standard stream that is closed, and get what is printed.
  * So there is something in it, which fails as a closed one does. */
@@ -33,7 +33,7 @@ int main(int argc, char **argv)
         return CLI_REFUSED;
     }
     const enum cli_exit result = cli_run(&cli, getenv("RAFTKV_ADDR"), argc, argv);
-    tls_cache_clear();
+    connections_clear();
     curl_global_cleanup();
     if (cli.signal != 0) { /* shells and supervisors ask how a program ended, not only with what */
         (void)raise(cli.signal);

@@ -9,8 +9,8 @@
 #include "base/min.h"
 #include "cli/advice.h"
 #include "cli/backoff.h"
+#include "cli/connections.h"
 #include "cli/lookup.h"
-#include "cli/tls_cache.h"
 #include "cli/transfer_tls.h"
 
 enum {
@@ -63,7 +63,7 @@ void client_clear_deadline(void)
 
 void client_skip_node(void)
 {
-    tls_cache_disconnect();
+    connections_disconnect();
     nodes->current = (nodes->current + 1) % nodes->count;
 }
 
@@ -98,6 +98,11 @@ static void url_set(struct transfer *transfer)
     rk_buf_done(&url);
 }
 
+static bool uses_tls(const struct transfer *transfer)
+{
+    return strcmp(nodes_scheme(transfer->response->node), "https://") == 0;
+}
+
 static void credentials_set(struct transfer *transfer)
 {
     char header[CREDENTIALS_TOKEN_SIZE + 32];
@@ -107,9 +112,10 @@ static void credentials_set(struct transfer *transfer)
         (void)snprintf(header, sizeof(header), "X-Consul-Token: %s", credentials->token);
         transfer->headers = curl_slist_append(transfer->headers, header);
     }
-    if (strcmp(nodes_scheme(transfer->response->node), "https://") == 0 &&
-        transfer_tls_set(transfer->easy, credentials)) {
-        tls_cache_attach(transfer->easy, !transfer->is_write || transfer->request->is_repeatable);
+    if (uses_tls(transfer) && transfer_tls_set(transfer->easy, credentials)) {
+        connections_attach(transfer->easy, !transfer->is_write || transfer->request->is_repeatable);
+    } else if (!uses_tls(transfer) && transfer->request->keeps_connection) {
+        connections_attach(transfer->easy, true);
     }
 }
 
@@ -285,7 +291,7 @@ static bool has_handshake_timed_out(const struct transfer *transfer, CURLcode co
 
     curl_easy_getinfo(transfer->easy, CURLINFO_NUM_CONNECTS, &connections);
     return code == CURLE_OPERATION_TIMEDOUT && connections > 0 && transfer->is_unsent &&
-           strcmp(nodes_scheme(transfer->response->node), "https://") == 0;
+           uses_tls(transfer);
 }
 
 void transfer_end(struct transfer *transfer, CURLcode code)
@@ -293,7 +299,7 @@ void transfer_end(struct transfer *transfer, CURLcode code)
     struct client_response *response = transfer->response;
     long status = STATUS_NO_ANSWER;
 
-    tls_cache_record(transfer->easy);
+    connections_record(transfer->easy);
     if (transfer->multi != NULL) {
         curl_multi_remove_handle(transfer->multi, transfer->easy);
     }
@@ -428,8 +434,7 @@ static bool run_in_time(const struct transfer *transfer)
 
 static void run(struct transfer *transfer)
 {
-    const struct client_pool *pool = transfer->request->pool;
-    CURLM *multi = pool != NULL ? pool->multi : curl_multi_init();
+    CURLM *multi = curl_multi_init();
 
     RK_ASSERT(multi != NULL);
     CURLcode result = transfer_add(transfer, multi, transfer->request->interrupts);
@@ -440,9 +445,7 @@ static void run(struct transfer *transfer)
     }
     transfers_results(multi, transfer, 1, &result);
     transfer_end(transfer, result);
-    if (pool == NULL) {
-        curl_multi_cleanup(multi);
-    }
+    curl_multi_cleanup(multi);
     transfer->is_interrupted = result == CURLE_ABORTED_BY_CALLBACK;
 }
 

@@ -14,10 +14,6 @@
 
 #include "cli/client.h"
 
-struct client_pool {
-    CURLM *multi; /* owns libcurl's connection cache */
-};
-
 struct transfer {
     CURL *easy;
     CURLM *multi; /* NULL until it is added */

@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 
 #include "base/heap.h"
-#include "cli/tls_cache.h"
+#include "cli/connections.h"
 #include "tls/pem.h"
 
 /* The canonical form of a file, kept so that an unchanged bundle is not parsed for every request. */
@@ -84,7 +84,7 @@ static bool refresh(struct pem_file *file, const char *path)
     }
     if (text.size != file->original.size ||
         memcmp(text.data, file->original.data, text.size) != 0) {
-        tls_cache_clear();
+        connections_clear();
         tls_pem_free(&file->original);
         tls_pem_free(&file->canonical);
         file->original = tls_pem_copy(text.data, text.size);

@@ -10,7 +10,7 @@
 #include "cli/credentials.h"
 
 /* Reads the files on every call, so that a long-running command follows their renewal. A change clears
- * the cache of tls_cache.h. Returns false if changes cannot be detected, so that the cache must not be used. */
+ * the cache of connections.h. Returns false if changes cannot be detected, so that the cache must not be used. */
 bool transfer_tls_set(CURL *easy, const struct credentials *credentials);
 
 #endif

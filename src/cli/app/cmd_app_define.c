@@ -387,7 +387,7 @@ enum cli_exit cmd_app_apply(struct cli *cli, const struct args *args)
     apply.call.is_paced = true;
     /* Check-and-set keeps a repeated write from overwriting a later one. */
     apply.call.request.is_repeatable = true;
-    apply.call.request.pool = client_pool_new();
+    apply.call.request.keeps_connection = true;
     const bool is_planned = changes_plan(&apply);
     const enum cli_exit result = is_planned ? changes_apply(&apply, args) : CLI_REFUSED;
     if (is_planned && args->json) {
@@ -398,7 +398,6 @@ enum cli_exit cmd_app_apply(struct cli *cli, const struct args *args)
         }
         fprintf(cli->out, ",\"Applied\":%zu}\n", apply.applied_count);
     }
-    client_pool_free(apply.call.request.pool);
     preview_done(&apply.preview);
     json_decref(apply.changes);
     json_decref(apply.omitted);

@@ -316,14 +316,13 @@ bool key_plan_check(struct key_plan *plan, const struct args *args, struct previ
     it.call = call_begin(cli, "GET", "/v1/apps", NULL);
     it.call.is_paced = true;
     it.call.request.is_repeatable = true;
-    it.call.request.pool = client_pool_new();
+    it.call.request.keeps_connection = true;
     preview->is_checked = apps_list(&it) && pages_fetch(&it);
     const bool may_go_on =
         preview->is_checked ? findings_report(&it, args) : failure_report(&it, args);
     if (!may_go_on) {
         fprintf(cli->err, "raftkv: %s: nothing was written\n", cli->what);
     }
-    client_pool_free(it.call.request.pool);
     call_done(&it.call);
     json_decref(it.apps);
     return may_go_on;

@@ -32,7 +32,7 @@ void precheck_begin(struct precheck *check, const struct cli *cli, const char *w
     check->call = call_begin(cli, "GET", "/v1/schemas", NULL);
     check->call.is_paced = true; /* there is one request for each key */
     check->call.request.is_repeatable = true;
-    check->call.request.pool = client_pool_new();
+    check->call.request.keeps_connection = true;
     progress_begin(&check->progress, cli->err, "validating", "keys", 0);
     (void)call_send(&check->call);
     check->schemas = reply_parse(&check->call.response);
@@ -90,7 +90,6 @@ bool precheck_end(struct precheck *check)
         fprintf(check->cli->err, "raftkv: %s: nothing was written\n", check->what);
     }
     json_decref(check->schemas);
-    client_pool_free(check->call.request.pool);
     call_done(&check->call);
     return check->faults_count == 0;
 }

@@ -290,7 +290,7 @@ bool rollback_check(const struct cli *cli, const struct args *args, const struct
     }
     qsort(reader.searches, reader.count, sizeof(struct search), search_compare);
     reader.call.is_paced = true;
-    reader.call.request.pool = client_pool_new();
+    reader.call.request.keeps_connection = true;
     const bool is_read = searches_run(&reader, folder);
     if (is_read) {
         searches_conclude(&reader, cli, keeps);
@@ -301,7 +301,6 @@ bool rollback_check(const struct cli *cli, const struct args *args, const struct
     for (uint32_t i = 0; i < reader.count; i++) {
         json_decref(reader.searches[i].revert);
     }
-    client_pool_free(reader.call.request.pool);
     call_done(&reader.call);
     rk_heap_free(reader.searches);
     return is_read || !keeps;

@@ -1,5 +1,6 @@
-"""A proxy that records the requests of `app run`, which uses a connection for each."""
+"""A proxy that records the requests of `app run`."""
 import contextlib
+import re
 import select
 import socket
 import socketserver
@@ -34,13 +35,13 @@ class Relay(socketserver.BaseRequestHandler):
     def handle(self) -> None:
         log = self.server
         with contextlib.suppress(OSError), socket.create_connection(log.node) as node:
-            line = self.request.recv(4096, socket.MSG_PEEK).partition(b" HTTP/")[0].decode()
-            log.requests.append(line)
-            if log.dropped and line.startswith(log.dropped):
-                return
             while True:
                 sender = select.select([self.request, node], [], [])[0][0]
                 data = sender.recv(65536)
                 if not data:
                     return
+                if sender is not node and (line := re.match(rb"([A-Z]+ /\S*) HTTP/", data)):
+                    log.requests.append(line[1].decode())
+                    if log.dropped and line[1].decode().startswith(log.dropped):
+                        return
                 (self.request if sender is node else node).sendall(data)

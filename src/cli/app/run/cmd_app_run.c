@@ -113,7 +113,7 @@ static int supervise(struct wrapper *wrapper)
     struct heartbeat *heartbeat = &wrapper->presence.heartbeat;
 
     predecessor_judge(wrapper);
-    presence_begin(&wrapper->presence, &wrapper->feed);
+    presence_begin(&wrapper->presence);
     while (signals_handle(&wrapper->child)) {
         program_reap(wrapper);
         if (wrapper->child.stop_signal != 0) {
@@ -142,6 +142,7 @@ static int register_and_supervise(struct wrapper *wrapper)
 
     memcpy(wrapper->presence.service, service, sizeof(wrapper->presence.service));
     if (instance_init(&heartbeat->instance, wrapper->child.cli, wrapper->args, service)) {
+        presence_init(&wrapper->presence, &wrapper->feed);
         worker_claim(&wrapper->worker, &heartbeat->instance, &wrapper->feed.offered);
         status = heartbeat_begin(heartbeat, &wrapper->child);
     }

@@ -30,6 +30,7 @@ void feed_init(struct feed *feed, struct child *child, const struct args *args)
     rk_buf_init(&feed->headers, HEADERS_SIZE_MAX);
     rk_buf_init(&feed->call.response.body, BODY_SIZE_MAX);
     feed->call.response.headers = &feed->headers;
+    feed->call.request.keeps_connection = true;
 }
 
 void feed_done(struct feed *feed)
@@ -75,6 +76,7 @@ static struct call format_request(const struct feed *feed, const struct version 
         url_query(&call.url, "variables");
     }
     call.request.timeout_ms = FORMAT_ANSWER_MS;
+    call.request.keeps_connection = true;
     memcpy(call.request.interrupts, feed->child->interrupts, sizeof(call.request.interrupts));
     return call;
 }

@@ -37,17 +37,25 @@ void presence_set_down(struct presence *presence, const char *output)
     presence->stale_until_ms = 0;
 }
 
+void presence_init(struct presence *presence, struct feed *feed)
+{
+    struct instance *instance = &presence->heartbeat.instance;
+
+    presence_set_down(presence, "");
+    presence->feed = feed;
+    presence->incarnation = rk_wall_ms();
+    instance->sequence = presence->incarnation; /* above the numbers of earlier runs */
+    instance->interrupts = feed->child->interrupts;
+    instance->call.request.keeps_connection = true;
+}
+
 /* The check is critical already, unless another process owns it. Sending an output now could hide an exit status,
  * because the cluster stores only one change of the output in five minutes while the status stays the same. */
-void presence_begin(struct presence *presence, struct feed *feed)
+void presence_begin(struct presence *presence)
 {
     struct heartbeat *heartbeat = &presence->heartbeat;
 
-    presence_set_down(presence, "");
     presence->is_withdrawn = true;
-    presence->feed = feed;
-    presence->incarnation = rk_wall_ms();
-    heartbeat->instance.sequence = presence->incarnation; /* above the numbers of earlier runs */
     heartbeat->due_ms = rk_boottime_ms() + instance_timeout_ms(&heartbeat->instance);
 }
 

@@ -52,8 +52,10 @@ struct presence {
     bool is_refused;   /* the last of those failed for a lasting cause */
 };
 
-/* Call after heartbeat_begin(). The program counts as down. */
-void presence_begin(struct presence *presence, struct feed *feed);
+/* Call after instance_init(). The program counts as down. */
+void presence_init(struct presence *presence, struct feed *feed);
+/* Call after heartbeat_begin(). */
+void presence_begin(struct presence *presence);
 
 /* Makes the instance critical. Everybody who may read the service sees `output`, so it must not quote the settings. */
 void presence_set_down(struct presence *presence, const char *output);
@@ -81,7 +83,7 @@ void presence_wait(struct presence *presence, uint64_t until_ms);
 /* Sends the TTL status and the report now. Returns false after a failure that may pass. */
 bool presence_confirm(struct presence *presence);
 
-/* Sends the report of a job, which is "starting" or has "ended". Jobs use neither presence_begin() nor presence_step(). */
+/* Sends the report of a job, which is "starting" or has "ended". Jobs use neither presence_init() nor presence_step(). */
 bool presence_report_job(struct presence *presence, const char *job);
 
 /* Tries for a few seconds to deliver the report and the critical status, before the process exits. */

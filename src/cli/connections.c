@@ -1,5 +1,5 @@
-/* tls_cache.c -- see tls_cache.h. */
-#include "cli/tls_cache.h"
+/* connections.c -- see connections.h. */
+#include "cli/connections.h"
 
 #include <fcntl.h>
 #include <sys/socket.h>
@@ -31,7 +31,7 @@ static int on_close(void *context, curl_socket_t socket)
     return close(socket);
 }
 
-void tls_cache_clear(void)
+void connections_clear(void)
 {
     expires_ms = 0;
     if (share != NULL && curl_share_cleanup(share) == CURLSHE_OK) {
@@ -39,10 +39,10 @@ void tls_cache_clear(void)
     }
 }
 
-void tls_cache_attach(CURL *easy, bool is_repeatable)
+void connections_attach(CURL *easy, bool is_repeatable)
 {
     if (rk_boottime_ms() >= expires_ms) {
-        tls_cache_clear();
+        connections_clear();
         if (share != NULL) { /* a parallel request still uses it, so this one bypasses the cache */
             return;
         }
@@ -61,7 +61,7 @@ void tls_cache_attach(CURL *easy, bool is_repeatable)
 }
 
 /* Only the socket of an attached request is recorded, because only on_close() can report that it was closed. */
-void tls_cache_record(CURL *easy)
+void connections_record(CURL *easy)
 {
     char *attached = NULL;
 
@@ -71,7 +71,7 @@ void tls_cache_record(CURL *easy)
     }
 }
 
-void tls_cache_disconnect(void)
+void connections_disconnect(void)
 {
     if (last_socket != CURL_SOCKET_BAD) {
         (void)shutdown(last_socket, SHUT_RDWR);

@@ -1,24 +1,24 @@
-/* tls_cache.h -- the TLS connections and sessions that the requests of one process share.
+/* connections.h -- the connections and TLS sessions that the requests of one process share.
  *
  * Neither a kept connection nor a resumed session verifies the node's certificate again, so the cache is emptied
  * when the credentials change, and after at most an hour.
  *
  * Thread: the main one.
  */
-#ifndef RK_CLI_TLS_CACHE_H
-#define RK_CLI_TLS_CACHE_H
+#ifndef RK_CLI_CONNECTIONS_H
+#define RK_CLI_CONNECTIONS_H
 
 #include <curl/curl.h>
 #include <stdbool.h>
 
 /* Lets a request resume a session and, if it `is_repeatable`, use a kept connection. libcurl silently sends a
  * request again when a kept connection breaks. */
-void tls_cache_attach(CURL *easy, bool is_repeatable);
-/* Records the connection for tls_cache_disconnect(). Call it after every request, before curl_multi_remove_handle(). */
-void tls_cache_record(CURL *easy);
+void connections_attach(CURL *easy, bool is_repeatable);
+/* Records the connection for connections_disconnect(). Call it after every request, before curl_multi_remove_handle(). */
+void connections_record(CURL *easy);
 /* Ends the last request's connection, so that a load balancer can choose another node. Keeps the sessions. */
-void tls_cache_disconnect(void);
+void connections_disconnect(void);
 /* Discards all connections and sessions. Running requests are not affected. */
-void tls_cache_clear(void);
+void connections_clear(void);
 
 #endif
