@@ -230,6 +230,7 @@ static bool log_in(const struct client_request *cause, enum urgency urgency,
 
     /* An issuer that hangs delays every node. Waiting for each in turn could outlast the TTL of a lock or check. */
     request.is_repeatable = urgency == REQUIRED;
+    request.handshake_ms = urgency == REQUIRED ? cause->handshake_ms : 0;
     if (urgency == OPTIONAL && cause->is_blocking) {
         request.timeout_ms /= 2; /* the query will still take its whole wait time */
     }

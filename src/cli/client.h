@@ -41,10 +41,12 @@ struct client_request {
     const char *url;      /* path and query, or a full URL to address one node */
     struct rk_bytes body; /* body of a PUT, POST or PATCH */
     uint32_t timeout_ms;  /* for each node that is tried */
-    const char *token;    /* an Idempotency-Key; NULL: none */
-    const char *header;   /* a further header line; NULL: none */
-    bool is_repeatable;   /* the write is idempotent */
-    bool is_blocking;     /* a blocking query: a slow response does not cause a failover */
+    /* If set, a new TLS connection may take this long, and timeout_ms starts when the request is sent. */
+    uint32_t handshake_ms;
+    const char *token;  /* an Idempotency-Key; NULL: none */
+    const char *header; /* a further header line; NULL: none */
+    bool is_repeatable; /* the write is idempotent */
+    bool is_blocking;   /* a blocking query: a slow response does not cause a failover */
     /* Also without TLS (connections.h), so that a long series of requests does not use up the local ports. Only for a
      * request that may be repeated. */
     bool keeps_connection;

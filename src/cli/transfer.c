@@ -149,6 +149,7 @@ static int on_send(void *context, char *remote_ip, char *local_ip, int remote_po
     curl_easy_getinfo(transfer->easy, CURLINFO_NUM_CONNECTS, &connections);
     transfer->has_reused_connection |= connections == 0;
     transfer->sends_count++;
+    transfer->sent_ms = rk_monotonic_ms();
     return CURL_PREREQFUNC_OK;
 }
 
@@ -186,10 +187,10 @@ void transfer_begin(struct transfer *transfer, const struct client_request *requ
     curl_easy_setopt(easy, CURLOPT_WRITEDATA, &response->body);
     curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, transfer_header_take);
     curl_easy_setopt(easy, CURLOPT_HEADERDATA, response);
+    curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, on_send);
+    curl_easy_setopt(easy, CURLOPT_PREREQDATA, transfer);
     if (transfer->is_write) {
         curl_easy_setopt(easy, CURLOPT_CUSTOMREQUEST, request->method);
-        curl_easy_setopt(easy, CURLOPT_PREREQFUNCTION, on_send);
-        curl_easy_setopt(easy, CURLOPT_PREREQDATA, transfer);
     }
     if (transfer->is_write && strcmp(request->method, "DELETE") != 0) {
         const void *body = request->body.size > 0 ? (const void *)request->body.data : "";
@@ -213,9 +214,8 @@ CURLcode transfer_add(struct transfer *transfer, CURLM *multi,
         return code;
     }
     if (timeout_ms > 0) {
-        const uint64_t now_ms = rk_monotonic_ms();
-        curl_easy_setopt(transfer->easy, CURLOPT_TIMEOUT_MS,
-                         now_ms < deadline_ms ? (long)(deadline_ms - now_ms) : 1L);
+        const uint64_t left_ms = time_until(deadline_ms + transfer->handshake_ms);
+        curl_easy_setopt(transfer->easy, CURLOPT_TIMEOUT_MS, left_ms > 0 ? (long)left_ms : 1L);
     }
     curl_easy_setopt(transfer->easy, CURLOPT_RESOLVE, transfer->resolve);
     curl_multi_add_handle(multi, transfer->easy);
@@ -237,12 +237,15 @@ static void timeouts_set(struct transfer *transfer, uint32_t asked)
 {
     const bool has_others = *transfer->request->url == '/' && nodes->count > 1;
     const uint32_t untried = nodes->count - (asked % nodes->count);
+    const uint32_t connect_ms = has_others ? CONNECT_OTHERS_MS : CONNECT_MS;
 
     if (has_others && untried > 1 && requests_deadline_ms != UINT64_MAX) {
         transfer->silence_ms = (time_until(requests_deadline_ms) / untried) + 1;
     }
-    curl_easy_setopt(transfer->easy, CURLOPT_CONNECTTIMEOUT_MS,
-                     has_others ? (long)CONNECT_OTHERS_MS : (long)CONNECT_MS);
+    transfer->handshake_ms = uses_tls(transfer) ? transfer->request->handshake_ms : 0;
+    curl_easy_setopt(
+        transfer->easy, CURLOPT_CONNECTTIMEOUT_MS,
+        (long)(transfer->handshake_ms > connect_ms ? transfer->handshake_ms : connect_ms));
     if (has_others && is_repeatable(transfer) && !transfer->request->is_blocking) {
         curl_easy_setopt(transfer->easy, CURLOPT_LOW_SPEED_LIMIT, 1L);
         curl_easy_setopt(transfer->easy, CURLOPT_LOW_SPEED_TIME, (long)SILENCE_S);
@@ -405,6 +408,20 @@ static bool goes_on(const struct transfer *transfer, uint32_t asked, uint64_t un
     return client_rest(transfer->request->interrupts, rk_min_u64(pause_ms, time_until(until_ms)));
 }
 
+/* libcurl has no timeout that starts after the handshake. Returns false if the response is late. */
+static bool run_after_handshake(const struct transfer *transfer)
+{
+    const struct client_request *request = transfer->request;
+
+    for (uint64_t from_ms = rk_monotonic_ms(); time_until(from_ms + request->timeout_ms) > 0;
+         from_ms = transfer->sent_ms != 0 ? transfer->sent_ms : rk_monotonic_ms()) {
+        if (transfers_run(transfer->multi, request->interrupts, from_ms + request->timeout_ms)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Runs the transfer. False: the deadline has come, or the node has been silent for its share of the time.
  * The deadline is read anew in each round, because a stream clears it when its first bytes arrive. */
 static bool run_in_time(const struct transfer *transfer)
@@ -429,7 +446,8 @@ static bool run_in_time(const struct transfer *transfer)
             return false;
         }
     }
-    return transfers_run(transfer->multi, interrupts, UINT64_MAX);
+    return transfer->handshake_ms > 0 ? run_after_handshake(transfer)
+                                      : transfers_run(transfer->multi, interrupts, UINT64_MAX);
 }
 
 static void run(struct transfer *transfer)

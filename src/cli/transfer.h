@@ -26,7 +26,8 @@ struct transfer {
     bool is_stream;
     uint64_t silence_ms;   /* the node's share of the time until the deadline; 0: all of it */
     const char *own_fault; /* static description of a local failure, or NULL */
-    /* Recorded only for writes. */
+    uint32_t handshake_ms; /* that of the request, or 0 without TLS */
+    uint64_t sent_ms;      /* 0 until the request is sent */
     uint32_t sends_count;
     bool has_reused_connection;
     /* How it failed. */

@@ -79,6 +79,8 @@ static int shut_down(struct wrapper *wrapper)
     struct child *child = &wrapper->child;
     int status = child_signal_status(child);
 
+    /* A node that hangs must not use up the time that the program has to stop. */
+    wrapper->presence.heartbeat.instance.call.request.handshake_ms = 0;
     health_suspend(wrapper);
     scraper_follow(wrapper->presence.scraper, 0);
     worker_release(&wrapper->worker); /* a successor may start before the program has exited */

@@ -12,6 +12,7 @@
 enum {
     FIRST_ANSWER_MS = 10 * 1000,
     FORMAT_ANSWER_MS = 3000,
+    HANDSHAKE_MAX_MS = 15 * 1000,
     WAIT_MS = 20 * 1000,
     INTERVAL_MS = 50, /* minimum interval between reads */
     RETRY_MAX_MS = 4000,
@@ -31,6 +32,8 @@ void feed_init(struct feed *feed, struct child *child, const struct args *args)
     rk_buf_init(&feed->call.response.body, BODY_SIZE_MAX);
     feed->call.response.headers = &feed->headers;
     feed->call.request.keeps_connection = true;
+    /* Abandoning a queued handshake adds to an overload. A node that hangs must still leave time for the next one. */
+    feed->call.request.handshake_ms = (uint32_t)rk_min_u64(args->ttl_ms / 2, HANDSHAKE_MAX_MS);
 }
 
 void feed_done(struct feed *feed)

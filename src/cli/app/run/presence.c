@@ -47,6 +47,7 @@ void presence_init(struct presence *presence, struct feed *feed)
     instance->sequence = presence->incarnation; /* above the numbers of earlier runs */
     instance->interrupts = feed->child->interrupts;
     instance->call.request.keeps_connection = true;
+    instance->call.request.handshake_ms = feed->call.request.handshake_ms;
 }
 
 /* The check is critical already, unless another process owns it. Sending an output now could hide an exit status,
