@@ -146,6 +146,9 @@ static int register_and_supervise(struct wrapper *wrapper)
     if (instance_init(&heartbeat->instance, wrapper->child.cli, wrapper->args, service)) {
         presence_init(&wrapper->presence, &wrapper->feed);
         worker_claim(&wrapper->worker, &heartbeat->instance, &wrapper->feed.offered);
+        if (!heartbeat->outlasts_refusal) { /* a start from the cache has waited already */
+            presence_await_admission(&wrapper->presence);
+        }
         status = heartbeat_begin(heartbeat, &wrapper->child);
     }
     if (status == CLI_DONE) {

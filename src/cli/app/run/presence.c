@@ -10,7 +10,8 @@ enum {
     /* The cluster removes an instance that is critical for a minute after its last registration or heartbeat. */
     RENEWAL_MS = 20 * 1000,
     REFUSED_RETRY_MS = 30 * 1000,
-    PROBE_DELAY_MS = 1000, /* from the end of its interval to its stored result */
+    ADMISSION_MS = 30 * 1000, /* after that, the program starts despite an overload */
+    PROBE_DELAY_MS = 1000,    /* from the end of its interval to its stored result */
     STALE_MAX_MS = 15 * 1000,
     STATUS_NOT_FOUND = 404,
     STATUS_FAILED = 500,
@@ -48,6 +49,27 @@ void presence_init(struct presence *presence, struct feed *feed)
     instance->interrupts = feed->child->interrupts;
     instance->call.request.keeps_connection = true;
     instance->call.request.handshake_ms = feed->call.request.handshake_ms;
+}
+
+/* Before the registration, a heartbeat changes nothing: the node either defers it or refuses it. */
+void presence_await_admission(struct presence *presence)
+{
+    const struct instance *instance = &presence->heartbeat.instance;
+    const uint64_t until_ms = rk_boottime_ms() + ADMISSION_MS;
+
+    for (bool is_first = true; report_beat(presence, 0) == BEAT_FAILED; is_first = false) {
+        const uint64_t delay_ms = report_retry_after_ms(presence);
+        if (delay_ms == 0 || rk_boottime_ms() + delay_ms > until_ms) {
+            return;
+        }
+        if (is_first) {
+            fputs("raftkv: app run: the node is overloaded, waiting to register\n",
+                  instance->call.cli->err);
+        }
+        if (!client_rest(instance->interrupts, delay_ms)) {
+            return;
+        }
+    }
 }
 
 /* The check is critical already, unless another process owns it. Sending an output now could hide an exit status,
@@ -154,9 +176,16 @@ static bool has_updates(const struct presence *presence)
            (presence->is_report_due || presence->is_registration_due);
 }
 
+/* A running instance obeys Retry-After only as far as its TTL allows. */
+static uint64_t deferral_ms(const struct presence *presence)
+{
+    return rk_min_u64(report_retry_after_ms(presence),
+                      instance_timeout_ms(&presence->heartbeat.instance));
+}
+
 static uint64_t retry_time_ms(struct presence *presence)
 {
-    return rk_boottime_ms() +
+    return rk_boottime_ms() + deferral_ms(presence) +
            backoff_ms(++presence->failures, instance_timeout_ms(&presence->heartbeat.instance));
 }
 
@@ -366,7 +395,7 @@ void presence_wait(struct presence *presence, uint64_t until_ms)
         return;
     }
     const enum beat_result result = beat(presence, wait_ms);
-    if (result == BEAT_FAILED && !client_rest(instance->interrupts, 0)) {
+    if (result == BEAT_FAILED && !client_rest(instance->interrupts, deferral_ms(presence))) {
         return;
     }
     setback_record(&presence->failed_waits, instance, result == BEAT_FAILED);

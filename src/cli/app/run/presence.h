@@ -54,6 +54,8 @@ struct presence {
 
 /* Call after instance_init(). The program counts as down. */
 void presence_init(struct presence *presence, struct feed *feed);
+/* Waits while an overloaded node defers new instances. An interrupt ends the wait. */
+void presence_await_admission(struct presence *presence);
 /* Call after heartbeat_begin(). */
 void presence_begin(struct presence *presence);
 

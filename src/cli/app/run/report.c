@@ -1,10 +1,16 @@
 #include "cli/app/run/report.h"
 
+#include "base/min.h"
 #include "base/text/json_write.h"
 #include "base/text/parse.h"
 #include "cli/service/registration.h"
 
-enum { STATUS_NOT_FOUND = 404, STATUS_NOT_IMPLEMENTED = 501 };
+enum {
+    STATUS_NOT_FOUND = 404,
+    STATUS_BUSY = 429,
+    STATUS_NOT_IMPLEMENTED = 501,
+    RETRY_AFTER_MAX_S = 60
+};
 
 /* Opens the request's object, and writes the fields that both requests have. The caller frees `body`. */
 static void body_begin(const struct presence *presence, struct rk_json *json, struct rk_buf *body)
@@ -109,4 +115,17 @@ enum beat_result report_beat(struct presence *presence, uint64_t wait_ms)
         scraper_warn_unsupported(presence->scraper);
     }
     return result;
+}
+
+uint64_t report_retry_after_ms(const struct presence *presence)
+{
+    const struct client_response *response = &presence->heartbeat.instance.call.response;
+    char text[RK_U64_DIGITS_MAX + 1];
+    uint64_t seconds = 0;
+
+    client_header(response, "Retry-After:", text, sizeof(text));
+    if (response->status != STATUS_BUSY || rk_parse_u64(text, &seconds) != RK_OK) {
+        return 0;
+    }
+    return 1000 * rk_min_u64(seconds, RETRY_AFTER_MAX_S);
 }

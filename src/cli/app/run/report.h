@@ -19,5 +19,7 @@ enum beat_result {
 bool report_send(struct presence *presence);
 /* Waits up to `wait_ms` for an offer other than that of the feed. */
 enum beat_result report_beat(struct presence *presence, uint64_t wait_ms);
+/* Returns the Retry-After of the last response, up to a minute, or 0 unless its status is 429. */
+uint64_t report_retry_after_ms(const struct presence *presence);
 
 #endif

@@ -460,6 +460,9 @@ static uint32_t beat_answer(const json_t *body, uint64_t wait_ms, struct rk_buf 
     REQUIRE(sequence > world.sequence && received == world.delivered);
     world.sequence = sequence;
     world.beats++;
+    if (world.child == NULL) { /* not registered yet */
+        return 409;
+    }
     if (!world.is_cut_off && (world.events < world.upgrade_event || world.is_deregistered)) {
         return world.events < world.upgrade_event ? 501 : 409;
     }
