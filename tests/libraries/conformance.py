@@ -392,10 +392,8 @@ def test_newcomer_obeys_retry_after(world: World) -> None:
     for it in subjects:
         it.expect(lambda: len(it.relay.seen()) >= 2)
         first, second = it.relay.seen()[:2]
-        if isinstance(it, Wrapper):  # it has registered itself, so a real node would not defer it
-            check(it.relay.seen("/register")[0].at < first.at, "the wrapper is a newcomer")
-        else:
-            check(second.at - first.at >= 2.9, f"{it.name} returned after {second.at - first.at:.1f} s")
+        check(second.at - first.at >= 2.9, f"{it.name} returned after {second.at - first.at:.1f} s")
+        check(all(request.at > second.at for request in it.relay.seen("/register")), f"{it.name} registered")
 
 
 def test_running_library_ignores_retry_after(world: World) -> None:
@@ -417,8 +415,7 @@ def test_idle_instance_sends_one_request_for_each_heartbeat(world: World) -> Non
         same(it.relay.seen()[:3], requests, it.name)
         check(requests[2].at - requests[0].at > 2.5, f"{it.name} is too eager: {requests}")
         same(requests[2].body["Sequence"] - requests[0].body["Sequence"], 2, it.name)
-        if not isinstance(it, Wrapper):  # it keeps only TLS connections
-            check(len({request.port for request in requests}) < 3, f"{it.name} does not keep its connection")
+        check(len({request.port for request in requests}) < 3, f"{it.name} does not keep its connection")
 
 
 def test_library_sends_cumulative_counts(world: World) -> None:
