@@ -23,13 +23,15 @@ enum {
 struct waiter {
     struct sm_command_heartbeat beat; /* without its output and registration */
     struct sm_topic_instance watched;
+    uint64_t stable_number; /* when the request arrived */
     uint8_t texts[];
 };
 
 /* -- the write -- */
 
 /* Returns the size of the texts that it has copied. */
-static size_t waiter_keep(struct api_call *call, struct sm_command_heartbeat beat)
+static size_t waiter_keep(struct api_call *call, struct sm_command_heartbeat beat,
+                          uint64_t stable_number)
 {
     struct rk_bytes *const texts[] = {&beat.report.node,   &beat.report.service_id,
                                       &beat.report.detail, &beat.check_id,
@@ -48,6 +50,7 @@ static size_t waiter_keep(struct api_call *call, struct sm_command_heartbeat bea
     }
     beat.output = (struct rk_bytes){.size = 0};
     waiter->beat = beat;
+    waiter->stable_number = stable_number;
     waiter->watched =
         (struct sm_topic_instance){.node = beat.report.node, .id = beat.report.service_id};
     call->memo = waiter;
@@ -144,8 +147,8 @@ static enum api_action form_propose(const struct heartbeat_form *form, const str
     call->awaits_merge = !sm_app_id_is_set(&beat->report.applied);
     call->is_newcomer = call->awaits_merge && !match.has_check && !beat->is_stopped;
     (void)propose(call, &command,
-                  COMMAND_FIXED_SIZE + waiter_keep(call, *beat) + beat->report.app.size +
-                      beat->output.size + registration->size);
+                  COMMAND_FIXED_SIZE + waiter_keep(call, *beat, match.app.served_number) +
+                      beat->report.app.size + beat->output.size + registration->size);
     return is_permitted(call, &match) && beat->notes.size > 0 &&
                    call->root->feature_level < SM_GUARANTEES_LEVEL
                ? unavailable(call, &match, form->base.response)
@@ -200,6 +203,22 @@ static void write_finish(struct api_call *call, const struct sm_result *result,
 
 /* -- the wait -- */
 
+static bool is_promoted(const struct waiter *waiter, const struct sm_root *root,
+                        const struct sm_app *app)
+{
+    struct sm_app_version stable;
+
+    return app->served_number != waiter->stable_number &&
+           sm_app_version_get(root, waiter->beat.report.app, app->served_number, &stable) &&
+           rk_uuid_equal(&stable.id, &waiter->beat.report.applied);
+}
+
+/* A client that sends Check reads its documents itself, and needs to know of a promotion to judge a crash. */
+static bool is_managed(const struct waiter *waiter)
+{
+    return waiter->beat.notes.size == 0;
+}
+
 static bool heartbeat_is_unchanged(struct api_call *call, const struct sm_root *root,
                                    const struct node_view *node)
 {
@@ -209,6 +228,7 @@ static bool heartbeat_is_unchanged(struct api_call *call, const struct sm_root *
     (void)node;
     sm_heartbeat_match(root, beat, &match);
     return match.is_stored && match.app.served_number != 0 &&
+           (is_managed(call->memo) || !is_promoted(call->memo, root, &match.app)) &&
            sm_heartbeat_offer(root, beat, &match) == 0 &&
            !sm_heartbeat_is_awaited(root, beat, &match);
 }
@@ -225,7 +245,7 @@ static uint64_t offer_of(const struct api_call *call, const struct sm_root *root
 /* All instances that are offered the same version share a response. */
 static raft_index heartbeat_data_index(struct api_call *call, const struct sm_root *root)
 {
-    call->variant = offer_of(call, root);
+    call->variant = is_managed(call->memo) ? offer_of(call, root) : 0;
     return call->variant != 0 ? sm_app_document_index(root, request_key(call)) : 0;
 }
 
@@ -248,8 +268,6 @@ static void offer_render(struct rk_json *json, const struct sm_root *root, const
     rk_json_object_end(json);
     rk_json_name(json, "Service");
     (void)rk_json_bytes(json, app->definition.service);
-    rk_json_name(json, "Document");
-    rk_json_number(json, version->document); /* copies any JSON text */
 }
 
 static void read_finish(struct api_call *call, const struct sm_root *root,
@@ -281,6 +299,10 @@ static void read_finish(struct api_call *call, const struct sm_root *root,
         http_response_header(response, "X-Raftkv-Source", source);
     } else if (may_read(call, &version)) {
         offer_render(&json, root, &app, &version);
+        if (is_managed(call->memo)) {
+            rk_json_name(&json, "Document");
+            rk_json_number(&json, version.document); /* copies any JSON text */
+        }
     }
     rk_json_object_end(&json);
 }

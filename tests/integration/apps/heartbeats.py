@@ -244,8 +244,17 @@ def test_client_may_register_itself() -> None:
     it.beat(409)
     send("PUT", "agent/service/register?node=box",
          {"Name": "own", "Check": {"CheckID": "mine", "Notes": "a", "TTL": "1h"}})
+    same(sorted(it.beat()), ["Service", "Stable", "Version"])
     it.start().beat(409, Check={"ID": "mine", "Notes": "b"}, Status="critical")
     same(app.health(), ["passing"])
+    app.push(2)
+    it.adopt(wait_for("the candidate", lambda: "Version" in (offer := it.beat()) and offer))
+    it.beat()
+    promotion = POOL.submit(wait_for, "the promotion",
+                            lambda: it.beat(wait="1h")["Stable"] == it.state["Applied"])
+    wait_for("the wait", is_waiting)
+    send("PUT", "apps/promote/own?all&now")
+    promotion.result(30)
 
 
 def test_restart_resets_the_probes() -> None:

@@ -253,9 +253,12 @@ def test_bad_flags_name_their_cause(_shop: Shop) -> None:
 
 def test_idle_instance_sends_only_heartbeats(shop: Shop) -> None:
     log = RequestLog(shop.node.client)
-    shop.define(Policy={"Steps": ["100%"], "Bake": "1s"})
+    shop.define(Policy=PAUSED)
     shop.serve(log.flag, "--ttl", "3s")
     shop.put("b")
+    expect(shop.rollout, "paused")
+    log.wait_until_idle()
+    shop.api("PUT", "apps/promote/shop/prod")
     expect(shop.rollout, "succeeded")
     same([it for it in log.requests if "/report/" in it or "/check/" in it], [])
     shop.deregister()

@@ -357,8 +357,20 @@ void feed_wait(struct feed *feed, const struct instance *instance, uint64_t unti
 
 bool feed_is_settled(const struct feed *feed, const char *applied_id)
 {
-    return feed->index != 0 && (feed->turn == FEED_UNPACED || feed->turn == FEED_NOW) &&
-           !feed->offered.is_candidate && strcmp(feed->offered.id, applied_id) == 0;
+    const bool has_turn = feed->offered.is_candidate
+                              ? feed->turn == FEED_CANDIDATE
+                              : feed->turn == FEED_UNPACED || feed->turn == FEED_NOW;
+
+    return feed->index != 0 && has_turn && strcmp(feed->offered.id, applied_id) == 0;
+}
+
+/* The next read may already bring another candidate, and would then not reveal the promotion. */
+void feed_set_stable(struct feed *feed, const char *id)
+{
+    if (feed->offered.is_candidate && strcmp(feed->offered.id, id) == 0) {
+        feed->offered.is_candidate = false;
+        feed_invalidate(feed, false);
+    }
 }
 
 uint64_t feed_wait_begin(struct feed *feed, uint64_t until_ms)

@@ -51,8 +51,10 @@ void feed_wait(struct feed *feed, const struct instance *instance, uint64_t unti
 /* Reads the offer at once. Returns false on failure. */
 bool feed_read(struct feed *feed, const struct instance *instance);
 
-/* Whether only a different version would be news. A heartbeat reports that, but not a promotion or a turn. */
+/* Whether only a different version or a promotion would be news. A heartbeat reports those, but not a turn. */
 bool feed_is_settled(const struct feed *feed, const char *applied_id);
+/* Takes the ID of the stable version from the response to a heartbeat. */
+void feed_set_stable(struct feed *feed, const char *id);
 /* Returns how long a request that replaces feed_wait() may wait. If it is too early for one, sleeps and returns 0. */
 uint64_t feed_wait_begin(struct feed *feed, uint64_t until_ms);
 /* Has the offer read again. After a failure, a random delay keeps the clients of a node from reconnecting together. */

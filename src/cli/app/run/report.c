@@ -81,13 +81,17 @@ static bool is_unsupported(const struct client_response *response)
            (response->status == STATUS_NOT_FOUND || response->status == STATUS_NOT_IMPLEMENTED);
 }
 
-/* The feed reads a new version itself, because the parser would not keep the digits of the document's numbers. */
-static enum beat_result beat_send(struct call *call)
+/* The feed reads a new version itself, because it also needs the turn and the rules of the merge. */
+static enum beat_result beat_send(struct call *call, struct feed *feed)
 {
+    char stable[VERSION_ID_SIZE];
+
     if (!call_send(call)) {
         return client_may_pass(&call->response) ? BEAT_FAILED : BEAT_REFUSED;
     }
     const json_t *response = call_json(call);
+    reply_take_text(response, "Stable", stable, sizeof(stable));
+    feed_set_stable(feed, stable);
     return response == NULL || json_object_get(response, "Version") != NULL ? BEAT_NEW_OFFER
                                                                             : BEAT_COUNTED;
 }
@@ -109,7 +113,7 @@ enum beat_result report_beat(struct presence *presence, uint64_t wait_ms)
     beat_write(presence, &json);
     rk_json_object_end(&json);
     call->request.body = rk_buf_bytes(&body);
-    const enum beat_result result = beat_send(call);
+    const enum beat_result result = beat_send(call, presence->feed);
     rk_buf_done(&body);
     if (is_unsupported(&call->response)) {
         scraper_warn_unsupported(presence->scraper);

@@ -442,10 +442,12 @@ void fake_feed_wait(struct feed *feed, const struct instance *instance, uint64_t
 {
     (void)instance;
     world.other_requests++;
-    if (!has_news()) {
+    const bool is_promoted =
+        !world.is_cut_off && feed->turn == FEED_CANDIDATE && !world.is_candidate_delivered;
+    if (!has_news() && !is_promoted) {
         event_wait(until_ms);
     }
-    if (has_news()) {
+    if (has_news() || is_promoted) {
         offer_deliver(feed);
     }
     feed->index = world.is_cut_off ? 0 : 1;
@@ -475,7 +477,13 @@ static uint32_t beat_answer(const json_t *body, uint64_t wait_ms, struct rk_buf 
     if (wait_ms > 0 && received == world.offered) {
         event_wait(world.now_ms + wait_ms);
     }
-    rk_buf_append_text(response, received == world.offered ? "{}" : "{\"Version\":{}}");
+    if (!world.is_cut_off && received == world.stable) {
+        world.is_candidate_delivered = false;
+        world.crashed_candidate = world.crashed_candidate == received ? 0 : world.crashed_candidate;
+    }
+    rk_buf_append_text(response, "{\"Stable\":\"");
+    rk_buf_append_u64(response, world.stable);
+    rk_buf_append_text(response, received == world.offered ? "\"}" : "\",\"Version\":{}}");
     return world.is_cut_off ? 503 : 200;
 }
 
