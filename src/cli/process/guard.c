@@ -25,6 +25,13 @@ enum {
     NOT_FOUND = 127,
 };
 
+static bool is_hidden[OWN_FDS_MAX];
+
+static bool is_socket(int fd)
+{
+    return getsockopt(fd, SOL_SOCKET, SO_TYPE, &(int){0}, &(socklen_t){sizeof(int)}) == 0;
+}
+
 /* --- the guard's own process --- */
 
 struct watch {
@@ -55,6 +62,11 @@ static _Noreturn void command_exec(pid_t guard, const struct guard_command *comm
     }
     if (command->stop_signal != 0) { /* a shell's background job ignores SIGINT and SIGQUIT */
         (void)sigaction(command->stop_signal, &(struct sigaction){.sa_handler = SIG_DFL}, NULL);
+    }
+    for (int fd = STDERR_FILENO + 1; fd < OWN_FDS_MAX; fd++) {
+        if (is_hidden[fd] && is_socket(fd)) {
+            (void)close(fd);
+        }
     }
     (void)execvpe(command->argv[0], command->argv,
                   command->environment != NULL ? command->environment : environ);
@@ -243,8 +255,7 @@ static _Noreturn void guard_run(struct watch *watch)
 static void inherited_sockets_close(const struct watch *watch)
 {
     for (int fd = STDERR_FILENO + 1; fd < OWN_FDS_MAX; fd++) {
-        if (fd != watch->line &&
-            getsockopt(fd, SOL_SOCKET, SO_TYPE, &(int){0}, &(socklen_t){sizeof(int)}) == 0) {
+        if (fd != watch->line && is_socket(fd)) {
             (void)close(fd);
         }
     }
@@ -283,6 +294,13 @@ static _Noreturn void guard_begin(struct watch *watch, const sigset_t *mask)
 }
 
 /* --- the raftkv process --- */
+
+void guard_hide_later_sockets(void)
+{
+    for (int fd = STDERR_FILENO + 1; fd < OWN_FDS_MAX; fd++) {
+        is_hidden[fd] = !is_socket(fd);
+    }
+}
 
 enum rk_status guard_start(struct guard *guard, const struct guard_command *command,
                            const sigset_t *mask, const struct guard_order *order)

@@ -51,6 +51,10 @@ struct guard_report {
     bool was_cut; /* term_ms passed while processes were still running */
 };
 
+/* Keeps the sockets that are opened from now on out of all commands. libcurl opens some without close-on-exec, also on
+ * other threads. Commands still get the sockets that raftkv has inherited. */
+void guard_hide_later_sockets(void);
+
 /* Starts the command with the signal mask `mask`. Errors: RK_IO (errno): nothing was started. */
 RK_MUST_USE enum rk_status guard_start(struct guard *guard, const struct guard_command *command,
                                        const sigset_t *mask, const struct guard_order *order);

@@ -251,6 +251,15 @@ def test_bad_flags_name_their_cause(_shop: Shop) -> None:
     cli("service", "register", "web", "--check=cmd:true", status=2, says="only `raftkv app run`")
 
 
+def test_program_gets_only_inherited_sockets(shop: Shop) -> None:
+    with socket.socket() as inherited:
+        done = subprocess.run(["raftkv", "app", "run", "shop/prod", f"--port={shop.port}", "--no-restart",
+                               "--metrics=http:/metrics", "--", "find", "/dev/fd/", "-lname", "socket:*"],
+                              input="", capture_output=True, text=True, timeout=120,
+                              pass_fds=[inherited.fileno()])
+        same(done.stdout.split(), [f"/dev/fd/{inherited.fileno()}"], done.stderr)
+
+
 def test_idle_instance_sends_only_heartbeats(shop: Shop) -> None:
     log = RequestLog(shop.node.client)
     shop.define(Policy=PAUSED)

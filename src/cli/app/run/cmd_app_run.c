@@ -333,6 +333,7 @@ enum cli_exit cmd_app_run(struct cli *cli, const struct args *args)
         fprintf(cli->err, "raftkv: app run: %s\n", fault);
         return CLI_USAGE;
     }
+    guard_hide_later_sockets();
     if (!instance_args_are_valid(cli, args) ||
         !scraper_open(args, cli->err, &wrapper.presence.scraper)) {
         return CLI_USAGE;
