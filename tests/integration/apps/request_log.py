@@ -6,7 +6,7 @@ import socket
 import socketserver
 import threading
 
-from harness.waiting import wait_for
+from harness.waiting import pause, wait_for
 
 HEARTBEAT = "PUT /v1/apps/heartbeat/shop/prod?wait="
 
@@ -21,6 +21,8 @@ class RequestLog(socketserver.ThreadingTCPServer):
         self.flag = f"--addr=127.0.0.1:{self.server_address[1]}"
         self.requests: list[str] = []
         self.dropped: str | None = None  # requests that begin with this get no response
+        self.delay_s = 0.0  # of each new connection
+        self.is_hung = False
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
     def wait_until_idle(self) -> None:
@@ -34,6 +36,7 @@ class Relay(socketserver.BaseRequestHandler):
 
     def handle(self) -> None:
         log = self.server
+        pause(log.delay_s)
         with contextlib.suppress(OSError), socket.create_connection(log.node) as node:
             while True:
                 sender = select.select([self.request, node], [], [])[0][0]
@@ -44,4 +47,5 @@ class Relay(socketserver.BaseRequestHandler):
                     log.requests.append(line[1].decode())
                     if log.dropped and line[1].decode().startswith(log.dropped):
                         return
-                (self.request if sender is node else node).sendall(data)
+                if not log.is_hung:
+                    (self.request if sender is node else node).sendall(data)

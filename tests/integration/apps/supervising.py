@@ -286,6 +286,20 @@ def test_instance_outlasts_a_proxy_that_drops_waiting_heartbeats(shop: Shop) -> 
     expect(shop.state, "passing 2")
 
 
+def test_instance_leaves_a_hung_node_and_waits_for_a_slow_handshake(shop: Shop) -> None:
+    cli("tls", "init")
+    cli("tls", "cert", "n=127.0.0.1")
+    shop.node.stop()
+    shop.node.flags += ["--tls-ca=ca.pem", "--tls-cert=n.pem", "--tls-key=n-key.pem", "--client-tls=accept"]
+    shop.start_node()
+    first, second = RequestLog(shop.node.client), RequestLog(shop.node.client)
+    second.delay_s = 2.2
+    shop.serve(f"{first.flag},127.0.0.1:{second.server_address[1]}", "--ca=ca.pem", "--ttl=9s")
+    first.is_hung = True
+    shop.put("b")
+    wait_for("the new version", lambda: shop.state() == "passing 2", 40)
+
+
 if __name__ == "__main__":
     with concurrent.futures.ProcessPoolExecutor(3) as workers:
         run_cases([started(workers, case) for case in cases_in(globals())
