@@ -12,6 +12,7 @@ struct exporter {
     CURL *easy;
     struct curl_slist *headers;
     atomic_bool is_cancelled;
+    bool is_absent;
     struct rk_buf body;
     char failure[32];
 };
@@ -82,6 +83,7 @@ const char *exporter_get(struct exporter *exporter, struct rk_bytes *ret)
 
     rk_buf_reset(&exporter->body);
     const CURLcode result = transfer_run(exporter);
+    exporter->is_absent = result == CURLE_COULDNT_CONNECT;
     if (result != CURLE_OK) {
         return exporter->body.overflowed ? "the response exceeds 16 MiB"
                                          : curl_easy_strerror(result);
@@ -93,6 +95,11 @@ const char *exporter_get(struct exporter *exporter, struct rk_bytes *ret)
     }
     *ret = rk_buf_bytes(&exporter->body);
     return NULL;
+}
+
+bool exporter_is_absent(const struct exporter *exporter)
+{
+    return exporter->is_absent;
 }
 
 bool exporter_rest(struct exporter *exporter, uint64_t time_ms)

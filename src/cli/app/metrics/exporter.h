@@ -13,6 +13,8 @@ void exporter_close(struct exporter *exporter);
 
 /* Returns NULL and sets *ret, or returns the cause of the failure. Both are valid until the next call. */
 const char *exporter_get(struct exporter *exporter, struct rk_bytes *ret);
+/* Whether the last request failed because nothing listens at the address. */
+bool exporter_is_absent(const struct exporter *exporter);
 /* Sleeps. Returns false if the client has been cancelled. */
 bool exporter_rest(struct exporter *exporter, uint64_t time_ms);
 /* Makes the two functions above return at once, now and in the future. */

@@ -17,6 +17,7 @@ enum {
     PROBATION_INTERVAL_MS = 10,
     REST_PER_WORK = 10, /* an expensive endpoint is read less often */
     AGE_MAX_MS = 5000,
+    LISTEN_MS = 60 * 1000, /* a JVM can take this long to open its port */
     FAILURES_BEFORE_WARNING = 3,
     FAILURE_SIZE = 256,
     US_PER_SECOND = 1000 * 1000,
@@ -36,7 +37,8 @@ struct scraper {
     bool has_warned_unsupported;
 
     /* Only the scraper's thread uses these fields. */
-    uint32_t failures; /* consecutive */
+    char failure[FAILURE_SIZE]; /* of the last scrape, or empty */
+    uint32_t failures;          /* consecutive scrapes with that outcome */
     char warned[FAILURE_SIZE];
 
     pthread_mutex_t mutex; /* guards the fields below, and is never held during I/O */
@@ -83,11 +85,12 @@ static bool scrape_fetch(struct scraper *scraper, struct scrape *ret, char failu
 /* Reports each lasting failure once, and its end. */
 static void outcome_report(struct scraper *scraper, const char failure[FAILURE_SIZE])
 {
-    scraper->failures = failure[0] != '\0' ? scraper->failures + 1 : 0;
+    scraper->failures = strcmp(failure, scraper->failure) == 0 ? scraper->failures + 1 : 1;
+    memcpy(scraper->failure, failure, FAILURE_SIZE);
     if (strcmp(failure, scraper->warned) == 0) {
         return;
     }
-    if (scraper->failures == 0) {
+    if (failure[0] == '\0') {
         fprintf(scraper->err, "raftkv: app run: --metrics: request counts are available now\n");
     } else if (scraper->failures >= FAILURES_BEFORE_WARNING) {
         fprintf(scraper->err, "raftkv: app run: warning: --metrics sends no request counts: %s\n",
@@ -95,7 +98,6 @@ static void outcome_report(struct scraper *scraper, const char failure[FAILURE_S
     } else {
         return;
     }
-    scraper->failures = 0;
     memcpy(scraper->warned, failure, FAILURE_SIZE);
 }
 
@@ -122,7 +124,9 @@ static bool scrape_take(struct scraper *scraper, uint64_t applied_ms)
     if (state == TALLY_PER_WORKER) {
         memcpy(failure, per_worker, sizeof(per_worker));
     }
-    const bool is_starting = !is_read && now_ms < applied_ms + scraper->args->min_uptime_ms;
+    const uint64_t grace_ms =
+        scraper->args->min_uptime_ms + (exporter_is_absent(scraper->exporter) ? LISTEN_MS : 0);
+    const bool is_starting = !is_read && now_ms < applied_ms + grace_ms;
     if (is_current && !is_starting && state != TALLY_PROBATION) {
         outcome_report(scraper, failure);
     }
