@@ -2,7 +2,8 @@
 # simulate_cluster.sh [--keep] [--tls] -- from a bare Debian 12 or 13 to a three-node cluster that takes writes,
 # loses its leader to kill -9 under load, and goes on with every acknowledged write; then proves it
 # by reading everything back from every node. A service that was registered at the killed leader is found
-# at the others. Finally, a bad setting for 12 copies of a service reaches one of them and is rolled back.
+# at the others. Finally, two bad settings for 12 copies of a service each reach one copy and are rolled back:
+# one crashes it, and the other only makes requests fail.
 # Exit 0: all of it held. Leaves nothing behind but build/ and ccache's files; with --keep the cluster stays
 # up, and how to reach and to stop it is printed.
 # With --tls clients and peers speak TLS only, under a CA that is made for this run.
@@ -69,6 +70,19 @@ command_show() {
 all_copies_are_healthy() {
     [ "$(fetch 1 /v1/apps/status/shop/prod |
         jq '[.Instances[] | select(.Health == "passing" and .Applied == 1)] | length' 2>/dev/null)" = $copies ]
+}
+
+# bad_setting_push RELEASE FAULT
+bad_setting_push() {
+    local pushed harmed
+    pushed=$(now_ms)
+    put 1 shop.yaml "{release: $1, fault: $2}"
+    command_show app status shop/prod --wait
+    [ $? -eq 3 ] || fail "the rollout did not fail"
+    wait_for 20 "$copies healthy copies after the rollback" all_copies_are_healthy
+    harmed=$(sort -u "$WORK/starts" | grep -c " $1\$")
+    [ "$harmed" -eq 1 ] || fail "the bad setting reached $harmed copies"
+    echo "   the setting reached $harmed of $copies copies; all $copies are healthy again $(since "$pushed") after the push"
 }
 
 # -- start --
@@ -144,17 +158,19 @@ echo "   all $files files come back from each node byte by byte"
 echo "   all three hold the same bytes: sha256 of the whole listing $(node_checksum 1 | cut -c 1-16)..."
 status_show 1
 
-# -- a bad setting --
+# -- bad settings --
 
 say "$copies copies of the service shop, under raftkv app run"
 RAFTKV_ADDR=$(urls)
 export RAFTKV_ADDR
 put 1 shop.yaml 'release: good'
-command_show app set shop/prod --layer shop.yaml --service shop --steps 1,25%,100% || fail "cannot define the app"
+command_show app set shop/prod --layer shop.yaml --service shop --steps 1,25%,100% \
+    --warm-up 1s --traffic-interval 1s || fail "cannot define the app"
 ports_choose $copies
 wrappers=()
 for ((port = PORT; port < PORT + copies; port++)); do
-    env -C "$WORK" "$RK_BUILD/raftkv" app run shop/prod --port $port --check http:/ --interval 1s -- \
+    env -C "$WORK" "$RK_BUILD/raftkv" app run shop/prod --port $port --check http:/ --interval 1s \
+        --metrics http:/metrics --ttl 3s -- \
         "$RK_BUILD/tests/integration/apps/sample_service" $port >>"$WORK/shop.log" 2>&1 &
     wrappers+=($!)
     CHILDREN+=($!)
@@ -163,14 +179,18 @@ wait_for 20 "$copies healthy copies" all_copies_are_healthy
 echo "   all $copies are healthy"
 
 say "pushing a setting that crashes the service"
-pushed=$(now_ms)
-put 1 shop.yaml '{release: bad, fault: crash}'
-command_show app status shop/prod --wait
-[ $? -eq 3 ] || fail "the rollout did not fail"
-wait_for 20 "$copies healthy copies after the rollback" all_copies_are_healthy
-harmed=$(sort -u "$WORK/starts" | grep -c ' bad$')
-[ "$harmed" -eq 1 ] || fail "the bad setting reached $harmed copies"
-echo "   the setting reached $harmed of $copies copies; all $copies are healthy again $(since "$pushed") after the push"
+bad_setting_push crashing crash
+
+say "sending each copy 20 orders a second; pushing a setting that fails a third of them, but no health check"
+customers=()
+for ((port = PORT; port < PORT + copies; port++)); do
+    env curl -s --noproxy '*' --rate 20/s "http://127.0.0.1:$port/order/[1-6000]" >/dev/null &
+    customers+=($!)
+    CHILDREN+=($!)
+done
+bad_setting_push failing orders
+[ "$(fetch 1 /v1/apps/status/shop/prod | jq -r .Rollout.Reason)" = traffic ] || fail "the traffic did not decide"
+kill "${customers[@]}"
 
 if [ -n "$keep" ]; then
     trap - EXIT

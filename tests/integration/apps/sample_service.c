@@ -1,6 +1,7 @@
 /* sample_service PORT -- a small HTTP server for the rollout tests and scripts/simulate_cluster.sh.
  *
- * It responds to every request with the variable RELEASE. The variable FAULT makes it fail:
+ * It responds with the variable RELEASE, except that /metrics counts the requests for /order. The variable FAULT
+ * makes it fail:
  *
  *   crash         exits at once with status 1
  *   quit          exits at once with status 0
@@ -9,6 +10,7 @@
  *   no-listen     never listens
  *   503           responds with status 503
  *   503-later     responds with status 503 after a request for /trigger
+ *   orders        responds to every third request for /order with status 503
  *
  * At startup it appends "PORT RELEASE" to the file `starts`. It then waits for STARTUP_MS, and for
  * as long as the file `hold-RELEASE` exists. */
@@ -81,11 +83,32 @@ static int listener_open(const char *port)
     return listener;
 }
 
+static void respond(int client, const char *request, bool is_healthy)
+{
+    static unsigned orders_count;
+    static unsigned failures_count;
+    const char *body = setting("RELEASE");
+    char metrics[128];
+
+    if (strstr(request, " /order") != NULL) {
+        orders_count++;
+        is_healthy = is_healthy && !(fault_is("orders") && orders_count % 3 == 0);
+        failures_count += !is_healthy;
+    } else if (strstr(request, " /metrics ") != NULL) {
+        (void)snprintf(
+            metrics, sizeof(metrics),
+            "http_requests_total{code=\"200\"} %u\nhttp_requests_total{code=\"503\"} %u\n",
+            orders_count - failures_count, failures_count);
+        body = metrics;
+    }
+    (void)dprintf(client, "HTTP/1.1 %s\r\nConnection: close\r\nContent-Length: %zu\r\n\r\n%s",
+                  is_healthy ? "200 OK" : "503 Service Unavailable", strlen(body), body);
+}
+
 /* Responds to one request. Returns whether it was for /trigger. */
 static bool serve(int listener, bool is_healthy)
 {
     struct pollfd client = {.fd = accept4(listener, NULL, NULL, SOCK_CLOEXEC), .events = POLLIN};
-    const char *release = setting("RELEASE");
     char request[4096] = "";
 
     if (client.fd < 0) {
@@ -93,9 +116,7 @@ static bool serve(int listener, bool is_healthy)
     }
     if (poll(&client, 1, REQUEST_TIMEOUT_MS) == 1 &&
         read(client.fd, request, sizeof(request) - 1) > 0) {
-        (void)dprintf(client.fd,
-                      "HTTP/1.1 %s\r\nConnection: close\r\nContent-Length: %zu\r\n\r\n%s",
-                      is_healthy ? "200 OK" : "503 Service Unavailable", strlen(release), release);
+        respond(client.fd, request, is_healthy);
     }
     (void)close(client.fd);
     return strstr(request, " /trigger ") != NULL;
