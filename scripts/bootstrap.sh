@@ -19,7 +19,8 @@ fi
 ci='ccache clang libclang-rt-dev procps xz-utils zsh fish clang-tidy flake8 mypy eslint node-v8-compile-cache
     node-typescript chromium prometheus debootstrap systemd-container musl-tools golang-go python3-pip python3-setuptools
     python3-wheel'
-clients='knot-dnsutils dnsmasq-base gunicorn haproxy nginx patroni python3-jsonschema redis-server'
+clients='knot-dnsutils dnsmasq-base gunicorn haproxy nginx patroni python3-jsonschema
+    python3-prometheus-client redis-server'
 bench='etcd-server golang-go golang-etcd-server-dev unbound dnsperf wrk valgrind'
 # The client tests need npm. Use an existing installation if there is one.
 command -v npm >/dev/null || clients="$clients nodejs npm"
