@@ -5,6 +5,7 @@ import itertools
 import json
 import os
 import signal
+import socket
 import subprocess
 import sys
 from concurrent.futures import Future, ThreadPoolExecutor
@@ -260,13 +261,16 @@ def test_client_may_register_itself() -> None:
 def test_restart_resets_the_probes() -> None:
     def created() -> int:
         return int(send("GET", "health/checks/probed")[1]["CreateIndex"])
-    probe = {"TCP": cluster.nodes[0].client, "Interval": "1h"}
-    it = Process(App("probed"), Service={"Checks": [probe]}).start()
-    before = created()
-    it.beat(Status="critical")
-    same(created(), before)
-    it.beat(Restarts=1)
-    check(created() > before, "the probe was not reset")
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        port = listener.getsockname()[1]
+        probe = {"TCP": f"127.0.0.1:{port}", "Interval": "1h"}
+        it = Process(App("probed"), Service={"Port": port, "Checks": [probe]}).start()
+        wait_for("the probe to pass", lambda: send("GET", "health/checks/probed")[1]["Status"] == "passing")
+        before = created()
+        it.beat(Status="critical")
+        same(created(), before)
+        it.beat(Restarts=1)
+        check(created() > before, "the probe was not reset")
 
 
 def test_token_reaches_only_its_own_app() -> None:
