@@ -219,12 +219,21 @@ static bool must_give_up(const struct decision *it)
            have_rounds_passed(it, it->subject->rollout.filled_ms, TRYING_ROUNDS);
 }
 
+/* An overload delays evidence but loses none, and a fault shows within the ready timeout. If the whole bake started again,
+ * occasional overloads would keep a long step from ever passing. */
+static bool has_baked(const struct survey_subject *subject, uint64_t since_ms)
+{
+    const struct sm_app_policy *policy = &subject->app.definition.policy;
+    const uint64_t bake_ms = sm_rollout_bake_ms(&subject->rollout, policy);
+    const struct survey_clock *clock = &subject->clock;
+
+    return clock->now_ms >= rk_max_u64(since_ms, clock->baking_since_ms) + bake_ms &&
+           survey_clock_has_run(clock, since_ms, rk_min_u64(bake_ms, policy->ready_timeout_ms));
+}
+
 static enum sm_plan_verdict step_judge(struct decision *it)
 {
     const struct survey_tally *tally = &it->survey->tally;
-    const struct survey_clock *clock = &it->subject->clock;
-    const uint64_t bake_ms =
-        sm_rollout_bake_ms(&it->subject->rollout, &it->subject->app.definition.policy);
     const uint32_t missing = missing_count(it);
 
     if (must_give_up(it)) {
@@ -250,16 +259,10 @@ static enum sm_plan_verdict step_judge(struct decision *it)
     if (it->awaits_traffic) {
         return SM_PLAN_RUN;
     }
-    return tally->undecided_count == 0 &&
-                   survey_clock_has_run(clock, tally->last_ready_ms, bake_ms) &&
-                   survey_clock_has_run(clock, it->subject->rollout.step_ms, bake_ms)
+    return tally->undecided_count == 0 && has_baked(it->subject, tally->last_ready_ms) &&
+                   has_baked(it->subject, it->subject->rollout.step_ms)
                ? SM_PLAN_PASS
                : SM_PLAN_RUN;
-}
-
-static uint64_t later(uint64_t a_ms, uint64_t b_ms)
-{
-    return a_ms > b_ms ? a_ms : b_ms;
 }
 
 /* Adds the verdict on the candidate's traffic to the plan. */
@@ -270,13 +273,13 @@ static void traffic_consult(struct decision *it)
     const bool is_baking = tally->ready_count > 0 && tally->undecided_count == 0;
     const bool is_pause = subject->rollout.reason == SM_ROLLOUT_PAUSE_STEP;
     const uint64_t began_ms =
-        later(is_pause ? 0 : subject->rollout.step_ms, subject->clock.judging_since_ms);
+        rk_max_u64(is_pause ? 0 : subject->rollout.step_ms, subject->clock.judging_since_ms);
     const struct traffic_step step = {.app = &subject->app,
                                       .rollout = &subject->rollout,
                                       .now_ms = subject->clock.now_ms,
-                                      .baking_since_ms = is_baking
-                                                             ? later(began_ms, tally->last_ready_ms)
-                                                             : subject->clock.now_ms,
+                                      .baking_since_ms =
+                                          is_baking ? rk_max_u64(began_ms, tally->last_ready_ms)
+                                                    : subject->clock.now_ms,
                                       .has_stable = tally->stable_count > 0,
                                       .has_live_stable = tally->live_stable_count > 0};
 

@@ -24,6 +24,8 @@ struct app_planner {
     struct survey_clock clock;
     struct traffic_meter *meter;
     bool suspects_network;
+    bool is_only_overloaded;
+    bool keeps_bakes; /* nothing but an overload has interrupted the judging */
     uint64_t due_ms;
     uint64_t round_work;
     bool has_backlog; /* a plan of this round had no room for all its moves */
@@ -74,10 +76,16 @@ void app_planner_free(struct app_planner *planner)
     }
 }
 
+void app_planner_note_overload(struct app_planner *planner, bool is_only_cause)
+{
+    planner->is_only_overloaded = is_only_cause;
+}
+
 void app_planner_suspect_network(struct app_planner *planner, bool is_suspected)
 {
     if (planner->suspects_network && !is_suspected) {
         planner->clock.can_judge = false; /* the next slice starts the timers */
+        planner->keeps_bakes = false;
     }
     planner->suspects_network = is_suspected;
 }
@@ -189,9 +197,14 @@ struct rk_bytes app_planner_run(struct app_planner *planner, const struct sm_roo
     const uint64_t work_limit = planner->round_work + SLICE_WORK;
 
     if (can_judge != planner->clock.can_judge) {
-        planner->clock = (struct survey_clock){.can_judge = can_judge, .judging_since_ms = now_ms};
+        planner->clock.can_judge = can_judge;
+        planner->clock.judging_since_ms = now_ms;
         planner->is_surveying = false;
     }
+    if (!planner->keeps_bakes) {
+        planner->clock.baking_since_ms = now_ms;
+    }
+    planner->keeps_bakes = can_judge || (planner->keeps_bakes && planner->is_only_overloaded);
     planner->clock.now_ms = now_ms;
     rk_buf_reset(&planner->plans);
     while (now_ms >= planner->due_ms && planner->round_work < work_limit &&

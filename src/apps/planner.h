@@ -16,6 +16,9 @@ struct app_planner;
 struct app_planner *app_planner_new(void);
 void app_planner_free(struct app_planner *planner); /* accepts NULL */
 
+/* After a pause whose only cause was an overload, a bake repeats at most the ready timeout. */
+void app_planner_note_overload(struct app_planner *planner, bool is_only_cause);
+
 /* While a network fault is suspected, an instance that does not respond is not blamed, and can pause its app's rollout.
  * The timers start again afterwards. */
 void app_planner_suspect_network(struct app_planner *planner, bool is_suspected);

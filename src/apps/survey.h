@@ -11,7 +11,8 @@
 struct survey_clock {
     uint64_t now_ms;
     bool can_judge;
-    uint64_t judging_since_ms; /* no timer starts earlier */
+    uint64_t judging_since_ms; /* no timer starts earlier, except that of a bake */
+    uint64_t baking_since_ms;  /* the end of the last pause that was not caused by overload alone */
 };
 
 /* Whether the cluster has been able to judge health for the last `duration_ms`, all of which is after `since_ms`. */

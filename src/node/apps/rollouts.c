@@ -42,6 +42,8 @@ static bool has_network_fault(struct app_rollouts *rollouts, const struct sm_roo
     return others == 0 || 3 * (clock->surveyed.critical - chosen) > others;
 }
 
+static const char overload[] = "a member is overloaded";
+
 /* Returns NULL unless the health of all instances is in doubt. */
 static const char *suspension_cause(struct app_rollouts *rollouts, const struct sm_root *root)
 {
@@ -54,17 +56,16 @@ static const char *suspension_cause(struct app_rollouts *rollouts, const struct 
     if (check_clock_is_overloaded(&rollouts->checks->clock)) {
         rollouts->overloaded_until_ms = context->now_ms + ROLLOUTS_RECOVERY_MS;
     }
-    if (context->now_ms < rollouts->overloaded_until_ms) {
-        return "a member is overloaded";
-    }
     if (proposals_are_blocked(rollouts->proposals)) {
         rollouts->blocked_until_ms = context->now_ms + ROLLOUTS_RECOVERY_MS;
     }
     if (context->now_ms < rollouts->blocked_until_ms) {
         return "the log does not accept entries";
     }
-    return has_unattended_checks(context, root) ? "a member that runs health checks is unreachable"
-                                                : NULL;
+    if (has_unattended_checks(context, root)) {
+        return "a member that runs health checks is unreachable";
+    }
+    return context->now_ms < rollouts->overloaded_until_ms ? overload : NULL;
 }
 
 /* Returns whether health can be judged. A network fault pauses only the rollouts whose own instances it affects. */
@@ -74,6 +75,7 @@ static bool update_suspension(struct app_rollouts *rollouts, const struct sm_roo
     const bool suspects_network = general_cause == NULL && has_network_fault(rollouts, root);
     const char *cause = suspects_network ? "many instances are unreachable" : general_cause;
 
+    app_planner_note_overload(rollouts->planner, general_cause == overload);
     app_planner_suspect_network(rollouts->planner, suspects_network);
     if (cause != NULL && !rollouts->is_suspended) {
         rk_log(RK_LOG_WARN, "apps", "rollouts_paused", RK_TEXT("cause", cause), RK_END);

@@ -260,6 +260,28 @@ START_TEST(canary_behind_an_overloaded_follower_is_not_blamed)
 }
 END_TEST
 
+/* _i: whether the log is blocked as well, so that evidence may be lost. */
+START_TEST(long_bake_passes_despite_occasional_overloads)
+{
+    start("h", 1);
+    struct sm_app_definition definition = definition_of("shop", "shop/");
+    definition.policy = app_of("shop").definition.policy;
+    definition.policy.bake_ms = 4 * READY_MS;
+    ck_assert_int_eq(set_app(definition), RK_OK);
+    live_for(4 * READY_MS - 3000);
+    fixture.others_delay_ms = NODE_DELAY_MS_MAX;
+    live_for(1000);
+    if (_i == 1) {
+        fixture.node->rollouts.blocked_until_ms = fixture.node->context.now_ms + 1000;
+    }
+    fixture.others_delay_ms = 0;
+    live_for(READY_MS);
+    ck_assert_uint_eq(rollout().step, 0);
+    live_for(READY_MS);
+    ck_assert_uint_eq(rollout().step, _i == 0);
+}
+END_TEST
+
 START_TEST(overdue_step_is_stuck_unless_it_is_a_pause)
 {
     define_shop(instances(1), (struct sm_app_amount){SM_APP_PAUSE, 0});
@@ -348,6 +370,7 @@ TEST_SUITE(rollouts)
     tcase_add_test(tcase, canary_on_a_dead_member_is_not_blamed);
     tcase_add_test(tcase, canary_behind_an_overloaded_follower_is_not_blamed);
     tcase_add_loop_test(tcase, bake_starts_again_after_a_gap_in_the_checks, 0, 4);
+    tcase_add_loop_test(tcase, long_bake_passes_despite_occasional_overloads, 0, 2);
     tcase_add_loop_test(tcase, overdue_step_is_stuck_unless_it_is_a_pause, 0, 2);
     tcase_add_test(tcase, broken_apps_are_counted_across_slices);
     tcase_add_test(tcase, change_that_waits_for_a_missing_predecessor_is_stuck);
