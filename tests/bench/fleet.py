@@ -166,7 +166,7 @@ class Fleet:
     def idle(self) -> float:
         """Starts the fleet, and returns the cores that the nodes then use."""
         with self.phase("start"):
-            wait_for("the instances", lambda: sum(self.instances.counter("Started")) == self.size, 60, 0.5)
+            wait_for("the instances", lambda: sum(self.instances.counter("Started")) == self.size, 120, 0.5)
             pause(2)
         with self.phase("steady"):
             pause(STEADY_S)

@@ -18,6 +18,7 @@ import (
 	"os"
 	"strconv"
 	"sync"
+	"syscall"
 	"time"
 )
 
@@ -65,6 +66,24 @@ type response struct {
 	body []byte
 }
 
+// A real instance has a CPU of its own, but here thousands of handshakes can delay a goroutine for seconds.
+// A read on a socket therefore times out only if the node's data has not arrived.
+type socket struct{ *net.TCPConn }
+
+func (s socket) Read(data []byte) (int, error) {
+	size, err := s.TCPConn.Read(data)
+	if os.IsTimeout(err) {
+		if raw, rawErr := s.SyscallConn(); rawErr == nil {
+			raw.Control(func(fd uintptr) {
+				if got, _ := syscall.Read(int(fd), data); got > 0 {
+					size, err = got, nil
+				}
+			})
+		}
+	}
+	return size, err
+}
+
 type client struct {
 	token    string
 	order    []int // of the nodes, beginning with the current one
@@ -76,17 +95,31 @@ type client struct {
 	isEstablished bool // the connection has had a response
 }
 
+func (c *client) connect(deadline time.Time) error {
+	dialer := net.Dialer{Deadline: deadline, KeepAlive: -1}
+	plain, err := dialer.Dial("tcp", config.Nodes[c.order[0]])
+	if err != nil {
+		return err
+	}
+	conn := tls.Client(socket{plain.(*net.TCPConn)}, c.tls)
+	conn.SetReadDeadline(deadline)
+	if err := conn.Handshake(); err != nil {
+		plain.Close()
+		return err
+	}
+	count(func() { counters.Handshakes++; counters.Connected++ })
+	c.conn, c.reader, c.isEstablished = conn, bufio.NewReader(conn), false
+	return nil
+}
+
 func (c *client) exchange(request string) (r response, err error) {
 	deadline := time.Now().Add(timeout)
 	if c.conn == nil {
-		dialer := net.Dialer{Deadline: deadline, KeepAlive: -1}
-		if c.conn, err = tls.DialWithDialer(&dialer, "tcp", config.Nodes[c.order[0]], c.tls); err != nil {
+		if err = c.connect(deadline); err != nil {
 			return
 		}
-		count(func() { counters.Handshakes++; counters.Connected++ })
-		c.reader, c.isEstablished = bufio.NewReader(c.conn), false
 	}
-	c.conn.SetDeadline(deadline)
+	c.conn.SetReadDeadline(deadline)
 	if _, err = io.WriteString(c.conn, request); err != nil {
 		return
 	}
@@ -248,7 +281,7 @@ func simulate(number int) {
 	// The instances share the CPUs with the nodes, so they skip the verification and use Go's fastest curve.
 	it.client = client{token: config.Tokens[app], order: rand.Perm(len(config.Nodes)),
 		tls: &tls.Config{InsecureSkipVerify: true, CurvePreferences: []tls.CurveID{tls.CurveP256},
-			ClientSessionCache: tls.NewLRUClientSessionCache(1)}}
+			ServerName: "raftkv", ClientSessionCache: tls.NewLRUClientSessionCache(1)}}
 
 	time.Sleep(time.Duration(number) * time.Second / time.Duration(config.Rate))
 	if config.IsBaseline {
