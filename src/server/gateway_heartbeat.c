@@ -9,7 +9,7 @@
 #include "server/gateway_internal.h"
 #include "statemachine/apps/apps.h"
 
-enum { TICK_MS = 100, ALIGNED_WAIT_MS_MIN = 3000 };
+enum { TICK_MS = 250, ALIGNED_WAIT_MS_MIN = 3000 };
 
 /* The random time keeps the newcomers from returning together. */
 static void defer(struct call *call)
