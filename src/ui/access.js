@@ -1,5 +1,5 @@
 // The Access section: lists of ACL tokens, policies and roles.
-import { ANONYMOUS_ID, edit, identitiesOf, idOf, KINDS, MANAGEMENT_ID, nameOf, remove } from './access_forms.js';
+import { ANONYMOUS_ID, edit, identitiesOf, idOf, KINDS, MANAGEMENT_ID, nameOf, READ_ONLY_ID, remove } from './access_forms.js';
 import { hasStatus, isDenied, messageOf, read, readJson } from './api.js';
 import { askToken, explain, toast } from './dialog.js';
 import { button, div, emptyState, fill, h, heading, span } from './dom.js';
@@ -29,7 +29,7 @@ function permissionsOf(item) {
 /** @param {Kind} kind @param {Row} item @param {() => unknown} open */
 function cellsOf(kind, item, open) {
   const name = div('tags', h('button', { class: 'title', click: open }, nameOf(item)), item.isOwn && span('tag', 'your token'));
-  const isBuiltIn = [ANONYMOUS_ID, MANAGEMENT_ID].includes(idOf(item));
+  const isBuiltIn = [ANONYMOUS_ID, MANAGEMENT_ID, READ_ONLY_ID].includes(idOf(item));
   const actions = div('actions', button('Edit', open, 'quiet'), !isBuiltIn && button('Delete', () => remove(kind, item), 'quiet'));
   if (kind === 'tokens') {
     return [name, span('mono', idOf(item)), permissionsOf(item),

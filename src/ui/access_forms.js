@@ -7,6 +7,7 @@ import { ValueField } from './value.js';
 
 export const KINDS = { tokens: 'token', policies: 'policy', roles: 'role' };
 export const MANAGEMENT_ID = '00000000-0000-0000-0000-000000000001';
+export const READ_ONLY_ID = '00000000-0000-0000-0000-000000000102';
 export const ANONYMOUS_ID = '00000000-0000-0000-0000-000000000002';
 
 /** @typedef {keyof KINDS} Kind */
@@ -93,7 +94,7 @@ function appsField({ TemplatedPolicies: all = [] }) {
 function policyFields(item, rules) {
   rules.loadBytes(new TextEncoder().encode(item.Rules || ''));
   rules.area.placeholder = 'key_prefix "app/" { policy = "read" }';
-  rules.area.readOnly = rules.area.readOnly || item.ID === MANAGEMENT_ID;
+  rules.area.readOnly = rules.area.readOnly || item.ID === MANAGEMENT_ID || item.ID === READ_ONLY_ID;
   return [{ element: div('field', 'Rules', rules.element), read: () => (rules.isEdited() ? { Rules: rules.text() } : {}) },
     textField('Datacenters', (item.Datacenters || []).join(', '), (text) => ({ Datacenters: splitList(text) }), 'All')];
 }
