@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from fleet_cluster import Instances, SecuredCluster
+from folder_fill import fill_table
 from harness.cases import check
 from harness.cluster import Node
 from harness.processes import cpu_s, resident_kib
@@ -251,9 +252,11 @@ def main() -> int:
         parser.error(f"a size must be at least {2 * APPS}, and 4,000 below `ulimit -Hn`")
     resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors, descriptors))
     environment_prepare()
+    fill = fill_table(options.build.resolve())
     results = {size: measure(options, size) for size in options.sizes}
     lines = [[rows[0].name, *(row.form.format(row.value) for row in rows)] for rows in zip(*results.values())]
     print(*table(["Measurement", *(f"{size:,} instances" for size in results)], lines), sep="\n")
+    print("", *fill, sep="\n")
     failures = list(violations(results))
     sys.stderr.writelines(f"FAILED: {failure}\n" for failure in failures)
     return 1 if failures else 0
