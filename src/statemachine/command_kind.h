@@ -38,7 +38,7 @@ struct sm_command_kind {
                   struct sm_result *ret);
     /* Renders the command's fields into an open JSON object. */
     void (*show)(const struct sm_command *command, struct rk_json *json);
-    /* Optional: returns the level that these contents need, at least feature_level. `bytes` may be malformed. */
+    /* Optional: returns the level that these contents need. It counts only above feature_level. `bytes` may be malformed. */
     uint32_t (*content_level)(struct rk_bytes bytes);
 
     /* Marks wrappers and the commands that only the cluster proposes, which have none of the members below. */

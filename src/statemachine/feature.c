@@ -15,7 +15,8 @@ static uint32_t level_of(struct rk_bytes command)
     if (kind == NULL || command.data[1] != SM_COMMAND_VERSION) {
         return 0;
     }
-    return kind->content_level != NULL ? kind->content_level(command) : kind->feature_level;
+    const uint32_t level = kind->content_level != NULL ? kind->content_level(command) : 0;
+    return level > kind->feature_level ? level : kind->feature_level;
 }
 
 /* The command inside has had its own check, and is none that holds another. */

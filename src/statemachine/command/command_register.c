@@ -123,9 +123,7 @@ static uint32_t register_level(struct rk_bytes bytes)
 
     for (uint32_t i = 0; i < PARTS_COUNT && registry_part_take(&rest, &part); i++) {
     }
-    return registry_record_has(part, REGISTRY_SERVICE_PORTS)
-               ? REGISTRY_PORTS_LEVEL
-               : sm_command_kind(bytes.data[0])->feature_level;
+    return registry_record_has(part, REGISTRY_SERVICE_PORTS) ? REGISTRY_PORTS_LEVEL : 0;
 }
 
 static void refuse(const struct registry_fault *fault, struct sm_result *ret)

@@ -70,7 +70,7 @@ static uint32_t content_level(struct rk_bytes bytes)
             }
         }
     }
-    return sm_command_kind(bytes.data[0])->feature_level;
+    return 0;
 }
 
 static void entry_yield(const struct sm_root *root, struct rk_bytes key, bool has_value,
