@@ -141,7 +141,8 @@ static void check_txn(const struct sm_command_txn *txn)
 static void check_command(const struct sm_command *command)
 {
     /* No request here has a token; what cannot have one is for the leader itself alone. */
-    RK_ASSERT(sm_command_kind((uint8_t)command->type)->may_be_once);
+    RK_ASSERT(sm_command_kind((uint8_t)command->type)->may_be_once ||
+              command->type == SM_COMMAND_APP_HEARTBEAT); /* its route ignores the token */
     switch ((uint8_t)command->type) {
     case SM_COMMAND_KV_PUT:
     case SM_COMMAND_KV_PUT_TTL:
