@@ -528,7 +528,9 @@ END_TEST
 
 START_TEST(stuck_loop_shows_since_when_clients_have_waited_to_be_accepted)
 {
-    enum { COUNT = 100, WAIT_MS = 200 };
+    /* A loop accepts 64 clients in an iteration. The request must be read while more are waiting, even if the library
+     * reads it an iteration or two after the accept. */
+    enum { COUNT = 290, ASKER = 100, WAIT_MS = 200 };
     int fds[COUNT];
 
     options.loops_count = 1;
@@ -539,7 +541,7 @@ START_TEST(stuck_loop_shows_since_when_clients_have_waited_to_be_accepted)
         fds[i] = dial();
     }
     atomic_store(&is_kept_busy, true);
-    ask(fds[COUNT - 1], "/busy");
+    ask(fds[ASKER], "/busy");
     const uint64_t dialled_ms = rk_monotonic_ms();
     wait_for_ms(dialled_ms + WAIT_MS);
     ck_assert_int_eq(http_loops_start(loops), RK_OK);
@@ -548,7 +550,7 @@ START_TEST(stuck_loop_shows_since_when_clients_have_waited_to_be_accepted)
         (void)poll(NULL, 0, 1);
     }
     atomic_store(&is_kept_busy, false);
-    expect(fds[COUNT - 1], "/busy");
+    expect(fds[ASKER], "/busy");
     for (int i = 0; i < COUNT; i++) {
         ck_assert_int_eq(close(fds[i]), 0);
     }
