@@ -26,13 +26,19 @@ SCRIPTS = Path(__file__).parent
 CLIENTS = 64
 SLICE_SECONDS = 0.1
 WARM_UP_SECONDS = 0.4  # covers the TLS handshakes
-Load = collections.namedtuple("Load", "name is_tls script options path", defaults=[""])
+Load = collections.namedtuple("Load", "name is_tls script options path body", defaults=["", ""])
 # Writes come first, because they create the keys that are read.
 LOADS = [
     Load("put", False, "put.lua", []),
     Load("get", False, "get.lua", []),
     Load("get, new connections", False, "get.lua", ["-H", "Connection: close"]),
     Load("lookup of 10 instances", False, None, [], "/v1/health/service/web?passing"),
+    Load("registration", False, "put_body.lua", [], "/v1/agent/service/register",
+         '{"Name": "mail", "Port": 25, "Tags": ["v%d"], "Check": {"TTL": "1h"}}'),
+    Load("TTL update", False, "put_body.lua", [], "/v1/agent/check/pass/service:mail"),
+    Load("read of an app", False, None, [], "/v1/app/shop"),
+    Load("status of an app", False, None, [], "/v1/apps/status/shop"),
+    Load("put to a layer", False, "put_body.lua", [], "/v1/kv/prod.yaml", "pool: %d"),
     Load("put, TLS", True, "put.lua", []),
     Load("get, TLS", True, "get.lua", []),
 ]
@@ -55,8 +61,8 @@ def create_certificates(build: str, directory: str) -> None:
 def start_load(cluster: Cluster, load: Load) -> "subprocess.Popen[str]":
     url = "%s://%s:%d" % ("https" if load.is_tls else "http", *cluster.address(cluster.leader))
     script = ["-s", str(SCRIPTS / load.script)] if load.script else []
-    return subprocess.Popen(["wrk", "-t1", f"-c{CLIENTS}", "-d10m", *script, *load.options, url + load.path],
-                            stdout=subprocess.PIPE, text=True)
+    command = ["wrk", "-t1", f"-c{CLIENTS}", "-d10m", *script, *load.options, url + load.path, load.body]
+    return subprocess.Popen(command, stdout=subprocess.PIPE, text=True)
 
 
 def register_instances(cluster: Cluster) -> None:
@@ -66,9 +72,19 @@ def register_instances(cluster: Cluster) -> None:
         ask("PUT", f"{cluster.url(cluster.leader)}/v1/catalog/register", json.dumps(instance).encode())
 
 
+def define_app(cluster: Cluster) -> None:
+    url = cluster.url(cluster.leader)
+    layers = {"base.yaml": "".join(f"setting-{number}: {number:024}x\n" for number in range(100)),
+              "prod.yaml": "pool: 0"}
+    for key, text in layers.items():
+        ask("PUT", f"{url}/v1/kv/{key}", text.encode())
+    definition = {"Layers": [{"Name": key} for key in layers]}
+    ask("PUT", f"{url}/v1/apps/definition/shop", json.dumps(definition).encode())
+
+
 def acknowledged(cluster: Cluster) -> int:
     metrics = ask("GET", f"{cluster.url(cluster.leader)}/metrics")[1]
-    counts = re.findall(rb'requests_total.*"/v1/(?:kv|health/service)/",code="200"} (\d+)', metrics)
+    counts = re.findall(rb'requests_total.*"/v1/(?:kv|health|agent|apps?)/[^"]*",code="200"} (\d+)', metrics)
     return sum(map(int, counts))
 
 
@@ -107,6 +123,7 @@ def run_round(builds: list[str], certificates: str | None, seconds: int) -> dict
                     for build in builds]
         for cluster in clusters:
             register_instances(cluster)
+            define_app(cluster)
         return {load.name: measure(clusters, load, seconds)
                 for load in LOADS if load.is_tls == bool(certificates)}
 
