@@ -118,6 +118,7 @@ void sm_apply_command(struct sm *sm, const struct sm_place *place, const struct 
 {
     const struct sm_command_kind *kind = sm_command_kind((uint8_t)command->type);
 
+    RK_ASSERT(kind != NULL);
     if (sm->schemas.root != NULL) {
         const struct sm_root root = sm_view(sm);
         if (sm_validation_is_outdated(&root, command, sm->validated_index)) {
