@@ -849,7 +849,7 @@ paths:
         Creates the app or replaces its whole definition. The token needs `app:write`, and `key:read` on all layers.
         Every member must support feature level 9.
 
-        A definition that changes at most `Policy` needs no permission on layers, and may have `Hidden` layers as `GET`
+        A definition that changes at most `Policy` and `After` needs no permission on layers, and may have `Hidden` layers as `GET`
         returns them. With `dry-run`, permission to read the definition replaces `app:write`.
 
         The layers are merged on trial. A new or broken app may have a fault, which the response reports.
@@ -1114,6 +1114,7 @@ paths:
         - $ref: "#/components/parameters/key_in_query"
         - $ref: "#/components/parameters/recurse"
         - $ref: "#/components/parameters/version"
+        - $ref: "#/components/parameters/warnings"
         - $ref: "#/components/parameters/stale"
         - $ref: "#/components/parameters/consistent"
         - $ref: "#/components/parameters/leader"
@@ -7768,6 +7769,14 @@ components:
       schema:
         type: boolean
         enum: [true]
+    warnings:
+      name: warnings
+      in: query
+      description: Adds `Warnings` to the status. The request is slower, because it merges the app's layers.
+      allowEmptyValue: true
+      schema:
+        type: boolean
+        enum: [true]
     restores:
       name: restores
       in: query
@@ -9054,7 +9063,7 @@ components:
           description: Whether the layer may be missing.
         Hidden:
           type: boolean
-          description: Present and `true` if the token may not read the layer. A request must not have such a layer.
+          description: Present and `true` if the token may not read the layer.
     AppPolicy:
       type: object
       nullable: true
@@ -9805,7 +9814,7 @@ components:
               type: array
               items:
                 type: string
-              description: The warnings of the layers that the token may read. Absent if there are none, and with `at`.
+              description: With `warnings`, the warnings of the layers that the token may read. Absent if there are none.
             HeldBack:
               type: array
               items:

@@ -65,6 +65,7 @@ enum { KV_LIST_LIMIT_MAX = 10000 }; /* the largest ?limit */
     ROW(at, "at", TEXT)                                             \
     ROW(to, "to", TEXT)                                             \
     ROW(restores, "restores", FLAG)                                 \
+    ROW(warnings, "warnings", FLAG)                                 \
     ROW(skip_erased, "skip-erased", FLAG)                           \
     ROW(passing, "passing", SWITCH)                                 \
     ROW(filter, "filter", TEXT)                                     \

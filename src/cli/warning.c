@@ -50,6 +50,13 @@ void warning_print(struct rk_bytes text)
     rk_buf_done(&line);
 }
 
+void warning_suppress(const char *text)
+{
+    if (printed_count < WARNINGS_MAX) {
+        (void)remember(output_text(text));
+    }
+}
+
 void warning_print_header(struct rk_bytes value)
 {
     uint32_t begin = 0;

@@ -16,6 +16,9 @@ void warning_begin(FILE *file);
  * different warnings, prints one note and omits the rest. */
 void warning_print(struct rk_bytes text);
 
+/* Treats `text` as printed already. */
+void warning_suppress(const char *text);
+
 /* Prints each warning in the value of an X-Raftkv-Warning header, which includes the line ending. */
 void warning_print_header(struct rk_bytes value);
 

@@ -35,7 +35,7 @@ export const readApps = async (query = '') => await readOptional(`apps${query}`)
  * @param {string} name @returns {Promise<AppStatus | null>}
  */
 export async function readStatus(name) {
-  const status = await readOptional(appPath('apps/status', name));
+  const status = await readOptional(`${appPath('apps/status', name)}?warnings`);
   const versions = status && await readOptional(appPath('apps/versions', name));
   return versions && maskStatus({ ...status, versions });
 }

@@ -275,7 +275,7 @@ static void status_finish(struct api_call *call, const struct sm_root *root,
         app_version_look_up(root, request_key(call), call->memo, &substitute);
     summary_open(listing, has_substitute ? &substitute : NULL);
     app_recovery_render(&listing->list.json, &listing->view, &listing->rollout);
-    if (listing->at_index == 0) { /* clients poll with ?at, and warnings take a merge */
+    if (call->parameters.warnings) { /* optional, because they take a merge */
         app_warnings_report(&listing->list.json, call->access, root, &listing->view.app.definition);
     }
     rk_json_name(&listing->list.json, "Instances");
@@ -324,7 +324,7 @@ const struct api_route app_status_routes[] = {
      .needs = NEEDS_FOR_FOUND(APP),
      .topic = SM_TOPIC_APP,
      .parameters = PARAMETERS_UNBLOCKED_READ | PARAMETER(used_key) | PARAMETER(recurse) |
-                   PARAMETER(at) | PARAMETER(version),
+                   PARAMETER(at) | PARAMETER(version) | PARAMETER(warnings),
      .begin = status_begin,
      .finish_read = status_finish},
     {.method = HTTP_GET,

@@ -4,6 +4,7 @@
 #include "cli/app/rollout_wait.h"
 #include "cli/output.h"
 #include "cli/secrets.h"
+#include "cli/warning.h"
 
 /* An instance can run a version from its cache that the cluster no longer has. */
 static void version_append(struct rk_buf *table, const json_t *object, const char *number,
@@ -193,6 +194,8 @@ enum cli_exit cmd_app_status(struct cli *cli, const struct args *args)
 
     url_flags(&call.url, args);
     if (!args_has(args, ARGS_WAIT_ROLLOUT)) {
+        url_query(&call.url, "warnings");
+        warning_suppress("parameter \"warnings\" is ignored"); /* by version 0.3.0 */
         return args_has(args, ARGS_TIMEOUT) ? call_end(&call, cli_usage(cli, args))
                                             : masked_run(call, status_print);
     }

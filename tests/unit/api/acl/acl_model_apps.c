@@ -398,7 +398,8 @@ void op_app_status(uint32_t token)
     const uint32_t app = pick(APPS);
 
     need_to_see(app);
-    const bool is_allowed = request(token, text("GET /v1/apps/%s/%s", route, app_names[app]), "");
+    const bool is_allowed =
+        request(token, text("GET /v1/apps/%s/%s?warnings", route, app_names[app]), "");
     require_no_leak(token);
     if (is_allowed && apps[app].layers != 0 && strcmp(route, "status") == 0) {
         for (uint32_t i = 0; i < NODES; i++) {
