@@ -3,7 +3,6 @@
 #include "api/app_access.h"
 #include "api/warning.h"
 #include "apps/sample.h"
-#include "base/equal.h"
 
 /* Leaves room for the note about omissions. */
 enum { HEADER_LINE_SIZE_MAX = WARNINGS_SIZE_MAX - 40 };
@@ -21,7 +20,7 @@ void app_warnings_send(struct api_call *call, const struct app_warnings *warning
     }
 }
 
-void app_warnings_collect(const struct api_access *access, struct app_trial *trial,
+bool app_warnings_collect(const struct api_access *access, struct app_trial *trial,
                           const struct sm_app_definition *definition)
 {
     struct sm_app_definition readable = *definition;
@@ -29,8 +28,11 @@ void app_warnings_collect(const struct api_access *access, struct app_trial *tri
 
     trial->is_partial = app_access_reduce(access, &readable);
     trial->has_hidden_schema = readable.schema.size < definition->schema.size;
+    trial->has_left_out_keys = false;
     app_merge_try(trial, &readable, &merge);
+    const bool merges = merge.fault == SM_APP_OK && trial->budget.steps >= 0;
     app_merge_done(&merge);
+    return merges && !trial->is_partial && !trial->has_left_out_keys;
 }
 
 void app_warnings_report(struct rk_json *json, const struct api_access *access,
@@ -51,22 +53,22 @@ void app_warnings_report(struct rk_json *json, const struct api_access *access,
 
 /* Every write of a layer pays for this, and the apps that share a layer mostly share its warnings. */
 enum {
-    APPS_MAX = 32,
     VISITS_MAX = 2000,
     PREDICTION_STEPS = SCHEMA_BUDGET_STEPS,
 };
 
 struct prediction {
-    struct api_call *call;
+    const struct api_call *call;
     const struct app_changes *changes;
     struct app_trial trial;
-    struct rk_bytes names[APPS_MAX];
-    uint32_t names_count;
+    struct app_prediction *result;
+    struct app_set examined;
     uint32_t visits_count;
 };
 
 static void app_predict(struct prediction *it, const struct sm_app_definition *definition)
 {
+    struct app_prediction *result = it->result;
     struct app_warnings before = {.count = 0};
     struct app_warnings after = {.count = 0};
 
@@ -74,16 +76,23 @@ static void app_predict(struct prediction *it, const struct sm_app_definition *d
     it->trial.folder_keys_max = definition->is_spring ? 0 : APP_SAMPLE_KEYS;
     it->trial.changes = it->changes;
     it->trial.warnings = &after;
-    app_warnings_collect(it->call->access, &it->trial, definition);
+    it->trial.omits_old_warnings = true;
+    if (app_warnings_collect(it->call->access, &it->trial, definition)) {
+        result->merged.names[result->merged.count++] = definition->name;
+    }
     if (after.count > 0) {
         it->trial.changes = NULL;
         it->trial.warnings = &before;
+        it->trial.omits_old_warnings = false;
         app_warnings_collect(it->call->access, &it->trial, definition);
         app_warnings_subtract(&after, &before);
     }
     /* Without all of the earlier warnings, old ones would pass for new. */
     if (it->trial.budget.steps >= 0) {
-        app_warnings_send(it->call, &after);
+        for (uint32_t i = 0; i < after.count; i++) {
+            app_warnings_add(&result->warnings, after.items[i]);
+        }
+        result->warnings.is_incomplete |= after.is_incomplete;
     }
     it->trial.warnings = NULL;
     app_warnings_done(&before);
@@ -93,18 +102,14 @@ static void app_predict(struct prediction *it, const struct sm_app_definition *d
 static bool user_visit(void *context, struct rk_bytes name)
 {
     struct prediction *it = context;
-    bool is_new = true;
     struct sm_app app;
 
-    for (uint32_t i = 0; is_new && i < it->names_count; i++) {
-        is_new = !rk_bytes_equal(it->names[i], name);
-    }
-    if (is_new && sm_app_get(it->call->root, name, &app) &&
+    if (!app_set_has(&it->examined, name) && sm_app_get(it->call->root, name, &app) &&
         app_access_shows(it->call->access, &app.definition)) {
-        it->names[it->names_count++] = name;
+        it->examined.names[it->examined.count++] = name;
         app_predict(it, &app.definition);
     }
-    return it->names_count < APPS_MAX && ++it->visits_count < VISITS_MAX &&
+    return it->examined.count < APP_SET_MAX && ++it->visits_count < VISITS_MAX &&
            it->trial.budget.steps > it->trial.compile_steps;
 }
 
@@ -120,12 +125,15 @@ static bool users_visit(struct prediction *it, const struct rk_buf *list)
     return continues;
 }
 
-void app_warnings_predict(struct api_call *call, const struct app_changes *changes)
+void app_warnings_predict(const struct api_call *call, const struct app_changes *changes,
+                          struct app_prediction *ret)
 {
     struct prediction it = {.call = call,
                             .changes = changes,
+                            .result = ret,
                             .trial = {.root = call->root, .budget = {PREDICTION_STEPS}}};
 
+    *ret = (struct app_prediction){.merged.count = 0};
     if (users_visit(&it, &changes->keys)) {
         (void)users_visit(&it, &changes->prefixes);
     }

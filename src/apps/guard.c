@@ -74,8 +74,19 @@ void app_guard_collect(const struct sm_root *root, const struct sm_command *comm
 
 /* ---- the apps that use them ---- */
 
+bool app_set_has(const struct app_set *set, struct rk_bytes name)
+{
+    for (uint32_t i = 0; i < set->count; i++) {
+        if (rk_bytes_equal(set->names[i], name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 struct guard {
     const struct app_changes *changes;
+    const struct app_set *merged;
     struct app_trial trial;
     int64_t reserved_steps; /* not spent on finding apps, so that some are checked */
     struct rk_buf names;    /* struct rk_bytes; the budget limits their number */
@@ -210,9 +221,11 @@ static enum app_outcome app_judge(struct guard *guard, const struct sm_app *app,
 {
     struct app_merge other = {.fault = SM_APP_OK};
     enum app_outcome outcome = APP_UNHARMED;
+    const bool is_merged =
+        guard->merged != NULL && app_set_has(guard->merged, app->definition.name);
 
     if (!has_hold(guard->trial.root, app) &&
-        app_sample_merges(&guard->trial, guard->changes, app)) {
+        (is_merged || app_sample_merges(&guard->trial, guard->changes, app))) {
         return APP_UNHARMED;
     }
     if (merges(guard, app, guard->changes, false, merge)) {
@@ -275,10 +288,11 @@ static void apps_judge(struct guard *guard, size_t count, bool can_refuse, struc
     app_merge_done(&merge);
 }
 
-void app_guard_judge(const struct sm_root *root, const struct app_changes *changes, int64_t steps,
-                     struct app_verdict *ret)
+void app_guard_judge(const struct sm_root *root, const struct app_changes *changes,
+                     const struct app_set *merged, int64_t steps, struct app_verdict *ret)
 {
     struct guard guard = {.changes = changes,
+                          .merged = merged,
                           .trial = {.root = root, .budget = {steps}},
                           .reserved_steps = steps / 2};
 

@@ -33,9 +33,20 @@ struct app_verdict {
     struct rk_bytes key;    /* APP_REFUSED: a changed key in a guarded layer of the app */
 };
 
-/* Uses about `steps` of work at most (schema/budget.h), besides compiling schemas, which has its own limit. */
-void app_guard_judge(const struct sm_root *root, const struct app_changes *changes, int64_t steps,
-                     struct app_verdict *ret);
+enum { APP_SET_MAX = 32 };
+
+/* The names of a few apps. */
+struct app_set {
+    struct rk_bytes names[APP_SET_MAX];
+    uint32_t count;
+};
+
+bool app_set_has(const struct app_set *set, struct rk_bytes name);
+
+/* Uses about `steps` of work at most (schema/budget.h), besides compiling schemas, which has its own limit. `merged` has
+ * the apps that are already known to merge with the changes, and may be NULL. */
+void app_guard_judge(const struct sm_root *root, const struct app_changes *changes,
+                     const struct app_set *merged, int64_t steps, struct app_verdict *ret);
 /* Whether one app would refuse the changes, if the work limit lets app_guard_judge() reach it. */
 bool app_guard_refuses(const struct sm_root *root, const struct app_changes *changes,
                        const struct sm_app_definition *definition);

@@ -102,8 +102,11 @@ static bool folder_read(struct reader *reader)
     struct sm_kv_entry entry;
 
     sm_kv_cursor_init(&cursor, reader->merger->trial->root, folder);
-    for (uint32_t i = 0; (keys_max == 0 || i < keys_max) && sm_kv_cursor_next(&cursor, &entry);
-         i++) {
+    for (uint32_t i = 0; sm_kv_cursor_next(&cursor, &entry); i++) {
+        if (keys_max > 0 && i == keys_max) {
+            reader->merger->trial->has_left_out_keys = true;
+            break;
+        }
         if (!key_spend(reader, entry.key) ||
             (change_of(reader, entry.key) == NULL && !folder_add(reader, entry.key, entry.value))) {
             return false;
@@ -180,7 +183,8 @@ static bool file_parse(struct reader *reader, struct rk_bytes text)
         return merger_fail(merger, SM_APP_SYNTAX, key, NULL,
                            "the name must end with .yaml, .yml, .json, .properties, .env or /");
     }
-    const struct settings_mode mode = {.is_quiet = merger->trial->warnings == NULL,
+    const bool is_old = merger->trial->omits_old_warnings && change_of(reader, key) == NULL;
+    const struct settings_mode mode = {.is_quiet = merger->trial->warnings == NULL || is_old,
                                        .is_spring = merger->definition->is_spring};
     const enum rk_status status = settings_read_with(text, format, mode, &merger->trial->budget,
                                                      &settings, &merger->result->violation);

@@ -65,6 +65,9 @@ struct app_trial {
     bool has_hidden_schema; /* and a schema, which might convert strings */
     /* If not 0, further stored keys of a folder are left out. */
     uint32_t folder_keys_max;
+    bool has_left_out_keys; /* set if a folder exceeds that limit */
+    /* Saves work by omitting parser warnings of the files that `changes` leaves alone. */
+    bool omits_old_warnings;
 };
 
 /* Like app_merge(), with `changes` applied on top of `root`. */

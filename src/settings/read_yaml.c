@@ -175,7 +175,7 @@ bool format_read_yaml(struct reading *reading, struct rk_bytes text)
 {
     static const char *const breaks[] = {"\xc2\x85", "\xe2\x80\xa8", "\xe2\x80\xa9"};
 
-    for (size_t i = 0; i < sizeof(breaks) / sizeof(breaks[0]); i++) {
+    for (size_t i = 0; !reading->is_quiet && i < sizeof(breaks) / sizeof(breaks[0]); i++) {
         const uint8_t *found = memmem(text.data, text.size, breaks[i], strlen(breaks[i]));
         if (found != NULL) {
             reading_warn(reading, rk_json_line(text, found),

@@ -257,6 +257,7 @@ static enum api_action apps_propose(struct api_call *call, const struct sm_comma
 {
     enum api_action action = API_RESPOND;
     struct app_changes changes;
+    struct app_prediction prediction;
     struct app_verdict verdict;
 
     app_guard_collect(call->root, command, &changes);
@@ -264,7 +265,8 @@ static enum api_action apps_propose(struct api_call *call, const struct sm_comma
         app_changes_done(&changes);
         return propose(call, command, bytes_size);
     }
-    app_guard_judge(call->root, &changes, steps, &verdict);
+    app_warnings_predict(call, &changes, &prediction);
+    app_guard_judge(call->root, &changes, &prediction.merged, steps, &verdict);
     /* This node may not have applied a change of the app or of its other layers. */
     if (verdict.outcome == APP_REFUSED && api_waits_for_refresh(call)) {
         action = API_READ;
@@ -272,9 +274,10 @@ static enum api_action apps_propose(struct api_call *call, const struct sm_comma
         refusal_respond(call, &changes, &verdict, response);
     } else {
         verdict_warn(call, &verdict);
-        app_warnings_predict(call, &changes);
+        app_warnings_send(call, &prediction.warnings);
         action = propose(call, command, bytes_size);
     }
+    app_warnings_done(&prediction.warnings);
     app_merge_done(&verdict.merge);
     app_changes_done(&changes);
     return action;

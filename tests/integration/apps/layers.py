@@ -156,6 +156,25 @@ def test_write_to_a_large_folder_is_checked() -> None:
     run("kv sync wide wide/ --batches --yes")
     run("app set wide --layer wide.yaml --layer wide/")
     same(places(warnings("kv put wide/pay false")), ["wide/pay"])
+    run("kv put wide/99/below 1", 1, "wide/99")  # the search for warnings does not read that far
+
+
+def test_write_is_checked_against_unreadable_layers() -> None:
+    put("both/hidden.yaml", "pool: 1")
+    put("both/open.yaml", "{}")
+    run("app set both/a --layer both/open.yaml")
+    run("app set both/b --layer both/hidden.yaml --layer both/open.yaml")
+    run("acl policy create both -", stdin='app_prefix "both/" { policy = "read" }\n'
+        'key "both/open.yaml" { policy = "write" }')
+    token = run("acl token create --policy both").strip()
+    run(f"kv put both/open.yaml pool: --token {token}", 1, "both/b")
+
+
+def test_write_shows_only_new_warnings_of_the_parser() -> None:
+    put("typed/a.yaml", "a: \u201cx\u201d")
+    run("app set typed --layer typed/a.yaml --optional-layer typed/b.yaml", says="typographic")
+    same(places(warnings("kv put typed/b.yaml -", "b: \u201cx\u201d")), ["typed/b.yaml: line 1"])
+    same(warnings("kv put typed/b.yaml -", "c: 1\nb: \u201cx\u201d"), [])
 
 
 def test_unreadable_layer_changes_no_warning() -> None:

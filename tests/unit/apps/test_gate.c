@@ -210,7 +210,7 @@ START_TEST(check_of_a_write_notices_an_inherited_hold)
     rollout_end("staging", false);
     merge_all();
     app_guard_collect(now(), &put, &changes);
-    app_guard_judge(now(), &changes, APP_MERGE_STEPS, &verdict);
+    app_guard_judge(now(), &changes, NULL, APP_MERGE_STEPS, &verdict);
     ck_assert_int_eq(verdict.outcome, APP_HELD);
     app_merge_done(&verdict.merge);
     app_changes_done(&changes);

@@ -113,7 +113,7 @@ static enum app_outcome outcome_of(const char *document)
     struct app_verdict verdict;
 
     app_guard_collect(now(), &command, &changes);
-    app_guard_judge(now(), &changes, SCHEMA_BUDGET_STEPS, &verdict);
+    app_guard_judge(now(), &changes, NULL, SCHEMA_BUDGET_STEPS, &verdict);
     app_merge_done(&verdict.merge);
     app_changes_done(&changes);
     return verdict.outcome;
