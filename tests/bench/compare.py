@@ -26,6 +26,7 @@ SCRIPTS = Path(__file__).parent
 CLIENTS = 64
 SLICE_SECONDS = 0.1
 WARM_UP_SECONDS = 0.4  # covers the TLS handshakes
+BASE_LAYER = "".join(f"setting-{number}: {number:024}x\n" for number in range(100))
 Load = collections.namedtuple("Load", "name is_tls script options path body", defaults=["", ""])
 # Writes come first, because they create the keys that are read.
 LOADS = [
@@ -36,9 +37,10 @@ LOADS = [
     Load("registration", False, "put_body.lua", [], "/v1/agent/service/register",
          '{"Name": "mail", "Port": 25, "Tags": ["v%d"], "Check": {"TTL": "1h"}}'),
     Load("TTL update", False, "put_body.lua", [], "/v1/agent/check/pass/service:mail"),
-    Load("read of an app", False, None, [], "/v1/app/shop"),
-    Load("status of an app", False, None, [], "/v1/apps/status/shop"),
-    Load("put to a layer", False, "put_body.lua", [], "/v1/kv/prod.yaml", "pool: %d"),
+    Load("app read", False, None, [], "/v1/app/shop"),
+    Load("app status", False, None, [], "/v1/apps/status/shop"),
+    Load("put, small layer", False, "put_body.lua", [], "/v1/kv/prod.yaml", "pool: %d"),
+    Load("put, large layer", False, "put_body.lua", [], "/v1/kv/base.yaml", BASE_LAYER + "port: %d"),
     Load("put, TLS", True, "put.lua", []),
     Load("get, TLS", True, "get.lua", []),
 ]
@@ -74,8 +76,7 @@ def register_instances(cluster: Cluster) -> None:
 
 def define_app(cluster: Cluster) -> None:
     url = cluster.url(cluster.leader)
-    layers = {"base.yaml": "".join(f"setting-{number}: {number:024}x\n" for number in range(100)),
-              "prod.yaml": "pool: 0"}
+    layers = {"base.yaml": BASE_LAYER, "prod.yaml": "pool: 0"}
     for key, text in layers.items():
         ask("PUT", f"{url}/v1/kv/{key}", text.encode())
     definition = {"Layers": [{"Name": key} for key in layers]}

@@ -4,7 +4,6 @@
     ...
     <!-- NAME: end -->
 """
-import datetime
 import os
 import re
 import shutil
@@ -61,9 +60,9 @@ def version(source):
     return f" at commit {commit}" if commit else ""
 
 
-def machine(source):
-    """One line that says where and when; no name of a host."""
+def machine():
+    """Describes the machine, without the name of the host."""
     with open("/proc/cpuinfo") as cpuinfo:
         model = re.search(r"model name\s*:\s*(.*)", cpuinfo.read())
-    return (f"Measured on {datetime.date.today()}{version(source)}: {os.cpu_count()} CPUs"
-            f" ({model[1].strip() if model else 'unknown'}), Linux {os.uname().release.split('-')[0]}.")
+    return (f"{os.cpu_count()} CPUs ({model[1].strip() if model else 'unknown'}),"
+            f" Linux {os.uname().release.split('-')[0]}")

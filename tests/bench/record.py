@@ -10,15 +10,22 @@ import os
 import subprocess
 import sys
 
-from page import machine, put_block
+from page import machine, put_block, version
 
 SOURCE = os.path.normpath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "../.."))
 # The exit status of a valid run that missed a target. It is recorded, or the page would show only lucky runs.
 TARGET_MISSED = 3
 
 
+def label_of(source: str, page: str) -> str:
+    """Names the machine only if the page's introduction does not."""
+    with open(os.path.join(source, page), encoding="utf-8") as file:
+        introduction = file.read().split("<!--")[0]
+    return f"Measured{version(source)}{'' if machine() in introduction else ' on ' + machine()}."
+
+
 def record(source: str, page: str, block: str, command: list[str]) -> None:
-    label = machine(source)  # first, so that a modified source tree is rejected before a long run
+    label = label_of(source, page)  # first, so that modified sources are rejected before a long run
     run = subprocess.run(command, stdout=subprocess.PIPE, encoding="utf-8", check=False)
     print(run.stdout, end="")
     if run.returncode not in (0, TARGET_MISSED):
