@@ -60,7 +60,7 @@ static const char *refusal(const char *example)
     return reason;
 }
 
-/* What follows these lines on the wire, the page shows in hexadecimal digits. */
+/* The page omits the binary data that follows these headers. */
 static const char *expected(const char *example)
 {
     if (is_of(example, "forward")) {
