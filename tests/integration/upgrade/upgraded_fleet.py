@@ -1,15 +1,19 @@
 """Scenarios of rollouts_survive_the_upgrade.sh. Each continues with the cluster that the last one left."""
+import contextlib
 import itertools
 import os
+import subprocess
 import sys
 from pathlib import Path
 
-from fleet import APP, NEVER, run_scenarios, wait, wrapped_program
+from fleet import APP, BUILD, KEY, NEVER, run_scenarios, wait, wrapped_program
 from fleet_checks import constant_traffic, fail_at_startup, fail_while_baking
 from harness.cases import cases_in, check, same
 
 OLD_RELEASE, OLD_LEVEL = Path(os.environ["OLD_RELEASE"]), int(os.environ["OLD_LEVEL"])
 COPIES = 4
+KVLOAD = BUILD / "tests/integration/kvload"
+ACKS = Path("acks")  # the outcome of each write of the load
 
 
 def old_wrapper(port):
@@ -21,8 +25,32 @@ def old_python_client(port):
             Path(__file__).resolve().parents[1] / "apps/sample_service.py", str(port)]
 
 
+def wait_for_writes():
+    wanted = ACKS.read_text().count("acknowledged") + 100
+    wait("more writes", lambda: ACKS.read_text().count("acknowledged") >= wanted)
+
+
+@contextlib.contextmanager
+def constant_writes(fleet, prefix):
+    """Writes through all nodes while the block runs. Afterwards, each has every acknowledged write."""
+    urls = [f"http://{node.client}" for node in fleet.cluster.nodes]
+    ACKS.write_text("")
+    with subprocess.Popen([KVLOAD, "write", "--nodes", ",".join(urls), "--prefix", prefix, "--out", ACKS,
+                           "--seconds", "600", "--clients", "4", "--pause-ms", "20"]) as load:
+        try:
+            wait_for_writes()
+            yield
+            wait_for_writes()
+        finally:
+            load.terminate()
+    same(load.returncode, 0, "the exit status of the load")
+    for url in urls:
+        subprocess.run([KVLOAD, "verify", "--node", url, "--in", ACKS], check=True)
+
+
 def upgrade(fleet, node):
     node.stop()
+    wait_for_writes()
     node.program = os.environ["NEW_RAFTKVD"]
     node.start()
     fleet.cluster.wait_until_ready()
@@ -60,12 +88,14 @@ def test_previous_release_holds_a_change_back(fleet):
     fleet.cli("kv", "put", "mail/pool", "0")
     same(fleet.get("/v1/apps/status/mail")["Rollout"]["Version"], 2)
     fleet.cli("app", "abort", "mail")
+    check("warning" not in fleet.cli("app", "status", "mail"), "the status of an old server has a warning")
 
 
 def test_new_leader_drives_rollouts_with_old_followers(fleet):
     first = fleet.cluster.nodes[0]
-    upgrade(fleet, first)
-    make_leader(fleet, first)
+    with constant_writes(fleet, "first"):
+        upgrade(fleet, first)
+        make_leader(fleet, first)
     fail_while_baking(fleet, "503-later")
     roll_out(fleet)
     same(feature_level(fleet), OLD_LEVEL, "the feature level")
@@ -79,12 +109,13 @@ def test_running_rollout_survives(fleet):
     release = fleet.change()
     fleet.wait_for_rollout(State="running", Ready=1)
     version = fleet.rollout()["Version"]
-    for node in old_nodes:
-        upgrade(fleet, node)
-    fleet.wait_for_rollout(State="running", Ready=1, Version=version)
-    fleet.wait_for_canary(release)
-    fleet.set_policy(steps="1,100%")
-    fleet.wait_for_rollout(State="succeeded", Failures=0, Version=version)
+    with constant_writes(fleet, "others"):
+        for node in old_nodes:
+            upgrade(fleet, node)
+        fleet.wait_for_rollout(State="running", Ready=1, Version=version)
+        fleet.wait_for_canary(release)
+        fleet.set_policy(steps="1,100%")
+        fleet.wait_for_rollout(State="succeeded", Failures=0, Version=version)
     fleet.wait_until_all_run(release)
     same(sorted(fleet.starts()[before:]), [(port, release) for port in sorted(fleet.copies)], "the restarts")
     check(feature_level(fleet) > OLD_LEVEL, "the rollout has not raised the feature level")
@@ -120,6 +151,16 @@ def test_old_python_client_is_the_canary_of_a_bad_change(fleet):
 def test_no_member_has_diverged(fleet):
     for node in fleet.cluster.nodes:
         check("event=replica_differs" not in Path(node.log_path).read_text(), f"{node.name} has diverged")
+
+
+def test_no_member_stores_plaintext(fleet):
+    for node in fleet.cluster.nodes:
+        node.stop()
+        stored = b"".join(path.read_bytes() for path in Path(node.data_dir).rglob("*") if path.is_file())
+        check(stored and KEY.encode() not in stored, f"{node.name} stores a key in plaintext")
+        node.start()
+        fleet.cluster.wait_until_ready()
+    fleet.wait_until_all_run(fleet.stable)
 
 
 programs = itertools.cycle([old_wrapper, old_python_client])
