@@ -325,6 +325,24 @@ tests:
               runbook: docs/operations/monitoring.md#diagnosing-latency
       - {eval_time: 60m, alertname: RaftKVSlowDisk}
 
+  - name: RaftKVOverloaded
+    interval: 1m
+    input_series:
+      - series: raftkv_request_delay_seconds{job="raftkv",instance="a"}
+        values: 3+0x3 0.9+0x20
+      - series: raftkv_request_delay_seconds{job="raftkv",instance="b"}
+        values: 0+0x4 1+0x9 0+0x9
+    alert_rule_test:
+      - {eval_time: 3m, alertname: RaftKVOverloaded}
+      - eval_time: 12m
+        alertname: RaftKVOverloaded
+        exp_alerts:
+          - exp_labels: {job: raftkv, instance: b, severity: warning}
+            exp_annotations:
+              summary: b is overloaded, which pauses all rollouts
+              runbook: docs/operations/deploying.md#overload
+      - {eval_time: 20m, alertname: RaftKVOverloaded}
+
   - name: RaftKVThreadBusy
     interval: 1m
     input_series:

@@ -147,6 +147,14 @@ groups:
           summary: "The mean fsync latency on {{ $labels.instance }} is above 5 ms"
           runbook: docs/operations/monitoring.md#diagnosing-latency
 
+      - alert: RaftKVOverloaded
+        expr: raftkv_request_delay_seconds >= 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is overloaded, which pauses all rollouts"
+          runbook: docs/operations/deploying.md#overload
+
       - alert: RaftKVThreadBusy
         expr: rate(raftkv_thread_busy_seconds_total[5m]) > 0.9
         for: 10m
