@@ -193,6 +193,20 @@ static struct evidence evidence_since(const struct traffic_series *series, uint6
     return evidence;
 }
 
+/* Stable instances that keep crashing serve so briefly that the series may never have enough comparable intervals. The
+ * candidate may be their fix. */
+static bool mostly_serves_alone(const struct traffic_series *series, uint64_t since_ms)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < series->intervals_count; i++) {
+        const struct traffic_interval *it = &series->intervals[i];
+        count += it->end_ms > since_ms && it->candidate.requests_count > 0 &&
+                 it->stable.requests_count == 0;
+    }
+    return count > TRAFFIC_INTERVALS_MAX / 2;
+}
+
 static bool is_recent(const struct traffic_step *step, uint64_t time_ms)
 {
     return traffic_is_recent(&step->app->definition.policy, time_ms, step->now_ms);
@@ -247,8 +261,9 @@ static bool step_judge(const struct traffic_series *series, const struct traffic
     }
     if (is_flowing) {
         *ret = SM_TRAFFIC_COMPARING;
-        return evidence.fresh_count == SM_APP_TRAFFIC_INTERVALS && score <= 0 &&
-               !series->has_lost_requests;
+        return (evidence.fresh_count == SM_APP_TRAFFIC_INTERVALS ||
+                mostly_serves_alone(series, warm_ms)) &&
+               score <= 0 && !series->has_lost_requests;
     }
     *ret = stable_serves ? SM_TRAFFIC_IDLE : SM_TRAFFIC_NO_STABLE;
     return still_arrives(step, series->counted_ms);

@@ -146,6 +146,23 @@ START_TEST(late_fault_fails_a_pause_or_a_later_step_despite_good_intervals)
 }
 END_TEST
 
+/* One side keeps restarting, so that only every eighth interval can be compared. */
+START_TEST(rare_comparisons_suffice_only_for_a_sound_candidate)
+{
+    const bool candidate_restarts = _i == 1;
+
+    fleet.definition.policy.warm_up_ms = 0;
+    change_start("1,pause", COUNT, _i == 2 ? failing : good);
+    for (uint32_t interval = 0; interval < LONG; interval++) {
+        for (uint32_t i = 0; i < COUNT; i++) {
+            hosts[i].sample.incarnation += interval % 8 != 0 && (i == 0) == candidate_restarts;
+        }
+        serve(1);
+    }
+    ck_assert_uint_eq(rollout_now().step, _i == 0 ? 1 : 0);
+}
+END_TEST
+
 START_TEST(canary_is_not_blamed_for_its_host)
 {
     hosts[0].extra = (struct load){.errors = 15, .latency_ms = 40};
@@ -420,6 +437,7 @@ TEST_SUITE(rollout_traffic)
     tcase_add_test(tcase, suspect_canary_does_not_pass_by_losing_its_traffic);
     tcase_add_loop_test(tcase, canary_whose_requests_hang_waits_even_under_a_new_leader, 0, 3);
     tcase_add_test(tcase, canary_that_was_drained_before_the_change_is_idle);
+    tcase_add_loop_test(tcase, rare_comparisons_suffice_only_for_a_sound_candidate, 0, 3);
     tcase_add_test(tcase, absurd_counts_are_clamped);
     tcase_add_test(tcase, light_traffic_is_judged_in_longer_intervals);
     tcase_add_loop_test(tcase, new_leader_or_canary_still_finds_the_fault, 0, 2);
