@@ -8,10 +8,12 @@
  *   percentages, and its death counts against the version that it is then assigned.
  * - Timeouts. A working program restarts within ReadyTimeout, and before its liveness probe gives up. An instance that is
  *   down for longer counts as already unhealthy.
- * - Replacement. Any instance that becomes healthy can replace a switched one whose `app run` has ended.
+ * - Replacement. Any instance that becomes healthy can replace a switched one whose `app run` has ended, or that a
+ *   restore has removed from the catalog.
  * - Legacy. After a restore, an upgrade or a new policy, the cluster does not know which changes have passed a first step.
  *   Exposure is checked for the changes that follow once each instance runs the stable version or has switched.
  * - Reloads. A program that silently refuses a reload counts as having switched, because nothing shows the refusal.
+ *   Its failing requests can thus become its baseline (traffic.c).
  * - Order. A write that has not been merged at the time of an abort or a rollback counts as a later change.
  * - Repeats. The search for settings that need each other may try a failed document a second time, but not a third.
  * - Operator (run.c). Progress needs an operator who answers a pause or a reported stall with `promote`, retries a fix that
@@ -28,7 +30,8 @@ struct instance_facts {
     uint64_t arrived_ms; /* when it added to the serving fleet; 0 once it has replaced another */
     uint64_t served_ms;
     uint64_t alive_ms;
-    bool has_legacy; /* it loaded its version before a restore, or without the guarantees */
+    bool has_legacy;   /* it loaded its version before a restore, or without the guarantees */
+    bool is_forgotten; /* a restore has removed it since its switch */
     uint32_t serving_version;
     uint64_t serving_since_ms;
 };
@@ -132,7 +135,7 @@ static void absence_follow(const struct instance *instance)
     struct instance_facts *it = &facts.instances[instance->index];
 
     if (!is_guaranteed() || !is_unavailable(instance) ||
-        (!instance_is_alive(instance) && replacement_take(it->switched_ms))) {
+        ((!instance_is_alive(instance) || it->is_forgotten) && replacement_take(it->switched_ms))) {
         it->switched_ms = 0;
     }
 }
@@ -157,6 +160,7 @@ void oracles_on_switch(const struct instance *instance, uint32_t version)
     }
     world.counts[COUNT_LAST_SLOT] += unavailable_count + 1 == limit;
     facts.instances[instance->index].switched_ms = world.now_ms;
+    facts.instances[instance->index].is_forgotten = false;
 }
 
 static void overdue_write_off(void)
@@ -284,7 +288,11 @@ void oracles_on_backup(void)
 void oracles_on_restore(void)
 {
     for (uint32_t i = 0; i < world.instances_count; i++) {
+        const char *text = world.instances[i].name;
+        const struct rk_bytes name = {(const uint8_t *)text, (uint32_t)strlen(text)};
+        struct sm_app_report report;
         facts.instances[i].has_legacy = true;
+        facts.instances[i].is_forgotten |= !sm_app_report_get(cluster_root(), name, name, &report);
     }
     facts.withdrawn = facts.saved_withdrawn;
     facts.requested_version = world.versions_count;

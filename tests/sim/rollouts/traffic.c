@@ -11,11 +11,12 @@ static struct {
         struct traffic_sample sample;
         uint32_t sound_version; /* with which it serves without errors, or 0 */
         uint64_t sound_since_ms;
+        bool has_false_baseline; /* it has reported the stable version while failing with another */
     } instances[INSTANCES_MAX];
     struct version_traffic {
         uint64_t first_ms;
         bool has_failed_requests;
-        bool has_sound_requests; /* also after a reload that the program has silently refused */
+        bool may_look_sound; /* also after a reload that the program has silently refused */
     } versions[VERSIONS_MAX];
 } traffic;
 
@@ -69,7 +70,9 @@ static void requests_serve(const struct instance *instance)
     }
     version->first_ms = version->first_ms > 0 ? version->first_ms : world.now_ms;
     version->has_failed_requests |= fails;
-    version->has_sound_requests |= !fails;
+    it->has_false_baseline |=
+        fails && applied == world.status.stable && instance->loaded != applied;
+    version->may_look_sound |= !fails || it->has_false_baseline;
     it->sample.service_id =
         (struct rk_bytes){(const uint8_t *)instance->name, (uint32_t)strlen(instance->name)};
     it->sample.incarnation = instance->started_ms;
@@ -100,7 +103,7 @@ void traffic_on_pass(const struct status *before)
 {
     const struct version_traffic *version = &traffic.versions[before->candidate];
 
-    if (!version->has_failed_requests || version->has_sound_requests) {
+    if (!version->has_failed_requests || version->may_look_sound) {
         return;
     }
     for (uint32_t i = 0; i < world.instances_count; i++) {
