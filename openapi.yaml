@@ -9814,7 +9814,7 @@ components:
               type: array
               items:
                 type: string
-              description: With `warnings`, the warnings of the layers that the token may read. Absent if there are none.
+              description: The warnings of the layers that the token may read. Present only if the request has `?warnings` and there are any.
             HeldBack:
               type: array
               items:

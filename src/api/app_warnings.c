@@ -76,14 +76,14 @@ static void app_predict(struct prediction *it, const struct sm_app_definition *d
     it->trial.folder_keys_max = definition->is_spring ? 0 : APP_SAMPLE_KEYS;
     it->trial.changes = it->changes;
     it->trial.warnings = &after;
-    it->trial.omits_old_warnings = true;
+    it->trial.is_quiet_on_unchanged_files = true;
     if (app_warnings_collect(it->call->access, &it->trial, definition)) {
         result->merged.names[result->merged.count++] = definition->name;
     }
     if (after.count > 0) {
         it->trial.changes = NULL;
         it->trial.warnings = &before;
-        it->trial.omits_old_warnings = false;
+        it->trial.is_quiet_on_unchanged_files = false;
         app_warnings_collect(it->call->access, &it->trial, definition);
         app_warnings_subtract(&after, &before);
     }

@@ -183,8 +183,9 @@ static bool file_parse(struct reader *reader, struct rk_bytes text)
         return merger_fail(merger, SM_APP_SYNTAX, key, NULL,
                            "the name must end with .yaml, .yml, .json, .properties, .env or /");
     }
-    const bool is_old = merger->trial->omits_old_warnings && change_of(reader, key) == NULL;
-    const struct settings_mode mode = {.is_quiet = merger->trial->warnings == NULL || is_old,
+    const bool is_unchanged =
+        merger->trial->is_quiet_on_unchanged_files && change_of(reader, key) == NULL;
+    const struct settings_mode mode = {.is_quiet = merger->trial->warnings == NULL || is_unchanged,
                                        .is_spring = merger->definition->is_spring};
     const enum rk_status status = settings_read_with(text, format, mode, &merger->trial->budget,
                                                      &settings, &merger->result->violation);

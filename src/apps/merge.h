@@ -67,7 +67,7 @@ struct app_trial {
     uint32_t folder_keys_max;
     bool has_left_out_keys; /* set if a folder exceeds that limit */
     /* Saves work by omitting parser warnings of the files that `changes` leaves alone. */
-    bool omits_old_warnings;
+    bool is_quiet_on_unchanged_files;
 };
 
 /* Like app_merge(), with `changes` applied on top of `root`. */

@@ -195,7 +195,8 @@ enum cli_exit cmd_app_status(struct cli *cli, const struct args *args)
     url_flags(&call.url, args);
     if (!args_has(args, ARGS_WAIT_ROLLOUT)) {
         url_query(&call.url, "warnings");
-        warning_suppress("parameter \"warnings\" is ignored"); /* by version 0.3.0 */
+        /* A 0.3.0 server does not know the parameter. */
+        warning_suppress("parameter \"warnings\" is ignored");
         return args_has(args, ARGS_TIMEOUT) ? call_end(&call, cli_usage(cli, args))
                                             : masked_run(call, status_print);
     }
