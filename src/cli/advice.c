@@ -6,12 +6,13 @@ enum {
     STATUS_BAD_REQUEST = 400,
     STATUS_UNAUTHORIZED = 401,
     STATUS_FORBIDDEN = 403,
+    STATUS_UPGRADE_REQUIRED = 426,
     SECRET_SIZE_MIN = 8, /* shorter tokens are not masked: they would match ordinary text */
 };
 
 static const char need_certificate[] =
     "the node requires a client certificate signed by its CA: pass --cert and --key; `raftkv tls "
-    "cert --client NAME` creates them";
+    "cert --client NAME` creates them; check also that this is not the node's peer port";
 
 /* libcurl uses one code for many causes, so its message is matched too. The first matching row wins. */
 static const struct {
@@ -116,6 +117,12 @@ static void refusal_advise(struct client_response *response, const struct creden
 {
     if (response->status == STATUS_FORBIDDEN && body_contains(response, "lacks permission")) {
         advice_missing_right(response, credentials);
+        if (credentials->token[0] != '\0' &&
+            body_contains(response, "the app does not exist, or")) {
+            response->advice = "check the app's name, and the token with `raftkv acl token read`; "
+                               "a token from `raftkv acl token create --app NAME` can run that "
+                               "app, but not inspect or change it";
+        }
     } else if (response->status == STATUS_FORBIDDEN) {
         response->advice = forbidden_advice(response, credentials);
     } else if (response->status == STATUS_UNAUTHORIZED &&
@@ -124,6 +131,8 @@ static void refusal_advise(struct client_response *response, const struct creden
     } else if (response->status == STATUS_BAD_REQUEST && body_contains(response, "HTTPS server")) {
         response->advice =
             "the node requires TLS: give --ca or RAFTKV_CA, and an address without http://";
+    } else if (response->status == STATUS_UPGRADE_REQUIRED && body_contains(response, "peer-tls")) {
+        response->advice = "this is the node's peer port: use its client port, 8500 by default";
     }
     response->is_denied = response->status == STATUS_FORBIDDEN || response->advice != NULL;
 }

@@ -97,7 +97,8 @@ static enum cli_exit subcommand_missing(const struct cli *cli, const struct args
 static enum cli_exit nodes_choose(struct cli *cli, const char *addr, const struct args *args)
 {
     const char *chosen = args->addr != NULL ? args->addr : addr;
-    if (chosen == NULL || *chosen == '\0') {
+    cli->uses_default_addr = chosen == NULL || *chosen == '\0';
+    if (cli->uses_default_addr) {
         chosen = default_addr;
     }
     if (nodes_parse(chosen, credentials_want_tls(&cli->credentials), &cli->nodes) != RK_OK) {
@@ -264,6 +265,11 @@ enum cli_exit cli_refused(const struct cli *cli, const char *what,
             outcome_text(response->outcome));
     if (response->advice != NULL) {
         fprintf(cli->err, "raftkv: %s\n", response->advice);
+    } else if (cli->uses_default_addr && strstr(response->node, default_addr) != NULL &&
+               strstr(response->error, "Failed to connect") != NULL) {
+        fputs("raftkv: that is the default address: start a node there, or name your nodes with "
+              "--addr or RAFTKV_ADDR\n",
+              cli->err);
     }
     rk_buf_done(&buf);
     return CLI_REFUSED;

@@ -23,6 +23,7 @@ struct cli {
     char what[COMMAND_NAME_SIZE]; /* the name of the command, for messages */
     bool json;                    /* print responses as JSON */
     bool shows_secrets;           /* do not mask secret values */
+    bool uses_default_addr;       /* neither --addr nor RAFTKV_ADDR is set */
     struct nodes nodes;           /* the nodes to contact */
     struct credentials credentials;
     int signal; /* the signal that ended the command, or 0; main() raises it again */

@@ -1,4 +1,6 @@
 /* raftkv app list and status: show the versions, rollouts and instances of apps. */
+#include <string.h>
+
 #include "base/equal.h"
 #include "cli/app/comparison.h"
 #include "cli/app/rollout_wait.h"
@@ -149,6 +151,20 @@ static void rollout_append(const struct cli *cli, struct rk_buf *text, const jso
     }
 }
 
+/* The output of such a check names localhost, which misleads if the program does respond there. */
+static bool are_all_refusing_checks(const json_t *instances)
+{
+    for (size_t i = 0; i < json_array_size(instances); i++) {
+        const char *output =
+            json_string_value(json_object_get(json_array_get(instances, i), "Output"));
+        if (output == NULL || strstr(output, "localhost:") == NULL ||
+            strstr(output, "connection refused") == NULL) {
+            return false;
+        }
+    }
+    return json_array_size(instances) > 0;
+}
+
 static enum cli_exit status_print(const struct cli *cli, const json_t *app)
 {
     const json_t *counts = json_object_get(app, "Counts");
@@ -176,6 +192,10 @@ static enum cli_exit status_print(const struct cli *cli, const json_t *app)
     if (json_array_size(json_object_get(app, "Warnings")) > 0) {
         rk_buf_append_text(&text, "\nWarnings:   ");
         reply_append_joined(&text, json_object_get(app, "Warnings"), "\n            ");
+    }
+    if (are_all_refusing_checks(instances)) {
+        rk_buf_append_text(&text, "\nHint:       the nodes run the checks, so the program must "
+                                  "listen on --port at an address that they can reach");
     }
     rk_buf_append_byte(&text, '\n');
     output_bytes(cli->out, rk_buf_bytes(&text));

@@ -22,6 +22,10 @@ all_are_shown() {
     [ "$(raftkv status | grep -cE '^n. +require +require +require +2')" = 3 ]
 }
 
+status_has_hint() {
+    [[ $(raftkv app status shop) == *Hint:*'must listen on --port'* ]]
+}
+
 sessions_are() {
     [ "$(raftkv session list --json | jq length)" = "$1" ]
 }
@@ -44,6 +48,8 @@ done
 says 1 'requires TLS' kv get a --ca= --cert= --key=
 says 1 'not from a trusted CA' service run web --port 1 --ca other/ca.pem -- true
 says 1 'nothing was written.*requires a client certificate' kv put a b --cert= --key=
+says 1 'peer port' kv get a --addr "${PEER[1]}" --cert= --key=
+says 1 'use its client port' kv get a --addr "http://${PEER[1]}" --ca= --cert= --key=
 says 1 'its matching key' kv get a --key n1-key.pem
 says 1 'not valid for this host' kv get a --addr "other.localhost:${CLIENT[1]#*:}"
 says 1 'no token was sent' kv get a
@@ -78,6 +84,21 @@ must acl token update anonymous --policy app
 says 0 '^b$' kv get app/a --token=
 must acl token update anonymous --no-policies
 says 1 'no token was sent' kv get app/a --token=
+
+# Run an app under the wrong name, and then with a port on which its program does not listen.
+must app set shop --layer app/
+wait_for 30 "app identities are available" succeeds acl token create --app shop
+must acl token create --app shop >shop.token
+says 1 "check the app's name" app run shpo --port 0 --token-file shop.token -- true
+says 1 'no token was sent' app run shop --port 0 --token= -- true
+status_has_hint && fail "an app without instances has a hint"
+ports_choose 1
+raftkv app run shop --port "$PORT" --check tcp --interval 1s --timeout 30s --token-file shop.token -- tail -f /dev/null &
+CHILDREN+=($!)
+wait_for 30 "the status explains the refused check" status_has_hint
+kill "${CHILDREN[@]}"
+wait "${CHILDREN[@]}"
+CHILDREN=()
 
 # Revoke the token of a lock holder and a waiter. Both must exit and report why.
 for who in holder waiter; do
