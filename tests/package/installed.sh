@@ -12,6 +12,7 @@ export DEBIAN_FRONTEND=noninteractive RK_LOOPBACK_ONLY=1
 RESULTS=/srv/results
 CONF=/etc/raftkv/raftkv.conf
 EXAMPLES=/usr/share/doc/raftkv/deploy
+CLIENTS=/usr/share/raftkv/clients
 DROP_INS=/etc/systemd/system/raftkvd.service.d
 TIMER_DROP_INS=/etc/systemd/system/raftkv-backup.timer.d
 BACKUPS=/var/lib/raftkv-backups
@@ -50,6 +51,7 @@ files_are_where_debian_looks() {
     says raftkv bash -c '. /usr/share/bash-completion/completions/raftkv && complete -p raftkv'
     says '^#compdef raftkv' head -n 1 /usr/share/zsh/vendor-completions/_raftkv
     test -s /usr/share/fish/vendor_completions.d/raftkv.fish
+    ls $CLIENTS/go/{go.mod,instance.go} $CLIENTS/python/{README.md,pyproject.toml,raftkv/__init__.py}
     test "$(raftkvd --version)" = "raftkvd $(dpkg-query --show raftkv | cut -f 2)"
 }
 
@@ -163,6 +165,7 @@ removing_stops_the_node_and_keeps_its_data() {
 }
 
 purging_leaves_no_file() {
+    install -D /dev/null $CLIENTS/python/raftkv/__pycache__/module.pyc
     dpkg --purge raftkv
     not says . find /etc /usr /var/lib /var/log -name '*raftkv*'
 }
@@ -179,11 +182,61 @@ first_of_three_starts_and_says_what_it_waits_for() {
 # Whether it leads or forwards, a write needs a connection of its own to a peer.
 confined_node_resolves_the_names_of_its_peers() {
     for i in 2 3; do
-        systemd-run --service-type=notify raftkvd --node-id n$i --data-dir /srv/n$i --initial-cluster $MEMBERS \
-            --client-listen 127.0.0.1:85${i}0 --peer-listen 127.0.0.1:83${i}0
+        systemd-run --unit=n$i --service-type=notify raftkvd --node-id n$i --data-dir /srv/n$i \
+            --initial-cluster $MEMBERS --client-listen 127.0.0.1:85${i}0 --peer-listen 127.0.0.1:83${i}0
     done
     eventually says ^ready unit StatusText
     raftkv kv put greeting 'to three'
+}
+
+failed_start_and_missing_node_are_explained() {
+    systemctl stop n2 n3
+    dpkg --purge raftkv
+    mkdir -p /etc/raftkv
+    echo 'no-such-setting = 1' >$CONF
+    says 'did not start.*journalctl' sh -c 'dpkg --force-confold --install /srv/new.deb 2>&1'
+    says 'default address.*RAFTKV_ADDR' sh -c '! raftkv status 2>&1'
+    not says 'default address' sh -c '! raftkv status --addr 127.0.0.1 2>&1'
+}
+
+# Prints a code block of the installed deployment guide, for root and with loopback addresses.
+guide_block() { # LANGUAGE NUMBER
+    awk -v start="\`\`\`$1" -v number="$2" '/^```/ { shown = $0 == start && ++count == number; next } shown' \
+        $EXAMPLES/../docs/operations/deploying.md | sed -e 's/^sudo //' -e 's/10\.0\.0\./127.0.0./g'
+}
+
+# The packaged service is n1. The app's program is a development node, because that serves /healthz.
+deployment_guide_leads_to_an_app_that_survives_a_bad_change() {
+    cd "$(mktemp -d)"
+    eval "$(guide_block sh 1)"
+    guide_block ini 1 >raftkv.conf
+    eval "$(guide_block sh 2)"
+    for i in 2 3; do
+        systemd-run --same-dir --service-type=notify raftkvd --config $CONF --node-id n$i --data-dir n$i \
+            --client-listen 127.0.0.$i:8500 --peer-listen 127.0.0.$i:8300 --tls-cert n$i.pem --tls-key n$i-key.pem \
+            --audit-log audit$i.log
+    done
+    for i in 1 2 3; do
+        eventually raftkv status --check --ca ca.pem --addr 127.0.0.$i
+    done
+    eval "$(guide_block sh 3)"
+    eventually raftkv encryption status
+    eventually raftkv acl token create --app probe # waits for the feature level
+    eval "$(guide_block sh 4)"
+
+    install /dev/stdin /usr/local/bin/shop <<'END'
+#!/bin/sh
+[ "$POOL" -gt 0 ] && exec raftkvd --dev --client-listen 127.0.0.1:8080 --peer-listen 127.0.0.1:8380
+END
+    sed 's/10\.0\.0\./127.0.0./g' $EXAMPLES/shop.service >shop.service
+    eval "$(guide_block sh 5)"
+    eventually says '^Healthy: +1 of 1' raftkv app status shop/prod
+    raftkv kv put config/shop.yaml 'pool: 0'
+    eventually says '^Held back: +pool' raftkv app status shop/prod
+    eventually says '^Healthy: +1 of 1' raftkv app status shop/prod
+    systemctl stop shop
+    not systemctl is-failed shop
+    says '^Healthy: +0 of 0' raftkv app status shop/prod
 }
 
 step installing_starts_a_node_that_answers
@@ -200,5 +253,7 @@ step removing_stops_the_node_and_keeps_its_data
 step purging_leaves_no_file
 step first_of_three_starts_and_says_what_it_waits_for
 step confined_node_resolves_the_names_of_its_peers
+step failed_start_and_missing_node_are_explained
+step deployment_guide_leads_to_an_app_that_survives_a_bad_change
 not grep -q ^FAIL $RESULTS || journalctl --unit=raftkvd --unit=raftkv-backup --lines=40 | sed 's/^/    /'
 echo "all has run"
