@@ -19,6 +19,15 @@ static void version_append(struct rk_buf *table, const json_t *object, const cha
     }
 }
 
+/* The other final states already imply that settings are held back. */
+static bool state_hides_hold(const json_t *rollout)
+{
+    const struct rk_bytes state = reply_bytes(rollout, "State");
+
+    return reply_is_true(rollout, "Held") &&
+           (rk_bytes_equal_text(state, "succeeded") || rk_bytes_equal_text(state, "cancelled"));
+}
+
 static void app_append(struct rk_buf *table, const json_t *app)
 {
     const json_t *counts = json_object_get(app, "Counts");
@@ -34,7 +43,7 @@ static void app_append(struct rk_buf *table, const json_t *app)
     } else if (app_gate_is(app, "waiting") &&
                !rollout_is_in_progress(json_object_get(app, "Rollout"))) {
         rk_buf_append_text(table, "waiting\t");
-    } else if (app_only_inherits(app)) {
+    } else if (app_only_inherits(app) || state_hides_hold(json_object_get(app, "Rollout"))) {
         rk_buf_append_text(table, "held\t");
     } else {
         reply_append_cell(table, json_object_get(app, "Rollout"), "State", '\t');

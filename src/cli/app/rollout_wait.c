@@ -96,6 +96,14 @@ static uint64_t outage_size(const json_t *app)
     return reply_take_number(app, "Serving") == 0 ? reply_take_number(app, "Failing") : 0;
 }
 
+static void lag_append(struct rk_buf *line, uint64_t count)
+{
+    rk_buf_append_text(line, ", and ");
+    rk_buf_append_u64(line, count);
+    rk_buf_append_text(line, count == 1 ? " instance has" : " instances have");
+    rk_buf_append_text(line, " yet to switch");
+}
+
 /* The stable version has the settings. */
 static enum outcome instances_follow(struct poll *poll)
 {
@@ -115,10 +123,7 @@ static enum outcome instances_follow(struct poll *poll)
         (void)json_object_del(poll->note, "LaggedMs"); /* a later restart gets its own timeout */
     }
     if (count > 0 && !instances_are_late(poll, lag)) {
-        rk_buf_append_text(line, ", and ");
-        rk_buf_append_u64(line, count);
-        rk_buf_append_text(line, count == 1 ? " instance has" : " instances have");
-        rk_buf_append_text(line, " yet to switch");
+        lag_append(line, count);
         return OUTCOME_OPEN;
     }
     if (failing_count > reply_take_number(counts, "Rejecting") && !instances_are_late(poll, lag)) {
@@ -201,7 +206,13 @@ static enum outcome settings_follow(struct poll *poll)
     }
     rk_buf_append_text(&poll->line, poll->line.size > 0 ? " Settings" : "settings");
     reply_append_field(&poll->line, " of ", held, "Key");
-    return fail(poll, " are held back.");
+    rk_buf_append_text(&poll->line, " are held back");
+    const struct app_lag lag = app_lag_of(poll->app);
+    const uint64_t count = lag.healthy_count + lag.switching_count;
+    if (count > 0 && rk_bytes_equal_text(reply_bytes(rollout, "State"), "rolled-back")) {
+        lag_append(&poll->line, count);
+    }
+    return fail(poll, ".");
 }
 
 /* A 0.3.0 server does not compare settings, but its newest version has all that the keys hold. So that version will do if it

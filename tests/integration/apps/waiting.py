@@ -47,6 +47,10 @@ def status(app, query=""):
     return json.loads(request(f"v1/apps/status/{app}?{query}"))
 
 
+def listed_state(app):
+    return next(row[4] for row in map(str.split, run("app list").splitlines()) if row[0] == app)
+
+
 def failures_reach(count):
     wait_for(f"the gauge counts {count} failures",
              lambda: f'raftkv_rollouts{{state="failed"}} {count}\n' in request("metrics"))
@@ -333,7 +337,9 @@ def test_held_removal_fails_the_wait_after_another_change_has_passed():
     job = sync("part", "{a: 2, pool: 1}").prints("version 3 is")
     act("promote --all", "part")
     job.exits(3, "part/a.yaml are held back")
+    same(listed_state("part"), "held")
     sync("part").exits(0)
+    same(listed_state("part"), "succeeded")
 
 
 def test_deferred_change_is_followed():
@@ -352,6 +358,20 @@ def test_deferred_change_is_followed():
     for _ in range(2):
         act("promote --all", "busy")
     report("busy", instance, Applied=status("busy")["VersionID"])
+    job.exits(0)
+
+
+def test_rollback_is_awaited_only_once_the_keys_are_reverted():
+    define("slow")
+    put("slow/more/c", "2")
+    act("promote --all", "slow")
+    instance, = register("slow", 1)
+    act("rollback --yes", "slow")
+    Job("app status slow").exits(3, "are held back, and 1 instance has yet to switch.")
+    put("slow/more/c", "1")
+    job = Job("app status slow").prints("is stable, and 1 instance has yet to switch")
+    report("slow", instance, Applied=status("slow")["VersionID"])
+    set_health(instance, "passing")
     job.exits(0)
 
 
