@@ -119,9 +119,10 @@ static void refusal_advise(struct client_response *response, const struct creden
         advice_missing_right(response, credentials);
         if (credentials->token[0] != '\0' &&
             body_contains(response, "the app does not exist, or")) {
-            response->advice = "check the app's name, and the token with `raftkv acl token read`; "
-                               "a token from `raftkv acl token create --app NAME` can run that "
-                               "app, but not inspect or change it";
+            response->advice =
+                "check the app's name, and list the token's policies with `raftkv acl token read`; "
+                "a token from `raftkv acl token create --app NAME` can run that "
+                "app, but not inspect or change it";
         }
     } else if (response->status == STATUS_FORBIDDEN) {
         response->advice = forbidden_advice(response, credentials);

@@ -67,6 +67,18 @@ enum cli_exit cmd_acl_bootstrap(struct cli *cli, const struct args *args)
     return acl_run(call, NULL, secret_print);
 }
 
+/* A token may be created before its app, so this is not an error. */
+static void missing_app_warn(const struct cli *cli, const char *name)
+{
+    struct call call = call_begin(cli, "GET", "/v1/apps/definition/", name);
+
+    (void)fflush(cli->out); /* the secret must not be lost if this request is interrupted */
+    if (!call_send(&call) && call.response.status == 404) {
+        fprintf(cli->err, "raftkv: acl token create: warning: the app %s does not exist\n", name);
+    }
+    call_done(&call);
+}
+
 enum cli_exit cmd_acl_token_create(struct cli *cli, const struct args *args)
 {
     const enum cli_exit result = acl_run(call_begin(cli, "PUT", "/v1/acl/token", NULL),
@@ -76,6 +88,9 @@ enum cli_exit cmd_acl_token_create(struct cli *cli, const struct args *args)
         fputs("raftkv: acl token create: without --policy the token grants nothing; `raftkv acl "
               "token update` adds one\n",
               cli->err);
+    }
+    for (uint32_t i = 0; result == CLI_DONE && i < args->app_identities.count; i++) {
+        missing_app_warn(cli, args->app_identities.values[i]);
     }
     return result;
 }

@@ -89,6 +89,8 @@ says 1 'no token was sent' kv get app/a --token=
 must app set shop --layer app/
 wait_for 30 "app identities are available" succeeds acl token create --app shop
 must acl token create --app shop >shop.token
+says 0 'the app shpo does not exist' acl token create --app shop --app shpo
+[[ $(raftkv acl token create --app shop 2>&1) != *'does not exist'* ]] || fail "a warning for an existing app"
 says 1 "check the app's name" app run shpo --port 0 --token-file shop.token -- true
 says 1 'no token was sent' app run shop --port 0 --token= -- true
 status_has_hint && fail "an app without instances has a hint"
