@@ -41,8 +41,11 @@ static void numbers_describe(const struct sm_traffic *traffic, char text[MESSAGE
     const struct figures own = figures_of(&traffic->candidate);
     const struct figures other = figures_of(&traffic->stable);
     const uint64_t count = traffic->candidate.requests_count;
+    /* Metrics that have only counters report no time. */
+    const bool has_latency = traffic->candidate.latency_us > 0 && traffic->stable.latency_us > 0;
 
-    if (traffic->state == SM_TRAFFIC_ERRORS) {
+    if (traffic->state == SM_TRAFFIC_ERRORS ||
+        (traffic->state != SM_TRAFFIC_LATENCY && !has_latency)) {
         (void)snprintf(text, MESSAGE_SIZE,
                        "%s%% of %" PRIu64 " requests failed, against %s%% with version %" PRIu64
                        ".",

@@ -95,6 +95,12 @@ def test_new_leader_finds_a_slow_candidate(fleet: Fleet) -> None:
     same(len(reached[release]), 1, "the instances that ran the candidate")
 
 
+def test_counts_without_times_show_no_latency(fleet: Fleet) -> None:
+    fleet.change(seconds=0)
+    expect_output(fleet.cli("app", "status", APP, "--wait"),
+                  r"Traffic: +1% of \d+ requests failed, against 1% with version 3\.")
+
+
 def main() -> None:
     with Cluster(sys.argv[1], 3, sys.argv[2:], os.getcwd()) as cluster:
         cluster.wait_for_catalog()
