@@ -3,12 +3,14 @@ package raftkv
 import (
 	"bytes"
 	"context"
+	"crypto/x509"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -179,6 +181,12 @@ func (f *follower) send(ctx context.Context, waits bool) (result reply, err erro
 	switch {
 	case errors.As(err, &refusal) && lacksRoute(refusal):
 		err = fmt.Errorf("the cluster is too old, because heartbeats need feature level 10: %w", err)
+	case refusal != nil && refusal.Status == http.StatusBadRequest && strings.Contains(refusal.Body, "HTTPS server"):
+		err = fmt.Errorf("%w (set RAFTKV_CA, and use an address without http://)", err)
+	case refusal != nil && refusal.Status == http.StatusForbidden && token == "":
+		err = fmt.Errorf("%w (no token was sent: set RAFTKV_TOKEN_FILE or RAFTKV_TOKEN)", err)
+	case errors.As(err, new(x509.UnknownAuthorityError)):
+		err = fmt.Errorf("%w; check RAFTKV_CA and RAFTKV_ADDR", err)
 	case err == nil && result.Version != nil && !isVersion(*result.Version, result.Document):
 		err = errors.New("the response has no valid document")
 	}

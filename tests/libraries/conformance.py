@@ -307,12 +307,15 @@ def test_tls(world: World) -> None:
     world.node.start()
     flags = ["--ca=ca.pem", "--cert=n1.pem", "--key=n1-key.pem"]
     wait_for("the node", lambda: world.cli("app", "list", *flags), ignore=AssertionError)
+    expect_failed_start(subjects, "RAFTKV_CA")
     for it in subjects:
+        (it.directory / "log").unlink()
         it.environment.update(RAFTKV_CA="../other/ca.pem", RAFTKV_CERT="../n1.pem",
                               RAFTKV_KEY="../n1-key.pem")
         it.start()
     for it in subjects:
         it.expect_log("certificate")
+        it.expect_log("RAFTKV_CA")
         same(it.events(), "", it.name)
         kill_group(it.process)
         it.environment["RAFTKV_CA"] = "../ca.pem"
@@ -330,6 +333,7 @@ def test_token(world: World) -> None:
     subjects = prepare(world, "--acl", "on")
     expect_failed_start(subjects, "denied")
     for it in subjects:
+        it.expect_log("RAFTKV_TOKEN_FILE")
         token = json.loads(world.cli("acl", "token", "create", "--app", it.name, "--json"))["SecretID"]
         (it.directory / "token").write_text(token + "\r\n")
         it.environment["RAFTKV_TOKEN_FILE"] = token

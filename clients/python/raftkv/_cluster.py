@@ -162,6 +162,14 @@ class Connection:
             self._token = read_secret(self._cluster.token_file, "RAFTKV_TOKEN_FILE")
         return response if self._token == denied else self._send("PUT", path, body, self._token, timeout_s)
 
+    def explain(self, response: Response) -> str:
+        """Describes a refusal, with the variable that is missing."""
+        if response.status == 400 and b"HTTPS server" in response.body:
+            return f"{response} (set RAFTKV_CA, and use an address without http://)"
+        if response.status == 403 and not (self._token or self._logs_in):
+            return f"{response} (no token was sent: set RAFTKV_TOKEN_FILE or RAFTKV_TOKEN)"
+        return str(response)
+
     def interrupt(self) -> None:
         """Makes put() raise Interrupted, until its caller clears `is_interrupted`."""
         with self._lock, contextlib.suppress(OSError):
@@ -213,7 +221,10 @@ class Connection:
             else:
                 self._http = http.client.HTTPConnection(host, port)
             self._http.timeout = timeout_s
-            self._http.connect()
+            try:
+                self._http.connect()
+            except ssl.SSLCertVerificationError as error:
+                raise Error(f"{error}; check RAFTKV_CA and RAFTKV_ADDR") from None
         self._http.sock.settimeout(timeout_s)
         return self._http
 

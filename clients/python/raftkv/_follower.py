@@ -183,7 +183,7 @@ class Follower:
         # A cache must not hide a deleted app or a revoked token. Another cluster may not be restored yet.
         is_same_cluster = not self._cached or response.headers["X-Raftkv-Cluster"] == self._cached.cluster
         is_refusal = response.status == 400 or (response.status in (403, 404) and is_same_cluster)
-        return self._fail(str(response), is_refusal)
+        return self._fail(self._connection.explain(response), is_refusal)
 
     def _accept(self, response: Response) -> float:
         content, headers = response.json(), response.headers
