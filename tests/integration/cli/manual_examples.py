@@ -186,8 +186,9 @@ def run_page(page: Path, work: Path, prefixes: dict[str, str], seconds: int) -> 
     for example in examples:
         if port := FIXED_PORT.search(example.command):
             raise PageError(example.line, f"{port[0]}: use a port that begins with one of {PORT_PREFIXES}")
-    client, peer = with_free_ports("127.0.0.1:8500"), with_free_ports("127.0.0.1:8300")
-    defaults = {"RAFTKV_ADDR": client, "RAFTKV_CLIENT_LISTEN": client, "RAFTKV_PEER_LISTEN": peer}
+    # A reader may have a real node on the default ports, so a page that relies on them must fail.
+    ports = {"RAFTKV_ADDR": 8500, "RAFTKV_CLIENT_LISTEN": 8508, "RAFTKV_PEER_LISTEN": 8308}
+    defaults = {name: with_free_ports(f"127.0.0.1:{port}") for name, port in ports.items()}
     # With the default timeout, a busy machine causes elections in the middle of an example.
     defaults |= {"RAFTKV_ELECTION_TIMEOUT": "2s", "RAFTKV_BUSY_POLL": "off"}
     shell = Shell(work, defaults, seconds)
