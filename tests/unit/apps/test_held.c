@@ -338,6 +338,19 @@ START_TEST(busy_key_brings_a_bad_setting_back_only_a_few_times)
 }
 END_TEST
 
+START_TEST(abort_starts_no_change_that_was_set_aside)
+{
+    begin("1", "{}", "{`a`:1}");
+    keys_set("{`a`:1,`b`:1}");
+    keys_set("{`a`:1,`b`:1,`c`:1}");
+    fails("{`a`:1,`b`:1,`c`:1}");
+    fails("{`b`:1,`c`:1}");
+    ck_assert_str_eq(candidate_text(), "{`c`:1}");
+    act(SM_APP_ABORT, 0);
+    rests_holding("a b c");
+}
+END_TEST
+
 TEST_SUITE(held)
 {
     tcase_add_checked_fixture(tcase, rollout_open, rollout_close);
@@ -359,4 +372,5 @@ TEST_SUITE(held)
     tcase_add_test(tcase, schema_that_forbids_the_stable_value_of_a_held_setting_is_a_fault);
     tcase_add_test(tcase, rollback_after_a_failure_needs_a_version);
     tcase_add_loop_test(tcase, deferred_change_follows_the_verdict, 0, 3);
+    tcase_add_test(tcase, abort_starts_no_change_that_was_set_aside);
 }

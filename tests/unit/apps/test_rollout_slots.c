@@ -389,6 +389,28 @@ START_TEST(instance_that_is_always_starting_neither_fails_nor_blocks_a_step)
 }
 END_TEST
 
+START_TEST(restore_keeps_the_slot_of_a_removed_instance)
+{
+    struct replica backup = replica_at_level(SM_GUARANTEES_LEVEL);
+
+    promotion_start();
+    hang(0);
+    be_removed(0);
+    replica_restore(&backup, &replica);
+    replica_restore(&replica, &backup);
+    sm_free(backup.sm);
+    merge_layers();
+    for (uint32_t i = 1; i < fleet.count; i++) {
+        adopt(i);
+    }
+    wait_ms(TIMEOUT_MS + MARGIN_MS);
+    ck_assert(target_of(1) == 1 && target_of(2) == 1 && target_of(3) == 1);
+    join();
+    wait_ms(MARGIN_MS);
+    ck_assert_uint_eq(target_of(1), 2);
+}
+END_TEST
+
 TEST_SUITE(rollout_slots)
 {
     tcase_add_checked_fixture(tcase, rollout_open, rollout_close);
@@ -412,4 +434,5 @@ TEST_SUITE(rollout_slots)
     tcase_add_loop_test(tcase, pause_keeps_a_canary, 0, 2);
     tcase_add_test(tcase, candidate_is_blamed_for_a_canary_that_was_only_starting);
     tcase_add_test(tcase, instance_that_is_always_starting_neither_fails_nor_blocks_a_step);
+    tcase_add_test(tcase, restore_keeps_the_slot_of_a_removed_instance);
 }

@@ -83,6 +83,8 @@ static const char *const merges[][5] = {
     {"{'A_B_C':'2','a.b-c':'2'}", "1.yml=a.b-c: 1", "2.env=A_B_C=2"},
     {"{'A_B_0':'z','a-b':['z']}", "1.yml=a-b: [x, y]", "2.env=A_B_0=z"},
     {"{}", "1.yml=# nothing"},
+    {"'a':2", "1.yml=spring.profiles.active: dev" ON "prod\na: 2" ON "dev\na: 3",
+     "2.yml=spring.profiles.active: prod"},
     {"1.yml: line 3, column 36: expected a profile expression", "1.yml=a: 1" ON "a & b | c"},
     {"expected a profile expression", "1.yml=a: 1" ON "(a"},
     {"ordinary spaces", "1.yml=a: 1" ON "a\u00a0& b"},

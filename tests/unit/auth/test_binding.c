@@ -133,6 +133,28 @@ START_TEST(template_interpolates_mapped_values)
 }
 END_TEST
 
+/* _i: the claims are withheld, rather than just absent. */
+START_TEST(rule_that_names_a_withheld_claim_does_not_match)
+{
+    static const char *const cases[][2] = {{"admin not in list.groups", "x"},
+                                           {"value.team != ops", "x"},
+                                           {"", "${value.name}-${value.team}"},
+                                           {"", "${value.team}-${value.name}"}};
+    static const char *const texts[] = {
+        "{\"sub\":\"web\"}",
+        "{\"sub\":\"web\",\"_claim_names\":{\"team\":\"a\",\"groups\":\"a\"}}"};
+    struct rk_json_value claims;
+
+    set_up();
+    ck_assert(jose_object_read(bytes_of(texts[_i]), &claims));
+    ck_assert(auth_identity_write(&config, &claims, &out, &why));
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        ck_assert(auth_rule_matches(bytes_of(cases[i][0]), bytes_of(cases[i][1]), &config,
+                                    rk_buf_bytes(&out)) == (_i == 0));
+    }
+}
+END_TEST
+
 TEST_SUITE(binding)
 {
     tcase_add_loop_test(tcase, claims_are_mapped_to_strings, 0,
@@ -143,4 +165,5 @@ TEST_SUITE(binding)
                         sizeof(rules) / sizeof(rules[0]));
     tcase_add_loop_test(tcase, template_interpolates_mapped_values, 0,
                         sizeof(templates) / sizeof(templates[0]));
+    tcase_add_loop_test(tcase, rule_that_names_a_withheld_claim_does_not_match, 0, 2);
 }

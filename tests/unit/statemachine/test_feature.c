@@ -7,6 +7,7 @@
 #include "statemachine/feature.h"
 #include "statemachine/image/image.h"
 #include "statemachine/membership.h"
+#include "support/registrations.h"
 #include "support/run.h"
 #include "support/sm_commands.h"
 
@@ -224,6 +225,27 @@ START_TEST(at_the_first_level_the_image_does_not_speak_of_it)
 }
 END_TEST
 
+START_TEST(only_a_registration_with_named_ports_needs_level_10)
+{
+    static const enum sm_command_type types[] = {
+        SM_COMMAND_REGISTER, SM_COMMAND_REGISTER_DISPLACING, SM_COMMAND_CATALOG_REGISTER};
+    static const uint8_t port[] = {80, 0, true, 'a'};
+    struct registration_parts parts;
+    struct registry_writer writer = {.kind = REGISTRY_SERVICE, .buf = &parts.service};
+
+    registration_parts_init(&parts);
+    struct sm_command command = register_command(&parts, "h", "a", "web");
+    command.type = types[_i];
+    ck_assert_uint_lt(level_of(&command), 10);
+    rk_buf_reset(&buf);
+    rk_list_put(&buf, (struct rk_bytes){port, sizeof(port)});
+    ck_assert(registry_put_text(&writer, REGISTRY_SERVICE_PORTS, rk_buf_bytes(&buf)));
+    command.registration.service_record = rk_buf_bytes(&parts.service);
+    ck_assert_uint_eq(level_of(&command), 10);
+    registration_parts_done(&parts);
+}
+END_TEST
+
 TEST_SUITE(feature)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -239,4 +261,5 @@ TEST_SUITE(feature)
     tcase_add_test(tcase, the_level_is_in_the_digest);
     tcase_add_test(tcase, the_level_goes_with_the_image);
     tcase_add_test(tcase, at_the_first_level_the_image_does_not_speak_of_it);
+    tcase_add_loop_test(tcase, only_a_registration_with_named_ports_needs_level_10, 0, 3);
 }

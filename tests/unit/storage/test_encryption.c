@@ -256,6 +256,21 @@ START_TEST(spool_file_has_plaintext_only_without_encryption)
 }
 END_TEST
 
+START_TEST(key_file_that_lacks_an_older_key_in_use_is_reported)
+{
+    struct stored_keys stored = {.count = 2, .ids = {keyring_wanted()}};
+
+    ck_assert_int_eq(keys_load("1" KEY_A "2" KEY_B, true), RK_OK);
+    stored.ids[1] = keyring_wanted();
+    keyring_set_stored(&stored);
+    ck_assert_int_eq(keyring_state(), ENCRYPTION_ON);
+    ck_assert_int_eq(keys_load("2" KEY_B, true), RK_INVALID);
+    ck_assert_uint_eq(keyring_file_state().missing_number, 1);
+    ck_assert_int_eq(keyring_state(), ENCRYPTION_KEY_MISSING);
+    keyring_set_stored(&(struct stored_keys){.count = 0});
+}
+END_TEST
+
 TEST_SUITE(encryption)
 {
     tcase_add_checked_fixture(tcase, begin, store_end);
@@ -268,4 +283,5 @@ TEST_SUITE(encryption)
     tcase_add_loop_test(tcase, transfer_resumes_only_with_the_same_key, 0, 3);
     tcase_add_loop_test(tcase, spool_file_has_plaintext_only_without_encryption, 0, 2);
     tcase_add_test(tcase, spool_reads_back_its_unwritten_tail);
+    tcase_add_test(tcase, key_file_that_lacks_an_older_key_in_use_is_reported);
 }

@@ -381,6 +381,23 @@ START_TEST(preview_of_a_secret_prefix_names_the_apps_that_keep_it)
 }
 END_TEST
 
+START_TEST(identity_cannot_move_an_instance_of_a_denied_service)
+{
+    static const char request[] = "PUT agent/service/register?node=box";
+
+    level_raise();
+    shop_define();
+    secured_do("PUT acl/policy", "{'Name':'p','Rules':'" RULE("service", "old", "deny") "'}");
+    secured_do("PUT acl/token",
+               "{'Policies':[{'Name':'p'}],'TemplatedPolicies':[" IDENTITY("shop/prod") "]}");
+    const struct uuid denied = secured_uuid("SecretID");
+    const struct uuid allowed = token_with(IDENTITY("shop/prod"));
+    secured_do(request, "{'Name':'old','Meta':{'raftkv-app':'shop/prod'}}");
+    secured_expect(denied.text, request, "{'Name':'shop-prod','ID':'old'}", 403, "");
+    secured_expect(allowed.text, request, "{'Name':'shop-prod','ID':'old'}", 200, "");
+}
+END_TEST
+
 TEST_SUITE(secured_apps)
 {
     tcase_add_checked_fixture(tcase, secured_open, secured_close);
@@ -397,4 +414,5 @@ TEST_SUITE(secured_apps)
     tcase_add_test(tcase, overtaken_change_of_the_policy_names_no_hidden_layer);
     tcase_add_test(tcase, dry_run_quotes_no_hidden_layer);
     tcase_add_test(tcase, preview_of_a_secret_prefix_names_the_apps_that_keep_it);
+    tcase_add_test(tcase, identity_cannot_move_an_instance_of_a_denied_service);
 }

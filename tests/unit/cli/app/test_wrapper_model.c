@@ -43,6 +43,7 @@ static struct world {
     struct rk_prng prng;
     uint64_t now_ms;
     uint64_t event_ms;
+    void (*event_next)(void);
     uint32_t events;
     uint32_t clock_reads; /* since the clock last advanced; a limit detects busy loops */
     struct process process;
@@ -403,7 +404,7 @@ static void idle_requests_verify(void)
 static void event_run(void)
 {
     if (++world.events < EVENTS) {
-        event_draw();
+        world.event_next();
     } else if (world.events == EVENTS) {
         world.is_crashing = world.is_sick = world.is_cut_off = false;
         world.stable = world.offered = ++world.newest;
@@ -509,7 +510,7 @@ bool fake_call_send(struct call *call)
     return call->response.status == 200;
 }
 
-START_TEST(wrapper_keeps_its_rules_through_random_events)
+static void world_run(int seed, void (*event_next)(void))
 {
     const char *words[] = {"raftkv",    "app",        "run",        "shop",
                            "--port=80", "--pristine", "--drain=2s", "--check=cmd:check",
@@ -521,18 +522,50 @@ START_TEST(wrapper_keeps_its_rules_through_random_events)
     ck_assert_ptr_nonnull(null);
     world = (struct world){.now_ms = 1000,
                            .event_ms = 2000,
+                           .event_next = event_next,
                            .newest = 1,
                            .stable = 1,
                            .offered = 1,
                            .critical_ms = 1,
                            .updated_ms = 1000,
-                           .upgrade_event = upgrade_events[_i % 3],
+                           .upgrade_event = upgrade_events[seed % 3],
                            .ready_ms = UINT64_MAX};
-    rk_prng_seed(&world.prng, (uint64_t)_i);
+    rk_prng_seed(&world.prng, (uint64_t)seed);
     const int count = (int)(sizeof(words) / sizeof(words[0])) - 1;
     ck_assert_int_eq(cli_run(&cli, NULL, count, (char **)(uintptr_t)words), CLI_DONE);
     ck_assert(world.is_ending && world.process.is_stopping);
     (void)fclose(null);
+}
+
+START_TEST(wrapper_keeps_its_rules_through_random_events)
+{
+    world_run(_i, event_draw);
+}
+END_TEST
+
+/* Version 1 works. Versions 2 and 3 run but fail their check, and version 3 then exits. */
+static void fallback_event_next(void)
+{
+    world.event_ms = world.now_ms + SETTLE_MS;
+    if (world.events == 2) {
+        world.stable = world.offered = ++world.newest;
+        world.is_sick = true;
+    } else if (world.events == 3) {
+        REQUIRE(world.process.version == 2);
+        world.stable = world.offered = ++world.newest;
+    } else if (world.events == 4) {
+        REQUIRE(world.process.version == 3);
+        world.process.exit_ms = world.now_ms;
+        world.event_ms = world.now_ms + RETRY_MIN_MS / 2;
+    } else if (world.events == 5) {
+        REQUIRE(world.process.version == 1);
+        world.events = EVENTS - 1;
+    }
+}
+
+START_TEST(version_that_never_passed_its_check_is_no_fallback)
+{
+    world_run(0, fallback_event_next);
 }
 END_TEST
 
@@ -540,4 +573,5 @@ TEST_SUITE(wrapper_model)
 {
     tcase_set_timeout(tcase, 60);
     tcase_add_loop_test(tcase, wrapper_keeps_its_rules_through_random_events, 0, SEEDS);
+    tcase_add_test(tcase, version_that_never_passed_its_check_is_no_fallback);
 }

@@ -352,6 +352,22 @@ START_TEST(next_leader_does_not_inherit_overload_as_silence)
 }
 END_TEST
 
+START_TEST(overload_in_an_earlier_term_does_not_change_the_inherited_silence)
+{
+    enroll("a", TTL("30s"));
+    if (_i == 1) {
+        overload(60000);
+    }
+    elect_after(0);
+    pass_ms(20000);
+    elect_after(0);
+    pass_ms(9000);
+    ck_assert(!shows("critical"));
+    pass_ms(20000);
+    ck_assert(shows("critical"));
+}
+END_TEST
+
 TEST_SUITE(check_ttl)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -380,4 +396,6 @@ TEST_SUITE(check_ttl)
     tcase_add_test(tcase, only_overload_since_the_last_update_extends_a_ttl);
     tcase_add_test(tcase, dead_check_expires_during_an_endless_overload);
     tcase_add_test(tcase, next_leader_does_not_inherit_overload_as_silence);
+    tcase_add_loop_test(tcase, overload_in_an_earlier_term_does_not_change_the_inherited_silence, 0,
+                        2);
 }

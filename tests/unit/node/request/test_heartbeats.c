@@ -499,6 +499,21 @@ START_TEST(damaged_command_is_rejected_or_harmless)
 }
 END_TEST
 
+START_TEST(only_a_new_incarnation_registers_after_a_stop)
+{
+    struct request *it = &processes[0];
+
+    ck_assert(deliver(send_next(it)));
+    it->is_stopped = true;
+    ck_assert(deliver(send_next(it)));
+    const struct request stop = *it;
+    it->is_stopped = false;
+    ck_assert(!deliver(send_next(it)) && state_is(&stop));
+    restart(it);
+    ck_assert(deliver(send_next(it)) && state_is(it));
+}
+END_TEST
+
 TEST_SUITE(heartbeats)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -512,4 +527,5 @@ TEST_SUITE(heartbeats)
     tcase_add_loop_test(tcase, missing_or_outdated_registration_is_requested, 0, 2);
     tcase_add_test(tcase, request_counts_stay_out_of_the_log);
     tcase_add_loop_test(tcase, damaged_command_is_rejected_or_harmless, 0, 4);
+    tcase_add_test(tcase, only_a_new_incarnation_registers_after_a_stop);
 }
