@@ -260,6 +260,31 @@ START_TEST(a_learner_neither_campaigns_nor_takes_a_turn)
 }
 END_TEST
 
+START_TEST(an_early_timer_does_not_advance_the_turn)
+{
+    start((struct cluster_options){.nodes_count = 3});
+    crash_leader();
+    hint_followers(2);
+    ck_assert_int_eq(
+        cluster_step(cluster, follower(1), (struct raft_event){.type = RAFT_EVENT_DEADLINE}),
+        RK_OK);
+    ck_assert_int_eq(cluster_view(cluster, follower(1)).role, RAFT_FOLLOWER);
+    expect_leader_after(TURN_MS / 2, follower(0));
+}
+END_TEST
+
+START_TEST(a_hint_that_names_no_node_is_ignored)
+{
+    const struct raft_event event = {.type = RAFT_EVENT_LEADER_LOST, .peer = 0};
+
+    start((struct cluster_options){.nodes_count = 3});
+    crash_leader();
+    ck_assert_int_eq(cluster_step(cluster, follower(0), event), RK_OK);
+    ck_assert_int_eq(cluster_step(cluster, follower(1), event), RK_OK);
+    expect_no_election();
+}
+END_TEST
+
 TEST_SUITE(raft_loss_hint)
 {
     tcase_add_checked_fixture(tcase, NULL, puppet_stop);
@@ -277,4 +302,6 @@ TEST_SUITE(raft_loss_hint)
     tcase_add_test(tcase, a_declaration_holds_for_its_term_only);
     tcase_add_test(tcase, a_voter_that_has_just_restarted_takes_part);
     tcase_add_test(tcase, a_learner_neither_campaigns_nor_takes_a_turn);
+    tcase_add_test(tcase, an_early_timer_does_not_advance_the_turn);
+    tcase_add_test(tcase, a_hint_that_names_no_node_is_ignored);
 }
