@@ -381,13 +381,13 @@ START_TEST(lagging_node_catches_up_before_it_refuses)
 }
 END_TEST
 
-/* Each merge of large.env takes more than a tenth of a write's budget. */
+/* Each merge of large.env takes more than a tenth of a write's budget. The search for warnings has one as large. */
 START_TEST(write_is_accepted_when_the_budget_runs_out_on_other_guarded_apps)
 {
     const bool is_guarded = _i == 0;
 
     store("large.env", formatted("#%500000s", ""));
-    for (int i = 0; i < 12; i++) {
+    for (int i = 0; i < 24; i++) {
         define(formatted("a%d", i), is_guarded ? "large.env s/" : "large.env -s/", "");
     }
     if (is_guarded) {
