@@ -30,6 +30,8 @@ class KeyServer(http.server.ThreadingHTTPServer):
             self.server.is_open.wait()
             self.send_response(self.server.status)
             self.send_header("Location", self.server.location)
+            if isinstance(self.connection, ssl.SSLSocket):  # it closes without a TLS alert
+                self.send_header("Content-Length", str(len(self.server.body)))
             self.end_headers()
             self.wfile.write(self.server.body)
 

@@ -131,7 +131,8 @@ for name in level-10-apps level-10-apps-snapshot; do
     wait_for 10 "the waiting change" has_version app/with-predecessor 2
     expect_field apps/definition/with-traffic '.Policy | [.MinRequests, .ErrorMargin, .LatencyMargin, .WarmUp, .TrafficInterval]' \
         '["200","10%","80%","100ms","200ms"]'
-    expect_field apps/status/with-traffic '.Rollout.Traffic | [.State, .Candidate.ErrorRate, .Stable.ErrorRate]' '["errors",0.5,0]'
+    expect_field apps/status/with-traffic '.Rollout.Traffic | [.State, .Candidate.ErrorRate == 0.5, .Stable.ErrorRate == 0]' \
+        '["errors",true,true]'
     expect_field health/service/ported '.[0].Service.Ports | map([.Name, .Port])' '[["http",80],["admin",81]]'
 
     expect_field apps/status/vacancy '.Instances | map([.ID, .Target])' '[["vacancy-b",1]]'

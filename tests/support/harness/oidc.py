@@ -25,8 +25,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.send_header("Location", "/keys")
         if provider.challenge:
             self.send_header("WWW-Authenticate", provider.challenge)
+        data = json.dumps(body).encode()
+        self.send_header("Content-Length", str(len(data)))
         self.end_headers()
-        self.wfile.write(json.dumps(body).encode())
+        self.wfile.write(data)
 
     do_GET = do_POST = respond
 

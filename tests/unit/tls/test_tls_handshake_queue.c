@@ -95,6 +95,15 @@ static void turn(void)
     (void)log_capture_take();
 }
 
+/* libmicrohttpd 1.0 responds one iteration later than 0.9. */
+static void run_until_response(int client)
+{
+    turn();
+    if (poll(&(struct pollfd){.fd = clients[client], .events = POLLIN}, 1, 0) == 0) {
+        turn();
+    }
+}
+
 static void run_after(uint64_t elapsed_ms)
 {
     struct pollfd events = {.fd = http_server_fd(server), .events = POLLIN};
@@ -133,7 +142,7 @@ END_TEST
 START_TEST(one_iteration_starts_only_a_few_handshakes)
 {
     connect_many(HTTP_HANDSHAKES_PER_TURN_MAX + 1, true);
-    turn();
+    run_until_response(0);
     expect(0, HTTP_HANDSHAKES_PER_TURN_MAX);
 }
 END_TEST
@@ -214,7 +223,7 @@ START_TEST(newest_clients_are_preferred_while_others_give_up)
 
     connect_many(20, true);
     (void)shutdown(clients[0], SHUT_WR);
-    turn();
+    run_until_response(1);
     for (int i = 0; i < 20; i++) {
         ck_assert_int_eq(read(clients[i], &byte, 1) == 1,
                          i == 1 || i > 20 - HTTP_HANDSHAKES_PER_TURN_MAX);
