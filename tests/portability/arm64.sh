@@ -14,7 +14,7 @@ cd build-arm64
 
 # The default CPU has pointer authentication, which is very slow to emulate.
 export QEMU_CPU=neoverse-n1
-export CK_EXCLUDE_TAGS=seccomp # qemu-user does not implement it
+export CK_EXCLUDE_TAGS=native # qemu-user lacks seccomp, memory limits and TCP_INFO
 status=0
 tests_forget .
 # shellcheck disable=SC2016 # make expands it

@@ -656,9 +656,16 @@ TEST_SUITE(http_loops)
     tcase_add_test(tcase, draining_answers_what_is_in_flight_and_who_still_comes);
     tcase_add_test(tcase, stop_resets_nobody_who_was_let_in);
     tcase_add_test(tcase, stop_answers_what_was_sent_while_the_loop_stood_still);
-    tcase_add_test(tcase, stuck_loop_shows_since_when_clients_have_waited_to_be_accepted);
     tcase_add_test(tcase, stop_cuts_off_what_nobody_completes);
     tcase_add_test(tcase, stop_closes_idle_connections_at_once);
     tcase_add_test(tcase, idle_loop_turns_all_the_same);
     tcase_add_test(tcase, loops_that_never_started_can_be_freed);
+}
+
+/* qemu-user truncates TCP_INFO. */
+TEST_SUITE(http_loops_tcp_info)
+{
+    tcase_set_tags(tcase, "native");
+    tcase_add_checked_fixture(tcase, setup, teardown);
+    tcase_add_test(tcase, stuck_loop_shows_since_when_clients_have_waited_to_be_accepted);
 }

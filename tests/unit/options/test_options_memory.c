@@ -50,6 +50,12 @@ END_TEST
 TEST_SUITE(options_memory)
 {
     tcase_add_test(tcase, state_size_defaults_to_a_third_of_the_spare_memory);
+}
+
+/* qemu-user ignores limits on memory. */
+TEST_SUITE(options_memory_limits)
+{
+    tcase_set_tags(tcase, "native");
     /* A sanitizer cannot allocate under such a limit: its mappings already exceed it. */
     if (!TEST_IS_SANITIZED) {
         tcase_add_loop_test(tcase, resource_limits_lower_the_usable_memory, 0, 2);

@@ -85,6 +85,6 @@ TEST_SUITE(descriptors)
 /* The tag lets a run under qemu-user, which has no seccomp, exclude this suite. */
 TEST_SUITE(descriptors_seccomp)
 {
-    tcase_set_tags(tcase, "seccomp");
+    tcase_set_tags(tcase, "native");
     tcase_add_test(tcase, node_starts_where_it_may_not_ask_for_its_limit);
 }
