@@ -1,6 +1,9 @@
 """Damage on a node's disk, for the leader to heal: while it is healed power may fail as well."""
+import contextlib
 import os
+import shutil
 import sqlite3
+import tempfile
 
 
 def flip(path, at):
@@ -11,13 +14,25 @@ def flip(path, at):
         file.write(bytes([byte ^ 1]))
 
 
+def newest_recorded_snapshot(place):
+    """(term, index) or None. Reads a copy, because opening the database would empty its write-ahead log."""
+    with tempfile.TemporaryDirectory() as copy:
+        for name in {"raft.db", "raft.db-wal"}.intersection(os.listdir(place)):
+            shutil.copy(os.path.join(place, name), copy)
+        with contextlib.closing(sqlite3.connect(os.path.join(copy, "raft.db"))) as database:
+            return database.execute("SELECT term, idx FROM snapshot ORDER BY idx DESC").fetchone()
+
+
 def damage_snapshot(place, chance):
-    """One bit of the newest snapshot; False: there is none."""
-    directory = os.path.join(place, "snapshots")
-    names = [name for name in os.listdir(directory) if name.endswith(".rks")]
-    if not names:
+    """One bit of the snapshot that the node starts from; False: there is none.
+
+    A cut can leave a newer file that the database does not record. The node ignores that file and needs no healing,
+    so damage to it would be mistaken for an effect of the next cut.
+    """
+    snapshot = newest_recorded_snapshot(place)
+    if snapshot is None:
         return False
-    path = os.path.join(directory, max(names))
+    path = os.path.join(place, "snapshots", "snap-%016x-%016x.rks" % snapshot)
     flip(path, chance.randrange(os.path.getsize(path)))
     return True
 

@@ -284,17 +284,18 @@ def run(where, cuts, seed, encrypts=False):
             round_ = test.play(chance)
             test.cut(round_, chance, min(CUTS_PER_ROUND, cuts - test.told["cuts"]))
     except Failure as failure:
-        print("seed %d, round %d: %s" % (seed, test.rounds, failure))
         for i in range(1, NODES + 1):
             log = os.path.join(where, "nodes", "n%d.log" % i)
             if os.path.exists(log):
                 with open(log) as file:
                     print("--- the end of n%d.log\n%s" % (i, "".join(file.readlines()[-8:])), end="")
+        # The cause comes last, because CI shows only the end of the output.
+        print("seed %d, round %d: %s" % (seed, test.rounds, failure))
         return False
     finally:
         test.close()
-        for what, count in sorted(test.told.items()):
-            print("  %-46s %d" % (what, count))
+    for what, count in sorted(test.told.items()):
+        print("  %-46s %d" % (what, count))
     print("ok: %d cuts in %d rounds, %.0f s" % (test.told["cuts"], test.rounds, time.monotonic() - began))
     return True
 
