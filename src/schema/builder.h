@@ -25,6 +25,8 @@ struct builder {
     void (*resolve)(struct builder *builder, struct document_node *scalar);
     struct rk_buf pending; /* the children of all open nodes; keys and values alternate */
     uint32_t depth;
+    /* Set by the YAML parser if an unquoted scalar is empty, has several lines, or starts below its key. */
+    bool has_irregular_scalar;
     struct builder_frame frames[DOCUMENT_DEPTH_MAX];
 };
 

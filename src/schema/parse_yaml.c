@@ -178,6 +178,17 @@ static bool check_tag(struct builder *builder, const struct document_node *node,
 
 /* ---- events ---- */
 
+static bool is_irregular(const struct builder *builder, const yaml_event_t *scalar)
+{
+    const bool has_key = builder->depth > 0 &&
+                         builder->frames[builder->depth - 1].node.kind == DOCUMENT_OBJECT &&
+                         !builder_expects_key(builder);
+    const uint32_t first_line =
+        has_key ? builder_last(builder)->line : node_at(scalar->start_mark).line;
+
+    return scalar->data.scalar.length == 0 || node_at(scalar->end_mark).line > first_line;
+}
+
 static bool read_scalar(struct reader *reader, const yaml_event_t *event)
 {
     struct builder *builder = reader->builder;
@@ -195,6 +206,7 @@ static bool read_scalar(struct reader *reader, const yaml_event_t *event)
         return builder_fail(builder, &node,
                             "a byte-order mark that is not at the beginning: were files joined?");
     }
+    builder->has_irregular_scalar |= is_plain && is_irregular(builder, event);
     node.kind = is_string ? DOCUMENT_STRING : resolve_plain(text);
     node.text = arena_copy(builder->arena, text);
     if (!is_string && builder->resolve != NULL) {

@@ -9,6 +9,9 @@ static bool has_invisible_edge(struct rk_bytes text)
     static const char *const characters[] = {"\u00a0", "\u200b", "\u200e",
                                              "\u202f", "\u3000", "\ufeff"};
 
+    if (text.size == 0 || (text.data[0] < 0x80 && text.data[text.size - 1] < 0x80)) {
+        return false;
+    }
     for (size_t i = 0; i < sizeof(characters) / sizeof(characters[0]); i++) {
         if (rk_bytes_has_prefix(text, text_of(characters[i])) ||
             text_ends_with(text, characters[i])) {

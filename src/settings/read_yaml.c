@@ -183,9 +183,11 @@ bool format_read_yaml(struct reading *reading, struct rk_bytes text)
                          "write them as escapes");
         }
     }
-    /* Only an explicit key or an anchor can make tokens_check() fail. */
-    const bool needs_tokens =
-        !reading->is_quiet || text_contains(text, "?") || text_contains(text, "&");
-    return parse_yaml_stream(&reading->builder, text, &reading->documents) &&
-           (!needs_tokens || tokens_check(reading, text));
+    if (!parse_yaml_stream(&reading->builder, text, &reading->documents)) {
+        return false;
+    }
+    /* The second pass is slow. Without an explicit key or an anchor, it can only warn about irregular scalars. */
+    const bool needs_tokens = text_contains(text, "?") || text_contains(text, "&") ||
+                              (!reading->is_quiet && reading->builder.has_irregular_scalar);
+    return !needs_tokens || tokens_check(reading, text);
 }

@@ -135,6 +135,8 @@ static const struct example {
     {YAML, 1, "a: &secret", "{a=<>}", "starts with &"},
     {YAML, 1, "{a: [x], b:1}", "{a=[x]|b:1=<>}", "no value"},
     {YAML, 2, "a:\n  b:1\n  c:2", "{a=b:1 c:2}", "one string"},
+    {YAML, 2, "a:\n  b:1\nc: x", "{a=b:1|c=x}", "one string"},
+    {YAML, 1, "a: !\nb: x", "{a=|b=x}", "& or !"},
     {YAML, 1, "- a\n  - b", "[a - b]", "one string"},
     {YAML, 1, "a=1\nb=2", "a=1 b=2", "whole file"},
     {YAML, 2, "a:\n\u00a0 b: x", "{a=<>|\u00a0 b=x}", "invisible"},
