@@ -15,7 +15,7 @@ def flip(path, at):
 
 
 def newest_recorded_snapshot(place):
-    """(term, index) or None. Reads a copy, because opening the database would empty its write-ahead log."""
+    """Returns (term, index) or None. Reads a copy, because opening the database would empty its write-ahead log."""
     with tempfile.TemporaryDirectory() as copy:
         for name in {"raft.db", "raft.db-wal"}.intersection(os.listdir(place)):
             shutil.copy(os.path.join(place, name), copy)
@@ -24,10 +24,10 @@ def newest_recorded_snapshot(place):
 
 
 def damage_snapshot(place, chance):
-    """One bit of the snapshot that the node starts from; False: there is none.
+    """Flips a bit in the snapshot that the node starts from. Returns False if there is none.
 
-    A cut can leave a newer file that the database does not record. The node ignores that file and needs no healing,
-    so damage to it would be mistaken for an effect of the next cut.
+    A cut can leave a newer file that the database does not record. The node ignores that file and needs no repair,
+    so its corruption would be mistaken for an effect of the next cut.
     """
     snapshot = newest_recorded_snapshot(place)
     if snapshot is None:
@@ -56,6 +56,8 @@ def damage_entry(place, chance):
 
 def damage(place, chance, told):
     """True: something is damaged now."""
+    if not os.path.exists(os.path.join(place, "raft.db")):
+        return False
     for what, hurt in chance.sample((("a snapshot", damage_snapshot), ("an entry", damage_entry)), 2):
         if hurt(place, chance):
             told["damaged before a start: " + what] += 1
