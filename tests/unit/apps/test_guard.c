@@ -381,7 +381,8 @@ START_TEST(lagging_node_catches_up_before_it_refuses)
 }
 END_TEST
 
-/* Each merge of large.env takes more than a tenth of a write's budget. The search for warnings has one as large. */
+/* Each merge of large.env takes more than a tenth of a write's budget. The search for warnings has a separate
+ * budget of the same size. */
 START_TEST(write_is_accepted_when_the_budget_runs_out_on_other_guarded_apps)
 {
     const bool is_guarded = _i == 0;
