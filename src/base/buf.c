@@ -1,11 +1,13 @@
 #include "base/buf.h"
 
+#include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/heap.h"
 
-enum { CAPACITY_MIN = 64, HEX64_DIGITS = 16 };
+enum { CAPACITY_MIN = 64, HEX64_DIGITS = 16, SHORT_TEXT_SIZE = 256 };
 
 /* What rk_buf_extend() lends when no byte is asked for and none is allocated. */
 static uint8_t nothing[1];
@@ -140,6 +142,31 @@ void rk_buf_append_hex64(struct rk_buf *buf, uint64_t value)
         value >>= 4;
     }
     rk_buf_append(buf, digits, sizeof(digits));
+}
+
+/* The text is not formatted in place: the buffer may have no room for the NUL, and an argument may point into it. */
+void rk_buf_printf(struct rk_buf *buf, const char *format, ...)
+{
+    char short_text[SHORT_TEXT_SIZE];
+    va_list arguments;
+
+    va_start(arguments, format);
+    const int size = vsnprintf(short_text, sizeof(short_text), format, arguments);
+    va_end(arguments);
+    if (size < 0 || (size_t)size > buf->size_max - buf->size) {
+        buf->overflowed = true;
+        return;
+    }
+    if ((size_t)size < sizeof(short_text)) {
+        rk_buf_append(buf, short_text, (size_t)size);
+        return;
+    }
+    char *text = rk_heap_alloc((size_t)size + 1);
+    va_start(arguments, format);
+    (void)vsnprintf(text, (size_t)size + 1, format, arguments);
+    va_end(arguments);
+    rk_buf_append(buf, text, (size_t)size);
+    rk_heap_free(text);
 }
 
 size_t rk_buf_read(const struct rk_buf *buf, size_t *offset, uint8_t *data, size_t size)

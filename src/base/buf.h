@@ -52,6 +52,11 @@ void rk_buf_append_u64(struct rk_buf *buf, uint64_t value);    /* decimal */
 void rk_buf_append_i64(struct rk_buf *buf, int64_t value);     /* decimal */
 void rk_buf_append_hex64(struct rk_buf *buf, uint64_t value);  /* 16 lower-case digits */
 
+/* Appends formatted text, without its NUL. Like every append, it adds all of the text or none of it.
+ * Use the other appends on hot paths, in deterministic code, and for bytes that can contain NUL. */
+void rk_buf_printf(struct rk_buf *buf, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
 /* Writes `value` in decimal at `text`, without a NUL; returns how many digits it has. */
 uint32_t rk_u64_write(uint64_t value, char text[RK_U64_DIGITS_MAX]);
 

@@ -231,6 +231,101 @@ START_TEST(reserving_beyond_the_ceiling_is_not_an_overflow)
 }
 END_TEST
 
+START_TEST(formatted_text_follows_other_appends)
+{
+    rk_buf_append_text(&buf, "a");
+    rk_buf_printf(&buf, "%s=%d %.*s%%", "b", -1, 2, "cde");
+    rk_buf_append_text(&buf, "f");
+    assert_holds("ab=-1 cd%f");
+}
+END_TEST
+
+START_TEST(formatted_text_fills_to_the_ceiling_exactly)
+{
+    rk_buf_append_text(&buf, "a");
+    rk_buf_printf(&buf, "%*s", CEILING - 1, "z");
+    ck_assert_int_eq(rk_buf_status(&buf), RK_OK);
+    ck_assert_uint_eq(buf.size, CEILING);
+    ck_assert_uint_eq(buf.data[CEILING - 1], 'z');
+}
+END_TEST
+
+START_TEST(formatted_text_fills_lent_memory_without_a_nul)
+{
+    uint8_t room[CEILING + 1] = {[CEILING] = '!'};
+
+    rk_buf_lend(&buf, room, CEILING);
+    rk_buf_printf(&buf, "%*s", CEILING, "z");
+    ck_assert_int_eq(rk_buf_status(&buf), RK_OK);
+    ck_assert_ptr_eq(buf.data, room);
+    ck_assert_uint_eq(buf.size, CEILING);
+    ck_assert_mem_eq(room + CEILING - 1, "z!", 2);
+}
+END_TEST
+
+START_TEST(formatted_text_past_the_ceiling_is_refused_whole)
+{
+    rk_buf_append_text(&buf, "kept");
+    rk_buf_printf(&buf, "%s%*s", "fits", CEILING - 7, "z");
+    ck_assert_int_eq(rk_buf_status(&buf), RK_TOO_LARGE);
+    rk_buf_append_byte(&buf, 'x');
+    rk_buf_printf(&buf, "%d", 1);
+    assert_holds("kept");
+}
+END_TEST
+
+static void assert_formats_length(int length)
+{
+    struct rk_buf large;
+
+    rk_buf_init(&large, (size_t)length);
+    rk_buf_printf(&large, "a%*s", length - 1, "z");
+    ck_assert_int_eq(rk_buf_status(&large), RK_OK);
+    ck_assert_uint_eq(large.size, (size_t)length);
+    ck_assert_uint_eq(large.data[0], 'a');
+    ck_assert_ptr_null(memchr(large.data, '\0', large.size));
+    ck_assert_uint_eq(large.data[length - 1], 'z');
+    rk_buf_done(&large);
+}
+
+/* A text of up to 255 bytes is formatted on the stack, and a longer one on the heap. */
+START_TEST(formatted_text_of_any_length_is_complete)
+{
+    for (int length = 2; length <= 600; length++) {
+        assert_formats_length(length);
+    }
+    assert_formats_length(100000);
+}
+END_TEST
+
+START_TEST(formatted_argument_may_point_into_the_growing_buffer)
+{
+    struct rk_buf large;
+
+    rk_buf_init(&large, 4096);
+    rk_buf_append_text(&large, "ab");
+    while (large.size < large.size_max) {
+        rk_buf_printf(&large, "%.*s", (int)large.size, (const char *)large.data);
+        ck_assert_int_eq(rk_buf_status(&large), RK_OK);
+    }
+    for (size_t i = 0; i < large.size; i += 2) {
+        ck_assert_mem_eq(large.data + i, "ab", 2);
+    }
+    rk_buf_done(&large);
+}
+END_TEST
+
+START_TEST(empty_formatted_text_needs_no_room)
+{
+    rk_buf_printf(&buf, "%s", "");
+    ck_assert_ptr_null(buf.data);
+    ck_assert_ptr_nonnull(rk_buf_extend(&buf, CEILING));
+    rk_buf_printf(&buf, "%s", "");
+    ck_assert_uint_eq(buf.size, CEILING);
+    ck_assert_int_eq(rk_buf_status(&buf), RK_OK);
+}
+END_TEST
+
 TEST_SUITE(buf)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -252,4 +347,11 @@ TEST_SUITE(buf)
     tcase_add_test_raise_signal(tcase, bytes_of_more_than_32_bits_abort, SIGABRT);
     tcase_add_test(tcase, reserved_room_is_filled_without_moving_the_data);
     tcase_add_test(tcase, reserving_beyond_the_ceiling_is_not_an_overflow);
+    tcase_add_test(tcase, formatted_text_follows_other_appends);
+    tcase_add_test(tcase, formatted_text_fills_to_the_ceiling_exactly);
+    tcase_add_test(tcase, formatted_text_fills_lent_memory_without_a_nul);
+    tcase_add_test(tcase, formatted_text_past_the_ceiling_is_refused_whole);
+    tcase_add_test(tcase, formatted_text_of_any_length_is_complete);
+    tcase_add_test(tcase, formatted_argument_may_point_into_the_growing_buffer);
+    tcase_add_test(tcase, empty_formatted_text_needs_no_room);
 }
