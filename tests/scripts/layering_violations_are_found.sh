@@ -75,3 +75,12 @@ echo 'extern char __start_section[] __attribute__((weak)); char *get(void) { ret
 ${CC:-cc} -w -c pure.c
 ${AR:-ar} rc pure.a pure.o
 "$scripts/check-pure" pure.a
+
+# -- check-pure: deterministic code may append to a buffer, but not with rk_buf_printf --
+
+rm calls.a
+add_function append rk_buf_append_text
+"$scripts/check-pure" calls.a
+
+add_function format rk_buf_printf
+rejects 'forbidden symbols: rk_buf_printf' "$scripts/check-pure" calls.a
