@@ -1,14 +1,13 @@
 #include "api/body.h"
 
+#include <inttypes.h>
+
 #include "api/answer.h"
 #include "base/text/json_usage.h"
 
 void body_append_fault(const struct rk_json_fault *fault, struct rk_buf *text)
 {
-    rk_buf_append_text(text, fault->reason);
-    rk_buf_append_text(text, " (line ");
-    rk_buf_append_u64(text, fault->line);
-    rk_buf_append_text(text, ")");
+    rk_buf_printf(text, "%s (line %" PRIu32 ")", fault->reason, fault->line);
 }
 
 bool body_read(const struct api_call *call, struct http_response *response,

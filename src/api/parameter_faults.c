@@ -54,9 +54,7 @@ static void respond_out_of_range(enum api_parameter parameter, const char *value
                                  struct http_response *response)
 {
     answer_text_begin(response, 400);
-    rk_buf_append_text(&response->body, "Invalid ");
-    rk_buf_append_text(&response->body, parameter_name(parameter));
-    rk_buf_append_byte(&response->body, ' ');
+    rk_buf_printf(&response->body, "Invalid %s ", parameter_name(parameter));
     answer_append_quoted(&response->body, value);
     rk_buf_append_text(&response->body, ", must be ");
     parameter_append_legal(parameter, &response->body);

@@ -1,5 +1,6 @@
 #include "api/parameters.h"
 
+#include <inttypes.h>
 #include <stddef.h>
 #include <string.h>
 
@@ -64,9 +65,7 @@ void parameter_append_legal(enum api_parameter parameter, struct rk_buf *buf)
         rk_buf_append_byte(buf, '=');
         rk_duration_append((uint64_t)row->most_ns / NS_PER_MS, buf);
     } else {
-        rk_buf_append_u64(buf, row->least);
-        rk_buf_append_byte(buf, '=');
-        rk_buf_append_u64(buf, row->most);
+        rk_buf_printf(buf, "%" PRIu64 "=%" PRIu64, row->least, row->most);
     }
     rk_buf_append_byte(buf, ']');
 }

@@ -12,10 +12,7 @@
 bool record_fault(struct http_response *response, const char *name, const char *what)
 {
     answer_text_begin(response, 400);
-    rk_buf_append_text(&response->body, "Request decode failed: ");
-    rk_buf_append_text(&response->body, name);
-    rk_buf_append_byte(&response->body, ' ');
-    rk_buf_append_text(&response->body, what);
+    rk_buf_printf(&response->body, "Request decode failed: %s %s", name, what);
     return false;
 }
 

@@ -65,8 +65,8 @@ static bool link_take(struct acl_form *form, const struct rk_json_value *link, e
         return true;
     }
     (void)acl_form_fault(form, "No such ACL ");
-    rk_buf_append_text(&form->response->body, acl_table_name(table));
-    rk_buf_append_text(&form->response->body, is_by_name ? " with name " : " with ID ");
+    rk_buf_printf(&form->response->body, "%s with %s ", acl_table_name(table),
+                  is_by_name ? "name" : "ID");
     answer_append_quoted(&form->response->body, word);
     return false;
 }

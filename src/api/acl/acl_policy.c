@@ -1,4 +1,5 @@
 /* Converts ACL policies from and to JSON; see acl_json.h. */
+#include <inttypes.h>
 #include <stdio.h>
 
 #include "acl/read_only.h"
@@ -86,9 +87,7 @@ static bool compile(struct acl_form *form)
     if (!acl_compile(rk_buf_bytes(&form->fields[ACL_POLICY_TEXT]), &form->fields[ACL_POLICY_RULES],
                      &fault)) {
         (void)acl_form_fault(form, "Failed to parse ACL rules: line ");
-        rk_buf_append_u64(&form->response->body, fault.line);
-        rk_buf_append_text(&form->response->body, ": ");
-        rk_buf_append_text(&form->response->body, fault.reason);
+        rk_buf_printf(&form->response->body, "%" PRIu32 ": %s", fault.line, fault.reason);
         return false;
     }
     asterisk_check(form);

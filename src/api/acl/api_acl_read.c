@@ -35,9 +35,8 @@ enum acl_table acl_table_of(const struct api_call *call)
 void acl_respond_missing(const struct api_call *call, struct http_response *response)
 {
     answer_text_begin(response, 404);
-    rk_buf_append_text(&response->body, "Requested ");
-    rk_buf_append_text(&response->body, acl_table_name(acl_table_of(call)));
-    rk_buf_append_text(&response->body, " does not exist: " ACL_NOT_FOUND);
+    rk_buf_printf(&response->body, "Requested %s does not exist: " ACL_NOT_FOUND,
+                  acl_table_name(acl_table_of(call)));
 }
 
 static bool is_alive(const struct omap_node *rows, const struct acl_item *item)
@@ -297,8 +296,7 @@ static bool id_filter_check(const char *name, const char *value, struct http_res
         return true;
     }
     answer_text_begin(response, 400);
-    rk_buf_append_text(&response->body, name);
-    rk_buf_append_text(&response->body, " must be an ID, not a name");
+    rk_buf_printf(&response->body, "%s must be an ID, not a name", name);
     return false;
 }
 
@@ -373,9 +371,8 @@ static enum api_action other_begin(struct api_call *call, const struct node_view
                            "templated-policy endpoints or agent tokens");
     }
     answer_text_begin(response, 410);
-    rk_buf_append_text(&response->body, "Endpoint ");
-    rk_buf_append_text(&response->body, legacy);
-    rk_buf_append_text(&response->body, " for the legacy ACL system was removed in Consul 1.11.");
+    rk_buf_printf(&response->body,
+                  "Endpoint %s for the legacy ACL system was removed in Consul 1.11.", legacy);
     return API_RESPOND;
 }
 

@@ -41,10 +41,9 @@ static bool given_check(struct rk_bytes map, struct http_response *response)
         value.size -= PORT_SIZE;
         if (!is_ip(value, tags[i].is_v4)) {
             answer_text_begin(response, 500);
-            rk_buf_append_text(&response->body, "Service tagged address \"");
-            rk_buf_append_text(&response->body, tags[i].name);
-            rk_buf_append_text(&response->body, "\" must be a valid ");
-            rk_buf_append_text(&response->body, tags[i].is_v4 ? "ipv4 address" : "ipv6 address");
+            rk_buf_printf(&response->body,
+                          "Service tagged address \"%s\" must be a valid %s address", tags[i].name,
+                          tags[i].is_v4 ? "ipv4" : "ipv6");
             return false;
         }
     }

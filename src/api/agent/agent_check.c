@@ -14,8 +14,7 @@ static bool has(const struct registry_record *check, uint8_t tag)
 static bool invalid(struct http_response *response, const char *why)
 {
     answer_text_begin(response, 400);
-    rk_buf_append_text(&response->body, "Invalid check: ");
-    rk_buf_append_text(&response->body, why);
+    rk_buf_printf(&response->body, "Invalid check: %s", why);
     return false;
 }
 
@@ -115,15 +114,9 @@ static void unknown(const struct api_call *call, const char *what, struct http_r
     const struct rk_bytes id = request_key(call);
 
     answer_text_begin(response, 404);
-    rk_buf_append_text(&response->body, "Unknown ");
-    rk_buf_append_text(&response->body, what);
-    rk_buf_append_text(&response->body, " ID \"");
-    rk_buf_append(&response->body, id.data, id.size);
-    rk_buf_append_text(&response->body, "\". Ensure that the ");
-    rk_buf_append_text(&response->body, what);
-    rk_buf_append_text(&response->body, " ID is passed, not the ");
-    rk_buf_append_text(&response->body, what);
-    rk_buf_append_text(&response->body, " name.");
+    rk_buf_printf(&response->body,
+                  "Unknown %s ID \"%.*s\". Ensure that the %s ID is passed, not the %s name.", what,
+                  (int)id.size, (const char *)id.data, what, what);
 }
 
 void agent_service_unknown(const struct api_call *call, struct http_response *response)

@@ -99,10 +99,9 @@ static void check_register_finish(struct api_call *call, const struct sm_result 
         return;
     }
     answer_text_begin(response, 404);
-    rk_buf_append_text(&response->body, "ServiceID \"");
-    rk_buf_append(&response->body, result->body.data,
-                  strnlen((const char *)result->body.data, result->body.size));
-    rk_buf_append_text(&response->body, "\" does not exist");
+    /* A NUL and the check ID follow the service ID. */
+    rk_buf_printf(&response->body, "ServiceID \"%.*s\" does not exist", (int)result->body.size,
+                  (const char *)result->body.data);
 }
 
 /* --- operations on an existing check --- */
@@ -230,9 +229,8 @@ static void known_finish(struct api_call *call, const struct sm_result *result,
     } else {
         RK_ASSERT(result->reason == SM_CHECK_HAS_NO_TTL);
         answer_text_begin(response, 500);
-        rk_buf_append_text(&response->body, "CheckID \"");
-        rk_buf_append(&response->body, id.data, id.size);
-        rk_buf_append_text(&response->body, "\" does not have associated TTL");
+        rk_buf_printf(&response->body, "CheckID \"%.*s\" does not have associated TTL",
+                      (int)id.size, (const char *)id.data);
     }
 }
 

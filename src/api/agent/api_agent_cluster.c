@@ -59,9 +59,8 @@ static enum api_action agent_force_leave_begin(struct api_call *call, const stru
         }
     }
     answer_text_begin(response, 500);
-    rk_buf_append_text(&response->body, "agent: No node found with name '");
-    rk_buf_append(&response->body, name.data, name.size);
-    rk_buf_append_text(&response->body, "'");
+    rk_buf_printf(&response->body, "agent: No node found with name '%.*s'", (int)name.size,
+                  (const char *)name.data);
     return API_RESPOND;
 }
 

@@ -159,9 +159,8 @@ static enum api_action node_maintenance_begin(struct api_call *call, const struc
 static enum api_action name_unknown(const struct api_call *call, struct http_response *response)
 {
     answer_text_begin(response, 404);
-    rk_buf_append_text(&response->body, "No instance of service \"");
-    rk_buf_append(&response->body, request_key(call).data, request_key(call).size);
-    rk_buf_append_text(&response->body, "\" is registered");
+    rk_buf_printf(&response->body, "No instance of service \"%.*s\" is registered",
+                  (int)request_key(call).size, (const char *)request_key(call).data);
     return API_RESPOND;
 }
 

@@ -1,4 +1,6 @@
 /* api_app_definition.c -- /v1/apps/definition/{app}: reads, replaces and deletes the definition of an app. */
+#include <inttypes.h>
+
 #include "api/answer.h"
 #include "api/app_warnings.h"
 #include "api/apps/app_chain.h"
@@ -168,12 +170,9 @@ static bool schema_check(const struct sm_app_definition *definition, struct http
     if (is_valid) {
         return true;
     }
-    answer_text(response, 422, "Invalid schema: line ");
-    rk_buf_append_u64(&response->body, violation.line);
-    rk_buf_append_text(&response->body, ", column ");
-    rk_buf_append_u64(&response->body, violation.column);
-    rk_buf_append_text(&response->body, ": ");
-    rk_buf_append_text(&response->body, violation.message);
+    answer_text_begin(response, 422);
+    rk_buf_printf(&response->body, "Invalid schema: line %" PRIu32 ", column %" PRIu32 ": %s",
+                  violation.line, violation.column, violation.message);
     return false;
 }
 

@@ -98,10 +98,9 @@ enum api_action app_answer_error(const struct api_call *call, struct http_respon
 {
     const struct rk_bytes name = request_key(call);
 
-    answer_text(response, status, "The app \"");
-    rk_buf_append(&response->body, name.data, name.size);
-    rk_buf_append_text(&response->body, "\" ");
-    rk_buf_append_text(&response->body, problem);
+    answer_text_begin(response, status);
+    rk_buf_printf(&response->body, "The app \"%.*s\" %s", (int)name.size, (const char *)name.data,
+                  problem);
     return API_RESPOND;
 }
 

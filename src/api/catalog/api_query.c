@@ -106,9 +106,8 @@ static enum api_action create_begin(struct api_call *call, const struct node_vie
 static void respond_missing(struct rk_bytes id, struct http_response *response)
 {
     answer_text_begin(response, 500);
-    rk_buf_append_text(&response->body, "Cannot modify non-existent prepared query: '");
-    rk_buf_append(&response->body, id.data, id.size);
-    rk_buf_append_text(&response->body, "'");
+    rk_buf_printf(&response->body, "Cannot modify non-existent prepared query: '%.*s'",
+                  (int)id.size, (const char *)id.data);
 }
 
 static enum api_action change_begin(struct api_call *call, const struct node_view *node,

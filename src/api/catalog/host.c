@@ -162,8 +162,7 @@ bool host_find(const struct api_call *call, const struct node_view *node,
 
     if (fault != NULL) {
         answer_text_begin(response, 400);
-        rk_buf_append_text(&response->body, "Invalid value for ?node: a name ");
-        rk_buf_append_text(&response->body, fault);
+        rk_buf_printf(&response->body, "Invalid value for ?node: a name %s", fault);
         return false;
     }
     host_of(call, node, ret);

@@ -156,8 +156,7 @@ static bool fault_check(const char *fault, uint32_t status, struct http_response
 {
     if (fault != NULL) {
         answer_text_begin(response, status);
-        rk_buf_append_text(&response->body, "Invalid prepared query: ");
-        rk_buf_append_text(&response->body, fault);
+        rk_buf_printf(&response->body, "Invalid prepared query: %s", fault);
     }
     return fault == NULL;
 }
@@ -169,10 +168,7 @@ static bool template_check(const struct registry_record *query, struct http_resp
 
     if (error != NULL) {
         answer_text_begin(response, 500);
-        rk_buf_append_text(&response->body, "failed compiling template: Bad ");
-        rk_buf_append_text(&response->body, field);
-        rk_buf_append_text(&response->body, ": ");
-        rk_buf_append_text(&response->body, error);
+        rk_buf_printf(&response->body, "failed compiling template: Bad %s: %s", field, error);
     }
     return error == NULL;
 }

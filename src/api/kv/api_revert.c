@@ -194,9 +194,8 @@ static void answer_too_large(struct http_response *response)
     answer_append_grouped(text, SM_REVERT_CHANGES_MAX);
     rk_buf_append_text(text, " changes, ");
     answer_append_grouped(text, SM_REVERT_KEYS_MAX);
-    rk_buf_append_text(text, " keys written since and ");
-    rk_buf_append_u64(text, SM_REVERT_BYTES_MAX >> 20);
-    rk_buf_append_text(text, " MiB. Revert a smaller prefix, or use batches");
+    rk_buf_printf(text, " keys written since and %d MiB. Revert a smaller prefix, or use batches",
+                  SM_REVERT_BYTES_MAX >> 20);
 }
 
 static void answer_rejected(enum sm_reason reason, struct http_response *response)

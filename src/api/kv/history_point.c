@@ -1,5 +1,7 @@
 #include "api/kv/history_point.h"
 
+#include <inttypes.h>
+
 #include "api/access.h"
 #include "api/answer.h"
 #include "api/kv/api_kv.h"
@@ -66,9 +68,7 @@ static void invalid_begin(const struct api_call *call, enum api_parameter parame
                           const char *why, struct http_response *response)
 {
     answer_text_begin(response, 400);
-    rk_buf_append_text(&response->body, "Invalid ");
-    rk_buf_append_text(&response->body, parameter_name(parameter));
-    rk_buf_append_byte(&response->body, ' ');
+    rk_buf_printf(&response->body, "Invalid %s ", parameter_name(parameter));
     answer_append_quoted(&response->body, request_parameter(call, parameter));
     rk_buf_append_text(&response->body, why);
 }
@@ -122,9 +122,8 @@ static bool history_clock_is_plausible(const struct api_call *call, const struct
     invalid_begin(call, parameter,
                   ": the time does not identify one index, because the history's clock is at ",
                   response);
-    rk_buf_append_text(&response->body, time);
-    rk_buf_append_text(&response->body,
-                       ", ahead of this node's clock; use an index from `raftkv kv log`");
+    rk_buf_printf(&response->body,
+                  "%s, ahead of this node's clock; use an index from `raftkv kv log`", time);
     return false;
 }
 
@@ -135,14 +134,12 @@ static void answer_gone(const char *cause, struct sm_versions_point oldest,
     char time[TIMESTAMP_SIZE];
 
     answer_text_begin(response, 410);
-    rk_buf_append_text(&response->body, cause);
-    rk_buf_append_text(&response->body, ": the oldest available point is index ");
-    rk_buf_append_u64(&response->body, oldest.index);
+    rk_buf_printf(&response->body, "%s: the oldest available point is index %" PRIu64, cause,
+                  oldest.index);
     http_response_header_u64(response, "X-Raftkv-Oldest-Index", oldest.index);
     if (oldest.wall_ms != 0) {
         timestamp_format(oldest.wall_ms, time);
-        rk_buf_append_text(&response->body, " at ");
-        rk_buf_append_text(&response->body, time);
+        rk_buf_printf(&response->body, " at %s", time);
         http_response_header(response, "X-Raftkv-Oldest-Time", time);
     }
 }
