@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/min.h"
+#include "base/net/http_status.h"
 #include "server/gateway_internal.h"
 #include "statemachine/apps/apps.h"
 
@@ -18,7 +19,6 @@ enum {
     STREAMS_MAX = GATEWAY_SLOTS_PER_LOOP - 1 - RENDERINGS_MAX,
     RUN_RENDER_US = 4000, /* time budget for new renderings per loop iteration */
     CROWD_MS = 10,
-    STATUS_CLIENT_GONE = 499,
 };
 
 /* The root held for one read, and the read's cache key. */
@@ -246,7 +246,7 @@ void gateway_read(struct call *call)
 
     if (http_exchange_is_orphan(call->request.exchange)) {
         http_response_init(&response, 0);
-        response.status = STATUS_CLIENT_GONE;
+        response.status = HTTP_STATUS_CLIENT_CLOSED_REQUEST;
         http_exchange_respond(call->request.exchange, &response);
         return;
     }

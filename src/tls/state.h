@@ -7,6 +7,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "base/net/http_status.h"
 #include "base/net/tls_modes.h"
 #include "base/status.h"
 
@@ -14,7 +15,8 @@
 #define TLS_PEER_ROLE "server.raftkv"
 
 enum { TLS_PATH_SIZE = 4096 };
-enum { TLS_PEER_REFUSED_STATUS = 426 }; /* HTTP status; the peer's request had no effect */
+/* The peer's request had no effect. */
+enum { TLS_PEER_REFUSED_STATUS = HTTP_STATUS_UPGRADE_REQUIRED };
 enum tls_port { TLS_CLIENT_PORT, TLS_PEER_PORT };
 
 struct tls_settings {

@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/log.h"
+#include "base/net/http_status.h"
 #include "node/bootstrap/forming.h"
 #include "node/bootstrap/join.h"
 #include "node/bootstrap/record_member.h"
@@ -17,8 +18,8 @@
 #include "node/peer/transport.h"
 
 enum {
-    IDENTITY_SIZE = 8192, /* an upper bound for the encoded message */
-    HTTP_NO_PEER = 404,   /* a client port's response to a peer request */
+    IDENTITY_SIZE = 8192,                 /* an upper bound for the encoded message */
+    HTTP_NO_PEER = HTTP_STATUS_NOT_FOUND, /* a client port's response to a peer request */
 };
 
 static void fill_identity(const struct bootstrap *bootstrap, struct wire_identity *identity)
