@@ -1,9 +1,11 @@
 #include "cli/cli.h"
 
 #include <errno.h>
+#include <stdarg.h>
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/heap.h"
 #include "cli/auto_login.h"
 #include "cli/commands.h"
 #include "cli/flags.h"
@@ -227,6 +229,46 @@ enum cli_exit cli_run(struct cli *cli, const char *addr, int argc, char **argv)
     terminal_filters_close(&cli->out, &cli->err);
     warning_begin(NULL); /* it may have borrowed a filter */
     return result;
+}
+
+/* cli->err is unbuffered and other processes share it, so the line is assembled first and written in one call. */
+__attribute__((format(printf, 2, 0))) static void note_write(const struct cli *cli,
+                                                             const char *format, va_list arguments)
+{
+    va_list copy;
+
+    va_copy(copy, arguments);
+    const int message_size = vsnprintf(NULL, 0, format, copy);
+    va_end(copy);
+    RK_ASSERT(message_size >= 0);
+
+    const size_t prefix_size = strlen("raftkv: : ") + strlen(cli->what);
+    const size_t size = prefix_size + (size_t)message_size + 1;
+    char *line = rk_heap_alloc(size);
+    (void)snprintf(line, size, "raftkv: %s: ", cli->what);
+    (void)vsnprintf(line + prefix_size, size - prefix_size, format, arguments);
+    line[size - 1] = '\n'; /* replaces the NUL */
+    fwrite(line, 1, size, cli->err);
+    rk_heap_free(line);
+}
+
+void cli_note(const struct cli *cli, const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    note_write(cli, format, arguments);
+    va_end(arguments);
+}
+
+enum cli_exit cli_fail(const struct cli *cli, enum cli_exit status, const char *format, ...)
+{
+    va_list arguments;
+
+    va_start(arguments, format);
+    note_write(cli, format, arguments);
+    va_end(arguments);
+    return status;
 }
 
 static const char *outcome_text(enum client_outcome outcome)

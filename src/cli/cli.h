@@ -35,6 +35,14 @@ enum cli_exit cli_run(struct cli *cli, const char *addr, int argc, char **argv);
 /* Prints the command's synopsis on cli->err. Returns CLI_USAGE. */
 enum cli_exit cli_usage(const struct cli *cli, const struct args *args);
 
+/* Prints "raftkv: COMMAND: MESSAGE" and a newline on cli->err, in one write and without truncation. COMMAND is
+ * cli->what. For warnings and notices, and for errors in functions that return no exit status. */
+void cli_note(const struct cli *cli, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* Prints an error as cli_note() does. Returns `status`. */
+RK_MUST_USE enum cli_exit cli_fail(const struct cli *cli, enum cli_exit status, const char *format,
+                                   ...) __attribute__((format(printf, 3, 4)));
+
 /* Reports a failed request on cli->err, with `what` as the prefix of the message.
  * Returns CLI_REFUSED. */
 enum cli_exit cli_refused(const struct cli *cli, const char *what,

@@ -208,6 +208,5 @@ enum cli_exit cmd_completion(struct cli *cli, const struct args *args)
             return CLI_DONE;
         }
     }
-    fputs("raftkv: completion: the shell must be bash, zsh or fish\n", cli->err);
-    return CLI_USAGE;
+    return cli_fail(cli, CLI_USAGE, "the shell must be bash, zsh or fish");
 }

@@ -22,24 +22,21 @@ static bool response_is_yes(const struct cli *cli)
            (strcasecmp(word, "y") == 0 || strcasecmp(word, "yes") == 0);
 }
 
-bool confirm_ask(const struct cli *cli, const struct args *args, const char *what,
-                 const char *question)
+bool confirm_ask(const struct cli *cli, const struct args *args, const char *question)
 {
     if (args_has(args, ARGS_YES)) {
         return true;
     }
     (void)fflush(cli->out); /* the plan must appear before the question */
     if (!confirm_is_possible(cli)) {
-        fprintf(cli->err,
-                "raftkv: %s: nothing was changed: there is no terminal to ask for confirmation; "
-                "pass --yes to proceed\n",
-                what);
+        cli_note(cli, "nothing was changed: there is no terminal to ask for confirmation; "
+                      "pass --yes to proceed");
         return false;
     }
     fprintf(cli->err, "%s [y/N] ", question);
     (void)fflush(cli->err);
     if (!response_is_yes(cli)) {
-        fprintf(cli->err, "raftkv: %s: canceled; nothing was changed\n", what);
+        cli_note(cli, "canceled; nothing was changed");
         return false;
     }
     return true;

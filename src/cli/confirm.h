@@ -12,8 +12,7 @@ bool confirm_is_possible(const struct cli *cli);
 
 /* Returns true at once with --yes. Otherwise prints `question` and " [y/N] " to cli->err and reads the response
  * from the terminal. Returns false, with the reason on cli->err, if the user declines or there is no terminal.
- * `what` is the name of the command. Both strings must be safe to print. */
-RK_MUST_USE bool confirm_ask(const struct cli *cli, const struct args *args, const char *what,
-                             const char *question);
+ * `question` must be safe to print. */
+RK_MUST_USE bool confirm_ask(const struct cli *cli, const struct args *args, const char *question);
 
 #endif

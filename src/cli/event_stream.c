@@ -73,8 +73,7 @@ static void on_event(void *context, const char *name, struct rk_bytes data)
                                 JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
 
     if (!json_is_object(object)) {
-        fprintf(watch->cli->err, "raftkv: %s: skipped an event that is not a JSON object\n",
-                watch->kind->what);
+        cli_note(watch->cli, "skipped an event that is not a JSON object");
     } else if (watch->json) {
         print_json(watch, name, data);
     } else {
@@ -101,18 +100,16 @@ static bool cluster_has_data(const struct watch *watch, const char *cluster)
 static void cluster_check(struct watch *watch, const struct client_response *response)
 {
     if (response->status == STATUS_OK && cluster_has_data(watch, response->cluster)) {
-        fprintf(watch->cli->err, "raftkv: %s: starting over with the data of a different cluster\n",
-                watch->kind->what);
+        cli_note(watch->cli, "starting over with the data of a different cluster");
         memcpy(watch->cluster, response->cluster, sizeof(watch->cluster));
         (void)snprintf(watch->events.last_id, sizeof(watch->events.last_id), "0");
         watch->awaits_restore = false;
         return;
     }
     if (!watch->awaits_restore) {
-        fprintf(watch->cli->err,
-                "raftkv: %s: a different cluster responds, which %s; paused until that cluster is "
-                "restored\n",
-                watch->kind->what, response->is_denied ? "denies access" : "has none of the data");
+        cli_note(watch->cli,
+                 "a different cluster responds, which %s; paused until that cluster is restored",
+                 response->is_denied ? "denies access" : "has none of the data");
     }
     watch->awaits_restore = true;
     client_skip_node();
@@ -131,8 +128,7 @@ static bool on_head(void *context, const struct client_response *response)
     watch->awaits_restore = false;
     watch->has_other_rights = !stream_rights_accept(&watch->rights, &response->readable);
     if (watch->lacks_right && !watch->has_other_rights) {
-        fprintf(watch->cli->err, "raftkv: %s: permission is restored, resuming\n",
-                watch->kind->what);
+        cli_note(watch->cli, "permission is restored, resuming");
         watch->lacks_right = false;
     }
     return !watch->has_other_rights;
@@ -145,14 +141,14 @@ static void rights_check(struct watch *watch, struct client_response *response)
     char what[80];
 
     if (stream_rights_verify(&watch->rights, watch->cli, watch->name, response)) {
-        fprintf(watch->cli->err,
-                "raftkv: %s: the token's rules have changed and now grant '%s:read' on only part "
-                "of the watched data\n",
-                watch->kind->what, now.resource);
+        cli_note(watch->cli,
+                 "the token's rules have changed and now grant '%s:read' on only part of the "
+                 "watched data",
+                 now.resource);
         client_response_reset(response);
     } else if (response->lacks_right && watch->has_begun && !watch->lacks_right) {
         (void)snprintf(what, sizeof(what), "%s: paused until permission is restored",
-                       watch->kind->what);
+                       watch->cli->what);
         (void)cli_refused(watch->cli, what, response);
         watch->lacks_right = true;
     }
@@ -165,7 +161,7 @@ static bool on_bytes(void *context, struct rk_bytes bytes)
     client_clear_deadline();
     watch->has_begun = true;
     if (events_take(&watch->events, bytes) != RK_OK) {
-        fprintf(watch->cli->err, "raftkv: %s: an event is too large\n", watch->kind->what);
+        cli_note(watch->cli, "an event is too large");
         watch->is_over = true;
     }
     watch->is_over = watch->is_over || ferror(watch->cli->out) != 0;
@@ -209,8 +205,7 @@ static bool follow(struct watch *watch, const char *url, struct client_response 
         response->status = 0; /* the first read broke off after its headers */
     }
     if (response->status == STATUS_OK && response->error[0] != '\0' && !watch->is_over) {
-        fprintf(watch->cli->err, "raftkv: %s: lost the connection to %s, reconnecting\n",
-                watch->kind->what, response->node);
+        cli_note(watch->cli, "lost the connection to %s, reconnecting", response->node);
     }
     return response->status == STATUS_OK;
 }
@@ -236,7 +231,7 @@ static enum cli_exit watch_run(struct watch *watch, const char *url, uint64_t ti
                       first_read_pause(first_until_ms, client_no_interrupts);
         }
         if (!goes_on) {
-            (void)cli_refused(watch->cli, watch->kind->what, &response);
+            (void)cli_refused(watch->cli, watch->cli->what, &response);
         }
         client_response_done(&response);
         if (goes_on && watch->has_begun && !watch->is_over) {

@@ -12,7 +12,6 @@
 #include "cli/cli.h"
 
 struct event_stream {
-    const char *what;    /* the command, for messages */
     const char *operand; /* "prefix" or "name", for messages */
     const char *path;    /* the URL before the operand */
     const char *query;   /* the URL after the operand, percent-encoded */

@@ -139,7 +139,7 @@ bool secrets_mask_json(const struct secrets *secrets, const struct cli *cli, str
     }
     struct document *document = app_json_parse(text);
     if (document == NULL) {
-        fprintf(cli->err, "raftkv: %s: cannot parse the response to mask its secrets\n", cli->what);
+        cli_note(cli, "cannot parse the response to mask its secrets");
         return false;
     }
     node_mask(secrets, document_root(document), out);

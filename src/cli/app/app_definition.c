@@ -45,7 +45,7 @@ static bool schema_set(const struct cli *cli, json_t *definition, const char *pa
     bool is_ok = schema_source_read(cli, path, false, &text) == CLI_DONE;
     if (is_ok && text.size == 0) {
         /* The server would take an empty text for the removal of the schema. */
-        fprintf(cli->err, "raftkv: %s: %s: the schema file is empty\n", cli->what, path);
+        cli_note(cli, "%s: the schema file is empty", path);
         is_ok = false;
     }
     if (is_ok) {

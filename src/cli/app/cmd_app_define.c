@@ -89,17 +89,15 @@ static enum cli_exit definition_edit(const struct cli *cli, const struct args *a
     const bool has_layers = args_has(args, ARGS_LAYER, ARGS_OPTIONAL_LAYER);
 
     if (layers == NULL && !has_layers) {
-        fputs("raftkv: app set: there is no such app; to create it, pass --layer\n", cli->err);
-        return CLI_REFUSED;
+        return cli_fail(cli, CLI_REFUSED, "there is no such app; to create it, pass --layer");
     }
     /* The schema is hidden together with any layer, and new layers would remove it. */
     for (size_t i = 0; i < json_array_size(layers); i++) {
         if (reply_is_true(json_array_get(layers, i), "Hidden") &&
             has_layers != args_has(args, ARGS_SCHEMA)) {
-            fputs("raftkv: app set: this token may not read all layers of the app; to replace "
-                  "them, pass --layer and --schema\n",
-                  cli->err);
-            return CLI_REFUSED;
+            return cli_fail(cli, CLI_REFUSED,
+                            "this token may not read all layers of the app; to replace them, pass "
+                            "--layer and --schema");
         }
     }
     if (has_layers) {
@@ -112,9 +110,8 @@ static enum cli_exit definition_edit(const struct cli *cli, const struct args *a
         }
         if (field->is_of_policy && field->flag != ARGS_STEPS &&
             !app_definition_has_policy(definition)) {
-            fprintf(cli->err, "raftkv: app set: --%s needs a rollout policy; pass --steps\n",
-                    flag_table[field->flag].name);
-            return CLI_USAGE;
+            return cli_fail(cli, CLI_USAGE, "--%s needs a rollout policy; pass --steps",
+                            flag_table[field->flag].name);
         }
         if (!app_definition_set(cli, definition, field, args->given[field->flag])) {
             return CLI_USAGE;
@@ -245,8 +242,7 @@ static bool changes_plan(struct apply *apply)
         json_t *live = definition_fetch(call, name);
         const uint64_t cas = reply_take_number(live, "ModifyIndex");
         if (live == NULL || !definition_try(apply, name, json_object_iter_value(at), live)) {
-            fprintf(call->cli->err, "raftkv: app apply: cannot define %s; no app was changed\n",
-                    name);
+            cli_note(call->cli, "cannot define %s; no app was changed", name);
             json_decref(live);
             if (rejection_note(apply, name)) {
                 continue;
@@ -299,10 +295,10 @@ static bool omission_check(struct apply *apply, const char *name)
     }
     const char *change = unreleased_change(apply->call.json);
     if (change != NULL) {
-        fprintf(apply->call.cli->err,
-                "raftkv: app apply: the file omits the rollout policy of %s while %s; add its "
-                "`steps`, or write `steps: none` to switch all instances at once\n",
-                name, change);
+        cli_note(apply->call.cli,
+                 "the file omits the rollout policy of %s while %s; add its `steps`, or write "
+                 "`steps: none` to switch all instances at once",
+                 name, change);
     }
     return change == NULL;
 }
@@ -312,7 +308,7 @@ static bool omissions_check(struct apply *apply)
     for (void *at = json_object_iter(apply->omitted); at != NULL;
          at = json_object_iter_next(apply->omitted, at)) {
         if (!omission_check(apply, json_object_iter_key(at))) {
-            fputs("raftkv: app apply: no app was changed\n", apply->call.cli->err);
+            cli_note(apply->call.cli, "no app was changed");
             return false;
         }
     }
@@ -333,9 +329,7 @@ static enum cli_exit changes_apply(struct apply *apply, const struct args *args)
     if (apply->is_dry_run) {
         preview_print(&apply->preview, apply->report);
         if (!apply->preview.is_checked) {
-            fputs("raftkv: app apply: warning: a preview of settings needs a server newer than "
-                  "0.3.0\n",
-                  cli->err);
+            cli_note(cli, "warning: a preview of settings needs a server newer than 0.3.0");
         }
     }
     if (apply->preview.is_rejected || (!args_has(args, ARGS_CHECK) && !omissions_check(apply))) {
@@ -345,10 +339,9 @@ static enum cli_exit changes_apply(struct apply *apply, const struct args *args)
         return args_has(args, ARGS_CHECK) ? CLI_INCOMPLETE : CLI_DONE;
     }
     if (fflush(apply->report) != 0 || ferror(apply->report) != 0) {
-        fputs("raftkv: app apply: cannot print the diff; no app was changed\n", cli->err);
-        return CLI_REFUSED;
+        return cli_fail(cli, CLI_REFUSED, "cannot print the diff; no app was changed");
     }
-    if (!confirm_ask(cli, args, cli->what, "Apply these changes?")) {
+    if (!confirm_ask(cli, args, "Apply these changes?")) {
         return CLI_REFUSED;
     }
     for (; apply->applied_count < count; apply->applied_count++) {
@@ -358,11 +351,10 @@ static enum cli_exit changes_apply(struct apply *apply, const struct args *args)
         if (!omission_check(apply, name) ||
             !definition_put(&apply->call, name, json_object_get(apply->wanted, name),
                             reply_take_number(change, "ModifyIndex"), false)) {
-            fprintf(cli->err,
-                    "raftkv: app apply: stopped at %s after %zu of %zu changes; run the command "
-                    "again to apply the rest\n",
-                    name, apply->applied_count, count);
-            return CLI_REFUSED;
+            return cli_fail(
+                cli, CLI_REFUSED,
+                "stopped at %s after %zu of %zu changes; run the command again to apply the rest",
+                name, apply->applied_count, count);
         }
     }
     fprintf(apply->report, "Applied %zu change%s.\n", count, count == 1 ? "" : "s");
@@ -426,7 +418,7 @@ enum cli_exit cmd_app_show(struct cli *cli, const struct args *args)
 
 enum cli_exit cmd_app_delete(struct cli *cli, const struct args *args)
 {
-    if (!confirm_ask(cli, args, cli->what, "Delete this app and all its versions?")) {
+    if (!confirm_ask(cli, args, "Delete this app and all its versions?")) {
         return CLI_REFUSED;
     }
     return call_run(call_begin(cli, "DELETE", definition_path, args->words[2]), NULL);

@@ -125,8 +125,7 @@ static enum cli_exit document_print(struct call *call, const struct args *args)
     call->response.headers = NULL;
     rk_buf_done(&headers);
     if (result == CLI_DONE && args->env_separator != NULL && env_layers[0] == '\0') {
-        fputs("raftkv: app get: --env-separator needs a node newer than 0.3.0\n", call->cli->err);
-        return CLI_REFUSED;
+        return cli_fail(call->cli, CLI_REFUSED, "--env-separator needs a node newer than 0.3.0");
     }
     const struct rk_bytes body = rk_buf_bytes(&call->response.body);
     if (result == CLI_DONE && body.size > 0) {
@@ -144,8 +143,7 @@ enum cli_exit cmd_app_get(struct cli *cli, const struct args *args)
         return CLI_USAGE;
     }
     if (args->env_separator != NULL && args->app_format != APP_FORMAT_ENV) {
-        fputs("raftkv: app get: --env-separator requires --format env\n", cli->err);
-        return CLI_USAGE;
+        return cli_fail(cli, CLI_USAGE, "--env-separator requires --format env");
     }
     struct call call = app_reference_call(cli, &reference);
     url_flags(&call.url, args);
@@ -178,9 +176,8 @@ static enum cli_exit change_print(const struct cli *cli, const struct app_refere
         }
     }
     if (before == 0) {
-        fprintf(cli->err, "raftkv: app diff: %s has no %s version\n", reference->name,
-                after == 0 ? "such" : "earlier");
-        return CLI_REFUSED;
+        return cli_fail(cli, CLI_REFUSED, "%s has no %s version", reference->name,
+                        after == 0 ? "such" : "earlier");
     }
     return comparison_print(cli, cli->out, app_reference_of(reference->name, before),
                             app_reference_of(reference->name, after), NULL);
@@ -192,8 +189,7 @@ enum cli_exit cmd_app_diff(struct cli *cli, const struct args *args)
     struct app_reference second;
 
     if (args->json) {
-        fputs("raftkv: app diff: a diff has no JSON form; use `raftkv app get`\n", cli->err);
-        return CLI_USAGE;
+        return cli_fail(cli, CLI_USAGE, "a diff has no JSON form; use `raftkv app get`");
     }
     if (!app_reference_parse(cli, args->words[2], &first)) {
         return CLI_USAGE;

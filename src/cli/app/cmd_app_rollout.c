@@ -10,8 +10,7 @@ enum cli_exit cmd_app_promote(struct cli *cli, const struct args *args)
     struct call call = call_begin(cli, "PUT", "/v1/apps/promote/", args->words[2]);
 
     if (args_has(args, ARGS_NOW) && !args_has(args, ARGS_ALL)) {
-        fputs("raftkv: app promote: --now needs --all\n", cli->err);
-        return call_end(&call, CLI_USAGE);
+        return call_end(&call, cli_fail(cli, CLI_USAGE, "--now needs --all"));
     }
     if (args_has(args, ARGS_NOW)) {
         url_query(&call.url, "now");
@@ -66,8 +65,8 @@ static enum cli_exit preview_print(const struct cli *cli, const struct args *arg
         return call_end(&call, call_refused(&call));
     }
     if (!has_preview && args->secrets_choice != NULL && strcmp(args->secrets_choice, "keep") == 0) {
-        fputs("raftkv: app rollback: the server is too old for --secrets keep\n", cli->err);
-        return call_end(&call, CLI_REFUSED);
+        return call_end(&call,
+                        cli_fail(cli, CLI_REFUSED, "the server is too old for --secrets keep"));
     }
     const json_t *kept = has_preview ? json_object_get(call_json(&call), "KeptSecrets") : NULL;
     const enum cli_exit result = comparison_print(cli, report, app_reference_of(name, undone),
@@ -94,14 +93,12 @@ static enum cli_exit rollback_run(const struct cli *cli, const struct args *args
     FILE *report = args->json ? cli->err : cli->out;
 
     if (target == 0 && rk_bytes_equal_text(reply_bytes(rollout, "State"), "failed")) {
-        fputs("raftkv: app rollback: the latest rollout failed and is already undone; to withdraw "
-              "the stable version too, name a version with --to\n",
-              cli->err);
-        return CLI_REFUSED;
+        return cli_fail(cli, CLI_REFUSED,
+                        "the latest rollout failed and is already undone; to withdraw the stable "
+                        "version too, name a version with --to");
     }
     if (target == 0) {
-        fputs("raftkv: app rollback: there is no earlier version to restore\n", cli->err);
-        return CLI_REFUSED;
+        return cli_fail(cli, CLI_REFUSED, "there is no earlier version to restore");
     }
     /* A return to the stable version undoes the candidate. */
     const uint64_t undone = target == stable && rollout_is_in_progress(rollout)
@@ -111,7 +108,7 @@ static enum cli_exit rollback_run(const struct cli *cli, const struct args *args
         return CLI_REFUSED;
     }
     (void)fflush(report);
-    if (!confirm_ask(cli, args, cli->what,
+    if (!confirm_ask(cli, args,
                      args_has(args, ARGS_NOW) ? "Restore these settings on all instances at once?"
                                               : "Restore these settings?")) {
         return CLI_REFUSED;
@@ -138,8 +135,7 @@ enum cli_exit cmd_app_rollback(struct cli *cli, const struct args *args)
     const char *secrets = args->secrets_choice;
 
     if (secrets != NULL && strcmp(secrets, "keep") != 0 && strcmp(secrets, "restore") != 0) {
-        fputs("raftkv: app rollback: --secrets must be keep or restore\n", cli->err);
-        return call_end(&call, CLI_USAGE);
+        return call_end(&call, cli_fail(cli, CLI_USAGE, "--secrets must be keep or restore"));
     }
     return call_end(&call,
                     call_fetch(&call) != NULL ? rollback_run(cli, args, call.json) : CLI_REFUSED);

@@ -18,7 +18,7 @@ bool app_reference_parse(const struct cli *cli, const char *operand, struct app_
 
     if (size == 0 || size >= sizeof(ret->name) || strlen(version) >= sizeof(ret->version) ||
         (operand[size] == '@' && *version == '\0')) {
-        fprintf(cli->err, "raftkv: %s: expected NAME or NAME@VERSION: %s\n", cli->what, operand);
+        cli_note(cli, "expected NAME or NAME@VERSION: %s", operand);
         return false;
     }
     *ret = (struct app_reference){.name = ""};
@@ -72,8 +72,7 @@ static struct document *response_parse(const struct call *call)
     struct document *document = app_json_parse(rk_buf_bytes(&call->response.body));
 
     if (document == NULL) {
-        fprintf(call->cli->err, "raftkv: %s: %s: cannot parse the response\n", call->what,
-                call->response.node);
+        cli_note(call->cli, "%s: cannot parse the response", call->response.node);
     }
     return document;
 }

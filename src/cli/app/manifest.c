@@ -369,10 +369,9 @@ static bool chain_add(const struct manifest *manifest, const char *name, uint32_
 
     if (predecessor != NULL &&
         (depth == SM_APP_CHAIN_MAX || !app_definition_has_policy(predecessor))) {
-        fprintf(manifest->cli->err, "raftkv: %s: %s: %s cannot come after %s%s\n",
-                manifest->cli->what, manifest->path, name, after,
-                depth == SM_APP_CHAIN_MAX ? ": the apps form a cycle, or too long a chain"
-                                          : ", which has no `steps`");
+        cli_note(manifest->cli, "%s: %s cannot come after %s%s", manifest->path, name, after,
+                 depth == SM_APP_CHAIN_MAX ? ": the apps form a cycle, or too long a chain"
+                                           : ", which has no `steps`");
         return false;
     }
     return (predecessor == NULL || chain_add(manifest, after, depth + 1, ordered)) &&

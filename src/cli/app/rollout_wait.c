@@ -377,10 +377,8 @@ static enum cli_exit wait_begin(struct wait *wait, struct call *call)
 {
     json_decref(apps_take(wait, call->json));
     if (json_object_size(wait->notes) == 0) {
-        fprintf(wait->cli->err,
-                "raftkv: %s: cannot wait: no app that this token may read uses the keys\n",
-                call->what);
-        return CLI_REFUSED;
+        return cli_fail(wait->cli, CLI_REFUSED,
+                        "cannot wait: no app that this token may read uses the keys");
     }
     if (!call->response.has_at) {
         (void)response_follow(wait, call->json);
@@ -428,7 +426,7 @@ static enum cli_exit poll_until(struct wait *wait, struct call *call, uint64_t d
     if (call->json == NULL) {
         (void)call_refused(call);
     }
-    fprintf(wait->cli->err, "raftkv: %s: timed out; this does not stop a rollout\n", call->what);
+    cli_note(wait->cli, "timed out; this does not stop a rollout");
     return wait->counts[OUTCOME_FAILED] > 0 ? CLI_INCOMPLETE : CLI_REFUSED;
 }
 
@@ -462,16 +460,14 @@ enum cli_exit rollout_wait_for_users(const struct cli *cli, const struct waited_
 
     /* The rollout of a hidden app may still fail, so the job must not pass. */
     if (result != CLI_INCOMPLETE && call.response.omission != NULL) {
-        fprintf(cli->err,
-                "raftkv: %s: the keys are written, but ACLs may hide apps that use them; grant "
-                "`app_prefix \"\" { policy = \"read\" }`, or use `raftkv app status NAME --wait`\n",
-                cli->what);
-        result = CLI_REFUSED;
+        result = cli_fail(
+            cli, CLI_REFUSED,
+            "the keys are written, but ACLs may hide apps that use them; grant "
+            "`app_prefix \"\" { policy = \"read\" }`, or use `raftkv app status NAME --wait`");
     } else if (result == CLI_INCOMPLETE) {
-        fprintf(cli->err,
-                "raftkv: %s: the keys are written, but not every app serves them; see `raftkv app "
-                "status NAME`\n",
-                cli->what);
+        cli_note(
+            cli,
+            "the keys are written, but not every app serves them; see `raftkv app status NAME`");
     }
     return call_end(&call, result);
 }

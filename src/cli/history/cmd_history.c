@@ -56,12 +56,12 @@ enum cli_exit cmd_history_status(struct cli *cli, const struct args *args)
 
     (void)args;
     if (!call_send(&call)) {
-        return call_end(&call, history_support_refused(cli, call.what, &call.response));
+        return call_end(&call, history_support_refused(cli, &call.response));
     }
     const json_t *enabled = json_object_get(call_json(&call), "Enabled");
     if (!json_is_boolean(enabled)) {
-        fprintf(cli->err, "raftkv: %s: the response is not a history configuration\n", call.what);
-        return call_end(&call, CLI_REFUSED);
+        return call_end(&call,
+                        cli_fail(cli, CLI_REFUSED, "the response is not a history configuration"));
     }
     return call_end(&call, call_print(&call, config_print));
 }
@@ -72,9 +72,8 @@ static enum cli_exit config_write(const struct cli *cli, struct rk_bytes body)
 
     call.request.body = body;
     call.request.is_repeatable = true;
-    return call_end(&call, call_send(&call)
-                               ? call_print(&call, NULL)
-                               : history_support_refused(cli, call.what, &call.response));
+    return call_end(&call, call_send(&call) ? call_print(&call, NULL)
+                                            : history_support_refused(cli, &call.response));
 }
 
 enum cli_exit cmd_history_enable(struct cli *cli, const struct args *args)
@@ -85,8 +84,7 @@ enum cli_exit cmd_history_enable(struct cli *cli, const struct args *args)
 
 enum cli_exit cmd_history_disable(struct cli *cli, const struct args *args)
 {
-    if (!confirm_ask(cli, args, "history disable",
-                     "Stop recording, and permanently erase the history of all keys?")) {
+    if (!confirm_ask(cli, args, "Stop recording, and permanently erase the history of all keys?")) {
         return CLI_REFUSED;
     }
     return config_write(cli, output_text("{\"Enabled\":false}"));
@@ -135,8 +133,7 @@ enum cli_exit cmd_history_configure(struct cli *cli, const struct args *args)
         return cli_usage(cli, args);
     }
     if (args_has(args, ARGS_EXCLUDE) &&
-        !confirm_ask(cli, args, "history configure",
-                     "Permanently erase the history of the excluded prefixes?")) {
+        !confirm_ask(cli, args, "Permanently erase the history of the excluded prefixes?")) {
         return CLI_REFUSED;
     }
     rk_buf_init(&body, BODY_SIZE_MAX);
@@ -144,7 +141,7 @@ enum cli_exit cmd_history_configure(struct cli *cli, const struct args *args)
     if (rk_buf_status(&body) == RK_OK) {
         result = config_write(cli, rk_buf_bytes(&body));
     } else {
-        fputs("raftkv: history configure: the prefixes are too long\n", cli->err);
+        cli_note(cli, "the prefixes are too long");
     }
     rk_buf_done(&body);
     return result;

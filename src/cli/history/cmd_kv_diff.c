@@ -93,14 +93,12 @@ static bool side_read(struct comparison *comparison, const struct point *point, 
         (void)history_call_refused(call);
         return false;
     }
-    if (point != NULL &&
-        !history_support_honors_at(call->http.cli, call->http.what, &call->http.response)) {
+    if (point != NULL && !history_support_honors_at(call->http.cli, &call->http.response)) {
         return false;
     }
     if (!history_call_is_empty(call) &&
         (!json_is_array(call->http.json) || call->http.response.has_more)) {
-        fputs("raftkv: kv diff: the response is not a complete list of entries\n",
-              call->http.cli->err);
+        cli_note(call->http.cli, "the response is not a complete list of entries");
         return false;
     }
     *ret = (struct side){.entries = json_incref(call->http.json),
@@ -139,9 +137,8 @@ static bool last_change_find(struct history_call *call, struct point *ret)
     const uint64_t index = reply_take_number(version, "Index");
     const bool has_time = json_is_string(json_object_get(version, "Time"));
     if (index == 0 && has_time) {
-        fputs("raftkv: kv diff: the last change comes from a restored backup and cannot be "
-              "compared; `raftkv kv log --json` prints its versions\n",
-              call->http.cli->err);
+        cli_note(call->http.cli, "the last change comes from a restored backup and cannot be "
+                                 "compared; `raftkv kv log --json` prints its versions");
         return false;
     }
     if (!has_time) {
@@ -348,13 +345,11 @@ enum cli_exit cmd_kv_diff(struct cli *cli, const struct args *args)
     struct point from = args->since;
 
     if (args->from != NULL && !point_parse(args->from, &from)) {
-        fputs("raftkv: kv diff: --from must be " POINT_FORMS "\n", cli->err);
-        return CLI_USAGE;
+        return cli_fail(cli, CLI_USAGE, "--from must be " POINT_FORMS);
     }
     if (args_has(args, ARGS_TO) && !args_has(args, ARGS_FROM, ARGS_SINCE) &&
         strchr(args->to.text, 'T') != NULL) {
-        fputs("raftkv: kv diff: --to with a time or an age requires --from\n", cli->err);
-        return CLI_USAGE;
+        return cli_fail(cli, CLI_USAGE, "--to with a time or an age requires --from");
     }
     if (!history_call_init(call, cli, args)) {
         return CLI_USAGE;

@@ -82,10 +82,7 @@ static enum cli_exit kept_versions_report(const struct call *call)
     if (count == 0) {
         return CLI_DONE;
     }
-    fprintf(
-        err,
-        "raftkv: %s: these app versions may hold old values, but are still served or running:\n",
-        call->what);
+    cli_note(call->cli, "these app versions may hold old values, but are still served or running:");
     for (size_t i = 0; i < json_array_size(kept); i++) {
         fputs("  ", err);
         output_escaped(err, reply_bytes(json_array_get(kept, i), "App"));
@@ -106,7 +103,7 @@ static enum cli_exit forget_run(struct history_call *call, const struct args *ar
                                 : "Permanently erase the history of every key in this folder?";
 
     if (!scope_check(call) ||
-        !confirm_ask(call->http.cli, args, call->http.what,
+        !confirm_ask(call->http.cli, args,
                      call->is_recursive ? of_folder
                                         : "Permanently erase the history of this key?")) {
         return CLI_REFUSED;

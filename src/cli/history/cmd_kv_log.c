@@ -95,7 +95,7 @@ static bool elements_print(const struct history_call *call, const struct secrets
     bool is_ok = true;
 
     if (rk_json_read(rk_buf_bytes(&call->http.response.body), &value, &fault) != RK_OK) {
-        fprintf(cli->err, "raftkv: kv log: cannot parse the response: %s\n", fault.reason);
+        cli_note(cli, "cannot parse the response: %s", fault.reason);
         return false;
     }
     rk_buf_init(&text, CLIENT_BODY_SIZE_MAX);
@@ -113,8 +113,6 @@ static bool elements_print(const struct history_call *call, const struct secrets
 static enum cli_exit log_finish(const struct history_call *call, const struct args *args,
                                 uint64_t count)
 {
-    FILE *err = call->http.cli->err;
-
     cli_omission_tell(call->http.cli, call->http.what, &call->http.response);
     if (count == 0 && !call->is_recursive && !args_has(args, ARGS_SINCE)) {
         history_call_miss_report(call, "no history");
@@ -125,8 +123,7 @@ static enum cli_exit log_finish(const struct history_call *call, const struct ar
     }
     if (call->http.cursor.size > 0) {
         (void)fflush(call->http.cli->out);
-        fputs("raftkv: kv log: older versions follow; raise --limit, or use --limit 0 for all\n",
-              err);
+        cli_note(call->http.cli, "older versions follow; raise --limit, or use --limit 0 for all");
     }
     return CLI_DONE;
 }

@@ -87,16 +87,15 @@ static bool plan_read(struct revert *revert)
             return false;
         }
         if (!page_take(revert)) {
-            fputs("raftkv: kv revert: the response is not a plan\n", call->http.cli->err);
+            cli_note(call->http.cli, "the response is not a plan");
             return false;
         }
         call_cursor_take(&call->http);
         revert->has_pages = revert->has_pages || call->http.cursor.size > 0;
         if (revert->has_pages && !allows_batches(revert)) {
-            fputs("raftkv: kv revert: too large for one atomic revert, which can examine 65,536 "
-                  "keys, change 16,384 and write 32 MiB; pass --batches to "
-                  "revert in several steps\n",
-                  call->http.cli->err);
+            cli_note(call->http.cli,
+                     "too large for one atomic revert, which can examine 65,536 keys, change "
+                     "16,384 and write 32 MiB; pass --batches to revert in several steps");
             return false;
         }
         if (is_first) {
@@ -218,7 +217,7 @@ static bool plan_is_valid(const struct revert *revert)
 {
     struct precheck check;
 
-    precheck_begin(&check, revert->call.http.cli, revert->call.http.what);
+    precheck_begin(&check, revert->call.http.cli);
     for (size_t i = 0; i < json_array_size(revert->changes); i++) {
         const json_t *change = json_array_get(revert->changes, i);
         const enum action action = action_of(change);
@@ -318,8 +317,7 @@ static enum cli_exit revert_run(struct revert *revert)
         plan_print(revert, cli->err);
     }
     if (fflush(cli->out) != 0 || ferror(cli->out) != 0) {
-        fputs("raftkv: kv revert: cannot print the plan; nothing was written\n", cli->err);
-        return CLI_REFUSED;
+        return cli_fail(cli, CLI_REFUSED, "cannot print the plan; nothing was written");
     }
     if (json_array_size(revert->changes) == 0) {
         history_call_miss_report(&revert->call, "the plan has no change");
@@ -330,16 +328,14 @@ static enum cli_exit revert_run(struct revert *revert)
         result_print(revert, false);
         return CLI_REFUSED;
     }
-    const bool is_applied = applies &&
-                            confirm_ask(cli, args, "kv revert", "Apply these changes?") &&
-                            plan_apply(revert);
+    const bool is_applied =
+        applies && confirm_ask(cli, args, "Apply these changes?") && plan_apply(revert);
     result_print(revert, is_applied);
     if (is_applied && revert->progress.changed < revert->progress.planned) {
-        fprintf(cli->err,
-                "raftkv: kv revert: skipped %llu of the planned keys, which were written or erased "
-                "after the plan was made\n",
-                (unsigned long long)(revert->progress.planned - revert->progress.changed));
-        return CLI_INCOMPLETE;
+        return cli_fail(cli, CLI_INCOMPLETE,
+                        "skipped %llu of the planned keys, which were written or erased after the "
+                        "plan was made",
+                        (unsigned long long)(revert->progress.planned - revert->progress.changed));
     }
     return is_applied || !applies ? CLI_DONE : CLI_REFUSED;
 }

@@ -20,13 +20,12 @@ bool history_call_init(struct history_call *call, const struct cli *cli, const s
                           ? key_folder_prefix(key, call->key)
                           : snprintf(call->key, sizeof(call->key), "%s", key) <= RK_KEY_SIZE_MAX;
     if (!fits) {
-        fprintf(cli->err, "raftkv: %s: the key is too long\n", cli->what);
+        cli_note(cli, "the key is too long");
         return false;
     }
     /* An unset shell variable must not select the whole store. */
     if (*key == '\0' && (!call->is_recursive || (args->words_count > 2 && *typed == '\0'))) {
-        fprintf(cli->err, "raftkv: %s: the key is empty; to include all keys, pass / --recurse\n",
-                cli->what);
+        cli_note(cli, "the key is empty; to include all keys, pass / --recurse");
         return false;
     }
     call->http = call_begin(cli, "GET", "", NULL);
@@ -63,7 +62,7 @@ bool history_call_is_empty(const struct history_call *call)
 
 enum cli_exit history_call_refused(const struct history_call *call)
 {
-    return history_support_refused(call->http.cli, call->http.what, &call->http.response);
+    return history_support_refused(call->http.cli, &call->http.response);
 }
 
 void history_call_miss_report(const struct history_call *call, const char *finding)
@@ -95,13 +94,12 @@ bool history_call_versions(struct history_call *call, const struct point *since,
     if (json_object_get(json_array_get(call->http.json, 0), "Cause") != NULL) {
         return true;
     }
-    if (!history_support_require(call->http.cli, call->http.what)) {
+    if (!history_support_require(call->http.cli)) {
         return false;
     }
     if (!history_call_is_empty(call) &&
         !(json_is_array(call->http.json) && json_array_size(call->http.json) == 0)) {
-        fprintf(call->http.cli->err, "raftkv: %s: the response is not a list of versions\n",
-                call->http.what);
+        cli_note(call->http.cli, "the response is not a list of versions");
         return false;
     }
     return true;

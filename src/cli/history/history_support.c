@@ -4,46 +4,44 @@
 
 enum { STATUS_OK = 200, STATUS_BAD_REQUEST = 400, STATUS_NOT_FOUND = 404 };
 
-static void old_node_report(const struct cli *cli, const char *what, const char *node)
+static void old_node_report(const struct cli *cli, const char *node)
 {
-    fprintf(cli->err,
-            "raftkv: %s: %s: the node's version has no key history; upgrade all nodes, and then "
-            "run `raftkv history enable`\n",
-            what, node);
+    cli_note(cli,
+             "%s: the node's version has no key history; upgrade all nodes, and then run "
+             "`raftkv history enable`",
+             node);
 }
 
-bool history_support_require(const struct cli *cli, const char *what)
+bool history_support_require(const struct cli *cli)
 {
     struct call call = call_begin(cli, "GET", "/v1/history/config", NULL);
 
     (void)call_send(&call);
     const uint32_t status = call.response.status; /* even a 403 shows that the route exists */
     if (status == STATUS_NOT_FOUND) {
-        old_node_report(cli, what, call.response.node);
+        old_node_report(cli, call.response.node);
     } else if (status == 0) {
-        (void)cli_refused(cli, what, &call.response);
+        (void)cli_refused(cli, cli->what, &call.response);
     }
     call_done(&call);
     return status != STATUS_NOT_FOUND && status != 0;
 }
 
-bool history_support_honors_at(const struct cli *cli, const char *what,
-                               const struct client_response *response)
+bool history_support_honors_at(const struct cli *cli, const struct client_response *response)
 {
     if (response->has_at ||
         (response->status != STATUS_OK && response->status != STATUS_NOT_FOUND)) {
         return true;
     }
-    old_node_report(cli, what, response->node);
+    old_node_report(cli, response->node);
     return false;
 }
 
-enum cli_exit history_support_refused(const struct cli *cli, const char *what,
-                                      const struct client_response *response)
+enum cli_exit history_support_refused(const struct cli *cli, const struct client_response *response)
 {
     const bool may_be_old =
         response->status == STATUS_BAD_REQUEST || response->status == STATUS_NOT_FOUND;
 
-    return may_be_old && !history_support_require(cli, what) ? CLI_REFUSED
-                                                             : cli_refused(cli, what, response);
+    return may_be_old && !history_support_require(cli) ? CLI_REFUSED
+                                                       : cli_refused(cli, cli->what, response);
 }

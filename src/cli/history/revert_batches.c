@@ -67,10 +67,10 @@ static bool has_room(const struct batches *batches)
         batches->growth <= json_number_value(room)) {
         return true;
     }
-    fprintf(batches->call->http.cli->err,
-            "raftkv: kv revert: the old values would exceed max-state-size by %s; delete data, or "
-            "raise the limit on every voter\n",
-            rk_size_text((uint64_t)(batches->growth - json_number_value(room)), missing));
+    cli_note(batches->call->http.cli,
+             "the old values would exceed max-state-size by %s; delete data, or raise the limit on "
+             "every voter",
+             rk_size_text((uint64_t)(batches->growth - json_number_value(room)), missing));
     return false;
 }
 
@@ -98,8 +98,7 @@ static bool values_read(struct batches *batches, bool *ret_is_supported)
     } while (call->http.cursor.size > 0 && !is_conflict);
     if (is_conflict || json_array_size(batches->shrinking) + json_array_size(batches->growing) !=
                            batches->progress->planned) {
-        fputs("raftkv: kv revert: a key was written or erased after the revert was planned\n",
-              call->http.cli->err);
+        cli_note(call->http.cli, "a key was written or erased after the revert was planned");
         return false;
     }
     return has_room(batches);
@@ -114,9 +113,8 @@ static bool is_stopped(struct batches *batches)
 
     while (signals_next(&batches->signals, &is_typed) != 0) {
         if (++batches->signals_count == 1) {
-            fputs(
-                "raftkv: kv revert: finishing the revert; interrupt again to leave it incomplete\n",
-                batches->call->http.cli->err);
+            cli_note(batches->call->http.cli,
+                     "finishing the revert; interrupt again to leave it incomplete");
         }
     }
     return batches->signals_count > 1;
@@ -236,9 +234,8 @@ static bool history_write(struct batches *batches)
     struct rk_buf start;
     bool is_done = false;
 
-    fputs("raftkv: kv revert: warning: until all members are upgraded, a revert in batches can "
-          "stop half way if the history is full\n",
-          call->http.cli->err);
+    cli_note(call->http.cli, "warning: until all members are upgraded, a revert in batches can "
+                             "stop half way if the history is full");
     rk_buf_init(&start, CLIENT_URL_SIZE_MAX);
     while (!is_done && !is_stopped(batches)) {
         rk_buf_reset(&call->http.cursor);
@@ -301,20 +298,18 @@ static void remedy_report(struct batches *batches)
 static void failure_report(struct batches *batches)
 {
     const struct revert_progress *progress = batches->progress;
-    FILE *err = batches->call->http.cli->err;
 
     if (batches->call->http.response.status != STATUS_OK) {
         (void)history_call_refused(batches->call);
     }
     if (progress->changed == 0 && !batches->is_in_doubt) {
-        fputs("raftkv: kv revert: nothing was written\n", err);
+        cli_note(batches->call->http.cli, "nothing was written");
         return;
     }
-    fprintf(err,
-            "raftkv: kv revert: the revert is incomplete: earlier batches changed %llu of %llu "
-            "keys%s\n",
-            (unsigned long long)progress->changed, (unsigned long long)progress->planned,
-            batches->is_in_doubt ? ", and the outcome of the last batch is unknown" : "");
+    cli_note(batches->call->http.cli,
+             "the revert is incomplete: earlier batches changed %llu of %llu keys%s",
+             (unsigned long long)progress->changed, (unsigned long long)progress->planned,
+             batches->is_in_doubt ? ", and the outcome of the last batch is unknown" : "");
     remedy_report(batches);
 }
 
@@ -329,10 +324,9 @@ bool revert_batches_apply(struct history_call *call, struct revert_progress *pro
     bool is_done = false;
 
     if (!values_read(&batches, &has_values)) {
-        fputs("raftkv: kv revert: nothing was written\n", call->http.cli->err);
+        cli_note(call->http.cli, "nothing was written");
     } else if (signals_take(&batches.signals) != RK_OK) {
-        fputs("raftkv: kv revert: cannot handle signals; nothing was written\n",
-              call->http.cli->err);
+        cli_note(call->http.cli, "cannot handle signals; nothing was written");
     } else {
         is_done = batches_write(&batches, has_values);
         if (!is_done) {

@@ -67,8 +67,8 @@ static bool settings_accept(struct env *env)
         args_has(env->args, ARGS_REQUIRE_KEYS) && json_object_size(env->latest.by_name) == 0;
 
     if (is_empty || lacks_keys) {
-        fprintf(env->child.cli->err, "raftkv: env: there are no %skeys under \"%s\"\n",
-                is_empty ? "" : "usable ", env->prefix);
+        cli_note(env->child.cli, "there are no %skeys under \"%s\"", is_empty ? "" : "usable ",
+                 env->prefix);
     }
     if (lacks_keys || !settings_validate(env)) {
         return false;
@@ -136,10 +136,10 @@ static bool change_await(struct env *env)
             return command_continues(env);
         }
         if (command_continues(env)) {
-            fprintf(env->child.cli->err,
-                    "raftkv: env: the settings at index %llu were rejected; %s keeps running with "
-                    "the previous ones\n",
-                    (unsigned long long)env->keys.index, env->child.command.argv[0]);
+            cli_note(
+                env->child.cli,
+                "the settings at index %llu were rejected; %s keeps running with the previous ones",
+                (unsigned long long)env->keys.index, env->child.command.argv[0]);
         }
     }
     return false;
@@ -150,8 +150,8 @@ static bool changes_follow(struct env *env)
 {
     while (!args_has(env->args, ARGS_ONCE) && change_await(env)) {
         const bool is_restart = env->args->signal == 0;
-        fprintf(env->child.cli->err, "raftkv: env: the keys have changed; %s %s\n",
-                is_restart ? "restarting" : "signalling", env->child.command.argv[0]);
+        cli_note(env->child.cli, "the keys have changed; %s %s",
+                 is_restart ? "restarting" : "signalling", env->child.command.argv[0]);
         child_send(&env->child, is_restart ? SIGTERM : env->args->signal);
         if (is_restart) {
             return true;
@@ -221,9 +221,9 @@ static int first_settings_run(struct env *env)
     if (env->child.stop_signal != 0) {
         return child_signal_status(&env->child);
     }
-    fprintf(env->child.cli->err, "raftkv: env: the settings were rejected; %s was not started\n",
-            env->child.command.argv[0]);
-    return CLI_REFUSED;
+    return (int)cli_fail(env->child.cli, CLI_REFUSED,
+                         "the settings were rejected; %s was not started",
+                         env->child.command.argv[0]);
 }
 
 static enum cli_exit env_run(struct env *env)
@@ -255,12 +255,10 @@ enum cli_exit cmd_env(struct cli *cli, const struct args *args)
         return cli_usage(cli, args);
     }
     if (args_has(args, ARGS_VALIDATE_TIMEOUT) && args->validate == NULL) {
-        fputs("raftkv: env: --validate-timeout requires --validate\n", cli->err);
-        return CLI_USAGE;
+        return cli_fail(cli, CLI_USAGE, "--validate-timeout requires --validate");
     }
     if (!key_folder_prefix(args->words[1], env.prefix)) {
-        fputs("raftkv: env: the prefix is too long\n", cli->err);
-        return CLI_USAGE;
+        return cli_fail(cli, CLI_USAGE, "the prefix is too long");
     }
     env.latest.prefix_size = strlen(env.prefix);
     return child_open(&env.child, cli, args, command) ? env_run(&env) : CLI_REFUSED;

@@ -167,7 +167,7 @@ static bool whole_store_confirm(const struct cli *cli, const struct args *args, 
         (void)snprintf(question, sizeof(question), "Delete every key in the store (%lld key%s)?",
                        count, count == 1 ? "" : "s");
     }
-    return confirm_ask(cli, args, "kv delete", question);
+    return confirm_ask(cli, args, question);
 }
 
 enum cli_exit cmd_kv_delete(struct cli *cli, const struct args *args)
@@ -245,7 +245,7 @@ static enum cli_exit list_answer(const struct cli *cli, const struct args *args,
 {
     const struct client_response *response = &call->response;
 
-    if (args_has(args, ARGS_AT) && !history_support_honors_at(cli, "kv list", response)) {
+    if (args_has(args, ARGS_AT) && !history_support_honors_at(cli, response)) {
         return CLI_REFUSED;
     }
     if (response->status == STATUS_NOT_FOUND && response->body.size == 0) {

@@ -51,8 +51,7 @@ static enum cli_exit tree_print(const struct cli *cli, struct rk_bytes listing)
     const bool is_whole = kv_split_take(&split, listing) && split.is_closed;
     kv_split_done(&split);
     if (!is_whole) {
-        fputs("raftkv: kv get: the response is not a list of entries\n", cli->err);
-        return CLI_REFUSED;
+        return cli_fail(cli, CLI_REFUSED, "the response is not a list of entries");
     }
     return CLI_DONE;
 }
@@ -60,7 +59,7 @@ static enum cli_exit tree_print(const struct cli *cli, struct rk_bytes listing)
 static enum cli_exit get_answer(const struct cli *cli, const struct args *args,
                                 const struct client_response *response)
 {
-    if (args_has(args, ARGS_AT) && !history_support_honors_at(cli, "kv get", response)) {
+    if (args_has(args, ARGS_AT) && !history_support_honors_at(cli, response)) {
         return CLI_REFUSED;
     }
     if (response->status == STATUS_NOT_FOUND && response->body.size == 0) {
@@ -68,8 +67,7 @@ static enum cli_exit get_answer(const struct cli *cli, const struct args *args,
             fputs(args->json ? "[]\n" : "", cli->out); /* an empty prefix is not an error */
             return CLI_DONE;
         }
-        fprintf(cli->err, "raftkv: kv get: no such key: %s\n", args_operand(args, 0));
-        return CLI_REFUSED;
+        return cli_fail(cli, CLI_REFUSED, "no such key: %s", args_operand(args, 0));
     }
     if (response->status != STATUS_OK) {
         return cli_refused(cli, "kv get", response);
@@ -87,8 +85,7 @@ static enum cli_exit get_answer(const struct cli *cli, const struct args *args,
 enum cli_exit cmd_kv_get(struct cli *cli, const struct args *args)
 {
     if (args_operand(args, 0)[0] == '\0' && !args_has(args, ARGS_RECURSE)) {
-        fputs("raftkv: kv get: the key is empty\n", cli->err);
-        return CLI_USAGE;
+        return cli_fail(cli, CLI_USAGE, "the key is empty");
     }
     struct call call = call_begin(cli, "GET", "/v1/kv/", args_operand(args, 0));
     url_flags(&call.url, args);

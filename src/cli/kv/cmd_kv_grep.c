@@ -115,7 +115,7 @@ static struct regexp *pattern_compile(const struct cli *cli, const struct args *
                    args_operand(args, 0));
     struct regexp *regexp = regexp_new(output_text(pattern), &reason);
     if (regexp == NULL) {
-        fprintf(cli->err, "raftkv: kv grep: invalid regular expression: %s\n", reason);
+        cli_note(cli, "invalid regular expression: %s", reason);
     }
     return regexp;
 }
@@ -123,8 +123,7 @@ static struct regexp *pattern_compile(const struct cli *cli, const struct args *
 enum cli_exit cmd_kv_grep(struct cli *cli, const struct args *args)
 {
     struct search search = {.cli = cli, .args = args, .regexp = pattern_compile(cli, args)};
-    struct key_source source = {.what = "kv grep",
-                                .prefix = args_operand(args, 1),
+    struct key_source source = {.prefix = args_operand(args, 1),
                                 .on_key = on_key,
                                 .context = &search,
                                 .secrets = &search.secrets};
@@ -139,7 +138,7 @@ enum cli_exit cmd_kv_grep(struct cli *cli, const struct args *args)
         fputs(search.matches_count > 0 ? "]\n" : "[]\n", cli->out);
     }
     if (fflush(cli->out) != 0 || ferror(cli->out) != 0) {
-        fputs("raftkv: kv grep: cannot write the output\n", cli->err);
+        cli_note(cli, "cannot write the output");
         return failed;
     }
     if (result != CLI_DONE) {

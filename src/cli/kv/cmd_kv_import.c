@@ -106,7 +106,7 @@ static bool values_are_valid(struct importing *importing, struct rk_bytes docume
     struct precheck precheck;
     bool has = kv_file_begin(&importing->file, document) == RK_OK;
 
-    precheck_begin(&precheck, importing->cli, "kv import");
+    precheck_begin(&precheck, importing->cli);
     has = has && json_array_size(precheck.schemas) > 0;
     while (has && kv_file_next(&importing->file, &entry, &has) == RK_OK && has) {
         if (precheck_wants(&precheck, entry.stored_key)) {

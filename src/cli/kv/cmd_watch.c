@@ -14,8 +14,7 @@ static void key_cells_append(struct rk_buf *line, const json_t *object)
 /* In `kv watch -- WORD` the word is a prefix, which may begin with a dash. */
 enum cli_exit cmd_kv_watch(struct cli *cli, const struct args *args)
 {
-    static const struct event_stream keys = {.what = "kv watch",
-                                             .operand = "prefix",
+    static const struct event_stream keys = {.operand = "prefix",
                                              .path = "/v1/watch/",
                                              .query = "",
                                              .listing_path = "/v1/kv/",

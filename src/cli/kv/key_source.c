@@ -40,7 +40,7 @@ static bool deliver(struct reading *reading, const struct key_record *record)
 static bool listing_fail(struct reading *reading, const char *reason)
 {
     progress_end(&reading->progress);
-    fprintf(reading->cli->err, "raftkv: %s: %s\n", reading->source->what, reason);
+    cli_note(reading->cli, "%s", reason);
     reading->is_stopped = true;
     return false;
 }
@@ -78,14 +78,13 @@ static enum cli_exit listing_check(const struct reading *reading, struct client_
     (void)readable_require(cli, source->prefix, response);
     if (response->status != STATUS_OK &&
         (response->status != STATUS_NOT_FOUND || response->body.size > 0)) {
-        return cli_refused(cli, source->what, response);
+        return cli_refused(cli, cli->what, response);
     }
     if (response->status == STATUS_OK && !reading->split.is_closed) {
-        fprintf(cli->err, "raftkv: %s: %s: the response was cut off after %llu keys\n",
-                source->what, response->node, (unsigned long long)reading->count);
-        return CLI_REFUSED;
+        return cli_fail(cli, CLI_REFUSED, "%s: the response was cut off after %llu keys",
+                        response->node, (unsigned long long)reading->count);
     }
-    cli_omission_tell(cli, source->what, response);
+    cli_omission_tell(cli, cli->what, response);
     source->is_partial =
         response->readable.extent == CLIENT_READS_SOME ||
         (response->readable.extent != CLIENT_READS_ALL && response->omission != NULL);
@@ -169,7 +168,7 @@ static enum cli_exit snapshot_read(struct reading *reading, const char *path)
     }
     progress_end(&reading->progress);
     if (status != RK_OK && !reading->is_stopped) {
-        fprintf(reading->cli->err, "raftkv: %s: %s: %s\n", reading->source->what, path, why);
+        cli_note(reading->cli, "%s: %s", path, why);
     }
     backup_disk_close(&disk);
     return status == RK_OK ? CLI_DONE : CLI_REFUSED;

@@ -10,7 +10,6 @@
 #include "cli/secrets.h"
 
 struct key_source {
-    const char *what; /* the name of the command, for messages */
     const char *prefix;
     const char *progress; /* the verb of a progress line on the terminal; NULL: no line */
     /* The record is valid during the call. To stop reading, report the cause and return false. */

@@ -60,11 +60,10 @@ static bool changes_apply(struct follower *follower)
     if (follower->is_applying) {
         return false;
     }
-    fprintf(report->cli->err,
-            "raftkv: migrate consul: at index %llu: keys copied: %llu, deleted: %llu\n",
-            (unsigned long long)migration->baseline_keys.index,
-            (unsigned long long)counts[OUTCOME_COPIED],
-            (unsigned long long)counts[OUTCOME_DELETED]);
+    cli_note(report->cli, "at index %llu: keys copied: %llu, deleted: %llu",
+             (unsigned long long)migration->baseline_keys.index,
+             (unsigned long long)counts[OUTCOME_COPIED],
+             (unsigned long long)counts[OUTCOME_DELETED]);
     memset(report->counts, 0, sizeof(report->counts));
     return true;
 }
@@ -98,7 +97,7 @@ static enum cli_exit final_pass(struct follower *follower)
 {
     struct migration *migration = follower->migration;
 
-    fputs("raftkv: migrate consul: making the final pass\n", migration->report.cli->err);
+    cli_note(migration->report.cli, "making the final pass");
     if ((!follower->is_applying || changes_apply(follower)) && migration_read(migration, true) &&
         migration_apply(migration, true)) {
         return report_totals(&migration->report);
@@ -116,14 +115,12 @@ enum cli_exit follow_run(struct migration *migration)
     bool is_typed = false;
 
     if (signals_take(&signals) != RK_OK) {
-        fputs("raftkv: migrate consul: cannot wait for signals\n", report->cli->err);
-        return CLI_REFUSED;
+        return cli_fail(report->cli, CLI_REFUSED, "cannot wait for signals");
     }
     follower.interrupts[0] = signals.fd;
     /* From now on, a difference in the target was written by a client that has already migrated. */
     migration->want_overwrite = false;
-    fputs("raftkv: migrate consul: following the source; press Ctrl-C for the final pass\n",
-          report->cli->err);
+    cli_note(report->cli, "following the source; press Ctrl-C for the final pass");
     uint64_t rest_ms = 0;
     while (!migration->has_source_regressed && client_rest(follower.interrupts, rest_ms)) {
         rest_ms = step(&follower);

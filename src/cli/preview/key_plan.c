@@ -222,8 +222,7 @@ static bool limits_check(const struct inquiry *it)
     bool fits = ops_max == 0 || !it->plan->is_transaction || it->count <= ops_max;
 
     if (!fits) {
-        fprintf(cli->err, "raftkv: %s: %zu changes exceed max-txn-ops (%llu); pass --batches\n",
-                cli->what, it->count, ops_max);
+        cli_note(cli, "%zu changes exceed max-txn-ops (%llu); pass --batches", it->count, ops_max);
     }
     for (size_t i = 0; key_max > 0 && i < it->count; i++) {
         const struct key_change *change = &it->changes[i];
@@ -261,8 +260,7 @@ static bool failure_report(struct inquiry *it, const struct args *args)
         response->outcome = CLIENT_OUTCOME_NONE; /* the client treats every POST as a write */
         (void)call_refused(&it->call);
     }
-    fprintf(cli->err, "raftkv: %s: %sthe effect on apps was not checked%s\n", cli->what,
-            may_go_on ? "warning: " : "", cause);
+    cli_note(cli, "%sthe effect on apps was not checked%s", may_go_on ? "warning: " : "", cause);
     return may_go_on;
 }
 
@@ -282,19 +280,17 @@ static bool findings_report(const struct inquiry *it, const struct args *args)
         preview_print_warnings(preview);
     }
     if (preview->is_filtered && args_has(args, ARGS_STRICT)) {
-        fprintf(cli->err,
-                "raftkv: %s: warning: apps that the token may not see were not checked; grant it "
-                "app:read on all apps\n",
-                cli->what);
+        cli_note(cli, "warning: apps that the token may not see were not checked; grant it "
+                      "app:read on all apps");
     }
     preview->is_rejected |= decides && !limits_check(it);
     const bool fails = (decides && preview->is_rejected) ||
                        (args_has(args, ARGS_STRICT) && preview->broken_count > 0);
     if (preview->broken_count > 0) {
-        fprintf(cli->err, "raftkv: %s: %sthe changes would break %zu app%s%s\n", cli->what,
-                fails ? "" : "warning: ", preview->broken_count,
-                preview->broken_count == 1 ? "" : "s",
-                fails || preview->is_rejected ? "" : "; to make this an error, pass --strict");
+        cli_note(cli, "%sthe changes would break %zu app%s%s",
+                 fails ? "" : "warning: ", preview->broken_count,
+                 preview->broken_count == 1 ? "" : "s",
+                 fails || preview->is_rejected ? "" : "; to make this an error, pass --strict");
     }
     return !fails;
 }
@@ -321,7 +317,7 @@ bool key_plan_check(struct key_plan *plan, const struct args *args, struct previ
     const bool may_go_on =
         preview->is_checked ? findings_report(&it, args) : failure_report(&it, args);
     if (!may_go_on) {
-        fprintf(cli->err, "raftkv: %s: nothing was written\n", cli->what);
+        cli_note(cli, "nothing was written");
     }
     call_done(&it.call);
     json_decref(it.apps);

@@ -9,8 +9,7 @@ enum { BY_SIGNAL = 128 };
 
 static void failure_print(const struct child *child, const char *why)
 {
-    fprintf(child->cli->err, "raftkv: %s: cannot supervise the command: %s\n", child->command.what,
-            why);
+    cli_note(child->cli, "cannot supervise the command: %s", why);
 }
 
 bool child_open(struct child *child, struct cli *cli, const struct args *args,

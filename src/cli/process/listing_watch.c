@@ -257,18 +257,17 @@ static void outage_note(struct listing_watch *watch, bool is_read)
     char what[80];
 
     if (is_read && watch->is_failing) {
-        fprintf(child->cli->err, "raftkv: %s: the %s can be read again\n", child->command.what,
-                subject);
+        cli_note(child->cli, "the %s can be read again", subject);
         watch->is_failing = false;
         watch->is_denied = false;
         watch->was_foreign = false;
     } else if (!is_read && watch->is_foreign) {
         if (!watch->was_foreign || watch->is_denied != watch->answer.is_denied) {
-            fprintf(child->cli->err,
-                    "raftkv: %s: %s belongs to a different cluster, which %s; keeping the last "
-                    "known %s until that cluster is restored\n",
-                    child->command.what, watch->answer.node,
-                    watch->answer.is_denied ? "denies access" : "has none of the data", subject);
+            cli_note(child->cli,
+                     "%s belongs to a different cluster, which %s; keeping the last known %s until "
+                     "that cluster is restored",
+                     watch->answer.node,
+                     watch->answer.is_denied ? "denies access" : "has none of the data", subject);
         }
         watch->is_failing = true;
         watch->is_denied = watch->answer.is_denied;

@@ -43,8 +43,7 @@ bool validator_start_as(struct guard *guard, const struct child *child, const ch
     const bool is_started = shell_start(guard, child, text, timeout_ms, environment);
 
     if (!is_started) {
-        fprintf(child->cli->err, "raftkv: %s: cannot run the %s command: %s\n", child->command.what,
-                purpose, strerror(errno));
+        cli_note(child->cli, "cannot run the %s command: %s", purpose, strerror(errno));
     }
     return is_started;
 }
@@ -107,7 +106,7 @@ bool validator_run(struct child *child, const struct args *args, char **environm
     validator_await(&guard, child);
     const bool is_valid = validator_end(&guard, failure);
     if (!is_valid && child->stop_signal == 0) {
-        fprintf(child->cli->err, "raftkv: %s: %s\n", child->command.what, failure);
+        cli_note(child->cli, "%s", failure);
     }
     return is_valid && child->stop_signal == 0;
 }

@@ -38,8 +38,7 @@ static int input_open(const struct listing_watch *watch)
         pwrite(input, "\n", 1, (off_t)size) == 1) {
         return input;
     }
-    fprintf(watch->child->cli->err, "raftkv: %s: cannot write the input of the command: %s\n",
-            watch->child->command.what, strerror(errno));
+    cli_note(watch->child->cli, "cannot write the input of the command: %s", strerror(errno));
     if (input >= 0) {
         (void)close(input);
     }
@@ -120,8 +119,8 @@ static void run_record(struct handler *handler, int status)
     if (status != TIMED_OUT) {
         (void)snprintf(outcome, sizeof(outcome), "ended with status %d", status);
     }
-    fprintf(child->cli->err, "raftkv: %s: %s %s; retrying in %llus\n", child->command.what,
-            child->command.argv[0], outcome, (unsigned long long)(handler->backoff_ms / 1000));
+    cli_note(child->cli, "%s %s; retrying in %llus", child->command.argv[0], outcome,
+             (unsigned long long)(handler->backoff_ms / 1000));
 }
 
 /* Whether a changed listing needs a run. */
@@ -197,9 +196,8 @@ enum cli_exit watch_handler_run(struct cli *cli, const struct args *args,
         return cli_usage(cli, args);
     }
     if (strlen(source.name) > RK_KEY_SIZE_MAX) {
-        fprintf(cli->err, "raftkv: %s: the %s is too long\n", command.what,
-                source.is_of_service ? "name" : "prefix");
-        return CLI_USAGE;
+        return cli_fail(cli, CLI_USAGE, "the %s is too long",
+                        source.is_of_service ? "name" : "prefix");
     }
     if (source.is_of_service && strlen(source.query) > QUERY_SIZE_MAX) {
         fputs("raftkv: service watch: the tags are too long\n", cli->err);

@@ -62,8 +62,7 @@ static enum cli_exit keys_check(const struct cli *cli, const struct args *args, 
               cli->err);
     }
     if (scan.is_filtered) {
-        fprintf(cli->err, "raftkv: %s: keys that this token may not read were not checked\n",
-                call->what);
+        cli_note(cli, "keys that this token may not read were not checked");
     }
     return scan.violations_count > 0 || scan.is_filtered ? CLI_INCOMPLETE : CLI_DONE;
 }
@@ -96,8 +95,7 @@ static enum cli_exit schema_put(const struct cli *cli, const struct args *args,
     call_done(&call);
     /* The report in the response is only the first page, and misses writes that raced with the change. */
     if (stored_schemas_check(cli, args, false) == CLI_REFUSED) {
-        fputs("raftkv: schema set: the schema is set, but the existing keys were not checked\n",
-              cli->err);
+        cli_note(cli, "the schema is set, but the existing keys were not checked");
     }
     return CLI_DONE;
 }
@@ -186,8 +184,7 @@ static enum cli_exit value_check(const struct cli *cli, const struct args *args,
     const json_t *reply = call_json(&call);
     if (json_is_false(json_object_get(reply, "HasSchema"))) {
         /* A misspelt key must not pass a check in a pipeline. */
-        fputs("raftkv: schema check: no schema applies to this key\n", cli->err);
-        result = CLI_REFUSED;
+        result = cli_fail(cli, CLI_REFUSED, "no schema applies to this key");
     }
     if (call.response.status == STATUS_VIOLATION) {
         result = CLI_INCOMPLETE;

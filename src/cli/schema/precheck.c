@@ -20,15 +20,15 @@ static void fail(struct precheck *check)
 
     response->outcome = CLIENT_OUTCOME_NONE; /* the client treats every POST as a write */
     progress_end(&check->progress);
-    (void)cli_refused(check->cli, check->what, response);
+    (void)cli_refused(check->cli, check->cli->what, response);
     check->faults_count++;
     check->is_stopped =
         response->status != STATUS_VIOLATION || check->faults_count == VIOLATIONS_MAX;
 }
 
-void precheck_begin(struct precheck *check, const struct cli *cli, const char *what)
+void precheck_begin(struct precheck *check, const struct cli *cli)
 {
-    *check = (struct precheck){.cli = cli, .what = what};
+    *check = (struct precheck){.cli = cli};
     check->call = call_begin(cli, "GET", "/v1/schemas", NULL);
     check->call.is_paced = true; /* there is one request for each key */
     check->call.request.is_repeatable = true;
@@ -87,7 +87,7 @@ bool precheck_end(struct precheck *check)
 {
     progress_end(&check->progress);
     if (check->faults_count > 0) {
-        fprintf(check->cli->err, "raftkv: %s: nothing was written\n", check->what);
+        cli_note(check->cli, "nothing was written");
     }
     json_decref(check->schemas);
     call_done(&check->call);

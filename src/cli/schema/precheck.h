@@ -13,7 +13,6 @@
 
 struct precheck {
     const struct cli *cli;
-    const char *what; /* the command, for messages */
     json_t *schemas;
     struct call call;
     struct progress progress;
@@ -24,7 +23,7 @@ struct precheck {
 
 /* Reads the list of schemas. If the server does not provide it, as older versions do not, nothing is checked.
  * If the server is unavailable, the check fails. */
-void precheck_begin(struct precheck *check, const struct cli *cli, const char *what);
+void precheck_begin(struct precheck *check, const struct cli *cli);
 
 /* Whether a schema covers the key and the check has not stopped. */
 bool precheck_wants(const struct precheck *check, struct rk_bytes key);

@@ -114,8 +114,8 @@ static bool source_compile(struct source *source, bool is_strict, struct rk_buf 
     if (status != RK_OK) {
         diagnostic_print(source, "invalid schema", &violation);
     } else if (text->overflowed) {
-        fprintf(source->cli->err, "raftkv: %s: the schema is larger than %d KiB after minifying\n",
-                source->cli->what, SM_SCHEMA_SIZE_MAX >> 10);
+        cli_note(source->cli, "the schema is larger than %d KiB after minifying",
+                 SM_SCHEMA_SIZE_MAX >> 10);
     }
     return status == RK_OK && !text->overflowed;
 }

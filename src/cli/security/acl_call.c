@@ -10,7 +10,7 @@ json_t *acl_fetch(struct call call)
     json_t *object = NULL;
 
     if (call.name != NULL && call.name[0] == '\0') {
-        fprintf(call.cli->err, "raftkv: %s: the name or id is empty\n", call.what);
+        cli_note(call.cli, "the name or id is empty");
     } else {
         object = json_incref(call_fetch(&call));
     }
@@ -79,7 +79,7 @@ json_t *acl_object_new(const struct cli *cli, const char *name)
     json_t *object = json_pack("{ss}", "Name", name);
 
     if (object == NULL) {
-        fprintf(cli->err, "raftkv: %s: the name is not UTF-8\n", cli->what);
+        cli_note(cli, "the name is not UTF-8");
     }
     return object;
 }

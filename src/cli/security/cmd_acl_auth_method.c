@@ -6,19 +6,18 @@ enum { CONFIG_SIZE_MAX = 1 << 20 };
 
 static const char method_path[] = "/v1/acl/auth-method/";
 
-static bool config_set(const struct cli *cli, const char *what, const char *path, json_t *method)
+static bool config_set(const struct cli *cli, const char *path, json_t *method)
 {
     struct rk_buf text;
     json_error_t error;
     json_t *config = NULL;
 
     rk_buf_init(&text, CONFIG_SIZE_MAX);
-    if (input_read_text(cli, what, path + (path[0] == '@'), &text) == RK_OK) {
+    if (input_read_text(cli, cli->what, path + (path[0] == '@'), &text) == RK_OK) {
         config = json_loadb(text.size > 0 ? (const char *)text.data : "", text.size,
                             JSON_REJECT_DUPLICATES, &error);
         if (config == NULL) {
-            fprintf(cli->err, "raftkv: %s: the configuration is not valid JSON (line %d)\n", what,
-                    error.line);
+            cli_note(cli, "the configuration is not valid JSON (line %d)", error.line);
         }
     }
     rk_buf_done(&text);
@@ -29,7 +28,7 @@ static bool config_set(const struct cli *cli, const char *what, const char *path
 static enum cli_exit method_put(const struct cli *cli, const struct args *args, const char *path,
                                 const char *name, json_t *method)
 {
-    if (args->words[4] != NULL && !config_set(cli, cli->what, args->words[4], method)) {
+    if (args->words[4] != NULL && !config_set(cli, args->words[4], method)) {
         json_decref(method);
         return CLI_USAGE;
     }

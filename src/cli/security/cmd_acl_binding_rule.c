@@ -37,7 +37,7 @@ static enum cli_exit rule_put(const struct cli *cli, const struct args *args, co
 {
     for (uint32_t i = 3; i < args->words_count; i++) {
         if (!rk_utf8_is_text(output_text(args->words[i]))) {
-            fprintf(cli->err, "raftkv: %s: an argument is not UTF-8\n", cli->what);
+            cli_note(cli, "an argument is not UTF-8");
             json_decref(rule);
             return CLI_USAGE;
         }

@@ -9,20 +9,18 @@ enum { RULES_SIZE_MAX = 1 << 20 };
 static const char policy_path[] = "/v1/acl/policy/";
 
 /* Empty rules usually come from a failed command in a pipeline, and would revoke all permissions. */
-static bool rules_set(const struct cli *cli, const char *what, const char *path, json_t *policy)
+static bool rules_set(const struct cli *cli, const char *path, json_t *policy)
 {
     struct rk_buf rules;
 
     rk_buf_init(&rules, RULES_SIZE_MAX);
-    const bool is_read = input_read_text(cli, what, path + (path[0] == '@'), &rules) == RK_OK;
+    const bool is_read = input_read_text(cli, cli->what, path + (path[0] == '@'), &rules) == RK_OK;
     const bool has_rules = is_read && input_trim(rk_buf_bytes(&rules)).size > 0;
     if (has_rules) {
         (void)json_object_set_new(policy, "Rules",
                                   json_stringn((const char *)rules.data, rules.size));
     } else if (is_read) {
-        fprintf(cli->err,
-                "raftkv: %s: the rules are empty; for a policy that grants nothing, use {}\n",
-                what);
+        cli_note(cli, "the rules are empty; for a policy that grants nothing, use {}");
     }
     rk_buf_done(&rules);
     return has_rules;
@@ -32,7 +30,7 @@ static bool rules_set(const struct cli *cli, const char *what, const char *path,
 static enum cli_exit policy_put(const struct cli *cli, const struct args *args, const char *path,
                                 const char *id, json_t *policy)
 {
-    if (args->words[4] != NULL && !rules_set(cli, cli->what, args->words[4], policy)) {
+    if (args->words[4] != NULL && !rules_set(cli, args->words[4], policy)) {
         json_decref(policy);
         return CLI_USAGE;
     }

@@ -74,7 +74,7 @@ static void missing_app_warn(const struct cli *cli, const char *name)
 
     (void)fflush(cli->out); /* the secret must not be lost if this request is interrupted */
     if (!call_send(&call) && call.response.status == 404) {
-        fprintf(cli->err, "raftkv: acl token create: warning: the app %s does not exist\n", name);
+        cli_note(cli, "warning: the app %s does not exist", name);
     }
     call_done(&call);
 }
@@ -85,9 +85,8 @@ enum cli_exit cmd_acl_token_create(struct cli *cli, const struct args *args)
                                          flags_apply(args, json_object()), secret_print);
 
     if (result == CLI_DONE && args_has_only(args, ARGS_DESCRIPTION, ARGS_EXPIRES_IN)) {
-        fputs("raftkv: acl token create: without --policy the token grants nothing; `raftkv acl "
-              "token update` adds one\n",
-              cli->err);
+        cli_note(cli,
+                 "without --policy the token grants nothing; `raftkv acl token update` adds one");
     }
     for (uint32_t i = 0; result == CLI_DONE && i < args->app_identities.count; i++) {
         missing_app_warn(cli, args->app_identities.values[i]);
@@ -169,9 +168,8 @@ enum cli_exit cmd_acl_token_delete(struct cli *cli, const struct args *args)
     const enum cli_exit result = acl_run(call, NULL, NULL);
 
     if (result == CLI_DONE && is_own) {
-        fputs("raftkv: acl token delete: that was the token in use; if you have no other, see "
-              "\"The last management token is lost\" in docs/reference/acl.md\n",
-              cli->err);
+        cli_note(cli, "that was the token in use; if you have no other, see "
+                      "\"The last management token is lost\" in docs/reference/acl.md");
     }
     return result;
 }

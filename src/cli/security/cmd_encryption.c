@@ -18,8 +18,7 @@ enum { REREAD_WAIT_MS = 5000, REREAD_PAUSE_MS = 200 };
 
 static enum cli_exit fail(const struct cli *cli, const char *path, const char *cause)
 {
-    fprintf(cli->err, "raftkv: %s: %s: %s\n", cli->what, path, cause);
-    return CLI_REFUSED;
+    return cli_fail(cli, CLI_REFUSED, "%s: %s", path, cause);
 }
 
 enum cli_exit cmd_encryption_init(struct cli *cli, const struct args *args)
@@ -52,11 +51,10 @@ static enum cli_exit key_append(const struct cli *cli, const char *path)
     struct key_file *file = key_file_read(path, message, sizeof(message));
 
     if (file == NULL) {
-        fprintf(cli->err, "raftkv: %s: %s\n", cli->what, message);
-        return CLI_REFUSED;
+        return cli_fail(cli, CLI_REFUSED, "%s", message);
     }
     if (file->is_world_readable) {
-        fprintf(cli->err, "raftkv: %s: warning: %s is world-readable\n", cli->what, path);
+        cli_note(cli, "warning: %s is world-readable", path);
     }
     const int error =
         key_file_generate(file) ? durable_file_replace(path, rk_buf_bytes(&file->text)) : EFBIG;
@@ -213,13 +211,10 @@ static bool await_rereading(const struct cli *cli, struct survey *survey)
 static void file_warn(const struct cli *cli, const struct survey_row *row)
 {
     if (row->encryption.is_file_world_readable) {
-        fprintf(cli->err, "raftkv: %s: warning: the key file of %s is world-readable\n", cli->what,
-                row->name);
+        cli_note(cli, "warning: the key file of %s is world-readable", row->name);
     }
     if (row->encryption.has_file && !row->encryption.is_file_watched) {
-        fprintf(cli->err,
-                "raftkv: %s: warning: %s runs a version that does not check its key file\n",
-                cli->what, row->name);
+        cli_note(cli, "warning: %s runs a version that does not check its key file", row->name);
     }
 }
 

@@ -34,12 +34,12 @@ static json_t *request_make(const struct cli *cli, const struct args *args)
 {
     json_t *meta = meta_make(&args->meta);
     if (meta == NULL) {
-        fputs("raftkv: login: --meta takes KEY=VALUE, in UTF-8\n", cli->err);
+        cli_note(cli, "--meta takes KEY=VALUE, in UTF-8");
         return NULL;
     }
     json_t *request = json_pack("{soso}", "Meta", meta, "AuthMethod", json_string(args->words[1]));
     if (request == NULL) {
-        fputs("raftkv: login: the name of the auth method is not UTF-8\n", cli->err);
+        cli_note(cli, "the name of the auth method is not UTF-8");
     }
     return request;
 }
@@ -50,8 +50,7 @@ static enum cli_exit secret_print(const struct cli *cli, const json_t *token)
 
     reply_take_text(token, "SecretID", secret, sizeof(secret));
     if (secret[0] == '\0') {
-        fputs("raftkv: login: the response has no SecretID\n", cli->err);
-        return CLI_REFUSED;
+        return cli_fail(cli, CLI_REFUSED, "the response has no SecretID");
     }
     fprintf(cli->out, "%s\n", secret);
     return CLI_DONE;
@@ -64,8 +63,7 @@ static bool jwt_add(const struct cli *cli, const char *path, json_t *request)
 
     /* The error for a missing file would copy the JWT to the terminal or a log. */
     if (strncmp(path, "eyJ", 3) == 0) {
-        fputs("raftkv: login: pass a file that contains the JWT, or - for standard input\n",
-              cli->err);
+        cli_note(cli, "pass a file that contains the JWT, or - for standard input");
         return false;
     }
     rk_buf_init(&text, JWT_FILE_SIZE_MAX);
@@ -76,7 +74,7 @@ static bool jwt_add(const struct cli *cli, const char *path, json_t *request)
             (void)json_object_set_new(request, "BearerToken",
                                       json_stringn((const char *)jwt.data, jwt.size));
         } else {
-            fputs("raftkv: login: the JWT is empty\n", cli->err);
+            cli_note(cli, "the JWT is empty");
         }
     }
     rk_buf_done(&text);

@@ -25,9 +25,8 @@ static void losses_print(FILE *file, const json_t *losses)
 static void apps_print(const struct cli *cli, FILE *file, const json_t *apps)
 {
     if (apps == NULL) {
-        fputs("raftkv: secret add: warning: listing the apps that keep access to the prefix needs "
-              "'acl:write' and a server newer than 0.3.0\n",
-              cli->err);
+        cli_note(cli, "warning: listing the apps that keep access to the prefix needs 'acl:write' "
+                      "and a server newer than 0.3.0");
     } else if (json_array_size(apps) > 0) {
         fputs(
             "These apps have a layer with keys under the prefix. Until it is redefined, each can\n"
@@ -55,16 +54,13 @@ enum cli_exit cmd_secret_add(struct cli *cli, const struct args *args)
     if (reply_is_true(preview, "Enforced")) {
         losses_print(args->json ? cli->err : cli->out, losses);
     } else {
-        fputs("raftkv: secret add: warning: without ACLs, secrets are masked, but every client can "
-              "read them\n",
-              cli->err);
+        cli_note(cli, "warning: without ACLs, secrets are masked, but every client can read them");
     }
     apps_print(cli, args->json ? cli->err : cli->out, json_object_get(preview, "Apps"));
     if (args_has(args, ARGS_DRY_RUN)) {
         return call_end(&call, CLI_DONE);
     }
-    if (json_array_size(losses) > 0 &&
-        !confirm_ask(cli, args, cli->what, "Make the prefix secret?")) {
+    if (json_array_size(losses) > 0 && !confirm_ask(cli, args, "Make the prefix secret?")) {
         return call_end(&call, CLI_REFUSED);
     }
     call_next(&call, "PUT", prefix_path, args->words[2]);
@@ -81,8 +77,7 @@ static enum cli_exit prefixes_print(const struct cli *cli, const json_t *respons
         fputc('\n', cli->out);
     }
     if (reply_is_true(response, "Filtered")) {
-        fputs("raftkv: secret list: some prefixes are omitted; listing all needs 'acl:read'\n",
-              cli->err);
+        cli_note(cli, "some prefixes are omitted; listing all needs 'acl:read'");
     }
     return CLI_DONE;
 }
@@ -98,7 +93,7 @@ enum cli_exit cmd_secret_list(struct cli *cli, const struct args *args)
 enum cli_exit cmd_secret_remove(struct cli *cli, const struct args *args)
 {
     if (!confirm_ask(
-            cli, args, cli->what,
+            cli, args,
             "Expose these keys and their history to broad rules, and stop masking them?")) {
         return CLI_REFUSED;
     }

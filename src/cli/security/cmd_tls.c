@@ -113,8 +113,7 @@ static enum cli_exit orders_run(const struct cli *cli, const struct args *args,
         struct order order;
         const char *fault = order_parse(args, args->words[i], &order);
         if (fault != NULL) {
-            fprintf(cli->err, "raftkv: tls cert: %.200s: %s\n", args->words[i], fault);
-            return CLI_USAGE;
+            return cli_fail(cli, CLI_USAGE, "%.200s: %s", args->words[i], fault);
         }
         if (!certificate_files_are_free(cli, &order.files) ||
             (ca != NULL && issue(cli, &order, ca) != CLI_DONE)) {

@@ -48,7 +48,7 @@ static bool auth_url_fetch(const struct cli *cli, json_t *request, char url[URL_
     json_decref(response);
     /* xdg-open would also open files and start other programs. */
     if (strncmp(url, "https://", 8) != 0 && strncmp(url, "http://", 7) != 0) {
-        fputs("raftkv: login: the response has no http or https AuthURL\n", cli->err);
+        cli_note(cli, "the response has no http or https AuthURL");
         return false;
     }
     return true;
@@ -92,7 +92,7 @@ static json_t *flow_run(const struct cli *cli, struct login_listener *listener, 
     browser_start(url);
     json_t *query = login_listener_wait(listener, url, timeout_ms);
     if (query == NULL) {
-        fputs("raftkv: login: timed out waiting for the browser\n", cli->err);
+        cli_note(cli, "timed out waiting for the browser");
         return NULL;
     }
     json_t *token = code_redeem(cli, request, query);
@@ -106,8 +106,8 @@ json_t *login_browser(const struct cli *cli, const struct args *args, json_t *re
     struct login_listener *listener = login_listener_open(port);
 
     if (listener == NULL) {
-        fprintf(cli->err, "raftkv: login: cannot listen on 127.0.0.1:%d: %s; try another --port\n",
-                port, strerror(errno));
+        cli_note(cli, "cannot listen on 127.0.0.1:%d: %s; try another --port", port,
+                 strerror(errno));
         return NULL;
     }
     (void)json_object_set_new(request, "RedirectURI",

@@ -97,9 +97,7 @@ enum cli_exit cmd_service_maintenance(struct cli *cli, const struct args *args)
         return cli_usage(cli, args);
     }
     if (!is_on && strcmp(args->words[at], "off") != 0) {
-        fprintf(cli->err, "raftkv: service maintenance: expected on or off, got %s\n",
-                args->words[at]);
-        return CLI_USAGE;
+        return cli_fail(cli, CLI_USAGE, "expected on or off, got %s", args->words[at]);
     }
     if (is_on && args_has(args, ARGS_HOST) && service_node_is_unknown(cli, args)) {
         return CLI_REFUSED;

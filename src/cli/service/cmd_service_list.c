@@ -20,20 +20,17 @@ static enum cli_exit listing_check(struct call *call, const struct args *args)
     const bool is_chosen = args_has(args, ARGS_PASSING, ARGS_TAG, ARGS_TAGS);
 
     if (!(call->name != NULL ? json_is_array(answer) : json_is_object(answer))) {
-        fprintf(cli->err, "raftkv: %s: the response is not a list of services\n", call->what);
-        return CLI_REFUSED;
+        return cli_fail(cli, CLI_REFUSED, "the response is not a list of services");
     }
     if (call->name != NULL && json_array_size(answer) == 0 && call->response.omission != NULL) {
-        fprintf(cli->err,
-                "raftkv: %s: no instance of %s is visible: that needs service:read, and node:read "
-                "on its node\n",
-                call->what, call->name);
-        return CLI_REFUSED;
+        return cli_fail(
+            cli, CLI_REFUSED,
+            "no instance of %s is visible: that needs service:read, and node:read on its node",
+            call->name);
     }
     if (call->name != NULL && json_array_size(answer) == 0) {
-        fprintf(cli->err, "raftkv: %s: %s %s\n", call->what,
-                is_chosen ? "no such instance of" : "no such service:", call->name);
-        return CLI_REFUSED;
+        return cli_fail(cli, CLI_REFUSED, "%s %s",
+                        is_chosen ? "no such instance of" : "no such service:", call->name);
     }
     return CLI_DONE;
 }
@@ -132,8 +129,7 @@ enum cli_exit cmd_service_watch(struct cli *cli, const struct args *args)
     url_begin(&query, "", NULL);
     filters_append(&query, args);
     const char *filters = url_text(&query);
-    const struct event_stream stream = {.what = "service watch",
-                                        .operand = "name",
+    const struct event_stream stream = {.operand = "name",
                                         .path = "/v1/watch-service/",
                                         .query = filters,
                                         .listing_path = "/v1/health/service/",
@@ -146,7 +142,7 @@ enum cli_exit cmd_service_watch(struct cli *cli, const struct args *args)
     enum cli_exit result = CLI_USAGE;
 
     if (filters == NULL) {
-        fputs("raftkv: service watch: the tags are too long\n", cli->err);
+        cli_note(cli, "the tags are too long");
     } else {
         result = has_command ? watch_handler_run(cli, args, source)
                              : event_stream_print(cli, args, &stream);

@@ -14,7 +14,6 @@ enum { FILE_SIZE_MAX = 1 << 20, FILES_MAX = 4096, SERVICE_CHECKS_MAX = 64 };
 
 struct loader {
     const struct cli *cli;
-    const char *what;
     struct definitions *definitions;
     size_t size; /* total size of all files so far */
 };
@@ -25,7 +24,7 @@ static bool fail(const struct loader *loader, const char *subject, const char *r
 
     rk_buf_init(&safe, PATH_MAX + DEFINITION_MESSAGE_SIZE);
     output_append_safe(&safe, output_text(subject));
-    fprintf(loader->cli->err, "raftkv: %s: ", loader->what);
+    fprintf(loader->cli->err, "raftkv: %s: ", loader->cli->what);
     output_bytes(loader->cli->err, rk_buf_bytes(&safe));
     fprintf(loader->cli->err, "%s%s\n", *reason != '\0' ? ": " : "", reason);
     rk_buf_done(&safe);
@@ -58,7 +57,7 @@ static bool file_load(struct loader *loader, const char *path)
     }
     rk_buf_init(&text, FILE_SIZE_MAX);
     const bool is_loaded =
-        input_read_text(loader->cli, loader->what, path, &text) == RK_OK &&
+        input_read_text(loader->cli, loader->cli->what, path, &text) == RK_OK &&
         (definitions_parse(loader->definitions, strcmp(path, "-") != 0 ? path : "standard input",
                            rk_buf_bytes(&text), error) ||
          fail(loader, error, ""));
@@ -187,10 +186,10 @@ static void definitions_merge(struct definitions *definitions)
     json_decref(checks);
 }
 
-bool definition_files_load(const struct cli *cli, const char *what, const struct args_list *paths,
+bool definition_files_load(const struct cli *cli, const struct args_list *paths,
                            struct definitions *ret)
 {
-    struct loader loader = {.cli = cli, .what = what, .definitions = ret};
+    struct loader loader = {.cli = cli, .definitions = ret};
     bool is_loaded = true;
 
     for (uint32_t i = 0; i < paths->count && loader.size <= INPUT_SIZE_MAX; i++) {

@@ -23,7 +23,6 @@ static const struct kind check_kind = {"check", "CheckID", "/v1/agent/check/regi
 struct run {
     struct cli *cli;
     const struct args *args;
-    const char *what;
     bool is_registering;
     bool is_stopped;
     size_t done_count;
@@ -55,7 +54,8 @@ static bool request_send(struct run *run, const struct kind *kind, const json_t 
                                            : call_begin(run->cli, "PUT", kind->deregister_path,
                                                         definition_text(definition, kind->id_name));
 
-    (void)snprintf(what, sizeof(what), "%s: %s", run->what, definition_text(definition, "Source"));
+    (void)snprintf(what, sizeof(what), "%s: %s", run->cli->what,
+                   definition_text(definition, "Source"));
     call.what = what;
     call.request.body = output_text(body);
     url_parameter(&call.url, "node", registration_node(run->args));
@@ -118,9 +118,8 @@ static enum cli_exit definitions_send(struct run *run, const struct definitions 
         fputc('\n', run->cli->out);
     }
     if (run->done_count < count) {
-        fprintf(run->cli->err, "raftkv: %s: %zu of %zu definitions succeeded on node %s\n",
-                run->what, run->done_count, count, registration_node(run->args));
-        return CLI_REFUSED;
+        return cli_fail(run->cli, CLI_REFUSED, "%zu of %zu definitions succeeded on node %s",
+                        run->done_count, count, registration_node(run->args));
     }
     return CLI_DONE;
 }
@@ -132,17 +131,14 @@ enum cli_exit definition_requests_run(struct cli *cli, const struct args *args,
     struct definitions definitions;
     enum cli_exit result = CLI_USAGE;
 
-    run.what = run.is_registering ? "service register" : "service deregister";
     if (args->words_count > 2 || !args_has_only(args, ARGS_FILE, ARGS_NODE, ARGS_DRY_RUN)) {
-        fprintf(cli->err,
-                "raftkv: %s: --file cannot be combined with a name or with flags that describe an "
-                "instance; repeat --file for each file\n",
-                run.what);
-        return CLI_USAGE;
+        return cli_fail(cli, CLI_USAGE,
+                        "--file cannot be combined with a name or with flags that describe an "
+                        "instance; repeat --file for each file");
     }
     run.report = json_array();
     definitions_init(&definitions);
-    if (definition_files_load(cli, run.what, &args->files, &definitions)) {
+    if (definition_files_load(cli, &args->files, &definitions)) {
         result = definitions_send(&run, &definitions);
     }
     definitions_done(&definitions);

@@ -32,9 +32,8 @@ static void failure_print(struct heartbeat *heartbeat, const char *text)
 static void loss_print(struct heartbeat *heartbeat)
 {
     if (heartbeat->instance.was_lost && heartbeat->instance.is_registered) {
-        fprintf(heartbeat->child->cli->err,
-                "raftkv: %s: %s had been deregistered, and is registered again\n",
-                heartbeat->child->cli->what, heartbeat->instance.id);
+        cli_note(heartbeat->child->cli, "%s had been deregistered, and is registered again",
+                 heartbeat->instance.id);
         heartbeat->instance.was_lost = false;
     }
 }
@@ -47,9 +46,8 @@ static void address_follow(struct heartbeat *heartbeat)
         return;
     }
     if (instance_move(instance)) {
-        fprintf(heartbeat->child->cli->err,
-                "raftkv: %s: this host's address changed, so %s is registered again\n",
-                heartbeat->child->cli->what, instance->id);
+        cli_note(heartbeat->child->cli, "this host's address changed, so %s is registered again",
+                 instance->id);
         heartbeat->is_move_refused = false;
     } else if (!client_may_pass(&instance->call.response) && !heartbeat->is_move_refused) {
         refusal_print(heartbeat,
@@ -94,9 +92,8 @@ void heartbeat_record(struct heartbeat *heartbeat, uint64_t sent_ms, bool is_tak
     if (heartbeat->instance.is_replaced) {
         heartbeat->due_ms = rk_boottime_ms() + REPLACED_POLL_MS;
     } else if (is_taken && heartbeat->is_failing) {
-        fprintf(heartbeat->child->cli->err,
-                "raftkv: %s: %s is registered, and TTL updates are succeeding\n",
-                heartbeat->child->cli->what, heartbeat->instance.id);
+        cli_note(heartbeat->child->cli, "%s is registered, and TTL updates are succeeding",
+                 heartbeat->instance.id);
         heartbeat->is_failing = false;
     } else if (!is_taken && is_news && client_rest(heartbeat->child->interrupts, 0)) {
         failure_print(heartbeat, "a TTL update failed, retrying");
@@ -151,11 +148,11 @@ static int takeover_begin(struct heartbeat *heartbeat)
     if (child_signal_take(heartbeat->child)) {
         return child_signal_status(heartbeat->child);
     }
-    fprintf(cli->err,
-            "raftkv: %s: %s is already registered and passing; this process takes it over "
-            "if the command is still running in %d s, or when the other `raftkv %s` stops "
-            "(use --id to register a separate instance)\n",
-            cli->what, heartbeat->instance.id, TAKEOVER_MS / 1000, cli->what);
+    cli_note(cli,
+             "%s is already registered and passing; this process takes it over if the command is "
+             "still running in %d s, or when the other `raftkv %s` stops (use --id to register a "
+             "separate instance)",
+             heartbeat->instance.id, TAKEOVER_MS / 1000, cli->what);
     heartbeat->takeover_ms = rk_boottime_ms() + TAKEOVER_MS;
     return CLI_DONE;
 }

@@ -85,7 +85,7 @@ bool instance_init(struct instance *instance, const struct cli *cli, const struc
     instance->call.response.headers = &instance->headers;
     const char *fault = args_take(instance, args, service);
     if (fault != NULL) {
-        fprintf(cli->err, "raftkv: %s: %s\n", cli->what, fault);
+        cli_note(cli, "%s", fault);
         return false;
     }
     return instance_set_service(instance, service);

@@ -113,46 +113,44 @@ static void body_write(const struct args *args, const struct registration *regis
     rk_json_object_end(&json);
 }
 
-static bool checks_are_usable(const struct cli *cli, const struct args *args, const char *what)
+static bool checks_are_usable(const struct cli *cli, const struct args *args)
 {
     for (uint32_t i = 0; i < args->checks.count; i++) {
         const char *fault = health_check_fault(args, args->checks.values[i]);
         if (fault != NULL) {
-            fprintf(cli->err, "raftkv: %s: --check %.100s: %s\n", what, args->checks.values[i],
-                    fault);
+            cli_note(cli, "--check %.100s: %s", args->checks.values[i], fault);
             return false;
         }
     }
     if (args_has(args, ARGS_INTERVAL) && args->checks.count == 0 &&
         !args_has(args, ARGS_PROBE_LISTEN)) {
-        fprintf(cli->err, "raftkv: %s: --interval needs --check\n", what);
+        cli_note(cli, "--interval needs --check");
         return false;
     }
     return true;
 }
 
-static void name_warn(const struct cli *cli, const char *what, const char *name)
+static void name_warn(const struct cli *cli, const char *name)
 {
     const bool has_dot = strchr(name, '.') != NULL;
 
     if (has_dot || strlen(name) > DNS_LABEL_SIZE) {
-        fprintf(cli->err, "raftkv: %s: warning: DNS will not find %.100s: the name has %s\n", what,
-                name, has_dot ? "a dot" : "more than 63 bytes");
+        cli_note(cli, "warning: DNS will not find %.100s: the name has %s", name,
+                 has_dot ? "a dot" : "more than 63 bytes");
     }
 }
 
 bool registration_write(const struct cli *cli, const struct args *args,
                         const struct registration *registration, struct rk_buf *body)
 {
-    if (!checks_are_usable(cli, args, registration->what)) {
+    if (!checks_are_usable(cli, args)) {
         return false;
     }
     body_write(args, registration, body);
     if (rk_buf_status(body) != RK_OK) {
-        fprintf(cli->err, "raftkv: %s: name, tags and checks are larger than %zu bytes\n",
-                registration->what, body->size_max);
+        cli_note(cli, "name, tags and checks are larger than %zu bytes", body->size_max);
         return false;
     }
-    name_warn(cli, registration->what, registration->name);
+    name_warn(cli, registration->name);
     return true;
 }

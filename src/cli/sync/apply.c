@@ -17,7 +17,6 @@ enum {
     CONFLICTS_SHOWN_MAX = 10,
 };
 
-static const char what[] = "kv sync";
 static const char batches_advice[] =
     "raftkv: pass --batches to allow several transactions, which are not atomic together\n";
 
@@ -56,7 +55,7 @@ bool apply_is_possible(const struct cli *cli, const struct args *args, const str
         const struct plan_change *change = &plan->changes[i];
         size += size_of(change);
         if (change->live != NULL && change->live->is_locked) {
-            key_report(cli, what, change->key, "cannot be changed while a session holds its lock");
+            key_report(cli, change->key, "cannot be changed while a session holds its lock");
             is_possible = false;
         }
     }
@@ -65,7 +64,7 @@ bool apply_is_possible(const struct cli *cli, const struct args *args, const str
             cli->err,
             "raftkv: %s: %u changes with %llu bytes do not fit in one transaction, whose limits "
             "are %d bytes and max-txn-ops operations (1024 by default, at most %d)\n%s",
-            what, plan->count, (unsigned long long)size, TXN_SIZE_MAX, RK_TXN_OPS_MAX,
+            cli->what, plan->count, (unsigned long long)size, TXN_SIZE_MAX, RK_TXN_OPS_MAX,
             batches_advice);
         is_possible = false;
     }
@@ -115,7 +114,7 @@ static void conflicts_report(const struct cli *cli, struct batch batch, const js
         const uint64_t position = reply_take_number(error, "OpIndex");
         const char *reason = json_string_value(json_object_get(error, "What"));
         if (position < batch.count && reason != NULL) {
-            key_report(cli, what, batch.changes[position].key,
+            key_report(cli, batch.changes[position].key,
                        strstr(reason, "index is stale") != NULL
                            ? "another client wrote the key after the diff was made"
                            : reason);
@@ -130,7 +129,7 @@ static void origin_report(const struct cli *cli, struct batch batch, const json_
     for (uint32_t i = 0; i < batch.count; i++) {
         const struct plan_change *change = &batch.changes[i];
         if (change->wanted != NULL && key_compare(change->key, key) == 0) {
-            key_report(cli, what, output_text(change->wanted->origin),
+            key_report(cli, output_text(change->wanted->origin),
                        "the rejected value comes from this file");
         }
     }
@@ -148,7 +147,7 @@ static void cause_report(const struct cli *cli, struct batch batch,
     if (response->status == STATUS_CONFLICT && json_array_size(errors) > 0) {
         conflicts_report(cli, batch, errors);
     } else {
-        (void)cli_refused(cli, what, response);
+        (void)cli_refused(cli, cli->what, response);
     }
     if (response->status == STATUS_VIOLATION) {
         origin_report(cli, batch, reply);
@@ -172,12 +171,12 @@ static void failure_report(const struct cli *cli, const struct plan *plan, struc
     cause_report(cli, batch, response);
     if (applied > 0) {
         fprintf(cli->err,
-                "raftkv: %s: the first %u of %u changes were applied, up to and including ", what,
-                applied, plan->count);
+                "raftkv: %s: the first %u of %u changes were applied, up to and including ",
+                cli->what, applied, plan->count);
         output_escaped(cli->err, plan->changes[applied - 1].key);
         fputs("; run the command again to apply the rest\n", cli->err);
     } else if (is_rejected) {
-        fprintf(cli->err, "raftkv: %s: nothing was written\n", what);
+        cli_note(cli, "nothing was written");
     }
 }
 

@@ -57,8 +57,7 @@ static bool on_key(void *context, const struct key_record *record)
 static enum cli_exit export_json(const struct cli *cli, const struct args *args, const char *prefix)
 {
     struct exporting exporting = {.out = cli->out};
-    struct key_source source = {.what = "kv export",
-                                .prefix = prefix,
+    struct key_source source = {.prefix = prefix,
                                 .progress = terminal_is_output() ? NULL : "exporting",
                                 .on_key = on_key,
                                 .context = &exporting};
@@ -77,10 +76,9 @@ static enum cli_exit export_directory(const struct cli *cli, const struct args *
 {
     struct key_folder folder;
     struct key_set keys = {.count = 0};
-    struct key_source source = {
-        .what = "kv export", .prefix = folder.text, .progress = "exporting"};
+    struct key_source source = {.prefix = folder.text, .progress = "exporting"};
 
-    if (!key_folder_init(&folder, cli, source.what, prefix)) {
+    if (!key_folder_init(&folder, cli, prefix)) {
         return CLI_USAGE;
     }
     enum cli_exit result = key_set_fetch(&keys, cli, args, &source);
@@ -88,10 +86,9 @@ static enum cli_exit export_directory(const struct cli *cli, const struct args *
         result = directory_write(cli, args, &folder, &keys);
     }
     if (result == CLI_DONE && source.is_partial) {
-        fputs("raftkv: kv export: the token may read only part of the prefix, so the directory may "
-              "be incomplete\n",
-              cli->err);
-        result = CLI_INCOMPLETE;
+        result = cli_fail(
+            cli, CLI_INCOMPLETE,
+            "the token may read only part of the prefix, so the directory may be incomplete");
     }
     key_set_done(&keys);
     return result;

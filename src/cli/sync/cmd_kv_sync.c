@@ -8,8 +8,6 @@
 #include "cli/sync/rollback.h"
 #include "cli/sync/wait.h"
 
-static const char what[] = "kv sync";
-
 struct sync {
     const struct cli *cli;
     const struct args *args;
@@ -27,12 +25,11 @@ static enum cli_exit wanted_read(struct sync *sync)
 
     if (!directory_read(sync->cli, sync->args, directory, &sync->exclusions, &sync->wanted,
                         &sync->expanded)) {
-        fprintf(sync->cli->err, "raftkv: %s: nothing was written\n", what);
-        return CLI_USAGE;
+        return cli_fail(sync->cli, CLI_USAGE, "nothing was written");
     }
     /* An empty directory may be the result of a failed checkout or a missing mount. */
     if (sync->wanted.count == 0 && args_has(sync->args, ARGS_DELETE)) {
-        key_report(sync->cli, what, output_text(directory),
+        key_report(sync->cli, output_text(directory),
                    "the directory has no files, so --delete is refused; to delete every key, use "
                    "`raftkv kv delete --recurse`");
         return CLI_USAGE;
@@ -42,7 +39,7 @@ static enum cli_exit wanted_read(struct sync *sync)
 
 static enum cli_exit live_read(struct sync *sync)
 {
-    struct key_source source = {.what = what, .prefix = sync->folder.text, .progress = "reading"};
+    struct key_source source = {.prefix = sync->folder.text, .progress = "reading"};
     const enum cli_exit result = key_set_fetch(&sync->live, sync->cli, sync->args, &source);
 
     if (result != CLI_DONE) {
@@ -50,19 +47,16 @@ static enum cli_exit live_read(struct sync *sync)
     }
     sync->secrets = secrets_fetch(sync->cli, sync->args, sync->folder.text);
     if (sync->secrets.prefixes == NULL && args_has(sync->args, ARGS_DELETE)) {
-        fprintf(sync->cli->err,
-                "raftkv: %s: --delete needs the list of secret prefixes; nothing was written\n",
-                what);
-        return CLI_REFUSED;
+        return cli_fail(sync->cli, CLI_REFUSED,
+                        "--delete needs the list of secret prefixes; nothing was written");
     }
     const bool misses_only_kept_keys =
         sync->secrets.reads_other_keys && plan_keeps_secrets(&sync->secrets, &sync->folder);
     if (source.is_partial && !misses_only_kept_keys &&
         args_has(sync->args, ARGS_DELETE, ARGS_CHECK)) {
-        fprintf(sync->cli->err,
-                "raftkv: %s: --%s needs a token that may read every key under the prefix\n", what,
-                args_has(sync->args, ARGS_DELETE) ? "delete" : "check");
-        return CLI_REFUSED;
+        return cli_fail(sync->cli, CLI_REFUSED,
+                        "--%s needs a token that may read every key under the prefix",
+                        args_has(sync->args, ARGS_DELETE) ? "delete" : "check");
     }
     return result;
 }
@@ -77,12 +71,12 @@ static bool schemas_check(const struct sync *sync, const struct plan *plan)
     if (!validates && sync->expanded.count == 0) {
         return true;
     }
-    precheck_begin(&check, cli, what);
+    precheck_begin(&check, cli);
     for (uint32_t i = 0; i < sync->expanded.count; i++) {
         const struct key_item *file = &sync->expanded.items[i];
         if (precheck_wants(&check, file->record.key)) {
             key_report(
-                cli, what, output_text(file->origin),
+                cli, output_text(file->origin),
                 "warning: with --expand, the file is not validated against its schema as a whole");
         }
     }
@@ -90,8 +84,7 @@ static bool schemas_check(const struct sync *sync, const struct plan *plan)
         const struct key_item *wanted = plan->changes[i].wanted;
         if (wanted != NULL && precheck_wants(&check, wanted->record.key) &&
             precheck_rejects(&check, wanted->record.key, wanted->record.value)) {
-            key_report(cli, what, output_text(wanted->origin),
-                       "the rejected value comes from this file");
+            key_report(cli, output_text(wanted->origin), "the rejected value comes from this file");
         }
     }
     return precheck_end(&check);
@@ -126,8 +119,7 @@ static enum cli_exit plan_run(const struct sync *sync, const struct plan *plan,
         plan_print(plan, &sync->secrets, args->json ? cli->err : cli->out);
     }
     if (fflush(cli->out) != 0 || ferror(cli->out) != 0) {
-        fprintf(cli->err, "raftkv: %s: cannot print the diff; nothing was written\n", what);
-        return CLI_REFUSED;
+        return cli_fail(cli, CLI_REFUSED, "cannot print the diff; nothing was written");
     }
     if (plan->count == 0) {
         preview->is_checked = true;
@@ -143,7 +135,7 @@ static enum cli_exit plan_run(const struct sync *sync, const struct plan *plan,
     if (args_has(args, ARGS_DRY_RUN)) {
         return CLI_DONE;
     }
-    if (!confirm_ask(cli, args, what, "Apply these changes?")) {
+    if (!confirm_ask(cli, args, "Apply these changes?")) {
         return CLI_REFUSED;
     }
     *ret_applied = apply_plan(cli, args, plan);
@@ -167,7 +159,7 @@ static enum cli_exit differences_sync(const struct sync *sync)
     preview_init(&preview, cli);
     plan_make(&plan, cli, &sync->exclusions, &sync->wanted, &sync->live, &sync->secrets);
     if (!plan_check_documents(&plan, cli, &sync->wanted)) {
-        fprintf(cli->err, "raftkv: %s: nothing was written\n", what);
+        cli_note(cli, "nothing was written");
     } else if (!rollback_check(cli, sync->args, &sync->folder, &plan)) {
         result = CLI_REFUSED;
     } else {
@@ -206,17 +198,15 @@ enum cli_exit cmd_kv_sync(struct cli *cli, const struct args *args)
     }
     /* An unset shell variable must not select the whole store. */
     if (args->words[3][0] == '\0') {
-        fprintf(cli->err, "raftkv: %s: the prefix is empty; to sync the whole store, pass /\n",
-                what);
-        return CLI_USAGE;
+        return cli_fail(cli, CLI_USAGE, "the prefix is empty; to sync the whole store, pass /");
     }
     const char *negated = exclusions_negated(&sync.exclusions);
     if (negated != NULL) {
-        key_report(cli, what, output_text(negated),
+        key_report(cli, output_text(negated),
                    "--exclude does not support negation; write a literal ! as \\!");
         return CLI_USAGE;
     }
-    if (!key_folder_init(&sync.folder, cli, what, args->words[3])) {
+    if (!key_folder_init(&sync.folder, cli, args->words[3])) {
         return CLI_USAGE;
     }
     enum cli_exit result = wanted_read(&sync);

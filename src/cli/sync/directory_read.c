@@ -22,8 +22,6 @@ enum {
     REASON_SIZE = 2 * PATH_MAX,
 };
 
-static const char what[] = "kv sync";
-
 struct walk {
     const struct cli *cli;
     const struct args *args;
@@ -42,7 +40,7 @@ struct walk {
 
 static void fail(struct walk *walk, const char *reason)
 {
-    key_report(walk->cli, what, output_text(walk->path), reason);
+    key_report(walk->cli, output_text(walk->path), reason);
     walk->faults_count++;
 }
 
@@ -52,13 +50,13 @@ static void line_report(const struct walk *walk, uint32_t line, const char *labe
     char place[PATH_MAX + 32];
 
     (void)snprintf(place, sizeof(place), "%s:%u%s", walk->path, line, label);
-    key_report(walk->cli, what, output_text(place), reason);
+    key_report(walk->cli, output_text(place), reason);
 }
 
 /* Reports a broken checkout. It is an error only with --delete, where missing files would delete keys. */
 static void damage_report(struct walk *walk, const char *path, const char *reason)
 {
-    key_report(walk->cli, what, output_text(path), reason);
+    key_report(walk->cli, output_text(path), reason);
     walk->faults_count += args_has(walk->args, ARGS_DELETE) ? 1 : 0;
 }
 
@@ -129,7 +127,7 @@ static void warnings_report(const struct walk *walk, const struct settings *sett
     if (settings->omitted_warnings_count > 0) {
         (void)snprintf(text, sizeof(text), "warnings that are not shown: %u",
                        settings->omitted_warnings_count);
-        key_report(walk->cli, what, output_text(walk->path), text);
+        key_report(walk->cli, output_text(walk->path), text);
     }
 }
 
@@ -144,7 +142,7 @@ static void odd_name_report(const struct walk *walk, uint32_t first)
         if (fault != NULL) {
             (void)snprintf(text, sizeof(text), "warning: %s, so `kv export --dir` cannot write it",
                            fault);
-            key_report(walk->cli, what, output_text(item->origin), text);
+            key_report(walk->cli, output_text(item->origin), text);
             return;
         }
     }
@@ -225,7 +223,7 @@ static void file_read(struct walk *walk, const char *real_path)
         if (fault != NULL) {
             fail(walk, fault);
         } else if (expands && expand_is_expected(strrchr(walk->path, '/') + 1)) {
-            key_report(walk->cli, what, output_text(walk->path),
+            key_report(walk->cli, output_text(walk->path),
                        "stored as one key; only .yaml, .yml, .json, .env and .properties files are "
                        "expanded");
         }
@@ -357,7 +355,7 @@ static void dot_file_report(const struct walk *walk, const char *name)
     }
     if (!exclusions_skip_entry(walk->exclusions, walk->path + walk->name_start,
                                lstat(walk->path, &info) == 0 && S_ISDIR(info.st_mode))) {
-        key_report(walk->cli, what, output_text(walk->path),
+        key_report(walk->cli, output_text(walk->path),
                    strncmp(name, ".env", 4) == 0
                        ? "skipped, like every dot-file; to sync it, rename it to NAME.env"
                        : "skipped, like every dot-file");
@@ -416,7 +414,7 @@ static void duplicates_report(struct walk *walk)
         if (key_compare(items[i - 1].record.key, items[i].record.key) == 0) {
             (void)snprintf(reason, sizeof(reason), "the key is defined by both %s and %s",
                            items[i - 1].origin, items[i].origin);
-            key_report(walk->cli, what, items[i].record.key, reason);
+            key_report(walk->cli, items[i].record.key, reason);
             walk->faults_count++;
         }
     }
@@ -431,7 +429,7 @@ bool directory_read(const struct cli *cli, const struct args *args, const char *
     size_t size = strlen(path);
 
     if (realpath(path, walk.root) == NULL || stat(walk.root, &info) != 0) {
-        key_report(cli, what, output_text(path), strerror(errno));
+        key_report(cli, output_text(path), strerror(errno));
         return false;
     }
     while (size > 0 && path[size - 1] == '/') {

@@ -8,7 +8,6 @@
 
 #include "cli/output.h"
 
-static const char what[] = "kv export";
 static const char is_link[] = "the path contains a symbolic link, which is not followed";
 
 /* The functions that return a string return NULL on success, and otherwise the cause of the failure. */
@@ -134,7 +133,7 @@ static struct tally keys_write(const struct cli *cli, int root, const struct key
             continue;
         }
         (void)snprintf(reason, sizeof(reason), "not exported: %s", fault);
-        key_report(cli, what, record->key, reason);
+        key_report(cli, record->key, reason);
     }
     return tally;
 }
@@ -147,14 +146,13 @@ enum cli_exit directory_write(const struct cli *cli, const struct args *args,
                          : -1;
 
     if (root < 0) {
-        key_report(cli, what, output_text(args->dir), strerror(errno));
+        key_report(cli, output_text(args->dir), strerror(errno));
         return CLI_REFUSED;
     }
     const struct tally tally = keys_write(cli, root, folder, keys);
     (void)close(root);
     if (tally.with_flags > 0) {
-        fprintf(cli->err, "raftkv: %s: keys whose flags are not stored in the files: %u\n", what,
-                tally.with_flags);
+        cli_note(cli, "keys whose flags are not stored in the files: %u", tally.with_flags);
     }
     if (args->json) {
         fprintf(cli->out, "{\"Keys\":%u,\"NotExported\":%u}\n", tally.written,

@@ -18,21 +18,19 @@ bool key_has_control_byte(struct rk_bytes name)
     return false;
 }
 
-void key_report(const struct cli *cli, const char *what, struct rk_bytes name, const char *reason)
+void key_report(const struct cli *cli, struct rk_bytes name, const char *reason)
 {
-    fprintf(cli->err, "raftkv: %s: ", what);
+    fprintf(cli->err, "raftkv: %s: ", cli->what);
     output_escaped(cli->err, name);
     fputs(": ", cli->err);
     output_escaped(cli->err, output_text(reason));
     fputc('\n', cli->err);
 }
 
-bool key_folder_init(struct key_folder *folder, const struct cli *cli, const char *what,
-                     const char *prefix)
+bool key_folder_init(struct key_folder *folder, const struct cli *cli, const char *prefix)
 {
     if (!key_folder_prefix(prefix, folder->text) || key_has_control_byte(output_text(prefix))) {
-        fprintf(cli->err, "raftkv: %s: the prefix is too long or contains a control character\n",
-                what);
+        cli_note(cli, "the prefix is too long or contains a control character");
         return false;
     }
     folder->size = (uint32_t)strlen(folder->text);
@@ -138,7 +136,7 @@ static bool on_key(void *context, const struct key_record *record)
     } else {
         return true;
     }
-    key_report(fetching->cli, fetching->source->what, record->key, fault);
+    key_report(fetching->cli, record->key, fault);
     return false;
 }
 

@@ -35,8 +35,7 @@ struct key_folder {
 };
 
 /* See key_folder_prefix(). Returns false, with the cause on cli->err, if no key can have this prefix. */
-bool key_folder_init(struct key_folder *folder, const struct cli *cli, const char *what,
-                     const char *prefix);
+bool key_folder_init(struct key_folder *folder, const struct cli *cli, const char *prefix);
 
 void key_set_done(struct key_set *set);
 
@@ -64,8 +63,8 @@ const char *key_file_name_fault(const struct key_folder *folder, struct rk_bytes
 bool key_set_has_directory(const struct key_set *set, const struct key_folder *folder,
                            struct rk_bytes key);
 
-/* Prints "raftkv: WHAT: NAME: REASON" to cli->err, with the name escaped. */
-void key_report(const struct cli *cli, const char *what, struct rk_bytes name, const char *reason);
+/* Prints "raftkv: COMMAND: NAME: REASON" to cli->err, with the name escaped. */
+void key_report(const struct cli *cli, struct rk_bytes name, const char *reason);
 
 /* Whether the name has a byte that no key may contain. */
 bool key_has_control_byte(struct rk_bytes name);

@@ -8,8 +8,6 @@
 #include "cli/output.h"
 #include "cli/sync/expand.h"
 
-static const char what[] = "kv sync";
-
 static void writes_add(struct plan *plan, const struct key_set *wanted, const struct key_set *live)
 {
     for (uint32_t i = 0; i < wanted->count; i++) {
@@ -85,12 +83,12 @@ void plan_make(struct plan *plan, const struct cli *cli, const struct exclusions
             plan->deletes_count++;
         } else if (args_has(args, ARGS_DELETE)) {
             (void)snprintf(text, sizeof(text), "not deleted: %s", reason);
-            key_report(cli, what, record->key, text);
+            key_report(cli, record->key, text);
         } else if (reason == NULL) {
             plan->extras_count++;
             if (!args_has(args, ARGS_EXPAND) &&
                 key_set_has_directory(wanted, folder, record->key)) {
-                key_report(cli, what, record->key,
+                key_report(cli, record->key,
                            "a directory takes the name of this key; after this sync, only `raftkv "
                            "kv delete` removes the key");
             }
@@ -110,7 +108,7 @@ bool plan_check_documents(const struct plan *plan, const struct cli *cli,
             item = item != NULL ? item : key_set_find(wanted, expand_without_profile(name));
             if (item != NULL && item->is_whole_document && item != reported) {
                 key_report(
-                    cli, what, output_text(item->origin),
+                    cli, output_text(item->origin),
                     "the file holds no settings; to delete all of its keys, remove the file");
                 reported = item;
             }

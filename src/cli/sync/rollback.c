@@ -22,8 +22,6 @@ enum {
     SINGLE_KEYS_MAX = 32,
 };
 
-static const char what[] = "kv sync";
-
 enum verdict {
     VERDICT_OPEN, /* older versions may still matter */
     VERDICT_SAFE,
@@ -227,11 +225,11 @@ static void search_report(const struct cli *cli, const struct search *search, bo
                            ? "the change undoes"
                            : "the history is incomplete, and the change may undo",
                        time);
-        key_report(cli, what, search->change->key, text);
+        key_report(cli, search->change->key, text);
     } else if (keeps && search->change->live != NULL && !search->has_record) {
         /* Only warn: skipping these keys would freeze every setting that is older than the history. */
         key_report(
-            cli, what, search->change->key,
+            cli, search->change->key,
             "warning: the history does not have the last write of the key, so it cannot show "
             "a rollback");
     }
@@ -267,14 +265,13 @@ static void failure_report(const struct cli *cli, const struct client_response *
         return;
     }
     if (response->status == STATUS_OK) {
-        fprintf(cli->err, "raftkv: %s: %s: the node's version has no key history\n", what,
-                response->node);
+        cli_note(cli, "%s: the node's version has no key history", response->node);
     } else {
-        (void)cli_refused(cli, what, response);
+        (void)cli_refused(cli, cli->what, response);
     }
-    fprintf(cli->err, "raftkv: %s: %s\n", what,
-            keeps ? "--keep-rollbacks needs the history of the keys; nothing was written"
-                  : "warning: cannot read the history, so the sync may undo a rollback");
+    cli_note(cli, "%s",
+             keeps ? "--keep-rollbacks needs the history of the keys; nothing was written"
+                   : "warning: cannot read the history, so the sync may undo a rollback");
 }
 
 bool rollback_check(const struct cli *cli, const struct args *args, const struct key_folder *folder,

@@ -65,13 +65,13 @@ static enum cli_exit verify(const void *context)
 {
     const struct waiter *waiter = context;
     const struct cli *cli = waiter->cli;
-    struct key_source source = {.what = cli->what, .prefix = waiter->synced->folder->text};
+    struct key_source source = {.prefix = waiter->synced->folder->text};
     struct key_set now = {.count = 0};
     enum cli_exit result = key_set_fetch(&now, cli, waiter->args, &source);
     const struct rk_bytes *key = result == CLI_DONE ? overwritten_find(waiter->synced, &now) : NULL;
 
     if (key != NULL) {
-        key_report(cli, cli->what, *key, "the key was overwritten by another client");
+        key_report(cli, *key, "the key was overwritten by another client");
         result = CLI_INCOMPLETE;
     }
     key_set_done(&now);

@@ -227,8 +227,7 @@ int first_version_choose(struct wrapper *wrapper)
         return child_signal_status(child);
     }
     if (!version_exists(&wrapper->current)) {
-        fprintf(child->cli->err, "raftkv: app run: %s was not started\n", child->command.argv[0]);
-        return CLI_REFUSED;
+        return (int)cli_fail(child->cli, CLI_REFUSED, "%s was not started", child->command.argv[0]);
     }
     return CLI_DONE;
 }
@@ -242,9 +241,8 @@ static bool probes_open(struct wrapper *wrapper)
     }
     wrapper->health.server = probe_server_open(address);
     if (wrapper->health.server == NULL) {
-        fprintf(wrapper->child.cli->err,
-                "raftkv: app run: --probe-listen: cannot listen on port %u: %s\n",
-                (unsigned)address->port, strerror(errno));
+        cli_note(wrapper->child.cli, "--probe-listen: cannot listen on port %u: %s",
+                 (unsigned)address->port, strerror(errno));
     }
     return wrapper->health.server != NULL;
 }
@@ -330,8 +328,7 @@ enum cli_exit cmd_app_run(struct cli *cli, const struct args *args)
     }
     const char *fault = args_fault(args);
     if (fault != NULL) {
-        fprintf(cli->err, "raftkv: app run: %s\n", fault);
-        return CLI_USAGE;
+        return cli_fail(cli, CLI_USAGE, "%s", fault);
     }
     guard_hide_later_sockets();
     if (!instance_args_are_valid(cli, args) ||
@@ -340,10 +337,10 @@ enum cli_exit cmd_app_run(struct cli *cli, const struct args *args)
     }
     if (((args->signal != 0 && args->signal != SIGTERM) || args->reload_command != NULL) &&
         args->validate == NULL) {
-        fprintf(cli->err,
-                "raftkv: app run: warning: %s without --validate cannot detect settings that "
-                "the program refuses to reload\n",
-                args->signal != 0 ? "--signal" : "--reload-command");
+        cli_note(cli,
+                 "warning: %s without --validate cannot detect settings that the program refuses "
+                 "to reload",
+                 args->signal != 0 ? "--signal" : "--reload-command");
     }
     if (!child_open(&wrapper.child, cli, args, command)) {
         scraper_close(wrapper.presence.scraper);

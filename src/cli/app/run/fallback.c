@@ -130,13 +130,12 @@ void fallback_choose(struct wrapper *wrapper, const char *cause, bool is_early)
     if (wrapper->current.is_candidate || safer != NULL) {
         offer_reject(wrapper, &wrapper->current, "exited", cause);
         if (wrapper->program.state == PROGRAM_DOWN && safer != NULL) {
-            fprintf(wrapper->child.cli->err, "raftkv: app run: returning to version %s\n",
-                    safer->number);
+            cli_note(wrapper->child.cli, "returning to version %s", safer->number);
             version_copy(&wrapper->current, safer);
         }
         return;
     }
-    fprintf(wrapper->child.cli->err, "raftkv: app run: %s\n", cause);
+    cli_note(wrapper->child.cli, "%s", cause);
     /* The old version fails too, so the new one may be innocent, and may hold the only valid password. */
     if (is_early && has_exited_with_stable(wrapper)) {
         version_copy(&wrapper->current, &wrapper->feed.offered);

@@ -231,7 +231,7 @@ static bool offer_read(struct feed *feed, bool is_of_instance)
     memcpy(feed->version_index, version_index, sizeof(version_index));
     feed->may_lack_report = feed->may_lack_report || is_restored || feed->failures > 0;
     if (feed->failures > 0) {
-        fputs("raftkv: app run: the app can be read again\n", call->cli->err);
+        cli_note(call->cli, "the app can be read again");
         feed->failures = 0;
     }
     return true;

@@ -96,7 +96,7 @@ static void failure_record(struct wrapper *wrapper)
     }
     (void)snprintf(health->failure, sizeof(health->failure), "check %u %s",
                    (unsigned)health->position + 1, health->check.failure);
-    fprintf(wrapper->child.cli->err, "raftkv: app run: %s\n", health->failure);
+    cli_note(wrapper->child.cli, "%s", health->failure);
 }
 
 static void round_end(struct wrapper *wrapper, bool has_passed)
@@ -105,7 +105,7 @@ static void round_end(struct wrapper *wrapper, bool has_passed)
 
     if (has_passed) {
         if (health->state == HEALTH_FAILING || health->state == HEALTH_OVERDUE) {
-            fputs("raftkv: app run: the checks are passing\n", wrapper->child.cli->err);
+            cli_note(wrapper->child.cli, "the checks are passing");
         }
         health->state = HEALTH_PASSING;
     } else {

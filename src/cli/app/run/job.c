@@ -44,8 +44,7 @@ static bool trial_begin(struct wrapper *wrapper)
     const bool is_chosen = feed_read(feed, instance) && feed->turn == FEED_CANDIDATE &&
                            first_version_try(wrapper, &feed->offered);
     if (is_chosen) {
-        fprintf(wrapper->child.cli->err, "raftkv: app run: this run tries version %s\n",
-                wrapper->current.number);
+        cli_note(wrapper->child.cli, "this run tries version %s", wrapper->current.number);
     } else {
         trial_end(wrapper);
         version_copy(&feed->offered, &stable);
@@ -57,7 +56,7 @@ static bool trial_begin(struct wrapper *wrapper)
 static bool start(struct wrapper *wrapper)
 {
     if (!delivery_commit(&wrapper->delivery, &wrapper->current)) {
-        fprintf(wrapper->child.cli->err, "raftkv: app run: %s\n", wrapper->delivery.failure);
+        cli_note(wrapper->child.cli, "%s", wrapper->delivery.failure);
         return false;
     }
     wrapper->child.command.environment = wrapper->delivery.environment;
@@ -111,9 +110,8 @@ static void old_server_warn(const struct wrapper *wrapper)
 
     client_header(response, "X-Raftkv-App-Env-Layers:", env_layers, sizeof(env_layers));
     if (response->status == STATUS_OK && env_layers[0] == '\0') {
-        fputs("raftkv: app run: warning: the server is too old to give a candidate to a job, so "
-              "this run uses the stable version\n",
-              wrapper->child.cli->err);
+        cli_note(wrapper->child.cli, "warning: the server is too old to give a candidate to a job, "
+                                     "so this run uses the stable version");
     }
 }
 

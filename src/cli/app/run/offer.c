@@ -29,8 +29,7 @@ static void retry_schedule(struct retry *retry, const struct version *version, c
 void offer_reject(struct wrapper *wrapper, const struct version *version, const char *reason,
                   const char *detail)
 {
-    fprintf(wrapper->child.cli->err, "raftkv: app run: version %s is rejected: %s\n",
-            version->number, detail);
+    cli_note(wrapper->child.cli, "version %s is rejected: %s", version->number, detail);
     if (version_is(version, &wrapper->feed.offered)) {
         presence_set_rejected(&wrapper->presence, version->id, reason, detail);
         retry_schedule(&wrapper->retry, version, reason);
@@ -136,8 +135,7 @@ static void validation_end(struct wrapper *wrapper)
     const bool is_valid = validator_end(&offer->validator, failure);
 
     if (offer->is_cancelled) {
-        fputs("raftkv: app run: the validation of a withdrawn version is cancelled\n",
-              wrapper->child.cli->err);
+        cli_note(wrapper->child.cli, "the validation of a withdrawn version is cancelled");
     } else if (is_valid) {
         version_accept(wrapper, &offer->validating);
     } else {

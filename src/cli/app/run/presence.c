@@ -63,8 +63,7 @@ void presence_await_admission(struct presence *presence)
             return;
         }
         if (is_first) {
-            fputs("raftkv: app run: the node is overloaded, waiting to register\n",
-                  instance->call.cli->err);
+            cli_note(instance->call.cli, "the node is overloaded, waiting to register");
         }
         if (!client_rest(instance->interrupts, delay_ms)) {
             return;

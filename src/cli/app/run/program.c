@@ -77,7 +77,7 @@ static void start(struct wrapper *wrapper)
                               delivery_commit(&wrapper->delivery, &wrapper->current);
 
     if (!is_delivered) {
-        fprintf(wrapper->child.cli->err, "raftkv: app run: %s\n", wrapper->delivery.failure);
+        cli_note(wrapper->child.cli, "%s", wrapper->delivery.failure);
     }
     wrapper->child.command.environment = wrapper->delivery.environment;
     if (!is_delivered || !child_start(&wrapper->child)) {
@@ -152,9 +152,8 @@ static uint64_t switch_begin(struct wrapper *wrapper)
     if (child_has_ended(&wrapper->child)) {
         return 0; /* the new version is not to blame */
     }
-    fprintf(wrapper->child.cli->err, "raftkv: app run: %s %s for version %s\n",
-            reloads ? reloading : "restarting", wrapper->child.command.argv[0],
-            wrapper->accepted.number);
+    cli_note(wrapper->child.cli, "%s %s for version %s", reloads ? reloading : "restarting",
+             wrapper->child.command.argv[0], wrapper->accepted.number);
     if (!reloads) {
         presence_set_down(&wrapper->presence, restarting);
         program->state = PROGRAM_LEAVING;

@@ -57,8 +57,8 @@ bool reload_step(struct wrapper *wrapper)
     if (command_end(reload, failure)) {
         accepted_record(wrapper);
     } else if (!version_exists(&wrapper->accepted)) {
-        fprintf(wrapper->child.cli->err, "raftkv: app run: version %s is not reloaded: %s\n",
-                wrapper->current.number, failure);
+        cli_note(wrapper->child.cli, "version %s is not reloaded: %s", wrapper->current.number,
+                 failure);
     } else if (accepted_reject(wrapper, failure)) {
         /* The program may have loaded some of the rejected files before the command failed. */
         (void)command_start(wrapper);

@@ -45,9 +45,8 @@ void worker_claim(struct worker *worker, struct instance *instance, const struct
     } while (!number_lock(worker, registration_node(args), version) &&
              worker->number < WORKERS_MAX);
     if (worker->number > 1 && instance_set_number(instance, version->service, worker->number)) {
-        fprintf(instance->call.cli->err,
-                "raftkv: app run: another worker runs on this node, so this one is %s\n",
-                instance->id);
+        cli_note(instance->call.cli, "another worker runs on this node, so this one is %s",
+                 instance->id);
     }
 }
 
