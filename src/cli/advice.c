@@ -2,11 +2,9 @@
 
 #include <string.h>
 
+#include "base/net/http_status.h"
+
 enum {
-    STATUS_BAD_REQUEST = 400,
-    STATUS_UNAUTHORIZED = 401,
-    STATUS_FORBIDDEN = 403,
-    STATUS_UPGRADE_REQUIRED = 426,
     SECRET_SIZE_MIN = 8, /* shorter tokens are not masked: they would match ordinary text */
 };
 
@@ -115,7 +113,7 @@ void advice_missing_right(struct client_response *response, const struct credent
 
 static void refusal_advise(struct client_response *response, const struct credentials *credentials)
 {
-    if (response->status == STATUS_FORBIDDEN && body_contains(response, "lacks permission")) {
+    if (response->status == HTTP_STATUS_FORBIDDEN && body_contains(response, "lacks permission")) {
         advice_missing_right(response, credentials);
         if (credentials->token[0] != '\0' &&
             body_contains(response, "the app does not exist, or")) {
@@ -124,18 +122,20 @@ static void refusal_advise(struct client_response *response, const struct creden
                 "a token from `raftkv acl token create --app NAME` can run that "
                 "app, but not inspect or change it";
         }
-    } else if (response->status == STATUS_FORBIDDEN) {
+    } else if (response->status == HTTP_STATUS_FORBIDDEN) {
         response->advice = forbidden_advice(response, credentials);
-    } else if (response->status == STATUS_UNAUTHORIZED &&
+    } else if (response->status == HTTP_STATUS_UNAUTHORIZED &&
                body_contains(response, "ACL support disabled")) {
         response->advice = "ACLs are disabled: start every node with acl = on";
-    } else if (response->status == STATUS_BAD_REQUEST && body_contains(response, "HTTPS server")) {
+    } else if (response->status == HTTP_STATUS_BAD_REQUEST &&
+               body_contains(response, "HTTPS server")) {
         response->advice =
             "the node requires TLS: give --ca or RAFTKV_CA, and an address without http://";
-    } else if (response->status == STATUS_UPGRADE_REQUIRED && body_contains(response, "peer-tls")) {
+    } else if (response->status == HTTP_STATUS_UPGRADE_REQUIRED &&
+               body_contains(response, "peer-tls")) {
         response->advice = "this is the node's peer port: use its client port, 8500 by default";
     }
-    response->is_denied = response->status == STATUS_FORBIDDEN || response->advice != NULL;
+    response->is_denied = response->status == HTTP_STATUS_FORBIDDEN || response->advice != NULL;
 }
 
 /* The error page of a proxy may quote the request. */
@@ -153,7 +153,7 @@ static void token_hide(struct client_response *response, const char *token)
 void advice_give(struct client_response *response, CURLcode code,
                  const struct credentials *credentials)
 {
-    if (response->status >= STATUS_BAD_REQUEST) {
+    if (response->status >= HTTP_STATUS_BAD_REQUEST) {
         token_hide(response, credentials->token);
         refusal_advise(response, credentials);
     } else if (code != CURLE_OK) {

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "base/equal.h"
+#include "base/net/http_status.h"
 #include "base/text/json_write.h"
 #include "base/text/rfc3339.h"
 #include "cli/backoff.h"
@@ -24,8 +25,6 @@ enum {
     RENEWAL_RETRY_MS = 10 * 1000,
     LOGOUT_MS = 1000,
     REASON_SIZE_MAX = 200,
-    STATUS_OK = 200,
-    STATUS_FORBIDDEN = 403,
 };
 
 /* Whether a request can be sent even if the login before it fails. */
@@ -162,7 +161,7 @@ static bool token_take(const struct client_request *cause, struct client_respons
         memcpy(login.token, secret.data, secret.size);
         login.token[secret.size] = '\0';
         renewal_schedule(token);
-    } else if (response->status == STATUS_OK) {
+    } else if (response->status == HTTP_STATUS_OK) {
         rk_buf_reset(&response->body);
         rk_buf_append_text(&response->body, "the response has no SecretID");
     }
@@ -188,7 +187,7 @@ static void jwt_send(struct client_request request, struct rk_bytes jwt,
     transfer_do(&request, &plain, response);
     rk_buf_done(&body);
     /* The error page of a proxy may quote the request. */
-    if (response->status != STATUS_OK && response->body.size > 0 &&
+    if (response->status != HTTP_STATUS_OK && response->body.size > 0 &&
         memmem(response->body.data, response->body.size, jwt.data, jwt.size) != NULL) {
         rk_buf_reset(&response->body);
     }
@@ -212,7 +211,7 @@ static void failure_translate(struct client_response *response)
     (void)snprintf(response->error, sizeof(response->error), FAILURE "%.*s", (int)text.size,
                    (const char *)text.data);
     rk_buf_done(&text);
-    if (response->status == STATUS_FORBIDDEN) {
+    if (response->status == HTTP_STATUS_FORBIDDEN) {
         response->advice = "the login was refused: check RAFTKV_LOGIN_METHOD and RAFTKV_LOGIN_FILE";
     } else {
         response->status = 0;
@@ -274,7 +273,7 @@ void auto_login_prepare(const struct client_request *request)
 
 static bool rejects_token(const struct client_response *response)
 {
-    return transfer_credentials()->is_of_login && response->status == STATUS_FORBIDDEN &&
+    return transfer_credentials()->is_of_login && response->status == HTTP_STATUS_FORBIDDEN &&
            rk_bytes_equal_text(rk_buf_bytes(&response->body), "ACL not found");
 }
 

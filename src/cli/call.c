@@ -1,9 +1,8 @@
 #include "cli/call.h"
 
+#include "base/net/http_status.h"
 #include "cli/output.h"
 #include "cli/readable.h"
-
-enum { STATUS_OK = 200 };
 
 struct call call_begin(const struct cli *cli, const char *method, const char *path,
                        const char *name)
@@ -73,7 +72,7 @@ bool call_send(struct call *call)
         response->node = "";
         (void)snprintf(response->error, sizeof(response->error), "an argument is too long");
     }
-    return response->status == STATUS_OK;
+    return response->status == HTTP_STATUS_OK;
 }
 
 enum cli_exit call_refused(const struct call *call)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/net/http_status.h"
 #include "cli/backoff.h"
 #include "cli/call.h"
 #include "cli/entry.h"
@@ -12,10 +13,6 @@
 #include "cli/stream_rights.h"
 
 enum {
-    STATUS_OK = 200,
-    STATUS_FORBIDDEN = 403,
-    STATUS_BUSY = 429,
-    STATUS_FAILED = 500,
     SILENCE_S = 20, /* nodes send a keep-alive every 15 s */
     PAUSE_MS = 500,
     DENIED_PAUSE_MS = 1000, /* pause while waiting for a permission or a restore */
@@ -99,7 +96,7 @@ static bool cluster_has_data(const struct watch *watch, const char *cluster)
  * because an empty listing would look like a deletion. */
 static void cluster_check(struct watch *watch, const struct client_response *response)
 {
-    if (response->status == STATUS_OK && cluster_has_data(watch, response->cluster)) {
+    if (response->status == HTTP_STATUS_OK && cluster_has_data(watch, response->cluster)) {
         cli_note(watch->cli, "starting over with the data of a different cluster");
         memcpy(watch->cluster, response->cluster, sizeof(watch->cluster));
         (void)snprintf(watch->events.last_id, sizeof(watch->events.last_id), "0");
@@ -170,12 +167,13 @@ static bool on_bytes(void *context, struct rk_bytes bytes)
 
 static bool may_come_back(struct watch *watch, const struct client_response *response)
 {
-    if (response->status == STATUS_FORBIDDEN) {
+    if (response->status == HTTP_STATUS_FORBIDDEN) {
         return response->lacks_right || client_is_other_cluster(response, watch->cluster) ||
                credentials_may_be_rotating(&watch->cli->credentials, &watch->denied_since_ms);
     }
-    return response->status == 0 || response->status == STATUS_OK ||
-           response->status == STATUS_BUSY || response->status == STATUS_FAILED;
+    return response->status == 0 || response->status == HTTP_STATUS_OK ||
+           response->status == HTTP_STATUS_TOO_MANY_REQUESTS ||
+           response->status == HTTP_STATUS_INTERNAL_SERVER_ERROR;
 }
 
 /* Reads the stream until the connection ends. Returns whether a node accepted the request. */
@@ -201,13 +199,13 @@ static bool follow(struct watch *watch, const char *url, struct client_response 
         rights_check(watch, response);
         return true;
     }
-    if (response->status == STATUS_OK && response->error[0] != '\0' && !watch->has_begun) {
+    if (response->status == HTTP_STATUS_OK && response->error[0] != '\0' && !watch->has_begun) {
         response->status = 0; /* the first read broke off after its headers */
     }
-    if (response->status == STATUS_OK && response->error[0] != '\0' && !watch->is_over) {
+    if (response->status == HTTP_STATUS_OK && response->error[0] != '\0' && !watch->is_over) {
         cli_note(watch->cli, "lost the connection to %s, reconnecting", response->node);
     }
-    return response->status == STATUS_OK;
+    return response->status == HTTP_STATUS_OK;
 }
 
 static enum cli_exit watch_run(struct watch *watch, const char *url, uint64_t timeout_ms)

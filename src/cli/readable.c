@@ -4,12 +4,13 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
+#include "base/net/http_status.h"
 #include "base/text/parse.h"
 #include "cli/advice.h"
 #include "cli/output.h"
 #include "cli/reply.h"
 
-enum { STATUS_OK = 200, STATUS_NOT_FOUND = 404, PROBE_MS = 10 * 1000, SHOWN_SIZE_MAX = 160 };
+enum { PROBE_MS = 10 * 1000, SHOWN_SIZE_MAX = 160 };
 
 static void deny(const struct cli *cli, const char *part, const char *name,
                  struct client_response *response)
@@ -83,6 +84,6 @@ bool readable_probe(const struct cli *cli, bool is_node, const char *name,
     if (response->readable.extent == CLIENT_READS_NONE) {
         deny(cli, "", name, response);
     }
-    return response->status == STATUS_OK ||
-           (response->status == STATUS_NOT_FOUND && response->index != 0);
+    return response->status == HTTP_STATUS_OK ||
+           (response->status == HTTP_STATUS_NOT_FOUND && response->index != 0);
 }

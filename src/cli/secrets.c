@@ -4,14 +4,13 @@
 
 #include "apps/json.h"
 #include "base/equal.h"
+#include "base/net/http_status.h"
 #include "cli/output.h"
-
-enum { STATUS_NOT_FOUND = 404 };
 
 /* A 404 with another text may come from a proxy that does not forward this path. */
 static bool is_of_older_node(const struct client_response *response)
 {
-    return response->status == STATUS_NOT_FOUND &&
+    return response->status == HTTP_STATUS_NOT_FOUND &&
            rk_bytes_has_prefix(rk_buf_bytes(&response->body), output_text("Invalid URL path"));
 }
 

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/min.h"
+#include "base/net/http_status.h"
 #include "cli/advice.h"
 #include "cli/backoff.h"
 #include "cli/connections.h"
@@ -23,9 +24,6 @@ enum {
     PROGRESS_POLL_MS = 50,
     POLL_MS = 1000,
     STATUS_NO_ANSWER = 0,
-    STATUS_OK = 200,
-    STATUS_FORBIDDEN = 403,
-    STATUS_FAILED = 500,
 };
 
 static struct nodes *nodes;
@@ -512,7 +510,7 @@ static void attempts_report(const struct attempts *attempts, const struct transf
     struct client_response *response = transfer->response;
 
     if (response->status == STATUS_NO_ANSWER && transfer->is_unsent && attempts->node != NULL) {
-        response->status = STATUS_FAILED;
+        response->status = HTTP_STATUS_INTERNAL_SERVER_ERROR;
         response->advice = NULL;
         response->is_denied = false;
         response->node = attempts->node;
@@ -528,13 +526,13 @@ static void attempts_report(const struct attempts *attempts, const struct transf
 static bool has_stream_ended(const struct transfer *transfer)
 {
     return transfer->is_stream && *transfer->request->url == '/' && transfer->own_fault == NULL &&
-           transfer->response->status == STATUS_OK;
+           transfer->response->status == HTTP_STATUS_OK;
 }
 
 /* The token may have been replaced and revoked while the request waited. A 403 means that nothing was done. */
 static bool has_token_rotated(const struct transfer *transfer)
 {
-    return transfer->response->status == STATUS_FORBIDDEN && !transfer->is_read_once &&
+    return transfer->response->status == HTTP_STATUS_FORBIDDEN && !transfer->is_read_once &&
            credentials_reload(credentials);
 }
 

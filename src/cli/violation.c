@@ -1,10 +1,9 @@
 #include "cli/violation.h"
 
 #include "base/equal.h"
+#include "base/net/http_status.h"
 #include "cli/output.h"
 #include "cli/reply.h"
-
-enum { STATUS_VIOLATION = 422 };
 
 static void member_print(FILE *file, const char *label, const json_t *violation, const char *name)
 {
@@ -38,7 +37,7 @@ void violation_print(FILE *file, const json_t *violation)
 
 json_t *violation_parse(const struct client_response *response)
 {
-    if (response->status != STATUS_VIOLATION || response->body.size == 0) {
+    if (response->status != HTTP_STATUS_UNPROCESSABLE_CONTENT || response->body.size == 0) {
         return NULL;
     }
     json_t *violation = json_loadb((const char *)response->body.data, response->body.size, 0, NULL);

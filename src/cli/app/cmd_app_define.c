@@ -1,6 +1,7 @@
 /* raftkv app set, apply, show and delete: manage the definitions of apps. */
 #include <stdlib.h>
 
+#include "base/net/http_status.h"
 #include "cli/app/app_definition.h"
 #include "cli/app/app_summary.h"
 #include "cli/app/manifest.h"
@@ -13,8 +14,6 @@
 #include "cli/secrets.h"
 #include "cli/warning.h"
 
-enum { STATUS_NOT_FOUND = 404, STATUS_REJECTED = 422 };
-
 static const char definition_path[] = "/v1/apps/definition/";
 
 /* Returns the stored definition, which the caller owns. It is an empty object if there is none, or NULL after an error. */
@@ -24,7 +23,7 @@ static json_t *definition_fetch(struct call *call, const char *name)
     if (call_send(call) && call_json(call) != NULL) {
         return json_incref(call->json);
     }
-    if (call->response.status == STATUS_NOT_FOUND) {
+    if (call->response.status == HTTP_STATUS_NOT_FOUND) {
         return json_object();
     }
     (void)call_refused(call);
@@ -182,7 +181,7 @@ static void change_print(FILE *file, const char *name, const json_t *live, const
 /* Returns whether to go on after the failed request. A dry run reports every definition that would be rejected. */
 static bool rejection_note(struct apply *apply, const char *name)
 {
-    if (!apply->is_dry_run || apply->call.response.status != STATUS_REJECTED) {
+    if (!apply->is_dry_run || apply->call.response.status != HTTP_STATUS_UNPROCESSABLE_CONTENT) {
         return false;
     }
     /* The server's message may quote a secret layer, and a preview is meant to be passed on. */

@@ -1,5 +1,6 @@
 /* raftkv app promote, abort, retry and rollback: steer the rollout of an app. */
 #include "base/equal.h"
+#include "base/net/http_status.h"
 #include "cli/app/comparison.h"
 #include "cli/app/rollout_wait.h"
 #include "cli/confirm.h"
@@ -61,7 +62,7 @@ static enum cli_exit preview_print(const struct cli *cli, const struct args *arg
     struct call call = rollback_call(cli, args, "GET", target);
     const bool has_preview = call_send(&call);
 
-    if (!has_preview && call.response.status != 405) {
+    if (!has_preview && call.response.status != HTTP_STATUS_METHOD_NOT_ALLOWED) {
         return call_end(&call, call_refused(&call));
     }
     if (!has_preview && args->secrets_choice != NULL && strcmp(args->secrets_choice, "keep") == 0) {

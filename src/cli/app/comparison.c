@@ -5,11 +5,10 @@
 #include "apps/json.h"
 #include "base/assert.h"
 #include "base/equal.h"
+#include "base/net/http_status.h"
 #include "cli/diff.h"
 #include "cli/output.h"
 #include "cli/secrets.h"
-
-enum { STATUS_FORBIDDEN = 403 };
 
 bool app_reference_parse(const struct cli *cli, const char *operand, struct app_reference *ret)
 {
@@ -60,7 +59,7 @@ static bool whole_request(struct call *call, bool *ret_is_denied)
 {
     const bool is_ok = call_send(call);
 
-    *ret_is_denied = call->response.status == STATUS_FORBIDDEN;
+    *ret_is_denied = call->response.status == HTTP_STATUS_FORBIDDEN;
     if (!is_ok && !*ret_is_denied) {
         (void)call_refused(call);
     }

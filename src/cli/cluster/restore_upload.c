@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/heap.h"
+#include "base/net/http_status.h"
 #include "cli/call.h"
 #include "cli/cluster/survey.h"
 #include "cli/output.h"
@@ -68,8 +69,8 @@ static void upload_send(struct upload *upload, snap_read *read, void *context, u
 /* Version 0.1.0 treats the body as that of any unknown path, for which it may be too large. */
 static bool node_may_lack_path(const struct client_response *response)
 {
-    return response->status == 404 ||
-           (response->status == 413 &&
+    return response->status == HTTP_STATUS_NOT_FOUND ||
+           (response->status == HTTP_STATUS_CONTENT_TOO_LARGE &&
             !rk_bytes_has_prefix(rk_buf_bytes(&response->body), output_text(NOT_RESTORED)));
 }
 
@@ -197,7 +198,7 @@ bool restore_upload(const struct cli *cli, const struct args *args, struct backu
     if (node_lacks_key(&upload.response) && summary->decrypted_size > 0) {
         decrypted_send(&upload, disk, summary->decrypted_size);
     }
-    const bool is_restored = upload.response.status == 200;
+    const bool is_restored = upload.response.status == HTTP_STATUS_OK;
     if (is_restored && survey != NULL) {
         plaintext_members_print(cli->err, survey);
     }

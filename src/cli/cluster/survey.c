@@ -4,11 +4,10 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/net/http_status.h"
 #include "base/text/rfc3339.h"
 #include "cli/call.h"
 #include "cli/reply.h"
-
-enum { STATUS_FORBIDDEN = 403 };
 
 /* A member that the leader has lost contact with may since have stopped or changed its settings. */
 static void listed_encryption_take(struct survey_row *row, const json_t *member)
@@ -300,7 +299,7 @@ static bool rows_take(const struct cli *cli, const struct client_response *respo
                       struct survey *survey)
 {
     json_t *members = reply_parse(response);
-    const bool is_denied = response->status == STATUS_FORBIDDEN && response->advice != NULL;
+    const bool is_denied = response->status == HTTP_STATUS_FORBIDDEN && response->advice != NULL;
     const bool is_taken = json_is_array(members) || is_denied;
 
     if (is_taken) {

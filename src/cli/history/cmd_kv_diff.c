@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/min.h"
+#include "base/net/http_status.h"
 #include "base/text/json_write.h"
 #include "cli/diff.h"
 #include "cli/history/history_call.h"
@@ -12,7 +13,7 @@
 #include "cli/reply.h"
 #include "cli/secrets.h"
 
-enum { PAGE_SIZE_MAX = 1000, STATUS_GONE = 410 };
+enum { PAGE_SIZE_MAX = 1000 };
 
 /* The keys at one point. */
 struct side {
@@ -85,7 +86,7 @@ static bool side_read(struct comparison *comparison, const struct point *point, 
     struct history_call *call = &comparison->call;
     bool is_read = side_request(call, point, false);
 
-    if (!is_read && call->http.response.status == STATUS_GONE && call->is_recursive &&
+    if (!is_read && call->http.response.status == HTTP_STATUS_GONE && call->is_recursive &&
         point != NULL) {
         is_read = erased_read(comparison, point) && side_request(call, point, true);
     }

@@ -1,13 +1,12 @@
 /* raftkv kv forget: erases the history of a key or folder. */
 #include <string.h>
 
+#include "base/net/http_status.h"
 #include "cli/call.h"
 #include "cli/confirm.h"
 #include "cli/history/history_call.h"
 #include "cli/kv/key_record.h"
 #include "cli/output.h"
-
-enum { STATUS_FORBIDDEN = 403 };
 
 /* Finds out whether a listing has an entry that the token may read. Returns false after it has reported an error. */
 static bool listing_has_entry(struct history_call *call, const char *listing, bool *ret)
@@ -16,7 +15,7 @@ static bool listing_has_entry(struct history_call *call, const char *listing, bo
     url_parameter(&call->http.url, listing, "");
     url_number(&call->http.url, "limit", 1);
     if (!history_call_send(call, "GET") && !history_call_is_empty(call) &&
-        call->http.response.status != STATUS_FORBIDDEN &&
+        call->http.response.status != HTTP_STATUS_FORBIDDEN &&
         call->http.response.readable.extent != CLIENT_READS_NONE) {
         (void)history_call_refused(call);
         return false;

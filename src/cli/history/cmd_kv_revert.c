@@ -1,6 +1,7 @@
 /* raftkv kv revert: shows the plan of a rollback, asks for confirmation, and applies it. */
 #include <string.h>
 
+#include "base/net/http_status.h"
 #include "cli/confirm.h"
 #include "cli/history/history_call.h"
 #include "cli/history/revert_batches.h"
@@ -10,7 +11,6 @@
 #include "cli/schema/precheck.h"
 
 enum {
-    STATUS_TOO_LARGE = 413,
     SHOWN_MAX = 100, /* changes listed before the question */
 };
 
@@ -268,7 +268,7 @@ static bool plan_apply(struct revert *revert)
         revert->progress.index = reply_take_number(call->http.json, "Index");
         return true;
     }
-    const bool is_too_large = call->http.response.status == STATUS_TOO_LARGE;
+    const bool is_too_large = call->http.response.status == HTTP_STATUS_CONTENT_TOO_LARGE;
     if (is_too_large && allows_batches(revert)) {
         return revert_batches_apply(call, &revert->progress);
     }

@@ -2,13 +2,12 @@
 
 #include <string.h>
 
+#include "base/net/http_status.h"
 #include "base/text/parse.h"
 #include "cli/history/history_support.h"
 #include "cli/kv/key_record.h"
 #include "cli/output.h"
 #include "cli/readable.h"
-
-enum { STATUS_DISABLED = 409, STATUS_NOT_FOUND = 404 };
 
 bool history_call_init(struct history_call *call, const struct cli *cli, const struct args *args)
 {
@@ -54,10 +53,11 @@ bool history_call_send(struct history_call *call, const char *method)
 
 bool history_call_is_empty(const struct history_call *call)
 {
-    if (call->is_history_optional && call->http.response.status == STATUS_DISABLED) {
+    /* A 409 means that the history is disabled. */
+    if (call->is_history_optional && call->http.response.status == HTTP_STATUS_CONFLICT) {
         return true;
     }
-    return call->http.response.status == STATUS_NOT_FOUND && call->http.response.index != 0;
+    return call->http.response.status == HTTP_STATUS_NOT_FOUND && call->http.response.index != 0;
 }
 
 enum cli_exit history_call_refused(const struct history_call *call)

@@ -1,8 +1,7 @@
 #include "cli/history/history_support.h"
 
+#include "base/net/http_status.h"
 #include "cli/call.h"
-
-enum { STATUS_OK = 200, STATUS_BAD_REQUEST = 400, STATUS_NOT_FOUND = 404 };
 
 static void old_node_report(const struct cli *cli, const char *node)
 {
@@ -18,19 +17,19 @@ bool history_support_require(const struct cli *cli)
 
     (void)call_send(&call);
     const uint32_t status = call.response.status; /* even a 403 shows that the route exists */
-    if (status == STATUS_NOT_FOUND) {
+    if (status == HTTP_STATUS_NOT_FOUND) {
         old_node_report(cli, call.response.node);
     } else if (status == 0) {
         (void)cli_refused(cli, cli->what, &call.response);
     }
     call_done(&call);
-    return status != STATUS_NOT_FOUND && status != 0;
+    return status != HTTP_STATUS_NOT_FOUND && status != 0;
 }
 
 bool history_support_honors_at(const struct cli *cli, const struct client_response *response)
 {
     if (response->has_at ||
-        (response->status != STATUS_OK && response->status != STATUS_NOT_FOUND)) {
+        (response->status != HTTP_STATUS_OK && response->status != HTTP_STATUS_NOT_FOUND)) {
         return true;
     }
     old_node_report(cli, response->node);
@@ -40,7 +39,7 @@ bool history_support_honors_at(const struct cli *cli, const struct client_respon
 enum cli_exit history_support_refused(const struct cli *cli, const struct client_response *response)
 {
     const bool may_be_old =
-        response->status == STATUS_BAD_REQUEST || response->status == STATUS_NOT_FOUND;
+        response->status == HTTP_STATUS_BAD_REQUEST || response->status == HTTP_STATUS_NOT_FOUND;
 
     return may_be_old && !history_support_require(cli) ? CLI_REFUSED
                                                        : cli_refused(cli, cli->what, response);

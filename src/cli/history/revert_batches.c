@@ -4,15 +4,13 @@
 
 #include "base/clock.h"
 #include "base/min.h"
+#include "base/net/http_status.h"
 #include "base/text/typed.h"
 #include "cli/output.h"
 #include "cli/reply.h"
 #include "cli/signals.h"
 
 enum {
-    STATUS_OK = 200,
-    STATUS_GONE = 410,
-    STATUS_TOO_LARGE = 413,
     BODY_SIZE_MAX = 1 << 20, /* in base64, the largest batch that the server accepts */
     RETRY_MS = 60 * 1000,
     RETRY_PAUSE_MS = 200,
@@ -194,7 +192,8 @@ static size_t body_make(const struct batches *batches, const json_t *restores, s
 /* Halves the batch size after a 413, which means that the batch takes too much work to validate or apply. */
 static bool batch_shrink(struct batches *batches, uint64_t rejected_count)
 {
-    if (batches->call->http.response.status != STATUS_TOO_LARGE || rejected_count < 2) {
+    if (batches->call->http.response.status != HTTP_STATUS_CONTENT_TOO_LARGE ||
+        rejected_count < 2) {
         return false;
     }
     batches->size = rejected_count / 2;
@@ -282,7 +281,7 @@ static void remedy_report(struct batches *batches)
     if (history_call_send(call, "GET")) {
         fprintf(call->http.cli->err,
                 "raftkv: run the command again with --to %s to plan the rest\n", to);
-    } else if (call->http.response.status == STATUS_GONE) {
+    } else if (call->http.response.status == HTTP_STATUS_GONE) {
         fprintf(call->http.cli->err,
                 "raftkv: the history no longer reaches back to index %s; recover the remaining "
                 "keys from a backup\n",
@@ -299,7 +298,7 @@ static void failure_report(struct batches *batches)
 {
     const struct revert_progress *progress = batches->progress;
 
-    if (batches->call->http.response.status != STATUS_OK) {
+    if (batches->call->http.response.status != HTTP_STATUS_OK) {
         (void)history_call_refused(batches->call);
     }
     if (progress->changed == 0 && !batches->is_in_doubt) {

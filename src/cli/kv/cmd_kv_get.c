@@ -1,6 +1,7 @@
 /* raftkv kv get: prints one value, or a line for each key under a prefix. */
 #include <jansson.h>
 
+#include "base/net/http_status.h"
 #include "cli/call.h"
 #include "cli/entry.h"
 #include "cli/history/history_support.h"
@@ -8,8 +9,6 @@
 #include "cli/output.h"
 #include "cli/readable.h"
 #include "cli/terminal.h"
-
-enum { STATUS_OK = 200, STATUS_NOT_FOUND = 404 };
 
 /* On a terminal, the shell prompt would follow the value on the same line. Other output gets the exact bytes. */
 static bool lacks_line_end(struct rk_bytes value)
@@ -62,14 +61,14 @@ static enum cli_exit get_answer(const struct cli *cli, const struct args *args,
     if (args_has(args, ARGS_AT) && !history_support_honors_at(cli, response)) {
         return CLI_REFUSED;
     }
-    if (response->status == STATUS_NOT_FOUND && response->body.size == 0) {
+    if (response->status == HTTP_STATUS_NOT_FOUND && response->body.size == 0) {
         if (args_has(args, ARGS_RECURSE)) {
             fputs(args->json ? "[]\n" : "", cli->out); /* an empty prefix is not an error */
             return CLI_DONE;
         }
         return cli_fail(cli, CLI_REFUSED, "no such key: %s", args_operand(args, 0));
     }
-    if (response->status != STATUS_OK) {
+    if (response->status != HTTP_STATUS_OK) {
         return cli_refused(cli, "kv get", response);
     }
     if (args_has(args, ARGS_RECURSE) && !args->json) {

@@ -5,6 +5,7 @@
 
 #include "backup/backup_keys.h"
 #include "backup/consul_snapshot.h"
+#include "base/net/http_status.h"
 #include "cli/cluster/backup_disk.h"
 #include "cli/kv/backup_secrets.h"
 #include "cli/kv/kv_file.h"
@@ -13,7 +14,7 @@
 #include "cli/readable.h"
 #include "cli/url.h"
 
-enum { STATUS_OK = 200, STATUS_NOT_FOUND = 404, SILENCE_S = 30 };
+enum { SILENCE_S = 30 };
 
 struct reading {
     const struct cli *cli;
@@ -76,11 +77,11 @@ static enum cli_exit listing_check(const struct reading *reading, struct client_
         return CLI_REFUSED;
     }
     (void)readable_require(cli, source->prefix, response);
-    if (response->status != STATUS_OK &&
-        (response->status != STATUS_NOT_FOUND || response->body.size > 0)) {
+    if (response->status != HTTP_STATUS_OK &&
+        (response->status != HTTP_STATUS_NOT_FOUND || response->body.size > 0)) {
         return cli_refused(cli, cli->what, response);
     }
-    if (response->status == STATUS_OK && !reading->split.is_closed) {
+    if (response->status == HTTP_STATUS_OK && !reading->split.is_closed) {
         return cli_fail(cli, CLI_REFUSED, "%s: the response was cut off after %llu keys",
                         response->node, (unsigned long long)reading->count);
     }

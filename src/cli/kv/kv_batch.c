@@ -4,10 +4,10 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
+#include "base/net/http_status.h"
 #include "base/text/parse.h"
 
 enum {
-    STATUS_TOO_LARGE = 413,
     BATCH_SIZE_MAX = 768 * 1024, /* key and value bytes; a Raft command is limited to 1 MiB */
     BODY_SIZE_MAX = 6 << 20,
     OP_SIZE = 128, /* overhead per operation */
@@ -83,6 +83,7 @@ bool kv_batch_was_too_large(const struct client_response *response)
 {
     static const char start[] = "Transaction";
 
-    return response->status == STATUS_TOO_LARGE && response->body.size >= strlen(start) &&
+    return response->status == HTTP_STATUS_CONTENT_TOO_LARGE &&
+           response->body.size >= strlen(start) &&
            memcmp(response->body.data, start, strlen(start)) == 0;
 }

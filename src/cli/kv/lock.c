@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/limits.h"
+#include "base/net/http_status.h"
 #include "base/text/json_write.h"
 #include "cli/backoff.h"
 #include "cli/kv/kv_file.h"
@@ -14,9 +15,6 @@ enum {
     RENEWALS = 3,     /* per TTL */
     ANSWER_MS = 1000, /* minimum request timeout; the guard enforces a shorter TTL */
     RETRY_MS = 200,
-    STATUS_OK = 200,
-    STATUS_NOT_FOUND = 404,
-    STATUS_CONFLICT = 409,
     OUTRUN_MAX = 10,                       /* retries after concurrent writes of the key */
     BODY_SIZE_MAX = 2 * RK_VALUE_SIZE_MAX, /* the value in base64, plus the JSON around it */
 };
@@ -93,11 +91,11 @@ enum lock_answer lock_renew(struct lock *lock)
 
     call_next(&lock->call, "PUT", "/v1/session/renew/", lock->session);
     request_send(lock, (struct client_request){0});
-    if (lock->call.response.status == STATUS_OK) {
+    if (lock->call.response.status == HTTP_STATUS_OK) {
         lock->renewed_ms = sent_ms;
         return LOCK_YES;
     }
-    return lock->call.response.status == STATUS_NOT_FOUND ? LOCK_NO : LOCK_UNCLEAR;
+    return lock->call.response.status == HTTP_STATUS_NOT_FOUND ? LOCK_NO : LOCK_UNCLEAR;
 }
 
 /* The key's content, which locking and unlocking must preserve. */
@@ -116,13 +114,13 @@ static enum lock_answer content_read(struct lock *lock, struct content *ret)
 
     call_next(&lock->call, "GET", "/v1/kv/", lock->name);
     request_send(lock, (struct client_request){0});
-    if (answer->status == STATUS_NOT_FOUND && answer->body.size == 0) {
+    if (answer->status == HTTP_STATUS_NOT_FOUND && answer->body.size == 0) {
         return LOCK_YES;
     }
     const json_t *entries = call_json(&lock->call);
     ret->index = reply_take_number(json_array_get(entries, 0), "ModifyIndex");
     if (ret->index == 0) {
-        return answer->status == STATUS_OK ? LOCK_UNCLEAR : answer_of(answer);
+        return answer->status == HTTP_STATUS_OK ? LOCK_UNCLEAR : answer_of(answer);
     }
     const bool is_read = kv_file_begin(&file, rk_buf_bytes(&answer->body)) == RK_OK &&
                          kv_file_next(&file, &entry, &has) == RK_OK && has;
@@ -178,12 +176,12 @@ static enum lock_answer ops_answer(const struct client_response *answer)
 {
     static const char refused[] = "\"OpIndex\":1";
 
-    if (answer->status == STATUS_CONFLICT) {
+    if (answer->status == HTTP_STATUS_CONFLICT) {
         return memmem(answer->body.data, answer->body.size, refused, strlen(refused)) != NULL
                    ? LOCK_NO
                    : LOCK_UNCLEAR;
     }
-    return answer->status == STATUS_OK ? LOCK_YES : answer_of(answer);
+    return answer->status == HTTP_STATUS_OK ? LOCK_YES : answer_of(answer);
 }
 
 static enum lock_answer key_write_once(struct lock *lock, const char *verb)
@@ -210,8 +208,8 @@ static enum lock_answer key_write(struct lock *lock, const char *verb)
 {
     enum lock_answer answer = key_write_once(lock, verb);
 
-    for (uint32_t i = 0;
-         i < OUTRUN_MAX && answer == LOCK_UNCLEAR && lock->call.response.status == STATUS_CONFLICT;
+    for (uint32_t i = 0; i < OUTRUN_MAX && answer == LOCK_UNCLEAR &&
+                         lock->call.response.status == HTTP_STATUS_CONFLICT;
          i++) {
         answer = key_write_once(lock, verb);
     }
@@ -254,7 +252,7 @@ enum lock_answer lock_look(struct lock *lock, uint64_t wait_ms)
     rk_buf_append_text(&lock->call.url, "ms");
     request_send(lock,
                  (struct client_request){.timeout_ms = (uint32_t)wait_ms, .is_blocking = true});
-    if (lock->call.response.status == STATUS_NOT_FOUND && lock->call.response.body.size == 0) {
+    if (lock->call.response.status == HTTP_STATUS_NOT_FOUND && lock->call.response.body.size == 0) {
         lock->index = 0;
         lock->is_free = true;
         return LOCK_NO;
@@ -271,7 +269,8 @@ static enum lock_answer session_end(struct lock *lock)
 {
     call_next(&lock->call, "PUT", "/v1/session/destroy/", lock->session);
     request_send(lock, (struct client_request){0});
-    return lock->call.response.status == STATUS_OK ? LOCK_YES : answer_of(&lock->call.response);
+    return lock->call.response.status == HTTP_STATUS_OK ? LOCK_YES
+                                                        : answer_of(&lock->call.response);
 }
 
 /* Unlocks first, because destroying the session alone would block the key for the lock delay. */

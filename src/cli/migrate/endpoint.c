@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/net/http_status.h"
 #include "base/text/parse.h"
 #include "cli/output.h"
 #include "cli/reply.h"
@@ -50,12 +51,13 @@ bool endpoint_is_busy(const struct endpoint *endpoint)
         response->status == HTTP_STATUS_TOO_MANY_REQUESTS || client_is_turned_away(response);
 
     for (size_t i = 0; i < sizeof(causes) / sizeof(causes[0]); i++) {
-        is_busy = is_busy ||
-                  (response->status >= HTTP_STATUS_FAILED && body_contains(response, causes[i]));
+        is_busy = is_busy || (response->status >= HTTP_STATUS_INTERNAL_SERVER_ERROR &&
+                              body_contains(response, causes[i]));
     }
     /* "leadership lost" leaves a write's outcome unknown, but the source only gets reads, so retry. */
-    is_busy = is_busy || (endpoint->is_source && response->status == HTTP_STATUS_FAILED &&
-                          body_contains(response, "leadership lost"));
+    is_busy =
+        is_busy || (endpoint->is_source && response->status == HTTP_STATUS_INTERNAL_SERVER_ERROR &&
+                    body_contains(response, "leadership lost"));
     return is_busy && response->outcome != CLIENT_OUTCOME_UNKNOWN;
 }
 

@@ -12,19 +12,6 @@
 
 #include "cli/migrate/report.h"
 
-enum {
-    HTTP_STATUS_OK = 200,
-    HTTP_STATUS_BAD_REQUEST = 400,
-    HTTP_STATUS_UNAUTHORIZED = 401, /* ACLs are disabled */
-    HTTP_STATUS_FORBIDDEN = 403,
-    HTTP_STATUS_NOT_FOUND = 404,
-    HTTP_STATUS_CONFLICT = 409,
-    HTTP_STATUS_TOO_LARGE = 413,
-    HTTP_STATUS_TOO_MANY_REQUESTS = 429,
-    HTTP_STATUS_FAILED = 500,
-    HTTP_STATUS_NOT_IMPLEMENTED = 501,
-};
-
 enum { CLUSTER_ID_SIZE = 64 };
 
 struct endpoint {

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/net/http_status.h"
 #include "cli/backoff.h"
 #include "cli/signals.h"
 

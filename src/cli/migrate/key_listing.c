@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/net/http_status.h"
 #include "base/text/json_read.h"
 #include "cli/kv/kv_file.h"
 

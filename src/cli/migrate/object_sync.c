@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/heap.h"
+#include "base/net/http_status.h"
 #include "base/text/parse.h"
 #include "cli/migrate/inventory_fetch.h"
 #include "cli/migrate/object_form.h"

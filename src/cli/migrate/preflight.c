@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/net/http_status.h"
 #include "cli/migrate/inventory.h"
 #include "cli/reply.h"
 

@@ -5,13 +5,14 @@
 #include "base/equal.h"
 #include "base/limits.h"
 #include "base/min.h"
+#include "base/net/http_status.h"
 #include "base/text/json_write.h"
 #include "cli/call.h"
 #include "cli/kv/key_record.h"
 #include "cli/output.h"
 #include "statemachine/apps/apps.h"
 
-enum { STATUS_NOT_FOUND = 404, STATUS_TOO_LARGE = 413, PAGE_APPS_MAX = 256 };
+enum { PAGE_APPS_MAX = 256 };
 
 void key_plan_init(struct key_plan *plan, const char *scope, bool is_prefix)
 {
@@ -179,7 +180,7 @@ static bool page_fetch(struct inquiry *it, size_t start, size_t count)
         call->json = json_loadb((const char *)response->body.data, response->body.size,
                                 JSON_ALLOW_NUL, NULL);
     } else if (body.overflowed) {
-        response->status = STATUS_TOO_LARGE;
+        response->status = HTTP_STATUS_CONTENT_TOO_LARGE;
     }
     rk_buf_done(&body);
     return is_ok && (count == 0 || reply_take_number(call->json, "Examined") > 0);
@@ -196,7 +197,7 @@ static bool pages_fetch(struct inquiry *it)
         count = rk_min_u64(count, total - start);
         while (!page_fetch(it, start, count)) {
             count /= 2;
-            if (it->call.response.status != STATUS_TOO_LARGE || count == 0) {
+            if (it->call.response.status != HTTP_STATUS_CONTENT_TOO_LARGE || count == 0) {
                 return false;
             }
         }
@@ -244,7 +245,7 @@ static bool failure_report(struct inquiry *it, const struct args *args)
 {
     const struct cli *cli = it->call.cli;
     struct client_response *response = &it->call.response;
-    const bool is_old = response->status == STATUS_NOT_FOUND;
+    const bool is_old = response->status == HTTP_STATUS_NOT_FOUND;
     const bool may_go_on =
         !args_has(args, ARGS_STRICT) && (is_old || !args_has(args, ARGS_DRY_RUN));
     const char *cause = "";
@@ -254,7 +255,7 @@ static bool failure_report(struct inquiry *it, const struct args *args)
     }
     if (is_old) {
         cause = ": that needs a server newer than 0.3.0";
-    } else if (response->status == STATUS_TOO_LARGE) {
+    } else if (response->status == HTTP_STATUS_CONTENT_TOO_LARGE) {
         cause = ": the changes to one app exceed max-request-size";
     } else {
         response->outcome = CLIENT_OUTCOME_NONE; /* the client treats every POST as a write */

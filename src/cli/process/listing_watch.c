@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/min.h"
+#include "base/net/http_status.h"
 #include "base/text/parse.h"
 #include "cli/backoff.h"
 #include "cli/first_read.h"
@@ -17,8 +18,6 @@ enum {
     TURN_MS = 50, /* minimum pause between blocking queries */
     RETRY_MS = 500,
     LISTING_SIZE_MAX = 64 << 20,
-    STATUS_OK = 200,
-    STATUS_NOT_FOUND = 404,
 };
 
 void listing_watch_init(struct listing_watch *watch, struct child *child, const struct args *args,
@@ -106,12 +105,12 @@ static bool missing_are_deleted(struct listing_watch *watch, const json_t *entri
         are_deleted =
             json_object_get(now, name) != NULL ||
             (readable_probe(watch->child->cli, is_node, name, watch->child->interrupts, &probe) &&
-             (is_node || probe.status == STATUS_NOT_FOUND));
+             (is_node || probe.status == HTTP_STATUS_NOT_FOUND));
     }
     if (!are_deleted) {
         struct rk_buf body = watch->answer.body; /* it has the listing's size limit */
         rk_buf_reset(&body);
-        rk_buf_append(&body, probe.body.data, probe.status == STATUS_OK ? 0 : probe.body.size);
+        rk_buf_append(&body, probe.body.data, probe.status == HTTP_STATUS_OK ? 0 : probe.body.size);
         watch->answer = probe;
         watch->answer.body = body;
     }
@@ -204,7 +203,7 @@ static enum update listing_replace(struct listing_watch *watch, struct rk_bytes 
     }
     if (may_hide_more(watch) && !missing_are_deleted(watch, entries)) {
         json_decref(entries);
-        return watch->answer.status == STATUS_OK ? UPDATE_OUTDATED : UPDATE_FAILED;
+        return watch->answer.status == HTTP_STATUS_OK ? UPDATE_OUTDATED : UPDATE_FAILED;
     }
     json_decref(watch->entries);
     watch->entries = entries;
@@ -217,10 +216,11 @@ static enum update listing_replace(struct listing_watch *watch, struct rk_bytes 
 /* A 404 without X-Consul-Index comes from a proxy and does not mean that the keys were deleted. */
 static struct rk_bytes listing_of(const struct client_response *answer)
 {
-    if (answer->status == STATUS_NOT_FOUND && answer->index != 0) {
+    if (answer->status == HTTP_STATUS_NOT_FOUND && answer->index != 0) {
         return (struct rk_bytes){.data = (const uint8_t *)"[]", .size = 2};
     }
-    return answer->status == STATUS_OK ? rk_buf_bytes(&answer->body) : (struct rk_bytes){.size = 0};
+    return answer->status == HTTP_STATUS_OK ? rk_buf_bytes(&answer->body)
+                                            : (struct rk_bytes){.size = 0};
 }
 
 /* With `wait_ms`, the request is a blocking query. */

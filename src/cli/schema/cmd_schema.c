@@ -1,12 +1,11 @@
 /* raftkv schema: manages the schemas of key prefixes, and checks values against them. */
+#include "base/net/http_status.h"
 #include "cli/call.h"
 #include "cli/input.h"
 #include "cli/output.h"
 #include "cli/reply.h"
 #include "cli/schema/source.h"
 #include "cli/violation.h"
-
-enum { STATUS_VIOLATION = 422 };
 
 static const char schema_path[] = "/v1/schema/";
 static const char check_path[] = "/v1/schema-check/";
@@ -186,7 +185,8 @@ static enum cli_exit value_check(const struct cli *cli, const struct args *args,
         /* A misspelt key must not pass a check in a pipeline. */
         result = cli_fail(cli, CLI_REFUSED, "no schema applies to this key");
     }
-    if (call.response.status == STATUS_VIOLATION) {
+    /* A 422 is a schema violation. */
+    if (call.response.status == HTTP_STATUS_UNPROCESSABLE_CONTENT) {
         result = CLI_INCOMPLETE;
     }
     if (result != CLI_REFUSED) {

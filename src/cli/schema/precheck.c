@@ -1,10 +1,11 @@
 #include "cli/schema/precheck.h"
 
+#include "base/net/http_status.h"
 #include "base/text/parse.h"
 #include "cli/output.h"
 #include "cli/reply.h"
 
-enum { STATUS_VIOLATION = 422, VIOLATIONS_MAX = 20 };
+enum { VIOLATIONS_MAX = 20 };
 
 static struct call *request_begin(struct precheck *check, const char *method, const char *path,
                                   struct rk_bytes key)
@@ -22,8 +23,9 @@ static void fail(struct precheck *check)
     progress_end(&check->progress);
     (void)cli_refused(check->cli, check->cli->what, response);
     check->faults_count++;
-    check->is_stopped =
-        response->status != STATUS_VIOLATION || check->faults_count == VIOLATIONS_MAX;
+    /* A 422 is a schema violation, after which more values can be checked. */
+    check->is_stopped = response->status != HTTP_STATUS_UNPROCESSABLE_CONTENT ||
+                        check->faults_count == VIOLATIONS_MAX;
 }
 
 void precheck_begin(struct precheck *check, const struct cli *cli)
@@ -63,7 +65,7 @@ bool precheck_rejects(struct precheck *check, struct rk_bytes key, struct rk_byt
     if (!is_valid) {
         fail(check);
     }
-    return call->response.status == STATUS_VIOLATION;
+    return call->response.status == HTTP_STATUS_UNPROCESSABLE_CONTENT;
 }
 
 void precheck_old_value(struct precheck *check, struct rk_bytes key, const struct point *at)

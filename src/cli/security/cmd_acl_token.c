@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "acl/secret.h"
+#include "base/net/http_status.h"
 #include "cli/reply.h"
 #include "cli/security/acl_grants.h"
 
@@ -73,7 +74,7 @@ static void missing_app_warn(const struct cli *cli, const char *name)
     struct call call = call_begin(cli, "GET", "/v1/apps/definition/", name);
 
     (void)fflush(cli->out); /* the secret must not be lost if this request is interrupted */
-    if (!call_send(&call) && call.response.status == 404) {
+    if (!call_send(&call) && call.response.status == HTTP_STATUS_NOT_FOUND) {
         cli_note(cli, "warning: the app %s does not exist", name);
     }
     call_done(&call);

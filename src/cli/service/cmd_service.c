@@ -1,6 +1,7 @@
 /* raftkv service: register, deregister, maintenance. */
 #include <string.h>
 
+#include "base/net/http_status.h"
 #include "base/text/parse.h"
 #include "cli/call.h"
 #include "cli/output.h"
@@ -9,8 +10,6 @@
 #include "cli/service/registration.h"
 #include "cli/service/service_node.h"
 #include "cli/warning.h"
-
-enum { STATUS_NOT_FOUND = 404 };
 
 /* Prepares a PUT that applies to one catalog node, unless --all was given. */
 static struct call service_call(const struct cli *cli, const struct args *args, const char *path,
@@ -27,7 +26,7 @@ static enum cli_exit service_run(struct call call, const struct args *args)
 {
     const enum cli_exit result = call_require(&call);
 
-    if (call.response.status == STATUS_NOT_FOUND && call.name != NULL &&
+    if (call.response.status == HTTP_STATUS_NOT_FOUND && call.name != NULL &&
         !args_has(args, ARGS_ALL)) {
         service_node_hint(call.cli, args, call.name);
     }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/net/http_status.h"
 #include "base/text/json_write.h"
 #include "base/text/parse.h"
 #include "cli/backoff.h"
@@ -21,10 +22,6 @@ enum {
     HANDOVER_POLL_MS = 50,
     PROBE_ID_SIZE = INSTANCE_NAME_SIZE + 32,
     HEADERS_SIZE_MAX = 64 << 10,
-    STATUS_OK = 200,
-    STATUS_NOT_FOUND = 404,
-    STATUS_CONFLICT = 409,
-    STATUS_FAILED = 500,
 };
 
 enum owner { OWNER_UNKNOWN, OWNER_NONE, OWNER_SELF, OWNER_OTHER };
@@ -329,7 +326,8 @@ static bool ttl_update(struct instance *instance)
     url_parameter(&call->url, "note", instance->failure);
     const bool is_updated = instance_send_in_order(instance);
     instance->is_registered = is_updated || client_may_pass(&instance->call.response);
-    instance->was_lost = instance->was_lost || instance->call.response.status == STATUS_NOT_FOUND;
+    instance->was_lost =
+        instance->was_lost || instance->call.response.status == HTTP_STATUS_NOT_FOUND;
     return is_updated;
 }
 
@@ -400,11 +398,12 @@ static bool deregister_own(struct instance *instance)
     struct call *call = request_begin(instance, "PUT", DEREGISTRATION_PATH, instance->id);
     url_parameter(&call->url, "check-notes", instance->notes);
     (void)call_send(call);
-    if (seen.owner == OWNER_SELF && answer->status == STATUS_FAILED && !client_may_pass(answer)) {
+    if (seen.owner == OWNER_SELF && answer->status == HTTP_STATUS_INTERNAL_SERVER_ERROR &&
+        !client_may_pass(answer)) {
         (void)put_empty(instance, DEREGISTRATION_PATH, instance->id);
     }
-    return answer->status == STATUS_OK || answer->status == STATUS_NOT_FOUND ||
-           answer->status == STATUS_CONFLICT;
+    return answer->status == HTTP_STATUS_OK || answer->status == HTTP_STATUS_NOT_FOUND ||
+           answer->status == HTTP_STATUS_CONFLICT;
 }
 
 bool instance_deregister(struct instance *instance)

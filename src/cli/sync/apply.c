@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/net/http_status.h"
 #include "base/text/json_write.h"
 #include "cli/call.h"
 #include "cli/kv/kv_batch.h"
@@ -10,8 +11,6 @@
 #include "cli/progress.h"
 
 enum {
-    STATUS_CONFLICT = 409,
-    STATUS_VIOLATION = 422,
     TXN_SIZE_MAX = RK_COMMAND_SIZE_MAX - 256,
     OP_SIZE_MIN = 20, /* bytes per operation, in addition to its key and value */
     CONFLICTS_SHOWN_MAX = 10,
@@ -144,12 +143,13 @@ static void cause_report(const struct cli *cli, struct batch batch,
                                   : NULL;
     const json_t *errors = json_object_get(reply, "Errors");
 
-    if (response->status == STATUS_CONFLICT && json_array_size(errors) > 0) {
+    if (response->status == HTTP_STATUS_CONFLICT && json_array_size(errors) > 0) {
         conflicts_report(cli, batch, errors);
     } else {
         (void)cli_refused(cli, cli->what, response);
     }
-    if (response->status == STATUS_VIOLATION) {
+    /* A 422 means that validation rejected a value. */
+    if (response->status == HTTP_STATUS_UNPROCESSABLE_CONTENT) {
         origin_report(cli, batch, reply);
     } else if (kv_batch_was_too_large(response)) {
         fputs(batches_advice, cli->err);
@@ -163,7 +163,8 @@ static void failure_report(const struct cli *cli, const struct plan *plan, struc
 {
     const uint32_t applied = (uint32_t)(batch.changes - plan->changes);
     const bool is_rejected = response->outcome == CLIENT_OUTCOME_NOT_DONE ||
-                             (response->status >= 400 && response->status < 500);
+                             (response->status >= HTTP_STATUS_BAD_REQUEST &&
+                              response->status < HTTP_STATUS_INTERNAL_SERVER_ERROR);
 
     if (is_rejected) {
         response->outcome = CLIENT_OUTCOME_NONE;

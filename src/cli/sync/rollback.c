@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "base/heap.h"
+#include "base/net/http_status.h"
 #include "base/text/parse.h"
 #include "cli/call.h"
 #include "cli/history/history_call.h"
@@ -15,9 +16,6 @@
 #include "cli/reply.h"
 
 enum {
-    STATUS_OK = 200,
-    STATUS_NOT_FOUND = 404,
-    STATUS_DISABLED = 409,
     /* With more changes, reading the history of the whole folder takes fewer requests. */
     SINGLE_KEYS_MAX = 32,
 };
@@ -154,7 +152,7 @@ static json_t *page_fetch(struct reader *reader, struct rk_bytes key, const char
     url_query(&reader->call.url, query);
     call_continue(&reader->call);
     (void)call_send(&reader->call);
-    if (response->status == STATUS_NOT_FOUND && response->index != 0) {
+    if (response->status == HTTP_STATUS_NOT_FOUND && response->index != 0) {
         return json_array();
     }
     json_t *page = reply_parse(response);
@@ -258,13 +256,14 @@ static void searches_conclude(const struct reader *reader, const struct cli *cli
 static void failure_report(const struct cli *cli, const struct client_response *response,
                            bool keeps)
 {
+    /* A 409 means that the history is disabled. */
     const bool has_no_history =
-        response->status == STATUS_DISABLED || response->status == STATUS_OK;
+        response->status == HTTP_STATUS_CONFLICT || response->status == HTTP_STATUS_OK;
 
     if (has_no_history && !keeps) {
         return;
     }
-    if (response->status == STATUS_OK) {
+    if (response->status == HTTP_STATUS_OK) {
         cli_note(cli, "%s: the node's version has no key history", response->node);
     } else {
         (void)cli_refused(cli, cli->what, response);

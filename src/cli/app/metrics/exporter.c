@@ -4,8 +4,9 @@
 #include <stdatomic.h>
 
 #include "base/heap.h"
+#include "base/net/http_status.h"
 
-enum { TIMEOUT_MS = 10 * 1000, BODY_SIZE_MAX = 16 << 20, STATUS_OK = 200 };
+enum { TIMEOUT_MS = 10 * 1000, BODY_SIZE_MAX = 16 << 20 };
 
 struct exporter {
     CURLM *multi;
@@ -89,7 +90,7 @@ const char *exporter_get(struct exporter *exporter, struct rk_bytes *ret)
                                          : curl_easy_strerror(result);
     }
     (void)curl_easy_getinfo(exporter->easy, CURLINFO_RESPONSE_CODE, &status);
-    if (status != STATUS_OK) {
+    if (status != HTTP_STATUS_OK) {
         (void)snprintf(exporter->failure, sizeof(exporter->failure), "HTTP status %d", (int)status);
         return exporter->failure;
     }

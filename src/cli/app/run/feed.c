@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/net/http_status.h"
 #include "base/text/parse.h"
 #include "cli/app/run/delivery.h"
 #include "cli/backoff.h"
@@ -18,10 +19,6 @@ enum {
     RETRY_MAX_MS = 4000,
     HEADERS_SIZE_MAX = 64 << 10,
     BODY_SIZE_MAX = 4 << 20,
-    STATUS_OK = 200,
-    STATUS_NOT_MODIFIED = 304,
-    STATUS_NOT_FOUND = 404,
-    STATUS_UNPROCESSABLE = 422,
 };
 
 void feed_init(struct feed *feed, struct child *child, const struct args *args)
@@ -100,7 +97,7 @@ static bool env_names_read(struct feed *feed, struct version *version)
 {
     struct call call = format_request(feed, version, true);
     json_t *names = call_send(&call) ? call_json(&call) : NULL;
-    const bool is_read = names != NULL || call.response.status == STATUS_UNPROCESSABLE;
+    const bool is_read = names != NULL || call.response.status == HTTP_STATUS_UNPROCESSABLE_CONTENT;
 
     for (void *at = json_object_iter(names); at != NULL; at = json_object_iter_next(names, at)) {
         (void)json_object_iter_set_new(names, at, json_true());
@@ -207,7 +204,7 @@ static bool offer_read(struct feed *feed, bool is_of_instance)
     (void)snprintf(condition, sizeof(condition), "If-None-Match: %s", feed->etag);
     call->request.header = feed->etag[0] != '\0' ? condition : NULL;
     memcpy(call->request.interrupts, feed->child->interrupts, sizeof(call->request.interrupts));
-    const bool is_answered = call_send(call) || call->response.status == STATUS_NOT_MODIFIED;
+    const bool is_answered = call_send(call) || call->response.status == HTTP_STATUS_NOT_MODIFIED;
     call->request.header = NULL;
     feed->is_incomplete = false;
     feed->index =
@@ -216,7 +213,7 @@ static bool offer_read(struct feed *feed, bool is_of_instance)
         return false;
     }
     if (!offer_take(feed, is_of_instance)) {
-        if (!feed->is_incomplete || call->response.status == STATUS_OK) {
+        if (!feed->is_incomplete || call->response.status == HTTP_STATUS_OK) {
             rk_buf_reset(&call->response.body); /* it would be printed, and may hold settings */
             rk_buf_append_text(&call->response.body, "the response is not a version of an app");
         }
@@ -270,8 +267,9 @@ static bool first_read(struct feed *feed)
     call_next(&feed->call, "GET", "/v1/app/", feed->args->words[2]);
     feed->call.request.timeout_ms = FIRST_ANSWER_MS;
     while (!offer_read(feed, false)) {
-        const bool may_appear = (response->status == STATUS_NOT_FOUND || feed->is_incomplete) &&
-                                rk_monotonic_ms() < until_ms;
+        const bool may_appear =
+            (response->status == HTTP_STATUS_NOT_FOUND || feed->is_incomplete) &&
+            rk_monotonic_ms() < until_ms;
         if (!may_appear && !first_read_may_retry(until_ms, response)) {
             return false;
         }

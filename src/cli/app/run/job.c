@@ -2,9 +2,10 @@
 #include <inttypes.h>
 
 #include "base/clock.h"
+#include "base/net/http_status.h"
 #include "cli/app/run/wrapper.h"
 
-enum { OUTCOME_MS = 15 * 1000, OUTCOME_RETRY_MS = 250, STATUS_OK = 200 };
+enum { OUTCOME_MS = 15 * 1000, OUTCOME_RETRY_MS = 250 };
 
 /* Outlasts an election, because a run without an outcome may count as silent. */
 static void trial_end(struct wrapper *wrapper)
@@ -109,7 +110,7 @@ static void old_server_warn(const struct wrapper *wrapper)
     char env_layers[8]; /* every later release sends this header */
 
     client_header(response, "X-Raftkv-App-Env-Layers:", env_layers, sizeof(env_layers));
-    if (response->status == STATUS_OK && env_layers[0] == '\0') {
+    if (response->status == HTTP_STATUS_OK && env_layers[0] == '\0') {
         cli_note(wrapper->child.cli, "warning: the server is too old to give a candidate to a job, "
                                      "so this run uses the stable version");
     }

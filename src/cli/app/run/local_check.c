@@ -5,14 +5,13 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/net/http_status.h"
 #include "cli/service/health_check.h"
 
 enum {
     TIMEOUT_MS = 10 * 1000,
     WAIT_MS = 100,
     POLL_MS = 10,
-    STATUS_BAD_REQUEST = 400,
-    STATUS_BUSY = 429, /* only a warning for the cluster's checks */
 };
 
 static void failure_set(struct local_check *check, const char *failure)
@@ -103,7 +102,8 @@ static void request_end(struct local_check *check, CURLcode result)
     long status = 0;
 
     (void)curl_easy_getinfo(check->easy, CURLINFO_RESPONSE_CODE, &status);
-    if (status >= STATUS_BAD_REQUEST && status != STATUS_BUSY) {
+    /* A 429 is only a warning for the cluster's checks. */
+    if (status >= HTTP_STATUS_BAD_REQUEST && status != HTTP_STATUS_TOO_MANY_REQUESTS) {
         (void)snprintf(check->failure, sizeof(check->failure), "got HTTP status %d", (int)status);
     } else if (status == 0 && result != CURLE_OK) {
         failure_set(check, result == CURLE_COULDNT_CONNECT ? "cannot connect" : "got no response");

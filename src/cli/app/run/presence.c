@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/net/http_status.h"
 #include "cli/app/run/report.h"
 #include "cli/backoff.h"
 #include "cli/service/health_check.h"
@@ -13,8 +14,6 @@ enum {
     ADMISSION_MS = 30 * 1000, /* after that, the program starts despite an overload */
     PROBE_DELAY_MS = 1000,    /* from the end of its interval to its stored result */
     STALE_MAX_MS = 15 * 1000,
-    STATUS_NOT_FOUND = 404,
-    STATUS_FAILED = 500,
     FLUSH_MS = 5000,
     FLUSH_POLL_MS = 50,
     BEAT_RETRY_TTLS = 4, /* limits the time until an upgrade of the cluster is noticed */
@@ -200,13 +199,14 @@ static void updates_send(struct presence *presence)
     bool is_sent = updates_try(presence);
 
     /* The program may have deregistered the instance, or registered its ID for another service. */
-    if (!is_sent && call->response.status == STATUS_NOT_FOUND) {
+    if (!is_sent && call->response.status == HTTP_STATUS_NOT_FOUND) {
         presence->is_registration_due = true;
         is_sent = updates_try(presence);
     }
     /* A 0.3.0 leader at max-state-size accepts only a report that does not grow. */
-    if (!is_sent && call->response.status == STATUS_FAILED && !client_may_pass(&call->response) &&
-        !presence->is_registration_due && presence->detail[0] != '\0') {
+    if (!is_sent && call->response.status == HTTP_STATUS_INTERNAL_SERVER_ERROR &&
+        !client_may_pass(&call->response) && !presence->is_registration_due &&
+        presence->detail[0] != '\0') {
         presence->detail[0] = '\0';
         is_sent = report_update(presence);
     }

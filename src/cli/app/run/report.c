@@ -1,16 +1,12 @@
 #include "cli/app/run/report.h"
 
 #include "base/min.h"
+#include "base/net/http_status.h"
 #include "base/text/json_write.h"
 #include "base/text/parse.h"
 #include "cli/service/registration.h"
 
-enum {
-    STATUS_NOT_FOUND = 404,
-    STATUS_BUSY = 429,
-    STATUS_NOT_IMPLEMENTED = 501,
-    RETRY_AFTER_MAX_S = 60
-};
+enum { RETRY_AFTER_MAX_S = 60 };
 
 /* Opens the request's object, and writes the fields that both requests have. The caller frees `body`. */
 static void body_begin(const struct presence *presence, struct rk_json *json, struct rk_buf *body)
@@ -77,8 +73,8 @@ static bool is_unsupported(const struct client_response *response)
     char support[8];
 
     client_header(response, "X-Raftkv-Heartbeat:", support, sizeof(support));
-    return support[0] == '\0' &&
-           (response->status == STATUS_NOT_FOUND || response->status == STATUS_NOT_IMPLEMENTED);
+    return support[0] == '\0' && (response->status == HTTP_STATUS_NOT_FOUND ||
+                                  response->status == HTTP_STATUS_NOT_IMPLEMENTED);
 }
 
 /* The feed reads a new version itself, because it also needs the turn and the rules of the merge. */
@@ -128,7 +124,8 @@ uint64_t report_retry_after_ms(const struct presence *presence)
     uint64_t seconds = 0;
 
     client_header(response, "Retry-After:", text, sizeof(text));
-    if (response->status != STATUS_BUSY || rk_parse_u64(text, &seconds) != RK_OK) {
+    if (response->status != HTTP_STATUS_TOO_MANY_REQUESTS ||
+        rk_parse_u64(text, &seconds) != RK_OK) {
         return 0;
     }
     return 1000 * rk_min_u64(seconds, RETRY_AFTER_MAX_S);
