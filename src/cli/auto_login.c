@@ -205,8 +205,7 @@ static void failure_translate(struct client_response *response)
     }
     reason.size = (uint32_t)rk_min_u64(reason.size, REASON_SIZE_MAX);
     rk_buf_init(&text, BODY_SIZE_MAX);
-    rk_buf_append_u64(&text, response->status);
-    rk_buf_append_byte(&text, ' ');
+    rk_buf_printf(&text, "%u ", response->status);
     output_append_safe(&text, reason);
     (void)snprintf(response->error, sizeof(response->error), FAILURE "%.*s", (int)text.size,
                    (const char *)text.data);

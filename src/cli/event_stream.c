@@ -53,9 +53,7 @@ static void print_line(const struct watch *watch, const char *name, const json_t
     struct rk_buf line;
 
     rk_buf_init(&line, ENTRY_LINE_SIZE_MAX);
-    rk_buf_append_text(&line, watch->events.last_id);
-    rk_buf_append_byte(&line, '\t');
-    rk_buf_append_text(&line, name);
+    rk_buf_printf(&line, "%s\t%s", watch->events.last_id, name);
     watch->kind->cells_append(&line, object);
     rk_buf_append_byte(&line, '\n');
     output_bytes(watch->cli->out, rk_buf_bytes(&line));

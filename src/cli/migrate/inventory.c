@@ -149,9 +149,7 @@ static void name_make(enum item_kind kind, const json_t *object, struct rk_buf *
 
     id_make(kind, object, name);
     if (*label != '\0') {
-        rk_buf_append_text(name, " (");
-        rk_buf_append_text(name, label);
-        rk_buf_append_byte(name, ')');
+        rk_buf_printf(name, " (%s)", label);
     }
 }
 

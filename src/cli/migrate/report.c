@@ -83,11 +83,9 @@ void report_item(struct report *report, enum item_kind kind, enum item_outcome o
         rk_json_member_text(&json, "Reason", reason);
         rk_json_object_end(&json);
     } else {
-        rk_buf_append_text(&line, outcomes[outcome].name);
-        rk_buf_append_text(&line, ": ");
+        rk_buf_printf(&line, "%s: ", outcomes[outcome].name);
         if (kind != ITEM_OTHER) {
-            rk_buf_append_text(&line, kinds[kind].name);
-            rk_buf_append_byte(&line, ' ');
+            rk_buf_printf(&line, "%s ", kinds[kind].name);
         }
         output_append_safe(&line, name);
         rk_buf_append_text(&line, ": ");

@@ -102,10 +102,8 @@ static void instance_append(const struct args *args, struct rk_buf *target)
         args->address != NULL && args->address[0] != '\0' ? args->address : "localhost";
     const bool is_bare_ipv6 = host[0] != '[' && strchr(host, ':') != NULL;
 
-    rk_buf_append_text(target, is_bare_ipv6 ? "[" : "");
-    rk_buf_append_text(target, host);
-    rk_buf_append_text(target, is_bare_ipv6 ? "]:" : ":");
-    rk_buf_append_u64(target, args->port);
+    rk_buf_printf(target, is_bare_ipv6 ? "[%s]:%llu" : "%s:%llu", host,
+                  (unsigned long long)args->port);
 }
 
 static void target_write(const struct args *args, const struct check *check, struct rk_json *json)

@@ -44,9 +44,8 @@ static bool on_key(void *context, const struct key_record *record)
     /* The array opens with its first entry, so that a rejected request prints nothing. */
     rk_buf_append_text(entry, exporting->count++ > 0 ? ",\n\t{\n" : "[\n\t{\n");
     key_append(entry, record->key);
-    rk_buf_append_text(entry, "\t\t\"flags\": ");
-    rk_buf_append_u64(entry, record->flags);
-    rk_buf_append_text(entry, ",\n\t\t\"value\": \"");
+    rk_buf_printf(entry, "\t\t\"flags\": %llu,\n\t\t\"value\": \"",
+                  (unsigned long long)record->flags);
     rk_base64_encode(record->value, entry);
     rk_buf_append_text(entry, "\"\n\t}");
     output_bytes(exporting->out, rk_buf_bytes(entry));

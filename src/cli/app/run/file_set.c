@@ -10,10 +10,7 @@
 
 static bool write_fail(struct rk_buf *why, const char *path, const char *cause)
 {
-    rk_buf_append_text(why, "cannot write ");
-    rk_buf_append_text(why, path);
-    rk_buf_append_text(why, ": ");
-    rk_buf_append_text(why, cause);
+    rk_buf_printf(why, "cannot write %s: %s", path, cause);
     return false;
 }
 
