@@ -1,6 +1,7 @@
 #!/bin/sh
 # build-release.sh COMMIT DIR -- builds raftkvd and raftkv of an earlier commit, without optimization, and puts them
-# into the new directory DIR, with its Python client if it has one. Exits with 77 if the history lacks the commit, as in a
+# into the new directory DIR, which appears only when it is complete. The commit's Python client, if any, becomes
+# DIR/python (the library) or DIR/app_client.py (version 0.3.0). Exits with 77 if the history lacks the commit, as in a
 # tarball or a shallow clone. RK_GIT_DIR names the repository if this tree was exported from one.
 set -eu
 top=$(cd "$(dirname "$0")/.." && pwd)
@@ -35,4 +36,5 @@ quietly configure.log ../configure --without-tests --disable-dependency-tracking
 quietly build.log make -s -j"$(cores)" raftkvd raftkv
 mv raftkvd raftkv ../programs
 [ ! -f ../docs/guides/app_client.py ] || mv ../docs/guides/app_client.py ../programs
+[ ! -d ../clients/python ] || mv ../clients/python ../programs
 mv -T ../programs "$output"

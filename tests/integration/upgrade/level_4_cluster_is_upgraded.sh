@@ -2,9 +2,13 @@
 # A cluster with services, ACL tokens and a held lock is upgraded one member at a time under load, and keeps them all.
 # Key history stays disabled until the operator enables it.
 #
-# OLD_RAFTKVD names the raftkvd of commit cffbc20. Without it, this version runs at that release's feature level.
+# REAL_RELEASES=1 builds commit cffbc20, or OLD_RAFTKVD names its raftkvd. Otherwise this version runs at level 4.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
+
+OLD_VERSION=0.1.0-level-4
+# shellcheck source-path=SCRIPTDIR source=release.sh
+[ -z "${REAL_RELEASES:-}" ] || . "$HERE/release.sh"
 
 ROOT=5ec2e75e-0000-4000-8000-000000000000
 

@@ -1,7 +1,8 @@
 #!/bin/bash
 # A cluster of the previous release, which is built from the git history, is upgraded and downgraded. It keeps its
-# history, schemas, tokens, services, locks, secret prefixes and apps, with a paused and a held-back rollout. Once an app
-# has changed without a limit on the feature level, that release rejects the data directory without damaging it.
+# history, schemas, tokens, services, locks, secret prefixes and apps, with a paused and a held-back rollout. Then the
+# cluster goes to this version's highest feature level. If that level is new, the previous release rejects the data
+# directory without damaging it. Otherwise a downgrade remains possible.
 # shellcheck disable=SC2317 # wait_for calls the conditions
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -10,15 +11,24 @@
 # shellcheck source-path=SCRIPTDIR source=rolling.sh
 . "$HERE/rolling.sh"
 
-merge_raises_the_level() {
-    as "$ROOT" 200 PUT 1 kv/mail.yaml -d "pool: 0 # $RANDOM"
-    as "$ROOT" 200 GET 1 app/mail
+# Configuring the key history raises the level to the highest that all members support.
+level_is_highest() {
+    as "$ROOT" 200 PUT 1 history/config -d '{"Enabled": true}'
     as "$ROOT" 200 GET 1 status/node
-    [ "$(jq .feature_level <<<"$BODY")" -gt "$OLD_LEVEL" ]
+    jq -e '.feature_level == .feature_level_max' <<<"$BODY" >/dev/null
 }
 
 LIMITED_NODE=2
 upgrade_and_downgrade
-expect_no_downgrade_after merge_raises_the_level
+as "$ROOT" 200 GET 1 status/node
+if [ "$(jq .feature_level_max <<<"$BODY")" -gt "$OLD_LEVEL" ]; then
+    expect_no_downgrade_after level_is_highest
+else
+    wait_for 20 "the highest feature level" level_is_highest
+    use_old_features new 1
+    restart_as old
+    expect_data 3
+    note "this version has no feature level above $OLD_LEVEL, so $OLD_VERSION still opens its data"
+fi
 expect_no_damage
 finish

@@ -1,20 +1,25 @@
-# release.sh -- sourced after lib.sh. Builds the previous release from the git history into OLD_RELEASE, or skips the test.
+# release.sh -- sourced after lib.sh. Builds the release OLD_VERSION, by default the previous one, from the git history
+# into OLD_RELEASE, or skips the test.
 # shellcheck shell=bash disable=SC2034 # the variables are for the tests
 
-OLD_COMMIT=9cf4c7c2767dea0e38782cf67cae654a78749dff # version 0.3.0
-OLD_LEVEL=9
+case ${OLD_VERSION:=0.4.0} in
+0.4.0) OLD_COMMIT=f24303a6ddf19b7dec70ae7f9ca4d0444003e666 OLD_LEVEL=10 ;;
+0.3.0) OLD_COMMIT=9cf4c7c2767dea0e38782cf67cae654a78749dff OLD_LEVEL=9 ;;
+0.2.0) OLD_COMMIT=6522534b7a620433b408d99a0719d9511e3342f4 OLD_LEVEL=8 ;;
+0.1.0-level-4) OLD_COMMIT=cffbc2045a85002dd5eb4ca103855fe9553340ed OLD_LEVEL=4 ;;
+0.1.0) OLD_COMMIT=ba994c3cf3406276c368b829cb3d79d292cc5cad OLD_LEVEL=2 ;;
+*) fail "unknown release: $OLD_VERSION" ;;
+esac
 OLD_RELEASE=$(realpath "$RK_BUILD")/tests/integration/releases/$OLD_COMMIT
 OLD_RAFTKVD=$OLD_RELEASE/raftkvd
 
 mkdir -p "${OLD_RELEASE%/*}"
 (
     flock 9 || exit # another test may be building it
-    [ ! -f "$OLD_RELEASE/app_client.py" ] || exit 0
-    rm -rf "$OLD_RELEASE"
-    "$TESTS_DIR/../scripts/build-release.sh" $OLD_COMMIT "$OLD_RELEASE"
+    [ -d "$OLD_RELEASE" ] || "$TESTS_DIR/../scripts/build-release.sh" "$OLD_COMMIT" "$OLD_RELEASE"
 ) 9>"$OLD_RELEASE.lock"
 case $? in
 0) ;;
-77) skip "the git history lacks the previous release" ;;
-*) fail "cannot build the previous release" ;;
+77) skip "the git history lacks release $OLD_VERSION" ;;
+*) fail "cannot build release $OLD_VERSION" ;;
 esac

@@ -11,6 +11,7 @@ from fleet_checks import constant_traffic, fail_at_startup, fail_while_baking
 from harness.cases import cases_in, check, same
 
 OLD_RELEASE, OLD_LEVEL = Path(os.environ["OLD_RELEASE"]), int(os.environ["OLD_LEVEL"])
+HERE = Path(__file__).resolve().parent
 COPIES = 4
 KVLOAD = BUILD / "tests/integration/kvload"
 ACKS = Path("acks")  # the outcome of each write of the load
@@ -21,8 +22,10 @@ def old_wrapper(port):
 
 
 def old_python_client(port):
-    return ["env", f"PYTHONPATH={OLD_RELEASE}", "PYTHONSAFEPATH=1", "no_proxy=*", sys.executable,
-            Path(__file__).resolve().parents[1] / "apps/sample_service.py", str(port)]
+    """Version 0.3.0 has its own app_client.py. The one in `library` calls the library of a later release."""
+    path = f"{OLD_RELEASE}:{OLD_RELEASE / 'python'}:{HERE / 'library'}:{HERE.parents[1] / 'support'}"
+    return ["env", f"PYTHONPATH={path}", "PYTHONSAFEPATH=1", "no_proxy=*", sys.executable,
+            HERE.parent / "apps/sample_service.py", str(port)]
 
 
 def wait_for_writes():
@@ -65,6 +68,14 @@ def make_leader(fleet, node):
 
 def feature_level(fleet):
     return fleet.get("/v1/status/node")["feature_level"]
+
+
+def raise_to_highest_level(fleet):
+    """Retries, because the leader may not know the level of a member that has just restarted."""
+    def is_raised():
+        fleet.put("/v1/history/config", {"Enabled": True})
+        return feature_level(fleet) == fleet.get("/v1/status/node")["feature_level_max"]
+    wait("the highest feature level", is_raised)
 
 
 def roll_out(fleet):
@@ -114,11 +125,14 @@ def test_running_rollout_survives(fleet):
             upgrade(fleet, node)
         fleet.wait_for_rollout(State="running", Ready=1, Version=version)
         fleet.wait_for_canary(release)
+        fleet.set_policy(steps="1,100%", bake="2h")
+        wait("a change of the app to raise the feature level to 10", lambda: feature_level(fleet) >= 10)
+        raise_to_highest_level(fleet)
+        fleet.wait_for_rollout(State="running", Ready=1, Version=version)
         fleet.set_policy(steps="1,100%")
         fleet.wait_for_rollout(State="succeeded", Failures=0, Version=version)
     fleet.wait_until_all_run(release)
     same(sorted(fleet.starts()[before:]), [(port, release) for port in sorted(fleet.copies)], "the restarts")
-    check(feature_level(fleet) > OLD_LEVEL, "the rollout has not raised the feature level")
 
 
 def test_change_stays_held_back_across_an_unrelated_write(fleet):

@@ -2,11 +2,12 @@
 import os
 
 import running
-from harness.cases import same
+from harness.cases import check, same
 from request_log import RequestLog
 from running import PAUSED, PROBE, run_all
-from running_shop import Shop, expect, expect_events, expect_text, stop
+from running_shop import Shop, expect, expect_events, expect_text, stop, text
 
+OLD_HAS_HEARTBEATS = int(os.environ["OLD_LEVEL"]) >= 10
 SHARED_CASES = [
     running.test_instance_leaves_discovery_before_the_program_stops,
     running.test_validator_rejects_without_revealing_settings,
@@ -21,15 +22,20 @@ def upgrade(shop: Shop) -> None:
     shop.node.stop()
     shop.node.program = os.environ["NEW_RAFTKVD"]
     shop.start_node()
-    shop.define(Policy=PAUSED | {"ReadyTimeout": "11m"})  # raises the feature level
+    shop.define(Policy=PAUSED | {"ReadyTimeout": "11m"})  # raises feature level 9 to 10
+    shop.api("PUT", "history/config", {"Enabled": True})  # raises it to the highest
+    status = shop.api("GET", "status/node")
+    same(status["feature_level"], status["feature_level_max"], "the feature level")
 
 
-def test_canary_changes_to_heartbeats_without_a_restart(shop: Shop) -> None:
+def test_canary_sends_heartbeats_after_the_upgrade_without_a_restart(shop: Shop) -> None:
     log = RequestLog(shop.node.client)
     shop.define(Policy=PAUSED)
     shop.serve(log.flag, "--ttl", "3s", *PROBE)
     shop.put("b")
     expect(shop.rollout, "paused")
+    has_fallen_back = any("/v1/apps/report/" in request for request in log.requests)
+    same(has_fallen_back, not OLD_HAS_HEARTBEATS, "the use of the older protocol")
     created = [it["CreateIndex"] for it in shop.checks()]
     upgrade(shop)
     log.wait_until_idle()
@@ -41,8 +47,13 @@ def test_canary_changes_to_heartbeats_without_a_restart(shop: Shop) -> None:
 
 
 def test_request_counts_are_not_ignored_silently(shop: Shop) -> None:
-    shop.serve("--metrics", "http:/metrics")
-    expect_text("log", "--metrics has no effect")
+    log, warning = RequestLog(shop.node.client), "--metrics has no effect"
+    shop.serve(log.flag, "--ttl", "3s", "--metrics", "http:/metrics")
+    if OLD_HAS_HEARTBEATS:
+        log.wait_until_idle()
+        check(warning not in text("log"), "the wrapper warns about a server that accepts request counts")
+    else:
+        expect_text("log", warning)
 
 
 def test_releases_take_an_instance_over_from_each_other(shop: Shop) -> None:
