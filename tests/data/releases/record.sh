@@ -1,0 +1,120 @@
+#!/bin/bash
+# RK_BUILD=DIR record.sh VERSION [encrypted] -- builds a release that integration/upgrade/release.sh lists, and records
+# VERSION.tar.gz or VERSION-encrypted.tar.gz with it. The archive holds:
+#
+#   data/           the data directory of a single node, with a snapshot and later log entries
+#   backup.rkb      a backup of the same state
+#   export.json     an export of its keys
+#   responses.json  the release's responses to reads of that state, by path
+#   keys            the encryption keys, if the directory and the backup are encrypted
+# shellcheck disable=SC2317 # wait_for calls the conditions
+# shellcheck source-path=SCRIPTDIR source=../../integration/lib.sh
+. "$(dirname "$0")/../../integration/lib.sh"
+
+OLD_VERSION=${1:?usage: record.sh VERSION [encrypted]}
+ARCHIVE=$HERE/$1${2:+-encrypted}.tar.gz OUT=$WORK/out
+[ ! -e "$ARCHIVE" ] || fail "$ARCHIVE exists, and golden files are never replaced"
+# shellcheck source-path=SCRIPTDIR source=../../integration/upgrade/release.sh
+. "$TESTS_DIR/integration/upgrade/release.sh"
+
+TOKEN=11ba8095-5c03-5bf5-b00a-d0512eeaaeb7
+RAFTKVD=$OLD_RAFTKVD TEST_FLAGS=() KEYS=() PATHS=('kv/?recurse' session/list)
+export RAFTKV_TOKEN=$TOKEN
+
+send() { # PATH [BODY]
+    as "$TOKEN" 200 PUT 1 "$1" --data-binary "${2:-}"
+}
+
+cli() {
+    "$OLD_RELEASE/raftkv" --addr "$(url 1)" "$@" || fail "raftkv $*"
+}
+
+canary_reaches_pause() { # NAME
+    as "$TOKEN" 200 GET 1 "app/$1?instance=$1"
+    send "apps/report/$1" "{\"Instance\": \"$1\", \"Applied\": \"$(header X-Raftkv-App-Version-Id)\"}"
+    send "agent/check/pass/service:$1"
+    as "$TOKEN" 200 GET 1 "apps/status/$1"
+    jq -e '.Rollout.Reason == "pause"' <<<"$BODY" >/dev/null
+}
+
+# Stores the kinds of data that the release has. No timer ends while a test has the directory open.
+populate() { # NAME
+    printf '\0\377\n' >"$WORK/binary"
+    send "kv/$1/binary?flags=42" "@$WORK/binary"
+    send "kv/$1/empty"
+    send "kv/$1/gr%C3%BC%C3%9Fe%20dich" 'Grüße'
+    send "kv/$1/expiring?ttl=24h" soon
+    send "kv/$1/deleted" gone
+    as "$TOKEN" 200 DELETE 1 "kv/$1/deleted"
+    send "kv/$1/conf/port" 1
+    send "kv/$1/conf/port" 2
+    send session/create "{\"Name\": \"$1\", \"TTL\": \"24h\", \"Checks\": []}"
+    send "kv/$1/lock?acquire=$(jq -r .ID <<<"$BODY")" holder
+
+    [ "$OLD_LEVEL" -ge 4 ] || return 0
+    send agent/service/register "{\"Name\": \"$1\", \"Port\": 80, \"Tags\": [\"v1\"], \"Meta\": {\"zone\": \"a\"},
+        \"Check\": {\"TTL\": \"24h\", \"Status\": \"passing\"}}"
+    send acl/policy "{\"Name\": \"$1\", \"Rules\": \"key_prefix \\\"$1/\\\" { policy = \\\"read\\\" }\"}"
+    send acl/token "{\"Description\": \"$1\", \"Policies\": [{\"Name\": \"$1\"}]}"
+    PATHS+=("catalog/service/$1" "health/checks/$1" "acl/policy/name/$1" "acl/token/$(jq -r .AccessorID <<<"$BODY")")
+    as "$TOKEN" 200 POST 1 query -d "{\"Name\": \"$1\", \"Service\": {\"Service\": \"$1\"}}"
+    PATHS+=("query/$(jq -r .ID <<<"$BODY")")
+
+    [ "$OLD_LEVEL" -ge 8 ] || return 0
+    send acl/role "{\"Name\": \"$1\", \"Policies\": [{\"Name\": \"$1\"}]}"
+    send "schema/$1/conf/" '{"type": "integer"}'
+    PATHS+=("acl/role/name/$1" "schema/$1/conf/" "kv/$1/conf/port?history")
+
+    [ "$OLD_LEVEL" -ge 9 ] || return 0
+    send "secret-prefix/$1/secret/"
+    send "kv/$1/secret/password" hunter2
+    send "kv/$1.yaml" 'pool: 1'
+    cli app set "$1" --layer "$1.yaml" --layer "$1/secret/" --steps 1,pause,100% --bake 100ms --ready-timeout 168h
+    as "$TOKEN" 200 GET 1 "app/$1"
+    send "kv/$1.yaml" 'pool: 2'
+    wait_for 20 "the pause of the rollout" canary_reaches_pause "$1"
+    PATHS+=(secret-prefixes "app/$1" "apps/definition/$1" "apps/versions/$1")
+
+    [ "$OLD_LEVEL" -ge 10 ] || return 0
+    send agent/service/register "{\"Name\": \"$1-ports\", \"Ports\": [{\"Name\": \"http\", \"Port\": 81, \"Default\": true}]}"
+    send "apps/definition/$1-spring" "{\"Layers\": [{\"Name\": \"$1.yaml\"}], \"Merge\": \"spring\", \"After\": \"$1\"}"
+    as "$TOKEN" 200 GET 1 "app/$1-spring"
+    PATHS+=("catalog/service/$1-ports" "apps/definition/$1-spring")
+}
+
+has_snapshot() {
+    send kv/filler "$RANDOM"
+    [ -n "$(find "$WORK/d1" -name 'snap-*.rks')" ]
+}
+
+mkdir "$OUT"
+if [ -n "${2:-}" ]; then
+    "$OLD_RELEASE/raftkv" encryption init "$OUT/keys" || fail "no encryption key"
+    KEYS=(--encryption-key-file "$OUT/keys")
+fi
+cluster_new 1 "${KEYS[@]}"
+[ "$OLD_LEVEL" -lt 4 ] || FLAGS+=(--acl on)
+cluster_start
+[ "$OLD_LEVEL" -lt 4 ] || send 'acl/bootstrap?insecure-peers' "{\"BootstrapSecret\": \"$TOKEN\"}"
+populate in-snapshot
+node_stop 1
+EXTRA[1]='--snapshot-entries 10'
+cluster_start
+wait_for 20 "a snapshot" has_snapshot
+node_stop 1
+EXTRA[1]=
+cluster_start
+populate in-log
+
+for path in "${PATHS[@]}"; do
+    as "$TOKEN" 200 GET 1 "$path"
+    jq --arg path "$path" '{($path): .}' <<<"$BODY" >>"$WORK/responses" || fail "$path: $BODY"
+done
+jq -s add "$WORK/responses" >"$OUT/responses.json"
+cli snapshot save "$OUT/backup.rkb" "${KEYS[@]}"
+cli kv export >"$OUT/export.json"
+node_stop 1
+mv "$WORK/d1" "$OUT/data"
+tar --owner=0 --group=0 --numeric-owner --exclude=ballast --exclude=LOCK -czf "$ARCHIVE" -C "$OUT" . ||
+    fail "cannot pack $ARCHIVE"
+finish
