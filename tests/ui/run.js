@@ -16,7 +16,7 @@ async function passes(name, test, browser, members) {
     await test({ page, browser, members, node: members[0] });
     assert.deepStrictEqual(page.faults, []);
     assert(new Set(page.requests.map((url) => new URL(url).origin)).size <= 1, 'a request went elsewhere');
-    console.log(`ok      ${name} (${Date.now() - began} ms)`);
+    console.log(`ok      ${name} (${((Date.now() - began) / 1000).toFixed(1)} s)`);
     return true;
   } catch (error) {
     console.log(`FAILED  ${name}\n${error.stack}\n${page.faults.join('\n')}`);
