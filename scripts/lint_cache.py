@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
 """Runs a slow linter on the files that it has not yet passed with the same inputs.
 
-usage: lint_cache.py CACHE clang-tidy BUILD <FILES
+usage: lint_cache.py CACHE clang-tidy BUILD [OPTION...] <FILES
        lint_cache.py CACHE shellcheck <FILES
 
-Run it from the top of the source tree. BUILD is the directory that has config.h. A pass is recorded as an
-empty file in CACHE, named after a digest of everything that the linter read. Failures are never recorded.
+Run it from the top of the source tree. BUILD is the directory that has config.h, and each OPTION is passed
+to clang-tidy. A pass is recorded as an empty file in CACHE, named after a digest of everything that the
+linter read. Failures are never recorded.
 """
 import contextlib
 import hashlib
@@ -47,15 +48,16 @@ class Linter:
 
 
 class ClangTidy(Linter):
-    def __init__(self, build: str) -> None:
+    def __init__(self, build: str, options: list[str]) -> None:
         super().__init__("clang-tidy")
         flags = Path("compile_flags.txt").read_text().splitlines()
         flags += shlex.split(subprocess.check_output(["pkg-config", "--cflags", "check"], text=True))
-        self.identity.append(flags)
+        self.identity += [flags, options]
+        self.options = options
         self.flags = [f"-I{build}", *flags]
 
     def command(self, file: Path) -> list[str]:
-        return [str(self.program), "--quiet", str(file), "--", *self.flags]
+        return [str(self.program), "--quiet", *self.options, str(file), "--", *self.flags]
 
     def inputs(self, file: Path) -> list[Path]:
         # The compiler of the same installation finds the same headers, including those of the system.
@@ -122,8 +124,8 @@ def prune(cache: Path) -> None:
 
 def main() -> int:
     linter: Linter
-    if len(sys.argv) == 4 and sys.argv[2] == "clang-tidy":
-        linter = ClangTidy(sys.argv[3])
+    if len(sys.argv) >= 4 and sys.argv[2] == "clang-tidy":
+        linter = ClangTidy(sys.argv[3], sys.argv[4:])
     elif sys.argv[2:] == ["shellcheck"]:
         linter = ShellCheck()
     else:

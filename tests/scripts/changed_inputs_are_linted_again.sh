@@ -77,3 +77,10 @@ fails_with build/config.h '#define CONFIG 0' 0
 fails_with compile_flags.txt "$flags\n-DFLAG=0" 0
 fails_with .clang-tidy '{Checks: "-*,readability-magic-numbers", WarningsAsErrors: "*"}' 0
 fails_with src/deep/.clang-tidy '{Checks: "-*,readability-magic-numbers", WarningsAsErrors: "*"}' 1
+
+# A pass without a check does not count for a run with it.
+echo 'int f(int unused) { return 0; }' >src/other.c
+linter=(clang-tidy "$PWD/build" '--checks=-misc-unused-parameters,misc-static-assert')
+expect 0 0
+linter=(clang-tidy "$PWD/build")
+expect 1 1
