@@ -1,7 +1,8 @@
 #!/bin/sh
-# bootstrap.sh [build|clients|bench|ci] -- installs the packages needed to build and test on Debian 12 or 13.
+# bootstrap.sh [build|asan|clients|bench|ci] -- installs the packages needed to build and test on Debian 12 or 13.
 # Returns at once if none is missing. Servers that it installs are not started, now or at the next boot.
 #   build     only what the build and scripts/simulate_cluster.sh need
+#   asan      also clang and its sanitizers, for scripts/asan.sh
 #   clients   also the third-party programs that make check-clients and make check-openapi run
 #   bench     also etcd, unbound, valgrind and the load generators
 #   ci        also the clients, ccache, clang, Go, pip and the linters
@@ -16,7 +17,8 @@ check='universal-ctags mandoc shellcheck binutils openssl patch python3 python3-
 if grep -qsx VERSION_CODENAME=bookworm /etc/os-release; then
     check="$check clang-format"
 fi
-ci='ccache clang libclang-rt-dev procps xz-utils zsh fish clang-tidy flake8 mypy eslint node-v8-compile-cache
+asan='clang libclang-rt-dev'
+ci='ccache procps xz-utils zsh fish clang-tidy flake8 mypy eslint node-v8-compile-cache
     node-typescript chromium prometheus debootstrap systemd-container musl-tools golang-go python3-pip python3-setuptools
     python3-wheel'
 clients='knot-dnsutils dnsmasq-base gunicorn haproxy nginx patroni python3-jsonschema
@@ -33,10 +35,11 @@ command -v dpkg-query >/dev/null || {
 case ${1:-} in
 '') missing=$(packages_missing $build $check) ;;
 build) missing=$(packages_missing $build) ;;
+asan) missing=$(packages_missing $build $check $asan) ;;
 clients) missing=$(packages_missing $build $check $clients) ;;
 bench) missing=$(packages_missing $build $check $bench) ;;
-ci) missing=$(packages_missing $build $check $clients $ci) ;;
-*) die "usage: bootstrap.sh [build|clients|bench|ci]" ;;
+ci) missing=$(packages_missing $build $check $asan $clients $ci) ;;
+*) die "usage: bootstrap.sh [build|asan|clients|bench|ci]" ;;
 esac
 [ -n "$missing" ] || exit 0
 

@@ -60,9 +60,9 @@ ccache_enable() {
     fi
 }
 
-# tree_build DIRECTORY: builds everything there, first configuring with CONFIGURE_FLAGS if needed. Call it from the
-# top directory.
-tree_build() {
+# tree_configure DIRECTORY [FLAG...]: configures a build there with the flags and CONFIGURE_FLAGS, unless that has
+# been done. Call it from the top directory.
+tree_configure() {
     ccache_enable
     if [ ! -x configure ] || [ ! -f Makefile.in ] || [ -n "$(find configure.ac -newer configure)" ]; then
         say "autoreconf"
@@ -71,15 +71,30 @@ tree_build() {
     mkdir -p "$1"
     (
         cd "$1" || exit 1
-        if [ ! -f Makefile ] || [ "${CONFIGURE_FLAGS:-}" != "$(cat .configure-flags 2>/dev/null)" ]; then
-            say "configure ${CONFIGURE_FLAGS:-}"
-            # shellcheck disable=SC2086 # a list of flags
-            ../configure -q ${CONFIGURE_FLAGS:-}
-            printf '%s' "${CONFIGURE_FLAGS:-}" >.configure-flags
+        shift
+        # shellcheck disable=SC2086 # a list of flags
+        set -- "$@" ${CONFIGURE_FLAGS:-}
+        if [ ! -f Makefile ] || [ "$*" != "$(cat .configure-flags 2>/dev/null)" ]; then
+            say "configure $*"
+            ../configure -q "$@" || exit 1
+            printf '%s' "$*" >.configure-flags
         fi
-        say "build"
-        quietly build.log make -s -j"$(cores)" all
     )
+}
+
+# Configures build-asan for scripts/asan.sh and for CI. Nothing in the objects depends on the tree's path, so each
+# finds the other's objects in ccache.
+asan_configure() {
+    export CCACHE_NOHASHDIR=1
+    tree_configure build-asan CC=clang CFLAGS='-O1 -g1 -fdebug-compilation-dir=.' --enable-werror \
+        --enable-sanitize=address,undefined --enable-test-hooks
+}
+
+# tree_build DIRECTORY: configures with tree_configure, and builds everything.
+tree_build() {
+    tree_configure "$1"
+    say "build"
+    (cd "$1" && quietly build.log make -s -j"$(cores)" all)
 }
 
 # Prints "PASSED FAILED SKIPPED" from the results of `make check`. A test with a NAME.log.tap file counts once per
@@ -101,6 +116,24 @@ tests_count() {
         esac
         echo "$passed $failed $skipped"
     done | awk '{ p += $1; f += $2; s += $3 } END { print p + 0, f + 0, s + 0 }'
+}
+
+# Prints "SECONDS NAME" for each result on standard input that ends with a time, such as "PASS: NAME (1.5 s)" or
+# "ok NAME, 2 s".
+times_in() {
+    sed -nE 's/^(PASS|FAIL|FAILED|TIME|ok):? +(.*[^ ,(])[ ,(]+([0-9.]+) s\)?( \(.*\))?$/\3 \2/p'
+}
+
+# Prints "SECONDS NAME" for each test of `make check` that has run, from the line that tests/timed adds to its log.
+tests_times() {
+    find "$1" -name '*.trs' | sed 's/trs$/log/' | xargs -r grep -ahs '^TIME: ' | times_in
+}
+
+# Prints the ten slowest of the lines "SECONDS NAME" on standard input.
+times_report() {
+    LC_ALL=C sort -rn | awk '
+        NR == 1 { print "slowest tests:" }
+        NR <= 10 { printf "%6.0f s  %.100s\n", $1, substr($0, length($1) + 2) }'
 }
 
 # Deletes earlier results, so that tests_count sees only this run.
