@@ -2,43 +2,82 @@
 # stages.sh -- the stages of .ci/run, which sources this file.
 #
 # A stage is a function stage_NAME. It starts in $source, builds below $tmp, and appends lines of the form
-# "PASSED FAILED SKIPPED" to the file $counts. It fails if it counts a failure or returns nonzero; `set -e` is not
-# in effect.
-declare tmp source counts
+# "PASSED FAILED SKIPPED" to the file $counts, and "SECONDS TEST" to the file $times. It fails if it counts a failure
+# or returns nonzero; `set -e` is not in effect.
+declare commit tmp source counts times
 jobs=$(cores)
 sanitized_jobs=6 # integration tests at a time under a sanitizer
 configure_flags=(--enable-werror --disable-dependency-tracking CPPFLAGS=-MD) # only ccache needs the dependencies
 gcc_flags=CFLAGS=-O2 # generates the same code as the default, -g -O2, in less time
 
-# Unit tests of code that uses threads.
-tsan_units=(tests/unit/{cli,http,base,node,whole_node,options,server}_tests
-    tests/unit/test_{snap_thread,node_heal})
+# ---- What runs under the sanitizers ----
 
-# Integration tests in which all threads of a node interact.
-tsan_runs=(
-    leader_killed_under_load follower_killed_under_load all_killed_at_once_under_load
-    snapshots_all_the_time_under_kills leader_hands_over_at_sigterm every_node_answers_every_request
-    blocking_reads_wake_at_every_node watch_stream_misses_nothing locks_outlive_a_killed_leader
-    idle_connections_cost_nobody deposed_leader_under_lease_gives_no_old_value memory_stays_flat
-    members_run_checks metrics_follow_the_node tls_comes_without_a_failed_write tokens_guard_a_cluster
-    busy_poll_rests app_reads_reflect_writes files_are_encrypted
+# Integration tests that every change must pass under AddressSanitizer: one or two for each topic. The longest come
+# first. Any other test, including a new one, runs under it only in `.ci/run full`.
+asan_runs=(
+    contract_cases_hold consul_is_migrated                              # consul
+    replica_that_differs_is_repaired node_away_too_long_gets_a_snapshot # snapshots
+    heartbeats_drive_instances settings_are_written_to_files            # apps
+    command_line_keeps_its_word directories_are_synced                  # cli
+    services_are_found_by_dns                                           # dns
+    files_are_encrypted                                                 # storage
+    backup_comes_back                                                   # backup
+    tokens_guard_a_cluster workloads_log_in                             # acl
+    data_of_every_release_opens                                         # upgrade
+    watch_stream_misses_nothing locks_outlive_a_killed_leader           # kv
+    members_are_replaced                                                # membership
+    leader_killed_under_load                                            # raft
+    members_run_checks                                                  # services
+    tls_serves_every_request                                            # tls
+    every_node_answers_every_request cached_responses_are_current       # http
+    bad_change_is_rolled_back                                           # history
+    metrics_follow_the_node                                             # metrics
+    stop_answers_whoever_asks                                           # server
 )
 
-# Integration tests whose code already runs under AddressSanitizer in another test or in the simulator.
+# So must the integration tests that send malformed requests or give the programs malformed files.
+asan_malformed_runs=(
+    traffic_reveals_bad_changes damaged_snapshot_is_not_served schemas_are_enforced responses_match_consul
+    people_sign_on parser_seam_holds hostile_peer_bodies_do_no_harm ignored_input_is_reported tls_faults_are_named
+    definition_files_are_registered backups_in_consuls_archive directory_is_inspected wrong_start_changes_nothing
+)
+
+# Integration tests that even `.ci/run full` does not repeat under AddressSanitizer, because their code already runs
+# under it in another test or in the simulator.
 asan_omitted_runs=(
     follower_killed_under_load all_killed_at_once_under_load five_nodes_lose_two
     deposed_leader_gives_no_old_value cut_off_leader_gives_no_old_value no_leader_is_said
     suffix_never_committed_is_given_up late_member_is_written_down memory_store_and_dev
     differing_election_timeout_is_refused directory_of_another_is_refused
-    snapshots_all_the_time_under_kills memory_stays_flat members_are_replaced
+    snapshots_all_the_time_under_kills memory_stays_flat
     single_node_keeps_what_it_acknowledged stock_clients_keep_their_recipes
     members_are_upgraded_one_by_one members_grow_and_shrink_under_load moved_member_is_found
     newcomer_at_a_wrong_address removed_members_learn_of_it member_changes_are_refused
     snapshot_goes_on_after_kills wiped_node_is_refused shortened_log_is_refilled
     quorum_lost_is_recovered command_line_fills_a_terminal command_line_closes_a_cluster
     encrypted_files_are_repaired python_client_follows_rollouts rollouts_outlive_killed_leaders
-    previous_release_is_upgraded level_8_cluster_is_upgraded rollouts_survive_the_upgrade
+    previous_release_is_upgraded level_8_cluster_is_upgraded level_9_cluster_is_upgraded rollouts_survive_the_upgrade
 )
+
+# The programs of `make check` that run under AddressSanitizer only in `.ci/run full`.
+simulators=(tests/sim/{node/raftkv-sim-node,raftkv-small-worlds,raftkv-sim,rollouts/raftkv-sim-rollouts})
+
+# Integration tests in which all threads of a node interact, for ThreadSanitizer. Every change must pass the first
+# list, and `.ci/run full` adds the second.
+tsan_runs=(
+    leader_killed_under_load blocking_reads_wake_at_every_node members_run_checks tokens_guard_a_cluster
+    app_reads_reflect_writes every_node_answers_every_request
+)
+tsan_rest_runs=(
+    follower_killed_under_load all_killed_at_once_under_load snapshots_all_the_time_under_kills
+    leader_hands_over_at_sigterm watch_stream_misses_nothing locks_outlive_a_killed_leader
+    idle_connections_cost_nobody deposed_leader_under_lease_gives_no_old_value memory_stays_flat
+    metrics_follow_the_node tls_comes_without_a_failed_write busy_poll_rests files_are_encrypted
+)
+
+# Unit tests of code that uses threads, which `.ci/run full` runs under ThreadSanitizer.
+tsan_units=(tests/unit/{cli,http,base,node,whole_node,options,server}_tests
+    tests/unit/test_{snap_thread,node_heal})
 
 # ---- Builds. Each function enters its build directory and reuses what an earlier stage built there. ----
 
@@ -57,25 +96,24 @@ gcc_build() { # TARGET...
     configure_in "$source/build" "$gcc_flags" && build "$@"
 }
 
-# The tests and the fuzzers share this build. libFuzzer gets edge coverage only, because tracing adds a call to
-# every comparison that the tests execute.
 asan_build() { # MAKE_ARGUMENT...
-    configure_in "$tmp/asan" CC=clang CFLAGS='-O1 -g1 -fno-sanitize-coverage=trace-cmp,indirect-calls' \
-        --enable-fuzz --enable-test-hooks && build "$@"
+    cd "$source" && quietly "$tmp/asan.log" asan_configure && cd build-asan && build "$@"
 }
 
-tsan_build() {
-    configure_in "$tmp/tsan" CC=clang CFLAGS='-O1 -g1' --enable-sanitize=thread && build all "${tsan_units[@]}"
+tsan_build() { # TARGET...
+    configure_in "$tmp/tsan" CC=clang CFLAGS='-O1 -g1' --enable-sanitize=thread && build "$@"
 }
 
 # ---- Running and counting ----
 
 as_one_test() { # COMMAND...
+    local began=$SECONDS command=$*
     if "$@"; then
         echo "1 0 0" >>"$counts"
     else
         echo "0 1 0" >>"$counts"
     fi
+    echo "$((SECONDS - began)) ${command//$tmp\//}" >>"$times"
 }
 
 # make_tests TARGET [MAKE_ARGUMENT...]: for a target that leaves a .trs file for each test.
@@ -84,6 +122,7 @@ make_tests() {
     tests_forget .
     quietly "$1.log" make -s -k "$@" || status=1
     grep '^SKIP' "$1.log"
+    { tests_times . && times_in <"$1.log"; } >>"$times"
     tests_count . | counts_report $status | counts_in >>"$counts"
 }
 
@@ -92,10 +131,11 @@ make_reporting() {
     local status=0
     quietly "$1.log" make -s "$@" || status=1
     grep -iE '^skip|[1-9][0-9]* skipped\)' "$1.log"
+    times_in <"$1.log" >>"$times"
     counts_in "$1.log" | tail -n 1 | counts_report $status | counts_in >>"$counts"
 }
 
-# ---- Stages ----
+# ---- Stages that every change must pass ----
 
 stage_check() {
     local status=0
@@ -103,6 +143,7 @@ stage_check() {
         scripts/check.sh >"$tmp/check.log" 2>&1 || status=1
     sed 's/^/  /' "$tmp/check.log"
     counts_in "$tmp/check.log" | tail -n 1 >>"$counts"
+    { tests_times build && times_in <build/integration.log; } >>"$times"
     return $status
 }
 
@@ -124,9 +165,22 @@ workflows_lint() {
     fi
 }
 
+# Runs the static analyzer on the linted C files that have changed since the previous release, or on all of them if
+# the history lacks that release.
+changed_files_are_analyzed() {
+    local release files
+    release=$(grep -oEm 1 '[0-9a-f]{40}' "$source/tests/integration/upgrade/release.sh")
+    git --git-dir="$RK_GIT_DIR" diff --name-only --diff-filter=d "$release" "$commit" -- >changed ||
+        cp "$tmp/committed" changed
+    mapfile -t files < <(grep '\.c$' changed | grep -vxFf "$source/scripts/unlinted")
+    [ ${#files[@]} -eq 0 ] || "$source/scripts/check-lint" "${files[@]}"
+}
+
 stage_lint() {
     workflows_lint
-    configure_in "$tmp/lint" && as_one_test "$source/scripts/check-lint"
+    configure_in "$tmp/lint" || return 1
+    as_one_test "$source/scripts/check-lint" --no-analyzer
+    as_one_test changed_files_are_analyzed
 }
 
 stage_faults() {
@@ -156,33 +210,24 @@ stage_debian12() {
     configure_in "$tmp/debian12" && make_reporting check-debian12
 }
 
-stage_debian13() {
-    configure_in "$tmp/debian13" && make_reporting check-debian13
-}
-
 stage_clang() {
     as_one_test asan_build check TESTS=
-    as_one_test tsan_build
+    as_one_test tsan_build all
 }
 
-# The repository checks do not depend on the build, and one small world runs all the code of the search.
-# Sorting starts the simulators, which take longest, before the unit tests.
-stage_asan() {
+# The repository checks in scripts/ do not depend on the build.
+stage_asan-unit() {
     asan_build check TESTS= || return 1
-    RK_WORLDS=1 make_tests check -j$((2 * jobs)) \
-        TESTS="\$(sort \$(check_PROGRAMS) \$(filter tests/%,\$(dist_check_SCRIPTS)))"
-    make_tests check-integration JOBS=$sanitized_jobs \
-        ONLY="\$(filter-out ${asan_omitted_runs[*]},\$(basename \$(notdir \$(INTEGRATION_RUNS))))"
+    make_tests check -j$((2 * jobs)) \
+        TESTS="\$(filter-out ${simulators[*]},\$(check_PROGRAMS)) \$(filter tests/%,\$(dist_check_SCRIPTS))"
+}
+
+stage_asan() {
+    asan_build all && make_tests check-integration JOBS=$sanitized_jobs ONLY="${asan_runs[*]} ${asan_malformed_runs[*]}"
 }
 
 stage_tsan() {
-    tsan_build || return 1
-    make_tests check-programs -j$((2 * jobs)) ONLY="${tsan_units[*]}"
-    make_tests check-integration JOBS=$sanitized_jobs ONLY="${tsan_runs[*]}"
-}
-
-stage_fuzz() {
-    asan_build all && make_reporting check-fuzz FUZZ_SECONDS="${FUZZ_SECONDS:-4}" SEED="${SEED:-1}"
+    tsan_build all && make_tests check-integration JOBS=$sanitized_jobs ONLY="${tsan_runs[*]}"
 }
 
 simulator_hashes() {
@@ -196,9 +241,9 @@ simulator_hashes() {
 
 # Runs fresh seeds, and verifies that a seed gives the same run with gcc and with clang.
 stage_sim() {
-    local simulators=(tests/sim/raftkv-sim tests/sim/node/raftkv-sim-node)
-    asan_build "${simulators[@]}" && quietly "$tmp/clang.hashes" simulator_hashes || return 1
-    gcc_build "${simulators[@]}" && quietly "$tmp/gcc.hashes" simulator_hashes || return 1
+    local programs=(tests/sim/raftkv-sim tests/sim/node/raftkv-sim-node)
+    asan_build "${programs[@]}" && as_one_test quietly "$tmp/clang.hashes" simulator_hashes || return 1
+    gcc_build "${programs[@]}" && as_one_test quietly "$tmp/gcc.hashes" simulator_hashes || return 1
     as_one_test diff -u "$tmp/gcc.hashes" "$tmp/clang.hashes"
     as_one_test quietly sim.log make -s check-sim RUNS=2000
 }
@@ -212,6 +257,50 @@ tarball_is_complete() {
 stage_tarball() {
     configure_in "$tmp/dist" && build dist XZ_OPT=-0 && as_one_test tarball_is_complete
 }
+
+# ---- Stages that `.ci/run full` adds ----
+
+stage_analyzer() {
+    configure_in "$tmp/analyzer" && as_one_test "$source/scripts/check-lint"
+}
+
+stage_debian13() {
+    configure_in "$tmp/debian13" && make_reporting check-debian13
+}
+
+# One small world runs all the code of the search.
+stage_asan-rest() {
+    local left_out="${asan_runs[*]} ${asan_malformed_runs[*]} ${asan_omitted_runs[*]}"
+    asan_build all "${simulators[@]}" || return 1
+    RK_WORLDS=1 make_tests check-programs -j"$jobs" ONLY="${simulators[*]}"
+    make_tests check-integration JOBS=$sanitized_jobs \
+        ONLY="\$(filter-out $left_out,\$(basename \$(notdir \$(INTEGRATION_RUNS))))"
+}
+
+stage_tsan-rest() {
+    tsan_build all "${tsan_units[@]}" || return 1
+    make_tests check-programs -j$((2 * jobs)) ONLY="${tsan_units[*]}"
+    make_tests check-integration JOBS=$sanitized_jobs ONLY="${tsan_rest_runs[*]}"
+}
+
+# libFuzzer gets edge coverage only, because tracing adds a call to every comparison.
+stage_fuzz() {
+    configure_in "$tmp/fuzz" CC=clang CFLAGS='-O1 -g1 -fno-sanitize-coverage=trace-cmp,indirect-calls' --enable-fuzz &&
+        make_reporting check-fuzz -j"$jobs" FUZZ_SECONDS="${FUZZ_SECONDS:-4}" SEED="${SEED:-1}"
+}
+
+stage_rollouts() {
+    gcc_build tests/sim/rollouts/raftkv-sim-rollouts &&
+        as_one_test quietly rollouts.log make -s check-sim-rollouts RUNS=10000
+}
+
+# Upgrades from the real programs of the releases before the previous one.
+stage_releases() {
+    local runs=(level_{9,8,4}_cluster_is_upgraded {rollouts_survive,wrapper_follows}_the_upgrade_from_0_3)
+    gcc_build all && REAL_RELEASES=1 make_reporting check-integration ONLY="${runs[*]}"
+}
+
+# ---- Other stages ----
 
 # For use between commits: the checks that would otherwise fail late in a full run. The generated pages and the
 # layering rules are checked against programs and objects, which need no optimization.

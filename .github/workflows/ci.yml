@@ -1,28 +1,33 @@
-# Runs the stages of .ci/run in parallel. This workflow passes actionlint, but has not yet run on GitHub.
+# Runs the default stages of .ci/run in parallel for each change, and `.ci/run full` every night.
+# This workflow passes actionlint, but has not yet run on GitHub.
 name: CI
 
 on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch: # starts the nightly job by hand
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
   stage:
+    if: github.event_name == 'push' || github.event_name == 'pull_request'
     name: ${{ matrix.stage }}
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     strategy:
       fail-fast: false
       matrix:
-        # quick includes lint and tarball. asan and tsan include the builds of the clang stage.
-        stage: [quick, check, faults, fleet, programs, asan, tsan, fuzz, sim, debian12, debian13]
+        # quick includes lint and tarball. asan-unit and tsan include the builds of the clang stage.
+        stage: [quick, check, faults, fleet, programs, asan-unit, asan, tsan, sim, debian12]
     container:
       # Debian 12 with git, without which the checkout would have no history.
       image: buildpack-deps:bookworm-scm
@@ -33,7 +38,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
-          fetch-depth: 0 # the upgrade test builds the previous release
+          fetch-depth: 0 # the upgrade tests build earlier releases
           persist-credentials: false
       - uses: actions/cache@v5
         with:
@@ -41,3 +46,18 @@ jobs:
           key: ${{ matrix.stage }}-${{ github.sha }}
           restore-keys: ${{ matrix.stage }}-
       - run: .ci/run ${{ matrix.stage }}
+
+  # Without caches, as before a release.
+  nightly:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    container:
+      image: buildpack-deps:bookworm-scm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - run: .ci/run full

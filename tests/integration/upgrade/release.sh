@@ -2,6 +2,7 @@
 # into OLD_RELEASE, or skips the test.
 # shellcheck shell=bash disable=SC2034 # the variables are for the tests
 
+# Newest first: .ci/stages.sh takes the first commit in this file as the previous release.
 case ${OLD_VERSION:=0.4.0} in
 0.4.0) OLD_COMMIT=f24303a6ddf19b7dec70ae7f9ca4d0444003e666 OLD_LEVEL=10 ;;
 0.3.0) OLD_COMMIT=9cf4c7c2767dea0e38782cf67cae654a78749dff OLD_LEVEL=9 ;;
