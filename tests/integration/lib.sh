@@ -385,19 +385,39 @@ urls() {
 # http METHOD URL [CURL ARGUMENT...]: sets STATUS (000: no answer), BODY, HEADERS, and TOOK_MS, which is the
 # request's own time: on a busy machine starting curl may take longer.
 http() {
-    local method=$1 url=$2 said
-    shift 2
-    : >"$WORK/.body"
-    : >"$WORK/.headers"
-    said=$(curl -s --noproxy '*' -m $((15 * DEADLINE_FACTOR)) -X "$method" -o "$WORK/.body" \
-        -D "$WORK/.headers" -w '%{http_code} %{time_total}' "$@" "$url" 2>/dev/null)
-    STATUS=${said% *}
-    said=${said#* }
+    http_read '' "$(http_send '' "$@")"
+}
+
+# http_start NAME METHOD URL [CURL ARGUMENT...]: sends a request in the background, so that slow requests overlap.
+declare -A REQUEST_PID=()
+http_start() {
+    http_send "$@" >"$WORK/.said$1" &
+    REQUEST_PID[$1]=$!
+}
+
+# http_wait NAME: waits for that request, and sets the same variables as `http`.
+http_wait() {
+    wait "${REQUEST_PID[$1]}"
+    http_read "$1" "$(<"$WORK/.said$1")"
+}
+
+# http_send NAME METHOD URL [CURL ARGUMENT...]: saves the response, and prints its status and duration.
+http_send() {
+    : >"$WORK/.body$1"
+    : >"$WORK/.headers$1"
+    curl -s --noproxy '*' -m $((15 * DEADLINE_FACTOR)) -X "$2" -o "$WORK/.body$1" \
+        -D "$WORK/.headers$1" -w '%{http_code} %{time_total}' "${@:4}" "$3" 2>/dev/null
+}
+
+# http_read NAME OUTPUT: sets the variables from a saved response and the output of http_send.
+http_read() {
+    local seconds=${2#* }
+    STATUS=${2% *}
     # shellcheck disable=SC2034 # for the tests
-    TOOK_MS=$((10#${said/./} / 1000))
-    HEADERS=$(<"$WORK/.headers")
+    TOOK_MS=$((10#${seconds/./} / 1000))
+    HEADERS=$(<"$WORK/.headers$1")
     HEADERS=${HEADERS//$'\r'/}
-    { BODY=$(<"$WORK/.body"); } 2>/dev/null # bash warns when it drops NUL bytes
+    { BODY=$(<"$WORK/.body$1"); } 2>/dev/null # bash warns when it drops NUL bytes
 }
 
 header() {

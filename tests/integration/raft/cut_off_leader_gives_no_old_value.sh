@@ -82,13 +82,19 @@ for cut in both-ways one-way; do
     wait_for 10 "another leader" another_leads
     led_ms=$(($(now_ms) - cut_at))
     put "$LEADER" register "new-$cut"
-    for ((i = 0; i < 3; i++)); do
-        http GET "$(url "$old")/v1/kv/register?raw"
-        [ "$STATUS" = 200 ] && [ "$BODY" != "new-$cut" ] && fail "$cut: the old leader answered '$BODY'"
-    done
-    [ "$STATUS" = 500 ] || fail "$cut: a read at the cut off node: $STATUS $BODY"
+    # The first read may find the old leader still in office. The other requests wait for a leader together.
+    http GET "$(url "$old")/v1/kv/register?raw"
+    [ "$STATUS" = 200 ] && [ "$BODY" != "new-$cut" ] && fail "$cut: the old leader answered '$BODY'"
     wait_for 5 "the old leader steps down" old_follows
-    http PUT "$(url "$old")/v1/kv/lost" -d no
+    for i in 2 3; do
+        http_start "read$i" GET "$(url "$old")/v1/kv/register?raw"
+    done
+    http_start write PUT "$(url "$old")/v1/kv/lost" -d no
+    for i in 2 3; do
+        http_wait "read$i"
+        [ "$STATUS" = 500 ] || fail "$cut: a read at the cut off node: $STATUS $BODY"
+    done
+    http_wait write
     [ "$STATUS" = 500 ] || fail "$cut: a write at the cut off node: $STATUS $BODY"
     [ "$(header X-Raftkv-Outcome)" = not-done ] || fail "$cut: outcome: $HEADERS"
     http GET "$(url "$old")/readyz"

@@ -16,12 +16,19 @@ wait_for 10 "another leader" leader_find
 put "$LEADER" with-three yes
 third=$LEADER
 node_kill "$third"
-for i in "${!PID[@]}"; do
-    http PUT "$(url "$i")/v1/kv/with-two" -d no
-    expect_status 500
-    http GET "$(url "$i")/v1/kv/with-three"
-    expect_status 500
-done
+# all_reject METHOD KEY [CURL ARGUMENT...]
+all_reject() {
+    local i
+    for i in "${!PID[@]}"; do
+        http_start "$i" "$1" "$(url "$i")/v1/kv/$2" "${@:3}"
+    done
+    for i in "${!PID[@]}"; do
+        http_wait "$i"
+        expect_status 500
+    done
+}
+all_reject PUT with-two -d no
+all_reject GET with-three
 node_start "$third"
 cluster_wait
 for i in "${!PID[@]}"; do

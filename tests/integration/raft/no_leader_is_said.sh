@@ -27,8 +27,16 @@ has_no_leader() {
     [ "$(node_field 1 .leader)" = '' ] && [ "$(node_field 1 .ready)" = false ]
 }
 wait_for 10 "node 1 knows of no leader" has_no_leader
+admin=('GET /v1/operator/raft/configuration' 'DELETE /v1/cluster/members/n2'
+    'POST /v1/operator/raft/transfer-leader' 'DELETE /v1/operator/raft/peer?id=1')
+for i in "${!admin[@]}"; do
+    http_start "admin$i" "${admin[i]% *}" "$(url 1)${admin[i]#* }"
+done
 for method in GET PUT DELETE; do
-    http $method "$(url 1)/v1/kv/kept"
+    http_start $method $method "$(url 1)/v1/kv/kept"
+done
+for method in GET PUT DELETE; do
+    http_wait $method
     expect_status 500
     expect_body 'No cluster leader'
     [ "$TOOK_MS" -ge 1000 ] || fail "$method did not wait for a leader: $TOOK_MS ms"
@@ -36,12 +44,11 @@ for method in GET PUT DELETE; do
     [ $method = GET ] || [ "$(header X-Raftkv-Outcome)" = not-done ] || fail "outcome: $HEADERS"
 done
 # Admin requests time out too, and invalid ones are rejected without waiting.
-for request in 'GET /v1/operator/raft/configuration' 'DELETE /v1/cluster/members/n2' \
-    'POST /v1/operator/raft/transfer-leader' 'DELETE /v1/operator/raft/peer?id=1'; do
-    http "${request% *}" "$(url 1)${request#* }"
+for i in "${!admin[@]}"; do
+    http_wait "admin$i"
     expect_status 500
     expect_body 'No cluster leader'
-    [ "$TOOK_MS" -le $((5000 * DEADLINE_FACTOR)) ] || fail "$request hung: $TOOK_MS ms"
+    [ "$TOOK_MS" -le $((5000 * DEADLINE_FACTOR)) ] || fail "${admin[i]} hung: $TOOK_MS ms"
     [ "$(header X-Raftkv-Outcome)" = not-done ] || fail "outcome: $HEADERS"
 done
 http POST "$(url 1)/v1/cluster/members" -d '{"name": 4}'
