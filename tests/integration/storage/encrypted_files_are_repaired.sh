@@ -4,7 +4,13 @@
 . "$(dirname "$0")/../lib.sh"
 
 export RAFTKV_ENCRYPTION_KEY_FILE=$TESTS_DIR/data/directories/encrypted.keys
+# The scripts are not in CHILDREN: if they were killed, they would leave their nodes running.
+declare -A running=()
 for script in storage/shortened_log_is_refilled snapshots/damaged_snapshot_is_not_served; do
-    "$TESTS_DIR/integration/$script.sh" || fail "$script"
+    "$TESTS_DIR/integration/$script.sh" &
+    running[$script]=$!
+done
+for script in "${!running[@]}"; do
+    wait "${running[$script]}" || fail "$script"
 done
 finish
