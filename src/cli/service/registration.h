@@ -14,7 +14,7 @@ enum { REGISTRATION_SIZE_MAX = 64 << 10 };
 #define REGISTRATION_QUERY "&replace-existing-checks=true"
 
 struct registration {
-    const char *what;         /* the command, for messages */
+    const char *what;         /* the command, which names its TTL check */
     const char *name;         /* of the service */
     const char *id;           /* NULL: the service's name */
     const char *heartbeat_id; /* ID of the TTL check, or NULL */
