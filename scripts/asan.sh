@@ -13,7 +13,7 @@ UndefinedBehaviorSanitizer. The last line of output is "N passed, N failed, N sk
   a test of make check            base_tests, raftkv-sim-node, routes_by_tokens
   a file of unit tests            test_frame
   a unit test                     appends_follow_each_other (runs its whole file)
-  a target of make help           check-libraries
+  a target of make help           check, check-libraries
 
 CONFIGURE_FLAGS in the environment are passed to configure.'
 
@@ -46,10 +46,14 @@ source_runs() {
 
 # Prints the arguments of make that run the named test, one run on each line, or nothing if there is no such test.
 name_runs() {
-    programs=$(expand "\$(filter %/$1 %/$1.sh %/$1.py,\$(TESTS))")
-    if [ -n "$programs" ]; then
-        # shellcheck disable=SC2086 # a list of paths
-        printf 'check-programs ONLY=%s\n' $programs
+    program=$(expand "\$(filter %/$1,\$(check_PROGRAMS))")
+    script=$(expand "\$(filter %/$1 %/$1.sh %/$1.py,\$(dist_check_SCRIPTS))")
+    if [ "$1" = check ]; then
+        echo check
+    elif [ -n "$program" ]; then
+        echo "check-programs ONLY=$program"
+    elif [ -n "$script" ]; then
+        echo "check TESTS=$script" # builds all test programs, because a script may run one
     elif find ../tests/integration -mindepth 2 -name '*.sh' -perm -u+x | grep -qE "integration/($1/|[^/]*/$1\.sh)"; then
         echo "check-integration ONLY=$1"
     elif ../scripts/make-help .. | grep -o '^  check[^ ]*' | grep -qx "  $1"; then
@@ -84,7 +88,8 @@ while read -r run; do
     # shellcheck disable=SC2086 # a target and its variables
     quietly run.log make -s -k -j"$(cores)" $run </dev/null || status=1
     grep '^SKIP' run.log || true
-    # make check leaves its results in files, and the other targets print a summary line.
-    { counts_in run.log | tail -n 1 | grep . || tests_count .; } | counts_report $status | counts_in >>counts
+    # Most targets print a summary line, make check leaves its results in files, and a simulator counts as one test.
+    { counts_in run.log | tail -n 1 | grep . || tests_count . | grep -vx '0 0 0' || echo "$((!status)) $status 0"; } |
+        counts_report $status | counts_in >>counts
 done <runs
 counts_report 0 <counts
