@@ -4,7 +4,7 @@
 # A stage is a function stage_NAME. It starts in $source, builds below $tmp, and appends lines of the form
 # "PASSED FAILED SKIPPED" to the file $counts, and "SECONDS TEST" to the file $times. It fails if it counts a failure
 # or returns nonzero; `set -e` is not in effect.
-declare commit tmp source counts times
+declare commit stage tmp source counts times
 jobs=$(cores)
 sanitized_jobs=6 # integration tests at a time under a sanitizer
 configure_flags=(--enable-werror --disable-dependency-tracking CPPFLAGS=-MD) # only ccache needs the dependencies
@@ -88,8 +88,9 @@ configure_in() { # DIRECTORY FLAG...
         quietly configure.log "$(realpath --relative-to=. "$source")/configure" -q "${configure_flags[@]}" "${@:2}"
 }
 
+# Stages that run at the same time can share a finished build, so each has its own log.
 build() { # MAKE_ARGUMENT...
-    quietly build.log make -s -j"$jobs" "$@"
+    quietly "build-$stage.log" make -s -j"$jobs" "$@"
 }
 
 gcc_build() { # TARGET...
@@ -97,7 +98,7 @@ gcc_build() { # TARGET...
 }
 
 asan_build() { # MAKE_ARGUMENT...
-    cd "$source" && quietly "$tmp/asan.log" asan_configure && cd build-asan && build "$@"
+    cd "$source" && quietly "$tmp/configure-$stage.log" asan_configure && cd build-asan && build "$@"
 }
 
 tsan_build() { # TARGET...
@@ -275,6 +276,8 @@ stage_asan-rest() {
     RK_WORLDS=1 make_tests check-programs -j"$jobs" ONLY="${simulators[*]}"
     make_tests check-integration JOBS=$sanitized_jobs \
         ONLY="\$(filter-out $left_out,\$(basename \$(notdir \$(INTEGRATION_RUNS))))"
+    # Only a real old server makes `app run` take all paths of its older protocol.
+    REAL_RELEASES=1 make_tests check-integration ONLY=wrapper_follows_the_upgrade_from_0_3
 }
 
 stage_tsan-rest() {
@@ -302,7 +305,7 @@ stage_releases() {
 
 # ---- Other stages ----
 
-# For use between commits: the checks that would otherwise fail late in a full run. The generated pages and the
+# For use between commits: the checks that would otherwise fail late in `.ci/run`. The generated pages and the
 # layering rules are checked against programs and objects, which need no optimization.
 stage_quick() {
     stage_tarball && configure_in "$tmp/quick" CFLAGS=-O0 || return 1
