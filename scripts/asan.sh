@@ -15,18 +15,24 @@ UndefinedBehaviorSanitizer. The last line of output is "N passed, N failed, N sk
   a unit test                     appends_follow_each_other (runs its whole file)
   a target of make help           check, check-libraries
 
+CONTRIBUTING.md lists the tests that cover each source folder. The logs are in build-asan/.
 CONFIGURE_FLAGS in the environment are passed to configure.'
 
-case ${1:-} in
--h | --help)
-    echo "$usage"
-    exit 0
-    ;;
-'' | -*)
-    printf 'asan.sh: expected the name of a test\n%s\n' "$usage" >&2
+usage_fail() {
+    printf 'asan.sh: %s\n%s\n' "$1" "$usage" >&2
     exit 2
-    ;;
-esac
+}
+
+[ $# -gt 0 ] || usage_fail "expected the name of a test"
+for name; do
+    case $name in
+    -h | --help)
+        echo "$usage"
+        exit 0
+        ;;
+    '' | -* | *[!A-Za-z0-9_-]*) usage_fail "expected the name of a test, without its folder and extension: '$name'" ;;
+    esac
+done
 
 # Prints the expansion of a text in the Makefile.
 expand() {
@@ -71,10 +77,7 @@ cd build-asan
 
 # A misspelled name is reported before the build, which can take minutes.
 for name; do
-    case $name in
-    *[!A-Za-z0-9_-]*) die "not the name of a test: $name; leave out the folder and the extension" ;;
-    esac
-    name_runs "$name" | grep . || die "no such test: $name; see scripts/asan.sh --help"
+    name_runs "$name" | grep . || usage_fail "no such test: '$name'"
 done >runs
 
 say "build"
