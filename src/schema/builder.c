@@ -121,6 +121,12 @@ bool builder_mark_merge(struct builder *builder)
     return true;
 }
 
+bool builder_is_after_merge_key(const struct builder *builder)
+{
+    return builder->depth > 0 &&
+           builder->frames[builder->depth - 1].merge == pending_count(builder);
+}
+
 static int compare_members(const void *left, const void *right)
 {
     const struct document_member *a = *(const struct document_member *const *)left;

@@ -8,6 +8,7 @@
 #include "base/buf.h"
 #include "schema/arena.h"
 #include "schema/document.h"
+#include "schema/layout.h"
 
 /* An array or object that has not been closed yet. */
 struct builder_frame {
@@ -23,6 +24,7 @@ struct builder {
     /* For SnakeYAML's dialect; otherwise NULL. It may change the kind and text of each unquoted scalar. Merged members
      * then take the place of the merge key, instead of coming last. */
     void (*resolve)(struct builder *builder, struct document_node *scalar);
+    struct layout *layout; /* NULL unless the parser must record it */
     struct rk_buf pending; /* the children of all open nodes; keys and values alternate */
     uint32_t depth;
     /* Set by the YAML parser if an unquoted scalar is empty, has several lines, or starts below its key. */
@@ -48,6 +50,7 @@ bool builder_close(struct builder *builder);
 bool builder_expects_key(const struct builder *builder);
 /* Declares that the key that was just added is YAML's merge key. */
 bool builder_mark_merge(struct builder *builder);
+bool builder_is_after_merge_key(const struct builder *builder);
 /* The node that was added or closed last. Valid until the next change. */
 const struct document_node *builder_last(const struct builder *builder);
 

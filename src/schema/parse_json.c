@@ -59,6 +59,26 @@ static bool add_scalar(struct builder *builder, struct document_node node, struc
     return builder_add(builder, &node);
 }
 
+static void record_token(struct layout *layout, uint32_t start, uint32_t end)
+{
+    const uint8_t byte = layout->text.data[start];
+    const struct layout_span span = {
+        .start = start,
+        .end = end,
+        .body = end,
+        .style = byte == '[' || byte == '{' ? LAYOUT_FLOW
+                 : byte == '"'              ? LAYOUT_DOUBLE_QUOTED
+                                            : LAYOUT_PLAIN,
+        .is_mapping = byte == '{',
+    };
+
+    if (byte == ']' || byte == '}') {
+        layout_close(layout, start, end);
+    } else {
+        layout_add(layout, span, (struct rk_bytes){.size = 0});
+    }
+}
+
 bool parse_json(struct builder *builder, struct rk_bytes text)
 {
     struct document_node position = {.line = 1, .column = 1};
@@ -75,6 +95,7 @@ bool parse_json(struct builder *builder, struct rk_bytes text)
     }
     for (uint32_t at = 0, end = 0; is_ok && at < text.size; at = end) {
         const uint8_t byte = text.data[at];
+        bool is_token = true;
         end = at + 1;
         if (byte == '[' || byte == '{') {
             position.kind = byte == '[' ? DOCUMENT_ARRAY : DOCUMENT_OBJECT;
@@ -85,6 +106,11 @@ bool parse_json(struct builder *builder, struct rk_bytes text)
             end = scalar_end(text, at);
             is_ok = add_scalar(builder, position,
                                (struct rk_bytes){.data = text.data + at, .size = end - at});
+        } else {
+            is_token = false;
+        }
+        if (is_ok && is_token && builder->layout != NULL) {
+            record_token(builder->layout, at, end);
         }
         parse_advance(&position, text, at, end);
     }

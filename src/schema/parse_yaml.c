@@ -29,6 +29,7 @@ struct anchor {
     struct rk_bytes name;
     struct document_node node;
     struct extent extent;
+    uint32_t span; /* index in the layout, if there is one */
     bool is_complete;
 };
 
@@ -44,6 +45,9 @@ struct reader {
     bool has_document;
     struct rk_buf *roots;                        /* NULL: only one document is allowed */
     struct level levels[DOCUMENT_DEPTH_MAX + 1]; /* indexed by the builder's depth */
+    /* The position that was last converted from characters to bytes. */
+    size_t mark_index;
+    uint32_t mark_offset;
 };
 
 static struct document_node node_at(yaml_mark_t mark)
@@ -74,6 +78,7 @@ static struct anchor *define_anchor(struct reader *reader, const yaml_char_t *na
     }
     struct anchor *anchor = arena_alloc(arena, sizeof(*anchor));
     *anchor = (struct anchor){.name = arena_copy(arena, text_of((const char *)name))};
+    anchor->span = reader->builder->layout != NULL ? layout_count(reader->builder->layout) : 0;
     struct anchor **slot = tsearch(anchor, &reader->anchors, compare_anchors);
     if (slot == NULL) {
         rk_heap_exhausted("YAML anchors");
@@ -112,6 +117,9 @@ static bool read_alias(struct reader *reader, const yaml_event_t *event)
     const struct anchor *anchor = *slot;
     if (!anchor->is_complete) {
         return builder_fail(builder, &at, "the alias refers to a node that contains it");
+    }
+    if (builder->layout != NULL) {
+        layout_span_at(builder->layout, anchor->span)->is_aliased = true;
     }
     reader->expansion += anchor->extent.weight;
     if (reader->expansion > DOCUMENT_EXPANSION_MAX) {
@@ -299,6 +307,68 @@ static bool read_event(struct reader *reader, const yaml_event_t *event)
     return true;
 }
 
+/* ---- the layout ---- */
+
+/* libyaml counts characters. Successive marks are close to each other, so the total work is linear. */
+static uint32_t offset_of(struct reader *reader, yaml_mark_t mark)
+{
+    const struct rk_bytes text = reader->builder->layout->text;
+    uint32_t at = reader->mark_offset;
+
+    for (; reader->mark_index < mark.index && at < text.size; reader->mark_index++) {
+        do {
+            at++;
+        } while (at < text.size && (text.data[at] & 0xc0) == 0x80);
+    }
+    for (; reader->mark_index > mark.index; reader->mark_index--) {
+        do {
+            at--;
+        } while ((text.data[at] & 0xc0) == 0x80);
+    }
+    reader->mark_offset = at;
+    return at;
+}
+
+static void record_event(struct reader *reader, const yaml_event_t *event)
+{
+    static const enum layout_style styles[] = {
+        [YAML_PLAIN_SCALAR_STYLE] = LAYOUT_PLAIN,
+        [YAML_SINGLE_QUOTED_SCALAR_STYLE] = LAYOUT_SINGLE_QUOTED,
+        [YAML_DOUBLE_QUOTED_SCALAR_STYLE] = LAYOUT_DOUBLE_QUOTED,
+        [YAML_LITERAL_SCALAR_STYLE] = LAYOUT_LITERAL,
+        [YAML_FOLDED_SCALAR_STYLE] = LAYOUT_FOLDED,
+    };
+    struct builder *builder = reader->builder;
+    struct layout_span span = {.start = offset_of(reader, event->start_mark)};
+    struct rk_bytes value = {.size = 0};
+
+    span.end = span.body = offset_of(reader, event->end_mark);
+    if (event->type == YAML_SCALAR_EVENT) {
+        value = builder_last(builder)->text;
+        span.style = styles[event->data.scalar.style];
+        span.has_anchor = event->data.scalar.anchor != NULL;
+        span.is_merge_key = builder_is_after_merge_key(builder);
+    } else if (event->type == YAML_ALIAS_EVENT) {
+        span.style = LAYOUT_ALIAS;
+    } else if (event->type == YAML_SEQUENCE_START_EVENT) {
+        span.style = event->data.sequence_start.style == YAML_FLOW_SEQUENCE_STYLE ? LAYOUT_FLOW
+                                                                                  : LAYOUT_BLOCK;
+        span.has_anchor = event->data.sequence_start.anchor != NULL;
+    } else if (event->type == YAML_MAPPING_START_EVENT) {
+        span.style =
+            event->data.mapping_start.style == YAML_FLOW_MAPPING_STYLE ? LAYOUT_FLOW : LAYOUT_BLOCK;
+        span.has_anchor = event->data.mapping_start.anchor != NULL;
+        span.is_mapping = true;
+    } else if (event->type == YAML_SEQUENCE_END_EVENT || event->type == YAML_MAPPING_END_EVENT) {
+        layout_close(builder->layout, span.start, span.end);
+        return;
+    } else if (event->type != YAML_STREAM_END_EVENT || reader->has_document) {
+        return;
+    }
+    /* In a stream without a document, the end of the stream stands for the null. */
+    layout_add(builder->layout, span, value);
+}
+
 /* ---- the stream ---- */
 
 static bool fail_parser(struct builder *builder, const yaml_parser_t *parser, struct rk_bytes text)
@@ -380,6 +450,9 @@ bool parse_yaml_stream(struct builder *builder, struct rk_bytes text, struct rk_
         }
         is_end = event.type == YAML_STREAM_END_EVENT;
         is_ok = read_event(&reader, &event);
+        if (is_ok && builder->layout != NULL) {
+            record_event(&reader, &event);
+        }
         yaml_event_delete(&event);
     }
     yaml_parser_delete(&parser);
