@@ -1,36 +1,12 @@
 #include "apps/json.h"
 
-#include <stdio.h>
-
 #include "schema/number.h"
 #include "schema/text.h"
+#include "settings/quote.h"
 
 void app_json_string(struct rk_buf *out, struct rk_bytes text)
 {
-    static const char escaped[] = "\"\\\n\r\t";
-    uint32_t start = 0;
-
-    rk_buf_append_byte(out, '"');
-    for (uint32_t i = 0; i < text.size; i++) {
-        const uint8_t byte = text.data[i];
-        if (byte >= ' ' && byte != '"' && byte != '\\') {
-            continue;
-        }
-        const char *known = memchr(escaped, byte, strlen(escaped));
-        char escape[sizeof("\\u0000")] = "\\";
-        if (known != NULL) {
-            escape[1] = "\"\\nrt"[known - escaped];
-        } else {
-            (void)snprintf(escape, sizeof(escape), "\\u%04x", byte);
-        }
-        rk_buf_append(out, text.data + start, i - start);
-        rk_buf_append_text(out, escape);
-        start = i + 1;
-    }
-    if (start < text.size) {
-        rk_buf_append(out, text.data + start, text.size - start);
-    }
-    rk_buf_append_byte(out, '"');
+    quote_json(out, text);
 }
 
 static struct rk_bytes digits_take(struct rk_bytes *text)

@@ -1,16 +1,12 @@
 /* render_yaml.c -- writes YAML that has the same meaning in versions 1.1 and 1.2. */
-#include <strings.h>
-
 #include "apps/rendering.h"
+#include "settings/quote.h"
 
 /* A longer name needs the explicit `? name` notation. YAML's limit is 1,024 characters, and an escape has six. */
 enum { IMPLICIT_NAME_SIZE_MAX = 128 };
 
 static bool is_plain(struct rk_bytes text)
 {
-    static const char *const words[] = {"y",   "n",    "yes",   "no",  "on",
-                                        "off", "true", "false", "null"};
-
     for (uint32_t i = 0; i < text.size; i++) {
         const uint8_t byte = text.data[i];
         const bool may_start = ((byte | 0x20) >= 'a' && (byte | 0x20) <= 'z') || byte == '/';
@@ -20,35 +16,16 @@ static bool is_plain(struct rk_bytes text)
             return false;
         }
     }
-    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
-        if (text.size == strlen(words[i]) &&
-            strncasecmp((const char *)text.data, words[i], text.size) == 0) {
-            return false;
-        }
-    }
-    return text.size > 0;
+    return quote_yaml_is_optional(text, false);
 }
 
 static void string_write(struct rk_buf *out, struct rk_bytes text)
 {
     if (is_plain(text)) {
         rk_buf_append(out, text.data, text.size);
-        return;
+    } else {
+        quote_yaml(out, text);
     }
-    rk_buf_append_byte(out, '"');
-    while (text.size > 0) {
-        const uint8_t *start = text.data;
-        const uint32_t code = render_take_character(&text);
-        if (code == '"' || code == '\\' || code == '\n') {
-            rk_buf_append_text(out, code == '"' ? "\\\"" : code == '\n' ? "\\n" : "\\\\");
-        } else if (code < ' ' || (code >= 0x7f && code <= 0xa0) || code == 0x2028 ||
-                   code == 0x2029 || code == 0xfeff || code == 0xfffe || code == 0xffff) {
-            render_escape(out, code);
-        } else {
-            rk_buf_append(out, start, (size_t)(text.data - start));
-        }
-    }
-    rk_buf_append_byte(out, '"');
 }
 
 /* In YAML 1.1, an exponent needs a decimal point before it, and a sign. */
