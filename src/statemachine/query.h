@@ -129,6 +129,9 @@ raft_index sm_kv_index_of_prefix(const struct sm_root *root, struct rk_bytes pre
 
 /* Whether the result of a write is recorded under this idempotency key (SM_COMMAND_ONCE). */
 bool sm_once_is_recorded(const struct sm_root *root, struct rk_bytes token);
+/* Whether that result is a conflict (sm_reason_is_conflict()) of the request with this fingerprint. */
+bool sm_once_is_conflict(const struct sm_root *root, struct rk_bytes token,
+                         const uint8_t *fingerprint);
 
 /* The kinds of data that a blocking query can watch. */
 enum sm_topic_kind {

@@ -44,6 +44,12 @@ enum sm_reason {
     SM_REASONS_COUNT,
 };
 
+/* Whether the reason is that of a write or a transaction whose check of a modify index failed. */
+static inline bool sm_reason_is_conflict(enum sm_reason reason)
+{
+    return reason == SM_STALE_INDEX || reason == SM_ROLLED_BACK;
+}
+
 struct sm_result {
     bool accepted;           /* reason is SM_DONE */
     bool is_filtered;        /* keys were left out that the ACL token may not read */

@@ -45,7 +45,7 @@ struct client_restore {
 
 /* CLIENT_READ: the consistency mode, and the parameters of a blocking query. */
 struct client_wait {
-    struct sm_topic topic; /* borrowed; SM_TOPIC_NONE: the read does not block */
+    struct sm_topic topic; /* borrowed; SM_TOPIC_NONE: the read only pauses until `until_ms` */
     raft_index after;
     uint64_t until_ms;             /* rk_monotonic_ms() */
     bool is_stale;                 /* served from local state, even without a leader */

@@ -127,8 +127,10 @@ void blocking_queries_add(struct blocking_queries *queries, struct client_reques
     if (wait->app.size > 0 && !wait->is_stale && await_merge(queries, request)) {
         return;
     }
-    if (wait->topic.kind == SM_TOPIC_NONE || wait->is_given_up ||
-        !sm_watch_add(queries->set, &wait->topic, wait->after, &wait->watcher)) {
+    if (wait->is_given_up ||
+        (wait->topic.kind == SM_TOPIC_NONE
+             ? wait->until_ms <= queries->context->now_ms
+             : !sm_watch_add(queries->set, &wait->topic, wait->after, &wait->watcher))) {
         completions_add(queries->context->completions, request, RK_OK);
         return;
     }

@@ -70,15 +70,41 @@ static bool find(const struct sm *sm, struct rk_bytes token, struct omap_entry *
     return item != NULL;
 }
 
-bool sm_once_is_recorded(const struct sm_root *root, struct rk_bytes token)
+static bool find_unexpired(const struct sm_root *root, struct rk_bytes token,
+                           struct omap_entry *ret)
 {
     const struct omap_item *item = omap_find(root->tokens, token);
-    struct omap_entry kept = {.flags = 0};
 
     if (item != NULL) {
-        omap_item_read(item, &kept);
+        omap_item_read(item, ret);
     }
-    return kept.flags > root->time_ms;
+    return item != NULL && ret->flags > root->time_ms;
+}
+
+bool sm_once_is_recorded(const struct sm_root *root, struct rk_bytes token)
+{
+    struct omap_entry kept;
+
+    return find_unexpired(root, token, &kept);
+}
+
+bool sm_once_is_conflict(const struct sm_root *root, struct rk_bytes token,
+                         const uint8_t *fingerprint)
+{
+    struct omap_entry kept;
+    struct sm_result result;
+
+    if (!find_unexpired(root, token, &kept) ||
+        memcmp(kept.value.data, fingerprint, FINGERPRINT_SIZE) != 0) {
+        return false;
+    }
+    sm_result_init(&result);
+    const bool is_conflict = sm_result_decode(sm_command_part(kept.value, FINGERPRINT_SIZE,
+                                                              kept.value.size - FINGERPRINT_SIZE),
+                                              &result) == RK_OK &&
+                             sm_reason_is_conflict(result.reason);
+    sm_result_done(&result);
+    return is_conflict;
 }
 
 static void forget(struct sm *sm, const struct omap_entry *entry)
