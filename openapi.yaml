@@ -220,6 +220,13 @@ paths:
         A listing larger than 64 KiB is sent with chunked encoding. All chunks reflect the store at the same point in
         time.
 
+        **ETags (RaftKV extension).** The response for a single key has an `ETag`. If you send it in `If-None-Match`, the
+        status is 304 for as long as the key is unchanged. If you send it in `If-Match` with a write, the write is applied
+        only if the key is unchanged.
+
+        **One setting (RaftKV extension).** With `pointer`, the response is one setting of a value in JSON or YAML, written
+        as JSON. With `pointer` and `raw`, a string has no quotes or escapes.
+
         **History (RaftKV extension).** With `history`, the response is an array of the versions of `key`, newest
         first, even if the key has been deleted. With `history` and `recurse`, the array has the versions of all keys
         that start with `key`. A page has at most `limit` versions, 1,000 by default, and is continued like a
@@ -232,8 +239,11 @@ paths:
         request fails with status 410. A listing omits locks, keys with a TTL and keys under an excluded prefix,
         unless their value at that index is still known.
       parameters:
+        - $ref: "#/components/parameters/If-Match"
+        - $ref: "#/components/parameters/If-None-Match"
         - $ref: "#/components/parameters/key"
         - $ref: "#/components/parameters/raw"
+        - $ref: "#/components/parameters/pointer"
         - $ref: "#/components/parameters/recurse"
         - $ref: "#/components/parameters/keys"
         - $ref: "#/components/parameters/separator"
@@ -264,6 +274,8 @@ paths:
             The entry, the raw value or the listing. For a single key, `X-Consul-Index` is the key's `ModifyIndex`.
             For a listing, `X-Consul-Index` is the index of the latest write or deletion under the prefix.
           headers:
+            ETag:
+              $ref: "#/components/headers/ETag"
             X-Consul-Index:
               $ref: "#/components/headers/X-Consul-Index"
             X-Consul-Knownleader:
@@ -293,6 +305,7 @@ paths:
                   - $ref: "#/components/schemas/Entries"
                   - $ref: "#/components/schemas/Keys"
                   - $ref: "#/components/schemas/Versions"
+                  - $ref: "#/components/schemas/Setting"
               examples:
                 entry:
                   summary: GET /v1/kv/hello
@@ -320,6 +333,13 @@ paths:
                 raw:
                   summary: GET /v1/kv/hello?raw
                   value: world
+        "304":
+          description: The key matches `If-None-Match`.
+          headers:
+            ETag:
+              $ref: "#/components/headers/ETag"
+            X-Consul-Index:
+              $ref: "#/components/headers/X-Consul-Index"
         "400":
           $ref: "#/components/responses/BadRead"
         "403":
@@ -330,6 +350,14 @@ paths:
           $ref: "#/components/responses/HistoryDisabled"
         "410":
           $ref: "#/components/responses/HistoryGone"
+        "412":
+          $ref: "#/components/responses/ConditionFalse"
+        "422":
+          description: The request has `pointer`, but the value is not JSON or YAML, or JSON cannot represent the setting.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -342,6 +370,9 @@ paths:
         Stores the request body as the value of the key, regardless of `Content-Type`. The response is `true`, or
         `false` if the `cas` condition failed. A write without `flags` resets the key's flags to 0. A write that
         changes nothing leaves `ModifyIndex` unchanged.
+
+        **Conditions (RaftKV extension).** `If-Match` and `If-None-Match` are evaluated atomically with the write, and a false
+        condition gives status 412. They cannot be combined with `acquire`, `release` or `rename`.
 
         **Locks.** With `acquire`, the request writes the value and locks the key. The response is `false` if the
         session does not exist, another session holds the lock, or a lock delay is in effect. A successful response
@@ -364,6 +395,8 @@ paths:
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/X-Raftkv-Message"
+        - $ref: "#/components/parameters/If-Match"
+        - $ref: "#/components/parameters/If-None-Match"
         - $ref: "#/components/parameters/key"
         - $ref: "#/components/parameters/flags"
         - $ref: "#/components/parameters/cas"
@@ -405,8 +438,80 @@ paths:
           $ref: "#/components/responses/Denied"
         "409":
           $ref: "#/components/responses/NotRenamed"
+        "412":
+          $ref: "#/components/responses/ConditionFalse"
         "413":
           $ref: "#/components/responses/TooLarge"
+        "422":
+          $ref: "#/components/responses/Violation"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/WriteFailed"
+    patch:
+      tags: [kv]
+      operationId: kvPatch
+      summary: Change settings in a key
+      description: |
+        RaftKV extension. Applies a JSON merge patch (RFC 7396) to a value in JSON or YAML. Objects are merged, `null`
+        removes a setting, and any other value replaces it. Only the text of the named settings changes, so comments, order
+        and indentation stay. [Keys over HTTP](docs/guides/keys-over-http.md) describes the values that can be patched.
+
+        Concurrent patches of different settings all take effect. If another write changes the key first, the node applies
+        the patch to the new value. It keeps trying for ten seconds, and then responds with status 429.
+
+        The key keeps its flags, its lock and its TTL. As after any write, the TTL starts again. Schemas, apps, the history,
+        `cas`, `If-Match` and idempotency keys apply as they do to a `PUT`.
+      parameters:
+        - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/X-Raftkv-Message"
+        - $ref: "#/components/parameters/If-Match"
+        - $ref: "#/components/parameters/If-None-Match"
+        - $ref: "#/components/parameters/key"
+        - $ref: "#/components/parameters/cas"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+        - $ref: "#/components/parameters/ns"
+        - $ref: "#/components/parameters/partition"
+        - $ref: "#/components/parameters/peer"
+        - $ref: "#/components/parameters/sameness-group"
+      requestBody:
+        description: |
+          The patch, which is a JSON object even if the value is YAML. The content type may also be absent, or
+          `application/x-www-form-urlencoded`, which is the default of curl.
+        required: true
+        content:
+          application/merge-patch+json:
+            schema:
+              type: object
+          application/json:
+            schema:
+              type: object
+            example: {"db": {"pool": 30}}
+      responses:
+        "200":
+          $ref: "#/components/responses/Written"
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          description: The key does not exist.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
+        "412":
+          $ref: "#/components/responses/ConditionFalse"
+        "413":
+          $ref: "#/components/responses/TooLarge"
+        "415":
+          description: The body is not a JSON merge patch. The `Accept-Patch` header names the supported format.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
         "422":
           $ref: "#/components/responses/Violation"
         "429":
@@ -421,9 +526,14 @@ paths:
         The response is `true` even if there was nothing to delete. The response is `false` if the key exists and the
         `cas` condition failed. With `recurse`, the request deletes every key that starts with `key`, so an empty
         `key` deletes all keys in the store.
+
+        `If-Match` and `If-None-Match` apply to the deletion of one key, as they do to a `PUT`. Unlike `cas`, `If-Match`
+        is false if the key does not exist. The history and event streams report such a deletion with the cause `txn`.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/X-Raftkv-Message"
+        - $ref: "#/components/parameters/If-Match"
+        - $ref: "#/components/parameters/If-None-Match"
         - $ref: "#/components/parameters/key"
         - $ref: "#/components/parameters/recurse"
         - $ref: "#/components/parameters/cas"
@@ -448,6 +558,8 @@ paths:
           $ref: "#/components/responses/BadWrite"
         "403":
           $ref: "#/components/responses/Denied"
+        "412":
+          $ref: "#/components/responses/ConditionFalse"
         "422":
           $ref: "#/components/responses/TokenReused"
         "429":
@@ -667,9 +779,14 @@ paths:
         To follow an app, send the last `X-Consul-Index` as `index` and the last `ETag` in `If-None-Match`. The
         request can return early with status 304 and a new index. A 404 response also has an index to wait on.
 
+        With `pointer`, the response is one setting as JSON, or status 404 if the document lacks it. With `pointer` and `raw`,
+        a string has no quotes or escapes.
+
         With `format`, `X-Raftkv-Warning` names settings that the usual readers of the format would misread.
       parameters:
         - $ref: "#/components/parameters/app"
+        - $ref: "#/components/parameters/pointer"
+        - $ref: "#/components/parameters/raw"
         - $ref: "#/components/parameters/format"
         - $ref: "#/components/parameters/version"
         - $ref: "#/components/parameters/instance"
@@ -720,6 +837,7 @@ paths:
                 anyOf:
                   - $ref: "#/components/schemas/AppExplanation"
                   - $ref: "#/components/schemas/AppDocument"
+                  - $ref: "#/components/schemas/Setting"
               example: {"db": {"pool": 10, "url": "postgres://db/shop"}}
             application/yaml:
               schema:
@@ -7278,6 +7396,23 @@ components:
         minLength: 1
         maxLength: 128
       example: 5f0c2d6e-order-1138
+    If-Match:
+      name: If-Match
+      in: header
+      description: |
+        RaftKV extension. A list of ETags with their quotes, one of which the key must have, or `*` if the key must exist.
+        A weak ETag, which begins with `W/`, never matches.
+      schema:
+        type: string
+      example: '"2a-9f3c61d07be2a415"'
+    If-None-Match:
+      name: If-None-Match
+      in: header
+      description: |
+        RaftKV extension. A list of ETags with their quotes, none of which the key may have, or `*` if the key must not exist.
+      schema:
+        type: string
+      example: "*"
     X-Raftkv-Sequence:
       name: X-Raftkv-Sequence
       in: header
@@ -7886,6 +8021,15 @@ components:
       schema:
         type: boolean
         enum: [true]
+    pointer:
+      name: pointer
+      in: query
+      description: |
+        RaftKV extension. A JSON pointer (RFC 6901) that selects one setting. An empty pointer selects the whole document.
+      allowEmptyValue: true
+      schema:
+        type: string
+      example: /db/pool
     recurse:
       name: recurse
       in: query
@@ -8128,7 +8272,10 @@ components:
 
   headers:
     ETag:
-      description: Identifies the version and the format of an app's document. Send it in `If-None-Match`.
+      description: |
+        Identifies the version of a key, or the version and the format of an app's document. Send it in `If-None-Match`, or
+        for a key also in `If-Match`. The tag of a key depends on its value, so it matches no other value in another cluster
+        or after a restore.
       schema:
         type: string
     X-Raftkv-App-Version:
@@ -8334,8 +8481,10 @@ components:
     Written:
       description: |
         The response is `true` if the write was applied. If a `cas` condition or lock operation failed, the response
-        is `false` and nothing was changed.
+        is `false` and nothing was changed. After a value has been stored, `ETag` is the new tag of the key.
       headers:
+        ETag:
+          $ref: "#/components/headers/ETag"
         X-Raftkv-Fence:
           $ref: "#/components/headers/X-Raftkv-Fence"
         X-Consul-Index:
@@ -8442,9 +8591,14 @@ components:
     NoKey:
       description: |
         The key does not exist, or no key has the given prefix. As an exception, a `keys` listing with an empty
-        prefix returns status 200 and `[]`. The response has an empty body and the usual read headers. The
+        prefix returns status 200 and `[]`. The response has the usual read headers. The
         `X-Consul-Index` header contains the index of the whole store or of the prefix. Do not use this index as a
-        `cas` value.
+        `cas` value. The body is empty, unless the name is that of a folder, or `pointer` names a setting that the value
+        lacks. In the second case, the index is that of the key.
+      content:
+        text/plain; charset=utf-8:
+          schema:
+            type: string
       headers:
         X-Consul-Index:
           $ref: "#/components/headers/X-Consul-Index"
@@ -8452,6 +8606,13 @@ components:
           $ref: "#/components/headers/X-Consul-Knownleader"
         X-Consul-Lastcontact:
           $ref: "#/components/headers/X-Consul-Lastcontact"
+    ConditionFalse:
+      description: The condition in `If-Match` or `If-None-Match` is false. Nothing was changed.
+      content:
+        text/plain; charset=utf-8:
+          schema:
+            type: string
+          example: "If-None-Match is false: the key exists"
     BadRead:
       description: The read request is malformed or uses an unsupported feature.
       content:
@@ -9046,6 +9207,8 @@ components:
           type: string
           description: |
             The IP address of the client. Behind `trusted-proxies`, it comes from `X-Forwarded-For`.
+    Setting:
+      description: With `pointer`, the selected setting, which can be any JSON value.
     AppDocument:
       type: object
       description: The merged settings.

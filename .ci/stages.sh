@@ -25,6 +25,7 @@ asan_runs=(
     tokens_guard_a_cluster workloads_log_in                             # acl
     data_of_every_release_opens                                         # upgrade
     watch_stream_misses_nothing locks_outlive_a_killed_leader           # kv
+    patches_and_conditions_are_atomic                                   # kv
     members_are_replaced                                                # membership
     leader_killed_under_load                                            # raft
     members_run_checks                                                  # services

@@ -66,6 +66,15 @@ void answer_json_begin(const struct api_call *call, struct http_response *respon
     rk_json_init(json, &response->body, call->parameters.pretty);
 }
 
+/* A value is whatever a client stored: the browser must neither guess its type nor run it. */
+void answer_raw(struct http_response *response, struct rk_bytes value)
+{
+    http_response_header_static(response, "Content-Type", "text/plain");
+    http_response_header_static(response, "X-Content-Type-Options", "nosniff");
+    http_response_header_static(response, "Content-Security-Policy", "sandbox");
+    rk_buf_append(&response->body, value.data, value.size);
+}
+
 enum api_action answer_true(const struct api_call *call, struct http_response *response)
 {
     struct rk_json json;

@@ -21,6 +21,9 @@ enum api_action answer_fault(const struct api_call *call, enum request_fault fau
 /* Starts a text response. The caller appends the text to response->body. */
 void answer_text_begin(struct http_response *response, uint32_t status);
 
+/* Makes a stored value the body. */
+void answer_raw(struct http_response *response, struct rk_bytes value);
+
 /* Starts a JSON body, indented when the request has `pretty`. */
 void answer_json_begin(const struct api_call *call, struct http_response *response,
                        struct rk_json *json);

@@ -7,6 +7,7 @@
 #include "api/attribution.h"
 #include "api/browser.h"
 #include "api/cached.h"
+#include "api/conditions.h"
 #include "api/error.h"
 #include "api/read_options.h"
 #include "api/redirect.h"
@@ -29,6 +30,9 @@ static void call_init(struct api_call *call, const struct api_options *options,
     call->waits_after_write = false;
     call->is_newcomer = false;
     call->is_proposal = false;
+    call->has_conditions = false;
+    call->is_derived = false;
+    call->written_hash = 0;
     call->action = API_RESPOND;
     call->consistency = API_DEFAULT;
     call->cached_age_max_ms = 0;
@@ -64,7 +68,10 @@ static void call_init(struct api_call *call, const struct api_options *options,
 static void seal(const struct api_call *call, struct http_response *response)
 {
     answer_seal(call->request->method, response);
-    if (call->access != NULL && call->route != NULL && call->route->needs.resource == ACL_APP) {
+    /* A shared cache does not know X-Consul-Token, and would serve the response to other callers. */
+    if (call->access != NULL && call->route != NULL &&
+        (call->route->needs.resource == ACL_APP ||
+         (call->route->takes_conditions && call->route->method == HTTP_GET))) {
         http_response_header_static(response, "Cache-Control", "private");
     }
     if (call->warnings.size > 0) {
@@ -247,7 +254,8 @@ static enum api_action route_begin(struct api_call *call, const struct node_view
     parameters_take(call);
     if (!is_admitted(call, node, response) || !browser_check(call, response) ||
         !token_check(call, response) || !parameters_are_good(call, response) ||
-        !filter_check(call, response) || !attribution_message_take(call, response)) {
+        !conditions_check_head(call, response) || !filter_check(call, response) ||
+        !attribution_message_take(call, response)) {
         return API_RESPOND;
     }
     warning_check_head(call);

@@ -76,9 +76,11 @@ struct api_call {
     /* This node's latest state, which may lag behind the leader's. It is set only while the route's `begin`
      * function runs. api_begin() passes an empty state that is not fresh. */
     const struct sm_root *root;
-    bool is_fresh;      /* `root` has everything that was committed before the request arrived */
-    bool is_proposal;   /* `frame` holds a proposal, even if it is then denied */
-    bool wants_refresh; /* API_READ: restart the request once the root is up to date */
+    bool is_fresh;       /* `root` has everything that was committed before the request arrived */
+    bool is_proposal;    /* `frame` holds a proposal, even if it is then denied */
+    bool has_conditions; /* the request has If-Match or If-None-Match: api/conditions.h */
+    bool is_derived;     /* the proposal depends on the value in `root`: api/kv/kv_derived.h */
+    bool wants_refresh;  /* API_READ: restart the request once the root is up to date */
     bool waits_after_write; /* API_PROPOSE: see api_continue_as_read() */
     bool awaits_merge;      /* and that read needs the latest change of its app */
     bool is_newcomer;       /* a heartbeat of an unregistered instance that runs nothing */
@@ -94,6 +96,7 @@ struct api_call {
     struct rk_buf message; /* the decoded X-Raftkv-Message of a write; usually empty */
     /* If a handler sets this before propose(), the command carries it: see struct sm_command_annotated. */
     raft_index validated_index;
+    uint64_t written_hash;       /* kv_etag_hash() of the value that a write stores; 0 if unknown */
     struct admin_request *admin; /* API_ADMIN: owned; else NULL */
     bool is_backup;  /* set by api_finish_read(): the server sends a backup of the root */
     bool is_monitor; /* API_RESPOND: the server streams the log at monitor_level as the body */
@@ -185,7 +188,12 @@ void api_finish_write(struct api_call *call, enum rk_status status, const struct
 bool api_fall_back(struct api_call *call);
 /* After an accepted write with waits_after_write: turns the call into an API_READ that blocks on its content. */
 void api_continue_as_read(struct api_call *call, const struct sm_result *result);
-/* After a write ended with SM_VALIDATION_OUTDATED: turns the call into an API_READ with wants_refresh. */
+/* Whether a write was rejected only because its key changed after the request had read it. It must then begin again. */
+static inline bool api_write_lost_race(const struct api_call *call, const struct sm_result *result)
+{
+    return call->is_derived && sm_reason_is_conflict(result->reason);
+}
+/* After a write lost a race or ended with SM_VALIDATION_OUTDATED: turns the call into an API_READ with wants_refresh. */
 void api_validate_again(struct api_call *call);
 
 /* Builds the response to a read from a root that satisfies call->consistency. A large response is a stream

@@ -26,12 +26,13 @@ static raft_index service_data_index(const struct api_call *call, const struct s
 }
 
 /* Other parameters disable caching, as they may read more than the current keys. Rendering a single key is
- * faster than a cache lookup, so it is cached only for blocking queries, many of which wake at once. */
+ * faster than a cache lookup, so it is cached only for blocking queries, many of which wake at once, and for
+ * ?pointer, which parses the value. */
 static raft_index keys_data_index(const struct api_call *call, const struct sm_root *root)
 {
     const parameter_set known = PARAMETERS_READ | PARAMETER(raw) | PARAMETER(recurse) |
                                 PARAMETER(keys) | PARAMETER(separator) | PARAMETER(seperator) |
-                                PARAMETER(limit) | PARAMETER(start_after);
+                                PARAMETER(limit) | PARAMETER(start_after) | PARAMETER(pointer);
 
     if ((call->parameters.given & ~known) != 0) {
         return 0;
@@ -39,7 +40,9 @@ static raft_index keys_data_index(const struct api_call *call, const struct sm_r
     if (call->parameters.recurse || call->parameters.keys) {
         return access_index(call->access, root, SM_TOPIC_PREFIX, request_key(call));
     }
-    return call->topic.kind != SM_TOPIC_NONE ? sm_kv_index_of_key(root, request_key(call)) : 0;
+    return call->topic.kind != SM_TOPIC_NONE || call->parameters.pointer != NULL
+               ? sm_kv_index_of_key(root, request_key(call))
+               : 0;
 }
 
 raft_index data_index_of(struct api_call *call, const struct sm_root *root)

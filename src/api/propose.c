@@ -4,9 +4,11 @@
 
 #include "api/access.h"
 #include "api/attribution.h"
+#include "api/conditions.h"
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/frame.h"
+#include "base/hash.h"
 #include "base/le.h"
 #include "statemachine/versions/versions.h"
 
@@ -51,6 +53,22 @@ static void once_confine(const struct api_access *access, struct sm_command_once
     once->token = (struct rk_bytes){.data = key, .size = 1 + ACL_DIGEST_SIZE};
 }
 
+/* The state machine also records that a derived write lost a race, and would answer each further attempt with that
+ * result. So an attempt that follows a recorded conflict gets a token that is computed from the previous one. Every copy
+ * of the request follows the same chain of tokens, and only the last token of a chain can have taken effect. These
+ * tokens begin with a 1, as no other does. */
+static void once_skip_conflicts(const struct sm_root *root, struct sm_command_once *once,
+                                uint8_t key[1 + ACL_DIGEST_SIZE])
+{
+    while (sm_once_is_conflict(root, once->token, once->fingerprint)) {
+        const uint64_t halves[] = {rk_hash(1, once->token), rk_hash(2, once->token)};
+        key[0] = 1;
+        rk_le_put_u64(&key[1], halves[0]);
+        rk_le_put_u64(&key[1 + sizeof(halves[0])], halves[1]);
+        once->token = (struct rk_bytes){.data = key, .size = 1 + sizeof(halves)};
+    }
+}
+
 /* The result may point into `key`. */
 static struct sm_command_once once_of(const struct api_call *call, uint8_t key[1 + ACL_DIGEST_SIZE])
 {
@@ -59,10 +77,13 @@ static struct sm_command_once once_of(const struct api_call *call, uint8_t key[1
         .window_ms = call->options->idempotency_window_ms,
     };
 
-    rk_le_put_u64(once.fingerprint, hash_request(1, call->request));
-    rk_le_put_u64(once.fingerprint + 8, hash_request(2, call->request));
+    rk_le_put_u64(once.fingerprint, hash_request(conditions_hash(call, 1), call->request));
+    rk_le_put_u64(once.fingerprint + 8, hash_request(conditions_hash(call, 2), call->request));
     if (call->access != NULL && call->access->secret != NULL) {
         once_confine(call->access, &once, key);
+    }
+    if (call->is_derived) {
+        once_skip_conflicts(call->root, &once, key);
     }
     return once;
 }

@@ -281,10 +281,3 @@ struct filter *request_filter_of(const struct api_call *call)
     RK_ASSERT(is_read);
     return filter;
 }
-
-bool request_has_etag(const struct api_call *call, const char *etag)
-{
-    const char *tags = http_request_header(call->request, "If-None-Match");
-
-    return tags != NULL && (strstr(tags, etag) != NULL || strcmp(tags, "*") == 0);
-}

@@ -62,9 +62,6 @@ struct rk_bytes request_strip_slashes(struct rk_bytes text);
 /* Returns the decoded key or name from the path. It is valid as long as the call. */
 struct rk_bytes request_key(const struct api_call *call);
 
-/* Whether If-None-Match matches `etag`, which includes its quotes. The comparison is weak (RFC 9110). */
-bool request_has_etag(const struct api_call *call, const char *etag);
-
 /* Compiles ?filter=. *ret is NULL if the request has no filter. Returns false and sets *fault on a syntax error. */
 bool request_filter_new(const struct api_call *call, struct filter **ret,
                         struct filter_fault *fault);

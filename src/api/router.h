@@ -23,12 +23,13 @@ struct api_route {
     bool takes_get;   /* a write that clients for Consul before 1.0 send as GET */
     const char *path; /* the full path or, with `rest`, its prefix including the final slash */
     struct api_needs needs;
-    bool is_of_acl;     /* an ACL route: 401 with acl = off; writes need an up-to-date root */
-    bool has_raw_body;  /* the body is used without body_read(): api/warning.h */
-    bool takes_message; /* a write that can change keys: api/attribution.h */
-    bool is_rescue;     /* ?stale accepts a token however long the node has been without a leader */
-    bool is_heartbeat;  /* the server names the protocol and the cluster in every response */
-    const char *rest;   /* the name of the path's variable suffix, which may be empty */
+    bool is_of_acl;        /* an ACL route: 401 with acl = off; writes need an up-to-date root */
+    bool has_raw_body;     /* the body is used without body_read(): api/warning.h */
+    bool takes_message;    /* a write that can change keys: api/attribution.h */
+    bool takes_conditions; /* evaluates If-Match and If-None-Match: api/conditions.h */
+    bool is_rescue;    /* ?stale accepts a token however long the node has been without a leader */
+    bool is_heartbeat; /* the server names the protocol and the cluster in every response */
+    const char *rest;  /* the name of the path's variable suffix, which may be empty */
     const char *rest_missing; /* if set, the text of the 400 for an empty suffix */
     bool rest_is_key;         /* decode the suffix into call->key, without leading slashes */
     bool rest_is_name;        /* the same, but keep leading slashes */

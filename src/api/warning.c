@@ -122,6 +122,9 @@ static parameter_set ineffective_parameters(const struct api_call *call)
     }
     const bool lists = given->keys || given->recurse || given->history;
     set |= lists ? PARAMETER(raw) : PARAMETER(limit) | PARAMETER(start_after);
+    if (call->route->topic == SM_TOPIC_APP && given->pointer == NULL) {
+        set |= PARAMETER(raw);
+    }
     if ((call->route->parameters & PARAMETER(history)) != 0 && !given->history) {
         set |= PARAMETER(since);
     }

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/log_file.h"
+#include "base/min.h"
 #include "server/gateway_internal.h"
 #include "server/read_summaries.h"
 
@@ -16,6 +17,8 @@ enum {
     POOL_MAX = 256,
     JITTER_SHARE = 16, /* at most this part of a wait is added to it */
     REVALIDATIONS_MAX = 3,
+    RACE_MS_MAX = 10000, /* how long a write that keeps losing races is tried again */
+    RACE_PAUSE_SHIFT_MAX = 6,
     JITTER_FROM_US = 1000000, /* longer waits only: the short ones are meant */
 };
 
@@ -41,6 +44,7 @@ static struct call *call_new(struct gateway_loop *loop)
     call->is_fresh = false;
     call->fetches = NULL;
     call->revalidations_count = 0;
+    call->races_count = 0;
     rk_buf_init(&call->subjects, 2 * RK_COMMAND_SIZE_MAX);
     rk_buf_init(&call->secrets, SIZE_MAX); /* bounded by the operations of a transaction */
     call->loop = loop;
@@ -465,6 +469,30 @@ static void validate_again(struct call *call, struct http_exchange *exchange)
     submit(call, exchange, CLIENT_READ);
 }
 
+static bool must_race_again(const struct call *call)
+{
+    return call->request.kind == CLIENT_WRITE && call->request.status == RK_OK &&
+           api_write_lost_race(&call->api, &call->request.result) &&
+           (call->races_count == 0 || rk_monotonic_ms() < call->until_ms);
+}
+
+/* Of the writes that read the same version of a key, one succeeds. The others pause for a random time that grows with
+ * each attempt, or they would fill the log with conflicts. */
+static void race_again(struct call *call, struct http_exchange *exchange)
+{
+    const uint64_t now_ms = rk_monotonic_ms();
+    const uint64_t pause_max_ms = UINT64_C(1)
+                                  << rk_min_u64(call->races_count, RACE_PAUSE_SHIFT_MAX);
+
+    if (call->races_count++ == 0) {
+        call->until_ms = now_ms + RACE_MS_MAX;
+    }
+    gateway_request_reset(call, exchange);
+    call->request.wait.until_ms = now_ms + rk_prng_below(&call->loop->prng, pause_max_ms);
+    api_validate_again(&call->api);
+    submit(call, exchange, CLIENT_READ);
+}
+
 /* A follower learns that its restore has succeeded before it applies it. A read waits for that. */
 static void await_restored_state(struct call *call, struct http_exchange *exchange)
 {
@@ -509,6 +537,8 @@ static void on_complete(void *context, struct http_exchange *exchange, void *com
         await_restored_state(call, exchange);
     } else if (must_validate_again(call)) {
         validate_again(call, exchange);
+    } else if (must_race_again(call)) {
+        race_again(call, exchange);
     } else if (call->request.status == RK_BEHIND && api_fall_back(&call->api)) {
         submit_fallback(call, exchange);
     } else if (call->api.waits_after_write) {

@@ -50,14 +50,15 @@ struct call {
     struct rk_buf secrets;          /* the same for the secrets in its response */
     bool is_fresh;                  /* restarted after api.wants_refresh */
     uint32_t revalidations_count;   /* see validate_again() */
+    uint32_t races_count;           /* see race_again() */
     struct jwks_fetches *fetches;   /* owned, or NULL; see gateway_jwks_fetch() */
     struct client_request *give_up; /* cancellation submitted when the client disconnected */
     uint32_t completions_due;       /* outstanding, for `request` and `give_up` */
     struct event_stream *events;    /* the stream, if it is a watch; owned by the response */
     struct monitor *monitor;        /* the stream, if it is the log; owned by the response */
     bool has_waited;                /* a wait has ended since the stream last sent data */
-    uint64_t until_ms;              /* with api.waits_after_write: the end of the wait */
-    raft_index written_index;       /* and the index at which the leader accepted the write */
+    uint64_t until_ms;              /* the end of the races, or of the wait after a heartbeat */
+    raft_index written_index;       /* the index at which the leader accepted the heartbeat */
     struct gateway_loop *loop;
     struct call *next; /* in the pool */
 };

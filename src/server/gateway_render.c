@@ -3,7 +3,11 @@
  * Rendering and compression run in slices of about a millisecond, one in each iteration of the loop. The
  * request that started the work drives it, and other requests wait in the entry's queue. Rendering never waits
  * for a client, so slow readers do not hold a root. */
+#include <stdio.h>
+#include <string.h>
+
 #include "api/answer.h"
+#include "api/conditions.h"
 #include "api/router.h"
 #include "backup/gzip.h"
 #include "base/assert.h"
@@ -37,6 +41,23 @@ static void buf_shrink(struct rk_buf *buf)
 
 /* --- sending --- */
 
+/* A strong ETag promises equal bytes, so the compressed body needs its own. */
+static void etag_mark_compressed(struct http_response *response)
+{
+    char etag[128];
+
+    for (uint32_t i = 0; i < response->headers_count; i++) {
+        const struct http_field header = response->headers[i];
+        if (strcmp(header.name, "ETag") == 0 && *header.value == '"') {
+            (void)snprintf(etag, sizeof(etag), "%.*s" CONDITIONS_GZIP_SUFFIX "\"",
+                           (int)strlen(header.value) - 1, header.value);
+            response->headers[i] = response->headers[--response->headers_count];
+            http_response_header(response, "ETag", etag);
+            return;
+        }
+    }
+}
+
 static void send_entry(struct call *call, bool is_compressed)
 {
     struct gateway_loop *loop = call->loop;
@@ -48,6 +69,7 @@ static void send_entry(struct call *call, bool is_compressed)
     answer_copy_head(&response, &entry->head, &loop->view);
     if (is_compressed) {
         http_response_header_static(&response, "Content-Encoding", "gzip");
+        etag_mark_compressed(&response);
     }
     http_response_share_body(&response, is_compressed ? &entry->compressed : &entry->body,
                              &entry->owner);

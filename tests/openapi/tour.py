@@ -19,13 +19,13 @@ class Tour:
         self.token = self.send("PUT", "acl/bootstrap?insecure-peers")["SecretID"]
         cluster.wait_for_catalog(token=self.token)
 
-    def attempt(self, method, path, body=None, token=None):
-        response = self.node.request(method, f"/v1/{path}", body, token=token or self.token)
+    def attempt(self, method, path, body=None, token=None, headers=None):
+        response = self.node.request(method, f"/v1/{path}", body, token=token or self.token, headers=headers)
         record_response(method, f"/v1/{path}", response.status, response.headers, response.body)
         return response
 
-    def send(self, method, path, body=None, status=200, token=None):
-        response = self.attempt(method, path, body, token)
+    def send(self, method, path, body=None, status=200, token=None, headers=None):
+        response = self.attempt(method, path, body, token, headers)
         same(response.status, status, f"{method} {path}: {response.body[:200]}")
         return json.loads(response.body) if response.headers["Content-Type"] == "application/json" else None
 
@@ -44,6 +44,21 @@ class Tour:
         self.send("DELETE", "schema/app/")
         self.send("DELETE", "schema/app/", status=404)
         self.send("GET", "schema/app/", status=404)
+
+    def settings(self):
+        self.send("PATCH", "kv/one/a.yaml", {"a": 2}, 404)
+        self.send("PUT", "kv/one/a.yaml", "a: 1")
+        self.send("PUT", "kv/one/b", "text")
+        self.send("PATCH", "kv/one/a.yaml", {"a": 2})
+        self.send("PATCH", "kv/one/a.yaml", "a", 400)
+        self.send("PATCH", "kv/one/a.yaml", [], 415)
+        self.send("PATCH", "kv/one/b", {"a": 2}, 422)
+        self.get("kv/one/a.yaml?pointer=/a")
+        self.send("GET", "kv/one/b?pointer=/a", status=422)
+        self.send("GET", "kv/one/", status=404)
+        self.send("GET", "kv/one/b", status=304, headers={"If-None-Match": "*"})
+        for method in "GET", "PUT", "PATCH", "DELETE":
+            self.send(method, "kv/one/b", {}, 412, headers={"If-Match": '"old"'})
 
     def secrets(self):
         self.send("PUT", "secret-prefix/vault/")
@@ -192,6 +207,6 @@ class Tour:
     def run(self, paths):
         """`paths` is that section of openapi.yaml."""
         self.unknown_token(paths)
-        for step in (self.schemas, self.history, self.apps, self.rollouts, self.catalog, self.logins,
-                     self.single_sign_on, self.secrets, self.restores, self.status, self.members):
+        for step in (self.settings, self.schemas, self.history, self.apps, self.rollouts, self.catalog,
+                     self.logins, self.single_sign_on, self.secrets, self.restores, self.status, self.members):
             step()

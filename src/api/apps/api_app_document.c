@@ -9,9 +9,11 @@
 #include "api/apps/app_response.h"
 #include "api/apps/app_rollout.h"
 #include "api/catalog/host.h"
+#include "api/conditions.h"
 #include "api/extra.h"
 #include "api/name.h"
 #include "api/router.h"
+#include "api/setting.h"
 #include "api/warning.h"
 #include "apps/explain.h"
 #include "apps/render.h"
@@ -178,6 +180,13 @@ static enum api_action document_begin(struct api_call *call, const struct node_v
     if (given->partial && !given->explain) {
         return answer_text(response, 400, "?partial needs ?explain: a document is never partial");
     }
+    if (given->pointer != NULL && (given->explain || wanted->format != APP_FORMAT_JSON)) {
+        return answer_text(response, 400,
+                           "?pointer is available only in the json format, and without ?explain");
+    }
+    if (!setting_pointer_check(call, response)) {
+        return API_RESPOND;
+    }
     if (given->pretty && !given->explain) {
         warning_ignored_parameter(call, "pretty");
     }
@@ -200,7 +209,7 @@ static bool etag_compare(const struct api_call *call, const struct sm_app_versio
     rk_uuid_format(&version->id, id);
     (void)snprintf(etag, ETAG_SIZE, WEAK_PREFIX "\"%s%s%.10s\"", id, is_json ? "" : ".",
                    is_json ? "" : call->parameters.format);
-    return request_has_etag(call, etag + strlen(WEAK_PREFIX));
+    return conditions_client_has(call, etag + strlen(WEAK_PREFIX));
 }
 
 /* All instances that get the same version share a cache entry. An explanation is not cached, because it counts the
@@ -278,6 +287,8 @@ static void document_render(struct api_call *call, const struct selection *selec
 
     if (etag_compare(call, &selection->version, etag)) {
         response->status = 304;
+    } else if (call->parameters.pointer != NULL) {
+        setting_render(call, extra_bytes("app.json"), selection->version.document, response);
     } else {
         app_body_render(call, &selection->view, &selection->version,
                         ((const struct wanted *)call->memo)->format, response);
@@ -316,7 +327,8 @@ const struct api_route app_document_routes[] = {
      .parameters = PARAMETERS_UNBLOCKED_READ | PARAMETER(index) | PARAMETER(wait_ns) |
                    PARAMETER(format) | PARAMETER(version) | PARAMETER(explain) |
                    PARAMETER(partial) | PARAMETER(instance) | PARAMETER(host) |
-                   PARAMETER(env_separator) | PARAMETER(variables),
+                   PARAMETER(env_separator) | PARAMETER(variables) | PARAMETER(pointer) |
+                   PARAMETER(raw),
      .selectors = PARAMETER(instance) | PARAMETER(host),
      .begin = document_begin,
      .data_index = document_data_index,

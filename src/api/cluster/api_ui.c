@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "api/answer.h"
+#include "api/conditions.h"
 #include "api/extra.h"
 #include "api/request.h"
 #include "api/router.h"
@@ -39,8 +40,6 @@ static void headers_add(const struct ui_file *file, struct http_response *respon
     http_response_header_static(response, "Cross-Origin-Resource-Policy", "same-origin");
 }
 
-/* The header may list several ETags, including weak ones. A substring search is safe because each is
- * quoted. */
 static bool lacks_slash(const struct api_call *call)
 {
     struct request_target target;
@@ -71,7 +70,7 @@ static enum api_action ui_begin(struct api_call *call, const struct node_view *n
         return answer_text(response, 404, "No such file; the page is at /ui/\n");
     }
     headers_add(file, response);
-    if (request_has_etag(call, file->etag)) {
+    if (conditions_client_has(call, file->etag)) {
         response->status = 304;
     } else {
         rk_buf_append(&response->body, file->data, file->size);

@@ -4,15 +4,21 @@
 
 #include "api/access.h"
 #include "api/answer.h"
+#include "api/conditions.h"
 #include "api/kv/history_log.h"
 #include "api/kv/history_point.h"
+#include "api/kv/kv_derived.h"
+#include "api/kv/kv_etag.h"
+#include "api/kv/kv_patch.h"
 #include "api/propose.h"
 #include "api/read_options.h"
 #include "api/readable.h"
 #include "api/request.h"
 #include "api/router.h"
 #include "api/schema/validator.h"
+#include "api/setting.h"
 #include "base/assert.h"
+#include "base/net/http_status.h"
 #include "base/text/parse.h"
 #include "statemachine/command.h"
 
@@ -44,10 +50,18 @@ static enum api_action get_begin(struct api_call *call, const struct node_view *
     if (!lists(call) && request_key(call).size == 0) {
         return answer_text(response, 400, key_missing);
     }
+    const bool is_of_one_value = !lists(call) && !call->parameters.history;
+    if (call->parameters.pointer != NULL && !is_of_one_value) {
+        return answer_text(response, 400,
+                           "?pointer cannot be combined with ?keys, ?recurse or ?history");
+    }
     if ((call->parameters.history && !history_log_check(call, response)) ||
-        (call->parameters.at != NULL && !at_check(call, response))) {
+        (call->parameters.at != NULL && !at_check(call, response)) ||
+        (!is_of_one_value && !conditions_refuse_all(call, response)) ||
+        !setting_pointer_check(call, response)) {
         return API_RESPOND;
     }
+    call->variant = conditions_hash(call, 0);
     read_options_watch(call, lists(call) ? SM_TOPIC_PREFIX : SM_TOPIC_KEY, request_key(call));
     return API_READ;
 }
@@ -125,6 +139,10 @@ static enum api_action put_begin(struct api_call *call, const struct node_view *
     struct sm_command command = {.type = SM_COMMAND_KV_PUT};
 
     (void)node;
+    if ((given->given & (PARAMETER(rename) | PARAMETER(acquire) | PARAMETER(release))) != 0 &&
+        !conditions_refuse_all(call, response)) {
+        return API_RESPOND;
+    }
     if (given->rename.size > 0) {
         return rename_begin(call, response);
     }
@@ -143,10 +161,21 @@ static enum api_action put_begin(struct api_call *call, const struct node_view *
     if (given->ttl_ns > 0) {
         command.type = SM_COMMAND_KV_PUT_TTL;
     }
+    call->written_hash = kv_etag_hash(command.put.value, command.put.flags);
+    if (call->has_conditions) {
+        return kv_derived_put(call, &command, response);
+    }
     const size_t bytes_size = (size_t)command.put.key.size + command.put.value.size;
     return lock_take(call, &command, response)
                ? validator_propose(call, &command, bytes_size, response)
                : API_RESPOND;
+}
+
+static enum api_action patch_begin(struct api_call *call, const struct node_view *node,
+                                   struct http_response *response)
+{
+    (void)node;
+    return value_check(call, response) ? kv_patch_begin(call, response) : API_RESPOND;
 }
 
 static enum api_action prefix_delete_begin(struct api_call *call, struct http_response *response)
@@ -173,12 +202,15 @@ static enum api_action delete_begin(struct api_call *call, const struct node_vie
 
     (void)node;
     if (call->parameters.recurse) {
-        return prefix_delete_begin(call, response);
+        return conditions_refuse_all(call, response) ? prefix_delete_begin(call, response)
+                                                     : API_RESPOND;
     }
     if (command.delete.key.size == 0) {
         return answer_text(response, 400, key_missing);
     }
-    return validator_propose(call, &command, command.delete.key.size, response);
+    return call->has_conditions
+               ? kv_derived_delete(call, response)
+               : validator_propose(call, &command, command.delete.key.size, response);
 }
 
 /* What a client has to tell apart from a lock that somebody else holds. True: it is answered. */
@@ -221,6 +253,17 @@ static void write_finish(struct api_call *call, const struct sm_result *result,
     RK_ASSERT(result->index > 0);
     if (lock_fault(call, result, response) || rename_fault(call, result, response)) {
         return;
+    }
+    if (api_write_lost_race(call, result)) {
+        answer_text(response, HTTP_STATUS_TOO_MANY_REQUESTS,
+                    "The key kept changing while this request was evaluated. Retry the request");
+        http_response_header_static(response, "Retry-After", "1");
+        return;
+    }
+    if (result->accepted && call->written_hash != 0) {
+        char etag[KV_ETAG_SIZE];
+        kv_etag_format(result->modify_index, call->written_hash, etag);
+        http_response_header(response, "ETag", etag);
     }
     if (result->fence > 0) {
         http_response_header_u64(response, "X-Raftkv-Fence", result->fence);
@@ -278,22 +321,17 @@ void kv_entry_render(struct rk_json *json, const struct sm_kv_entry *entry)
     rk_json_object_end(json);
 }
 
-/* A value is whatever a client stored: the browser must neither guess its type nor run it. */
-static void raw_render(const struct sm_kv_entry *entry, struct http_response *response)
-{
-    http_response_header_static(response, "Content-Type", "text/plain");
-    http_response_header_static(response, "X-Content-Type-Options", "nosniff");
-    http_response_header_static(response, "Content-Security-Policy", "sandbox");
-    rk_buf_append(&response->body, entry->value.data, entry->value.size);
-}
-
 static void entry_render(const struct api_call *call, const struct sm_kv_entry *entry,
                          struct http_response *response)
 {
     struct rk_json json;
 
+    if (call->parameters.pointer != NULL) {
+        setting_render(call, request_key(call), entry->value, response);
+        return;
+    }
     if (call->parameters.raw) {
-        raw_render(entry, response);
+        answer_raw(response, entry->value);
         return;
     }
     rk_buf_reserve(&response->body, entry->key.size + entry->value.size / 3 * 4 + ENTRY_FIXED_SIZE);
@@ -301,6 +339,42 @@ static void entry_render(const struct api_call *call, const struct sm_kv_entry *
     rk_json_array_begin(&json);
     kv_entry_render(&json, entry);
     rk_json_array_end(&json);
+}
+
+static void entry_finish(const struct api_call *call, const struct sm_kv_entry *entry,
+                         struct http_response *response)
+{
+    char etag[KV_ETAG_SIZE];
+
+    kv_etag_of(entry, etag);
+    if (!call->has_conditions || conditions_hold(call, etag, response)) {
+        entry_render(call, entry, response);
+    }
+    if (response->status < HTTP_STATUS_BAD_REQUEST) {
+        http_response_header(response, "ETag", etag);
+    }
+}
+
+/* As in Consul, the 404 for a missing key is empty, unless the caller probably meant to list a folder. */
+static void missing_key_finish(const struct api_call *call, const struct sm_root *root,
+                               struct http_response *response)
+{
+    const struct rk_bytes key = request_key(call);
+    struct sm_kv_cursor cursor;
+    struct sm_kv_entry first;
+    struct rk_buf folder;
+
+    rk_buf_init(&folder, key.size + 1);
+    rk_buf_append(&folder, key.data, key.size);
+    rk_buf_append_text(&folder, key.data[key.size - 1] == '/' ? "" : "/");
+    sm_kv_cursor_init(&cursor, root, rk_buf_bytes(&folder));
+    response->status = HTTP_STATUS_NOT_FOUND;
+    if (call->parameters.at == NULL && access_next_key(call->access, &cursor, &first)) {
+        answer_text(response, HTTP_STATUS_NOT_FOUND,
+                    "This is a folder, not a key. Add ?keys to list its keys, or ?recurse to read "
+                    "them with their values");
+    }
+    rk_buf_done(&folder);
 }
 
 static raft_index current_index(const struct api_call *call, const struct sm_root *root)
@@ -321,15 +395,15 @@ static raft_index keys_finish(struct api_call *call, const struct sm_root *root,
         }
     } else if (at == 0 ? sm_kv_get(root, request_key(call), &entry)
                        : sm_versions_get(root, request_key(call), at, &entry)) {
-        entry_render(call, &entry, response);
+        entry_finish(call, &entry, response);
         return entry.modify_index;
     } else {
-        response->status = 404;
+        missing_key_finish(call, root, response);
     }
     return at == 0 ? current_index(call, root) : at;
 }
 
-/* One entry, its raw value, a listing, a history, or an empty 404; the headers are there in each case. */
+/* One entry, its raw value, a listing, a history, or a 404; the headers are there in each case. */
 static void get_finish(struct api_call *call, const struct sm_root *root,
                        const struct node_view *node, struct http_response *response,
                        bool *ret_streams)
@@ -365,7 +439,8 @@ const struct api_route kv_routes[] = {
      .parameters = PARAMETERS_READ | PARAMETER(raw) | PARAMETER(recurse) | PARAMETER(keys) |
                    PARAMETER(separator) | PARAMETER(seperator) | PARAMETER(limit) |
                    PARAMETER(start_after) | PARAMETER(history) | PARAMETER(since) | PARAMETER(at) |
-                   PARAMETER(skip_erased),
+                   PARAMETER(skip_erased) | PARAMETER(pointer),
+     .takes_conditions = true,
      .data = API_DATA_KEYS,
      .begin = get_begin,
      .finish_read = get_finish},
@@ -379,7 +454,20 @@ const struct api_route kv_routes[] = {
                    PARAMETER(release) | PARAMETER(ttl_ns) | PARAMETER(rename),
      .has_raw_body = true,
      .takes_message = true,
+     .takes_conditions = true,
      .begin = put_begin,
+     .finish_write = write_finish},
+    {.method = HTTP_PATCH,
+     .path = "/v1/kv/",
+     .needs = NEEDS_TO_WRITE(KEY),
+     .rest = "key",
+     .rest_is_key = true,
+     .rest_missing = key_missing,
+     .parameters = PARAMETERS_LOCAL | PARAMETERS_NAMESPACE | PARAMETER(pretty) | PARAMETER(cas),
+     .has_raw_body = true,
+     .takes_message = true,
+     .takes_conditions = true,
+     .begin = patch_begin,
      .finish_write = write_finish},
     {.method = HTTP_DELETE,
      .path = "/v1/kv/",
@@ -388,6 +476,7 @@ const struct api_route kv_routes[] = {
      .rest_is_key = true,
      .parameters = PARAMETERS_READ | PARAMETER(recurse) | PARAMETER(cas),
      .takes_message = true,
+     .takes_conditions = true,
      .begin = delete_begin,
      .finish_write = write_finish},
     {.path = NULL},

@@ -1,4 +1,4 @@
-/* api_kv.h -- /v1/kv/{key}: put, get, delete and prefix listings.
+/* api_kv.h -- /v1/kv/{key}: put, get, patch, delete and prefix listings.
  *
  * Thread: the HTTP loop that owns the request. */
 #ifndef RK_API_KV_API_KV_H

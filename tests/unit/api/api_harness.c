@@ -82,8 +82,9 @@ static enum http_method method_of(const char *name)
     return HTTP_METHOD_OTHER;
 }
 
-/* What the node does with a proposal: place it, seal it, read it back, apply it. */
-static void write_do(struct api_call *call, struct http_response *response)
+/* What the node does with a proposal: place it, seal it, read it back, apply it.
+ * Returns false if the write has lost a race. */
+static bool write_do(struct api_call *call, struct http_response *response)
 {
     struct rk_frame frame;
     struct sm_result result;
@@ -91,7 +92,7 @@ static void write_do(struct api_call *call, struct http_response *response)
 
     if (harness.fail != RK_OK) {
         api_finish_write(call, harness.fail, NULL, &harness.node, response);
-        return;
+        return true;
     }
     const struct rk_bytes bytes = rk_buf_bytes(&call->frame);
     const struct sm_place place = {.term = 3, .index = ++harness.index, .time_ms = harness.time_ms};
@@ -103,8 +104,24 @@ static void write_do(struct api_call *call, struct http_response *response)
     ck_assert_uint_eq(size, bytes.size);
     ck_assert_int_eq(frame.type, RAFT_ENTRY_COMMAND);
     ck_assert_int_eq(sm_apply(harness.sm, &place, frame.body, &result), RK_OK);
+    const bool is_final = !api_write_lost_race(call, &result);
     api_finish_write(call, RK_OK, &result, &harness.node, response);
     sm_result_done(&result);
+    return is_final;
+}
+
+static void meanwhile_run(void)
+{
+    const struct harness before = harness;
+
+    harness.meanwhile = NULL;
+    harness.headers_count = 0;
+    memset(&harness.answer, 0, sizeof(harness.answer));
+    before.meanwhile();
+    answer_drop();
+    harness.answer = before.answer;
+    harness.headers = before.headers;
+    harness.headers_count = before.headers_count;
 }
 
 static void read_do(struct api_call *call, struct http_response *response)
@@ -164,7 +181,14 @@ const struct answer *send_bytes(const char *method, const char *target, struct r
     harness.answer.action =
         api_begin_at(&call, &root, true, &harness.options, &request, &harness.node, response);
     if (harness.answer.action == API_PROPOSE) {
-        write_do(&call, response);
+        if (harness.meanwhile != NULL) {
+            meanwhile_run();
+        }
+        if (!write_do(&call, response)) {
+            api_end(&call);
+            http_response_done(response);
+            return send_bytes(method, target, body);
+        }
     } else if (harness.answer.action == API_READ) {
         read_do(&call, response);
     }

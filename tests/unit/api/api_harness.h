@@ -36,6 +36,8 @@ struct harness {
     uint8_t peer[HTTP_PEER_SIZE];     /* source address of the requests */
     const struct http_field *headers; /* headers to send with the next requests */
     uint32_t headers_count;
+    /* Called once, between the evaluation of the next write and its log entry. It may send requests. */
+    void (*meanwhile)(void);
     size_t stream_step; /* bytes asked for at a time */
     struct answer answer;
 };

@@ -21,9 +21,33 @@ START_TEST(document_is_served_in_each_format)
 }
 END_TEST
 
-static const char *const bad_queries[] = {
-    "format=toml", "version=0",        "version=",          "version=last",
-    "instance=",   "instance=a&node=", "explain&format=env"};
+START_TEST(pointer_selects_one_setting)
+{
+    change("/v1/kv/shop/db/url", "x");
+    expect("GET", SHOP_DOCUMENT "?pointer=/db/pool", "", 200, "1");
+    ck_assert_uint_eq(header_u64("X-Raftkv-App-Version"), 2);
+    expect("GET", SHOP_DOCUMENT "?pointer=/db/url", "", 200, "\"x\"");
+    expect("GET", SHOP_DOCUMENT "?pointer=/db/url&raw", "", 200, "x");
+    ck_assert_ptr_null(header("X-Raftkv-Warning"));
+    expect("GET", SHOP_DOCUMENT "?pointer=/db/pool&version=1", "", 200, "1");
+    expect("GET", SHOP_DOCUMENT "?pointer=/db/url&version=1", "", 404,
+           "There is no setting at /db/url");
+    ck_assert_ptr_null(header("ETag"));
+    get(SHOP_DOCUMENT "?raw");
+    ck_assert_str_eq(header("X-Raftkv-Warning"), "parameter \"raw\" is ignored");
+}
+END_TEST
+
+static const char *const bad_queries[] = {"format=toml",
+                                          "version=0",
+                                          "version=",
+                                          "version=last",
+                                          "instance=",
+                                          "instance=a&node=",
+                                          "explain&format=env",
+                                          "pointer=db",
+                                          "pointer=/db&explain",
+                                          "pointer=/db&format=yaml"};
 
 START_TEST(invalid_parameter_is_rejected)
 {
@@ -158,6 +182,7 @@ TEST_SUITE(api_app_document)
 {
     tcase_add_checked_fixture(tcase, shop_open, harness_close);
     tcase_add_test(tcase, document_is_served_in_each_format);
+    tcase_add_test(tcase, pointer_selects_one_setting);
     tcase_add_loop_test(tcase, invalid_parameter_is_rejected, 0,
                         sizeof(bad_queries) / sizeof(bad_queries[0]));
     tcase_add_test(tcase, etag_matches_until_the_document_changes);

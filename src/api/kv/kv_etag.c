@@ -1,0 +1,36 @@
+#include "api/kv/kv_etag.h"
+
+#include "base/hash.h"
+
+uint64_t kv_etag_hash(struct rk_bytes value, uint64_t flags)
+{
+    const uint64_t hash = rk_hash(flags, value);
+
+    return hash != 0 ? hash : 1;
+}
+
+/* Every read and write of a key comes here, and snprintf() would take longer than the hash. */
+static char *hex_write(char *at, uint64_t number)
+{
+    for (int shift = 60 - __builtin_clzll(number | 1) / 4 * 4; shift >= 0; shift -= 4) {
+        *at++ = "0123456789abcdef"[number >> shift & 15];
+    }
+    return at;
+}
+
+void kv_etag_format(raft_index modify_index, uint64_t hash, char etag[KV_ETAG_SIZE])
+{
+    char *at = etag;
+
+    *at++ = '"';
+    at = hex_write(at, modify_index);
+    *at++ = '-';
+    at = hex_write(at, hash);
+    *at++ = '"';
+    *at = '\0';
+}
+
+void kv_etag_of(const struct sm_kv_entry *entry, char etag[KV_ETAG_SIZE])
+{
+    kv_etag_format(entry->modify_index, kv_etag_hash(entry->value, entry->flags), etag);
+}

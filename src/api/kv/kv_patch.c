@@ -1,0 +1,66 @@
+#include "api/kv/kv_patch.h"
+
+#include <inttypes.h>
+#include <string.h>
+#include <strings.h>
+
+#include "api/answer.h"
+#include "api/kv/kv_derived.h"
+#include "base/net/http_status.h"
+#include "schema/document.h"
+
+static bool is_type(const char *header, const char *type)
+{
+    const size_t size = strlen(type);
+
+    return header != NULL && strcspn(header, "; \t") == size &&
+           strncasecmp(header, type, size) == 0;
+}
+
+static enum api_action unsupported(struct http_response *response, const char *why)
+{
+    answer_text(response, HTTP_STATUS_UNSUPPORTED_MEDIA_TYPE, why);
+    rk_buf_append_text(&response->body,
+                       ". Send a JSON merge patch (RFC 7396), such as {\"db\": {\"pool\": 30}}, "
+                       "as " KV_PATCH_TYPE);
+    http_response_header_static(response, "Accept-Patch", KV_PATCH_TYPE);
+    return API_RESPOND;
+}
+
+enum api_action kv_patch_begin(struct api_call *call, struct http_response *response)
+{
+    const char *type = http_request_header(call->request, "Content-Type");
+    const char *coding = http_request_header(call->request, "Content-Encoding");
+    struct schema_budget budget = {SCHEMA_BUDGET_STEPS};
+    struct schema_violation violation;
+    struct document *patch = NULL;
+    enum api_action action = API_RESPOND;
+
+    /* curl sends the type of a form unless it is told otherwise. */
+    if (type != NULL && !is_type(type, KV_PATCH_TYPE) && !is_type(type, "application/json") &&
+        !is_type(type, "application/x-www-form-urlencoded")) {
+        return unsupported(response, "This Content-Type is not supported");
+    }
+    if (coding != NULL && !is_type(coding, "identity")) {
+        return unsupported(response, "Content-Encoding is not supported");
+    }
+    if (document_parse(call->request->body, DOCUMENT_JSON, &budget, &patch, &violation) != RK_OK) {
+        answer_text_begin(response, HTTP_STATUS_BAD_REQUEST);
+        rk_buf_printf(&response->body,
+                      "The patch must be a JSON object, also for a value in YAML. Line %" PRIu32
+                      ", column %" PRIu32 ": %s",
+                      violation.line, violation.column, violation.message);
+        return API_RESPOND;
+    }
+    const struct document_node *root = document_root(patch);
+    if (root->kind == DOCUMENT_OBJECT) {
+        action = kv_derived_patch(call, root, response);
+    } else if (root->kind == DOCUMENT_ARRAY && !is_type(type, KV_PATCH_TYPE)) {
+        action = unsupported(response, "JSON Patch (RFC 6902) is not supported");
+    } else {
+        answer_text(response, HTTP_STATUS_BAD_REQUEST,
+                    "The patch must be a JSON object. To replace the whole value, use PUT");
+    }
+    document_free(patch);
+    return action;
+}

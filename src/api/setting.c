@@ -1,0 +1,116 @@
+#include "api/setting.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "api/answer.h"
+#include "api/extra.h"
+#include "apps/json.h"
+#include "base/ascii.h"
+#include "base/net/http_status.h"
+#include "schema/pointer.h"
+#include "settings/patch.h"
+
+bool setting_pointer_check(const struct api_call *call, struct http_response *response)
+{
+    const char *pointer = call->parameters.pointer;
+
+    if (pointer == NULL) {
+        return true;
+    }
+    bool is_valid = *pointer == '\0' || *pointer == '/';
+    for (const char *at = strchr(pointer, '~'); at != NULL; at = strchr(at + 1, '~')) {
+        is_valid &= at[1] == '0' || at[1] == '1';
+    }
+    if (!is_valid) {
+        answer_text(response, HTTP_STATUS_BAD_REQUEST,
+                    "Invalid value for ?pointer: put a slash before each name, as in /db/pool. "
+                    "Inside a name, write ~1 for a slash and ~0 for a tilde");
+    }
+    return is_valid;
+}
+
+/* Returns NULL, or why JSON cannot represent the node. YAML has several spellings for each scalar. */
+static const char *node_write(struct rk_buf *out, const struct document_node *node,
+                              struct schema_budget *budget)
+{
+    const bool is_array = node->kind == DOCUMENT_ARRAY;
+    const char *fault = NULL;
+
+    switch (node->kind) {
+    case DOCUMENT_NULL:
+        rk_buf_append_text(out, "null");
+        return NULL;
+    case DOCUMENT_BOOLEAN:
+        rk_buf_append_text(out, rk_ascii_lower(*node->text.data) == 't' ? "true" : "false");
+        return NULL;
+    case DOCUMENT_NUMBER:
+        return app_json_number(out, node->text, budget);
+    case DOCUMENT_STRING:
+        app_json_string(out, node->text);
+        return NULL;
+    case DOCUMENT_ARRAY:
+    case DOCUMENT_OBJECT:
+        break;
+    }
+    rk_buf_append_byte(out, is_array ? '[' : '{');
+    for (uint32_t i = 0; i < node->count && fault == NULL && !out->overflowed; i++) {
+        rk_buf_append_text(out, i > 0 ? "," : "");
+        if (!is_array) {
+            app_json_string(out, node->members[i].key.text);
+            rk_buf_append_byte(out, ':');
+        }
+        fault = node_write(out, is_array ? &node->items[i] : &node->members[i].value, budget);
+    }
+    rk_buf_append_byte(out, is_array ? ']' : '}');
+    return fault;
+}
+
+static void node_render(const struct api_call *call, const struct document_node *node,
+                        struct http_response *response)
+{
+    struct schema_budget budget = {SCHEMA_BUDGET_STEPS};
+
+    if (call->parameters.raw && node->kind == DOCUMENT_STRING) {
+        answer_raw(response, node->text);
+        return;
+    }
+    const char *fault = node_write(&response->body, node, &budget);
+    if (fault == NULL && !response->body.overflowed) {
+        http_response_header_static(response, "Content-Type", "application/json");
+        return;
+    }
+    rk_buf_reset(&response->body);
+    answer_text(response, HTTP_STATUS_UNPROCESSABLE_CONTENT, "Cannot write the setting as JSON: ");
+    rk_buf_append_text(&response->body, fault != NULL ? fault : "it is too large");
+}
+
+void setting_render(const struct api_call *call, struct rk_bytes name, struct rk_bytes text,
+                    struct http_response *response)
+{
+    struct schema_budget budget = {SCHEMA_BUDGET_STEPS};
+    struct schema_violation violation;
+    struct document *document = NULL;
+    struct rk_bytes rest = extra_bytes(call->parameters.pointer);
+
+    if (settings_value_parse(name, text, &budget, &document, &violation) != RK_OK) {
+        answer_text_begin(response, HTTP_STATUS_UNPROCESSABLE_CONTENT);
+        rk_buf_printf(&response->body,
+                      "?pointer needs a value in JSON or YAML. Line %" PRIu32 ", column %" PRIu32
+                      ": %s",
+                      violation.line, violation.column, violation.message);
+        return;
+    }
+    const struct document_node *node = document_root(document);
+    while (node != NULL && rest.size > 0) {
+        node = pointer_step(node, &rest);
+    }
+    if (node != NULL) {
+        node_render(call, node, response);
+    } else {
+        answer_text(response, HTTP_STATUS_NOT_FOUND, "There is no setting at ");
+        rk_buf_append(&response->body, call->parameters.pointer,
+                      strlen(call->parameters.pointer) - rest.size);
+    }
+    document_free(document);
+}
