@@ -34,6 +34,15 @@ PREAMBLE = """\
 This page is generated from the OpenAPI document [openapi.yaml](openapi.yaml), from which you can also
 generate a client. A body is JSON unless it is marked as text or has another media type.
 Fields in **bold** are required in requests and always present in responses."""
+SAMPLES_SETUP = """\
+The everyday operations have an example with `curl`, in which `...` stands for omitted output.
+[Keys over HTTP](docs/guides/keys-over-http.md) is a tutorial. A node serves clients on port 8500 by default.
+The examples write data, so they use a temporary node on port 8509 instead:
+
+```sh
+raftkvd --dev --client-listen 127.0.0.1:8509 --peer-listen 127.0.0.1:8309 2>dev.log &
+until curl -sf localhost:8509/readyz; do sleep 0.2; done
+```"""
 
 
 class Operation(NamedTuple):
@@ -141,6 +150,13 @@ def examples(message: Object) -> Blocks:
             yield f"```{language}\n" + "\n\n".join(parts) + "\n```"
 
 
+def code_samples(spec: Object) -> Blocks:
+    """Yields the operation's `x-codeSamples`, which tests/integration/cli/manual_examples_work.sh runs."""
+    for sample in spec.get("x-codeSamples", []):
+        yield f"**Example with {sample['label']}**"
+        yield f"```{sample['lang']}\n{sample['source']}```"
+
+
 def header_links(response: Object) -> str:
     links = [link(f"`{name}`", f"{name} header") for name in response.get("headers", {})]
     return f"Headers: {', '.join(links)}." if links else ""
@@ -220,6 +236,7 @@ class Page:
         yield f"### {spec['summary']}"
         yield f"`{operation.request}`"
         yield spec.get("description", "")
+        yield from code_samples(spec)
         yield from self.parameters(spec)
         if body := spec.get("requestBody"):
             yield from message_blocks("Request body", body)
@@ -260,6 +277,7 @@ class Page:
         sections = ["Conventions", "Shared parameters", "Response headers", "Shared responses", "Schemas"]
         yield PREAMBLE
         yield introduction
+        yield SAMPLES_SETUP
         yield "## Index"
         yield f"General sections: {', '.join(link(name, name) for name in sections)}."
         for heading, _, operations in self.topics():

@@ -1,11 +1,12 @@
 #!/bin/bash
-# The shell examples of the README and of every guide succeed and print what the page shows.
+# The shell examples of the README, the guides and the API reference succeed and print what the page shows.
 # manual_examples.py describes how a page is read. Arguments, if any, are the pages to run.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
 top=$TESTS_DIR/..
-[ $# -gt 0 ] || set -- "$top/README.md" "$top"/docs/guides/*.md "$top/docs/operations/on-call.md"
+[ $# -gt 0 ] || set -- "$top/README.md" "$top"/docs/guides/*.md "$top/docs/operations/on-call.md" \
+    "$top/docs/reference/api.md"
 
 ranges=
 for _ in client peer dns service; do
