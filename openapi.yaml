@@ -268,6 +268,18 @@ paths:
         - $ref: "#/components/parameters/partition"
         - $ref: "#/components/parameters/peer"
         - $ref: "#/components/parameters/sameness-group"
+      x-codeSamples:
+        - lang: console
+          label: curl
+          source: |
+            $ curl -s -X PUT -d blue localhost:8509/v1/kv/app/color
+            true
+            $ curl -s localhost:8509/v1/kv/app/color
+            [{"LockIndex":0,"Key":"app/color","Flags":0,"Value":"Ymx1ZQ==","CreateIndex":...,"ModifyIndex":...}]
+            $ curl -s 'localhost:8509/v1/kv/app/color?raw'
+            blue
+            $ curl -s 'localhost:8509/v1/kv/app/?keys'
+            ["app/color"]
       responses:
         "200":
           description: |
@@ -429,6 +441,19 @@ paths:
               type: string
               format: binary
             example: world
+      x-codeSamples:
+        - lang: console
+          label: curl
+          source: |
+            $ curl -s -X PUT -d blue localhost:8509/v1/kv/app/color
+            true
+            $ curl -s -X PUT -d red 'localhost:8509/v1/kv/app/color?cas=0'
+            false
+            $ echo 'workers: 4' >web.yaml
+            $ curl -s -X PUT --data-binary @web.yaml localhost:8509/v1/kv/config/web.yaml
+            true
+            $ curl -s -X PUT -d 'Back soon' 'localhost:8509/v1/kv/notices/banner?ttl=30s'
+            true
       responses:
         "200":
           $ref: "#/components/responses/Written"
@@ -489,6 +514,18 @@ paths:
             schema:
               type: object
             example: {"db": {"pool": 30}}
+      x-codeSamples:
+        - lang: console
+          label: curl
+          source: |
+            $ curl -s -X PUT -d 'pool: 20  # per instance' localhost:8509/v1/kv/config/db.yaml
+            true
+            $ curl -s -X PATCH -d '{"pool": 30}' localhost:8509/v1/kv/config/db.yaml
+            true
+            $ curl -s 'localhost:8509/v1/kv/config/db.yaml?raw'
+            pool: 30  # per instance
+            $ curl -s 'localhost:8509/v1/kv/config/db.yaml?pointer=/pool'
+            30
       responses:
         "200":
           $ref: "#/components/responses/Written"
@@ -551,6 +588,14 @@ paths:
         - $ref: "#/components/parameters/partition"
         - $ref: "#/components/parameters/peer"
         - $ref: "#/components/parameters/sameness-group"
+      x-codeSamples:
+        - lang: console
+          label: curl
+          source: |
+            $ curl -s -X DELETE localhost:8509/v1/kv/app/color
+            true
+            $ curl -s -X DELETE 'localhost:8509/v1/kv/notices/?recurse'
+            true
       responses:
         "200":
           $ref: "#/components/responses/Written"
@@ -619,6 +664,24 @@ paths:
         - $ref: "#/components/parameters/partition"
         - $ref: "#/components/parameters/peer"
         - $ref: "#/components/parameters/sameness-group"
+      x-codeSamples:
+        - lang: console
+          label: curl
+          source: |
+            $ curl -s -X PUT -d on localhost:8509/v1/kv/features/search
+            true
+            $ curl -sN 'localhost:8509/v1/watch/features/?since=0'
+            id: 0
+            event: reset
+            data: {"Index":...}
+
+            event: put
+            data: {"Key":"features/search","Value":"b24=","Flags":0,...,"Cause":"listing"}
+
+            id: ...
+            event: listed
+            data: {"Index":...}
+            ^C
       responses:
         "200":
           description: The event stream. The response headers describe the state at the start of the stream.
@@ -713,6 +776,13 @@ paths:
               items:
                 $ref: "#/components/schemas/TxnOperation"
             example: [{"KV": {"Verb": "check-index", "Key": "a", "Index": 7}}, {"KV": {"Verb": "set", "Key": "b", "Value": "eA=="}}]
+      x-codeSamples:
+        - lang: console
+          label: curl
+          source: |
+            $ curl -s -X PUT localhost:8509/v1/txn \
+                -d '[{"KV": {"Verb": "set", "Key": "a", "Value": "MQ=="}}, {"KV": {"Verb": "delete", "Key": "b"}}]'
+            {"Results":[{"KV":{"LockIndex":0,"Key":"a","Flags":0,"Value":null,"CreateIndex":...,"ModifyIndex":...}}],"Errors":null}
       responses:
         "200":
           description: |
@@ -805,6 +875,16 @@ paths:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
+      x-codeSamples:
+        - lang: console
+          label: curl
+          source: |
+            $ curl -s -X PUT -d 'db: {pool: 20}' localhost:8509/v1/kv/config/shop.yaml
+            true
+            $ curl -s -X PUT -d '{"Layers": [{"Name": "config/shop.yaml"}]}' localhost:8509/v1/apps/definition/shop | jq -r .Name
+            shop
+            $ curl -s localhost:8509/v1/app/shop
+            {"db":{"pool":20}}
       responses:
         "200":
           description: The document, or with `explain` an `AppExplanation`.
@@ -2335,6 +2415,12 @@ paths:
                   description: |
                     The service checks that the session depends on, such as `[{"ID": "service:web"}]`.
             example: {"Name": "me", "TTL": "15s", "Behavior": "release", "LockDelay": "1s"}
+      x-codeSamples:
+        - lang: console
+          label: curl
+          source: |
+            $ curl -s -X PUT -d '{"Name": "worker", "TTL": "60s"}' localhost:8509/v1/session/create
+            {"ID":"..."}
       responses:
         "200":
           description: The ID of the new session.
@@ -2379,6 +2465,13 @@ paths:
         - $ref: "#/components/parameters/partition"
         - $ref: "#/components/parameters/peer"
         - $ref: "#/components/parameters/sameness-group"
+      x-codeSamples:
+        - lang: console
+          label: curl
+          source: |
+            $ session=$(curl -s -X PUT -d '{"Name": "worker", "TTL": "60s"}' localhost:8509/v1/session/create | jq -r .ID)
+            $ curl -s -X PUT "localhost:8509/v1/session/destroy/$session"
+            true
       responses:
         "200":
           description: The operation succeeded.
@@ -2417,6 +2510,13 @@ paths:
         - $ref: "#/components/parameters/partition"
         - $ref: "#/components/parameters/peer"
         - $ref: "#/components/parameters/sameness-group"
+      x-codeSamples:
+        - lang: console
+          label: curl
+          source: |
+            $ session=$(curl -s -X PUT -d '{"Name": "worker", "TTL": "60s"}' localhost:8509/v1/session/create | jq -r .ID)
+            $ curl -s -X PUT "localhost:8509/v1/session/renew/$session"
+            [{"ID":"...","Name":"worker",...,"TTL":"60s",...}]
       responses:
         "200":
           description: An array that contains the renewed session.
@@ -2464,6 +2564,13 @@ paths:
         - $ref: "#/components/parameters/partition"
         - $ref: "#/components/parameters/peer"
         - $ref: "#/components/parameters/sameness-group"
+      x-codeSamples:
+        - lang: console
+          label: curl
+          source: |
+            $ session=$(curl -s -X PUT -d '{"Name": "worker", "TTL": "60s"}' localhost:8509/v1/session/create | jq -r .ID)
+            $ curl -s "localhost:8509/v1/session/info/$session"
+            [{"ID":"...","Name":"worker",...,"Behavior":"release","TTL":"60s","NodeChecks":["serfHealth"],...}]
       responses:
         "200":
           description: The matching sessions.
@@ -2507,6 +2614,13 @@ paths:
         - $ref: "#/components/parameters/partition"
         - $ref: "#/components/parameters/peer"
         - $ref: "#/components/parameters/sameness-group"
+      x-codeSamples:
+        - lang: console
+          label: curl
+          source: |
+            $ session=$(curl -s -X PUT -d '{"Name": "worker", "TTL": "60s"}' localhost:8509/v1/session/create | jq -r .ID)
+            $ curl -s localhost:8509/v1/session/list | jq -c 'map(.Name) | unique'
+            ["worker"]
       responses:
         "200":
           description: The matching sessions.
@@ -3051,6 +3165,12 @@ paths:
         - $ref: "#/components/parameters/partition"
         - $ref: "#/components/parameters/peer"
         - $ref: "#/components/parameters/sameness-group"
+      x-codeSamples:
+        - lang: console
+          label: curl
+          source: |
+            $ curl -s localhost:8509/v1/catalog/nodes
+            [{"ID":"...","Node":"...","Address":"127.0.0.1","Datacenter":"dc1",...}]
       responses:
         "200":
           description: The matching catalog nodes.
@@ -3223,6 +3343,13 @@ paths:
         - $ref: "#/components/parameters/partition"
         - $ref: "#/components/parameters/peer"
         - $ref: "#/components/parameters/sameness-group"
+      x-codeSamples:
+        - lang: console
+          label: curl
+          source: |
+            $ curl -s -X PUT -d '{"Name": "web", "Port": 8080}' localhost:8509/v1/agent/service/register
+            $ curl -s localhost:8509/v1/catalog/services
+            {"consul":[],..."web":[]}
       responses:
         "200":
           description: An object that maps each service name to its tags.
@@ -3272,6 +3399,13 @@ paths:
         - $ref: "#/components/parameters/partition"
         - $ref: "#/components/parameters/peer"
         - $ref: "#/components/parameters/sameness-group"
+      x-codeSamples:
+        - lang: console
+          label: curl
+          source: |
+            $ curl -s -X PUT -d '{"Name": "web", "Port": 8080}' localhost:8509/v1/agent/service/register
+            $ curl -s localhost:8509/v1/catalog/service/web | jq -c '.[] | {ServiceID, Address, ServicePort}'
+            {"ServiceID":"web","Address":"127.0.0.1","ServicePort":8080}
       responses:
         "200":
           description: The matching service instances.
@@ -3517,6 +3651,23 @@ paths:
         - $ref: "#/components/parameters/partition"
         - $ref: "#/components/parameters/peer"
         - $ref: "#/components/parameters/sameness-group"
+      x-codeSamples:
+        - lang: console
+          label: curl
+          source: |
+            $ curl -s -X PUT -d '{"Name": "web", "Port": 8080}' localhost:8509/v1/agent/service/register
+            $ curl -sN localhost:8509/v1/watch-service/web
+            id: 0
+            event: reset
+            data: {"Index":...}
+
+            event: put
+            data: {"Node":{...},"Service":{"ID":"web",...,"Port":8080,...},"Checks":[...]}
+
+            id: ...
+            event: listed
+            data: {"Index":...}
+            ^C
       responses:
         "200":
           description: The event stream. The response headers describe the state at the start of the stream.
@@ -3577,6 +3728,13 @@ paths:
         - $ref: "#/components/parameters/partition"
         - $ref: "#/components/parameters/peer"
         - $ref: "#/components/parameters/sameness-group"
+      x-codeSamples:
+        - lang: console
+          label: curl
+          source: |
+            $ curl -s -X PUT -d '{"Name": "web", "Port": 8080}' localhost:8509/v1/agent/service/register
+            $ curl -s 'localhost:8509/v1/health/service/web?passing'
+            [{"Node":{...,"Address":"127.0.0.1",...},"Service":{"ID":"web",...,"Port":8080,...},"Checks":[...]}]
       responses:
         "200":
           description: The matching service instances.
@@ -3656,6 +3814,13 @@ paths:
         - $ref: "#/components/parameters/partition"
         - $ref: "#/components/parameters/peer"
         - $ref: "#/components/parameters/sameness-group"
+      x-codeSamples:
+        - lang: console
+          label: curl
+          source: |
+            $ curl -s -X PUT -d '{"Name": "mailer", "Check": {"TTL": "60s"}}' localhost:8509/v1/agent/service/register
+            $ curl -s localhost:8509/v1/health/checks/mailer | jq -c '.[] | {CheckID, Status}'
+            {"CheckID":"service:mailer","Status":"critical"}
       responses:
         "200":
           description: The matching checks.
@@ -4399,6 +4564,13 @@ paths:
             schema:
               $ref: "#/components/schemas/ServiceRegistration"
             example: {"Name": "web", "Port": 8080, "Check": {"TTL": "15s"}}
+      x-codeSamples:
+        - lang: console
+          label: curl
+          source: |
+            $ curl -s -w '%{http_code}' -X PUT localhost:8509/v1/agent/service/register \
+                -d '{"Name": "api", "ID": "api-1", "Port": 8081, "Check": {"TCP": "localhost:8081", "Interval": "10s"}}'
+            200
       responses:
         "200":
           description: The response body is empty.
@@ -4443,6 +4615,14 @@ paths:
         - $ref: "#/components/parameters/partition"
         - $ref: "#/components/parameters/peer"
         - $ref: "#/components/parameters/sameness-group"
+      x-codeSamples:
+        - lang: console
+          label: curl
+          source: |
+            $ curl -s -X PUT -d '{"Name": "web", "Port": 8080}' localhost:8509/v1/agent/service/register
+            $ curl -s -X PUT localhost:8509/v1/agent/service/deregister/web
+            $ curl -s localhost:8509/v1/health/service/web
+            []
       responses:
         "200":
           description: The response body is empty.
@@ -4697,6 +4877,14 @@ paths:
         - $ref: "#/components/parameters/partition"
         - $ref: "#/components/parameters/peer"
         - $ref: "#/components/parameters/sameness-group"
+      x-codeSamples:
+        - lang: console
+          label: curl
+          source: |
+            $ curl -s -X PUT -d '{"Name": "job", "Check": {"TTL": "60s"}}' localhost:8509/v1/agent/service/register
+            $ curl -s -X PUT localhost:8509/v1/agent/check/pass/service:job
+            $ curl -s localhost:8509/v1/health/checks/job | jq -r '.[].Status'
+            passing
       responses:
         "200":
           description: The response body is empty.
@@ -4781,6 +4969,14 @@ paths:
         - $ref: "#/components/parameters/partition"
         - $ref: "#/components/parameters/peer"
         - $ref: "#/components/parameters/sameness-group"
+      x-codeSamples:
+        - lang: console
+          label: curl
+          source: |
+            $ curl -s -X PUT -d '{"Name": "job", "Check": {"TTL": "60s"}}' localhost:8509/v1/agent/service/register
+            $ curl -s -X PUT 'localhost:8509/v1/agent/check/fail/service:job?note=disk+full'
+            $ curl -s localhost:8509/v1/health/checks/job | jq -c '.[] | {Status, Output}'
+            {"Status":"critical","Output":"disk full"}
       responses:
         "200":
           description: The response body is empty.
@@ -5136,6 +5332,12 @@ paths:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
+      x-codeSamples:
+        - lang: console
+          label: curl
+          source: |
+            $ curl -s localhost:8509/v1/status/leader
+            "127.0.0.1:8309"
       responses:
         "200":
           description: The leader's peer address as a JSON string.
@@ -5164,6 +5366,12 @@ paths:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
+      x-codeSamples:
+        - lang: console
+          label: curl
+          source: |
+            $ curl -s localhost:8509/v1/status/peers
+            ["127.0.0.1:8309"]
       responses:
         "200":
           description: The peer addresses of the members.
@@ -5192,6 +5400,12 @@ paths:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
+      x-codeSamples:
+        - lang: console
+          label: curl
+          source: |
+            $ curl -s localhost:8509/v1/status/node | jq -c '{role, ready, alive}'
+            {"role":"leader","ready":true,"alive":true}
       responses:
         "200":
           description: The status of the node.
@@ -7278,6 +7492,12 @@ paths:
       description: |
         RaftKV extension. Returns status 503 if one of the node's event loops has stalled for longer than its time
         limit. A supervisor should then restart the process.
+      x-codeSamples:
+        - lang: console
+          label: curl
+          source: |
+            $ curl -s localhost:8509/healthz
+            ok
       responses:
         "200":
           description: The node is alive.
@@ -7305,6 +7525,12 @@ paths:
       description: |
         RaftKV extension. Reports whether the node can serve a linearizable read now. While this operation returns
         status 503, a load balancer should send clients to another node.
+      x-codeSamples:
+        - lang: console
+          label: curl
+          source: |
+            $ curl -s localhost:8509/readyz
+            ready
       responses:
         "200":
           description: The node is ready.
