@@ -138,7 +138,7 @@ def examples(message: Object) -> Blocks:
     """Yields a code block for each media type. Examples that have the same summary share a comment."""
     for name, media in message.get("content", {}).items():
         cases = [{"value": media["example"]}] if "example" in media else media.get("examples", {}).values()
-        is_json = name == "application/json"
+        is_json = name == "application/json" or name.endswith("+json")
         texts = collections.defaultdict(list)
         for case in cases:
             comment = f"# {case['summary']}\n" if "summary" in case else ""
