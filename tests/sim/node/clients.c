@@ -38,6 +38,7 @@ struct op *op_new(struct world *world, enum op_kind kind)
         .client = CLIENTS_MAX,
         .key = KEYS_MAX,
         .floor = world->floor,
+        .commit_floor = world->committed_last,
         .since_us = world->now_us,
     };
     return op;

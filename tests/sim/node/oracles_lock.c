@@ -106,6 +106,7 @@ static void lock(struct world *world, const struct rk_frame *frame, const struct
         world->counts->locks_taken++;
     }
     entry->fence = entry->accepted ? world->lock_fence : 0;
+    entry->gone_session = session == NULL ? find(world, &op->session) : NULL;
 }
 
 static void renew(struct world *world, const struct rk_frame *frame, const struct rk_uuid *id)
@@ -116,6 +117,8 @@ static void renew(struct world *world, const struct rk_frame *frame, const struc
     if (session != NULL) {
         session->renewed_index = frame->index;
         session->renewed_ms = frame->time_ms;
+    } else {
+        world->committed[frame->index].gone_session = find(world, id);
     }
 }
 
@@ -195,12 +198,34 @@ static void renewed(struct world *world, const struct op *op)
     }
 }
 
+/* A renewal's entry does not name its operation, so any entry that was committed since the request counts. */
+static bool has_found_gone(const struct world *world, const struct op *op,
+                           const struct session_model *session)
+{
+    if (op->kind == OP_ACQUIRE) {
+        return world->committed[op->log_index].gone_session == session;
+    }
+    for (raft_index index = op->commit_floor + 1; index <= world->committed_last; index++) {
+        if (world->committed[index].gone_session == session) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The session's current state proves nothing: it can end, or a restore can bring it back, between the
+ * operation's entry and its response. */
 static void claimed_gone(struct world *world, const struct op *op)
 {
     struct rk_uuid id;
+    const struct session_model *session =
+        rk_uuid_parse(op->session, &id) == RK_OK ? find(world, &id) : NULL;
 
-    if (rk_uuid_parse(op->session, &id) == RK_OK && find_alive(world, &id) != NULL) {
-        world_fail("O14", "operation %u was told that its session is gone, and it lives by the log",
+    RK_ASSERT(session != NULL);
+    if (!has_found_gone(world, op, session)) {
+        world_fail("O14",
+                   "operation %u was told that its session is gone, but has no committed entry "
+                   "that found it gone",
                    op->number);
     }
 }

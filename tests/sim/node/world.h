@@ -197,7 +197,8 @@ struct op {
     uint32_t key;
     uint32_t other_key; /* OP_TXN: the key whose modify index must equal `cas` */
     uint64_t cas;
-    raft_index floor; /* highest acknowledged index when the request was sent */
+    raft_index floor;        /* highest acknowledged index when the request was sent */
+    raft_index commit_floor; /* highest committed index at that time */
     struct host *host;
     uint32_t host_life;
     enum op_state state;   /* as the client sees it */
@@ -372,11 +373,12 @@ struct committed {
     uint32_t uid;
     uint32_t key; /* KEYS_MAX: none */
     bool is_delete;
-    bool accepted;             /* according to the model */
-    raft_index fence;          /* fencing token if a lock was acquired, or 0 */
-    raft_index previous;       /* the key's previous change, or 0 */
-    struct restored *restored; /* NULL unless the entry completes a restore */
-    raft_term by_term;         /* term in which it was first seen committed */
+    bool accepted;                            /* according to the model */
+    raft_index fence;                         /* fencing token if a lock was acquired, or 0 */
+    raft_index previous;                      /* the key's previous change, or 0 */
+    struct restored *restored;                /* NULL unless the entry completes a restore */
+    const struct session_model *gone_session; /* the entry needed this session, which had ended */
+    raft_term by_term;                        /* term in which it was first seen committed */
     bool has_digest;
     uint64_t digest; /* state digest after applying the entry */
 };
