@@ -94,11 +94,12 @@ void setting_render(const struct api_call *call, struct rk_bytes name, struct rk
     struct rk_bytes rest = extra_bytes(call->parameters.pointer);
 
     if (settings_value_parse(name, text, &budget, &document, &violation) != RK_OK) {
-        answer_text_begin(response, HTTP_STATUS_UNPROCESSABLE_CONTENT);
-        rk_buf_printf(&response->body,
-                      "?pointer needs a value in JSON or YAML. Line %" PRIu32 ", column %" PRIu32
-                      ": %s",
-                      violation.line, violation.column, violation.message);
+        answer_text(response, HTTP_STATUS_UNPROCESSABLE_CONTENT, "Cannot use ?pointer: ");
+        if (violation.line > 0) {
+            rk_buf_printf(&response->body, "line %" PRIu32 ", column %" PRIu32 ": ", violation.line,
+                          violation.column);
+        }
+        rk_buf_append_text(&response->body, violation.message);
         return;
     }
     const struct document_node *node = document_root(document);

@@ -57,7 +57,9 @@ START_TEST(pointer_needs_json_or_yaml)
     expect("PUT", "/v1/kv/plain", "{\"a\": [5]}", 200, "true");
     expect("GET", "/v1/kv/plain?pointer=/a/0", "", 200, "5");
     expect("PUT", "/v1/kv/bad.json", "{\"a\":", 200, "true");
-    expect_containing("GET", "/v1/kv/bad.json?pointer=/a", "", 422, "Line 1");
+    expect_containing("GET", "/v1/kv/bad.json?pointer=/a", "", 422, "line 1");
+    expect("PUT", "/v1/kv/plain", "blue", 200, "true");
+    expect_containing("GET", "/v1/kv/plain?pointer=/a", "", 422, "?pointer: the value is neither");
     expect("GET", "/v1/kv/missing?pointer=/a", "", 404, "");
 }
 END_TEST
