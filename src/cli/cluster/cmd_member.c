@@ -30,7 +30,7 @@ static void exposure_report(const struct call *listing, uint64_t newcomer, bool 
 
     if (survey_begin_from(listing->cli, &listing->response, &survey)) {
         survey.was_encrypted = was_encrypted;
-        exposure_warn(listing->cli, listing->what, &survey, newcomer);
+        exposure_warn(listing->cli, &survey, newcomer);
     }
 }
 

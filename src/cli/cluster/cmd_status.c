@@ -262,11 +262,11 @@ static enum cli_exit print(struct status *status, const struct screen_view *view
     char warning[512];
 
     if (status->survey.denial != NULL) {
-        fprintf(cli->err, "raftkv: status: " SURVEY_DENIED "%s\n", status->survey.denial);
+        cli_note(cli, SURVEY_DENIED "%s", status->survey.denial);
     }
-    exposure_warn(cli, "status", &status->survey, 0);
+    exposure_warn(cli, &status->survey, 0);
     if (clock_warning(&status->survey, warning, sizeof(warning))) {
-        fprintf(cli->err, "raftkv: status: %s\n", warning);
+        cli_note(cli, "%s", warning);
     }
     (void)screen_print(cli, view);
     while (repeats && fputc('\n', cli->out) != EOF && fflush(cli->out) == 0) {
@@ -289,7 +289,7 @@ enum cli_exit cmd_status(struct cli *cli, const struct args *args)
     status.cli = cli;
     status.is_json = args->json;
     status.is_live = is_watch && !args->json && screen_is_usable(cli->out);
-    if (survey_begin(cli, "status", &status.survey) != CLI_DONE) {
+    if (survey_begin(cli, &status.survey) != CLI_DONE) {
         return CLI_REFUSED;
     }
     survey_ask_leader(&status.survey, client_no_interrupts);

@@ -183,7 +183,7 @@ enum cli_exit cmd_top(struct cli *cli, const struct args *args)
     if (args->json) {
         return cmd_status(cli, args);
     }
-    if (survey_begin(cli, "top", &first) != CLI_DONE) {
+    if (survey_begin(cli, &first) != CLI_DONE) {
         return CLI_REFUSED;
     }
     memset(&top, 0, sizeof(top));

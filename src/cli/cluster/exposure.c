@@ -105,8 +105,7 @@ static const char *expectation(const struct survey *survey, const struct survey_
     return must_encrypt ? "enforces tokens and encrypts its files" : "enforces tokens";
 }
 
-void exposure_warn(const struct cli *cli, const char *what, const struct survey *survey,
-                   uint64_t newcomer)
+void exposure_warn(const struct cli *cli, const struct survey *survey, uint64_t newcomer)
 {
     const char *found[EXPOSURES_MAX];
 
@@ -114,13 +113,12 @@ void exposure_warn(const struct cli *cli, const char *what, const struct survey 
         const struct survey_row *row = &survey->rows[i];
         const uint32_t count = exposure_find(survey, row, found);
         for (uint32_t j = 0; j < count; j++) {
-            fprintf(cli->err, "raftkv: %s: warning: %s %s\n", what, row->name, found[j]);
+            cli_note(cli, "warning: %s %s", row->name, found[j]);
         }
         const char *expected = newcomer != 0 ? expectation(survey, row) : NULL;
         if (expected != NULL && row->id == newcomer && row->why[0] != '\0') {
-            fprintf(cli->err,
-                    "raftkv: %s: warning: cannot check whether %s %s (%s); see `raftkv status`\n",
-                    what, row->name, expected, row->why);
+            cli_note(cli, "warning: cannot check whether %s %s (%s); see `raftkv status`",
+                     row->name, expected, row->why);
         }
     }
 }

@@ -14,9 +14,8 @@ enum { EXPOSURES_MAX = 5 };
 uint32_t exposure_find(const struct survey *survey, const struct survey_row *row,
                        const char *ret[EXPOSURES_MAX]);
 
-/* Prints a warning on cli->err, prefixed with the command `what`, for each weakness of each member. If
+/* Prints a warning on cli->err for each weakness of each member. If
  * ACLs or encryption are in use, also warns if the member with the ID `newcomer` (0 for none) did not respond. */
-void exposure_warn(const struct cli *cli, const char *what, const struct survey *survey,
-                   uint64_t newcomer);
+void exposure_warn(const struct cli *cli, const struct survey *survey, uint64_t newcomer);
 
 #endif

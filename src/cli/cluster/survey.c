@@ -324,11 +324,10 @@ bool survey_begin_from(const struct cli *cli, const struct client_response *memb
     return true;
 }
 
-enum cli_exit survey_begin(const struct cli *cli, const char *what, struct survey *ret)
+enum cli_exit survey_begin(const struct cli *cli, struct survey *ret)
 {
     struct call call = call_begin(cli, "GET", "/v1/cluster/members", NULL);
 
-    call.what = what;
     (void)call_send(&call);
     return call_end(&call,
                     survey_begin_from(cli, &call.response, ret) ? CLI_DONE : call_refused(&call));

@@ -87,9 +87,8 @@ struct survey {
     bool was_encrypted; /* set by a caller that saw a member encrypt before a membership change */
 };
 
-/* Takes the first survey. If no node responds, prints an error for the command `what` and returns
- * CLI_REFUSED. */
-enum cli_exit survey_begin(const struct cli *cli, const char *what, struct survey *ret);
+/* Takes the first survey. If no node responds, prints an error and returns CLI_REFUSED. */
+enum cli_exit survey_begin(const struct cli *cli, struct survey *ret);
 
 /* Like survey_begin(), from an existing /v1/cluster/members response. Returns false if that is unusable. */
 bool survey_begin_from(const struct cli *cli, const struct client_response *members,

@@ -57,8 +57,7 @@ static enum cli_exit keys_check(const struct cli *cli, const struct args *args, 
     fprintf(cli->err, "Keys checked: %llu. Violations: %llu.\n",
             (unsigned long long)scan.checked_count, (unsigned long long)scan.violations_count);
     if (scan.checked_count == 0 && expects_keys) {
-        fputs("raftkv: schema check: found no key that has a schema; see `raftkv schema list`\n",
-              cli->err);
+        cli_note(cli, "found no key that has a schema; see `raftkv schema list`");
     }
     if (scan.is_filtered) {
         cli_note(cli, "keys that this token may not read were not checked");

@@ -248,7 +248,7 @@ static enum cli_exit status_print(const struct cli *cli, const struct survey *su
 enum cli_exit cmd_encryption_status(struct cli *cli, const struct args *args)
 {
     struct survey *survey = rk_heap_zalloc(1, sizeof(*survey));
-    enum cli_exit result = survey_begin(cli, cli->what, survey);
+    enum cli_exit result = survey_begin(cli, survey);
 
     (void)args;
     if (result == CLI_DONE) {
@@ -300,7 +300,7 @@ enum cli_exit cmd_encryption_reencrypt(struct cli *cli, const struct args *args)
     uint32_t done_count = 0;
 
     (void)args;
-    if (survey_begin(cli, cli->what, &survey) != CLI_DONE) {
+    if (survey_begin(cli, &survey) != CLI_DONE) {
         return CLI_REFUSED;
     }
     for (uint32_t i = 0; i < survey.rows_count; i++) {

@@ -88,6 +88,8 @@ START_TEST(more_open_member_is_named)
     warning_expect(err_text, "warning: ", pairs[_i].warning);
     ck_assert_int_eq(RUN("top"), CLI_DONE);
     warning_expect(out_text, "FAIL  ", pairs[_i].warning);
+    ck_assert_int_eq(RUN("top", "--json"), CLI_DONE);
+    warning_expect(err_text, "raftkv: top: warning: ", pairs[_i].warning);
     ck_assert_int_eq(RUN("member", "replace", "n0", "n2", "127.0.0.1:1"), CLI_DONE);
     warning_expect(err_text, "warning: ", pairs[_i].warning);
     cluster_stop();
