@@ -15,6 +15,8 @@
     ARGS_POLICY, ARGS_APP, ARGS_SERVICE_IDENTITY, ARGS_NODE_IDENTITY, ARGS_DESCRIPTION
 #define ARGS_OF_NEW_GRANTS ARGS_OF_GRANTS, ARGS_NO_POLICIES, ARGS_NO_IDENTITIES
 
+#define ARGS_OF_DRY_RUN ARGS_DRY_RUN, ARGS_SHOW_SECRETS, ARGS_SHOW_VALUES
+
 #define NO_FLAGS ARGS_LIST(ARGS_NONE)
 
 /* Used as the second word of a command whose name has three words. */
@@ -198,12 +200,14 @@
     X("kv", "get", 1, 1, ARGS_LIST(ARGS_RECURSE, ARGS_AT, ARGS_STALE, ARGS_CONSISTENT),            \
       cmd_kv_get, "KEY [--recurse] [--at POINT] [--stale | --consistent]",                         \
       "Print the value of a key.")                                                                 \
-    X("kv", "put", 1, 2, ARGS_LIST(ARGS_CAS, ARGS_FLAGS, ARGS_TTL, ARGS_MESSAGE), cmd_kv_put,      \
-      "KEY [VALUE | - | @FILE] [--cas N] [--flags N] [--ttl TIME] [-m TEXT]",                      \
+    X("kv", "put", 1, 2, ARGS_LIST(ARGS_CAS, ARGS_FLAGS, ARGS_TTL, ARGS_MESSAGE, ARGS_OF_DRY_RUN), \
+      cmd_kv_put,                                                                                  \
+      "KEY [VALUE | - | @FILE] [--cas N] [--flags N] [--ttl TIME] [--dry-run] [-m TEXT]",          \
       "Set the value of a key. Use `-` to read the value from standard input, or `@FILE` to read " \
       "it from a file.")                                                                           \
-    X("kv", "delete", 1, 1, ARGS_LIST(ARGS_CAS, ARGS_RECURSE, ARGS_YES, ARGS_MESSAGE),             \
-      cmd_kv_delete, "KEY [--cas N | --recurse [--yes]] [-m TEXT]",                                \
+    X("kv", "delete", 1, 1,                                                                        \
+      ARGS_LIST(ARGS_CAS, ARGS_RECURSE, ARGS_YES, ARGS_MESSAGE, ARGS_OF_DRY_RUN), cmd_kv_delete,   \
+      "KEY [--cas N | --recurse [--yes]] [--dry-run] [-m TEXT]",                                   \
       "Delete a key, or all keys with a given prefix.")                                            \
     X("kv", "rename", 2, 2, ARGS_LIST(ARGS_CAS, ARGS_MESSAGE), cmd_kv_rename,                      \
       "KEY NEW_KEY [--cas N] [-m TEXT]",                                                           \
@@ -252,7 +256,8 @@
       cmd_kv_export, "[PREFIX] [--dir DIR] [--from-snapshot FILE | --stale | --consistent]",       \
       "Export the keys that start with PREFIX as JSON that `raftkv kv import` can read, or as "    \
       "files.")                                                                                    \
-    X("kv", "import", 0, 1, ARGS_LIST(ARGS_MESSAGE), cmd_kv_import, "[FILE | -] [-m TEXT]",        \
+    X("kv", "import", 0, 1, ARGS_LIST(ARGS_MESSAGE, ARGS_OF_DRY_RUN), cmd_kv_import,               \
+      "[FILE | -] [--dry-run] [-m TEXT]",                                                          \
       "Import keys from a file created by `raftkv kv export`.")                                    \
     X("kv", "watch", 0, ARGS_WORDS_MAX, ARGS_LIST(ARGS_OF_WATCH_COMMAND, ARGS_TIMEOUT),            \
       cmd_kv_watch, "[PREFIX [[--debounce TIME] -- COMMAND [ARGUMENT]...]]",                       \

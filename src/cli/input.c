@@ -42,6 +42,18 @@ enum rk_status input_read(const struct cli *cli, const char *what, const char *p
     return status;
 }
 
+enum rk_status input_read_operand(const struct cli *cli, const char *text, struct rk_buf *buf)
+{
+    if (strcmp(text, "-") == 0) {
+        return input_read(cli, cli->what, text, buf);
+    }
+    if (text[0] == '@') {
+        return input_read(cli, cli->what, text + 1, buf);
+    }
+    rk_buf_append_text(buf, text);
+    return rk_buf_status(buf); /* a command line is shorter than a value may be */
+}
+
 static void text_normalize(struct rk_buf *buf)
 {
     const bool has_mark = buf->size >= 3 && memcmp(buf->data, "\xef\xbb\xbf", 3) == 0;

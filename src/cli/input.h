@@ -13,6 +13,10 @@ enum { INPUT_SIZE_MAX = 8 << 20 };
 RK_MUST_USE enum rk_status input_read(const struct cli *cli, const char *what, const char *path,
                                       struct rk_buf *buf);
 
+/* Appends standard input for "-", a file's contents for "@FILE", and otherwise `text`. Fails as input_read() does. */
+RK_MUST_USE enum rk_status input_read_operand(const struct cli *cli, const char *text,
+                                              struct rk_buf *buf);
+
 /* Like input_read(), but strips a byte order mark and converts CRLF to LF. `buf` must be empty. Also fails
  * with RK_INVALID if the input is not UTF-8. */
 RK_MUST_USE enum rk_status input_read_text(const struct cli *cli, const char *what,

@@ -12,41 +12,13 @@
 #include "cli/confirm.h"
 #include "cli/history/history_support.h"
 #include "cli/input.h"
+#include "cli/kv/kv_write.h"
 #include "cli/output.h"
 #include "cli/readable.h"
+#include "cli/sync/dry_run.h"
 #include "cli/terminal.h"
 
 enum { STATUS_OK = 200, STATUS_NOT_FOUND = 404 };
-
-/* The operand itself, standard input for "-", a file's contents for "@FILE". */
-static enum rk_status value_read(const struct cli *cli, const char *text, struct rk_buf *value)
-{
-    if (strcmp(text, "-") == 0) {
-        return input_read(cli, "kv put", text, value);
-    }
-    if (text[0] == '@') {
-        return input_read(cli, "kv put", text + 1, value);
-    }
-    rk_buf_append_text(value, text);
-    return rk_buf_status(value); /* a command line is shorter than a value may be */
-}
-
-/* The body of a write is `true`, or `false` when its condition did not hold. */
-static enum cli_exit write_run(struct call call, const struct args *args)
-{
-    url_flags(&call.url, args);
-    if (!call_send(&call)) {
-        return call_end(&call, call_refused(&call));
-    }
-    (void)call_print(&call, NULL);
-    if (!rk_bytes_has_prefix(rk_buf_bytes(&call.response.body), output_text("true"))) {
-        fprintf(call.cli->err,
-                "raftkv: %s: nothing was written: the modify index of %s is not %llu\n", call.what,
-                call.name, (unsigned long long)args->cas);
-        return call_end(&call, CLI_REFUSED);
-    }
-    return call_end(&call, CLI_DONE);
-}
 
 /* `echo x | raftkv kv put k` stores nothing of it, so that a loop which reads its keys from there goes
  * on; whoever meant the value is told. */
@@ -65,7 +37,7 @@ static void unread_input_warn(const struct cli *cli)
 enum cli_exit cmd_kv_put(struct cli *cli, const struct args *args)
 {
     struct rk_buf value;
-    enum cli_exit result = CLI_USAGE;
+    enum cli_exit result = CLI_DONE;
 
     if (args_operand(args, 0)[0] == '\0') {
         fputs("raftkv: kv put: the key is empty\n", cli->err);
@@ -75,10 +47,14 @@ enum cli_exit cmd_kv_put(struct cli *cli, const struct args *args)
         unread_input_warn(cli);
     }
     rk_buf_init(&value, INPUT_SIZE_MAX);
-    if (value_read(cli, args_operand(args, 1), &value) == RK_OK) {
+    if (input_read_operand(cli, args_operand(args, 1), &value) != RK_OK) {
+        result = CLI_USAGE;
+    } else if (args_has(args, ARGS_DRY_RUN)) {
+        result = dry_run_put(cli, args, rk_buf_bytes(&value));
+    } else {
         struct call call = call_begin(cli, "PUT", "/v1/kv/", args_operand(args, 0));
         call.request.body = rk_buf_bytes(&value);
-        result = write_run(call, args);
+        result = kv_write_run(call, args);
     }
     rk_buf_done(&value);
     return result;
@@ -179,6 +155,9 @@ enum cli_exit cmd_kv_delete(struct cli *cli, const struct args *args)
     if (args_has(args, ARGS_RECURSE) && !neighbors_warn(cli, args_operand(args, 0))) {
         return CLI_REFUSED;
     }
+    if (args_has(args, ARGS_DRY_RUN)) {
+        return dry_run_delete(cli, args);
+    }
     /* A script that redirects its input or its errors gets no count and no question. */
     const bool is_interactive = args_has(args, ARGS_RECURSE) && confirm_is_possible(cli) &&
                                 terminal_behind(cli->err) != NULL;
@@ -188,7 +167,7 @@ enum cli_exit cmd_kv_delete(struct cli *cli, const struct args *args)
         return CLI_REFUSED;
     }
     const enum cli_exit result =
-        write_run(call_begin(cli, "DELETE", "/v1/kv/", args_operand(args, 0)), args);
+        kv_write_run(call_begin(cli, "DELETE", "/v1/kv/", args_operand(args, 0)), args);
     if (result == CLI_DONE && count >= 0) {
         fprintf(cli->err, "Deleted %lld key%s.\n", count, count == 1 ? "" : "s");
     }
@@ -204,7 +183,7 @@ enum cli_exit cmd_kv_rename(struct cli *cli, const struct args *args)
     }
     struct call call = call_begin(cli, "PUT", "/v1/kv/", args_operand(args, 0));
     url_parameter(&call.url, "rename", args_operand(args, 1));
-    return write_run(call, args);
+    return kv_write_run(call, args);
 }
 
 /* What was asked for is not all that there is. */

@@ -11,6 +11,7 @@
 #include "cli/output.h"
 #include "cli/progress.h"
 #include "cli/schema/precheck.h"
+#include "cli/sync/dry_run.h"
 #include "cli/warning.h"
 
 enum {
@@ -22,6 +23,7 @@ enum {
 
 struct importing {
     const struct cli *cli;
+    const struct args *args;
     struct kv_file file;
     struct progress progress;
     struct kv_batch batch;
@@ -185,12 +187,16 @@ static enum cli_exit import_run(struct importing *importing, struct rk_bytes doc
     if (result != CLI_DONE) {
         return result;
     }
-    if (importing->total > 0 && !values_are_valid(importing, document)) {
+    const bool is_dry_run = args_has(importing->args, ARGS_DRY_RUN);
+    if (!is_dry_run && importing->total > 0 && !values_are_valid(importing, document)) {
         return CLI_REFUSED;
     }
     if (importing->slashes > 0) {
         fprintf(cli->err, "raftkv: kv import: keys whose leading slash was removed: %llu\n",
                 (unsigned long long)importing->slashes);
+    }
+    if (is_dry_run) {
+        return dry_run_import(cli, importing->args, document);
     }
     progress_begin(&importing->progress, cli->err, "importing", "keys", importing->total);
     result = write_all(importing, document);
@@ -207,7 +213,7 @@ static enum cli_exit import_run(struct importing *importing, struct rk_bytes doc
 
 enum cli_exit cmd_kv_import(struct cli *cli, const struct args *args)
 {
-    struct importing importing = {.cli = cli};
+    struct importing importing = {.cli = cli, .args = args};
     struct rk_buf document;
     enum cli_exit result = CLI_USAGE;
 
@@ -217,7 +223,7 @@ enum cli_exit cmd_kv_import(struct cli *cli, const struct args *args)
         RK_OK) {
         result = import_run(&importing, rk_buf_bytes(&document));
     }
-    if (result == CLI_DONE && args->json) {
+    if (result == CLI_DONE && args->json && !args_has(args, ARGS_DRY_RUN)) {
         fprintf(cli->out, "{\"Keys\":%llu}\n", (unsigned long long)importing.written);
     }
     kv_batch_done(&importing.batch);

@@ -8,6 +8,7 @@
 #include "base/net/http_status.h"
 #include "base/text/json_write.h"
 #include "cli/call.h"
+#include "cli/commands.h"
 #include "cli/kv/key_record.h"
 #include "cli/output.h"
 #include "statemachine/apps/apps.h"
@@ -288,10 +289,12 @@ static bool findings_report(const struct inquiry *it, const struct args *args)
     const bool fails = (decides && preview->is_rejected) ||
                        (args_has(args, ARGS_STRICT) && preview->broken_count > 0);
     if (preview->broken_count > 0) {
+        const bool has_advice = !fails && !preview->is_rejected &&
+                                command_accepts(command_find(args->words), ARGS_STRICT);
         cli_note(cli, "%sthe changes would break %zu app%s%s",
                  fails ? "" : "warning: ", preview->broken_count,
                  preview->broken_count == 1 ? "" : "s",
-                 fails || preview->is_rejected ? "" : "; to make this an error, pass --strict");
+                 has_advice ? "; to make this an error, pass --strict" : "");
     }
     return !fails;
 }

@@ -1,4 +1,4 @@
-/* key_plan.h -- asks the server what the changes of a sync or a revert would do to apps, and decides whether to go on.
+/* key_plan.h -- asks the server what changes to keys would do to apps, and decides whether to go on.
  *
  * A plan can be larger than any request. Each request therefore names some of the apps, and has all changes to their layers.
  *

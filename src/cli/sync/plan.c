@@ -144,29 +144,26 @@ void plan_set_aside_kept(struct plan *plan)
     }
 }
 
-void plan_print(const struct plan *plan, const struct secrets *secrets, FILE *out)
+void plan_print_change(const struct plan_change *change, const struct secrets *secrets, FILE *out)
 {
-    const struct diff_side missing = {.label = output_text("/dev/null")};
+    struct diff_side before = {.label = output_text("/dev/null")};
+    struct diff_side after = before;
 
-    for (uint32_t i = 0; i < plan->count; i++) {
-        const struct plan_change *change = &plan->changes[i];
-        struct diff_side before = missing;
-        struct diff_side after = missing;
-        if (change->live != NULL) {
-            before = (struct diff_side){.label = change->key, .value = change->live->value};
-        }
-        if (change->wanted != NULL) {
-            after = (struct diff_side){.label = change->key, .value = change->wanted->record.value};
-        }
-        if (change->live != NULL && change->live->has_ttl) {
-            fputs("The sync removes the TTL of the following key.\n", out);
-        }
-        /* A key that seems new may be hidden from the token, under a prefix that it is not told about. */
-        const bool may_be_secret = change->live == NULL && secrets->is_filtered &&
-                                   !secrets->reads_other_keys && !secrets->are_shown;
-        (may_be_secret || secrets_hide(secrets, change->key) ? diff_print_masked
-                                                             : diff_print)(out, before, after);
+    if (change->live != NULL) {
+        before = (struct diff_side){.label = change->key, .value = change->live->value};
     }
+    if (change->wanted != NULL) {
+        after = (struct diff_side){.label = change->key, .value = change->wanted->record.value};
+    }
+    /* A key that seems new may be hidden from the token, under a prefix that it is not told about. */
+    const bool may_be_secret = change->live == NULL && secrets->is_filtered &&
+                               !secrets->reads_other_keys && !secrets->are_shown;
+    (may_be_secret || secrets_hide(secrets, change->key) ? diff_print_masked
+                                                         : diff_print)(out, before, after);
+}
+
+void plan_print_summary(const struct plan *plan, FILE *out)
+{
     if (plan->count > 0) {
         fprintf(out, "%u to create, %u to update, %u to delete.\n", plan->creates_count,
                 plan->updates_count, plan->deletes_count);
@@ -179,6 +176,18 @@ void plan_print(const struct plan *plan, const struct secrets *secrets, FILE *ou
     if (plan->extras_count > 0) {
         fprintf(out, "Keys without a file, which --delete would delete: %u\n", plan->extras_count);
     }
+}
+
+void plan_print(const struct plan *plan, const struct secrets *secrets, FILE *out)
+{
+    for (uint32_t i = 0; i < plan->count; i++) {
+        const struct plan_change *change = &plan->changes[i];
+        if (change->live != NULL && change->live->has_ttl) {
+            fputs("The sync removes the TTL of the following key.\n", out);
+        }
+        plan_print_change(change, secrets, out);
+    }
+    plan_print_summary(plan, out);
 }
 
 static const char *action_of(const struct plan_change *change)

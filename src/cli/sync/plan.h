@@ -43,6 +43,9 @@ bool plan_check_documents(const struct plan *plan, const struct cli *cli,
 /* Moves the changes that have is_kept to plan->kept. */
 void plan_set_aside_kept(struct plan *plan);
 
+/* Prints a diff, which omits the values if the key is secret. */
+void plan_print_change(const struct plan_change *change, const struct secrets *secrets, FILE *out);
+void plan_print_summary(const struct plan *plan, FILE *out);
 /* Prints a diff of each change, and a summary. */
 void plan_print(const struct plan *plan, const struct secrets *secrets, FILE *out);
 /* Leaves the object open. */

@@ -1,0 +1,377 @@
+#include "cli/sync/dry_run.h"
+
+#include <string.h>
+
+#include "base/equal.h"
+#include "base/heap.h"
+#include "base/net/http_status.h"
+#include "base/text/parse.h"
+#include "cli/kv/kv_file.h"
+#include "cli/kv/kv_write.h"
+#include "cli/output.h"
+#include "cli/preview/key_plan.h"
+#include "cli/schema/precheck.h"
+#include "cli/sync/plan.h"
+#include "statemachine/command.h"
+
+struct dry_run {
+    const struct cli *cli;
+    const struct args *args;
+    const char *scope; /* the key, or a prefix of all keys */
+    bool is_prefix;
+    /* Both sets are sorted. A live key that is not written is deleted. Of several writes to a key, the last one counts. */
+    struct key_set writes;
+    struct key_set live;
+};
+
+/* Leading slashes are not part of a key. */
+static struct dry_run dry_run_begin(const struct cli *cli, const struct args *args)
+{
+    const char *typed = args_operand(args, 0);
+
+    return (struct dry_run){.cli = cli,
+                            .args = args,
+                            .scope = typed + strspn(typed, "/"),
+                            .is_prefix = args_has(args, ARGS_RECURSE)};
+}
+
+static enum cli_exit dry_run_end(struct dry_run *run, enum cli_exit result)
+{
+    key_set_done(&run->writes);
+    key_set_done(&run->live);
+    return result;
+}
+
+static bool key_add(const struct dry_run *run, struct key_set *set, const struct key_record *record,
+                    const char *origin)
+{
+    const bool fits = key_set_add(set, record, origin);
+
+    if (!fits) {
+        cli_note(run->cli, "the keys exceed 1 GiB, which is too much for a dry run");
+    }
+    return fits;
+}
+
+/* -- the plan -- */
+
+static bool is_overwritten(const struct key_set *writes, uint32_t i)
+{
+    return i + 1 < writes->count &&
+           rk_bytes_equal(writes->items[i].record.key, writes->items[i + 1].record.key);
+}
+
+static bool write_changes(const struct key_record *old, const struct key_record *wanted)
+{
+    return old == NULL || old->has_ttl != wanted->has_ttl || old->flags != wanted->flags ||
+           !rk_bytes_equal(old->value, wanted->value);
+}
+
+static void plan_fill(const struct dry_run *run, struct plan *plan)
+{
+    *plan = (struct plan){.changes = rk_heap_zalloc((size_t)run->writes.count + run->live.count + 1,
+                                                    sizeof(*plan->changes))};
+    for (uint32_t i = 0; i < run->writes.count; i++) {
+        const struct key_item *item = &run->writes.items[i];
+        const struct key_item *found = key_set_find(&run->live, item->record.key);
+        const struct key_record *old = found != NULL ? &found->record : NULL;
+        if (!is_overwritten(&run->writes, i) &&
+            (args_has(run->args, ARGS_TTL) || write_changes(old, &item->record))) {
+            plan->changes[plan->count++] =
+                (struct plan_change){.key = item->record.key, .live = old, .wanted = item};
+            ++*(old == NULL ? &plan->creates_count : &plan->updates_count);
+        }
+    }
+    for (uint32_t i = 0; i < run->live.count; i++) {
+        const struct key_record *record = &run->live.items[i].record;
+        if (key_set_find(&run->writes, record->key) == NULL) {
+            plan->changes[plan->count++] = (struct plan_change){.key = record->key, .live = record};
+            plan->deletes_count++;
+        }
+    }
+}
+
+/* Prints the effects of a write that its diff does not show. */
+static void metadata_print(const struct dry_run *run, const struct plan_change *change)
+{
+    const struct key_record old = change->live != NULL ? *change->live : (struct key_record){0};
+    const struct key_record *wanted = &change->wanted->record;
+    FILE *out = run->cli->out;
+
+    if (args_has(run->args, ARGS_TTL)) {
+        fprintf(out, "The write sets the TTL of the following key to %s.\n",
+                run->args->given[ARGS_TTL]);
+    } else if (old.has_ttl && !wanted->has_ttl) {
+        fputs("The write removes the TTL of the following key.\n", out);
+    }
+    if (old.flags != wanted->flags) {
+        fprintf(out, "The write changes the flags of the following key from %llu to %llu.\n",
+                (unsigned long long)old.flags, (unsigned long long)wanted->flags);
+    }
+}
+
+static void changes_print(const struct dry_run *run, const struct plan *plan)
+{
+    struct secrets secrets = secrets_fetch(run->cli, run->args, run->scope);
+
+    secrets.reads_other_keys |= !run->is_prefix; /* the key has been read */
+    for (uint32_t i = 0; i < plan->count; i++) {
+        if (plan->changes[i].wanted != NULL) {
+            metadata_print(run, &plan->changes[i]);
+        }
+        plan_print_change(&plan->changes[i], &secrets, run->cli->out);
+    }
+    plan_print_summary(plan, run->cli->out);
+    (void)fflush(run->cli->out);
+    secrets_done(&secrets);
+}
+
+/* -- checks --
+ * Unlike a sync, these commands also send the values that the keys have already, and the server can reject those too. */
+
+static bool schemas_check(const struct dry_run *run)
+{
+    struct precheck check;
+
+    if (run->writes.count == 0) {
+        return true;
+    }
+    precheck_begin(&check, run->cli);
+    for (uint32_t i = 0; i < run->writes.count; i++) {
+        const struct key_record *record = &run->writes.items[i].record;
+        if (precheck_wants(&check, record->key)) {
+            (void)precheck_rejects(&check, record->key, record->value);
+        }
+    }
+    return precheck_end(&check);
+}
+
+static bool apps_check(const struct dry_run *run, const struct plan *plan, struct preview *preview)
+{
+    struct key_plan keys;
+
+    key_plan_init(&keys, run->scope, run->is_prefix);
+    for (uint32_t i = 0; i < run->writes.count; i++) {
+        const struct key_record *record = &run->writes.items[i].record;
+        if (!is_overwritten(&run->writes, i)) {
+            key_plan_add(&keys, (struct key_change){.key = record->key, .value = record->value});
+        }
+    }
+    for (uint32_t i = plan->count - plan->deletes_count; i < plan->count; i++) {
+        key_plan_add(&keys, (struct key_change){.key = plan->changes[i].key, .is_deletion = true});
+    }
+    const bool is_accepted = key_plan_check(&keys, run->args, preview);
+    key_plan_done(&keys);
+    return is_accepted;
+}
+
+/* A missing key has the modify index 0, but deleting it succeeds with any --cas. */
+static bool cas_holds(const struct dry_run *run)
+{
+    if (!args_has(run->args, ARGS_CAS)) {
+        return true;
+    }
+    return run->live.count > 0 ? run->live.items[0].record.modify_index == run->args->cas
+                               : run->args->cas == 0 || run->writes.count == 0;
+}
+
+static enum cli_exit predict(const struct dry_run *run)
+{
+    const struct cli *cli = run->cli;
+    enum cli_exit result = CLI_DONE;
+    struct preview preview;
+    struct plan plan;
+
+    plan_fill(run, &plan);
+    preview_init(&preview, cli);
+    if (!cli->json) {
+        changes_print(run, &plan);
+    }
+    if (!cas_holds(run)) {
+        result = kv_write_cas_fail(cli, run->args);
+    } else if (!schemas_check(run) || !apps_check(run, &plan, &preview)) {
+        result = CLI_REFUSED;
+    }
+    if (cli->json) {
+        plan_print_json(&plan, 0, cli->out);
+        preview_print_json(&preview, args_has(run->args, ARGS_SHOW_VALUES));
+        fputs("}\n", cli->out);
+    }
+    preview_done(&preview);
+    plan_done(&plan);
+    return result;
+}
+
+/* -- one key -- */
+
+static bool entry_take(struct dry_run *run, struct rk_bytes body)
+{
+    struct rk_json_value list;
+    struct rk_json_value entry = {.kind = RK_JSON_NULL};
+    struct rk_json_fault fault;
+    struct key_decoder decoder;
+    struct key_record record;
+
+    if (rk_json_read(body, &list, &fault) == RK_OK && list.kind == RK_JSON_ARRAY) {
+        struct rk_json_walk walk;
+        rk_json_walk_begin(&walk, &list);
+        (void)rk_json_walk_element(&walk, &entry);
+    }
+    key_decoder_init(&decoder, (size_t)body.size + 1);
+    bool is_taken = entry.kind == RK_JSON_OBJECT && key_decode(&decoder, entry.text, &record);
+    if (is_taken) {
+        record.key = output_text(run->scope);
+        is_taken = key_add(run, &run->live, &record, "");
+    } else {
+        cli_note(run->cli, "the response is not a list of entries");
+    }
+    key_decoder_done(&decoder);
+    return is_taken;
+}
+
+/* Sends the GET of one key, which may be missing. Returns false, with the cause on cli->err, if it cannot be read. */
+static bool key_fetch(struct call *call)
+{
+    const struct client_response *response = &call->response;
+
+    if (call_send(call) ||
+        (response->status == HTTP_STATUS_NOT_FOUND && response->body.size == 0)) {
+        return true;
+    }
+    (void)call_refused(call);
+    return false;
+}
+
+/* Adds the key to run->live if it exists. */
+static bool key_read(struct dry_run *run)
+{
+    struct call call = call_begin(run->cli, "GET", "/v1/kv/", run->scope);
+    const bool is_read = key_fetch(&call) && (call.response.status == HTTP_STATUS_NOT_FOUND ||
+                                              entry_take(run, rk_buf_bytes(&call.response.body)));
+
+    call_done(&call);
+    return is_read;
+}
+
+enum cli_exit dry_run_put(const struct cli *cli, const struct args *args, struct rk_bytes value)
+{
+    struct dry_run run = dry_run_begin(cli, args);
+    const struct key_record record = {
+        .key = output_text(run.scope), .value = value, .flags = args->flags};
+
+    if (args->ttl_ms > SM_KEY_TTL_MS_MAX) {
+        return cli_fail(cli, CLI_REFUSED, "a TTL is limited to ten years");
+    }
+    const bool is_ready = key_read(&run) && key_add(&run, &run.writes, &record, "");
+    return dry_run_end(&run, is_ready ? predict(&run) : CLI_REFUSED);
+}
+
+/* -- deletions -- */
+
+static bool prefix_read(struct dry_run *run)
+{
+    struct key_source source = {.prefix = run->scope, .progress = "reading"};
+
+    if (*run->scope == '\0' && *args_operand(run->args, 0) != '\0') {
+        cli_note(run->cli,
+                 "keys cannot begin with a slash; to select all keys, use an empty prefix");
+        return false;
+    }
+    if (key_set_fetch(&run->live, run->cli, run->args, &source) != CLI_DONE) {
+        return false;
+    }
+    /* The server would deny the deletion, because a rule under the prefix grants less than `write`. */
+    if (source.is_partial) {
+        cli_note(run->cli, "--recurse needs a token that may read every key under the prefix");
+    }
+    return !source.is_partial;
+}
+
+enum cli_exit dry_run_delete(const struct cli *cli, const struct args *args)
+{
+    struct dry_run run = dry_run_begin(cli, args);
+    const bool is_ready = run.is_prefix ? prefix_read(&run) : key_read(&run);
+
+    return dry_run_end(&run, is_ready ? predict(&run) : CLI_REFUSED);
+}
+
+/* -- imports -- */
+
+static bool file_read(struct dry_run *run, struct rk_bytes document)
+{
+    struct kv_file file;
+    struct kv_file_entry entry;
+    bool has = kv_file_begin(&file, document) == RK_OK;
+    bool fits = true;
+
+    while (fits && has && kv_file_next(&file, &entry, &has) == RK_OK && has) {
+        const struct key_record record = {
+            .key = entry.stored_key, .value = entry.value, .flags = entry.flags};
+        char origin[24]; /* sorts the writes to one key in the order of the file */
+        (void)snprintf(origin, sizeof(origin), "%010llu", (unsigned long long)file.number);
+        fits = key_add(run, &run->writes, &record, origin);
+    }
+    kv_file_done(&file);
+    key_set_sort(&run->writes);
+    return fits;
+}
+
+/* Finds a prefix of all keys that a URL can name: it is ASCII, and does not begin with a slash. */
+static void common_prefix(const struct key_set *set, char ret[static RK_KEY_SIZE_MAX + 1])
+{
+    const struct rk_bytes first = set->items[0].record.key;
+    const struct rk_bytes last = set->items[set->count - 1].record.key;
+    uint32_t size = 0;
+
+    for (; size < first.size && size < last.size && first.data[size] == last.data[size] &&
+           first.data[size] < 0x80 && first.data[0] != '/';
+         size++) {
+        ret[size] = (char)first.data[size];
+    }
+    ret[size] = '\0';
+}
+
+static bool on_live_key(void *context, const struct key_record *record)
+{
+    struct dry_run *run = context;
+
+    return key_set_find(&run->writes, record->key) == NULL || key_add(run, &run->live, record, "");
+}
+
+/* A key that a filtered listing lacks is either new or denied to the token, which then may not write it either. */
+static bool unlisted_keys_are_readable(const struct dry_run *run)
+{
+    struct call call = call_begin(run->cli, "GET", "/v1/kv/", NULL);
+    bool is_readable = true;
+
+    call.is_paced = true;
+    call.request.keeps_connection = true;
+    for (uint32_t i = 0; is_readable && i < run->writes.count; i++) {
+        const struct rk_bytes key = run->writes.items[i].record.key;
+        if (key_set_find(&run->live, key) == NULL) {
+            call_next(&call, "GET", "/v1/kv/", NULL);
+            rk_percent_encode(key, "/", &call.url);
+            is_readable = key_fetch(&call);
+        }
+    }
+    call_done(&call);
+    return is_readable;
+}
+
+enum cli_exit dry_run_import(const struct cli *cli, const struct args *args,
+                             struct rk_bytes document)
+{
+    char prefix[RK_KEY_SIZE_MAX + 1] = "";
+    struct dry_run run = {.cli = cli, .args = args, .scope = prefix, .is_prefix = true};
+    struct key_source source = {
+        .prefix = prefix, .progress = "reading", .on_key = on_live_key, .context = &run};
+    bool is_ready = file_read(&run, document);
+
+    if (is_ready && run.writes.count > 0) {
+        common_prefix(&run.writes, prefix);
+        is_ready = key_source_read(cli, args, &source) == CLI_DONE;
+        key_set_sort(&run.live);
+        is_ready = is_ready && (!source.is_partial || unlisted_keys_are_readable(&run));
+    }
+    return dry_run_end(&run, is_ready ? predict(&run) : CLI_REFUSED);
+}

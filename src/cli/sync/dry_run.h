@@ -1,0 +1,22 @@
+/* dry_run.h -- predicts the effect of a write, and prints it as `kv sync --dry-run` does.
+ *
+ * A dry run sends no request that writes. In particular, it does not send the write with a parameter such as ?dry-run,
+ * which an older server would ignore.
+ *
+ * Each function returns CLI_DONE if the write would succeed. Otherwise the cause is on cli->err. Except for an import, the
+ * key is the command's first operand.
+ *
+ * Thread: the main one.
+ */
+#ifndef RK_CLI_SYNC_DRY_RUN_H
+#define RK_CLI_SYNC_DRY_RUN_H
+
+#include "cli/cli.h"
+
+enum cli_exit dry_run_put(const struct cli *cli, const struct args *args, struct rk_bytes value);
+enum cli_exit dry_run_delete(const struct cli *cli, const struct args *args);
+/* `document` is a valid file of keys (kv_file.h). */
+enum cli_exit dry_run_import(const struct cli *cli, const struct args *args,
+                             struct rk_bytes document);
+
+#endif
