@@ -40,6 +40,7 @@ struct client_request {
     const char *method;   /* GET, PUT, POST, PATCH, DELETE */
     const char *url;      /* path and query, or a full URL to address one node */
     struct rk_bytes body; /* body of a PUT, POST or PATCH */
+    bool is_merge_patch;  /* the body is a JSON merge patch */
     uint32_t timeout_ms;  /* for each node that is tried */
     /* If set, a new TLS connection may take this long, and timeout_ms starts when the request is sent. */
     uint32_t handshake_ms;

@@ -294,6 +294,10 @@
            "Replace data in the target that differs from the source. With `--follow`, this "       \
            "applies only to the initial copy.")                                                    \
     SWITCH(PASSING, "passing", "Include only instances whose health checks are all passing.")      \
+    VALUE(POINTER, "pointer", "POINTER", UTF8, pointer,                                            \
+          "Print one setting of a JSON or YAML value. POINTER is a JSON pointer, such as "         \
+          "`/db/pool`.",                                                                           \
+          .conflicts = ARGS_LIST(ARGS_RECURSE))                                                    \
     VALUE(POLICY, "policy", "NAME", POLICIES, policies,                                            \
           "Name or ID of an ACL policy to attach. May be repeated.",                               \
           .conflicts = ARGS_LIST(ARGS_NO_POLICIES))                                                \

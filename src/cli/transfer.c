@@ -160,8 +160,9 @@ void transfer_begin(struct transfer *transfer, const struct client_request *requ
     *transfer = (struct transfer){.easy = easy, .response = response, .request = request};
     transfer->is_write = strcmp(request->method, "GET") != 0;
     transfer->headers = curl_slist_append(NULL, "Expect:");
-    transfer->headers =
-        curl_slist_append(transfer->headers, "Content-Type: application/octet-stream");
+    transfer->headers = curl_slist_append(
+        transfer->headers, request->is_merge_patch ? "Content-Type: application/merge-patch+json"
+                                                   : "Content-Type: application/octet-stream");
     if (request->token != NULL) {
         char token[CLIENT_IDEMPOTENCY_KEY_SIZE + 32];
         (void)snprintf(token, sizeof(token), "Idempotency-Key: %s", request->token);

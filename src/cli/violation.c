@@ -1,6 +1,5 @@
 #include "cli/violation.h"
 
-#include "base/equal.h"
 #include "base/net/http_status.h"
 #include "cli/output.h"
 #include "cli/reply.h"
@@ -25,9 +24,8 @@ void violation_print(FILE *file, const json_t *violation)
         member_print(file, ": ", violation, "Path");
     }
     member_print(file, ": ", violation, "Message");
-    /* The message about an app names the app, and no prefix applies. */
-    if (is_of_value && json_object_get(violation, "App") == NULL &&
-        !rk_bytes_equal_text(reply_bytes(violation, "Rule"), "app")) {
+    /* The prefix is empty if the cause is an app or a patch, and not a schema. */
+    if (is_of_value && reply_bytes(violation, "Prefix").size > 0) {
         member_print(file, " (rule \"", violation, "Rule");
         member_print(file, "\" of the schema for \"", violation, "Prefix");
         fputs("\")", file);

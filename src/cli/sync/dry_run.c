@@ -12,6 +12,8 @@
 #include "cli/preview/key_plan.h"
 #include "cli/schema/precheck.h"
 #include "cli/sync/plan.h"
+#include "cli/violation.h"
+#include "settings/patch.h"
 #include "statemachine/command.h"
 
 struct dry_run {
@@ -264,6 +266,72 @@ enum cli_exit dry_run_put(const struct cli *cli, const struct args *args, struct
     }
     const bool is_ready = key_read(&run) && key_add(&run, &run.writes, &record, "");
     return dry_run_end(&run, is_ready ? predict(&run) : CLI_REFUSED);
+}
+
+/* -- patches -- */
+
+/* Prints the error in the same form as one from the server. */
+static void patch_fault_report(const struct cli *cli, const char *subject,
+                               const struct schema_violation *violation)
+{
+    json_t *object = json_pack("{sfsfssss}", "Line", (double)violation->line, "Column",
+                               (double)violation->column, "Path", violation->path, "Message",
+                               violation->message);
+
+    json_object_set_new(object, "Key", json_string_nocheck(subject));
+    fprintf(cli->err, "raftkv: %s: ", cli->what);
+    violation_print(cli->err, object);
+    json_decref(object);
+}
+
+static bool patch_apply(struct dry_run *run, const struct document_node *patch)
+{
+    struct key_record record = run->live.items[0].record; /* a patch keeps the flags and the TTL */
+    struct schema_budget budget = {SETTINGS_PATCH_STEPS};
+    struct schema_violation violation;
+    struct rk_buf value;
+
+    rk_buf_init(&value, RK_VALUE_SIZE_MAX);
+    bool is_applied =
+        settings_patch(record.key, record.value, patch, &budget, &value, &violation) == RK_OK;
+    if (is_applied) {
+        record.value = rk_buf_bytes(&value);
+        is_applied = key_add(run, &run->writes, &record, "");
+    } else {
+        patch_fault_report(run->cli, run->scope, &violation);
+    }
+    rk_buf_done(&value);
+    return is_applied;
+}
+
+static enum cli_exit patch_predict(struct dry_run *run, const struct document_node *patch)
+{
+    if (patch->kind != DOCUMENT_OBJECT) {
+        return cli_fail(run->cli, CLI_REFUSED, "the patch must be a JSON object");
+    }
+    if (!key_read(run)) {
+        return CLI_REFUSED;
+    }
+    if (run->live.count == 0) {
+        return cli_fail(run->cli, CLI_REFUSED, "no such key: %s", run->scope);
+    }
+    return patch_apply(run, patch) ? predict(run) : CLI_REFUSED;
+}
+
+enum cli_exit dry_run_patch(const struct cli *cli, const struct args *args, struct rk_bytes patch)
+{
+    struct dry_run run = dry_run_begin(cli, args);
+    struct schema_budget budget = {SCHEMA_BUDGET_STEPS};
+    struct schema_violation violation;
+    struct document *document = NULL;
+
+    if (document_parse(patch, DOCUMENT_JSON, &budget, &document, &violation) != RK_OK) {
+        patch_fault_report(cli, "the patch must be a JSON object", &violation);
+        return CLI_REFUSED;
+    }
+    const enum cli_exit result = patch_predict(&run, document_root(document));
+    document_free(document);
+    return dry_run_end(&run, result);
 }
 
 /* -- deletions -- */

@@ -14,6 +14,7 @@
 #include "cli/cli.h"
 
 enum cli_exit dry_run_put(const struct cli *cli, const struct args *args, struct rk_bytes value);
+enum cli_exit dry_run_patch(const struct cli *cli, const struct args *args, struct rk_bytes patch);
 enum cli_exit dry_run_delete(const struct cli *cli, const struct args *args);
 /* `document` is a valid file of keys (kv_file.h). */
 enum cli_exit dry_run_import(const struct cli *cli, const struct args *args,

@@ -30,6 +30,8 @@ struct http_stub *node_start(const char *answer);
 
 /* Adds the tests of test_cli_kv.c. */
 void kv_file_tests_add(TCase *tcase);
+/* Adds the tests of test_cli_patch.c. */
+void patch_tests_add(TCase *tcase);
 /* Adds the tests of test_cli_flags.c. */
 void flags_tests_add(TCase *tcase);
 /* Adds the tests of test_cli_help.c. */

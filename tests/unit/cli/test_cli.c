@@ -544,6 +544,7 @@ TEST_SUITE(cli)
     flags_tests_add(tcase);
     help_tests_add(tcase);
     kv_file_tests_add(tcase);
+    patch_tests_add(tcase);
     blame_tests_add(tcase);
     member_tests_add(tcase);
     message_tests_add(tcase);

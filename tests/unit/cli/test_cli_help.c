@@ -34,7 +34,7 @@ START_TEST(first_word_alone_lists_its_commands)
 
     ck_assert_int_eq(RUN("kv"), CLI_USAGE);
     ck_assert_str_eq(out_text, "");
-    ck_assert_contains(err_text, "expected a subcommand: get, put, delete,");
+    ck_assert_contains(err_text, "expected a subcommand: get, put, patch,");
 }
 END_TEST
 
