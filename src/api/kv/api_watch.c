@@ -82,7 +82,7 @@ static enum api_action watch_begin(struct api_call *call, const struct node_view
     return API_READ;
 }
 
-static struct api_events *events_new(const struct api_call *call)
+static struct api_events *events_new(const struct api_call *call, const struct sm_root *root)
 {
     struct api_events *events = rk_heap_zalloc(1, sizeof(*events));
     const char *text = place_text(call);
@@ -91,6 +91,11 @@ static struct api_events *events_new(const struct api_call *call)
         const enum rk_status status = place_parse(text, &events->place);
         RK_ASSERT(status == RK_OK);
         events->has_place = true;
+    }
+    /* A linearizable read sees every index that this cluster has handed out. A later one is from another history,
+     * so the client must start again with a listing. */
+    if (call->consistency != API_STALE && events->place.index > root->last_applied) {
+        events->place = (struct sm_event_place){.index = 0, .sequence = SM_EVENT_SEQUENCE_LAST};
     }
     events->access = call->access;
     rk_buf_init(&events->prefix, RK_KEY_SIZE_MAX);
@@ -109,10 +114,11 @@ static void events_free(struct api_events *events)
 }
 
 /* Makes the head of the response and call->events, for the server to go on with. */
-static void stream_begin(struct api_call *call, const struct node_view *node, raft_index index,
+static void stream_begin(struct api_call *call, const struct sm_root *root,
+                         const struct node_view *node, raft_index index,
                          struct http_response *response)
 {
-    call->events = events_new(call);
+    call->events = events_new(call, root);
     call->events_free = events_free;
     http_response_header_static(response, "Content-Type", "text/event-stream");
     http_response_header_static(response, "Cache-Control", "no-cache");
@@ -126,8 +132,8 @@ static void watch_finish(struct api_call *call, const struct sm_root *root,
                          bool *ret_streams)
 {
     (void)ret_streams;
-    stream_begin(call, node, access_index(call->access, root, SM_TOPIC_PREFIX, request_key(call)),
-                 response);
+    stream_begin(call, root, node,
+                 access_index(call->access, root, SM_TOPIC_PREFIX, request_key(call)), response);
     call->events->reader = access_topic(call->access, SM_TOPIC_PREFIX, request_key(call)).reader;
     readable_header_listing(call, ACL_KEY, response);
 }
@@ -137,8 +143,8 @@ static void watch_service_finish(struct api_call *call, const struct sm_root *ro
                                  bool *ret_streams)
 {
     (void)ret_streams;
-    stream_begin(call, node, access_index(call->access, root, SM_TOPIC_SERVICE, request_key(call)),
-                 response);
+    stream_begin(call, root, node,
+                 access_index(call->access, root, SM_TOPIC_SERVICE, request_key(call)), response);
     readable_header_service(call, response);
     call->events->service = service_watch_new(call, call->events->place);
 }

@@ -43,31 +43,36 @@ static struct client_request *request_of_deadline(struct deadline *deadline)
                                              offsetof(struct client_request, wait.deadline));
 }
 
-/* -- the list of queries that need a leader -- */
+/* -- lists: a query is in at most one -- */
 
-static void link_consistent(struct blocking_queries *queries, struct client_request *request)
+static void list_add(struct client_request **first, struct client_request *request)
 {
     request->wait.previous = NULL;
-    request->wait.next = queries->consistent;
-    if (queries->consistent != NULL) {
-        queries->consistent->wait.previous = request;
+    request->wait.next = *first;
+    if (*first != NULL) {
+        (*first)->wait.previous = request;
     }
-    queries->consistent = request;
+    *first = request;
 }
 
-static void unlink_consistent(struct blocking_queries *queries, struct client_request *request)
+static void list_remove(struct blocking_queries *queries, struct client_request *request)
 {
     struct client_wait *wait = &request->wait;
 
     if (wait->previous != NULL) {
         wait->previous->wait.next = wait->next;
-    } else {
-        RK_ASSERT(queries->consistent == request);
+    } else if (queries->consistent == request) {
         queries->consistent = wait->next;
+    } else if (queries->unprobed.first == request) {
+        queries->unprobed.first = wait->next;
+    } else if (queries->probed.first == request) {
+        queries->probed.first = wait->next;
     }
     if (wait->next != NULL) {
         wait->next->wait.previous = wait->previous;
     }
+    wait->previous = NULL;
+    wait->next = NULL;
 }
 
 /* -- adding and completing -- */
@@ -81,9 +86,7 @@ static void unregister(struct blocking_queries *queries, struct client_request *
     }
     deadlines_cancel(&queries->deadlines, &wait->deadline);
     deadlines_cancel(&queries->authorized, &wait->judged);
-    if (!wait->is_stale) {
-        unlink_consistent(queries, request);
-    }
+    list_remove(queries, request);
 }
 
 static void complete(struct blocking_queries *queries, struct client_request *request,
@@ -116,14 +119,27 @@ static bool await_merge(struct blocking_queries *queries, struct client_request 
     const bool is_added = sm_watch_add(queries->set, &topic, root.last_applied, &wait->watcher);
     RK_ASSERT(is_added);
     deadlines_set(&queries->deadlines, &wait->deadline, request->give_up_ms + MERGE_WAIT_MS);
-    link_consistent(queries, request);
+    list_add(&queries->consistent, request);
     return true;
+}
+
+/* The query's index is from another history, so it waits for any change after `index` instead. Its client's data is
+ * probably outdated already, but a response at once would make a client spin if it keeps sending that index. */
+static void rebase(const struct blocking_queries *queries, struct client_wait *wait,
+                   raft_index index)
+{
+    wait->after = index;
+    wait->until_ms = rk_min_u64(wait->until_ms, queries->context->now_ms + FOREIGN_INDEX_WAIT_MS);
 }
 
 void blocking_queries_add(struct blocking_queries *queries, struct client_request *request)
 {
     struct client_wait *wait = &request->wait;
+    const raft_index last_applied = queries->context->last_applied;
 
+    if (wait->after > last_applied && !wait->is_stale) {
+        rebase(queries, wait, last_applied);
+    }
     if (wait->app.size > 0 && !wait->is_stale && await_merge(queries, request)) {
         return;
     }
@@ -139,7 +155,12 @@ void blocking_queries_add(struct blocking_queries *queries, struct client_reques
         deadlines_set(&queries->authorized, &wait->judged, wait->token->acl_index);
     }
     if (!wait->is_stale) {
-        link_consistent(queries, request);
+        list_add(&queries->consistent, request);
+    } else if (wait->after > last_applied) {
+        if (queries->unprobed.first == NULL) {
+            queries->unprobed.arrival_index = last_applied;
+        }
+        list_add(&queries->unprobed.first, request);
     }
 }
 
@@ -160,6 +181,65 @@ void blocking_queries_published(struct blocking_queries *queries, const struct s
     sm_watch_advance(queries->set, root);
     queries->acl_rows = root->registry.rows;
     queries->acl_index = root->acl_index;
+}
+
+/* -- stale queries that are ahead of this node -- */
+
+static void probe_completed(struct client_request *request)
+{
+    struct blocking_queries *queries =
+        (struct blocking_queries *)(void *)((uint8_t *)request -
+                                            offsetof(struct blocking_queries, probe));
+
+    queries->probe_state = PROBE_COMPLETED;
+    queries->probe_index = queries->context->last_applied;
+}
+
+struct client_request *blocking_queries_probe(struct blocking_queries *queries)
+{
+    const struct node_context *context = queries->context;
+
+    if (queries->probe_state != PROBE_IDLE) {
+        return NULL;
+    }
+    if (queries->probed.first == NULL) {
+        queries->probed = queries->unprobed;
+        queries->unprobed.first = NULL;
+    }
+    if (queries->probed.first == NULL ||
+        !(context_has_leader(context) || context_is_leader(context))) {
+        return NULL;
+    }
+    queries->probe_state = PROBE_SENT;
+    queries->probe = (struct client_request){
+        .kind = CLIENT_READ,
+        .completed = probe_completed,
+        .give_up_ms = context->now_ms + context_leader_wait_ms(context),
+    };
+    return &queries->probe;
+}
+
+/* Returns true if another probe may be due. After a failure, the queries stay in `probed` for the next one. */
+static bool probe_finish(struct blocking_queries *queries, uint32_t *budget)
+{
+    if (queries->probe_state != PROBE_COMPLETED) {
+        return false;
+    }
+    while (queries->probe.status == RK_OK && queries->probed.first != NULL) {
+        struct client_request *request = queries->probed.first;
+        if (*budget == 0) {
+            return true;
+        }
+        (*budget)--;
+        list_remove(queries, request);
+        if (request->wait.after > queries->probe_index) {
+            unregister(queries, request);
+            rebase(queries, &request->wait, queries->probed.arrival_index);
+            blocking_queries_add(queries, request);
+        }
+    }
+    queries->probe_state = PROBE_IDLE;
+    return true;
 }
 
 /* -- the event loop -- */
@@ -248,13 +328,16 @@ bool blocking_queries_turn(struct blocking_queries *queries)
     check_permissions(queries, &budget);
     expire(queries, &budget);
     fail_without_leader(queries, &budget);
-    return budget == 0;
+    return probe_finish(queries, &budget) || budget == 0;
 }
 
 uint64_t blocking_queries_deadline_ms(const struct blocking_queries *queries)
 {
     const struct deadline *first = deadlines_first(&queries->deadlines);
 
+    if (queries->probe_state == PROBE_COMPLETED) {
+        return queries->context->now_ms;
+    }
     return rk_min_u64(first == NULL ? UINT64_MAX : first->at_ms, leader_deadline_ms(queries));
 }
 

@@ -9,6 +9,10 @@
  * A read of an app first waits until the leader has merged the changes that the app had at the read index. Later
  * changes do not extend that wait. It fails with RK_LAGGING if the merge does not arrive in time.
  *
+ * An index that is ahead of this node after a read index is from another history, such as that of a cluster that was
+ * rebuilt from a backup. Such a query waits for the next change instead. A stale query has no read index, and may be ahead
+ * only because this node lags. It keeps its index until a probe, a read that this module makes, has decided that.
+ *
  * Thread: the node thread. */
 #ifndef RK_NODE_REQUEST_BLOCKING_QUERIES_H
 #define RK_NODE_REQUEST_BLOCKING_QUERIES_H
@@ -18,6 +22,13 @@
 #include "node/common/context.h"
 
 enum { MERGE_WAIT_MS = 10000 }; /* in addition to the time for which a read waits for a leader */
+enum { FOREIGN_INDEX_WAIT_MS = 10000 }; /* the longest wait with an index from another history */
+
+/* Stale queries whose index was ahead of this node when they arrived. */
+struct queries_ahead {
+    struct client_request *first;
+    raft_index arrival_index; /* the applied index when the earliest of them arrived */
+};
 
 struct blocking_queries {
     const struct node_context *context; /* borrowed */
@@ -28,6 +39,12 @@ struct blocking_queries {
     raft_index acl_index;
     struct client_request *consistent; /* list of the queries that need a leader */
     uint64_t leaderless_since_ms;      /* UINT64_MAX: a leader is known */
+
+    struct queries_ahead unprobed;
+    struct queries_ahead probed; /* these arrived before `probe` was sent */
+    struct client_request probe;
+    enum { PROBE_IDLE, PROBE_SENT, PROBE_COMPLETED } probe_state;
+    raft_index probe_index; /* the applied index when the probe completed */
 };
 
 void blocking_queries_open(struct blocking_queries *queries, const struct node_context *context);
@@ -39,6 +56,8 @@ void blocking_queries_add(struct blocking_queries *queries, struct client_reques
 void blocking_queries_give_up(struct blocking_queries *queries, struct client_request *request);
 /* Call this with each root that is published to readers. */
 void blocking_queries_published(struct blocking_queries *queries, const struct sm_root *root);
+/* Returns a read that the caller must pass to reads_ask(), or NULL. Call this in every iteration. */
+struct client_request *blocking_queries_probe(struct blocking_queries *queries);
 
 /* Completes a bounded number of the queries that are due. Returns true if more may be due. */
 RK_MUST_USE bool blocking_queries_turn(struct blocking_queries *queries);

@@ -128,7 +128,7 @@ END_TEST
 START_TEST(place_ahead_of_the_state_waits_until_it_is_passed)
 {
     put("/v1/kv/a", "1");
-    connect_with("/v1/watch/?since=3", NULL);
+    connect_with("/v1/watch/?since=3&stale", NULL);
     put("/v1/kv/a", "2");
     ck_assert_str_eq(sent(), "");
     put("/v1/kv/a", "3");
@@ -140,7 +140,7 @@ END_TEST
 START_TEST(pitfall_135_place_ahead_of_the_state_stays_while_the_node_catches_up)
 {
     put("/v1/kv/a", "1");
-    connect_with("/v1/watch/?since=4", NULL);
+    connect_with("/v1/watch/?since=4&stale", NULL);
     (void)sent();
     put("/v1/kv/a", "2");
     ck_assert_str_eq(sent(), "");
@@ -155,11 +155,26 @@ END_TEST
 START_TEST(who_is_ahead_of_the_state_is_told_so_once)
 {
     put("/v1/kv/a", "1");
-    connect_with("/v1/watch/?since=400", NULL);
+    connect_with("/v1/watch/?since=400&stale", NULL);
     ck_assert_str_eq(sent(), "event: ahead\ndata: {\"Index\":2}\n\n");
     ck_assert_str_eq(sent(), "");
     connect_with("/v1/watch/?since=2", NULL);
     ck_assert_str_eq(sent(), "");
+}
+END_TEST
+
+START_TEST(place_from_another_history_gets_a_listing_and_the_next_change)
+{
+    const char *const places[] = {"3", "3.1", "400", "18446744073709551615"};
+
+    put("/v1/kv/a", "1");
+    connect_with("/v1/watch/", places[_i]);
+    const char *listing = sent();
+    ck_assert_ptr_eq(strstr(listing, "id: 0\nevent: reset\n"), listing);
+    ck_assert_ptr_nonnull(strstr(listing, "\"Key\":\"a\""));
+    ck_assert_ptr_nonnull(strstr(listing, "id: 2\nevent: listed\n"));
+    put("/v1/kv/a", "2");
+    ck_assert_ptr_nonnull(strstr(sent(), "id: 3\nevent: put\n"));
 }
 END_TEST
 
@@ -418,6 +433,7 @@ TEST_SUITE(api_watch)
     tcase_add_test(tcase, place_ahead_of_the_state_waits_until_it_is_passed);
     tcase_add_test(tcase, pitfall_135_place_ahead_of_the_state_stays_while_the_node_catches_up);
     tcase_add_test(tcase, who_is_ahead_of_the_state_is_told_so_once);
+    tcase_add_loop_test(tcase, place_from_another_history_gets_a_listing_and_the_next_change, 0, 4);
     tcase_add_test(tcase, place_that_is_not_kept_gets_a_listing);
     tcase_add_test(tcase, change_during_a_listing_is_left_to_its_event);
     tcase_add_test(tcase, reader_that_falls_behind_is_cut_off_with_the_reason);

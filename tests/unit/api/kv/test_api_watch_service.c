@@ -216,11 +216,24 @@ START_TEST(node_that_lags_sends_nothing_older_than_the_reader_has)
     events_hang_up(&call);
     harness_close();
     harness_open();
-    connect_to("/v1/watch-service/web");
+    connect_to("/v1/watch-service/web?stale");
     ck_assert_str_eq(sent(), "ahead ");
     enter("web", 0, "passing");
     ck_assert_str_eq(sent(), "");
     enter("web", 1, "passing");
+    enter("web", 2, "passing");
+    ck_assert_str_eq(sent(), "put:h2/2 ");
+}
+END_TEST
+
+START_TEST(id_from_another_history_gets_a_listing_and_the_next_change)
+{
+    two_are_listed("/v1/watch-service/web");
+    events_hang_up(&call);
+    harness_close();
+    harness_open();
+    connect_to("/v1/watch-service/web");
+    ck_assert_str_eq(sent(), "reset listed ");
     enter("web", 2, "passing");
     ck_assert_str_eq(sent(), "put:h2/2 ");
 }
@@ -348,6 +361,7 @@ TEST_SUITE(api_watch_service)
     tcase_add_test(tcase, reader_that_missed_a_deletion_gets_a_listing);
     tcase_add_test(tcase, index_of_a_read_is_gone_on_from_while_nothing_has_changed);
     tcase_add_test(tcase, node_that_lags_sends_nothing_older_than_the_reader_has);
+    tcase_add_test(tcase, id_from_another_history_gets_a_listing_and_the_next_change);
     tcase_add_loop_test(tcase, reader_that_is_cut_off_anywhere_ends_with_the_whole_service, 0, 2);
     tcase_add_loop_test(tcase, one_change_in_a_large_service_takes_one_slice, 0, 2);
     tcase_add_loop_test(tcase, connected_reader_misses_no_change, 0, 2);

@@ -248,6 +248,145 @@ START_TEST(stop_completes_every_query_successfully)
 }
 END_TEST
 
+/* -- indexes that are ahead of the node -- */
+
+static void ahead_begin(uint32_t i, raft_index distance, bool is_stale)
+{
+    requests[i] = read_of("k", 600000);
+    requests[i].wait.after += distance;
+    requests[i].wait.is_stale = is_stale;
+    add(i);
+}
+
+static struct client_request *probe_send(void)
+{
+    struct client_request *probe = blocking_queries_probe(&queries);
+
+    ck_assert_ptr_nonnull(probe);
+    ck_assert_ptr_null(blocking_queries_probe(&queries));
+    return probe;
+}
+
+/* What reads.h does once this node has applied the read index. */
+static void probe_confirm(struct client_request *probe)
+{
+    blocking_queries_add(&queries, probe);
+    completions_flush(&completions);
+    ck_assert_uint_le(blocking_queries_deadline_ms(&queries), context.now_ms);
+    turn();
+}
+
+START_TEST(foreign_index_wakes_at_the_next_change_and_not_before)
+{
+    /* The log passes the first two indexes while the queries wait, or with the change itself. */
+    const raft_index distances[] = {1, 2, 3, 1000, UINT64_MAX - 1};
+
+    for (uint32_t i = 0; i < 5; i++) {
+        ahead_begin(i, distances[i], false);
+    }
+    put("other", "1");
+    turn();
+    ck_assert_uint_eq(queries.deadlines.count, 5);
+    put("k", "2");
+    turn();
+    for (uint32_t i = 0; i < 5; i++) {
+        ck_assert_uint_eq(responses[i], 1);
+    }
+    ck_assert_ptr_null(blocking_queries_probe(&queries));
+}
+END_TEST
+
+START_TEST(foreign_index_shortens_the_wait_but_does_not_end_it)
+{
+    ahead_begin(0, 1000, false);
+    (void)wait_begin(1, "k", 600000, false);
+    context.now_ms += FOREIGN_INDEX_WAIT_MS - 1;
+    turn();
+    ck_assert_uint_eq(responses[0], 0);
+    context.now_ms += 1;
+    turn();
+    ck_assert_uint_eq(responses[0], 1);
+    ck_assert_uint_eq(responses[1], 0);
+}
+END_TEST
+
+START_TEST(probe_tells_a_foreign_index_from_one_that_the_node_has_not_reached)
+{
+    ahead_begin(0, 2, true);
+    ahead_begin(1, 1000, true);
+    struct client_request *probe = probe_send();
+    put("k", "2");
+    turn();
+    put("k", "3");
+    turn();
+    ck_assert_uint_eq(responses[0] + responses[1], 0);
+    probe_confirm(probe);
+    ck_assert_uint_eq(responses[0], 0);
+    ck_assert_uint_eq(responses[1], 1); /* the key has changed since it arrived */
+    ck_assert_ptr_null(blocking_queries_probe(&queries));
+    put("k", "4");
+    turn();
+    ck_assert_uint_eq(responses[0], 1);
+}
+END_TEST
+
+/* Its index may have been committed after the probe's read index. */
+START_TEST(probe_does_not_decide_a_query_that_arrived_after_it)
+{
+    ahead_begin(0, 1000, true);
+    struct client_request *probe = probe_send();
+    ahead_begin(1, 1, true);
+    probe_confirm(probe);
+    ck_assert(is_more_due);
+    probe = probe_send();
+    put("k", "2");
+    turn();
+    probe_confirm(probe);
+    ck_assert_uint_eq(responses[0], 1);
+    ck_assert_uint_eq(responses[1], 0);
+}
+END_TEST
+
+START_TEST(stale_query_that_is_ahead_outlasts_a_missing_leader_and_a_failed_probe)
+{
+    context.view.leader = 0;
+    for (uint32_t i = 0; i < WAITS_MAX; i++) {
+        ahead_begin(i, 1000, true);
+    }
+    ck_assert_ptr_null(blocking_queries_probe(&queries));
+    context.view.leader = OTHER;
+    completions_add(&completions, probe_send(), RK_NO_LEADER);
+    turn();
+    turn();
+    put("k", "2");
+    do {
+        turn();
+    } while (is_more_due);
+    ck_assert_uint_eq(queries.deadlines.count, WAITS_MAX);
+    probe_confirm(probe_send());
+    ck_assert_uint_gt(queries.deadlines.count, 0);
+    while (is_more_due) {
+        turn();
+    }
+    for (uint32_t i = 0; i < WAITS_MAX; i++) {
+        ck_assert(responses[i] == 1 && requests[i].status == RK_OK);
+    }
+}
+END_TEST
+
+START_TEST(query_that_ends_during_the_probe_is_forgotten)
+{
+    ahead_begin(0, 1000, true);
+    struct client_request *probe = probe_send();
+    ahead_begin(1, 1000, true);
+    context.now_ms += 600000;
+    turn();
+    probe_confirm(probe);
+    ck_assert_ptr_null(blocking_queries_probe(&queries));
+    ck_assert(responses[0] == 1 && responses[1] == 1);
+}
+END_TEST
+
 TEST_SUITE(blocking_queries)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -262,4 +401,10 @@ TEST_SUITE(blocking_queries)
     tcase_add_test(tcase, query_cancelled_early_never_waits);
     tcase_add_test(tcase, many_queries_complete_over_several_iterations);
     tcase_add_test(tcase, stop_completes_every_query_successfully);
+    tcase_add_test(tcase, foreign_index_wakes_at_the_next_change_and_not_before);
+    tcase_add_test(tcase, foreign_index_shortens_the_wait_but_does_not_end_it);
+    tcase_add_test(tcase, probe_tells_a_foreign_index_from_one_that_the_node_has_not_reached);
+    tcase_add_test(tcase, probe_does_not_decide_a_query_that_arrived_after_it);
+    tcase_add_test(tcase, stale_query_that_is_ahead_outlasts_a_missing_leader_and_a_failed_probe);
+    tcase_add_test(tcase, query_that_ends_during_the_probe_is_forgotten);
 }
