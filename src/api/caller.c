@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "base/net/origin.h"
+
 static bool is_forwarded_for(const char *name)
 {
     static const char wanted[] = "x-forwarded-for";
@@ -23,14 +25,25 @@ static struct rk_bytes last_take(const char *list, size_t *size)
         begin--;
     }
     *size = begin > 0 ? begin - 1 : 0;
-    while (begin < end && list[begin] == ' ') {
+    while (begin < end && (list[begin] == ' ' || list[begin] == '\t')) {
         begin++;
     }
-    while (end > begin && list[end - 1] == ' ') {
+    while (end > begin && (list[end - 1] == ' ' || list[end - 1] == '\t')) {
         end--;
     }
     return (struct rk_bytes){.data = (const uint8_t *)list + begin,
                              .size = (uint32_t)(end - begin)};
+}
+
+/* Some proxies add the client's port: 192.0.2.1:51234, [2001:db8::1]:51234. */
+static bool entry_parse(struct rk_bytes entry, uint8_t ret[RK_IP_SIZE])
+{
+    struct rk_authority authority;
+
+    if (rk_authority_parse(entry, &authority)) {
+        entry = authority.host;
+    }
+    return rk_ip_parse((const char *)entry.data, entry.size, ret);
 }
 
 /* Walks `list` backwards while `address` is a trusted proxy, updating `address`. Returns false if earlier
@@ -41,9 +54,8 @@ static bool go_back(const struct rk_networks *proxies, const char *list,
     size_t size = strlen(list);
 
     while (size > 0 && rk_networks_have(proxies, address)) {
-        const struct rk_bytes last = last_take(list, &size);
         uint8_t found[RK_IP_SIZE];
-        if (!rk_ip_parse((const char *)last.data, last.size, found)) {
+        if (!entry_parse(last_take(list, &size), found)) {
             return false;
         }
         memcpy(address, found, sizeof(found));
@@ -62,6 +74,15 @@ void caller_address(const struct api_call *call, uint8_t address[RK_IP_SIZE])
         const struct http_field *field = &request->headers[i - 1];
         goes_on = !is_forwarded_for(field->name) || go_back(proxies, field->value, address);
     }
+}
+
+bool caller_is_behind_unlisted_proxy(const struct api_call *call)
+{
+    const struct http_request *request = call->request;
+
+    return !rk_networks_have(&call->options->trusted_proxies, request->peer) &&
+           (http_request_header(request, "X-Forwarded-For") != NULL ||
+            http_request_header(request, "Forwarded") != NULL);
 }
 
 void caller_text(const struct api_call *call, char ret[RK_IP_TEXT_SIZE])

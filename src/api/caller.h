@@ -9,5 +9,7 @@
 
 void caller_address(const struct api_call *call, uint8_t address[RK_IP_SIZE]);
 void caller_text(const struct api_call *call, char ret[RK_IP_TEXT_SIZE]);
+/* Whether the request has passed a proxy that is not in trusted-proxies, so that the caller's address is the proxy's. */
+bool caller_is_behind_unlisted_proxy(const struct api_call *call);
 
 #endif

@@ -4,6 +4,7 @@
 
 #include "api/answer.h"
 #include "api/catalog/host.h"
+#include "api/catalog/replacement.h"
 #include "api/propose.h"
 #include "base/assert.h"
 #include "base/equal.h"
@@ -175,6 +176,7 @@ bool registration_take_service(struct registration *registration,
 
     if (id.kind == RK_JSON_NULL || id.text.size == sizeof("\"\"") - 1) {
         id_or_name = record_pick(service, name, NULL);
+        registration->has_default_id = true;
     }
     if (!record_field_take(service, &name_field, &writer, registration->response) ||
         !record_text_take(&id_or_name, "ID", &registration->service_id, registration->response)) {
@@ -385,7 +387,8 @@ enum api_action registration_propose(struct api_call *call, const struct registr
     if (registration->checks.overflowed || size > RK_COMMAND_SIZE_MAX) {
         return answer_text(registration->response, 413, "Request body too large");
     }
-    return propose(call, &command, size);
+    return replacement_warn(call, registration, &command) ? propose(call, &command, size)
+                                                          : API_READ;
 }
 
 /* Takes a NUL-terminated string off the front. Returns NULL at the end. */

@@ -394,6 +394,16 @@ START_TEST(caller_behind_a_trusted_proxy_is_whom_it_names)
         {"1.2.3.4, 10.9.9.9 ,10.1.1.7", "10.9.9.9"},
         {"10.9.9.9, x, 10.1.1.7", "10.1.1.7"},
         {"10.1.1.7", "10.1.1.7"},
+        {"10.9.9.9:51234", "10.9.9.9"},
+        {"[2001:DB8::1]:51234", "2001:db8::1"},
+        {"[2001:db8::1]", "2001:db8::1"},
+        {"2001:db8::1:80", "2001:db8::1:80"},
+        {"1.2.3.4:1, 10.9.9.9:2,\t[::ffff:10.1.1.8]:3, 10.1.1.7:4", "10.9.9.9"},
+        {"10.9.9.9:", "10.1.1.1"},
+        {"10.9.9.9:65536", "10.1.1.1"},
+        {"10.9.9.9:80x", "10.1.1.1"},
+        {"[2001:db8::1", "10.1.1.1"},
+        {"example.com:80", "10.1.1.1"},
     };
     struct http_field field = {.name = "x-forwarded-FOR"};
     char part[64];
@@ -413,6 +423,20 @@ START_TEST(caller_behind_a_trusted_proxy_is_whom_it_names)
             does("/v1/agent/service/deregister/web", "");
         }
     }
+}
+END_TEST
+
+START_TEST(forwarded_addresses_with_ports_continue_across_headers)
+{
+    const struct http_field fields[] = {{"X-Forwarded-For", "1.2.3.4:1, [2001:db8::1]:2"},
+                                        {"X-Forwarded-For", "10.1.1.7:3"}};
+
+    harness.headers = fields;
+    harness.headers_count = 2;
+    call_from(1);
+    ck_assert(rk_networks_parse("10.1.1.0/24", &harness.options.trusted_proxies));
+    does(REGISTER, "{\"name\":\"web\"}");
+    ck_assert(get_has("/v1/catalog/service/web", "\"Node\":\"2001:db8::1\""));
 }
 END_TEST
 
@@ -504,6 +528,7 @@ TEST_SUITE(api_host)
     tcase_add_test(tcase, ttl_update_reports_its_source_and_moves_no_host);
     tcase_add_test(tcase, host_stays_where_it_is_whoever_does_something_for_it);
     tcase_add_test(tcase, caller_behind_a_trusted_proxy_is_whom_it_names);
+    tcase_add_test(tcase, forwarded_addresses_with_ports_continue_across_headers);
     tcase_add_test(tcase, host_that_is_named_from_a_members_machine_is_where_the_member_is);
     tcase_add_test(tcase, caller_on_a_members_machine_is_its_first_member);
     tcase_add_test(tcase, instance_and_its_sidecar_are_registered_both_or_neither);
