@@ -1,6 +1,7 @@
 #include "api/schema/validator.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "api/access.h"
 #include "api/answer.h"
@@ -8,8 +9,11 @@
 #include "api/app_names.h"
 #include "api/app_warnings.h"
 #include "api/propose.h"
+#include "api/request.h"
+#include "api/schema/line_breaks.h"
 #include "api/warning.h"
 #include "apps/guard.h"
+#include "settings/settings.h"
 
 void validator_init(struct validator *validator, const struct sm_root *root)
 {
@@ -56,6 +60,7 @@ bool validator_check_against(struct validator *validator, const struct sm_schema
     validator->has_validated = true;
     validator->key = value->key;
     validator->prefix = schema->prefix;
+    validator->is_yaml = schema->is_yaml;
     if (compiled != NULL) {
         validator->status =
             schema_validate(compiled, value->value, schema->is_yaml ? DOCUMENT_YAML : DOCUMENT_JSON,
@@ -159,6 +164,31 @@ static bool is_authorized(const struct api_call *call, const struct sm_command *
     return false;
 }
 
+/* ---- lost line breaks ---- */
+
+#define ONE_COMMENT "the whole value is one comment: " LINE_BREAKS_HINT
+
+/* Callers leave out JSON values, which are valid without line breaks. */
+static void hint_append(const struct api_call *call, char *message, size_t size)
+{
+    static const char hint[] = " (" LINE_BREAKS_HINT ")";
+    const size_t used = strlen(message);
+
+    if (line_breaks_may_be_lost(call) && used + sizeof(hint) <= size) {
+        memcpy(message + used, hint, sizeof(hint));
+    }
+}
+
+static void comment_respond(const struct api_call *call, struct http_response *response)
+{
+    const struct validator validator = {
+        .status = RK_INVALID,
+        .key = request_key(call),
+        .violation = {.line = 1, .column = 1, .rule = "syntax", .message = ONE_COMMENT}};
+
+    validator_respond(&validator, call, response);
+}
+
 /* ---- apps ---- */
 
 /* A caller who may not read all layers learns only of a fault that is confined to a key that it writes. */
@@ -194,7 +224,7 @@ static void refusal_respond(const struct api_call *call, const struct app_change
     const bool is_shown = may_see_fault(call, verdict, is_of_changed_key);
     const bool has_position = is_shown && is_of_changed_key;
     char app[SM_APP_NAME_SIZE_MAX + 16];
-    char message[sizeof(app) + sizeof(merge->detail) + 32];
+    char message[sizeof(app) + sizeof(merge->detail) + sizeof(LINE_BREAKS_HINT) + 40];
     struct rk_json json;
 
     app_describe(call, &verdict->app.definition, app, sizeof(app));
@@ -202,6 +232,11 @@ static void refusal_respond(const struct api_call *call, const struct app_change
                    has_position ? merge->violation.message
                    : is_shown   ? merge->detail
                                 : "the cause is shown only with read permission on all its layers");
+    if (has_position && merge->fault == SM_APP_SYNTAX &&
+        settings_format_of(fault_key) != SETTINGS_JSON &&
+        settings_format_of(fault_key) != SETTINGS_NONE) {
+        hint_append(call, message, sizeof(message));
+    }
     response->status = 422;
     answer_json_begin(call, response, &json);
     rk_json_object_begin(&json);
@@ -289,7 +324,19 @@ enum api_action validator_propose(struct api_call *call, const struct sm_command
                                   size_t bytes_size, struct http_response *response)
 {
     struct write_validation write;
+    const enum line_breaks_loss loss = line_breaks_loss(call);
 
+    if (loss != LINE_BREAKS_NO_LOSS && !propose_is_retry(call) && is_authorized(call, command)) {
+        /* This node may not have applied the definition or the deletion of an app. */
+        if (api_waits_for_refresh(call)) {
+            return API_READ;
+        }
+        if (loss == LINE_BREAKS_LOSS_IN_LAYER) {
+            comment_respond(call, response);
+            return API_RESPOND;
+        }
+        warning_add(call, ONE_COMMENT);
+    }
     if (call->root->schemas == NULL || !is_authorized(call, command)) {
         return apps_propose(call, command, bytes_size, WRITE_STEPS, response);
     }
@@ -306,6 +353,12 @@ enum api_action validator_propose(struct api_call *call, const struct sm_command
     /* This node may not have applied a change that relaxed or deleted the schema. */
     if (api_waits_for_refresh(call)) {
         return API_READ;
+    }
+    struct schema_violation *violation = &write.validator.violation;
+    if (write.validator.status == RK_INVALID && write.validator.is_yaml &&
+        (strcmp(violation->rule, "syntax") == 0 ||
+         (call->request->body.size > 0 && *call->request->body.data == '#'))) {
+        hint_append(call, violation->message, sizeof(violation->message));
     }
     if (write.is_too_large) {
         too_large_respond(command, response);

@@ -19,6 +19,7 @@ struct validator {
     enum rk_status status;
     struct rk_bytes key;
     struct rk_bytes prefix;
+    bool is_yaml;
     struct schema_violation violation;
 };
 
