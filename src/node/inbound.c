@@ -1,4 +1,5 @@
 /* inbound.c -- dispatches each request and response from a peer to the module that handles it. */
+#include <stdio.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -6,12 +7,25 @@
 #include "node/internal.h"
 #include "node/snapshot/sending.h"
 
+/* The two ports are easily confused, so the response names the right one. */
+static void refuse_client(struct node *node, struct http_exchange *exchange, uint32_t http_status)
+{
+    char reason[OPTIONS_ADDRESS_SIZE + 100];
+
+    (void)snprintf(reason, sizeof(reason),
+                   "this is the peer port, which only nodes use; the client port is %s",
+                   node->context.options->client_advertise);
+    transport_refuse(&node->transport, exchange, http_status, reason);
+}
+
 static void dispatch(struct node *node, struct http_exchange *exchange,
                      const struct http_request *request)
 {
     const char *path = request->target;
 
-    if (request->method != HTTP_POST) {
+    if (strncmp(path, "/raft/", strlen("/raft/")) != 0) {
+        refuse_client(node, exchange, request->method == HTTP_POST ? 404 : 405);
+    } else if (request->method != HTTP_POST) {
         transport_refuse(&node->transport, exchange, 405, "the peer port accepts only POST");
     } else if (http_request_is_from_browser(request)) {
         transport_refuse(&node->transport, exchange, 403,
