@@ -175,7 +175,11 @@ static void serve_by_lease(struct node_reads *reads)
 void reads_turn(struct node_reads *reads)
 {
     const struct node_context *context = reads->consensus->context;
+    struct client_request *probe = blocking_queries_probe(reads->waits);
 
+    if (probe != NULL) {
+        reads_ask(reads, probe);
+    }
     expire_waiting(reads);
     if (context->now_ms >= reads->expire_ms) {
         reads->expire_ms = context->now_ms + NODE_EXPIRE_MS;
