@@ -383,6 +383,9 @@ paths:
         `false` if the `cas` condition failed. A write without `flags` resets the key's flags to 0. A write that
         changes nothing leaves `ModifyIndex` unchanged.
 
+        Upload a file with `curl --data-binary`, because `curl -d` removes its line breaks. A form-encoded value that would turn
+        the layer of an app into one comment is refused with status 422.
+
         **Conditions (RaftKV extension).** `If-Match` and `If-None-Match` are evaluated atomically with the write, and a false
         condition gives status 412. They cannot be combined with `acquire`, `release` or `rename`.
 
@@ -629,7 +632,7 @@ paths:
         | `delete-prefix` | `Prefix`, `Index`, `Cause` | A recursive delete removed more than 512 keys. `Prefix` is the deleted prefix, which can be longer or shorter than the watched prefix. |
         | `reset` | `Index` | The client must discard its copy of the keys. All current keys follow as `put` events with the cause `listing`. |
         | `listed` | `Index` | The listing that follows a `reset` event is complete. |
-        | `ahead` | `Index` | The client asked to resume at a log index that this node has not reached. The node sends no changes until it has passed that index. A lagging node soon catches up. If the index came from another cluster, the stream can wait indefinitely. |
+        | `ahead` | `Index` | Only with `stale`. The client asked to resume at a log index that this node has not reached. The node sends no changes until it has passed that index. A lagging node soon catches up. If the index came from another cluster, the stream can wait indefinitely. Without `stale`, such an index causes `reset`. |
         | `end` | `Reason` | The node is closing the stream, and the client should resume it on another node. |
 
         If the `Key` or `Prefix` string cannot represent a name exactly, the event also has the name in base64, in
@@ -3197,7 +3200,8 @@ paths:
       summary: Register a catalog node, service instance or checks
       description: |
         Registers a catalog node and, optionally, one service instance and any number of health checks. The
-        registration is atomic and replaces existing entries with the same IDs.
+        registration is atomic and replaces existing entries with the same IDs. `X-Raftkv-Warning` reports a service without
+        an ID that replaces another instance.
 
         - The catalog node is described by `Node`, `Address`, `ID` (a UUID), `TaggedAddresses` and `NodeMeta`. With
           `SkipNodeUpdate`, an existing catalog node is left unchanged, and a missing one is created.
@@ -4520,6 +4524,8 @@ paths:
       summary: Register a service instance
       description: |
         Registers a service instance on the calling host, regardless of which member receives the request.
+        `X-Raftkv-Warning` reports a registration that replaces another instance because it has no ID, or because it came through
+        a proxy that is not in `trusted-proxies`.
 
         The default `Address` is the host's address. If the request comes from another address and the token lacks
         `node:write`, the host keeps its address and the instance gets the new one.
@@ -8424,7 +8430,11 @@ components:
 
         A blocking query on a key returns when that key is created, changed or deleted. A blocking query on a prefix
         returns when any key under the prefix is created, changed or deleted. A write that changes nothing does not
-        end the wait. If `index` is ahead of the node's state, the query waits until the node has passed that index.
+        end the wait.
+
+        If the node lags behind `index`, the query waits until the node has passed it. If the cluster has not reached
+        `index`, as after a rebuild from a backup, the query returns at the next change or after at most 10 seconds.
+        Always continue with the index of the latest response.
 
         If the node has been without a leader for six election timeouts, the query fails with status 500 and the text
         `No cluster leader`. A query with `stale` continues to wait without a leader.
