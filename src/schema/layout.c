@@ -73,6 +73,11 @@ uint32_t layout_line_start(const struct layout *layout, uint32_t at)
     return at;
 }
 
+uint32_t layout_column(const struct layout *layout, uint32_t at)
+{
+    return at - layout_line_start(layout, at);
+}
+
 uint32_t layout_next_line(const struct layout *layout, uint32_t at)
 {
     at = layout_seek(layout, at, "\r\n");
@@ -107,8 +112,8 @@ static uint32_t block_scalar_indent(const struct layout *layout, const struct la
     const struct layout contents = {.text = value};
     const uint32_t in_value = layout_skip(&contents, 0, " \n");
     const uint32_t in_text = layout_skip(layout, layout_next_line(layout, span->body), " \r\n");
-    const uint32_t kept = in_value - layout_line_start(&contents, in_value);
-    const uint32_t column = in_text - layout_line_start(layout, in_text);
+    const uint32_t kept = layout_column(&contents, in_value);
+    const uint32_t column = layout_column(layout, in_text);
 
     return in_value < value.size && column > kept ? column - kept : 0;
 }

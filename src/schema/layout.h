@@ -84,6 +84,7 @@ uint32_t layout_seek(const struct layout *layout, uint32_t at, const char *set);
 /* Skips whitespace and comments. `at` is not inside a scalar. */
 uint32_t layout_next_token(const struct layout *layout, uint32_t at);
 uint32_t layout_line_start(const struct layout *layout, uint32_t at);
+uint32_t layout_column(const struct layout *layout, uint32_t at); /* in bytes, from 0 */
 uint32_t layout_next_line(const struct layout *layout, uint32_t at);
 /* Whether only spaces and tabs precede `at` on its line. */
 bool layout_starts_line(const struct layout *layout, uint32_t at);

@@ -10,6 +10,8 @@
 
 static const struct document_node nowhere = {.line = 0};
 
+static const char way_out[] = "; read or write the whole value instead";
+
 struct value {
     enum document_format format;
     struct document *document;
@@ -71,8 +73,7 @@ static enum rk_status parse_by_contents(struct rk_bytes text, struct schema_budg
     if (kind != DOCUMENT_OBJECT && kind != DOCUMENT_ARRAY) {
         value_done(value);
         report_violation(violation, &nowhere, "format",
-                         "the value is neither JSON nor a YAML mapping or sequence; read or write "
-                         "the whole value instead");
+                         "the value is neither JSON nor a YAML mapping or sequence");
         return RK_INVALID;
     }
     return RK_OK;
@@ -87,16 +88,18 @@ static enum rk_status value_parse(struct rk_bytes key, struct rk_bytes text,
 
     if (extension != NULL) {
         report_violation(violation, &nowhere, "format",
-                         "the key ends in %s, but only JSON and YAML are supported; read or write "
-                         "the whole value instead",
-                         extension);
+                         "the key ends in %s, but only JSON and YAML are supported%s", extension,
+                         way_out);
         return RK_INVALID;
     }
-    if (format == SETTINGS_NONE) {
-        return parse_by_contents(text, budget, value, violation);
+    const enum rk_status status =
+        format == SETTINGS_NONE ? parse_by_contents(text, budget, value, violation)
+                                : parse_as(format == SETTINGS_JSON ? DOCUMENT_JSON : DOCUMENT_YAML,
+                                           text, budget, value, violation);
+    if (status != RK_OK) {
+        report_append_printable(violation->message, sizeof(violation->message), text_of(way_out));
     }
-    return parse_as(format == SETTINGS_JSON ? DOCUMENT_JSON : DOCUMENT_YAML, text, budget, value,
-                    violation);
+    return status;
 }
 
 enum rk_status settings_value_parse(struct rk_bytes key, struct rk_bytes text,

@@ -1,8 +1,10 @@
 #include "settings/patch_edit.h"
 
+#include "base/heap.h"
 #include "schema/compare.h"
 #include "schema/text.h"
 #include "settings/patch_entries.h"
+#include "settings/patch_match.h"
 
 enum { BYTE_STEPS = 1, ENTRY_STEPS = 16, LOOKUP_STEPS = 12, DEFAULT_STEP = 2 };
 
@@ -98,7 +100,7 @@ static void block_write_below(struct editor *editor, const struct patch_entry *e
     const struct layout *layout = editor->text.layout;
     struct rk_buf *out = patch_text_insert_lines(&editor->text, layout_next_line(layout, at));
     const uint32_t column = is_same_block
-                                ? entry->value->body - layout_line_start(layout, entry->value->body)
+                                ? layout_column(layout, entry->value->body)
                                 : entry->column + (is_listed ? style->dash_step : style->step);
 
     patch_write_indent(out, style, column);
@@ -121,6 +123,7 @@ static bool block_scalar_replace(struct editor *editor, const struct patch_entry
     rk_buf_append_text(out, header);
     patch_text_remove(&editor->text, old->end);
     patch_write_scalar_lines(out, style, old, entry->patch->text);
+    editor->text.is_in_comment = false;
     editor->text.open_scalar = *old;
     editor->text.open_scalar.chomping = (uint8_t)header[1];
     return true;
@@ -184,22 +187,22 @@ static void entry_replace(struct editor *editor, const struct patch_entry *entry
     const uint32_t first = is_omitted ? head : layout_next_token(text->layout, head);
     const bool is_below = !is_omitted && layout_starts_line(text->layout, first);
     const bool is_block = patch_write_is_block(style, entry->patch);
-    const bool may_follow_dash = entry->key == NULL && head == entry->head && !is_below;
+    const bool may_begin_block = is_below || (entry->key == NULL && head == entry->head);
 
-    if (is_below && (is_block || old->style == LAYOUT_BLOCK)) {
+    if (is_below && old->style == LAYOUT_BLOCK) {
         if (!is_block) {
             rk_buf_append_byte(patch_text_insert(text, head), ' ');
             patch_write_value(text->out, style, entry->patch, entry->column);
         }
         patch_text_remove_lines(text, first, old->end);
-    } else if (is_block && !may_follow_dash) {
+    } else if (is_block && !may_begin_block) {
         (void)patch_text_insert(text, head);
         patch_text_remove(text, old->end);
     } else {
+        const uint32_t column =
+            is_block ? layout_column(text->layout, first) + (is_omitted ? 1 : 0) : entry->column;
         rk_buf_append_text(patch_text_insert(text, first), is_omitted ? " " : "");
-        const uint32_t dash_width = is_omitted ? 2 : first - entry->start;
-        patch_write_value(text->out, style, entry->patch,
-                          entry->column + (is_block ? dash_width : 0));
+        patch_write_value(text->out, style, entry->patch, column);
         patch_text_remove(text, old->end);
         return;
     }
@@ -293,53 +296,33 @@ static bool plan_members(struct editor *editor, struct patch_entries *list,
     return true;
 }
 
-/* Whether `longer` is `shorter` with items inserted. */
-static bool is_subsequence(const struct document_node *shorter, const struct document_node *longer,
-                           struct schema_budget *budget)
-{
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i < longer->count && count < shorter->count; i++) {
-        count += compare_nodes(&shorter->items[count], &longer->items[i], budget) == 0 ? 1 : 0;
-    }
-    return count == shorter->count;
-}
-
-/* A patch replaces a whole array, but the items that it repeats should keep their text and comments. This recognizes
- * pure insertions and removals. Otherwise it pairs the items by position, counting a common ending from the end. */
-static void plan_items(struct editor *editor, struct patch_entries *list,
+/* Items that both arrays have stay as they are. Between them, old items are edited into new ones by position, and the
+ * rest are removed or added. Returns false if the sequence must be replaced as a whole. */
+static bool plan_items(struct editor *editor, struct patch_entries *list,
                        const struct document_node *old, const struct document_node *patch)
 {
-    const bool grows = patch->count > old->count;
-    const struct document_node *longer = grows ? patch : old;
-    const struct document_node *shorter = grows ? old : patch;
-    const uint32_t surplus = longer->count - shorter->count;
-    const bool is_pure = surplus > 0 && is_subsequence(shorter, longer, editor->budget);
-    uint32_t gap = shorter->count;
+    uint32_t *matches = patch_match(old, patch, editor->budget);
 
-    while (!is_pure && surplus > 0 && gap > 0 &&
-           compare_nodes(&shorter->items[gap - 1], &longer->items[gap - 1 + surplus],
-                         editor->budget) == 0) {
-        gap--;
+    for (uint32_t i = 0; i < old->count; i++) {
+        list->entries[i].old = &old->items[i];
+        list->entries[i].is_removed = true;
     }
-    for (uint32_t i = 0, paired = 0; i < longer->count; i++) {
-        const bool is_paired = paired < shorter->count &&
-                               (is_pure ? compare_nodes(&shorter->items[paired], &longer->items[i],
-                                                        editor->budget) == 0
-                                        : i < gap || i >= gap + surplus);
-        const uint32_t index = grows ? paired : i;
-        if (is_paired) {
-            list->entries[index].old = &old->items[index];
-            list->entries[index].patch = &patch->items[grows ? i : paired];
-            list->kept_end = index + 1;
-            paired++;
-        } else if (grows) {
-            plan_addition(list, paired, NULL, &patch->items[i]);
-        } else {
-            list->entries[index].old = &old->items[index];
-            list->entries[index].is_removed = true;
+    for (uint32_t i = 0, next = 0; i < patch->count; i++) {
+        while (next < patch->count && (next < i || matches[next] == PATCH_UNMATCHED)) {
+            next++;
         }
+        const uint32_t gap_end = next < patch->count ? matches[next] : old->count;
+        if (next > i && list->kept_end == gap_end) {
+            plan_addition(list, gap_end, NULL, &patch->items[i]);
+            continue;
+        }
+        const uint32_t index = next == i ? gap_end : list->kept_end;
+        list->entries[index].is_removed = false;
+        list->entries[index].patch = next == i ? NULL : &patch->items[i];
+        list->kept_end = index + 1;
     }
+    rk_heap_free(matches);
+    return list->kept_end > 0;
 }
 
 /* ---- walking the document ---- */
@@ -361,8 +344,7 @@ static bool collection_edit(struct editor *editor, const struct patch_entry *par
         is_planned = plan_members(editor, &list, parent->old, parent->patch);
     } else {
         list.style.keeps_nulls = true;
-        plan_items(editor, &list, parent->old, parent->patch);
-        is_planned = list.kept_end > 0;
+        is_planned = plan_items(editor, &list, parent->old, parent->patch);
     }
     for (uint32_t i = 0; is_planned && i <= list.count && editor->budget->steps >= 0; i++) {
         const struct patch_entry *entry = &list.entries[i];

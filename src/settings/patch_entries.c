@@ -3,11 +3,6 @@
 #include "base/heap.h"
 #include "schema/text.h"
 
-static uint32_t column_of(const struct layout *layout, uint32_t at)
-{
-    return at - layout_line_start(layout, at);
-}
-
 /* ---- styles ---- */
 
 void patch_style_learn(struct patch_style *style, const struct layout *layout,
@@ -16,13 +11,13 @@ void patch_style_learn(struct patch_style *style, const struct layout *layout,
     if (span->style != LAYOUT_BLOCK || !span->is_mapping) {
         return;
     }
-    const uint32_t column = column_of(layout, span->body);
+    const uint32_t column = layout_column(layout, span->body);
     for (const struct layout_span *child = span + 1; child < span + span->size;
          child += child->size) {
         if (child->style != LAYOUT_BLOCK) {
             continue;
         }
-        const uint32_t step = column_of(layout, child->body) - column;
+        const uint32_t step = layout_column(layout, child->body) - column;
         *(child->is_mapping ? &style->step : &style->dash_step) = step;
     }
 }
@@ -52,8 +47,8 @@ void patch_style_learn_flow(struct patch_style *style, const struct layout *layo
 
     style->is_flow = true;
     style->is_expanded = layout_starts_line(layout, first);
-    if (style->is_expanded && column_of(layout, first) >= column) {
-        style->step = column_of(layout, first) - column;
+    if (style->is_expanded && layout_column(layout, first) >= column) {
+        style->step = layout_column(layout, first) - column;
     }
     if (span->is_mapping) {
         colon_learn(style, layout, span + 1);
@@ -85,7 +80,7 @@ void patch_entries_init(struct patch_entries *list, struct patch_text *text,
     const struct layout *layout = text->layout;
     const struct layout_span *span = parent->value;
     const bool is_flow = span->style == LAYOUT_FLOW;
-    uint32_t column = is_flow ? parent->column : column_of(layout, span->body);
+    uint32_t column = is_flow ? parent->column : layout_column(layout, span->body);
     uint32_t count = 0;
 
     for (const struct layout_span *child = span + 1; child < span + span->size;
@@ -108,7 +103,7 @@ void patch_entries_init(struct patch_entries *list, struct patch_text *text,
             entry->start = layout_next_token(layout, entry->start + 1);
         }
         if (is_flow && layout_starts_line(layout, entry->start)) {
-            column = column_of(layout, entry->start);
+            column = layout_column(layout, entry->start);
         }
         entry->column = column;
         entry->head = is_flow ? entry->start : entry->start + 1;
@@ -194,7 +189,7 @@ static void lines_insert(struct patch_entries *list, uint32_t position, uint32_t
     const struct layout *layout = list->text->layout;
     const struct patch_style style = patch_entries_style(list, position - 1);
     const uint32_t column = list->entries[position - 1].column;
-    uint32_t at = layout_next_line(layout, after);
+    uint32_t at = after < list->text->at ? list->text->at : layout_next_line(layout, after);
 
     for (uint32_t first = layout_skip(layout, at, " \t");
          layout_is_at(layout, first, "#") && first - at > column;
@@ -215,16 +210,18 @@ static void flow_insert(struct patch_entries *list, uint32_t position)
     const struct patch_entry *entry = &list->entries[index];
     const bool needs_comma = position < list->kept_end || has_comma(list, list->count - 1);
 
-    if (has_addition(list, position) && has_own_lines(list, index)) {
-        rk_buf_append_text(patch_text_insert(list->text, entry->value->end),
-                           has_comma(list, index) ? "" : ",");
-        lines_insert(list, position, comma_end(list, index), needs_comma ? "," : "");
-        return;
-    }
     if (has_addition(list, position)) {
         const struct patch_style style = patch_entries_style(list, index);
-        patch_write_separator(patch_text_insert(list->text, entry->value->end), &style,
-                              entry->column);
+        struct rk_buf *out = patch_text_insert(list->text, entry->value->end);
+        /* A comma must not touch the colon of an omitted value. */
+        const bool gets_comma = !has_own_lines(list, index) || !has_comma(list, index);
+        rk_buf_append_text(out, gets_comma && patch_text_ends_with(list->text, ':') ? " " : "");
+        if (has_own_lines(list, index)) {
+            rk_buf_append_text(out, gets_comma ? "," : "");
+            lines_insert(list, position, comma_end(list, index), needs_comma ? "," : "");
+            return;
+        }
+        patch_write_separator(out, &style, entry->column);
         additions_write(list, position, index);
     }
     if (!needs_comma && has_comma(list, index)) {

@@ -7,14 +7,14 @@ static void append_range(struct patch_text *text, uint32_t from, uint32_t to)
     rk_buf_append(text->out, text->layout->text.data + from, to - from);
 }
 
-static bool output_ends_with(const struct patch_text *text, uint8_t byte)
+bool patch_text_ends_with(const struct patch_text *text, uint8_t byte)
 {
     return text->out->size > 0 && text->out->data[text->out->size - 1] == byte;
 }
 
 static bool output_ends_line(const struct patch_text *text)
 {
-    return output_ends_with(text, '\n') || output_ends_with(text, '\r');
+    return patch_text_ends_with(text, '\n') || patch_text_ends_with(text, '\r');
 }
 
 static bool lacks_final_newline(const struct layout *layout)
@@ -37,8 +37,8 @@ void patch_text_end(struct patch_text *text)
     patch_text_copy(text, text->layout->text.size);
     if (lacks_final_newline(text->layout) &&
         (!layout_is_block_scalar(&text->open_scalar) || text->open_scalar.chomping == '-')) {
-        text->out->size -= output_ends_with(text, '\n') ? 1 : 0;
-        text->out->size -= output_ends_with(text, '\r') ? 1 : 0;
+        text->out->size -= patch_text_ends_with(text, '\n') ? 1 : 0;
+        text->out->size -= patch_text_ends_with(text, '\r') ? 1 : 0;
     }
 }
 
@@ -60,7 +60,8 @@ static void protect_open_scalar(struct patch_text *text, uint32_t to)
         if (layout_is_at(layout, first, "#")) {
             if (first - text->at >= scalar->indent) {
                 const uint32_t header = layout_line_start(layout, scalar->body);
-                append_range(text, header, layout_skip(layout, header, " "));
+                const uint32_t indent = layout_skip(layout, header, " ") - header;
+                append_range(text, header, header + (indent < scalar->indent ? indent : 0));
                 text->at = first;
             }
             return;
@@ -72,13 +73,29 @@ static void protect_open_scalar(struct patch_text *text, uint32_t to)
     }
 }
 
+static void comment_close(struct patch_text *text)
+{
+    const uint32_t line = layout_line_start(text->layout, text->at);
+
+    rk_buf_append_text(text->out, text->newline);
+    append_range(text, line, layout_skip(text->layout, line, " \t"));
+    text->is_in_comment = false;
+}
+
 void patch_text_copy(struct patch_text *text, uint32_t to)
 {
     const struct layout *layout = text->layout;
     uint32_t visible_end = to;
 
-    if (layout_is_block_scalar(&text->open_scalar) && output_ends_line(text)) {
+    if (layout_is_block_scalar(&text->open_scalar) && text->at > text->open_scalar.end &&
+        output_ends_line(text)) {
         protect_open_scalar(text, to);
+    }
+    if (text->is_in_comment && layout_skip(layout, text->at, " \t") < to) {
+        if (!layout_is_at(layout, layout_skip(layout, text->at, " \t"), "\r\n")) {
+            comment_close(text);
+        }
+        text->is_in_comment = false;
     }
     while (visible_end > text->at && layout_is_at(layout, visible_end - 1, " \t\r\n")) {
         visible_end--;
@@ -97,6 +114,9 @@ void patch_text_copy(struct patch_text *text, uint32_t to)
 struct rk_buf *patch_text_insert(struct patch_text *text, uint32_t at)
 {
     patch_text_copy(text, at);
+    if (text->is_in_comment) {
+        comment_close(text);
+    }
     text->open_scalar = no_scalar;
     return text->out;
 }
@@ -122,6 +142,8 @@ struct rk_buf *patch_text_insert_lines(struct patch_text *text, uint32_t at)
     if (is_in_last_line) {
         strip_final_scalar(text);
     }
+    patch_text_copy(text, at);
+    text->is_in_comment = false;
     struct rk_buf *out = patch_text_insert(text, at);
     if (is_in_last_line && !output_ends_line(text)) {
         rk_buf_append_text(out, text->newline);
@@ -175,7 +197,6 @@ void patch_text_remove(struct patch_text *text, uint32_t to)
 {
     const struct layout *layout = text->layout;
     uint32_t at = comment_find(layout, text->at, to);
-    bool has_comment = false;
 
     if (at < to && layout_line_start(layout, at) > text->at) {
         at = patch_text_comment_line(layout, at, to);
@@ -186,12 +207,7 @@ void patch_text_remove(struct patch_text *text, uint32_t to)
                                       : start == at                  ? " "
                                                                      : "");
         append_range(text, start, layout_seek(layout, at, "\r\n"));
-        has_comment = true;
-    }
-    if (has_comment && layout_skip(layout, to, " \t") < layout_seek(layout, to, "\r\n")) {
-        const uint32_t line = layout_line_start(layout, to);
-        rk_buf_append_text(text->out, text->newline);
-        append_range(text, line, layout_skip(layout, line, " \t"));
+        text->is_in_comment = true;
     }
     patch_text_skip(text, to);
 }

@@ -10,6 +10,8 @@ struct patch_text {
     struct rk_buf *out;
     const char *newline; /* that of the first line */
     uint32_t at;         /* everything before it has been copied or skipped */
+    bool
+        is_in_comment; /* the output ends with a comment from a removed range, so its line must end */
     /* The block scalar that the output ends with, or zeros. Blank lines and comments could become part of it. */
     struct layout_span open_scalar;
 };
@@ -17,6 +19,9 @@ struct patch_text {
 void patch_text_begin(struct patch_text *text, const struct layout *layout, struct rk_buf *out);
 /* Copies the rest. The result ends with a line break only if the original does, or if a block scalar needs it. */
 void patch_text_end(struct patch_text *text);
+
+/* Whether the output so far ends with `byte`. */
+bool patch_text_ends_with(const struct patch_text *text, uint8_t byte);
 
 void patch_text_copy(struct patch_text *text, uint32_t to);
 void patch_text_skip(struct patch_text *text, uint32_t to);
