@@ -227,6 +227,8 @@ static const struct {
     {JSON, "a: hunter2", "{}", "syntax 1:1  invalid JSON"},
     {"a.yml", "a: 1\n---\na: 2\n", "{}", "syntax 2:1  a second YAML document"},
     {YAML, "a: 1\na: 2\n", "{}", "syntax 2:1 /a duplicate key"},
+    /* Without the space, the comment would become part of the number. */
+    {YAML, "a: 'hunter2'#c\n", "{\"a\":1}", "patch 0:0  the text has a notation that cannot"},
     {YAML, ANCHORS, "{\"a\":{\"x\":\"hunter2!\"}}",
      "patch 1:4 /a the change affects a YAML anchor"},
     {YAML, ANCHORS, "{\"a\":null}", "patch 1:4 /a the change affects a YAML anchor"},
