@@ -108,14 +108,24 @@ uint64_t http_reaper_deadline_ms(const struct http_reaper *reaper)
     return deadline_ms;
 }
 
-static bool body_may_go_on(const struct http_reaper *reaper, const struct http_watch *watch,
+static bool has_closed(int socket)
+{
+    char byte;
+
+    return recv(socket, &byte, 1, MSG_PEEK | MSG_DONTWAIT) == 0;
+}
+
+static bool body_may_go_on(const struct http_reaper *reaper, struct http_watch *watch,
                            uint64_t now_ms)
 {
     const uint64_t elapsed_ms = now_ms - watch->since_ms;
     const uint64_t grace_ms =
         (uint64_t)reaper->delays_ms[HTTP_PHASE_BODY] * BODY_CHECKS_GRACE_COUNT;
 
-    if (elapsed_ms >= reaper->body_timeout_ms) {
+    /* libmicrohttpd misses a hangup that arrives together with data, and the body would keep its memory. The first time,
+     * the library may still be parsing the end of the body of a client that has closed only its own side. */
+    watch->stalls_count += has_closed(watch->socket);
+    if (elapsed_ms >= reaper->body_timeout_ms || watch->stalls_count > 1) {
         return false;
     }
     return elapsed_ms < grace_ms || watch->progress >= elapsed_ms * BODY_BYTES_PER_SECOND / 1000;
@@ -162,13 +172,6 @@ static bool linger_may_go_on(const struct http_reaper *reaper, struct http_watch
 
     watch->stalls_count++;
     return has_sent && now_ms - watch->since_ms < reaper->body_timeout_ms;
-}
-
-static bool has_closed(int socket)
-{
-    char byte;
-
-    return recv(socket, &byte, 1, MSG_PEEK | MSG_DONTWAIT) == 0;
 }
 
 bool http_watch_has_input(const struct http_watch *watch)

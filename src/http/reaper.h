@@ -6,7 +6,8 @@
  * The library does not report the first byte of a request, so the limits are as follows:
  *  - New connection: header_timeout from accept to the end of the headers.
  *  - Keep-alive: idle_timeout to the end of the next request line, then header_timeout for the headers.
- *  - Body: body_timeout in total. After a sixth of that, the average rate must be at least 1 KiB/s.
+ *  - Body: body_timeout in total. After a sixth of that, the average rate must be at least 1 KiB/s. Two checks that
+ *    find the connection closed also end it.
  *  - Response: write_timeout without a TCP acknowledgment. This is checked every half timeout, so it may
  *    take 1.5 times as long. A response that delays others (is_bulk) must advance 1 MiB per check.
  *  - Lingering close: body_timeout in total, and at most a sixth of that without input.
