@@ -12,6 +12,7 @@
 #include "base/buf.h"
 #include "base/limits.h"
 #include "base/net/http.h"
+#include "http/budget.h"
 #include "http/compat.h"
 #include "http/quotas.h"
 #include "http/reaper.h"
@@ -53,6 +54,16 @@ struct http_connection {
     bool is_cut_short; /* answered before its request was read to the end */
 };
 
+/* See body.c. */
+struct http_body {
+    struct rk_buf buf;
+    uint64_t announced;        /* Content-Length; 0 if it is chunked */
+    uint64_t received;         /* bytes, including discarded ones */
+    size_t limit;              /* a larger body is discarded */
+    bool is_ignored;           /* the handler gets the request even if the body was discarded */
+    struct http_charge charge; /* for `buf` and the handler's copies */
+};
+
 struct http_exchange {
     struct http_connection *connection;
     struct http_exchange *next_spare;
@@ -69,28 +80,23 @@ struct http_exchange {
     size_t room; /* bytes of connection memory left for the response head */
     void *user;
     struct http_answer *answer; /* NULL, or to be queued, or being sent */
-    uint64_t body_received;     /* bytes, including discarded ones */
     struct rk_buf target;       /* NUL-terminated */
-    struct rk_buf body;
+    struct http_body body;
     struct http_request request;
     struct http_field fields[RK_HEADERS_MAX];
 };
 
+/* Zero-initialize it. */
 struct http_exchange_pool {
     struct http_exchange *spares;
     uint32_t spares_count;
-    size_t body_size_max;
 };
 
-void http_exchange_pool_init(struct http_exchange_pool *pool, size_t body_size_max);
 void http_exchange_pool_done(struct http_exchange_pool *pool);
 
 /* Attaches a fresh exchange to `connection`, which must not have one. */
 struct http_exchange *http_exchange_take(struct http_exchange_pool *pool,
                                          struct http_connection *connection);
 void http_exchange_put_back(struct http_exchange_pool *pool, struct http_exchange *exchange);
-
-/* Frees the body received so far, for a request whose remaining body will be discarded. */
-void http_exchange_drop_body(struct http_exchange *exchange);
 
 #endif

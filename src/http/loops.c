@@ -12,6 +12,7 @@
 #include "base/os/busy_poll.h"
 #include "base/queue.h"
 #include "base/thread.h"
+#include "http/budget.h"
 #include "http/overflow.h"
 #include "http/quotas.h"
 #include "http/reaper.h"
@@ -52,6 +53,7 @@ struct loop {
     _Atomic uint32_t suspended;
     _Atomic uint64_t requests;
     _Atomic uint64_t refused;
+    _Atomic uint64_t body_bytes;
     _Atomic uint64_t reaped;
 };
 
@@ -179,6 +181,7 @@ static void publish(struct loop *loop)
     atomic_store_explicit(&loop->suspended, counts.suspended, memory_order_relaxed);
     atomic_store_explicit(&loop->requests, counts.requests, memory_order_relaxed);
     atomic_store_explicit(&loop->refused, counts.refused, memory_order_relaxed);
+    atomic_store_explicit(&loop->body_bytes, counts.body_bytes, memory_order_relaxed);
     atomic_store_explicit(&loop->reaped, counts.reaped, memory_order_relaxed);
 }
 
@@ -368,6 +371,7 @@ struct http_loops *http_loops_new(const struct http_loops_options *options,
     loops->options = *options;
     loops->options.server.quotas =
         http_quotas_new(options->client_connections_max, options->client_requests_max);
+    loops->options.server.budget = http_budget_new(options->budget_size, count);
     loops->listener = *listener;
     *listener = NULL;
     loops->port = http_listener_port(loops->listener);
@@ -467,6 +471,7 @@ void http_loops_free(struct http_loops *loops)
     }
     http_listener_close(loops->listener);
     http_overflow_free(loops->overflow);
+    http_budget_free(loops->options.server.budget);
     http_quotas_free(loops->options.server.quotas);
     rk_heap_free(loops);
 }
@@ -496,7 +501,8 @@ uint64_t http_loops_turned_at_ms(const struct http_loops *loops, uint32_t loop)
 struct http_server_counts http_loops_counts(const struct http_loops *loops)
 {
     struct http_server_counts sum = {.refused = atomic_load(&loops->turned_away) +
-                                                http_overflow_refused_count(loops->overflow)};
+                                                http_overflow_refused_count(loops->overflow),
+                                     .body_bytes_max = loops->options.budget_size};
 
     for (uint32_t i = 0; i < loops->count; i++) {
         const struct loop *loop = &loops->loops[i];
@@ -504,6 +510,7 @@ struct http_server_counts http_loops_counts(const struct http_loops *loops)
         sum.suspended += atomic_load_explicit(&loop->suspended, memory_order_relaxed);
         sum.requests += atomic_load_explicit(&loop->requests, memory_order_relaxed);
         sum.refused += atomic_load_explicit(&loop->refused, memory_order_relaxed);
+        sum.body_bytes += atomic_load_explicit(&loop->body_bytes, memory_order_relaxed);
         sum.reaped += atomic_load_explicit(&loop->reaped, memory_order_relaxed);
     }
     return sum;

@@ -6,13 +6,17 @@
 #include "http/fields.h"
 #include "http/server_internal.h"
 
-enum { TOO_LARGE_TEXT_SIZE = 128, SLOW_TEXT_SIZE = 128, BY_HAND_SIZE_MAX = 4096 };
+enum { TOO_LARGE_TEXT_SIZE = 160, SLOW_TEXT_SIZE = 128, BY_HAND_SIZE_MAX = 4096 };
 
-static void refusal_init(const struct http_exchange *exchange, uint32_t status, const char *text,
+static void refusal_init(struct http_exchange *exchange, uint32_t status, const char *text,
                          struct http_response *response)
 {
     struct http_server *server = exchange->connection->server;
 
+    /* The client decides how long the connection stays open after this. */
+    if (!exchange->was_handed) {
+        http_exchange_drop_body(exchange);
+    }
     http_response_init(response, 256);
     http_response_text(response, status, text);
     if (status == 429) {
@@ -83,9 +87,18 @@ void http_send_directly(struct http_exchange *exchange)
 static void too_large_text(const struct http_exchange *exchange, char *text, size_t size)
 {
     const struct http_sink *sink = exchange->request.sink;
+    const struct http_body *body = &exchange->body;
     const uint64_t limit =
         sink != NULL ? sink->size_max : exchange->connection->server->options.body_size_max;
 
+    /* Only the limit from body_limit() was exceeded. This is Consul's text for a value that is too large. */
+    if (body->received > 0 && body->received <= limit) {
+        (void)snprintf(
+            text, size,
+            "Request body(%llu bytes) too large, max size: %zu bytes. Value exceeds %zu byte limit",
+            (unsigned long long)body->received, body->limit, body->limit);
+        return;
+    }
     (void)snprintf(text, size,
                    "Request body too large, max size: %llu bytes. Value exceeds %llu byte limit",
                    (unsigned long long)limit, (unsigned long long)limit);

@@ -158,6 +158,10 @@ static enum MHD_Result on_head(struct http_exchange *exchange, const char *metho
         return http_refuse_size(exchange, true);
     }
     exchange->is_chunked = verdict.has_body && verdict.content_length == 0;
+    exchange->body.announced = verdict.content_length;
+    if (verdict.has_body && exchange->request.sink == NULL && !http_body_begin(exchange)) {
+        return http_refuse(exchange, 429, HTTP_OVER_BUDGET_TEXT, true);
+    }
     exchange->state = EXCHANGE_BODY;
     http_reaper_enter(&server->reaper, &connection->watch,
                       verdict.has_body ? HTTP_PHASE_BODY : HTTP_PHASE_NONE, server->now_ms);
@@ -170,9 +174,9 @@ static enum MHD_Result on_sink_part(struct http_exchange *exchange, const char *
     struct http_server *server = exchange->connection->server;
     struct http_watch *watch = &exchange->connection->watch;
     struct http_sink *sink = exchange->request.sink;
-    const uint64_t before = exchange->body_received - size;
+    const uint64_t before = exchange->body.received - size;
 
-    if (exchange->body_received >> 20 != before >> 20) {
+    if (exchange->body.received >> 20 != before >> 20) {
         http_reaper_enter(&server->reaper, watch, HTTP_PHASE_BODY, server->now_ms);
     }
     watch->progress += size;
@@ -184,25 +188,20 @@ static enum MHD_Result on_sink_part(struct http_exchange *exchange, const char *
 
 static enum MHD_Result on_body_part(struct http_exchange *exchange, const char *data, size_t size)
 {
-    const struct http_server *server = exchange->connection->server;
-
     if (exchange->is_chunked && http_compat_chunk_is_misread(data)) {
         return http_cut_off(exchange, 400, "Bad request: chunk extensions are not supported");
     }
-    exchange->body_received += size;
-    if (exchange->body_received > body_size_limit(exchange)) {
+    exchange->body.received += size;
+    if (exchange->body.received > body_size_limit(exchange)) {
         return http_cut_off_size(exchange);
     }
     if (exchange->request.sink != NULL) {
         return on_sink_part(exchange, data, size);
     }
-    exchange->connection->watch.progress = exchange->body_received;
-    if (exchange->body_received <= server->options.body_size_max) {
-        rk_buf_append(&exchange->body, data, size);
-    } else {
-        http_exchange_drop_body(exchange);
-    }
-    return MHD_YES;
+    exchange->connection->watch.progress = exchange->body.received;
+    return http_body_append(exchange, data, size)
+               ? MHD_YES
+               : http_cut_off(exchange, 429, HTTP_OVER_BUDGET_TEXT);
 }
 
 static enum MHD_Result on_whole(struct http_exchange *exchange)
@@ -216,7 +215,7 @@ static enum MHD_Result on_whole(struct http_exchange *exchange)
     if (exchange->room < HTTP_ANSWER_HEAD_SIZE) {
         return http_cut_off(exchange, 431, "Request trailers too large");
     }
-    if (exchange->request.sink == NULL && exchange->body_received > server->options.body_size_max) {
+    if (!http_body_finish(exchange)) {
         return http_refuse_size(exchange, false);
     }
     if (!http_admit_request(exchange)) {
@@ -224,7 +223,6 @@ static enum MHD_Result on_whole(struct http_exchange *exchange)
                            "too many requests from this address (max-requests-per-client)", false);
     }
     http_reaper_enter(&server->reaper, &connection->watch, HTTP_PHASE_NONE, server->now_ms);
-    exchange->request.body = rk_buf_bytes(&exchange->body);
     exchange->state = EXCHANGE_HANDED;
     exchange->was_handed = true;
     server->counts.requests++;
@@ -466,7 +464,7 @@ struct http_server *http_server_new(const struct http_server_options *options)
     server->completions =
         rk_queue_new(2 * options->connections_max, sizeof(struct http_completion));
     TAILQ_INIT(&server->backlog);
-    http_exchange_pool_init(&server->exchanges, options->body_size_max);
+    server->account.budget = options->budget;
     http_answer_pool_init(&server->answers, http_compat_is_legacy());
     http_reaper_init(&server->reaper, &timeouts);
     if (http_hangups_open(&server->hangups) == RK_OK) {
@@ -488,7 +486,7 @@ void http_server_free(struct http_server *server)
     http_greeting_drop_starting(server);
     http_shards_free(server->shards);
     http_linger_end_all(server);
-    RK_ASSERT(server->counts.connections == 0);
+    RK_ASSERT(server->counts.connections == 0 && server->account.used == 0);
     http_hangups_close(&server->hangups);
     http_exchange_pool_done(&server->exchanges);
     http_answer_pool_done(&server->answers);
@@ -535,7 +533,10 @@ uint64_t http_server_queued_since_ms(const struct http_server *server)
 
 struct http_server_counts http_server_counts(const struct http_server *server)
 {
-    return server->counts;
+    struct http_server_counts counts = server->counts;
+
+    counts.body_bytes = server->account.used;
+    return counts;
 }
 
 /* ---- a turn ---- */

@@ -22,6 +22,13 @@
 #include "base/status.h"
 #include "tls/state.h"
 
+enum { HTTP_SMALL_BODY_SIZE = 8192 };
+
+/* The text of the 429 for a request that does not fit in the budget. */
+#define HTTP_OVER_BUDGET_TEXT \
+    "Other request bodies are using this node's memory; retry with backoff"
+
+struct http_budget; /* budget.h */
 struct http_server;
 struct http_exchange; /* a request and its response */
 
@@ -32,6 +39,10 @@ struct http_server_options {
     /* Optional. Called after the headers of a request with a body. Returns a sink for the body, which the
      * exchange then owns, or NULL to buffer the body. */
     struct http_sink *(*on_head)(void *context, const struct http_request *request);
+    /* Optional. Called for a body without a sink that is chunked or larger than HTTP_SMALL_BODY_SIZE. Returns a limit
+     * that applies besides body_size_max, or 0 if the handler does not use the body. Unless it is small, such a body is
+     * discarded as it arrives, and the handler sees a short placeholder that is not JSON. */
+    size_t (*body_limit)(void *context, const struct http_request *request);
     /* Called after http_server_complete(). It must respond, or suspend the exchange again, which requires
      * another http_server_complete(). */
     void (*on_complete)(void *context, struct http_exchange *exchange, void *completion);
@@ -62,6 +73,7 @@ struct http_server_options {
     struct tls_state *tls;
     enum tls_port tls_port;
     struct http_quotas *quotas; /* per-client limits; borrowed, may be NULL */
+    struct http_budget *budget; /* for buffered bodies; borrowed, may be NULL */
 };
 
 /* The options are copied. NULL: the process has no descriptors left. */
@@ -96,6 +108,12 @@ uint64_t http_server_queued_since_ms(const struct http_server *server);
 void **http_exchange_user(struct http_exchange *exchange);
 const struct http_request *http_exchange_request(const struct http_exchange *exchange);
 struct http_server *http_exchange_server(const struct http_exchange *exchange);
+
+/* Frees the request body, which is empty from then on. The charge for its copies remains. */
+void http_exchange_drop_body(struct http_exchange *exchange);
+/* Charges the budget for `size` bytes that the handler keeps for this request, in place of any earlier amount, until the
+ * exchange ends. Returns false if they do not fit; the handler must then reject the request. */
+RK_MUST_USE bool http_exchange_charge_copies(struct http_exchange *exchange, size_t size);
 
 /* Sends *response and takes ownership of it. Its body or stream is freed after sending; a borrowed body is
  * copied immediately. A header with a line break in its value is omitted. */
@@ -143,8 +161,10 @@ struct http_server_counts {
     uint32_t connections;
     uint32_t suspended;
     uint64_t requests;
-    uint64_t refused; /* rejected by validation or by a limit */
-    uint64_t reaped;  /* connections closed as slow or idle */
+    uint64_t refused;        /* rejected by validation or by a limit */
+    uint64_t body_bytes;     /* charged to the budget */
+    uint64_t body_bytes_max; /* its size; set only by http_loops_counts() */
+    uint64_t reaped;         /* connections closed as slow or idle */
 };
 struct http_server_counts http_server_counts(const struct http_server *server);
 

@@ -23,6 +23,7 @@ struct http_server {
     struct http_reaper reaper;
     struct http_hangups hangups;
     struct http_exchange_pool exchanges;
+    struct http_account account;
     struct http_answer_pool answers;
     uint64_t now_ms;
     uint64_t hold_due_ms; /* next check of held exchanges; UINT64_MAX if there are none */
@@ -38,6 +39,14 @@ void http_server_run_shards(struct http_server *server); /* then calls on_run_en
 enum MHD_Result http_server_send(struct http_exchange *exchange);
 void http_server_end_exchange(struct http_exchange *exchange);
 void http_server_end_connection(struct http_connection *connection); /* it must have no exchange */
+
+/* body.c, for a body without a sink. The first two return false if the budget has no room. */
+bool http_body_begin(struct http_exchange *exchange);
+/* body.received must already include `size`. */
+bool http_body_append(struct http_exchange *exchange, const char *data, size_t size);
+/* For every request: sets request.body, or returns false if the body is too large. */
+bool http_body_finish(struct http_exchange *exchange);
+void http_body_end(struct http_exchange *exchange); /* returns the whole charge */
 
 /* refusal.c. A libmicrohttpd handler must return the MHD_Result of these functions. */
 enum MHD_Result http_refuse(struct http_exchange *exchange, uint32_t status, const char *text,
