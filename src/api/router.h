@@ -17,6 +17,12 @@
 #include "base/buf.h"
 #include "base/net/http.h"
 
+/* Values of `body_limit` other than a size. */
+enum {
+    BODY_IGNORED = -1,  /* the handler does not use the body, so the server may discard it */
+    BODY_OF_VALUE = -2, /* max-value-size */
+};
+
 /* A field that is left zero disables its feature. */
 struct api_route {
     enum http_method method;
@@ -29,7 +35,10 @@ struct api_route {
     bool takes_conditions; /* evaluates If-Match and If-None-Match: api/conditions.h */
     bool is_rescue;    /* ?stale accepts a token however long the node has been without a leader */
     bool is_heartbeat; /* the server names the protocol and the cluster in every response */
-    const char *rest;  /* the name of the path's variable suffix, which may be empty */
+    /* The largest request body, in bytes. The default is BODY_IGNORED for GET, DELETE and `takes_get`. Otherwise it is
+     * max-request-size with `has_raw_body`, 64 KiB with `finish_admin`, 256 KiB with `is_of_acl`, or 512 KiB. */
+    int32_t body_limit;
+    const char *rest;         /* the name of the path's variable suffix, which may be empty */
     const char *rest_missing; /* if set, the text of the 400 for an empty suffix */
     bool rest_is_key;         /* decode the suffix into call->key, without leading slashes */
     bool rest_is_name;        /* the same, but keep leading slashes */

@@ -5,6 +5,7 @@
 #include "acl/identity.h"
 #include "acl/read_only.h"
 #include "api/acl/acl_auth.h"
+#include "api/acl/acl_login.h"
 #include "api/acl/acl_secrets.h"
 #include "api/answer.h"
 #include "api/catalog/catalog_render.h"
@@ -446,6 +447,7 @@ const struct api_route acl_routes[] = {
     {.method = HTTP_POST,
      .path = "/v1/acl/login",
      .needs = NEEDS_NOTHING,
+     .body_limit = LOGIN_BODY_SIZE_MAX,
      .is_of_acl = true,
      .parameters = PARAMETERS_WRITE,
      .begin = acl_login_begin,
@@ -453,6 +455,7 @@ const struct api_route acl_routes[] = {
     {.method = HTTP_POST,
      .path = "/v1/acl/logout",
      .needs = NEEDS_ANY_TOKEN,
+     .body_limit = BODY_IGNORED,
      .is_of_acl = true,
      .parameters = PARAMETERS_WRITE,
      .begin = logout_begin,
@@ -460,12 +463,14 @@ const struct api_route acl_routes[] = {
     {.method = HTTP_POST,
      .path = "/v1/acl/oidc/auth-url",
      .needs = NEEDS_NOTHING,
+     .body_limit = LOGIN_BODY_SIZE_MAX,
      .is_of_acl = true,
      .parameters = PARAMETERS_WRITE,
      .begin = acl_oidc_url_begin},
     {.method = HTTP_POST,
      .path = "/v1/acl/oidc/callback",
      .needs = NEEDS_NOTHING,
+     .body_limit = LOGIN_BODY_SIZE_MAX,
      .is_of_acl = true,
      .parameters = PARAMETERS_WRITE,
      .begin = acl_oidc_callback_begin,
@@ -478,6 +483,7 @@ const struct api_route acl_routes[] = {
     {.method = HTTP_PUT,
      .path = "/v1/acl/config",
      .needs = NEEDS(ACL, WRITE),
+     .body_limit = 32 << 10,
      .is_of_acl = true,
      .parameters = PARAMETERS_WRITE,
      .begin = acl_config_begin,

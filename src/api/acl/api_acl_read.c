@@ -391,7 +391,7 @@ static enum api_action other_begin(struct api_call *call, const struct node_view
 #define OTHER(method_, path_)                                                            \
     {                                                                                    \
         .method = (method_), .path = (path_), .needs = NEEDS_NOTHING, .is_of_acl = true, \
-        .rest = "path", .begin = other_begin                                             \
+        .body_limit = BODY_IGNORED, .rest = "path", .begin = other_begin                 \
     }
 
 const struct api_route acl_read_routes[] = {

@@ -285,7 +285,7 @@ static void control_finish(struct api_call *call, const struct sm_result *result
 /* The body is ignored without a warning, so that an alert's webhook can call these routes. */
 #define CONTROL(more_parameters)                                                                \
     .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(expect) | (more_parameters), \
-    .has_raw_body = true, .finish_write = control_finish
+    .has_raw_body = true, .body_limit = BODY_IGNORED, .finish_write = control_finish
 
 const struct api_route app_control_routes[] = {
     {.method = HTTP_PUT,

@@ -336,6 +336,7 @@ const struct api_route app_definition_routes[] = {
     {.method = HTTP_PUT,
      APP_PATH("/v1/apps/definition/"),
      .needs = NEEDS_TO_WRITE(APP),
+     .body_limit = RK_REQUEST_SIZE_MAX,
      .takes_message = true,
      .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(app_cas) | PARAMETER(dry_run),
      .begin = set_begin,

@@ -311,6 +311,7 @@ const struct api_route app_heartbeat_routes[] = {
     {.method = HTTP_PUT,
      APP_PATH("/v1/apps/heartbeat/"),
      .needs = NEEDS_TO_WRITE(SERVICE),
+     .body_limit = RK_REQUEST_SIZE_MAX, /* long texts are truncated, not rejected */
      .is_heartbeat = true,
      .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(wait_ns),
      .begin = heartbeat_begin,

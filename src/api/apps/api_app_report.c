@@ -50,6 +50,7 @@ const struct api_route app_report_routes[] = {
     {.method = HTTP_PUT,
      APP_PATH("/v1/apps/report/"),
      .needs = NEEDS_TO_WRITE(SERVICE),
+     .body_limit = RK_REQUEST_SIZE_MAX, /* a long Detail is truncated, not rejected */
      .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(host),
      .begin = report_begin,
      .finish_write = report_finish},

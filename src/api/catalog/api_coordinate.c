@@ -264,6 +264,7 @@ const struct api_route coordinate_routes[] = {
     {.method = HTTP_PUT,
      .path = "/v1/coordinate/update",
      .needs = NEEDS_TO_WRITE(NODE),
+     .body_limit = 32 << 10,
      .parameters = PARAMETERS_LOCAL,
      .begin = update_begin,
      .finish_write = update_finish},

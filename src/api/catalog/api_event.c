@@ -189,6 +189,7 @@ const struct api_route event_routes[] = {
     {.method = HTTP_PUT,
      .path = "/v1/event/fire/",
      .needs = NEEDS_TO_WRITE(EVENT),
+     .body_limit = REGISTRY_TEXT_SIZE_MAX,
      .rest = "event",
      .rest_is_key = true,
      .rest_missing = "Missing name",

@@ -397,6 +397,7 @@ const struct api_route operator_routes[] = {
     {.method = HTTP_POST,
      .path = "/v1/operator/raft/transfer-leader",
      .needs = NEEDS(OPERATOR, WRITE),
+     .body_limit = BODY_IGNORED,
      .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(id),
      .begin = operator_transfer_begin,
      .finish_admin = operator_transfer_finish},

@@ -318,6 +318,7 @@ const struct api_route history_routes[] = {
     {.method = HTTP_PUT,
      .path = "/v1/history/config",
      .needs = NEEDS(OPERATOR, WRITE),
+     .body_limit = 8 * EXCLUDES_SIZE_MAX, /* JSON escapes a byte in up to six */
      .parameters = PARAMETERS_LOCAL | PARAMETER(pretty),
      .begin = config_begin,
      .finish_write = write_finish},

@@ -245,6 +245,7 @@ const struct api_route secret_prefix_routes[] = {
     {.method = HTTP_PUT,
      PREFIX_ROUTE,
      .needs = NEEDS(ACL, WRITE),
+     .body_limit = BODY_IGNORED,
      .parameters = PARAMETERS_LOCAL | PARAMETER(pretty),
      .finish_write = write_finish},
     {.method = HTTP_DELETE,

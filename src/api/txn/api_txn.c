@@ -478,6 +478,7 @@ const struct api_route txn_routes[] = {
     {.method = HTTP_PUT,
      .path = "/v1/txn",
      .needs = NEEDS_TO_WRITE(KEY),
+     .body_limit = RK_REQUEST_SIZE_MAX,
      .parameters = PARAMETERS_READ,
      .takes_message = true,
      .begin = txn_begin,
