@@ -109,6 +109,10 @@ const struct metrics_row metrics_rows[METRICS_COUNT] = {
                                   "Number of open client connections.")},
     [METRIC_CONNECTIONS_MAX] = {GAUGE("raftkv_http_max_connections", WHOLE,
                                       "Maximum number of open client connections.")},
+    [METRIC_BODY_BYTES] = {GAUGE("raftkv_http_body_bytes", WHOLE,
+                                 "Memory used by request bodies and their copies.")},
+    [METRIC_BODY_BYTES_MAX] = {GAUGE("raftkv_http_max_body_bytes", WHOLE,
+                                     "Memory budget for request bodies and their copies.")},
     [METRIC_REFUSED] = {COUNTER(
         "raftkv_http_refused_total", WHOLE,
         "Connections and requests rejected before routing as malformed or over a limit.")},

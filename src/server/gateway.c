@@ -103,6 +103,10 @@ void gateway_respond(struct call *call, struct http_response *response)
         api_name_cluster(response, &call->loop->view);
     }
     gateway_acl_say_default(call->loop, response);
+    /* The client decides how long a response takes. Other bodies keep their buffer for the next request. */
+    if (response->stream != NULL || call->api.request->body.size > HTTP_SMALL_BODY_SIZE) {
+        http_exchange_drop_body(call->request.exchange);
+    }
     http_exchange_respond(call->request.exchange, response);
 }
 
@@ -159,6 +163,9 @@ static void refuse(struct call *call, uint32_t status, const char *text)
 
     http_response_init(&response, 128);
     http_response_text(&response, status, text);
+    if (status == 429) {
+        http_response_header_static(&response, "Retry-After", "1");
+    }
     api_seal_refusal(call->api.request->method, &response);
     gateway_respond(call, &response);
 }
@@ -408,6 +415,10 @@ static void begin(struct call *call, struct http_exchange *exchange,
         return;
     }
     http_response_done(&response);
+    if (!gateway_body_keep(call)) {
+        refuse(call, 429, HTTP_OVER_BUDGET_TEXT);
+        return;
+    }
     if (action == API_READ && call->api.topic.kind == SM_TOPIC_NONE && gateway_read_at_once(call)) {
         loop->local_count++;
         return;
@@ -656,6 +667,7 @@ enum rk_status gateway_open(struct gateway *gateway, struct http_loops **ret, ch
                 .trusted_proxies = gateway->options->trusted_proxies,
                 .tls = gateway->options->tls,
                 .on_head = gateway_restore_sink,
+                .body_limit = gateway_body_limit,
                 .on_request = on_request,
                 .on_complete = on_complete,
                 .on_hangup = on_hangup,
@@ -671,6 +683,7 @@ enum rk_status gateway_open(struct gateway *gateway, struct http_loops **ret, ch
         .on_health = on_health,
         .client_connections_max = gateway->options->max_connections_per_client,
         .client_requests_max = gateway->options->max_requests_per_client,
+        .budget_size = gateway_body_budget(gateway),
         .meters = node_meters(gateway->node),
         .loops_count = gateway->loops_count,
     };

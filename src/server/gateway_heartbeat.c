@@ -105,6 +105,7 @@ bool gateway_heartbeat_wait(struct call *call)
         write_end(call);
     }
     gateway_request_reset(call, request->exchange);
+    gateway_body_release(call);
     request->kind = CLIENT_READ;
     if (http_exchange_is_orphan(request->exchange)) {
         return false;

@@ -132,6 +132,16 @@ void gateway_submit(struct call *call);
 /* Prepares a completed call->request for another submission. */
 void gateway_request_reset(struct call *call, struct http_exchange *exchange);
 
+/* gateway_body.c */
+size_t gateway_body_budget(const struct gateway *gateway);
+/* The server's body_limit callback. `context` is the loop. */
+size_t gateway_body_limit(void *context, const struct http_request *request);
+/* Call it before a request first waits. Drops a body that is no longer needed, and charges the budget for the log entry
+ * of a write. Returns false if the budget has no room. A write keeps its body, because it may begin again. */
+bool gateway_body_keep(struct call *call);
+/* Drops the body of a write whose log entry has been freed, and returns its charge. */
+void gateway_body_release(struct call *call);
+
 /* gateway_heartbeat.c, for calls with api.waits_after_write */
 /* Call it before the write. Returns false if it has told a newcomer to come back later. */
 bool gateway_heartbeat_admit(struct call *call);

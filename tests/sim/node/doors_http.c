@@ -473,6 +473,19 @@ void http_exchange_respond(struct http_exchange *exchange, struct http_response 
     http_response_done(response);
 }
 
+void http_exchange_drop_body(struct http_exchange *exchange)
+{
+    exchange->request.body = (struct rk_bytes){.size = 0};
+}
+
+/* There is no budget here. */
+bool http_exchange_charge_copies(struct http_exchange *exchange, size_t size)
+{
+    (void)exchange;
+    (void)size;
+    return true;
+}
+
 bool http_exchange_is_orphan(const struct http_exchange *exchange)
 {
     (void)exchange;

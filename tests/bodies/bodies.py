@@ -1,0 +1,219 @@
+"""bodies.py ADDRESS RAFTKVD -- the cases of bodies_share_one_budget.sh. Reads the output of list_routes."""
+import contextlib
+import http.client
+import itertools
+import json
+import re
+import select
+import socket
+import sys
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from harness.cases import cases_in, check, run_cases, same
+from harness.client import TIMEOUT_S, request
+from harness.cluster import Cluster
+from harness.waiting import wait_for, wait_for_value
+
+ADDRESS = sys.argv[1]
+ROOT = "11111111-1111-4111-8111-111111111111"
+KIB, MIB = 1 << 10, 1 << 20
+SPACES = memoryview(b" " * (8 * MIB))
+IGNORED = "the request body is ignored"
+# The limits of docs/reference/limits.md. The first pattern that matches applies; None is max-request-size.
+LIMITS = {"kv/": 512 * KIB, "txn|history/revert|schema|apps/": None, "history/config": 2098176,
+          "acl/(login|oidc)": 40 * KIB, "query|coordinate|acl/config": 32 * KIB, "acl/": 256 * KIB,
+          "session|cluster/members": 64 * KIB, "event": 4 * KIB, "": 512 * KIB}
+SEQUENCES = itertools.count(1)
+ROUTES = [(method, path, rest) for method, path, rest, *_ in (line.split(",") for line in sys.stdin)]
+
+
+def call(method, path, body=None, token=ROOT):
+    return request(ADDRESS, method, path, body, token=token)
+
+
+def metric(name, address=ADDRESS):
+    text = request(address, "GET", "/metrics", token=ROOT).body.decode()
+    return int(re.search(rf"^raftkv_{name} (\d+)$", text, re.M)[1])
+
+
+def wait_for_empty_budget():
+    wait_for_value("the memory of bodies", lambda: metric("http_body_bytes"), 0, 10)
+
+
+def example(path, rest):
+    return path + ("x" if rest else "")
+
+
+def padded(size):
+    return b"{}" + SPACES[:size - 2]
+
+
+class Upload(socket.socket):
+    """A request that has sent all of its body except for the last byte."""
+
+    def __init__(self, method, target, size, is_chunked=False, token="", start=b""):
+        super().__init__()
+        host, port = ADDRESS.split(":")
+        self.settimeout(TIMEOUT_S)
+        self.connect((host, int(port)))
+        self.name, self.end = f"{method} {target}", b" \r\n0\r\n\r\n" if is_chunked else b" "
+        framing = (f"Transfer-Encoding: chunked\r\n\r\n{size:x}" if is_chunked
+                   else f"Content-Length: {size}\r\n")
+        self.sendall(f"{self.name} HTTP/1.1\r\nHost: {ADDRESS}\r\nX-Consul-Token: {token}\r\n"
+                     f"{framing}\r\n".encode() + start)
+        self.sendall(SPACES[:size - len(start) - 1])
+
+    def has_response(self):
+        poll = select.poll()
+        poll.register(self, select.POLLIN)
+        return bool(poll.poll(0))
+
+    def finish(self):
+        if not self.has_response():
+            self.sendall(self.end)
+        return self
+
+    def response(self):
+        with contextlib.closing(http.client.HTTPResponse(self)) as response:
+            response.begin()
+            # A stream never ends.
+            return response.status, b"" if response.chunked else response.read(), response.headers
+
+
+def check_small_requests():
+    same(call("PUT", "/v1/kv/small", "x" * 4000).body, b"true")
+    same(call("GET", "/healthz").status, 200)
+    same(call("PUT", "/v1/apps/heartbeat/shop?wait=0s", heartbeat("small")).status, 200)
+    check(metric("http_body_bytes") <= metric("http_max_body_bytes"), "the budget is exceeded")
+
+
+def heartbeat(instance):
+    return {"Instance": instance, "Node": "box", "Incarnation": 1, "Sequence": next(SEQUENCES),
+            "Status": "passing", "TTL": "1h"}
+
+
+def documented_bodies():
+    """The operations that have a requestBody in openapi.yaml."""
+    found = set()
+    for line in (Path(__file__).resolve().parents[2] / "openapi.yaml").read_text().splitlines():
+        if match := re.fullmatch(r"  (/[^{]*)(\{.*\})?:", line):
+            path = match[1]
+        elif match := re.fullmatch(r"    ([a-z]+):", line):
+            method = match[1].upper()
+        elif line.startswith("      requestBody:"):
+            found.add((method, path))
+    return found
+
+
+def test_every_route_has_a_limit_that_suits_it():
+    """A route that uses its body must not discard it, and a route that ignores it must accept it."""
+    check(len(ROUTES) > 100, "the route table is missing")
+    uses_body = documented_bodies() - {("PUT", "/v1/snapshot"), ("PUT", "/v1/snapshot/restore")}
+    for method, path, rest in ROUTES:
+        # Without a token, no request has an effect.
+        with Upload(method, example(path, rest), 3 * MIB) as upload:
+            status, text, _ = upload.finish().response()
+        if (method, path) not in uses_body:
+            with Upload(method, example(path, rest), 1) as upload:
+                same(status, upload.finish().response()[0], upload.name)
+            continue
+        limit = next(size for pattern, size in LIMITS.items() if re.match(f"/v1/({pattern})", path))
+        named = re.match(rb"Request body\(3145728 bytes\) too large, max size: (\d+) bytes", text)
+        same(named and int(named[1]), limit, f"the limit of {upload.name}")
+        size = limit or MIB
+        with Upload(method, example(path, rest), size, True):
+            wait_for(f"{upload.name} to be buffered", lambda: metric("http_body_bytes") >= size - 1, 10)
+        wait_for_empty_budget()
+        check(call(method, example(path, rest), padded(size)).status != 413, f"{upload.name}: 413")
+
+
+def test_values_and_transactions_keep_their_limits_and_texts():
+    for is_chunked in False, True:
+        def send(target, size, start=b""):
+            with Upload("PUT", target, size, is_chunked, ROOT, start) as upload:
+                return upload.finish().response()[:2]
+        same(send("/v1/kv/large", 512 * KIB), (200, b"true"))
+        same(send("/v1/kv/large", 512 * KIB + 1), (413, b"Request body(524289 bytes) too large, max size: "
+                                                        b"524288 bytes. Value exceeds 524288 byte limit"))
+        operation = {"KV": {"Verb": "set", "Key": "large", "Value": "AAAA" * 170_000}}
+        same(send("/v1/txn", 8 * MIB, json.dumps([operation] * 2).encode())[0], 200)
+        wait_for_empty_budget()
+
+
+def test_discarded_body_still_causes_its_warning():
+    for body, warning in (b"{}", None), (b"null", None), (b"x", IGNORED), (b"x" * MIB, IGNORED):
+        for method, path in ("GET", "/v1/catalog/services"), ("DELETE", "/v1/kv/missing"):
+            for framed in body, iter([body]):
+                response = call(method, path, framed)
+                same((response.status, response.headers["X-Raftkv-Warning"]), (200, warning), path)
+
+
+def test_stalled_uploads_to_every_route_leave_room_for_small_requests():
+    with contextlib.ExitStack() as stack:
+        uploads = [stack.enter_context(Upload(method, example(path, rest), size, is_chunked))
+                   for method, path, rest in ROUTES for size, is_chunked in ((MIB, False), (500 * KIB, True))]
+        check_small_requests()
+        for upload in uploads:
+            status = upload.finish().response()[0]
+            check(status < 500 or status == 501, f"{upload.name}: {status}")
+    wait_for_empty_budget()
+
+
+def test_upload_over_the_budget_gets_429():
+    if metric("http_max_body_bytes") > 16 * MIB:
+        raise unittest.SkipTest("the node's memory is not limited")
+    with contextlib.ExitStack() as stack:
+        uploads = [stack.enter_context(Upload("PUT", "/v1/txn", 3 * MIB, i % 2 == 1)) for i in range(80)]
+        wait_for("the refusals", lambda: sum(map(Upload.has_response, uploads)) >= 77)
+        check(metric("http_body_bytes") >= 3 * MIB, "no upload is left")
+        check_small_requests()
+        for upload in filter(Upload.has_response, uploads):
+            status, _, headers = upload.response()
+            same((status, headers["Retry-After"], headers["X-Raftkv-Outcome"]), (429, "1", "not-done"))
+    wait_for_empty_budget()
+    same(call("PUT", "/v1/kv/large", padded(512 * KIB)).body, b"true")
+
+
+def test_concurrent_large_writes_succeed_or_get_429():
+    with ThreadPoolExecutor(48) as pool:
+        statuses = set(pool.map(lambda _: call("PUT", "/v1/kv/large", padded(512 * KIB)).status, range(96)))
+    same(statuses - {429}, {200})
+    wait_for_empty_budget()
+
+
+def test_queued_write_is_charged_for_its_log_entry():
+    """The node has no majority, so the write waits for a leader."""
+    with contextlib.closing(Cluster(sys.argv[2], 2, ["--election-timeout", "10s"])) as cluster:
+        node = cluster.nodes[0].start()
+        wait_for("the node", lambda: node.request("GET", "/metrics").status == 200)
+        with contextlib.closing(http.client.HTTPConnection(node.client)) as connection:
+            connection.request("PUT", "/v1/kv/queued", padded(500 * KIB))
+            wait_for("the charge", lambda: metric("http_body_bytes", node.client) >= 1000 * KIB, 5)
+
+
+def test_waiting_requests_keep_no_body():
+    with contextlib.ExitStack() as stack:
+        for method, path, rest in ROUTES:
+            if method == "GET":
+                target = example(path, rest) + "?index=1000000000&wait=5m"
+                for size in 4 * KIB, MIB:
+                    stack.enter_context(Upload(method, target, size, False, ROOT)).finish()
+        wait_for("the queries", lambda: metric("watchers") >= 40)
+        wait_for_empty_budget()
+    wait_for("the queries to end", lambda: metric("watchers") == 0)
+    with contextlib.ExitStack() as stack:
+        for i in range(8):
+            offer = json.loads(call("PUT", "/v1/apps/heartbeat/shop", heartbeat(f"i{i}")).body)["Stable"]
+            body = json.dumps(heartbeat(f"i{i}") | {"Received": offer, "Applied": offer}).encode()
+            size = 6 * MIB if i < 4 else KIB
+            stack.enter_context(Upload("PUT", "/v1/apps/heartbeat/shop", size, False, ROOT, body)).finish()
+            wait_for("the heartbeat to wait", lambda: metric("watchers") == i + 1)
+        wait_for_empty_budget()
+
+
+same(call("PUT", "/v1/acl/bootstrap?insecure-peers", {"BootstrapSecret": ROOT}, "").status, 200)
+same(call("PUT", "/v1/kv/shop.json", {"a": 1}).status, 200)
+same(call("PUT", "/v1/apps/definition/shop", {"Layers": [{"Name": "shop.json"}]}).status, 200)
+run_cases(cases_in(globals()))
