@@ -11,7 +11,8 @@ static bool asks_for_health(const struct http_exchange *exchange)
     const size_t size = strcspn(request->target, "?");
 
     return exchange->connection->server->options.tls_port == TLS_CLIENT_PORT &&
-           (request->method == HTTP_GET || request->method == HTTP_HEAD) &&
+           (request->method == HTTP_GET || request->method == HTTP_HEAD ||
+            request->method == HTTP_OPTIONS) &&
            ((size == strlen("/healthz") && memcmp(request->target, "/healthz", size) == 0) ||
             (size == strlen("/readyz") && memcmp(request->target, "/readyz", size) == 0));
 }

@@ -35,6 +35,22 @@ static void stream_close(void *context)
     stream->close(stream);
 }
 
+/* For a response of unknown length whose body is not sent. libmicrohttpd 0.9 would announce chunks and then send the
+ * last chunk, which the client takes for the start of the next response. With this flag it closes the connection. */
+static void omit_length(struct MHD_Response *mhd)
+{
+    const enum MHD_Result set =
+        MHD_set_response_options(mhd, MHD_RF_HTTP_VERSION_1_0_ONLY, MHD_RO_END);
+    RK_ASSERT(set == MHD_YES);
+}
+
+void http_answer_for_head(struct http_answer *answer)
+{
+    if (answer->is_stream) {
+        omit_length(answer->mhd);
+    }
+}
+
 /* Takes body or stream out of *response. */
 static struct MHD_Response *answer_of_body(struct http_response *response,
                                            struct http_answer *answer)

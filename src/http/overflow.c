@@ -25,6 +25,7 @@ struct guest {
     int socket;
     struct http_overflow_tls *tls; /* owned; NULL unless TLS has been detected */
     bool awaits_proxy_header;
+    bool is_head;     /* the request's method */
     bool is_answered; /* further input is read and discarded */
     bool is_gone;     /* the peer has closed */
     uint64_t deadline_ms;
@@ -83,13 +84,13 @@ void http_overflow_free(struct http_overflow *overflow)
 /* ---- responses ---- */
 
 /* The response is small and the first on its connection, so send() takes all of it unless the peer has gone. */
-static void say(struct guest *guest, const struct http_response *response, bool has_body)
+static void say(struct guest *guest, const struct http_response *response)
 {
     struct rk_buf bytes;
 
     rk_buf_init(&bytes, ANSWER_SIZE_MAX);
     http_answer_write(response, &bytes);
-    const size_t size = has_body ? bytes.size : bytes.size - response->body.size;
+    const size_t size = guest->is_head ? bytes.size - response->body.size : bytes.size;
     if (guest->tls != NULL) {
         http_overflow_tls_send(guest->tls, bytes.data, size);
     } else {
@@ -110,7 +111,7 @@ static void refuse(struct http_overflow *overflow, struct guest *guest)
     http_response_header_static(&response, "Retry-After", "1");
     http_response_header_static(&response, "X-Raftkv-Outcome", "not-done");
     atomic_fetch_add(&overflow->refused_count, 1);
-    say(guest, &response, true);
+    say(guest, &response);
     http_response_done(&response);
 }
 
@@ -121,8 +122,8 @@ enum question { QUESTION_OPEN, QUESTION_OTHER, QUESTION_HEALTH };
 /* Classifies the part of the request that has arrived. `head` is NUL-terminated. */
 static enum question question_of(const char *head, size_t size)
 {
-    static const char *const starts[] = {"GET /healthz", "GET /readyz", "HEAD /healthz",
-                                         "HEAD /readyz"};
+    static const char *const starts[] = {"GET /healthz", "GET /readyz",      "HEAD /healthz",
+                                         "HEAD /readyz", "OPTIONS /healthz", "OPTIONS /readyz"};
 
     for (size_t i = 0; i < sizeof starts / sizeof starts[0]; i++) {
         const size_t start_size = strlen(starts[i]);
@@ -140,17 +141,20 @@ static enum question question_of(const char *head, size_t size)
 static void answer_health(struct http_overflow *overflow, struct guest *guest, char *head)
 {
     char *target = strchr(head, ' ') + 1;
-    const bool is_get = head[0] == 'G';
+    const enum http_method method = head[0] == 'G'   ? HTTP_GET
+                                    : head[0] == 'H' ? HTTP_HEAD
+                                                     : HTTP_OPTIONS;
     const struct http_request request = {
-        .method = is_get ? HTTP_GET : HTTP_HEAD,
-        .method_name = is_get ? "GET" : "HEAD",
+        .method = method,
+        .method_name = head,
         .target = target,
     };
     struct http_response response;
 
+    target[-1] = '\0';
     target[strcspn(target, " \r\n")] = '\0';
     overflow->answer(overflow->context, &request, &response);
-    say(guest, &response, is_get);
+    say(guest, &response);
     http_response_done(&response);
 }
 
@@ -171,6 +175,7 @@ static bool listen_to(struct http_overflow *overflow, struct guest *guest)
         return true;
     }
     head[size] = '\0';
+    guest->is_head = strncmp(head, "HEAD ", strlen("HEAD ")) == 0;
     const enum question question =
         overflow->answer == NULL ? QUESTION_OTHER : question_of(head, (size_t)size);
     if (question == QUESTION_HEALTH) {

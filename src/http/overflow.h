@@ -22,7 +22,7 @@ enum { HTTP_OVERFLOW_SIZE = 64 }; /* connections */
 
 struct http_overflow;
 
-/* Builds the response to a GET or HEAD of /healthz or /readyz in *response, which is uninitialized. */
+/* Builds the response to a GET, HEAD or OPTIONS of /healthz or /readyz in the uninitialized *response. */
 typedef void (*http_overflow_answer)(void *context, const struct http_request *request,
                                      struct http_response *response);
 

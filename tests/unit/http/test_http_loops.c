@@ -348,6 +348,19 @@ static void expect_of_one_more(const char *target, const char *text)
     expect_closed(fd);
 }
 
+/* Like HAProxy, sends HTTP/1.0 without Host. The whole response must end with `end`. */
+static void expect_of_probe(const char *request, const char *end)
+{
+    char text[1024] = "";
+    const int fd = dial();
+
+    ck_assert_int_gt(dprintf(fd, "%s HTTP/1.0\r\n\r\n", request), 0);
+    const ssize_t size = recv(fd, text, sizeof(text) - 1, MSG_WAITALL);
+    ck_assert_int_gt(size, (ssize_t)strlen(end));
+    ck_assert_str_eq(text + size - strlen(end), end);
+    (void)close(fd);
+}
+
 /* Clients hold every connection and more than the overflow pool has room for, silent or in the middle of a head:
  * a probe that comes anew each time is answered, everybody else hears why not. */
 START_TEST(health_is_answered_past_the_limit)
@@ -369,6 +382,9 @@ START_TEST(health_is_answered_past_the_limit)
         expect_of_one_more("/healthz", "/healthz");
         expect_of_one_more("/readyz?x", "/readyz?x");
     }
+    expect_of_probe("OPTIONS /readyz", "Content-Length: 7\r\n\r\n/readyz");
+    expect_of_probe("HEAD /healthz", "Content-Length: 8\r\n\r\n");
+    expect_of_probe("HEAD /v1/kv/x", "Content-Length: 51\r\n\r\n");
     expect_of_one_more("/v1/kv/x", "too many connections are open");
     for (int i = 0; i < EXTRA_COUNT; i++) {
         expect(fds[i], "429 Too Many Requests");
