@@ -61,6 +61,7 @@ enum MHD_Result http_cut_off(struct http_exchange *exchange, uint32_t status, co
     refusal_init(exchange, status, text, &response);
     rk_buf_init(&bytes, BY_HAND_SIZE_MAX);
     http_answer_write(&response, &bytes);
+    bytes.size -= exchange->request.method == HTTP_HEAD ? response.body.size : 0;
     (void)http_secure_send(exchange->connection, rk_buf_bytes(&bytes));
     rk_buf_done(&bytes);
     http_response_done(&response);

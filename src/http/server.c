@@ -81,6 +81,9 @@ void http_exchange_respond(struct http_exchange *exchange, struct http_response 
 
     server->other_responses_count += !exchange->has_long_wait;
     answer_set(exchange, http_answer_pool_make(&server->answers, response, closes));
+    if (exchange->request.method == HTTP_HEAD) {
+        http_answer_for_head(exchange->answer);
+    }
 }
 
 enum MHD_Result http_server_send(struct http_exchange *exchange)
