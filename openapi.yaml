@@ -69,7 +69,7 @@ info:
     used, unless the parameter's description says otherwise. A `+` is decoded as a space.
 
     A query string with an invalid `%` escape or a `;` is rejected with `400 Bad Request`. A request target that is
-    neither a path nor an absolute HTTP URL is also rejected with `400 Bad Request`.
+    neither a path nor an absolute HTTP URL is also rejected with `400 Bad Request`, except in `OPTIONS *`.
 
     ## JSON request bodies
 
@@ -98,13 +98,18 @@ info:
 
     ## HTTP methods and unknown paths
 
-    An `OPTIONS` request for any documented path returns status 200 with a header such as
-    `Allow: OPTIONS,GET,PUT,DELETE`. An unsupported method, including `HEAD`, returns status 405 with the same header
-    and a text such as `method POST not allowed`.
+    `HEAD` works wherever a reading `GET` does, needs the same permissions, and returns the same status and headers. With
+    `index`, it blocks like `GET`. If `GET` would stream its response, as for a watch, the log, a backup or a very large
+    listing, the response to `HEAD` has no `Content-Length`, and the node closes the connection after the headers.
+
+    An `OPTIONS` request for any documented path returns status 200 with a header such as `Allow: OPTIONS,GET,HEAD`.
+    On `/healthz` and `/readyz` it has the status of `GET`, because HAProxy's default health check uses `OPTIONS`. An
+    unsupported method returns status 405 with the same header and a text such as `method POST not allowed; use PUT`.
 
     An unknown path returns status 404 with the text `Invalid URL path: not a recognized HTTP API endpoint`. If the
     path does not contain `/v1/`, the text is
-    `Invalid URL path: if attempting to use the HTTP API, ensure the path starts with '/v1/'`.
+    `Invalid URL path: if attempting to use the HTTP API, ensure the path starts with '/v1/'`. If a path fails only
+    because of a trailing slash, the response names the correct path.
 
     A path that is unknown only because of extra slashes or the segments `.` and `..`, such as `//v1/kv/a`, is
     redirected to the correct path. The status is 301 for `GET` and `HEAD`. Other methods get 308, so that the client
@@ -115,7 +120,7 @@ info:
     `check/pass`, `check/warn`, `check/fail`, `check/deregister`, `service/deregister`, `join` and `force-leave`. To
     disable these `GET` requests, set `get-writes` to `refuse`. A `GET` request for one of these operations is
     rejected with status 403 if it has an `Origin` header, a `Referer` header, or a `Sec-Fetch-Site` header other
-    than `none`.
+    than `none`. `HEAD` never writes, and gets status 405 there.
 
     ## Requests from browsers
 

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "api/methods.h"
 #include "base/assert.h"
 #include "base/text/parse.h"
 
@@ -230,16 +231,13 @@ static void too_large(bool reads, struct http_response *response)
 
 void answer_seal(enum http_method method, struct http_response *response)
 {
-    const bool reads = method == HTTP_GET || method == HTTP_HEAD || method == HTTP_OPTIONS;
+    const bool reads = methods_is_safe(method);
 
     if (rk_buf_status(&response->body) != RK_OK) {
         too_large(reads, response);
     }
     http_response_header_static(response, "Vary", "Accept-Encoding");
     http_response_header_static(response, default_policy, "allow");
-    if (method == HTTP_HEAD) {
-        rk_buf_reset(&response->body);
-    }
     if (response->status >= 400 && !reads && !has_header(response, "X-Raftkv-Outcome")) {
         http_response_header_static(response, "X-Raftkv-Outcome", "not-done");
     }

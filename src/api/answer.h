@@ -59,8 +59,8 @@ void answer_append_quoted(struct rk_buf *buf, const char *text);
 /* Appends a number with thousands separators: 120,310. */
 void answer_append_grouped(struct rk_buf *buf, uint64_t value);
 
-/* Finalizes a response; call it exactly once. Adds the common headers, drops the body for HEAD, and marks
- * a rejected write as not-done unless it already has an outcome. */
+/* Finalizes a response; call it exactly once. Adds the common headers, and marks a rejected write as not-done
+ * unless it already has an outcome. HEAD and status 304 keep their body, of which the server sends only the length. */
 void answer_seal(enum http_method method, struct http_response *response);
 
 #endif

@@ -9,8 +9,8 @@
 #include "api/cached.h"
 #include "api/conditions.h"
 #include "api/error.h"
+#include "api/methods.h"
 #include "api/read_options.h"
-#include "api/redirect.h"
 #include "api/request.h"
 #include "api/router.h"
 #include "api/warning.h"
@@ -79,60 +79,10 @@ static void seal(const struct api_call *call, struct http_response *response)
     }
 }
 
-static bool has_v1(struct rk_bytes path)
-{
-    for (uint32_t i = 0; i + 4 <= path.size; i++) {
-        const uint8_t *at = path.data + i;
-        if (at[0] == '/' && at[1] == 'v' && at[2] == '1' && at[3] == '/') {
-            return true;
-        }
-    }
-    return false;
-}
-
-static enum api_action unknown_route(const struct api_call *call,
-                                     const struct request_target *target,
-                                     struct http_response *response)
-{
-    if (!request_escapes_are_whole(target->path)) {
-        return answer_fault(call, REQUEST_MALFORMED, response);
-    }
-    if (redirect_to_clean_path(call->request->method, target, response)) {
-        return API_RESPOND;
-    }
-    return answer_text(response, 404,
-                       has_v1(target->path)
-                           ? "Invalid URL path: not a recognized HTTP API endpoint\n"
-                           : "Invalid URL path: if attempting to use the HTTP API, ensure the "
-                             "path starts with '/v1/'\n");
-}
-
-/* OPTIONS is answered for every path that is there; all else is a method that is not allowed. */
-static enum api_action other_method(const struct api_call *call, const struct api_route *route,
-                                    struct http_response *response)
-{
-    struct rk_buf allow;
-
-    rk_buf_init(&allow, 64);
-    route_append_allow(route, &allow);
-    rk_buf_append_byte(&allow, '\0');
-    RK_ASSERT(rk_buf_status(&allow) == RK_OK);
-    http_response_header(response, "Allow", (const char *)allow.data);
-    rk_buf_done(&allow);
-    if (call->request->method == HTTP_OPTIONS) {
-        return API_RESPOND;
-    }
-    answer_text_begin(response, 405);
-    rk_buf_append_text(&response->body, "method ");
-    rk_buf_append_text(&response->body, call->request->method_name);
-    rk_buf_append_text(&response->body, " not allowed");
-    return API_RESPOND;
-}
-
 /* What cannot be done once only is refused: who sends a token relies on it. */
 static bool token_check(struct api_call *call, struct http_response *response)
 {
-    const char *token = call->request->method == HTTP_GET
+    const char *token = methods_is_safe(call->request->method)
                             ? NULL
                             : http_request_header(call->request, "Idempotency-Key");
 
@@ -274,12 +224,13 @@ static enum api_action route_begin(struct api_call *call, const struct node_view
 }
 
 /* Any page can make a browser send a GET; the old clients that write so send none of these fields. */
-static bool get_may_write(const struct api_call *call, struct http_response *response)
+static bool get_may_write(const struct api_call *call, struct rk_bytes path,
+                          struct http_response *response)
 {
     const char *site = http_request_header(call->request, "Sec-Fetch-Site");
 
     if (call->options->refuses_get_writes) {
-        (void)other_method(call, call->route, response);
+        (void)methods_respond_other(call, path, response);
         return false;
     }
     if ((site != NULL && strcmp(site, "none") != 0) ||
@@ -300,18 +251,25 @@ static enum api_action begin(struct api_call *call, const struct node_view *node
     enum request_fault fault = request_split(call->request->target, &target);
 
     if (fault != REQUEST_OK) {
-        return answer_fault(call, fault, response);
+        const bool is_ping = /* RFC 9110 9.3.7 */
+            call->request->method == HTTP_OPTIONS && strcmp(call->request->target, "*") == 0;
+        return is_ping ? API_RESPOND : answer_fault(call, fault, response);
     }
     switch (route_find(target.path, call->request->method, &route, &rest)) {
     case ROUTE_UNKNOWN:
-        return unknown_route(call, &target, response);
+        return methods_respond_unknown(call, &target, response);
     case ROUTE_OTHER_METHODS:
-        return other_method(call, route, response);
+        if (!methods_is_probe(call, route)) {
+            return methods_respond_other(call, target.path, response);
+        }
+        methods_add_allow(call, target.path, response);
+        break;
     case ROUTE_FOUND:
         break;
     }
     call->route = route;
-    if (route->method != call->request->method && !get_may_write(call, response)) {
+    if (route->takes_get && call->request->method == HTTP_GET &&
+        !get_may_write(call, target.path, response)) {
         return API_RESPOND;
     }
     if (route->rest != NULL && (route->rest_is_key || route->rest_is_name)) {
@@ -407,7 +365,7 @@ static enum api_action judged_action(struct api_call *call, enum api_action acti
 {
     const bool is_refused = call->access->why.size > 0;
     const bool is_final =
-        action == API_RESTORE || (action == API_ADMIN && call->request->method != HTTP_GET);
+        action == API_RESTORE || (action == API_ADMIN && call->route->method != HTTP_GET);
 
     if (call->wants_refresh || ((is_refused || is_final) && api_waits_for_refresh(call))) {
         return refresh(call);

@@ -96,61 +96,55 @@ static bool path_matches(const struct api_route *route, struct rk_bytes path,
     return path.data[size - 1] == '/';
 }
 
-/* What `route_find` says of one table. */
-static enum route_match table_find(const struct api_route *route, struct rk_bytes path,
-                                   enum http_method method, const struct api_route **ret,
-                                   struct rk_bytes *ret_rest)
+/* The last rows of the ACL tables match every path under /v1/acl/. They are for the paths that no other row has. */
+static bool is_catch_all(const struct api_route *route)
 {
-    enum route_match match = ROUTE_UNKNOWN;
+    return route->is_of_acl && strcmp(route->path, "/v1/acl/") == 0;
+}
 
-    for (; route->path != NULL; route++) {
-        struct rk_bytes rest = {.data = NULL, .size = 0};
-        if (!path_matches(route, path, &rest)) {
-            continue;
+static enum route_match rows_find(struct rk_bytes path, enum http_method method,
+                                  const struct api_route **ret, struct rk_bytes *ret_rest)
+{
+    const struct api_route *other = NULL; /* the first row of the path */
+
+    for (uint32_t i = 0; i < TABLES_COUNT; i++) {
+        for (const struct api_route *route = tables[i]; route->path != NULL; route++) {
+            struct rk_bytes rest = {.data = NULL, .size = 0};
+            if (!path_matches(route, path, &rest) ||
+                (other != NULL && is_catch_all(route) && !is_catch_all(other))) {
+                continue;
+            }
+            if (route->method == method || (route->takes_get && method == HTTP_GET)) {
+                *ret = route;
+                *ret_rest = rest;
+                return ROUTE_FOUND;
+            }
+            other = other != NULL ? other : route;
         }
-        *ret = route;
-        if (route->method == method || (route->takes_get && method == HTTP_GET)) {
-            *ret_rest = rest;
-            return ROUTE_FOUND;
-        }
-        match = ROUTE_OTHER_METHODS;
     }
-    return match;
+    if (other == NULL) {
+        return ROUTE_UNKNOWN;
+    }
+    *ret = other;
+    return ROUTE_OTHER_METHODS;
 }
 
 enum route_match route_find(struct rk_bytes path, enum http_method method,
                             const struct api_route **ret, struct rk_bytes *ret_rest)
 {
-    enum route_match match = ROUTE_UNKNOWN;
-
-    for (uint32_t i = 0; i < TABLES_COUNT && match != ROUTE_FOUND; i++) {
-        const enum route_match found = table_find(tables[i], path, method, ret, ret_rest);
-        match = found == ROUTE_UNKNOWN ? match : found;
+    if (method != HTTP_HEAD) {
+        return rows_find(path, method, ret, ret_rest);
     }
-    return match;
+    const enum route_match match = rows_find(path, HTTP_GET, ret, ret_rest);
+    return match == ROUTE_FOUND && (*ret)->takes_get ? ROUTE_OTHER_METHODS : match;
 }
 
 const char *route_method_name(enum http_method method)
 {
-    static const char *const names[] = {[HTTP_GET] = "GET",
-                                        [HTTP_PUT] = "PUT",
-                                        [HTTP_DELETE] = "DELETE",
-                                        [HTTP_POST] = "POST",
-                                        [HTTP_PATCH] = "PATCH"};
+    static const char *const names[] = {
+        [HTTP_GET] = "GET",   [HTTP_PUT] = "PUT",   [HTTP_DELETE] = "DELETE",
+        [HTTP_POST] = "POST", [HTTP_HEAD] = "HEAD", [HTTP_PATCH] = "PATCH"};
 
     RK_ASSERT(method <= HTTP_PATCH && names[method] != NULL);
     return names[method];
-}
-
-void route_append_allow(const struct api_route *route, struct rk_buf *buf)
-{
-    const struct api_route *other = NULL;
-
-    rk_buf_append_text(buf, "OPTIONS");
-    for (uint32_t i = 0; (other = route_at(i)) != NULL; i++) {
-        if (strcmp(other->path, route->path) == 0) {
-            rk_buf_append_byte(buf, ',');
-            rk_buf_append_text(buf, route_method_name(other->method));
-        }
-    }
 }

@@ -127,14 +127,12 @@ enum route_match {
     ROUTE_UNKNOWN,       /* no such path; *ret is untouched */
 };
 
-/* Looks up a percent-encoded path. With ROUTE_FOUND, *ret_rest is the path's variable suffix. */
+/* Looks up a percent-encoded path. With ROUTE_FOUND, *ret_rest is the path's variable suffix. HEAD finds the
+ * row for GET, unless that row writes. */
 enum route_match route_find(struct rk_bytes path, enum http_method method,
                             const struct api_route **ret, struct rk_bytes *ret_rest);
 
-/* Appends the Allow value for the route's path: "OPTIONS," and its methods, without spaces. */
-void route_append_allow(const struct api_route *route, struct rk_buf *buf);
-
-/* Returns "GET", "PUT", etc. Only methods that routes use are supported. */
+/* Returns "GET", "PUT", etc. Supports HEAD and the methods that routes use. */
 const char *route_method_name(enum http_method method);
 
 #endif

@@ -253,17 +253,17 @@ def large(site):
 
 @case(32, "other methods are 405 with Allow, and OPTIONS lists them")
 def methods(site):
-    for method in ("HEAD", "POST", "PATCH"):
+    for method in ("POST", "PATCH"):
         answer = site.ask(method, "kv/k")
-        same((answer.status, answer.header("Allow")), (405, "OPTIONS,GET,PUT,DELETE"), str(answer))
-        if method != "HEAD":
-            answer.is_text(405, f"method {method} not allowed")
+        same(answer.header("Allow"), "OPTIONS,GET,HEAD,PUT,DELETE", str(answer))
+        answer.text_begins(405, f"method {method} not allowed")
     answer = site.ask("OPTIONS", "kv/k").is_empty(200)
-    same(answer.header("Allow"), "OPTIONS,GET,PUT,DELETE", "Allow")
+    same(answer.header("Allow"), "OPTIONS,GET,HEAD,PUT,DELETE", "Allow")
     for path in ("txn", "session/create", "session/renew/x", "session/destroy/x"):
         same(site.ask("GET", path).is_text(405, "method GET not allowed").header("Allow"), "OPTIONS,PUT", path)
     for path in ("session/list", "status/leader", "agent/self"):
-        same(site.ask("PUT", path).is_text(405, "method PUT not allowed").header("Allow"), "OPTIONS,GET", path)
+        answer = site.ask("PUT", path).is_text(405, "method PUT not allowed")
+        same(answer.header("Allow"), "OPTIONS,GET,HEAD", path)
 
 
 @case(33, "unknown paths are 404, and the text says which kind")

@@ -110,9 +110,6 @@ static void check_answer(const struct http_request *request, const struct http_r
     RK_ASSERT(header(response, "X-Consul-Default-Acl-Policy") != NULL);
     RK_ASSERT((header(response, "X-Raftkv-Outcome") != NULL) ==
               (response->status >= 400 && !reads));
-    if (request->method == HTTP_HEAD) {
-        RK_ASSERT(response->body.size == 0);
-    }
     check_json(response);
 }
 
@@ -225,7 +222,7 @@ static void finish_read(struct api_call *call, const struct node_view *node,
     }
     RK_ASSERT(response->status == 200 || response->status == 404 || response->status == 409);
     RK_ASSERT((header(response, "X-Consul-Index") != NULL) ==
-              (call->request->method == HTTP_GET && has_index));
+              (call->route->method == HTTP_GET && has_index));
     RK_ASSERT(header(response, "X-Consul-Knownleader") != NULL);
     RK_ASSERT(header(response, "X-Consul-Lastcontact") != NULL);
 }

@@ -42,8 +42,10 @@ static void encode(const struct client_request *request, const struct wire_envel
         .body = http->body,
     };
 
-    RK_ASSERT(strlen(http->method_name) <= WIRE_METHOD_SIZE_MAX);
-    memcpy(admin.method, http->method_name, strlen(http->method_name) + 1);
+    /* This node needs the body of the leader's response for its length, and 0.4.0 rejects HEAD. */
+    const char *method = http->method == HTTP_HEAD ? "GET" : http->method_name;
+    RK_ASSERT(strlen(method) <= WIRE_METHOD_SIZE_MAX);
+    memcpy(admin.method, method, strlen(method) + 1);
     rk_buf_init(body, RK_PEER_BODY_SIZE_MAX);
     wire_encode_admin(&admin, body);
 }

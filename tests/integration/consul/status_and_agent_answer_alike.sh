@@ -44,8 +44,8 @@ for i in 1 2 3; do
     expect_status 500
     says $i GET '/v1/kv/k?stale&consistent' 400 \
         'Cannot specify ?stale with ?consistent, conflicting semantics.'
-    says $i POST /v1/kv/k 405 'method POST not allowed'
-    [ "$(header Allow)" = OPTIONS,GET,PUT,DELETE ] || fail "node $i: Allow $(header Allow)"
+    says $i POST /v1/kv/k 405 'method POST not allowed; use PUT'
+    [ "$(header Allow)" = OPTIONS,GET,HEAD,PUT,DELETE ] || fail "node $i: Allow $(header Allow)"
     http GET "$(url $i)/v1/nope"
     [ "$STATUS" = 404 ] || fail "node $i: /v1/nope: $STATUS"
     grep -q 'Invalid URL path: not a recognized HTTP API endpoint' <<<"$BODY" ||

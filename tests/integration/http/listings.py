@@ -292,7 +292,7 @@ def large_responses_are_compressed(client: Client) -> None:
     assert packed == client.get(path, "gzip") and plain == client.get(path)
     assert "Content-Encoding" not in client.get("kv/medium/?recurse&limit=3", "gzip").headers
     head = client.send("HEAD", path, encoding="gzip").receive()
-    assert head.status == 405 and "Content-Encoding" not in head.headers
+    assert head == packed._replace(body=b"")
     assert gzip.decompress(client.get("session/list", "gzip").body) == client.get("session/list").body
 
     # Only blocking queries cache a single key. Random bytes are sent as they are, and their base64 shrinks.

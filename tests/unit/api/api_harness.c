@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/frame.h"
 #include "base/heap.h"
+#include "base/net/http_status.h"
 #include "base/text/parse.h"
 
 struct harness harness;
@@ -203,6 +204,9 @@ const struct answer *send_bytes(const char *method, const char *target, struct r
     api_end(&call);
     harness.answer.status = response->status;
     body_take(response);
+    if (request.method == HTTP_HEAD || response->status == HTTP_STATUS_NOT_MODIFIED) {
+        harness.answer.body[0] = '\0'; /* the server sends only body_size */
+    }
     const struct rk_buf long_value = response->long_value; /* a header, and read later */
     rk_buf_init(&response->long_value, 0);
     http_response_done(response);

@@ -176,7 +176,11 @@ START_TEST(health_and_readiness_give_their_reason)
              "no leader");
     expect("GET", "/healthz", "", 503, "disk loop stuck for 3000 ms");
     expect("GET", "/readyz", "", 503, "no leader");
-    expect("HEAD", "/readyz", "", 405, "");
+    expect("HEAD", "/healthz", "", 503, "");
+    expect("HEAD", "/readyz", "", 503, "");
+    expect("OPTIONS", "/healthz", "", 503, "disk loop stuck for 3000 ms");
+    expect("OPTIONS", "/readyz", "", 503, "no leader");
+    ck_assert_str_eq(header("Allow"), "OPTIONS,GET,HEAD");
 }
 END_TEST
 
