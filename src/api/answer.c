@@ -4,6 +4,7 @@
 
 #include "api/methods.h"
 #include "base/assert.h"
+#include "base/net/http_status.h"
 #include "base/text/parse.h"
 
 _Static_assert(8 * RK_KEY_SIZE_MAX + RK_VALUE_SIZE_MAX / 3 * 4 + 1024 <= ANSWER_BODY_SIZE_MAX,
@@ -229,12 +230,28 @@ static void too_large(bool reads, struct http_response *response)
     }
 }
 
+/* A 304 response keeps its body only for the length (RFC 9110 15.4.5). */
+static void remove_content_type(struct http_response *response)
+{
+    uint32_t kept = 0;
+
+    for (uint32_t i = 0; i < response->headers_count; i++) {
+        if (strcmp(response->headers[i].name, "Content-Type") != 0) {
+            response->headers[kept++] = response->headers[i];
+        }
+    }
+    response->headers_count = kept;
+}
+
 void answer_seal(enum http_method method, struct http_response *response)
 {
     const bool reads = methods_is_safe(method);
 
     if (rk_buf_status(&response->body) != RK_OK) {
         too_large(reads, response);
+    }
+    if (response->status == HTTP_STATUS_NOT_MODIFIED) {
+        remove_content_type(response);
     }
     http_response_header_static(response, "Vary", "Accept-Encoding");
     http_response_header_static(response, default_policy, "allow");

@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/heap.h"
+#include "base/net/http_status.h"
 
 enum {
     STREAM_BLOCK_SIZE = 64 * 1024,
@@ -51,6 +52,21 @@ void http_answer_for_head(struct http_answer *answer)
     }
 }
 
+bool http_answer_lacks_length(const struct http_response *response)
+{
+    return response->status == HTTP_STATUS_NOT_MODIFIED && response->body.size == 0;
+}
+
+/* NOLINTNEXTLINE(readability-non-const-parameter): the library defines the signature. */
+static ssize_t nothing_read(void *context, uint64_t position, char *data, size_t size)
+{
+    (void)context;
+    (void)position;
+    (void)data;
+    (void)size;
+    return MHD_CONTENT_READER_END_OF_STREAM;
+}
+
 /* Takes body or stream out of *response. */
 static struct MHD_Response *answer_of_body(struct http_response *response,
                                            struct http_answer *answer)
@@ -63,6 +79,13 @@ static struct MHD_Response *answer_of_body(struct http_response *response,
         return MHD_create_response_from_callback(
             MHD_SIZE_UNKNOWN, stream->is_mostly_idle ? IDLE_STREAM_BLOCK_SIZE : STREAM_BLOCK_SIZE,
             stream_read, stream, stream_close);
+    }
+    if (http_answer_lacks_length(response)) {
+        struct MHD_Response *mhd =
+            MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, 1, nothing_read, NULL, NULL);
+        RK_ASSERT(mhd != NULL);
+        omit_length(mhd);
+        return mhd;
     }
     if (response->body.size == 0) {
         return MHD_create_response_from_buffer(0, nothing, MHD_RESPMEM_PERSISTENT);

@@ -25,6 +25,9 @@ struct http_answer {
 /* Moves the body or stream out of *response and releases *response. The caller owns the result. A header
  * with a line break in its value is omitted. */
 struct http_answer *http_answer_new(struct http_response *response, bool closes_connection);
+/* A 304 response should have the body of the 200 response, of which only the length is sent. libmicrohttpd can omit the
+ * length only by closing the connection. Returns true for a 304 without a body, which is sent that way. */
+bool http_answer_lacks_length(const struct http_response *response);
 /* Prepares an answer for a HEAD request. The library sends the length of a body and omits its bytes. A stream is never
  * read, and its connection is closed after the headers. */
 void http_answer_for_head(struct http_answer *answer);

@@ -53,6 +53,7 @@ static uintptr_t shared_address_of(const struct http_response *response)
 static bool can_be_spared(const struct http_response *response)
 {
     if (response->stream != NULL || response->is_bulk || response->long_value.data != NULL ||
+        http_answer_lacks_length(response) ||
         (response->body.size > SPARE_BODY_SIZE_MAX && response->body_owner == NULL) ||
         response->arena_size > SPARE_VALUES_SIZE_MAX ||
         response->headers_count > SPARE_HEADERS_MAX) {

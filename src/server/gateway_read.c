@@ -158,6 +158,13 @@ static void finish_large(const struct reading *reading, struct http_response *re
     gateway_respond(call, response);
 }
 
+/* Only a route with its own data_index() puts the request's conditions into the cache key. */
+static bool may_keep(const struct call *call, uint32_t status)
+{
+    return status == HTTP_STATUS_OK || status == HTTP_STATUS_NOT_FOUND ||
+           (status == HTTP_STATUS_NOT_MODIFIED && call->api.route->data_index != NULL);
+}
+
 static void render(const struct reading *reading)
 {
     struct call *call = reading->call;
@@ -180,7 +187,7 @@ static void render(const struct reading *reading)
         gateway_wait(call, NULL);
         return;
     }
-    if (reading->identity.size > 0 && (response.status == 200 || response.status == 404)) {
+    if (reading->identity.size > 0 && may_keep(call, response.status)) {
         entry_add(reading);
         root_let_go(reading);
         gateway_render_keep(call, &response);

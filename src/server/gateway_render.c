@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/min.h"
+#include "base/net/http_status.h"
 #include "server/accept_encoding.h"
 #include "server/gateway_internal.h"
 
@@ -67,7 +68,8 @@ static void send_entry(struct call *call, bool is_compressed)
     call->read.entry = NULL;
     http_response_init(&response, 0);
     answer_copy_head(&response, &entry->head, &loop->view);
-    if (is_compressed) {
+    /* A cache would apply the headers of a 304 to its stored body, which may be uncompressed. */
+    if (is_compressed && response.status != HTTP_STATUS_NOT_MODIFIED) {
         http_response_header_static(&response, "Content-Encoding", "gzip");
         etag_mark_compressed(&response);
     }

@@ -72,9 +72,8 @@ static enum api_action ui_begin(struct api_call *call, const struct node_view *n
     headers_add(file, response);
     if (conditions_client_has(call, file->etag)) {
         response->status = 304;
-    } else {
-        rk_buf_append(&response->body, file->data, file->size);
     }
+    rk_buf_append(&response->body, file->data, file->size);
     return API_RESPOND;
 }
 
