@@ -7598,15 +7598,48 @@ paths:
       operationId: root
       security: []
       summary: Identify the server
-      description: Returns a short text with status 200, for monitoring tools that poll the root path.
+      description: |
+        Returns the version and a few paths to start with. A browser is redirected to the web UI.
       responses:
         "200":
-          description: The product name and version.
+          description: The product name and version on the first line, followed by a list of paths.
           content:
             text/plain; charset=utf-8:
               schema:
                 type: string
-              example: "RaftKV 0.4.0\n"
+              example: |
+                RaftKV 0.4.0
+
+                /v1/kv/?keys          list the keys
+                /v1/kv/KEY?raw        read a value; PUT stores one
+                /v1/catalog/services  list the services
+                /healthz, /readyz     liveness and readiness
+                /openapi.yaml         the whole API
+                /ui/                  the web UI
+        "302":
+          description: |
+            The `Accept` header contains `text/html`. The location is the relative URL `ui/`, which also works behind a
+            proxy that adds a path prefix.
+        "400":
+          $ref: "#/components/responses/BadRead"
+
+  /openapi.yaml:
+    get:
+      tags: [other]
+      operationId: openapi
+      security: []
+      summary: Download the API description
+      description: |
+        RaftKV extension. Returns the OpenAPI document of the version that the node runs. No ACL token is required.
+      responses:
+        "200":
+          description: The document, with an `ETag` header.
+          content:
+            application/yaml:
+              schema:
+                type: string
+        "304":
+          description: The document's `ETag` matches the `If-None-Match` header.
         "400":
           $ref: "#/components/responses/BadRead"
 

@@ -1,5 +1,5 @@
 #!/bin/sh
-# embed.sh FILE... -- prints the C source of `ui_files` (files.h), with POSIX tools alone.
+# embed.sh NAME FILE... -- prints the C source of the array NAME (files.h), with POSIX tools alone.
 set -eu
 
 type_of() {
@@ -8,12 +8,14 @@ type_of() {
     *.css) echo 'text/css; charset=utf-8' ;;
     *.js) echo 'text/javascript; charset=utf-8' ;;
     *.svg) echo 'image/svg+xml' ;;
+    *.yaml) echo 'application/yaml' ;;
     *) echo "embed.sh: no Content-Type is known for $1" >&2 && exit 1 ;;
     esac
 }
 
 echo '#include "ui/files.h"'
-echo 'const struct ui_file ui_files[] = {'
+echo "const struct ui_file $1[] = {"
+shift
 for file in "$@"; do
     type=$(type_of "$file")
     sum=$(cksum <"$file")

@@ -1,4 +1,4 @@
-/* files.h -- the web UI's files, which embed.sh compiles into the program.
+/* files.h -- the web UI's files and openapi.yaml, which embed.sh compiles into the program.
  *
  * Thread: any; the data is constant. */
 #ifndef RK_UI_FILES_H
@@ -12,7 +12,8 @@ struct ui_file {
     unsigned long size; /* bytes */
 };
 
-/* Ends with an entry whose name is NULL. */
+/* Both end with an entry whose name is NULL. */
 extern const struct ui_file ui_files[];
+extern const struct ui_file openapi_files[];
 
 #endif

@@ -9,7 +9,7 @@ import sys
 from asker import NAMED, ROOT, Token, ask, bootstrap, done, send
 from harness.waiting import wait_for
 
-OPEN = (r"GET /(|ui/|healthz|readyz|v1/status/\w+|v1/agent/version|v1/catalog/datacenters)"
+OPEN = (r"GET /(|ui/|openapi.yaml|healthz|readyz|v1/status/\w+|v1/agent/version|v1/catalog/datacenters)"
         r"|\w+ /v1/(acl/|acl/bootstrap|acl/login|acl/oidc/.*|internal/ui/oidc-auth-methods|agent/token/)")
 # Deliberately duplicates the route table, to catch mistakes in it.
 FIXED = {"GET /v1/history/config": "operator:read", "PUT /v1/history/config": "operator:write",

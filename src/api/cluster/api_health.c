@@ -34,18 +34,8 @@ static enum api_action readyz_begin(struct api_call *call, const struct node_vie
     return action;
 }
 
-/* Health checks of old client suites poll it. */
-static enum api_action root_begin(struct api_call *call, const struct node_view *node,
-                                  struct http_response *response)
-{
-    (void)call;
-    (void)node;
-    return answer_text(response, 200, "RaftKV " PACKAGE_VERSION "\n");
-}
-
 const struct api_route health_routes[] = {
     {.method = HTTP_GET, .path = "/healthz", .needs = NEEDS_NOTHING, .begin = healthz_begin},
     {.method = HTTP_GET, .path = "/readyz", .needs = NEEDS_NOTHING, .begin = readyz_begin},
-    {.method = HTTP_GET, .path = "/", .needs = NEEDS_NOTHING, .begin = root_begin},
     {.path = NULL},
 };

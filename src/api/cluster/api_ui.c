@@ -1,4 +1,4 @@
-/* Serves the web UI's static files. They need no token: the UI fetches all data through the API. */
+/* Serves the root page, openapi.yaml and the web UI's static files. They need no token: the UI fetches all data through the API. */
 #include <string.h>
 
 #include "api/answer.h"
@@ -6,6 +6,7 @@
 #include "api/extra.h"
 #include "api/request.h"
 #include "api/router.h"
+#include "base/net/http_status.h"
 #include "ui/files.h"
 
 /* With Trusted Types and no policy, the browser refuses to parse any string as markup. */
@@ -29,7 +30,8 @@ static const struct ui_file *file_find(struct rk_bytes name)
     return NULL;
 }
 
-static void headers_add(const struct ui_file *file, struct http_response *response)
+static enum api_action file_respond(const struct api_call *call, const struct ui_file *file,
+                                    struct http_response *response)
 {
     http_response_header_static(response, "Content-Type", file->type);
     http_response_header_static(response, "ETag", file->etag);
@@ -38,6 +40,11 @@ static void headers_add(const struct ui_file *file, struct http_response *respon
     http_response_header_static(response, "X-Content-Type-Options", "nosniff");
     http_response_header_static(response, "Referrer-Policy", "no-referrer");
     http_response_header_static(response, "Cross-Origin-Resource-Policy", "same-origin");
+    if (conditions_client_has(call, file->etag)) {
+        response->status = HTTP_STATUS_NOT_MODIFIED;
+    }
+    rk_buf_append(&response->body, file->data, file->size);
+    return API_RESPOND;
 }
 
 static bool lacks_slash(const struct api_call *call)
@@ -69,12 +76,37 @@ static enum api_action ui_begin(struct api_call *call, const struct node_view *n
     if (file == NULL) {
         return answer_text(response, 404, "No such file; the page is at /ui/\n");
     }
-    headers_add(file, response);
-    if (conditions_client_has(call, file->etag)) {
-        response->status = 304;
+    return file_respond(call, file, response);
+}
+
+static enum api_action openapi_begin(struct api_call *call, const struct node_view *node,
+                                     struct http_response *response)
+{
+    (void)node;
+    return file_respond(call, &openapi_files[0], response);
+}
+
+/* The health checks of old client suites poll the root, and expect status 200. */
+static enum api_action root_begin(struct api_call *call, const struct node_view *node,
+                                  struct http_response *response)
+{
+    static const char links[] = "RaftKV " PACKAGE_VERSION "\n"
+                                "\n"
+                                "/v1/kv/?keys          list the keys\n"
+                                "/v1/kv/KEY?raw        read a value; PUT stores one\n"
+                                "/v1/catalog/services  list the services\n"
+                                "/healthz, /readyz     liveness and readiness\n"
+                                "/openapi.yaml         the whole API\n"
+                                "/ui/                  the web UI\n";
+    const char *accept = http_request_header(call->request, "Accept");
+
+    (void)node;
+    http_response_header_static(response, "Vary", "Accept");
+    if (accept == NULL || strstr(accept, "text/html") == NULL) {
+        return answer_text(response, HTTP_STATUS_OK, links);
     }
-    rk_buf_append(&response->body, file->data, file->size);
-    return API_RESPOND;
+    http_response_header_static(response, "Location", "ui/"); /* relative, as in ui_begin() */
+    return answer_text(response, HTTP_STATUS_FOUND, links);
 }
 
 const struct api_route ui_routes[] = {
@@ -84,5 +116,7 @@ const struct api_route ui_routes[] = {
      .rest = "path",
      .rest_is_name = true,
      .begin = ui_begin},
+    {.method = HTTP_GET, .path = "/openapi.yaml", .needs = NEEDS_NOTHING, .begin = openapi_begin},
+    {.method = HTTP_GET, .path = "/", .needs = NEEDS_NOTHING, .begin = root_begin},
     {.path = NULL},
 };

@@ -184,9 +184,19 @@ START_TEST(health_and_readiness_give_their_reason)
 }
 END_TEST
 
-START_TEST(the_root_answers_something_short)
+START_TEST(the_root_gives_links_or_leads_to_the_ui)
 {
-    expect("GET", "/", "", 200, "RaftKV " PACKAGE_VERSION "\n");
+    static const struct http_field curl = {"Accept", "*/*"};
+    static const struct http_field browser = {"Accept", "text/html,*/*;q=0.8"};
+
+    expect_containing("GET", "/", "", 200, "RaftKV " PACKAGE_VERSION "\n");
+    harness.headers = &curl;
+    harness.headers_count = 1;
+    expect_containing("GET", "/", "", 200, "\n/openapi.yaml ");
+    harness.headers = &browser;
+    ck_assert_uint_eq(get("/")->status, 302);
+    ck_assert_str_eq(header("Location"), "ui/");
+    ck_assert_str_eq(header("Vary"), "Accept");
 }
 END_TEST
 
@@ -216,6 +226,6 @@ TEST_SUITE(api_status)
     tcase_add_test(tcase, a_snapshot_on_its_way_is_progress_too);
     tcase_add_test(tcase, a_full_house_of_members_fits_the_answer);
     tcase_add_test(tcase, health_and_readiness_give_their_reason);
-    tcase_add_test(tcase, the_root_answers_something_short);
+    tcase_add_test(tcase, the_root_gives_links_or_leads_to_the_ui);
     tcase_add_test(tcase, case_63_access_control_is_off);
 }
