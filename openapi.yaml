@@ -85,7 +85,7 @@ info:
     response has an `X-Raftkv-Warning` header of at most 500 bytes, and the node logs the event `input_ignored`:
 
     ```text
-    X-Raftkv-Warning: parameter "cass" is ignored; field "Check.Intervall" is ignored
+    X-Raftkv-Warning: parameter "flgas" is ignored; field "Check.Intervall" is ignored
     ```
 
     The header also reports known input that has no effect, such as `separator` without `keys`, an `Index` in a `set`
@@ -95,6 +95,14 @@ info:
     `CreateIndex`, or an option that the response satisfies anyway, such as `stale` or `ns=default`. A new session
     is an exception: an unknown field such as `"LockDelya": "0s"` is reported, because the default is not zero. Fields
     are not reported if the node rejects the body.
+
+    A write never ignores a *guard*: `cas`, `acquire`, `release`, `expect`, `dry-run` or `keep-tokens`. If the operation
+    does not support the guard, or if an unknown parameter resembles a guard or a conditional header, the write is rejected
+    with status 400. An unsupported `dry-run=false` causes only a warning.
+
+    ```text
+    Unknown parameter "aquire": did you mean "acquire"?
+    ```
 
     ## HTTP methods and unknown paths
 

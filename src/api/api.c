@@ -9,6 +9,7 @@
 #include "api/cached.h"
 #include "api/conditions.h"
 #include "api/error.h"
+#include "api/guards.h"
 #include "api/methods.h"
 #include "api/read_options.h"
 #include "api/request.h"
@@ -122,7 +123,8 @@ static bool parameters_are_good(struct api_call *call, struct http_response *res
 
     return (call->route->finish_read == NULL || rest_check(call, response)) &&
            parameters_check(call, PARAMETERS_READ, response) && rest_check(call, response) &&
-           parameters_check(call, call->route->parameters, response);
+           parameters_check(call, call->route->parameters, response) &&
+           (call->fields_count == 0 || guards_check(call, response));
 }
 
 /* A fault is told before anybody waits for what would have been listed. */

@@ -8,9 +8,9 @@ cluster_new 1
 cluster_start
 
 for _ in 1 2 3; do
-    http PUT "$(url 1)/v1/kv/k?cass=hunter2" -d v
+    http PUT "$(url 1)/v1/kv/k?flgas=hunter2" -d v
     expect_status 200
-    [ "$(header X-Raftkv-Warning)" = 'parameter "cass" is ignored' ] || fail "headers: $HEADERS"
+    [ "$(header X-Raftkv-Warning)" = 'parameter "flgas" is ignored' ] || fail "headers: $HEADERS"
 done
 index=$(header X-Consul-Index)
 
@@ -30,6 +30,6 @@ echo '[{"KV": {"Verb": "set", "Key": "k", "vaule": "hunter2"}}]' |
 grep -qF 'raftkv: warning: field "[0].KV.vaule" is ignored' "$WORK/stderr" || fail "$(<"$WORK/stderr")"
 
 log_comes_to_say 1 'event=input_ignored method=PUT route=/v1/txn client=.*vaule'
-[ "$(grep -c 'event=input_ignored.*cass' "$WORK/n1.log")" = 1 ] || fail "expected one line for three requests"
+[ "$(grep -c 'event=input_ignored.*flgas' "$WORK/n1.log")" = 1 ] || fail "expected one line for three requests"
 log_says 1 hunter2 && fail "the log contains a value"
 finish

@@ -49,7 +49,7 @@ static const struct {
      "\"ttl\",\"CreateIndex\":7}}",
      NULL},
     /* Parameters. */
-    {"PUT", "/v1/kv/k?cass=0", "v", PARAM("cass")},
+    {"PUT", "/v1/kv/k?flgas=0", "v", PARAM("flgas")},
     {"GET", "/v1/kv/?keys&recures&recures", "", PARAM("recures")},
     {"GET", "/v1/status/leader?stale&wait=1s&index=0&ns=default&token=t&pretty", "", NULL},
     /* Names are escaped, and cut where a secret may begin. */
