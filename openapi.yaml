@@ -79,6 +79,10 @@ info:
     Field names are case-insensitive and are compared after escape sequences have been decoded. If a field is
     repeated, the last value is used. A field whose value is `null` is treated as absent.
 
+    A duration is a string with a unit, such as `"30s"`. If the unit is missing, in a body or in a parameter, the error says so.
+    As in Consul, health checks and ACL objects also accept a JSON number of nanoseconds. A number below one millisecond, such as
+    `"TTL": 30`, causes a warning in a registration or an ACL object.
+
     ## Ignored input
 
     Unless an operation says otherwise, an unknown parameter or body field does not make a request fail. Instead, the
@@ -8919,7 +8923,7 @@ components:
             limit:
               value: Invalid limit "0", must be between [1=10000]
             max_stale:
-              value: Invalid max_stale value "10"
+              value: 'Invalid max_stale value "10"; 10 has no unit: write "10s" for seconds, or use ms, m or h'
             stale:
               value: Cannot specify ?stale with ?consistent, conflicting semantics.
             cached:

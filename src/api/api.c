@@ -8,6 +8,7 @@
 #include "api/browser.h"
 #include "api/cached.h"
 #include "api/conditions.h"
+#include "api/duration_hints.h"
 #include "api/error.h"
 #include "api/guards.h"
 #include "api/methods.h"
@@ -193,6 +194,8 @@ static enum api_action handler_begin(struct api_call *call, const struct node_vi
         call->wants_refresh || (call->access != NULL && call->access->why.size > 0);
     if (!is_stopped && (action != API_RESPOND || response->status == 200)) {
         warning_check_body(call, &usage);
+    } else if (!is_stopped && usage.marks != NULL) {
+        duration_hints_explain(&usage.root, response);
     }
     rk_json_usage_done(&usage);
     return action;

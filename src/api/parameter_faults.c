@@ -1,6 +1,8 @@
 /* Error responses for invalid query parameters on all routes. Clients match these texts, so they reproduce
  * the Go error messages that Consul returns. */
 #include "api/answer.h"
+#include "api/duration_hints.h"
+#include "api/extra.h"
 #include "api/parameters.h"
 #include "api/request.h"
 #include "base/text/parse.h"
@@ -97,6 +99,14 @@ static const struct fault {
     [API_PARAMETER_passing] = {.status = 400, .text = "Invalid value for ?passing"},
 };
 
+/* Only a DURATION has a signed field. */
+static const bool parameter_is_duration[API_PARAMETERS_COUNT] = {
+#define API_ROW(member, name, type) \
+    _Generic((API_MEMBER_##type){0}, int64_t : true, default : false),
+    API_PARAMETERS(API_ROW)
+#undef API_ROW
+};
+
 bool parameters_check(const struct api_call *call, parameter_set which,
                       struct http_response *response)
 {
@@ -113,6 +123,9 @@ bool parameters_check(const struct api_call *call, parameter_set which,
         faults[first].say(call, value, response);
     } else {
         respond_out_of_range(first, value, response);
+    }
+    if (parameter_is_duration[first]) {
+        (void)duration_hints_append(extra_bytes(value), &response->body);
     }
     return false;
 }

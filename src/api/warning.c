@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/duration_hints.h"
 #include "api/request.h"
 #include "api/router.h"
 #include "base/ascii.h"
@@ -235,6 +236,7 @@ void warning_check_body(struct api_call *call, const struct rk_json_usage *usage
 {
     if (usage->marks != NULL) {
         rk_json_usage_visit(usage, visit_field, call);
+        duration_hints_warn(call, &usage->root);
     } else if (!is_empty_body(call->request->body)) {
         warning_add(call, "the request body is ignored");
     }

@@ -203,7 +203,7 @@ def bad_reads(site):
     for index in ("abc", "-1", "%2B5", "%205", "0x1", "18446744073709551616"):
         site.get("c28", f"index={index}").is_text(400, "Invalid index")
     for wait in ("10", "1d", "1S", "10%20s", "1e3s", "9999999h"):
-        site.get("c28", f"wait={wait}").is_text(400, "Invalid wait time")
+        site.get("c28", f"wait={wait}").text_begins(400, "Invalid wait time")
     site.get("c28", "stale&consistent").is_text(
         400, "Cannot specify ?stale with ?consistent, conflicting semantics.")
     site.get("c28", "cached&consistent").is_text(

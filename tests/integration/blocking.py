@@ -139,7 +139,7 @@ def case_27(node):
 
 
 def case_28(node):
-    for query, text in (("index=abc", b"Invalid index"), ("wait=10", b"Invalid wait time")):
+    for query, text in (("index=abc", b"Invalid index"), ("wait=1d", b"Invalid wait time")):
         status, _, body = ask("GET", node.watched + "k?" + query)
         check((status, body) == (400, text), f"{query}: {status} {body}")
 

@@ -78,7 +78,7 @@ START_TEST(what_cannot_be_waited_for_is_refused)
         (void)snprintf(target, sizeof(target), "/v1/kv/k?index=%s", indexes[i]);
         expect("GET", target, "", 400, "Invalid index");
     }
-    expect("GET", "/v1/kv/k?index=1&wait=10", "", 400, "Invalid wait time");
+    expect_containing("GET", "/v1/kv/k?index=1&wait=10", "", 400, "Invalid wait time");
     expect("GET", "/v1/kv/k?wait=1d", "", 400, "Invalid wait time");
 }
 END_TEST

@@ -271,13 +271,14 @@ START_TEST(case_28_malformed_blocking_parameters)
     expect("GET", "/v1/kv/k?index=-1", "", 400, "Invalid index");
     expect("GET", "/v1/kv/k?index=+5", "", 400, "Invalid index");
     expect("GET", "/v1/kv/k?index=18446744073709551616", "", 400, "Invalid index");
-    expect("GET", "/v1/kv/k?wait=10", "", 400, "Invalid wait time");
+    expect_containing("GET", "/v1/kv/k?wait=10", "", 400, "Invalid wait time");
     expect("GET", "/v1/kv/k?wait=1d&index=1", "", 400, "Invalid wait time");
     expect("GET", "/v1/kv/k?stale&consistent", "", 400,
            "Cannot specify ?stale with ?consistent, conflicting semantics.");
     expect("GET", "/v1/kv/k?cached&consistent", "", 400,
            "Cannot specify ?cached with ?consistent, conflicting semantics.");
-    expect("GET", "/v1/kv/k?stale&max_stale=10", "", 400, "Invalid max_stale value \"10\"");
+    expect_containing("GET", "/v1/kv/k?stale&max_stale=10", "", 400,
+                      "Invalid max_stale value \"10\"");
     expect("GET", "/v1/kv/k?max_stale=-5s", "", 400, "Invalid max_stale value \"-5s\"");
 }
 END_TEST

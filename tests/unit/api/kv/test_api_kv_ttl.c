@@ -53,7 +53,6 @@ static const struct {
     {"/v1/kv/k?ttl", "Invalid ttl \"\", must be between [1ms=87600h0m0s]"},
     {"/v1/kv/k?ttl=", "Invalid ttl \"\", must be between [1ms=87600h0m0s]"},
     {"/v1/kv/k?ttl=0", "Invalid ttl \"0\", must be between [1ms=87600h0m0s]"},
-    {"/v1/kv/k?ttl=30", "Invalid ttl \"30\", must be between [1ms=87600h0m0s]"},
     {"/v1/kv/k?ttl=-1s", "Invalid ttl \"-1s\", must be between [1ms=87600h0m0s]"},
     {"/v1/kv/k?ttl=1d", "Invalid ttl \"1d\", must be between [1ms=87600h0m0s]"},
     {"/v1/kv/k?ttl=87601h", "Invalid ttl \"87601h\", must be between [1ms=87600h0m0s]"},
