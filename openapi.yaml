@@ -406,8 +406,9 @@ paths:
         **Conditions (RaftKV extension).** `If-Match` and `If-None-Match` are evaluated atomically with the write, and a false
         condition gives status 412. They cannot be combined with `acquire`, `release` or `rename`.
 
-        **Locks.** With `acquire`, the request writes the value and locks the key. The response is `false` if the
-        session does not exist, another session holds the lock, or a lock delay is in effect. A successful response
+        **Locks.** With `acquire`, the request writes the value and locks the key. The response is `false` if another
+        session holds the lock or a lock delay is in effect. If the session has ended or never existed, the request
+        fails with status 500 and the text `invalid session "ID"`, as in Consul. A successful response
         has a fencing token in `X-Raftkv-Fence`. `LockIndex` increases each time the lock gets a new holder. With
         `release`, the request writes the value and unlocks the key. A release returns `false` if the session does
         not hold the lock. Locks are advisory: they do not prevent ordinary writes or deletions.
