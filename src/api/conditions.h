@@ -23,7 +23,7 @@ bool conditions_refuse_all(const struct api_call *call, struct http_response *re
 bool conditions_client_has(const struct api_call *call, const char *etag);
 
 /* Evaluates If-Match and If-None-Match. `etag` is strong, or NULL if the item does not exist. Returns false, with a
- * 304 or 412 in the response, if a condition is false. */
+ * 304 or 412 in the response, if a condition is false. A read must have rendered its body, which a 304 keeps. */
 bool conditions_hold(const struct api_call *call, const char *etag, struct http_response *response);
 
 /* Continues the hash `state` with the conditions. Returns it unchanged if the request has none. */

@@ -81,6 +81,10 @@ enum api_action methods_respond_other(const struct api_call *call, struct rk_byt
 {
     methods_add_allow(call, path, response);
     if (call->request->method == HTTP_OPTIONS) {
+        const struct api_route *patch = route_of(call, path, HTTP_PATCH);
+        if (patch != NULL && strcmp(patch->path, "/v1/kv/") == 0) { /* RFC 5789 3.1 */
+            http_response_header_static(response, "Accept-Patch", "application/merge-patch+json");
+        }
         return API_RESPOND;
     }
     answer_text_begin(response, HTTP_STATUS_METHOD_NOT_ALLOWED);

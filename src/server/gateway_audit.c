@@ -341,10 +341,11 @@ void gateway_audit_end(struct call *call, const struct http_response *response)
     }
     caller_text(&call->api, from);
     const char *outcome = outcome_of(call, response);
+    const bool is_head = call->api.request->method == HTTP_HEAD;
     struct rk_log_field fields[COMMON_COUNT + 6] = {
         RK_TEXT("accessor", accessor_of(call->api.access, accessor)),
         RK_TEXT("from", from),
-        RK_TEXT("method", route_method_name(call->api.route->method)),
+        RK_TEXT("method", route_method_name(is_head ? HTTP_HEAD : call->api.route->method)),
         RK_TEXT("route", call->api.route->path),
         RK_U64("status", response->status),
         RK_TEXT("outcome", outcome),

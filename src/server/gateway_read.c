@@ -158,11 +158,12 @@ static void finish_large(const struct reading *reading, struct http_response *re
     gateway_respond(call, response);
 }
 
-/* Only a route with its own data_index() puts the request's conditions into the cache key. */
+/* Only a route with `data_index` or `takes_conditions` puts the request's conditions into the cache key. */
 static bool may_keep(const struct call *call, uint32_t status)
 {
     return status == HTTP_STATUS_OK || status == HTTP_STATUS_NOT_FOUND ||
-           (status == HTTP_STATUS_NOT_MODIFIED && call->api.route->data_index != NULL);
+           (status == HTTP_STATUS_NOT_MODIFIED &&
+            (call->api.route->data_index != NULL || call->api.route->takes_conditions));
 }
 
 static void render(const struct reading *reading)

@@ -71,6 +71,8 @@ static void send_entry(struct call *call, bool is_compressed)
     /* A cache would apply the headers of a 304 to its stored body, which may be uncompressed. */
     if (is_compressed && response.status != HTTP_STATUS_NOT_MODIFIED) {
         http_response_header_static(&response, "Content-Encoding", "gzip");
+    }
+    if (is_compressed) {
         etag_mark_compressed(&response);
     }
     http_response_share_body(&response, is_compressed ? &entry->compressed : &entry->body,

@@ -253,12 +253,12 @@ def large(site):
 
 @case(32, "other methods are 405 with Allow, and OPTIONS lists them")
 def methods(site):
-    for method in ("POST", "PATCH"):
+    for method in ("POST", "TRACE"):
         answer = site.ask(method, "kv/k")
-        same(answer.header("Allow"), "OPTIONS,GET,HEAD,PUT,DELETE", str(answer))
+        same(answer.header("Allow"), "OPTIONS,GET,HEAD,PUT,DELETE,PATCH", str(answer))
         answer.text_begins(405, f"method {method} not allowed")
     answer = site.ask("OPTIONS", "kv/k").is_empty(200)
-    same(answer.header("Allow"), "OPTIONS,GET,HEAD,PUT,DELETE", "Allow")
+    same(answer.header("Allow"), "OPTIONS,GET,HEAD,PUT,DELETE,PATCH", "Allow")
     for path in ("txn", "session/create", "session/renew/x", "session/destroy/x"):
         same(site.ask("GET", path).is_text(405, "method GET not allowed").header("Allow"), "OPTIONS,PUT", path)
     for path in ("session/list", "status/leader", "agent/self"):

@@ -217,20 +217,17 @@ static bool etag_compare(const struct api_call *call, const struct sm_app_versio
 static raft_index document_data_index(struct api_call *call, const struct sm_root *root)
 {
     const bool is_conditional = http_request_header(call->request, "If-None-Match") != NULL;
-    bool is_unchanged = false;
     struct selection selection;
     char etag[ETAG_SIZE];
 
     call->variant = 0;
     if ((is_conditional || call->parameters.instance != NULL) &&
         version_select(call, root, &selection)) {
-        is_unchanged = is_conditional && etag_compare(call, &selection.version, etag);
+        const bool is_unchanged = is_conditional && etag_compare(call, &selection.version, etag);
         call->variant = 4 * (TURNS_COUNT * selection.version.number + selection.turn) +
                         (selection.is_offered ? 2 : 0) + is_unchanged;
     }
-    return is_unchanged || call->parameters.explain
-               ? 0
-               : sm_app_document_index(root, request_key(call));
+    return call->parameters.explain ? 0 : sm_app_document_index(root, request_key(call));
 }
 
 static void version_headers_add(const struct selection *selection, struct http_response *response)
@@ -285,15 +282,17 @@ static void document_render(struct api_call *call, const struct selection *selec
 {
     char etag[ETAG_SIZE];
 
-    if (etag_compare(call, &selection->version, etag)) {
-        response->status = 304;
-    } else if (call->parameters.pointer != NULL) {
+    /* A 304 response needs the body for its length. */
+    if (call->parameters.pointer != NULL) {
         setting_render(call, extra_bytes("app.json"), selection->version.document, response);
     } else {
         app_body_render(call, &selection->view, &selection->version,
                         ((const struct wanted *)call->memo)->format, response);
     }
     if (response->status < 400) {
+        if (etag_compare(call, &selection->version, etag)) {
+            response->status = 304;
+        }
         http_response_header(response, "ETag", etag);
     }
 }

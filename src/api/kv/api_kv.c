@@ -346,11 +346,13 @@ static void entry_finish(const struct api_call *call, const struct sm_kv_entry *
 {
     char etag[KV_ETAG_SIZE];
 
-    kv_etag_of(entry, etag);
-    if (!call->has_conditions || conditions_hold(call, etag, response)) {
-        entry_render(call, entry, response);
+    entry_render(call, entry, response); /* a 304 response needs the body for its length */
+    if (response->status != HTTP_STATUS_OK) {
+        return;
     }
-    if (response->status < HTTP_STATUS_BAD_REQUEST) {
+    kv_etag_of(entry, etag);
+    if (!call->has_conditions || conditions_hold(call, etag, response) ||
+        response->status == HTTP_STATUS_NOT_MODIFIED) {
         http_response_header(response, "ETag", etag);
     }
 }

@@ -45,7 +45,7 @@ for i in 1 2 3; do
     says $i GET '/v1/kv/k?stale&consistent' 400 \
         'Cannot specify ?stale with ?consistent, conflicting semantics.'
     says $i POST /v1/kv/k 405 'method POST not allowed; use PUT'
-    [ "$(header Allow)" = OPTIONS,GET,HEAD,PUT,DELETE ] || fail "node $i: Allow $(header Allow)"
+    [ "$(header Allow)" = OPTIONS,GET,HEAD,PUT,DELETE,PATCH ] || fail "node $i: Allow $(header Allow)"
     http GET "$(url $i)/v1/nope"
     [ "$STATUS" = 404 ] || fail "node $i: /v1/nope: $STATUS"
     grep -q 'Invalid URL path: not a recognized HTTP API endpoint' <<<"$BODY" ||

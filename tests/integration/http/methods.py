@@ -94,11 +94,7 @@ def not_modified_has_no_false_length(path: str, header: str = "Accept: */*") -> 
     for _ in range(2):  # the second may come from the cache
         short = link.send("GET", path, f"{header}\r\nIf-None-Match: *").head()
         assert short.status == 304 and not {"content-type", "content-encoding"} & set(short.headers), short
-        if "content-length" in short.headers:
-            assert short.headers["content-length"] == str(len(full.body)), (path, short)
-        else:
-            assert link.input.read() == b""
-            link = Link()
+        assert short.headers["content-length"] == str(len(full.body)), (path, short)
     assert link.send("GET", path, header).whole().body == full.body
 
 
@@ -111,9 +107,10 @@ def main() -> None:
     buffered_responses(link)
     head_blocks_like_get(link)
     assert head_equals_get(link, "/openapi.yaml").body == pathlib.Path(sys.argv[2]).read_bytes()
-    for path in "/openapi.yaml", "/ui/", "/v1/app/shop":
+    for path in "/openapi.yaml", "/ui/", "/v1/app/shop", "/v1/kv/a", "/v1/kv/big/shop.json?pointer=/text":
         not_modified_has_no_false_length(path)
-    not_modified_has_no_false_length("/v1/app/shop", "Accept-Encoding: gzip")
+    for path in "/v1/app/shop", "/v1/kv/big/shop.json?raw&index=1":
+        not_modified_has_no_false_length(path, "Accept-Encoding: gzip")
     streams_end_at_once()
 
 

@@ -161,10 +161,11 @@ END_TEST
 START_TEST(case_32_methods_that_are_not_allowed)
 {
     expect("POST", "/v1/kv/k", "", 405, "method POST not allowed; use PUT");
-    ck_assert_str_eq(header("Allow"), "OPTIONS,GET,HEAD,PUT,DELETE");
+    ck_assert_str_eq(header("Allow"), "OPTIONS,GET,HEAD,PUT,DELETE,PATCH");
     ck_assert_str_eq(header("X-Raftkv-Outcome"), "not-done");
     expect("OPTIONS", "/v1/kv/k", "", 200, "");
-    ck_assert_str_eq(header("Allow"), "OPTIONS,GET,HEAD,PUT,DELETE");
+    ck_assert_str_eq(header("Accept-Patch"), "application/merge-patch+json");
+    ck_assert_str_eq(header("Allow"), "OPTIONS,GET,HEAD,PUT,DELETE,PATCH");
     expect("PROPFIND", "/v1/status/leader", "", 405, "method PROPFIND not allowed");
     ck_assert_str_eq(header("Allow"), "OPTIONS,GET,HEAD");
     expect("PUT", "/v1/status/node", "", 405, "method PUT not allowed");
