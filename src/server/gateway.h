@@ -36,6 +36,9 @@ void gateway_audit_tick(struct gateway *gateway);
 /* Reopens the audit log after a rotation. Thread: any. */
 void gateway_audit_reopen(struct gateway *gateway);
 
+/* The Unix time at which the last complete backup was passed to a connection, or 0. Thread: any. */
+uint64_t gateway_backup_sent_ms(const struct gateway *gateway);
+
 /* Creates one thread's ACL authorization state, or NULL with acl = off. Free it with rk_heap_free(). */
 struct api_guard *gateway_guard_new(const struct options *options);
 

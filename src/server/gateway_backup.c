@@ -15,6 +15,7 @@ enum { BACKUP_MS_MAX = 60 * 60 * 1000 };
 
 struct backup_stream {
     struct http_stream stream; /* first */
+    struct gateway *gateway;
     struct backup_writer *writer;
     uint64_t until_ms;
 };
@@ -31,6 +32,9 @@ static size_t backup_read(struct http_stream *stream, uint8_t *data, size_t size
     if (backup_is_damaged(backup->writer)) {
         rk_log(RK_LOG_ERROR, "backup", "memory_damaged", RK_END); /* nobody could restore it */
         return HTTP_STREAM_BROKEN;
+    }
+    if (written == 0) {
+        backup->gateway->backup_sent_ms = rk_wall_ms();
     }
     return written;
 }
@@ -57,7 +61,13 @@ struct http_stream *gateway_backup_new(const struct call *call, const struct sm_
     (void)snprintf(about.cluster_id, sizeof(about.cluster_id), "%s", loop->view.cluster_id);
     (void)snprintf(about.node, sizeof(about.node), "%s", loop->view.node_name);
     backup->stream = (struct http_stream){.read = backup_read, .close = backup_close};
+    backup->gateway = loop->gateway;
     backup->writer = backup_writer_new(root, &about);
     backup->until_ms = rk_monotonic_ms() + BACKUP_MS_MAX;
     return &backup->stream;
+}
+
+uint64_t gateway_backup_sent_ms(const struct gateway *gateway)
+{
+    return gateway->backup_sent_ms;
 }

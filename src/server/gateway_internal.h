@@ -113,6 +113,7 @@ struct gateway {
     const struct api_options *api_options; /* owned by the node */
     _Atomic uint32_t uploads_count;        /* backup uploads; each also needs a file */
     _Atomic size_t streams_memory;         /* bytes that event streams hold between slices */
+    _Atomic uint64_t backup_sent_ms;       /* see gateway_backup_sent_ms() */
     uint64_t memory_share;                 /* bytes; see gateway_held_memory_share() */
     struct jwks_cache *jwks;               /* owned */
     bool is_audited;

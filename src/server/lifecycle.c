@@ -235,6 +235,7 @@ static void open_metrics(struct lifecycle *life)
     const struct scraping_options with = {
         .options = life->options,
         .node = life->node,
+        .gateway = life->gateway,
         .loops = life->loops,
         .board = life->board,
         .slot = slots_of_loops(life->options) + SLOT_METRICS,

@@ -193,6 +193,7 @@ static void read_server(const struct scraping *scraping, uint64_t *values)
     values[METRIC_PENDING_WRITES_MAX] = scraping->with.options->max_pending_writes;
     values[METRIC_REFUSED] = counts.refused;
     values[METRIC_TIMED_OUT] = counts.reaped;
+    values[METRIC_BACKUP_SENT_MS] = gateway_backup_sent_ms(scraping->with.gateway);
     values[METRIC_LOG_WARNINGS] = rk_log_count(RK_LOG_WARN);
     values[METRIC_LOG_ERRORS] = rk_log_count(RK_LOG_ERROR);
     values[METRIC_LOG_LOST] = rk_log_lost_count();

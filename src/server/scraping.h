@@ -9,11 +9,13 @@
 #include "node/common/root.h"
 #include "node/node.h"
 #include "options/options.h"
+#include "server/gateway.h"
 
 /* All are borrowed. */
 struct scraping_options {
     const struct options *options;
     struct node *node;
+    const struct gateway *gateway;
     const struct http_loops *loops;
     struct root_board *board;
     uint32_t slot; /* a board slot reserved for this module */

@@ -65,6 +65,20 @@ shows_wait 1 'raftkv_checks{status="warning"} 40' 'raftkv_checks{status="critica
 done_at PUT /v1/agent/check/register -d "{\"Name\": \"own\", \"HTTP\": \"$(url 1)/healthz\", \"Interval\": \"1s\"}"
 shows_wait 1 'raftkv_check_probes_total{.*} [1-9].*'
 
+# Only a complete backup counts. Random values make this one larger than the socket buffers.
+for i in {1..24}; do
+    head -c 500000 /dev/urandom >"$WORK/value"
+    done_at PUT "/v1/kv/large/$i" --data-binary "@$WORK/value"
+done
+curl -s --noproxy '*' "$(url 1)/v1/snapshot" | head -c 1 >/dev/null
+shows_wait 1 'raftkv_http_requests_total{method="GET",route="/v1/snapshot",code="200"} 1' \
+    'raftkv_http_connections 1' 'raftkv_backup_sent_timestamp_seconds 0'
+before=$(date +%s)
+"$RK_BUILD/raftkv" --addr "$(url 1)" snapshot save "$WORK/backup.rkb" >/dev/null || fail "no backup"
+scrape 1
+sent=$(sed -n 's/^raftkv_backup_sent_timestamp_seconds \([0-9]*\).*/\1/p' <<<"$BODY")
+((before <= sent && sent <= $(date +%s))) || fail "a backup that began at $before is dated $sent"
+
 kill -USR1 "${PID[1]}"
 shows_wait 1 'raftkv_raft_snapshot_index [1-9].*' 'raftkv_log_lines_total{level="error"} 0'
 rm "$WORK"/d1/snapshots/*
