@@ -1,4 +1,5 @@
 # Alert rules for RaftKV. Each `runbook` annotation points to the relevant section of the manual.
+# The rules that combine the members of a cluster assume that only the labels instance, pod and node differ among them.
 groups:
   - name: raftkv
     rules:
@@ -208,21 +209,36 @@ groups:
           runbook: docs/operations/tls.md#renewing-certificates
 
       - alert: RaftKVMemberNotEncrypted
-        expr: raftkv_encryption_enabled == 0 and ignoring (instance) raftkv_encryption_enabled == 1
+        expr: raftkv_encryption_enabled == 0 and ignoring (instance, pod, node) raftkv_encryption_enabled == 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} stores in plaintext what other members encrypt"
           runbook: docs/operations/encryption.md#members-without-a-key
 
+      # A node forgets its backups when it restarts, so this rule searches the history of all members. The last clause
+      # gives a new cluster time for its first backup.
+      - alert: RaftKVBackupMissing
+        expr: |
+          group without (instance, pod, node) (raftkv_backup_sent_timestamp_seconds)
+          unless max without (instance, pod, node) (max_over_time(raftkv_backup_sent_timestamp_seconds[26h]))
+            > time() - 26 * 3600
+          unless min without (instance, pod, node) (min_over_time(process_start_time_seconds{job="raftkv"}[26h]))
+            > time() - 26 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "No backup has been taken in the last 26 hours"
+          runbook: docs/operations/backup-and-restore.md#missing-backups
+
       # The following rules raise one alert for each app. Their second part raises one without a name if a node counts more
       # apps than it names, for example because the token of Prometheus lacks app:read.
       - alert: RaftKVAppBroken
         expr: |
-          max without (instance) (raftkv_app_attention{state="broken"})
-          or max without (instance) (raftkv_apps_broken) > 0
-            unless ignoring (state) max without (instance) (raftkv_apps_broken) <= ignoring (state)
-              count without (app_name) (max without (instance, app_version) (raftkv_app_attention{state="broken"}))
+          max without (instance, pod, node) (raftkv_app_attention{state="broken"})
+          or max without (instance, pod, node) (raftkv_apps_broken) > 0
+            unless ignoring (state) max without (instance, pod, node) (raftkv_apps_broken)
+              <= ignoring (state) count without (app_name) (
+                max without (instance, pod, node, app_version) (raftkv_app_attention{state="broken"}))
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -231,10 +247,11 @@ groups:
 
       - alert: RaftKVRolloutFailed
         expr: |
-          max without (instance) (raftkv_app_attention{state="failed"})
-          or max without (instance) (raftkv_rollouts{state="failed"}) > 0
-            unless ignoring (state) max without (instance) (raftkv_rollouts{state="failed"}) <= ignoring (state)
-              count without (app_name) (max without (instance, app_version) (raftkv_app_attention{state="failed"}))
+          max without (instance, pod, node) (raftkv_app_attention{state="failed"})
+          or max without (instance, pod, node) (raftkv_rollouts{state="failed"}) > 0
+            unless ignoring (state) max without (instance, pod, node) (raftkv_rollouts{state="failed"})
+              <= ignoring (state) count without (app_name) (
+                max without (instance, pod, node, app_version) (raftkv_app_attention{state="failed"}))
         labels: {severity: warning}
         annotations:
           summary: 'A rollout or rollback of {{ or $labels.app_name "an app" }} has failed'
@@ -242,10 +259,11 @@ groups:
 
       - alert: RaftKVRolloutStuck
         expr: |
-          max without (instance) (raftkv_app_attention{state="stuck"})
-          or max without (instance) (raftkv_rollouts_stuck) > 0
-            unless ignoring (state) max without (instance) (raftkv_rollouts_stuck) <= ignoring (state)
-              count without (app_name) (max without (instance, app_version) (raftkv_app_attention{state="stuck"}))
+          max without (instance, pod, node) (raftkv_app_attention{state="stuck"})
+          or max without (instance, pod, node) (raftkv_rollouts_stuck) > 0
+            unless ignoring (state) max without (instance, pod, node) (raftkv_rollouts_stuck)
+              <= ignoring (state) count without (app_name) (
+                max without (instance, pod, node, app_version) (raftkv_app_attention{state="stuck"}))
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -254,10 +272,11 @@ groups:
 
       - alert: RaftKVAppStalled
         expr: |
-          max without (instance) (raftkv_app_attention{state="stalled"})
-          or max without (instance) (raftkv_apps_stalled) > 0
-            unless ignoring (state) max without (instance) (raftkv_apps_stalled) <= ignoring (state)
-              count without (app_name) (max without (instance, app_version) (raftkv_app_attention{state="stalled"}))
+          max without (instance, pod, node) (raftkv_app_attention{state="stalled"})
+          or max without (instance, pod, node) (raftkv_apps_stalled) > 0
+            unless ignoring (state) max without (instance, pod, node) (raftkv_apps_stalled)
+              <= ignoring (state) count without (app_name) (
+                max without (instance, pod, node, app_version) (raftkv_app_attention{state="stalled"}))
         for: 1m
         labels: {severity: warning}
         annotations:

@@ -11,6 +11,7 @@ import urllib.parse
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 RULES = "deploy/prometheus/raftkv.rules.yml"
+RULE_TESTS = ["deploy/prometheus/raftkv.rules.test.yml", "deploy/prometheus/raftkv.slow-rules.test.yml"]
 DASHBOARD = "deploy/grafana/raftkv.json"
 MANUAL = "docs/operations/monitoring.md"
 
@@ -48,13 +49,23 @@ def names(address):
 def alerts():
     """Every alert has a test, a line in the manual, and a section that helps."""
     defined = set(re.findall(r"alert: (\w+)", read(RULES)))
-    for name in MANUAL, "deploy/prometheus/raftkv.rules.test.yml":
-        named = set(re.findall(r"RaftKV[A-Z]\w+", read(name)))
-        assert named == defined, (name, named ^ defined)
+    for pages in [MANUAL], RULE_TESTS:
+        named = set(re.findall(r"RaftKV[A-Z]\w+", "".join(map(read, pages))))
+        assert named == defined, (pages, named ^ defined)
     runbooks = re.findall(r"runbook: (\S+)#(\S+)", read(RULES))
     assert len(runbooks) == len(defined)
     for page, anchor in runbooks:
         assert f"#-{anchor}\n" in read(page).lower().replace(" ", "-"), (page, anchor)
+
+
+def label_pods(folder):
+    """Copies the tests of the rules, giving each target the labels that it has on Kubernetes."""
+    for name in RULE_TESTS:
+        text = read(name).replace(pathlib.Path(RULES).name, str(TOP / RULES))
+        text = re.sub(r'instance="(\w+)"', r'\g<0>,pod="pod-\1",node="node-\1"', text)
+        text = re.sub(r"instance: (\w+)", r"\g<0>, pod: pod-\1, node: node-\1", text)
+        assert "pod-a" in text, name
+        pathlib.Path(folder, pathlib.Path(name).name).write_text(text, encoding="utf-8")
 
 
 def register(address, count, checks_each):

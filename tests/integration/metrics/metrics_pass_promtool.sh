@@ -7,7 +7,9 @@
 
 command -v promtool >/dev/null || skip "needs promtool, of the package prometheus"
 promtool check config "$TOP/deploy/prometheus/prometheus.yml" >"$WORK/said" || fail "$(cat "$WORK/said")"
-promtool test rules "$TOP/deploy/prometheus/raftkv.rules.test.yml" >"$WORK/said" || fail "the rules' tests"
+promtool test rules "$TOP"/deploy/prometheus/*.test.yml >"$WORK/said" || fail "the rules' tests"
+helper label_pods "$WORK"
+promtool test rules "$WORK"/*.test.yml >"$WORK/said" || fail "the rules' tests with a label for each pod"
 cluster_new 3
 cluster_start
 for i in 1 2 3; do
