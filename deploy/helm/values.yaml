@@ -24,3 +24,17 @@ resources:
   limits: {memory: 1Gi}
 nodeSelector: {}
 tolerations: []
+
+# Spreading of the members over zones: preferred, required or none.
+zoneSpread: preferred
+
+# Rejects the deletion of a ready member while another is not ready. Needs Kubernetes 1.30, and the permission to create
+# a ValidatingAdmissionPolicy and its binding, which are cluster-wide. The value is true, false or auto. With auto, a
+# new release gets the policy where Kubernetes supports it, and an upgrade neither adds nor removes it.
+admissionPolicy: auto
+
+backup:
+  claim: ""               # an existing PersistentVolumeClaim; enables the CronJob
+  schedule: "17 3 * * *"
+  keep: 14
+  tokenSecret: ""         # admin.token, a management token; empty: aclSecret

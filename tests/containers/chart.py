@@ -1,13 +1,16 @@
 """The Helm chart agrees with the plain manifests, and gives raftkvd valid settings."""
 import itertools
 import os
+import shutil
 import tempfile
 import uuid
 from pathlib import Path
 from typing import Any
 
 import yaml
-from harness.cases import cases_in, check, run_cases, same
+from harness.cases import Failure, cases_in, check, run_cases, same
+from harness.cluster import Node
+from harness.waiting import wait_for
 from sandbox import BUILD, SOURCE, run, skip_without
 
 DEPLOY = SOURCE / "deploy"
@@ -64,9 +67,84 @@ def test_placement_and_storage_reach_the_pods() -> None:
     same((claim["storageClassName"], claim["resources"]["requests"]["storage"]), ("fast", "1Ti"))
 
 
+def test_members_spread_over_zones() -> None:
+    for choice, expected in ((None, ["ScheduleAnyway"]), ("required", ["DoNotSchedule"]), ("none", [])):
+        pod = stateful_set(render(zoneSpread=choice))["template"]
+        rules = pod["spec"].get("topologySpreadConstraints", [])
+        same([rule["whenUnsatisfiable"] for rule in rules], expected, str(choice))
+        for rule in rules:
+            same(rule["labelSelector"]["matchLabels"], pod["metadata"]["labels"])
+
+
+def cron_job(name: str = "raftkv", **values: Any) -> Any:
+    return next(item for item in yaml.safe_load_all(render(name, **values)) if item["kind"] == "CronJob")
+
+
+def test_backup_job_is_optional_and_no_member() -> None:
+    check("CronJob" not in render(), "a CronJob without a claim")
+    job = cron_job("n" * 52, backup={"claim": "backups"})
+    check(len(job["metadata"]["name"]) <= 52, "Kubernetes rejects the name of the CronJob")
+    check("app" not in job["spec"]["jobTemplate"]["spec"]["template"]["metadata"]["labels"],
+          "the Services would select the backup pod")
+    # A null removes the default, as --reuse-values does for a release of an older chart.
+    same(cron_job("n" * 52, backup={"claim": "backups", "schedule": None, "keep": None}), job)
+
+
+def run_backup_job(node: Node, **values: Any) -> list[Path]:
+    """Runs the job's script with only its variables and volumes. The first member is down."""
+    pod = cron_job(**values)["spec"]["jobTemplate"]["spec"]["template"]["spec"]
+    [container] = pod["containers"]
+    root = tempfile.mkdtemp(dir=".")
+    secrets = {volume["name"]: volume.get("secret") for volume in pod["volumes"]}
+    for mount in container["volumeMounts"]:
+        folder = root + mount["mountPath"]
+        os.makedirs(folder)
+        if secret := secrets[mount["name"]]:
+            files = [item["key"] for item in secret.get("items", [])] or os.listdir(secret["secretName"])
+            for name in files:
+                os.chmod(shutil.copy(Path(secret["secretName"], name), folder), secret["defaultMode"])
+        else:
+            for day in 1, 2, 3:
+                Path(folder, f"raftkv-2020010{day}T000000Z.rkb").touch()
+    variables = {item["name"]: root * item["value"].startswith("/") + item["value"]
+                 for item in container["env"]}
+    for number, address in enumerate((f"{node.host}:1", node.client, node.client)):
+        variables["RAFTKV_ADDR"] = variables["RAFTKV_ADDR"].replace(f"raftkv-{number}.raftkv-nodes:8500",
+                                                                    address)
+    check("raftkv" not in variables["RAFTKV_ADDR"], variables["RAFTKV_ADDR"])
+    run("env", "-i", f"PATH={BUILD}:{os.defpath}", *map("=".join, variables.items()),
+        DEPLOY / os.path.basename(container["command"][0]))
+    return sorted(Path(variables["BACKUP_DIR"]).iterdir())
+
+
+def test_backup_job_saves_and_rotates() -> None:
+    run(BUILD / "raftkv", "tls", "init", "--dir", "tls")
+    run(BUILD / "raftkv", "tls", "cert", "--dir", "tls", "node")
+    os.mkdir("acl")
+    Path("acl/admin.token").write_text(str(uuid.uuid4()))
+    os.chmod("acl/admin.token", 0o600)
+    secured = ("--tls-ca=tls/ca.pem --tls-cert=tls/node.pem --tls-key=tls/node-key.pem --peer-tls=require "
+               "--client-tls=require --acl=on --acl-initial-token-file=acl/admin.token ")
+    cases: list[tuple[str, dict[str, Any], dict[str, str]]] = [
+        ("", {}, {}),
+        ("", {"tlsSecret": "tls", "settings": {"client-tls": "off"}}, {}),
+        (secured, {"tlsSecret": "tls", "aclSecret": "acl"}, {}),
+        (secured + "--client-certs=require",
+         {"tlsSecret": "tls", "aclSecret": "revoked", "settings": {"client-certs": "require"}},
+         {"tokenSecret": "acl"})]
+    for flags, values, backup in cases:
+        with Node(BUILD / "raftkvd", tempfile.mkdtemp(dir="."), flags=flags.split()) as node:
+            wait_for("the node", node.is_ready)
+            old, new = wait_for("a backup, which needs the initial token", lambda: run_backup_job(
+                node, backup={"claim": "backups", "keep": 2, **backup}, **values), 10, 0.5, Failure)
+        same(old.name, "raftkv-20200103T000000Z.rkb")
+        run(BUILD / "raftkv", "snapshot", "verify", new)
+
+
 def test_bad_values_are_named() -> None:
     cases: dict[str, Any] = {"members": 2, "aclSecret": "acl", "tlsSecrets": "tls", "name": "a.b",
-                             "settings": {"busy-poll": False}}
+                             "settings": {"busy-poll": False}, "zoneSpread": "yes", "admissionPolicy": "on",
+                             "backup": {"keep": 0}}
     for field, value in cases.items():
         error = render(status=1, **{field: value})
         check(field in error, error)

@@ -11,6 +11,9 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ quote $name }}
+  {{- if include "raftkv.hasAdmissionPolicy" . }}
+  annotations: {raftkv/admission-policy: "true"}
+  {{- end }}
 spec:
   serviceName: {{ $name }}-nodes
   replicas: {{ .Values.members }}
@@ -46,6 +49,14 @@ spec:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
                   matchLabels: {app: {{ quote $name }}}
+      {{- if ne (toString .Values.zoneSpread) "none" }}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: {{ eq (toString .Values.zoneSpread) "required" | ternary "DoNotSchedule" "ScheduleAnyway" }}
+          labelSelector:
+            matchLabels: {app: {{ quote $name }}}
+      {{- end }}
       containers:
         - name: raftkvd
           image: {{ .Values.image }}
