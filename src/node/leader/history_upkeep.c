@@ -124,13 +124,21 @@ static bool should_thaw(const struct history_upkeep *upkeep, const struct sm_roo
                FEATURE_SUPPORTED;
 }
 
+/* Returns 0 if the leader must not trim. From SM_TIMELINE_LEVEL on, a step of the clock does not age any version. */
+static uint64_t trim_time_ms(const struct history_upkeep *upkeep, const struct sm_root *root)
+{
+    return root->feature_level >= SM_TIMELINE_LEVEL
+               ? wall_ms(upkeep)
+               : member_clocks_confirmed_ms(upkeep->proposals->peers, upkeep->proposals->context);
+}
+
 static void trim_if_due(struct history_upkeep *upkeep, const struct sm_root *root)
 {
     const struct node_context *context = upkeep->proposals->context;
     const struct sm_versions_state *state = &root->versions.state;
     const struct sm_versions_usage usage = sm_versions_usage(root);
     const uint64_t sweep_ms = sm_versions_sweep_due_ms(&root->versions);
-    const struct sm_command_versions_trim trim = {.wall_ms = wall_ms(upkeep),
+    const struct sm_command_versions_trim trim = {.wall_ms = trim_time_ms(upkeep, root),
                                                   .size_cap = next_size_cap(context, root)};
     const uint64_t clock_ms =
         sm_versions_wall_ms(state, cluster_time_ms(upkeep->time, context->now_ms));
@@ -141,6 +149,8 @@ static void trim_if_due(struct history_upkeep *upkeep, const struct sm_root *roo
     if (should_thaw(upkeep, root)) {
         propose(upkeep, &(struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
                                              .feature_level.level = SM_TIMELINE_LEVEL});
+    } else if (trim.wall_ms == 0) {
+        return; /* a heartbeat response brings the next report */
     } else if (sweep_ms <= trim.wall_ms || trim.size_cap != state->size_cap ||
                (usage.size > usage.limit && usage.count > 0) || is_clock_off ||
                state->floor_ms == SM_WALL_MS_MAX) {

@@ -1,6 +1,6 @@
 #include "node/leader/token_purge.h"
 
-#include "base/clock.h"
+#include "node/peer/member_clocks.h"
 
 enum { SLICE_TOKENS = 512, SLICE_PAUSE_MS = 50, SCAN_PAUSE_MS = 1000 };
 
@@ -46,9 +46,12 @@ void token_purge_turn(struct token_purge *purge)
     }
     const struct omap_node *rows = sm_registry(context->sm).rows;
     const raft_index index = acl_mark_index(rows, ACL_CHANGED);
-    const uint64_t wall_ms = rk_wall_ms();
+    const uint64_t wall_ms = member_clocks_confirmed_ms(purge->proposals->peers, context);
 
     purge->due_ms = context->now_ms + SCAN_PAUSE_MS;
+    if (wall_ms == 0) {
+        return;
+    }
     if (!purge->is_scanning) {
         if (index == purge->scanned_index && wall_ms < purge->next_expiry_wall_ms) {
             return;

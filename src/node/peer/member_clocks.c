@@ -2,8 +2,10 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/min.h"
 #include "node/peer/member_health.h"
 #include "node/peer/peers.h"
+#include "raft/quorum.h"
 #include "statemachine/command.h"
 
 enum {
@@ -101,6 +103,38 @@ uint64_t member_clocks_wall_ms(const struct node_peers *peers, const struct node
                    magnitude(majority_ms - (int64_t)own_ms) >= DIFFER_MS
                ? (uint64_t)majority_ms
                : own_ms;
+}
+
+struct comparison {
+    const struct node_peers *peers;
+    const struct node_context *context;
+    uint64_t own_ms;
+};
+
+/* Returns the voter's current time, or 0 if it is unknown or differs from this node's. */
+static uint64_t agreeing_time_ms(const void *argument, raft_node_id voter)
+{
+    const struct comparison *it = argument;
+    const struct peer *peer = peers_find(it->peers, voter);
+
+    if (voter == it->context->id) {
+        return it->own_ms;
+    }
+    if (peer == NULL || !is_recent(it->context, peer->clock.reading)) {
+        return 0;
+    }
+    const int64_t theirs_ms = peer->clock.reading.base_ms + (int64_t)it->context->now_ms;
+    return theirs_ms > 0 && magnitude(theirs_ms - (int64_t)it->own_ms) < DIFFER_MS
+               ? (uint64_t)theirs_ms
+               : 0;
+}
+
+uint64_t member_clocks_confirmed_ms(const struct node_peers *peers,
+                                    const struct node_context *context)
+{
+    const struct comparison it = {.peers = peers, .context = context, .own_ms = rk_wall_ms()};
+
+    return rk_min_u64(it.own_ms, quorum_reached(context->view.config, agreeing_time_ms, &it));
 }
 
 const struct peer *member_clocks_furthest(const struct node_peers *peers,

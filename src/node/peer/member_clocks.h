@@ -1,6 +1,6 @@
 /* member_clocks.h -- compares the members' wall clocks, which heartbeat responses report to the leader.
  *
- * Consensus and expiry do not depend on wall clocks, but the times in the key history do.
+ * Consensus, sessions and TTLs do not depend on wall clocks, but ACL tokens and the times in the key history do.
  *
  * Thread: the node thread. */
 #ifndef RK_NODE_PEER_MEMBER_CLOCKS_H
@@ -31,6 +31,12 @@ void member_clocks_on_response(struct node_peers *peers, struct node_context *co
 /* Returns the Unix time with which the leader dates writes. This is the time of its own clock, unless a majority of
  * the voters agree on a different one. */
 uint64_t member_clocks_wall_ms(const struct node_peers *peers, const struct node_context *context);
+
+/* Returns the Unix time by which the leader may delete what has expired: a time that its own clock and those of a
+ * quorum have reached. Only clocks that were reported recently and agree with the leader's count towards the quorum.
+ * Returns 0 if there are too few of them. */
+uint64_t member_clocks_confirmed_ms(const struct node_peers *peers,
+                                    const struct node_context *context);
 
 /* Returns the reachable member whose clock differs most from the leader's. NULL: all agree, or this node is not the
  * leader. */

@@ -1,9 +1,12 @@
 #include "node/propose/proposals.h"
 
+#include <stdio.h>
+
 #include "base/clock.h"
 #include "node/common/command_frame.h"
 #include "node/log/log.h"
 #include "node/peer/transport.h"
+#include "node/propose/clock_guard.h"
 #include "statemachine/feature.h"
 
 enum { SHARED_BLOCK_SIZE = 32 << 10, SHARED_FRAME_SIZE_MAX = 2 << 10 };
@@ -202,6 +205,18 @@ static void correct_write_time(const struct proposals *proposals, struct rk_buf 
     }
 }
 
+/* RK_BEHIND is the only status whose text all versions relay to the client. */
+static enum rk_status admit_time(struct proposals *proposals, const struct rk_buf *frame)
+{
+    if (clock_guard_admits(proposals->context, proposals->peers, proposals->count,
+                           rk_frame_body(rk_buf_bytes(frame)))) {
+        return RK_OK;
+    }
+    (void)snprintf(proposals->feature.reason, sizeof(proposals->feature.reason), "%s",
+                   "this write deletes expired data, but the members' clocks disagree");
+    return RK_BEHIND;
+}
+
 /* TTL updates have a reserve, because after an election every instance of a fleet needs an entry. */
 static bool is_backlog_full(const struct proposals *proposals, const struct rk_buf *frame)
 {
@@ -234,6 +249,7 @@ enum rk_status proposals_add(struct proposals *proposals, struct rk_buf *frame,
         return RK_BUSY;
     }
     status = admit_feature_level(proposals, frame);
+    status = status == RK_OK ? admit_time(proposals, frame) : status;
     origin.growth = charge.growth;
     status = status == RK_OK ? enqueue(proposals, frame, origin) : status;
     if (status == RK_OK && charge.is_exchange) {

@@ -41,8 +41,8 @@ void proposals_close(struct proposals *proposals);
 
 /* Admits the command in `frame` to the next batch and takes over the frame. On error the frame stays
  * the caller's, who passes the status to proposals_reject().
- * Errors: RK_NOT_LEADER (retry later), RK_BEHIND (a member cannot read the command), RK_QUOTA, RK_BUSY,
- * RK_FULL, and those of restore_gate_admit(). */
+ * Errors: RK_NOT_LEADER (retry later), RK_BEHIND (a member cannot read the command, or see clock_guard.h),
+ * RK_QUOTA, RK_BUSY, RK_FULL, and those of restore_gate_admit(). */
 RK_MUST_USE enum rk_status proposals_add(struct proposals *proposals, struct rk_buf *frame,
                                          struct origin origin);
 

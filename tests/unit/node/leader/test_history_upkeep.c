@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "statemachine/versions/versions.h"
 #include "storage/files.h"
 #include "unit/node/propose/leader_fixture.h"
@@ -15,6 +16,8 @@ static uint64_t settle(void)
     for (uint32_t i = 0; i < 4; i++) {
         const raft_index last = context->view.last.index;
         fixture_advance(20);
+        member_clocks_on_response(&fixture.node->peers, context, fixture_peer("n2"),
+                                  context->now_ms, rk_wall_ms());
         quota_turn(&proposals->quota, context, proposals->peers);
         history_upkeep_turn(&fixture.node->history_upkeep);
         if (context->view.last.index > last) {

@@ -1,0 +1,203 @@
+/* One wrong wall clock, on the leader or on another member, deletes neither tokens nor versions of keys. */
+#include "base/le.h"
+#include "statemachine/versions/versions.h"
+#include "support/quick.h"
+#include "unit/node/propose/leader_fixture.h"
+
+enum { NOW_MS = 100000000, HOUR_MS = 3600000, AHEAD_MS = NOW_MS + (8 * HOUR_MS), SILENT = 0 };
+
+/* The wall clocks of the leader, n2 and n3. */
+struct clocks {
+    uint64_t ms[3];
+};
+
+static const struct clocks right = {{NOW_MS, NOW_MS, NOW_MS}};
+
+/* Earlier reports become outdated. */
+static void clocks_set(struct clocks clocks)
+{
+    fixture_advance(1000 + context->options->election_timeout_ms);
+    fixture.wall_ms = clocks.ms[0];
+    for (uint32_t i = 1; i < 3; i++) {
+        member_clocks_on_response(&fixture.node->peers, context, fixture_peer(i == 1 ? "n2" : "n3"),
+                                  context->now_ms, clocks.ms[i]);
+    }
+}
+
+static void upkeep_with(struct clocks clocks)
+{
+    for (uint32_t i = 0; i < 3; i++) {
+        clocks_set(clocks);
+        token_purge_turn(&fixture.node->token_purge);
+        history_upkeep_turn(&fixture.node->history_upkeep);
+        commit();
+    }
+}
+
+static void open_at_level(uint32_t level)
+{
+    const struct sm_command raise = {.type = SM_COMMAND_FEATURE_LEVEL,
+                                     .feature_level.level = level};
+
+    leader_open();
+    acknowledge("n3");
+    fixture_peer("n2")->feature_level = level;
+    fixture_peer("n3")->feature_level = level;
+    fixture.wall_ms = NOW_MS;
+    while (sm_feature_level(context->sm) < level) {
+        (void)proposals_add_own(proposals, &raise);
+        commit();
+    }
+}
+
+/* -- tokens -- */
+
+static enum rk_status token_add(uint32_t number, uint64_t created_ms, uint64_t expires_ms)
+{
+    struct sm_command command = {.type = SM_COMMAND_ACL_SET, .acl.table = ACL_TOKENS};
+    uint8_t times[2][8];
+    const struct acl_item token = {.table = ACL_TOKENS,
+                                   .fields = {[ACL_HANDLE] = {command.acl.id.bytes, RK_UUID_SIZE},
+                                              [ACL_TOKEN_CREATED] = {times[0], 8},
+                                              [ACL_TOKEN_EXPIRES] = {times[1], 8}}};
+    struct rk_buf record;
+
+    rk_le_put_u32(command.acl.id.bytes, number);
+    rk_le_put_u64(times[0], created_ms);
+    rk_le_put_u64(times[1], expires_ms);
+    rk_buf_init(&record, ACL_RECORD_SIZE_MAX);
+    acl_record_write(&token, &record);
+    command.acl.record = rk_buf_bytes(&record);
+    const enum rk_status status = add_command(&command);
+    rk_buf_done(&record);
+    return status;
+}
+
+static uint64_t tokens_count(void)
+{
+    return acl_count(sm_registry(context->sm).rows, ACL_TOKENS);
+}
+
+/* Of the three tokens, one has expired, one expires in half a second, and one in an hour. */
+static const struct {
+    struct clocks clocks;
+    uint32_t left_count;
+} purges[] = {
+    {{{NOW_MS, NOW_MS, NOW_MS}}, 2},        {{{NOW_MS, NOW_MS, SILENT}}, 2},
+    {{{NOW_MS, AHEAD_MS, NOW_MS}}, 2},      {{{NOW_MS, 1, NOW_MS}}, 2},
+    {{{NOW_MS + 1500, NOW_MS, NOW_MS}}, 2}, {{{NOW_MS, NOW_MS + 1500, NOW_MS + 1500}}, 2},
+    {{{AHEAD_MS, NOW_MS, NOW_MS}}, 3},      {{{AHEAD_MS, NOW_MS, SILENT}}, 3},
+    {{{AHEAD_MS, SILENT, SILENT}}, 3},      {{{NOW_MS, SILENT, SILENT}}, 3},
+    {{{NOW_MS, AHEAD_MS, AHEAD_MS}}, 3},
+};
+
+START_TEST(token_is_purged_only_by_a_time_that_a_quorum_confirms)
+{
+    open_at_level(RK_FEATURE_LEVEL_MAX);
+    clocks_set(right);
+    ck_assert_int_eq(token_add(1, 1, NOW_MS - 1), RK_OK);
+    ck_assert_int_eq(token_add(2, 1, NOW_MS + 500), RK_OK);
+    ck_assert_int_eq(token_add(3, 1, NOW_MS + HOUR_MS), RK_OK);
+    commit();
+
+    upkeep_with(purges[_i].clocks);
+    ck_assert_uint_eq(tokens_count(), purges[_i].left_count);
+    upkeep_with(right);
+    ck_assert_uint_eq(tokens_count(), 2);
+    upkeep_with((struct clocks){{AHEAD_MS, AHEAD_MS, AHEAD_MS}});
+    ck_assert_uint_eq(tokens_count(), 0);
+}
+END_TEST
+
+START_TEST(token_from_the_future_does_not_replace_a_valid_one)
+{
+    open_at_level(ACL_EXTENDED_LEVEL - 1);
+    clocks_set(right);
+    for (uint32_t i = 1; i < ACL_BASIC_TOKENS_MAX; i++) {
+        quick_assert(token_add(i, AHEAD_MS, NOW_MS + HOUR_MS) == RK_OK);
+        if (i % 128 == 0) {
+            commit();
+        }
+    }
+    /* The token that fills the table is not applied yet. */
+    ck_assert_int_eq(token_add(ACL_BASIC_TOKENS_MAX, NOW_MS, NOW_MS + HOUR_MS), RK_OK);
+    ck_assert_int_eq(token_add(ACL_BASIC_TOKENS_MAX + 1, AHEAD_MS, 0), RK_BEHIND);
+    ck_assert_ptr_nonnull(strstr(proposals->feature.reason, "clocks disagree"));
+    commit();
+
+    clocks_set((struct clocks){{AHEAD_MS, NOW_MS, NOW_MS}});
+    ck_assert_int_eq(token_add(ACL_BASIC_TOKENS_MAX + 1, AHEAD_MS, 0), RK_BEHIND);
+    clocks_set((struct clocks){{AHEAD_MS, AHEAD_MS, NOW_MS}});
+    ck_assert_int_eq(token_add(ACL_BASIC_TOKENS_MAX + 1, AHEAD_MS, 0), RK_OK);
+    commit();
+}
+END_TEST
+
+/* -- key history -- */
+
+static uint64_t versions_count(void)
+{
+    const struct sm_root root = sm_view(context->sm);
+
+    return sm_versions_usage(&root).count;
+}
+
+/* The history has three versions, and keeps them for an hour. */
+static void history_open(uint32_t level)
+{
+    open_at_level(level);
+    commit_command(&(struct sm_command){
+        .type = SM_COMMAND_VERSIONS_CONFIG,
+        .versions_config = {.fields = SM_VERSIONS_FIELD_ENABLED | SM_VERSIONS_FIELD_AGE,
+                            .is_enabled = true,
+                            .max_age_ms = HOUR_MS,
+                            .wall_ms = NOW_MS}});
+    upkeep_with(right);
+    for (uint8_t i = 0; i < 3; i++) {
+        commit_command(
+            &(struct sm_command){.type = SM_COMMAND_KV_PUT,
+                                 .put = {.key = {(const uint8_t *)"k", 1}, .value = {&i, 1}}});
+    }
+    ck_assert_uint_eq(versions_count(), 3);
+    ck_assert_uint_eq(sm_feature_level(context->sm), level);
+}
+
+START_TEST(leader_that_is_ahead_evicts_no_version)
+{
+    history_open(_i == 0 ? SM_TIMELINE_LEVEL - 1 : SM_TIMELINE_LEVEL);
+    upkeep_with((struct clocks){{AHEAD_MS, SILENT, SILENT}});
+    upkeep_with((struct clocks){{AHEAD_MS, NOW_MS, SILENT}});
+    upkeep_with(right);
+    ck_assert_uint_eq(versions_count(), 3);
+
+    fixture_advance(8 * HOUR_MS);
+    upkeep_with((struct clocks){{AHEAD_MS, AHEAD_MS, SILENT}});
+    ck_assert_uint_eq(versions_count(), 0);
+}
+END_TEST
+
+START_TEST(settings_from_a_member_that_is_ahead_evict_no_version)
+{
+    struct sm_command limit = {.type = SM_COMMAND_VERSIONS_CONFIG,
+                               .versions_config = {.fields = SM_VERSIONS_FIELD_VERSIONS,
+                                                   .max_versions = 10,
+                                                   .wall_ms = AHEAD_MS}};
+
+    history_open(_i == 0 ? SM_TIMELINE_LEVEL - 1 : SM_TIMELINE_LEVEL);
+    ck_assert_int_eq(add_command(&limit), _i == 0 ? RK_BEHIND : RK_OK);
+    limit.versions_config.wall_ms = NOW_MS;
+    ck_assert_int_eq(add_command(&limit), RK_OK);
+    commit();
+    ck_assert_uint_eq(versions_count(), 3);
+}
+END_TEST
+
+TEST_SUITE(wrong_clock)
+{
+    tcase_add_checked_fixture(tcase, NULL, fixture_close);
+    tcase_add_loop_test(tcase, token_is_purged_only_by_a_time_that_a_quorum_confirms, 0,
+                        sizeof(purges) / sizeof(purges[0]));
+    tcase_add_test(tcase, token_from_the_future_does_not_replace_a_valid_one);
+    tcase_add_loop_test(tcase, leader_that_is_ahead_evicts_no_version, 0, 2);
+    tcase_add_loop_test(tcase, settings_from_a_member_that_is_ahead_evict_no_version, 0, 2);
+}
