@@ -34,6 +34,9 @@ struct wire_quota {
     raft_node_id member;
 };
 
+/* The free space on a member's disk. */
+enum wire_disk { WIRE_DISK_UNKNOWN = 0, WIRE_DISK_HAS_ROOM = 1, WIRE_DISK_NEARLY_FULL = 2 };
+
 /* Part of every request and response. A zero cluster ID means that the sender has no cluster yet. */
 struct wire_envelope {
     uint64_t cluster_high;
@@ -48,6 +51,7 @@ struct wire_envelope {
     struct wire_quota quota;      /* likewise */
     uint64_t wall_ms;   /* the sender's Unix time, in heartbeat responses; 0: not reported */
     uint8_t encryption; /* likewise, its enum encryption_state */
+    uint8_t disk;       /* likewise, its enum wire_disk */
     uint64_t delay_ms;  /* likewise, how long requests wait in its queues */
 };
 

@@ -158,6 +158,9 @@ static void put_body(struct rk_json *json, const struct raft_message *message,
         if (envelope->encryption > 0) {
             wire_put_number(json, "encryption", envelope->encryption);
         }
+        if (envelope->disk != WIRE_DISK_UNKNOWN) {
+            wire_put_number(json, "disk", envelope->disk);
+        }
         break;
     case RAFT_TIMEOUT_NOW:
     case RAFT_SNAPSHOT_REQUEST:
@@ -339,6 +342,7 @@ static void get_body(struct wire_line *line, struct wire_message *ret)
         ret->envelope.wall_ms = WIRE_OPTIONAL(line, "wall_ms", WIRE_NUMBER_MAX);
         ret->envelope.delay_ms = WIRE_OPTIONAL(line, "delay_ms", WIRE_NUMBER_MAX);
         ret->envelope.encryption = (uint8_t)WIRE_OPTIONAL(line, "encryption", UINT8_MAX);
+        ret->envelope.disk = (uint8_t)WIRE_OPTIONAL(line, "disk", UINT8_MAX);
         break;
     case RAFT_TIMEOUT_NOW:
     case RAFT_SNAPSHOT_REQUEST:

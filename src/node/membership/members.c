@@ -105,6 +105,7 @@ void members_turn(struct node_members *members)
         due_turn(members->proposals);
         record_member_turn(members->context, members->proposals);
     }
+    disk_handover_turn(&members->handover, members->proposals->consensus);
     admin_serve_turn(&members->serve);
     requests_turn(members);
 }

@@ -8,6 +8,7 @@
 #include "node/common/context.h"
 #include "node/membership/admin_forward.h"
 #include "node/membership/admin_serve.h"
+#include "node/membership/disk_handover.h"
 #include "node/peer/transport.h"
 #include "node/propose/proposals.h"
 #include "node/status/status.h"
@@ -20,6 +21,7 @@ struct node_members {
 
     struct admin_forward forward;
     struct admin_serve serve;
+    struct disk_handover handover;
 };
 
 void members_open(struct node_members *members, struct proposals *proposals,

@@ -5,6 +5,7 @@
 #include "encryption/keyring.h"
 #include "node/common/context.h"
 #include "node/common/fatal.h"
+#include "node/log/log.h"
 #include "node/peer/appends.h"
 #include "node/peer/replica_check.h"
 #include "node/peer/standby.h"
@@ -25,6 +26,14 @@ static struct rk_buf encode_control(const struct wire_envelope *envelope,
     return body;
 }
 
+static enum wire_disk disk_state(const struct node_log *log)
+{
+    if (!log->is_space_known) {
+        return WIRE_DISK_UNKNOWN;
+    }
+    return log->is_nearly_full ? WIRE_DISK_NEARLY_FULL : WIRE_DISK_HAS_ROOM;
+}
+
 /* The core copies `request`, which holds the exchange, from a request into its response. */
 static void send_response(struct transport *transport, const struct raft_message *message)
 {
@@ -38,6 +47,7 @@ static void send_response(struct transport *transport, const struct raft_message
         envelope.wall_ms = rk_wall_ms();
         envelope.delay_ms = context->delay_ms;
         envelope.encryption = (uint8_t)keyring_state();
+        envelope.disk = (uint8_t)disk_state(transport->log);
     }
     struct rk_buf body = encode_control(&envelope, message);
     transport_respond(transport, (struct http_exchange *)(uintptr_t)message->request, &body);

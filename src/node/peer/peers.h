@@ -77,6 +77,7 @@ struct peer {
     struct member_clock clock;  /* on the leader */
     struct catch_up catch_up;   /* on the leader */
     uint64_t delay_faded_at_ms; /* on the leader: the time of its last report, plus its delay */
+    uint64_t had_room_ms;       /* when it last reported room on its disk; 0: full or unknown */
     bool was_alive;
     uint64_t stable_since_ms; /* Unix time at which was_alive last changed, for display */
 };
