@@ -7583,6 +7583,8 @@ paths:
         Serves the [web UI](docs/guides/web-ui.md) at `/ui/` and its static files. The files contain no cluster
         data, so no ACL token is required.
       parameters:
+        - $ref: "#/components/parameters/If-Match"
+        - $ref: "#/components/parameters/If-None-Match"
         - $ref: "#/components/parameters/path"
       responses:
         "200":
@@ -7644,6 +7646,9 @@ paths:
       summary: Download the API description
       description: |
         RaftKV extension. Returns the OpenAPI document of the version that the node runs. No ACL token is required.
+      parameters:
+        - $ref: "#/components/parameters/If-Match"
+        - $ref: "#/components/parameters/If-None-Match"
       responses:
         "200":
           description: The document, with an `ETag` header.
@@ -7655,6 +7660,8 @@ paths:
           description: The document's `ETag` matches the `If-None-Match` header.
         "400":
           $ref: "#/components/responses/BadRead"
+        "412":
+          $ref: "#/components/responses/ConditionFalse"
 
 components:
   securitySchemes:
@@ -8561,8 +8568,8 @@ components:
     ETag:
       description: |
         Identifies the version of a key, or the version and the format of an app's document. Send it in `If-None-Match`, or
-        for a key also in `If-Match`. The tag of a key depends on its value, so it matches no other value in another cluster
-        or after a restore.
+        for a key also in `If-Match`. The tag of a key matches no other value in another cluster or after a restore. It
+        contains a hash of the value, unless the key is [secret](docs/guides/secrets.md).
       schema:
         type: string
     X-Raftkv-App-Version:
@@ -8768,7 +8775,8 @@ components:
     Written:
       description: |
         The response is `true` if the write was applied. If a `cas` condition or lock operation failed, the response
-        is `false` and nothing was changed. After a value has been stored, `ETag` is the new tag of the key.
+        is `false` and nothing was changed. After a value has been stored, `ETag` is the new tag of the key. A `PATCH` with an
+        idempotency key gets no tag.
       headers:
         ETag:
           $ref: "#/components/headers/ETag"
@@ -8880,7 +8888,7 @@ components:
         The key does not exist, or no key has the given prefix. As an exception, a `keys` listing with an empty
         prefix returns status 200 and `[]`. The response has the usual read headers. The
         `X-Consul-Index` header contains the index of the whole store or of the prefix. Do not use this index as a
-        `cas` value. The body is empty, unless the name is that of a folder, or `pointer` names a setting that the value
+        `cas` value. The body is empty, unless the name is that of a folder and the request lacks `raw`, or `pointer` names a setting that the value
         lacks. In the second case, the index is that of the key.
       content:
         text/plain; charset=utf-8:

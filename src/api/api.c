@@ -73,7 +73,7 @@ static void seal(const struct api_call *call, struct http_response *response)
     /* A shared cache does not know X-Consul-Token, and would serve the response to other callers. */
     if (call->access != NULL && call->route != NULL &&
         (call->route->needs.resource == ACL_APP ||
-         (call->route->takes_conditions && call->route->method == HTTP_GET))) {
+         (call->route->takes_conditions && call->route->finish_read != NULL))) {
         http_response_header_static(response, "Cache-Control", "private");
     }
     if (call->warnings.size > 0) {

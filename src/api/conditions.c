@@ -97,7 +97,7 @@ bool conditions_refuse_all(const struct api_call *call, struct http_response *re
     const struct comparison match = compare(call, if_match, NULL);
     return !match.is_given || match.has_star ||
            refuse(response, HTTP_STATUS_PRECONDITION_FAILED,
-                  "If-Match is false: only a single key has a strong ETag");
+                  "If-Match is false: this response has no strong ETag");
 }
 
 /* Returns why a write cannot have the header, or NULL. */
@@ -115,7 +115,8 @@ bool conditions_check_head(struct api_call *call, struct http_response *response
 {
     const struct http_request *request = call->request;
 
-    for (uint32_t i = 0; i < request->headers_count; i++) {
+    /* A probe may use OPTIONS, to which conditions do not apply (RFC 9110 13.2.1). */
+    for (uint32_t i = 0; request->method != HTTP_OPTIONS && i < request->headers_count; i++) {
         const char *name = request->headers[i].name;
         const uint8_t first = rk_ascii_lower((uint8_t)*name);
         if (first != 'i' && first != 'c') {

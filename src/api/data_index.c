@@ -1,8 +1,10 @@
 #include "api/data_index.h"
 
+#include "acl/secret_prefixes.h"
 #include "api/access.h"
 #include "api/request.h"
 #include "api/router.h"
+#include "base/min.h"
 #include "registry/check.h"
 #include "registry/names.h"
 
@@ -40,9 +42,12 @@ static raft_index keys_data_index(const struct api_call *call, const struct sm_r
     if (call->parameters.recurse || call->parameters.keys) {
         return access_index(call->access, root, SM_TOPIC_PREFIX, request_key(call));
     }
-    return call->topic.kind != SM_TOPIC_NONE || call->parameters.pointer != NULL
-               ? sm_kv_index_of_key(root, request_key(call))
-               : 0;
+    if (call->topic.kind == SM_TOPIC_NONE && call->parameters.pointer == NULL) {
+        return 0;
+    }
+    /* The ETag changes when the key becomes secret. */
+    return rk_max_u64(sm_kv_index_of_key(root, request_key(call)),
+                      secret_prefixes_get(root->registry.rows).index);
 }
 
 raft_index data_index_of(struct api_call *call, const struct sm_root *root)

@@ -91,6 +91,21 @@ static void refuse(const struct api_route *route, const char *name, const struct
     }
 }
 
+/* These are no guards, but a write of a key that ignored them would do something quite different from what was meant. */
+static const char *key_write_refusal(const struct api_route *route, const char *name)
+{
+    if (strcmp(route->path, "/v1/kv/") != 0) {
+        return NULL;
+    }
+    if (strcmp(name, "pointer") == 0) {
+        return "?pointer only reads a setting. To change one, send a PATCH such as {\"db\": "
+               "{\"pool\": 30}}, with null to remove it";
+    }
+    return route->method == HTTP_PATCH && (strcmp(name, "ttl") == 0 || strcmp(name, "flags") == 0)
+               ? "A PATCH keeps the TTL and the flags of the key. To change them, use PUT"
+               : NULL;
+}
+
 bool guards_check(const struct api_call *call, struct http_response *response)
 {
     const struct api_route *route = call->route;
@@ -103,6 +118,11 @@ bool guards_check(const struct api_call *call, struct http_response *response)
         const struct http_field *field = &call->fields[i];
         if (parameter_find(call->parameters.given, field->name) != API_PARAMETERS_COUNT) {
             continue;
+        }
+        const char *refusal = key_write_refusal(route, field->name);
+        if (refusal != NULL) {
+            answer_text(response, HTTP_STATUS_BAD_REQUEST, refusal);
+            return false;
         }
         const struct guard *guard = guard_like(field->name);
         if (guard != NULL && !is_switched_off(guard, field->value)) {

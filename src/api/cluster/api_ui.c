@@ -40,10 +40,8 @@ static enum api_action file_respond(const struct api_call *call, const struct ui
     http_response_header_static(response, "X-Content-Type-Options", "nosniff");
     http_response_header_static(response, "Referrer-Policy", "no-referrer");
     http_response_header_static(response, "Cross-Origin-Resource-Policy", "same-origin");
-    if (conditions_client_has(call, file->etag)) {
-        response->status = HTTP_STATUS_NOT_MODIFIED;
-    }
     rk_buf_append(&response->body, file->data, file->size);
+    (void)conditions_hold(call, file->etag, response);
     return API_RESPOND;
 }
 
@@ -115,8 +113,13 @@ const struct api_route ui_routes[] = {
      .needs = NEEDS_NOTHING,
      .rest = "path",
      .rest_is_name = true,
+     .takes_conditions = true,
      .begin = ui_begin},
-    {.method = HTTP_GET, .path = "/openapi.yaml", .needs = NEEDS_NOTHING, .begin = openapi_begin},
+    {.method = HTTP_GET,
+     .path = "/openapi.yaml",
+     .needs = NEEDS_NOTHING,
+     .takes_conditions = true,
+     .begin = openapi_begin},
     {.method = HTTP_GET, .path = "/", .needs = NEEDS_NOTHING, .begin = root_begin},
     {.path = NULL},
 };

@@ -17,6 +17,7 @@
 #include "api/router.h"
 #include "api/schema/validator.h"
 #include "api/setting.h"
+#include "api/warning.h"
 #include "base/assert.h"
 #include "base/net/http_status.h"
 #include "base/text/parse.h"
@@ -138,7 +139,6 @@ static enum api_action put_begin(struct api_call *call, const struct node_view *
     const struct api_parameters *given = &call->parameters;
     struct sm_command command = {.type = SM_COMMAND_KV_PUT};
 
-    (void)node;
     if ((given->given & (PARAMETER(rename) | PARAMETER(acquire) | PARAMETER(release))) != 0 &&
         !conditions_refuse_all(call, response)) {
         return API_RESPOND;
@@ -148,6 +148,10 @@ static enum api_action put_begin(struct api_call *call, const struct node_view *
     }
     if (!value_check(call, response)) {
         return API_RESPOND;
+    }
+    const char *coding = http_request_header(call->request, "Content-Encoding");
+    if (coding != NULL && strcmp(coding, "identity") != 0) {
+        warning_add(call, "header \"Content-Encoding\" is ignored, so the value is stored as sent");
     }
     command.put = (struct sm_command_put){
         .key = request_key(call),
@@ -161,9 +165,12 @@ static enum api_action put_begin(struct api_call *call, const struct node_view *
     if (given->ttl_ns > 0) {
         command.type = SM_COMMAND_KV_PUT_TTL;
     }
-    call->written_hash = kv_etag_hash(command.put.value, command.put.flags);
+    call->written_hash = kv_etag_hash(call->root, node,
+                                      &(struct sm_kv_entry){.key = command.put.key,
+                                                            .value = command.put.value,
+                                                            .flags = command.put.flags});
     if (call->has_conditions) {
-        return kv_derived_put(call, &command, response);
+        return kv_derived_put(call, node, &command, response);
     }
     const size_t bytes_size = (size_t)command.put.key.size + command.put.value.size;
     return lock_take(call, &command, response)
@@ -174,8 +181,7 @@ static enum api_action put_begin(struct api_call *call, const struct node_view *
 static enum api_action patch_begin(struct api_call *call, const struct node_view *node,
                                    struct http_response *response)
 {
-    (void)node;
-    return value_check(call, response) ? kv_patch_begin(call, response) : API_RESPOND;
+    return value_check(call, response) ? kv_patch_begin(call, node, response) : API_RESPOND;
 }
 
 static enum api_action prefix_delete_begin(struct api_call *call, struct http_response *response)
@@ -200,7 +206,6 @@ static enum api_action delete_begin(struct api_call *call, const struct node_vie
                    .has_cas = (call->parameters.given & PARAMETER(cas)) != 0,
                    .cas = call->parameters.cas}};
 
-    (void)node;
     if (call->parameters.recurse) {
         return conditions_refuse_all(call, response) ? prefix_delete_begin(call, response)
                                                      : API_RESPOND;
@@ -209,7 +214,7 @@ static enum api_action delete_begin(struct api_call *call, const struct node_vie
         return answer_text(response, 400, key_missing);
     }
     return call->has_conditions
-               ? kv_derived_delete(call, response)
+               ? kv_derived_delete(call, node, response)
                : validator_propose(call, &command, command.delete.key.size, response);
 }
 
@@ -341,7 +346,8 @@ static void entry_render(const struct api_call *call, const struct sm_kv_entry *
     rk_json_array_end(&json);
 }
 
-static void entry_finish(const struct api_call *call, const struct sm_kv_entry *entry,
+static void entry_finish(const struct api_call *call, const struct sm_root *root,
+                         const struct node_view *node, const struct sm_kv_entry *entry,
                          struct http_response *response)
 {
     char etag[KV_ETAG_SIZE];
@@ -350,14 +356,15 @@ static void entry_finish(const struct api_call *call, const struct sm_kv_entry *
     if (response->status != HTTP_STATUS_OK) {
         return;
     }
-    kv_etag_of(entry, etag);
+    kv_etag_format(entry->modify_index, kv_etag_hash(root, node, entry), etag);
     if (!call->has_conditions || conditions_hold(call, etag, response) ||
         response->status == HTTP_STATUS_NOT_MODIFIED) {
         http_response_header(response, "ETag", etag);
     }
 }
 
-/* As in Consul, the 404 for a missing key is empty, unless the caller probably meant to list a folder. */
+/* As in Consul, the 404 for a missing key is empty, unless the caller probably meant to list a folder. With ?raw,
+ * a script would take the text for the value. */
 static void missing_key_finish(const struct api_call *call, const struct sm_root *root,
                                struct http_response *response)
 {
@@ -371,7 +378,8 @@ static void missing_key_finish(const struct api_call *call, const struct sm_root
     rk_buf_append_text(&folder, key.data[key.size - 1] == '/' ? "" : "/");
     sm_kv_cursor_init(&cursor, root, rk_buf_bytes(&folder));
     response->status = HTTP_STATUS_NOT_FOUND;
-    if (call->parameters.at == NULL && access_next_key(call->access, &cursor, &first)) {
+    if (call->parameters.at == NULL && !call->parameters.raw &&
+        access_next_key(call->access, &cursor, &first)) {
         answer_text(response, HTTP_STATUS_NOT_FOUND,
                     "This is a folder, not a key. Add ?keys to list its keys, or ?recurse to read "
                     "them with their values");
@@ -386,7 +394,8 @@ static raft_index current_index(const struct api_call *call, const struct sm_roo
 }
 
 /* Renders the keys as they were after `at`, or as they are if that is 0. Returns the value of X-Consul-Index. */
-static raft_index keys_finish(struct api_call *call, const struct sm_root *root, raft_index at,
+static raft_index keys_finish(struct api_call *call, const struct sm_root *root,
+                              const struct node_view *node, raft_index at,
                               struct http_response *response, bool *ret_streams)
 {
     struct sm_kv_entry entry;
@@ -397,7 +406,7 @@ static raft_index keys_finish(struct api_call *call, const struct sm_root *root,
         }
     } else if (at == 0 ? sm_kv_get(root, request_key(call), &entry)
                        : sm_versions_get(root, request_key(call), at, &entry)) {
-        entry_finish(call, &entry, response);
+        entry_finish(call, root, node, &entry, response);
         return entry.modify_index;
     } else {
         missing_key_finish(call, root, response);
@@ -423,7 +432,7 @@ static void get_finish(struct api_call *call, const struct sm_root *root,
         history_log_finish(call, root, response, ret_streams);
         index = current_index(call, root);
     } else {
-        index = keys_finish(call, root, at, response, ret_streams);
+        index = keys_finish(call, root, node, at, response, ret_streams);
     }
     if (lists(call)) {
         readable_header_listing(call, ACL_KEY, response);

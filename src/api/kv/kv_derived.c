@@ -46,15 +46,15 @@ static struct sm_kv_entry entry_get(const struct api_call *call)
     return entry;
 }
 
-static bool headers_hold(const struct api_call *call, const struct sm_kv_entry *entry,
-                         struct http_response *response)
+static bool headers_hold(const struct api_call *call, const struct node_view *node,
+                         const struct sm_kv_entry *entry, struct http_response *response)
 {
     char etag[KV_ETAG_SIZE];
 
     if (!call->has_conditions) {
         return true;
     }
-    kv_etag_of(entry, etag);
+    kv_etag_format(entry->modify_index, kv_etag_hash(call->root, node, entry), etag);
     return conditions_hold(call, entry->modify_index != 0 ? etag : NULL, response);
 }
 
@@ -76,8 +76,8 @@ static bool cas_holds(const struct api_call *call, const struct sm_kv_entry *ent
 
 /* --- PUT --- */
 
-enum api_action kv_derived_put(struct api_call *call, struct sm_command *command,
-                               struct http_response *response)
+enum api_action kv_derived_put(struct api_call *call, const struct node_view *node,
+                               struct sm_command *command, struct http_response *response)
 {
     const struct sm_command ineffective = ineffective_put(call);
 
@@ -85,7 +85,7 @@ enum api_action kv_derived_put(struct api_call *call, struct sm_command *command
         return propose(call, &ineffective, ineffective.put.key.size);
     }
     const struct sm_kv_entry entry = entry_get(call);
-    if (!headers_hold(call, &entry, response) || !cas_holds(call, &entry, response)) {
+    if (!headers_hold(call, node, &entry, response) || !cas_holds(call, &entry, response)) {
         return refuse(call);
     }
     command->put.has_cas = true;
@@ -114,7 +114,8 @@ static enum api_action checked_delete_propose(struct api_call *call, raft_index 
     return action;
 }
 
-enum api_action kv_derived_delete(struct api_call *call, struct http_response *response)
+enum api_action kv_derived_delete(struct api_call *call, const struct node_view *node,
+                                  struct http_response *response)
 {
     const struct rk_bytes key = request_key(call);
     const struct sm_command if_missing = {.type = SM_COMMAND_KV_DELETE,
@@ -124,7 +125,7 @@ enum api_action kv_derived_delete(struct api_call *call, struct http_response *r
         return propose(call, &if_missing, key.size);
     }
     const struct sm_kv_entry entry = entry_get(call);
-    if (!headers_hold(call, &entry, response) ||
+    if (!headers_hold(call, node, &entry, response) ||
         (entry.modify_index != 0 && !cas_holds(call, &entry, response))) {
         return refuse(call);
     }
@@ -156,8 +157,9 @@ static bool value_patch(const struct api_call *call, const struct sm_kv_entry *e
     return failure.status == RK_OK;
 }
 
-static enum api_action patched_propose(struct api_call *call, const struct sm_kv_entry *entry,
-                                       struct rk_bytes value, struct http_response *response)
+static enum api_action patched_propose(struct api_call *call, const struct node_view *node,
+                                       const struct sm_kv_entry *entry, struct rk_bytes value,
+                                       struct http_response *response)
 {
     const struct sm_command command = {
         .type = entry->ttl_ms > 0 ? SM_COMMAND_KV_PUT_TTL : SM_COMMAND_KV_PUT,
@@ -169,14 +171,19 @@ static enum api_action patched_propose(struct api_call *call, const struct sm_kv
                 .ttl_ms = entry->ttl_ms},
     };
 
-    call->written_hash = kv_etag_hash(value, entry->flags);
+    /* With an idempotency key, the result may be that of another copy of the request, which patched another value. */
+    if (call->token == NULL) {
+        call->written_hash = kv_etag_hash(
+            call->root, node,
+            &(struct sm_kv_entry){.key = entry->key, .value = value, .flags = entry->flags});
+    }
     const enum api_action action =
         validator_propose(call, &command, (size_t)command.put.key.size + value.size, response);
     return action == API_RESPOND ? refuse(call) : action;
 }
 
-enum api_action kv_derived_patch(struct api_call *call, const struct document_node *patch,
-                                 struct http_response *response)
+enum api_action kv_derived_patch(struct api_call *call, const struct node_view *node,
+                                 const struct document_node *patch, struct http_response *response)
 {
     const struct sm_command ineffective = ineffective_put(call);
     struct rk_buf value;
@@ -190,13 +197,13 @@ enum api_action kv_derived_patch(struct api_call *call, const struct document_no
                     "The key does not exist. Create it with PUT before you patch it");
         return refuse(call);
     }
-    if (!headers_hold(call, &entry, response) || !cas_holds(call, &entry, response)) {
+    if (!headers_hold(call, node, &entry, response) || !cas_holds(call, &entry, response)) {
         return refuse(call);
     }
     rk_buf_init(&value, call->options->value_size_max);
     const enum api_action action =
         value_patch(call, &entry, patch, &value, response)
-            ? patched_propose(call, &entry, rk_buf_bytes(&value), response)
+            ? patched_propose(call, node, &entry, rk_buf_bytes(&value), response)
             : refuse(call);
     rk_buf_done(&value);
     return action;

@@ -13,12 +13,13 @@
 #include "statemachine/command.h"
 
 /* `command` is the put that the request would propose without its conditional headers. */
-enum api_action kv_derived_put(struct api_call *call, struct sm_command *command,
-                               struct http_response *response);
-enum api_action kv_derived_delete(struct api_call *call, struct http_response *response);
+enum api_action kv_derived_put(struct api_call *call, const struct node_view *node,
+                               struct sm_command *command, struct http_response *response);
+enum api_action kv_derived_delete(struct api_call *call, const struct node_view *node,
+                                  struct http_response *response);
 /* `patch` is a JSON object. */
 struct document_node;
-enum api_action kv_derived_patch(struct api_call *call, const struct document_node *patch,
-                                 struct http_response *response);
+enum api_action kv_derived_patch(struct api_call *call, const struct node_view *node,
+                                 const struct document_node *patch, struct http_response *response);
 
 #endif

@@ -1,10 +1,16 @@
 #include "api/kv/kv_etag.h"
 
+#include "acl/secret_prefixes.h"
+#include "api/extra.h"
 #include "base/hash.h"
 
-uint64_t kv_etag_hash(struct rk_bytes value, uint64_t flags)
+uint64_t kv_etag_hash(const struct sm_root *root, const struct node_view *node,
+                      const struct sm_kv_entry *entry)
 {
-    const uint64_t hash = rk_hash(flags, value);
+    const struct rk_bytes secrets = secret_prefixes_get(root->registry.rows).rules;
+    const uint64_t hash = secrets.size > 0 && secret_prefixes_match(secrets, entry->key) > 0
+                              ? rk_hash(0, extra_bytes(node->cluster_id))
+                              : rk_hash(entry->flags, entry->value);
 
     return hash != 0 ? hash : 1;
 }
@@ -28,9 +34,4 @@ void kv_etag_format(raft_index modify_index, uint64_t hash, char etag[KV_ETAG_SI
     at = hex_write(at, hash);
     *at++ = '"';
     *at = '\0';
-}
-
-void kv_etag_of(const struct sm_kv_entry *entry, char etag[KV_ETAG_SIZE])
-{
-    kv_etag_format(entry->modify_index, kv_etag_hash(entry->value, entry->flags), etag);
 }

@@ -27,7 +27,8 @@ static enum api_action unsupported(struct http_response *response, const char *w
     return API_RESPOND;
 }
 
-enum api_action kv_patch_begin(struct api_call *call, struct http_response *response)
+enum api_action kv_patch_begin(struct api_call *call, const struct node_view *node,
+                               struct http_response *response)
 {
     const char *type = http_request_header(call->request, "Content-Type");
     const char *coding = http_request_header(call->request, "Content-Encoding");
@@ -54,7 +55,7 @@ enum api_action kv_patch_begin(struct api_call *call, struct http_response *resp
     }
     const struct document_node *root = document_root(patch);
     if (root->kind == DOCUMENT_OBJECT) {
-        action = kv_derived_patch(call, root, response);
+        action = kv_derived_patch(call, node, root, response);
     } else if (root->kind == DOCUMENT_ARRAY && !is_type(type, KV_PATCH_TYPE)) {
         action = unsupported(response, "JSON Patch (RFC 6902) is not supported");
     } else {

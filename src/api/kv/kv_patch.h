@@ -9,6 +9,7 @@
 #define KV_PATCH_TYPE "application/merge-patch+json"
 
 /* The route's `begin` function, for a body within the size limit. */
-enum api_action kv_patch_begin(struct api_call *call, struct http_response *response);
+enum api_action kv_patch_begin(struct api_call *call, const struct node_view *node,
+                               struct http_response *response);
 
 #endif

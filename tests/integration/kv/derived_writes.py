@@ -111,6 +111,19 @@ def test_blocking_reads_get_the_response_to_their_own_condition(cluster):
     send(node, "PUT", "kv/large", "small", headers={"If-Match": packed.headers["ETag"]})
 
 
+def test_cached_response_has_the_tag_of_a_key_that_became_secret(cluster):
+    node = cluster.nodes[0]
+    send(node, "PUT", "kv/late/a.json", {"a": 1})
+
+    def tags():
+        return {send(node, "GET", f"kv/late/a.json{query}").headers["ETag"] for query in ["", "?pointer=/a"] * 8}
+
+    before = tags()
+    send(node, "PUT", "secret-prefix/late/")
+    after = tags()
+    same((len(before), len(after), before & after), (1, 1, set()))
+
+
 def test_nginx_revalidates_its_cache(cluster):
     if not shutil.which("nginx"):
         raise unittest.SkipTest("nginx is not installed")

@@ -105,6 +105,51 @@ START_TEST(tag_from_another_history_matches_no_other_value)
 }
 END_TEST
 
+START_TEST(tag_of_a_secret_depends_on_the_cluster_and_not_on_the_value)
+{
+    static const char *const values[] = {"hunter2", "other", "hunter2"};
+    char tags[3][TAG_SIZE];
+
+    for (int i = 0; i < 3; i++) {
+        harness_close();
+        harness_open();
+        (void)snprintf(harness.node.cluster_id, sizeof(harness.node.cluster_id), "%032d", i / 2);
+        send_plain();
+        ck_assert_uint_eq(put("/v1/secret-prefix/col", "")->status, 200);
+        store(values[i], tags[i]);
+        get(KEY);
+        ck_assert_str_eq(header("ETag"), tags[i]);
+    }
+    ck_assert_str_eq(tags[0], tags[1]);
+    send_with("If-Match", tags[0]);
+    ck_assert_uint_eq(put(KEY, "lost")->status, 412);
+    fields[0].value = tags[2];
+    expect("PUT", KEY, "new", 200, "true");
+}
+END_TEST
+
+START_TEST(static_file_evaluates_conditions_and_a_probe_ignores_them)
+{
+    char tag[TAG_SIZE];
+
+    get("/openapi.yaml");
+    tag_keep(tag);
+    send_with("If-Match", tag);
+    ck_assert_uint_eq(get("/openapi.yaml")->status, 200);
+    ck_assert_uint_eq(get("/ui/")->status, 412);
+    ck_assert_uint_ne(send_text("OPTIONS", "/healthz", "")->status, 412);
+}
+END_TEST
+
+START_TEST(encoded_value_is_stored_with_a_warning)
+{
+    send_with("Content-Encoding", "gzip");
+    expect("PUT", KEY, "packed", 200, "true");
+    ck_assert_ptr_nonnull(strstr(header("X-Raftkv-Warning"), "stored as sent"));
+    assert_value("packed");
+}
+END_TEST
+
 static const struct {
     const char *name;
     const char *value;
@@ -123,6 +168,11 @@ static const struct {
     {"If-Match", "*", "PUT", KEY "?release=s", 400, "not supported here"},
     {"If-Unmodified-Since", "Sat, 29 Oct 1994 19:43:31 GMT", "PUT", KEY, 400, "If-Match"},
     {"content-range", "bytes 0-0/4", "PUT", KEY, 400, "whole value"},
+    {"Accept", "*/*", "PUT", KEY "?pointer=/a", 400, "PATCH"},
+    {"Accept", "*/*", "DELETE", KEY "?pointer=/a", 400, "null to remove"},
+    {"Accept", "*/*", "PATCH", KEY "?pointer=/a", 400, "only reads"},
+    {"Accept", "*/*", "PATCH", KEY "?ttl=5s", 400, "use PUT"},
+    {"Accept", "*/*", "PATCH", KEY "?flags=1", 400, "use PUT"},
     {"If-Match", "*", "PUT", KEY "?cas=999", 200, "false"},
     {"If-Match", "*", "DELETE", KEY "?cas=999", 200, "false"},
 };
@@ -224,6 +274,12 @@ static void random_write(uint32_t step)
     model.exists = *method != 'D';
     if (model.exists) {
         memcpy(model.value, body, sizeof(body));
+        if (has_token && strcmp(method, "PATCH") == 0) {
+            ck_assert_ptr_null(header("ETag"));
+            send_plain();
+            get(KEY);
+            harness.headers_count = 2;
+        }
         tag_keep(model.tag);
     }
     if (has_token) { /* the retry succeeds without a second effect */
@@ -268,6 +324,9 @@ TEST_SUITE(api_kv_conditions)
     tcase_add_loop_test(tcase, tag_from_another_history_matches_no_other_value, 75, 76);
     tcase_add_loop_test(tcase, refused_write_changes_nothing, 0,
                         sizeof(refusals) / sizeof(refusals[0]));
+    tcase_add_test(tcase, tag_of_a_secret_depends_on_the_cluster_and_not_on_the_value);
+    tcase_add_test(tcase, static_file_evaluates_conditions_and_a_probe_ignores_them);
+    tcase_add_test(tcase, encoded_value_is_stored_with_a_warning);
     tcase_add_test(tcase, weak_tag_never_allows_a_write);
     tcase_add_loop_test(tcase, every_other_write_refuses_a_condition, 0, 2);
     tcase_add_loop_test(tcase, write_succeeds_only_if_its_condition_holds_when_it_is_applied, 1, 5);

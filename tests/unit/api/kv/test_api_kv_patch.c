@@ -68,7 +68,8 @@ START_TEST(missing_folder_mentions_listing)
 {
     put_all((const char *const[]){"app/a", "apple", "b-c", NULL});
     expect_containing("GET", "/v1/kv/app", "", 404, "?keys");
-    expect_containing("GET", "/v1/kv/app/?raw", "", 404, "?keys");
+    expect_containing("GET", "/v1/kv/app/", "", 404, "?keys");
+    expect("GET", "/v1/kv/app?raw", "", 404, "");
     expect("GET", "/v1/kv/ap", "", 404, "");
     expect("GET", "/v1/kv/b", "", 404, "");
     expect("GET", "/v1/kv/apple/", "", 404, "");
