@@ -28,7 +28,8 @@ info:
     Send the secret of an ACL token in the header `X-Consul-Token` or `Authorization: Bearer`.
     When ACLs are enforced, a request can fail with status 403 and the text `ACL not found` or
     `Permission denied: ...`. The [ACL reference](docs/reference/acl.md) lists the permission that each operation
-    requires.
+    requires. A response that depends on the token has `Cache-Control: private` or `no-store`, so that a shared cache does
+    not serve it to other callers.
 
     List responses omit the items that the ACL token may not read. If the token's rules could hide part of a list,
     the response has the header `X-Consul-Results-Filtered-By-Acls: true`. The header `X-Raftkv-Readable` reports
@@ -136,7 +137,7 @@ info:
 
     ## Requests from browsers
 
-    A cross-origin `PUT`, `POST` or `DELETE` request is rejected with status 403 unless its origin is listed in
+    A cross-origin write is rejected with status 403 unless its origin is listed in
     `allowed-origins`. The node recognizes cross-origin requests by their `Sec-Fetch-Site` or `Origin` header.
 
     A node that listens on a loopback address also protects against DNS rebinding. When a browser sends a write to

@@ -195,7 +195,7 @@ void answer_append_grouped(struct rk_buf *buf, uint64_t value)
     rk_buf_append_u64(buf, value);
 }
 
-static bool has_header(const struct http_response *response, const char *name)
+bool answer_has_header(const struct http_response *response, const char *name)
 {
     for (uint32_t i = 0; i < response->headers_count; i++) {
         if (strcmp(response->headers[i].name, name) == 0) {
@@ -255,7 +255,7 @@ void answer_seal(enum http_method method, struct http_response *response)
     }
     http_response_header_static(response, "Vary", "Accept-Encoding");
     http_response_header_static(response, default_policy, "allow");
-    if (response->status >= 400 && !reads && !has_header(response, "X-Raftkv-Outcome")) {
+    if (response->status >= 400 && !reads && !answer_has_header(response, "X-Raftkv-Outcome")) {
         http_response_header_static(response, "X-Raftkv-Outcome", "not-done");
     }
 }

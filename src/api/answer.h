@@ -59,6 +59,9 @@ void answer_append_quoted(struct rk_buf *buf, const char *text);
 /* Appends a number with thousands separators: 120,310. */
 void answer_append_grouped(struct rk_buf *buf, uint64_t value);
 
+/* Compares the name exactly. */
+bool answer_has_header(const struct http_response *response, const char *name);
+
 /* Finalizes a response; call it exactly once. Adds the common headers, and marks a rejected write as not-done
  * unless it already has an outcome. HEAD and status 304 keep their body, of which the server sends only the length. */
 void answer_seal(enum http_method method, struct http_response *response);

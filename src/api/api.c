@@ -71,9 +71,9 @@ static void seal(const struct api_call *call, struct http_response *response)
 {
     answer_seal(call->request->method, response);
     /* A shared cache does not know X-Consul-Token, and would serve the response to other callers. */
-    if (call->access != NULL && call->route != NULL &&
-        (call->route->needs.resource == ACL_APP ||
-         (call->route->takes_conditions && call->route->finish_read != NULL))) {
+    if (call->access != NULL && call->route != NULL && call->route->needs.scope != API_SCOPE_OPEN &&
+        (call->route->method == HTTP_GET || call->route->needs.resource == ACL_APP) &&
+        !answer_has_header(response, "Cache-Control")) {
         http_response_header_static(response, "Cache-Control", "private");
     }
     if (call->warnings.size > 0) {

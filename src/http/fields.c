@@ -88,6 +88,7 @@ struct http_verdict http_fields_judge(struct http_exchange *exchange, const char
         .target = exchange->request.target,
         .fields = exchange->fields,
         .fields_count = exchange->request.headers_count,
+        .is_options = exchange->request.method == HTTP_OPTIONS,
         .target_too_long = exchange->target_too_long,
         .fields_too_many = collector.too_many,
         .has_control = collector.has_control,

@@ -130,8 +130,9 @@ static bool target_is_printable(const char *target)
 static const char *target_fault(const struct http_head *head)
 {
     const bool is_absolute = strncasecmp(head->target, "http://", 7) == 0;
+    const bool is_ping = head->is_options && strcmp(head->target, "*") == 0;
 
-    if (head->target[0] != '/' && !(is_absolute && !head->origin_form_only)) {
+    if (head->target[0] != '/' && !((is_absolute || is_ping) && !head->origin_form_only)) {
         return "Bad request: the target must begin with a slash";
     }
     if (!target_is_printable(head->target)) {

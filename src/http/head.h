@@ -15,6 +15,7 @@ struct http_head {
     const char *target;  /* not percent-decoded */
     const struct http_field *fields;
     uint32_t fields_count;
+    bool is_options;      /* the method is OPTIONS, whose target may be `*` */
     bool target_too_long; /* over RK_TARGET_SIZE_MAX; `target` is truncated */
     bool fields_too_many; /* more than RK_HEADERS_MAX */
     bool has_control;     /* a control character in a value */

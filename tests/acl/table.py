@@ -143,6 +143,9 @@ def faults_of(rests, method, path, rest, scope, resource, level):
         row.append(f"{kind}={verdict(answer, scope, resource)}")
         if row[-1].endswith("yes") != may or answer.headers["X-Consul-Default-Acl-Policy"] != "deny":
             yield f"{kind}: {answer.status} {answer.text[:200]}"
+        if method == "GET" and scope != "open" and not re.search("private|no-store",
+                                                                 answer.headers["Cache-Control"] or ""):
+            yield f"{kind}: a shared cache may store the response"
     print(f"{route:46} {scope:8} {f'{resource}:{level}' if level else '':15}", *row)
     for hidden, mark in MARKS.items() if method == "GET" else ():
         answer = try_route(token_with("write", **{hidden: "deny"}), method, target)

@@ -5,6 +5,7 @@
 static enum api_action state(bool is_good, const char *good, const char *reason,
                              struct http_response *response)
 {
+    http_response_header_static(response, "Cache-Control", "no-store");
     return is_good ? answer_text(response, 200, good) : answer_text(response, 503, reason);
 }
 

@@ -16,6 +16,7 @@ static void snapshot_get_finish(struct api_call *call, const struct sm_root *roo
     *ret_streams = false;
     response->status = 200;
     http_response_header_static(response, "Content-Type", "application/x-gzip");
+    http_response_header_static(response, "Cache-Control", "no-store");
     answer_read_headers(response, node, root->last_applied);
     if (keyring_file_state().lacks_wanted) {
         warning_add(call, "the key of this backup is missing from the node's key file: "

@@ -121,7 +121,8 @@ static void stream_begin(struct api_call *call, const struct sm_root *root,
     call->events = events_new(call, root);
     call->events_free = events_free;
     http_response_header_static(response, "Content-Type", "text/event-stream");
-    http_response_header_static(response, "Cache-Control", "no-cache");
+    http_response_header_static(response, "Cache-Control",
+                                call->access != NULL ? "no-cache, private" : "no-cache");
     readable_header_stream(call, response);
     api_name_cluster(response, node);
     answer_read_headers(response, node, index);

@@ -106,6 +106,8 @@ def main() -> None:
     assert link.send("GET", "/v1/app/shop").whole().status == 200
     buffered_responses(link)
     head_blocks_like_get(link)
+    assert link.send("OPTIONS", "*").whole().status == 200
+    assert Link().send("GET", "*").whole().status == 400
     assert head_equals_get(link, "/openapi.yaml").body == pathlib.Path(sys.argv[2]).read_bytes()
     for path in "/openapi.yaml", "/ui/", "/v1/app/shop", "/v1/kv/a", "/v1/kv/big/shop.json?pointer=/text":
         not_modified_has_no_false_length(path)
