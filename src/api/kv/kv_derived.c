@@ -24,11 +24,14 @@ static bool skips_key(struct api_call *call, const struct sm_command *command)
     return true;
 }
 
-static struct sm_command ineffective_put(const struct api_call *call)
+bool kv_derived_skip_put(struct api_call *call)
 {
-    return (struct sm_command){
+    const struct sm_command ineffective = {
         .type = SM_COMMAND_KV_PUT,
         .put = {.key = request_key(call), .has_cas = true, .cas = UINT64_MAX}};
+
+    return skips_key(call, &ineffective) &&
+           propose(call, &ineffective, ineffective.put.key.size) == API_PROPOSE;
 }
 
 /* A refusal is final only on a fresh root. A write needs none, because its log entry checks the modify index. */
@@ -79,10 +82,8 @@ static bool cas_holds(const struct api_call *call, const struct sm_kv_entry *ent
 enum api_action kv_derived_put(struct api_call *call, const struct node_view *node,
                                struct sm_command *command, struct http_response *response)
 {
-    const struct sm_command ineffective = ineffective_put(call);
-
-    if (skips_key(call, &ineffective)) {
-        return propose(call, &ineffective, ineffective.put.key.size);
+    if (kv_derived_skip_put(call)) {
+        return API_PROPOSE;
     }
     const struct sm_kv_entry entry = entry_get(call);
     if (!headers_hold(call, node, &entry, response) || !cas_holds(call, &entry, response)) {
@@ -185,13 +186,9 @@ static enum api_action patched_propose(struct api_call *call, const struct node_
 enum api_action kv_derived_patch(struct api_call *call, const struct node_view *node,
                                  const struct document_node *patch, struct http_response *response)
 {
-    const struct sm_command ineffective = ineffective_put(call);
+    const struct sm_kv_entry entry = entry_get(call);
     struct rk_buf value;
 
-    if (skips_key(call, &ineffective)) {
-        return propose(call, &ineffective, ineffective.put.key.size);
-    }
-    const struct sm_kv_entry entry = entry_get(call);
     if (entry.modify_index == 0) {
         answer_text(response, HTTP_STATUS_NOT_FOUND,
                     "The key does not exist. Create it with PUT before you patch it");

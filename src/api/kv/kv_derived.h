@@ -10,6 +10,7 @@
 #define RK_API_KV_KV_DERIVED_H
 
 #include "api/api.h"
+#include "schema/document.h"
 #include "statemachine/command.h"
 
 /* `command` is the put that the request would propose without its conditional headers. */
@@ -17,8 +18,10 @@ enum api_action kv_derived_put(struct api_call *call, const struct node_view *no
                                struct sm_command *command, struct http_response *response);
 enum api_action kv_derived_delete(struct api_call *call, const struct node_view *node,
                                   struct http_response *response);
-/* `patch` is a JSON object. */
-struct document_node;
+
+/* Returns true if the request is denied, or is the retry of a completed write. Its action is then API_PROPOSE. */
+bool kv_derived_skip_put(struct api_call *call);
+/* Call it after kv_derived_skip_put() has returned false. `patch` is a JSON object. */
 enum api_action kv_derived_patch(struct api_call *call, const struct node_view *node,
                                  const struct document_node *patch, struct http_response *response);
 

@@ -37,6 +37,9 @@ enum api_action kv_patch_begin(struct api_call *call, const struct node_view *no
     struct document *patch = NULL;
     enum api_action action = API_RESPOND;
 
+    if (kv_derived_skip_put(call)) {
+        return API_PROPOSE;
+    }
     /* curl sends the type of a form unless it is told otherwise. */
     if (type != NULL && !is_type(type, KV_PATCH_TYPE) && !is_type(type, "application/json") &&
         !is_type(type, "application/x-www-form-urlencoded")) {
