@@ -6,12 +6,15 @@
 #include "base/text/json_write.h"
 #include "cli/cli.h"
 #include "cli/cluster/backup_disk.h"
+#include "cli/cluster/backup_download.h"
+#include "cli/cluster/restore_preview.h"
 #include "cli/cluster/restore_upload.h"
+#include "cli/confirm.h"
 #include "cli/output.h"
 #include "cli/progress.h"
 #include "cli/terminal.h"
 
-enum { SILENCE_S = 30, REPORT_SIZE_MAX = 64 * 1024, DIGITS_SIZE = 24 };
+enum { REPORT_SIZE_MAX = 64 * 1024, DIGITS_SIZE = 24 };
 
 static enum cli_exit cannot(const struct cli *cli, const char *what, const char *path,
                             const char *why)
@@ -220,58 +223,19 @@ enum cli_exit cmd_snapshot_inspect(struct cli *cli, const struct args *args)
 
 /* --- save --- */
 
-struct saving {
-    struct backup_disk disk;
-    struct progress progress;
-    enum rk_status status;
-    int error; /* errno of it */
-};
-
-static bool save_bytes(void *context, struct rk_bytes bytes)
-{
-    struct saving *saving = context;
-
-    saving->status = backup_disk_append(&saving->disk, bytes);
-    saving->error = errno;
-    progress_show(&saving->progress, saving->disk.size);
-    return saving->status == RK_OK;
-}
-
-static void fetch(const struct cli *cli, const struct args *args, struct saving *saving,
-                  struct client_response *response)
-{
-    char url[64];
-    const char *query = "";
-
-    if (args_has(args, ARGS_STALE)) {
-        query = "?stale";
-    } else if (args_has(args, ARGS_CONSISTENT)) {
-        query = "?consistent";
-    }
-    (void)snprintf(url, sizeof(url), "/v1/snapshot%s", query);
-    progress_begin(&saving->progress, cli->err, "saving", NULL, 0);
-    client_stream(&(struct client_stream){.url = url,
-                                          .last_event_id = "",
-                                          .silence_s = SILENCE_S,
-                                          .on_bytes = save_bytes,
-                                          .context = saving},
-                  response);
-    progress_end(&saving->progress);
-}
-
 /* Nothing has the name, or goes through, before it is known to be a backup. */
-static enum cli_exit keep(const struct cli *cli, const struct args *args, struct saving *saving)
+static enum cli_exit keep(const struct cli *cli, const struct args *args, struct backup_disk *disk)
 {
     struct backup_summary summary;
     const char *why = NULL;
 
-    if (disk_verify(cli, &saving->disk, &summary, &why) != RK_OK) {
+    if (disk_verify(cli, disk, &summary, &why) != RK_OK) {
         return cannot(cli, "save", "the download is not a valid backup and was discarded", why);
     }
-    if (backup_disk_publish(&saving->disk) != RK_OK) {
+    if (backup_disk_publish(disk) != RK_OK) {
         return cannot(cli, "save", args->words[2], strerror(errno));
     }
-    if (saving->disk.through == NULL) { /* else the backup may stand on standard output */
+    if (disk->through == NULL) { /* else the backup may stand on standard output */
         report(cli, args, ": saved: ", &summary);
     }
     return CLI_DONE;
@@ -279,7 +243,10 @@ static enum cli_exit keep(const struct cli *cli, const struct args *args, struct
 
 enum cli_exit cmd_snapshot_save(struct cli *cli, const struct args *args)
 {
-    struct saving saving = {.status = RK_OK};
+    const char *url = args_has(args, ARGS_STALE)        ? "/v1/snapshot?stale"
+                      : args_has(args, ARGS_CONSISTENT) ? "/v1/snapshot?consistent"
+                                                        : "/v1/snapshot";
+    struct backup_disk disk;
     struct client_response response;
     enum cli_exit result = CLI_REFUSED;
 
@@ -288,25 +255,31 @@ enum cli_exit cmd_snapshot_save(struct cli *cli, const struct args *args)
                       "refusing to write a binary backup to a terminal: name a file");
     }
     client_response_init(&response);
-    if (backup_disk_create(&saving.disk, args->words[2], cli->out) != RK_OK) {
+    if (backup_disk_create(&disk, args->words[2], cli->out) != RK_OK ||
+        backup_download(cli, url, "saving", &disk, &response) != RK_OK) {
         result = cannot(cli, "save", args->words[2], strerror(errno));
+    } else if (response.status == 200) {
+        result = keep(cli, args, &disk);
     } else {
-        fetch(cli, args, &saving, &response);
-        if (saving.status != RK_OK) {
-            result = cannot(cli, "save", args->words[2], strerror(saving.error));
-        } else if (response.status == 200 && response.error[0] == '\0') {
-            result = keep(cli, args, &saving);
-        } else {
-            response.status = response.error[0] != '\0' ? 0 : response.status;
-            result = cli_refused(cli, "snapshot save", &response);
-        }
+        result = cli_refused(cli, "snapshot save", &response);
     }
-    backup_disk_close(&saving.disk);
+    backup_disk_close(&disk);
     client_response_done(&response);
     return result;
 }
 
 /* --- restore --- */
+
+/* Without a terminal there is no question, so that scripts need no --yes. */
+static bool is_confirmed(const struct cli *cli, const struct args *args, struct backup_disk *disk,
+                         const struct backup_summary *summary)
+{
+    if (args_has(args, ARGS_YES) || !confirm_is_possible(cli)) {
+        return true;
+    }
+    (void)restore_preview(cli, args, disk, summary);
+    return confirm_ask(cli, args, "Replace all data in the cluster? This cannot be reverted.");
+}
 
 /* What is damaged is not even sent. */
 enum cli_exit cmd_snapshot_restore(struct cli *cli, const struct args *args)
@@ -320,7 +293,10 @@ enum cli_exit cmd_snapshot_restore(struct cli *cli, const struct args *args)
         result = cannot(cli, "restore", args->words[2], strerror(errno));
     } else if (disk_verify(cli, &disk, &summary, &why) != RK_OK) {
         result = cannot(cli, "restore", args->words[2], why);
-    } else if (restore_upload(cli, args, &disk, &summary)) {
+    } else if (args_has(args, ARGS_DRY_RUN)) {
+        result = restore_preview(cli, args, &disk, &summary) ? CLI_DONE : CLI_INCOMPLETE;
+    } else if (is_confirmed(cli, args, &disk, &summary) &&
+               restore_upload(cli, args, &disk, &summary)) {
         report(cli, args, ": restored: ", &summary);
         result = CLI_DONE;
     }

@@ -1,5 +1,8 @@
 /* raftkv kv export: the keys under a prefix, as JSON or as the files of a directory. */
 
+#include <string.h>
+
+#include "base/equal.h"
 #include "base/text/json_write.h"
 #include "base/text/parse.h"
 #include "base/utf8.h"
@@ -7,10 +10,17 @@
 #include "cli/sync/directory_write.h"
 #include "cli/terminal.h"
 
+#define NOTHING_MATCHES "warning: the export is empty, because no key matches the prefix"
+
 enum { ENTRY_SIZE_MAX = 64 << 20 }; /* a snapshot of Consul can hold values above RaftKV's limit */
+enum { SIBLINGS_MAX = 10 };
 
 struct exporting {
     FILE *out;
+    struct rk_bytes prefix;
+    struct rk_buf sibling;  /* the latest folder or key that is next to the folder `prefix` */
+    struct rk_buf siblings; /* the first ones, as text */
+    uint64_t siblings_count;
     struct rk_buf entry;
     uint64_t count;
 };
@@ -35,11 +45,48 @@ static void key_append(struct rk_buf *entry, struct rk_bytes key)
     }
 }
 
+/* The prefix "shop" also matches "shop-legacy/db", which an import would then overwrite. */
+static void sibling_note(struct exporting *exporting, struct rk_bytes key)
+{
+    const struct rk_bytes prefix = exporting->prefix;
+
+    if (prefix.size == 0 || prefix.data[prefix.size - 1] == '/' || key.size <= prefix.size ||
+        key.data[prefix.size] == '/') {
+        return;
+    }
+    const uint8_t *slash = memchr(key.data + prefix.size, '/', key.size - prefix.size);
+    const struct rk_bytes name = {key.data,
+                                  slash != NULL ? (uint32_t)(slash + 1 - key.data) : key.size};
+    if (rk_bytes_equal(name, rk_buf_bytes(&exporting->sibling))) {
+        return;
+    }
+    rk_buf_reset(&exporting->sibling);
+    rk_buf_append(&exporting->sibling, name.data, name.size);
+    if (exporting->siblings_count++ < SIBLINGS_MAX) {
+        rk_buf_append_text(&exporting->siblings, exporting->siblings_count > 1 ? ", " : "");
+        output_append_safe(&exporting->siblings, name);
+    }
+}
+
+static void matches_warn(const struct cli *cli, const struct exporting *exporting)
+{
+    if (exporting->count == 0) {
+        cli_note(cli, NOTHING_MATCHES);
+    } else if (exporting->siblings_count > 0) {
+        cli_note(cli,
+                 "warning: the export includes %.*s%s; end the prefix with a slash to export only "
+                 "that folder",
+                 (int)exporting->siblings.size, (const char *)exporting->siblings.data,
+                 exporting->siblings_count > SIBLINGS_MAX ? " and others" : "");
+    }
+}
+
 static bool on_key(void *context, const struct key_record *record)
 {
     struct exporting *exporting = context;
     struct rk_buf *entry = &exporting->entry;
 
+    sibling_note(exporting, record->key);
     rk_buf_reset(entry);
     /* The array opens with its first entry, so that a rejected request prints nothing. */
     rk_buf_append_text(entry, exporting->count++ > 0 ? ",\n\t{\n" : "[\n\t{\n");
@@ -55,18 +102,24 @@ static bool on_key(void *context, const struct key_record *record)
 /* After an error the closing bracket is missing, so no reader accepts an incomplete export. */
 static enum cli_exit export_json(const struct cli *cli, const struct args *args, const char *prefix)
 {
-    struct exporting exporting = {.out = cli->out};
+    struct exporting exporting = {.out = cli->out,
+                                  .prefix = output_text(prefix + strspn(prefix, "/"))};
     struct key_source source = {.prefix = prefix,
                                 .progress = terminal_is_output() ? NULL : "exporting",
                                 .on_key = on_key,
                                 .context = &exporting};
 
     rk_buf_init(&exporting.entry, ENTRY_SIZE_MAX);
+    rk_buf_init(&exporting.sibling, ENTRY_SIZE_MAX);
+    rk_buf_init(&exporting.siblings, ENTRY_SIZE_MAX);
     const enum cli_exit result = key_source_read(cli, args, &source);
-    rk_buf_done(&exporting.entry);
     if (result == CLI_DONE) {
         fputs(exporting.count > 0 ? "\n]\n" : "[]\n", cli->out);
+        matches_warn(cli, &exporting);
     }
+    rk_buf_done(&exporting.entry);
+    rk_buf_done(&exporting.sibling);
+    rk_buf_done(&exporting.siblings);
     return ferror(cli->out) != 0 ? CLI_DONE : result; /* cli_run() reports a failed output */
 }
 
@@ -81,6 +134,9 @@ static enum cli_exit export_directory(const struct cli *cli, const struct args *
         return CLI_USAGE;
     }
     enum cli_exit result = key_set_fetch(&keys, cli, args, &source);
+    if (result == CLI_DONE && keys.count == 0) {
+        cli_note(cli, NOTHING_MATCHES);
+    }
     if (result == CLI_DONE) {
         result = directory_write(cli, args, &folder, &keys);
     }

@@ -208,4 +208,5 @@ def test_only_the_first_warnings_are_logged() -> None:
         same(node.log().count("event=protection_removed"), 100)
 
 
-run_cases(cases_in(globals()))
+if __name__ == "__main__":
+    run_cases(cases_in(globals()))
