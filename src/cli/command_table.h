@@ -307,8 +307,8 @@
       ARGS_LIST(ARGS_ENCRYPTION_KEY_FILE, ARGS_DATA_DIR, ARGS_CLUSTER_ID, ARGS_OFFLINE),           \
       cmd_recover, "--data-dir DIR --cluster-id ID",                                               \
       "Turn a stopped node into a new single-node cluster after a permanent loss of quorum.")      \
-    X("reload", NULL, 0, 0, NO_FLAGS, cmd_reload, "",                                              \
-      "Make each node in `--addr` reload its TLS configuration, DNS token and encryption keys.")   \
+    X("reload", NULL, 0, 0, ARGS_LIST(ARGS_ALL), cmd_reload, "[--all]",                            \
+      "Make every member reload its TLS configuration, DNS token and encryption keys.")            \
     X("schema", "check", 0, 2, NO_FLAGS, cmd_schema_check, "[PREFIX] | KEY {FILE | -}",            \
       "List the stored keys that violate a schema, or validate a file as the value of KEY.")       \
     X("schema", "delete", 1, 1, NO_FLAGS, cmd_schema_delete, "PREFIX",                             \

@@ -69,6 +69,7 @@
            USES(IN("service maintenance",                                                          \
                    "Apply to all instances of the service NAME, on every host."),                  \
                 IN("app promote", "Skip the remaining steps, and make the candidate stable."),     \
+                IN("reload", "Reload every member, even if `--addr` names a single node."),        \
                 IN("help", "List every command, the global flags and the exit statuses.")))        \
     SWITCH(ALLOW_WEAKER_ACLS, "allow-weaker-acls",                                                 \
            "Copy even if the target's ACLs are not known to be as strict as the source's. Anyone " \

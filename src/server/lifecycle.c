@@ -24,6 +24,7 @@
 #include "http/self_test.h"
 #include "node/node.h"
 #include "options/dns_token.h"
+#include "options/restart.h"
 #include "options/secret_file.h"
 #include "server/burst.h"
 #include "server/checking.h"
@@ -40,6 +41,7 @@
 #include "storage/log_store_sqlite.h"
 #include "storage/snap_store.h"
 #include "tls/report.h"
+#include "tls/restart.h"
 
 enum {
     STOP_MS = 4500, /* with the last lines of the log it may take 5 s */
@@ -421,9 +423,13 @@ static void give_memory_back(struct burst *burst)
 static void reload(const struct lifecycle *life)
 {
     char message[MESSAGE_SIZE];
-    const enum rk_status status = tls_reload(life->options->tls, message, sizeof(message));
+    struct rk_buf names;
 
-    RK_MAYBE(status != RK_OK); /* the log has it */
+    rk_buf_init(&names, TLS_RESTART_NAMES_SIZE);
+    if (tls_reload(life->options->tls, message, sizeof(message)) == RK_OK) { /* it logs a failure */
+        tls_restart_report(life->options->tls, &names);
+    }
+    rk_buf_done(&names);
 }
 
 /* Secret managers replace the file without sending a signal. */
@@ -502,6 +508,7 @@ static enum rk_status initial_token_load(struct lifecycle *life)
 enum rk_status lifecycle_run(struct options *options, char *message, size_t message_size)
 {
     struct lifecycle life = {.options = options};
+    const struct options configured = *options; /* before max-connections is lowered */
     sigset_t signals;
 
     rk_heap_tune();
@@ -517,6 +524,7 @@ enum rk_status lifecycle_run(struct options *options, char *message, size_t mess
         status = options_tls_open(options, life.message, sizeof(life.message));
     }
     if (status == RK_OK) {
+        tls_restart_set_finder(options->tls, options_restart_find, &configured);
         status = options_dns_token_open(options, life.message, sizeof(life.message));
     }
     if (status == RK_OK) {

@@ -267,6 +267,18 @@ static void find_expiry(const struct loading *loading)
     }
 }
 
+static void find_issuers(const struct loading *loading)
+{
+    const struct rk_tls_modes *modes = &loading->credentials->modes;
+    struct tls_issuers *issuers = &loading->credentials->issuers;
+
+    tls_issuer_find(&loading->peer.chain, &loading->cas, &issuers->peer);
+    tls_issuer_find(&loading->client_port.chain, &loading->cas, &issuers->client_port);
+    if (modes->peer != RK_PEER_TLS_OFF || modes->client_certs != RK_CLIENT_CERTS_OFF) {
+        tls_trusted_list(&loading->cas, issuers);
+    }
+}
+
 /* Verifies this node's certificate as its peers would, so that a bad one cannot isolate the node. */
 static const char *check_as_peer(const struct loading *loading)
 {
@@ -344,6 +356,7 @@ static bool load(struct loading *loading)
         return false;
     }
     find_expiry(loading);
+    find_issuers(loading);
     const bool has_large_ca =
         loading->peer.chain.count > 0 && loading->cas.count > SMALL_BUNDLE_CAS_MAX;
     if (has_large_ca) {

@@ -6,12 +6,14 @@
 #define RK_TLS_CREDENTIALS_H
 
 #include "tls/client.h"
+#include "tls/issuers.h"
 #include "tls/state.h"
 
 struct tls_credentials {
     _Atomic uint32_t holders;
     uint32_t generation;
     struct rk_tls_modes modes;
+    struct tls_issuers issuers;
     /* For outgoing connections; empty where the settings do not need them. */
     struct tls_identity peer;
     struct tls_bundle ca;

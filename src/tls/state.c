@@ -9,10 +9,13 @@
 #include "base/log.h"
 #include "tls/credentials.h"
 #include "tls/report.h"
+#include "tls/restart.h"
 
 struct tls_state {
     tls_source source;
     const void *context;
+    tls_restart_finder *restart_finder;
+    const void *restart_context;
     pthread_mutex_t reloading;
     pthread_mutex_t lock; /* protects `current`; never held while files are read */
     struct tls_credentials *current;
@@ -121,6 +124,29 @@ enum rk_status tls_reload(struct tls_state *state, char *message, size_t message
     }
     (void)pthread_mutex_unlock(&state->reloading);
     return next != NULL ? RK_OK : RK_INVALID;
+}
+
+void tls_restart_set_finder(struct tls_state *state, tls_restart_finder *finder,
+                            const void *context)
+{
+    state->restart_finder = finder;
+    state->restart_context = context;
+}
+
+void tls_restart_report(const struct tls_state *state, struct rk_buf *names)
+{
+    const bool is_known = state == NULL || state->restart_finder == NULL ||
+                          state->restart_finder(state->restart_context, names);
+    const bool has_names = names->size > 0;
+
+    rk_buf_append_text(names, has_names ? "" : is_known ? "none" : "unknown");
+    rk_buf_append_byte(names, '\0');
+    if (has_names) {
+        rk_log(RK_LOG_WARN, "node", "restart_needed",
+               RK_TEXT("settings", (const char *)names->data),
+               RK_TEXT("meaning", "these settings keep their previous values until a restart"),
+               RK_END);
+    }
 }
 
 struct rk_tls_modes tls_modes(struct tls_state *state)

@@ -8,6 +8,7 @@
 #include "api/router.h"
 #include "base/equal.h"
 #include "encryption/keyring.h"
+#include "tls/restart.h"
 #include "tls/state.h"
 
 /* The port is optional. Without a port, so are the brackets of an IPv6 address. */
@@ -71,6 +72,10 @@ static enum api_action agent_reload_begin(struct api_call *call, const struct no
 
     (void)call;
     if (node->tls_state == NULL || tls_reload(node->tls_state, cause, sizeof(cause)) == RK_OK) {
+        struct rk_buf names;
+        rk_buf_init(&names, TLS_RESTART_NAMES_SIZE);
+        tls_restart_report(node->tls_state, &names);
+        http_response_header_long(response, "X-Raftkv-Restart-Needed", &names);
         response->status = 200;
         return API_RESPOND;
     }

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "encryption/keyring.h"
+#include "tls/issuers.h"
 #include "tls/report.h"
 
 enum { CATCH_UP_ROUNDS = 10 };
@@ -126,8 +127,41 @@ static void condition_render(struct rk_json *json, const struct node_view *node)
     rk_json_member_u64(json, "feature_level_max", node->feature_level_max);
 }
 
-static void tls_render(struct rk_json *json, const struct rk_tls_modes *tls)
+static void ca_render(struct rk_json *json, const struct tls_ca *ca)
 {
+    rk_json_object_begin(json);
+    rk_json_member_text(json, "name", ca->name);
+    rk_json_member_text(json, "fingerprint", ca->fingerprint);
+    rk_json_object_end(json);
+}
+
+static void issuer_render(struct rk_json *json, const char *name, const struct tls_ca *issuer)
+{
+    if (issuer->name[0] != '\0' || issuer->fingerprint[0] != '\0') {
+        rk_json_name(json, name);
+        ca_render(json, issuer);
+    }
+}
+
+static void issuers_render(struct rk_json *json, struct tls_state *state)
+{
+    struct tls_issuers issuers;
+
+    tls_issuers_get(state, &issuers);
+    issuer_render(json, "peer_issuer", &issuers.peer);
+    issuer_render(json, "client_issuer", &issuers.client_port);
+    rk_json_name(json, "trusted_cas");
+    rk_json_array_begin(json);
+    for (uint32_t i = 0; i < issuers.trusted_count && i < TLS_LISTED_CAS_MAX; i++) {
+        ca_render(json, &issuers.trusted[i]);
+    }
+    rk_json_array_end(json);
+    rk_json_member_u64(json, "trusted_cas_count", issuers.trusted_count);
+}
+
+static void tls_render(struct rk_json *json, const struct node_view *node)
+{
+    const struct rk_tls_modes *tls = &node->tls;
     char expires[TLS_TIME_SIZE];
 
     rk_json_name(json, "tls");
@@ -136,6 +170,9 @@ static void tls_render(struct rk_json *json, const struct rk_tls_modes *tls)
     rk_json_member_text(json, "peer", rk_peer_tls_name(tls->peer));
     rk_json_member_text(json, "client_certs", rk_client_certs_name(tls->client_certs));
     rk_json_member_text(json, "expires", tls_time_text(tls->expires_s, expires));
+    if (tls->expires_s != 0) {
+        issuers_render(json, node->tls_state);
+    }
     rk_json_object_end(json);
 }
 
@@ -164,7 +201,7 @@ static enum api_action status_node_begin(struct api_call *call, const struct nod
     rk_json_member_text(&json, "version", PACKAGE_VERSION);
     rk_json_member_text(&json, "role", node->role);
     rk_json_member_u64(&json, "term", node->term);
-    tls_render(&json, &node->tls);
+    tls_render(&json, node);
     acl_render(&json, call->access);
     leader_render(&json, node);
     progress_render(&json, node);

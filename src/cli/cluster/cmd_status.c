@@ -4,6 +4,7 @@
 #include "base/text/json_write.h"
 #include "base/text/typed.h"
 #include "cli/cluster/exposure.h"
+#include "cli/cluster/issuer_table.h"
 #include "cli/cluster/survey.h"
 #include "cli/output.h"
 #include "cli/screen.h"
@@ -98,6 +99,8 @@ static void tls_table_render(struct rk_buf *buf, const struct survey *survey)
     if (is_in_use) {
         rk_buf_append_byte(buf, '\n');
         output_table(buf, cells, count, TLS_COLUMNS);
+        rk_buf_append_byte(buf, '\n');
+        issuer_table_render(buf, survey);
     }
 }
 
@@ -110,6 +113,7 @@ static void tls_render(struct rk_json *json, const struct survey_tls *tls)
         rk_json_member_text(json, "client_certs", tls->client_certs);
         rk_json_member_text(json, "peer", tls->peer);
         rk_json_member_text(json, "expires", tls->expires);
+        issuer_fields_render(json, tls);
         rk_json_object_end(json);
     }
 }

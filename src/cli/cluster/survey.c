@@ -9,6 +9,8 @@
 #include "cli/call.h"
 #include "cli/reply.h"
 
+enum { THOROUGH_TIMEOUT_MS = 5000 };
+
 /* A member that the leader has lost contact with may since have stopped or changed its settings. */
 static void listed_encryption_take(struct survey_row *row, const json_t *member)
 {
@@ -48,6 +50,22 @@ static void row_fail(struct survey_row *row, const char *role, const char *why)
     snprintf(row->why, sizeof(row->why), "%s", why);
 }
 
+static void ca_take(struct tls_ca *ret, const json_t *ca)
+{
+    reply_take_text(ca, "name", ret->name, sizeof(ret->name));
+    reply_take_text(ca, "fingerprint", ret->fingerprint, sizeof(ret->fingerprint));
+}
+
+static void issuers_take(struct tls_issuers *ret, const json_t *tls)
+{
+    ca_take(&ret->peer, json_object_get(tls, "peer_issuer"));
+    ca_take(&ret->client_port, json_object_get(tls, "client_issuer"));
+    for (size_t i = 0; i < TLS_LISTED_CAS_MAX; i++) {
+        ca_take(&ret->trusted[i], json_array_get(json_object_get(tls, "trusted_cas"), i));
+    }
+    ret->trusted_count = (uint32_t)reply_take_number(tls, "trusted_cas_count");
+}
+
 static void tls_take(struct survey_tls *tls, const json_t *said)
 {
     uint64_t expires_ms = 0;
@@ -57,6 +75,8 @@ static void tls_take(struct survey_tls *tls, const json_t *said)
     reply_take_text(said, "peer", tls->peer, sizeof(tls->peer));
     reply_take_text(said, "expires", tls->expires, sizeof(tls->expires));
     tls->expires_s = rk_rfc3339_parse(tls->expires, &expires_ms) ? expires_ms / 1000 : 0;
+    tls->has_issuers = json_object_get(said, "trusted_cas") != NULL;
+    issuers_take(&tls->issuers, said);
 }
 
 static enum survey_acl acl_of(const json_t *said)
@@ -173,7 +193,7 @@ void survey_row_url(const struct survey_row *row, const char *path, char ret[SUR
     }
 }
 
-/* Fills the row of a member that responded only at the --addr URL `route`. */
+/* Notes which member responded at the --addr URL `route`, and fills its row if it responded only there. */
 static void route_take(struct survey *survey, const char *route,
                        const struct client_response *response)
 {
@@ -184,7 +204,11 @@ static void route_take(struct survey *survey, const char *route,
     reply_take_text(status, "node", name, sizeof(name));
     for (uint32_t i = 0; i < survey->rows_count && id != 0; i++) {
         struct survey_row *row = &survey->rows[i];
-        if (row->id == id && strcmp(row->name, name) == 0 && row->why[0] != '\0') {
+        if (row->id != id || strcmp(row->name, name) != 0) {
+            continue;
+        }
+        row->chosen = route;
+        if (row->why[0] != '\0') {
             facts_take(row, status);
             row->route = route;
             reply_take_text(status, "leader", survey->leader, sizeof(survey->leader));
@@ -205,6 +229,7 @@ static void nodes_ask(const struct nodes *chosen, struct survey *survey, const i
         client_response_init(&responses[i]);
         if (i < rows_count) {
             survey->rows[i].route = NULL;
+            survey->rows[i].chosen = NULL;
             survey_row_url(&survey->rows[i], "/v1/status/node", urls[i]);
             wanted[i] = survey->rows[i].client_address[0] != '\0' ? urls[i] : "";
         } else {
@@ -215,7 +240,7 @@ static void nodes_ask(const struct nodes *chosen, struct survey *survey, const i
     }
     survey->leader[0] = '\0';
     survey->taken_ms = rk_monotonic_ms();
-    client_fetch(wanted, count, CLIENT_STATUS_TIMEOUT_MS, interrupts, responses);
+    client_fetch(wanted, count, survey->timeout_ms, interrupts, responses);
     for (uint32_t i = 0; i < count; i++) {
         if (i < rows_count) {
             status_take(&survey->rows[i], &responses[i]);
@@ -303,7 +328,9 @@ static bool rows_take(const struct cli *cli, const struct client_response *respo
     const bool is_taken = json_is_array(members) || is_denied;
 
     if (is_taken) {
+        const uint32_t timeout_ms = survey->timeout_ms;
         memset(survey, 0, sizeof(*survey));
+        survey->timeout_ms = timeout_ms;
         survey->denial = response->advice;
         members_take(members, nodes_scheme(response->node), survey);
     }
@@ -314,9 +341,10 @@ static bool rows_take(const struct cli *cli, const struct client_response *respo
     return is_taken;
 }
 
-bool survey_begin_from(const struct cli *cli, const struct client_response *members,
-                       struct survey *ret)
+static bool begin_from(const struct cli *cli, const struct client_response *members,
+                       uint32_t timeout_ms, struct survey *ret)
 {
+    ret->timeout_ms = timeout_ms;
     if (!rows_take(cli, members, ret)) {
         return false;
     }
@@ -324,13 +352,70 @@ bool survey_begin_from(const struct cli *cli, const struct client_response *memb
     return true;
 }
 
-enum cli_exit survey_begin(const struct cli *cli, struct survey *ret)
+bool survey_begin_from(const struct cli *cli, const struct client_response *members,
+                       struct survey *ret)
+{
+    return begin_from(cli, members, CLIENT_STATUS_TIMEOUT_MS, ret);
+}
+
+static enum cli_exit begin(const struct cli *cli, uint32_t timeout_ms, struct survey *ret)
 {
     struct call call = call_begin(cli, "GET", "/v1/cluster/members", NULL);
 
     (void)call_send(&call);
-    return call_end(&call,
-                    survey_begin_from(cli, &call.response, ret) ? CLI_DONE : call_refused(&call));
+    return call_end(&call, begin_from(cli, &call.response, timeout_ms, ret) ? CLI_DONE
+                                                                            : call_refused(&call));
+}
+
+enum cli_exit survey_begin(const struct cli *cli, struct survey *ret)
+{
+    return begin(cli, CLIENT_STATUS_TIMEOUT_MS, ret);
+}
+
+enum cli_exit survey_begin_thorough(const struct cli *cli, struct survey *ret)
+{
+    const enum cli_exit result = begin(cli, THOROUGH_TIMEOUT_MS, ret);
+
+    if (result == CLI_DONE) {
+        (void)survey_refresh(cli, client_no_interrupts, ret);
+    }
+    ret->timeout_ms = CLIENT_STATUS_TIMEOUT_MS; /* for later refreshes */
+    return result;
+}
+
+bool survey_has_members(const struct survey *survey)
+{
+    return survey->rows_count > 0 && survey->rows[0].id != 0;
+}
+
+/* The rows are sorted by name. A node that has not joined yet has committed nothing. */
+static size_t responding_members_count(const struct survey *survey)
+{
+    const char *previous = "";
+    size_t count = 0;
+
+    for (uint32_t i = 0; i < survey->rows_count; i++) {
+        const struct survey_row *row = &survey->rows[i];
+        if (row->why[0] == '\0' && row->commit_index > 0 && strcmp(row->name, previous) != 0) {
+            previous = row->name;
+            count++;
+        }
+    }
+    return count;
+}
+
+bool survey_is_complete(const struct cli *cli, const struct survey *survey)
+{
+    char url[SURVEY_URL_SIZE];
+
+    if (survey_has_members(survey) || survey->rows_count == 0) {
+        return survey->rows_count > 0;
+    }
+    survey_url(survey, "/v1/status/peers", url); /* needs no permission */
+    struct call call = call_begin(cli, "GET", url, NULL);
+    const size_t count = call_send(&call) ? json_array_size(call_json(&call)) : 0;
+    call_done(&call);
+    return count > 0 && responding_members_count(survey) >= count;
 }
 
 bool survey_refresh(const struct cli *cli, const int interrupts[CLIENT_INTERRUPTS_MAX],
@@ -342,7 +427,7 @@ bool survey_refresh(const struct cli *cli, const int interrupts[CLIENT_INTERRUPT
     next = *survey;
     survey_url(survey, "/v1/cluster/members", url);
     struct call call = call_begin(cli, "GET", url, NULL);
-    call.request.timeout_ms = CLIENT_STATUS_TIMEOUT_MS;
+    call.request.timeout_ms = survey->timeout_ms;
     memcpy(call.request.interrupts, interrupts, sizeof(call.request.interrupts));
     (void)call_send(&call);
     (void)rows_take(cli, &call.response, &next);

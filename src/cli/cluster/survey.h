@@ -10,6 +10,7 @@
 
 #include "base/limits.h"
 #include "cli/cli.h"
+#include "tls/issuers.h"
 
 enum { SURVEY_SILENT_MS = 2000 }; /* a member that is silent for longer counts as down */
 enum {
@@ -19,6 +20,10 @@ enum {
 
 #define SURVEY_DENIED \
     "Only the nodes of --addr are shown, since listing members needs operator:read; "
+#define SURVEY_INCOMPLETE                                                            \
+    "members may have been missed, because they cannot be listed: use a token with " \
+    "operator:read, "                                                                \
+    "or name every member in --addr"
 
 struct survey_tls {
     char client[16]; /* values of the node's TLS options; "" if not reported */
@@ -26,6 +31,8 @@ struct survey_tls {
     char peer[16];
     char expires[32];   /* certificate expiry, in RFC 3339 format */
     uint64_t expires_s; /* the same as Unix time; 0 without a certificate */
+    bool has_issuers;   /* false without a certificate, and up to version 0.4.0 */
+    struct tls_issuers issuers;
 };
 
 struct survey_encryption {
@@ -56,6 +63,7 @@ struct survey_row {
     char client_address[NODES_URL_SIZE];
     const char *scheme;
     const char *route;   /* the URL in --addr that is used instead of client_address; NULL: none */
+    const char *chosen;  /* a URL in --addr at which the member responded; NULL: none */
     char membership[16]; /* voter, learner or leaving; "" if unknown or not a member */
     char role[32];       /* if the member did not respond, this may be what the leader reports */
     char listed_encryption[16]; /* "on", "off" or "key-missing" according to the leader, or "" */
@@ -83,12 +91,23 @@ struct survey {
     uint32_t rows_count;
     char leader[RK_NODE_NAME_SIZE_MAX + 1]; /* as reported by a member reached via --addr, or "" */
     uint64_t taken_ms;                      /* monotonic time of the survey */
+    uint32_t timeout_ms;                    /* for each round of requests */
     const char *denial; /* static advice if listing the members was denied, else NULL */
     bool was_encrypted; /* set by a caller that saw a member encrypt before a membership change */
 };
 
 /* Takes the first survey. If no node responds, prints an error and returns CLI_REFUSED. */
 enum cli_exit survey_begin(const struct cli *cli, struct survey *ret);
+
+/* Like survey_begin(), for a command that must reach every member. It waits longer for responses, and takes the
+ * member list from the leader if there is one, because the list of a lagging node can lack members. */
+enum cli_exit survey_begin_thorough(const struct cli *cli, struct survey *ret);
+
+/* Whether the rows are the members. Otherwise they are the nodes in --addr, or there are none. */
+bool survey_has_members(const struct survey *survey);
+
+/* Whether every member has a row. Without the member list, it sends a request to count the members. */
+bool survey_is_complete(const struct cli *cli, const struct survey *survey);
 
 /* Like survey_begin(), from an existing /v1/cluster/members response. Returns false if that is unusable. */
 bool survey_begin_from(const struct cli *cli, const struct client_response *members,

@@ -162,6 +162,9 @@ static const char *unsettled_reason(const struct survey *survey)
     if (survey->denial != NULL) {
         return "Only the nodes of --addr are shown, because listing members needs operator:read.";
     }
+    if (!survey_has_members(survey)) {
+        return "Only the nodes of --addr are shown, because they have not joined a cluster.";
+    }
     for (const struct survey_row *row = survey->rows; row < survey->rows + survey->rows_count;
          row++) {
         if (row->why[0] != '\0') {
@@ -248,7 +251,7 @@ static enum cli_exit status_print(const struct cli *cli, const struct survey *su
 enum cli_exit cmd_encryption_status(struct cli *cli, const struct args *args)
 {
     struct survey *survey = rk_heap_zalloc(1, sizeof(*survey));
-    enum cli_exit result = survey_begin(cli, survey);
+    enum cli_exit result = survey_begin_thorough(cli, survey);
 
     (void)args;
     if (result == CLI_DONE) {
@@ -300,9 +303,10 @@ enum cli_exit cmd_encryption_reencrypt(struct cli *cli, const struct args *args)
     uint32_t done_count = 0;
 
     (void)args;
-    if (survey_begin(cli, &survey) != CLI_DONE) {
+    if (survey_begin_thorough(cli, &survey) != CLI_DONE) {
         return CLI_REFUSED;
     }
+    const bool is_complete = survey_is_complete(cli, &survey);
     for (uint32_t i = 0; i < survey.rows_count; i++) {
         done_count += member_reencrypt(cli, &survey.rows[i]);
     }
@@ -312,5 +316,8 @@ enum cli_exit cmd_encryption_reencrypt(struct cli *cli, const struct args *args)
     fputs("Restart no member until `raftkv encryption status` succeeds. Then take a backup, "
           "because older backups still need the key that encrypted them.\n",
           cli->err);
-    return done_count == survey.rows_count ? CLI_DONE : CLI_INCOMPLETE;
+    if (!is_complete) {
+        cli_note(cli, SURVEY_INCOMPLETE);
+    }
+    return is_complete && done_count == survey.rows_count ? CLI_DONE : CLI_INCOMPLETE;
 }
