@@ -3092,6 +3092,9 @@ paths:
       responses:
         "200":
           description: The new settings are in effect.
+          headers:
+            X-Raftkv-Restart-Needed:
+              $ref: "#/components/headers/X-Raftkv-Restart-Needed"
         "400":
           description: The reload failed, and the previous settings remain in effect.
           headers:
@@ -8699,6 +8702,12 @@ components:
       schema:
         type: string
         enum: [sandbox]
+    X-Raftkv-Restart-Needed:
+      description: |
+        The comma-separated settings that have changed in the configuration file and need a restart, or `none`. The
+        value is `unknown` if the file became invalid during the reload.
+      schema:
+        type: string
     X-Raftkv-Outcome:
       description: The [outcome of a failed write](#consistency-and-failed-writes).
       schema:
@@ -10702,6 +10711,17 @@ components:
       type: array
       items:
         type: string
+    CertificateAuthority:
+      type: object
+      description: A CA that a node trusts, or that signed the certificate of its peer port or client port.
+      required: [name, fingerprint]
+      properties:
+        name:
+          type: string
+          description: The distinguished name, truncated to 127 bytes.
+        fingerprint:
+          type: string
+          description: The SHA-256 digest of the CA's certificate in hexadecimal. Empty for an issuer that is not in `tls-ca`.
     Node:
       description: |
         The status of a node. `last_index` is the last entry in the node's Raft log, `durable_index` is the last
@@ -10830,6 +10850,18 @@ components:
               description: |
                 The earliest expiry time in the node's certificate chains, including the CA, in RFC 3339 format. This
                 field is empty if TLS is not configured.
+            peer_issuer:
+              $ref: "#/components/schemas/CertificateAuthority"
+            client_issuer:
+              $ref: "#/components/schemas/CertificateAuthority"
+            trusted_cas:
+              type: array
+              description: The first 16 CAs that the node trusts for peers and clients. Present if the node has a certificate.
+              items:
+                $ref: "#/components/schemas/CertificateAuthority"
+            trusted_cas_count:
+              type: integer
+              description: The number of all trusted CAs. Present with `trusted_cas`.
         acl:
           type: object
           required: [enabled, default_policy]
