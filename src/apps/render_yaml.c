@@ -28,27 +28,12 @@ static void string_write(struct rk_buf *out, struct rk_bytes text)
     }
 }
 
-/* In YAML 1.1, an exponent needs a decimal point before it, and a sign. */
-static void number_write(struct rk_buf *out, struct rk_bytes text)
-{
-    bool has_point = false;
-
-    for (uint32_t i = 0; i < text.size; i++) {
-        const uint8_t byte = text.data[i];
-        const bool is_exponent = byte == 'e' || byte == 'E';
-        has_point |= byte == '.';
-        rk_buf_append_text(out, is_exponent && !has_point ? ".0" : "");
-        rk_buf_append_byte(out, byte);
-        rk_buf_append_text(out, is_exponent && text.data[i + 1] >= '0' ? "+" : "");
-    }
-}
-
 static void leaf_write(struct rk_buf *out, const struct document_node *node)
 {
     if (node->kind == DOCUMENT_STRING) {
         string_write(out, node->text);
     } else if (node->kind == DOCUMENT_NUMBER) {
-        number_write(out, node->text);
+        quote_yaml_number(out, node->text);
     } else if (node->kind == DOCUMENT_ARRAY || node->kind == DOCUMENT_OBJECT) {
         rk_buf_append_text(out, node->kind == DOCUMENT_ARRAY ? "[]" : "{}");
     } else {

@@ -30,7 +30,7 @@ enum rk_status document_parse_layout(struct rk_bytes text, enum document_format 
     rk_buf_init(&builder.pending, SIZE_MAX);
     (void)text_take(&text, "\xef\xbb\xbf");
     if (layout != NULL) {
-        *layout = (struct layout){.text = text.size > 0 ? text : text_of("")};
+        *layout = (struct layout){.text = text.size > 0 ? text : text_of(""), .budget = budget};
         rk_buf_init(&layout->spans, SIZE_MAX);
     }
     const bool is_ok =

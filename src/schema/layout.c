@@ -22,6 +22,15 @@ const struct layout_span *layout_find(const struct layout *layout, uint32_t at)
 
 /* ---- positions ---- */
 
+/* Nested collections can scan the same bytes once for each level, so the size of the text is no bound on the work. */
+static uint32_t scan_end(const struct layout *layout, uint32_t from, uint32_t to)
+{
+    if (layout->budget != NULL) {
+        (void)schema_budget_spend(layout->budget, from < to ? to - from : from - to);
+    }
+    return to;
+}
+
 bool layout_is_at(const struct layout *layout, uint32_t at, const char *set)
 {
     for (; at < layout->text.size && *set != '\0'; set++) {
@@ -34,26 +43,32 @@ bool layout_is_at(const struct layout *layout, uint32_t at, const char *set)
 
 uint32_t layout_skip(const struct layout *layout, uint32_t at, const char *set)
 {
+    const uint32_t from = at;
+
     while (layout_is_at(layout, at, set)) {
         at++;
     }
-    return at;
+    return scan_end(layout, from, at);
 }
 
 uint32_t layout_skip_back(const struct layout *layout, uint32_t at, const char *set)
 {
+    const uint32_t from = at;
+
     while (at > 0 && layout_is_at(layout, at - 1, set)) {
         at--;
     }
-    return at;
+    return scan_end(layout, from, at);
 }
 
 uint32_t layout_seek(const struct layout *layout, uint32_t at, const char *set)
 {
+    const uint32_t from = at;
+
     while (at < layout->text.size && !layout_is_at(layout, at, set)) {
         at++;
     }
-    return at;
+    return scan_end(layout, from, at);
 }
 
 uint32_t layout_next_token(const struct layout *layout, uint32_t at)
@@ -67,10 +82,12 @@ uint32_t layout_next_token(const struct layout *layout, uint32_t at)
 
 uint32_t layout_line_start(const struct layout *layout, uint32_t at)
 {
+    const uint32_t from = at;
+
     while (at > 0 && !layout_is_at(layout, at - 1, "\r\n")) {
         at--;
     }
-    return at;
+    return scan_end(layout, from, at);
 }
 
 uint32_t layout_column(const struct layout *layout, uint32_t at)

@@ -30,6 +30,8 @@ struct layout_span {
     uint32_t body;
     uint32_t size;   /* the number of spans in the subtree, including this one */
     uint32_t indent; /* of a block scalar's lines; 0 if they are all blank */
+    /* Of a plain scalar without a tag: the address of its node's text, which its aliases share. Otherwise NULL. */
+    const uint8_t *untyped_text;
     enum layout_style style;
     uint8_t chomping; /* of a block scalar: '-', '+' or 0 */
     bool is_mapping;
@@ -41,13 +43,15 @@ struct layout_span {
 struct layout {
     struct rk_bytes text; /* the parsed text after its byte-order mark; offsets refer to it */
     struct rk_buf spans;
+    struct schema_budget *budget; /* pays for the bytes that are scanned; may be NULL */
     /* While parsing: */
     uint32_t open[DOCUMENT_DEPTH_MAX];
     uint32_t depth;
     uint32_t last_end;
 };
 
-/* Like document_parse(), and fills in *layout unless it is NULL. Call layout_done() only after RK_OK. */
+/* Like document_parse(), and fills in *layout unless it is NULL. Call layout_done() only after RK_OK. The layout
+ * goes on using `budget`. For YAML, it is only correct if the text has no U+0085, U+2028 or U+2029. */
 RK_MUST_USE enum rk_status document_parse_layout(struct rk_bytes text, enum document_format format,
                                                  struct schema_budget *budget,
                                                  struct layout *layout, struct document **ret,

@@ -347,6 +347,8 @@ static void record_event(struct reader *reader, const yaml_event_t *event)
         value = builder_last(builder)->text;
         span.style = styles[event->data.scalar.style];
         span.has_anchor = event->data.scalar.anchor != NULL;
+        span.untyped_text =
+            span.style == LAYOUT_PLAIN && event->data.scalar.tag == NULL ? value.data : NULL;
         span.is_merge_key = builder_is_after_merge_key(builder);
     } else if (event->type == YAML_ALIAS_EVENT) {
         span.style = LAYOUT_ALIAS;

@@ -3,6 +3,7 @@
 #include <strings.h>
 
 #include "base/min.h"
+#include "schema/parse.h"
 #include "schema/report.h"
 #include "schema/text.h"
 #include "settings/patch_edit.h"
@@ -15,7 +16,7 @@ static const char way_out[] = "; read or write the whole value instead";
 struct value {
     enum document_format format;
     struct document *document;
-    struct layout *layout; /* NULL if it is not needed */
+    struct layout *layout; /* NULL if it is not needed; becomes NULL if the text cannot have one */
 };
 
 /* Returns the extension of `key` if it belongs to another format, and otherwise NULL. */
@@ -34,11 +35,40 @@ static const char *foreign_extension(struct rk_bytes key)
     return NULL;
 }
 
+/* Returns the position of the first U+0085, U+2028 or U+2029, or the size of the text. libyaml takes them for line breaks
+ * everywhere, as YAML 1.1 requires, whereas YAML 1.2 and the layout do not. */
+static uint32_t unicode_break_find(struct rk_bytes text)
+{
+    static const char *const breaks[] = {"\xc2\x85", "\xe2\x80\xa8", "\xe2\x80\xa9"};
+    uint32_t first = text.size;
+
+    for (size_t i = 0; first > 0 && i < sizeof(breaks) / sizeof(breaks[0]); i++) {
+        const uint8_t *found = memmem(text.data, first, breaks[i], strlen(breaks[i]));
+        first = found != NULL ? (uint32_t)(found - text.data) : first;
+    }
+    return first;
+}
+
+static enum rk_status fail_unicode_break(struct rk_bytes text, struct schema_violation *violation)
+{
+    struct document_node at = {.line = 1, .column = 1};
+
+    (void)text_take(&text, "\xef\xbb\xbf");
+    parse_advance(&at, text, 0, unicode_break_find(text));
+    report_violation(violation, &at, "patch",
+                     "the text has U+0085, U+2028 or U+2029, which is a line break in YAML 1.1 but "
+                     "not in 1.2; write the whole value instead");
+    return RK_INVALID;
+}
+
 static enum rk_status parse_as(enum document_format format, struct rk_bytes text,
                                struct schema_budget *budget, struct value *value,
                                struct schema_violation *violation)
 {
     value->format = format;
+    if (value->layout != NULL && format == DOCUMENT_YAML && unicode_break_find(text) < text.size) {
+        value->layout = NULL;
+    }
     return document_parse_layout(text, format, budget, value->layout, &value->document, violation);
 }
 
@@ -171,7 +201,7 @@ enum rk_status settings_patch(struct rk_bytes key, struct rk_bytes text,
                               struct rk_buf *ret, struct schema_violation *violation)
 {
     const size_t room = ret->overflowed ? 0 : ret->size_max - ret->size;
-    struct layout layout;
+    struct layout layout = {.depth = 0};
     struct value value = {.layout = &layout};
     struct rk_buf edited;
 
@@ -184,6 +214,10 @@ enum rk_status settings_patch(struct rk_bytes key, struct rk_bytes text,
     enum rk_status status = value_parse(key, text, budget, &value, violation);
     if (status != RK_OK) {
         return status;
+    }
+    if (value.layout == NULL) {
+        value_done(&value);
+        return fail_unicode_break(text, violation);
     }
     /* The budget could not pay for parsing a longer text. The editor may write a final line break and remove it. */
     const size_t affordable = (size_t)rk_min_u64((uint64_t)budget->steps / 2, INT32_MAX);

@@ -5,6 +5,7 @@
 #include "schema/text.h"
 #include "settings/patch_entries.h"
 #include "settings/patch_match.h"
+#include "settings/quote.h"
 
 enum { BYTE_STEPS = 1, ENTRY_STEPS = 16, LOOKUP_STEPS = 12, DEFAULT_STEP = 2 };
 
@@ -20,6 +21,7 @@ static const char merge_reason[] =
 struct editor {
     struct patch_text text;
     struct schema_budget *budget;
+    struct schema_budget pairing;   /* see patch_match() */
     struct patch_obstacle certain;  /* an edit was left out */
     struct patch_obstacle possible; /* an edit may have had a side effect */
 };
@@ -240,6 +242,31 @@ static void plan_addition(struct patch_entries *list, uint32_t position,
         (struct patch_addition){.position = position, .name = name, .value = value};
 }
 
+/* Whether a YAML 1.1 reader may take `node` for another value, as with `no` or 0644. `span` is NULL if a merge key
+ * supplies the node. */
+static bool is_ambiguous(struct editor *editor, const struct document_node *node,
+                         const struct layout_span *span)
+{
+    const struct layout *layout = editor->text.layout;
+
+    if (node->kind == DOCUMENT_NUMBER) {
+        return quote_yaml_number_is_ambiguous(node->text);
+    }
+    if (node->kind != DOCUMENT_STRING || node->text.size == 0 ||
+        !quote_yaml_string_is_ambiguous(node->text)) {
+        return false;
+    }
+    if (span != NULL && span->style != LAYOUT_ALIAS) {
+        return span->untyped_text != NULL;
+    }
+    for (uint32_t i = 0; i < layout_count(layout) && schema_budget_spend(editor->budget, 1); i++) {
+        if (layout_span_at(layout, i)->untyped_text == node->text.data) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A member that a merge key supplies has no text of its own, but a new member can override it. */
 static bool may_override(struct editor *editor, const struct document_node *merged,
                          const struct document_node *patch)
@@ -249,7 +276,7 @@ static bool may_override(struct editor *editor, const struct document_node *merg
         return false;
     }
     if (patch_is_result(merged, patch, merged, editor->budget)) {
-        return false;
+        return is_ambiguous(editor, merged, NULL);
     }
     if (patch->kind == DOCUMENT_OBJECT && merged->kind == DOCUMENT_OBJECT) {
         obstacle_note(&editor->certain, merged, alias_reason);
@@ -296,32 +323,29 @@ static bool plan_members(struct editor *editor, struct patch_entries *list,
     return true;
 }
 
-/* Items that both arrays have stay as they are. Between them, old items are edited into new ones by position, and the
- * rest are removed or added. Returns false if the sequence must be replaced as a whole. */
+/* Returns false if the sequence must be replaced as a whole. */
 static bool plan_items(struct editor *editor, struct patch_entries *list,
                        const struct document_node *old, const struct document_node *patch)
 {
-    uint32_t *matches = patch_match(old, patch, editor->budget);
+    struct patch_origin *origins = patch_match(old, patch, editor->budget, &editor->pairing);
 
     for (uint32_t i = 0; i < old->count; i++) {
         list->entries[i].old = &old->items[i];
         list->entries[i].is_removed = true;
     }
-    for (uint32_t i = 0, next = 0; i < patch->count; i++) {
-        while (next < patch->count && (next < i || matches[next] == PATCH_UNMATCHED)) {
-            next++;
+    for (uint32_t i = 0; i < patch->count; i++) {
+        const struct patch_origin *origin = &origins[i];
+        if (origin->is_in_place) {
+            list->entries[origin->index].is_removed = false;
+            list->entries[origin->index].patch = origin->is_equal ? NULL : &patch->items[i];
+            list->kept_end = origin->index + 1;
+        } else {
+            plan_addition(list, list->kept_end, NULL, &patch->items[i]);
+            list->additions[list->additions_count - 1].moved =
+                origin->is_equal ? &list->entries[origin->index] : NULL;
         }
-        const uint32_t gap_end = next < patch->count ? matches[next] : old->count;
-        if (next > i && list->kept_end == gap_end) {
-            plan_addition(list, gap_end, NULL, &patch->items[i]);
-            continue;
-        }
-        const uint32_t index = next == i ? gap_end : list->kept_end;
-        list->entries[index].is_removed = false;
-        list->entries[index].patch = next == i ? NULL : &patch->items[i];
-        list->kept_end = index + 1;
     }
-    rk_heap_free(matches);
+    rk_heap_free(origins);
     return list->kept_end > 0;
 }
 
@@ -373,6 +397,10 @@ static void value_edit(struct editor *editor, const struct patch_entry *entry,
     if (is_merge
             ? !has_entries && patch_is_result(entry->old, entry->patch, entry->old, editor->budget)
             : compare_nodes(entry->old, entry->patch, editor->budget) == 0) {
+        /* A patch has to repeat all of an array, so repeating a scalar in it does not ask for a change. */
+        if (!style.is_json && !style.keeps_nulls && is_ambiguous(editor, entry->old, span)) {
+            value_replace(editor, entry, style);
+        }
         return;
     }
     if (is_merge && span->style == LAYOUT_ALIAS) {
@@ -397,7 +425,7 @@ static struct patch_style style_of(const struct patch_text *text, bool is_json)
         .is_flow = is_json,
     };
 
-    for (uint32_t i = layout_count(text->layout); i > 0; i--) {
+    for (uint32_t i = layout_count(text->layout); i > 0 && text->layout->budget->steps >= 0; i--) {
         patch_style_learn(&style, text->layout, layout_span_at(text->layout, i - 1));
     }
     style.dash_step = style.dash_step == UINT32_MAX ? style.step : style.dash_step;
@@ -411,7 +439,7 @@ struct patch_obstacle patch_edit(const struct layout *layout, enum document_form
 {
     const struct patch_entry entry = {
         .value = layout_span_at(layout, 0), .old = root, .patch = patch};
-    struct editor editor = {.budget = budget};
+    struct editor editor = {.budget = budget, .pairing = {PATCH_PAIRING_STEPS}};
 
     (void)schema_budget_spend(budget, (uint64_t)layout->text.size * BYTE_STEPS);
     patch_text_begin(&editor.text, layout, out);

@@ -159,6 +159,35 @@ static bool has_addition(const struct patch_entries *list, uint32_t position)
            list->additions[list->added_count].position == position;
 }
 
+/* Whether the lines of an item mean the same anywhere in its sequence, and removing the item leaves none of them. */
+static bool is_movable(const struct patch_entries *list, const struct patch_entry *item)
+{
+    const uint32_t end = item->value->end;
+
+    for (const struct layout_span *span = item->value; span < item->value + item->value->size;
+         span++) {
+        if (layout_is_block_scalar(span) || span->style == LAYOUT_ALIAS || span->has_anchor) {
+            return false;
+        }
+    }
+    return !list->style.is_flow &&
+           patch_text_comment_line(list->text->layout, item->start, end) == end;
+}
+
+static void addition_write(const struct patch_entries *list, const struct patch_addition *addition,
+                           const struct patch_style *style, uint32_t column)
+{
+    const struct layout *layout = list->text->layout;
+    const struct patch_entry *moved = addition->moved;
+
+    if (moved != NULL && is_movable(list, moved)) {
+        rk_buf_append(list->text->out, layout->text.data + moved->start,
+                      layout_seek(layout, moved->value->end, "\r\n") - moved->start);
+    } else {
+        patch_write_entry(list->text->out, style, addition->name, addition->value, column);
+    }
+}
+
 /* Writes the additions at `position`, with separators between them. */
 static void additions_write(struct patch_entries *list, uint32_t position, uint32_t neighbor)
 {
@@ -174,8 +203,7 @@ static void additions_write(struct patch_entries *list, uint32_t position, uint3
         patch_style_learn_flow(&style, list->text->layout, entry->value, entry->column);
     }
     while (has_addition(list, position)) {
-        const struct patch_addition *addition = &list->additions[list->added_count++];
-        patch_write_entry(list->text->out, &style, addition->name, addition->value, entry->column);
+        addition_write(list, &list->additions[list->added_count++], &style, entry->column);
         if (has_addition(list, position)) {
             patch_write_separator(list->text->out, &outer, entry->column);
         }
@@ -230,13 +258,25 @@ static void flow_insert(struct patch_entries *list, uint32_t position)
     }
 }
 
+/* If the first entry is about to be removed with its lines, the additions cannot take over its indentation. */
+static void front_insert(struct patch_entries *list)
+{
+    const struct layout *layout = list->text->layout;
+    const struct patch_entry *first = &list->entries[0];
+    const struct patch_style style = patch_entries_style(list, 0);
+    const bool loses_lines =
+        first->is_removed &&
+        (style.is_flow ? has_own_lines(list, 0) : layout_starts_line(layout, first->start));
+    struct rk_buf *out = patch_text_insert(list->text, first->start);
+
+    additions_write(list, 0, 0);
+    patch_write_separator(out, &style, loses_lines ? 0 : first->column);
+}
+
 void patch_entries_insert(struct patch_entries *list, uint32_t position)
 {
     if (position == 0 && has_addition(list, 0)) {
-        const struct patch_style style = patch_entries_style(list, 0);
-        struct rk_buf *out = patch_text_insert(list->text, list->entries[0].start);
-        additions_write(list, 0, 0);
-        patch_write_separator(out, &style, list->entries[0].column);
+        front_insert(list);
     } else if (list->style.is_flow &&
                (position == list->kept_end || has_addition(list, position))) {
         flow_insert(list, position);
@@ -268,7 +308,7 @@ static void compact_remove(struct patch_entries *list)
     patch_text_remove_lines(list->text, start, list->entries[0].value->end);
 }
 
-/* Removes an entry that shares a line, together with the whitespace on one side of it. */
+/* Removes an entry that shares a line, together with the whitespace on one side of it and a comment that follows it. */
 static void inline_remove(struct patch_entries *list, uint32_t index)
 {
     const struct layout *layout = list->text->layout;
@@ -286,7 +326,8 @@ static void inline_remove(struct patch_entries *list, uint32_t index)
                                                   : layout_skip_back(layout, from, " \t");
     }
     patch_text_copy(list->text, from);
-    patch_text_remove(list->text, to);
+    patch_text_discard(list->text,
+                       layout_ends_line(layout, to) ? layout_seek(layout, to, "\r\n") : to);
 }
 
 void patch_entries_remove(struct patch_entries *list, uint32_t index)

@@ -23,6 +23,7 @@ struct patch_addition {
     uint32_t position;                /* the number of old entries that precede it */
     const struct document_node *name; /* NULL for an item */
     const struct document_node *value;
+    const struct patch_entry *moved; /* a removed item with the same value, or NULL */
 };
 
 struct patch_entries {

@@ -193,14 +193,11 @@ void patch_text_remove_lines(struct patch_text *text, uint32_t from, uint32_t to
     patch_text_skip(text, layout_next_line(layout, to));
 }
 
-void patch_text_remove(struct patch_text *text, uint32_t to)
+/* Skips to `to`, but keeps the comment at `at`, and the lines after it that are comments. */
+static void skip_around_comments(struct patch_text *text, uint32_t at, uint32_t to)
 {
     const struct layout *layout = text->layout;
-    uint32_t at = comment_find(layout, text->at, to);
 
-    if (at < to && layout_line_start(layout, at) > text->at) {
-        at = patch_text_comment_line(layout, at, to);
-    }
     for (; at < to; at = patch_text_comment_line(layout, layout_next_line(layout, at), to)) {
         const uint32_t start = layout_skip_back(layout, at, " \t");
         rk_buf_append_text(text->out, layout_starts_line(layout, at) ? text->newline
@@ -210,4 +207,20 @@ void patch_text_remove(struct patch_text *text, uint32_t to)
         text->is_in_comment = true;
     }
     patch_text_skip(text, to);
+}
+
+void patch_text_discard(struct patch_text *text, uint32_t to)
+{
+    skip_around_comments(text, patch_text_comment_line(text->layout, text->at, to), to);
+}
+
+void patch_text_remove(struct patch_text *text, uint32_t to)
+{
+    const uint32_t at = comment_find(text->layout, text->at, to);
+
+    if (at < to && layout_line_start(text->layout, at) <= text->at) {
+        skip_around_comments(text, at, to);
+    } else {
+        patch_text_discard(text, to);
+    }
 }

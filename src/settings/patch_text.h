@@ -34,6 +34,8 @@ struct rk_buf *patch_text_insert_lines(struct patch_text *text, uint32_t at);
 void patch_text_remove_lines(struct patch_text *text, uint32_t from, uint32_t to);
 /* Skips to `to`, but keeps the comment at the end of the first line, and lines that are comments. */
 void patch_text_remove(struct patch_text *text, uint32_t to);
+/* Skips to `to`, and keeps only lines that are comments. */
+void patch_text_discard(struct patch_text *text, uint32_t to);
 
 /* Returns the position of the first comment in the range that has a line of its own, or `to`. */
 uint32_t patch_text_comment_line(const struct layout *layout, uint32_t from, uint32_t to);

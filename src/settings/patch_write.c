@@ -86,16 +86,17 @@ static void name_write(struct rk_buf *out, const struct patch_style *style, stru
     }
 }
 
-void patch_write_entry(struct rk_buf *out, const struct patch_style *style,
-                       const struct document_node *name, const struct document_node *value,
-                       uint32_t column)
+static void item_write(struct rk_buf *out, const struct patch_style *style,
+                       const struct document_node *value, uint32_t column)
 {
-    if (name == NULL) {
-        rk_buf_append_text(out, style->is_flow ? "" : "- ");
-        patch_write_value(out, style, value, style->is_flow ? column : column + 2);
-        return;
-    }
-    name_write(out, style, name->text, column);
+    rk_buf_append_text(out, style->is_flow ? "" : "- ");
+    patch_write_value(out, style, value, style->is_flow ? column : column + 2);
+}
+
+static void member_write(struct rk_buf *out, const struct patch_style *style, struct rk_bytes name,
+                         const struct document_node *value, uint32_t column)
+{
+    name_write(out, style, name, column);
     if (patch_write_is_block(style, value)) {
         column += value->kind == DOCUMENT_ARRAY ? style->dash_step : style->step;
         rk_buf_append_byte(out, ':');
@@ -104,6 +105,17 @@ void patch_write_entry(struct rk_buf *out, const struct patch_style *style,
         rk_buf_append(out, style->colon.data, style->colon.size);
     }
     patch_write_value(out, style, value, column);
+}
+
+void patch_write_entry(struct rk_buf *out, const struct patch_style *style,
+                       const struct document_node *name, const struct document_node *value,
+                       uint32_t column)
+{
+    if (name == NULL) {
+        item_write(out, style, value, column);
+    } else {
+        member_write(out, style, name->text, value, column);
+    }
 }
 
 static void entries_write(struct rk_buf *out, const struct patch_style *style,
@@ -122,10 +134,9 @@ static void entries_write(struct rk_buf *out, const struct patch_style *style,
         }
         is_first = false;
         if (value->kind == DOCUMENT_ARRAY) {
-            patch_write_entry(out, &inner, NULL, &value->items[i], column);
+            item_write(out, &inner, &value->items[i], column);
         } else {
-            patch_write_entry(out, &inner, &value->members[i].key, &value->members[i].value,
-                              column);
+            member_write(out, &inner, value->members[i].key.text, &value->members[i].value, column);
         }
     }
 }
@@ -137,6 +148,8 @@ void patch_write_value(struct rk_buf *out, const struct patch_style *style,
 
     if (value->kind == DOCUMENT_STRING) {
         string_write(out, style, style->quote, value->text);
+    } else if (value->kind == DOCUMENT_NUMBER && !style->is_json) {
+        quote_yaml_number(out, value->text);
     } else if (value->kind != DOCUMENT_ARRAY && value->kind != DOCUMENT_OBJECT) {
         rk_buf_append(out, value->text.data, value->text.size);
     } else if (!has_entries(style, value)) {

@@ -79,6 +79,21 @@ void quote_yaml(struct rk_buf *out, struct rk_bytes text)
     rk_buf_append_byte(out, '"');
 }
 
+/* In YAML 1.1, an exponent needs a decimal point before it, and a sign. */
+void quote_yaml_number(struct rk_buf *out, struct rk_bytes text)
+{
+    bool has_point = false;
+
+    for (uint32_t i = 0; i < text.size; i++) {
+        const uint8_t byte = text.data[i];
+        const bool is_exponent = byte == 'e' || byte == 'E';
+        has_point |= byte == '.';
+        rk_buf_append_text(out, is_exponent && !has_point ? ".0" : "");
+        rk_buf_append_byte(out, byte);
+        rk_buf_append_text(out, is_exponent && text.data[i + 1] >= '0' ? "+" : "");
+    }
+}
+
 bool quote_yaml_needs_escape(struct rk_bytes text, const char *allowed)
 {
     while (text.size > 0) {
@@ -125,6 +140,24 @@ static bool resembles_number(struct rk_bytes text)
                               count_in(text, "0123456789+-._,: eEtTzZ") == text.size);
 }
 
+bool quote_yaml_string_is_ambiguous(struct rk_bytes text)
+{
+    return is_keyword(text) || resembles_number(text);
+}
+
+bool quote_yaml_number_is_ambiguous(struct rk_bytes text)
+{
+    const bool has_sign = text_take(&text, "+") || text_take(&text, "-");
+
+    if (rk_bytes_has_prefix(text, text_of("0x"))) {
+        return false;
+    }
+    /* YAML 1.1 takes 0644 for an octal number, and 0o644, -.5, 1e+3 and 1.0e3 for strings. */
+    return (text.size > 1 && text.data[0] == '0' && !is_in(text.data[1], ".eE")) ||
+           (has_sign && text.data[0] == '.') ||
+           (count_in(text, "eE") > 0 && (count_in(text, ".") == 0 || count_in(text, "+-") == 0));
+}
+
 bool quote_yaml_is_optional(struct rk_bytes text, bool is_in_flow)
 {
     if (text.size == 0 || is_in(text.data[0], " ?:,[]{}#&*!|>'\"%@`") ||
@@ -135,5 +168,5 @@ bool quote_yaml_is_optional(struct rk_bytes text, bool is_in_flow)
     return memmem(text.data, text.size, ": ", 2) == NULL &&
            memmem(text.data, text.size, " #", 2) == NULL &&
            (!is_in_flow || count_in(text, ",[]{}:?") == 0) && !quote_yaml_needs_escape(text, "") &&
-           !is_keyword(text) && !resembles_number(text);
+           !quote_yaml_string_is_ambiguous(text);
 }

@@ -1,4 +1,4 @@
-/* quote.h -- writes strings in JSON, and in YAML that has the same meaning in versions 1.1 and 1.2. All text is UTF-8. */
+/* quote.h -- writes scalars in JSON, and in YAML that has the same meaning in versions 1.1 and 1.2. All text is UTF-8. */
 #ifndef RK_SETTINGS_QUOTE_H
 #define RK_SETTINGS_QUOTE_H
 
@@ -8,6 +8,13 @@
 void quote_json(struct rk_buf *out, struct rk_bytes text);
 /* Writes a double-quoted scalar on one line. */
 void quote_yaml(struct rk_buf *out, struct rk_bytes text);
+/* Writes the JSON number `text`. */
+void quote_yaml_number(struct rk_buf *out, struct rk_bytes text);
+
+/* Whether some YAML reader may take this string for another type if it has no quotes. */
+bool quote_yaml_string_is_ambiguous(struct rk_bytes text);
+/* Whether YAML 1.1 may give another meaning to this finite number of YAML 1.2. */
+bool quote_yaml_number_is_ambiguous(struct rk_bytes text);
 
 /* Whether `text` has a character that YAML can only write as an escape, other than the ASCII ones in `allowed`. */
 bool quote_yaml_needs_escape(struct rk_bytes text, const char *allowed);

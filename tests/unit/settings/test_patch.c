@@ -56,7 +56,7 @@ static const struct {
     {YAML, "a: x\nb: 'x'\nc: '1'\n", "{\"a\":\"x: z\",\"b\":\"\\n\",\"c\":2}",
      "a: \"x: z\"\nb: \"\\n\"\nc: 2\n"},
     {YAML, "a: 1\n", "{\"a\":12345678901234567890.10,\"b\":1E400}",
-     "a: 12345678901234567890.10\nb: 1E400\n"},
+     "a: 12345678901234567890.10\nb: 1.0E+400\n"},
     {YAML, "a: one\n  two # c\nb: \"x\n  z\"\n", "{\"a\":\"k\",\"b\":\"l\"}",
      "a: k # c\nb: \"l\"\n"},
     {YAML, "a:\nb: # c\nc:\n  x\n", "{\"a\":1,\"b\":2,\"c\":3}", "a: 1\nb: 2 # c\nc:\n  3\n"},
@@ -66,6 +66,25 @@ static const struct {
     {YAML, "a: 0x10\nb: True\nc: 'x'\nd: [ 1.0 ]\ne: {}",
      "{\"a\":16,\"b\":true,\"c\":\"x\",\"d\":[1],\"e\":{},\"f\":null}",
      "a: 0x10\nb: True\nc: 'x'\nd: [ 1.0 ]\ne: {}"},
+    /* Unless a YAML 1.1 reader takes the text for something else. */
+    {YAML, "a: no # c\nb: 12:30\nc: 2020-01-01\nd: {e: 1_000}\nf: no\n",
+     "{\"a\":\"no\",\"b\":\"12:30\",\"c\":\"2020-01-01\",\"d\":{\"e\":\"1_000\"}}",
+     "a: \"no\" # c\nb: \"12:30\"\nc: \"2020-01-01\"\nd: {e: \"1_000\"}\nf: no\n"},
+    {YAML, "a: 0644\nb: 0o17\nc: 1e3\nd: 1.5e3\ne: -.5\n",
+     "{\"a\":644,\"b\":15,\"c\":1000,\"d\":1.5e3,\"e\":-0.5}",
+     "a: 644\nb: 15\nc: 1000\nd: 1.5e+3\ne: -0.5\n"},
+    {YAML, "a: 'no'\nb: !!str no\nc: 1.0e+3\nd: 0.50\ne: 0x1E\n",
+     "{\"a\":\"no\",\"b\":\"no\",\"c\":1000,\"d\":0.5,\"e\":30}",
+     "a: 'no'\nb: !!str no\nc: 1.0e+3\nd: 0.50\ne: 0x1E\n"},
+    {YAML, "a: &a {x: &x no, z: &z 'no'}\nb: *x\nc: *z\nd:\n  <<: *a\n",
+     "{\"b\":\"no\",\"c\":\"no\",\"d\":{\"x\":\"no\",\"z\":\"no\"}}",
+     "a: &a {x: &x no, z: &z 'no'}\nb: \"no\"\nc: *z\nd:\n  <<: *a\n  x: \"no\"\n"},
+    {YAML, "l: [no, 0644, {a: no, b: 1}]\n", "{\"l\":[\"no\",644,{\"a\":\"no\",\"b\":2}]}",
+     "l: [no, 0644, {a: no, b: 2}]\n"},
+    /* In YAML 1.1, an exponent needs a point and a sign. */
+    {YAML, "a: 1\n", "{\"a\":1e-05,\"b\":[1.5e3,-2E+2]}",
+     "a: 1.0e-05\nb:\n  - 1.5e+3\n  - -2.0E+2\n"},
+    {JSON, "{\"a\":1e3}", "{\"a\":1000,\"b\":1e-05}", "{\"a\":1e3,\"b\":1e-05}"},
     /* Block scalars. */
     {YAML, "a: | # c\n    x\n\nb: 1\n", "{\"a\":\"k\\n\\n l\\n\"}",
      "a: | # c\n    k\n\n     l\n\nb: 1\n"},
@@ -95,14 +114,40 @@ static const struct {
     {YAML, "l:\n- a # A\n- b # B\n- c # C\n", "{\"l\":[\"b\",\"x\",\"c\",\"d\"]}",
      "l:\n- b # B\n- x\n- c # C\n- d\n"},
     {YAML, "l:\n- a # A\n- b # B\n- c # C\n", "{\"l\":[\"c\",\"a\",\"b\"]}",
-     "l:\n- c\n- a # A\n- b # B\n"},
+     "l:\n- c # C\n- a # A\n- b # B\n"},
     {YAML, "l:\n  - 'a'\n", "{\"l\":[\"a\",\"b\"]}", "l:\n  - 'a'\n  - 'b'\n"},
     {YAML, "l:\n- a: 1\n  b: 2 # B\n  c: 3\n", "{\"l\":[{\"b\":5,\"c\":null}]}",
      "l:\n- b: 5 # B\n  c: null\n"},
     {YAML, "l:\n- a: 1\n  # c\n  b: 2\n", "{\"l\":[{\"b\":2}]}", "l:\n-\n  # c\n  b: 2\n"},
     {YAML, "l:\n- 1\nm: [a: 1]\n", "{\"l\":[],\"m\":[{\"a\":1,\"b\":2}]}",
      "l: []\nm: [{a: 1, b: 2}]\n"},
+    /* So do the items that it edits or moves. */
+    {YAML, "l:\n  # primary\n  - name: a # EU\n    p: 1\n  # backup\n  - name: b # US\n    p: 2\n",
+     "{\"l\":[{\"name\":\"b\",\"p\":3}]}",
+     "l:\n  # primary\n  # backup\n  - name: b # US\n    p: 3\n"},
+    {YAML, "l:\n  - {t: x, id: 1, p: 1} # A\n  - {t: x, id: 2, p: 2} # B\n",
+     "{\"l\":[{\"id\":2,\"p\":5,\"t\":\"x\"},{\"id\":3,\"t\":\"x\"}]}",
+     "l:\n  - {t: x, id: 2, p: 5} # B\n  - id: 3\n    t: x\n"},
+    {YAML, "l:\n- id: 1 # A\n", "{\"l\":[{\"id\":0},{\"id\":1,\"p\":2}]}",
+     "l:\n- id: 0\n- id: 1 # A\n  p: 2\n"},
+    {YAML, "l:\n- {up: true, id: a} # A\n- {up: false, id: b} # B\n",
+     "{\"l\":[{\"up\":false,\"id\":\"a\"},{\"up\":true,\"id\":\"b\"}]}",
+     "l:\n- {up: false, id: a} # A\n- {up: true, id: b} # B\n"},
+    {YAML, "l:\n  - a # first\n  - b # second\n", "{\"l\":[\"b\",\"a\"]}",
+     "l:\n  - b # second\n  - a # first\n"},
+    {YAML, "l:\n  - a: no # A\n    p: 1 # P\n  - b # B\n  - c # C",
+     "{\"l\":[\"c\",\"b\",{\"a\":\"no\",\"p\":1}]}",
+     "l:\n  - c # C\n  - b # B\n  - a: no # A\n    p: 1 # P"},
+    {YAML, "l:\n  - a # A\n  - b # B\n  - c # C\n  - d # D\n", "{\"l\":[\"d\",\"b\",\"c\",\"a\"]}",
+     "l:\n  - d # D\n  - b # B\n  - c # C\n  - a # A\n"},
+    {YAML, "l: [\n  a, # A\n  b, # B\n  c, # C\n  d # D\n]\n", "{\"l\":[\"d\",\"b\",\"c\",\"a\"]}",
+     "l: [\n  d,\n  b, # B\n  c, # C\n  a\n]\n"},
+    {YAML, "l:\n- |\n  x\n- b\n- c\n  # C\n", "{\"l\":[\"b\",\"c\",\"x\\n\"]}",
+     "l:\n- b\n- c\n  # C\n- \"x\\n\"\n"},
     /* Flow collections. */
+    {YAML, "m: {a: 1, b: 2, # about b\n  c: 3}\n", "{\"m\":{\"b\":null}}", "m: {a: 1,\n  c: 3}\n"},
+    {YAML, "m: {a: 1, b: 2, # about b\n  c: 3, d: 4 # about d\n  } # m\n",
+     "{\"m\":{\"a\":null,\"d\":null}}", "m: {b: 2, # about b\n  c: 3\n  } # m\n"},
     {YAML, "a: { b: 1, c: 2 } # c\n", "{\"a\":{\"b\":null,\"d\":[\"x,z\"]}}",
      "a: { c: 2, d: [\"x,z\"] } # c\n"},
     {YAML, "a: {b, c: , d: 1}\n", "{\"a\":{\"b\":1,\"c\":2,\"d\":null}}", "a: {b: 1, c: 2 }\n"},
@@ -154,6 +199,7 @@ static const struct {
     {JSON, "[1,2]", "{\"a\":\"b\",\"c\":null}", "{\"a\": \"b\"}"},
     {JSON, "{}", "{\"a\":{\"bb\":{\"ccc\":null}}}", "{\"a\": {\"bb\": {}}}"},
     /* Without a known extension, the text decides. */
+    {"shop.v2", "{\"a\":\"\xe2\x80\xa8\"}", "{\"b\":1}", "{\"a\":\"\xe2\x80\xa8\",\"b\":1}"},
     {"shop.v2", "{\"a\":1}", "{\"b\":\"\\u007f\"}", "{\"a\":1,\"b\":\"\177\"}"},
     {"shop.v2", "{a: 1}", "{\"b\":\"x\"}", "{a: 1, b: x}"},
     {"shop.v2", "a: 1\n", "{\"b\":\"x\"}", "a: 1\nb: x\n"},
@@ -227,6 +273,9 @@ static const struct {
     {JSON, "a: hunter2", "{}", "syntax 1:1  invalid JSON"},
     {"a.yml", "a: 1\n---\na: 2\n", "{}", "syntax 2:1  a second YAML document"},
     {YAML, "a: 1\na: 2\n", "{}", "syntax 2:1 /a duplicate key"},
+    {YAML, "a:\xc2\x85 x: hunter2\n", "{}", "patch 1:3  the text has U+0085, U+2028 or U+2029"},
+    {YAML, "a: 1\n# \xe2\x80\xa8x: 1\n", "{}", "patch 2:3  the text has U+0085, U+2028 or U+2029"},
+    {"a", "{a: 'x\xe2\x80\xa9'}", "{}", "patch 1:7  the text has U+0085, U+2028 or U+2029"},
     /* Without the space, the comment would become part of the number. */
     {YAML, "a: 'hunter2'#c\n", "{\"a\":1}", "patch 0:0  the text has a notation that cannot"},
     {YAML, ANCHORS, "{\"a\":{\"x\":\"hunter2!\"}}",
@@ -325,6 +374,70 @@ START_TEST(large_patch_of_a_large_value_fits_the_budget)
 }
 END_TEST
 
+/* Each text and patch is a head, a part for each number, and a tail. */
+static const struct {
+    const char *key;
+    const char *text[3];
+    const char *patch[3];
+} shapes[] = {
+    {JSON, {"{", "\"k@\":[1],", "\"z\":1}"}, {"{", "\"k@\":[2,{\"a\":1},1],", "\"z\":null}"}},
+    {YAML, {"{", "k@: '#', ", "z: 1} # c"}, {"{", "\"k@\":null,", "\"y\":1}"}},
+    {YAML, {"l: [", "a: @, ", "z]"}, {"{\"l\":[", "{\"b\":@},", "1]}"}},
+    {YAML, {"l:\n", "- - - a: @ # c\n", ""}, {"{\"l\":[", "[[{\"b\":@}]],", "1]}"}},
+    {YAML, {"", "k@:\r  x: |\r    t\r  z:\r", ""}, {"{", "\"k@\":{\"z\":null},", "\"z\":1}"}},
+    {YAML, {"l:\n", "- {a: @, b: 1}\n", ""}, {"{\"l\":[", "{\"a\":@,\"b\":2},", "1]}"}},
+};
+
+static void shape_write(struct rk_buf *buf, const char *const parts[3], int count)
+{
+    const char *mark = strchr(parts[1], '@');
+
+    rk_buf_init(buf, SIZE_MAX);
+    rk_buf_append_text(buf, parts[0]);
+    for (int i = 0; i < count; i++) {
+        rk_buf_printf(buf, "%.*s%d%s", (int)(mark - parts[1]), parts[1], i, mark + 1);
+    }
+    rk_buf_append_text(buf, parts[2]);
+}
+
+/* Scans are charged, so a scan of the whole line or text for each entry would exhaust the budget. */
+START_TEST(work_is_not_quadratic)
+{
+    enum { COUNT = 4000 };
+    struct rk_buf text;
+    struct rk_buf patch;
+
+    shape_write(&text, shapes[_i].text, COUNT);
+    shape_write(&patch, shapes[_i].patch, COUNT);
+    begin(SIZE_MAX, SETTINGS_PATCH_STEPS);
+    ck_assert_msg(apply(shapes[_i].key, rk_buf_bytes(&text), rk_buf_bytes(&patch)) == RK_OK, "%s",
+                  violation.message);
+    rk_buf_done(&text);
+    rk_buf_done(&patch);
+}
+END_TEST
+
+START_TEST(repeated_scans_of_a_line_are_charged)
+{
+    struct rk_buf text;
+
+    rk_buf_init(&text, SIZE_MAX);
+    rk_buf_printf(&text, "a:\n%*s", 50000, "");
+    for (int i = 0; i < 60; i++) {
+        rk_buf_append_text(&text, "- ");
+    }
+    rk_buf_append_text(&text, "1\n");
+    char patch[256] = "{\"a\":";
+    (void)snprintf(patch + 5, sizeof(patch) - 5, "%060d2%060d}", 0, 0);
+    memset(patch + 5, '[', 60);
+    memset(patch + 66, ']', 60);
+    begin(SIZE_MAX, SETTINGS_PATCH_STEPS);
+    ck_assert_int_eq(apply(YAML, rk_buf_bytes(&text), text_of(patch)), RK_OK);
+    ck_assert_int_gt(SETTINGS_PATCH_STEPS - budget.steps, 60 * (int64_t)50000);
+    rk_buf_done(&text);
+}
+END_TEST
+
 TEST_SUITE(settings_patch)
 {
     tcase_add_loop_test(tcase, patch_changes_only_the_named_settings, 0,
@@ -336,4 +449,6 @@ TEST_SUITE(settings_patch)
     tcase_add_test(tcase, result_is_appended_only_if_it_fits);
     tcase_add_test(tcase, exhausted_budget_gives_no_result);
     tcase_add_loop_test(tcase, large_patch_of_a_large_value_fits_the_budget, 0, 2);
+    tcase_add_loop_test(tcase, work_is_not_quadratic, 0, sizeof(shapes) / sizeof(shapes[0]));
+    tcase_add_test(tcase, repeated_scans_of_a_line_are_charged);
 }

@@ -113,6 +113,13 @@ static struct node *patch_random(struct node *old, uint32_t depth, bool is_in_ar
             patch->children[i] = old->children[i];
         }
     }
+    while (old->is_array && below(2) == 0) {
+        struct node **a = &patch->children[below(NAMES_COUNT)];
+        struct node **b = &patch->children[below(NAMES_COUNT)];
+        struct node *moved = *a;
+        *a = *b;
+        *b = moved;
+    }
     return patch;
 }
 
