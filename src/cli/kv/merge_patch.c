@@ -124,6 +124,11 @@ static bool tree_fill(const struct cli *cli, const char *const *assignments, jso
             name_report(cli, assignments[i], fault);
             return false;
         }
+        if (assignments[i][0] == '/') {
+            name_report(cli, assignments[i],
+                        "warning: the slash is part of the name; separate nested names with dots, "
+                        "as in db.pool");
+        }
     }
     return true;
 }

@@ -284,6 +284,21 @@ static void patch_fault_report(const struct cli *cli, const char *subject,
     json_decref(object);
 }
 
+/* The path and the message of a syntax error can quote names from the value. */
+static void patch_fault_mask(const struct dry_run *run, struct schema_violation *violation)
+{
+    struct secrets secrets = secrets_fetch(run->cli, run->args, run->scope);
+
+    if (secrets_hide(&secrets, output_text(run->scope))) {
+        violation->path[0] = '\0';
+        if (strcmp(violation->rule, "syntax") == 0) {
+            (void)snprintf(violation->message, sizeof(violation->message),
+                           "syntax error in a secret value; add --show-secrets for details");
+        }
+    }
+    secrets_done(&secrets);
+}
+
 static bool patch_apply(struct dry_run *run, const struct document_node *patch)
 {
     struct key_record record = run->live.items[0].record; /* a patch keeps the flags and the TTL */
@@ -298,6 +313,7 @@ static bool patch_apply(struct dry_run *run, const struct document_node *patch)
         record.value = rk_buf_bytes(&value);
         is_applied = key_add(run, &run->writes, &record, "");
     } else {
+        patch_fault_mask(run, &violation);
         patch_fault_report(run->cli, run->scope, &violation);
     }
     rk_buf_done(&value);

@@ -165,6 +165,14 @@ def secrets_stay_hidden() -> None:
             done = run("kv", *words, "--dry-run", *flags, stdin=stdin)
             assert "vault/" in done.stdout, done
             assert ("hunter" in done.stdout + done.stderr) == ("--show-secrets" in flags), done
+    for key, value in (("vault/twice.yaml", "hunter: 1\nhunter: 2\n"),
+                       ("vault/twice.json", '{"hunter":\n{"a": 1, "a": 2}}'),
+                       ("vault/anchor.yaml", "l:\n- hunter: &h 1\n  b: 1\nc: *h\n")):
+        run("kv", "put", key, value)
+        for flags in ((), ("--json",), ("--show-secrets",)):
+            done = run("kv", "patch", key, 'l=[{"b":1}]', "--dry-run", *flags, status=1)
+            assert f"{key}: line 2, column " in done.stderr, done
+            assert ("hunter" in done.stdout + done.stderr) == ("--show-secrets" in flags), done
 
 
 def dry_run_needs_read_permission_only() -> None:

@@ -93,6 +93,19 @@ START_TEST(list_that_lost_its_quotes_causes_a_warning)
 }
 END_TEST
 
+START_TEST(name_in_the_form_of_a_pointer_causes_a_warning)
+{
+    struct http_stub *node = node_start(OK_TRUE);
+
+    ck_assert_int_eq(RUN("kv", "patch", "k", "/a=3", "\\/b=4", "paths./c=5"), CLI_DONE);
+
+    ck_assert_str_eq(body_of(node), "{\"/a\":3,\"/b\":4,\"paths\":{\"/c\":5}}");
+    ck_assert_str_eq(err_text, "raftkv: kv patch: /a: warning: the slash is part of the name; "
+                               "separate nested names with dots, as in db.pool\n");
+    http_stub_stop(node);
+}
+END_TEST
+
 START_TEST(patch_has_its_type_condition_and_message)
 {
     struct http_stub *node = node_start("HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nfalse");
@@ -144,6 +157,7 @@ void patch_tests_add(TCase *tcase)
     tcase_add_loop_test(tcase, invalid_arguments_send_nothing_and_quote_no_value, 0,
                         sizeof(mistakes) / sizeof(mistakes[0]));
     tcase_add_test(tcase, list_that_lost_its_quotes_causes_a_warning);
+    tcase_add_test(tcase, name_in_the_form_of_a_pointer_causes_a_warning);
     tcase_add_test(tcase, patch_has_its_type_condition_and_message);
     tcase_add_test(tcase, server_without_patches_is_called_too_old);
     tcase_add_test(tcase, ignored_pointer_does_not_print_the_whole_value);
