@@ -208,5 +208,6 @@ class Tour:
         """`paths` is that section of openapi.yaml."""
         self.unknown_token(paths)
         for step in (self.settings, self.schemas, self.history, self.apps, self.rollouts, self.catalog,
-                     self.logins, self.single_sign_on, self.secrets, self.restores, self.status, self.members):
+                     self.logins, self.single_sign_on, self.secrets, self.restores, self.status,
+                     self.members):
             step()

@@ -60,13 +60,14 @@ def test_concurrent_patches_all_take_effect(cluster):
             headers = {"X-Raftkv-Message": f"{number}.{step}"}
             if number % 2:
                 headers["Idempotency-Key"] = f"{number}.{step}"
-            same(send(node, "PATCH", "kv/shop.yaml", {f"c{number}": {f"s{step}": step}}, headers=headers).body,
-                 b"true")
+            patch = {f"c{number}": {f"s{step}": step}}
+            same(send(node, "PATCH", "kv/shop.yaml", patch, headers=headers).body, b"true")
 
     together(cluster, work)
     node = cluster.nodes[1]
+    steps = {f"s{step}": step for step in range(rounds)}
     same(json.loads(send(node, "GET", "kv/shop.yaml?pointer=").body),
-         {"last": 0} | {f"c{number}": {f"s{step}": step for step in range(rounds)} for number in range(CLIENTS)})
+         {"last": 0} | {f"c{number}": steps for number in range(CLIENTS)})
     check(send(node, "GET", "kv/shop.yaml?raw").body.startswith(b"# Shop\nlast: 0  # stays\n"), "comments")
     newest = json.loads(send(node, "GET", "kv/shop.yaml?history&limit=1").body)[0]
     same((newest["Cause"], newest["Flags"], newest["Message"][-2:]), ("put", 7, f".{rounds - 1}"))
@@ -88,7 +89,8 @@ def test_copies_of_one_patch_take_effect_once(cluster):
 def test_conditional_writes_have_one_winner(cluster):
     def race(method, header, tag):
         responses = together(cluster, lambda node, number: node.request(
-            method, "/v1/kv/race", None if method == "DELETE" else {method: [tag, number]}, headers={header: tag}))
+            method, "/v1/kv/race", None if method == "DELETE" else {method: [tag, number]},
+            headers={header: tag}))
         same(sorted(it.status for it in responses), [200] + [412] * (CLIENTS - 1), f"{method} with {header}")
         return next(it.headers["ETag"] for it in responses if it.status == 200)
 
@@ -116,7 +118,8 @@ def test_cached_response_has_the_tag_of_a_key_that_became_secret(cluster):
     send(node, "PUT", "kv/late/a.json", {"a": 1})
 
     def tags():
-        return {send(node, "GET", f"kv/late/a.json{query}").headers["ETag"] for query in ["", "?pointer=/a"] * 8}
+        return {send(node, "GET", f"kv/late/a.json{query}").headers["ETag"]
+                for query in ["", "?pointer=/a"] * 8}
 
     before = tags()
     send(node, "PUT", "secret-prefix/late/")
@@ -160,7 +163,8 @@ def test_denied_caller_learns_nothing(_):
         root = json.loads(send(node, "PUT", "acl/bootstrap?insecure-peers").body)["SecretID"]
         rules = 'key_prefix "" { policy = "write" } key_prefix "seen/" { policy = "read" }'
         send(node, "PUT", "acl/policy", {"Name": "p", "Rules": rules}, token=root)
-        token = json.loads(send(node, "PUT", "acl/token", {"Policies": [{"Name": "p"}]}, token=root).body)["SecretID"]
+        created = send(node, "PUT", "acl/token", {"Policies": [{"Name": "p"}]}, token=root)
+        token = json.loads(created.body)["SecretID"]
         send(node, "PUT", "secret-prefix/vault/", token=root)
         for key in "seen/a.json", "vault/a.json", "open/a.json":
             send(node, "PUT", f"kv/{key}", {"a": 1}, token=root)
@@ -168,7 +172,8 @@ def test_denied_caller_learns_nothing(_):
             for method in "PUT", "PATCH", "DELETE":
                 for headers in {"If-Match": '"old"'}, {"If-Match": "*"}, {"If-None-Match": "*"}:
                     send(node, method, f"kv/{key}", {"a": 2}, 403, token=token, headers=headers)
-        send(node, "GET", "kv/vault/a.json?pointer=/a", status=403, token=token, headers={"If-None-Match": "*"})
+        send(node, "GET", "kv/vault/a.json?pointer=/a", status=403, token=token,
+             headers={"If-None-Match": "*"})
         same(send(node, "GET", "kv/vault", status=404, token=token).body, b"")
         send(node, "PATCH", "kv/open/a.json", {"a": 2}, token=token)
         response = send(node, "GET", "kv/open/a.json?pointer=/a", token=token)
