@@ -1,5 +1,8 @@
 #include "api/body.h"
 
+#include <string.h>
+#include <strings.h>
+
 #include <inttypes.h>
 
 #include "api/answer.h"
@@ -25,4 +28,13 @@ bool body_read(const struct api_call *call, struct http_response *response,
     rk_buf_append_text(&response->body, "Request decode failed: ");
     body_append_fault(&fault, &response->body);
     return false;
+}
+
+bool body_has_type(const struct http_request *request, const char *type)
+{
+    const char *header = http_request_header(request, "Content-Type");
+    const size_t size = strlen(type);
+
+    return header != NULL && strcspn(header, "; \t") == size &&
+           strncasecmp(header, type, size) == 0;
 }

@@ -17,4 +17,10 @@ RK_MUST_USE bool body_read(const struct api_call *call, struct http_response *re
 /* Appends the cause and position of a JSON syntax error. */
 void body_append_fault(const struct rk_json_fault *fault, struct rk_buf *text);
 
+#define BODY_FORM_TYPE \
+    "application/x-www-form-urlencoded" /* what curl -d sends unless it is told otherwise */
+
+/* Whether the request's Content-Type is `type`, in any case and with any parameters. */
+bool body_has_type(const struct http_request *request, const char *type);
+
 #endif

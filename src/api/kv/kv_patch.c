@@ -2,20 +2,12 @@
 
 #include <inttypes.h>
 #include <string.h>
-#include <strings.h>
 
 #include "api/answer.h"
+#include "api/body.h"
 #include "api/kv/kv_derived.h"
 #include "base/net/http_status.h"
 #include "schema/document.h"
-
-static bool is_type(const char *header, const char *type)
-{
-    const size_t size = strlen(type);
-
-    return header != NULL && strcspn(header, "; \t") == size &&
-           strncasecmp(header, type, size) == 0;
-}
 
 static enum api_action unsupported(struct http_response *response, const char *why)
 {
@@ -40,12 +32,12 @@ enum api_action kv_patch_begin(struct api_call *call, const struct node_view *no
     if (kv_derived_skip_put(call)) {
         return API_PROPOSE;
     }
-    /* curl sends the type of a form unless it is told otherwise. */
-    if (type != NULL && !is_type(type, KV_PATCH_TYPE) && !is_type(type, "application/json") &&
-        !is_type(type, "application/x-www-form-urlencoded")) {
+    if (type != NULL && !body_has_type(call->request, KV_PATCH_TYPE) &&
+        !body_has_type(call->request, "application/json") &&
+        !body_has_type(call->request, BODY_FORM_TYPE)) {
         return unsupported(response, "This Content-Type is not supported");
     }
-    if (coding != NULL && !is_type(coding, "identity")) {
+    if (coding != NULL && strcmp(coding, "identity") != 0) {
         return unsupported(response, "Content-Encoding is not supported");
     }
     if (document_parse(call->request->body, DOCUMENT_JSON, &budget, &patch, &violation) != RK_OK) {
@@ -59,7 +51,7 @@ enum api_action kv_patch_begin(struct api_call *call, const struct node_view *no
     const struct document_node *root = document_root(patch);
     if (root->kind == DOCUMENT_OBJECT) {
         action = kv_derived_patch(call, node, root, response);
-    } else if (root->kind == DOCUMENT_ARRAY && !is_type(type, KV_PATCH_TYPE)) {
+    } else if (root->kind == DOCUMENT_ARRAY && !body_has_type(call->request, KV_PATCH_TYPE)) {
         action = unsupported(response, "JSON Patch (RFC 6902) is not supported");
     } else {
         answer_text(response, HTTP_STATUS_BAD_REQUEST,

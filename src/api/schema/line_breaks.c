@@ -2,30 +2,14 @@
 
 #include <string.h>
 
+#include "api/body.h"
 #include "api/request.h"
 #include "api/router.h"
-#include "base/ascii.h"
 #include "base/equal.h"
 #include "settings/settings.h"
 #include "statemachine/apps/apps.h"
 
 enum { APPS_EXAMINED_MAX = 2000 };
-
-static bool is_form_encoded(const struct http_request *request)
-{
-    static const char form[] = "application/x-www-form-urlencoded";
-    const char *type = http_request_header(request, "Content-Type");
-
-    if (type == NULL || strcspn(type, "; \t") != strlen(form)) {
-        return false;
-    }
-    for (size_t i = 0; form[i] != '\0'; i++) {
-        if (rk_ascii_lower((uint8_t)type[i]) != (uint8_t)form[i]) {
-            return false;
-        }
-    }
-    return true;
-}
 
 static bool has_byte(struct rk_bytes text, char byte)
 {
@@ -37,7 +21,7 @@ bool line_breaks_may_be_lost(const struct api_call *call)
     const struct http_request *request = call->request;
 
     return request->method == HTTP_PUT && request->body.size > 0 &&
-           strcmp(call->route->path, "/v1/kv/") == 0 && is_form_encoded(request) &&
+           strcmp(call->route->path, "/v1/kv/") == 0 && body_has_type(request, BODY_FORM_TYPE) &&
            !has_byte(request->body, '\n') && !has_byte(request->body, '\r');
 }
 
