@@ -193,7 +193,7 @@ def test_queued_write_is_charged_for_its_log_entry():
             wait_for("the charge", lambda: metric("http_body_bytes", node.client) >= 1000 * KIB, 5)
 
 
-def test_waiting_requests_keep_no_body():
+def test_waiting_queries_keep_no_body():
     with contextlib.ExitStack() as stack:
         for method, path, rest in ROUTES:
             if method == "GET":
@@ -202,15 +202,24 @@ def test_waiting_requests_keep_no_body():
                     stack.enter_context(Upload(method, target, size, False, ROOT)).finish()
         wait_for("the queries", lambda: metric("watchers") >= 40)
         wait_for_empty_budget()
-    wait_for("the queries to end", lambda: metric("watchers") == 0)
+
+
+def test_waiting_heartbeats_keep_no_body():
+    """An instance passes once the heartbeat that names its version has been applied."""
+    def passing():
+        instances = json.loads(call("GET", "/v1/health/service/shop?passing").body)
+        return {instance["Service"]["ID"] for instance in instances}
+
     with contextlib.ExitStack() as stack:
         for i in range(8):
             offer = json.loads(call("PUT", "/v1/apps/heartbeat/shop", heartbeat(f"i{i}")).body)["Stable"]
             body = json.dumps(heartbeat(f"i{i}") | {"Received": offer, "Applied": offer}).encode()
             size = 6 * MIB if i < 4 else KIB
-            stack.enter_context(Upload("PUT", "/v1/apps/heartbeat/shop", size, False, ROOT, body)).finish()
-            wait_for("the heartbeat to wait", lambda: metric("watchers") == i + 1)
-        wait_for_empty_budget()
+            upload = stack.enter_context(Upload("PUT", "/v1/apps/heartbeat/shop", size, False, ROOT, body))
+            upload.finish()
+            wait_for("the heartbeat", lambda i=i: f"i{i}" in passing())
+            wait_for_empty_budget()
+            check(not upload.has_response(), "the heartbeat does not wait")
 
 
 same(call("PUT", "/v1/acl/bootstrap?insecure-peers", {"BootstrapSecret": ROOT}, "").status, 200)
