@@ -97,7 +97,7 @@ for arguments in (
         ("a target of 40 KiB", put(b"k" * 40960, b"Content-Length: 1\r\n", b"x"), (414, 431, 400)),
         ("a field of 50 KiB", put(b"a", b"X: " + b"x" * 51200 + b"\r\n"), (431, 413, 400)),
         ("200 fields", put(b"a", b"".join(b"X-%d: y\r\n" % i for i in range(200))), (431,)),
-        ("another method", b"PATCH /v1/kv/a HTTP/1.1\r\nHost: n\r\n\r\n", (405, 501)),
+        ("another method", b"TRACE /v1/kv/a HTTP/1.1\r\nHost: n\r\n\r\n", (405, 501)),
         ("POST to a key", b"POST /v1/kv/a HTTP/1.1\r\nHost: n\r\nContent-Length: 0\r\n\r\n", (405,)),
         ("an unknown route", b"GET /v1/nothing HTTP/1.1\r\nHost: n\r\n\r\n", (404,)),
         ("outside of /v1", b"GET /etc/passwd HTTP/1.1\r\nHost: n\r\n\r\n", (404,)),

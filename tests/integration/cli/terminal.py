@@ -58,7 +58,7 @@ def progress_is_shown_only_at_a_terminal():
     for words, pattern in (("kv export", r"exporting \d+ keys"),
                            ("kv import keys.json", r"importing .* 1 of 1 keys"),
                            ("snapshot save backup", r"saving .*MiB.*checking"),
-                           ("snapshot restore backup", r"checking .*sending .*uploaded;")):
+                           ("snapshot restore backup --yes", r"checking .*sending .*uploaded;")):
         Terminal(*words.split(), stdout=subprocess.DEVNULL).shows(pattern + r".*\r\x1b\[K").ends()
         assert subprocess.run([RAFTKV, *words.split()], capture_output=True, check=True).stderr == b""
 
