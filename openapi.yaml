@@ -8894,6 +8894,7 @@ components:
             no_leader:
               value: No cluster leader
     NoKey:
+      x-may-be-empty: true
       description: |
         The key does not exist, or no key has the given prefix. As an exception, a `keys` listing with an empty
         prefix returns status 200 and `[]`. The response has the usual read headers. The

@@ -50,7 +50,10 @@ class Document:
     def problems(self, operation, status, content_type, body):
         if str(status) not in operation["responses"]:
             return ["the status is not declared"]
-        content = self.resolve(operation["responses"][str(status)]).get("content", {})
+        response = self.resolve(operation["responses"][str(status)])
+        if response.get("x-may-be-empty") and not body and not content_type:
+            return []
+        content = response.get("content", {})
         schemas = {name.partition(";")[0]: media["schema"] for name, media in content.items()}
         media_type = content_type.partition(";")[0]
         if media_type not in schemas:

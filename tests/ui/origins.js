@@ -46,8 +46,8 @@ exports['a page under a rebound name cannot write'] = async ({ page, node }) => 
 exports['a page of another origin cannot write'] = async ({ browser, members: [node, other] }) => {
   const page = await browser.newPage();
   const body = JSON.stringify({ Name: 'foreign', Service: { Service: 'web' } });
-  await page.send('Page.navigate', { url: `${other.url}/` });
-  await page.sees('body', 'RaftKV');
+  await page.send('Page.navigate', { url: `${other.url}/healthz` }); // the UI's own policy would block the request
+  await page.sees('body', 'ok');
   await page.evaluate(`fetch('${node.url}/v1/query', { method: 'POST', mode: 'no-cors', body: '${body}' })`);
   await page.close();
   assert.deepStrictEqual(await node.get('query'), []);
