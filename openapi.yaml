@@ -10749,7 +10749,8 @@ components:
           description: |
             The Raft role of a member: `follower`, `pre_candidate`, `candidate` or `leader`. A member whose log was
             truncated or corrupted reports `recovering`. A node that is not a member reports `forming` (bootstrapping
-            a cluster), `waiting` (waiting to join) or `removed`.
+            a cluster), `waiting` (waiting to join) or `removed`. A process that has found another with its identity at
+            the member's address reports `copy`.
         term:
           $ref: "#/components/schemas/Unsigned"
         leader:

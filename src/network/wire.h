@@ -44,6 +44,7 @@ struct wire_envelope {
     raft_node_id from;
     raft_node_id to;
     uint64_t from_incarnation;
+    uint64_t process;             /* drawn when the sender started; 0: release 0.4.0 or earlier */
     uint32_t protocol;            /* RK_PROTOCOL_VERSION */
     uint32_t election_timeout_ms; /* the sender's value of this cluster-wide setting */
     uint32_t feature_level;       /* highest that the sender supports; 0: release 0.1 */
@@ -105,6 +106,9 @@ struct wire_identity {
     uint64_t asked_incarnation; /* 0: not seen yet */
     raft_node_id asked_id;      /* 0 if N is not a member */
     bool asked_is_there;        /* the committed configuration has N at the address that N gave */
+    bool asked_answers;         /* N answered the responder's latest check of that address */
+    uint64_t asked_process;     /* with asked_answers: the process that answered */
+    uint64_t asked_checks;      /* how many such checks the responder has finished */
     char leader_address[RK_ADDRESS_SIZE_MAX + 1]; /* "" if unknown */
     uint32_t cluster_level; /* feature level that members must support; 0: not reported */
     bool is_new_cluster;    /* the cluster has yet to enable key history */

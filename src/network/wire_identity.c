@@ -28,6 +28,13 @@ void wire_encode_identity(const struct wire_identity *identity, struct rk_buf *b
     if (identity->is_new_cluster) {
         wire_put_number(&json, "new_cluster", 1);
     }
+    if (identity->asked_checks > 0) {
+        wire_put_number(&json, "asked_checks", identity->asked_checks);
+    }
+    if (identity->asked_answers) {
+        wire_put_number(&json, "asked_answers", 1);
+        wire_put_number(&json, "asked_process", identity->asked_process);
+    }
     wire_line_end(&json);
 }
 
@@ -60,6 +67,9 @@ enum rk_status wire_decode_identity(struct rk_bytes body, struct wire_identity *
     ret->asked_is_there = WIRE_OPTIONAL(&line, "asked_is_there", 1) == 1;
     ret->cluster_level = (uint32_t)WIRE_OPTIONAL(&line, "cluster_level", UINT32_MAX);
     ret->is_new_cluster = WIRE_OPTIONAL(&line, "new_cluster", 1) == 1;
+    ret->asked_checks = WIRE_OPTIONAL(&line, "asked_checks", WIRE_NUMBER_MAX);
+    ret->asked_answers = WIRE_OPTIONAL(&line, "asked_answers", 1) == 1;
+    ret->asked_process = ret->asked_answers ? WIRE_NUMBER(&line, "asked_process") : 0;
     if (!is_node_name(ret->node_name)) {
         wire_line_refuse(&line, "member name is not a node's name");
     }

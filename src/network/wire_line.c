@@ -33,6 +33,9 @@ void wire_put_envelope(struct rk_json *json, const struct wire_envelope *envelop
     if (envelope->feature_level > 0) {
         wire_put_number(json, "feature_level", envelope->feature_level);
     }
+    if (envelope->process > 0) {
+        wire_put_number(json, "process", envelope->process);
+    }
 }
 
 void wire_put_number(struct rk_json *json, const char *name, uint64_t value)

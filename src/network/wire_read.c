@@ -334,6 +334,7 @@ void wire_line_open(struct wire_line *line, struct rk_bytes body, struct wire_en
     envelope->election_timeout_ms =
         (uint32_t)WIRE_NUMBER_UP_TO(line, "election_timeout_ms", UINT32_MAX);
     envelope->feature_level = (uint32_t)WIRE_OPTIONAL(line, "feature_level", UINT32_MAX);
+    envelope->process = WIRE_OPTIONAL(line, "process", WIRE_NUMBER_MAX);
 }
 
 void wire_line_refuse(struct wire_line *line, const char *reason)

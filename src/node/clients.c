@@ -19,7 +19,7 @@ static void dispatch(struct node *node, struct client_request *request)
 {
     if (request->kind == CLIENT_GIVE_UP) {
         blocking_queries_give_up(&node->blocking_queries, request);
-    } else if (node->context.standing == STANDING_REMOVED) {
+    } else if (context_is_excluded(&node->context)) {
         completions_add(&node->completions, request, RK_NO_LEADER);
     } else if (node->check.differs > 0 && request->kind != CLIENT_ADMIN) {
         completions_add(&node->completions, request, RK_DIFFERS);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "node/bootstrap/copy_check.h"
 #include "node/bootstrap/handshake.h"
 #include "node/internal.h"
 #include "node/snapshot/sending.h"
@@ -88,6 +89,9 @@ void node_link_result(void *context, const struct link_result *result)
         break;
     case OUTGOING_IDENTITY:
         handshake_response(&node->bootstrap, outgoing, result);
+        break;
+    case OUTGOING_COPY_CHECK:
+        copy_check_response(&node->bootstrap, outgoing, result);
         break;
     case OUTGOING_READ_INDEX:
         reads_answered(&node->reads, &outgoing->items, result);

@@ -23,15 +23,16 @@ struct data_dir;
 struct snap_store;
 
 struct node_start_options {
-    const struct options *options; /* borrowed for the node's life */
-    struct log_store *store;       /* owned by the node, also on error */
-    struct high_water *water;      /* likewise; NULL with a memory store */
-    struct snap_store *snaps;      /* likewise */
-    struct data_dir *dir;          /* borrowed; NULL with a memory store */
-    const char *new_cluster_path;  /* borrowed, or NULL; see leader/history_upkeep.h */
-    struct root_board *board;      /* borrowed; the node publishes its state there */
-    uint32_t peer_connections_max; /* in each direction; 0: 1024 */
-    struct rk_bytes acl_bootstrap; /* borrowed; see leader/initial_token.h */
+    const struct options *options;   /* borrowed for the node's life */
+    struct log_store *store;         /* owned by the node, also on error */
+    struct high_water *water;        /* likewise; NULL with a memory store */
+    struct snap_store *snaps;        /* likewise */
+    struct data_dir *dir;            /* borrowed; NULL with a memory store */
+    const char *new_cluster_path;    /* borrowed, or NULL; see leader/history_upkeep.h */
+    const char *cluster_exists_path; /* borrowed, or NULL; see bootstrap/forming.h */
+    struct root_board *board;        /* borrowed; the node publishes its state there */
+    uint32_t peer_connections_max;   /* in each direction; 0: 1024 */
+    struct rk_bytes acl_bootstrap;   /* borrowed; see leader/initial_token.h */
 };
 
 /* Loads the snapshot and the log, opens the peer listener and starts the thread. Errors: RK_IO,

@@ -9,6 +9,7 @@
 #include "base/frame.h"
 #include "base/heap.h"
 #include "base/log.h"
+#include "node/bootstrap/join.h"
 #include "node/internal.h"
 #include "node/peer/formation.h"
 
@@ -525,8 +526,8 @@ enum rk_status node_startup(struct node *node, const struct node_start_options *
             start_core(node, &restoring, store);
         } else {
             (void)snprintf(message, message_size,
-                           "data directory %s is not this node's, or of another cluster: %s",
-                           node->context.options->data_dir, reason);
+                           "data directory %s does not match the settings: %s. %s",
+                           node->context.options->data_dir, reason, JOIN_KEEP_DIRECTORY);
         }
     }
     rk_heap_free(restoring.runs);

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/min.h"
+#include "node/bootstrap/copy_check.h"
 #include "node/bootstrap/handshake.h"
 #include "node/internal.h"
 #include "node/peer/messages.h"
@@ -102,6 +103,7 @@ static void start_work(struct node *node)
     receiver_turn(&node->receiver);
     monitor_turn(&node->monitor);
     handshake_turn(&node->bootstrap);
+    copy_check_turn(&node->bootstrap);
     node_deliver_results(node);
     node_apply(node);
 
@@ -213,6 +215,7 @@ uint64_t node_deadline_ms(struct node *node)
         snapshots_deadline_ms(&node->snaps),
         restore_deadline_ms(&node->snaps.restore),
         handshake_deadline_ms(&node->bootstrap),
+        copy_check_deadline_ms(&node->bootstrap),
         members_deadline_ms(&node->members),
     };
     uint64_t deadline_ms = UINT64_MAX;

@@ -47,7 +47,7 @@ struct node *node_new(const struct node_start_options *start)
     writes_open(&node->writes, &node->proposals, &node->reads, &node->check_expiry);
     node->writes.router.ttl_updates.rollouts = &node->rollouts;
     snapshots_open(&node->snaps, &node->applier, &node->writes);
-    bootstrap_open(&node->bootstrap, &node->proposals);
+    bootstrap_open(&node->bootstrap, &node->proposals, start->cluster_exists_path);
     members_open(&node->members, &node->proposals, &node->status);
     node->members.serve.rollouts = &node->rollouts;
     node->mailbox = rk_queue_new(start->options->max_connections, sizeof(struct client_request *));

@@ -58,8 +58,9 @@ struct options {
     char client_advertise[OPTIONS_ADDRESS_SIZE];
     struct options_peer initial_cluster[OPTIONS_CLUSTER_MAX]; /* always includes node_id */
     uint32_t initial_cluster_count;                           /* 1 .. OPTIONS_CLUSTER_MAX */
-    char join[OPTIONS_ADDRESS_SIZE];                          /* address to join, or "" */
-    char dns_listen[OPTIONS_ADDRESS_SIZE];                    /* "": no DNS */
+    bool bootstrap_waits_for_all;
+    char join[OPTIONS_ADDRESS_SIZE];       /* address to join, or "" */
+    char dns_listen[OPTIONS_ADDRESS_SIZE]; /* "": no DNS */
     uint32_t dns_ttl_ms;
     bool dns_only_passing;
     struct rk_ip_ports dns_recursors;

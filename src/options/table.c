@@ -125,6 +125,16 @@ static const struct options_row rows[] = {
      .help = "Names and peer addresses of the 1 to 9 members that bootstrap a new cluster. The "
              "list must include this node, and every initial member must use the same list. Once "
              "the data directory is initialized, the membership comes from the Raft log instead."},
+    {.key = "bootstrap-wait",
+     .kind = OPTIONS_SWITCH,
+     .value = "majority",
+     .words = "majority|all",
+     AT(bootstrap_waits_for_all),
+     .help =
+         "How many members of `initial-cluster` must be running with new data directories before "
+         "they bootstrap a cluster. With `all`, members that have lost their data cannot found an "
+         "empty cluster while a member that has data is down. The setting has no effect once the "
+         "cluster exists."},
     {.key = "join",
      .kind = OPTIONS_ADDRESS,
      .value = "",

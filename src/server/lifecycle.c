@@ -56,7 +56,8 @@ enum { SLOT_DNS, SLOT_CHECKS, SLOT_METRICS, OTHER_SLOTS_COUNT };
 struct lifecycle {
     const struct options *options;
     struct data_dir *dir;
-    char *new_cluster_path; /* the node borrows it */
+    char *new_cluster_path; /* the node borrows it, like the next */
+    char *cluster_exists_path;
     struct log_store *store;
     struct high_water *water;
     struct snap_store *snaps;
@@ -164,6 +165,8 @@ static enum rk_status open_node(struct lifecycle *life)
 {
     life->new_cluster_path =
         life->dir != NULL ? rk_heap_text(data_dir_path(life->dir, "new-cluster")) : NULL;
+    life->cluster_exists_path =
+        life->dir != NULL ? rk_heap_text(data_dir_path(life->dir, "cluster-exists")) : NULL;
     const struct node_start_options start = {
         .options = life->options,
         .store = life->store,
@@ -171,6 +174,7 @@ static enum rk_status open_node(struct lifecycle *life)
         .snaps = life->snaps,
         .dir = life->dir,
         .new_cluster_path = life->new_cluster_path,
+        .cluster_exists_path = life->cluster_exists_path,
         .board = life->board,
         .peer_connections_max = life->descriptors.peers_max,
         .acl_bootstrap = rk_buf_bytes(&life->acl_bootstrap),
@@ -310,6 +314,7 @@ static void stop_all(struct lifecycle *life)
     dns_source_free(life->dns_source);
     node_free(life->node);
     rk_heap_free(life->new_cluster_path);
+    rk_heap_free(life->cluster_exists_path);
     root_board_free(life->board);
     snap_store_close(life->snaps);
     high_water_close(life->water);

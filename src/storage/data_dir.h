@@ -3,6 +3,7 @@
  *    raft.db       SQLite: log, hard state, identity
  *    ballast       reserved space, released to recover from a full disk
  *    new-cluster   exists until a new cluster has enabled key history
+ *    cluster-exists  the node learned that its cluster exists before it had a log
  *    snapshots/    snapshot files
  *    LOCK          flock()ed while a process runs; holds its pid
  *

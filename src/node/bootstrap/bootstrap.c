@@ -6,9 +6,14 @@
 #include "base/clock.h"
 #include "base/heap.h"
 #include "node/bootstrap/join.h"
+#include "node/common/fatal.h"
 #include "node/peer/formation.h"
+#include "storage/files.h"
 
-void bootstrap_open(struct bootstrap *bootstrap, struct proposals *proposals)
+#define PROCESS_MAX (UINT64_C(1) << 52) /* within what the wire format can hold */
+
+void bootstrap_open(struct bootstrap *bootstrap, struct proposals *proposals,
+                    const char *marker_path)
 {
     struct transport *transport = proposals->consensus->transport;
 
@@ -19,7 +24,9 @@ void bootstrap_open(struct bootstrap *bootstrap, struct proposals *proposals)
         .transport = transport,
         .consensus = proposals->consensus,
         .proposals = proposals,
+        .marker_path = marker_path,
     };
+    bootstrap->context->knows_cluster = marker_path != NULL && files_exists(marker_path);
 }
 
 void bootstrap_close(struct bootstrap *bootstrap)
@@ -56,6 +63,22 @@ void bootstrap_refuse_moved(struct bootstrap *bootstrap, const struct member *se
     identity_refuse(bootstrap->identity, bootstrap->context, reason);
 }
 
+/* This syncs on the node thread, but only once in the life of a data directory. */
+void bootstrap_note_cluster(struct bootstrap *bootstrap, const struct wire_identity *sender)
+{
+    struct node_context *context = bootstrap->context;
+
+    if (context->knows_cluster || context->membership.members_count > 0 ||
+        !cluster_id_is_set(join_cluster_of(sender))) {
+        return;
+    }
+    if (bootstrap->marker_path != NULL && !files_set_marker(bootstrap->marker_path, true)) {
+        node_fatal(context, RK_IO, "storage_failed", 0);
+    }
+    context->knows_cluster = true;
+    context->is_status_stale = true;
+}
+
 enum rk_status bootstrap_start(struct bootstrap *bootstrap, const char **reason)
 {
     struct node_context *context = bootstrap->context;
@@ -65,6 +88,7 @@ enum rk_status bootstrap_start(struct bootstrap *bootstrap, const char **reason)
 
     bootstrap->formation = formation_of(context->options);
     identity->drawn_cluster = (struct cluster_id){.high = rk_random_u64(), .low = rk_random_u64()};
+    context->process = rk_random_u64() % PROCESS_MAX + 1;
     context->id = start.id;
     context->standing = STANDING_ASKING;
     if (start.error != NULL) {
@@ -81,6 +105,7 @@ enum rk_status bootstrap_start(struct bootstrap *bootstrap, const char **reason)
         identity->seen_cluster = context->membership.cluster;
         identity_follow_configuration(context);
     }
+    context->awaits_copy_check = context->standing == STANDING_MEMBER;
     peers_update(bootstrap->peers, context);
     return RK_OK;
 }

@@ -31,9 +31,16 @@ struct bootstrap {
     uint64_t due_ms;                /* time of the next round of handshakes */
     uint64_t first_round_ms;
     struct forming_round round;
+    const char *marker_path; /* borrowed; the file that keeps knows_cluster, or NULL */
+
+    /* Written by copy_check.h. */
+    uint64_t copy_check_due_ms; /* time of the next round of checks */
+    struct occupant own_address;
+    bool is_copy_for_peers; /* the latest report of a peer */
 };
 
-void bootstrap_open(struct bootstrap *bootstrap, struct proposals *proposals);
+void bootstrap_open(struct bootstrap *bootstrap, struct proposals *proposals,
+                    const char *marker_path);
 void bootstrap_close(struct bootstrap *bootstrap);
 
 /* Derives the node's ID and membership state from its log. Errors: RK_CONFLICT, the data directory belongs
@@ -45,6 +52,10 @@ void bootstrap_keep(struct bootstrap *bootstrap, const struct raft_restored *res
 
 /* Enters STANDING_REFUSED, because the cluster knows `self` at another peer address. */
 void bootstrap_refuse_moved(struct bootstrap *bootstrap, const struct member *self);
+
+/* Call this for a handshake from a node that this node is configured to contact. If the sender's cluster exists and this
+ * node has no log yet, it records that durably. */
+void bootstrap_note_cluster(struct bootstrap *bootstrap, const struct wire_identity *sender);
 
 /* Starts the next round of handshakes without waiting for the responses to the current one. */
 static inline void bootstrap_end_round(struct bootstrap *bootstrap)

@@ -4,23 +4,24 @@
 
 /* Waiting briefly for the remaining nodes pays off: a node whose incarnation is in the first configuration
  * does not have to be recorded later. */
-static bool has_enough_nodes(const struct forming_round *round, uint32_t initial_count)
+static bool has_enough_nodes(const struct forming_round *round, const struct options *options)
 {
+    const uint32_t initial_count = options->initial_cluster_count;
     const uint32_t new_nodes = round->new_nodes + 1; /* including this node */
 
-    return new_nodes == initial_count || (new_nodes > initial_count / 2 && round->is_late);
+    return new_nodes == initial_count ||
+           (!options->bootstrap_waits_for_all && new_nodes > initial_count / 2 && round->is_late);
 }
 
 bool forming_may_begin(const struct forming_round *round, const struct node_context *context,
                        bool lacks_entries)
 {
     /* If the log has lost entries, a cluster must have existed to write them. */
-    const bool has_cluster =
-        context_is_joining(context) || context->membership.members_count > 0 || lacks_entries;
+    const bool has_cluster = context_is_joining(context) || context->knows_cluster ||
+                             context->membership.members_count > 0 || lacks_entries;
 
     return !has_cluster && context->standing == STANDING_ASKING &&
-           round->responses == round->new_nodes &&
-           has_enough_nodes(round, context->options->initial_cluster_count);
+           round->responses == round->new_nodes && has_enough_nodes(round, context->options);
 }
 
 bool forming_add_response(struct forming_round *round, const struct node_context *context,

@@ -4,7 +4,11 @@
  * are new too, and they are a majority together with this node, it takes part in an ordinary election among the
  * nodes of initial-cluster. The winner picks the cluster ID and writes the first entry: the configuration, with
  * the incarnation of every node that it has heard from. That entry is replicated and committed like any other,
- * so two clusters cannot result. */
+ * so two clusters cannot result.
+ *
+ * Members that have lost their directories look like new nodes. So a node that learns that its cluster exists
+ * records that on disk (knows_cluster), and never again counts as new, campaigns with an empty log, or votes for
+ * a node that does. With bootstrap-wait = all, a majority of new nodes is not enough in the first place. */
 #ifndef RK_NODE_BOOTSTRAP_FORMING_H
 #define RK_NODE_BOOTSTRAP_FORMING_H
 

@@ -22,12 +22,12 @@ enum {
     HTTP_NO_PEER = HTTP_STATUS_NOT_FOUND, /* a client port's response to a peer request */
 };
 
-static void fill_identity(const struct bootstrap *bootstrap, struct wire_identity *identity)
+void handshake_fill(const struct bootstrap *bootstrap, struct wire_identity *identity)
 {
     const struct node_context *context = bootstrap->context;
     const struct options *options = context->options;
-    const bool has_no_cluster =
-        context->standing == STANDING_ASKING || context->standing == STANDING_FORMING;
+    const bool has_no_cluster = !context->knows_cluster && (context->standing == STANDING_ASKING ||
+                                                            context->standing == STANDING_FORMING);
 
     *identity = (struct wire_identity){
         .envelope = transport_envelope(bootstrap->transport, 0),
@@ -72,19 +72,25 @@ static uint32_t timeout_of(const struct node_context *context)
     return election_ms > HANDSHAKE_INTERVAL_MS ? election_ms : HANDSHAKE_INTERVAL_MS;
 }
 
+bool handshake_post(struct bootstrap *bootstrap, struct outgoing *outgoing, const char *address,
+                    const struct wire_identity *request)
+{
+    struct rk_buf body;
+
+    rk_buf_init(&body, IDENTITY_SIZE);
+    wire_encode_identity(request, &body);
+    return transport_post_to(bootstrap->transport, outgoing, address, LINK_CONTROL,
+                             "/raft/identity", &body, timeout_of(bootstrap->context)) == RK_OK;
+}
+
 static void send_request(struct bootstrap *bootstrap, const struct peer *peer)
 {
     struct outgoing sent = {.type = OUTGOING_IDENTITY, .peer = peer->id};
     struct wire_identity identity;
-    struct rk_buf body;
 
     sent.round = bootstrap->round.number;
-    fill_identity(bootstrap, &identity);
-    rk_buf_init(&body, IDENTITY_SIZE);
-    wire_encode_identity(&identity, &body);
-    const uint32_t timeout_ms = timeout_of(bootstrap->context);
-    if (transport_post(bootstrap->transport, &sent, LINK_CONTROL, "/raft/identity", &body,
-                       timeout_ms) == RK_OK) {
+    handshake_fill(bootstrap, &identity);
+    if (handshake_post(bootstrap, &sent, peer->address, &identity)) {
         bootstrap->round.pending++;
     } /* otherwise the next round retries */
 }
@@ -122,13 +128,20 @@ static void begin_forming(struct bootstrap *bootstrap)
     RK_ASSERT(status == RK_OK);
 }
 
+/* A leader of release 0.4.0 would record the client address in the handshake of a copy. */
+static bool is_paused(const struct bootstrap *bootstrap)
+{
+    return bootstrap->round.pending > 0 || bootstrap->context->is_copy ||
+           bootstrap->context->awaits_copy_check;
+}
+
 void handshake_turn(struct bootstrap *bootstrap)
 {
     struct node_context *context = bootstrap->context;
     const bool is_needed = member_needs_handshakes(bootstrap);
     const bool is_resumed = is_needed && bootstrap->due_ms == UINT64_MAX;
 
-    if (bootstrap->round.pending > 0 || (!is_resumed && context->now_ms < bootstrap->due_ms)) {
+    if (is_paused(bootstrap) || (!is_resumed && context->now_ms < bootstrap->due_ms)) {
         return;
     }
     const bool is_settled =
@@ -149,7 +162,7 @@ void handshake_turn(struct bootstrap *bootstrap)
 
 uint64_t handshake_deadline_ms(const struct bootstrap *bootstrap)
 {
-    return bootstrap->round.pending > 0 ? UINT64_MAX : bootstrap->due_ms;
+    return is_paused(bootstrap) ? UINT64_MAX : bootstrap->due_ms;
 }
 
 /* -- receiving responses -- */
@@ -215,7 +228,7 @@ static void fill_response(const struct bootstrap *bootstrap, const struct wire_i
     const struct member *member =
         membership_by_name(&bootstrap->context->membership, request->node_name);
 
-    fill_identity(bootstrap, response);
+    handshake_fill(bootstrap, response);
     if (member != NULL) {
         response->asked_is_member = true;
         response->asked_incarnation = member->incarnation;
@@ -226,6 +239,27 @@ static void fill_response(const struct bootstrap *bootstrap, const struct wire_i
     response->cluster_level = sm_feature_level(bootstrap->context->sm);
     response->is_new_cluster = bootstrap->context->is_new_cluster;
     peers_copy_leader_address(bootstrap->peers, bootstrap->context, response->leader_address);
+}
+
+/* Adds to `response` what this node finds at the requester's address (copy_check.h). A requester that has just started makes
+ * this node check that address at once, so that the result is there before the next election. */
+static void consider_requester(struct bootstrap *bootstrap, const struct wire_identity *request,
+                               struct wire_identity *response)
+{
+    for (uint32_t i = 0; i < bootstrap->peers->count; i++) {
+        struct peer *peer = &bootstrap->peers->items[i];
+        if (strcmp(peer->name, request->node_name) != 0 ||
+            strcmp(peer->address, request->peer_address) != 0) {
+            continue;
+        }
+        bootstrap_note_cluster(bootstrap, request);
+        if (peer->incarnation == request->envelope.from_incarnation) {
+            (void)occupant_recognizes(&peer->occupant, request->envelope.process);
+            response->asked_answers = peer->occupant.is_answering;
+            response->asked_process = peer->occupant.process;
+            response->asked_checks = peer->occupant.checks;
+        }
+    }
 }
 
 void handshake_request(struct bootstrap *bootstrap, struct http_exchange *exchange,
@@ -241,6 +275,7 @@ void handshake_request(struct bootstrap *bootstrap, struct http_exchange *exchan
         return;
     }
     fill_response(bootstrap, &request, &response);
+    consider_requester(bootstrap, &request, &response);
     rk_buf_init(&encoded, IDENTITY_SIZE);
     wire_encode_identity(&response, &encoded);
     transport_respond(bootstrap->transport, exchange, &encoded);

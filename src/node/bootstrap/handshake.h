@@ -18,6 +18,13 @@ enum {
     HANDSHAKE_MEMBER_INTERVAL_MS = 1000, /* the same, once the node has been a member */
 };
 
+/* Describes this node, as every handshake does. */
+void handshake_fill(const struct bootstrap *bootstrap, struct wire_identity *identity);
+
+/* Sends one request. Returns false if no response will follow. */
+RK_MUST_USE bool handshake_post(struct bootstrap *bootstrap, struct outgoing *outgoing,
+                                const char *address, const struct wire_identity *request);
+
 /* Starts a round of handshakes if one is due. */
 void handshake_turn(struct bootstrap *bootstrap);
 uint64_t handshake_deadline_ms(const struct bootstrap *bootstrap); /* UINT64_MAX: none */

@@ -5,8 +5,6 @@
 #include "node/common/identity.h"
 #include "node/peer/formation.h"
 
-enum { LEADERLESS_TIMEOUTS = 3 }; /* election timeouts: longer than most elections take */
-
 /* -- address changes --
  *
  * The data directory identifies a member, not the address. But a copy of the directory may remain at the old
@@ -35,6 +33,16 @@ static bool has_moved(const struct node_context *context, const struct member *s
            !is_sole_voter(&context->membership, self);
 }
 
+/* A member with peers advertises a committed address, even if its own log does not have that entry yet. */
+const char *join_own_address(const struct node_context *context)
+{
+    const struct member *self = identity_find_self(&context->membership, context);
+
+    return self != NULL && is_sole_voter(&context->membership, self)
+               ? self->peer_address
+               : context->options->peer_advertise;
+}
+
 bool join_client_address_changed(const struct node_context *context)
 {
     const struct member *self = membership_by_id(&context->membership, context->id);
@@ -45,7 +53,8 @@ bool join_client_address_changed(const struct node_context *context)
 
 /* -- startup -- */
 
-static bool overlaps_initial_cluster(const struct node_context *context)
+/* Whether initial-cluster names another member of the configuration, at the same address if `is_address_compared`. */
+static bool overlaps_initial_cluster(const struct node_context *context, bool is_address_compared)
 {
     const struct options *options = context->options;
 
@@ -53,7 +62,7 @@ static bool overlaps_initial_cluster(const struct node_context *context)
         const struct options_peer *peer = &options->initial_cluster[i];
         const struct member *member = membership_by_name(&context->membership, peer->name);
         if (strcmp(peer->name, options->node_id) != 0 && member != NULL &&
-            strcmp(member->peer_address, peer->address) == 0) {
+            (!is_address_compared || strcmp(member->peer_address, peer->address) == 0)) {
             return true;
         }
     }
@@ -74,12 +83,22 @@ static const char *check_directory(const struct node_context *context, const str
     }
     /* A node ID derived from this initial-cluster proves that the cluster was bootstrapped with it,
      * even if all members have changed since. */
-    if (!context_is_joining(context) &&
-        self->id != formation_id(formation_of(options), options->node_id) &&
-        !overlaps_initial_cluster(context)) {
-        return "none of the other members in initial-cluster is in its configuration";
+    if (context_is_joining(context) ||
+        self->id == formation_id(formation_of(options), options->node_id) ||
+        overlaps_initial_cluster(context, true)) {
+        return NULL;
     }
-    return NULL;
+    if (overlaps_initial_cluster(context, false)) {
+        return "none of the other members in initial-cluster has the address that its "
+               "configuration records. If the "
+               "machines have new addresses, see \"Changing the address of a member\" in "
+               "docs/operations/membership.md";
+    }
+    return context->membership.members_count == 1
+               ? "none of the other members in initial-cluster is in its configuration, which has "
+                 "only this node. To grow the cluster, "
+                 "list only this node, and add the others with `raftkv member add`"
+               : "none of the other members in initial-cluster is in its configuration";
 }
 
 /* A leader that removed itself may be the only node with that entry, and no other node can win an election
@@ -267,20 +286,11 @@ bool join_is_in_wrong_cluster(const struct node_peers *peers, const struct membe
  * Another leader may still truncate the entry that removed the node. The node therefore continues its
  * handshakes, and becomes a member again if a peer reports it as one. */
 
-static bool is_leaderless(const struct node_context *context)
-{
-    const uint64_t heard_ms = context->view.leader_contact_ms;
-    const uint64_t since_ms = heard_ms > context->core_since_ms ? heard_ms : context->core_since_ms;
-
-    return context->view.role != RAFT_LEADER &&
-           context->now_ms - since_ms >=
-               (uint64_t)LEADERLESS_TIMEOUTS * context->options->election_timeout_ms;
-}
-
 bool join_suspects_removal(const struct node_context *context)
 {
     return context->standing == STANDING_REMOVED ||
-           (context->standing == STANDING_MEMBER && context->is_firm && is_leaderless(context));
+           (context->standing == STANDING_MEMBER && context->is_firm &&
+            context_is_leaderless(context));
 }
 
 /* A new member may have been removed before it received the entry that added it. */

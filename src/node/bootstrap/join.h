@@ -15,10 +15,16 @@ static inline struct cluster_id join_cluster_of(const struct wire_identity *resp
                                .low = response->envelope.cluster_low};
 }
 
+/* Part of the message of every node that stops although it has data. */
+#define JOIN_KEEP_DIRECTORY                                                                      \
+    "This directory may hold the only copy of the cluster's data, so do not delete it. Correct " \
+    "the "                                                                                       \
+    "settings, or copy the directory and follow docs/operations/disaster-recovery.md"
+
 /* -- startup -- */
 
 struct join_start {
-    const char *error; /* static text: why the data directory is not this node's; or NULL */
+    const char *error; /* static text: how the data directory contradicts the settings; or NULL */
     raft_node_id id;
     enum standing standing;
     const struct member *moved; /* with STANDING_REFUSED: this node, at its old peer address */
@@ -58,6 +64,9 @@ bool join_may_change_id(const struct node_context *context, const struct raft_re
 bool join_is_in_wrong_cluster(const struct node_peers *peers, const struct membership *membership);
 
 /* -- address changes -- */
+
+/* The peer address that the cluster has recorded for this member. */
+const char *join_own_address(const struct node_context *context);
 
 /* Whether the configuration has an outdated client address for this member. The leader learns the new one
  * from a handshake. */

@@ -44,6 +44,18 @@ static bool check_feature_level(const struct proposals *proposals, const struct 
     return level >= needed;
 }
 
+/* A copy of a member may have another client address, which must not replace the real one. */
+static bool has_new_client_address(const struct proposals *proposals, const struct member *member,
+                                   const struct wire_identity *sender)
+{
+    struct peer *peer = peers_find(proposals->peers, member->id);
+
+    return peer != NULL && member->incarnation == sender->envelope.from_incarnation &&
+           strcmp(member->client_address, sender->client_address) != 0 &&
+           (occupant_recognizes(&peer->occupant, sender->envelope.process) ||
+            occupant_is_silent(&peer->occupant));
+}
+
 void record_member_from_handshake(struct proposals *proposals, const struct wire_identity *sender)
 {
     const struct node_context *context = proposals->context;
@@ -54,8 +66,7 @@ void record_member_from_handshake(struct proposals *proposals, const struct wire
     }
     const bool needs_update = member->incarnation == 0
                                   ? check_feature_level(proposals, member, &sender->envelope)
-                                  : member->incarnation == sender->envelope.from_incarnation &&
-                                        strcmp(member->client_address, sender->client_address) != 0;
+                                  : has_new_client_address(proposals, member, sender);
     if (needs_update && context->view.is_term_committed && is_sent_by(member, sender)) {
         record(proposals, member, sender);
     }

@@ -19,6 +19,16 @@ void transitions_leader_seen(struct bootstrap *bootstrap, const char *address)
     }
 }
 
+/* Operators tend to cure a node that exits by emptying its directory, so the last lines of the log warn against that. */
+static _Noreturn void stop_with_data(const struct node_context *context, const char *event,
+                                     const char *cause)
+{
+    rk_log(RK_LOG_ERROR, "node", "keep_data_directory", RK_TEXT("cause", cause),
+           RK_TEXT("advice", JOIN_KEEP_DIRECTORY), RK_TEXT("data_dir", context->options->data_dir),
+           RK_END);
+    node_fatal(context, RK_CONFLICT, event, 0);
+}
+
 static void check_removal(struct bootstrap *bootstrap, const struct wire_identity *response)
 {
     const enum standing standing =
@@ -67,7 +77,9 @@ static void change_id(struct bootstrap *bootstrap, raft_node_id id)
         return;
     }
     if (!join_may_change_id(bootstrap->context, bootstrap->restored)) {
-        node_fatal(bootstrap->context, RK_CONFLICT, "given_another_id", 0);
+        stop_with_data(bootstrap->context, "given_another_id",
+                       "the cluster has added a new member under this name, which must start with "
+                       "an empty directory");
     }
     bootstrap->context->id = id;
     consensus_start(bootstrap->consensus, bootstrap->restored);
@@ -134,7 +146,10 @@ static void check_cluster_id(struct bootstrap *bootstrap, struct peer *peer,
     }
     report_once(peer, "member_of_another_cluster");
     if (join_is_in_wrong_cluster(bootstrap->peers, &bootstrap->context->membership)) {
-        node_fatal(bootstrap->context, RK_CONFLICT, "data_directory_of_another_cluster", 0);
+        stop_with_data(bootstrap->context, "data_directory_of_another_cluster",
+                       "most members' addresses now belong to another cluster. Either data-dir is "
+                       "wrong, or those "
+                       "members lost their data and founded a new cluster; then stop them");
     }
 }
 
@@ -179,6 +194,7 @@ void transitions_follow(struct bootstrap *bootstrap, struct peer *peer,
                         const struct wire_identity *response)
 {
     bootstrap->round.responses++;
+    bootstrap_note_cluster(bootstrap, response);
     if (peers_is_leader(response)) {
         bootstrap->peers->claimed_leader = peer->id;
     }

@@ -1,5 +1,7 @@
 #include "node/common/context.h"
 
+enum { LEADERLESS_TIMEOUTS = 3 }; /* election timeouts */
+
 uint64_t context_leader_wait_ms(const struct node_context *context)
 {
     return (uint64_t)CONTEXT_LEADER_WAIT_TIMEOUTS * context->options->election_timeout_ms;
@@ -23,6 +25,27 @@ bool context_leads_with_cluster_id(const struct node_context *context)
 bool context_leads_in(const struct node_context *context, raft_term term)
 {
     return context->view.role == RAFT_LEADER && term == context->view.hard_state.term;
+}
+
+bool context_is_leaderless(const struct node_context *context)
+{
+    const uint64_t heard_ms = context->view.leader_contact_ms;
+    const uint64_t since_ms = heard_ms > context->core_since_ms ? heard_ms : context->core_since_ms;
+
+    return context->view.role != RAFT_LEADER &&
+           context->now_ms - since_ms >=
+               (uint64_t)LEADERLESS_TIMEOUTS * context->options->election_timeout_ms;
+}
+
+bool context_is_excluded(const struct node_context *context)
+{
+    return context->standing == STANDING_REMOVED || context->is_copy;
+}
+
+bool context_may_campaign(const struct node_context *context)
+{
+    return !context->is_copy && !context->awaits_copy_check &&
+           !(context->standing == STANDING_FORMING && context->knows_cluster);
 }
 
 bool context_is_joining(const struct node_context *context)

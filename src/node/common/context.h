@@ -38,6 +38,7 @@ struct node_context {
     struct rk_meter *meter;
     struct completions *completions;
     uint64_t incarnation; /* identifies the data directory */
+    uint64_t process;     /* tells this process from one that has a copy of the directory */
 
     /* Written by the event loop. */
     uint64_t now_ms;      /* rk_monotonic_ms() */
@@ -49,7 +50,10 @@ struct node_context {
 
     /* Written by identity.h and bootstrap/. */
     enum standing standing;
-    bool is_firm; /* the cluster ID is committed and can no longer change */
+    bool is_firm;       /* the cluster ID is committed and can no longer change */
+    bool knows_cluster; /* it learned that its cluster exists while it had no log; see forming.h */
+    bool is_copy;       /* another process answers at this member's address; see copy_check.h */
+    bool awaits_copy_check; /* this process does not know yet whether it is a copy */
     raft_node_id id;
     struct membership membership; /* the latest in the log; members_count 0: none yet */
     raft_index membership_index;
@@ -90,6 +94,15 @@ bool context_is_leader(const struct node_context *context);
 bool context_has_leader(const struct node_context *context); /* another node is the leader */
 bool context_leads_with_cluster_id(const struct node_context *context); /* leader, and is_firm */
 bool context_leads_in(const struct node_context *context, raft_term term);
+
+/* Whether this node has not heard from a leader for longer than most elections take. */
+bool context_is_leaderless(const struct node_context *context);
+
+/* Whether this process must neither serve clients nor send Raft requests: it was removed, or it is a copy. */
+bool context_is_excluded(const struct node_context *context);
+
+/* False if winning an election could make a copy the leader, or found a second cluster. */
+bool context_may_campaign(const struct node_context *context);
 
 /* Whether this node was configured to join an existing cluster. */
 bool context_is_joining(const struct node_context *context);

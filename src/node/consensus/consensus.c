@@ -227,7 +227,7 @@ static void report_snapshot_response(struct consensus_results *results,
 static void send_message(struct consensus *consensus, const struct raft_message *message)
 {
     if (message->type == RAFT_SNAPSHOT_REQUEST) {
-        if (consensus->context->standing != STANDING_REMOVED) { /* it would disrupt the cluster */
+        if (!context_is_excluded(consensus->context)) { /* it would disrupt the cluster */
             report_offer(&consensus->results, message);
         }
     } else if (message->type == RAFT_SNAPSHOT_RESPONSE) {
@@ -308,7 +308,8 @@ static enum rk_status step(struct consensus *consensus, struct raft_event event,
     const enum rk_status status = raft_step(consensus->raft, &event, consensus->outputs);
     RK_ASSERT_DEEP((raft_check(consensus->raft), true));
     context->view = raft_view(consensus->raft);
-    lease_publish(&consensus->lease, context->view.lease_end_ms, context->view.commit_index);
+    lease_publish(&consensus->lease, context->is_copy ? 0 : context->view.lease_end_ms,
+                  context->view.commit_index);
     if (consensus->outputs->write_number != 0) {
         perform_write(consensus, attached);
     }
@@ -381,9 +382,15 @@ void consensus_turn(struct consensus *consensus)
     }
 }
 
+/* A sole voter wins an election without any message, so suppressing vote requests would not be enough. A leader's timers
+ * keep running, so that it steps down. */
 uint64_t consensus_deadline_ms(const struct consensus *consensus)
 {
-    return consensus->outputs->deadline_ms;
+    const struct node_context *context = consensus->context;
+
+    return context->view.role == RAFT_LEADER || context_may_campaign(context)
+               ? consensus->outputs->deadline_ms
+               : UINT64_MAX;
 }
 
 /* Sending fails inside a step, and steps must not nest, so the core is told afterwards. */

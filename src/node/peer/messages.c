@@ -98,11 +98,14 @@ static void send_request(struct transport *transport, struct peer *peer,
     }
 }
 
-/* A diverged node must not be elected, and a removed one must not disturb the cluster. */
+/* A diverged node must not be elected, and a removed one or a copy must not disturb the cluster. */
 static bool is_suppressed(const struct transport *transport, const struct raft_message *message)
 {
-    return (transport->check->differs > 0 && message->type == RAFT_VOTE_REQUEST) ||
-           transport->context->standing == STANDING_REMOVED;
+    const bool may_campaign =
+        transport->check->differs == 0 && context_may_campaign(transport->context);
+
+    return (message->type == RAFT_VOTE_REQUEST && !may_campaign) ||
+           context_is_excluded(transport->context);
 }
 
 void messages_send(struct transport *transport, const struct raft_message *message)

@@ -78,6 +78,9 @@ const char *peer_trust_refusal(const struct node_context *context, const struct 
     if (reason != NULL) {
         return reason;
     }
+    if (context->is_copy) {
+        return "this process is a copy of the member";
+    }
     if (envelope->from == context->id) {
         return "the sender has this node's ID";
     }

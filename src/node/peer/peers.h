@@ -11,6 +11,7 @@
 #include "node/peer/appends.h"
 #include "node/peer/digests.h"
 #include "node/peer/member_clocks.h"
+#include "node/peer/occupant.h"
 #include "node/peer/standby.h"
 #include "raft/raft.h"
 #include "snapshots/work.h"
@@ -54,6 +55,7 @@ struct peer {
     struct heartbeats heartbeats;
     struct appends appends;
     struct standby standby;
+    struct occupant occupant;
     uint32_t
         refusals_reported;   /* a hash bit for each reason logged since the last valid response */
     bool is_foreign;         /* it reported another cluster ID in this handshake round */

@@ -25,6 +25,7 @@ struct wire_envelope transport_envelope(const struct transport *transport, raft_
         .from = context->id,
         .to = to,
         .from_incarnation = context->incarnation,
+        .process = context->process,
         .feature_level = context->options->feature_level_max,
         .protocol = RK_PROTOCOL_VERSION,
         .election_timeout_ms = context->options->election_timeout_ms,
@@ -43,7 +44,15 @@ enum rk_status transport_post(struct transport *transport, struct outgoing *requ
         rk_buf_done(body);
         return RK_INVALID;
     }
+    return transport_post_to(transport, request, peer->address, class, path, body, timeout_ms);
+}
+
+enum rk_status transport_post_to(struct transport *transport, struct outgoing *request,
+                                 const char *address, enum link_class class, const char *path,
+                                 struct rk_buf *body, uint32_t timeout_ms)
+{
     struct outgoing *outgoing = rk_heap_alloc(sizeof(*outgoing));
+
     *outgoing = *request;
     outgoing->previous = NULL;
     outgoing->next = transport->outgoings;
@@ -52,8 +61,8 @@ enum rk_status transport_post(struct transport *transport, struct outgoing *requ
     }
     transport->outgoings = outgoing;
 
-    const enum rk_status status = link_post(transport->link, class, peer->address, path, body,
-                                            timeout_ms, (uint64_t)(uintptr_t)outgoing);
+    const enum rk_status status = link_post(transport->link, class, address, path, body, timeout_ms,
+                                            (uint64_t)(uintptr_t)outgoing);
     if (status == RK_OK) {
         request->items = (struct client_list){0};
     } else {
@@ -225,6 +234,30 @@ const char *transport_leader_refusal(struct transport *transport,
     return refusal(transport, envelope, peer_trust_may_lead(transport->context, envelope, term));
 }
 
+/* Only a candidate can be a copy: every other role begins with a request that arrives at the member's address. So does a
+ * campaign for a transfer of the leadership. */
+static const char *candidate_refusal(struct transport *transport,
+                                     const struct wire_message *decoded)
+{
+    const struct node_context *context = transport->context;
+    const struct raft_vote_request *request = &decoded->message.vote_request;
+    struct peer *peer = peers_find(transport->peers, decoded->envelope.from);
+    const char *reason =
+        refusal(transport, &decoded->envelope, peer_trust_may_campaign(context, &decoded->message));
+
+    if (reason != NULL) {
+        return reason;
+    }
+    if (context->knows_cluster && request->last.index == 0) {
+        return "the cluster already exists, so a node without its log cannot lead";
+    }
+    if (context->standing != STANDING_MEMBER || peer == NULL || peer->incarnation == 0 ||
+        request->transfer) {
+        return NULL;
+    }
+    return occupant_vote_refusal(&peer->occupant, context, decoded->envelope.process);
+}
+
 const char *transport_message_refusal(struct transport *transport,
                                       const struct wire_message *decoded)
 {
@@ -241,9 +274,8 @@ const char *transport_message_refusal(struct transport *transport,
     if (message->type == RAFT_APPEND_REQUEST || message->type == RAFT_HEARTBEAT_REQUEST) {
         return transport_leader_refusal(transport, &decoded->envelope, message->term);
     }
-    return refusal(transport, &decoded->envelope,
-                   message->type == RAFT_VOTE_REQUEST &&
-                       peer_trust_may_campaign(transport->context, message));
+    return message->type == RAFT_VOTE_REQUEST ? candidate_refusal(transport, decoded)
+                                              : transport_refusal(transport, &decoded->envelope);
 }
 
 void transport_note_sender(struct transport *transport, const struct wire_envelope *envelope)

@@ -24,6 +24,7 @@ enum outgoing_type {
     OUTGOING_ADMIN,
     OUTGOING_SNAPSHOT,
     OUTGOING_MONITOR,
+    OUTGOING_COPY_CHECK,
 };
 
 /* A request in flight, with what is needed to handle its response. It is the link's cookie. */
@@ -68,6 +69,12 @@ struct wire_envelope transport_envelope(const struct transport *transport, raft_
 RK_MUST_USE enum rk_status transport_post(struct transport *transport, struct outgoing *request,
                                           enum link_class class, const char *path,
                                           struct rk_buf *body, uint32_t timeout_ms);
+
+/* transport_post() to an address that need not be a peer's. */
+RK_MUST_USE enum rk_status transport_post_to(struct transport *transport, struct outgoing *request,
+                                             const char *address, enum link_class class,
+                                             const char *path, struct rk_buf *body,
+                                             uint32_t timeout_ms);
 
 /* transport_post() for a Raft message that is encoded in `body`. */
 RK_MUST_USE enum rk_status transport_post_message(struct transport *transport, raft_node_id to,

@@ -170,6 +170,9 @@ static bool is_recovering(const struct node_context *context)
 
 static const char *role_name(const struct node_context *context, bool is_diverged)
 {
+    if (context->is_copy) {
+        return "copy";
+    }
     if (is_recovering(context)) {
         return "recovering";
     }
@@ -188,20 +191,43 @@ static const char *role_name(const struct node_context *context, bool is_diverge
     return is_diverged ? "differing" : raft_role_name(context->view.role);
 }
 
+/* Why a node without a log has neither founded nor joined a cluster yet. */
+static const char *new_node_reason(const struct node_context *context)
+{
+    if (context->standing == STANDING_ASKING && context_is_joining(context)) {
+        return "asking the address of join for its cluster";
+    }
+    if (context->knows_cluster) {
+        return "waiting for a member that has the data: this node has learned that its cluster "
+               "exists, and "
+               "does not found another. If all data is lost, stop every node and empty its data "
+               "directory";
+    }
+    if (context->standing == STANDING_FORMING) {
+        return "forming the cluster";
+    }
+    return context->options->bootstrap_waits_for_all
+               ? "asking the members of initial-cluster whether there is a cluster; with "
+                 "bootstrap-wait = all, every one must answer"
+               : "asking the members of initial-cluster whether there is a cluster";
+}
+
 /* Returns "" if the membership state does not keep the node from serving. */
 static const char *not_ready_reason(const struct node_context *context, const char *refusal)
 {
+    if (context->is_copy) {
+        return "this process is a copy: another one with the same data directory answers at the "
+               "member's peer "
+               "address. Stop this one, or make its data a separate cluster with `raftkv recover`";
+    }
     if (is_recovering(context)) {
         return "recovering: the Raft log is incomplete or corrupt; waiting for a leader to resend "
                "it";
     }
     switch (context->standing) {
     case STANDING_ASKING:
-        return context_is_joining(context)
-                   ? "asking the address of join for its cluster"
-                   : "asking the members of initial-cluster whether there is a cluster";
     case STANDING_FORMING:
-        return "forming the cluster";
+        return new_node_reason(context);
     case STANDING_CLAIMING:
         return "waiting for the leader to write this member down";
     case STANDING_REFUSED:
@@ -307,7 +333,7 @@ static void track_catch_up(struct node_status *status, const struct node_context
     if (is_caught_up(status, context)) {
         atomic_store(&numbers->has_applied_committed, true);
     }
-    if (status->transport->check->differs > 0 || context->standing == STANDING_REMOVED) {
+    if (status->transport->check->differs > 0 || context_is_excluded(context)) {
         /* The state is wrong, or will never be updated again. */
         atomic_store(&numbers->has_caught_up, false);
     } else if (is_caught_up(status, context)) {

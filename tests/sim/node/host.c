@@ -321,6 +321,7 @@ static enum rk_status open_node(struct host *host, struct high_water *water, cha
         .water = water,
         .snaps = store_snapshots(host),
         .new_cluster_path = host->new_cluster_path,
+        .cluster_exists_path = host->cluster_exists_path,
         .board = host->board,
     };
 

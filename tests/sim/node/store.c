@@ -62,6 +62,7 @@ void store_make(struct host *host)
     const int failed = mkdir(directory_of(host, path), 0700);
     RK_ASSERT(failed == 0);
     (void)file_of(host, "new-cluster", host->new_cluster_path);
+    (void)file_of(host, "cluster-exists", host->cluster_exists_path);
     (void)sim_heap_use(before);
 }
 
@@ -76,7 +77,8 @@ void store_destroy(struct host *host)
     if (host->world->knobs.has_sqlite) {
         test_vfs_lose_power_below(directory_of(host, path), 0);
     }
-    static const char *const names[] = {"raft.db", "raft.db-wal", "high-water", "new-cluster"};
+    static const char *const names[] = {"raft.db", "raft.db-wal", "high-water", "new-cluster",
+                                        "cluster-exists"};
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         (void)unlink(file_of(host, names[i], path));
     }

@@ -114,6 +114,7 @@ struct host {
     uint32_t kept_count;
     struct simfs *files; /* its snapshots */
     char new_cluster_path[PATH_SIZE];
+    char cluster_exists_path[PATH_SIZE];
     uint64_t incarnation;
     struct image durable;
     struct raft_hard_state promised; /* durable before its latest start */

@@ -1,0 +1,161 @@
+#include "node/bootstrap/copy_check.h"
+
+#include <string.h>
+
+#include "base/log.h"
+#include "base/min.h"
+#include "node/bootstrap/handshake.h"
+#include "node/bootstrap/join.h"
+
+enum {
+    OWN_ADDRESS = 0, /* in place of a peer's ID */
+    SPACING_MS = 20, /* the shortest time between two checks of one address */
+};
+
+/* -- sending checks -- */
+
+static uint64_t due_ms(const struct occupant *occupant)
+{
+    return occupant->is_check_wanted && !occupant->is_check_in_flight ? occupant->check_allowed_ms
+                                                                      : UINT64_MAX;
+}
+
+static void send_if_due(struct bootstrap *bootstrap, struct occupant *occupant, raft_node_id id,
+                        const char *address)
+{
+    struct outgoing sent = {.type = OUTGOING_COPY_CHECK, .peer = id};
+    struct wire_identity request;
+
+    if (bootstrap->context->now_ms < due_ms(occupant)) {
+        return;
+    }
+    handshake_fill(bootstrap, &request);
+    /* Without a sender and a leader, the request changes nothing on the receiver. Otherwise a leader of release
+     * 0.4.0 would record the client address of a copy. */
+    request.envelope.from = 0;
+    request.leader = 0;
+    occupant->is_check_wanted = false;
+    occupant->check_allowed_ms = bootstrap->context->now_ms + SPACING_MS;
+    occupant->is_check_in_flight = handshake_post(bootstrap, &sent, address, &request);
+}
+
+void copy_check_turn(struct bootstrap *bootstrap)
+{
+    struct node_context *context = bootstrap->context;
+    const bool is_round_due = context->now_ms >= bootstrap->copy_check_due_ms;
+
+    if (context->standing != STANDING_MEMBER) {
+        context->awaits_copy_check = false;
+        return;
+    }
+    if (is_round_due) {
+        bootstrap->copy_check_due_ms = context->now_ms + COPY_CHECK_INTERVAL_MS;
+    }
+    bootstrap->own_address.is_check_wanted |= is_round_due;
+    if (context->now_ms >= due_ms(&bootstrap->own_address)) {
+        send_if_due(bootstrap, &bootstrap->own_address, OWN_ADDRESS, join_own_address(context));
+        context->awaits_copy_check &= bootstrap->own_address.is_check_in_flight;
+    }
+    for (uint32_t i = 0; i < bootstrap->peers->count; i++) {
+        struct peer *peer = &bootstrap->peers->items[i];
+        peer->occupant.is_check_wanted |= is_round_due;
+        send_if_due(bootstrap, &peer->occupant, peer->id, peer->address);
+    }
+}
+
+uint64_t copy_check_deadline_ms(const struct bootstrap *bootstrap)
+{
+    if (bootstrap->context->standing != STANDING_MEMBER) {
+        return UINT64_MAX;
+    }
+    uint64_t deadline_ms =
+        rk_min_u64(bootstrap->copy_check_due_ms, due_ms(&bootstrap->own_address));
+    for (uint32_t i = 0; i < bootstrap->peers->count; i++) {
+        deadline_ms = rk_min_u64(deadline_ms, due_ms(&bootstrap->peers->items[i].occupant));
+    }
+    return deadline_ms;
+}
+
+/* -- responses -- */
+
+/* Takes the report that `process` answers at this member's address. `witness` is NULL for this process's own check,
+ * which cannot overrule a peer. */
+static void judge(struct bootstrap *bootstrap, uint64_t process, const struct peer *witness)
+{
+    struct node_context *context = bootstrap->context;
+    const bool is_copy = process != context->process;
+
+    if (witness != NULL) {
+        bootstrap->is_copy_for_peers = is_copy;
+    }
+    if (is_copy == context->is_copy || (!is_copy && bootstrap->is_copy_for_peers)) {
+        return;
+    }
+    context->is_copy = is_copy;
+    context->is_status_stale = true;
+    rk_log(is_copy ? RK_LOG_ERROR : RK_LOG_INFO, "identity", is_copy ? "copy" : "no_longer_a_copy",
+           RK_TEXT("address", join_own_address(context)),
+           RK_TEXT("seen_by", witness != NULL ? witness->name : context->options->node_id),
+           RK_TEXT("meaning", is_copy
+                                  ? "another process with this data directory's identity answers "
+                                    "at the member's address, so this one takes no part"
+                                  : "this process now answers at the member's address"),
+           RK_END);
+}
+
+/* A peer may still remember the process that ran here before this one. Its report of another process counts only if
+ * it comes from a check that began after the peer's first response, and after it knew the current address. */
+static void take_report(struct bootstrap *bootstrap, struct peer *peer,
+                        const struct wire_identity *response)
+{
+    struct occupant *occupant = &peer->occupant;
+
+    if (!response->asked_is_there ||
+        response->asked_incarnation != bootstrap->context->incarnation) {
+        occupant->first_fresh_check = 0;
+        return;
+    }
+    if (occupant->first_fresh_check == 0) {
+        occupant->first_fresh_check = response->asked_checks + 2; /* one may be in flight */
+    }
+    if (response->asked_answers && (response->asked_process == bootstrap->context->process ||
+                                    response->asked_checks >= occupant->first_fresh_check)) {
+        judge(bootstrap, response->asked_process, peer);
+    }
+}
+
+/* Whether the response comes from a process that has this data directory, or a copy of it. `raftkv recover` keeps the
+ * incarnation, but makes the directory a separate cluster. */
+static bool is_answered_by(const struct node_context *context, const struct link_result *result,
+                           uint64_t incarnation, struct wire_identity *ret)
+{
+    const char *reason = NULL;
+
+    return result->status == RK_OK && result->http_status == 200 &&
+           wire_decode_identity(result->body, ret, &reason) == RK_OK &&
+           ret->envelope.from_incarnation == incarnation &&
+           (!cluster_id_is_set(join_cluster_of(ret)) ||
+            cluster_id_equal(join_cluster_of(ret), context->membership.cluster));
+}
+
+void copy_check_response(struct bootstrap *bootstrap, const struct outgoing *outgoing,
+                         const struct link_result *result)
+{
+    struct node_context *context = bootstrap->context;
+    struct peer *peer = peers_find(bootstrap->peers, outgoing->peer);
+    struct wire_identity response = {.term = 0};
+
+    if (outgoing->peer == OWN_ADDRESS) {
+        bootstrap->own_address.is_check_in_flight = false;
+        context->awaits_copy_check = false;
+        if (is_answered_by(context, result, context->incarnation, &response)) {
+            judge(bootstrap, response.envelope.process, NULL);
+        }
+    } else if (peer != NULL) {
+        const bool has_answered = is_answered_by(context, result, peer->incarnation, &response);
+        occupant_checked(&peer->occupant, has_answered, response.envelope.process);
+        if (has_answered) {
+            take_report(bootstrap, peer, &response);
+        }
+    }
+}
