@@ -29,9 +29,8 @@ tolerations: []
 zoneSpread: preferred
 
 # Rejects the deletion of a ready member while another is not ready. Needs Kubernetes 1.30, and the permission to create
-# a ValidatingAdmissionPolicy and its binding, which are cluster-wide. The value is true, false or auto. With auto, a
-# new release gets the policy where Kubernetes supports it, and an upgrade neither adds nor removes it.
-admissionPolicy: auto
+# a ValidatingAdmissionPolicy and its binding, which are cluster-wide. Without it, only `helm upgrade` is checked.
+admissionPolicy: false
 
 backup:
   claim: ""               # an existing PersistentVolumeClaim; enables the CronJob

@@ -76,6 +76,18 @@ def test_members_spread_over_zones() -> None:
             same(rule["labelSelector"]["matchLabels"], pod["metadata"]["labels"])
 
 
+def test_cluster_wide_objects_are_rendered_only_on_request() -> None:
+    """Argo CD tells `helm template` which APIs the cluster has."""
+    def kinds(*flags: str) -> set[str]:
+        text = run("helm", "template", "raftkv", DEPLOY / "helm", *flags,
+                   "--api-versions=admissionregistration.k8s.io/v1/ValidatingAdmissionPolicy")
+        return {item["kind"] for item in yaml.safe_load_all(text)}
+    namespaced = {"NetworkPolicy", "PodDisruptionBudget", "Service", "StatefulSet"}
+    same(kinds(), namespaced)
+    same(kinds("--set=admissionPolicy=true") - namespaced,
+         {"ValidatingAdmissionPolicy", "ValidatingAdmissionPolicyBinding"})
+
+
 def cron_job(name: str = "raftkv", **values: Any) -> Any:
     return next(item for item in yaml.safe_load_all(render(name, **values)) if item["kind"] == "CronJob")
 

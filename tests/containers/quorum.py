@@ -12,6 +12,8 @@ from sandbox import SOURCE, enter, run
 
 CHART = SOURCE / "deploy/helm"
 CHANGE = "--set=settings.log-level=debug"
+POLICY = "--set=admissionPolicy=true"
+OWNER = "--kube-as-user=owner"  # has permissions only in the namespace
 
 
 def kubectl(command: str, status: int = 0) -> str:
@@ -63,19 +65,29 @@ class Release:
 
 
 def test_upgrade_is_refused_if_it_would_stop_a_second_member() -> None:
-    release = Release("refused", "--set=admissionPolicy=false", members=5)
+    release = Release("refused", OWNER, members=5)
     for down in 0, 3:
         release.set_ready(down, False)
-        error = release.upgrade(CHANGE, status=1)
+        error = release.upgrade(OWNER, CHANGE, status=1)
         check(f"refused-{down} is not ready" in error, error)
         release.set_ready(down, True)
     same(release.replaced(), [])
-    release.upgrade(CHANGE)
+    release.upgrade(OWNER, CHANGE)
     release.expect_replacements(4, 3, 2, 1, 0)
 
 
+def test_second_upgrade_is_refused_while_the_first_replaces_a_lower_pod() -> None:
+    release = Release("twice", OWNER)
+    release.upgrade(OWNER, CHANGE)
+    release.expect_replacements(2)
+    wait_for_value("the replaced pods", release.replaced, [1], 30)
+    error = release.upgrade(OWNER, "--set=settings.log-level=warn", status=1)
+    check("twice-1 is not ready" in error, error)
+    release.expect_replacements(1, 0)
+
+
 def test_upgrade_repairs_the_highest_pod_or_a_cluster_without_quorum() -> None:
-    release = Release("highest")
+    release = Release("highest", POLICY)
     release.set_ready(2, False)
     release.upgrade(CHANGE)
     release.expect_replacements(2, 1, 0)
@@ -86,7 +98,7 @@ def test_upgrade_repairs_the_highest_pod_or_a_cluster_without_quorum() -> None:
 
 
 def test_lower_pod_is_repaired_as_the_guide_says() -> None:
-    release = Release("lower")
+    release = Release("lower", POLICY)
     release.set_ready(0, False)
     kubectl('patch statefulset lower -p {"spec":{"updateStrategy":{"type":"OnDelete","rollingUpdate":null}}}')
     release.upgrade(CHANGE)
@@ -98,7 +110,7 @@ def test_lower_pod_is_repaired_as_the_guide_says() -> None:
 
 
 def test_restart_waits_for_a_member_that_is_or_goes_down() -> None:
-    release = Release("restart")
+    release = Release("restart", POLICY)
     release.set_ready(0, False)
     release.expect_protected(2)
     kubectl("rollout restart statefulset restart")
@@ -113,7 +125,7 @@ def test_restart_waits_for_a_member_that_is_or_goes_down() -> None:
 
 
 def test_policy_allows_deliberate_and_unrelated_deletions() -> None:
-    release, neighbor = Release("labeled"), Release("neighbor", members=1)
+    release, neighbor = Release("labeled", POLICY), Release("neighbor", members=1)
     release.set_ready(0, False)
     release.expect_protected(1)
     kubectl("delete pod neighbor-0")
@@ -125,7 +137,7 @@ def test_policy_allows_deliberate_and_unrelated_deletions() -> None:
 
 
 def test_terminating_member_counts_as_down_and_can_be_removed() -> None:
-    release = Release("leaving")
+    release = Release("leaving", POLICY)
     # Only a pod on a node has a grace period.
     request("namespaces/default/pods/leaving-0/binding", "POST",
             {"metadata": {"name": "leaving-0"}, "target": {"name": "node"}})
@@ -141,18 +153,15 @@ def test_older_release_is_upgraded_without_cluster_wide_permissions() -> None:
     old = Path(shutil.copytree(CHART, "old"))
     for name in "admission.yaml", "backup.yaml":
         (old / "templates" / name).unlink()
-    (old / "templates/_helpers.tpl").write_text('{{ define "raftkv.hasAdmissionPolicy" }}{{ end }}')
     (old / "values.yaml").write_text((old / "values.yaml").read_text().partition("# Spreading")[0])
-    kubectl("create rolebinding owner --clusterrole=cluster-admin --user=owner")
-    release = Release("older", "--kube-as-user=owner", chart=old)
-    notes = release.upgrade("--kube-as-user=owner", CHANGE, "--set=backup.claim=backups")
+    release = Release("older", OWNER, chart=old)
+    notes = release.upgrade(OWNER, CHANGE, "--set=backup.claim=backups")
     check("no admission policy" in notes, notes)
     release.expect_replacements(2, 1, 0)
     same(json.loads(kubectl("get cronjob older-backup -o json"))["spec"]["schedule"], "17 3 * * *")
-    run("helm", "upgrade", "older", CHART, "--kube-as-user=owner", CHANGE)
+    run("helm", "upgrade", "older", CHART, OWNER, CHANGE)
 
-    release.upgrade("--set=admissionPolicy=true")
-    release.upgrade("--set=admissionPolicy=auto")
+    release.upgrade(POLICY)
     release.set_ready(0, False)
     release.expect_protected(1)
 
@@ -160,4 +169,5 @@ def test_older_release_is_upgraded_without_cluster_wide_permissions() -> None:
 enter("helm", "kubectl", "kube-apiserver", "kube-controller-manager", "etcd")
 control_plane.start()
 kubectl("label namespace default pod-security.kubernetes.io/enforce=restricted")
+kubectl("create rolebinding owner --clusterrole=cluster-admin --user=owner")
 run_cases(cases_in(globals()))

@@ -1,4 +1,4 @@
-{{- if include "raftkv.hasAdmissionPolicy" . }}
+{{- if .Values.admissionPolicy }}
 {{- $policy := printf "raftkv.%s.%s" .Release.Namespace .Release.Name -}}
 # A rolling update deletes pods instead of evicting them, so the PodDisruptionBudget does not apply to it.
 apiVersion: admissionregistration.k8s.io/v1

@@ -11,9 +11,6 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ quote $name }}
-  {{- if include "raftkv.hasAdmissionPolicy" . }}
-  annotations: {raftkv/admission-policy: "true"}
-  {{- end }}
 spec:
   serviceName: {{ $name }}-nodes
   replicas: {{ .Values.members }}
