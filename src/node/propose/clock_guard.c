@@ -1,56 +1,133 @@
 #include "node/propose/clock_guard.h"
 
+#include "base/clock.h"
 #include "node/common/command_frame.h"
 #include "statemachine/sm.h"
+#include "statemachine/versions/timeline.h"
 #include "statemachine/versions/versions.h"
 
-enum { SKEW_MS_MAX = 2000 };
+enum {
+    SKEW_MS_MAX = 2000,
+    TRANSIT_MS_MAX = 60000, /* from the member that received a request to the leader */
+    LIFETIME_DIVISOR = 10,  /* a small error in a token's lifetime is better than a failed login */
+};
 
-/* Any of the commands that are not applied yet may add a token before this one. */
-static uint64_t token_eviction_ms(const struct node_context *context, uint32_t batch_count,
-                                  const struct sm_command_acl *set)
+static uint64_t distance(uint64_t a, uint64_t b)
 {
-    const uint64_t unapplied_count = context->view.last.index - context->last_applied + batch_count;
-    const uint64_t count = acl_count(sm_registry(context->sm).rows, ACL_TOKENS) + unapplied_count;
-    struct acl_item token = {.table = ACL_TOKENS};
-
-    return set->table == ACL_TOKENS && set->index == 0 && count >= ACL_BASIC_TOKENS_MAX &&
-                   acl_record_read(set->record, &token)
-               ? acl_token_ms(&token, ACL_TOKEN_CREATED)
-               : 0;
+    return a > b ? a - b : b - a;
 }
 
+uint64_t clock_guard_majority_ms(const struct node_context *context, const struct node_peers *peers)
+{
+    const uint64_t confirmed_ms = member_clocks_confirmed_ms(peers, context);
+    const uint64_t dating_ms = member_clocks_wall_ms(peers, context);
+
+    return confirmed_ms == 0 && distance(dating_ms, rk_wall_ms()) >= SKEW_MS_MAX ? dating_ms
+                                                                                 : confirmed_ms;
+}
+
+/* -- tokens -- */
+
+static bool is_from_wrong_clock(uint64_t time_ms, uint64_t clock_ms, uint64_t majority_ms)
+{
+    return distance(clock_ms, majority_ms) >= SKEW_MS_MAX &&
+           distance(time_ms, clock_ms) < TRANSIT_MS_MAX &&
+           distance(time_ms, clock_ms) < distance(time_ms, majority_ms);
+}
+
+/* A token that is copied from another cluster keeps its creation time, so an unusual time alone proves nothing. It must
+ * also be the time that a wrong clock shows. */
+static bool has_wrong_expiry(const struct node_context *context, const struct node_peers *peers,
+                             const struct acl_item *token)
+{
+    const uint64_t created_ms = acl_token_ms(token, ACL_TOKEN_CREATED);
+    const uint64_t expires_ms = acl_token_ms(token, ACL_TOKEN_EXPIRES);
+    const uint64_t majority_ms = clock_guard_majority_ms(context, peers);
+    const uint64_t own_ms = rk_wall_ms();
+
+    if (expires_ms <= created_ms || majority_ms == 0 ||
+        distance(created_ms, majority_ms) <= (expires_ms - created_ms) / LIFETIME_DIVISOR) {
+        return false;
+    }
+    bool is_wrong = is_from_wrong_clock(created_ms, own_ms, majority_ms);
+    for (uint32_t i = 0; i < peers->count && !is_wrong; i++) {
+        const int64_t clock_ms = (int64_t)own_ms + peers->items[i].clock.offset_ms;
+        is_wrong = is_from_wrong_clock(created_ms, (uint64_t)clock_ms, majority_ms);
+    }
+    return is_wrong;
+}
+
+/* Any of the commands that are not applied yet may add a token before this one. */
+static bool may_evict_token(const struct node_context *context, uint32_t batch_count)
+{
+    const uint64_t unapplied_count = context->view.last.index - context->last_applied + batch_count;
+
+    return acl_count(sm_registry(context->sm).rows, ACL_TOKENS) + unapplied_count >=
+           ACL_BASIC_TOKENS_MAX;
+}
+
+static bool stores_acl_object(uint8_t type)
+{
+    return type == SM_COMMAND_ACL_SET || type == SM_COMMAND_ACL_LOGIN ||
+           type == SM_COMMAND_ACL_PUT_BASIC || type == SM_COMMAND_ACL_PUT ||
+           type == SM_COMMAND_ACL_PUT_9 || type == SM_COMMAND_ACL_PUT_10;
+}
+
+/* -- the key history -- */
+
+/* Returns the time up to which the command may delete versions, or 0. Once the timeline has begun, a step of the clock
+ * ages no version. */
 static uint64_t history_sweep_ms(const struct node_context *context,
                                  const struct sm_command_versions_config *config)
 {
-    return sm_feature_level(context->sm) < SM_TIMELINE_LEVEL &&
-                   (config->fields & SM_VERSIONS_FIELD_VERSIONS) != 0
-               ? config->wall_ms
-               : 0;
+    const struct sm_root root = sm_view(context->sm);
+    struct timeline timeline;
+
+    if (root.feature_level < SM_TIMELINE_LEVEL) {
+        return (config->fields & SM_VERSIONS_FIELD_VERSIONS) != 0 ? config->wall_ms : 0;
+    }
+    /* Any change would begin the timeline at the history's time, which a wrong clock may have left in the future. */
+    timeline_read(root.versions.notes, &timeline);
+    return root.versions.state.is_enabled && timeline.count == 0 ? root.versions.state.wall_ms : 0;
 }
 
-/* Returns the time up to which the command may delete expired data, or 0. */
-static uint64_t deletion_time_ms(const struct node_context *context, uint32_t batch_count,
-                                 struct rk_bytes command)
+/* -- commands -- */
+
+static const char *deletion_refusal(uint64_t time_ms, uint64_t confirmed_ms)
+{
+    return time_ms == 0 || time_ms < confirmed_ms + SKEW_MS_MAX
+               ? NULL
+               : "this write deletes expired data, but the members' clocks disagree";
+}
+
+const char *clock_guard_refusal(const struct node_context *context, const struct node_peers *peers,
+                                uint32_t batch_count, struct rk_bytes command)
 {
     const uint8_t type = command_inner_type(command);
+    struct acl_item token = {.table = ACL_TOKENS};
     struct sm_command decoded;
 
-    if ((type != SM_COMMAND_ACL_SET && type != SM_COMMAND_VERSIONS_CONFIG) ||
+    if ((!stores_acl_object(type) && type != SM_COMMAND_VERSIONS_CONFIG) ||
         sm_command_decode(sm_command_unguarded(command), &decoded) != RK_OK) {
-        return 0;
+        return NULL;
     }
     if (decoded.type == SM_COMMAND_ONCE) {
-        return deletion_time_ms(context, batch_count, decoded.once.command);
+        return clock_guard_refusal(context, peers, batch_count, decoded.once.command);
     }
-    return type == SM_COMMAND_ACL_SET ? token_eviction_ms(context, batch_count, &decoded.acl)
-                                      : history_sweep_ms(context, &decoded.versions_config);
-}
-
-bool clock_guard_admits(const struct node_context *context, const struct node_peers *peers,
-                        uint32_t batch_count, struct rk_bytes command)
-{
-    const uint64_t time_ms = deletion_time_ms(context, batch_count, command);
-
-    return time_ms == 0 || time_ms < member_clocks_confirmed_ms(peers, context) + SKEW_MS_MAX;
+    if (type == SM_COMMAND_VERSIONS_CONFIG) {
+        return deletion_refusal(history_sweep_ms(context, &decoded.versions_config),
+                                clock_guard_majority_ms(context, peers));
+    }
+    if (decoded.acl.table != ACL_TOKENS || decoded.acl.index != 0 ||
+        !acl_record_read(decoded.acl.record, &token)) {
+        return NULL;
+    }
+    if (has_wrong_expiry(context, peers, &token)) {
+        return "cannot issue a token that expires: the clock of this node is wrong; use another "
+               "node";
+    }
+    return type == SM_COMMAND_ACL_SET && may_evict_token(context, batch_count)
+               ? deletion_refusal(acl_token_ms(&token, ACL_TOKEN_CREATED),
+                                  member_clocks_confirmed_ms(peers, context))
+               : NULL;
 }

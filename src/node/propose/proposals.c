@@ -208,12 +208,13 @@ static void correct_write_time(const struct proposals *proposals, struct rk_buf 
 /* RK_BEHIND is the only status whose text all versions relay to the client. */
 static enum rk_status admit_time(struct proposals *proposals, const struct rk_buf *frame)
 {
-    if (clock_guard_admits(proposals->context, proposals->peers, proposals->count,
-                           rk_frame_body(rk_buf_bytes(frame)))) {
+    const char *refusal = clock_guard_refusal(proposals->context, proposals->peers,
+                                              proposals->count, rk_frame_body(rk_buf_bytes(frame)));
+
+    if (refusal == NULL) {
         return RK_OK;
     }
-    (void)snprintf(proposals->feature.reason, sizeof(proposals->feature.reason), "%s",
-                   "this write deletes expired data, but the members' clocks disagree");
+    (void)snprintf(proposals->feature.reason, sizeof(proposals->feature.reason), "%s", refusal);
     return RK_BEHIND;
 }
 

@@ -34,32 +34,42 @@ static void upkeep_with(struct clocks clocks)
     }
 }
 
-static void open_at_level(uint32_t level)
+static void level_raise(uint32_t level)
 {
     const struct sm_command raise = {.type = SM_COMMAND_FEATURE_LEVEL,
                                      .feature_level.level = level};
 
-    leader_open();
-    acknowledge("n3");
-    fixture_peer("n2")->feature_level = level;
-    fixture_peer("n3")->feature_level = level;
-    fixture.wall_ms = NOW_MS;
     while (sm_feature_level(context->sm) < level) {
         (void)proposals_add_own(proposals, &raise);
         commit();
     }
 }
 
+static void open_at_level(uint32_t level)
+{
+    leader_open();
+    acknowledge("n3");
+    fixture_peer("n2")->feature_level = level;
+    fixture_peer("n3")->feature_level = level;
+    fixture.wall_ms = NOW_MS;
+    level_raise(level);
+}
+
 /* -- tokens -- */
 
-static enum rk_status token_add(uint32_t number, uint64_t created_ms, uint64_t expires_ms)
+static enum rk_status token_propose(enum sm_command_type type, uint32_t number, uint64_t created_ms,
+                                    uint64_t expires_ms)
 {
-    struct sm_command command = {.type = SM_COMMAND_ACL_SET, .acl.table = ACL_TOKENS};
+    struct sm_command command = {.type = type, .acl.table = ACL_TOKENS};
+    const uint32_t method_size = type == SM_COMMAND_ACL_LOGIN ? RK_UUID_SIZE : 0;
     uint8_t times[2][8];
-    const struct acl_item token = {.table = ACL_TOKENS,
-                                   .fields = {[ACL_HANDLE] = {command.acl.id.bytes, RK_UUID_SIZE},
-                                              [ACL_TOKEN_CREATED] = {times[0], 8},
-                                              [ACL_TOKEN_EXPIRES] = {times[1], 8}}};
+    const struct acl_item token = {
+        .table = ACL_TOKENS,
+        .fields = {[ACL_HANDLE] = {command.acl.id.bytes, RK_UUID_SIZE},
+                   [ACL_TOKEN_METHOD] = {(const uint8_t *)"m", method_size > 0},
+                   [ACL_TOKEN_METHOD_ID] = {command.acl.id.bytes, method_size},
+                   [ACL_TOKEN_CREATED] = {times[0], 8},
+                   [ACL_TOKEN_EXPIRES] = {times[1], 8}}};
     struct rk_buf record;
 
     rk_le_put_u32(command.acl.id.bytes, number);
@@ -71,6 +81,11 @@ static enum rk_status token_add(uint32_t number, uint64_t created_ms, uint64_t e
     const enum rk_status status = add_command(&command);
     rk_buf_done(&record);
     return status;
+}
+
+static enum rk_status token_add(uint32_t number, uint64_t created_ms, uint64_t expires_ms)
+{
+    return token_propose(SM_COMMAND_ACL_SET, number, created_ms, expires_ms);
 }
 
 static uint64_t tokens_count(void)
@@ -133,6 +148,49 @@ START_TEST(token_from_the_future_does_not_replace_a_valid_one)
 }
 END_TEST
 
+enum { BEHIND_MS = NOW_MS - (8 * HOUR_MS), MINUTE_MS = 60000 };
+
+static const struct {
+    struct clocks clocks;
+    uint64_t created_ms;
+    uint64_t ttl_ms;
+    enum rk_status status;
+} issues[] = {
+    /* from the wrong clock */
+    {{{NOW_MS, BEHIND_MS, NOW_MS}}, BEHIND_MS - 5000, HOUR_MS, RK_BEHIND},
+    {{{NOW_MS, NOW_MS, AHEAD_MS}}, AHEAD_MS, HOUR_MS, RK_BEHIND},
+    {{{BEHIND_MS, NOW_MS, NOW_MS}}, BEHIND_MS, HOUR_MS, RK_BEHIND},
+    {{{NOW_MS, NOW_MS - 5000, NOW_MS}}, NOW_MS - 5000, 10000, RK_BEHIND},
+    /* from the wrong clock, but harmless */
+    {{{NOW_MS, BEHIND_MS, NOW_MS}}, BEHIND_MS, 0, RK_OK},
+    {{{NOW_MS, NOW_MS - MINUTE_MS, NOW_MS}}, NOW_MS - MINUTE_MS, HOUR_MS, RK_OK},
+    /* from a right clock, after a delay or from another cluster */
+    {{{BEHIND_MS, NOW_MS, NOW_MS}}, NOW_MS, HOUR_MS, RK_OK},
+    {{{NOW_MS, NOW_MS - 9000, NOW_MS}}, NOW_MS - 3000, 10000, RK_OK},
+    {{{NOW_MS, NOW_MS, NOW_MS}}, NOW_MS - 5000, 10000, RK_OK},
+    {{{NOW_MS, BEHIND_MS, NOW_MS}}, BEHIND_MS + HOUR_MS, 9ULL * HOUR_MS, RK_OK},
+    /* Without a majority, either clock may be right. */
+    {{{BEHIND_MS, NOW_MS, SILENT}}, NOW_MS, HOUR_MS, RK_OK},
+};
+
+START_TEST(token_gets_no_expiry_from_a_wrong_clock)
+{
+    static const enum sm_command_type types[] = {SM_COMMAND_ACL_SET, SM_COMMAND_ACL_PUT_BASIC,
+                                                 SM_COMMAND_ACL_PUT, SM_COMMAND_ACL_PUT_9,
+                                                 SM_COMMAND_ACL_LOGIN};
+    const uint64_t created_ms = issues[_i].created_ms;
+    const uint64_t expires_ms = issues[_i].ttl_ms > 0 ? created_ms + issues[_i].ttl_ms : 0;
+
+    open_at_level(RK_FEATURE_LEVEL_MAX);
+    clocks_set(issues[_i].clocks);
+    for (uint32_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
+        ck_assert_int_eq(token_propose(types[i], i + 1, created_ms, expires_ms), issues[_i].status);
+    }
+    commit();
+    ck_assert_int_eq(tokens_count() > 0, issues[_i].status == RK_OK);
+}
+END_TEST
+
 /* -- key history -- */
 
 static uint64_t versions_count(void)
@@ -192,12 +250,43 @@ START_TEST(settings_from_a_member_that_is_ahead_evict_no_version)
 }
 END_TEST
 
+static void timeline_level_raise(void)
+{
+    fixture_peer("n2")->feature_level = SM_TIMELINE_LEVEL;
+    fixture_peer("n3")->feature_level = SM_TIMELINE_LEVEL;
+    acknowledge("n3");
+    level_raise(SM_TIMELINE_LEVEL);
+}
+
+START_TEST(settings_do_not_begin_the_timeline_in_the_future)
+{
+    const struct sm_command future = {
+        .type = SM_COMMAND_VERSIONS_CONFIG,
+        .versions_config = {.fields = SM_VERSIONS_FIELD_LOCKS, .wall_ms = AHEAD_MS}};
+    const struct sm_command limit = {.type = SM_COMMAND_VERSIONS_CONFIG,
+                                     .versions_config = {.fields = SM_VERSIONS_FIELD_VERSIONS,
+                                                         .max_versions = 10,
+                                                         .wall_ms = NOW_MS}};
+
+    history_open(SM_TIMELINE_LEVEL - 1);
+    commit_command(&future);
+    timeline_level_raise();
+    ck_assert_int_eq(add_command(&limit), RK_BEHIND);
+    upkeep_with(right);
+    commit_command(&limit);
+    ck_assert_uint_eq(versions_count(), 3);
+}
+END_TEST
+
 TEST_SUITE(wrong_clock)
 {
     tcase_add_checked_fixture(tcase, NULL, fixture_close);
     tcase_add_loop_test(tcase, token_is_purged_only_by_a_time_that_a_quorum_confirms, 0,
                         sizeof(purges) / sizeof(purges[0]));
     tcase_add_test(tcase, token_from_the_future_does_not_replace_a_valid_one);
+    tcase_add_loop_test(tcase, token_gets_no_expiry_from_a_wrong_clock, 0,
+                        sizeof(issues) / sizeof(issues[0]));
+    tcase_add_test(tcase, settings_do_not_begin_the_timeline_in_the_future);
     tcase_add_loop_test(tcase, leader_that_is_ahead_evicts_no_version, 0, 2);
     tcase_add_loop_test(tcase, settings_from_a_member_that_is_ahead_evict_no_version, 0, 2);
 }
