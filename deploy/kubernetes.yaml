@@ -102,6 +102,8 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            # Empty pods must not outvote one that has data. This is a variable because 0.4.0 rejects unknown flags.
+            - {name: RAFTKV_BOOTSTRAP_WAIT, value: all}
           args:
             - --node-id=$(POD_NAME)
             # Use a subdirectory of the volume, so that the node owns it and can restrict its permissions.

@@ -58,6 +58,19 @@ def test_last_member_accepts_its_settings() -> None:
         run("env", "-i", *variables, BUILD / "raftkvd", "--check-config", *flags)
 
 
+def test_founding_waits_for_all_pods_which_can_find_each_other() -> None:
+    """No pod is ready before the founding, so neither their start nor their names may depend on readiness."""
+    text = render()
+    spec = stateful_set(text)
+    [container] = spec["template"]["spec"]["containers"]
+    check({"name": "RAFTKV_BOOTSTRAP_WAIT", "value": "all"} in container["env"], str(container["env"]))
+    check("bootstrap-wait" not in str(container["args"]), "the image of 0.4.0 would reject the flag")
+    same(spec["podManagementPolicy"], "Parallel")
+    [peers] = [item["spec"] for item in yaml.safe_load_all(text)
+               if item["metadata"]["name"] == spec["serviceName"]]
+    same((peers["clusterIP"], peers["publishNotReadyAddresses"]), ("None", True))
+
+
 def test_placement_and_storage_reach_the_pods() -> None:
     placement: dict[str, Any] = {"nodeSelector": {"disk": "ssd"}, "tolerations": [{"key": "a"}, {"key": "b"}],
                                  "imagePullSecrets": [{"name": "pull"}]}

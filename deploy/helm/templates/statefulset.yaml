@@ -61,6 +61,8 @@ spec:
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
+            # Empty pods must not outvote one that has data. This is a variable because 0.4.0 rejects unknown flags.
+            - {name: RAFTKV_BOOTSTRAP_WAIT, value: all}
             {{- if $secrets.tls }}
             - {name: RAFTKV_TLS_CA, value: /etc/raftkv/tls/ca.pem}
             - {name: RAFTKV_TLS_CERT, value: /etc/raftkv/tls/node.pem}
