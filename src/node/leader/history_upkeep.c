@@ -2,6 +2,8 @@
 
 #include "base/min.h"
 #include "node/common/fatal.h"
+#include "node/propose/clock_guard.h"
+#include "statemachine/versions/timeline.h"
 #include "statemachine/versions/versions.h"
 #include "storage/files.h"
 
@@ -124,12 +126,27 @@ static bool should_thaw(const struct history_upkeep *upkeep, const struct sm_roo
                FEATURE_SUPPORTED;
 }
 
-/* Returns 0 if the leader must not trim. From SM_TIMELINE_LEVEL on, a step of the clock does not age any version. */
-static uint64_t trim_time_ms(const struct history_upkeep *upkeep, const struct sm_root *root)
+/* The first time after the raise to SM_TIMELINE_LEVEL determines the ages of all older versions. A trim supplies it at
+ * once, because the raise has just reached every member, so that a wrong clock is outvoted. */
+static bool awaits_timeline(const struct sm_root *root)
 {
-    return root->feature_level >= SM_TIMELINE_LEVEL
-               ? wall_ms(upkeep)
-               : member_clocks_confirmed_ms(upkeep->proposals->peers, upkeep->proposals->context);
+    struct timeline timeline;
+
+    timeline_read(root->versions.notes, &timeline);
+    return root->feature_level >= SM_TIMELINE_LEVEL && timeline.count == 0;
+}
+
+/* Returns 0 if the leader must not trim. Once the timeline has begun, a step of the clock does not age any version. */
+static uint64_t trim_time_ms(const struct history_upkeep *upkeep, const struct sm_root *root,
+                             bool is_first)
+{
+    const struct proposals *proposals = upkeep->proposals;
+
+    if (root->feature_level < SM_TIMELINE_LEVEL) {
+        return member_clocks_confirmed_ms(proposals->peers, proposals->context);
+    }
+    return is_first ? clock_guard_majority_ms(proposals->context, proposals->peers)
+                    : wall_ms(upkeep);
 }
 
 static void trim_if_due(struct history_upkeep *upkeep, const struct sm_root *root)
@@ -138,7 +155,8 @@ static void trim_if_due(struct history_upkeep *upkeep, const struct sm_root *roo
     const struct sm_versions_state *state = &root->versions.state;
     const struct sm_versions_usage usage = sm_versions_usage(root);
     const uint64_t sweep_ms = sm_versions_sweep_due_ms(&root->versions);
-    const struct sm_command_versions_trim trim = {.wall_ms = trim_time_ms(upkeep, root),
+    const bool is_first = awaits_timeline(root);
+    const struct sm_command_versions_trim trim = {.wall_ms = trim_time_ms(upkeep, root, is_first),
                                                   .size_cap = next_size_cap(context, root)};
     const uint64_t clock_ms =
         sm_versions_wall_ms(state, cluster_time_ms(upkeep->time, context->now_ms));
@@ -151,7 +169,7 @@ static void trim_if_due(struct history_upkeep *upkeep, const struct sm_root *roo
                                              .feature_level.level = SM_TIMELINE_LEVEL});
     } else if (trim.wall_ms == 0) {
         return; /* a heartbeat response brings the next report */
-    } else if (sweep_ms <= trim.wall_ms || trim.size_cap != state->size_cap ||
+    } else if (is_first || sweep_ms <= trim.wall_ms || trim.size_cap != state->size_cap ||
                (usage.size > usage.limit && usage.count > 0) || is_clock_off ||
                state->floor_ms == SM_WALL_MS_MAX) {
         propose(upkeep,

@@ -7,7 +7,7 @@
  *
  * While history is enabled, the leader proposes a trim when versions are too old or too large, when the room under
  * max-state-size changes, and when the history's clock differs from its own. It raises the feature level of an upgraded
- * cluster whose history is frozen in the future. Below SM_TIMELINE_LEVEL, trims wait until a quorum confirms its clock.
+ * cluster whose history is frozen in the future. Until the timeline has begun, trims wait for the time of a quorum.
  *
  * Thread: the node thread. */
 #ifndef RK_NODE_LEADER_HISTORY_UPKEEP_H

@@ -278,6 +278,45 @@ START_TEST(settings_do_not_begin_the_timeline_in_the_future)
 }
 END_TEST
 
+/* Like a client's write, the entry sets the history's clock. */
+static void entry_commit_at(uint64_t wall_ms)
+{
+    const struct sm_root root = sm_view(context->sm);
+    const struct sm_command trim = {
+        .type = SM_COMMAND_VERSIONS_TRIM,
+        .versions_trim = {.wall_ms = wall_ms, .size_cap = root.versions.state.size_cap}};
+
+    (void)proposals_add_own(proposals, &trim);
+    commit();
+}
+
+START_TEST(first_trim_after_the_raise_waits_for_a_majority)
+{
+    history_open(SM_TIMELINE_LEVEL - 1);
+    timeline_level_raise();
+    upkeep_with((struct clocks){{AHEAD_MS, NOW_MS, SILENT}});
+    upkeep_with(right);
+    ck_assert_uint_eq(versions_count(), 3);
+}
+END_TEST
+
+START_TEST(timeline_begins_before_a_clock_can_jump)
+{
+    history_open(SM_TIMELINE_LEVEL - 1);
+    timeline_level_raise();
+    /* All clocks show the history's time, so nothing else calls for a trim. */
+    const struct sm_root root = sm_view(context->sm);
+    const uint64_t now_ms = sm_versions_wall_ms(
+        &root.versions.state, cluster_time_ms(fixture.node->history_upkeep.time, context->now_ms));
+    clocks_set((struct clocks){{now_ms, now_ms, now_ms}});
+    history_upkeep_turn(&fixture.node->history_upkeep);
+    commit();
+    entry_commit_at(AHEAD_MS);
+    upkeep_with(right);
+    ck_assert_uint_eq(versions_count(), 3);
+}
+END_TEST
+
 TEST_SUITE(wrong_clock)
 {
     tcase_add_checked_fixture(tcase, NULL, fixture_close);
@@ -287,6 +326,8 @@ TEST_SUITE(wrong_clock)
     tcase_add_loop_test(tcase, token_gets_no_expiry_from_a_wrong_clock, 0,
                         sizeof(issues) / sizeof(issues[0]));
     tcase_add_test(tcase, settings_do_not_begin_the_timeline_in_the_future);
+    tcase_add_test(tcase, first_trim_after_the_raise_waits_for_a_majority);
+    tcase_add_test(tcase, timeline_begins_before_a_clock_can_jump);
     tcase_add_loop_test(tcase, leader_that_is_ahead_evicts_no_version, 0, 2);
     tcase_add_loop_test(tcase, settings_from_a_member_that_is_ahead_evict_no_version, 0, 2);
 }
