@@ -214,6 +214,8 @@ static bool step_response(struct receiver *receiver, struct peer *peer,
         member_clocks_on_response(transport->peers, context, peer, outgoing->posted_ms,
                                   decoded->envelope.wall_ms);
         peer->encryption = decoded->envelope.encryption;
+        peer->disk = decoded->envelope.disk;
+        peer->disk_reported_ms = context->now_ms;
         peer->delay_faded_at_ms =
             context->now_ms + rk_min_u64(decoded->envelope.delay_ms, NODE_DELAY_MS_MAX);
     }

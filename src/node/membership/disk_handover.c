@@ -8,14 +8,21 @@
 enum {
     /* Members that share a file system notice one after another that it is full. */
     SETTLE_MS = 500,
+    /* Gives a member that is known to have room the first chance. */
+    UNKNOWN_SETTLE_MS = 1500,
     RETRY_TIMEOUTS = 2, /* the Raft core abandons a transfer after one election timeout */
 };
 
-static bool has_room(const struct disk_handover *handover, const struct node_context *context,
-                     const struct peer *peer)
+/* A member of 0.4.0 or earlier reports nothing. It never hands over either, so trying it cannot start a circle. */
+static bool may_have_room(const struct disk_handover *handover, const struct node_context *context,
+                          const struct peer *peer)
 {
-    return peer != NULL && peer->had_room_ms >= handover->full_since_ms + SETTLE_MS &&
-           context->now_ms < peer->had_room_ms + context->options->election_timeout_ms;
+    if (peer == NULL || (peer->disk != WIRE_DISK_HAS_ROOM && peer->disk != WIRE_DISK_UNKNOWN)) {
+        return false;
+    }
+    const uint64_t settle_ms = peer->disk == WIRE_DISK_HAS_ROOM ? SETTLE_MS : UNKNOWN_SETTLE_MS;
+    return peer->disk_reported_ms >= handover->full_since_ms + settle_ms &&
+           context->now_ms < peer->disk_reported_ms + context->options->election_timeout_ms;
 }
 
 /* The members take turns, so that one that cannot campaign does not block the others. */
@@ -33,7 +40,7 @@ static const struct member *next_target(struct disk_handover *handover,
         const struct member_fact *fact = &facts.members[position];
         if (member->is_voter && fact->may_vote && fact->is_there &&
             fact->match_index == facts.last_index &&
-            has_room(handover, context, peers_find(peers, member->id))) {
+            may_have_room(handover, context, peers_find(peers, member->id))) {
             handover->next_position = position + 1;
             return member;
         }
@@ -45,15 +52,14 @@ void disk_handover_turn(struct disk_handover *handover, struct consensus *consen
 {
     const struct node_context *context = consensus->context;
 
-    if (!consensus->log->is_nearly_full) {
+    if (!consensus->log->is_nearly_full || !context_is_leader(context)) {
         handover->full_since_ms = 0;
         return;
     }
     if (handover->full_since_ms == 0) {
         handover->full_since_ms = context->now_ms;
     }
-    if (!context_is_leader(context) || context->is_handing_over ||
-        context->now_ms < handover->retry_ms) {
+    if (context->is_handing_over || context->now_ms < handover->retry_ms) {
         return;
     }
     const struct member *target = next_target(handover, context, consensus->transport->peers);

@@ -1,8 +1,8 @@
 /* disk_handover.h -- a leader whose disk is nearly full transfers its leadership to a voter that has room.
  *
  * Such a leader proposes nothing, so it would stop writes, session renewals and expiry in the whole cluster. The target
- * must have the whole log and must have reported room recently. Leadership therefore stays where it is if all other
- * disks are full or their state is unknown.
+ * must have the whole log and must have reported room recently, or be too old to report anything. Leadership
+ * therefore stays where it is if all other disks are known to be full.
  *
  * Thread: the node thread. */
 #ifndef RK_NODE_MEMBERSHIP_DISK_HANDOVER_H
@@ -12,7 +12,7 @@
 
 /* Starts zeroed. */
 struct disk_handover {
-    uint64_t full_since_ms; /* 0: the disk has room */
+    uint64_t full_since_ms; /* 0: the disk has room, or this node does not lead */
     uint64_t retry_ms;      /* the earliest time of the next attempt */
     uint32_t next_position; /* the search for a target begins at this member */
 };

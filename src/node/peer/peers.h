@@ -79,7 +79,8 @@ struct peer {
     struct member_clock clock;  /* on the leader */
     struct catch_up catch_up;   /* on the leader */
     uint64_t delay_faded_at_ms; /* on the leader: the time of its last report, plus its delay */
-    uint64_t had_room_ms;       /* when it last reported room on its disk; 0: full or unknown */
+    uint8_t disk;               /* the enum wire_disk in its last heartbeat response */
+    uint64_t disk_reported_ms;  /* the time of that response */
     bool was_alive;
     uint64_t stable_since_ms; /* Unix time at which was_alive last changed, for display */
 };

@@ -285,7 +285,4 @@ void transport_note_sender(struct transport *transport, const struct wire_envelo
     if (transport->context->standing == STANDING_FORMING && peer != NULL) {
         peer->reported_incarnation = envelope->from_incarnation;
     }
-    if (envelope->disk != WIRE_DISK_UNKNOWN && peer != NULL) {
-        peer->had_room_ms = envelope->disk == WIRE_DISK_HAS_ROOM ? transport->context->now_ms : 0;
-    }
 }

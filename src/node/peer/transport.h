@@ -116,7 +116,7 @@ const char *transport_leader_refusal(struct transport *transport,
 const char *transport_message_refusal(struct transport *transport,
                                       const struct wire_message *decoded);
 
-/* Records what the sender reports about its disk and, during bootstrap, its incarnation for the first configuration. */
+/* During bootstrap, records the sender's incarnation for the first configuration. */
 void transport_note_sender(struct transport *transport, const struct wire_envelope *envelope);
 
 /* The highest feature level that the sender can read. */

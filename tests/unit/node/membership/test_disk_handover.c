@@ -75,7 +75,7 @@ static void run(uint64_t ms, struct follower n2, struct follower n3)
 static const struct follower room = {.disk = ROOM};
 static const struct follower full = {.disk = FULL};
 static const struct follower unfit[] = {
-    {.disk = FULL}, {.disk = OLD}, {.disk = 3}, {.disk = ROOM, .is_recovering = true}};
+    {.disk = FULL}, {.disk = 3}, {.disk = ROOM, .is_recovering = true}};
 
 START_TEST(leader_waits_for_a_voter_that_can_take_over)
 {
@@ -124,12 +124,16 @@ START_TEST(failed_transfer_is_repeated_with_another_voter)
 }
 END_TEST
 
-START_TEST(report_of_a_member_that_was_downgraded_expires)
+START_TEST(member_that_reports_nothing_is_the_last_resort)
 {
-    run(1000, room, full);
-    ck_assert_uint_eq(transfers[0], 1);
-    run(2000, (struct follower){.disk = OLD}, full);
-    ck_assert_uint_eq(transfers[0], 1);
+    const struct follower old = {.disk = OLD};
+
+    acknowledge("n3");
+    run(1000, old, _i == 0 ? room : full);
+    ck_assert_uint_eq(transfers[0], 0);
+    ck_assert_uint_eq(transfers[1], _i == 0 ? 1 : 0);
+    run(1000 + (2 * context->options->election_timeout_ms), old, full);
+    ck_assert_uint_ge(transfers[0], 1);
 }
 END_TEST
 
@@ -161,6 +165,6 @@ TEST_SUITE(disk_handover)
     tcase_add_test(tcase, leader_with_room_stays);
     tcase_add_test(tcase, leadership_stays_when_a_shared_disk_fills);
     tcase_add_test(tcase, failed_transfer_is_repeated_with_another_voter);
-    tcase_add_test(tcase, report_of_a_member_that_was_downgraded_expires);
+    tcase_add_loop_test(tcase, member_that_reports_nothing_is_the_last_resort, 0, 2);
     tcase_add_loop_test(tcase, follower_reports_its_disk_once_it_is_measured, 0, 3);
 }
