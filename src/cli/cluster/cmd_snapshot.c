@@ -270,11 +270,13 @@ enum cli_exit cmd_snapshot_save(struct cli *cli, const struct args *args)
 
 /* --- restore --- */
 
-/* Without a terminal there is no question, so that scripts need no --yes. */
+/* Scripts need no --yes. One that was started at a terminal and redirects its errors would wait at a question that
+ * nobody sees. */
 static bool is_confirmed(const struct cli *cli, const struct args *args, struct backup_disk *disk,
                          const struct backup_summary *summary)
 {
-    if (args_has(args, ARGS_YES) || !confirm_is_possible(cli)) {
+    if (args_has(args, ARGS_YES) || !confirm_is_possible(cli) ||
+        terminal_behind(cli->err) == NULL) {
         return true;
     }
     (void)restore_preview(cli, args, disk, summary);

@@ -1,5 +1,6 @@
 """The cases of restore_is_previewed.sh."""
 import base64
+import contextlib
 import json
 import os
 import pty
@@ -28,14 +29,19 @@ def stored(node: Node) -> dict[str, Any]:
     return {entry["Key"]: (entry["Value"], entry["Flags"]) for entry in node.json("/v1/kv/?recurse") or []}
 
 
-def at_terminal(node: Node, words: str, typed: bytes) -> tuple[int, str]:
+def at_terminal(node: Node, words: str, typed: bytes, shows_errors: bool = True) -> tuple[int, str]:
     keyboard, terminal = pty.openpty()
     os.write(keyboard, typed)
     done = subprocess.run(["raftkv", "snapshot", "restore", *words.split(), "--addr", node.client],
-                          stdin=terminal, capture_output=True, text=True, timeout=120)
-    os.close(keyboard)
+                          stdin=terminal, stdout=subprocess.DEVNULL,
+                          stderr=terminal if shows_errors else subprocess.DEVNULL, timeout=120)
     os.close(terminal)
-    return done.returncode, done.stderr
+    shown = b""
+    with contextlib.suppress(OSError):  # the end of a terminal's output is an error
+        while chunk := os.read(keyboard, 4096):
+            shown += chunk
+    os.close(keyboard)
+    return done.returncode, shown.decode().replace("\r\n", "\n")
 
 
 def test_dry_run_predicts_the_keys() -> None:
@@ -132,6 +138,8 @@ def test_restore_asks_at_a_terminal() -> None:
             same((result, len(stored(node))), (status, 12 if status else 0))
             for part in " ago, ", "DIFFERENT cluster", "  orders/0\n", "and 2 more", "[y/N]":
                 same(part in text, not words, text)
+        same(node.request("PUT", "/v1/kv/orders/0", "x").status, 200)
+        same((at_terminal(node, "staging.rkb", b"no\n", shows_errors=False)[0], stored(node)), (0, {}))
 
 
 def test_unknown_changes_are_not_reported_as_none() -> None:
