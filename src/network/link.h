@@ -57,7 +57,7 @@ struct link_result {
 struct link_options {
     void (*on_result)(void *context, const struct link_result *result); /* once per request */
     /* Optional. Lists the peers, ending with NULL. Their names are kept resolved even without requests:
-     * followers do not talk to each other until an election, which must not wait for a lookup. */
+     * an election must not wait for a lookup. */
     const char *(*peer_address)(void *context, uint32_t index);
     void *context;
     resolver_function resolve;   /* NULL: the system resolver */

@@ -98,6 +98,7 @@ struct wire_identity {
     char peer_address[RK_ADDRESS_SIZE_MAX + 1];
     char client_address[RK_ADDRESS_SIZE_MAX + 1];
     bool is_forming;    /* has a new data directory and can bootstrap a cluster */
+    bool knows_cluster; /* has heard that its cluster exists, even if it has no cluster ID */
     uint64_t formation; /* fingerprint of its initial-cluster option */
     raft_term term;
     raft_node_id leader;

@@ -69,7 +69,7 @@ void bootstrap_note_cluster(struct bootstrap *bootstrap, const struct wire_ident
     struct node_context *context = bootstrap->context;
 
     if (context->knows_cluster || context->membership.members_count > 0 ||
-        !cluster_id_is_set(join_cluster_of(sender))) {
+        !(sender->knows_cluster || cluster_id_is_set(join_cluster_of(sender)))) {
         return;
     }
     if (bootstrap->marker_path != NULL && !files_set_marker(bootstrap->marker_path, true)) {

@@ -36,7 +36,7 @@ struct bootstrap {
     /* Written by copy_check.h. */
     uint64_t copy_check_due_ms; /* time of the next round of checks */
     struct occupant own_address;
-    bool is_copy_for_peers; /* the latest report of a peer */
+    bool is_copy_for_peers; /* the result when peers last reported */
 };
 
 void bootstrap_open(struct bootstrap *bootstrap, struct proposals *proposals,
@@ -53,7 +53,7 @@ void bootstrap_keep(struct bootstrap *bootstrap, const struct raft_restored *res
 /* Enters STANDING_REFUSED, because the cluster knows `self` at another peer address. */
 void bootstrap_refuse_moved(struct bootstrap *bootstrap, const struct member *self);
 
-/* Call this for a handshake from a node that this node is configured to contact. If the sender's cluster exists and this
+/* Call this for a handshake from a node that this node is configured to contact, or that knows it as a member. If the sender's cluster exists and this
  * node has no log yet, it records that durably. */
 void bootstrap_note_cluster(struct bootstrap *bootstrap, const struct wire_identity *sender);
 

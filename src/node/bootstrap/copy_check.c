@@ -1,7 +1,5 @@
 #include "node/bootstrap/copy_check.h"
 
-#include <string.h>
-
 #include "base/log.h"
 #include "base/min.h"
 #include "node/bootstrap/handshake.h"
@@ -30,9 +28,10 @@ static void send_if_due(struct bootstrap *bootstrap, struct occupant *occupant, 
         return;
     }
     handshake_fill(bootstrap, &request);
-    /* Without a sender and a leader, the request changes nothing on the receiver. Otherwise a leader of release
+    /* Without a sender and a leader, the request changes no configuration. Otherwise a leader of release
      * 0.4.0 would record the client address of a copy. */
     request.envelope.from = 0;
+    request.envelope.to = id;
     request.leader = 0;
     occupant->is_check_wanted = false;
     occupant->check_allowed_ms = bootstrap->context->now_ms + SPACING_MS;
@@ -78,24 +77,39 @@ uint64_t copy_check_deadline_ms(const struct bootstrap *bootstrap)
 
 /* -- responses -- */
 
-/* Takes the report that `process` answers at this member's address. `witness` is NULL for this process's own check,
- * which cannot overrule a peer. */
-static void judge(struct bootstrap *bootstrap, uint64_t process, const struct peer *witness)
+/* Reports can disagree while a name changes in DNS. The peers decide by majority, because only their view affects
+ * elections. This process's own check breaks a tie, but alone it cannot withdraw what the peers have reported. */
+static bool is_copy_by_reports(struct bootstrap *bootstrap)
+{
+    const enum occupant_report own = bootstrap->own_address.report;
+    uint32_t counts[OCCUPANT_REPORTS] = {0};
+
+    for (uint32_t i = 0; i < bootstrap->peers->count; i++) {
+        counts[bootstrap->peers->items[i].occupant.report]++;
+    }
+    if (counts[OCCUPANT_FINDS_THIS] + counts[OCCUPANT_FINDS_OTHER] > 0) {
+        bootstrap->is_copy_for_peers =
+            counts[OCCUPANT_FINDS_OTHER] == counts[OCCUPANT_FINDS_THIS]
+                ? own == OCCUPANT_FINDS_OTHER
+                : counts[OCCUPANT_FINDS_OTHER] > counts[OCCUPANT_FINDS_THIS];
+        return bootstrap->is_copy_for_peers;
+    }
+    return own == OCCUPANT_FINDS_NONE ? bootstrap->context->is_copy
+                                      : own == OCCUPANT_FINDS_OTHER || bootstrap->is_copy_for_peers;
+}
+
+static void judge(struct bootstrap *bootstrap)
 {
     struct node_context *context = bootstrap->context;
-    const bool is_copy = process != context->process;
+    const bool is_copy = is_copy_by_reports(bootstrap);
 
-    if (witness != NULL) {
-        bootstrap->is_copy_for_peers = is_copy;
-    }
-    if (is_copy == context->is_copy || (!is_copy && bootstrap->is_copy_for_peers)) {
+    if (is_copy == context->is_copy) {
         return;
     }
     context->is_copy = is_copy;
     context->is_status_stale = true;
     rk_log(is_copy ? RK_LOG_ERROR : RK_LOG_INFO, "identity", is_copy ? "copy" : "no_longer_a_copy",
            RK_TEXT("address", join_own_address(context)),
-           RK_TEXT("seen_by", witness != NULL ? witness->name : context->options->node_id),
            RK_TEXT("meaning", is_copy
                                   ? "another process with this data directory's identity answers "
                                     "at the member's address, so this one takes no part"
@@ -104,24 +118,23 @@ static void judge(struct bootstrap *bootstrap, uint64_t process, const struct pe
 }
 
 /* A peer may still remember the process that ran here before this one. Its report of another process counts only if
- * it comes from a check that began after the peer's first response, and after it knew the current address. */
-static void take_report(struct bootstrap *bootstrap, struct peer *peer,
-                        const struct wire_identity *response)
+ * it comes from a check that began after the peer's first report about the current address. */
+static enum occupant_report report_of(const struct node_context *context, struct occupant *occupant,
+                                      const struct wire_identity *response)
 {
-    struct occupant *occupant = &peer->occupant;
-
-    if (!response->asked_is_there ||
-        response->asked_incarnation != bootstrap->context->incarnation) {
+    if (response->asked_checks == 0) {
         occupant->first_fresh_check = 0;
-        return;
+        return OCCUPANT_FINDS_NONE;
     }
     if (occupant->first_fresh_check == 0) {
         occupant->first_fresh_check = response->asked_checks + 2; /* one may be in flight */
     }
-    if (response->asked_answers && (response->asked_process == bootstrap->context->process ||
-                                    response->asked_checks >= occupant->first_fresh_check)) {
-        judge(bootstrap, response->asked_process, peer);
+    if (response->asked_answers && response->asked_process == context->process) {
+        return OCCUPANT_FINDS_THIS;
     }
+    return response->asked_answers && response->asked_checks >= occupant->first_fresh_check
+               ? OCCUPANT_FINDS_OTHER
+               : OCCUPANT_FINDS_NONE;
 }
 
 /* Whether the response comes from a process that has this data directory, or a copy of it. `raftkv recover` keeps the
@@ -146,16 +159,19 @@ void copy_check_response(struct bootstrap *bootstrap, const struct outgoing *out
     struct wire_identity response = {.term = 0};
 
     if (outgoing->peer == OWN_ADDRESS) {
-        bootstrap->own_address.is_check_in_flight = false;
+        struct occupant *own = &bootstrap->own_address;
+        own->is_check_in_flight = false;
+        own->report = OCCUPANT_FINDS_NONE;
         context->awaits_copy_check = false;
         if (is_answered_by(context, result, context->incarnation, &response)) {
-            judge(bootstrap, response.envelope.process, NULL);
+            own->report = response.envelope.process == context->process ? OCCUPANT_FINDS_THIS
+                                                                        : OCCUPANT_FINDS_OTHER;
         }
     } else if (peer != NULL) {
         const bool has_answered = is_answered_by(context, result, peer->incarnation, &response);
         occupant_checked(&peer->occupant, has_answered, response.envelope.process);
-        if (has_answered) {
-            take_report(bootstrap, peer, &response);
-        }
+        peer->occupant.report =
+            has_answered ? report_of(context, &peer->occupant, &response) : OCCUPANT_FINDS_NONE;
     }
+    judge(bootstrap);
 }

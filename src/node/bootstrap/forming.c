@@ -3,14 +3,17 @@
 #include <string.h>
 
 /* Waiting briefly for the remaining nodes pays off: a node whose incarnation is in the first configuration
- * does not have to be recorded later. */
+ * does not have to be recorded later. With bootstrap-wait = all, that time also lets members that were added
+ * after the bootstrap make contact. */
 static bool has_enough_nodes(const struct forming_round *round, const struct options *options)
 {
-    const uint32_t initial_count = options->initial_cluster_count;
     const uint32_t new_nodes = round->new_nodes + 1; /* including this node */
+    const bool has_all = new_nodes == options->initial_cluster_count;
 
-    return new_nodes == initial_count ||
-           (!options->bootstrap_waits_for_all && new_nodes > initial_count / 2 && round->is_late);
+    if (options->bootstrap_waits_for_all) {
+        return has_all && round->is_late;
+    }
+    return has_all || (new_nodes > options->initial_cluster_count / 2 && round->is_late);
 }
 
 bool forming_may_begin(const struct forming_round *round, const struct node_context *context,
@@ -36,7 +39,8 @@ bool forming_add_response(struct forming_round *round, const struct node_context
     memcpy(peer->reported_client_address, response->client_address,
            sizeof(peer->reported_client_address));
     return is_asking && response->is_forming &&
-           round->new_nodes + 1 == context->options->initial_cluster_count;
+           round->new_nodes + 1 == context->options->initial_cluster_count &&
+           has_enough_nodes(round, context->options);
 }
 
 bool forming_must_abandon(const struct node_context *context, const struct raft_restored *restored,

@@ -33,6 +33,7 @@ void handshake_fill(const struct bootstrap *bootstrap, struct wire_identity *ide
         .envelope = transport_envelope(bootstrap->transport, 0),
         .is_forming =
             has_no_cluster && context->view.hard_state.term == 0 && !context_is_joining(context),
+        .knows_cluster = context->knows_cluster,
         .formation = bootstrap->formation,
         .term = context->view.hard_state.term,
         .leader = context->view.leader,
@@ -246,6 +247,10 @@ static void fill_response(const struct bootstrap *bootstrap, const struct wire_i
 static void consider_requester(struct bootstrap *bootstrap, const struct wire_identity *request,
                                struct wire_identity *response)
 {
+    /* A member that was added later is not in initial-cluster, but it knows the ID that this node derives from it. */
+    if (request->envelope.to == bootstrap->context->id) {
+        bootstrap_note_cluster(bootstrap, request);
+    }
     for (uint32_t i = 0; i < bootstrap->peers->count; i++) {
         struct peer *peer = &bootstrap->peers->items[i];
         if (strcmp(peer->name, request->node_name) != 0 ||

@@ -52,8 +52,7 @@ static bool has_new_client_address(const struct proposals *proposals, const stru
 
     return peer != NULL && member->incarnation == sender->envelope.from_incarnation &&
            strcmp(member->client_address, sender->client_address) != 0 &&
-           (occupant_recognizes(&peer->occupant, sender->envelope.process) ||
-            occupant_is_silent(&peer->occupant));
+           occupant_recognizes(&peer->occupant, sender->envelope.process);
 }
 
 void record_member_from_handshake(struct proposals *proposals, const struct wire_identity *sender)

@@ -17,7 +17,7 @@ bool occupant_recognizes(struct occupant *occupant, uint64_t process)
     return process == occupant->process;
 }
 
-bool occupant_is_silent(const struct occupant *occupant)
+static bool is_silent(const struct occupant *occupant)
 {
     return occupant->checks > 0 && !occupant->is_answering;
 }
@@ -28,7 +28,7 @@ const char *occupant_vote_refusal(struct occupant *occupant, const struct node_c
                                   uint64_t process)
 {
     if (occupant_recognizes(occupant, process) ||
-        (occupant_is_silent(occupant) && context_is_leaderless(context))) {
+        (is_silent(occupant) && context_is_leaderless(context))) {
         return NULL;
     }
     return occupant->is_answering ? "another process last answered at the sender's recorded address"

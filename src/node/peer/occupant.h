@@ -5,6 +5,14 @@
 
 #include "node/common/context.h"
 
+/* Which process a check finds at this node's own address. */
+enum occupant_report {
+    OCCUPANT_FINDS_NONE,
+    OCCUPANT_FINDS_THIS,
+    OCCUPANT_FINDS_OTHER,
+    OCCUPANT_REPORTS
+};
+
 struct occupant {
     uint64_t process;  /* the last that answered; 0: none yet, or release 0.4.0 or earlier */
     uint64_t checks;   /* finished so far, one at a time */
@@ -12,6 +20,7 @@ struct occupant {
     bool is_check_wanted;
     bool is_check_in_flight;
     uint64_t check_allowed_ms;
+    enum occupant_report report; /* from its latest response */
     /* The first of the occupant's own checks that began after this process started; 0: not known yet. */
     uint64_t first_fresh_check;
 };
@@ -22,9 +31,6 @@ void occupant_checked(struct occupant *occupant, bool has_answered, uint64_t pro
 /* Whether `process` is the one that last answered at the address. If it is not, the member may have restarted, so
  * another check becomes due. */
 bool occupant_recognizes(struct occupant *occupant, uint64_t process);
-
-/* Whether the latest check found no process of the member at the address. */
-bool occupant_is_silent(const struct occupant *occupant);
 
 /* Returns why `process` gets no vote in the member's name, or NULL. */
 const char *occupant_vote_refusal(struct occupant *occupant, const struct node_context *context,

@@ -234,8 +234,9 @@ const char *transport_leader_refusal(struct transport *transport,
     return refusal(transport, envelope, peer_trust_may_lead(transport->context, envelope, term));
 }
 
-/* Only a candidate can be a copy: every other role begins with a request that arrives at the member's address. So does a
- * campaign for a transfer of the leadership. */
+/* Requests go to the member's address, so a copy can gain a part only by campaigning, and is never the target of a
+ * transfer. One that was elected while the member was down steps aside by itself. Its appends are not refused here, because
+ * a leader that has moved looks the same to a follower whose log still has the old address. */
 static const char *candidate_refusal(struct transport *transport,
                                      const struct wire_message *decoded)
 {

@@ -44,12 +44,12 @@ nodes_kill 1 2 3
 nodes_start 1 2
 keep_waiting "has learned that its cluster exists" 1 2
 
-# One node that remembers is enough, and it does not found a cluster alone either.
+# A node that remembers tells the others, and it does not found a cluster alone either.
 nodes_kill 1 2
 rm -r "$WORK/d2"
 : >"$WORK/n2.log"
 nodes_start 1 2
-keep_waiting "whether there is a cluster" 2
+keep_waiting "has learned that its cluster exists" 2
 nodes_kill 1 2
 three=$INITIAL
 INITIAL=n1=${PEER[1]}
@@ -102,4 +102,24 @@ INITIAL=$three
 nodes_start 1 2 3
 stops_with_warning 1 "which has only this node"
 keep_waiting "every one must answer" 2 3
+nodes_kill 2 3
+
+# It grows instead. The first node then loses its directory, and hears from members that its settings do not name.
+rm -r "$WORK"/d[23]
+INITIAL=n1=${PEER[1]}
+node_start 1
+wait_for 10 "the single node again" node_is_ready 1
+for i in 2 3; do
+    JOIN[$i]=${PEER[1]}
+    node_start "$i"
+    member_add "$i" 1
+    wait_for 20 "$i voters" voters_are 1 "$i"
+done
+node_kill 1
+rm -r "$WORK/d1"
+node_start 1
+wait_for 10 "node 1 to hear of its cluster" test -e "$WORK/d1/cluster-exists"
+http PUT "$(url 1)/v1/kv/key" -d empty
+expect_status 500
+wait_for 15 "the others to serve" get_is 2 key single
 finish

@@ -15,7 +15,7 @@ async def copy(reader: asyncio.StreamReader, writer: asyncio.StreamWriter,
                client: asyncio.StreamWriter) -> None:
     with contextlib.suppress(OSError), contextlib.closing(writer):
         while data := await reader.read(65536):
-            if sender := re.search(rb'"from":(\d+)', data):
+            if sender := re.search(rb'"from":([1-9]\d*)', data):
                 senders.setdefault(client, sender[1])
             if b"POST /raft/monitor" in data:
                 print("monitored", flush=True)

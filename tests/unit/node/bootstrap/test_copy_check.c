@@ -38,9 +38,6 @@ static void peer_reports(const char *name, uint64_t process, uint64_t checks, ui
 
     begin_round();
     response.envelope.process = process;
-    response.asked_is_member = true;
-    response.asked_is_there = true;
-    response.asked_incarnation = context->incarnation;
     response.asked_checks = checks;
     response.asked_answers = seen != SILENT;
     response.asked_process = seen;
@@ -111,6 +108,40 @@ START_TEST(only_a_peer_withdraws_the_report_of_a_peer)
 }
 END_TEST
 
+/* Answers one whole round. The peers' reports are fresh from round 1 on. */
+static void round_finds(uint32_t round, uint64_t own, uint64_t n2, uint64_t n3, bool is_copy)
+{
+    const uint64_t seen[] = {own, n2, n3};
+    const uint32_t first = fixture.posts_count;
+
+    begin_round();
+    for (uint32_t i = 0; i < 3; i++) {
+        const char *name = i == 2 ? "n3" : "n2";
+        struct wire_identity response = fixture_new_identity(name);
+        response.envelope.from_incarnation =
+            i == 0 ? context->incarnation : response.envelope.from_incarnation;
+        response.envelope.process = i == 0 ? own : REAL;
+        response.asked_checks = 1 + 2 * round;
+        response.asked_answers = true;
+        response.asked_process = seen[i];
+        fixture_identify(i == 0 ? &fixture.posts[first] : fixture_post_to("/raft/identity", name),
+                         &response);
+        ck_assert(round < 2 || context->is_copy == is_copy); /* it must not flip within a round */
+    }
+}
+
+START_TEST(disagreeing_reports_give_a_steady_result)
+{
+    const uint64_t own = _i % 2 == 0 ? context->process : OTHER;
+    const uint64_t n2 = _i / 2 % 2 == 0 ? context->process : OTHER;
+    const uint64_t n3 = _i / 4 == 0 ? context->process : OTHER;
+
+    for (uint32_t i = 0; i < 5; i++) {
+        round_finds(i, own, n2, n3, (n2 == n3 ? n2 : own) == OTHER);
+    }
+}
+END_TEST
+
 START_TEST(only_the_process_at_the_address_gets_a_vote)
 {
     const char *name = _i == 0 ? "n2" : "n3";
@@ -147,6 +178,7 @@ TEST_SUITE(copy_check)
     tcase_add_loop_test(tcase, own_address_decides_and_silence_changes_nothing, 0, 2);
     tcase_add_test(tcase, memory_of_the_previous_process_makes_no_copy);
     tcase_add_test(tcase, only_a_peer_withdraws_the_report_of_a_peer);
+    tcase_add_loop_test(tcase, disagreeing_reports_give_a_steady_result, 0, 8);
     tcase_add_loop_test(tcase, only_the_process_at_the_address_gets_a_vote, 0, 2);
     tcase_add_test(tcase, candidate_with_a_silent_address_comes_last);
 }
