@@ -5476,6 +5476,34 @@ paths:
         "500":
           $ref: "#/components/responses/OtherDatacenter"
 
+  /v1/status/clients:
+    get:
+      tags: [status]
+      operationId: statusClients
+      summary: List the clients that cause the most load
+      description: |
+        RaftKV extension. Returns up to 20 clients of this node, the heaviest first, with their load in the last 10 to
+        20 seconds. A client is a combination of an address and a token. The node responds from memory and does not need
+        a leader. With ACLs, it needs `operator:read`.
+        [Monitoring](docs/operations/monitoring.md#finding-the-heaviest-clients) explains how the load is measured.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The heaviest clients, and the totals of all clients.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/ClientLoads"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "500":
+          $ref: "#/components/responses/OtherDatacenter"
+
   /metrics:
     get:
       tags: [status]
@@ -10876,6 +10904,68 @@ components:
               enum: [allow, deny]
               description: |
                 The policy that applies when no ACL rule matches. The value is `allow` if ACLs are not enforced.
+    ClientLoads:
+      type: object
+      required: [node, span_ms, requests, received_bytes, sent_bytes, render_us, clients]
+      properties:
+        node:
+          type: string
+        span_ms:
+          type: integer
+          description: The length of the measurement period in milliseconds.
+        requests:
+          type: integer
+          description: The number of responses.
+        received_bytes:
+          type: integer
+          description: The size of the request bodies.
+        sent_bytes:
+          type: integer
+          description: The size of the response bodies, including streams.
+        render_us:
+          type: integer
+          description: The time spent rendering listings and other large responses, in microseconds.
+        clients:
+          type: array
+          items:
+            $ref: "#/components/schemas/ClientLoad"
+    ClientLoad:
+      type: object
+      required: [address, token, accessor_id, token_name, method, route, requests, received_bytes, sent_bytes, render_us, share_per_mille]
+      properties:
+        address:
+          type: string
+          description: The client's IP address. Behind one of the `trusted-proxies`, it is the forwarded address.
+        token:
+          type: string
+          enum: [valid, anonymous, invalid, none]
+          description: "`none` means that no token was checked, for example because ACLs are not enforced."
+        accessor_id:
+          type: string
+          description: Empty unless the token is valid or anonymous.
+        token_name:
+          type: string
+          description: The first 256 bytes of the token's description. Empty if the token has been deleted.
+        method:
+          type: string
+        route:
+          type: string
+          description: The fixed prefix of the path that caused most of the client's load, or `other`.
+        requests:
+          type: integer
+          description: The number of responses.
+        received_bytes:
+          type: integer
+          description: The size of the request bodies.
+        sent_bytes:
+          type: integer
+          description: The size of the response bodies, including streams.
+        render_us:
+          type: integer
+          description: The time spent rendering listings and other large responses, in microseconds.
+        share_per_mille:
+          type: integer
+          description: The client's share of this node's estimated load, in thousandths.
     Stages:
       type: object
       required: [node, role, since_start, recent]

@@ -38,6 +38,9 @@ enum api_consistency {
     API_STALE,      /* this node's local state */
 };
 
+struct client_loads; /* api/cluster/client_load.h */
+struct rk_json;
+
 struct api_options { /* limits and settings that affect responses; see etc/raftkv.conf */
     uint32_t key_size_max;
     uint32_t value_size_max;
@@ -56,6 +59,10 @@ struct api_options { /* limits and settings that affect responses; see etc/raftk
     bool check_by_default;
     bool keeps_script_checks;
     bool refuses_get_writes;
+    /* Set only by the server, for the routes in api/cluster/api_diagnostics.c. */
+    struct client_loads *client_loads;
+    const void *settings;
+    void (*settings_render)(const void *settings, struct rk_json *json);
 };
 
 struct api_access; /* api/access.h */

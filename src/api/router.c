@@ -30,6 +30,7 @@ static const struct api_route *const tables[] = {
     register_routes,
     status_routes,
     stages_routes,
+    diagnostics_routes,
     members_routes,
     operator_routes,
     autopilot_routes,

@@ -14,71 +14,12 @@
 #include "server/read_summaries.h"
 
 enum {
-    POOL_MAX = 256,
     JITTER_SHARE = 16, /* at most this part of a wait is added to it */
     REVALIDATIONS_MAX = 3,
     RACE_MS_MAX = 10000, /* how long a write that keeps losing races is tried again */
     RACE_PAUSE_SHIFT_MAX = 6,
     JITTER_FROM_US = 1000000, /* longer waits only: the short ones are meant */
 };
-
-static struct call *call_new(struct gateway_loop *loop)
-{
-    struct call *call = loop->pool;
-
-    if (call == NULL) {
-        call = rk_heap_alloc(sizeof(*call));
-        call->access = NULL;
-    } else {
-        loop->pool = call->next;
-        loop->pool_count--;
-    }
-    call->request = (struct client_request){0};
-    sm_result_init(&call->request.result);
-    call->read = (struct call_read){.ready_version = UINT64_MAX};
-    call->give_up = NULL;
-    call->completions_due = 0;
-    call->events = NULL;
-    call->monitor = NULL;
-    call->has_waited = false;
-    call->is_fresh = false;
-    call->fetches = NULL;
-    call->revalidations_count = 0;
-    call->races_count = 0;
-    rk_buf_init(&call->subjects, 2 * RK_COMMAND_SIZE_MAX);
-    rk_buf_init(&call->secrets, SIZE_MAX); /* bounded by the operations of a transaction */
-    call->loop = loop;
-    return call;
-}
-
-static void call_free(struct call *call)
-{
-    struct gateway_loop *loop = call->loop;
-
-    gateway_read_end(call);
-    api_end(&call->api);
-    jwks_fetches_free(call->fetches);
-    rk_heap_free(call->give_up);
-    if (loop->gateway->is_audited) {
-        rk_buf_done(&call->subjects);
-        rk_buf_done(&call->secrets);
-    }
-    rk_buf_done(&call->request.frame);
-    sm_result_done(&call->request.result);
-    if (call->request.admin != NULL) {
-        rk_buf_done(&call->request.admin->body);
-        rk_heap_free(call->request.admin);
-    }
-    gateway_restore_free(call);
-    if (loop->pool_count == POOL_MAX) {
-        rk_heap_free(call->access);
-        rk_heap_free(call);
-        return;
-    }
-    call->next = loop->pool;
-    loop->pool = call;
-    loop->pool_count++;
-}
 
 /* -- the handler -- */
 
@@ -90,7 +31,7 @@ static void seal_refusal_denying(enum http_method method, struct http_response *
 
 void gateway_respond(struct call *call, struct http_response *response)
 {
-    rk_meter_answered(call->loop->meter, call->api.route, response->status);
+    gateway_measure_response(call, response);
     if (call->loop->gateway->is_audited) {
         gateway_audit_end(call, response);
     }
@@ -241,6 +182,8 @@ static void on_run_end(void *context)
         gateway_measure_sent(loop, rk_monotonic_us());
     }
     gateway_reads_run_end(loop);
+    client_loads_publish(loop->gateway->api_options.client_loads, loop->number,
+                         loop->meter->woke_us);
 }
 
 static void submit(struct call *call, struct http_exchange *exchange, enum client_kind kind)
@@ -433,9 +376,10 @@ static void begin(struct call *call, struct http_exchange *exchange,
 static void on_request(void *context, struct http_exchange *exchange,
                        const struct http_request *request)
 {
-    struct call *call = call_new(context);
+    struct call *call = gateway_call_new(context);
 
     *http_exchange_user(exchange) = call;
+    call->received_bytes = request->body.size;
     begin(call, exchange, request);
 }
 
@@ -568,7 +512,7 @@ static void on_end(void *context, struct http_exchange *exchange)
     (void)context;
     if (call != NULL) {
         *http_exchange_user(exchange) = NULL;
-        call_free(call);
+        gateway_call_free(call);
     }
 }
 
@@ -580,7 +524,7 @@ static void on_health(void *context, const struct http_request *request,
     struct api_call api;
 
     const enum api_action action =
-        api_begin(&api, loop->gateway->api_options, request, view_for(loop, request), response);
+        api_begin(&api, &loop->gateway->api_options, request, view_for(loop, request), response);
     RK_ASSERT(action == API_RESPOND);
     rk_meter_answered(loop->meter, api.route, response->status);
     gateway_acl_say_default(loop, response);
@@ -597,13 +541,16 @@ struct gateway *gateway_new(const struct options *options, struct node *node,
     gateway->options = options;
     gateway->node = node;
     gateway->board = board;
-    gateway->api_options = node_api_options(node);
+    gateway->api_options = *node_api_options(node);
+    gateway->api_options.client_loads =
+        client_loads_new(options->http_threads, rk_random_u64(), rk_monotonic_us());
     gateway->memory_share = gateway_held_memory_share(options);
     gateway->jwks = jwks_cache_new(&jwks_default_timing);
     gateway->loops_count = options->http_threads;
     gateway->loops = rk_heap_zalloc(gateway->loops_count, sizeof(*gateway->loops));
     for (uint32_t i = 0; i < gateway->loops_count; i++) {
         gateway->loops[i].gateway = gateway;
+        gateway->loops[i].number = i;
         gateway->loops[i].guard = gateway_guard_new(options);
         if (gateway->loops[i].guard != NULL) {
             gateway->loops[i].guard->jwks = gateway->jwks;
@@ -618,23 +565,13 @@ struct gateway *gateway_new(const struct options *options, struct node *node,
     return gateway;
 }
 
-static void pool_free(struct gateway_loop *loop)
-{
-    while (loop->pool != NULL) {
-        struct call *call = loop->pool;
-        loop->pool = call->next;
-        rk_heap_free(call->access);
-        rk_heap_free(call);
-    }
-}
-
 void gateway_free(struct gateway *gateway)
 {
     if (gateway == NULL) {
         return;
     }
     for (uint32_t i = 0; i < gateway->loops_count; i++) {
-        pool_free(&gateway->loops[i]);
+        gateway_pool_free(&gateway->loops[i]);
         rk_heap_free(gateway->loops[i].guard);
         gateway_reads_done(&gateway->loops[i]);
     }
@@ -642,6 +579,7 @@ void gateway_free(struct gateway *gateway)
     read_summaries_free(gateway->secret_reads);
     rk_log_file_close(gateway->audit_file);
     jwks_cache_free(gateway->jwks);
+    client_loads_free(gateway->api_options.client_loads);
     rk_heap_free(gateway->loops);
     rk_heap_free(gateway);
 }

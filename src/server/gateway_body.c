@@ -18,7 +18,7 @@ size_t gateway_body_limit(void *context, const struct http_request *request)
 {
     const struct gateway_loop *loop = context;
 
-    return body_limit_of_request(request, loop->gateway->api_options);
+    return body_limit_of_request(request, &loop->gateway->api_options);
 }
 
 bool gateway_body_keep(struct call *call)

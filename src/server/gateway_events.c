@@ -161,7 +161,9 @@ static size_t events_read(struct http_stream *stream, uint8_t *data, size_t size
     if (events->call->completions_due > 0) {
         return HTTP_STREAM_WAIT;
     }
-    return rk_buf_read(&events->chunk, &events->chunk_sent, data, size);
+    const size_t filled = rk_buf_read(&events->chunk, &events->chunk_sent, data, size);
+    gateway_charge(events->call->loop, gateway_client_of(events->call), filled, 0);
+    return filled;
 }
 
 static void events_close(struct http_stream *stream)

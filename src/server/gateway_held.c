@@ -41,6 +41,7 @@ struct held_stream {
     struct http_stream *inner; /* NULL: aborted */
     struct gateway_loop *loop;
     struct http_exchange *exchange; /* NULL: it has ended */
+    struct client_load client;
     uint32_t slot;
     uint64_t memory_at_start;
     uint64_t read_ms; /* when its connection last took data */
@@ -51,8 +52,15 @@ static size_t held_read(struct http_stream *stream, uint8_t *data, size_t size)
 {
     struct held_stream *held = (struct held_stream *)(void *)stream;
 
-    held->read_ms = rk_monotonic_ms();
-    return held->inner != NULL ? held->inner->read(held->inner, data, size) : HTTP_STREAM_BROKEN;
+    if (held->inner == NULL) {
+        return HTTP_STREAM_BROKEN;
+    }
+    const uint64_t began_us = rk_monotonic_us();
+    const size_t filled = held->inner->read(held->inner, data, size);
+    held->read_ms = began_us / 1000;
+    gateway_charge(held->loop, held->client, filled <= size ? filled : 0,
+                   rk_monotonic_us() - began_us);
+    return filled;
 }
 
 static void held_release(struct held_stream *held)
@@ -85,6 +93,7 @@ void gateway_held_begin(struct call *call, uint32_t slot, struct http_response *
     held->inner = response->stream;
     held->loop = loop;
     held->exchange = call->request.exchange;
+    held->client = gateway_client_of(call);
     held->slot = slot;
     held->memory_at_start = node_state_bytes(loop->gateway->node);
     held->read_ms = rk_monotonic_ms();

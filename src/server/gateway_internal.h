@@ -3,6 +3,7 @@
 #define RK_SERVER_GATEWAY_INTERNAL_H
 
 #include "api/access.h"
+#include "api/cluster/client_load.h"
 #include "auth/jwks_cache.h"
 #include "base/prng.h"
 #include "node/common/client_request.h"
@@ -48,6 +49,7 @@ struct call {
     struct api_access *access;      /* owned, reused with the call; active if api.access is set */
     struct rk_buf subjects;         /* for its audit lines: statemachine/access/subjects.h */
     struct rk_buf secrets;          /* the same for the secrets in its response */
+    uint32_t received_bytes;        /* of the body, which may be dropped before the response */
     bool is_fresh;                  /* restarted after api.wants_refresh */
     uint32_t revalidations_count;   /* see validate_again() */
     uint32_t races_count;           /* see race_again() */
@@ -72,6 +74,7 @@ struct answered {
 
 struct gateway_loop {
     struct gateway *gateway;
+    uint32_t number; /* its place in gateway->loops */
     uint32_t slots_first;
     uint64_t slots_used;   /* bitmap; slot 0 is used only within one handler call */
     struct node_view view; /* for the hot path */
@@ -110,12 +113,12 @@ struct gateway {
     const struct options *options;
     struct node *node;
     struct root_board *board;
-    const struct api_options *api_options; /* owned by the node */
-    _Atomic uint32_t uploads_count;        /* backup uploads; each also needs a file */
-    _Atomic size_t streams_memory;         /* bytes that event streams hold between slices */
-    _Atomic uint64_t backup_sent_ms;       /* see gateway_backup_sent_ms() */
-    uint64_t memory_share;                 /* bytes; see gateway_held_memory_share() */
-    struct jwks_cache *jwks;               /* owned */
+    struct api_options api_options;  /* owns client_loads */
+    _Atomic uint32_t uploads_count;  /* backup uploads; each also needs a file */
+    _Atomic size_t streams_memory;   /* bytes that event streams hold between slices */
+    _Atomic uint64_t backup_sent_ms; /* see gateway_backup_sent_ms() */
+    uint64_t memory_share;           /* bytes; see gateway_held_memory_share() */
+    struct jwks_cache *jwks;         /* owned */
     bool is_audited;
     struct read_summaries *secret_reads; /* owned; NULL unless is_audited */
     struct rk_log_file *audit_file;      /* owned; NULL: use the main log */
@@ -132,6 +135,11 @@ void gateway_respond(struct call *call, struct http_response *response);
 void gateway_submit(struct call *call);
 /* Prepares a completed call->request for another submission. */
 void gateway_request_reset(struct call *call, struct http_exchange *exchange);
+
+/* gateway_pool.c */
+struct call *gateway_call_new(struct gateway_loop *loop);
+void gateway_call_free(struct call *call);
+void gateway_pool_free(struct gateway_loop *loop);
 
 /* gateway_body.c */
 size_t gateway_body_budget(const struct gateway *gateway);
@@ -186,6 +194,14 @@ void gateway_turns_grant(struct gateway_turns *turns);
 void gateway_measure_submitted(struct gateway_loop *loop, uint64_t now_us);
 void gateway_measure_sent(struct gateway_loop *loop, uint64_t now_us);
 void gateway_note_answered(struct gateway_loop *loop, const struct client_request *request);
+
+/* Counts a response in the metrics and in the load of its client. */
+void gateway_measure_response(const struct call *call, const struct http_response *response);
+/* Returns the call's client and route, without any usage. */
+struct client_load gateway_client_of(const struct call *call);
+/* Adds work apart from the response itself to the load of a client. */
+void gateway_charge(const struct gateway_loop *loop, struct client_load client, size_t sent_bytes,
+                    uint64_t render_us);
 
 /* gateway_audit.c. Errors: RK_IO, described in `error` as for gateway_open(). */
 RK_MUST_USE enum rk_status gateway_audit_open(struct gateway *gateway, char *error);

@@ -1,6 +1,12 @@
-/* gateway_measure.c -- records request latencies, once per iteration of an HTTP loop. */
+/* gateway_measure.c -- records request latencies, once per iteration of an HTTP loop, and the load of each client. */
+#include "api/caller.h"
 #include "base/clock.h"
+#include "base/min.h"
+#include "base/net/http_status.h"
 #include "server/gateway_internal.h"
+
+/* Rendering is done in short slices. A longer one means that the thread was not running, which is no client's fault. */
+enum { SLICE_US_MAX = 5000 };
 
 static bool is_measured(const struct client_request *request)
 {
@@ -55,4 +61,46 @@ void gateway_note_answered(struct gateway_loop *loop, const struct client_reques
         .passed_us = request->passed_us,
     };
     loop->answered_count++;
+}
+
+struct client_load gateway_client_of(const struct call *call)
+{
+    const struct api_access *access = call->api.access;
+    struct client_load client = {.route = call->api.route};
+
+    caller_address(&call->api, client.identity.address);
+    if (access != NULL && access->token.exists) {
+        client.identity.token = CLIENT_TOKEN_VALID;
+        client.identity.accessor = access->token.rights.accessor;
+    } else if (access != NULL && access->secret != NULL) {
+        client.identity.token = CLIENT_TOKEN_INVALID;
+    }
+    return client;
+}
+
+static void load_add(const struct gateway_loop *loop, const struct client_load *client)
+{
+    client_loads_add(loop->gateway->api_options.client_loads, loop->number, client,
+                     loop->meter->woke_us);
+}
+
+void gateway_charge(const struct gateway_loop *loop, struct client_load client, size_t sent_bytes,
+                    uint64_t render_us)
+{
+    client.usage = (struct client_usage){.sent_bytes = sent_bytes,
+                                         .render_us = rk_min_u64(render_us, SLICE_US_MAX)};
+    load_add(loop, &client);
+}
+
+void gateway_measure_response(const struct call *call, const struct http_response *response)
+{
+    struct client_load client = gateway_client_of(call);
+    const bool sends_body = response->stream == NULL && call->api.request->method != HTTP_HEAD &&
+                            response->status != HTTP_STATUS_NOT_MODIFIED;
+
+    rk_meter_answered(call->loop->meter, call->api.route, response->status);
+    client.usage = (struct client_usage){.requests = 1,
+                                         .received_bytes = call->received_bytes,
+                                         .sent_bytes = sends_body ? response->body.size : 0};
+    load_add(call->loop, &client);
 }

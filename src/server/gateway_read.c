@@ -209,10 +209,13 @@ static void render_in_turn(const struct reading *reading)
         root_let_go(reading);
         return;
     }
+    const struct client_load client = gateway_client_of(reading->call);
     const uint64_t began_us = rk_monotonic_us();
     loop->cache_misses += reading->identity.size > 0;
     render(reading);
-    loop->render_us += rk_monotonic_us() - began_us;
+    const uint64_t spent_us = rk_monotonic_us() - began_us;
+    gateway_charge(loop, client, 0, spent_us);
+    loop->render_us += spent_us;
     loop->renderings.is_paused = loop->render_us >= RUN_RENDER_US;
 }
 
@@ -320,7 +323,10 @@ void gateway_read_continue(struct call *call)
     call->read.is_waiting = false;
     node_view_refresh(loop->gateway->node, &loop->view, &loop->view_version);
     if (call->read.entry != NULL) {
+        const struct client_load client = gateway_client_of(call);
+        const uint64_t began_us = rk_monotonic_us();
         gateway_render_continue(call);
+        gateway_charge(loop, client, 0, rk_monotonic_us() - began_us);
     } else {
         gateway_read(call);
     }

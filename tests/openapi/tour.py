@@ -182,7 +182,7 @@ class Tour:
 
     def status(self):
         self.get("status/node", "status/stages", "agent/metrics", "agent/metrics?format=prometheus",
-                 "agent/version", "operator/usage", "operator/autopilot/state")
+                 "status/clients", "agent/version", "operator/usage", "operator/autopilot/state")
         self.send("PUT", "agent/reencrypt", status=400)
         self.send("PUT", "operator/autopilot/configuration", {"CleanupDeadServers": False})
 

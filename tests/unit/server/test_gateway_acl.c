@@ -7,7 +7,7 @@
 #include "unit/api/acl/secured_api.h"
 
 static struct options options;
-static struct gateway gateway = {.options = &options, .api_options = &harness.options};
+static struct gateway gateway = {.options = &options};
 static struct gateway_loop loop = {.gateway = &gateway};
 static struct call call;
 static struct http_request request;
@@ -55,6 +55,7 @@ void root_release(struct root_board *board, uint32_t slot)
 static void setup(void)
 {
     secured_open();
+    gateway.api_options = harness.options;
     empty = sm_new();
     call = (struct call){.loop = &loop};
     has_caught_up = true;
