@@ -9,7 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/net/network.h"
-#include "dns/message.h"
+#include "dns/name.h"
 
 /* Further instances are ignored. Iterating over this many already blocks other queries for milliseconds. */
 enum { DNS_SERVICE_INSTANCES_MAX = 1 << 13 };
@@ -79,6 +79,8 @@ struct dns_catalog {
     bool (*member_after)(void *context, struct rk_bytes after, struct dns_node *ret);
     /* A node with this IP address, or else a service with an instance that was registered with it. */
     struct dns_owner (*owner_of)(void *context, struct rk_bytes address);
+    /* Called for a query that gets NXDOMAIN. May be NULL. */
+    void (*on_missing)(void *context, const struct dns_name *name);
     /* Does a slice of background work; the catalog is not held. Returns true if more is left. May be NULL. */
     bool (*maintain)(void *context);
     bool (*next_text)(struct rk_bytes *list, struct rk_bytes *ret);

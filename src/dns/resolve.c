@@ -176,7 +176,11 @@ static enum dns_code look_up(struct dns_lookup *lookup, const struct dns_name *n
 {
     struct dns_answer *answer = &lookup->answer;
     const enum dns_code code = look_up_name(lookup, name);
+    const struct dns_catalog *catalog = lookup->resolver->catalog;
 
+    if (code == DNS_NO_NAME && catalog->on_missing != NULL) {
+        catalog->on_missing(catalog->context, name);
+    }
     if (lookup->alias.size > 0 && lookup->type != DNS_CNAME) {
         if (!follow_aliases(lookup)) {
             dns_answer_clear(answer);

@@ -124,6 +124,12 @@ const struct metrics_row metrics_rows[METRICS_COUNT] = {
                                      "Cacheable reads whose response had to be rendered.")},
     [METRIC_CACHE_BYTES] = {GAUGE("raftkv_response_cache_bytes", WHOLE,
                                   "Memory used by the cache of rendered responses.")},
+    [METRIC_DNS_DENIED] = {COUNTER(
+        "raftkv_dns_denied_queries_total", WHOLE,
+        "DNS queries that got NXDOMAIN for a name that the DNS token may not read.")},
+    [METRIC_DNS_DENIED_MS] = {GAUGE(
+        "raftkv_dns_denied_timestamp_seconds", MILLI,
+        "Unix time of the last denied DNS query; 0 if none since the token or its rules changed.")},
     [METRIC_CERTIFICATE_EXPIRY_S] = {GAUGE(
         "raftkv_tls_certificate_expiry_timestamp_seconds", WHOLE,
         "Earliest expiry of the certificates in use and their CAs, in Unix time.")},

@@ -14,6 +14,7 @@
 #include "options/dns_token.h"
 #include "registry/names.h"
 #include "server/dns_addresses.h"
+#include "server/dns_denials.h"
 #include "server/gateway.h"
 #include "statemachine/lookup.h"
 
@@ -45,6 +46,7 @@ struct dns_source {
     char secret[OPTIONS_SECRET_SIZE]; /* secret of the DNS token; "": anonymous */
     uint32_t secret_generation;
     uint64_t next_log_ms;
+    struct dns_denials denials;
 };
 
 static void log_invalid_token(struct dns_source *source)
@@ -67,6 +69,7 @@ static bool follow_token(struct dns_source *source)
     options_dns_token_update(source->options, &source->secret_generation, source->secret);
     source->access->secret = source->secret[0] != '\0' ? source->secret : NULL;
     access_follow(source->access, source->root);
+    dns_denials_follow(&source->denials, source->access);
     if (source->access->secret != NULL && !source->access->token.exists) {
         log_invalid_token(source);
         return false;
@@ -485,12 +488,26 @@ static struct dns_owner owner_of(void *context, struct rk_bytes text)
     return owner;
 }
 
+static void on_missing(void *context, const struct dns_name *name)
+{
+    struct dns_source *source = context;
+
+    if (source->access != NULL) {
+        dns_denials_check(&source->denials, source->access, source->root, name);
+    }
+}
+
 static bool maintain(void *context)
 {
     const struct dns_source *source = context;
+
+    /* A new token or new permissions end a denial, even if no query follows. */
+    if (dns_denials_totals().latest_ms != 0) {
+        (void)hold(context);
+        release(context);
+    }
     const bool has_more =
         dns_addresses_maintain(source->addresses, root_acquire(source->board, source->slot));
-
     root_release(source->board, source->slot);
     return has_more;
 }
@@ -522,6 +539,7 @@ struct dns_source *dns_source_new(const struct options *options, const struct no
                     .node = node_named,
                     .member_after = member_after,
                     .owner_of = owner_of,
+                    .on_missing = on_missing,
                     .maintain = maintain,
                     .next_text = rk_list_next},
         .node = node,

@@ -9,6 +9,7 @@
 #include "base/os/busy_poll.h"
 #include "encryption/keyring.h"
 #include "metrics/metrics.h"
+#include "server/dns_denials.h"
 #include "statemachine/apps/apps.h"
 #include "statemachine/versions/versions.h"
 
@@ -185,6 +186,7 @@ static void read_state(struct scraping *scraping, uint64_t *values)
 static void read_server(const struct scraping *scraping, uint64_t *values)
 {
     const struct http_server_counts counts = http_loops_counts(scraping->with.loops);
+    const struct dns_denials_totals denials = dns_denials_totals();
 
     values[METRIC_CONNECTIONS] = counts.connections;
     values[METRIC_CONNECTIONS_MAX] = scraping->with.options->max_connections;
@@ -193,6 +195,8 @@ static void read_server(const struct scraping *scraping, uint64_t *values)
     values[METRIC_PENDING_WRITES_MAX] = scraping->with.options->max_pending_writes;
     values[METRIC_REFUSED] = counts.refused;
     values[METRIC_TIMED_OUT] = counts.reaped;
+    values[METRIC_DNS_DENIED] = denials.count;
+    values[METRIC_DNS_DENIED_MS] = denials.latest_ms;
     values[METRIC_BACKUP_SENT_MS] = gateway_backup_sent_ms(scraping->with.gateway);
     values[METRIC_LOG_WARNINGS] = rk_log_count(RK_LOG_WARN);
     values[METRIC_LOG_ERRORS] = rk_log_count(RK_LOG_ERROR);
