@@ -70,6 +70,20 @@ void app_access_deny(struct api_access *access, struct rk_bytes name)
         " (the app does not exist, or the token lacks 'key:read' on one of its layers)");
 }
 
+void app_access_name_service(struct api_access *access, const struct sm_root *root,
+                             const struct sm_app_definition *app)
+{
+    const struct acl_rights *rights = &access->token.rights;
+
+    if (sm_app_identity_runs(rights, app) ||
+        acl_allows(rights, ACL_SERVICE, app->service, ACL_WRITE)) {
+        return;
+    }
+    rk_buf_reset(&access->why);
+    (void)acl_refuse(rights, ACL_SERVICE, app->service, ACL_WRITE, &access->why);
+    sm_app_identity_explain(root, rights, app->service, &access->why);
+}
+
 /* NULL stands for all apps. */
 struct visible_apps {
     size_t count;

@@ -32,6 +32,10 @@ bool app_access_owns_check(const struct api_access *access, const struct sm_root
 bool app_access_shows(const struct api_access *access, const struct sm_app_definition *app);
 /* Denies the request, with a text that is the same for a hidden app and for a missing one. */
 void app_access_deny(struct api_access *access, struct rk_bytes name);
+/* Rewords the denial of an instance's request to name the app's service, if the caller may not write it. The state machine
+ * hides that name from tokens that may not read the service. Call it only if the caller may know the app. */
+void app_access_name_service(struct api_access *access, const struct sm_root *root,
+                             const struct sm_app_definition *app);
 
 /* The token's rules are no longer available when a write completes. app_access_remember() therefore records which apps
  * are visible at `root`. Its result may be NULL; free it with rk_heap_free(). */

@@ -59,12 +59,16 @@ void app_deny_if_hidden(const struct api_call *call)
     const struct rk_bytes name = request_key(call);
     struct sm_app app;
 
-    if (access_shows(call->access, ACL_APP, name) || app_access_is_instance(call->access, name)) {
+    if (call->access == NULL) {
         return;
     }
     const bool is_denied = call->access->why.size > 0;
-    if (!sm_app_get(call->root, name, &app) ||
-        (is_denied && !app_access_shows(call->access, &app.definition))) {
+    const bool exists = sm_app_get(call->root, name, &app);
+    const bool may_know =
+        access_shows(call->access, ACL_APP, name) || app_access_is_instance(call->access, name);
+    if (exists && is_denied && (may_know || app_access_shows(call->access, &app.definition))) {
+        app_access_name_service(call->access, call->root, &app.definition);
+    } else if (!may_know && (!exists || is_denied)) {
         app_access_deny(call->access, name);
     }
 }

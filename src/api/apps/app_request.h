@@ -25,7 +25,7 @@ bool app_find(const struct api_call *call, const struct sm_root *root,
 enum api_action app_propose(struct api_call *call, const struct sm_command *command,
                             size_t bytes_size, struct http_response *response);
 /* Call this after proposing an instance's command, whose own authorization would tell a missing app from a hidden one, and
- * could name its service. */
+ * could name its service. A caller who may know the app is told which service it needs. */
 void app_deny_if_hidden(const struct api_call *call);
 
 /* The value of ?version. */
