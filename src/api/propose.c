@@ -104,6 +104,15 @@ static void once_encode(const struct api_call *call, const struct sm_command *co
     rk_buf_done(&inner);
 }
 
+bool propose_is_authorized(const struct api_call *call, const struct sm_command *command)
+{
+    if (access_may_do(call->access, call->root, command)) {
+        return true;
+    }
+    rk_buf_reset(&call->access->why);
+    return false;
+}
+
 bool propose_is_retry(const struct api_call *call)
 {
     uint8_t key[1 + ACL_DIGEST_SIZE];

@@ -11,6 +11,9 @@
  * and values. The frame is built at its final size and is not parsed or copied again before it is applied. */
 enum api_action propose(struct api_call *call, const struct sm_command *command, size_t bytes_size);
 
+/* Whether the caller may run the command at call->root. It does not deny the request; propose() does that. */
+bool propose_is_authorized(const struct api_call *call, const struct sm_command *command);
+
 /* Whether call->root has a recorded result for the request's Idempotency-Key. */
 bool propose_is_retry(const struct api_call *call);
 

@@ -215,8 +215,7 @@ static enum api_action rollback_begin(struct api_call *call, const struct node_v
         /* An unknown version is rejected by the state machine, after the authorization. */
         command.app_control.number = needs_plan ? it.target.number : UINT64_MAX;
     }
-    if (!access_may_do(call->access, call->root, &command)) {
-        rk_buf_reset(&call->access->why); /* propose() denies it again, for the audit log */
+    if (!propose_is_authorized(call, &command)) {
         needs_plan = false;
     }
     if (!needs_plan || propose_is_retry(call) || rollback_plan(&it, node, response)) {

@@ -270,9 +270,8 @@ static enum api_action definition_propose(struct api_call *call,
     if (call->parameters.dry_run && !app_redefinition_may_try(call, definition)) {
         return API_RESPOND;
     }
-    if (!call->parameters.dry_run && !access_may_do(call->access, call->root, &command)) {
-        rk_buf_reset(&call->access->why); /* propose() denies it again, for the audit log */
-    } else if (!definition_try(call, definition, response)) {
+    if ((call->parameters.dry_run || propose_is_authorized(call, &command)) &&
+        !definition_try(call, definition, response)) {
         return API_RESPOND;
     }
     return propose(call, &command, (size_t)definition->name.size + record.size);

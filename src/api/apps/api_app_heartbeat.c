@@ -132,12 +132,9 @@ static enum api_action form_propose(const struct heartbeat_form *form, const str
     struct sm_heartbeat_match match;
 
     sm_heartbeat_match(call->root, beat, &match);
-    if (match.needs_registration && access_may_do(call->access, call->root, &command) &&
+    if (match.needs_registration && propose_is_authorized(call, &command) &&
         !heartbeat_registration_encode(form, node, match.app.definition.service, registration)) {
         return API_RESPOND;
-    }
-    if (call->access != NULL) {
-        rk_buf_reset(&call->access->why); /* propose() repeats a denial */
     }
     command.heartbeat.registration = rk_buf_bytes(registration);
     call->token = NULL; /* a retry must also renew the TTL */

@@ -1,8 +1,8 @@
 #include "api/catalog/replacement.h"
 
-#include "api/access.h"
 #include "api/caller.h"
 #include "api/extra.h"
+#include "api/propose.h"
 #include "api/warning.h"
 #include "base/equal.h"
 #include "base/net/origin.h"
@@ -55,8 +55,7 @@ bool replacement_warn(struct api_call *call, const struct registration *registra
         return true;
     }
     /* A warning would reveal the instance to a caller who may not replace it. */
-    if (!access_may_do(call->access, call->root, command)) {
-        call->access->why.size = 0; /* propose() gives the reason */
+    if (!propose_is_authorized(call, command)) {
         return true;
     }
     /* This node may not have applied the old instance's deregistration. */

@@ -2,7 +2,6 @@
 
 #include <inttypes.h>
 
-#include "api/access.h"
 #include "api/answer.h"
 #include "api/conditions.h"
 #include "api/kv/kv_etag.h"
@@ -17,11 +16,7 @@
 static bool skips_key(struct api_call *call, const struct sm_command *command)
 {
     call->is_derived = true;
-    if (access_may_do(call->access, call->root, command)) {
-        return propose_is_retry(call);
-    }
-    call->access->why.size = 0; /* propose() gives the reason */
-    return true;
+    return !propose_is_authorized(call, command) || propose_is_retry(call);
 }
 
 bool kv_derived_skip_put(struct api_call *call)

@@ -154,16 +154,6 @@ static void too_large_respond(const struct sm_command *command, struct http_resp
                     : "Transaction is too large to validate. Use smaller transactions");
 }
 
-/* A violation would reveal the schema to a caller who may not write the key. */
-static bool is_authorized(const struct api_call *call, const struct sm_command *command)
-{
-    if (access_may_do(call->access, call->root, command)) {
-        return true;
-    }
-    call->access->why.size = 0; /* propose() gives the reason */
-    return false;
-}
-
 /* ---- lost line breaks ---- */
 
 #define ONE_COMMENT "the whole value is one comment: " LINE_BREAKS_HINT
@@ -296,7 +286,7 @@ static enum api_action apps_propose(struct api_call *call, const struct sm_comma
     struct app_verdict verdict;
 
     app_guard_collect(call->root, command, &changes);
-    if (changes.count == 0 || propose_is_retry(call) || !is_authorized(call, command)) {
+    if (changes.count == 0 || propose_is_retry(call) || !propose_is_authorized(call, command)) {
         app_changes_done(&changes);
         return propose(call, command, bytes_size);
     }
@@ -326,7 +316,8 @@ enum api_action validator_propose(struct api_call *call, const struct sm_command
     struct write_validation write;
     const enum line_breaks_loss loss = line_breaks_loss(call);
 
-    if (loss != LINE_BREAKS_NO_LOSS && !propose_is_retry(call) && is_authorized(call, command)) {
+    if (loss != LINE_BREAKS_NO_LOSS && !propose_is_retry(call) &&
+        propose_is_authorized(call, command)) {
         /* This node may not have applied the definition or the deletion of an app. */
         if (api_waits_for_refresh(call)) {
             return API_READ;
@@ -337,7 +328,8 @@ enum api_action validator_propose(struct api_call *call, const struct sm_command
         }
         warning_add(call, ONE_COMMENT);
     }
-    if (call->root->schemas == NULL || !is_authorized(call, command)) {
+    /* A violation would reveal the schema to a caller who may not write the key. */
+    if (call->root->schemas == NULL || !propose_is_authorized(call, command)) {
         return apps_propose(call, command, bytes_size, WRITE_STEPS, response);
     }
     write.steps = WRITE_STEPS;
