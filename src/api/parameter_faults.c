@@ -124,6 +124,11 @@ bool parameters_check(const struct api_call *call, parameter_set which,
     } else {
         respond_out_of_range(first, value, response);
     }
+    /* Consul's text names only the value, which identifies no parameter if it is empty. */
+    if (faults[first].say == respond_bad_number && *value == '\0') {
+        rk_buf_printf(&response->body, " (?%s is empty; give it a whole number)",
+                      parameter_name(first));
+    }
     if (parameter_is_duration[first]) {
         (void)duration_hints_append(extra_bytes(value), &response->body);
     }

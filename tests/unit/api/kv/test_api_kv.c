@@ -167,7 +167,12 @@ START_TEST(case_19_bad_numbers_are_500_with_the_text_of_go)
            "strconv.ParseUint: parsing \"-1\": invalid syntax");
     ck_assert_str_eq(header("X-Raftkv-Outcome"), "not-done");
     expect("PUT", "/v1/kv/k?cas=x", "", 500, "strconv.ParseUint: parsing \"x\": invalid syntax");
-    expect("PUT", "/v1/kv/k?cas=", "", 500, "strconv.ParseUint: parsing \"\": invalid syntax");
+    expect(
+        "PUT", "/v1/kv/k?cas=", "", 500,
+        "strconv.ParseUint: parsing \"\": invalid syntax (?cas is empty; give it a whole number)");
+    expect("PUT", "/v1/kv/k?cas=1&flags", "", 500,
+           "strconv.ParseUint: parsing \"\": invalid syntax (?flags is empty; give it a whole "
+           "number)");
     expect("PUT", "/v1/kv/k?flags=18446744073709551616", "", 500,
            "strconv.ParseUint: parsing \"18446744073709551616\": value out of range");
     expect("DELETE", "/v1/kv/k?cas=%22%0a%c3", "", 500,
