@@ -127,7 +127,8 @@ info:
     A path that is unknown only because of extra slashes or the segments `.` and `..`, such as `//v1/kv/a`, is
     redirected to the correct path. The status is 301 for `GET` and `HEAD`. Other methods get 308, so that the client
     repeats the method and the body. A key or name at the end of the path is never changed: `/v1/kv/a//b` names the key
-    `a//b`. If such a key has a `.` or `..` segment, the path gets status 400 instead of a redirect.
+    `a//b`. If such a key has a `.` or `..` segment, the path gets status 400 instead of a redirect. The `Location`
+    is an absolute path, so a proxy that adds a path prefix must rewrite it.
 
     For compatibility with old Consul clients, the following operations under `/v1/agent` also accept `GET`:
     `check/pass`, `check/warn`, `check/fail`, `check/deregister`, `service/deregister`, `join` and `force-leave`. To
@@ -5497,6 +5498,68 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/ClientLoads"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "500":
+          $ref: "#/components/responses/OtherDatacenter"
+
+  /v1/status/settings:
+    get:
+      tags: [status]
+      operationId: statusSettings
+      summary: Read this node's settings
+      description: |
+        RaftKV extension. Returns the settings with which the node started, for a bug report. Tokens, paths and lists read
+        only `(set)` or an empty string. The node does not need a leader. With ACLs, it needs `operator:read`.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The value of each setting, keyed by its name.
+          content:
+            application/json:
+              schema:
+                type: object
+                additionalProperties:
+                  type: string
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "500":
+          $ref: "#/components/responses/OtherDatacenter"
+
+  /v1/status/log:
+    get:
+      tags: [status]
+      operationId: statusLog
+      summary: Read this node's recent log
+      description: |
+        RaftKV extension. Returns the last 128 KiB of the node's log, for a bug report. The lines are kept in memory, so a
+        restart clears them. Debug lines and audit records are left out. Fields that could contain stored data, secrets,
+        paths, or the names of apps and services read `(omitted)`. The node does not need a leader. With ACLs, it needs
+        `operator:read`.
+      parameters:
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The lines in logfmt, oldest first.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [lines]
+                properties:
+                  lines:
+                    type: array
+                    items:
+                      type: string
         "400":
           $ref: "#/components/responses/BadRead"
         "403":

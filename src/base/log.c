@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/log_line.h"
 #include "base/log_queue.h"
+#include "base/log_recent.h"
 #include "base/log_tap.h"
 #include "base/thread.h"
 
@@ -247,6 +248,7 @@ void rk_log_write(enum rk_log_level level, const char *subsystem, const char *ev
 
     if (stderr_wants(level)) {
         rk_log_write_untapped(level, subsystem, event, fields);
+        log_recent_write(level, subsystem, event, fields);
     }
     if (log_taps_want(level)) {
         log_taps_write(level, subsystem, event, fields);

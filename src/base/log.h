@@ -6,6 +6,7 @@
  * If a node name is set, self=<name> follows the level. Event names are snake_case identifiers, for grep.
  * Values are escaped and truncated to 256 bytes. A line takes one write(2) and at most 4096 bytes; fields
  * that do not fit are omitted. Never log clients' keys or values above the debug level.
+ * A text field reaches bug reports only if log_recent.c lists it.
  * Levels: error (an operator must act), warn (degraded), info (role, membership, lifecycle), debug (per
  * message).
  *

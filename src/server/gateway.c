@@ -12,6 +12,7 @@
 #include "base/min.h"
 #include "server/gateway_internal.h"
 #include "server/read_summaries.h"
+#include "server/shown_settings.h"
 
 enum {
     JITTER_SHARE = 16, /* at most this part of a wait is added to it */
@@ -544,6 +545,8 @@ struct gateway *gateway_new(const struct options *options, struct node *node,
     gateway->api_options = *node_api_options(node);
     gateway->api_options.client_loads =
         client_loads_new(options->http_threads, rk_random_u64(), rk_monotonic_us());
+    gateway->api_options.settings = options;
+    gateway->api_options.settings_render = shown_settings_render;
     gateway->memory_share = gateway_held_memory_share(options);
     gateway->jwks = jwks_cache_new(&jwks_default_timing);
     gateway->loops_count = options->http_threads;

@@ -182,7 +182,8 @@ class Tour:
 
     def status(self):
         self.get("status/node", "status/stages", "agent/metrics", "agent/metrics?format=prometheus",
-                 "status/clients", "agent/version", "operator/usage", "operator/autopilot/state")
+                 "agent/version", "operator/usage", "operator/autopilot/state")
+        self.get("status/clients", "status/settings", "status/log")
         self.send("PUT", "agent/reencrypt", status=400)
         self.send("PUT", "operator/autopilot/configuration", {"CleanupDeadServers": False})
 

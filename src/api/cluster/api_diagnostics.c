@@ -4,6 +4,7 @@
 #include "api/cluster/client_load.h"
 #include "api/router.h"
 #include "base/clock.h"
+#include "base/log_recent.h"
 #include "base/utf8.h"
 
 enum { TOKEN_NAME_SIZE_MAX = 256 };
@@ -80,11 +81,62 @@ static enum api_action clients_begin(struct api_call *call, const struct node_vi
     return API_RESPOND;
 }
 
+static enum api_action settings_begin(struct api_call *call, const struct node_view *node,
+                                      struct http_response *response)
+{
+    struct rk_json json;
+
+    (void)node;
+    answer_json_begin(call, response, &json);
+    if (call->options->settings_render != NULL) {
+        call->options->settings_render(call->options->settings, &json);
+    } else {
+        rk_json_object_begin(&json);
+        rk_json_object_end(&json);
+    }
+    return API_RESPOND;
+}
+
+static enum api_action log_begin(struct api_call *call, const struct node_view *node,
+                                 struct http_response *response)
+{
+    struct rk_json json;
+    struct rk_buf text;
+
+    (void)node;
+    rk_buf_init(&text, LOG_RECENT_SIZE);
+    log_recent_read(&text);
+    answer_json_begin(call, response, &json);
+    rk_json_object_begin(&json);
+    rk_json_name(&json, "lines");
+    rk_json_array_begin(&json);
+    for (uint32_t start = 0, end = 0; end < text.size; end++) {
+        if (text.data[end] == '\n') {
+            rk_json_bytes(&json, (struct rk_bytes){.data = text.data + start, .size = end - start});
+            start = end + 1;
+        }
+    }
+    rk_json_array_end(&json);
+    rk_json_object_end(&json);
+    rk_buf_done(&text);
+    return API_RESPOND;
+}
+
 const struct api_route diagnostics_routes[] = {
     {.method = HTTP_GET,
      .path = "/v1/status/clients",
      .needs = NEEDS(OPERATOR, READ),
      .parameters = PARAMETERS_LOCAL | PARAMETER(pretty),
      .begin = clients_begin},
+    {.method = HTTP_GET,
+     .path = "/v1/status/settings",
+     .needs = NEEDS(OPERATOR, READ),
+     .parameters = PARAMETERS_LOCAL | PARAMETER(pretty),
+     .begin = settings_begin},
+    {.method = HTTP_GET,
+     .path = "/v1/status/log",
+     .needs = NEEDS(OPERATOR, READ),
+     .parameters = PARAMETERS_LOCAL | PARAMETER(pretty),
+     .begin = log_begin},
     {.path = NULL},
 };
