@@ -88,7 +88,8 @@ static void append_escaped(struct rk_buf *url, struct rk_bytes text)
     }
 }
 
-/* The location starts with the path of a route, so it cannot name another host. After a 301, clients repeat a
+/* The location starts with the path of a route, so it cannot name another host. A relative one would keep a proxy's
+ * prefix, but Python's urljoin() drops empty segments from it, and would turn the key a//b into a/b. After a 301, clients repeat a
  * write as a GET and report success, so only reads get that status. */
 static void respond(enum http_method method, struct rk_bytes path, struct rk_bytes query,
                     struct http_response *response)
