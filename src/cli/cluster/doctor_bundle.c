@@ -15,20 +15,18 @@ enum { FORMAT = 1, TIMEOUT_MS = 5000, INDENT = 2 };
 /* These functions return a new reference, or NULL if the response is not what the route should send. */
 typedef json_t *part_reader(struct rk_bytes body);
 
-static json_t *object_read(struct rk_bytes body)
+static json_t *document_read(struct rk_bytes body)
 {
-    json_t *object = json_loadb((const char *)body.data, body.size, 0, NULL);
+    const char *text = (const char *)body.data;
+    json_t *document = json_loadb(text, body.size, 0, NULL);
 
-    if (!json_is_object(object)) {
-        json_decref(object);
-        return NULL;
-    }
-    return object;
+    /* Jansson rejects integers from 2^63. */
+    return document != NULL ? document : json_loadb(text, body.size, JSON_DECODE_INT_AS_REAL, NULL);
 }
 
 static json_t *clients_read(struct rk_bytes body)
 {
-    json_t *object = object_read(body);
+    json_t *object = document_read(body);
     const json_t *clients = json_object_get(object, "clients");
 
     for (size_t i = 0; i < json_array_size(clients); i++) {
@@ -91,13 +89,13 @@ static const struct part {
     const char *path;
     part_reader *read;
 } parts[] = {
-    {"status", "/v1/status/node", object_read},
-    {"membership", "/v1/cluster/members", object_read},
-    {"settings", "/v1/status/settings", object_read},
-    {"stages", "/v1/status/stages", object_read},
+    {"status", "/v1/status/node", document_read},
+    {"membership", "/v1/cluster/members", document_read},
+    {"settings", "/v1/status/settings", document_read},
+    {"stages", "/v1/status/stages", document_read},
     {"clients", "/v1/status/clients", clients_read},
     {"metrics", "/metrics", metrics_read},
-    {"log", "/v1/status/log", object_read},
+    {"log", "/v1/status/log", document_read},
 };
 
 /* --- collecting --- */
@@ -109,6 +107,14 @@ struct bundle {
     json_t *missing;
     bool is_unreachable[SURVEY_ROWS_MAX];
 };
+
+/* A node in --addr that has not responded has no name. */
+static const char *name_at(const struct bundle *bundle, uint32_t place)
+{
+    const struct survey_row *row = &bundle->survey->rows[place];
+
+    return row->name[0] != '\0' ? row->name : row->client_address;
+}
 
 static void missing_add(const struct bundle *bundle, const char *member, const char *part,
                         const char *reason)
@@ -138,7 +144,7 @@ static void failure_add(const struct bundle *bundle, const char *member, const c
 static void response_take(struct bundle *bundle, uint32_t place, const struct part *part,
                           const struct client_response *response)
 {
-    const char *name = bundle->survey->rows[place].name;
+    const char *name = name_at(bundle, place);
 
     if (response->status == 0) {
         /* A member that is down should cost only one timeout. */
@@ -187,9 +193,8 @@ static json_t *bundle_collect(struct bundle *bundle, const char *findings_text)
         missing_add(bundle, "", "members", SURVEY_INCOMPLETE);
     }
     for (uint32_t i = 0; i < bundle->survey->rows_count; i++) {
-        (void)json_array_append_new(
-            bundle->members,
-            json_pack("{s:o?}", "name", json_string(bundle->survey->rows[i].name)));
+        (void)json_array_append_new(bundle->members,
+                                    json_pack("{s:o?}", "name", json_string(name_at(bundle, i))));
     }
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
         part_collect(bundle, &parts[i]);
