@@ -6,7 +6,6 @@
 #include "api/answer.h"
 #include "api/extra.h"
 #include "apps/json.h"
-#include "base/ascii.h"
 #include "base/net/http_status.h"
 #include "schema/pointer.h"
 #include "settings/patch.h"
@@ -30,42 +29,6 @@ bool setting_pointer_check(const struct api_call *call, struct http_response *re
     return is_valid;
 }
 
-/* Returns NULL, or why JSON cannot represent the node. YAML has several spellings for each scalar. */
-static const char *node_write(struct rk_buf *out, const struct document_node *node,
-                              struct schema_budget *budget)
-{
-    const bool is_array = node->kind == DOCUMENT_ARRAY;
-    const char *fault = NULL;
-
-    switch (node->kind) {
-    case DOCUMENT_NULL:
-        rk_buf_append_text(out, "null");
-        return NULL;
-    case DOCUMENT_BOOLEAN:
-        rk_buf_append_text(out, rk_ascii_lower(*node->text.data) == 't' ? "true" : "false");
-        return NULL;
-    case DOCUMENT_NUMBER:
-        return app_json_number(out, node->text, budget);
-    case DOCUMENT_STRING:
-        app_json_string(out, node->text);
-        return NULL;
-    case DOCUMENT_ARRAY:
-    case DOCUMENT_OBJECT:
-        break;
-    }
-    rk_buf_append_byte(out, is_array ? '[' : '{');
-    for (uint32_t i = 0; i < node->count && fault == NULL && !out->overflowed; i++) {
-        rk_buf_append_text(out, i > 0 ? "," : "");
-        if (!is_array) {
-            app_json_string(out, node->members[i].key.text);
-            rk_buf_append_byte(out, ':');
-        }
-        fault = node_write(out, is_array ? &node->items[i] : &node->members[i].value, budget);
-    }
-    rk_buf_append_byte(out, is_array ? ']' : '}');
-    return fault;
-}
-
 static void node_render(const struct api_call *call, const struct document_node *node,
                         struct http_response *response)
 {
@@ -75,7 +38,7 @@ static void node_render(const struct api_call *call, const struct document_node 
         answer_raw(response, node->text);
         return;
     }
-    const char *fault = node_write(&response->body, node, &budget);
+    const char *fault = app_json_convert(&response->body, node, &budget);
     if (fault == NULL && !response->body.overflowed) {
         http_response_header_static(response, "Content-Type", "application/json");
         return;

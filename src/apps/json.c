@@ -1,5 +1,6 @@
 #include "apps/json.h"
 
+#include "base/ascii.h"
 #include "schema/number.h"
 #include "schema/text.h"
 #include "settings/quote.h"
@@ -75,29 +76,50 @@ const char *app_json_number(struct rk_buf *out, struct rk_bytes text, struct sch
     return problem;
 }
 
-void app_json_node(struct rk_buf *out, const struct document_node *node)
+/* Without a budget, the scalars are known to be JSON already. YAML has several spellings for each. */
+static const char *scalar_write(struct rk_buf *out, const struct document_node *node,
+                                struct schema_budget *budget)
 {
-    const bool is_array = node->kind == DOCUMENT_ARRAY;
-
     if (node->kind == DOCUMENT_STRING) {
         app_json_string(out, node->text);
-        return;
-    }
-    if (!is_array && node->kind != DOCUMENT_OBJECT) {
+    } else if (budget == NULL) {
         rk_buf_append(out, node->text.data, node->text.size);
-        return;
+    } else if (node->kind == DOCUMENT_NUMBER) {
+        return app_json_number(out, node->text, budget);
+    } else if (node->kind == DOCUMENT_NULL) {
+        rk_buf_append_text(out, "null");
+    } else {
+        rk_buf_append_text(out, rk_ascii_lower(*node->text.data) == 't' ? "true" : "false");
+    }
+    return NULL;
+}
+
+const char *app_json_convert(struct rk_buf *out, const struct document_node *node,
+                             struct schema_budget *budget)
+{
+    const bool is_array = node->kind == DOCUMENT_ARRAY;
+    const char *fault = NULL;
+
+    if (!is_array && node->kind != DOCUMENT_OBJECT) {
+        return scalar_write(out, node, budget);
     }
     rk_buf_append_byte(out, is_array ? '[' : '{');
     /* A tree that shares its nodes can be far larger than the buffer. */
-    for (uint32_t i = 0; i < node->count && !out->overflowed; i++) {
+    for (uint32_t i = 0; i < node->count && fault == NULL && !out->overflowed; i++) {
         rk_buf_append_text(out, i > 0 ? "," : "");
         if (!is_array) {
             app_json_string(out, node->members[i].key.text);
             rk_buf_append_byte(out, ':');
         }
-        app_json_node(out, is_array ? &node->items[i] : &node->members[i].value);
+        fault = app_json_convert(out, is_array ? &node->items[i] : &node->members[i].value, budget);
     }
     rk_buf_append_byte(out, is_array ? ']' : '}');
+    return fault;
+}
+
+void app_json_node(struct rk_buf *out, const struct document_node *node)
+{
+    (void)app_json_convert(out, node, NULL);
 }
 
 bool app_json_is_sorted(const struct document_node *node)

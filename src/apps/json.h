@@ -19,6 +19,9 @@ static inline int app_name_compare(struct rk_bytes a, struct rk_bytes b)
 void app_json_string(struct rk_buf *out, struct rk_bytes text);
 /* Writes a JSON or YAML number without losing a digit. Returns NULL, or why it cannot; it then writes nothing. */
 const char *app_json_number(struct rk_buf *out, struct rk_bytes text, struct schema_budget *budget);
+/* Writes a node that may have been parsed from YAML. Returns NULL, or why JSON cannot represent it. */
+const char *app_json_convert(struct rk_buf *out, const struct document_node *node,
+                             struct schema_budget *budget);
 /* `node` was parsed from JSON. */
 void app_json_node(struct rk_buf *out, const struct document_node *node);
 
