@@ -316,8 +316,10 @@ static bool is_denied_as_secret(const struct acl_rights *rights, struct rk_bytes
                                                    : acl_allows(&broad, ACL_KEY, key, level);
 }
 
-bool acl_refuse(const struct acl_rights *rights, enum acl_resource resource, struct rk_bytes name,
-                enum acl_level level, struct rk_buf *why)
+/* `scope` follows the name, and explains what the missing rule must cover. */
+static bool refuse(const struct acl_rights *rights, enum acl_resource resource,
+                   struct rk_bytes name, enum acl_level level, const char *scope,
+                   struct rk_buf *why)
 {
     char accessor[RK_UUID_TEXT_SIZE];
     const char *const parts[] = {"Permission denied: token with AccessorID '",
@@ -336,12 +338,39 @@ bool acl_refuse(const struct acl_rights *rights, enum acl_resource resource, str
         rk_buf_append_text(why, " on \"");
         rk_buf_append(why, name.data, name.size);
         rk_buf_append_text(why, "\"");
+        rk_buf_append_text(why, scope);
     }
     if (rights->has_too_many) {
         rk_buf_append_text(why, ": the token and its roles have more than 128 policies");
     } else if (resource == ACL_KEY && secret_prefixes_overlap(rights->secrets, name) &&
                is_denied_as_secret(rights, name, level)) {
         rk_buf_append_text(why, ": secret keys need a rule at or below their secret prefix");
+    } else if (best_match(rights, resource, name, false).level == ACL_DENY) {
+        rk_buf_append_text(why, ": a deny rule for it overrides any grant");
     }
     return false;
+}
+
+bool acl_refuse(const struct acl_rights *rights, enum acl_resource resource, struct rk_bytes name,
+                enum acl_level level, struct rk_buf *why)
+{
+    return refuse(rights, resource, name, level, "", why);
+}
+
+bool acl_refuse_prefix(const struct acl_rights *rights, enum acl_resource resource,
+                       struct rk_bytes prefix, enum acl_level level, struct rk_buf *why)
+{
+    return refuse(rights, resource, prefix, level,
+                  " (this needs a prefix rule, and no rule below it may grant less)", why);
+}
+
+bool acl_refuse_id(const struct acl_rights *rights, enum acl_resource resource, struct rk_bytes id,
+                   enum acl_level level, struct rk_buf *why)
+{
+    const char *scope =
+        resource == ACL_SERVICE ? " (an ID: if it exists, the rule must name its service)"
+        : resource == ACL_QUERY ? " (if that is an ID, the rule must name its query)"
+                                : " (an ID: if it exists, the rule must name its node)";
+
+    return refuse(rights, resource, id, level, scope, why);
 }

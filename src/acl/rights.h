@@ -85,5 +85,11 @@ struct omap_cut acl_key_range_end(const struct acl_rights *rights, struct rk_byt
 /* Appends "Permission denied: ..."; returns false. */
 bool acl_refuse(const struct acl_rights *rights, enum acl_resource resource, struct rk_bytes name,
                 enum acl_level level, struct rk_buf *why);
+/* The same if the permission is needed on all names with the prefix. */
+bool acl_refuse_prefix(const struct acl_rights *rights, enum acl_resource resource,
+                       struct rk_bytes prefix, enum acl_level level, struct rk_buf *why);
+/* The same for an item that was requested by an ID, and whose name must stay hidden. It need not exist. */
+bool acl_refuse_id(const struct acl_rights *rights, enum acl_resource resource, struct rk_bytes id,
+                   enum acl_level level, struct rk_buf *why);
 
 #endif

@@ -378,13 +378,13 @@ bool access_may_look_up(struct api_access *access, enum acl_resource resource, s
 {
     return access == NULL ||
            acl_allows_some(&access->token.rights, resource, extra_bytes(NULL), ACL_READ) ||
-           acl_refuse(&access->token.rights, resource, id, ACL_READ, &access->why);
+           acl_refuse_id(&access->token.rights, resource, id, ACL_READ, &access->why);
 }
 
 bool access_may_read_all(struct api_access *access, struct rk_bytes prefix)
 {
     return shows_all(access, ACL_KEY, prefix) ||
-           acl_refuse(&access->token.rights, ACL_KEY, prefix, ACL_READ, &access->why);
+           acl_refuse_prefix(&access->token.rights, ACL_KEY, prefix, ACL_READ, &access->why);
 }
 
 bool access_may_do(struct api_access *access, const struct sm_root *root,

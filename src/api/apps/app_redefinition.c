@@ -77,7 +77,8 @@ bool app_redefinition_may_try(const struct api_call *call,
     for (uint32_t i = 0; i < definition->layers.count; i++) {
         const struct rk_bytes layer = definition->layers.items[i].name;
         if (!app_access_reads_layer(access, layer)) {
-            return acl_refuse(&access->token.rights, ACL_KEY, layer, ACL_READ, &access->why);
+            return (sm_app_layer_is_folder(layer) ? acl_refuse_prefix : acl_refuse)(
+                &access->token.rights, ACL_KEY, layer, ACL_READ, &access->why);
         }
     }
     return true;

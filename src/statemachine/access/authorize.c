@@ -18,8 +18,9 @@ bool sm_authorize_found(const struct sm_authorizer *auth, enum acl_resource reso
     if (acl_allows(auth->rights, resource, name, level)) {
         return true;
     }
-    const bool is_shown = acl_allows(auth->rights, resource, name, ACL_READ);
-    return acl_refuse(auth->rights, resource, is_shown ? name : asked, level, auth->why);
+    return acl_allows(auth->rights, resource, name, ACL_READ)
+               ? acl_refuse(auth->rights, resource, name, level, auth->why)
+               : acl_refuse_id(auth->rights, resource, asked, level, auth->why);
 }
 
 bool sm_authorize_unknown(const struct sm_authorizer *auth, enum acl_resource resource,
@@ -29,7 +30,7 @@ bool sm_authorize_unknown(const struct sm_authorizer *auth, enum acl_resource re
 
     return acl_allows_some(auth->rights, resource, nothing, ACL_WRITE) ||
            (resource == ACL_SERVICE && acl_app_identity_next(auth->rights, &cursor)) ||
-           acl_refuse(auth->rights, resource, id, ACL_WRITE, auth->why);
+           acl_refuse_id(auth->rights, resource, id, ACL_WRITE, auth->why);
 }
 
 bool sm_authorize_write(const struct sm_authorizer *auth, enum acl_resource resource,
@@ -42,7 +43,7 @@ bool sm_authorize_write_all(const struct sm_authorizer *auth, enum acl_resource 
                             struct rk_bytes prefix)
 {
     return acl_allows_all(auth->rights, resource, prefix, ACL_WRITE) ||
-           acl_refuse(auth->rights, resource, prefix, ACL_WRITE, auth->why);
+           acl_refuse_prefix(auth->rights, resource, prefix, ACL_WRITE, auth->why);
 }
 
 bool sm_authorize_write_keys(const struct sm_authorizer *auth, struct rk_bytes key, bool is_prefix)

@@ -11,7 +11,8 @@
 #include "statemachine/catalog.h"
 #include "statemachine/lookup.h"
 
-static bool authorize_service(const struct sm_authorizer *auth, struct rk_bytes asked,
+/* `asked` is the ID in the request, or NULL if the request names the service. */
+static bool authorize_service(const struct sm_authorizer *auth, const struct rk_bytes *asked,
                               const struct registry_record *service, enum acl_level level)
 {
     const struct rk_bytes name = registry_text(service, REGISTRY_SERVICE_NAME);
@@ -20,8 +21,10 @@ static bool authorize_service(const struct sm_authorizer *auth, struct rk_bytes 
         sm_app_identity_has_service(auth->root, auth->rights, name)) {
         return true;
     }
-    (void)sm_authorize_found(auth, ACL_SERVICE, name, asked, level);
-    if (rk_bytes_equal(name, asked)) { /* otherwise it would reveal the service of a hidden ID */
+    (void)(asked == NULL ? sm_authorize_name(auth, ACL_SERVICE, name, level)
+                         : sm_authorize_found(auth, ACL_SERVICE, name, *asked, level));
+    /* For any other ID, the explanation would reveal its service. */
+    if (asked == NULL || rk_bytes_equal(name, *asked)) {
         sm_app_identity_explain(auth->root, auth->rights, name, auth->why);
     }
     return false;
@@ -45,7 +48,7 @@ static bool authorize_record(const struct sm_authorizer *auth, struct rk_bytes n
     struct registry_item item;
 
     if (record->kind == REGISTRY_SERVICE) {
-        return authorize_service(auth, asked, record, level);
+        return authorize_service(auth, &asked, record, level);
     }
     const struct rk_bytes instance = registry_text(record, REGISTRY_CHECK_SERVICE_ID);
     if (record->kind == REGISTRY_NODE || instance.size == 0) {
@@ -53,7 +56,7 @@ static bool authorize_record(const struct sm_authorizer *auth, struct rk_bytes n
     }
     if (registry_get(&auth->root->registry, REGISTRY_SERVICE, node, instance, &item)) {
         return is_moved_by_its_app(auth, &item) ||
-               authorize_service(auth, asked, &item.record, level);
+               authorize_service(auth, &asked, &item.record, level);
     }
     return level == ACL_READ || sm_authorize_unknown(auth, ACL_SERVICE, asked);
 }
@@ -110,7 +113,7 @@ static bool authorize_all_services(const struct sm_authorizer *auth, struct rk_b
                                    enum acl_level level)
 {
     return acl_allows_all(auth->rights, ACL_SERVICE, REGISTRY_BYTES(""), level) ||
-           acl_refuse(auth->rights, ACL_SERVICE, asked, level, auth->why);
+           acl_refuse_id(auth->rights, ACL_SERVICE, asked, level, auth->why);
 }
 
 /* A maintenance check attached to anything but the instance in its ID would obstruct a later instance with
@@ -169,9 +172,9 @@ static bool authorize_put(const struct sm_authorizer *auth, enum registry_kind k
     if (!registry_record_read(kind, bytes, &record)) {
         return false;
     }
-    const struct rk_bytes asked = registry_text(
-        &record, kind == REGISTRY_SERVICE ? REGISTRY_SERVICE_NAME : REGISTRY_CHECK_SERVICE_ID);
-    return authorize_record(auth, node, asked, &record, ACL_WRITE) &&
+    const struct rk_bytes asked = registry_text(&record, REGISTRY_CHECK_SERVICE_ID);
+    return (kind == REGISTRY_SERVICE ? authorize_service(auth, NULL, &record, ACL_WRITE)
+                                     : authorize_record(auth, node, asked, &record, ACL_WRITE)) &&
            authorize_stored(auth, kind, node, id, ACL_WRITE) &&
            (kind != REGISTRY_CHECK ||
             (authorize_reserved_id(auth, node, id) && authorize_maintenance(auth, id, &record) &&

@@ -175,7 +175,8 @@ static bool set_authorize(const struct sm_authorizer *auth, const struct sm_comm
                                "Permission denied: the app has changed during the request");
             return false;
         }
-        return acl_refuse(auth->rights, ACL_KEY, layer, ACL_READ, auth->why);
+        return (sm_app_layer_is_folder(layer) ? acl_refuse_prefix : acl_refuse)(
+            auth->rights, ACL_KEY, layer, ACL_READ, auth->why);
     }
     return true;
 }

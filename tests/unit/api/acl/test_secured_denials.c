@@ -70,10 +70,47 @@ START_TEST(a_hidden_app_does_not_reveal_its_service)
 }
 END_TEST
 
+#define ID_HINT     "(an ID: if it exists, the rule must name its service)"
+#define PREFIX_HINT "(this needs a prefix rule, and no rule below it may grant less)"
+
+/* Granting the quoted name would not help in these cases, except for those without a hint. */
+static const struct {
+    const char *request;
+    const char *body;
+    const char *rules;
+    const char *hint; /* what follows the quoted name */
+} hints[] = {
+    {"PUT agent/service/register?node=box", "{'Name':'web'}", "", ""},
+    {"PUT agent/service/deregister/i?node=box", "", RULE("service", "till", "read"), ""},
+    {"PUT agent/service/deregister/i?node=box", "", "", " " ID_HINT},
+    {"PUT agent/service/deregister/none?node=box", "", "", " " ID_HINT},
+    {"GET agent/service/i?node=box", "", "", " " ID_HINT},
+    {"PUT agent/service/register?node=box", "{'Name':'web','ID':'i'}",
+     RULE("service", "web", "write"), " " ID_HINT},
+    {"PUT session/destroy/" ANONYMOUS_ID, "", "",
+     " (an ID: if it exists, the rule must name its node)"},
+    {"DELETE kv/a/?recurse", "", RULE("key", "a/", "write"), " " PREFIX_HINT},
+    {"GET history/revert/a/?recurse&to=1", "", RULE("key", "a/", "write"), " " PREFIX_HINT},
+    {"PUT apps/definition/b", "{'Layers':[{'Name':'a/'}]}", RULE("app", "b", "write"),
+     " " PREFIX_HINT},
+    {"PUT kv/a", "", RULE("key_prefix", "", "deny"), ""},
+    {"PUT kv/a", "", RULE("key", "a", "deny"), ": a deny rule for it overrides any grant"},
+};
+
+START_TEST(a_denial_explains_a_name_that_no_plain_rule_satisfies)
+{
+    secured_expect(secured_token(hints[_i].rules).text, hints[_i].request, hints[_i].body, 403,
+                   "lacks permission");
+    ck_assert_str_eq(strrchr(secured.body, '"') + 1, hints[_i].hint);
+}
+END_TEST
+
 TEST_SUITE(secured_denials)
 {
     tcase_add_checked_fixture(tcase, setup, secured_close);
     tcase_add_loop_test(tcase, granting_what_a_denial_names_ends_it, 0,
                         sizeof(cases) / sizeof(cases[0]));
     tcase_add_loop_test(tcase, a_hidden_app_does_not_reveal_its_service, 0, 2);
+    tcase_add_loop_test(tcase, a_denial_explains_a_name_that_no_plain_rule_satisfies, 0,
+                        sizeof(hints) / sizeof(hints[0]));
 }
