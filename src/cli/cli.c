@@ -8,6 +8,7 @@
 #include "base/heap.h"
 #include "cli/auto_login.h"
 #include "cli/commands.h"
+#include "cli/defaults.h"
 #include "cli/flags.h"
 #include "cli/help.h"
 #include "cli/output.h"
@@ -140,9 +141,17 @@ static enum cli_exit command_run(struct cli *cli, const char *addr, struct args 
     if (!command_resolve_flags(command, args, message, sizeof(message))) {
         return usage(cli, args, message, "");
     }
-    if (!args_list_contains(command->flags, ARGS_OFFLINE) &&
-        !credentials_load(cli, args, !args_list_contains(command->flags, ARGS_NO_TOKEN))) {
-        return CLI_USAGE;
+    if (!args_list_contains(command->flags, ARGS_OFFLINE)) {
+        static struct defaults defaults; /* the credentials point into it */
+        if (!defaults_load(args->addr != NULL ? args->addr : addr, &defaults)) {
+            return cli_fail(cli, CLI_USAGE, "RAFTKV_CLIENT_ENV: %s: %s", defaults.source,
+                            strerror(errno));
+        }
+        if (!credentials_load(cli, args, &defaults,
+                              !args_list_contains(command->flags, ARGS_NO_TOKEN))) {
+            return CLI_USAGE;
+        }
+        addr = addr != NULL && *addr != '\0' ? addr : defaults.addr;
     }
     if (args->encryption_key_file != NULL &&
         keyring_load(args->encryption_key_file, false, message, sizeof(message)) != RK_OK) {

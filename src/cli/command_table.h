@@ -163,6 +163,21 @@
       ARGS_LIST(ARGS_WAIT_ROLLOUT, ARGS_TIMEOUT, ARGS_STALE, ARGS_SHOW_SECRETS), cmd_app_status,   \
       "NAME [--wait [--timeout TIME] | --stale] [--show-secrets]",                                 \
       "Show the rollout of an app, and the version and health of each instance.")                  \
+    X("cluster", "init", 1, 1,                                                                     \
+      ARGS_LIST(ARGS_OFFLINE, ARGS_DIR, ARGS_DNS, ARGS_DAYS, ARGS_TIMEOUT), cmd_cluster_init,      \
+      "NAME=HOST[,HOST]... [--dns] [--dir DIR]",                                                   \
+      "Make this machine the first member of a new cluster, with TLS, ACLs, encryption, an audit " \
+      "log and backups.")                                                                          \
+    X("cluster", "invite", 0, 1,                                                                   \
+      ARGS_LIST(ARGS_OFFLINE, ARGS_DIR, ARGS_PRIVATE, ARGS_APP, ARGS_RENEW, ARGS_DAYS,             \
+                ARGS_TIMEOUT),                                                                     \
+      cmd_cluster_invite,                                                                          \
+      "{NAME=HOST[,HOST]... [--renew] | --app NAME} [--private DIR] [--dir DIR]",                  \
+      "Write an invitation that adds a member, replaces a dead one, renews a certificate, or "     \
+      "lets a machine run an app.")                                                                \
+    X("cluster", "join", 0, 0, ARGS_LIST(ARGS_OFFLINE, ARGS_DIR, ARGS_TIMEOUT), cmd_cluster_join,  \
+      "[--dir DIR] [--timeout TIME]",                                                              \
+      "Set this machine up from the invitation on standard input, and wait until it is a voter.")  \
     X("completion", NULL, 1, 1, ARGS_LIST(ARGS_OFFLINE), cmd_completion, "bash | zsh | fish",      \
       "Print a shell completion script for raftkv.")                                               \
     X("encryption", "init", 1, 1, ARGS_LIST(ARGS_OFFLINE), cmd_encryption_init, "FILE",            \

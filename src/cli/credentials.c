@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "cli/auto_login.h"
+#include "cli/defaults.h"
 #include "cli/input.h"
 #include "cli/output.h"
 
@@ -103,16 +104,31 @@ static bool login_load(struct cli *cli)
            auto_login_begin(cli, method, path);
 }
 
-bool credentials_load(struct cli *cli, const struct args *args, bool want_token)
+static struct setting setting_or(struct setting given, const char *value, const char *source)
 {
+    return given.value != NULL || *value == '\0' ? given : (struct setting){value, source};
+}
+
+bool credentials_load(struct cli *cli, const struct args *args, const struct defaults *defaults,
+                      bool want_token)
+{
+    /* An empty flag asks for no token, and a login for another one. */
+    const bool wants_default_token =
+        !args_has(args, ARGS_TOKEN, ARGS_TOKEN_FILE) &&
+        setting_find(NULL, NULL, "RAFTKV_LOGIN_METHOD").value == NULL &&
+        setting_find(NULL, NULL, "RAFTKV_LOGIN_FILE").value == NULL;
+    const struct setting ca =
+        setting_or(setting_find(args->ca, "--ca", "RAFTKV_CA"), defaults->ca, defaults->source);
     const struct setting token = setting_find(args->token, "--token", "RAFTKV_TOKEN");
-    const struct setting file = setting_find(args->token_file, "--token-file", "RAFTKV_TOKEN_FILE");
+    const struct setting file =
+        setting_or(setting_find(args->token_file, "--token-file", "RAFTKV_TOKEN_FILE"),
+                   wants_default_token ? defaults->token_file : "", defaults->source);
     /* Flags take precedence over environment variables, and then a token over a token file. */
     const bool want_file = args->token == NULL && (args->token_file != NULL || token.value == NULL);
     struct credentials *own = &cli->credentials;
 
     *own = (struct credentials){.ca = NULL};
-    if (!path_take(cli, setting_find(args->ca, "--ca", "RAFTKV_CA"), &own->ca) ||
+    if (!path_take(cli, ca, &own->ca) ||
         !path_take(cli, setting_find(args->cert, "--cert", "RAFTKV_CERT"), &own->cert) ||
         !path_take(cli, setting_find(args->key, "--key", "RAFTKV_KEY"), &own->key)) {
         return false;

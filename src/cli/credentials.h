@@ -20,11 +20,13 @@ struct credentials {
 };
 
 struct cli;
+struct defaults;
 
-/* Fills cli->credentials from flags or else RAFTKV_* variables; empty values count as unset. Returns false
- * if a file is unreadable, the token is malformed, or a key has no certificate. The error on cli->err
- * omits the token. */
-bool credentials_load(struct cli *cli, const struct args *args, bool want_token);
+/* Fills cli->credentials from flags, else from RAFTKV_* variables, else from `defaults`, which is borrowed. Empty
+ * values count as unset. Returns false if a file is unreadable, the token is malformed, or a key has no
+ * certificate. The error on cli->err omits the token. */
+bool credentials_load(struct cli *cli, const struct args *args, const struct defaults *defaults,
+                      bool want_token);
 
 /* The same for the Consul that `raftkv migrate consul` reads: from the --from-* flags, else from CONSUL_*. */
 bool credentials_load_source(const struct cli *cli, const struct args *args,

@@ -75,7 +75,9 @@
            "Copy even if the target's ACLs are not known to be as strict as the source's. Anyone " \
            "who can reach the target may then be able to read and change the data.")               \
     VALUE(APP, "app", "NAME", IDENTITIES, app_identities,                                          \
-          "Grant the permissions that the instances of the app NAME need. May be repeated.")       \
+          "Grant the permissions that the instances of the app NAME need. May be repeated.",       \
+          USES(IN("cluster invite",                                                                \
+                  "Invite a machine that only runs the app NAME, instead of a member.")))          \
     VALUE(AT, "at", "POINT", POINT, at,                                                            \
           "Read from the history, as of POINT: an index, an RFC 3339 time, or an age such as 1h.") \
     VALUE(BAKE, "bake", "TIME", NAME, bake,                                                        \
@@ -115,7 +117,9 @@
     VALUE(DATA_DIR, "data-dir", "DIR", DIRECTORY, data_dir, "Data directory of the stopped node.") \
     VALUE(DAYS, "days", "N", DAY_COUNT, days, "Validity period in days, from 1 to 36500.",         \
           .default_value = "730",                                                                  \
-          USES(IN("tls init", "Validity period in days, from 1 to 36500.",                         \
+          USES(IN("cluster", "Validity period of the node's certificate in days.",                 \
+                  .default_value = "730"),                                                         \
+               IN("tls init", "Validity period in days, from 1 to 36500.",                         \
                   .default_value = "3650")))                                                       \
     VALUE(DEBOUNCE, "debounce", "TIME", TIME, debounce_ms,                                         \
           "After a change, wait until nothing has changed for TIME. The total wait is limited to " \
@@ -125,11 +129,15 @@
     VALUE(DESCRIPTION, "description", "TEXT", UTF8, description,                                   \
           "Free-form description of the ACL object.")                                              \
     VALUE(DIR, "dir", "DIR", DIRECTORY, dir, NULL,                                                 \
-          USES(IN("kv export", "Write one file per key into DIR."),                                \
+          USES(IN("cluster",                                                                       \
+                  "Keep all files of this machine in DIR, and use neither root nor systemd."),     \
+               IN("kv export", "Write one file per key into DIR."),                                \
                IN("tls", "Directory that holds the CA and the certificates (default: the current " \
                          "directory).")))                                                          \
     VALUE(DISPLAY_NAME, "display-name", "TEXT", UTF8, display_name,                                \
           "Name on the sign-in button of the web UI.")                                             \
+    SWITCH(DNS, "dns",                                                                             \
+           "Serve DNS on port 8600 of this and all later members, and create its token.")          \
     VALUE(DRAIN, "drain", "TIME", TIME, drain_ms,                                                  \
           "Time for which the command keeps running after the instance has left discovery.",       \
           .default_value = "250ms", .minimum = "0s")                                               \
@@ -306,6 +314,8 @@
           USES(IN("login", "Local port to which the browser returns.", .default_value = "8550",    \
                   .ignores_zero = true)))                                                          \
     SWITCH(PRISTINE, "pristine", "Do not pass the existing environment variables to the command.") \
+    VALUE(PRIVATE, "private", "DIR", DIRECTORY, private_folder,                                    \
+          "Copy of the cluster's private folder (default: this machine's own).")                   \
     VALUE(PROBE_LISTEN, "probe-listen", "ADDRESS", LISTEN, probe_listen,                           \
           "Serve `/livez` and `/readyz` at ADDRESS, such as `:8081` or `127.0.0.1:8081`.")         \
     VALUE(PROFILE, "profile", "NAME", PROFILES, profiles,                                          \
@@ -320,6 +330,8 @@
           "Shell command that makes the program reload its files, instead of a restart. The "      \
           "version is rejected if it fails or exceeds `--validate-timeout`.",                      \
           .conflicts = ARGS_LIST(ARGS_SIGNAL, ARGS_JOB))                                           \
+    SWITCH(RENEW, "renew", "Only renew the certificate, without contacting the cluster.",          \
+           .conflicts = ARGS_LIST(ARGS_APP))                                                       \
     SWITCH(REQUIRE_KEYS, "require-keys",                                                           \
            "Treat a prefix without keys as an error: do not start or restart the command.")        \
     VALUE(ROLE, "role", "NAME", ROLES, roles,                                                      \
@@ -375,7 +387,10 @@
     VALUE(TAGS, "tags", "TAG,...", TEXT, tags,                                                     \
           "Comma-separated list of tags, as an alternative to repeating `--tag`.")                 \
     VALUE(TIMEOUT, "timeout", "TIME", TIME, timeout_ms, NULL,                                      \
-          USES(IN("member", "Maximum time to wait.", .default_value = "5m"),                       \
+          USES(IN("cluster init, cluster join, member", "Maximum time to wait.",                   \
+                  .default_value = "5m"),                                                          \
+               IN("cluster invite", "Maximum time to wait for the cluster.",                       \
+                  .default_value = "15s"),                                                         \
                IN("app status, kv sync", "With `--wait`, fail after TIME (default: no limit)."),   \
                IN("login", "Maximum time to wait for the browser.", .default_value = "10m"),       \
                IN("snapshot restore", "Maximum time to wait.", .default_value = "1h"),             \

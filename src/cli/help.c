@@ -16,7 +16,7 @@ static const char overview[] =
           "  lock, session               Run a program under a distributed lock\n"
           "  service                     Register, find and watch services\n"
           "  status, top, stages         Monitor the cluster\n"
-          "  member, leader              Change the members or the leader\n"
+          "  cluster, member, leader     Set up a cluster, and change its members or leader\n"
           "  snapshot, inspect, recover  Back up, restore and recover the cluster\n"
           "  migrate                     Copy data from Consul\n"
           "  acl, secret, login, logout  Manage access to keys and services\n"

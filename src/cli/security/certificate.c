@@ -237,6 +237,65 @@ static bool is_pair(gnutls_x509_crt_t crt, gnutls_x509_privkey_t key)
            memcmp(ids[0], ids[1], KEY_ID_SIZE) == 0;
 }
 
+bool certificate_is_trusted(struct rk_bytes pem, struct rk_bytes cas)
+{
+    struct tls_certs certs = {.at = NULL};
+    struct tls_certs issuers = {.at = NULL};
+    const bool is_parsed = certs_parse(pem, &certs) && certs_parse(cas, &issuers);
+    bool is_trusted = false;
+
+    for (unsigned int i = 0; is_parsed && !is_trusted && i < certs.count; i++) {
+        is_trusted = tls_find_issuer(certs.at[i], &issuers) != NULL;
+    }
+    tls_certs_done(&certs);
+    tls_certs_done(&issuers);
+    return is_trusted;
+}
+
+static const char *node_check(gnutls_x509_crt_t crt, gnutls_x509_privkey_t key, const char *host)
+{
+    const time_t now = time(NULL);
+
+    if (key == NULL || !is_pair(crt, key)) {
+        return "lacks its key";
+    }
+    if (!tls_has_role(crt) || gnutls_x509_crt_check_hostname(crt, host) == 0) {
+        return "is not for this node";
+    }
+    if (now < gnutls_x509_crt_get_activation_time(crt) ||
+        now > gnutls_x509_crt_get_expiration_time(crt)) {
+        return "has expired or is not valid yet; check the clocks of both machines";
+    }
+    return NULL;
+}
+
+const char *certificate_check_node(struct rk_bytes pem, struct rk_bytes cas, const char *host)
+{
+    gnutls_datum_t text = tls_pem_copy(pem.data, pem.size);
+    gnutls_x509_privkey_t key = tls_pem_parse_key(&text);
+    struct tls_certs certs = {.at = NULL};
+    const char *fault = !certs_parse(pem, &certs)           ? "is not in PEM"
+                        : !certificate_is_trusted(pem, cas) ? "is not signed by the CA"
+                                                            : node_check(certs.at[0], key, host);
+
+    if (key != NULL) {
+        gnutls_x509_privkey_deinit(key);
+    }
+    tls_certs_done(&certs);
+    tls_pem_free(&text);
+    return fault;
+}
+
+int64_t certificate_expiry(struct rk_bytes pem)
+{
+    struct tls_certs certs = {.at = NULL};
+    const int64_t expires_s =
+        certs_parse(pem, &certs) ? gnutls_x509_crt_get_expiration_time(certs.at[0]) : 0;
+
+    tls_certs_done(&certs);
+    return expires_s;
+}
+
 /* Finds the CA certificate that matches the key. If several do, chooses the one that expires last. */
 static void pair_find(struct certificate_ca *ca)
 {

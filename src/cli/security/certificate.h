@@ -60,6 +60,16 @@ const char *certificate_export_key(const struct certificate *certificate, struct
 
 void certificate_done(struct certificate *certificate);
 
+/* Whether a CA in the PEM text `cas` has signed one of the certificates in `pem`. */
+bool certificate_is_trusted(struct rk_bytes pem, struct rk_bytes cas);
+
+/* Checks that `pem` holds a node's currently valid certificate for `host`, and its key. The error message continues
+ * "the certificate". */
+const char *certificate_check_node(struct rk_bytes pem, struct rk_bytes cas, const char *host);
+
+/* Returns the Unix time at which the first certificate in `pem` expires, or 0 if there is none. */
+int64_t certificate_expiry(struct rk_bytes pem);
+
 /* Whether `text` is an IP address or a DNS name, which may start with "*.". */
 bool certificate_is_host(const char *text);
 

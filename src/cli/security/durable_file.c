@@ -13,7 +13,9 @@
 static bool write_and_close(struct staged_file *staged, struct rk_bytes contents)
 {
     (void)setvbuf(staged->file, NULL, _IONBF, 0);
-    (void)fwrite(contents.data, 1, contents.size, staged->file);
+    if (contents.size > 0) {
+        (void)fwrite(contents.data, 1, contents.size, staged->file);
+    }
     return staged_file_close(staged);
 }
 
@@ -24,6 +26,22 @@ int durable_file_create(const char *path, unsigned mode, struct rk_bytes content
                             write_and_close(&staged, contents) && staged_file_commit(&staged);
 
     return is_created ? 0 : errno;
+}
+
+int durable_file_write(const char *path, unsigned mode, uid_t owner, gid_t group,
+                       struct rk_bytes contents)
+{
+    struct staged_file staged;
+
+    if (!staged_file_open(&staged, path)) {
+        return errno;
+    }
+    const int fd = fileno(staged.file);
+    if (fchown(fd, owner, group) != 0 || fchmod(fd, mode) != 0) {
+        staged_file_discard(&staged);
+        return errno;
+    }
+    return write_and_close(&staged, contents) && staged_file_commit(&staged) ? 0 : errno;
 }
 
 /* Keeps the owner, in case root replaces a file that only the daemon's user may read. Other users cannot

@@ -1,0 +1,63 @@
+#include "cli/defaults.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/input.h"
+#include "cli/settings_text.h"
+
+const char *defaults_directory(void)
+{
+    const bool is_local = access("/etc/raftkv/raftkv.conf", F_OK) != 0 &&
+                          access("/etc/raftkv/raftkv.conf.before-setup", F_OK) != 0 &&
+                          access("/usr/local/etc/raftkv", F_OK) == 0;
+
+    return is_local ? "/usr/local/etc/raftkv" : "/etc/raftkv";
+}
+
+static bool are_listed(const char *addr, const char *list)
+{
+    struct nodes chosen;
+    struct nodes listed;
+
+    if (nodes_parse(addr, true, &chosen) != RK_OK || nodes_parse(list, true, &listed) != RK_OK) {
+        return false;
+    }
+    for (uint32_t i = 0; i < chosen.count; i++) {
+        uint32_t at = 0;
+        while (at < listed.count && strcmp(chosen.urls[i], listed.urls[at]) != 0) {
+            at++;
+        }
+        if (at == listed.count) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool defaults_load(const char *addr, struct defaults *ret)
+{
+    const char *named = getenv("RAFTKV_CLIENT_ENV");
+    const bool is_named = named != NULL && *named != '\0';
+    struct rk_buf text;
+
+    memset(ret, 0, sizeof(*ret));
+    (void)snprintf(ret->source, sizeof(ret->source), "%s%s",
+                   is_named ? named : defaults_directory(), is_named ? "" : "/client.env");
+    rk_buf_init(&text, SETTINGS_TEXT_SIZE_MAX);
+    const bool is_read = input_try_text(ret->source, &text);
+    const struct rk_bytes bytes = rk_buf_bytes(&text);
+    if (is_read && settings_text_get(bytes, "RAFTKV_ADDR", ret->addr, sizeof(ret->addr)) &&
+        (addr == NULL || *addr == '\0' || are_listed(addr, ret->addr))) {
+        (void)settings_text_get(bytes, "RAFTKV_CA", ret->ca, sizeof(ret->ca));
+        (void)settings_text_get(bytes, "RAFTKV_TOKEN_FILE", ret->token_file,
+                                sizeof(ret->token_file));
+    }
+    rk_buf_done(&text);
+    /* The token is for root. Other users still get the addresses and the CA. */
+    if (access(ret->token_file, R_OK) != 0) {
+        ret->token_file[0] = '\0';
+    }
+    return is_read || !is_named || access(named, R_OK) == 0;
+}

@@ -1,0 +1,27 @@
+/* defaults.h -- the addresses, CA and token file in this machine's client.env, which `raftkv cluster` writes.
+ *
+ * Thread: the main one. */
+#ifndef RK_CLI_DEFAULTS_H
+#define RK_CLI_DEFAULTS_H
+
+#include <limits.h>
+
+#include "cli/nodes.h"
+
+struct defaults {
+    /* Each is "" if there is no default. */
+    char addr[NODES_MAX * NODES_URL_SIZE];
+    char ca[PATH_MAX];
+    char token_file[PATH_MAX];
+    char source[PATH_MAX]; /* the path of client.env */
+};
+
+/* Returns the directory of the installed raftkv.conf. The result is static. */
+const char *defaults_directory(void);
+
+/* Reads RAFTKV_CLIENT_ENV, or else the installed client.env. `addr` is the user's choice of nodes, or NULL. If it has a
+ * node that the file does not list, there are no defaults, so that the token is never sent to another cluster.
+ * Returns false, with errno set, if RAFTKV_CLIENT_ENV is unreadable. */
+bool defaults_load(const char *addr, struct defaults *ret);
+
+#endif

@@ -1,0 +1,246 @@
+/* raftkv cluster init. Each step finds out from the files whether it is done, so the command can be repeated. */
+#include <string.h>
+
+#include "cli/output.h"
+#include "cli/setup/backups.h"
+#include "cli/setup/member_files.h"
+#include "cli/setup/node_process.h"
+#include "cli/setup/private_folder.h"
+#include "cli/setup/requests.h"
+#include "cli/setup/single_node.h"
+
+enum { REASON_SIZE = 512 };
+
+/* Exists from before a change of raftkv.conf until the node has stopped. */
+static const char restart_marker[] = "restart-needed";
+
+struct init {
+    struct site site;
+    struct path folder; /* the private one */
+    struct path ca;
+    struct invitation own; /* its token is the management token */
+    char address[INVITATION_ADDRESS_SIZE];
+};
+
+/* A second cluster with the same CA and token would be accepted by the first one's clients. */
+static bool folder_is_unused(const struct init *init)
+{
+    if (!path_exists(path_join(init->folder.text, "addresses").text)) {
+        return true;
+    }
+    cli_note(init->site.cli,
+             "%s belongs to an existing cluster; use `raftkv cluster invite` and `raftkv cluster "
+             "join` to make this machine a member. If that cluster is lost for good, delete "
+             "%s/addresses to create a new one with the same keys",
+             init->folder.text, init->folder.text);
+    return false;
+}
+
+static bool files_prepare(struct init *init, const struct args *args)
+{
+    struct site *site = &init->site;
+    const char *folder = init->folder.text;
+    const bool is_new = !member_files_exist(site);
+
+    if (!member_files_check_member(site, &init->own)) {
+        return false;
+    }
+    if (!path_exists(folder) && (!is_new || path_exists(site_path(site, "client.env").text))) {
+        cli_note(site->cli,
+                 "this machine has already joined a cluster; to administer that cluster from "
+                 "here, copy its private folder to %s",
+                 folder);
+        return false;
+    }
+    if (is_new &&
+        !(folder_is_unused(init) && single_node_check(site) && private_folder_create(site))) {
+        return false;
+    }
+    return private_folder_issue(site->cli, folder, args, &init->own) &&
+           private_folder_share(site->cli, folder, &init->own) &&
+           private_folder_read(site->cli, folder, "management.token", &init->own,
+                               INVITATION_TOKEN) &&
+           member_files_check_cluster(site, &init->own) &&
+           (!is_new || member_files_create(site, &init->own, init->own.fields[INVITATION_TOKEN]));
+}
+
+/* A new leader raises the feature level and creates the management token just after it is elected. */
+static bool node_wait(struct init *init, bool is_bootstrapping)
+{
+    struct site *site = &init->site;
+    char reason[REASON_SIZE];
+
+    for (;;) {
+        json_t *status = requests_node_status(site->cli, init->address, reason, sizeof(reason));
+        bool is_ready = reply_is_true(status, "ready");
+        if (status != NULL) {
+            reply_take_text(status, "not_ready_reason", reason, sizeof(reason));
+        }
+        if (is_ready && is_bootstrapping) {
+            const bool has_level = reply_take_number(status, "feature_level") >=
+                                   reply_take_number(status, "feature_level_max");
+            struct call call = call_begin(site->cli, "GET", "/v1/acl/token/self", NULL);
+            is_ready = has_level && requests_send(&call, NULL);
+            call_done(&call);
+            (void)snprintf(reason, sizeof(reason), "it does not accept the management token yet");
+        }
+        json_decref(status);
+        if (is_ready) {
+            return true;
+        }
+        if (!node_process_check(site) || !site_wait(site, "the node: %s", reason)) {
+            return false;
+        }
+    }
+}
+
+static bool config_edit(const struct site *site, const char *const settings[][2])
+{
+    return site_write(site, site_path(site, restart_marker).text, SITE_PUBLIC, output_text("")) &&
+           site_edit(site, "raftkv.conf", SITE_PUBLIC, settings);
+}
+
+/* With `join`, a node that loses its data directory waits to be replaced instead of creating a second cluster. Any
+ * address will do, because the leader contacts a new member. */
+static bool bootstrap_end(const struct init *init)
+{
+    char peer[INVITATION_ADDRESS_SIZE];
+
+    invitation_address(init->own.fields[INVITATION_HOST], INVITATION_PEER_PORT, peer);
+    return config_edit(
+        &init->site,
+        (const char *const[][2]){{"acl-initial-token-file", NULL}, {"join", peer}, {NULL, NULL}});
+}
+
+static bool dns_enable(struct init *init)
+{
+    struct site *site = &init->site;
+    const struct path file = site_path(site, "dns.token");
+    const char *stored = init->own.fields[INVITATION_DNS_TOKEN];
+    char secret[CREDENTIALS_TOKEN_SIZE];
+    char address[INVITATION_ADDRESS_SIZE];
+    bool is_valid = false;
+
+    (void)snprintf(secret, sizeof(secret), "%s", stored != NULL ? stored : "");
+    if (!requests_check_token(site, secret, &is_valid)) {
+        return false;
+    }
+    if (!is_valid &&
+        !(requests_create_token(site,
+                                json_pack("{sss[{ss}]}", "Description", "DNS (raftkv cluster)",
+                                          "TemplatedPolicies", "TemplateName", "builtin/dns"),
+                                secret) &&
+          site_write(site, site_path(site, "private/dns.token").text, SITE_SECRET,
+                     output_text(secret)))) {
+        return false;
+    }
+    if (!site_install(site, "dns.token", SITE_NODE_SECRET, secret)) {
+        return false;
+    }
+    if (site_setting(site, "raftkv.conf", "dns-token-file", address, sizeof(address))) {
+        return true;
+    }
+    if (!site_setting(site, "raftkv.conf", "dns-listen", address, sizeof(address))) {
+        invitation_address(init->own.fields[INVITATION_HOST], INVITATION_DNS_PORT, address);
+    }
+    return config_edit(site, (const char *const[][2]){{"dns-listen", address},
+                                                      {"dns-token", NULL},
+                                                      {"dns-token-file", file.text},
+                                                      {NULL, NULL}});
+}
+
+static bool node_configure(struct init *init, const struct args *args)
+{
+    struct site *site = &init->site;
+    const struct path marker = site_path(site, restart_marker);
+    struct path token;
+    const bool is_bootstrapping =
+        site_setting(site, "raftkv.conf", "acl-initial-token-file", token.text, PATH_MAX);
+    /* A restored private folder can have the DNS token of a cluster that no longer exists. */
+    const bool wants_dns = args_has(args, ARGS_DNS) ||
+                           (is_bootstrapping && init->own.fields[INVITATION_DNS_TOKEN] != NULL);
+
+    if (!node_process_start(site) || !node_wait(init, is_bootstrapping) ||
+        (wants_dns && !dns_enable(init)) || (is_bootstrapping && !bootstrap_end(init))) {
+        return false;
+    }
+    return !path_exists(marker.text) ||
+           (node_process_stop(site) && site_remove(site, site_path(site, "initial.token").text) &&
+            site_remove(site, marker.text) && node_process_start(site) && node_wait(init, false));
+}
+
+static bool addresses_record(const struct init *init)
+{
+    const struct site *site = &init->site;
+    const struct path file = path_join(init->folder.text, "addresses");
+    char list[ADDRESS_LIST_SIZE] = "";
+    char old[ADDRESS_LIST_SIZE];
+
+    (void)site_setting(site, "client.env", "RAFTKV_ADDR", old, sizeof(old));
+    address_list_add(list, init->address);
+    address_list_add(list, old);
+    return (path_exists(file.text) ||
+            site_write(site, file.text, SITE_SECRET, output_text(list))) &&
+           member_files_set_client(site, list,
+                                   path_join(init->folder.text, "management.token").text);
+}
+
+static void summary_print(const struct init *init)
+{
+    const struct site *site = &init->site;
+    FILE *out = site->cli->out;
+
+    fprintf(out,
+            "%s is ready at https://%s, with TLS, ACLs, encryption and an audit log.\n\n"
+            "Keep a copy of %s on another machine. It holds the CA's key, the encryption key and "
+            "the management token. Without it, you cannot add members or read backups.\n\n",
+            init->own.fields[INVITATION_NAME], init->address, init->folder.text);
+    if (site->uses_systemd) {
+        fputs("To add a member:\n"
+              "  sudo raftkv cluster invite NAME=HOST | ssh HOST sudo raftkv cluster join\n",
+              out);
+    } else {
+        fprintf(out,
+                "To use the cluster, and to add a member:\n"
+                "  export RAFTKV_CLIENT_ENV='%s/client.env'\n"
+                "  raftkv cluster invite NAME=HOST --dir '%s' | raftkv cluster join --dir DIR\n",
+                site->directory.text, site->directory.text);
+    }
+}
+
+static bool init_run(struct init *init, const struct args *args)
+{
+    struct site *site = &init->site;
+
+    if (!site_find_user(site) || !site_lock(site)) {
+        return false;
+    }
+    init->folder = site_path(site, "private");
+    init->ca = site_path(site, "ca.pem");
+    if (!files_prepare(init, args)) {
+        return false;
+    }
+    member_files_address(site, init->address);
+    return requests_connect(site->cli, init->address, init->ca.text,
+                            init->own.fields[INVITATION_TOKEN]) &&
+           node_configure(init, args) && addresses_record(init) &&
+           backups_set_up(site, init->own.fields[INVITATION_NAME]);
+}
+
+enum cli_exit cmd_cluster_init(struct cli *cli, const struct args *args)
+{
+    struct init init = {.address = ""};
+
+    if (!private_folder_issue(cli, NULL, args, &init.own)) {
+        return CLI_USAGE;
+    }
+    site_find(cli, args, &init.site);
+    const bool is_done = init_run(&init, args);
+    if (is_done) {
+        summary_print(&init);
+    }
+    cli->credentials.ca = NULL;
+    site_close(&init.site);
+    invitation_done(&init.own);
+    return is_done ? CLI_DONE : CLI_REFUSED;
+}

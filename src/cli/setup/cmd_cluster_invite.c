@@ -1,0 +1,354 @@
+/* raftkv cluster invite. It does not change the membership: only `cluster join` can see whether the machine is usable
+ * and still has its data, and an invitation that never arrives must not leave a change in flight. */
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/equal.h"
+#include "cli/defaults.h"
+#include "cli/input.h"
+#include "cli/output.h"
+#include "cli/setup/member_files.h"
+#include "cli/setup/private_folder.h"
+#include "cli/setup/requests.h"
+#include "cli/terminal.h"
+#include "encryption/key_file.h"
+
+static const char policy_name[] = "raftkv-cluster-join";
+static const char policy_rules[] = "operator = \"write\"\n";
+
+struct invite {
+    struct site site;
+    struct path folder; /* the private one */
+    struct path ca;
+    struct invitation invitation;
+    json_t *members;
+};
+
+/* -- the cluster -- */
+
+/* A copy of the folder may know only a lost machine, so this machine's client.env is also used. The CA ensures that the
+ * token reaches no other cluster. */
+static void addresses_find(const struct invite *invite, const struct args *args,
+                           char list[ADDRESS_LIST_SIZE])
+{
+    const char *given = args->addr != NULL ? args->addr : getenv("RAFTKV_ADDR");
+    static struct defaults defaults;
+    struct rk_buf text;
+
+    if (given != NULL && *given != '\0') {
+        address_list_add(list, given);
+        return;
+    }
+    if (args->dir != NULL) {
+        (void)site_setting(&invite->site, "client.env", "RAFTKV_ADDR", defaults.addr,
+                           sizeof(defaults.addr));
+    } else {
+        (void)defaults_load(NULL, &defaults);
+    }
+    address_list_add(list, defaults.addr);
+    rk_buf_init(&text, ADDRESS_LIST_SIZE);
+    if (input_try_text(path_join(invite->folder.text, "addresses").text, &text)) {
+        rk_buf_append_byte(&text, '\0');
+        address_list_add(list, rk_buf_status(&text) == RK_OK ? (const char *)text.data : "");
+    }
+    rk_buf_done(&text);
+}
+
+static bool members_fetch(struct invite *invite, const struct args *args)
+{
+    struct cli *cli = invite->site.cli;
+    struct invitation secrets = {.fields = {NULL}};
+    char list[ADDRESS_LIST_SIZE] = "";
+
+    addresses_find(invite, args, list);
+    const bool is_connected =
+        private_folder_read(cli, invite->folder.text, "management.token", &secrets,
+                            INVITATION_TOKEN) &&
+        requests_connect(cli, list, invite->ca.text, secrets.fields[INVITATION_TOKEN]);
+    invitation_done(&secrets);
+    if (!is_connected) {
+        return false;
+    }
+    invite->members = requests_fetch(&invite->site, "GET", "/v1/cluster/members?consistent", NULL);
+    if (invite->members == NULL) {
+        cli_note(cli, "to contact another member, pass --addr; to renew a certificate without a "
+                      "working cluster, pass --renew");
+    }
+    return invite->members != NULL;
+}
+
+static void member_addresses_add(const struct invite *invite, size_t first,
+                                 char list[ADDRESS_LIST_SIZE])
+{
+    const size_t count = json_array_size(invite->members);
+    char address[NODES_URL_SIZE];
+
+    for (size_t i = 0; i < count; i++) {
+        reply_take_text(json_array_get(invite->members, (first + i) % count), "client_address",
+                        address, sizeof(address));
+        address_list_add(list, address);
+    }
+}
+
+/* Keeps the folder and this machine's client.env usable after the loss of a member. A copy may be read-only, and a
+ * failure does not affect the invitation. */
+static void addresses_record(const struct invite *invite)
+{
+    const struct site *site = &invite->site;
+    const char *host = invite->invitation.fields[INVITATION_HOST];
+    char list[ADDRESS_LIST_SIZE] = "";
+    char address[INVITATION_ADDRESS_SIZE];
+    const bool is_local = member_files_exist(site) && access(site->directory.text, W_OK) == 0 &&
+                          member_files_trust(site, invite->invitation.fields[INVITATION_CA]);
+
+    if (is_local) {
+        member_files_address(site, address);
+        address_list_add(list, address);
+    }
+    member_addresses_add(invite, 0, list);
+    if (invitation_kind(&invite->invitation) == INVITATION_FOR_MEMBER) {
+        invitation_address(host, INVITATION_CLIENT_PORT, address);
+        address_list_add(list, address);
+    }
+    if (access(invite->folder.text, W_OK) == 0) {
+        (void)site_write(site, path_join(invite->folder.text, "addresses").text, SITE_SECRET,
+                         output_text(list));
+    }
+    if (is_local) {
+        (void)member_files_set_client(site, list, NULL);
+    }
+}
+
+static bool token_add(struct invite *invite, json_t *fields)
+{
+    char secret[CREDENTIALS_TOKEN_SIZE];
+
+    if (!requests_create_token(&invite->site, fields, secret)) {
+        return false;
+    }
+    invitation_set(&invite->invitation, INVITATION_TOKEN, output_text(secret));
+    return true;
+}
+
+/* -- a member -- */
+
+/* If another command creates the policy first, this creation fails, and the read below finds it. */
+static bool policy_ensure(struct site *site)
+{
+    const struct path path = path_join("/v1/acl/policy/name", policy_name);
+    struct call call = call_begin(site->cli, "GET", path.text, NULL);
+
+    if (!requests_send(&call, NULL)) {
+        call_next(&call, "PUT", "/v1/acl/policy", NULL);
+        (void)requests_send(&call, json_pack("{ssssss}", "Name", policy_name, "Rules", policy_rules,
+                                             "Description", "Lets an invited machine join"));
+    }
+    call_done(&call);
+    json_t *policy = requests_fetch(site, "GET", path.text, NULL);
+    const bool is_ours = rk_bytes_equal_text(reply_bytes(policy, "Rules"), policy_rules);
+    if (policy != NULL && !is_ours) {
+        cli_note(site->cli, "the ACL policy %s has been changed; delete it, and it is created anew",
+                 policy_name);
+    }
+    json_decref(policy);
+    return is_ours;
+}
+
+/* After a rotation, an old copy of the folder would give the new member a key that the others have dropped. */
+static bool keys_check(struct invite *invite)
+{
+    char message[1024];
+    char fingerprint[32];
+    struct key_file *keys = key_file_read(path_join(invite->folder.text, "encryption.keys").text,
+                                          message, sizeof(message));
+
+    if (keys == NULL) {
+        cli_note(invite->site.cli, "%s", message);
+        return false;
+    }
+    json_t *status = requests_fetch(&invite->site, "GET", "/v1/status/node", NULL);
+    const struct rk_bytes used = reply_bytes(json_object_get(status, "encryption"), "fingerprint");
+    bool is_known = used.size == 0;
+    for (uint32_t i = 0; i < keys->count; i++) {
+        (void)snprintf(fingerprint, sizeof(fingerprint), "%016llx",
+                       (unsigned long long)keys->keys[i].id.fingerprint);
+        is_known = is_known || rk_bytes_equal_text(used, fingerprint);
+    }
+    if (!is_known) {
+        cli_note(invite->site.cli,
+                 "%s/encryption.keys lacks the key that the cluster uses; copy the current file "
+                 "from a member",
+                 invite->folder.text);
+    }
+    const bool is_usable = status != NULL && is_known;
+    json_decref(status);
+    key_file_free(keys);
+    return is_usable;
+}
+
+static bool member_invite(struct invite *invite)
+{
+    struct invitation *invitation = &invite->invitation;
+    const char *name = invitation->fields[INVITATION_NAME];
+    char list[ADDRESS_LIST_SIZE] = "";
+    char text[NODES_URL_SIZE];
+
+    for (size_t i = 0; i < json_array_size(invite->members); i++) {
+        const json_t *member = json_array_get(invite->members, i);
+        if (!rk_bytes_equal_text(reply_bytes(member, "name"), name)) {
+            reply_take_text(member, "client_address", text, sizeof(text));
+            address_list_add(list, text);
+            /* Only the leader has no replication progress. */
+            if (invitation->fields[INVITATION_JOIN] == NULL ||
+                json_object_get(member, "match_index") == NULL) {
+                invitation_set(invitation, INVITATION_JOIN, reply_bytes(member, "peer_address"));
+            }
+        }
+    }
+    invitation_set(invitation, INVITATION_ADDRESSES, output_text(list));
+    (void)snprintf(text, sizeof(text), "Invitation of %s (raftkv cluster)", name);
+    return keys_check(invite) &&
+           private_folder_share(invite->site.cli, invite->folder.text, invitation) &&
+           policy_ensure(&invite->site) &&
+           token_add(invite, json_pack("{sssss[{ss}]}", "Description", text, "ExpirationTTL", "1h",
+                                       "Policies", "Name", policy_name));
+}
+
+static bool node_invite(struct invite *invite)
+{
+    const struct cli *cli = invite->site.cli;
+    const char *name = invite->invitation.fields[INVITATION_NAME];
+    const char *purpose = "adds it to the cluster";
+    char prefix[INVITATION_ADDRESS_SIZE];
+    char peer[NODES_URL_SIZE];
+    char other[NODES_URL_SIZE];
+
+    invitation_address(invite->invitation.fields[INVITATION_HOST], "", prefix);
+    for (size_t i = 0; i < json_array_size(invite->members); i++) {
+        const json_t *member = json_array_get(invite->members, i);
+        reply_take_text(member, "name", other, sizeof(other));
+        reply_take_text(member, "peer_address", peer, sizeof(peer));
+        const bool is_there = strncmp(peer, prefix, strlen(prefix)) == 0;
+        if (strcmp(other, name) != 0) {
+            if (is_there) {
+                cli_note(cli, "%s has the address %s; invite it under that name, or remove it",
+                         other, peer);
+                return false;
+            }
+        } else if (!requests_member_responds(cli, member)) {
+            purpose = "replaces it, unless the machine still has its data";
+        } else if (!is_there) {
+            cli_note(cli, "%s still responds at %s; stop it before you replace it", name, peer);
+            return false;
+        } else if (!reply_is_true(member, "wants_vote")) {
+            fprintf(cli->err, "The invitation for %s renews its certificate.\n", name);
+            return true;
+        }
+    }
+    if (!member_invite(invite)) {
+        return false;
+    }
+    fprintf(cli->err, "The invitation for %s %s. Use it within an hour.\n", name, purpose);
+    return true;
+}
+
+/* -- a machine for programs -- */
+
+static bool app_invite(struct invite *invite, const char *app)
+{
+    char list[ADDRESS_LIST_SIZE] = "";
+    char description[320];
+
+    /* Programs use the first node that responds, so each machine gets another order. */
+    member_addresses_add(invite, (size_t)(rk_random_u64() % UINT16_MAX), list);
+    invitation_set(&invite->invitation, INVITATION_ADDRESSES, output_text(list));
+    invitation_set(&invite->invitation, INVITATION_APP, output_text(app));
+    (void)snprintf(description, sizeof(description), "A machine that runs %s (raftkv cluster)",
+                   app);
+    return token_add(invite,
+                     json_pack("{sss[{sss{ss}}]}", "Description", description, "TemplatedPolicies",
+                               "TemplateName", "builtin/app", "TemplateVariables", "name", app));
+}
+
+/* -- the command -- */
+
+static bool invitation_make(struct invite *invite, const struct args *args)
+{
+    const struct cli *cli = invite->site.cli;
+    const char *folder = invite->folder.text;
+
+    if (access(invite->ca.text, R_OK) != 0) {
+        (void)site_fail(&invite->site, invite->ca.text);
+        cli_note(cli, "use sudo on the machine of `raftkv cluster init`, or name a copy of its "
+                      "private folder with --private");
+        return false;
+    }
+    if (args_has(args, ARGS_APP)) {
+        return private_folder_read(cli, folder, "ca.pem", &invite->invitation, INVITATION_CA) &&
+               members_fetch(invite, args) && app_invite(invite, args->app_identities.values[0]);
+    }
+    return private_folder_issue(cli, folder, args, &invite->invitation) &&
+           (args_has(args, ARGS_RENEW) || (members_fetch(invite, args) && node_invite(invite)));
+}
+
+static enum cli_exit usage_check(const struct cli *cli, const struct args *args,
+                                 struct invitation *invitation)
+{
+    const struct args_list *apps = &args->app_identities;
+
+    if (apps->count + (args->words[2] != NULL) != 1) {
+        return cli_usage(cli, args);
+    }
+    if (apps->count > 0 && !invitation_is_app(apps->values[0])) {
+        return cli_fail(cli, CLI_USAGE, "--app: expected the name of an app, such as shop/prod");
+    }
+    if (apps->count == 0 && !private_folder_issue(cli, NULL, args, invitation)) {
+        return CLI_USAGE;
+    }
+    if (terminal_is_output()) {
+        return cli_fail(cli, CLI_USAGE,
+                        "an invitation holds secrets, and is not printed to a terminal; pipe it "
+                        "to `ssh HOST sudo raftkv cluster join`");
+    }
+    return CLI_DONE;
+}
+
+/* The shell creates a file for `>` with the user's umask. */
+static bool output_protect(const struct site *site)
+{
+    struct stat status;
+
+    return fstat(STDOUT_FILENO, &status) != 0 || !S_ISREG(status.st_mode) ||
+           fchmod(STDOUT_FILENO, 0600) == 0 || site_fail(site, "standard output");
+}
+
+enum cli_exit cmd_cluster_invite(struct cli *cli, const struct args *args)
+{
+    struct invite invite = {.members = NULL};
+    enum cli_exit result = usage_check(cli, args, &invite.invitation);
+
+    if (result == CLI_DONE) {
+        site_find(cli, args, &invite.site);
+        invite.site.progress = cli->err;
+        invite.folder = site_path(&invite.site, "private");
+        if (args->private_folder != NULL) {
+            (void)snprintf(invite.folder.text, PATH_MAX, "%s", args->private_folder);
+        }
+        invite.ca = path_join(invite.folder.text, "ca.pem");
+        const bool is_made = invitation_make(&invite, args);
+        if (is_made && invite.members != NULL) {
+            addresses_record(&invite);
+        }
+        result =
+            is_made && output_protect(&invite.site) && invitation_write(cli, &invite.invitation)
+                ? CLI_DONE
+                : CLI_REFUSED;
+    }
+    cli->credentials.ca = NULL;
+    json_decref(invite.members);
+    invitation_done(&invite.invitation);
+    return result;
+}

@@ -1,0 +1,238 @@
+/* raftkv cluster join. All checks come before the first change, and each step can be repeated. */
+#include <string.h>
+#include <unistd.h>
+
+#include "base/text/rfc3339.h"
+#include "cli/output.h"
+#include "cli/security/certificate.h"
+#include "cli/setup/admission.h"
+#include "cli/setup/backups.h"
+#include "cli/setup/member_files.h"
+#include "cli/setup/node_process.h"
+#include "cli/setup/private_folder.h"
+#include "cli/setup/requests.h"
+#include "cli/setup/single_node.h"
+
+enum { REASON_SIZE = 400 };
+
+struct join {
+    struct site site;
+    struct invitation invitation;
+    struct path ca; /* that the requests trust */
+    char address[INVITATION_ADDRESS_SIZE];
+};
+
+/* -- a machine for programs -- */
+
+static bool parents_make(const struct site *site, struct path path)
+{
+    for (char *slash = strchr(path.text + strlen(site->directory.text) + 1, '/'); slash != NULL;
+         slash = strchr(slash + 1, '/')) {
+        *slash = '\0';
+        if (!site_make_directory(site, path.text, 0755)) {
+            return false;
+        }
+        *slash = '/';
+    }
+    return true;
+}
+
+/* The package's single node would only mislead programs that connect to the default address. */
+static bool single_node_disable(const struct site *site)
+{
+    static const char unit[] = "raftkvd.service";
+
+    if (!site->uses_systemd ||
+        !(systemctl_test("is-enabled", unit) || systemctl_test("is-active", unit))) {
+        return true;
+    }
+    fputs("Stopping and disabling the unused single node.\n", site->cli->out);
+    return systemctl(site, "disable", unit) && systemctl(site, "stop", unit);
+}
+
+static bool app_join(struct join *join)
+{
+    const struct site *site = &join->site;
+    char *const *fields = join->invitation.fields;
+    struct path name;
+    struct path old;
+
+    (void)snprintf(name.text, sizeof(name.text), "apps/%s.token", fields[INVITATION_APP]);
+    const struct path file = site_path(site, name.text);
+    const bool has_token =
+        site_setting(site, "client.env", "RAFTKV_TOKEN_FILE", old.text, PATH_MAX);
+    if (!member_files_exist(site) &&
+        !(single_node_check(site) && single_node_disable(site) &&
+          site_install(site, "ca.pem", SITE_PUBLIC, fields[INVITATION_CA]))) {
+        return false;
+    }
+    if (!parents_make(site, file) ||
+        !site_write(site, file.text, SITE_SECRET, output_text(fields[INVITATION_TOKEN])) ||
+        !member_files_set_client(site, fields[INVITATION_ADDRESSES],
+                                 has_token ? NULL : file.text)) {
+        return false;
+    }
+    fprintf(site->cli->out,
+            "This machine can run %s. Its token is in %s, and the addresses and the CA are in "
+            "%s/client.env.\n",
+            fields[INVITATION_APP], file.text, site->directory.text);
+    return true;
+}
+
+/* -- a renewal -- */
+
+/* Does not wait for readiness: if several certificates have expired, there is no quorum until the next is renewed. */
+static bool certificate_wait(struct join *join)
+{
+    struct site *site = &join->site;
+    char *const *fields = join->invitation.fields;
+    const uint64_t expires_ms =
+        1000 * (uint64_t)certificate_expiry(output_text(fields[INVITATION_CERTIFICATE]));
+    char reason[REASON_SIZE];
+    char expires[64];
+
+    for (;;) {
+        json_t *status = requests_node_status(site->cli, join->address, reason, sizeof(reason));
+        uint64_t served_ms = 0;
+        reply_take_text(json_object_get(status, "tls"), "expires", expires, sizeof(expires));
+        const bool is_served = rk_rfc3339_parse(expires, &served_ms) && served_ms == expires_ms;
+        if (is_served) {
+            reply_take_text(status, "not_ready_reason", reason, sizeof(reason));
+        } else if (status != NULL) {
+            (void)snprintf(reason, sizeof(reason), "its log may have event=reload_refused");
+        }
+        json_decref(status);
+        if (is_served) {
+            fprintf(site->cli->out, "%s has a new certificate, valid until %.10s.\n",
+                    fields[INVITATION_NAME], expires);
+            return true;
+        }
+        if (!node_process_check(site) ||
+            !site_wait(site, "the node to use the new certificate: %s", reason)) {
+            return false;
+        }
+    }
+}
+
+static bool renew(struct join *join)
+{
+    struct site *site = &join->site;
+
+    member_files_address(site, join->address);
+    join->ca = site_path(site, "ca.pem");
+    site->cli->credentials.ca = join->ca.text;
+    return member_files_renew(site, &join->invitation) && node_process_start(site) &&
+           (site->child != 0 || node_process_reload(site)) && certificate_wait(join);
+}
+
+/* -- a member -- */
+
+/* The CA has a temporary name, because the machine's own files must not change before the checks have passed. */
+static bool member_create(struct join *join)
+{
+    struct site *site = &join->site;
+    char *const *fields = join->invitation.fields;
+
+    join->ca = site_path(site, "ca.pem.part");
+    if (!single_node_check(site) ||
+        !site_write(site, join->ca.text, SITE_PUBLIC, output_text(fields[INVITATION_CA]))) {
+        return false;
+    }
+    const bool is_welcome = requests_connect(site->cli, fields[INVITATION_ADDRESSES], join->ca.text,
+                                             fields[INVITATION_TOKEN]) &&
+                            admission_check(site, &join->invitation);
+    return site_remove(site, join->ca.text) && is_welcome &&
+           member_files_create(site, &join->invitation, NULL) && node_process_start(site);
+}
+
+/* A member that has this cluster's private folder takes over from a lost first machine. */
+static bool administration_set_up(struct join *join, const char *addresses)
+{
+    struct site *site = &join->site;
+    const struct path folder = site_path(site, "private");
+    struct invitation secrets = {.fields = {NULL}};
+
+    if (!path_exists(folder.text)) {
+        return true;
+    }
+    bool is_done =
+        private_folder_read(site->cli, folder.text, "ca.pem", &secrets, INVITATION_CA) &&
+        private_folder_read(site->cli, folder.text, "management.token", &secrets, INVITATION_TOKEN);
+    if (is_done && member_files_trust(site, secrets.fields[INVITATION_CA])) {
+        is_done = member_files_set_client(site, addresses,
+                                          path_join(folder.text, "management.token").text) &&
+                  requests_connect(site->cli, addresses, join->ca.text,
+                                   secrets.fields[INVITATION_TOKEN]) &&
+                  backups_set_up(site, join->invitation.fields[INVITATION_NAME]);
+    }
+    invitation_done(&secrets);
+    return is_done;
+}
+
+static bool member_join(struct join *join)
+{
+    struct site *site = &join->site;
+    char *const *fields = join->invitation.fields;
+    char list[ADDRESS_LIST_SIZE] = "";
+
+    if (!(member_files_exist(site) ? renew(join) : member_create(join))) {
+        return false;
+    }
+    member_files_address(site, join->address);
+    address_list_add(list, join->address);
+    address_list_add(list, fields[INVITATION_ADDRESSES]);
+    join->ca = site_path(site, "ca.pem");
+    return member_files_set_client(site, list, NULL) &&
+           requests_connect(site->cli, fields[INVITATION_ADDRESSES], join->ca.text,
+                            fields[INVITATION_TOKEN]) &&
+           admission_run(site, &join->invitation) && administration_set_up(join, list);
+}
+
+static bool join_run(struct join *join)
+{
+    struct site *site = &join->site;
+    const struct invitation *invitation = &join->invitation;
+    const enum invitation_kind kind = invitation_kind(invitation);
+
+    if ((kind != INVITATION_FOR_APP && !site_find_user(site)) || !site_lock(site) ||
+        !member_files_check_cluster(site, invitation)) {
+        return false;
+    }
+    if (kind == INVITATION_FOR_APP) {
+        return app_join(join);
+    }
+    if (!member_files_check_member(site, invitation)) {
+        return false;
+    }
+    if (kind == INVITATION_FOR_MEMBER) {
+        return member_join(join);
+    }
+    if (!member_files_exist(site)) {
+        cli_note(site->cli,
+                 "the invitation only renews the certificate of %s, which is not set up in %s; to "
+                 "replace that member, stop it and create a new invitation",
+                 invitation->fields[INVITATION_NAME], site->directory.text);
+        return false;
+    }
+    return renew(join);
+}
+
+enum cli_exit cmd_cluster_join(struct cli *cli, const struct args *args)
+{
+    struct join join = {.address = ""};
+
+    if (isatty(fileno(cli->in))) {
+        return cli_fail(cli, CLI_USAGE,
+                        "expected an invitation on standard input, as in `sudo raftkv cluster "
+                        "invite NAME=HOST | ssh HOST sudo raftkv cluster join`");
+    }
+    bool is_done = invitation_read(cli, &join.invitation);
+    if (is_done) {
+        site_find(cli, args, &join.site);
+        is_done = join_run(&join);
+        site_close(&join.site);
+    }
+    cli->credentials.ca = NULL;
+    invitation_done(&join.invitation);
+    return is_done ? CLI_DONE : CLI_REFUSED;
+}

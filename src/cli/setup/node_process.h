@@ -1,0 +1,27 @@
+/* node_process.h -- starts and stops this machine's raftkvd, through systemd or as a background process.
+ *
+ * Functions that return false have printed an error. Thread: the main one. */
+#ifndef RK_CLI_SETUP_NODE_PROCESS_H
+#define RK_CLI_SETUP_NODE_PROCESS_H
+
+#include "cli/setup/site.h"
+
+/* Runs `systemctl --quiet VERB UNIT`. */
+bool systemctl(const struct site *site, const char *verb, const char *unit);
+/* The same, for a command whose failure is not an error. Prints nothing. */
+bool systemctl_test(const char *verb, const char *unit);
+
+/* Has raftkvd validate a configuration file. */
+bool node_process_check_config(const struct site *site, const char *path);
+
+/* Starts the node unless it runs. With systemd, also enables it at boot. */
+bool node_process_start(struct site *site);
+/* Returns when the node has exited. */
+bool node_process_stop(struct site *site);
+/* Sends SIGHUP to a running node. */
+bool node_process_reload(const struct site *site);
+
+/* Fails if the node that node_process_start() started has exited. */
+bool node_process_check(struct site *site);
+
+#endif

@@ -1,0 +1,31 @@
+/* private_folder.h -- the folder with a cluster's secrets, from which invitations are made.
+ *
+ *    ca.pem, ca-key.pem   the CA
+ *    encryption.keys
+ *    management.token
+ *    dns.token            only with --dns
+ *    shared.conf          the settings that every new member gets
+ *    addresses            the members' client addresses; exists once the cluster does
+ *
+ * Functions that return false have printed an error. Thread: the main one. */
+#ifndef RK_CLI_SETUP_PRIVATE_FOLDER_H
+#define RK_CLI_SETUP_PRIVATE_FOLDER_H
+
+#include "cli/setup/invitation.h"
+#include "cli/setup/site.h"
+
+/* Creates the site's private folder, and those of its first five files that are missing. */
+bool private_folder_create(const struct site *site);
+
+/* Reads a file of the folder into a field. A token loses its line break. */
+bool private_folder_read(const struct cli *cli, const char *folder, const char *name,
+                         struct invitation *invitation, enum invitation_field field);
+
+/* Parses NAME=HOST[,HOST]..., and sets the name and host. With `folder`, also sets the CA and a new certificate. */
+bool private_folder_issue(const struct cli *cli, const char *folder, const struct args *args,
+                          struct invitation *invitation);
+
+/* Sets the encryption keys, the shared settings and the DNS token, if there is one. */
+bool private_folder_share(const struct cli *cli, const char *folder, struct invitation *invitation);
+
+#endif
