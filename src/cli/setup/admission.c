@@ -130,12 +130,20 @@ static enum step progress_judge(struct admission *admission, const json_t *membe
     return STEP_WAIT;
 }
 
-/* Only the leader has no replication progress. */
-static bool is_heard(const json_t *member)
+/* The list has no contact age for the leader itself, nor for a member that this leader has never reached. */
+static bool is_heard(const struct cli *cli, const json_t *member)
 {
     const json_t *age = json_object_get(member, "contact_age_ms");
 
-    return age == NULL || (json_is_number(age) && json_number_value(age) < SILENT_MS);
+    if (json_is_number(age)) {
+        return json_number_value(age) < SILENT_MS;
+    }
+    struct call call = call_begin(cli, "GET", "/v1/status/node", NULL);
+    const bool may_lead =
+        !requests_send(&call, NULL) ||
+        reply_take_number(call_json(&call), "leader_id") == reply_take_number(member, "id");
+    call_done(&call);
+    return may_lead;
 }
 
 /* `status` is older than `members`, so a node with log entries is listed unless it was removed. */
@@ -165,7 +173,7 @@ static enum step members_judge(struct admission *admission, const json_t *member
                  admission->site->data.text);
         return STEP_FAILED;
     }
-    if (old != NULL && is_heard(old)) {
+    if (old != NULL && is_heard(admission->site->cli, old)) {
         (void)snprintf(admission->reason, REASON_SIZE,
                        "the previous %s to stop; the leader is still in contact with it",
                        admission->name);

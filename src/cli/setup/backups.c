@@ -37,6 +37,10 @@ static bool settings_write(struct site *site, const char *node_name)
     const struct path directory = site_path(site, "backups");
     char secret[CREDENTIALS_TOKEN_SIZE];
     char description[128];
+    struct path old;
+    /* The systemd unit has its own defaults. */
+    const bool has_directory =
+        site->uses_systemd || site_setting(site, "backup.env", "BACKUP_DIR", old.text, PATH_MAX);
 
     (void)snprintf(description, sizeof(description), "Scheduled backups on %s (raftkv cluster)",
                    node_name);
@@ -51,7 +55,7 @@ static bool settings_write(struct site *site, const char *node_name)
                          {"RAFTKV_CA", NULL},
                          {"RAFTKV_CLIENT_ENV", client.text},
                          {"RAFTKV_TOKEN", secret},
-                         {site->uses_systemd ? NULL : "BACKUP_DIR", directory.text},
+                         {has_directory ? NULL : "BACKUP_DIR", directory.text},
                          {"BACKUP_KEEP", "14"},
                          {NULL, NULL},
                      });

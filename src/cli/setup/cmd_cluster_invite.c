@@ -158,7 +158,7 @@ static bool policy_ensure(struct site *site)
 }
 
 /* After a rotation, an old copy of the folder would give the new member a key that the others have dropped. */
-static bool keys_check(struct invite *invite)
+static bool keys_check(const struct invite *invite, const json_t *status)
 {
     char message[1024];
     char fingerprint[32];
@@ -169,7 +169,6 @@ static bool keys_check(struct invite *invite)
         cli_note(invite->site.cli, "%s", message);
         return false;
     }
-    json_t *status = requests_fetch(&invite->site, "GET", "/v1/status/node", NULL);
     const struct rk_bytes used = reply_bytes(json_object_get(status, "encryption"), "fingerprint");
     bool is_known = used.size == 0;
     for (uint32_t i = 0; i < keys->count; i++) {
@@ -183,10 +182,8 @@ static bool keys_check(struct invite *invite)
                  "from a member",
                  invite->folder.text);
     }
-    const bool is_usable = status != NULL && is_known;
-    json_decref(status);
     key_file_free(keys);
-    return is_usable;
+    return is_known;
 }
 
 static bool member_invite(struct invite *invite)
@@ -201,17 +198,18 @@ static bool member_invite(struct invite *invite)
         if (!rk_bytes_equal_text(reply_bytes(member, "name"), name)) {
             reply_take_text(member, "client_address", text, sizeof(text));
             address_list_add(list, text);
-            /* Only the leader has no replication progress. */
-            if (invitation->fields[INVITATION_JOIN] == NULL ||
-                json_object_get(member, "match_index") == NULL) {
-                invitation_set(invitation, INVITATION_JOIN, reply_bytes(member, "peer_address"));
-            }
+            invitation_set(invitation, INVITATION_JOIN, reply_bytes(member, "peer_address"));
         }
     }
     invitation_set(invitation, INVITATION_ADDRESSES, output_text(list));
+    json_t *status = requests_fetch(&invite->site, "GET", "/v1/status/node", NULL);
+    const bool has_keys = status != NULL && keys_check(invite, status);
+    if (reply_bytes(status, "leader_peer_address").size > 0) { /* it is known to be alive */
+        invitation_set(invitation, INVITATION_JOIN, reply_bytes(status, "leader_peer_address"));
+    }
+    json_decref(status);
     (void)snprintf(text, sizeof(text), "Invitation of %s (raftkv cluster)", name);
-    return keys_check(invite) &&
-           private_folder_share(invite->site.cli, invite->folder.text, invitation) &&
+    return has_keys && private_folder_share(invite->site.cli, invite->folder.text, invitation) &&
            policy_ensure(&invite->site) &&
            token_add(invite, json_pack("{sssss[{ss}]}", "Description", text, "ExpirationTTL", "1h",
                                        "Policies", "Name", policy_name));

@@ -90,15 +90,21 @@ static bool certificate_wait(struct join *join)
         1000 * (uint64_t)certificate_expiry(output_text(fields[INVITATION_CERTIFICATE]));
     char reason[REASON_SIZE];
     char expires[64];
+    bool is_reloaded = false;
 
     for (;;) {
+        /* Only a node that this command started is known to have read the new file. */
+        if (!is_reloaded && site->child == 0) {
+            if (!node_process_reload(site)) {
+                return false;
+            }
+            is_reloaded = true;
+        }
         json_t *status = requests_node_status(site->cli, join->address, reason, sizeof(reason));
         uint64_t served_ms = 0;
         reply_take_text(json_object_get(status, "tls"), "expires", expires, sizeof(expires));
         const bool is_served = rk_rfc3339_parse(expires, &served_ms) && served_ms == expires_ms;
-        if (is_served) {
-            reply_take_text(status, "not_ready_reason", reason, sizeof(reason));
-        } else if (status != NULL) {
+        if (status != NULL) {
             (void)snprintf(reason, sizeof(reason), "its log may have event=reload_refused");
         }
         json_decref(status);
@@ -122,7 +128,7 @@ static bool renew(struct join *join)
     join->ca = site_path(site, "ca.pem");
     site->cli->credentials.ca = join->ca.text;
     return member_files_renew(site, &join->invitation) && node_process_start(site) &&
-           (site->child != 0 || node_process_reload(site)) && certificate_wait(join);
+           certificate_wait(join);
 }
 
 /* -- a member -- */
