@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/equal.h"
 #include "base/net/http_status.h"
 #include "cli/setup/member_files.h"
@@ -19,6 +20,9 @@ struct admission {
     char client_address[INVITATION_ADDRESS_SIZE];
     char peer_address[INVITATION_ADDRESS_SIZE];
     char reason[REASON_SIZE]; /* for STEP_WAIT */
+    uint64_t newcomer_id;     /* of an unfinished member that seems to be another node */
+    uint64_t newcomer_since_ms;
+    uint64_t status_ms; /* when the latest status was requested */
 };
 
 static bool field_is(const json_t *object, const char *name, const char *value)
@@ -146,6 +150,16 @@ static bool is_heard(const struct cli *cli, const json_t *member)
     return may_lead;
 }
 
+/* The node may have taken the newcomer's ID just after it reported its status, so only later statuses can tell. */
+static bool may_be_own(struct admission *admission, const json_t *newcomer)
+{
+    if (admission->newcomer_id != reply_take_number(newcomer, "id")) {
+        admission->newcomer_id = reply_take_number(newcomer, "id");
+        admission->newcomer_since_ms = rk_monotonic_ms();
+    }
+    return admission->status_ms < admission->newcomer_since_ms + SILENT_MS;
+}
+
 /* `status` is older than `members`, so a node with log entries is listed unless it was removed. */
 static enum step members_judge(struct admission *admission, const json_t *members,
                                const json_t *status)
@@ -159,8 +173,10 @@ static enum step members_judge(struct admission *admission, const json_t *member
             continue;
         }
         const bool is_own = reply_take_number(member, "id") == reply_take_number(status, "id");
-        const bool is_awaited = !has_log && !reply_is_true(member, "seen") &&
-                                field_is(member, "peer_address", admission->peer_address);
+        const bool is_awaited =
+            !has_log && field_is(member, "peer_address", admission->peer_address) &&
+            (!reply_is_true(member, "seen") ||
+             (field_is(member, "role", "learner") && may_be_own(admission, member)));
         if (is_own || is_awaited) {
             return progress_judge(admission, member, status);
         }
@@ -186,8 +202,9 @@ static enum step step_take(struct admission *admission)
 {
     const struct cli *cli = admission->site->cli;
     char detail[DETAIL_SIZE];
-    json_t *status = requests_node_status(cli, admission->client_address, detail, sizeof(detail));
 
+    admission->status_ms = rk_monotonic_ms();
+    json_t *status = requests_node_status(cli, admission->client_address, detail, sizeof(detail));
     if (status == NULL) {
         (void)snprintf(admission->reason, REASON_SIZE, "the node: %s", detail);
         return STEP_WAIT;
