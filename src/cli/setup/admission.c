@@ -172,12 +172,14 @@ static enum step members_judge(struct admission *admission, const json_t *member
         if (!field_is(member, "name", admission->name)) {
             continue;
         }
-        const bool is_own = reply_take_number(member, "id") == reply_take_number(status, "id");
+        const bool has_id = reply_take_number(member, "id") == reply_take_number(status, "id");
+        /* A new node also takes the ID of a member that was added with its name at a wrong address. */
+        const bool is_here = field_is(member, "peer_address", admission->peer_address);
         const bool is_awaited =
-            !has_log && field_is(member, "peer_address", admission->peer_address) &&
-            (!reply_is_true(member, "seen") ||
+            !has_log && is_here &&
+            (has_id || !reply_is_true(member, "seen") ||
              (field_is(member, "role", "learner") && may_be_own(admission, member)));
-        if (is_own || is_awaited) {
+        if ((has_id && has_log) || is_awaited) {
             return progress_judge(admission, member, status);
         }
         old = old == NULL || reply_is_true(member, "wants_vote") ? member : old;
@@ -205,8 +207,10 @@ static enum step step_take(struct admission *admission)
 
     admission->status_ms = rk_monotonic_ms();
     json_t *status = requests_node_status(cli, admission->client_address, detail, sizeof(detail));
-    if (status == NULL) {
-        (void)snprintf(admission->reason, REASON_SIZE, "the node: %s", detail);
+    if (!field_is(status, "node", admission->name)) {
+        (void)snprintf(admission->reason, REASON_SIZE, "the node: %s",
+                       status == NULL ? detail : "another member responds at its address");
+        json_decref(status);
         return STEP_WAIT;
     }
     struct call call = call_begin(cli, "GET", members_path, NULL);
