@@ -26,6 +26,7 @@
     X(torn_transactions)        \
     X(logs_cut_short)           \
     X(wipes)                    \
+    X(majorities_wiped)         \
     X(pauses)                   \
     X(partitions)               \
     X(true_hints)               \

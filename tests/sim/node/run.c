@@ -607,6 +607,7 @@ uint64_t nodesim_run(const struct nodesim_options *options, struct nodesim_count
     if (heal(&world)) {
         oracle_end(&world);
         stop_all(&world);
+        rebuild_play(&world);
     }
     counts->virtual_ms += world.now_us / MS;
     const uint64_t story = world.story;

@@ -631,6 +631,9 @@ void operator_open(struct world *world);
 void operator_answered(struct world *world, struct op *op, const struct http_response *response);
 void operator_transfer(struct world *world);
 
+/* rebuild.c */
+void rebuild_play(struct world *world); /* all hosts must have stopped */
+
 /* faults.c */
 void faults_open(struct world *world);
 void faults_heal(struct world *world);
