@@ -5448,6 +5448,36 @@ paths:
         "500":
           $ref: "#/components/responses/OtherDatacenter"
 
+  /v1/status/findings:
+    get:
+      tags: [status]
+      operationId: statusFindings
+      summary: List the problems that a node can see
+      description: |
+        RaftKV extension. Returns this node's [findings](docs/operations/doctor.md#findings) about itself and about
+        the apps that the token may read. A leader adds its findings about the other members. The node responds from
+        memory and does not need a leader. With ACLs, it needs `operator:read`.
+
+        With `consistent`, the response comes from the leader, and omits apps and times.
+      parameters:
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The findings.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/Findings"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "500":
+          $ref: "#/components/responses/OtherDatacenter"
+
   /v1/status/stages:
     get:
       tags: [status]
@@ -11029,6 +11059,60 @@ components:
         share_per_mille:
           type: integer
           description: The client's share of this node's estimated load, in thousandths.
+    Finding:
+      type: object
+      required: [kind, severity, member, subject, problem, evidence, remedy, quorum_remedy, secondhand]
+      properties:
+        kind:
+          type: string
+          description: A name such as `slow-disk`. Later versions may add kinds.
+        severity:
+          type: string
+          enum: [notice, unknown, warning, critical]
+        member:
+          type: string
+          description: Empty if the finding is about an app or the whole cluster.
+        subject:
+          type: string
+          description: The name of the app, or empty.
+        problem:
+          type: string
+        evidence:
+          type: string
+        remedy:
+          type: string
+          description: Advice that works without a quorum. It may be empty.
+        quorum_remedy:
+          type: string
+          description: Further advice that needs a quorum. It may be empty.
+        secondhand:
+          type: boolean
+          description: The leader knows this from heartbeats. The member itself has the evidence.
+
+    Findings:
+      type: object
+      required: [node, is_leader, findings]
+      properties:
+        node:
+          type: string
+        is_leader:
+          type: boolean
+        failure_tolerance:
+          type: integer
+          description: How many more voters may fail. Only a leader reports it.
+        time_ms:
+          type: integer
+          description: The node's Unix time.
+        uptime_ms:
+          type: integer
+        cluster_age_ms:
+          type: integer
+          description: How long the cluster had been running at its latest log entry.
+        findings:
+          type: array
+          items:
+            $ref: "#/components/schemas/Finding"
+
     Stages:
       type: object
       required: [node, role, since_start, recent]

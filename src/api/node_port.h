@@ -13,6 +13,7 @@
 #include "raft/types.h"
 
 enum { NODE_REASON_SIZE = 1024 }; /* room for two addresses */
+enum { NODE_FAILURE_SIZE = 160 };
 
 struct node_view_member {
     raft_node_id id;
@@ -37,6 +38,36 @@ struct node_view_member {
     uint8_t encryption;       /* on the leader: its enum encryption_state */
     raft_index differs;       /* the index at which it diverged, or 0 */
     uint64_t stable_since_ms; /* Unix time at which is_alive last changed, as this node saw it */
+
+    /* Set only on the leader. */
+    bool is_recovering;              /* it is refilling its log, and does not vote */
+    uint64_t round_trip_ms;          /* of its fastest recent heartbeat */
+    int64_t clock_offset_ms;         /* how far its clock is ahead; 0: the clocks agree */
+    uint64_t findings_summary;       /* see findings_summary(); 0: not reported */
+    char failure[NODE_FAILURE_SIZE]; /* why the latest request to it failed, or "" */
+};
+
+enum node_acls {
+    NODE_ACLS_UNKNOWN,
+    NODE_ACLS_OFF,
+    NODE_ACLS_UNUSED, /* acl = auto, and the cluster has no tokens */
+    NODE_ACLS_ALLOW,
+    NODE_ACLS_DENY,
+};
+
+/* The measurements and settings that only the findings need. They are sampled twice a second. */
+struct node_vitals {
+    uint64_t sync_us; /* the median of the latest syncs_count syncs; 0: too few so far */
+    uint64_t syncs_count;
+    uint64_t disk_free;
+    uint64_t disk_limit; /* the soft limit; 0: the disk has not been checked */
+    uint64_t data_size;  /* state_size without the key history */
+    uint64_t delay_ms;   /* how long requests wait in the node's queues */
+    uint32_t election_timeout_ms;
+    enum node_acls acls;
+    bool is_client_port_local; /* it listens on a loopback address */
+    bool is_peer_port_local;
+    bool dns_lacks_token;
 };
 
 struct node_view {
@@ -73,6 +104,7 @@ struct node_view {
     bool is_changing;           /* on the leader: the configuration is joint or uncommitted */
     uint32_t failure_tolerance; /* on the leader: how many more voters can fail safely */
     struct rk_meters *meters;   /* the node's metrics; valid until the process exits */
+    struct node_vitals vitals;
 
     /* Set only in a full view: the active TLS modes, and the reloadable TLS state (borrowed; may be NULL). */
     struct rk_tls_modes tls;

@@ -28,6 +28,7 @@ static const struct api_route *const tables[] = {
     coordinate_routes,
     query_routes,
     register_routes,
+    findings_routes,
     status_routes,
     stages_routes,
     diagnostics_routes,

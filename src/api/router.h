@@ -97,6 +97,7 @@ extern const struct api_route catalog_health_routes[];
 extern const struct api_route coordinate_routes[];
 extern const struct api_route diagnostics_routes[];
 extern const struct api_route event_routes[];
+extern const struct api_route findings_routes[];
 extern const struct api_route health_routes[];
 extern const struct api_route history_routes[];
 extern const struct api_route inventory_routes[];

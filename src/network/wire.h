@@ -54,6 +54,7 @@ struct wire_envelope {
     uint8_t encryption; /* likewise, its enum encryption_state */
     uint8_t disk;       /* likewise, its enum wire_disk */
     uint64_t delay_ms;  /* likewise, how long requests wait in its queues */
+    uint64_t findings;  /* likewise, its own problems; see findings_summary() */
 };
 
 /* The log's chain hash at the `previous` entry of an append request. */

@@ -161,6 +161,9 @@ static void put_body(struct rk_json *json, const struct raft_message *message,
         if (envelope->disk != WIRE_DISK_UNKNOWN) {
             wire_put_number(json, "disk", envelope->disk);
         }
+        if (envelope->findings > 0) {
+            wire_put_number(json, "findings", envelope->findings);
+        }
         break;
     case RAFT_TIMEOUT_NOW:
     case RAFT_SNAPSHOT_REQUEST:
@@ -343,6 +346,7 @@ static void get_body(struct wire_line *line, struct wire_message *ret)
         ret->envelope.delay_ms = WIRE_OPTIONAL(line, "delay_ms", WIRE_NUMBER_MAX);
         ret->envelope.encryption = (uint8_t)WIRE_OPTIONAL(line, "encryption", UINT8_MAX);
         ret->envelope.disk = (uint8_t)WIRE_OPTIONAL(line, "disk", UINT8_MAX);
+        ret->envelope.findings = WIRE_OPTIONAL(line, "findings", WIRE_NUMBER_MAX);
         break;
     case RAFT_TIMEOUT_NOW:
     case RAFT_SNAPSHOT_REQUEST:

@@ -9,7 +9,8 @@ import sys
 from asker import NAMED, ROOT, Token, ask, bootstrap, done, send
 from harness.waiting import wait_for
 
-OPEN = (r"GET /(|ui/|openapi.yaml|healthz|readyz|v1/status/\w+|v1/agent/version|v1/catalog/datacenters)"
+OPEN = (r"GET /(|ui/|openapi.yaml|healthz|readyz|v1/agent/version|v1/catalog/datacenters)"
+        r"|GET /v1/status/(leader|peers|node|stages)"
         r"|\w+ /v1/(acl/|acl/bootstrap|acl/login|acl/oidc/.*|internal/ui/oidc-auth-methods|agent/token/)")
 # Deliberately duplicates the route table, to catch mistakes in it.
 FIXED = {"GET /v1/history/config": "operator:read", "PUT /v1/history/config": "operator:write",
@@ -18,6 +19,7 @@ FIXED = {"GET /v1/history/config": "operator:read", "PUT /v1/history/config": "o
          "PUT /v1/acl/config": "acl:write",
          r"GET /v1/acl/(config|tokens|token/|polic.*|role.*)": "acl:read",
          r"GET /(v1/operator/.*|v1/cluster/.*|.*metrics)": "operator:read",
+         "GET /v1/status/(clients|findings|log|settings)": "operator:read",
          r"(?!GET)\w+ /v1/(operator|cluster)/.*": "operator:write", "PUT /v1/agent/reload": "agent:write",
          "PUT /v1/agent/reencrypt": "operator:write",
          r"(PUT|DELETE) /v1/schema/": "operator:write", "GET /v1/app.*": "app:read",

@@ -184,6 +184,7 @@ class Tour:
         self.get("status/node", "status/stages", "agent/metrics", "agent/metrics?format=prometheus",
                  "agent/version", "operator/usage", "operator/autopilot/state")
         self.get("status/clients", "status/settings", "status/log")
+        self.get("status/findings", "status/findings?consistent")
         self.send("PUT", "agent/reencrypt", status=400)
         self.send("PUT", "operator/autopilot/configuration", {"CleanupDeadServers": False})
 

@@ -216,6 +216,7 @@ static bool step_response(struct receiver *receiver, struct peer *peer,
         peer->encryption = decoded->envelope.encryption;
         peer->disk = decoded->envelope.disk;
         peer->disk_reported_ms = context->now_ms;
+        peer->findings = decoded->envelope.findings;
         peer->delay_faded_at_ms =
             context->now_ms + rk_min_u64(decoded->envelope.delay_ms, NODE_DELAY_MS_MAX);
     }

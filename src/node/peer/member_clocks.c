@@ -13,6 +13,8 @@ enum {
     AGREE_MS = 1000,          /* below DIFFER_MS, so that the warning does not flap */
     ROUND_TRIP_MS_MAX = 1000, /* a reading is off by up to half of its round trip */
     INTERVAL_MS = 50,         /* reads can cause thousands of heartbeats a second */
+    WINDOW_MS = 2000,
+    WINDOW_COUNT_MIN = 8,
 };
 
 static int64_t magnitude(int64_t ms)
@@ -72,11 +74,28 @@ static void report_offset(struct node_context *context, struct peer *peer, int64
     context->is_status_stale |= differs || differed;
 }
 
+static void measure_round_trip(struct member_clock *clock, uint64_t sent_ms, uint64_t now_ms)
+{
+    struct round_trips *window = &clock->window;
+
+    if (window->count++ == 0) {
+        window->began_ms = now_ms;
+        window->fastest_ms = UINT64_MAX;
+    }
+    window->fastest_ms = rk_min_u64(window->fastest_ms, now_ms - sent_ms);
+    if (window->count >= WINDOW_COUNT_MIN && now_ms >= window->began_ms + WINDOW_MS) {
+        clock->round_trip_ms = window->fastest_ms;
+        window->count = 0;
+    }
+    clock->round_trip_ms = rk_min_u64(clock->round_trip_ms, now_ms - sent_ms);
+}
+
 void member_clocks_on_response(struct node_peers *peers, struct node_context *context,
                                struct peer *peer, uint64_t sent_ms, uint64_t wall_ms)
 {
     const uint64_t taken_ms = peer->clock.reading.taken_ms;
 
+    measure_round_trip(&peer->clock, sent_ms, context->now_ms);
     if (wall_ms == 0 || wall_ms > SM_WALL_MS_MAX / 2 ||
         (taken_ms != 0 && context->now_ms < taken_ms + INTERVAL_MS)) {
         return;

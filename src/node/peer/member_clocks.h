@@ -21,6 +21,14 @@ struct clock_reading {
 struct member_clock {
     struct clock_reading reading;
     int64_t offset_ms; /* by how much it is ahead of this node's; 0: the two agree */
+
+    /* The fastest heartbeat of a window measures the link, since load and pauses only add to a round trip. */
+    uint64_t round_trip_ms; /* of the last complete window */
+    struct round_trips {
+        uint64_t began_ms;
+        uint64_t fastest_ms;
+        uint32_t count;
+    } window;
 };
 
 /* Takes the time in the response to a heartbeat that was sent at `sent_ms`. Older members report 0. Logs when the

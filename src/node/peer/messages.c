@@ -48,6 +48,7 @@ static void send_response(struct transport *transport, const struct raft_message
         envelope.delay_ms = context->delay_ms;
         envelope.encryption = (uint8_t)keyring_state();
         envelope.disk = (uint8_t)disk_state(transport->log);
+        envelope.findings = transport->peers->own_findings;
     }
     struct rk_buf body = encode_control(&envelope, message);
     transport_respond(transport, (struct http_exchange *)(uintptr_t)message->request, &body);

@@ -1,5 +1,6 @@
 #include "node/peer/peer_reports.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/crc32c.h"
@@ -8,7 +9,6 @@
 enum {
     BACKOFF_MS_MIN = 20,
     BACKOFF_MS_MAX = 1000,
-    REASON_SIZE = 160, /* longest logged reason from a peer, including the NUL */
 };
 
 static const char lookup_pending[] = "the DNS lookup of its name has not finished";
@@ -19,6 +19,7 @@ static void report_down(struct peer *peer, const char *reason)
 {
     const bool is_lookup = reason == lookup_pending || reason == lookup_failed;
 
+    (void)snprintf(peer->failure, sizeof(peer->failure), "%s", reason);
     if (!peer->health.is_reported_down || peer->health.is_lookup_blamed != is_lookup) {
         peer->health.is_lookup_blamed = is_lookup;
         peer->health.is_reported_down = true;
@@ -62,6 +63,7 @@ void peer_answered(struct peer *peer, uint64_t now_ms)
     }
     peer_health_success(&peer->health, now_ms);
     peer->refusals_reported = 0;
+    peer->failure[0] = '\0';
 }
 
 bool peer_is_confirmed(const struct peer *peer)
@@ -80,12 +82,14 @@ bool peer_refusal_is_new(struct peer *peer, const char *reason)
 
 void peer_refused(struct peer *peer, struct rk_bytes reason)
 {
-    char text[REASON_SIZE] = "";
-    const uint32_t size = reason.size < REASON_SIZE - 1 ? reason.size : REASON_SIZE - 1;
+    char text[NODE_FAILURE_SIZE] = "";
+    const uint32_t size = reason.size < NODE_FAILURE_SIZE - 1 ? reason.size : NODE_FAILURE_SIZE - 1;
 
     if (size > 0) {
         memcpy(text, reason.data, size);
     }
+    (void)snprintf(peer->failure, sizeof(peer->failure), "it refuses: %.*s",
+                   (int)(sizeof(peer->failure) - sizeof("it refuses: ")), text);
     if (peer_refusal_is_new(peer, text)) {
         rk_log(RK_LOG_WARN, "peer", "refused_by_peer", RK_TEXT("peer", peer->name),
                RK_TEXT("reason", text), RK_END);

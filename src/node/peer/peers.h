@@ -3,6 +3,7 @@
 #ifndef RK_NODE_PEER_PEERS_H
 #define RK_NODE_PEER_PEERS_H
 
+#include "api/node_port.h"
 #include "base/limits.h"
 #include "network/link.h"
 #include "network/peer.h"
@@ -57,13 +58,15 @@ struct peer {
     struct standby standby;
     struct occupant occupant;
     uint32_t
-        refusals_reported;   /* a hash bit for each reason logged since the last valid response */
-    bool is_foreign;         /* it reported another cluster ID in this handshake round */
-    uint32_t feature_level;  /* the highest that it can read; 0: not reported yet */
-    uint8_t encryption;      /* the enum encryption_state that it last reported */
-    uint64_t max_state_size; /* as reported by the peer or by a leader; 0: unknown */
-    struct check_mark check; /* the digest that it last reported */
-    raft_index differs;      /* index at which it reports having diverged; 0: none */
+        refusals_reported;  /* a hash bit for each reason logged since the last valid response */
+    bool is_foreign;        /* it reported another cluster ID in this handshake round */
+    uint32_t feature_level; /* the highest that it can read; 0: not reported yet */
+    uint8_t encryption;     /* the enum encryption_state that it last reported */
+    uint64_t findings;      /* the findings_summary() that it last reported; 0: none */
+    char failure[NODE_FAILURE_SIZE]; /* why a request failed since its last valid response, or "" */
+    uint64_t max_state_size;         /* as reported by the peer or by a leader; 0: unknown */
+    struct check_mark check;         /* the digest that it last reported */
+    raft_index differs;              /* index at which it reports having diverged; 0: none */
     raft_index
         found_to_differ;   /* index at which this leader found it diverged, until it confirms */
     bool is_repair_wanted; /* an operator has requested a repair */
@@ -91,6 +94,7 @@ struct node_peers {
     uint32_t count;
     raft_node_id claimed_leader;         /* the peer that last claimed to be the leader; 0: none */
     struct clock_reading majority_clock; /* the time on which a majority of the voters agree */
+    uint64_t own_findings; /* this node's findings_summary(), for its heartbeat responses */
 };
 
 /* Placeholder IDs for the address to join and for a leader's address that another node reported. */

@@ -4,7 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/findings/rules.h"
 #include "base/clock.h"
+#include "base/heap.h"
 #include "encryption/keyring.h"
 #include "node/log/log.h"
 #include "node/peer/member_health.h"
@@ -13,6 +15,7 @@
 #include "node/peer/transport.h"
 
 enum {
+    SAMPLE_INTERVAL_MS = 500,
     VIEW_INTERVAL_MS = 100, /* how often a leader publishes the progress of its peers */
     CATALOG_TIMEOUTS = 10,  /* election timeouts for which readiness waits for the catalog entry */
 };
@@ -48,12 +51,14 @@ void status_open(struct node_status *status, struct transport *transport,
     status->meters = rk_meters_new(options->http_threads, rk_monotonic_us());
     status->started_wall_ms = rk_wall_ms();
     copy_api_options(options, &status->api_options);
+    status->findings = rk_heap_alloc(sizeof(*status->findings));
     (void)pthread_mutex_init(&status->lock, NULL);
 }
 
 void status_close(struct node_status *status)
 {
     (void)pthread_mutex_destroy(&status->lock);
+    rk_heap_free(status->findings);
     rk_meters_free(status->meters);
 }
 
@@ -78,6 +83,10 @@ static void copy_peer(const struct peer *peer, struct node_view_member *ret)
 {
     ret->feature_level = peer->feature_level;
     ret->differs = peer->differs != 0 ? peer->differs : peer->found_to_differ;
+    ret->round_trip_ms = peer->clock.round_trip_ms;
+    ret->clock_offset_ms = peer->clock.offset_ms;
+    ret->findings_summary = peer->findings;
+    memcpy(ret->failure, peer->failure, sizeof(ret->failure));
     if (peer->stable_since_ms != 0) {
         ret->stable_since_ms = peer->stable_since_ms;
     }
@@ -88,6 +97,7 @@ static void copy_progress(const struct raft_peer_view *progress, const struct pe
                           uint64_t now_ms, struct node_view_member *ret)
 {
     ret->has_progress = true;
+    ret->is_recovering = progress->is_recovering;
     ret->match_index = progress->match_index;
     ret->commit_index = progress->commit_index;
     ret->last_applied = progress->last_applied;
@@ -274,6 +284,7 @@ static void copy_view(const struct node_status *status, struct node_view *view)
                                            context->membership_index > context->view.commit_index),
         .failure_tolerance = member_failure_tolerance(context, status->transport->peers),
         .meters = status->meters,
+        .vitals = status->sampler.vitals,
     };
     memcpy(view->node_name, context->options->node_id, sizeof(view->node_name));
     if (cluster_id_is_set(context->membership.cluster)) {
@@ -398,18 +409,33 @@ static void count_leader_change(struct node_status *status, const struct raft_vi
     }
 }
 
+static void summarize_findings(struct node_status *status)
+{
+    struct node_view view;
+
+    view_copy(status, &view);
+    findings_clear(status->findings);
+    rules_check_self(&view, status->findings);
+    status->transport->peers->own_findings = findings_summary(status->findings);
+}
+
 void status_turn(struct node_status *status)
 {
     struct node_context *context = status->transport->context;
     const bool is_progress_due =
         context_is_leader(context) && context->now_ms - status->copied_ms >= VIEW_INTERVAL_MS;
+    const bool is_sample_due = context->now_ms >= status->sample_due_ms;
 
     store_numbers(status, context);
     track_catch_up(status, context);
     measure_lag(status, context);
     context->is_status_stale |= status->view.feature_level != sm_feature_level(context->sm);
-    if (!context->is_status_stale && !is_progress_due) {
+    if (!context->is_status_stale && !is_progress_due && !is_sample_due) {
         return;
+    }
+    if (is_sample_due) {
+        status->sample_due_ms = context->now_ms + SAMPLE_INTERVAL_MS;
+        vitals_sample(&status->sampler, context, status->meters);
     }
     count_leader_change(status, &context->view);
     context->is_status_stale = false;
@@ -418,4 +444,7 @@ void status_turn(struct node_status *status)
     copy_view(status, &status->view);
     (void)pthread_mutex_unlock(&status->lock);
     atomic_fetch_add(&status->numbers.version, 1);
+    if (is_sample_due) {
+        summarize_findings(status);
+    }
 }

@@ -10,8 +10,10 @@
 #include "api/api.h"
 #include "base/meter.h"
 #include "node/common/context.h"
+#include "node/status/vitals.h"
 #include "statemachine/sm.h"
 
+struct findings;
 struct transport;
 
 /* The part of the status that is read without a lock. */
@@ -51,6 +53,9 @@ struct node_status {
     raft_term led_term;          /* the latest term with a known leader */
     uint64_t quorum_contact_ms;  /* when a quorum last answered this node as leader; 0: never */
     uint64_t copied_ms;          /* when `view` was last written */
+    struct vitals_sampler sampler;
+    uint64_t sample_due_ms;
+    struct findings *findings; /* owned; working space for the summary in heartbeat responses */
     pthread_mutex_t lock;
     struct node_view view; /* under the lock */
 };

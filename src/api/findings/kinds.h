@@ -1,0 +1,80 @@
+/* kinds.h -- the kinds of findings. docs/operations/doctor.md describes each of them.
+ *
+ * The names are an interface. The position of a row is its bit in heartbeat responses, so only append rows.
+ * `problem` follows the name of the member or app, if the finding has one. */
+#ifndef RK_API_FINDINGS_KINDS_H
+#define RK_API_FINDINGS_KINDS_H
+
+/* clang-format off */
+/* X(ID, name, severity, scope, problem, remedy that works without a quorum) */
+#define FINDING_KINDS(X) \
+    X(NOT_READY, "not-ready", CRITICAL, MEMBER, "is not ready", \
+      "See \"Readiness failures\" on the Monitoring page of the manual.") \
+    X(STALLED, "stalled", CRITICAL, MEMBER, "is stalled", \
+      "Check the machine's disk and memory, and restart the node if the stall lasts.") \
+    X(DIVERGED, "diverged", CRITICAL, MEMBER, "has diverged from the other members", "") \
+    X(OVERLOADED, "overloaded", WARNING, MEMBER, "is overloaded", \
+      "Reduce the load of the clients that `raftkv top` lists, or add CPUs.") \
+    X(DISK_FULL, "disk-full", CRITICAL, MEMBER, "has a disk that is nearly full", \
+      "Free up space on the file system of data-dir, or enlarge it.") \
+    X(DISK_FILLING, "disk-filling", WARNING, MEMBER, "has little room on its disk", \
+      "Free up space on the file system of data-dir, or enlarge it.") \
+    X(SLOW_DISK, "slow-disk", WARNING, MEMBER, "has a slow disk", \
+      "Move data-dir to a faster disk, or stop the other programs that write to this one.") \
+    X(CERTIFICATE_EXPIRED, "certificate-expired", CRITICAL, MEMBER, "has a certificate that has expired", "") \
+    X(CERTIFICATE_EXPIRING, "certificate-expiring", WARNING, MEMBER, "has a certificate that expires soon", "") \
+    X(KEY_MISSING, "key-missing", CRITICAL, MEMBER, "cannot restart", \
+      "Keep it running, and restore the key file. `raftkv encryption status` names the key.") \
+    X(KEY_READABLE, "key-readable", CRITICAL, MEMBER, "has a world-readable encryption key file", \
+      "Restrict the file with chmod o-r.") \
+    X(NO_CLIENT_TLS, "no-client-tls", WARNING, MEMBER, "accepts clients without TLS", \
+      "Set client-tls = require and run `raftkv reload --all`; first see \"Enabling TLS on a running cluster\".") \
+    X(NO_PEER_TLS, "no-peer-tls", WARNING, MEMBER, "accepts peers without TLS", \
+      "Set peer-tls = require and run `raftkv reload --all`; first see \"Enabling TLS on a running cluster\".") \
+    X(NO_ACLS, "no-acls", WARNING, MEMBER, "does not enforce tokens", "") \
+    X(ACLS_ALLOW, "acls-allow", WARNING, MEMBER, "allows by default what no ACL rule denies", \
+      "Restart it with acl-default-policy = deny.") \
+    X(DNS_NO_TOKEN, "dns-no-token", WARNING, MEMBER, "serves DNS without a token", \
+      "Restart it with dns-token-file. The token needs read on service_prefix \"\" and node_prefix \"\".") \
+    X(NO_ENCRYPTION, "no-encryption", NOTICE, MEMBER, "does not encrypt its files", \
+      "Create a key with `raftkv encryption init FILE`, and restart each member with encryption-key-file.") \
+    X(PLAINTEXT, "plaintext", CRITICAL, MEMBER, "stores in plaintext what other members encrypt", \
+      "Restart it with their encryption-key-file and encryption-mode.") \
+    X(UNREACHABLE, "unreachable", CRITICAL, MEMBER, "does not answer the leader", \
+      "Start the node, or repair the network to it.") \
+    X(CATCHING_UP, "catching-up", WARNING, MEMBER, "is catching up", \
+      "Wait. If `raftkv member list` shows no progress, check its disk and its network.") \
+    X(SLOW_LINK, "slow-link", WARNING, MEMBER, "has a slow link to the leader", "") \
+    X(CLOCK, "clock", WARNING, MEMBER, "has a clock that differs", \
+      "Synchronize the members' clocks, for example with `timedatectl set-ntp true`.") \
+    X(NO_TOLERANCE, "no-tolerance", WARNING, CLUSTER, "If one more voter fails, the cluster stops", "") \
+    X(NO_LEADER, "no-leader", CRITICAL, CLUSTER, "There is no leader, so nothing can be written", \
+      "Start a majority of the voters, and repair the network between them. If they are lost for good, run " \
+      "`raftkv snapshot save last.rkb --stale` and see \"Disaster recovery\" in the manual.") \
+    X(STATE_FULL, "state-full", CRITICAL, CLUSTER, "The data has reached max-state-size", \
+      "Restart the voters with a higher max-state-size.") \
+    X(STATE_FILLING, "state-filling", WARNING, CLUSTER, "The data is close to max-state-size", \
+      "Restart the voters with a higher max-state-size.") \
+    X(APP_BROKEN, "app-broken", WARNING, APP, "is broken, so changes do not reach it", "") \
+    X(APP_STALLED, "app-stalled", WARNING, APP, "has switched instances that do not recover", "") \
+    X(APP_FAILED, "app-failed", WARNING, APP, "has a failed rollout", "") \
+    X(APP_STUCK, "app-stuck", WARNING, APP, "has a rollout that is stuck", "") \
+    X(APPS_UNNAMED, "apps-unnamed", WARNING, CLUSTER, "Further apps need attention", \
+      "Run `raftkv app list` with a token that may read all apps.") \
+    X(APP_NO_POLICY, "app-no-policy", NOTICE, APP, "has instances but no rollout policy", "") \
+    X(CHECKS_FAILING, "checks-failing", WARNING, CLUSTER, "Health checks are failing", \
+      "Repair the instances, or deregister those that are gone.") \
+    X(NO_ANSWER, "no-answer", CRITICAL, MEMBER, "cannot be queried from this host", \
+      "Start the node, or check its client-advertise and the network to it.") \
+    X(VERSIONS_DIFFER, "versions-differ", WARNING, CLUSTER, "The members run different versions", \
+      "Finish the upgrade; see \"Rolling upgrade\" in the manual.") \
+    X(SETTINGS_DIFFER, "settings-differ", WARNING, CLUSTER, "A setting differs between the members", "") \
+    X(DNS_DENIED, "dns-denied", WARNING, MEMBER, "denies DNS queries", \
+      "Its log names the missing permission.") \
+    X(NO_BACKUP, "no-backup", WARNING, CLUSTER, "There is no recent backup", "") \
+    X(HEAVY_CLIENT, "heavy-client", NOTICE, MEMBER, "has a heavy client", \
+      "If it polls, make it use blocking queries or `raftkv watch`. max-requests-per-client limits its rate.") \
+    X(UNCHECKED, "unchecked", UNKNOWN, MEMBER, "was not fully checked", "")
+/* clang-format on */
+
+#endif
