@@ -7,7 +7,7 @@ import { CatalogPoller, URGENT_MS_PER_ITEM } from './catalog.js';
 import { Causes } from './causes.js';
 import { div, fill, h, heading, notice, span, state } from './dom.js';
 import { count, number, visible } from './format.js';
-import { checkProblems, healthOf, lagOf, memberProblems, nodeProblems, spareVoters, worstFirst } from './health.js';
+import { checkProblems, healthOf, lagOf, LEADER_TIMEOUT_MS, readFindings, worstFirst } from './health.js';
 import { readInstances } from './instances.js';
 import { listFolder } from './kv.js';
 import { appProblems, serviceProblems } from './problems.js';
@@ -15,7 +15,6 @@ import { Table } from './table.js';
 import { linkTo, pathLink } from './url.js';
 
 const LINKS_MAX = 24;
-const LEADER_TIMEOUT_MS = 3000;
 
 /**
  * Only the leader knows the health of other members. Without a leader, uses this node's own member list.
@@ -33,9 +32,8 @@ async function readMembers(node) {
   }
 }
 
-/** @param {Member} member @param {string} leader @param {NodeStatus} node */
-function rowOf(member, leader, node) {
-  const { tone, word } = healthOf(member, leader);
+/** @param {Member} member @param {string} leader @param {NodeStatus} node @param {ReturnType<typeof healthOf>} health */
+function rowOf(member, leader, node, { tone, word }) {
   const role = member.role === 'voter' && leader ? 'follower' : member.role;
   return { name: member.name, tone, word, isHere: member.name === node.node,
     role: member.name === leader ? 'leader' : role, lag: member.name === leader ? null : lagOf(member),
@@ -72,18 +70,20 @@ export class Overview {
     this.causes = new Causes();
     this.figures = h('dl', { class: 'card figures' });
     this.table = new Table('members', ['Member', 'Health', 'Role', 'Lag', 'Clients', 'Peers'], (row) => row.name, cellsOf);
-    this.cluster = div('', this.figures, this.table.element);
+    this.cluster = div('', this.figures, this.table.element,
+      div('caption', 'Not checked here: differing versions and settings, backups, denied DNS queries and heavy clients. "raftkv doctor" checks them too, and shows remedies.'));
     this.appTable = appTable();
     this.links = div('');
     this.team = h('div', { hidden: true }, this.appTable.element, this.links,
-      div('caption', 'Cluster members are shown to tokens with operator:read.'));
+      div('caption', 'Cluster members and their problems are shown to tokens with operator:read.'));
     this.element = div('', heading('Overview', null), this.problems, this.causes.element, this.cluster, this.team);
   }
 
   /** @param {NodeStatus} node @param {boolean} changed */
   async refresh(node, changed) {
     const [{ members, leader, fault, isTeam = false }] = await Promise.all([readMembers(node), this.poller.refresh(node, changed)]);
-    const problems = [...nodeProblems(node), ...memberProblems(members, leader), ...this.catalogProblems];
+    const report = isTeam ? { findings: [], problems: [], leader: null } : await readFindings(node);
+    const problems = [...report.problems, ...this.catalogProblems];
     fill(this.problems, ...problems.sort(worstFirst).map(problemLine), fault && notice('warn', fault), !problems.length && !fault && !this.causes.cards.size &&
       (isTeam ? notice('plain', 'Nothing that your token can see is failing.') : notice('good', 'All members are healthy, and no check is failing.')));
     this.cluster.hidden = isTeam;
@@ -92,9 +92,9 @@ export class Overview {
       return this.showTeam(changed);
     }
     fill(this.figures, figure('Leader', node.leader || 'None'),
-      figure('Failure tolerance', leader ? number(spareVoters(members, leader)) : '–'),
+      figure('Failure tolerance', report.leader ? number(report.leader.failure_tolerance) : '–'),
       figure('Term', number(node.term)), figure('Commit index', number(node.commit_index)));
-    const rows = members.map((member) => rowOf(member, leader, node));
+    const rows = members.map((member) => rowOf(member, leader, node, healthOf(member, report.findings, Boolean(report.leader))));
     this.table.show(rows.sort((a, b) => worstFirst(a, b) || (a.name < b.name ? -1 : 1)), 'No members to show.');
   }
 

@@ -3,14 +3,15 @@
 interface NodeStatus {
   node: string; datacenter: string; version: string; role: string; term: number;
   leader: string; commit_index: number; last_applied: number;
-  ready: boolean; not_ready_reason: string; alive: boolean; not_alive_reason: string;
-  disk_nearly_full: boolean; state_size: number; max_state_size: number;
+  ready: boolean; not_ready_reason: string;
 }
 
+interface Finding { kind: string; severity: string; member: string; subject: string; problem: string; evidence: string }
+interface Findings { is_leader: boolean; failure_tolerance: number; findings: Finding[] }
+
 interface Member {
-  name: string; role: string; peer_address: string; client_address: string; seen: boolean;
-  match_index?: number; last_index?: number; contact_age_ms?: number | null;
-  differs_at?: number; snapshot_size?: number; progress?: string; encryption?: 'on' | 'off' | 'key-missing';
+  name: string; role: string; peer_address: string; client_address: string;
+  match_index?: number; last_index?: number;
 }
 
 interface CatalogNode { Node: string; Address: string; Meta: Record<string, string> | null }

@@ -16,6 +16,23 @@ exports['a member without a key and a lost key file are reported'] = async ({ pa
   await Promise.all([plain.kill(), encrypted.kill()]);
 };
 
+exports['a follower shows the problem of another follower'] = async ({ page, members, node }) => {
+  const { leader } = await node.get('status/node');
+  const [here, other] = members.filter(({ name }) => name !== leader);
+  const { flags } = other;
+  const file = `${children.work}/readable.keys`;
+  fs.writeFileSync(file, `1 ${Buffer.alloc(32).toString('base64')}`);
+  fs.chmodSync(file, 0o644);
+  await page.open(here, 'overview');
+  await other.kill();
+  other.start([...flags, '--encryption-key-file', file, '--encryption-mode', 'decrypt']);
+  await page.sees('.problems .bad', `${other.name} has a world-readable encryption key file`);
+  await page.sees('.members tr:first-child:has(.bad)', 'Key readable');
+  await page.misses('.problems .good');
+  fs.chmodSync(file, 0o600);
+  await page.misses('.members .bad');
+};
+
 exports['the death of the leader, of the majority and of the node are said'] = async ({ page, members, node }) => {
   const { leader: name } = await node.get('status/node');
   const leader = members.find((member) => member.name === name);
@@ -33,6 +50,7 @@ exports['the death of the leader, of the majority and of the node are said'] = a
   await other.kill();
   await page.sees('#banner', 'The cluster has no leader');
   await page.sees('.figures', 'None');
+  await page.sees('.problems', 'The other members were not checked');
   await page.screenshot('no-leader');
   await page.open(here, 'keys?key=kept');
   await page.sees('.code', 'still readable');
