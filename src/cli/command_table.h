@@ -180,6 +180,8 @@
       "Set this machine up from the invitation on standard input, and wait until it is a voter.")  \
     X("completion", NULL, 1, 1, ARGS_LIST(ARGS_OFFLINE), cmd_completion, "bash | zsh | fish",      \
       "Print a shell completion script for raftkv.")                                               \
+    X("doctor", NULL, 0, 0, ARGS_LIST(ARGS_BUNDLE), cmd_doctor, "[--bundle FILE]",                 \
+      "Check every member, and print each problem with its evidence and its remedy.")              \
     X("encryption", "init", 1, 1, ARGS_LIST(ARGS_OFFLINE), cmd_encryption_init, "FILE",            \
       "Create a key file for encryption at rest. An existing file is never overwritten.")          \
     X("encryption", "reencrypt", 0, 0, NO_FLAGS, cmd_encryption_reencrypt, "",                     \

@@ -84,6 +84,8 @@
           "How long the instances of a step must stay healthy (default: 30s).")                    \
     SWITCH(BATCHES, "batches",                                                                     \
            "If the change is too large to apply atomically, apply it in several steps.")           \
+    VALUE(BUNDLE, "bundle", "FILE", FILE_NAME, bundle,                                             \
+          "Also write versions, settings, metrics and recent logs to FILE, for a bug report.")     \
     VALUE(CACHE, "cache", "FILE", FILE_NAME, cache,                                                \
           "Save the accepted settings in FILE, and start with them if the cluster is unavailable " \
           "or not yet restored.",                                                                  \

@@ -17,6 +17,7 @@ static const char overview[] =
           "  service                     Register, find and watch services\n"
           "  status, top, stages         Monitor the cluster\n"
           "  cluster, member, leader     Set up a cluster, and change its members or leader\n"
+          "  doctor                      Find problems, and show how to fix them\n"
           "  snapshot, inspect, recover  Back up, restore and recover the cluster\n"
           "  migrate                     Copy data from Consul\n"
           "  acl, secret, login, logout  Manage access to keys and services\n"
@@ -88,6 +89,7 @@ static void all_print(FILE *file)
                   "The command line is invalid, for example because of an unknown flag or an "
                   "unreadable `@FILE`.");
     rk_wrap_entry(file, "3",
+                  "`raftkv doctor` could not check everything, "
                   "`raftkv kv sync --check` or `raftkv app apply --check` found differences, "
                   "`raftkv kv sync --keep-rollbacks` "
                   "or `raftkv kv export --dir` left keys out, `raftkv kv revert` skipped keys that "

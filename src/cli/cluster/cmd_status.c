@@ -3,9 +3,8 @@
 
 #include "base/text/json_write.h"
 #include "base/text/typed.h"
-#include "cli/cluster/exposure.h"
 #include "cli/cluster/issuer_table.h"
-#include "cli/cluster/survey.h"
+#include "cli/cluster/overview.h"
 #include "cli/output.h"
 #include "cli/screen.h"
 
@@ -17,6 +16,7 @@ struct status {
     bool is_json;
     bool is_live; /* it fills a terminal */
     struct survey survey;
+    struct overview overview;
 };
 
 static void number_text(char *ret, uint64_t number)
@@ -193,39 +193,25 @@ static enum cli_exit check(const struct cli *cli)
     return result;
 }
 
-/* Returns false unless a leader reports a member whose clock differs from its own. */
-static bool clock_warning(const struct survey *survey, char *ret, size_t size)
+/* Prints the problems on standard error, or appends them to `text` unless that is NULL, because a full screen would hide
+ * standard error. */
+static void warnings_show(const struct status *status, struct rk_buf *text, uint32_t columns)
 {
-    for (uint32_t i = 0; i < survey->rows_count; i++) {
-        const struct survey_row *row = &survey->rows[i];
-        const double offset_s = row->clock_offset_ms / 1000;
-        if (row->why[0] == '\0' && row->clock_offset_member[0] != '\0') {
-            (void)snprintf(ret, size,
-                           "warning: the clock of %s is %.0f s %s the clock of the leader, %s: "
-                           "synchronize the members' clocks",
-                           row->clock_offset_member, offset_s > 0 ? offset_s : -offset_s,
-                           offset_s > 0 ? "ahead of" : "behind", row->name);
-            return true;
+    const struct findings *findings = &status->overview.findings;
+    char line[FINDING_LINE_SIZE];
+    char warning[FINDING_LINE_SIZE + 16];
+    uint32_t i = 0;
+
+    for (; i < findings->count && findings->items[i].severity >= FINDING_WARNING; i++) {
+        FINDING_SET(warning, "warning: %s", finding_line(&findings->items[i], line));
+        if (text != NULL) {
+            output_append_wrapped(text, warning, "", columns);
+        } else {
+            cli_note(status->cli, "%s", warning);
         }
     }
-    return false;
-}
-
-/* A full screen would hide standard error. */
-static void warnings_render(struct rk_buf *text, const struct survey *survey, uint32_t columns)
-{
-    const char *found[EXPOSURES_MAX];
-    char line[512];
-
-    for (uint32_t i = 0; i < survey->rows_count; i++) {
-        const uint32_t count = exposure_find(survey, &survey->rows[i], found);
-        for (uint32_t j = 0; j < count; j++) {
-            (void)snprintf(line, sizeof(line), "warning: %s %s", survey->rows[i].name, found[j]);
-            output_append_wrapped(text, line, "", columns);
-        }
-    }
-    if (clock_warning(survey, line, sizeof(line))) {
-        output_append_wrapped(text, line, "", columns);
+    if (i > 0 && text == NULL) {
+        cli_note(status->cli, "`raftkv doctor` shows the remedies");
     }
 }
 
@@ -243,7 +229,7 @@ static void render(const void *context, uint32_t columns, struct rk_buf *text)
         output_append_wrapped(text, denial, "", columns);
     }
     if (status->is_live) {
-        warnings_render(text, &status->survey, columns);
+        warnings_show(status, text, columns);
     }
     table_render(text, &status->survey);
     tls_table_render(text, &status->survey);
@@ -257,21 +243,20 @@ static void refresh(void *context, const int interrupts[CLIENT_INTERRUPTS_MAX])
     if (survey_refresh(status->cli, interrupts, &status->survey)) {
         survey_ask_leader(&status->survey, interrupts);
     }
+    if (status->is_live) {
+        (void)overview_take(&status->survey, interrupts, &status->overview);
+    }
 }
 
 /* With `repeats`, one behind the other for as long as somebody reads them. */
 static enum cli_exit print(struct status *status, const struct screen_view *view, bool repeats)
 {
     const struct cli *cli = status->cli;
-    char warning[512];
 
     if (status->survey.denial != NULL) {
         cli_note(cli, SURVEY_DENIED "%s", status->survey.denial);
     }
-    exposure_warn(cli, &status->survey, 0);
-    if (clock_warning(&status->survey, warning, sizeof(warning))) {
-        cli_note(cli, "%s", warning);
-    }
+    warnings_show(status, NULL, 0);
     (void)screen_print(cli, view);
     while (repeats && fputc('\n', cli->out) != EOF && fflush(cli->out) == 0) {
         client_pause(SCREEN_REFRESH_MS);
@@ -297,5 +282,6 @@ enum cli_exit cmd_status(struct cli *cli, const struct args *args)
         return CLI_REFUSED;
     }
     survey_ask_leader(&status.survey, client_no_interrupts);
+    (void)overview_take(&status.survey, client_no_interrupts, &status.overview);
     return status.is_live ? screen_run(cli, &view) : print(&status, &view, is_watch);
 }

@@ -1,11 +1,9 @@
-/* raftkv top: shows the cluster's problems, key metrics and members. */
+/* raftkv top: shows the cluster's problems, key metrics, members and heaviest clients. */
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include "cli/cluster/overview.h"
 #include "cli/output.h"
-#include "cli/reply.h"
 #include "cli/screen.h"
 
 enum { COLUMNS = 7, NUMBER_SIZE = 24 };
@@ -18,68 +16,41 @@ struct top {
     struct overview overview;
 };
 
-/* Makes `survey` current and recomputes the overview. Changes nothing if interrupted. */
-static void overview_take(struct top *top, const struct survey *survey, const int *interrupts)
-{
-    static const char *const paths[] = {"/v1/status/node", "/v1/cluster/members?consistent",
-                                        "/v1/health/state/critical?stale"};
-    enum { COUNT = sizeof(paths) / sizeof(paths[0]) };
-    struct client_response responses[COUNT];
-    char urls[COUNT][SURVEY_URL_SIZE];
-
-    for (uint32_t i = 0; i < COUNT; i++) {
-        survey_url(survey, paths[i], urls[i]);
-        client_response_init(&responses[i]);
-    }
-    client_fetch((const char *const[]){urls[0], urls[1], urls[2]}, COUNT, CLIENT_STATUS_TIMEOUT_MS,
-                 interrupts, responses);
-    json_t *read[] = {reply_parse(&responses[0]), reply_parse(&responses[1]),
-                      reply_parse(&responses[2])};
-    if (client_rest(interrupts, 0)) {
-        const char *omission = responses[2].readable.extent == CLIENT_READS_NONE
-                                   ? "the token lacks permission 'node:read'"
-                                   : responses[2].omission;
-        top->before = top->survey;
-        top->survey = *survey;
-        overview_assess(survey, &(struct overview_answers){read[0], read[1], read[2], omission},
-                        (uint64_t)time(NULL), &top->overview);
-    }
-    for (uint32_t i = 0; i < COUNT; i++) {
-        json_decref(read[i]);
-        client_response_done(&responses[i]);
-    }
-}
-
 static void refresh(void *context, const int interrupts[CLIENT_INTERRUPTS_MAX])
 {
     static struct survey next;
     struct top *top = context;
 
     next = top->survey;
-    if (survey_refresh(top->cli, interrupts, &next)) {
-        overview_take(top, &next, interrupts);
+    if (survey_refresh(top->cli, interrupts, &next) &&
+        overview_take(&next, interrupts, &top->overview)) {
+        top->before = top->survey;
+        top->survey = next;
     }
 }
 
-static void sentence_render(const struct top *top, enum overview_tone tone, const char *sentence,
-                            uint32_t columns, struct rk_buf *text)
+static void sentence_render(const struct top *top, const char *colour, const char *label,
+                            const char *sentence, uint32_t columns, struct rk_buf *text)
 {
-    static const char *const colours[] = {"\033[1;32m", "\033[1;33m", "\033[1;31m"};
-    static const char *const labels[] = {"OK    ", "WARN  ", "FAIL  "};
-
-    rk_buf_append_text(text, top->has_colours ? colours[tone] : "");
-    rk_buf_append_text(text, labels[tone]);
-    rk_buf_append_text(text, top->has_colours ? "\033[m" : "");
+    rk_buf_printf(text, "%s%-6s%s", top->has_colours ? colour : "", label,
+                  top->has_colours ? "\033[m" : "");
     output_append_wrapped(text, sentence, "      ", columns);
 }
 
-static void problems_render(const struct top *top, enum overview_tone tone, uint32_t columns,
-                            struct rk_buf *text)
+static void problems_render(const struct top *top, uint32_t columns, struct rk_buf *text)
 {
-    for (uint32_t i = 0; i < top->overview.problems_count; i++) {
-        if (top->overview.problems[i].tone == tone) {
-            sentence_render(top, tone, top->overview.problems[i].text, columns, text);
-        }
+    const struct findings *findings = &top->overview.findings;
+    char line[FINDING_LINE_SIZE];
+    uint32_t i = 0;
+
+    for (; i < findings->count && findings->items[i].severity > FINDING_NOTICE; i++) {
+        const struct finding *finding = &findings->items[i];
+        sentence_render(top, finding->severity == FINDING_CRITICAL ? "\033[1;31m" : "\033[1;33m",
+                        overview_label(finding), finding_line(finding, line), columns, text);
+    }
+    if (i == 0) {
+        sentence_render(top, "\033[1;32m", "OK",
+                        "All members are healthy, and no check is failing.", columns, text);
     }
 }
 
@@ -92,7 +63,7 @@ static const char *number_text(bool is_known, uint64_t number, char ret[NUMBER_S
 static void figures_render(const struct overview *overview, uint32_t columns, struct rk_buf *text)
 {
     char numbers[3][NUMBER_SIZE];
-    char line[OVERVIEW_TEXT_SIZE];
+    char line[256];
 
     (void)snprintf(
         line, sizeof(line), "leader %s, term %s, commit index %s, voters that may fail %s",
@@ -137,7 +108,7 @@ static void cells_fill(const struct top *top, uint32_t i, char numbers[3][NUMBER
     const bool has_role = row->why[0] == '\0' && strcmp(row->membership, "learner") != 0;
 
     cell[0] = row->name;
-    cell[1] = member->health;
+    cell[1] = overview_health(&top->overview, row);
     cell[2] = has_role ? row->role : row->membership;
     cell[3] = number_text(member->has_lag, member->lag, numbers[0]);
     cell[4] =
@@ -163,32 +134,27 @@ static void render(const void *context, uint32_t columns, struct rk_buf *text)
 {
     const struct top *top = context;
 
-    problems_render(top, OVERVIEW_BAD, columns, text);
-    problems_render(top, OVERVIEW_WARNING, columns, text);
-    if (top->overview.problems_count == 0) {
-        sentence_render(top, OVERVIEW_GOOD, "All members are healthy, and no check is failing.",
-                        columns, text);
-    }
+    problems_render(top, columns, text);
     figures_render(&top->overview, columns, text);
     members_render(top, text);
+    heavy_clients_render(&top->overview.clients, text);
 }
 
 enum cli_exit cmd_top(struct cli *cli, const struct args *args)
 {
     static struct top top;
-    static struct survey first;
     const struct screen_view view = {.refresh = refresh, .render = render, .context = &top};
     const bool is_live = screen_is_usable(cli->out);
 
     if (args->json) {
         return cmd_status(cli, args);
     }
-    if (survey_begin(cli, &first) != CLI_DONE) {
+    memset(&top, 0, sizeof(top));
+    if (survey_begin(cli, &top.survey) != CLI_DONE) {
         return CLI_REFUSED;
     }
-    memset(&top, 0, sizeof(top));
     top.cli = cli;
     top.has_colours = is_live && output_text(getenv("NO_COLOR")).size == 0;
-    overview_take(&top, &first, client_no_interrupts);
+    (void)overview_take(&top.survey, client_no_interrupts, &top.overview);
     return is_live ? screen_run(cli, &view) : screen_print(cli, &view);
 }

@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include <string.h>
+#include "api/findings/rules.h"
 
 static enum survey_acl strictest(const struct survey *survey)
 {
@@ -34,63 +34,66 @@ static bool any_encrypts(const struct survey *survey)
     return false;
 }
 
-static uint32_t encryption_find(const struct survey *survey, const struct survey_encryption *own,
-                                const char **ret)
+static void encryption_find(const struct survey *survey, const char *name,
+                            const struct survey_encryption *own, struct findings *findings)
 {
-    uint32_t count = 0;
+    struct finding plaintext =
+        finding_of(FINDING_PLAINTEXT, name, "%s",
+                   own->has_file ? "its encryption-mode differs" : "it has no encryption-key-file");
 
-    if (survey_key_is_missing(own)) {
-        ret[count++] = "cannot restart, because its encryption key file is unusable or lacks a key "
-                       "in use: keep it running, and see `raftkv encryption status`";
-    }
+    rules_check_key_file(name, survey_key_is_missing(own), own->is_file_world_readable, findings);
     if (own->key == 0 && any_encrypts(survey)) {
-        ret[count++] = own->has_file ? "stores in plaintext what other members encrypt: set the "
-                                       "same encryption-mode on every member"
-                                     : "stores in plaintext what other members encrypt: restart it "
-                                       "with encryption-key-file";
+        findings_add(findings, plaintext);
     } else if (own->key == 0 && survey->was_encrypted) {
-        ret[count++] = "stores in plaintext what the replaced member encrypted: restart it with "
-                       "encryption-key-file";
+        FINDING_SET(plaintext.problem, "%s stores in plaintext what the replaced member encrypted",
+                    name);
+        FINDING_SET(plaintext.remedy, "Restart it with encryption-key-file.");
+        findings_add(findings, plaintext);
     }
-    if (own->is_file_world_readable) {
-        ret[count++] = "has a world-readable encryption key file: restrict it with chmod o-r";
-    }
-    return count;
 }
 
-static uint32_t access_find(const struct survey *survey, const struct survey_row *row,
-                            const char **ret)
+/* A member may report the same weakness, but it does not know that this undermines the protection of the others. */
+static void add_critical(struct findings *findings, struct finding finding)
+{
+    finding.severity = FINDING_CRITICAL;
+    findings_add(findings, finding);
+}
+
+static void access_find(const struct survey *survey, const struct survey_row *row,
+                        struct findings *findings)
 {
     const enum survey_acl wanted = strictest(survey);
-    uint32_t count = 0;
 
     if (wanted == SURVEY_ACL_OFF) {
-        return 0;
+        return;
     }
     if (row->acl == SURVEY_ACL_OFF) {
-        ret[count++] =
-            "does not enforce tokens, so its clients have full access: restart it with acl = on";
+        struct finding finding =
+            finding_of(FINDING_NO_ACLS, row->name,
+                       "its clients have full access, unlike those of other members");
+        FINDING_SET(finding.remedy, "Restart it with acl = on.");
+        add_critical(findings, finding);
     } else if (row->acl < wanted) {
-        ret[count++] = "allows by default what other members deny: set the same acl-default-policy "
-                       "on every member";
+        add_critical(findings, finding_of(FINDING_ACLS_ALLOW, row->name, "other members deny it"));
     }
     if (strcmp(row->tls.peer, "require") != 0) {
-        ret[count++] = "accepts peers without TLS, and peers need no token: set peer-tls = require";
+        add_critical(findings, finding_of(FINDING_NO_PEER_TLS, row->name,
+                                          "peers need no token, so they bypass the ACLs"));
     }
-    return count;
 }
 
-uint32_t exposure_find(const struct survey *survey, const struct survey_row *row,
-                       const char *ret[EXPOSURES_MAX])
+void exposure_find(const struct survey *survey, const struct survey_row *row,
+                   struct findings *findings)
 {
-    if (row->why[0] != '\0') {
+    if (row->why[0] == '\0') {
+        encryption_find(survey, row->name, &row->encryption, findings);
+        access_find(survey, row, findings);
+    } else if (row->listed_encryption[0] != '\0') {
         const struct survey_encryption listed = {
             .key = encrypts(row),
             .is_file_unusable = strcmp(row->listed_encryption, "key-missing") == 0};
-        return row->listed_encryption[0] != '\0' ? encryption_find(survey, &listed, ret) : 0;
+        encryption_find(survey, row->name, &listed, findings);
     }
-    const uint32_t count = encryption_find(survey, &row->encryption, ret);
-    return count + access_find(survey, row, ret + count);
 }
 
 /* Returns what a new member that did not respond must do to match the others, and is not known to do, or NULL. */
@@ -107,13 +110,16 @@ static const char *expectation(const struct survey *survey, const struct survey_
 
 void exposure_warn(const struct cli *cli, const struct survey *survey, uint64_t newcomer)
 {
-    const char *found[EXPOSURES_MAX];
+    static struct findings found;
+    char line[FINDING_LINE_SIZE];
 
     for (uint32_t i = 0; i < survey->rows_count; i++) {
         const struct survey_row *row = &survey->rows[i];
-        const uint32_t count = exposure_find(survey, row, found);
-        for (uint32_t j = 0; j < count; j++) {
-            cli_note(cli, "warning: %s %s", row->name, found[j]);
+        findings_clear(&found);
+        exposure_find(survey, row, &found);
+        for (uint32_t j = 0; j < found.count; j++) {
+            cli_note(cli, "warning: %s %s", finding_line(&found.items[j], line),
+                     found.items[j].remedy);
         }
         const char *expected = newcomer != 0 ? expectation(survey, row) : NULL;
         if (expected != NULL && row->id == newcomer && row->why[0] != '\0') {

@@ -5,14 +5,13 @@
 #ifndef RK_CLI_CLUSTER_EXPOSURE_H
 #define RK_CLI_CLUSTER_EXPOSURE_H
 
+#include "api/findings/findings.h"
 #include "cli/cluster/survey.h"
 
-enum { EXPOSURES_MAX = 5 };
-
-/* Stores the member's weaknesses as static strings to print after its name, and returns their number.
- * For a member that did not respond, finds only what the leader reports about its encryption. */
-uint32_t exposure_find(const struct survey *survey, const struct survey_row *row,
-                       const char *ret[EXPOSURES_MAX]);
+/* Adds the member's weaknesses. For a member that did not respond, finds only what the leader reports about its
+ * encryption. */
+void exposure_find(const struct survey *survey, const struct survey_row *row,
+                   struct findings *findings);
 
 /* Prints a warning on cli->err for each weakness of each member. If
  * ACLs or encryption are in use, also warns if the member with the ID `newcomer` (0 for none) did not respond. */

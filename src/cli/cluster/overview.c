@@ -1,149 +1,82 @@
 #include "cli/cluster/overview.h"
 
-#include <stdarg.h>
+#include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
+#include "api/findings/rules.h"
+#include "base/equal.h"
+#include "cli/cluster/comparisons.h"
 #include "cli/cluster/exposure.h"
-#include "cli/output.h"
 #include "cli/reply.h"
 
-enum {
-    LAG_ENTRIES = 1000,
-    DAY_S = 24 * 3600,
-    EXPIRY_WARNING_S = 14 * DAY_S,
-};
-
-/* The member being assessed. */
-struct subject {
-    struct overview *overview;
-    const struct survey_row *row;
-    const json_t *listed; /* its entry in the leader's member list, or NULL */
-    struct overview_member *member;
-    const char *name;
-};
-
-__attribute__((format(printf, 3, 4))) static void
-problem_add(struct overview *overview, enum overview_tone tone, const char *format, ...)
+static const char *row_name(const struct survey_row *row)
 {
-    va_list values;
+    return row->name[0] != '\0' ? row->name : row->client_address;
+}
 
-    if (overview->problems_count < OVERVIEW_PROBLEMS_MAX) {
-        struct overview_problem *problem = &overview->problems[overview->problems_count++];
-        problem->tone = tone;
-        va_start(values, format);
-        (void)vsnprintf(problem->text, sizeof(problem->text), format, values);
-        va_end(values);
+/* -- findings that nodes serve -- */
+
+static struct finding finding_take(const json_t *json)
+{
+    struct finding finding = {.severity = FINDING_WARNING,
+                              .is_secondhand = reply_is_true(json, "secondhand")};
+
+    for (enum finding_severity it = 0; it < FINDING_SEVERITIES_COUNT; it++) {
+        if (rk_bytes_equal_text(reply_bytes(json, "severity"), finding_severity_names[it])) {
+            finding.severity = it;
+        }
+    }
+    reply_take_text(json, "kind", finding.kind, sizeof(finding.kind));
+    reply_take_text(json, "member", finding.member, sizeof(finding.member));
+    reply_take_text(json, "subject", finding.subject, sizeof(finding.subject));
+    reply_take_text(json, "problem", finding.problem, sizeof(finding.problem));
+    reply_take_text(json, "evidence", finding.evidence, sizeof(finding.evidence));
+    reply_take_text(json, "remedy", finding.remedy, sizeof(finding.remedy));
+    reply_take_text(json, "quorum_remedy", finding.quorum_remedy, sizeof(finding.quorum_remedy));
+    return finding;
+}
+
+static bool has_reported(const struct survey *survey, const struct reports *reports,
+                         const char *member)
+{
+    for (uint32_t i = 0; i < survey->rows_count; i++) {
+        if (strcmp(survey->rows[i].name, member) == 0 && reports->members[i].findings != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void served_merge(const struct survey *survey, const struct reports *reports,
+                         const json_t *served, struct findings *findings)
+{
+    const json_t *list = json_object_get(served, "findings");
+
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        const struct finding finding = finding_take(json_array_get(list, i));
+        if (!finding.is_secondhand || !has_reported(survey, reports, finding.member)) {
+            findings_add(findings, finding);
+        }
     }
 }
 
-/* Records a problem whose text is the member's name followed by `what` and `detail`. */
-static void blame(const struct subject *subject, enum overview_tone tone, const char *health,
-                  const char *what, const char *detail)
+/* -- views that are rebuilt from the status, which older versions also have and which needs no token -- */
+
+static void condition_check(const struct survey_row *row, uint64_t now_s, struct findings *findings)
 {
-    problem_add(subject->overview, tone, "%s %s%s.", subject->name, what, detail);
-    if (tone > subject->member->tone) {
-        subject->member->tone = tone;
-        subject->member->health = health;
-    }
-}
+    struct node_view view = {.differs = row->differs_at,
+                             .is_disk_nearly_full = row->is_disk_nearly_full,
+                             .state_size = row->state_size,
+                             .state_limit = row->max_state_size,
+                             .tls.expires_s = (int64_t)row->tls.expires_s};
 
-static void contact_assess(const struct subject *subject)
-{
-    const json_t *age = json_object_get(subject->listed, "contact_age_ms");
-    char time[OUTPUT_DURATION_SIZE];
-
-    subject->member->is_down = !json_is_number(age) || json_number_value(age) > SURVEY_SILENT_MS;
-    if (!json_is_number(age)) {
-        const bool was_seen = json_is_true(json_object_get(subject->listed, "seen"));
-        blame(subject, OVERVIEW_BAD, "unreachable",
-              was_seen ? "does not answer the leader" : "has never come up", "");
-    } else if (subject->member->is_down) {
-        output_duration(reply_take_number(subject->listed, "contact_age_ms") / 1000, time);
-        blame(subject, OVERVIEW_BAD, "unreachable", "has not answered the leader for ", time);
-    }
-}
-
-static void lag_assess(const struct subject *subject)
-{
-    const uint64_t last = reply_take_number(subject->listed, "last_index");
-    const uint64_t match = reply_take_number(subject->listed, "match_index");
-    struct overview_member *member = subject->member;
-    char progress[128];
-
-    member->has_lag = match > 0 || !member->is_down; /* a new leader lacks a dead member's index */
-    member->lag = last > match ? last - match : 0;
-    if (!member->is_down &&
-        (member->lag > LAG_ENTRIES || reply_take_number(subject->listed, "snapshot_size") > 0)) {
-        reply_take_text(subject->listed, "progress", progress, sizeof(progress));
-        blame(subject, OVERVIEW_WARNING, "catching up", "is catching up: ", progress);
-    }
-}
-
-static void condition_assess(const struct subject *subject)
-{
-    const struct survey_row *row = subject->row;
-
-    if (row->not_alive[0] != '\0') {
-        blame(subject, OVERVIEW_BAD, "stalled", "is stalled: ", row->not_alive);
-    }
-    if (row->is_disk_nearly_full) {
-        blame(subject, OVERVIEW_BAD, "disk full", "has a disk that is nearly full", "");
-    }
-    if (row->max_state_size > 0 && row->state_size >= row->max_state_size) {
-        blame(subject, OVERVIEW_BAD, "state full", "has reached max-state-size", "");
-    }
-    if (row->not_ready[0] != '\0') {
-        blame(subject, OVERVIEW_BAD, "not ready", "is not ready: ", row->not_ready);
-    }
-}
-
-static void expiry_assess(const struct subject *subject, uint64_t now_s)
-{
-    const uint64_t expires_s = subject->row->tls.expires_s;
-    char time[OUTPUT_DURATION_SIZE];
-
-    if (expires_s > 0 && expires_s <= now_s) {
-        blame(subject, OVERVIEW_BAD, "expired", "has a certificate that has expired", "");
-    } else if (expires_s > 0 && expires_s - now_s < EXPIRY_WARNING_S) {
-        output_duration(expires_s - now_s, time);
-        blame(subject, OVERVIEW_WARNING, "expiring", "has a certificate that expires in ", time);
-    }
-}
-
-/* A member that only this host cannot reach still serves the cluster, so it gets just a warning. */
-static void member_assess(const struct subject *subject, uint64_t now_s)
-{
-    const struct survey_row *row = subject->row;
-    const bool has_answered = row->why[0] == '\0';
-
-    *subject->member =
-        (struct overview_member){.health = "healthy", .has_lag = has_answered, .lag = row->lag};
-    if ((has_answered && row->differs_at > 0) ||
-        reply_take_number(subject->listed, "differs_at") > 0) {
-        blame(subject, OVERVIEW_BAD, "differs",
-              "has diverged from the other members: see `raftkv member repair`", "");
-    }
-    if (subject->listed != NULL && strcmp(row->name, subject->overview->leader) != 0) {
-        contact_assess(subject);
-        lag_assess(subject);
-    }
-    if (has_answered) {
-        condition_assess(subject);
-        expiry_assess(subject, now_s);
-    } else if (!subject->member->is_down) {
-        blame(subject, subject->listed != NULL ? OVERVIEW_WARNING : OVERVIEW_BAD, "no answer",
-              "cannot be queried from this host: ", row->why);
-    }
-}
-
-static void exposure_assess(const struct subject *subject, const struct survey *survey)
-{
-    const char *found[EXPOSURES_MAX];
-    const uint32_t count = exposure_find(survey, subject->row, found);
-
-    for (uint32_t i = 0; i < count; i++) {
-        blame(subject, OVERVIEW_BAD, "exposed", found[i], "");
-    }
+    FINDING_SET(view.node_name, "%s", row->name);
+    FINDING_SET(view.state_limit_member, "%s", row->max_state_size_member);
+    FINDING_SET(view.not_ready_reason, "%s", row->not_ready);
+    FINDING_SET(view.not_alive_reason, "%s", row->not_alive);
+    rules_check_condition(&view, now_s, findings);
+    rules_check_clock(row->clock_offset_member, row->name, (int64_t)row->clock_offset_ms, findings);
 }
 
 static const json_t *listed_find(const json_t *members, uint64_t id)
@@ -156,19 +89,136 @@ static const json_t *listed_find(const json_t *members, uint64_t id)
     return NULL;
 }
 
-static void quorum_assess(const struct survey *survey, struct overview *overview)
+static struct node_view_member listed_take(const struct survey_row *row, const json_t *listed)
 {
-    int voters = 0;
-    int down = 0;
+    struct node_view_member member = {
+        .id = row->id,
+        .is_voter = strcmp(row->membership, "voter") == 0,
+        .is_seen = !json_is_false(json_object_get(listed, "seen")),
+        .has_progress = json_is_number(json_object_get(listed, "contact_age_ms")),
+        .contact_age_ms = reply_take_number(listed, "contact_age_ms"),
+        .match_index = reply_take_number(listed, "match_index"),
+        .snapshot_sent = reply_take_number(listed, "snapshot_sent"),
+        .snapshot_size = reply_take_number(listed, "snapshot_size"),
+        .differs = reply_take_number(listed, "differs_at"),
+        .findings_summary = FINDINGS_SUMMARY_EMPTY,
+    };
 
-    for (uint32_t i = 0; i < survey->rows_count; i++) {
-        const bool is_voter = strcmp(survey->rows[i].membership, "voter") == 0;
-        voters += is_voter;
-        down += is_voter && overview->members[i].is_down;
+    FINDING_SET(member.name, "%s", row->name);
+    FINDING_SET(member.peer_address, "%s", row->peer_address);
+    return member;
+}
+
+/* Also fills in the lag of the members that the leader lists. */
+static void leader_view_take(const struct survey *survey, const json_t *members,
+                             struct overview *overview, struct node_view *view)
+{
+    FINDING_SET(view->node_name, "%s", overview->leader);
+    for (uint32_t i = 0; i < survey->rows_count && view->members_count < RAFT_MEMBERS_MAX; i++) {
+        const json_t *listed = listed_find(members, survey->rows[i].id);
+        if (listed == NULL) {
+            continue;
+        }
+        const struct node_view_member member = listed_take(&survey->rows[i], listed);
+        const uint64_t last = reply_take_number(listed, "last_index");
+        view->members[view->members_count++] = member;
+        view->last_index = last > view->last_index ? last : view->last_index;
+        if (strcmp(member.name, overview->leader) == 0) {
+            view->node_id = member.id;
+        } else { /* a new leader lacks a dead member's index */
+            overview->members[i] = (struct overview_member){
+                .has_lag = member.match_index > 0 || !rules_is_unreachable(view, &member),
+                .lag = last > member.match_index ? last - member.match_index : 0};
+        }
     }
-    overview->spare_voters = voters - down - (voters / 2 + 1);
-    if (down > 0 && overview->spare_voters == 0) {
-        problem_add(overview, OVERVIEW_WARNING, "If one more voter fails, the cluster stops.");
+}
+
+static void leader_check(const struct survey *survey, const struct reports *reports,
+                         struct overview *overview)
+{
+    struct node_view view = {.members_count = 0};
+
+    leader_view_take(survey, reports->leader_members, overview, &view);
+    if (reports->leader_findings != NULL) {
+        served_merge(survey, reports, reports->leader_findings, &overview->findings);
+        overview->spare_voters =
+            (int)reply_take_number(reports->leader_findings, "failure_tolerance");
+    } else if (view.members_count > 0) {
+        rules_check_members(&view, &overview->findings);
+        overview->spare_voters = (int)rules_spare_voters(&view);
+    }
+}
+
+/* -- findings that only a client can make -- */
+
+static bool has_finding(const struct findings *findings, enum finding_kind kind, const char *member)
+{
+    for (uint32_t i = 0; i < findings->count; i++) {
+        if (finding_is(&findings->items[i], kind) &&
+            strcmp(findings->items[i].member, member) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A member that only this host cannot reach still serves the cluster. */
+static void silence_check(const struct survey_row *row, const struct reports *reports,
+                          struct findings *findings)
+{
+    struct finding finding = finding_of(FINDING_NO_ANSWER, row_name(row), "%s", row->why);
+
+    if (listed_find(reports->leader_members, row->id) != NULL) {
+        finding.severity = FINDING_UNKNOWN;
+    }
+    if (!has_finding(findings, FINDING_UNREACHABLE, row->name)) {
+        findings_add(findings, finding);
+    }
+}
+
+static void add_unchecked(struct findings *findings, const char *subject, const char *what,
+                          const char *why)
+{
+    struct finding finding = finding_of(FINDING_UNCHECKED, "", "%s%s", what, why);
+
+    FINDING_SET(finding.subject, "%s", subject);
+    findings_add(findings, finding);
+}
+
+/* A node outside the cluster cannot know whether that has a leader. */
+static bool is_outsider(const json_t *status)
+{
+    const struct rk_bytes role = reply_bytes(status, "role");
+
+    return rk_bytes_equal_text(role, "waiting") || rk_bytes_equal_text(role, "removed");
+}
+
+static void cluster_check(const struct survey *survey, const struct reports *reports,
+                          struct overview *overview)
+{
+    struct findings *findings = &overview->findings;
+    const bool has_members = survey_has_members(survey);
+    const bool has_leader = overview->leader[0] != '\0';
+
+    if (survey->denial != NULL) {
+        add_unchecked(findings, "members", SURVEY_DENIED, survey->denial);
+    } else if (!has_members) {
+        add_unchecked(findings, "members", "no node in --addr lists the members", "");
+    }
+    if (reports->status == NULL) {
+        add_unchecked(findings, "leader", "no node says who leads", "");
+    } else if (!has_leader && !is_outsider(reports->status)) {
+        findings_add(findings, finding_of(FINDING_NO_LEADER, "", "no node that answers knows one"));
+    } else if (has_members && reports->leader_members == NULL &&
+               reply_is_true(reports->status, "ready") &&
+               rk_bytes_equal_text(reply_bytes(reports->status, "role"), "leader")) {
+        add_unchecked(findings, "leader", "the leader did not list the members in time", "");
+        overview->has_quorum = true;
+    } else if (has_leader && has_members && reports->leader_members == NULL) {
+        findings_add(findings, finding_of(FINDING_NO_LEADER, "", "the leader %s does not answer",
+                                          overview->leader));
+    } else {
+        overview->has_quorum = has_leader;
     }
 }
 
@@ -181,8 +231,9 @@ static bool is_failing(const json_t *check)
            strstr(id, "_service_maintenance") != id;
 }
 
-static void checks_aggregate(const json_t *critical, struct overview *overview)
+static void checks_aggregate(const struct reports *reports, struct findings *findings)
 {
+    const json_t *critical = reports->critical;
     char example[256] = "";
     uint32_t count = 0;
 
@@ -192,53 +243,113 @@ static void checks_aggregate(const json_t *critical, struct overview *overview)
         }
     }
     if (count > 0) {
-        problem_add(overview, OVERVIEW_WARNING, "%u health %s %s.", count,
-                    count == 1 ? "check is failing:" : "checks are failing, such as", example);
+        findings_add(findings,
+                     finding_of(FINDING_CHECKS_FAILING, "", "%u %s %s", count,
+                                count == 1 ? "is critical, namely" : "are critical, such as",
+                                example));
+    }
+    if (critical == NULL) {
+        add_unchecked(findings, "checks", "the health checks cannot be read", "");
+    } else if (reports->omission != NULL) {
+        add_unchecked(findings, "checks", "more health checks may be failing: ", reports->omission);
     }
 }
 
-static void cluster_assess(const struct survey *survey, const struct overview_answers *answers,
-                           struct overview *overview)
+/* -- the overview -- */
+
+static int finding_compare(const void *left_finding, const void *right_finding)
 {
-    if (answers->status == NULL) {
-        problem_add(overview, OVERVIEW_BAD, "The cluster does not answer.");
-    } else if (overview->leader[0] == '\0') {
-        problem_add(
-            overview, OVERVIEW_BAD,
-            "There is no leader: nothing can be written until a majority of the voters is up.");
-    } else if (survey->denial != NULL) {
-        problem_add(overview, OVERVIEW_WARNING, SURVEY_DENIED "%s.", survey->denial);
-    } else if (answers->members == NULL) {
-        problem_add(overview, OVERVIEW_BAD, "The leader %s does not answer.", overview->leader);
-    } else if (answers->critical == NULL) {
-        problem_add(overview, OVERVIEW_WARNING, "The health checks cannot be read.");
-    } else if (answers->omission != NULL) {
-        problem_add(overview, OVERVIEW_WARNING, "More checks may be failing: %s.",
-                    answers->omission);
-    }
+    const struct finding *left = left_finding;
+    const struct finding *right = right_finding;
+    int order = (int)right->severity - (int)left->severity;
+
+    order = order != 0 ? order : strcmp(left->kind, right->kind);
+    order = order != 0 ? order : strcmp(left->member, right->member);
+    return order != 0 ? order : strcmp(left->subject, right->subject);
 }
 
-void overview_assess(const struct survey *survey, const struct overview_answers *answers,
-                     uint64_t now_s, struct overview *ret)
+void overview_sort(struct overview *overview)
 {
-    *ret = (struct overview){.term = reply_take_number(answers->status, "term"),
-                             .commit_index = reply_take_number(answers->status, "commit_index"),
-                             .spare_voters = -1};
-    reply_take_text(answers->status, "leader", ret->leader, sizeof(ret->leader));
-    cluster_assess(survey, answers, ret);
+    qsort(overview->findings.items, overview->findings.count, sizeof(struct finding),
+          finding_compare);
+}
+
+static void member_check(const struct survey *survey, const struct reports *reports, uint32_t place,
+                         uint64_t now_s, struct findings *findings)
+{
+    const struct survey_row *row = &survey->rows[place];
+    const struct member_report *report = &reports->members[place];
+
+    if (report->findings != NULL) {
+        served_merge(survey, reports, report->findings, findings);
+    } else if (row->why[0] == '\0') {
+        condition_check(row, now_s, findings);
+    }
+    if (report->why[0] != '\0') {
+        findings_add(findings, finding_of(FINDING_UNCHECKED, row->name, "%s", report->why));
+    }
+    exposure_find(survey, row, findings);
+}
+
+void overview_assess(const struct survey *survey, const struct reports *reports, uint64_t now_s,
+                     struct overview *ret)
+{
+    struct findings *findings = &ret->findings;
+
+    findings_clear(findings);
+    reply_take_text(reports->status, "leader", ret->leader, sizeof(ret->leader));
+    ret->term = reply_take_number(reports->status, "term");
+    ret->commit_index = reply_take_number(reports->status, "commit_index");
+    ret->spare_voters = -1;
+    ret->has_quorum = false;
     for (uint32_t i = 0; i < survey->rows_count; i++) {
         const struct survey_row *row = &survey->rows[i];
-        const struct subject subject = {.overview = ret,
-                                        .row = row,
-                                        .listed = listed_find(answers->members, row->id),
-                                        .member = &ret->members[i],
-                                        .name =
-                                            row->name[0] != '\0' ? row->name : row->client_address};
-        member_assess(&subject, now_s);
-        exposure_assess(&subject, survey);
+        ret->members[i] = (struct overview_member){.has_lag = row->why[0] == '\0', .lag = row->lag};
+        member_check(survey, reports, i, now_s, findings);
     }
-    if (answers->members != NULL) {
-        quorum_assess(survey, ret);
+    leader_check(survey, reports, ret);
+    for (uint32_t i = 0; i < survey->rows_count; i++) {
+        if (survey->rows[i].why[0] != '\0') {
+            silence_check(&survey->rows[i], reports, findings);
+        }
     }
-    checks_aggregate(answers->critical, ret);
+    cluster_check(survey, reports, ret);
+    checks_aggregate(reports, findings);
+    comparisons_check(survey, reports, findings);
+    heavy_clients_rank(survey, reports, &ret->clients, findings);
+    overview_sort(ret);
+}
+
+bool overview_take(const struct survey *survey, const int interrupts[CLIENT_INTERRUPTS_MAX],
+                   struct overview *ret)
+{
+    struct reports reports;
+
+    reports_fetch(survey, interrupts, &reports);
+    const bool is_complete = client_rest(interrupts, 0);
+    if (is_complete) {
+        overview_assess(survey, &reports, (uint64_t)time(NULL), ret);
+    }
+    reports_done(&reports);
+    return is_complete;
+}
+
+const char *overview_label(const struct finding *finding)
+{
+    if (finding->severity == FINDING_NOTICE) {
+        return "NOTE";
+    }
+    return finding->severity == FINDING_CRITICAL ? "FAIL" : "WARN";
+}
+
+const char *overview_health(const struct overview *overview, const struct survey_row *row)
+{
+    for (uint32_t i = 0; i < overview->findings.count; i++) {
+        const struct finding *finding = &overview->findings.items[i];
+        if (finding->severity > FINDING_NOTICE && finding->member[0] != '\0' &&
+            strncmp(finding->member, row_name(row), RK_NODE_NAME_SIZE_MAX) == 0) {
+            return finding->kind;
+        }
+    }
+    return "healthy";
 }

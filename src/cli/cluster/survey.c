@@ -122,6 +122,7 @@ static void facts_take(struct survey_row *row, const json_t *status)
 {
     row->why[0] = '\0';
     reply_take_text(status, "role", row->role, sizeof(row->role));
+    reply_take_text(status, "version", row->version, sizeof(row->version));
     row->term = reply_take_number(status, "term");
     row->commit_index = reply_take_number(status, "commit_index");
     row->applied_index = reply_take_number(status, "last_applied");
@@ -381,6 +382,27 @@ enum cli_exit survey_begin_thorough(const struct cli *cli, struct survey *ret)
     }
     ret->timeout_ms = CLIENT_STATUS_TIMEOUT_MS; /* for later refreshes */
     return result;
+}
+
+void survey_begin_regardless(const struct cli *cli, struct survey *ret)
+{
+    struct call call = call_begin(cli, "GET", "/v1/cluster/members", NULL);
+
+    memset(ret, 0, sizeof(*ret));
+    client_set_deadline(rk_monotonic_ms() + THOROUGH_TIMEOUT_MS);
+    (void)call_send(&call);
+    client_clear_deadline();
+    if (!begin_from(cli, &call.response, THOROUGH_TIMEOUT_MS, ret)) {
+        addresses_take(&cli->nodes, ret);
+        nodes_ask(&cli->nodes, ret, client_no_interrupts);
+    }
+    call_done(&call);
+    for (uint32_t i = 0; i < ret->rows_count; i++) {
+        if (ret->rows[i].why[0] == '\0' && strcmp(ret->rows[i].role, "leader") == 0) {
+            (void)survey_refresh(cli, client_no_interrupts, ret);
+            break;
+        }
+    }
 }
 
 bool survey_has_members(const struct survey *survey)

@@ -68,13 +68,14 @@ struct survey_row {
     char role[32];       /* if the member did not respond, this may be what the leader reports */
     char listed_encryption[16]; /* "on", "off" or "key-missing" according to the leader, or "" */
     char why[256];              /* why the query failed; if "", the fields below are valid */
+    char version[32];
     uint64_t term;
     uint64_t commit_index;
     uint64_t applied_index;
     uint64_t lag; /* entries behind the highest reported commit index */
     uint64_t differs_at;
-    char not_ready[256]; /* the reason, or "" if the node is ready */
-    char not_alive[256];
+    char not_ready[1024]; /* the reason, or "" if the node is ready */
+    char not_alive[96];
     bool is_disk_nearly_full;
     uint64_t state_size;
     uint64_t max_state_size; /* 0: the node does not report one */
@@ -102,6 +103,10 @@ enum cli_exit survey_begin(const struct cli *cli, struct survey *ret);
 /* Like survey_begin(), for a command that must reach every member. It waits longer for responses, and takes the
  * member list from the leader if there is one, because the list of a lagging node can lack members. */
 enum cli_exit survey_begin_thorough(const struct cli *cli, struct survey *ret);
+
+/* Like survey_begin_thorough(), but surveys the nodes in --addr if the members cannot be listed, and reports no error. Later
+ * requests wait as long as the first. */
+void survey_begin_regardless(const struct cli *cli, struct survey *ret);
 
 /* Whether the rows are the members. Otherwise they are the nodes in --addr, or there are none. */
 bool survey_has_members(const struct survey *survey);

@@ -20,7 +20,7 @@ cli() {
 }
 
 status_warns() {
-    cli status && grep -q "warning: the clock of n. is $1" "$WORK/out"
+    cli status && grep -q "warning: n. has a clock that differs: it is $1" "$WORK/out"
 }
 
 status_is_quiet() {

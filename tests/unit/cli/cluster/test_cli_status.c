@@ -106,8 +106,8 @@ START_TEST(top_reaches_the_leader_through_a_forwarded_port)
     struct http_stub *node = forwarded_node_start(2);
 
     ck_assert_int_eq(RUN("top"), CLI_DONE);
-    ck_assert_contains(out_text, "n2    healthy");
-    ck_assert_contains(out_text, "n4 has not answered the leader for 9s");
+    ck_assert_contains(out_text, "\nleader n2, term 7");
+    ck_assert_contains(out_text, "FAIL  n4 does not answer the leader");
     http_stub_stop(node);
 }
 END_TEST
