@@ -11276,6 +11276,11 @@ components:
           description: |
             The log index at which the member's state was found to diverge from the other replicas. This field is
             absent if no divergence was found.
+        failure:
+          type: string
+          description: |
+            Why the leader's latest request to the member failed or was refused, as human-readable text. This field
+            is absent once the member responds.
         snapshot_sent:
           type: integer
           description: |

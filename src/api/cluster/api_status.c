@@ -265,6 +265,9 @@ static void member_render(struct rk_json *json, const struct node_view_member *m
     if (member->encryption >= ENCRYPTION_OFF && member->encryption <= ENCRYPTION_KEY_MISSING) {
         rk_json_member_text(json, "encryption", encryption_names[member->encryption]);
     }
+    if (member->failure[0] != '\0') {
+        rk_json_member_text(json, "failure", member->failure);
+    }
     if (node->is_changing) {
         rk_json_member_bool(json, "changing", true);
     }

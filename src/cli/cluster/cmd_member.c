@@ -207,13 +207,32 @@ static bool learner_show(struct watch *watch, const json_t *member)
     return progress->is_shown;
 }
 
+/* A node that is up refuses the leader for a moment, until it has learned its ID. Any other refusal lasts. */
+static void newcomer_describe(const struct watch *watch, const json_t *member, char ret[NOTE_SIZE])
+{
+    char failure[NOTE_SIZE / 2];
+
+    reply_take_text(member, "failure", failure, sizeof(failure));
+    if (strstr(failure, "another cluster") != NULL) {
+        snprintf(ret, NOTE_SIZE,
+                 "%s is running, but belongs to another cluster; restart it with a new data-dir, "
+                 "and with join in "
+                 "place of initial-cluster",
+                 watch->name);
+    } else if (strstr(failure, "refuses") != NULL && strstr(failure, "not a member") == NULL) {
+        snprintf(ret, NOTE_SIZE, "%s is running, but %s", watch->name, failure);
+    } else {
+        snprintf(ret, NOTE_SIZE, "waiting for %s to come up", watch->name);
+    }
+}
+
 static enum standing learner_note(struct watch *watch, const json_t *member)
 {
     char progress[NOTE_SIZE];
 
     reply_take_text(member, "progress", progress, sizeof(progress));
     if (!json_is_true(json_object_get(member, "seen"))) {
-        snprintf(progress, sizeof(progress), "waiting for %s to come up", watch->name);
+        newcomer_describe(watch, member, progress);
     } else if (progress[0] == '\0') {
         snprintf(progress, sizeof(progress), "waiting for the leader to hear from %s", watch->name);
     } else if (strstr(progress, "too slow") == NULL && learner_show(watch, member)) {
