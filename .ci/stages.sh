@@ -53,7 +53,7 @@ asan_omitted_runs=(
     snapshots_all_the_time_under_kills memory_stays_flat
     single_node_keeps_what_it_acknowledged stock_clients_keep_their_recipes
     members_are_upgraded_one_by_one members_grow_and_shrink_under_load moved_member_is_found
-    newcomer_at_a_wrong_address removed_members_learn_of_it member_changes_are_refused
+    newcomer_at_a_wrong_address removed_members_learn_of_it member_changes_are_refused cluster_survives_its_operators
     snapshot_goes_on_after_kills wiped_node_is_refused shortened_log_is_refilled
     quorum_lost_is_recovered command_line_fills_a_terminal command_line_closes_a_cluster
     encrypted_files_are_repaired python_client_follows_rollouts rollouts_outlive_killed_leaders
