@@ -144,18 +144,36 @@ static uint32_t eligible_in(const struct decision *it, enum survey_group group)
     return is_ignored ? 0 : it->survey->tally.groups[group];
 }
 
-/* Chooses `count` instances. One that must wait for its turn keeps its place. Later steps begin with the unhealthy
- * instances, so that a fix reaches them early. Returns whether all of them are in the plan. */
+/* The first step reuses earlier canaries, and otherwise prefers the instances that can show a fault. */
+static const enum survey_group first_step_order[] = {
+    GROUP_CANARY,     GROUP_HEALTHY_CANARY, GROUP_OLD_CANARY, GROUP_HEALTHY_OLD_CANARY,
+    GROUP_RESTARTING, GROUP_PREFERRED,      GROUP_HEALTHY,    GROUP_STARTING,
+    GROUP_UNHEALTHY,
+};
+
+/* Later steps begin with the unhealthy instances, so that a fix reaches them early. */
+static const enum survey_group later_step_order[] = {
+    GROUP_UNHEALTHY,          GROUP_CANARY,     GROUP_HEALTHY_CANARY, GROUP_OLD_CANARY,
+    GROUP_HEALTHY_OLD_CANARY, GROUP_RESTARTING, GROUP_PREFERRED,      GROUP_HEALTHY,
+    GROUP_STARTING,
+};
+
+_Static_assert(sizeof(first_step_order) == GROUPS_ELIGIBLE_COUNT * sizeof(enum survey_group) &&
+                   sizeof(later_step_order) == sizeof(first_step_order),
+               "each order must list every eligible group");
+
+/* Chooses `count` instances. One that must wait for its turn keeps its place. Returns whether all of them are in the plan. */
 static bool choose(struct decision *it, uint32_t count)
 {
     const bool is_first = sm_rollout_is_in_first_step(&it->subject->rollout);
-    const uint32_t first = is_first || !has_hope(it) ? GROUP_CANARY : GROUP_UNHEALTHY;
+    const enum survey_group *order =
+        is_first || !has_hope(it) ? first_step_order : later_step_order;
     const bool takes_starting = !has_hope(it) && (!can_choose_healthy(it) || is_blocked(it));
     uint32_t places_count = count;
     uint32_t taken_count = 0;
 
     for (uint32_t i = 0; i < GROUPS_ELIGIBLE_COUNT; i++) {
-        const enum survey_group group = (enum survey_group)((first + i) % GROUPS_ELIGIBLE_COUNT);
+        const enum survey_group group = order[i];
         if (is_first &&
             group == GROUP_RESTARTING) { /* every earlier canary occupies a place, chosen or not */
             places_count = excess(count, it->survey->tally.canaries_count);
@@ -317,7 +335,7 @@ static enum sm_plan_verdict rollout_judge(struct decision *it)
         (void)choose(it, missing_count(it));
         return SM_PLAN_KEEP;
     }
-    if (rollout->is_final && have_rounds_passed(it, rollout->step_ms, DEFERRING_ROUNDS)) {
+    if (rollout->defers_changes && have_rounds_passed(it, rollout->step_ms, DEFERRING_ROUNDS)) {
         return SM_PLAN_YIELD;
     }
     const enum sm_plan_verdict verdict = step_judge(it);

@@ -116,6 +116,32 @@ bool survey_must_wait(const struct survey_subject *subject)
            subject->clock.now_ms < pace->written_off_ms + grace_ms(subject);
 }
 
+/* Whether the reason comes from a health check, as opposed to a report of the instance. */
+static bool is_failed_check(enum sm_rollout_reason reason)
+{
+    switch (reason) {
+    case SM_ROLLOUT_NOT_READY:
+    case SM_ROLLOUT_UNHEALTHY:
+    case SM_ROLLOUT_SILENT:
+        return true;
+    case SM_ROLLOUT_NO_REASON:
+    case SM_ROLLOUT_REJECTED:
+    case SM_ROLLOUT_EXITED:
+    case SM_ROLLOUT_NONE_HEALTHY:
+    case SM_ROLLOUT_NO_INSTANCES:
+    case SM_ROLLOUT_PAUSE_STEP:
+    case SM_ROLLOUT_HEALTH_UNKNOWN:
+    case SM_ROLLOUT_REQUESTED:
+    case SM_ROLLOUT_REVERTED:
+    case SM_ROLLOUT_POLICY_REMOVED:
+    case SM_ROLLOUT_RESTORED:
+    case SM_ROLLOUT_STOPPED:
+    case SM_ROLLOUT_TRAFFIC:
+        break;
+    }
+    return false;
+}
+
 static void troubled_add(const struct visit *it, enum sm_rollout_reason trouble)
 {
     const struct sm_app_assignment *assignment = &it->instance->assignment;
@@ -125,7 +151,7 @@ static void troubled_add(const struct visit *it, enum sm_rollout_reason trouble)
                               assignment->since_ms < clock->judging_since_ms + doubt_ms;
 
     /* A check that failed while the cluster could not judge health says nothing about the candidate. A rejection does. */
-    if (trouble >= SM_ROLLOUT_NOT_READY && (was_unjudged || it->is_cut_off)) {
+    if (is_failed_check(trouble) && (was_unjudged || it->is_cut_off)) {
         it->survey->tally.suspect_count++;
         group_add(it, GROUP_UNPACED,
                   (struct sm_move){.kind = SM_MOVE_TO_CANDIDATE,

@@ -33,7 +33,7 @@ bool survey_must_wait(const struct survey_subject *subject);
 
 /* An instance of a group that is marked as paced needs a free slot for its move. */
 enum survey_group {
-    /* Those that a step can choose, in the order of the first step. */
+    /* Those that a step can choose. */
     GROUP_CANARY,
     GROUP_HEALTHY_CANARY,     /* paced */
     GROUP_OLD_CANARY,         /* another canary has a later candidate */

@@ -91,7 +91,7 @@ static void verdict_apply(struct sm_edit *edit, const struct sm_plan *plan, bool
         sm_edit_set_state(edit, SM_ROLLOUT_WAITING, SM_ROLLOUT_NO_INSTANCES);
         rollout->filled_ms = 0;
     } else if (plan->verdict == SM_PLAN_YIELD) {
-        rollout->is_final = false;
+        rollout->defers_changes = false;
         rollout->began_ms = 0;
     } else if (plan->verdict == SM_PLAN_SUSPEND) {
         sm_edit_set_state(edit, SM_ROLLOUT_PAUSED, SM_ROLLOUT_HEALTH_UNKNOWN);

@@ -28,8 +28,8 @@ struct sm_move {
 };
 
 enum sm_plan_verdict {
-    SM_PLAN_KEEP,
-    SM_PLAN_RUN,
+    SM_PLAN_KEEP,    /* applies the moves, and leaves the state of the rollout as it is */
+    SM_PLAN_RUN,     /* the same, but a rollout that was waiting or suspended is running again */
     SM_PLAN_WAIT,    /* there are no instances */
     SM_PLAN_SUSPEND, /* the cluster cannot judge health */
     SM_PLAN_BLAME, /* fails the rollout if it has more than tolerated_count failures after the moves */

@@ -156,11 +156,10 @@ static void slot_retake(struct sm_apps *apps, const struct sm_app_report *report
                         struct sm_app_assignment assignment)
 {
     const struct sm_rollout rollout = sm_rollout_get(APPS_ROOT(apps), report->app);
-    struct app_key key;
     struct sm_app app;
 
     if (!apps->has_guarantees || assignment.slot == 0 ||
-        omap_find(apps->orders.root, sm_app_key(&key, APP_ORDER_UNSETTLED, report->app)) == NULL ||
+        !sm_app_is_unsettled(APPS_ROOT(apps), report->app) ||
         !sm_app_get(APPS_ROOT(apps), report->app, &app)) {
         return;
     }

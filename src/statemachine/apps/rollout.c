@@ -3,7 +3,7 @@
  *   rollout   u8 state, u8 reason, u64 number, ID, u64 first_number, steps, u8 step, u64 step_ms, u64 filled_ms,
  *             u32 chosen_count, u32 ready_count, u32 failures_count, u32 lost_count,
  *             the failure: u8 reason, text node, text service ID;
- *             since SM_GUARANTEES_LEVEL: u64 began_ms, u8 is_final, stops, pace, and traffic (traffic.c) if it has any
+ *             since SM_GUARANTEES_LEVEL: u64 began_ms, u8 defers_changes, stops, pace, and traffic (traffic.c) if it has any
  *   stops     u8 weight, u64 last_ms, u64 excused_until_ms
  *   pace      u64 proven_number, u64 former_number, u64 written_off_ms, u8 is_hurried, u8 is_stalled
  */
@@ -32,7 +32,7 @@ void sm_rollout_write(struct rk_buf *out, const struct sm_rollout *rollout)
 void sm_rollout_tail_write(struct rk_buf *out, const struct sm_rollout *rollout)
 {
     rk_write_u64(out, rollout->began_ms);
-    rk_buf_append_byte(out, rollout->is_final);
+    rk_buf_append_byte(out, rollout->defers_changes);
     rk_buf_append_byte(out, rollout->stops.weight);
     rk_write_u64(out, rollout->stops.last_ms);
     rk_write_u64(out, rollout->stops.excused_until_ms);
@@ -47,7 +47,7 @@ void sm_rollout_tail_write(struct rk_buf *out, const struct sm_rollout *rollout)
 static void tail_read(struct rk_reader *in, struct sm_rollout *ret)
 {
     ret->began_ms = rk_read_u64(in, 0, UINT64_MAX);
-    ret->is_final = rk_read_u8(in, 0, 1) != 0;
+    ret->defers_changes = rk_read_u8(in, 0, 1) != 0;
     ret->stops.weight = rk_read_u8(in, 0, UINT8_MAX);
     ret->stops.last_ms = rk_read_u64(in, 0, UINT64_MAX);
     ret->stops.excused_until_ms = rk_read_u64(in, 0, UINT64_MAX);
@@ -165,6 +165,13 @@ bool sm_app_next_unsettled(const struct sm_root *root, struct rk_bytes after, st
     }
     *ret = sm_app_key_rest(row.key, 1);
     return true;
+}
+
+bool sm_app_is_unsettled(const struct sm_root *root, struct rk_bytes name)
+{
+    struct app_key key;
+
+    return omap_find(root->apps.orders, sm_app_key(&key, APP_ORDER_UNSETTLED, name)) != NULL;
 }
 
 /* -- versions -- */

@@ -94,8 +94,8 @@ struct sm_rollout {
     raft_index modify_index;
 
     /* The remaining fields are stored since SM_GUARANTEES_LEVEL. Before, all but pace.proven_number are zero. */
-    uint64_t began_ms; /* since when candidates have replaced each other without a verdict */
-    bool is_final;     /* see sm_rollout_defers_changes() */
+    uint64_t began_ms;   /* since when candidates have replaced each other without a verdict */
+    bool defers_changes; /* stays set after the end; see sm_rollout_defers_changes() */
     struct sm_stops stops;
     struct sm_pace pace;
     struct sm_traffic traffic; /* as of the last plan */
@@ -120,7 +120,7 @@ uint64_t sm_rollout_round_ms(const struct sm_rollout *rollout, const struct sm_a
 /* Whether changes of the keys must wait, because they have postponed the verdict of the first step for too long. */
 static inline bool sm_rollout_defers_changes(const struct sm_rollout *rollout)
 {
-    return rollout->is_final && sm_rollout_is_active(rollout);
+    return rollout->defers_changes && sm_rollout_is_active(rollout);
 }
 
 /* Whether no rollout is active, and settings of the keys are held back (apps/held.h). */
@@ -153,6 +153,7 @@ struct sm_app_target sm_app_target(const struct sm_root *root, const struct sm_a
 /* Finds the next app with a policy that has an active rollout, a rollback on trial, a vacancy, or an instance that is not on
  * the stable version. An empty `after` finds the first. */
 bool sm_app_next_unsettled(const struct sm_root *root, struct rk_bytes after, struct rk_bytes *ret);
+bool sm_app_is_unsettled(const struct sm_root *root, struct rk_bytes name);
 
 /* -- instances -- */
 
@@ -183,6 +184,10 @@ struct sm_app_assignment {
     /* While it is switching, only check results after this index are evidence. */
     raft_index modify_index;
 };
+
+/* Reads only the names in `report`. Returns zeros if the instance has no assignment. */
+struct sm_app_assignment sm_app_assignment_get(const struct sm_root *root,
+                                               const struct sm_app_report *report);
 
 static inline bool sm_rollout_has_chosen(const struct sm_rollout *rollout,
                                          const struct sm_app_assignment *assignment)

@@ -167,9 +167,6 @@ bool sm_app_vacancy_read(const struct omap_entry *row, struct sm_app_vacancy *re
 /* Like sm_app_vacancy_next(), but finds the assignments of the instances that are in the catalog. */
 bool sm_app_assigned_next(const struct sm_root *root, struct rk_bytes name,
                           struct sm_app_vacancy *it);
-/* Returns zeros if the instance has none. */
-struct sm_app_assignment sm_app_assignment_get(const struct sm_root *root,
-                                               const struct sm_app_report *report);
 /* Whether the instance has applied its assigned version, and is not ready yet. */
 bool sm_app_is_proving(const struct sm_root *root, const struct sm_app_report *report,
                        const struct sm_app_assignment *assignment);

@@ -79,7 +79,7 @@ void sm_edit_set_state(struct sm_edit *edit, enum sm_rollout_state state,
     edit->rollout.state = state;
     edit->rollout.reason = reason;
     if (state == SM_ROLLOUT_WAITING || state == SM_ROLLOUT_PAUSED) {
-        edit->rollout.is_final = false; /* no verdict is near */
+        edit->rollout.defers_changes = false; /* no verdict is near */
     }
 }
 
@@ -110,11 +110,11 @@ static void first_step_inherit(struct sm_edit *edit, const struct sm_rollout *ol
     const struct sm_app_policy *policy = &edit->app.definition.policy;
     const uint64_t now_ms = edit->apps->time_ms;
     const bool is_replaced = old->state == SM_ROLLOUT_RUNNING && old->began_ms > 0;
-    const bool was_deferred = old->state == SM_ROLLOUT_FAILED && old->is_final &&
+    const bool was_deferred = old->state == SM_ROLLOUT_FAILED && old->defers_changes &&
                               now_ms < old->step_ms + policy->ready_timeout_ms;
 
     edit->rollout.began_ms = is_replaced || was_deferred ? old->began_ms : now_ms;
-    edit->rollout.is_final =
+    edit->rollout.defers_changes =
         now_ms >= edit->rollout.began_ms + sm_rollout_round_ms(&edit->rollout, policy);
 }
 
@@ -163,7 +163,7 @@ void sm_edit_pass_step(struct sm_edit *edit)
     if (edit->rollout.reason != SM_ROLLOUT_PAUSE_STEP) {
         edit->rollout.pace.proven_number = edit->rollout.number;
         edit->rollout.began_ms = 0;
-        edit->rollout.is_final = false;
+        edit->rollout.defers_changes = false;
     }
     if (edit->rollout.step + 1 < edit->rollout.steps.count) {
         step_begin(edit, edit->rollout.step + 1);

@@ -403,7 +403,7 @@ START_TEST(changes_replace_each_other_for_the_bake_time_of_the_first_step)
     long_step_start();
     replica.time_ms += TIMEOUT_MS + (uint64_t)(_i == 0 ? BAKE_MS : LONG * INTERVAL_MS);
     push(V3);
-    ck_assert_int_eq(rollout_now().is_final, _i);
+    ck_assert_int_eq(rollout_now().defers_changes, _i);
 }
 END_TEST
 
