@@ -3,6 +3,7 @@
 #include "apps/result.h"
 #include "base/assert.h"
 #include "sim/rollouts/world.h"
+#include "statemachine/apps/invariants.h"
 #include "statemachine/image/image.h"
 #include "statemachine/image/restore.h"
 #include "support/bytes.h"
@@ -71,6 +72,10 @@ bool cluster_apply(struct sm_command command)
     sm_result_done(&result);
     cluster.root = sm_publish(cluster.sm);
     (void)sm_reclaim(cluster.sm, cluster.root.version, UINT32_MAX);
+    const char *violation = sm_apps_violation(&cluster.root);
+    if (violation != NULL) {
+        rk_assert_fail(violation, __FILE__, __LINE__);
+    }
     return result.reason == SM_DONE;
 }
 

@@ -5,6 +5,7 @@
 #include "base/equal.h"
 #include "registry/check.h"
 #include "sim/node/apps/fleet.h"
+#include "statemachine/apps/invariants.h"
 
 enum { LONG_OUTAGE_MS = 60000 };
 
@@ -144,6 +145,8 @@ void oracle_rollout_committed(struct world *world, const struct sm_root *root, s
     struct sm_app stored;
     struct sm_plan plan;
 
+    const char *violation = sm_apps_violation(root);
+    rollout_require(violation == NULL, app, violation);
     app->states[index].fleet = fleet;
     if (fleet->rollout.modify_index == index) {
         trace(world, app, fleet);

@@ -3,6 +3,8 @@
 #define RK_TESTS_UNIT_STATEMACHINE_APPS_APPS_FIXTURE_H
 
 #include "base/equal.h"
+#include "omap/omap.h"
+#include "statemachine/apps/invariants.h"
 #include "statemachine/apps/plan.h"
 #include "support/registrations.h"
 #include "unit/statemachine/versions/versions_fixture.h"
@@ -11,9 +13,20 @@ static struct replica replica;
 static struct registration_parts parts;
 static struct rk_buf scratch; /* holds the record or the items of the last command that was built */
 
+/* Verifying a large state after each entry would take quadratic time. */
+enum { VERIFIED_ROWS_MAX = 200 };
+
 static inline enum sm_reason apply(struct sm_command command)
 {
-    return replica_apply(&replica, &command, NULL);
+    const enum sm_reason reason = replica_apply(&replica, &command, NULL);
+    const struct sm_root root = sm_view(replica.sm);
+    const char *violation =
+        omap_total(root.apps.rows).count <= VERIFIED_ROWS_MAX ? sm_apps_violation(&root) : NULL;
+
+    if (violation != NULL) {
+        ck_abort_msg("%s", violation);
+    }
+    return reason;
 }
 
 static inline void apps_open(void)
