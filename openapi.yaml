@@ -1289,6 +1289,38 @@ paths:
         "500":
           $ref: "#/components/responses/ReadFailed"
 
+  /v1/apps/timeline/{app}:
+    get:
+      tags: [apps]
+      operationId: appTimeline
+      summary: Read the timeline of a rollout
+      description: |
+        Returns what the app's rollout waits for, and the last 40 events of its rollouts. Any member forwards the request to the
+        leader, which keeps both in memory.
+      parameters:
+        - $ref: "#/components/parameters/app"
+        - $ref: "#/components/parameters/expanded_timeline"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The timeline.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/AppTimeline"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          $ref: "#/components/responses/NoApp"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
+
   /v1/apps/traffic/{app}:
     get:
       tags: [apps]
@@ -8319,6 +8351,13 @@ components:
       schema:
         type: boolean
         enum: [true]
+    expanded_timeline:
+      name: expanded
+      in: query
+      description: Names the instances. This requires `service:read` on the app's service, and `node:read` on all nodes.
+      allowEmptyValue: true
+      schema:
+        type: boolean
     warnings:
       name: warnings
       in: query
@@ -10127,6 +10166,88 @@ components:
           description: Whether no rollout is active, and settings are held back.
         Traffic:
           $ref: "#/components/schemas/AppTraffic"
+    AppTimeline:
+      type: object
+      description: The leader's account of an app's rollouts.
+      required: [Version, Wait, Incomplete, Events]
+      properties:
+        Version:
+          type: integer
+          description: The version of the current or last rollout, or 0.
+        Wait:
+          $ref: "#/components/schemas/AppWait"
+        Incomplete:
+          type: string
+          enum: ["", new-leader, dropped]
+          description: Why the first events of that rollout are missing, or empty if none is.
+        Events:
+          type: array
+          items:
+            $ref: "#/components/schemas/AppTimelineEvent"
+          description: Oldest first. They may begin with the events of earlier rollouts.
+    AppWait:
+      type: object
+      nullable: true
+      description: What the app waits for, or null. It is never null while a rollout is in progress.
+      required: [Cause, Message, Advice, Since, MayBeOlder]
+      properties:
+        Cause:
+          type: string
+          description: A code such as `bake` or `stalled`. The reference on rollouts lists them, and later releases may add more.
+        Message:
+          type: string
+        Advice:
+          type: string
+          description: What a person can do.
+        Since:
+          type: string
+          format: date-time
+        MayBeOlder:
+          type: boolean
+          description: The wait may have begun before `Since`, under an earlier leader.
+        Until:
+          type: string
+          format: date-time
+          description: When the wait ends if nothing happens. Only `bake` has it.
+    AppTimelineEvent:
+      type: object
+      description: An event of a rollout.
+      required: [Time, Kind, Version, Step, State, Reason, Message, Count, Instances]
+      properties:
+        Time:
+          type: string
+          format: date-time
+        Kind:
+          type: string
+          description: A code such as `chosen` or `passed`. The reference on rollouts lists them, and later releases may add more.
+        Version:
+          type: integer
+          description: The version of the rollout.
+        Step:
+          type: integer
+          description: From 1, or 0 in the rollback of a stable version.
+        State:
+          type: string
+          description: The final state of the rollout if `Kind` is `ended`, and otherwise empty.
+        Reason:
+          type: string
+          description: The reason of an end or a failure, or empty.
+        Message:
+          type: string
+        Count:
+          type: integer
+          description: The number of instances that the event is about.
+        Instances:
+          type: array
+          description: Up to three of those instances with `expanded`, and otherwise none.
+          items:
+            type: object
+            required: [Node, ID]
+            properties:
+              Node:
+                type: string
+              ID:
+                type: string
     AppTraffic:
       type: object
       description: The last verdict on the candidate's requests. It is omitted if the app sends no counts and needs none.

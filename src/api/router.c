@@ -49,6 +49,7 @@ static const struct api_route *const tables[] = {
     app_heartbeat_routes,
     app_report_routes,
     app_status_routes,
+    app_timeline_routes,
     app_traffic_routes,
     app_causes_routes,
     secret_prefix_routes,

@@ -14,6 +14,8 @@ struct decision {
     uint32_t moves_count;
     struct sm_plan *plan;
     bool awaits_traffic;
+    bool lacks_slot; /* a move was left out for want of one */
+    struct rollout_wait wait;
 };
 
 enum rounding { ROUND_DOWN = 0, ROUND_UP = 99 };
@@ -44,6 +46,18 @@ static bool have_rounds_passed(const struct decision *it, uint64_t since_ms, uin
     return since_ms > 0 &&
            survey_clock_has_run(&it->subject->clock, since_ms,
                                 count * sm_rollout_round_ms(&it->subject->rollout, policy));
+}
+
+static enum sm_plan_verdict waits(struct decision *it, enum wait_cause cause,
+                                  enum sm_plan_verdict verdict)
+{
+    it->wait.cause = cause;
+    return verdict;
+}
+
+static enum sm_plan_verdict step_waits(struct decision *it, enum wait_cause cause)
+{
+    return waits(it, cause, SM_PLAN_RUN);
 }
 
 /* -- availability: every move passes through here -- */
@@ -88,6 +102,7 @@ static uint32_t take(struct decision *it, enum survey_group group, uint32_t coun
     while (taken_count < count && it->moves_count < SM_PLAN_MOVES_MAX &&
            sm_move_next(&rest, &move)) {
         if (is_paced(group) && it->free_count == 0) {
+            it->lacks_slot = true;
             it->plan->is_stalled = is_blocked(it) && it->subject->has_guarantees;
             break;
         }
@@ -239,14 +254,73 @@ static bool must_give_up(const struct decision *it)
 
 /* An overload delays evidence but loses none, and a fault shows within the ready timeout. If the whole bake started again,
  * occasional overloads would keep a long step from ever passing. */
-static bool has_baked(const struct survey_subject *subject, uint64_t since_ms)
+static uint64_t bake_end_ms(const struct survey_subject *subject, uint64_t since_ms)
 {
     const struct sm_app_policy *policy = &subject->app.definition.policy;
     const uint64_t bake_ms = sm_rollout_bake_ms(&subject->rollout, policy);
     const struct survey_clock *clock = &subject->clock;
 
-    return clock->now_ms >= rk_max_u64(since_ms, clock->baking_since_ms) + bake_ms &&
-           survey_clock_has_run(clock, since_ms, rk_min_u64(bake_ms, policy->ready_timeout_ms));
+    return rk_max_u64(rk_max_u64(since_ms, clock->baking_since_ms) + bake_ms,
+                      rk_max_u64(since_ms, clock->judging_since_ms) +
+                          rk_min_u64(bake_ms, policy->ready_timeout_ms));
+}
+
+/* Why choose() has not filled the step. */
+static enum wait_cause shortage_cause(const struct decision *it)
+{
+    const struct survey_tally *tally = &it->survey->tally;
+
+    if (it->lacks_slot) {
+        return WAIT_SLOT;
+    }
+    if (it->moves_count > 0 || tally->undecided_count > 0) {
+        return WAIT_READINESS;
+    }
+    return sm_rollout_is_in_first_step(&it->subject->rollout) &&
+                   tally->canaries_count >= missing_count(it)
+               ? WAIT_EARLIER_CANARY
+               : WAIT_STARTING_INSTANCES;
+}
+
+static enum wait_cause traffic_cause(enum sm_traffic_state state)
+{
+    switch (state) {
+    case SM_TRAFFIC_MIN_REQUESTS:
+        return WAIT_MIN_REQUESTS;
+    case SM_TRAFFIC_MISSING:
+    case SM_TRAFFIC_NO_STABLE: /* these two wait only while the candidate's counts are late */
+    case SM_TRAFFIC_IDLE:
+        return WAIT_MISSING_TRAFFIC;
+    case SM_TRAFFIC_OUTAGE:
+        return WAIT_OUTAGE;
+    case SM_TRAFFIC_NONE:
+    case SM_TRAFFIC_COMPARING:
+    case SM_TRAFFIC_ERRORS:
+    case SM_TRAFFIC_LATENCY:
+        break;
+    }
+    return WAIT_COMPARISON;
+}
+
+/* Judges a step that has all its instances. */
+static enum sm_plan_verdict evidence_judge(struct decision *it)
+{
+    const struct survey_subject *subject = it->subject;
+    const struct survey_tally *tally = &it->survey->tally;
+    const enum wait_cause traffic =
+        it->awaits_traffic ? traffic_cause(it->plan->traffic.state) : WAIT_NONE;
+    const uint64_t end_ms =
+        bake_end_ms(subject, rk_max_u64(tally->last_ready_ms, subject->rollout.step_ms));
+
+    if (tally->undecided_count > 0) {
+        return step_waits(it, WAIT_READINESS);
+    }
+    /* A comparison runs during the bake, but the other causes may need a person. */
+    if (subject->clock.now_ms < end_ms && (traffic == WAIT_NONE || traffic == WAIT_COMPARISON)) {
+        it->wait.until_ms = end_ms;
+        return step_waits(it, WAIT_BAKE);
+    }
+    return traffic != WAIT_NONE ? step_waits(it, traffic) : SM_PLAN_PASS;
 }
 
 static enum sm_plan_verdict step_judge(struct decision *it)
@@ -258,29 +332,24 @@ static enum sm_plan_verdict step_judge(struct decision *it)
         return SM_PLAN_GIVE_UP;
     }
     if (tally->suspect_count > 0) {
-        return SM_PLAN_RUN;
+        return step_waits(it, WAIT_HEALTH_IN_DOUBT);
     }
     /* Waiting stops deferring changes, so it must not begin while the only instance is expected back. */
     if (!has_hope(it) && it->eligible_count == 0) {
-        return expects_recovery(it) ? SM_PLAN_RUN : SM_PLAN_WAIT;
+        return expects_recovery(it) ? step_waits(it, WAIT_RETURNING_INSTANCE)
+                                    : waits(it, WAIT_NO_INSTANCES, SM_PLAN_WAIT);
     }
     if (uncured_return(it)) {
-        return SM_PLAN_RUN;
+        return step_waits(it, it->lacks_slot ? WAIT_SLOT : WAIT_LEADER);
     }
     if (missing > 0) {
         it->plan->is_filled = choose(it, missing);
-        return SM_PLAN_RUN;
+        return step_waits(it, shortage_cause(it));
     }
     if (!has_hope(it)) {
         return SM_PLAN_GIVE_UP; /* tolerated failures fill the step */
     }
-    if (it->awaits_traffic) {
-        return SM_PLAN_RUN;
-    }
-    return tally->undecided_count == 0 && has_baked(it->subject, tally->last_ready_ms) &&
-                   has_baked(it->subject, it->subject->rollout.step_ms)
-               ? SM_PLAN_PASS
-               : SM_PLAN_RUN;
+    return evidence_judge(it);
 }
 
 /* Adds the verdict on the candidate's traffic to the plan. */
@@ -312,9 +381,11 @@ static enum sm_plan_verdict rollout_judge(struct decision *it)
     const struct sm_rollout *rollout = &it->subject->rollout;
     const enum sm_plan_verdict suspension =
         rollout->state == SM_ROLLOUT_PAUSED ? SM_PLAN_KEEP : SM_PLAN_SUSPEND;
+    const bool is_pause = rollout->reason == SM_ROLLOUT_PAUSE_STEP;
 
+    /* A fault of the cluster does not delay a pause, which only a person ends. */
     if (!it->subject->clock.can_judge) {
-        return suspension;
+        return waits(it, is_pause ? WAIT_PROMOTION : WAIT_CLUSTER, suspension);
     }
     it->plan->tolerated_count = sm_rollout_is_in_first_step(rollout)
                                     ? 0
@@ -325,15 +396,15 @@ static enum sm_plan_verdict rollout_judge(struct decision *it)
         return SM_PLAN_BLAME;
     }
     if (tally->cut_off_count > 0 || 3 * tally->unreachable_count > tally->reporting_count) {
-        return suspension;
+        return waits(it, is_pause ? WAIT_PROMOTION : WAIT_NETWORK, suspension);
     }
     traffic_consult(it);
     if (sm_traffic_has_failed(&it->plan->traffic)) {
         return SM_PLAN_BLAME;
     }
-    if (rollout->reason == SM_ROLLOUT_PAUSE_STEP) {
+    if (is_pause) {
         (void)choose(it, missing_count(it));
-        return SM_PLAN_KEEP;
+        return waits(it, WAIT_PROMOTION, SM_PLAN_KEEP);
     }
     if (rollout->defers_changes && have_rounds_passed(it, rollout->step_ms, DEFERRING_ROUNDS)) {
         return SM_PLAN_YIELD;
@@ -360,7 +431,7 @@ static enum sm_plan_verdict rollback_judge(struct decision *it)
     return tally->groups[GROUP_OUTDATED] == 0 && !expects_recovery(it) &&
                    have_rounds_passed(it, last_ms, 1)
                ? SM_PLAN_SETTLE
-               : SM_PLAN_KEEP;
+               : waits(it, WAIT_ROLLBACK_TRIAL, SM_PLAN_KEEP);
 }
 
 static enum sm_plan_verdict judge(struct decision *it)
@@ -369,16 +440,32 @@ static enum sm_plan_verdict judge(struct decision *it)
 
     if (rollout->pace.is_hurried) {
         it->free_count = UINT32_MAX;
+        it->wait.cause = sm_rollout_is_active(rollout) ? WAIT_LEADER : WAIT_NONE;
         return it->survey->tally.groups[GROUP_OUTDATED] == 0 ? SM_PLAN_SETTLE : SM_PLAN_KEEP;
     }
     if (sm_rollout_is_active(rollout)) {
         return rollout_judge(it);
     }
-    return rollout->pace.former_number != 0 ? rollback_judge(it) : SM_PLAN_KEEP;
+    return rollout->pace.former_number != 0 ? rollback_judge(it)
+                                            : waits(it, WAIT_NONE, SM_PLAN_KEEP);
+}
+
+/* Instances that wait for their turn with the stable version do not delay a step. A stall does delay a pause, because the
+ * first `promote` only writes off the holders. */
+static enum wait_cause paced_cause(const struct decision *it)
+{
+    const enum wait_cause cause = it->wait.cause;
+    const bool is_pacing =
+        cause == WAIT_SLOT || (it->lacks_slot && !sm_rollout_is_active(&it->subject->rollout));
+
+    if (it->plan->is_stalled && (is_pacing || cause == WAIT_PROMOTION)) {
+        return WAIT_STALLED;
+    }
+    return is_pacing ? WAIT_SLOT : cause;
 }
 
 uint32_t decide_plan(const struct survey *survey, const struct survey_subject *subject,
-                     struct rk_buf *moves, struct sm_plan *ret)
+                     struct rk_buf *moves, struct sm_plan *ret, struct rollout_wait *ret_wait)
 {
     const struct survey_tally *tally = &survey->tally;
     const uint32_t unavailable_max =
@@ -388,7 +475,8 @@ uint32_t decide_plan(const struct survey *survey, const struct survey_subject *s
                           .chosen_count = tally->chosen_count + subject->rollout.lost_count,
                           .slots_count = unavailable_max > 0 ? unavailable_max : 1,
                           .moves = moves,
-                          .plan = ret};
+                          .plan = ret,
+                          .wait.cause = WAIT_LEADER};
 
     it.free_count = excess(it.slots_count, tally->holders_count);
     for (enum survey_group group = 0; group < GROUPS_ELIGIBLE_COUNT; group++) {
@@ -406,5 +494,6 @@ uint32_t decide_plan(const struct survey *survey, const struct survey_subject *s
         }
     }
     ret->moves = rk_buf_bytes(moves);
+    *ret_wait = (struct rollout_wait){.cause = paced_cause(&it), .until_ms = it.wait.until_ms};
     return it.moves_count;
 }

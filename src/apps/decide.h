@@ -3,9 +3,11 @@
 #define RK_APPS_DECIDE_H
 
 #include "apps/survey.h"
+#include "apps/wait.h"
 
-/* Fills in *ret except for seen_index. Its moves are stored in the empty buffer `moves`. Returns their number. */
+/* Fills in *ret except for seen_index. Its moves are stored in the empty buffer `moves`. Returns their number.
+ * *ret_wait is what the app waits for once the plan is applied. It has no effect on the plan. */
 uint32_t decide_plan(const struct survey *survey, const struct survey_subject *subject,
-                     struct rk_buf *moves, struct sm_plan *ret);
+                     struct rk_buf *moves, struct sm_plan *ret, struct rollout_wait *ret_wait);
 
 #endif

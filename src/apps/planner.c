@@ -23,6 +23,7 @@ struct name {
 struct app_planner {
     struct survey_clock clock;
     struct traffic_meter *meter;
+    struct timeline_recorder *recorder;
     bool suspects_network;
     bool is_only_overloaded;
     bool keeps_bakes; /* nothing but an overload has interrupted the judging */
@@ -59,6 +60,7 @@ struct app_planner *app_planner_new(void)
     struct app_planner *planner = rk_heap_zalloc(1, sizeof(*planner));
 
     planner->meter = traffic_meter_new();
+    planner->recorder = timeline_recorder_new();
     survey_init(&planner->survey);
     rk_buf_init(&planner->moves, RK_COMMAND_SIZE_MAX);
     rk_buf_init(&planner->plans, RK_COMMAND_SIZE_MAX);
@@ -69,6 +71,7 @@ void app_planner_free(struct app_planner *planner)
 {
     if (planner != NULL) {
         traffic_meter_free(planner->meter);
+        timeline_recorder_free(planner->recorder);
         survey_done(&planner->survey);
         rk_buf_done(&planner->moves);
         rk_buf_done(&planner->plans);
@@ -111,6 +114,11 @@ const struct traffic_series *app_planner_traffic(const struct app_planner *plann
     return traffic_meter_series(planner->meter, app);
 }
 
+struct timeline_recorder *app_planner_recorder(const struct app_planner *planner)
+{
+    return planner->recorder;
+}
+
 /* Begins the survey of the next app. Returns false at the end of a round. */
 static bool app_begin(struct app_planner *planner, const struct sm_root *root)
 {
@@ -138,6 +146,7 @@ static void app_end(struct app_planner *planner, const struct sm_root *root,
                     const struct survey_subject *subject)
 {
     struct sm_app_vacancy vacancy = {.left_ms = 0};
+    struct rollout_wait wait;
     struct sm_plan plan;
 
     while (sm_app_vacancy_next(root, subject->app.definition.name, &vacancy)) {
@@ -145,13 +154,16 @@ static void app_end(struct app_planner *planner, const struct sm_root *root,
         planner->round_work++;
     }
     rk_buf_reset(&planner->moves);
-    const uint32_t moves_count = decide_plan(&planner->survey, subject, &planner->moves, &plan);
+    const uint32_t moves_count =
+        decide_plan(&planner->survey, subject, &planner->moves, &plan, &wait);
+    timeline_recorder_note_wait(planner->recorder, root, &subject->app, wait);
     if (moves_count > 0 || plan.verdict != SM_PLAN_KEEP ||
         plan.is_stalled != subject->rollout.pace.is_stalled ||
         (plan.traffic.state != SM_TRAFFIC_NONE &&
          plan.traffic.state != subject->rollout.traffic.state)) {
         plan.seen_index = planner->seen_index;
         sm_plan_append(&plan, &planner->plans);
+        timeline_recorder_expect(planner->recorder, root, &plan);
     }
     planner->round_work += moves_count;
     planner->has_backlog |= moves_count == SM_PLAN_MOVES_MAX;
@@ -170,8 +182,14 @@ static void app_continue(struct app_planner *planner, const struct sm_root *root
 
     planner->round_work += APP_WORK;
     if (!sm_app_get(root, name_bytes(&planner->app), &subject.app) ||
-        subject.rollout.modify_index > planner->seen_index || survey_must_wait(&subject)) {
-        planner->is_surveying = false; /* its plan would be skipped, or rest on outdated facts */
+        subject.rollout.modify_index > planner->seen_index) {
+        planner->is_surveying = false; /* its plan would be skipped */
+        return;
+    }
+    if (survey_must_wait(&subject)) {
+        timeline_recorder_note_wait(planner->recorder, root, &subject.app,
+                                    (struct rollout_wait){.cause = WAIT_RESTORE});
+        planner->is_surveying = false;
         return;
     }
     registry_walk_service(&walk, &root->registry, subject.app.definition.service);
@@ -206,6 +224,7 @@ struct rk_bytes app_planner_run(struct app_planner *planner, const struct sm_roo
     }
     planner->keeps_bakes = can_judge || (planner->keeps_bakes && planner->is_only_overloaded);
     planner->clock.now_ms = now_ms;
+    timeline_recorder_follow(planner->recorder, root, now_ms);
     rk_buf_reset(&planner->plans);
     while (now_ms >= planner->due_ms && planner->round_work < work_limit &&
            (planner->is_surveying || app_begin(planner, root))) {

@@ -1,13 +1,14 @@
 /* planner.h -- decides how the rollouts of all apps continue, and paces the instances that switch to a stable version.
  *
  * The planner visits the unsettled apps in rounds, a bounded slice at a time. It does no I/O and reads no clock.
- * A leader creates one for each term, which starts the bake times, ready timeouts and request counts again.
+ * A leader creates one for each term, which starts the bake times, ready timeouts, request counts and timelines again.
  *
  * Thread: the owner's. It keeps no reference to a root between calls.
  */
 #ifndef RK_APPS_PLANNER_H
 #define RK_APPS_PLANNER_H
 
+#include "apps/timeline_recorder.h"
 #include "apps/traffic_meter.h"
 #include "statemachine/apps/plan.h"
 
@@ -29,6 +30,9 @@ void app_planner_count(struct app_planner *planner, const struct sm_root *root, 
 /* The result is valid until the next counts arrive. */
 const struct traffic_series *app_planner_traffic(const struct app_planner *planner,
                                                  const struct sm_app *app);
+
+/* The planner owns the recorder, and updates it in each app_planner_run(). */
+struct timeline_recorder *app_planner_recorder(const struct app_planner *planner);
 
 /* Runs one slice if it is due, and is cheap otherwise. `now_ms` is the cluster time. While `can_judge` is false, no
  * rollout advances or fails, and the timers start again afterwards.

@@ -1,11 +1,11 @@
 // The current or last rollout of an app, and the actions that control it.
 import { readJson, send } from './api.js';
-import { appPath, findVersion, isActive, ROLLOUT_STATES, stateOf, versionDiff } from './app_data.js';
+import { appPath, findVersion, isActive, readOptional, ROLLOUT_STATES, stateOf, versionDiff } from './app_data.js';
 import { gateView } from './app_gate.js';
 import { TrafficPanel } from './app_traffic.js';
 import { openDialog } from './dialog.js';
 import { button, div, fill, h, span, state, tags } from './dom.js';
-import { count, number, shortDurations, visible } from './format.js';
+import { count, dateTime, number, shortDurations, visible } from './format.js';
 import { copyButton } from './instances.js';
 
 const TAGS_MAX = 20;
@@ -66,17 +66,38 @@ function stallOf({ Name, Rollout, Holders = [] }) {
   ];
 }
 
+/**
+ * Only the leader has the timeline, and names the instances only to a token that may see them all.
+ * @param {App} app @param {Rollout} rollout
+ */
+async function timelineOf({ Name }, { Version }) {
+  const path = appPath('apps/timeline', Name);
+  /** @type {Timeline | null} */
+  const timeline = await readOptional(`${path}?expanded`).catch(() => null) || await readOptional(path).catch(() => null);
+  if (!timeline || timeline.Version !== Version) {
+    return [];
+  }
+  const { Wait, Incomplete, Events } = timeline;
+  return [
+    Wait && h('p', {}, h('strong', {}, `Waiting since ${dateTime(Wait.Since)}${Wait.MayBeOlder ? ' or earlier' : ''}: `), Wait.Message, ' ',
+      span('muted', `To do: ${Wait.Advice}`)),
+    Incomplete && div('muted', `Earlier events were ${Incomplete === 'dropped' ? 'dropped' : 'lost in a change of leader or a restore'}.`),
+    ...Events.filter((event) => event.Version === Version).map(({ Time, Message }) => div('', span('muted', dateTime(Time)), ' ', visible(Message))),
+  ];
+}
+
 export class RolloutPanel {
   constructor() {
     this.compared = ''; // identifies the diff on display, so that a refresh does not collapse it
     this.title = div('bar');
     this.progress = div('');
+    this.timeline = div('');
     this.diff = div('');
     this.traffic = new TrafficPanel();
     this.policy = div('policy');
     this.gate = h('section', { class: 'card rollout gate' });
     this.stall = h('section', { class: 'card rollout stall', hidden: true });
-    this.card = h('section', { class: 'card rollout', hidden: true }, this.title, this.progress, this.traffic.element, this.diff);
+    this.card = h('section', { class: 'card rollout', hidden: true }, this.title, this.progress, this.traffic.element, this.timeline, this.diff);
     this.element = div('', this.policy, this.gate, this.stall, this.card);
   }
 
@@ -108,5 +129,6 @@ export class RolloutPanel {
       app.HeldBack.length > 0 && div('counts', app.Partial ? 'Held back (partial):' : 'Held back:', tags(app.HeldBack, TAGS_MAX)),
       app.Revert.length > 0 && div('counts', 'To revert the keys:', div('', ...app.Revert.map(copyButton))));
     await this.traffic.load(app);
+    fill(this.timeline, ...isOpen ? await timelineOf(app, rollout) : []);
   }
 }

@@ -67,6 +67,10 @@ interface Rollout {
 }
 
 interface Gate { State: string; App: string; Reason: string; Message: string; Settings?: string[]; Untested?: string[]; Partial?: boolean }
+interface Timeline {
+  Version: number; Incomplete: string; Events: { Time: string; Version: number; Message: string }[];
+  Wait: { Message: string; Advice: string; Since: string; MayBeOlder: boolean } | null;
+}
 interface TrafficCounts { Requests: number; ErrorRate: number; Latency: number }
 interface Traffic { State: string; Message: string; StableVersion: number; Candidate: TrafficCounts; Stable: TrafficCounts }
 interface TrafficInterval { Time: string; Candidate: TrafficCounts; Stable: TrafficCounts }

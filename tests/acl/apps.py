@@ -34,7 +34,7 @@ def test_hidden_app_looks_like_a_missing_one():
     def responses():
         reads = "app/vip", "app/vip?index=999999999", "apps/status/vip", "apps/versions/vip", "apps?key=sec/"
         answers = [ask(WRITER, "GET", path) for path in (*reads, "apps/definition/vip", "apps/rollback/vip")]
-        answers += [ask(WRITER, "GET", "apps/traffic/vip")]
+        answers += [ask(WRITER, "GET", f"apps/{part}/vip") for part in ("traffic", "timeline")]
         answers += [ask(WRITER, "PUT", f"apps/{verb}/vip", {"Instance": "a"}) for verb in ("report", "abort")]
         return [(each.status, each.text, sorted(each.headers)) for each in answers]
 
@@ -77,6 +77,16 @@ def test_unreadable_version_has_no_author_message_or_size():
     version = done(WATCHER, "GET", "apps/versions/log")[0]
     assert [version[name] for name in ("Readable", "Author", "Message", "Size")] == [False, None, "", 0]
     assert version["Layers"][1] == {"Name": "", "Optional": False, "Hidden": True}
+
+
+def test_timeline_names_instances_only_if_all_are_visible():
+    define("told")
+    assert done(WATCHER, "GET", "apps/timeline/told")["Events"] == []
+    expect(403, "service:read", WATCHER, "GET", "apps/timeline/told?expanded")
+    some = Token(rules("app_prefix  read", "service told read", "node_prefix n read"))
+    expect(403, "node:read", some, "GET", "apps/timeline/told?expanded")
+    every = Token(rules("app_prefix  read", "service told read", "node_prefix  read"))
+    done(every, "GET", "apps/timeline/told?expanded")
 
 
 def test_metrics_and_causes_name_only_what_the_token_may_read():

@@ -113,7 +113,7 @@ class Tour:
         for method, action in (("PUT", "abort/shop"), ("PUT", "retry/shop"), ("POST", "abort/shop"),
                                ("PUT", "retry/shop"), ("PUT", "promote/shop?all"), ("PUT", "rollback/shop")):
             self.get("apps/status/shop?warnings", "apps/status/shop?at=1&version=1", "apps?at=1",
-                     "apps/versions/shop", "apps/traffic/shop", "apps/causes")
+                     "apps/versions/shop", "apps/traffic/shop", "apps/timeline/shop?expanded", "apps/causes")
             self.send(method, f"apps/{action}")
         self.get("apps", "apps/rollback/shop?version=1&secrets=keep", "app/shop?explain&partial")
         self.send("DELETE", "history/kv/shop/a_b")

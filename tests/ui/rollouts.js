@@ -18,6 +18,8 @@ exports['a rollout shows its steps, instances and diff live, and is promoted at 
   assert.deepStrictEqual(await page.texts('del, ins'), ['db.pool = 20', 'db.pool = 40']);
   await app.followUntil('paused');
   await page.sees('.steps [aria-current]', 'pause');
+  await page.sees('.rollout p', 'raftkv app promote checkout/prod');
+  await page.sees('.rollout', `Chose ${ID} on`);
   await page.portray('rollout');
   await page.click('.heading button', 'Roll back');
   await page.sees('dialog .diff');

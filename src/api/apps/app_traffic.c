@@ -9,7 +9,6 @@
 #include "api/extra.h"
 #include "api/router.h"
 #include "api/timestamp.h"
-#include "apps/traffic_series.h"
 #include "base/heap.h"
 
 enum { MESSAGE_SIZE = 256, NUMBER_SIZE = 32 };
@@ -127,23 +126,33 @@ void app_traffic_render(struct rk_json *json, const struct sm_app_policy *policy
 
 /* -- measurements -- */
 
-/* The member that receives the request authorizes it. The leader runs this again, without a token or a state. */
+bool app_leader_authorize(struct api_call *call, struct http_response *response, struct sm_app *ret)
+{
+    return app_name_check(call, response) &&
+           (call->access == NULL ||
+            (!api_waits_for_refresh(call) && app_find(call, call->root, response, ret)));
+}
+
+enum api_action app_leader_look(struct api_call *call, struct http_response *response)
+{
+    if (admin_look(call, response) != API_ADMIN) {
+        return API_RESPOND;
+    }
+    struct leader_notes *notes = rk_heap_zalloc(1, sizeof(*notes));
+    call->memo = notes;
+    call->admin->app = request_key(call);
+    call->admin->traffic = &notes->traffic;
+    return API_ADMIN;
+}
+
 static enum api_action series_begin(struct api_call *call, const struct node_view *node,
                                     struct http_response *response)
 {
     struct sm_app app;
 
     (void)node;
-    if (!app_name_check(call, response) ||
-        (call->access != NULL &&
-         (api_waits_for_refresh(call) || !app_find(call, call->root, response, &app))) ||
-        admin_look(call, response) != API_ADMIN) {
-        return API_RESPOND;
-    }
-    call->memo = rk_heap_zalloc(1, sizeof(struct traffic_series));
-    call->admin->app = request_key(call);
-    call->admin->traffic = call->memo;
-    return API_ADMIN;
+    return app_leader_authorize(call, response, &app) ? app_leader_look(call, response)
+                                                      : API_RESPOND;
 }
 
 static void series_finish(struct api_call *call, const struct admin_outcome *outcome,

@@ -6,8 +6,6 @@
 #include "cli/app/app_definition.h"
 #include "cli/call.h"
 
-enum { LEADER_TIMEOUT_MS = 1000 }; /* `app status --stale` must work without a leader */
-
 static bool state_is(const json_t *rollout, const char *state)
 {
     return rk_bytes_equal_text(reply_bytes(rollout, "State"), state);
@@ -91,7 +89,7 @@ void app_traffic_describe(const struct cli *cli, const json_t *app, const char *
     }
     struct call call = call_begin(cli, "GET", "/v1/apps/traffic/",
                                   json_string_value(json_object_get(app, "Name")));
-    client_set_deadline(rk_monotonic_ms() + LEADER_TIMEOUT_MS);
+    client_set_deadline(rk_monotonic_ms() + APP_LEADER_TIMEOUT_MS);
     if (call_send(&call) &&
         reply_take_number(call_json(&call), "Version") == reply_take_number(rollout, "Version")) {
         reply_append_field(out, label, call.json, "Requests");

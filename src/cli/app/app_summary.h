@@ -7,6 +7,8 @@
 
 #include "cli/reply.h"
 
+enum { APP_LEADER_TIMEOUT_MS = 1000 }; /* `app status --stale` must work without a leader */
+
 bool rollout_is_in_progress(const json_t *rollout);
 
 /* These append one line, without its line break, about the field Rollout, Fault or Stalled. */

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/equal.h"
+#include "cli/app/app_timeline.h"
 #include "cli/app/comparison.h"
 #include "cli/app/rollout_wait.h"
 #include "cli/output.h"
@@ -206,6 +207,7 @@ static enum cli_exit status_print(const struct cli *cli, const json_t *app)
         rk_buf_append_text(&text, "\nHint:       the nodes run the checks, so the program must "
                                   "listen on --port at an address that they can reach");
     }
+    app_timeline_describe(cli, app, &text);
     rk_buf_append_byte(&text, '\n');
     output_bytes(cli->out, rk_buf_bytes(&text));
     rk_buf_done(&text);

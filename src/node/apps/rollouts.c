@@ -150,7 +150,47 @@ static bool log_change(void *context, struct rk_bytes name)
     return true;
 }
 
-/* -- traffic -- */
+/* Returns the text with a NUL, which is valid until the buffer changes. */
+static const char *text_end(struct rk_buf *text)
+{
+    rk_buf_append_byte(text, '\0');
+    return text->overflowed ? "" : (const char *)text->data;
+}
+
+/* log_change() logs the start and the end, with more details. */
+static void log_event(struct rk_bytes name, const struct timeline_event *event)
+{
+    char app[SM_APP_NAME_SIZE_MAX + 1] = "";
+    struct rk_buf text;
+
+    if (event->kind == TIMELINE_STARTED || event->kind == TIMELINE_ENDED) {
+        return;
+    }
+    rk_bytes_copy(app, name);
+    rk_buf_init(&text, TIMELINE_TEXT_SIZE_MAX);
+    timeline_event_describe(event, true, &text);
+    rk_log(RK_LOG_INFO, "apps", "rollout_progress", RK_TEXT("app", app),
+           RK_U64("version", event->number), RK_TEXT("kind", timeline_kind_text(event->kind)),
+           RK_U64("step", event->step), RK_TEXT("detail", text_end(&text)), RK_END);
+    rk_buf_done(&text);
+}
+
+static void log_wait(struct rk_bytes name, const struct timeline *timeline)
+{
+    const enum wait_cause cause = timeline->wait.cause;
+    char app[SM_APP_NAME_SIZE_MAX + 1] = "";
+    struct rk_buf advice;
+
+    rk_bytes_copy(app, name);
+    rk_buf_init(&advice, TIMELINE_TEXT_SIZE_MAX);
+    wait_advice_append(cause, name, &advice);
+    rk_log(RK_LOG_INFO, "apps", "rollout_waiting", RK_TEXT("app", app),
+           RK_U64("version", timeline->number), RK_TEXT("cause", wait_cause_text(cause)),
+           RK_TEXT("detail", wait_message(cause)), RK_TEXT("advice", text_end(&advice)), RK_END);
+    rk_buf_done(&advice);
+}
+
+/* -- traffic and timelines -- */
 
 static bool has_current_planner(const struct app_rollouts *rollouts, const struct sm_root *root)
 {
@@ -180,21 +220,37 @@ void app_rollouts_count(struct app_rollouts *rollouts, const struct sm_command_h
     }
 }
 
+/* `offset_ms` is the wall-clock time less the cluster time, modulo 2^64. */
+static void times_shift(struct leader_notes *notes, uint64_t offset_ms)
+{
+    struct timeline *timeline = &notes->timeline;
+
+    for (uint32_t i = 0; i < notes->traffic.intervals_count; i++) {
+        notes->traffic.intervals[i].end_ms += offset_ms;
+    }
+    for (uint32_t i = 0; i < timeline->events_count; i++) {
+        timeline->events[i].time_ms += offset_ms;
+    }
+    timeline->waiting_since_ms += offset_ms;
+    timeline->wait.until_ms += timeline->wait.until_ms > 0 ? offset_ms : 0;
+}
+
 bool app_rollouts_traffic(const struct app_rollouts *rollouts, struct rk_bytes name,
                           struct traffic_series *ret)
 {
     const struct sm_root root = sm_view(rollouts->proposals->context->sm);
+    const bool has_planner = has_current_planner(rollouts, &root);
+    struct leader_notes *notes = (struct leader_notes *)ret;
     struct sm_app app;
 
     if (!sm_app_get(&root, name, &app)) {
         return false;
     }
-    *ret = has_current_planner(rollouts, &root) ? *app_planner_traffic(rollouts->planner, &app)
-                                                : (struct traffic_series){.number = 0};
-    const uint64_t wall_ms = rk_wall_ms();
-    for (uint32_t i = 0; i < ret->intervals_count; i++) {
-        ret->intervals[i].end_ms = wall_ms - (cluster_now_ms(rollouts) - ret->intervals[i].end_ms);
-    }
+    notes->traffic = has_planner ? *app_planner_traffic(rollouts->planner, &app)
+                                 : (struct traffic_series){.number = 0};
+    timeline_recorder_read(has_planner ? app_planner_recorder(rollouts->planner) : NULL, &root,
+                           &app, &notes->timeline);
+    times_shift(notes, rk_wall_ms() - cluster_now_ms(rollouts));
     return true;
 }
 
@@ -233,6 +289,8 @@ void app_rollouts_turn(struct app_rollouts *rollouts, const struct sm_root *root
     if (!has_current_planner(rollouts, root)) {
         app_planner_free(rollouts->planner);
         rollouts->planner = app_planner_new();
+        timeline_recorder_listen(app_planner_recorder(rollouts->planner),
+                                 (struct timeline_listener){log_event, log_wait});
         rollouts->term = context->view.hard_state.term;
         rollouts->lineage = root->lineage;
     } else if (omap_total(root->apps.rows).index_max > rollouts->logged_index) {
@@ -242,6 +300,9 @@ void app_rollouts_turn(struct app_rollouts *rollouts, const struct sm_root *root
     }
     rollouts->logged_index = root->last_applied;
     rollouts->logged_ms = root->time_ms;
+    /* The planner does not run for an app that a rollout has left settled. */
+    timeline_recorder_follow(app_planner_recorder(rollouts->planner), root,
+                             cluster_now_ms(rollouts));
     plan(rollouts, root);
 }
 

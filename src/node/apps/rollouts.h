@@ -1,5 +1,5 @@
-/* rollouts.h -- on the leader: runs the rollout planner (apps/planner.h), proposes its plans, and logs the start and
- * end of each rollout.
+/* rollouts.h -- on the leader: runs the rollout planner (apps/planner.h), proposes its plans, and logs the events
+ * and waits of each rollout.
  *
  * It also decides when the cluster cannot judge health. docs/internals/apps.md lists the causes.
  *
@@ -41,7 +41,8 @@ uint64_t app_rollouts_deadline_ms(const struct app_rollouts *rollouts); /* UINT6
 
 /* Takes the request counts of an accepted heartbeat. A second call for the same heartbeat is harmless. */
 void app_rollouts_count(struct app_rollouts *rollouts, const struct sm_command_heartbeat *beat);
-/* Copies the app's series, with wall-clock times in its intervals. Returns false if the app does not exist. */
+/* Fills in the struct leader_notes (apps/timeline.h) that begins with *ret, with wall-clock times. Returns false if the app does not
+ * exist. */
 bool app_rollouts_traffic(const struct app_rollouts *rollouts, struct rk_bytes name,
                           struct traffic_series *ret);
 

@@ -4,6 +4,8 @@ import os
 import re
 import sys
 import threading
+import time
+from datetime import datetime
 from pathlib import Path
 from typing import Any
 
@@ -54,6 +56,10 @@ def expect_output(output: str, pattern: str) -> None:
     check(re.search(pattern, output), f"expected {pattern} in:\n{output}")
 
 
+def seconds_of(timestamp: str) -> float:
+    return datetime.fromisoformat(timestamp[:19] + "+00:00").timestamp()
+
+
 def test_errors_stop_at_one_instance_and_every_member_shows_them(fleet: Fleet) -> None:
     release = fleet.change(errors=31)
     expect_output(fleet.cli("app", "status", APP, "--wait", status=3),
@@ -83,11 +89,35 @@ def test_good_change_waits_for_its_requests(fleet: Fleet) -> None:
     same(len(reached[release]), INSTANCES, "the instances that ran the candidate")
 
 
+def test_every_member_explains_the_wait(fleet: Fleet) -> None:
+    fleet.cli("app", "set", APP, "--min-requests", "1000000")
+    fleet.change()
+    path = f"/v1/apps/timeline/{APP}"
+    wait("the cause", lambda: (fleet.cluster.nodes[0].json(path)["Wait"] or {}).get("Cause") == "min-requests")
+    for node in fleet.cluster.nodes:
+        timeline = node.json(path + "?expanded")
+        last = timeline["Events"][-1]
+        same((timeline["Wait"]["Cause"], timeline["Wait"]["MayBeOlder"], timeline["Incomplete"]),
+             ("min-requests", False, ""), "wait")
+        same((last["Kind"], last["Version"], last["Instances"][0]["Node"]), ("chosen", 4, "web"), "event")
+        check(abs(time.time() - seconds_of(timeline["Wait"]["Since"])) < 600, "Since is no wall-clock time")
+        check("shop-" not in json.dumps(node.json(path)), "an instance is named without ?expanded")
+    expect_output(fleet.cli("app", "status", APP),
+                  rf"Waiting: +min-requests, since \S+Z\n.*\n"
+                  rf"To do: .*`raftkv app set {APP} --min-requests`.\n"
+                  r"Timeline: +\S+Z  The rollout of version 4 started.\n.*\n +\S+Z  Chose shop-\d on web.\n")
+    logs = "".join(log.read_text() for log in Path().rglob("*.log"))
+    expect_output(logs, rf"event=rollout_waiting app={APP} version=4 cause=min-requests detail=.* advice=")
+    expect_output(logs, rf"event=rollout_progress app={APP} version=3 kind=passed step=2 ")
+
+
 def test_new_leader_finds_a_slow_candidate(fleet: Fleet) -> None:
-    fleet.cli("app", "set", APP, "--warm-up", "1h")
+    fleet.cli("app", "set", APP, "--warm-up", "1h", "--min-requests", "200")
     release = fleet.change(seconds=5)
     fleet.wait_for_rollout(State="running", Ready=1)
     fleet.kill_leader()
+    pattern = r"Waiting: .*\n.*\nTo do: .*\nTimeline: +\(earlier events were lost in a change of leader"
+    wait("the new leader to admit the gap", lambda: re.search(pattern, fleet.cli("app", "status", APP)))
     fleet.cli("app", "set", APP, "--warm-up", "0s")
     expect_output(fleet.cli("app", "status", APP, "--wait", status=3),
                   r"failed at step 1 of 2: \d+ requests took 50 ms on average, "

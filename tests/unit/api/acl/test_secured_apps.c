@@ -76,6 +76,7 @@ START_TEST(identity_reads_only_the_offered_document)
                                          "GET apps/status/shop/prod",
                                          "GET apps/versions/shop/prod",
                                          "GET apps/traffic/shop/prod",
+                                         "GET apps/timeline/shop/prod",
                                          "GET apps/definition/shop/prod",
                                          "PUT apps/rollback/shop/prod",
                                          "DELETE apps/definition/shop/prod",
