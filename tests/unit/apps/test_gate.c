@@ -65,6 +65,20 @@ START_TEST(own_overrides_neither_wait_nor_count_as_untested)
 }
 END_TEST
 
+/* The value that appears comes from the app's own layer, but the shared layer has caused the change. */
+START_TEST(deleted_shared_override_is_a_change_of_the_shared_layer)
+{
+    start(STAGING, chained("prod", "prod.yaml all.yaml", "staging"));
+    change("prod.yaml", "{a: 5}");
+    change("staging.yaml", "[");
+    change("all.yaml", "{b: 1}");
+    prod_expect("{`a`:1,`b`:1}", APP_GATE_BROKEN);
+    change("staging.yaml", "{}");
+    ck_assert_str_eq(document_of("prod", true), "{`a`:5,`b`:1}");
+    ck_assert_str_eq(untested_of("prod"), "a");
+}
+END_TEST
+
 START_TEST(hold_is_inherited_and_released_with_the_predecessor)
 {
     start(STAGING, PROD);
@@ -308,6 +322,7 @@ TEST_SUITE(gate)
     tcase_add_checked_fixture(tcase, rollout_open, rollout_close);
     tcase_add_test(tcase, change_waits_whole_and_follows_later_writes);
     tcase_add_test(tcase, own_overrides_neither_wait_nor_count_as_untested);
+    tcase_add_test(tcase, deleted_shared_override_is_a_change_of_the_shared_layer);
     tcase_add_test(tcase, hold_is_inherited_and_released_with_the_predecessor);
     tcase_add_test(tcase, failed_change_is_not_retried_with_a_group_that_the_predecessor_holds);
     tcase_add_loop_test(tcase, rollback_of_the_predecessor_cancels_the_candidate, 0, 2);

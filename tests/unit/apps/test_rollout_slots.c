@@ -210,6 +210,48 @@ START_TEST(rollback_is_undone_if_healthy_instances_fail_with_it)
 }
 END_TEST
 
+/* No instance has run the target of the first rollback, so it is no version to return to. */
+START_TEST(second_rollback_is_undone_to_the_version_before_the_first)
+{
+    promotion_start();
+    all_adopt();
+    push(V3);
+    ck_assert(control(SM_APP_PROMOTE, 0));
+    tick();
+    all_adopt();
+    EXPECT("succeeded 1 3333");
+    ck_assert(control(SM_APP_ROLLBACK, 0));
+    ck_assert(control(SM_APP_ROLLBACK, 0));
+    tick();
+    EXPECT("rolled-back/requested 1 1333");
+    hang(0);
+    wait_ms(TIMEOUT_MS);
+    all_adopt();
+    EXPECT("failed/not-ready 1 3333");
+}
+END_TEST
+
+START_TEST(write_off_during_a_pause_does_not_approve_it)
+{
+    static struct timeline timeline;
+
+    promotion_start();
+    hang(0);
+    steps_set("pause,100%");
+    push(V3);
+    wait_ms(TIMEOUT_MS);
+    ck_assert(rollout_now().pace.is_stalled);
+    const struct sm_app app = app_of("a");
+    timeline_recorder_read(app_planner_recorder(fleet.planner), now(), &app, &timeline);
+    ck_assert_int_eq(timeline.wait.cause, WAIT_STALLED);
+    ck_assert(control(SM_APP_PROMOTE, 0));
+    tick();
+    EXPECT("paused/pause 1 2211");
+    ck_assert(control(SM_APP_PROMOTE, 0));
+    ck_assert_uint_eq(rollout_now().step, 1);
+}
+END_TEST
+
 START_TEST(hurried_rollback_switches_all_instances_and_is_not_undone)
 {
     struct sm_command command = control_command(SM_APP_ROLLBACK, 0);
@@ -424,6 +466,8 @@ TEST_SUITE(rollout_slots)
     tcase_add_loop_test(tcase, instances_with_a_version_that_the_backup_lacks_wait_for_their_turn,
                         0, 2);
     tcase_add_loop_test(tcase, rollback_is_undone_if_healthy_instances_fail_with_it, 0, 4);
+    tcase_add_test(tcase, second_rollback_is_undone_to_the_version_before_the_first);
+    tcase_add_test(tcase, write_off_during_a_pause_does_not_approve_it);
     tcase_add_test(tcase, hurried_rollback_switches_all_instances_and_is_not_undone);
     tcase_add_loop_test(tcase, canaries_that_keep_being_replaced_fail_the_rollout, 0, 4);
     tcase_add_loop_test(tcase, instance_that_is_stopped_twice_before_it_is_ready_has_failed, 0, 2);

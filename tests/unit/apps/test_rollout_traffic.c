@@ -23,11 +23,12 @@ static struct host {
     bool is_standby;
     struct traffic_sample sample;
 } hosts[COUNT];
+static bool are_ids_equal; /* the instances differ only in their hosts */
 
 static void sample_send(uint32_t i, struct traffic_sample sample)
 {
-    sample.node = bytes_of(node_of(i));
-    sample.service_id = bytes_of(id_of(i));
+    sample.node = bytes_of(are_ids_equal ? id_of(i) : node_of(i));
+    sample.service_id = bytes_of(are_ids_equal ? "web" : id_of(i));
     app_planner_count(fleet.planner, now(), replica.time_ms, bytes_of("a"), &sample);
 }
 
@@ -66,6 +67,7 @@ static void traffic_open(void)
 {
     rollout_open();
     memset(hosts, 0, sizeof(hosts));
+    are_ids_equal = false;
     for (size_t i = 0; i < sizeof(loads) / sizeof(loads[0]); i++) {
         loads[i] = good;
     }
@@ -212,6 +214,29 @@ START_TEST(first_step_waits_for_min_requests)
 }
 END_TEST
 
+static void expect_wait_after(uint32_t intervals_count, const char *cause)
+{
+    static struct timeline timeline;
+
+    serve(intervals_count);
+    const struct sm_app app = app_of("a");
+    timeline_recorder_read(app_planner_recorder(fleet.planner), now(), &app, &timeline);
+    ck_assert_str_eq(wait_cause_text(timeline.wait.cause), cause);
+}
+
+START_TEST(each_wait_for_traffic_has_its_cause)
+{
+    fleet.definition.policy.min_requests = 100;
+    change_start("1,pause", COUNT, good);
+    expect_wait_after(2, "min-requests");
+    expect_wait_after(WARM_UP + 2, "comparison");
+    loads[1] = loads[2] = failing;
+    expect_wait_after(STEP, "outage");
+    loads[2] = mute;
+    expect_wait_after(STEP, "missing-traffic");
+}
+END_TEST
+
 START_TEST(missing_counts_never_pass_even_under_a_new_leader)
 {
     change_start("1,100%", COUNT, good);
@@ -347,6 +372,57 @@ START_TEST(late_copies_and_resets_add_no_requests)
 }
 END_TEST
 
+static void program_restart(uint32_t i)
+{
+    hosts[i].sample = (struct traffic_sample){.incarnation = hosts[i].sample.incarnation + 1};
+}
+
+START_TEST(restarted_canary_is_judged_although_its_sequence_starts_again)
+{
+    fleet_start("1,pause", COUNT);
+    serve(LONG);
+    push(V2);
+    tick();
+    loads[2] = failing;
+    program_restart(0);
+    expect_after(STEP, "failed/traffic 1 1111", SM_TRAFFIC_ERRORS);
+}
+END_TEST
+
+/* The first counts of the new process exceed the last ones of the old, so only the incarnation shows the restart. */
+START_TEST(restarted_canary_warms_up_again)
+{
+    fleet.definition.policy.warm_up_ms = (uint64_t)STEP * INTERVAL_MS;
+    change_start("1,pause", COUNT, good);
+    expect_after(2 * STEP, "paused/pause 2 2111", SM_TRAFFIC_COMPARING);
+    const struct traffic_counts counts = hosts[0].sample.counts;
+    program_restart(0);
+    hosts[0].sample.counts = counts;
+    loads[2] = slow;
+    serve(STEP);
+    loads[2] = good;
+    expect_after(STEP, "paused/pause 2 2111", SM_TRAFFIC_COMPARING);
+}
+END_TEST
+
+START_TEST(equal_ids_on_several_hosts_are_counted_separately)
+{
+    are_ids_equal = true;
+    change_start("1,100%", COUNT, failing);
+    expect_after(STEP, "failed/traffic 1 1111", SM_TRAFFIC_ERRORS);
+    ck_assert_uint_eq(rollout_now().traffic.candidate.requests_count, 800);
+    ck_assert_uint_eq(rollout_now().traffic.stable.requests_count, 2400);
+}
+END_TEST
+
+START_TEST(fix_may_be_slower_than_a_version_that_fails_fast)
+{
+    loads[1] = (struct load){.requests = 100, .errors = 90, .latency_ms = 1};
+    change_start("1,pause", COUNT, slow);
+    expect_after(2 * STEP, "paused/pause 2 2111", SM_TRAFFIC_COMPARING);
+}
+END_TEST
+
 START_TEST(full_meter_makes_room_once_instances_are_silent)
 {
     const struct sm_rollout rollout = {.state = SM_ROLLOUT_NONE};
@@ -431,6 +507,7 @@ TEST_SUITE(rollout_traffic)
     tcase_add_loop_test(tcase, outage_blames_nothing_and_passes_only_a_better_candidate, 0, 4);
     tcase_add_test(tcase, outage_that_fails_only_the_stable_checks_passes_nothing);
     tcase_add_test(tcase, first_step_waits_for_min_requests);
+    tcase_add_test(tcase, each_wait_for_traffic_has_its_cause);
     tcase_add_loop_test(tcase, missing_counts_never_pass_even_under_a_new_leader, 0, 4);
     tcase_add_loop_test(tcase, health_decides_without_a_comparison, 0, 4);
     tcase_add_test(tcase, single_instance_needs_only_its_bake_time);
@@ -443,6 +520,10 @@ TEST_SUITE(rollout_traffic)
     tcase_add_loop_test(tcase, new_leader_or_canary_still_finds_the_fault, 0, 2);
     tcase_add_loop_test(tcase, replacing_candidate_is_judged_by_its_own_requests, 0, 2);
     tcase_add_test(tcase, late_copies_and_resets_add_no_requests);
+    tcase_add_test(tcase, restarted_canary_is_judged_although_its_sequence_starts_again);
+    tcase_add_test(tcase, restarted_canary_warms_up_again);
+    tcase_add_test(tcase, equal_ids_on_several_hosts_are_counted_separately);
+    tcase_add_test(tcase, fix_may_be_slower_than_a_version_that_fails_fast);
     tcase_add_test(tcase, full_meter_makes_room_once_instances_are_silent);
     tcase_add_test(tcase, step_may_have_its_own_bake_time);
     tcase_add_loop_test(tcase, changes_replace_each_other_for_the_bake_time_of_the_first_step, 0,
