@@ -93,19 +93,22 @@ def test_every_member_explains_the_wait(fleet: Fleet) -> None:
     fleet.cli("app", "set", APP, "--min-requests", "1000000")
     fleet.change()
     path = f"/v1/apps/timeline/{APP}"
-    wait("the cause", lambda: (fleet.cluster.nodes[0].json(path)["Wait"] or {}).get("Cause") == "min-requests")
+    first = fleet.cluster.nodes[0]
+    wait("the cause", lambda: (first.json(path)["Wait"] or {}).get("Cause") == "min-requests")
     for node in fleet.cluster.nodes:
         timeline = node.json(path + "?expanded")
         last = timeline["Events"][-1]
         same((timeline["Wait"]["Cause"], timeline["Wait"]["MayBeOlder"], timeline["Incomplete"]),
              ("min-requests", False, ""), "wait")
         same((last["Kind"], last["Version"], last["Instances"][0]["Node"]), ("chosen", 4, "web"), "event")
-        check(abs(time.time() - seconds_of(timeline["Wait"]["Since"])) < 600, "Since is no wall-clock time")
+        age_s = time.time() - seconds_of(timeline["Wait"]["Since"])
+        check(abs(age_s) < 600, "Since is not a wall-clock time")
         check("shop-" not in json.dumps(node.json(path)), "an instance is named without ?expanded")
     expect_output(fleet.cli("app", "status", APP),
                   rf"Waiting: +min-requests, since \S+Z\n.*\n"
                   rf"To do: .*`raftkv app set {APP} --min-requests`.\n"
-                  r"Timeline: +\S+Z  The rollout of version 4 started.\n.*\n +\S+Z  Chose shop-\d on web.\n")
+                  r"Timeline: +\S+Z  The rollout of version 4 started.\n.*\n"
+                  r" +\S+Z  Chose shop-\d on web.\n")
     logs = "".join(log.read_text() for log in Path().rglob("*.log"))
     expect_output(logs, rf"event=rollout_waiting app={APP} version=4 cause=min-requests detail=.* advice=")
     expect_output(logs, rf"event=rollout_progress app={APP} version=3 kind=passed step=2 ")
@@ -129,6 +132,16 @@ def test_counts_without_times_show_no_latency(fleet: Fleet) -> None:
     fleet.change(seconds=0)
     expect_output(fleet.cli("app", "status", APP, "--wait"),
                   r"Traffic: +1% of \d+ requests failed, against 1% with version 3\.")
+
+
+def test_status_without_a_leader_says_that_the_timeline_is_missing(fleet: Fleet) -> None:
+    for node in fleet.cluster.nodes[1:]:
+        node.kill()
+    pattern = r"Rollout: .*\n(.*\n)*Timeline: +unavailable"
+    wait("the leader to be gone", lambda: re.search(pattern, fleet.cli("app", "status", APP, "--stale")))
+    for node in fleet.cluster.nodes[1:]:
+        node.start()
+    fleet.cluster.wait_until_ready()
 
 
 def main() -> None:
