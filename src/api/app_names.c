@@ -42,8 +42,8 @@ bool app_held_is_shown(const struct api_access *access, const struct sm_root *ro
 
     while (is_shown &&
            sm_app_version_before(root, app->definition.name, version.number, &version)) {
-        is_shown = (is_merged && version.number != app->served_number &&
-                    version.number != app->pending_number) ||
+        is_shown = (is_merged && version.number != app->stable_number &&
+                    version.number != app->unpromoted_number) ||
                    app_access_reads(access, &version.layers);
     }
     return is_shown;

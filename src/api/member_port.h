@@ -37,9 +37,9 @@ struct admin_request {
     raft_index cas;
     uint32_t items_count; /* 0 .. RAFT_VOTERS_MAX */
     struct admin_item items[RAFT_VOTERS_MAX];
-    /* With ADMIN_LOOK, the leader fills in the traffic of `app`, unless `traffic` is NULL. The call owns both. */
+    /* With ADMIN_LOOK, the leader fills in its notes on `app`, unless `notes` is NULL. The call owns both. */
     struct rk_bytes app;
-    struct traffic_series *traffic;
+    struct leader_notes *notes;
 };
 
 /* Reasons for rejecting a request. The comments describe `who` and `numbers` of struct admin_outcome. */

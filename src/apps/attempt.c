@@ -34,7 +34,7 @@ void app_attempt_make(struct app_trial *trial, const struct sm_app *app, bool ha
     struct app_held held;
     uint32_t count = 0;
     const bool exists =
-        sm_app_version_get(trial->root, app->definition.name, app->served_number, &served);
+        sm_app_version_get(trial->root, app->definition.name, app->stable_number, &served);
 
     RK_ASSERT(exists);
     app_content_open(&served, &stable);

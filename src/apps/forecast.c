@@ -18,15 +18,16 @@ void app_forecast_make(const struct sm_root *root, const struct app_changes *cha
     app_result_make(root, app, &ret->merge, &no_id, 0, &result);
     ret->version = result.version;
     ret->hold = result.hold;
-    ret->is_deferred = app->pending_number > 0 && result.hold.is_deferred;
+    ret->is_deferred = app->unpromoted_number > 0 && result.hold.is_deferred;
     if (result.fault != SM_APP_OK) {
-        (void)sm_app_version_get(
-            root, name, sm_rollout_is_active(&rollout) ? app->pending_number : app->served_number,
-            &ret->version);
+        (void)sm_app_version_get(root, name,
+                                 sm_rollout_is_active(&rollout) ? app->unpromoted_number
+                                                                : app->stable_number,
+                                 &ret->version);
     } else if (!result.has_hold && sm_rollout_holds_back(&rollout, app) &&
                (result.change == SM_APP_KEEP_VERSION || result.change == SM_APP_NEW_PROVENANCE)) {
         /* The keys still merge into the version that was withdrawn. */
-        (void)sm_app_version_get(root, name, app->served_number, &ret->version);
+        (void)sm_app_version_get(root, name, app->stable_number, &ret->version);
         app_held_list(root, app, &ret->merge.held);
     }
     ret->content = (struct app_content){.root = NULL};
@@ -39,7 +40,7 @@ void app_forecast_of_stable(const struct sm_root *root, const struct sm_app *app
                             struct app_forecast *ret)
 {
     *ret = (struct app_forecast){.is_deferred = false};
-    if (sm_app_version_get(root, app->definition.name, app->served_number, &ret->version)) {
+    if (sm_app_version_get(root, app->definition.name, app->stable_number, &ret->version)) {
         app_content_open(&ret->version, &ret->content);
     }
 }

@@ -112,7 +112,7 @@ static void predecessor_find(const struct app_gate *gate, struct rk_bytes name,
     }
     if (!sm_app_has_policy(&ret->app.definition)) {
         ret->obstacle = APP_GATE_NO_POLICY;
-    } else if (ret->app.fault != SM_APP_OK || ret->app.served_number == 0) {
+    } else if (ret->app.fault != SM_APP_OK || ret->app.stable_number == 0) {
         /* Its next merge may repair it, so nobody needs to act yet. */
         ret->obstacle =
             sm_app_is_stale(gate->trial->root, &ret->app) ? APP_GATE_ROLLOUT : APP_GATE_BROKEN;
@@ -140,7 +140,7 @@ static void predecessor_load(const struct app_gate *gate, struct predecessor *it
     it->is_loaded = true;
     app_merge_changed(root, gate->trial->changes, definition, &it->merge);
     if (it->merge.fault != SM_APP_OK ||
-        !sm_app_version_get(root, definition->name, it->app.served_number, &it->versions[0])) {
+        !sm_app_version_get(root, definition->name, it->app.stable_number, &it->versions[0])) {
         it->obstacle = APP_GATE_BROKEN;
         return;
     }
@@ -206,7 +206,7 @@ static bool gets_change(const struct app_gate *gate, const struct predecessor *i
  * had failed there. */
 static bool is_unproven(const struct app_gate *gate, const struct predecessor *it)
 {
-    return it->app.served_number == 1 && it->app.create_index > gate->app->stable_index;
+    return it->app.stable_number == 1 && it->app.create_index > gate->app->stable_index;
 }
 
 static void change_judge(const struct app_gate *gate, const struct predecessor *it, uint8_t place,

@@ -198,10 +198,10 @@ static enum app_outcome hold_judge(struct guard *guard, const struct sm_app *app
     struct sm_app_version stable;
     struct sm_app_layers layers;
 
-    if (!has_hold(root, app) || !sm_app_version_get(root, name, app->served_number, &stable)) {
+    if (!has_hold(root, app) || !sm_app_version_get(root, name, app->stable_number, &stable)) {
         return APP_UNHARMED;
     }
-    (void)sm_app_version_get(root, name, app->pending_number, &pending);
+    (void)sm_app_version_get(root, name, app->unpromoted_number, &pending);
     if (!schema_budget_spend(&guard->trial.budget,
                              HOLD_BYTE_STEPS * (merge->document.size + stable.document.size +
                                                 pending.document.size + app->hold.record.size))) {

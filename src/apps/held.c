@@ -291,7 +291,7 @@ bool app_held_has_failure(struct rk_bytes record)
 
 bool app_held_is_only_inherited(const struct sm_app *app)
 {
-    return app->hold.inherits && app->pending_number == 0 &&
+    return app->hold.inherits && app->unpromoted_number == 0 &&
            !record_has(app->hold.record, JOINED, WITHDRAWN);
 }
 
@@ -375,7 +375,7 @@ void app_held_open(const struct sm_root *root, const struct sm_app *app,
 {
     const struct sm_rollout rollout = sm_rollout_get(root, app->definition.name);
     const bool has_policy = sm_app_has_policy(&app->definition);
-    const bool has_ended = app->pending_number != 0 && !sm_rollout_is_active(&rollout);
+    const bool has_ended = app->unpromoted_number != 0 && !sm_rollout_is_active(&rollout);
     const bool has_failed =
         has_policy && rollout.state == SM_ROLLOUT_FAILED && rollout.steps.count > 0;
     struct sm_app_version pending;
@@ -384,7 +384,7 @@ void app_held_open(const struct sm_root *root, const struct sm_app *app,
     *ret = (struct app_held){.stable = stable, .has_policy = has_policy};
     app_paths_init(&ret->settings);
     record_read(app->hold.record, &recorded);
-    if (sm_app_version_get(root, app->definition.name, app->pending_number, &pending)) {
+    if (sm_app_version_get(root, app->definition.name, app->unpromoted_number, &pending)) {
         pending_add(ret, pending.document, &recorded, has_ended && !has_failed);
     }
     for (size_t i = 0; i < recorded.count; i++) {
@@ -562,7 +562,7 @@ void app_held_list(const struct sm_root *root, const struct sm_app *app, struct 
     struct app_held held;
 
     if (!(app->hold.has_held || sm_rollout_holds_back(&rollout, app)) ||
-        !sm_app_version_get(root, app->definition.name, app->served_number, &version)) {
+        !sm_app_version_get(root, app->definition.name, app->stable_number, &version)) {
         app_paths_init(ret);
         return;
     }

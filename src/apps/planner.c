@@ -100,7 +100,7 @@ void app_planner_count(struct app_planner *planner, const struct sm_root *root, 
     struct sm_app app;
 
     if (sm_app_get(root, name, &app) && sm_app_has_policy(&app.definition) &&
-        sm_app_version_get(root, name, app.served_number, &stable)) {
+        sm_app_version_get(root, name, app.stable_number, &stable)) {
         const struct sm_rollout rollout = sm_rollout_get(root, name);
         const struct traffic_subject subject = {
             .now_ms = now_ms, .app = &app, .stable_id = stable.id, .rollout = &rollout};

@@ -30,8 +30,8 @@ static enum sm_app_change change_of(const struct sm_root *root, const struct sm_
                    ? SM_APP_KEEP_VERSION
                    : SM_APP_NEW_PROVENANCE;
     }
-    if (app->pending_number > 0 &&
-        sm_app_version_get(root, app->definition.name, app->served_number, &old) &&
+    if (app->unpromoted_number > 0 &&
+        sm_app_version_get(root, app->definition.name, app->stable_number, &old) &&
         sm_app_versions_are_alike(&old, result)) {
         return SM_APP_BACK_TO_STABLE;
     }
@@ -45,9 +45,9 @@ static bool needs_record(const struct sm_root *root, const struct sm_app *app,
     struct sm_app_version pending;
 
     return root->feature_level >= SM_GUARANTEES_LEVEL && merge->fault == SM_APP_OK &&
-           app->served_number > 0 &&
+           app->stable_number > 0 &&
            (app->hold.record.size > 0 || app->definition.after.size > 0 ||
-            (sm_app_version_get(root, app->definition.name, app->pending_number, &pending) &&
+            (sm_app_version_get(root, app->definition.name, app->unpromoted_number, &pending) &&
              !rk_bytes_equal(pending.document, rk_buf_bytes(&merge->document))));
 }
 
@@ -67,16 +67,17 @@ static void change_decide(const struct sm_root *root, const struct sm_app *app,
 {
     const struct sm_rollout rollout = sm_rollout_get(root, app->definition.name);
     /* The record takes over from a pending version whose rollout has ended. */
-    const uint64_t pending_number =
-        item->has_hold && !sm_rollout_is_active(&rollout) ? 0 : app->pending_number;
+    const uint64_t unpromoted_number =
+        item->has_hold && !sm_rollout_is_active(&rollout) ? 0 : app->unpromoted_number;
     struct sm_app_version stable;
 
-    if (item->hold.has_held && sm_app_version_get(root, item->name, app->served_number, &stable) &&
+    if (item->hold.has_held && sm_app_version_get(root, item->name, app->stable_number, &stable) &&
         rk_bytes_equal(stable.document, item->version.document)) {
         item->version = stable; /* its sources are more complete than composed ones */
     }
-    item->change = change_of(
-        root, app, app->pending_number > 0 ? pending_number : app->served_number, &item->version);
+    item->change =
+        change_of(root, app, app->unpromoted_number > 0 ? unpromoted_number : app->stable_number,
+                  &item->version);
     const bool is_deferred = sm_rollout_defers_changes(&rollout);
     if (item->change == SM_APP_NEW_VERSION && (is_deferred || merge->gate.is_closed)) {
         change_postpone(merge, is_deferred, item);
@@ -98,8 +99,8 @@ void app_result_make(const struct sm_root *root, const struct sm_app *app, struc
     *ret = (struct sm_app_merged){.name = app->definition.name,
                                   .definition_index = app->modify_index,
                                   .merged_index = root->last_applied,
-                                  .served_number = app->served_number,
-                                  .pending_number = app->pending_number,
+                                  .stable_number = app->stable_number,
+                                  .unpromoted_number = app->unpromoted_number,
                                   .fault = merge->fault,
                                   .keep = SM_APP_VERSIONS_MAX};
     if (merge->fault != SM_APP_OK) {

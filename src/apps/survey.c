@@ -307,7 +307,7 @@ static void rollback_judge(const struct visit *it, bool is_overdue)
     const struct sm_rollout *rollout = &it->subject->rollout;
 
     if (rollout->pace.former_number == 0 || sm_rollout_is_active(rollout) ||
-        assignment->number != it->subject->app.served_number || !sm_app_was_healthy(assignment)) {
+        assignment->number != it->subject->app.stable_number || !sm_app_was_healthy(assignment)) {
         return;
     }
     it->survey->tally.switched_count++;
@@ -339,7 +339,7 @@ static void other_add(const struct visit *it)
         eligible_add(it);
     }
     rollback_judge(it, it->is_overdue);
-    if ((instance->target_number == it->subject->app.served_number && !instance->must_wait) ||
+    if ((instance->target_number == it->subject->app.stable_number && !instance->must_wait) ||
         (has_replaced_candidate(it) && (is_underway || it->is_healthy))) {
         return;
     }
@@ -382,7 +382,7 @@ void survey_add(struct survey *survey, const struct survey_subject *subject,
     tally->recorded_ready_count +=
         instance->is_chosen && instance->assignment.progress == SM_APP_READY;
     raise_to(&tally->last_joined_ms, joined_ms);
-    if (instance->target_number == subject->app.served_number) {
+    if (instance->target_number == subject->app.stable_number) {
         tally->stable_count++;
         tally->live_stable_count += it.is_healthy || it.is_starting || it.is_restarting;
     }
@@ -440,7 +440,7 @@ void survey_add_vacancy(struct survey *survey, const struct survey_subject *subj
     if (sm_rollout_has_chosen(rollout, assignment) && sm_rollout_is_in_first_step(rollout)) {
         tally->chosen_count++;
         tally->undecided_count++;
-    } else if (assignment->number == subject->app.served_number
+    } else if (assignment->number == subject->app.stable_number
                    ? it.may_return
                    : assignment->number > rollout->pace.proven_number) {
         tally->canaries_count++; /* on its way to the stable version, it may return as a canary */

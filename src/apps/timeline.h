@@ -59,7 +59,7 @@ struct timeline {
 
 /* All that only the leader knows about an app. */
 struct leader_notes {
-    struct traffic_series traffic; /* must be first: an administrative request points to it */
+    struct traffic_series traffic;
     struct timeline timeline;
 };
 

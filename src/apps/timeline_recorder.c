@@ -376,7 +376,7 @@ void timeline_recorder_expect(struct timeline_recorder *recorder, const struct s
     for (struct rk_bytes rest = plan->moves; sm_move_next(&rest, &move);) {
         const uint64_t number = assigned_number(root, plan->name, &move);
         if ((move.kind == SM_MOVE_TO_CANDIDATE && number != it.rollout.number) ||
-            (move.kind == SM_MOVE_TO_STABLE && number != it.app.served_number)) {
+            (move.kind == SM_MOVE_TO_STABLE && number != it.app.stable_number)) {
             sm_move_append(&move, &recorder->moves);
         }
     }
@@ -388,7 +388,7 @@ void timeline_recorder_expect(struct timeline_recorder *recorder, const struct s
 static void moves_add(const struct subject *it, const struct sm_plan *plan, enum sm_move_kind kind)
 {
     const uint64_t number = it->record->seen.number;
-    const uint64_t target = kind == SM_MOVE_TO_CANDIDATE ? number : it->app.served_number;
+    const uint64_t target = kind == SM_MOVE_TO_CANDIDATE ? number : it->app.stable_number;
     struct timeline_event event = {.kind = TIMELINE_CHOSEN,
                                    .step =
                                        it->rollout.steps.count > 0 ? it->record->seen.step + 1 : 0};

@@ -282,7 +282,7 @@ bool traffic_judge(const struct traffic_series *series, const struct traffic_ste
         return true;
     }
     series = series->number == step->rollout->number ? series : &empty;
-    ret->stable_number = step->app->served_number;
+    ret->stable_number = step->app->stable_number;
     const double score = runs_test(series, policy, ret);
     return !sm_traffic_has_failed(ret) && step_judge(series, step, score, &ret->state);
 }

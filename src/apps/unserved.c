@@ -223,11 +223,11 @@ static void earlier_versions_compare(struct comparison *it, const struct sm_root
     while (sm_app_version_before(root, name, version.number, &version)) {
         if (version.index <= it->query->index &&
             ((version.standing == SM_APP_PROMOTED && ++promoted_count <= 2) ||
-             version.number == app->served_number || version.number == app->pending_number)) {
+             version.number == app->stable_number || version.number == app->unpromoted_number)) {
             removals_compare(it, &version);
         }
     }
-    if (promoted_count == 0 && sm_app_version_get(root, name, app->served_number, &version)) {
+    if (promoted_count == 0 && sm_app_version_get(root, name, app->stable_number, &version)) {
         removals_compare(it, &version);
     }
 }
@@ -255,7 +255,7 @@ bool app_unserved_visit(const struct sm_root *root, const struct sm_app *app,
     if (it.wanted == NULL) {
         return false;
     }
-    it.stable = version_parse(root, app, app->served_number);
+    it.stable = version_parse(root, app, app->stable_number);
     it.candidate = sm_rollout_is_active(&rollout) ? version_parse(root, app, rollout.number) : NULL;
     it.current = query->current.size > 0 ? app_json_parse(query->current) : NULL;
     /* The documents bound these buffers. */

@@ -116,7 +116,7 @@ static void app_add(struct protections *list, const struct sm_root *root, const 
     }
     if (app->hold.has_held || sm_rollout_holds_back(&rollout, app)) {
         add(list, HOLD, definition->name,
-            checksum_add((uint32_t)app->pending_number, app->hold.record));
+            checksum_add((uint32_t)app->unpromoted_number, app->hold.record));
     }
     for (uint32_t i = 0; i < definition->layers.count; i++) {
         const struct sm_app_layer *layer = &definition->layers.items[i];

@@ -112,7 +112,7 @@ static bool rollback_find(const struct api_call *call, struct rollback *it)
     const struct rk_bytes name = request_key(call);
 
     return sm_app_get(root, name, &it->view.app) &&
-           sm_app_version_get(root, name, it->view.app.served_number, &it->stable) &&
+           sm_app_version_get(root, name, it->view.app.stable_number, &it->stable) &&
            (call->parameters.version != NULL
                 ? app_version_look_up(root, name, &it->name, &it->target)
                 : sm_app_version_get(root, name, app_default_target(&it->view), &it->target));

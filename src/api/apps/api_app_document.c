@@ -67,11 +67,11 @@ static bool version_select(const struct api_call *call, const struct sm_root *ro
     const bool is_of_instance = id.size > 0 && shows_instances(call, app);
     const struct sm_app_target target = is_of_instance
                                             ? sm_app_target(root, app, host_name(&wanted->host), id)
-                                            : (struct sm_app_target){.number = app->served_number};
+                                            : (struct sm_app_target){.number = app->stable_number};
     if (call->parameters.version != NULL) {
         const bool exists = app_version_look_up(root, name, &wanted->version, &ret->version);
         ret->is_offered = exists && (ret->version.number == target.number ||
-                                     ret->version.number == app->served_number);
+                                     ret->version.number == app->stable_number);
         return exists;
     }
     if (is_of_instance && sm_app_has_policy(&app->definition) &&

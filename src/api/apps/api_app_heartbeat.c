@@ -97,7 +97,7 @@ static bool is_permitted(struct api_call *call, const struct sm_heartbeat_match 
         return true;
     }
     if (call->access->why.size == 0 && call->is_newcomer &&
-        sm_app_version_get(call->root, request_key(call), match->app.served_number, &stable)) {
+        sm_app_version_get(call->root, request_key(call), match->app.stable_number, &stable)) {
         (void)may_read(call, &stable);
     }
     if (call->access->why.size > 0 || (!match->has_app && match->refusal != SM_DONE)) {
@@ -144,7 +144,7 @@ static enum api_action form_propose(const struct heartbeat_form *form, const str
     call->awaits_merge = !sm_app_id_is_set(&beat->report.applied);
     call->is_newcomer = call->awaits_merge && !match.has_check && !beat->is_stopped;
     (void)propose(call, &command,
-                  COMMAND_FIXED_SIZE + waiter_keep(call, *beat, match.app.served_number) +
+                  COMMAND_FIXED_SIZE + waiter_keep(call, *beat, match.app.stable_number) +
                       beat->report.app.size + beat->output.size + registration->size);
     return is_permitted(call, &match) && beat->notes.size > 0 &&
                    call->root->feature_level < SM_GUARANTEES_LEVEL
@@ -205,8 +205,8 @@ static bool is_promoted(const struct waiter *waiter, const struct sm_root *root,
 {
     struct sm_app_version stable;
 
-    return app->served_number != waiter->stable_number &&
-           sm_app_version_get(root, waiter->beat.report.app, app->served_number, &stable) &&
+    return app->stable_number != waiter->stable_number &&
+           sm_app_version_get(root, waiter->beat.report.app, app->stable_number, &stable) &&
            rk_uuid_equal(&stable.id, &waiter->beat.report.applied);
 }
 
@@ -224,7 +224,7 @@ static bool heartbeat_is_unchanged(struct api_call *call, const struct sm_root *
 
     (void)node;
     sm_heartbeat_match(root, beat, &match);
-    return match.is_stored && match.app.served_number != 0 &&
+    return match.is_stored && match.app.stable_number != 0 &&
            (is_managed(call->memo) || !is_promoted(call->memo, root, &match.app)) &&
            sm_heartbeat_offer(root, beat, &match) == 0 &&
            !sm_heartbeat_is_awaited(root, beat, &match);
@@ -283,7 +283,7 @@ static void read_finish(struct api_call *call, const struct sm_root *root,
         app_answer_error(call, response, 404, "does not exist");
         return;
     }
-    if (!sm_app_version_get(root, name, app.served_number, &version)) {
+    if (!sm_app_version_get(root, name, app.stable_number, &version)) {
         app_answer_no_version(call, &app, response);
         return;
     }

@@ -100,7 +100,7 @@ static void summary_open(struct listing *listing, const struct sm_app_version *s
     struct rk_json *json = &listing->list.json;
 
     listing->version.id = (struct rk_uuid){.bytes = {0}};
-    (void)sm_app_version_get(view->root, app->definition.name, app->served_number,
+    (void)sm_app_version_get(view->root, app->definition.name, app->stable_number,
                              &listing->version);
     listing->counts = (struct app_counts){.instances = 0};
     listing->pacing = (struct app_pacing){.view = view, .rollout = &listing->rollout};
@@ -110,7 +110,7 @@ static void summary_open(struct listing *listing, const struct sm_app_version *s
 
     rk_json_object_begin(json);
     app_outline_render(json, view->access, &app->definition);
-    rk_json_member_u64(json, "Version", app->served_number);
+    rk_json_member_u64(json, "Version", app->stable_number);
     app_id_render(json, "VersionID", &listing->version.id);
     rk_json_member_bool(json, "Pending", sm_app_is_stale(view->root, app));
     rk_json_member_bool(json, "Deferred", app->hold.is_deferred);
@@ -154,7 +154,7 @@ static bool instance_step(struct listing *listing, bool is_rendered)
     if (!instance.is_reporting && is_foreign(view, &item)) {
         return true;
     }
-    app_counts_add(&listing->counts, &instance, view->app.served_number);
+    app_counts_add(&listing->counts, &instance, view->app.stable_number);
     app_pacing_add(&listing->pacing, &instance);
     if (is_rendered && app_instance_is_shown(view, item.node)) {
         app_instance_render(&listing->list.json, view, &instance);

@@ -149,7 +149,7 @@ static void held_blame(struct past *past, const struct sm_rollout *rollout, stru
     struct sm_app_version version = {.number = 0};
     struct app_paths held;
 
-    if (!sm_app_version_get(root, app->definition.name, app->served_number, &version)) {
+    if (!sm_app_version_get(root, app->definition.name, app->stable_number, &version)) {
         return;
     }
     struct document *stable = app_json_parse(version.document);
@@ -160,7 +160,7 @@ static void held_blame(struct past *past, const struct sm_rollout *rollout, stru
     /* The last rollout says nothing about settings that a predecessor holds back. */
     if (held.count > 0 && blame->count == 0 && !app_held_is_only_inherited(app) &&
         rollout->state >= SM_ROLLOUT_FAILED && rollout->state <= SM_ROLLOUT_ROLLED_BACK &&
-        rollout->number != app->served_number) {
+        rollout->number != app->stable_number) {
         blame_add(blame, rollout->cause_index, false);
     }
     app_paths_done(&held);
@@ -198,11 +198,11 @@ void app_blame_instance(const struct sm_root *root, const struct sm_app *app,
                         struct app_blame *blame)
 {
     const struct rk_bytes name = app->definition.name;
-    const bool has_rejected = instance->rejected_number == app->served_number;
+    const bool has_rejected = instance->rejected_number == app->stable_number;
     const bool is_failing =
-        instance->applied_number == app->served_number && instance->own_health == SM_APP_CRITICAL;
+        instance->applied_number == app->stable_number && instance->own_health == SM_APP_CRITICAL;
     struct sm_app_version version = {.number = 0};
-    uint64_t number = app->served_number;
+    uint64_t number = app->stable_number;
 
     if (!has_rejected && !is_failing) {
         return;

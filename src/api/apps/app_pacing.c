@@ -14,7 +14,7 @@ static bool is_switching(const struct app_pacing *pacing,
                          const struct sm_app_assignment *assignment)
 {
     return assignment->progress == SM_APP_SWITCHING &&
-           assignment->number == pacing->view->app.served_number &&
+           assignment->number == pacing->view->app.stable_number &&
            sm_app_slot_is_open(pacing->rollout, assignment) &&
            !is_overdue(pacing->view, assignment);
 }
@@ -41,16 +41,16 @@ void app_pacing_add(struct app_pacing *pacing, const struct sm_app_instance *ins
     const struct sm_app *app = &pacing->view->app;
     const bool is_healthy = instance->health <= SM_APP_WARNING;
     const bool is_current =
-        instance->applied_number == app->served_number ||
+        instance->applied_number == app->stable_number ||
         (sm_rollout_is_active(rollout) && instance->applied_number == rollout->number);
 
     if (!instance->is_reporting || !sm_app_has_policy(&app->definition) ||
-        app->served_number == 0 || instance->health == SM_APP_MAINTENANCE) {
+        app->stable_number == 0 || instance->health == SM_APP_MAINTENANCE) {
         return;
     }
     if (is_healthy && is_current) {
         pacing->serving_count++;
-    } else if (instance->rejected_number == app->served_number) {
+    } else if (instance->rejected_number == app->stable_number) {
         pacing->failing_count++;
     } else if (is_healthy) {
         pacing->behind_count++;

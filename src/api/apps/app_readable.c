@@ -26,7 +26,7 @@ void app_readable_filter_held(const struct app_view *view, struct app_paths *hel
     (void)app_access_reduce(view->access, &definition);
     app_merge(view->root, &definition, &merge);
     if (merge.fault == SM_APP_OK &&
-        sm_app_version_get(view->root, definition.name, view->app.served_number, &stable)) {
+        sm_app_version_get(view->root, definition.name, view->app.stable_number, &stable)) {
         const struct sm_app_version keys = {.layers = definition.layers,
                                             .document = rk_buf_bytes(&merge.document),
                                             .sources = rk_buf_bytes(&merge.sources)};

@@ -132,7 +132,7 @@ void app_recovery_render(struct rk_json *json, const struct app_view *view,
     struct sm_app_version stable = {.number = 0};
     bool can_revert =
         sm_rollout_holds_back(rollout, app) &&
-        sm_app_version_get(view->root, app->definition.name, app->served_number, &stable);
+        sm_app_version_get(view->root, app->definition.name, app->stable_number, &stable);
 
     for (uint32_t i = 0; i < stable.layers.count; i++) {
         can_revert &= !stable.layers.items[i].is_mixed; /* the keys never had that content */

@@ -92,7 +92,7 @@ static void event_render(struct rk_json *json, const struct timeline_event *even
 static void timeline_finish(struct api_call *call, const struct admin_outcome *outcome,
                             const struct node_view *node, struct http_response *response)
 {
-    const struct timeline *timeline = &((const struct leader_notes *)call->memo)->timeline;
+    const struct timeline *timeline = &call->admin->notes->timeline;
     struct rk_json json;
     struct rk_buf text;
 

@@ -141,7 +141,7 @@ enum api_action app_leader_look(struct api_call *call, struct http_response *res
     struct leader_notes *notes = rk_heap_zalloc(1, sizeof(*notes));
     call->memo = notes;
     call->admin->app = request_key(call);
-    call->admin->traffic = &notes->traffic;
+    call->admin->notes = notes;
     return API_ADMIN;
 }
 
@@ -158,7 +158,7 @@ static enum api_action series_begin(struct api_call *call, const struct node_vie
 static void series_finish(struct api_call *call, const struct admin_outcome *outcome,
                           const struct node_view *node, struct http_response *response)
 {
-    const struct traffic_series *series = call->admin->traffic;
+    const struct traffic_series *series = &call->admin->notes->traffic;
     struct rk_json json;
 
     (void)node;

@@ -111,7 +111,7 @@ static bool app_scan(struct scan *scan)
     }
     scan->last_app = app.definition.name;
     if (layers_overlap(&app.definition.layers, scan->prefix) ||
-        (sm_app_version_get(&scan->root, app.definition.name, app.served_number, &stable) &&
+        (sm_app_version_get(&scan->root, app.definition.name, app.stable_number, &stable) &&
          layers_overlap(&stable.layers, scan->prefix))) {
         (void)rk_json_bytes(&scan->list.json, app.definition.name);
     }

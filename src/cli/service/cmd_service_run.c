@@ -13,7 +13,7 @@ static int command_run(struct heartbeat *heartbeat, struct child *child)
         const uint64_t now_ms = rk_boottime_ms();
         if (client_rest(child->interrupts,
                         heartbeat->due_ms > now_ms ? heartbeat->due_ms - now_ms : 0)) {
-            (void)heartbeat_send(heartbeat);
+            (void)ttl_update_send(heartbeat);
         } else if (child_signal_take(child) && child->stop_signal == 0) {
             child_signal_pass(child);
         }

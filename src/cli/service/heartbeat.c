@@ -103,7 +103,7 @@ void heartbeat_record(struct heartbeat *heartbeat, uint64_t sent_ms, bool is_tak
     }
 }
 
-bool heartbeat_send(struct heartbeat *heartbeat)
+bool ttl_update_send(struct heartbeat *heartbeat)
 {
     if (is_waiting_to_take_over(heartbeat)) {
         return true;

@@ -28,9 +28,9 @@ struct heartbeat {
 int heartbeat_begin(struct heartbeat *heartbeat, struct child *child);
 
 /* Sends a TTL update unless another process owns the instance, and sets due_ms. Returns false if a request failed. */
-bool heartbeat_send(struct heartbeat *heartbeat);
+bool ttl_update_send(struct heartbeat *heartbeat);
 /* Handles the response to a TTL update in instance.call: sets due_ms, reports the start and end of an outage, and follows
- * the host's address. heartbeat_send() includes this. */
+ * the host's address. ttl_update_send() includes this. */
 void heartbeat_record(struct heartbeat *heartbeat, uint64_t sent_ms, bool is_taken);
 
 /* Deregisters the instance, and reports a failure. */

@@ -12,7 +12,7 @@ static bool has_open_failure(const struct sm_app *app, const struct sm_rollout *
 {
     const bool is_rollback = rollout->steps.count == 0;
 
-    return (rollout->state == SM_ROLLOUT_FAILED && (is_rollback || app->pending_number != 0)) ||
+    return (rollout->state == SM_ROLLOUT_FAILED && (is_rollback || app->unpromoted_number != 0)) ||
            app_held_has_failure(app->hold.record);
 }
 

@@ -58,8 +58,8 @@ static uint64_t previous_number(const struct sm_root *root, const struct sm_app 
         return 0;
     }
     return sm_app_has_policy(&app->definition)
-               ? sm_app_stable_before(root, app->definition.name, app->served_number)
-               : app->served_number;
+               ? sm_app_stable_before(root, app->definition.name, app->stable_number)
+               : app->stable_number;
 }
 
 struct fit {

@@ -235,12 +235,11 @@ static void times_shift(struct leader_notes *notes, uint64_t offset_ms)
     timeline->wait.until_ms += timeline->wait.until_ms > 0 ? offset_ms : 0;
 }
 
-bool app_rollouts_traffic(const struct app_rollouts *rollouts, struct rk_bytes name,
-                          struct traffic_series *ret)
+bool app_rollouts_notes(const struct app_rollouts *rollouts, struct rk_bytes name,
+                        struct leader_notes *notes)
 {
     const struct sm_root root = sm_view(rollouts->proposals->context->sm);
     const bool has_planner = has_current_planner(rollouts, &root);
-    struct leader_notes *notes = (struct leader_notes *)ret;
     struct sm_app app;
 
     if (!sm_app_get(&root, name, &app)) {

@@ -7,7 +7,7 @@
 #ifndef RK_NODE_APPS_ROLLOUTS_H
 #define RK_NODE_APPS_ROLLOUTS_H
 
-#include "apps/traffic_series.h"
+#include "apps/timeline.h"
 #include "node/apps/silent_count.h"
 #include "node/leader/check_expiry.h"
 #include "node/leader/health.h"
@@ -41,9 +41,9 @@ uint64_t app_rollouts_deadline_ms(const struct app_rollouts *rollouts); /* UINT6
 
 /* Takes the request counts of an accepted heartbeat. A second call for the same heartbeat is harmless. */
 void app_rollouts_count(struct app_rollouts *rollouts, const struct sm_command_heartbeat *beat);
-/* Fills in the struct leader_notes (apps/timeline.h) that begins with *ret, with wall-clock times. Returns false if the app does not
+/* Fills in *notes, with wall-clock times. Returns false if the app does not
  * exist. */
-bool app_rollouts_traffic(const struct app_rollouts *rollouts, struct rk_bytes name,
-                          struct traffic_series *ret);
+bool app_rollouts_notes(const struct app_rollouts *rollouts, struct rk_bytes name,
+                        struct leader_notes *notes);
 
 #endif

@@ -165,8 +165,8 @@ void admin_serve_begin(struct admin_serve *serve, struct admin_job *job)
     if (type == ADMIN_LOOK) {
         const struct admin_request *request = job->call->admin;
         job->outcome.is_app_missing =
-            request->traffic != NULL &&
-            !app_rollouts_traffic(serve->rollouts, request->app, request->traffic);
+            request->notes != NULL &&
+            !app_rollouts_notes(serve->rollouts, request->app, request->notes);
         admin_job_finish(job, RK_OK);
     } else if (type == ADMIN_REPAIR) {
         repair(serve, job);

@@ -140,9 +140,9 @@ struct sm_app {
     raft_index modify_index; /* of the definition */
     /* last_applied of the state that was merged last, successfully or not; 0: not yet */
     raft_index merged_index;
-    uint64_t served_number; /* the stable version; 0: no version yet */
+    uint64_t stable_number; /* the stable version; 0: no version yet */
     /* The candidate, or a version that is held back and that `hold` does not account for yet; otherwise 0. */
-    uint64_t pending_number;
+    uint64_t unpromoted_number;
     /* The latest index at which the layers are known to have merged into the stable document; 0 after a restore. */
     raft_index stable_index;
     enum sm_app_fault fault;      /* of that merge; a new definition clears it */
@@ -242,15 +242,15 @@ enum sm_app_change {
     SM_APP_BACK_TO_STABLE,
 };
 
-/* An item is ignored unless the app exists with this definition_index, served_number and pending_number, and merged_index
+/* An item is ignored unless the app exists with this definition_index, stable_number and unpromoted_number, and merged_index
  * is above the stored one and not below the app's last `kv forget` or, since SM_GUARANTEES_LEVEL, the end of
  * its last rollout. An app that stays stale must be merged again. */
 struct sm_app_merged {
     struct rk_bytes name;
     raft_index definition_index;
     raft_index merged_index;
-    uint64_t served_number;
-    uint64_t pending_number;
+    uint64_t stable_number;
+    uint64_t unpromoted_number;
     enum sm_app_fault fault;
     struct rk_bytes fault_detail;
     /* So many of the newest versions are kept, and also every older one that is in use. It is

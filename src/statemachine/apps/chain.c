@@ -23,7 +23,7 @@ raft_index sm_app_chain_index(const struct sm_root *root, const struct sm_app *a
     raft_index latest = 0;
 
     /* A fault can be due to an inherited hold. */
-    if (!app->hold.is_waiting && !app->hold.inherits && app->pending_number == 0 &&
+    if (!app->hold.is_waiting && !app->hold.inherits && app->unpromoted_number == 0 &&
         app->fault == SM_APP_OK) {
         return 0;
     }

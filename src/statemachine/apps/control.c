@@ -14,7 +14,7 @@ static const char *retry(struct sm_edit *edit, const struct rk_uuid *id)
     if (!sm_app_hold_is_empty(&edit->app.hold) || edit->app.definition.after.size > 0 ||
         (edit->apps->has_guarantees && edit->app.fault != SM_APP_OK)) {
         if (!sm_rollout_is_active(&edit->rollout)) {
-            edit->status.pending_number = 0;
+            edit->status.unpromoted_number = 0;
             edit->status.good_index = 0;
         }
         sm_edit_request_merge(edit,
@@ -24,7 +24,7 @@ static const char *retry(struct sm_edit *edit, const struct rk_uuid *id)
     if (sm_app_version_find(APPS_ROOT(edit->apps), edit->name, id, &version)) {
         return "this retry has already been applied";
     }
-    version = sm_edit_version(edit, edit->status.pending_number);
+    version = sm_edit_version(edit, edit->status.unpromoted_number);
     version.id = *id;
     sm_edit_add_version(edit, version);
     return NULL;
@@ -34,16 +34,16 @@ static const char *retry(struct sm_edit *edit, const struct rk_uuid *id)
 static void stable_restore(struct sm_edit *edit, const struct sm_app_version *target)
 {
     struct app_status *status = &edit->status;
-    const struct sm_app_version stable = sm_edit_version(edit, status->served_number);
+    const struct sm_app_version stable = sm_edit_version(edit, status->stable_number);
     const struct sm_app_version current =
-        status->pending_number > 0 ? sm_edit_version(edit, status->pending_number) : stable;
+        status->unpromoted_number > 0 ? sm_edit_version(edit, status->unpromoted_number) : stable;
     sm_edit_set_standing(edit, stable.number, SM_APP_WITHDRAWN);
     sm_edit_set_standing(edit, target->number, SM_APP_PROMOTED);
     status->stable_index =
         target->number == stable.number ? status->stable_index : target->cause_index;
-    status->served_number = target->number;
-    status->pending_number = sm_app_versions_are_alike(&current, target) ? 0 : current.number;
-    if (status->pending_number == 0 && target->number != current.number) {
+    status->stable_number = target->number;
+    status->unpromoted_number = sm_app_versions_are_alike(&current, target) ? 0 : current.number;
+    if (status->unpromoted_number == 0 && target->number != current.number) {
         status->good_index = 0; /* the target's sources may hold older values than the keys */
     }
 }
@@ -55,7 +55,7 @@ static void trial_begin(struct sm_edit *edit, uint64_t withdrawn_number)
     struct sm_pace *pace = &edit->rollout.pace;
     const uint64_t former_number = pace->former_number > 0 ? pace->former_number : withdrawn_number;
     const bool is_tried =
-        sm_app_has_policy(&edit->app.definition) && former_number != edit->status.served_number;
+        sm_app_has_policy(&edit->app.definition) && former_number != edit->status.stable_number;
 
     pace->former_number = is_tried ? former_number : 0;
     pace->is_hurried = false;
@@ -114,10 +114,10 @@ static const char *roll_back(struct sm_edit *edit, const struct sm_command_app_c
     if (target.standing == SM_APP_UNPROMOTED) {
         return "that version has never been stable";
     }
-    if (target.number == status->served_number && !is_active) {
+    if (target.number == status->stable_number && !is_active) {
         return control->is_hurried ? NULL : "that version is already the stable one";
     }
-    const struct sm_app_version stable = sm_edit_version(edit, status->served_number);
+    const struct sm_app_version stable = sm_edit_version(edit, status->stable_number);
     if (control->version.size > 0) {
         target_replace(edit, control, &target);
     }
@@ -180,7 +180,7 @@ static const char *act(struct sm_edit *edit, const struct sm_command_app_control
     if (control->action == SM_APP_ROLLBACK) {
         return control->has_expected &&
                        !sm_app_version_has_id(APPS_ROOT(edit->apps), edit->name,
-                                              edit->status.served_number, &control->expected)
+                                              edit->status.stable_number, &control->expected)
                    ? "the stable version is not the expected one"
                    : roll_back(edit, control);
     }

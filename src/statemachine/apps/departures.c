@@ -176,7 +176,7 @@ void sm_apps_follow_arrival(struct sm_apps *apps, const struct sm_app_report *re
         return;
     }
     const struct sm_rollout rollout = sm_rollout_get(APPS_ROOT(apps), report->app);
-    const uint64_t stable_number = sm_app_status_get(apps->rows.root, report->app).served_number;
+    const uint64_t stable_number = sm_app_status_get(apps->rows.root, report->app).stable_number;
     struct sm_app_assignment *assignment = &vacancy.assignment;
 
     (void)omap_delete(&apps->rows, sm_app_key_of_report(&key, APP_ROW_VACANCY, report));

@@ -19,7 +19,7 @@ void sm_apps_evict(struct sm_apps *apps, struct rk_bytes name, uint8_t keep)
     const struct app_status status = sm_app_status_get(apps->rows.root, name);
     const uint64_t previous_number =
         apps->has_guarantees && keep > 0
-            ? sm_app_stable_before(APPS_ROOT(apps), name, status.served_number)
+            ? sm_app_stable_before(APPS_ROOT(apps), name, status.stable_number)
             : 0;
     struct sm_app_version old;
 

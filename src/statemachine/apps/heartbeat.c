@@ -119,7 +119,7 @@ static bool rejection_is_kept(const struct sm_root *root, const struct sm_comman
 
     return sm_app_id_is_set(&old->rejected) && !has_moved_on &&
            !rk_uuid_equal(&beat->received, &old->rejected) &&
-           !sm_app_version_has_id(root, old->app, app->served_number, &old->rejected);
+           !sm_app_version_has_id(root, old->app, app->stable_number, &old->rejected);
 }
 
 static void rejection_complete(const struct sm_root *root, const struct sm_command_heartbeat *beat,
@@ -207,10 +207,10 @@ uint64_t sm_heartbeat_offer(const struct sm_root *root, const struct sm_command_
     struct sm_app_target target =
         sm_app_target(root, &match->app, report->node, report->service_id);
     /* An instance that has failed with a candidate waits for the leader, unless it has nothing else to run. */
-    if (target.number != match->app.served_number &&
+    if (target.number != match->app.stable_number &&
         (sm_app_version_has_id(root, report->app, target.number, &report->rejected) ||
          sm_app_assignment_get(root, report).progress >= SM_APP_LAPSED)) {
-        target = (struct sm_app_target){.number = match->app.served_number,
+        target = (struct sm_app_target){.number = match->app.stable_number,
                                         .must_wait = sm_app_id_is_set(&report->applied)};
     }
     return target.must_wait ||

@@ -103,11 +103,11 @@ static uint64_t target_of(const struct sm_root *root, const struct sm_app *app,
     }
     const bool keeps_applied =
         sm_app_has_policy(&app->definition) &&
-        !sm_app_version_has_id(root, report->app, app->served_number, &report->applied) &&
-        !sm_app_version_has_id(root, report->app, app->served_number, &report->rejected) &&
+        !sm_app_version_has_id(root, report->app, app->stable_number, &report->applied) &&
+        !sm_app_version_has_id(root, report->app, app->stable_number, &report->rejected) &&
         sm_app_version_find(root, report->app, &report->applied, &applied) &&
         applied.standing != SM_APP_UNPROMOTED;
-    return keeps_applied ? applied.number : app->served_number;
+    return keeps_applied ? applied.number : app->stable_number;
 }
 
 /* For an instance without an assignment. It may run a version that a restore has removed, or a former candidate. */
@@ -128,7 +128,7 @@ struct sm_app_target sm_app_target(const struct sm_root *root, const struct sm_a
 
     if (!has_policy || !sm_app_report_get(root, node, service_id, &report) ||
         !rk_bytes_equal(report.app, app->definition.name)) {
-        return (struct sm_app_target){.number = app->served_number, .must_wait = has_policy};
+        return (struct sm_app_target){.number = app->stable_number, .must_wait = has_policy};
     }
     const uint64_t assigned_number = sm_app_assignment_get(root, &report).number;
     const uint64_t number = target_of(root, app, &report, assigned_number);
@@ -264,8 +264,8 @@ static uint64_t number_of(const struct sm_root *root, const struct sm_app *app,
     if (sm_rollout_is_active(rollout) && rk_uuid_equal(id, &rollout->id)) {
         return rollout->number;
     }
-    if (sm_app_version_has_id(root, app->definition.name, app->served_number, id)) {
-        return app->served_number;
+    if (sm_app_version_has_id(root, app->definition.name, app->stable_number, id)) {
+        return app->stable_number;
     }
     (void)sm_app_version_find(root, app->definition.name, id, &version);
     return version.number;
@@ -276,7 +276,7 @@ static bool is_unproven(const struct sm_root *root, const struct sm_app *app,
 {
     struct sm_app_version version;
 
-    return number > rollout->pace.proven_number && number != app->served_number &&
+    return number > rollout->pace.proven_number && number != app->stable_number &&
            sm_app_version_get(root, app->definition.name, number, &version) &&
            version.standing == SM_APP_UNPROMOTED;
 }
@@ -295,7 +295,7 @@ void sm_app_instance_read(const struct sm_root *root, const struct sm_app *app,
                                     .own_health = checks.own_health,
                                     .is_checked = checks.oldest_index > 0,
                                     .is_silent = checks.is_silent,
-                                    .target_number = app->served_number};
+                                    .target_number = app->stable_number};
     ret->is_cut_off = ret->is_silent && registry_doubt_index(&root->registry, item->node) != 0;
     if (ret->health < SM_APP_CRITICAL && sm_node_get(root, item->node, &member) &&
         member.status == SM_CHECK_CRITICAL) {

@@ -36,12 +36,12 @@ static const char *active_violation(const struct sm_root *root, const struct sm_
 {
     struct sm_app_version candidate;
 
-    if (!sm_app_has_policy(&app->definition) || !has_version(root, app, app->served_number)) {
+    if (!sm_app_has_policy(&app->definition) || !has_version(root, app, app->stable_number)) {
         return "an active rollout needs a policy and a stable version";
     }
     if (!sm_app_version_get(root, app->definition.name, rollout->number, &candidate) ||
         !rk_uuid_equal(&candidate.id, &rollout->id) || candidate.standing != SM_APP_UNPROMOTED ||
-        app->pending_number != rollout->number) {
+        app->unpromoted_number != rollout->number) {
         return "the candidate must be the app's unpromoted version";
     }
     if (rollout->step >= rollout->steps.count || !reason_fits_state(rollout)) {
@@ -64,7 +64,7 @@ static const char *pace_violation(const struct sm_root *root, const struct sm_ap
     const bool has_work = sm_rollout_is_active(rollout) || pace->former_number != 0 ||
                           pace->is_hurried || pace->is_stalled;
 
-    if (pace->former_number != 0 && (pace->former_number == app->served_number ||
+    if (pace->former_number != 0 && (pace->former_number == app->stable_number ||
                                      !has_version(root, app, pace->former_number))) {
         return "a rollback on trial needs another version to return to";
     }

@@ -168,8 +168,8 @@ static bool numbers_are_valid(const struct sm_root *root,
     const struct rk_bytes name = definition->name;
     const struct sm_rollout rollout = sm_rollout_get(root, name);
     struct sm_app_version version = {.number = UINT64_MAX};
-    bool has_stable = status->served_number == 0 && status->last_number == 0;
-    bool has_pending = status->pending_number == 0;
+    bool has_stable = status->stable_number == 0 && status->last_number == 0;
+    bool has_pending = status->unpromoted_number == 0;
     bool has_former = rollout.pace.former_number == 0;
     uint64_t assigned_count = 0;
 
@@ -177,15 +177,15 @@ static bool numbers_are_valid(const struct sm_root *root,
         if (version.number > status->last_number) {
             return false;
         }
-        has_stable |= version.number == status->served_number;
-        has_pending |= version.number == status->pending_number;
+        has_stable |= version.number == status->stable_number;
+        has_pending |= version.number == status->unpromoted_number;
         has_former |= version.number == rollout.pace.former_number;
         assigned_count += sm_app_assigned_count(root, name, version.number, SM_APP_UNASSIGNED);
     }
     return has_stable && has_pending && has_former &&
            assigned_count == sm_app_assignments_total(root->apps.rows, name).count &&
            (!sm_rollout_is_active(&rollout) ||
-            (sm_app_has_policy(definition) && rollout.number == status->pending_number));
+            (sm_app_has_policy(definition) && rollout.number == status->unpromoted_number));
 }
 
 /* Also returns the index that the app's cause had in the backup, if one is being restored. */
@@ -291,7 +291,7 @@ static void status_restore(struct sm_apps *apps, struct rk_bytes name, raft_inde
     if (sm_rollout_is_active(&rollout)) {
         rollout.state = SM_ROLLOUT_CANCELLED;
         rollout.reason = SM_ROLLOUT_RESTORED;
-        status.pending_number = 0;
+        status.unpromoted_number = 0;
         status.merged_index = restore_index - 1;
         status.good_index = 0;
     }

@@ -29,7 +29,7 @@ static void move_apply(struct sm_edit *edit, const struct sm_move *move, raft_in
     } else if (move->kind == SM_MOVE_TO_STABLE || sm_rollout_is_active(&edit->rollout)) {
         const struct sm_app_assignment assignment = {
             .number =
-                move->kind == SM_MOVE_TO_STABLE ? edit->status.served_number : edit->rollout.number,
+                move->kind == SM_MOVE_TO_STABLE ? edit->status.stable_number : edit->rollout.number,
             .progress = SM_APP_SWITCHING,
             .health_before = move->health_before,
             .slot = move->slot,
@@ -51,7 +51,7 @@ static void vacancy_release(const struct sm_edit *edit, const struct sm_move *mo
 
 static void rollback_fail(struct sm_edit *edit, struct rk_bytes moves)
 {
-    const struct sm_app_version target = sm_edit_version(edit, edit->status.served_number);
+    const struct sm_app_version target = sm_edit_version(edit, edit->status.stable_number);
     struct sm_move move;
 
     sm_edit_renew_rollout(edit, &target);
@@ -108,7 +108,7 @@ void sm_apps_plan(struct sm_apps *apps, const struct sm_plan *plan)
     struct sm_edit edit;
 
     if (!sm_edit_begin(&edit, apps, plan->name) || !sm_app_has_policy(&edit.app.definition) ||
-        edit.status.served_number == 0 || edit.rollout.modify_index > plan->seen_index) {
+        edit.status.stable_number == 0 || edit.rollout.modify_index > plan->seen_index) {
         return;
     }
     const bool is_current =

@@ -165,11 +165,11 @@ static void slot_retake(struct sm_apps *apps, const struct sm_app_report *report
     }
     const struct sm_app_policy *policy = &app.definition.policy;
     const bool is_bystander = sm_rollout_is_active(&rollout) && rollout.pace.former_number == 0 &&
-                              assignment.number == app.served_number;
+                              assignment.number == app.stable_number;
     if (!is_bystander && apps->time_ms <= assignment.since_ms + sm_app_round_ms(policy)) {
         /* It may still recover with the stable version, but must leave any other. */
         assignment.progress =
-            assignment.number == app.served_number ? SM_APP_SWITCHING : SM_APP_LAPSED;
+            assignment.number == app.stable_number ? SM_APP_SWITCHING : SM_APP_LAPSED;
         assignment.since_ms = apps->time_ms;
         sm_apps_assign(apps, report, &assignment);
     }
@@ -205,7 +205,7 @@ static void turn_expire(struct sm_apps *apps, const struct sm_app_report *report
 
     if (!apps->has_guarantees || sm_apps_checks(apps, report).own_health > SM_APP_WARNING ||
         !sm_app_get(APPS_ROOT(apps), report->app, &app) ||
-        assignment->number != app.served_number) {
+        assignment->number != app.stable_number) {
         return;
     }
     if (!sm_app_slot_is_open(&rollout, assignment) ||
@@ -326,7 +326,7 @@ static bool is_settled(const struct sm_root *root, struct rk_bytes name)
     }
     if (rollout.modify_index == 0 || !sm_app_get(root, name, &app) ||
         !sm_app_has_policy(&app.definition) ||
-        !sm_app_version_get(root, name, app.served_number, &stable)) {
+        !sm_app_version_get(root, name, app.stable_number, &stable)) {
         return true;
     }
     return omap_prefix_total(root->apps.rows, sm_app_key_prefix(&key, APP_ROW_REPORT, name))

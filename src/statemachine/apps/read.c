@@ -27,8 +27,8 @@ static bool app_read(const struct sm_root *root, const struct omap_item *item, s
 
     const struct app_status status = sm_app_status_get(root->apps.rows, ret->definition.name);
     ret->merged_index = status.merged_index;
-    ret->served_number = status.served_number;
-    ret->pending_number = status.pending_number;
+    ret->stable_number = status.stable_number;
+    ret->unpromoted_number = status.unpromoted_number;
     ret->stable_index = status.stable_index;
     ret->fault = status.fault;
     ret->fault_detail = status.fault_detail;
@@ -128,7 +128,7 @@ bool sm_app_version_is_in_use(const struct sm_root *root, struct rk_bytes name,
 {
     const struct app_status status = sm_app_status_get(root->apps.rows, name);
 
-    return version->number == status.served_number || version->number == status.pending_number ||
+    return version->number == status.stable_number || version->number == status.unpromoted_number ||
            version->number == sm_rollout_get(root, name).pace.former_number ||
            sm_app_running_count(root, name, &version->id) > 0 ||
            sm_app_assigned_count(root, name, version->number, SM_APP_UNASSIGNED) > 0;

@@ -10,7 +10,7 @@
  *   hold        u8 flags (1: has_held, 2: is_deferred, 4: is_waiting, 8: inherits, 16: is_promoted), part record;
  *               with flag 32: part gate_report
  *   outcome     ID applied, ID rejected, u8 reason
- *   merged      text name, u64 definition_index, u64 merged_index, u64 served_number, u64 pending_number, u8 fault,
+ *   merged      text name, u64 definition_index, u64 merged_index, u64 stable_number, u64 unpromoted_number, u8 fault,
  *               u8 keep, u8 change, part fault_detail;
  *               for SM_APP_NEW_PROVENANCE and SM_APP_BACK_TO_STABLE: layers, part sources;
  *               for SM_APP_NEW_VERSION: version, u64 cause_index, part document;
@@ -376,8 +376,8 @@ void sm_app_merged_append(const struct sm_app_merged *merged, struct rk_buf *ite
     sm_app_text_write(items, merged->name);
     rk_write_u64(items, merged->definition_index);
     rk_write_u64(items, merged->merged_index);
-    rk_write_u64(items, merged->served_number);
-    rk_write_u64(items, merged->pending_number);
+    rk_write_u64(items, merged->stable_number);
+    rk_write_u64(items, merged->unpromoted_number);
     rk_buf_append_byte(items, (uint8_t)merged->fault);
     rk_buf_append_byte(items, merged->keep);
     rk_buf_append_byte(items, (uint8_t)(merged->change | (merged->has_hold ? CHANGE_HAS_HOLD : 0)));
@@ -422,8 +422,8 @@ bool sm_app_merged_next(struct rk_bytes *rest, struct sm_app_merged *ret)
 
     it.definition_index = rk_read_u64(&in, 0, UINT64_MAX);
     it.merged_index = rk_read_u64(&in, 0, UINT64_MAX);
-    it.served_number = rk_read_u64(&in, 0, UINT64_MAX);
-    it.pending_number = rk_read_u64(&in, 0, UINT64_MAX);
+    it.stable_number = rk_read_u64(&in, 0, UINT64_MAX);
+    it.unpromoted_number = rk_read_u64(&in, 0, UINT64_MAX);
     it.fault = (enum sm_app_fault)rk_read_u8(&in, 0, SM_APP_NO_SPACE);
     it.keep = rk_read_u8(&in, 0, SM_APP_VERSIONS_MAX);
     const uint8_t change = rk_read_u8(

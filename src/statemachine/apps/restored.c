@@ -8,7 +8,7 @@ static void slot_keep(struct sm_apps *apps, const struct sm_app *app,
                       const struct sm_app_vacancy *holder)
 {
     const bool has_lapsed = holder->assignment.progress >= SM_APP_LAPSED;
-    const struct sm_app_assignment assignment = {.number = app->served_number,
+    const struct sm_app_assignment assignment = {.number = app->stable_number,
                                                  .progress =
                                                      has_lapsed ? SM_APP_LAPSED : SM_APP_SWITCHING,
                                                  .health_before = SM_APP_CRITICAL,
@@ -68,7 +68,7 @@ void sm_apps_follow_restore(struct sm_apps *apps, const struct sm_root *before)
 
     while (apps->has_guarantees && sm_app_next(APPS_ROOT(apps), app.definition.name, &app)) {
         const struct rk_bytes name = app.definition.name;
-        if (!sm_app_has_policy(&app.definition) || app.served_number == 0) {
+        if (!sm_app_has_policy(&app.definition) || app.stable_number == 0) {
             continue;
         }
         struct sm_rollout rollout = sm_rollout_get(APPS_ROOT(apps), name);

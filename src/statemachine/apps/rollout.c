@@ -185,18 +185,18 @@ static bool has_candidate(const struct sm_root *root, const struct sm_app *app)
 
 const char *sm_app_stage_text(const struct sm_root *root, const struct sm_app *app, uint64_t number)
 {
-    if (number == app->served_number) {
+    if (number == app->stable_number) {
         return "stable";
     }
-    return number == app->pending_number && has_candidate(root, app) ? "candidate" : "old";
+    return number == app->unpromoted_number && has_candidate(root, app) ? "candidate" : "old";
 }
 
 uint64_t sm_app_previous_number(const struct sm_root *root, const struct sm_app *app)
 {
     if (has_candidate(root, app)) {
-        return app->served_number;
+        return app->stable_number;
     }
-    return sm_app_stable_before(root, app->definition.name, app->served_number);
+    return sm_app_stable_before(root, app->definition.name, app->stable_number);
 }
 
 /* -- texts -- */

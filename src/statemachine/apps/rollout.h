@@ -126,7 +126,7 @@ static inline bool sm_rollout_defers_changes(const struct sm_rollout *rollout)
 /* Whether no rollout is active, and settings of the keys are held back (apps/held.h). */
 static inline bool sm_rollout_holds_back(const struct sm_rollout *rollout, const struct sm_app *app)
 {
-    return (app->pending_number != 0 || app->hold.has_held) && !sm_rollout_is_active(rollout);
+    return (app->unpromoted_number != 0 || app->hold.has_held) && !sm_rollout_is_active(rollout);
 }
 
 /* The fields State, Reason and Message of the API. */

@@ -127,8 +127,8 @@ bool sm_app_status_read(const struct omap_entry *row, struct app_status *ret)
                                .modify_index = row->modify_index,
                                .merged_index = row->lock_index,
                                .good_index = row->flags};
-    ret->served_number = rk_read_u64(&in, 0, INT64_MAX);
-    ret->pending_number = rk_read_u64(&in, 0, INT64_MAX);
+    ret->stable_number = rk_read_u64(&in, 0, INT64_MAX);
+    ret->unpromoted_number = rk_read_u64(&in, 0, INT64_MAX);
     ret->last_number = rk_read_u64(&in, 0, INT64_MAX);
     ret->stable_index = rk_read_u64(&in, 0, UINT64_MAX);
     ret->fault = (enum sm_app_fault)rk_read_u8(&in, 0, SM_APP_NO_SPACE);

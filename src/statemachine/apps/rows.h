@@ -16,7 +16,7 @@
  *   u APP 0 NODE 0 ID    a vacancy: u64 left_ms, u64 joined_ms and an assignment; lock_index: since_ms
  *   v APP 0 NUMBER 0     the document of a version; NUMBER is a big-endian u64
  *   v APP 0 NUMBER 1     the rest of that version; lock_index: its cause_index; flags: its standing
- *   w APP                the status: u64 served_number, u64 pending_number, u64 last_number, u64 stable_index,
+ *   w APP                the status: u64 stable_number, u64 unpromoted_number, u64 last_number, u64 stable_index,
  *                        u8 fault, detail; for its indexes, see struct app_status
  *
  * Only the status has a log index in its value, so a restore renumbers the other rows without rewriting them. The
@@ -121,8 +121,8 @@ struct app_status {
     raft_index merged_index; /* lock_index */
     raft_index good_index;   /* flags: merged_index of the last merge without a fault */
     raft_index stable_index;
-    uint64_t served_number;
-    uint64_t pending_number;
+    uint64_t stable_number;
+    uint64_t unpromoted_number;
     uint64_t last_number; /* of the newest version, which may have been erased */
     enum sm_app_fault fault;
     struct rk_bytes fault_detail;
@@ -133,7 +133,7 @@ enum { APP_STATUS_FIXED_SIZE = 33, APP_ROLLOUT_SIZE_MIN = 71, APP_ROLLOUT_TAIL_S
 /* The version that the last merge without a fault produced. */
 static inline uint64_t sm_app_current_number(const struct app_status *status)
 {
-    return status->pending_number > 0 ? status->pending_number : status->served_number;
+    return status->unpromoted_number > 0 ? status->unpromoted_number : status->stable_number;
 }
 
 /* Returns false if the row is invalid. */

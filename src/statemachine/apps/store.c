@@ -62,8 +62,8 @@ void sm_apps_put_status(struct sm_apps *apps, struct rk_bytes name, const struct
 {
     struct app_key key;
 
-    rk_write_u64(&apps->value, status->served_number);
-    rk_write_u64(&apps->value, status->pending_number);
+    rk_write_u64(&apps->value, status->stable_number);
+    rk_write_u64(&apps->value, status->unpromoted_number);
     rk_write_u64(&apps->value, status->last_number);
     rk_write_u64(&apps->value, status->stable_index);
     rk_buf_append_byte(&apps->value, (uint8_t)status->fault);
@@ -394,8 +394,8 @@ static bool merge_is_current(const struct sm_apps *apps, raft_index index,
     return sm_app_row_find(apps->rows.root, sm_app_key(&key, APP_ROW_DEFINITION, merged->name),
                            &definition) &&
            merged->definition_index == definition.modify_index &&
-           merged->served_number == status->served_number &&
-           merged->pending_number == status->pending_number &&
+           merged->stable_number == status->stable_number &&
+           merged->unpromoted_number == status->unpromoted_number &&
            merged->merged_index > status->merged_index &&
            merged->merged_index >= status->fence_index && merged->merged_index < index;
 }
@@ -406,7 +406,7 @@ static bool merge_overlooks_hold(const struct sm_apps *apps, const struct sm_app
     const struct sm_rollout rollout = sm_rollout_get(APPS_ROOT(apps), merged->name);
 
     return apps->has_guarantees && !merged->has_hold && merged->change == SM_APP_NEW_VERSION &&
-           merged->pending_number != 0 && !sm_rollout_is_active(&rollout);
+           merged->unpromoted_number != 0 && !sm_rollout_is_active(&rollout);
 }
 
 static void hold_update(struct sm_apps *apps, const struct sm_app_merged *merged)
@@ -428,7 +428,7 @@ static void indexes_update(struct app_status *status, const struct sm_app_merged
 {
     const bool is_postponed = sm_app_hold_postpones(&merged->hold);
     const bool is_stable = merged->change == SM_APP_BACK_TO_STABLE ||
-                           (merged->change != SM_APP_NEW_VERSION && status->pending_number == 0);
+                           (merged->change != SM_APP_NEW_VERSION && status->unpromoted_number == 0);
 
     status->merged_index = merged->merged_index;
     if (merged->fault != SM_APP_OK || (is_postponed && merged->change != SM_APP_BACK_TO_STABLE)) {
@@ -458,7 +458,7 @@ void sm_apps_merged(struct sm_apps *apps, raft_index index, const struct sm_app_
     if (merged->change == SM_APP_NEW_PROVENANCE ||
         (merged->change == SM_APP_BACK_TO_STABLE && !sm_app_hold_postpones(&merged->hold))) {
         const uint64_t number = merged->change == SM_APP_BACK_TO_STABLE
-                                    ? status.served_number
+                                    ? status.stable_number
                                     : sm_app_current_number(&status);
         if (!sm_app_version_get(APPS_ROOT(apps), merged->name, number, &version)) {
             return;

@@ -126,7 +126,7 @@ static void start(struct sm_edit *edit, const struct sm_app_version *candidate)
     edit->rollout.first_number = sm_rollout_is_active(&old) ? old.first_number : candidate->number;
     edit->rollout.steps = edit->app.definition.policy.steps;
     first_step_inherit(edit, &old);
-    edit->status.pending_number = candidate->number;
+    edit->status.unpromoted_number = candidate->number;
     step_begin(edit, 0);
 }
 
@@ -143,8 +143,8 @@ void sm_edit_end_rollout(struct sm_edit *edit, enum sm_rollout_state state,
 /* Makes the version stable that the keys hold. */
 static void stable_set(struct sm_edit *edit, uint64_t number)
 {
-    edit->status.served_number = number;
-    edit->status.pending_number = 0;
+    edit->status.stable_number = number;
+    edit->status.unpromoted_number = 0;
     edit->status.stable_index = edit->status.good_index;
     edit->wakes_readers = true;
 }
@@ -191,7 +191,7 @@ void sm_edit_put_version(struct sm_edit *edit, struct sm_app_version *version)
 void sm_edit_add_version(struct sm_edit *edit, struct sm_app_version version)
 {
     const bool is_candidate =
-        sm_app_has_policy(&edit->app.definition) && edit->status.served_number > 0;
+        sm_app_has_policy(&edit->app.definition) && edit->status.stable_number > 0;
 
     version.standing = is_candidate ? SM_APP_UNPROMOTED : SM_APP_PROMOTED;
     sm_edit_put_version(edit, &version);
@@ -221,7 +221,7 @@ void sm_apps_follow_merge(struct sm_apps *apps, const struct sm_app_merged *merg
     if (merged->change == SM_APP_NEW_VERSION) {
         sm_edit_add_version(&edit, merged->version);
     } else if (merged->change == SM_APP_BACK_TO_STABLE) {
-        stable_set(&edit, edit.status.served_number);
+        stable_set(&edit, edit.status.stable_number);
         if (sm_rollout_is_active(&edit.rollout)) {
             sm_edit_end_rollout(&edit, SM_ROLLOUT_CANCELLED, SM_ROLLOUT_REVERTED);
         }
@@ -237,7 +237,7 @@ void sm_apps_follow_definition(struct sm_apps *apps, struct rk_bytes name, bool 
     RK_ASSERT(exists);
     if (!sm_app_has_policy(&edit.app.definition)) {
         if (sm_rollout_is_active(&edit.rollout)) {
-            edit.status.pending_number = 0; /* the next merge makes the content stable */
+            edit.status.unpromoted_number = 0; /* the next merge makes the content stable */
             edit.status.good_index = 0;
             sm_edit_end_rollout(&edit, SM_ROLLOUT_CANCELLED, SM_ROLLOUT_POLICY_REMOVED);
         }

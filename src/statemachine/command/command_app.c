@@ -622,7 +622,8 @@ static void control_measure(struct sm_growth *growth, const struct sm_command *c
     for (enum app_version_part part = APP_PART_DOCUMENT; part <= APP_PART_REST; part++) {
         if (command->app_control.action == SM_APP_RETRY &&
             sm_app_row_find(growth->root->apps.rows,
-                            sm_app_key_of_version(&key, name, status.pending_number, part), &row)) {
+                            sm_app_key_of_version(&key, name, status.unpromoted_number, part),
+                            &row)) {
             sm_growth_write(growth, SM_IMAGE_APPS,
                             sm_app_key_of_version(&key, name, status.last_number + 1, part),
                             row.value.size);

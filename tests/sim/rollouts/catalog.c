@@ -97,7 +97,7 @@ struct offer catalog_offer(const struct instance *instance)
 
     return (struct offer){
         .version = cluster_version(number),
-        .is_stable = number == app.served_number,
+        .is_stable = number == app.stable_number,
         .is_candidate = strcmp(sm_app_stage_text(cluster_root(), &app, number), "candidate") == 0,
         .has_turn = has_turn,
         .must_wait = has_turn && sm_app_target(cluster_root(), &app, name, name).must_wait};

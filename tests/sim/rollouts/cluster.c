@@ -108,7 +108,7 @@ static struct status status_refresh(void)
     const struct sm_rollout rollout = sm_rollout_get(&cluster.root, bytes_of("shop"));
     const struct status old = world.status;
     const struct status new = {
-        .stable = cluster_version(cluster_app().served_number),
+        .stable = cluster_version(cluster_app().stable_number),
         .candidate = sm_rollout_is_active(&rollout) ? cluster_version(rollout.number) : 0,
         .state = rollout.state,
         .reason = rollout.reason,

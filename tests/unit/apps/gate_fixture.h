@@ -52,7 +52,8 @@ static inline bool is_rolling(const char *name)
 static inline const char *document_of(const char *name, bool is_newest)
 {
     const struct sm_app app = app_of(name);
-    const uint64_t number = is_newest && is_rolling(name) ? app.pending_number : app.served_number;
+    const uint64_t number =
+        is_newest && is_rolling(name) ? app.unpromoted_number : app.stable_number;
     struct sm_app_version version = {.number = 0};
 
     (void)sm_app_version_get(now(), bytes_of(name), number, &version);

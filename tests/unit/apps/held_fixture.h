@@ -41,7 +41,7 @@ static inline struct sm_app_version numbered(uint64_t number)
 
 static inline const char *stable_text(void)
 {
-    return requoted(numbered(app_of("a").served_number).document);
+    return requoted(numbered(app_of("a").stable_number).document);
 }
 
 /* Empty if no rollout is active. */

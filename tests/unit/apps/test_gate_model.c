@@ -170,7 +170,7 @@ static bool merge_begin(uint32_t app)
     struct rk_bytes items = merge_prepare(&stored).app_merged;
     rk_buf_append(&model.in_flight, items.data, items.size);
     quick_assert(sm_app_merged_next(&items, &merged));
-    if (app > 0 && merged.change == SM_APP_NEW_VERSION && merged.served_number > 0) {
+    if (app > 0 && merged.change == SM_APP_NEW_VERSION && merged.stable_number > 0) {
         version_verify(app, &merged);
     }
     return true;

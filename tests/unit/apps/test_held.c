@@ -187,7 +187,7 @@ START_TEST(too_many_held_settings_break_the_app_until_a_retry)
     ck_assert_str_eq(stable_text(), "{}");
     act(SM_APP_RETRY, 0);
     ck_assert_int_eq(app_of("a").fault, SM_APP_OK);
-    ck_assert_mem_eq(numbered(app_of("a").served_number).document.data, "{\"k0\":1", 7);
+    ck_assert_mem_eq(numbered(app_of("a").stable_number).document.data, "{\"k0\":1", 7);
 }
 END_TEST
 

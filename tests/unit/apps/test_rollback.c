@@ -28,7 +28,7 @@ static void setup(void)
 static const char *rolled_back(enum app_secrets secrets)
 {
     const struct sm_app app = app_of("a");
-    const struct sm_app_version stable = numbered(app.served_number);
+    const struct sm_app_version stable = numbered(app.stable_number);
     const struct sm_app_version target = numbered(1);
     struct app_rollback plan;
 

@@ -202,7 +202,7 @@ START_TEST(rollback_without_a_policy_holds_the_content_back)
     ck_assert(control(SM_APP_ROLLBACK, 0)); /* skips the withdrawn version */
     EXPECT("rolled-back/requested 1 11");
     ck_assert(control(SM_APP_ROLLBACK, 3));
-    ck_assert(app_of("a").served_number == 3 && app_of("a").pending_number == 0);
+    ck_assert(app_of("a").stable_number == 3 && app_of("a").unpromoted_number == 0);
 }
 END_TEST
 
@@ -215,9 +215,9 @@ START_TEST(rollback_goes_only_to_versions_that_were_stable)
               !control(SM_APP_ROLLBACK, UINT64_MAX));
     push(V2);
     ck_assert(control(SM_APP_ROLLBACK, 0));
-    ck_assert(app_of("a").served_number == 3 && app_of("a").pending_number == 4);
+    ck_assert(app_of("a").stable_number == 3 && app_of("a").unpromoted_number == 4);
     ck_assert(control(SM_APP_ROLLBACK, 0));
-    ck_assert(app_of("a").served_number == 1 && app_of("a").pending_number == 4);
+    ck_assert(app_of("a").stable_number == 1 && app_of("a").unpromoted_number == 4);
 }
 END_TEST
 

@@ -58,7 +58,7 @@ START_TEST(only_successful_runs_make_a_version_stable)
             wait_ms(TIMEOUT_MS);
         } else if (running[i] == 0) {
             running[i] = run_begin(i);
-            if (running[i] != app_of("a").served_number) {
+            if (running[i] != app_of("a").stable_number) {
                 ck_assert(canary == RUNS_MAX && running[i] != failed_number);
                 canary = i;
             }
@@ -70,10 +70,10 @@ START_TEST(only_successful_runs_make_a_version_stable)
             running[i] = 0;
         }
         const struct sm_rollout rollout = rollout_now();
-        ck_assert(app_of("a").served_number == 1 || successes[app_of("a").served_number] >= 2);
+        ck_assert(app_of("a").stable_number == 1 || successes[app_of("a").stable_number] >= 2);
         ck_assert(rollout.state != SM_ROLLOUT_FAILED || rollout.number == failed_number);
     }
-    ck_assert(app_of("a").served_number > 1 && failed_number > 0);
+    ck_assert(app_of("a").stable_number > 1 && failed_number > 0);
 }
 END_TEST
 

@@ -552,7 +552,7 @@ START_TEST(only_a_change_back_to_the_stable_content_cancels)
     tick();
     EXPECT("cancelled/reverted 1 11");
     ck_assert_str_eq(versions_of("a"), "2 1");
-    ck_assert_uint_eq(app_of("a").pending_number, 0);
+    ck_assert_uint_eq(app_of("a").unpromoted_number, 0);
 }
 END_TEST
 

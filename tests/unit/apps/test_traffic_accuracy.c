@@ -122,7 +122,7 @@ static void host_serve(struct host *host, double shared_burst)
 /* Returns whether the step fails, and adds its duration to *seconds. The first host is the canary. */
 static bool step_fails(const struct scenario *scenario, uint64_t *seconds)
 {
-    const struct sm_app app = {.definition.policy = sm_app_policy_default(), .served_number = 1};
+    const struct sm_app app = {.definition.policy = sm_app_policy_default(), .stable_number = 1};
     struct sm_rollout rollout = {.number = 2, .id = {{2}}};
     struct traffic_subject subject = {.app = &app, .stable_id = {{1}}, .rollout = &rollout};
     struct traffic_step step = {.app = &app, .rollout = &rollout, .has_live_stable = true};

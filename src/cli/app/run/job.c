@@ -76,7 +76,7 @@ static int candidate_run(struct wrapper *wrapper)
     }
     heartbeat->due_ms = rk_boottime_ms() + HEARTBEAT_FIRST_MS;
     while (!child_wait_until(child, heartbeat->due_ms)) {
-        (void)heartbeat_send(heartbeat);
+        (void)ttl_update_send(heartbeat);
     }
     const int status = child_wait(child);
     if (status != 0) {

@@ -285,7 +285,7 @@ static bool ttl_send(struct presence *presence)
     if (presence->is_status_new || presence->stale_until_ms != 0) {
         instance->sequence++;
     }
-    const bool is_sent = heartbeat_send(heartbeat);
+    const bool is_sent = ttl_update_send(heartbeat);
     if (is_sent && instance->stored_sequence == instance->sequence) {
         presence->stale_until_ms = 0;
     }

@@ -44,7 +44,7 @@ uint64_t versions_hash(const struct sm_root *root, const struct app *app)
     }
     rk_buf_init(&buf, 1 << 20);
     sm_app_definition_encode(&stored.definition, &buf);
-    rk_buf_append(&buf, &stored.served_number, sizeof(stored.served_number));
+    rk_buf_append(&buf, &stored.stable_number, sizeof(stored.stable_number));
     while (sm_app_version_before(root, bytes_of(app->name), version.number, &version)) {
         rk_buf_append(&buf, &version.number, sizeof(version.number));
         rk_buf_append(&buf, &version.id, sizeof(version.id));
@@ -142,8 +142,8 @@ void oracle_versions_committed(struct world *world, const struct sm_root *root, 
     } else if (newest.index == index) {
         version_created(world, app, &stored, &newest);
     }
-    app->pending = version_by_number(world, root, app, stored.pending_number);
-    state->stable = version_by_number(world, root, app, stored.served_number);
+    app->pending = version_by_number(world, root, app, stored.unpromoted_number);
+    state->stable = version_by_number(world, root, app, stored.stable_number);
     require(state->stable != NULL || app->newest_number == 0, app, index, "no version is stable");
     if (state->stable != NULL && state->stable->content == state->content && app->pending == NULL &&
         !sm_app_is_stale(root, &stored)) {

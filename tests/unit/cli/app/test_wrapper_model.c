@@ -294,8 +294,8 @@ static void status_store(bool is_passing)
     world.critical_ms = 0;
 }
 
-FAKE(heartbeat_send);
-bool fake_heartbeat_send(struct heartbeat *heartbeat)
+FAKE(ttl_update_send);
+bool fake_ttl_update_send(struct heartbeat *heartbeat)
 {
     update_attempt();
     heartbeat->due_ms = world.now_ms + BEAT_MS;

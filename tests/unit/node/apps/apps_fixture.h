@@ -143,7 +143,7 @@ static inline struct sm_app_version served(const char *name)
 {
     struct sm_app_version version;
 
-    ck_assert(sm_app_version_get(state(), text(name), app_of(name).served_number, &version));
+    ck_assert(sm_app_version_get(state(), text(name), app_of(name).stable_number, &version));
     return version;
 }
 

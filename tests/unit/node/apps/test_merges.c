@@ -29,7 +29,7 @@ static uint32_t count_at_least(uint32_t count, uint64_t number)
     uint32_t found = 0;
 
     for (uint32_t i = 0; i < count; i++) {
-        found += app_of(name_of(i)).served_number >= number;
+        found += app_of(name_of(i)).stable_number >= number;
     }
     return found;
 }
@@ -269,7 +269,7 @@ START_TEST(app_without_space_recovers_when_there_is_room)
     ck_assert_uint_eq(count_at_least(3, 2), 2);
     for (uint32_t i = 0; i < 3; i++) {
         const struct sm_app app = app_of(name_of(i));
-        ck_assert_int_eq(app.fault, app.served_number == 2 ? SM_APP_OK : SM_APP_NO_SPACE);
+        ck_assert_int_eq(app.fault, app.stable_number == 2 ? SM_APP_OK : SM_APP_NO_SPACE);
     }
     assert_quiet();
     if (_i == 2) {
@@ -323,12 +323,12 @@ START_TEST(previous_stable_version_is_evicted_only_for_a_change_that_needs_its_r
         ck_assert(number != 3 || set_app(definition) == RK_OK);
         ck_assert_uint_le(sm_size(state()), 130000);
     }
-    ck_assert(served("shop").number == 3 && app_of("shop").pending_number == 10);
+    ck_assert(served("shop").number == 3 && app_of("shop").unpromoted_number == 10);
     ck_assert(sm_app_version_get(state(), text("shop"), 2, &version));
 
     put_filled("shop/v", 'z', 38000);
     run_for(50);
-    ck_assert_uint_eq(app_of("shop").pending_number, 11);
+    ck_assert_uint_eq(app_of("shop").unpromoted_number, 11);
     ck_assert(!sm_app_version_get(state(), text("shop"), 2, &version));
 }
 END_TEST

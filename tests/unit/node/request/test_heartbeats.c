@@ -299,7 +299,7 @@ static uint32_t settle(bool has_faults)
         uint32_t down = 0;
         struct sm_app_version stable = {.number = 0};
         quick_assert(round < 1000 &&
-                     sm_app_version_get(now(), bytes_of("a"), app_of("a").served_number, &stable));
+                     sm_app_version_get(now(), bytes_of("a"), app_of("a").stable_number, &stable));
         quiet = sm_rollout_is_active(&rollout) ? 0 : quiet + 1;
         for (struct request *it = processes; it < processes + PROCESSES; it++) {
             process_step(it, has_faults && quiet < 2);

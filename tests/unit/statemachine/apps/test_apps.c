@@ -60,7 +60,7 @@ START_TEST(new_definition_drops_the_fault_and_keeps_the_version)
     (void)define("a", "public.json");
     ck_assert(app_of("a").fault == SM_APP_OK && app_of("a").fault_detail.size == 0 &&
               is_stale("a"));
-    ck_assert_uint_eq(app_of("a").served_number, 1);
+    ck_assert_uint_eq(app_of("a").stable_number, 1);
 }
 END_TEST
 
@@ -237,7 +237,7 @@ START_TEST(outdated_merge_is_ignored)
         (void)define("a", "y.json");
         break;
     case 1:
-        merged.served_number = 0;
+        merged.stable_number = 0;
         break;
     case 2:
         merge("a", SM_APP_KEEP_VERSION);

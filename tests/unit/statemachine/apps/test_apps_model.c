@@ -199,7 +199,7 @@ static void compare_app(const struct model_app *expected, const char *name)
 
     quick_assert(sm_app_get(now(), bytes_of(name), &app) == (expected->layers != 0));
     quick_assert(expected->layers == 0 || (sm_app_is_stale(now(), &app) == expected->is_stale &&
-                                           app.served_number == expected->served));
+                                           app.stable_number == expected->served));
     for (uint64_t number = expected->served; number > 0; number--) {
         if (expected->versions[number] != 0) {
             quick_assert(sm_app_version_before(now(), bytes_of(name), version.number, &version));
