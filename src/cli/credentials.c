@@ -112,9 +112,10 @@ static struct setting setting_or(struct setting given, const char *value, const 
 bool credentials_load(struct cli *cli, const struct args *args, const struct defaults *defaults,
                       bool want_token)
 {
-    /* An empty flag asks for no token, and a login for another one. */
+    /* An empty flag or variable asks for no token, and a login for another one. */
     const bool wants_default_token =
-        !args_has(args, ARGS_TOKEN, ARGS_TOKEN_FILE) &&
+        !args_has(args, ARGS_TOKEN, ARGS_TOKEN_FILE) && getenv("RAFTKV_TOKEN") == NULL &&
+        getenv("RAFTKV_TOKEN_FILE") == NULL &&
         setting_find(NULL, NULL, "RAFTKV_LOGIN_METHOD").value == NULL &&
         setting_find(NULL, NULL, "RAFTKV_LOGIN_FILE").value == NULL;
     const struct setting ca =
