@@ -286,14 +286,23 @@ const char *certificate_check_node(struct rk_bytes pem, struct rk_bytes cas, con
     return fault;
 }
 
-int64_t certificate_expiry(struct rk_bytes pem)
+static int64_t time_get(struct rk_bytes pem, time_t (*get)(gnutls_x509_crt_t crt))
 {
     struct tls_certs certs = {.at = NULL};
-    const int64_t expires_s =
-        certs_parse(pem, &certs) ? gnutls_x509_crt_get_expiration_time(certs.at[0]) : 0;
+    const int64_t time_s = certs_parse(pem, &certs) ? get(certs.at[0]) : 0;
 
     tls_certs_done(&certs);
-    return expires_s;
+    return time_s;
+}
+
+int64_t certificate_expiry(struct rk_bytes pem)
+{
+    return time_get(pem, gnutls_x509_crt_get_expiration_time);
+}
+
+int64_t certificate_activation(struct rk_bytes pem)
+{
+    return time_get(pem, gnutls_x509_crt_get_activation_time);
 }
 
 /* Finds the CA certificate that matches the key. If several do, chooses the one that expires last. */

@@ -69,6 +69,8 @@ const char *certificate_check_node(struct rk_bytes pem, struct rk_bytes cas, con
 
 /* Returns the Unix time at which the first certificate in `pem` expires, or 0 if there is none. */
 int64_t certificate_expiry(struct rk_bytes pem);
+/* Likewise for the start of its validity. */
+int64_t certificate_activation(struct rk_bytes pem);
 
 /* Whether `text` is an IP address or a DNS name, which may start with "*.". */
 bool certificate_is_host(const char *text);

@@ -32,8 +32,9 @@ static bool field_is(const json_t *object, const char *name, const char *value)
 
 static void expiry_report(const struct cli *cli)
 {
-    cli_note(cli, "the invitation has expired or was revoked; create a new one with `raftkv "
-                  "cluster invite`");
+    cli_note(cli,
+             "the invitation has expired, was revoked, or was superseded by a later one; create a "
+             "new one with `raftkv cluster invite`");
 }
 
 bool admission_check(struct site *site, const struct invitation *invitation)

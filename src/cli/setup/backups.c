@@ -2,34 +2,12 @@
 
 #include <time.h>
 
-#include "base/equal.h"
 #include "base/heap.h"
 #include "cli/setup/node_process.h"
 #include "cli/setup/requests.h"
 
 static const char service_name[] = "raftkv-backup.service";
 static const char timer_name[] = "raftkv-backup.timer";
-
-/* Revokes the token of a lost machine with this name, or one whose secret an interrupted command did not store. */
-static bool old_tokens_delete(struct site *site, const char *description)
-{
-    json_t *tokens = requests_fetch(site, "GET", "/v1/acl/tokens", NULL);
-    bool is_done = tokens != NULL;
-
-    for (size_t i = 0; is_done && i < json_array_size(tokens); i++) {
-        const json_t *token = json_array_get(tokens, i);
-        char accessor[64];
-        if (rk_bytes_equal_text(reply_bytes(token, "Description"), description)) {
-            reply_take_text(token, "AccessorID", accessor, sizeof(accessor));
-            json_t *response =
-                requests_fetch(site, "DELETE", path_join("/v1/acl/token", accessor).text, NULL);
-            is_done = response != NULL;
-            json_decref(response);
-        }
-    }
-    json_decref(tokens);
-    return is_done;
-}
 
 static bool settings_write(struct site *site, const char *node_name)
 {
@@ -41,10 +19,17 @@ static bool settings_write(struct site *site, const char *node_name)
     /* The systemd unit has its own defaults. */
     const bool has_directory =
         site->uses_systemd || site_setting(site, "backup.env", "BACKUP_DIR", old.text, PATH_MAX);
+    const bool has_count = site_setting(site, "backup.env", "BACKUP_KEEP", old.text, PATH_MAX);
 
     (void)snprintf(description, sizeof(description), "Scheduled backups on %s (raftkv cluster)",
                    node_name);
-    return old_tokens_delete(site, description) &&
+    /* The operator's own file may hold the only copy of a token. Its BACKUP_KEEP must stay in effect. */
+    if (!site_setting(site, "backup.env", "RAFTKV_CLIENT_ENV", old.text, PATH_MAX) &&
+        !site_keep_copy(site, site_path(site, "backup.env").text)) {
+        return false;
+    }
+    /* An old token belongs to a lost machine with this name, or an interrupted command did not store it. */
+    return requests_delete_tokens(site, description) &&
            requests_create_token(site,
                                  json_pack("{sss[{ss}]}", "Description", description, "Policies",
                                            "Name", "global-management"),
@@ -55,8 +40,9 @@ static bool settings_write(struct site *site, const char *node_name)
                          {"RAFTKV_CA", NULL},
                          {"RAFTKV_CLIENT_ENV", client.text},
                          {"RAFTKV_TOKEN", secret},
+                         /* A NULL name ends the list. */
                          {has_directory ? NULL : "BACKUP_DIR", directory.text},
-                         {"BACKUP_KEEP", "14"},
+                         {has_count ? NULL : "BACKUP_KEEP", "14"},
                          {NULL, NULL},
                      });
 }

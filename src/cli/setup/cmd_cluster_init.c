@@ -212,7 +212,7 @@ static bool init_run(struct init *init, const struct args *args)
 {
     struct site *site = &init->site;
 
-    if (!site_find_user(site) || !site_lock(site)) {
+    if (!site_find_user(site) || !site_lock(site) || !private_folder_protect(site)) {
         return false;
     }
     init->folder = site_path(site, "private");

@@ -209,8 +209,9 @@ static bool member_invite(struct invite *invite)
     }
     json_decref(status);
     (void)snprintf(text, sizeof(text), "Invitation of %s (raftkv cluster)", name);
+    /* With two valid invitations for one name, two machines could replace each other. */
     return has_keys && private_folder_share(invite->site.cli, invite->folder.text, invitation) &&
-           policy_ensure(&invite->site) &&
+           policy_ensure(&invite->site) && requests_delete_tokens(&invite->site, text) &&
            token_add(invite, json_pack("{sssss[{ss}]}", "Description", text, "ExpirationTTL", "1h",
                                        "Policies", "Name", policy_name));
 }

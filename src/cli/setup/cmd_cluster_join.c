@@ -201,7 +201,7 @@ static bool join_run(struct join *join)
     const enum invitation_kind kind = invitation_kind(invitation);
 
     if ((kind != INVITATION_FOR_APP && !site_find_user(site)) || !site_lock(site) ||
-        !member_files_check_cluster(site, invitation)) {
+        !private_folder_protect(site) || !member_files_check_cluster(site, invitation)) {
         return false;
     }
     if (kind == INVITATION_FOR_APP) {

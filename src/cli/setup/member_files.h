@@ -21,7 +21,7 @@ bool member_files_check_member(const struct site *site, const struct invitation 
 /* Sets the single node aside and writes all files. With `initial_token`, the node will bootstrap a cluster. */
 bool member_files_create(struct site *site, const struct invitation *invitation,
                          const char *initial_token);
-/* Replaces node.pem. It holds both the certificate and the key, so that the two change atomically. */
+/* Replaces node.pem, unless that is newer. It holds both the certificate and the key, so that the two change atomically. */
 bool member_files_renew(const struct site *site, const struct invitation *invitation);
 
 /* Returns the node's client address according to raftkv.conf. */

@@ -25,7 +25,6 @@ static int spawn(const char *const *words, const char *log, pid_t *ret)
     char *const *argv = NULL;
 
     memcpy((void *)&argv, (const void *)&words, sizeof(argv)); /* POSIX omits the const */
-    (void)unsetenv("RAFTKV_CLIENT_ENV");                       /* raftkvd would warn about it */
     (void)posix_spawn_file_actions_init(&actions);
     (void)posix_spawnattr_init(&attributes);
     (void)posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
@@ -106,7 +105,7 @@ bool node_process_check_config(const struct site *site, const char *path)
 
 static bool is_data_locked(const struct site *site)
 {
-    const int fd = open(path_join(site->data.text, "LOCK").text, O_RDONLY | O_CLOEXEC);
+    const int fd = open(path_join(site->data.text, "LOCK").text, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 
     if (fd < 0) {
         return false;

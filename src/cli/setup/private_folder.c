@@ -1,6 +1,7 @@
 #include "cli/setup/private_folder.h"
 
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
@@ -81,6 +82,22 @@ bool private_folder_create(const struct site *site)
                          file_ensure(site, "private/shared.conf", output_text(shared_settings));
     key_file_free(keys);
     return is_done;
+}
+
+bool private_folder_protect(const struct site *site)
+{
+    const struct path folder = site_path(site, "private");
+    struct stat status;
+
+    if (stat(folder.text, &status) != 0 || (status.st_mode & (S_IRWXG | S_IRWXO)) == 0) {
+        return true;
+    }
+    if (chmod(folder.text, status.st_mode & S_IRWXU) != 0) {
+        return site_fail(site, folder.text);
+    }
+    cli_note(site->cli, "warning: %s was open to other users; removed their permissions",
+             folder.text);
+    return true;
 }
 
 /* -- reading -- */

@@ -17,6 +17,9 @@
 /* Creates the site's private folder, and those of its first five files that are missing. */
 bool private_folder_create(const struct site *site);
 
+/* Closes the site's private folder, if it has one, to other users. A restored copy may have lost its modes. */
+bool private_folder_protect(const struct site *site);
+
 /* Reads a file of the folder into a field. A token loses its line break. */
 bool private_folder_read(const struct cli *cli, const char *folder, const char *name,
                          struct invitation *invitation, enum invitation_field field);

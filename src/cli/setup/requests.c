@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/equal.h"
 #include "base/net/http_status.h"
 #include "cli/output.h"
 
@@ -124,6 +125,26 @@ bool requests_create_token(struct site *site, json_t *fields, char ret[CREDENTIA
     }
     json_decref(token);
     return ret[0] != '\0';
+}
+
+bool requests_delete_tokens(struct site *site, const char *description)
+{
+    json_t *tokens = requests_fetch(site, "GET", "/v1/acl/tokens", NULL);
+    bool is_done = tokens != NULL;
+
+    for (size_t i = 0; is_done && i < json_array_size(tokens); i++) {
+        const json_t *token = json_array_get(tokens, i);
+        char accessor[64];
+        if (rk_bytes_equal_text(reply_bytes(token, "Description"), description)) {
+            reply_take_text(token, "AccessorID", accessor, sizeof(accessor));
+            json_t *response =
+                requests_fetch(site, "DELETE", path_join("/v1/acl/token", accessor).text, NULL);
+            is_done = response != NULL;
+            json_decref(response);
+        }
+    }
+    json_decref(tokens);
+    return is_done;
 }
 
 bool requests_check_token(struct site *site, const char *secret, bool *ret_is_valid)

@@ -29,6 +29,8 @@ bool requests_member_responds(const struct cli *cli, const json_t *member);
 
 /* Creates a token with `fields`, which it frees. */
 bool requests_create_token(struct site *site, json_t *fields, char ret[CREDENTIALS_TOKEN_SIZE]);
+/* Deletes all tokens with this description. */
+bool requests_delete_tokens(struct site *site, const char *description);
 /* Finds out whether the cluster accepts `secret`, which may be "". */
 bool requests_check_token(struct site *site, const char *secret, bool *ret_is_valid);
 

@@ -101,12 +101,14 @@ static const char *log_judge(const struct site *site)
     for (size_t i = 0; i < FILES_COUNT; i++) {
         const struct path file = path_join(site->data.text, file_names[i]);
         struct stat status;
-        if (stat(file.text, &status) == 0) {
+        if (lstat(file.text, &status) == 0) {
             size += status.st_size;
-            is_linked &= symlink(file.text, path_join(view.text, file_names[i]).text) == 0;
+            /* The node's user could point root at a device or a pipe. */
+            is_linked &= (S_ISREG(status.st_mode) || S_ISDIR(status.st_mode)) &&
+                         symlink(file.text, path_join(view.text, file_names[i]).text) == 0;
         }
     }
-    const char *reason = !is_linked                   ? "its files cannot be checked"
+    const char *reason = !is_linked                   ? "a link or special file cannot be checked"
                          : size > UNUSED_LOG_SIZE_MAX ? "its Raft log is large"
                                                       : view_judge(view.text, message);
     for (size_t i = 0; i < FILES_COUNT; i++) {

@@ -202,7 +202,7 @@ bool site_write(const struct site *site, const char *path, enum site_access acce
     return true;
 }
 
-bool site_set_aside(const struct site *site, const char *path)
+static bool keep(const struct site *site, const char *path, bool is_copy)
 {
     char aside[PATH_MAX + 32];
 
@@ -213,11 +213,22 @@ bool site_set_aside(const struct site *site, const char *path)
     for (uint32_t number = 2; path_exists(aside); number++) {
         (void)snprintf(aside, sizeof(aside), "%s.before-setup-%u", path, number);
     }
-    if (!site_rename(site, path, aside)) {
-        return false;
+    if ((is_copy ? link(path, aside) : rename(path, aside)) != 0 ||
+        !files_sync_directory_of(aside)) {
+        return site_fail(site, aside);
     }
     fprintf(site->cli->out, "Kept the previous %s as %s.\n", strrchr(path, '/') + 1, aside);
     return true;
+}
+
+bool site_set_aside(const struct site *site, const char *path)
+{
+    return keep(site, path, false);
+}
+
+bool site_keep_copy(const struct site *site, const char *path)
+{
+    return keep(site, path, true);
 }
 
 bool site_install(const struct site *site, const char *name, enum site_access access,

@@ -58,6 +58,8 @@ bool site_write(const struct site *site, const char *path, enum site_access acce
                 struct rk_bytes contents);
 /* Renames the file, if it exists, to an unused name that ends in .before-setup or .before-setup-N. */
 bool site_set_aside(const struct site *site, const char *path);
+/* Like site_set_aside(), but the file also keeps its name. The copy is a hard link, so only replace the file. */
+bool site_keep_copy(const struct site *site, const char *path);
 /* Writes the file `name` of the site, after setting aside one with other contents. */
 bool site_install(const struct site *site, const char *name, enum site_access access,
                   const char *contents);

@@ -22,10 +22,18 @@ on m1 acl token update anonymous --policy load || fail "no anonymous access"
 COUNT=5
 writers_start load 2 20
 
-for i in 2 3 4 5; do
-    invite $i >invitation || fail "invite n$i"
-    must cluster join --dir m$i <invitation >join.out
-    grep -qx "n$i is a voter." join.out || fail "join said: $(<join.out)"
+for group in 2 '3 4' 5; do # n3 and n4 join at the same time
+    joins=()
+    for i in $group; do
+        invite "$i" >invitation || fail "invite n$i"
+        text=$(<invitation)
+        raftkv cluster join --dir "m$i" <<<"$text" >"join$i.out" &
+        joins+=($!)
+    done
+    wait "${joins[@]}"
+    for i in $group; do
+        grep -qx "n$i is a voter." "join$i.out" || fail "join said: $(<"join$i.out")"
+    done
     writers_advance load 5
 done
 expect_voters m1 "n1 n2 n3 n4 n5"

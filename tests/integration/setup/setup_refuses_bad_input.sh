@@ -15,7 +15,12 @@ done
 
 note "a running, unused node is set aside"
 single_node_start m1
+printf '%s\n' RAFTKV_TOKEN=only-copy BACKUP_KEEP=90 | tee own.env >m1/backup.env
+mkdir -m 755 m1/private
 must cluster init "n1=$NET.1" --dir m1 >/dev/null
+cmp own.env m1/backup.env.before-setup && grep -qx BACKUP_KEEP=90 m1/backup.env || fail "backup.env was not kept"
+[ "$(stat -c %a m1/private)" = 700 ] || fail "the private folder is open to other users"
+invite 2 >superseded 2>/dev/null || fail "invite"
 must inspect --data-dir m1/data/before-setup >/dev/null
 invite 2 >good 2>/dev/null || fail "invite"
 
@@ -38,6 +43,8 @@ for write in key_deleted 'raftkv service register web --port 80' 'raftkv history
 done
 echo junk >used/data/raft.db
 refused 'cannot be read' join_with good used
+ln -sf "$WORK/good" used/data/raft.db
+refused 'link or special file' join_with good used
 
 note "the way to keep the data"
 single_node_start kept
@@ -93,6 +100,7 @@ bad 'lacks its key' < <(edited '.Certificate |= split("-----BEGIN PRIVATE")[0]')
 note "invitations that do not fit"
 edited '.Token = "11111111-2222-3333-4444-555555555555"' >expired
 refused 'has expired' join_with expired m2
+refused 'superseded' join_with superseded m2
 # Only an attempt to bind is made with this documentation address.
 raftkv cluster invite n3=192.0.2.3 --dir m1 >elsewhere 2>/dev/null || fail "invite"
 refused 'n3=192.0.2.3 is not this machine' join_with elsewhere m2
@@ -119,6 +127,12 @@ refused 'certificate' invite 3 --addr "$NET.2" --timeout 1ms
 refused 403 on m1 kv put k v --addr "$NET.2" --ca other/ca.pem
 ! grep -q 'ACL not found' <(on m1 kv put k v --addr "$NET.2" --ca other/ca.pem 2>&1) || fail "the token was sent"
 on m1 kv put k v --addr "$NET.1" || fail "no token for a listed node"
+# A script that failed to obtain its own token must not get the management token.
+RAFTKV_TOKEN='' refused 403 on m1 kv put k v
+RAFTKV_TOKEN_FILE='' refused 403 on m1 kv put k v
+RAFTKV_CLIENT_ENV=/dev/null refused 403 raftkv kv put k v --addr "$NET.1" --ca m1/ca.pem
+! grep CLIENT_ENV <(RAFTKV_CLIENT_ENV=m1/client.env raftkvd --check-config --config m1/raftkv.conf 2>&1) ||
+    fail "raftkvd warns about a variable of raftkv"
 machine_kill other
 
 note "join names what it waits for, and init refuses a member"
@@ -145,4 +159,9 @@ refused 'removed or replaced' join_with third m3
 note "a renewal needs no quorum"
 machine_kill m2
 invite 1 --renew --days 9 | raftkv cluster join --dir m1 | grep -q 'new certificate' || fail "--renew"
+invite 1 --renew --days 3650 | raftkv cluster join --dir m1 --timeout "$((20 * SLOW))s" | grep -q 'new certificate' ||
+    fail "a certificate that would outlive the CA"
+before=$(cksum m1/node.pem)
+refused 'older than the certificate' join_with renewal m1
+[ "$(cksum m1/node.pem)" = "$before" ] || fail "an old invitation replaced the key"
 machines_finish
