@@ -55,11 +55,20 @@ void bootstrap_refuse_moved(struct bootstrap *bootstrap, const struct member *se
 {
     char reason[NODE_REASON_SIZE];
 
-    (void)snprintf(
-        reason, sizeof(reason),
-        "the cluster knows this node at peer address %s: if it has moved, tell the cluster "
-        "with `raftkv member update %s %s`",
-        self->peer_address, self->name, bootstrap->context->options->peer_advertise);
+    if (bootstrap->is_former_address_taken) {
+        (void)snprintf(
+            reason, sizeof(reason),
+            "this process is a copy: the cluster knows this node at peer address %s, where another "
+            "process with the same data directory answers. Stop this one, or make its data a "
+            "separate cluster with `raftkv recover`",
+            self->peer_address);
+    } else {
+        (void)snprintf(
+            reason, sizeof(reason),
+            "the cluster knows this node at peer address %s: if it has moved, tell the cluster "
+            "with `raftkv member update %s %s`",
+            self->peer_address, self->name, bootstrap->context->options->peer_advertise);
+    }
     identity_refuse(bootstrap->identity, bootstrap->context, reason);
 }
 

@@ -36,7 +36,8 @@ struct bootstrap {
     /* Written by copy_check.h. */
     uint64_t copy_check_due_ms; /* time of the next round of checks */
     struct occupant own_address;
-    bool is_copy_for_peers; /* the result when peers last reported */
+    bool is_former_address_taken; /* this node has moved, but another process answers as it there */
+    bool is_copy_for_peers;       /* the result when peers last reported */
 };
 
 void bootstrap_open(struct bootstrap *bootstrap, struct proposals *proposals,

@@ -6,9 +6,22 @@
 #include "node/bootstrap/join.h"
 
 enum {
-    OWN_ADDRESS = 0, /* in place of a peer's ID */
+    OWN_ADDRESS = 0, /* in place of a peer's ID, like the next */
+    FORMER_ADDRESS = NODE_CONTACT_GIVEN,
     SPACING_MS = 20, /* the shortest time between two checks of one address */
 };
+
+/* A node that advertises a new address is kept out by other rules (join.c), and must get in once the move is recorded. It checks
+ * its recorded address only to tell the operator whether it has moved or is a copy. */
+static bool is_waiting_to_move(const struct node_context *context)
+{
+    return context->standing == STANDING_REFUSED && join_has_moved(context);
+}
+
+static bool is_checking(const struct node_context *context)
+{
+    return context->standing == STANDING_MEMBER || is_waiting_to_move(context);
+}
 
 /* -- sending checks -- */
 
@@ -43,7 +56,7 @@ void copy_check_turn(struct bootstrap *bootstrap)
     struct node_context *context = bootstrap->context;
     const bool is_round_due = context->now_ms >= bootstrap->copy_check_due_ms;
 
-    if (context->standing != STANDING_MEMBER) {
+    if (!is_checking(context)) {
         context->awaits_copy_check = false;
         return;
     }
@@ -52,7 +65,9 @@ void copy_check_turn(struct bootstrap *bootstrap)
     }
     bootstrap->own_address.is_check_wanted |= is_round_due;
     if (context->now_ms >= due_ms(&bootstrap->own_address)) {
-        send_if_due(bootstrap, &bootstrap->own_address, OWN_ADDRESS, join_own_address(context));
+        send_if_due(bootstrap, &bootstrap->own_address,
+                    is_waiting_to_move(context) ? FORMER_ADDRESS : OWN_ADDRESS,
+                    join_own_address(context));
         context->awaits_copy_check &= bootstrap->own_address.is_check_in_flight;
     }
     for (uint32_t i = 0; i < bootstrap->peers->count; i++) {
@@ -64,7 +79,7 @@ void copy_check_turn(struct bootstrap *bootstrap)
 
 uint64_t copy_check_deadline_ms(const struct bootstrap *bootstrap)
 {
-    if (bootstrap->context->standing != STANDING_MEMBER) {
+    if (!is_checking(bootstrap->context)) {
         return UINT64_MAX;
     }
     uint64_t deadline_ms =
@@ -158,7 +173,12 @@ void copy_check_response(struct bootstrap *bootstrap, const struct outgoing *out
     struct peer *peer = peers_find(bootstrap->peers, outgoing->peer);
     struct wire_identity response = {.term = 0};
 
-    if (outgoing->peer == OWN_ADDRESS) {
+    if (outgoing->peer == FORMER_ADDRESS) {
+        bootstrap->own_address.is_check_in_flight = false;
+        bootstrap->is_former_address_taken =
+            is_answered_by(context, result, context->incarnation, &response) &&
+            response.envelope.process != context->process;
+    } else if (outgoing->peer == OWN_ADDRESS) {
         struct occupant *own = &bootstrap->own_address;
         own->is_check_in_flight = false;
         own->report = OCCUPANT_FINDS_NONE;

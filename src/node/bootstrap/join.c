@@ -33,12 +33,18 @@ static bool has_moved(const struct node_context *context, const struct member *s
            !is_sole_voter(&context->membership, self);
 }
 
+bool join_has_moved(const struct node_context *context)
+{
+    return has_moved(context, identity_find_self(&context->membership, context));
+}
+
 /* A member with peers advertises a committed address, even if its own log does not have that entry yet. */
 const char *join_own_address(const struct node_context *context)
 {
     const struct member *self = identity_find_self(&context->membership, context);
 
-    return self != NULL && is_sole_voter(&context->membership, self)
+    return self != NULL && (context->standing == STANDING_REFUSED ||
+                            is_sole_voter(&context->membership, self))
                ? self->peer_address
                : context->options->peer_advertise;
 }

@@ -65,6 +65,9 @@ bool join_is_in_wrong_cluster(const struct node_peers *peers, const struct membe
 
 /* -- address changes -- */
 
+/* Whether this node's log has it at another peer address than the one that it advertises. */
+bool join_has_moved(const struct node_context *context);
+
 /* The peer address that the cluster has recorded for this member. */
 const char *join_own_address(const struct node_context *context);
 

@@ -85,6 +85,19 @@ for seen_as in 127.0.0.1 itself; do
     cluster_wait
 done
 
+# A clone that advertises its own address says so too, until the member stops and it may be the member that has moved.
+three=$INITIAL
+INITIAL=${INITIAL/n$cloned.test/127.0.0.9}
+hosts_use 9 127.0.0.1
+clone_start
+INITIAL=$three
+wait_for 15 "the clone to say that it is a copy" readyz_says 9 "this process is a copy"
+node_kill "$cloned"
+wait_for 15 "the clone to ask for the move" readyz_says 9 "raftkv member update"
+node_kill 9
+node_start "$cloned"
+cluster_wait
+
 # Nobody can tell the clone of a member that is down from the member. Even so, the others elect one of their own.
 leader_wait
 original=$LEADER
