@@ -4,13 +4,14 @@
 #
 # One copy of the system, "builder", runs scripts/simulate_cluster.sh, plain and with TLS, and builds the package.
 # Another, "target", has no compiler; it boots its own systemd without a network and runs installed.sh.
+# Then cluster.sh sets up a cluster on several copies of the target, in a private network.
 #
 #   --release N     the Debian release, independent of the host's; the default is 12
 #   --http          also runs the HTTP, TLS and contract tests (make check-http)
 #   --check         also runs scripts/check.sh
 #   --arm64         instead cross-compiles for arm64 and runs the unit tests under qemu-user
 #   --tarball FILE  builds FILE instead of this tree, and applies the checks of `make distcheck` to that build
-#   --folder DIR    keeps the systems in DIR/CODENAME and reuses them; by default they take about 2 GB of memory
+#   --folder DIR    keeps the systems in DIR/CODENAME and reuses them; by default they take about 2.5 GB of memory
 #
 # CONFIGURE_FLAGS are passed to configure. The test is skipped without root, a mirror, debootstrap or
 # systemd-container. Everything runs in mount and PID namespaces that end with this script.

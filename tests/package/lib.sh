@@ -36,3 +36,14 @@ eventually() {
         read -r -t 0.1 <> <(:) || true
     done
 }
+
+# system_boot CGROUP DIRECTORY [ARGUMENT...]: runs the directory's systemd until it powers off. The arguments are for
+# systemd-nspawn. The calling shell moves into the cgroup.
+system_boot() {
+    echo "$BASHPID" >"$1/cgroup.procs"
+    # systemd-nspawn treats the cgroup of process 1 as the root cgroup.
+    unshare --mount --cgroup --pid --fork --mount-proc sh -ec 'mount -t tmpfs tmpfs /run
+        mount -t tmpfs tmpfs /sys/fs/cgroup; mount -t cgroup2 cgroup2 /sys/fs/cgroup; "$@"; exit' sh \
+        env -u NOTIFY_SOCKET systemd-nspawn --directory "$2" --register=no --keep-unit --link-journal=no \
+        --resolv-conf=off --boot "${@:3}"
+}

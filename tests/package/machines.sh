@@ -160,14 +160,29 @@ target_boots_and_ends() {
     rm "$WORK/booted/usr/sbin/policy-rc.d"
     cp "$top"/tests/package/{installed.sh,lib.sh} "$WORK/booted/srv/"
     cp "$top/tests/package/installed.service" "$WORK/booted/etc/systemd/system/"
-    echo "$BASHPID" >"$CGROUP/cgroup.procs"
-    # systemd-nspawn treats the cgroup of process 1 as the root cgroup.
-    unshare --mount --cgroup --pid --fork --mount-proc sh -ec 'mount -t tmpfs tmpfs /run
-        mount -t tmpfs tmpfs /sys/fs/cgroup; mount -t cgroup2 cgroup2 /sys/fs/cgroup; "$@"; exit' sh \
-        env -u NOTIFY_SOCKET systemd-nspawn --directory "$WORK/booted" --private-network --register=no \
-        --keep-unit --link-journal=no --resolv-conf=off --boot systemd.unit=installed.service \
+    system_boot "$CGROUP" "$WORK/booted" --private-network systemd.unit=installed.service \
         systemd.setenv=RK_LOOPBACK_ONLY=1
     grep -qx 'all has run' "$WORK/booted/srv/log"
+}
+
+# The image has the package's dependencies, but not the package. Its user can log in to every copy of it.
+cluster_image_is_prepared() {
+    local image=$WORK/image
+    cp -a target "$image"
+    inside "$image" "${APT[@]}" satisfy "sudo, openssh-server, $(dpkg-deb --field target/srv/old.deb Depends)"
+    inside "$image" useradd --create-home --shell /bin/bash admin
+    inside "$image" runuser -u admin -- ssh-keygen -q -t ed25519 -N '' -f /home/admin/.ssh/id_ed25519
+    cp -p "$image"/home/admin/.ssh/{id_ed25519.pub,authorized_keys}
+    echo "10.0.0.* $(cat "$image/etc/ssh/ssh_host_ed25519_key.pub")" >"$image/etc/ssh/ssh_known_hosts"
+    echo 'KexAlgorithms curve25519-sha256' >"$image/etc/ssh/ssh_config.d/fast.conf"
+    echo 'admin ALL=(ALL) NOPASSWD: ALL' >"$image/etc/sudoers.d/admin"
+    rm "$image"/{usr/sbin/policy-rc.d,etc/resolv.conf}
+}
+
+# cluster.sh records the results of its own steps.
+cluster_test() {
+    unshare --mount --net --pid --fork --mount-proc "$top/tests/package/cluster.sh" "$WORK/image" ||
+        echo "FAIL cluster.sh" | tee -a "$RESULTS"
 }
 
 finish() {
@@ -201,6 +216,8 @@ step lintian_has_no_errors_or_warnings
 if [ -n "$CGROUP" ]; then
     step target_boots_and_ends
     tee -a "$RESULTS" <"$WORK/booted/srv/log"
+    needed cluster_image_is_prepared
+    cluster_test
 else
     echo "skipped the installation: systemd needs a cgroup2, and none can be made here" | tee -a "$RESULTS"
 fi

@@ -1,0 +1,356 @@
+#!/bin/bash
+# cluster.sh IMAGE -- tests `raftkv cluster` with the package, on several systems that each boot their own systemd.
+# Each system is an overlay of the directory IMAGE in a network namespace. The commands are those of
+# docs/operations/setup.md, run by an ordinary user with sudo and ssh. Each step builds on the previous one.
+#
+# machines.sh starts this as the first process of new mount, network and PID namespaces, and sets WORK and CGROUP.
+# shellcheck disable=SC2317,SC2016 # step calls the functions, and the systems' shells expand the commands
+set -u
+declare WORK CGROUP
+[ $$ -eq 1 ] || { echo "cluster.sh: run bare_debian.sh instead" >&2; exit 1; }
+# shellcheck source-path=SCRIPTDIR source=lib.sh
+. "$(dirname "$0")/lib.sh"
+IMAGE=$1
+SYSTEMS=$WORK/cluster
+RESULTS=$WORK/results
+APP=20    # the system that only runs programs
+SINGLE=30 # the system whose single node was in use
+
+# ---- Systems. System N has the address 10.0.0.N. ----
+
+network_create() {
+    mount -t tmpfs tmpfs /run # for the names of the network namespaces
+    ip link add switch up type bridge
+}
+
+system_pid() { # N
+    grep -sm 1 . "$(cat "$SYSTEMS/$1/cgroup")/payload/init.scope/cgroup.procs"
+}
+
+# on N COMMANDS: runs the shell commands as the user admin, with no RAFTKV_* variable.
+on() {
+    { local - && set +x; } 2>/dev/null # the call is already traced
+    env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin timeout 180 nsenter --target "$(system_pid "$1")" --all \
+        runuser -u admin -- env -C /home/admin PATH=/usr/bin:/bin bash -e -o pipefail -c "$2"
+}
+
+# refused N PATTERN COMMANDS: the commands fail, and a line of their output matches.
+refused() {
+    local said
+    ! said=$(on "$1" "exec 2>&1; $3") && grep -qE -- "$2" <<<"$said"
+}
+
+system_start() { # N
+    local cgroup
+    cgroup=$(mktemp -d "$CGROUP/system-XXXXXX")
+    chmod 755 "$cgroup"
+    echo "$cgroup" >"$SYSTEMS/$1/cgroup"
+    system_boot "$cgroup" "$SYSTEMS/$1/root" --network-namespace-path="$SYSTEMS/$1/network" &>"$SYSTEMS/$1/console" &
+}
+
+system_is_up() { # N
+    system_pid "$1" && on "$1" 'systemctl is-active multi-user.target ssh'
+}
+
+system_is_down() { # N
+    grep -qx 'populated 0' "$(cat "$SYSTEMS/$1/cgroup")/cgroup.events"
+}
+
+# Boots new systems, and installs the package on them.
+systems_create() { # N...
+    local n root
+    for n in "$@"; do
+        root=$SYSTEMS/$n/root
+        mkdir -p "$SYSTEMS/$n"/{root,upper,work}
+        mount -t overlay overlay -o "lowerdir=$IMAGE,upperdir=$SYSTEMS/$n/upper,workdir=$SYSTEMS/$n/work" "$root"
+        echo "m$n" >"$root/etc/hostname"
+        printf '127.0.0.1 localhost\n127.0.1.1 m%s\n' "$n" >"$root/etc/hosts"
+        ip netns add "m$n"
+        touch "$SYSTEMS/$n/network"
+        mount --bind "/run/netns/m$n" "$SYSTEMS/$n/network" # system_boot hides /run
+        ip link add "m$n" up master switch type veth peer name eth0 netns "m$n"
+        ip -n "m$n" address add "10.0.0.$n/24" dev eth0
+        # A replacement gets the same MAC address, so that nobody waits for an ARP entry to expire.
+        ip -n "m$n" link set eth0 address "02:00:00:00:00:$(printf %02d "$n")" up
+        ip -n "m$n" link set lo up
+        system_start "$n"
+    done
+    for n in "$@"; do
+        eventually system_is_up "$n"
+        on "$n" 'sudo dpkg --install /srv/old.deb'
+        eventually on "$n" 'raftkv status --check'
+    done
+}
+
+# The link goes first, so that the other systems get no reset or other sign of the failure.
+system_destroy() { # N
+    ip link delete "m$1"
+    kill -KILL "$(system_pid "$1")"
+    eventually system_is_down "$1"
+    ip netns delete "m$1"
+    umount "$SYSTEMS/$1"/{root,network}
+    rm -r "${SYSTEMS:?}/$1"
+}
+
+system_restart() { # N
+    on "$1" 'sudo systemctl --no-block poweroff' || true # the shutdown may kill the command
+    eventually system_is_down "$1"
+    system_start "$1"
+    eventually system_is_up "$1"
+}
+
+# ---- Checks ----
+
+# Prints the commands of a console block of the installed manual.
+manual_commands() { # NUMBER
+    on 1 'cat /usr/share/doc/raftkv/docs/operations/setup.md' |
+        awk -v number="$1" '/^```/ { shown = $0 == "```console" && ++count == number } shown && sub(/^\$ /, "")' |
+        grep .
+}
+
+voters_are() { # NAMES
+    says "^$1\$" on 1 "sudo raftkv member list | awk '/voter/ { print \$1 }' | sort | xargs"
+}
+
+cluster_is_healthy() {
+    eventually on 1 'sudo raftkv doctor'
+}
+
+node_pid() { # N
+    on "$1" 'systemctl show --value --property=MainPID raftkvd'
+}
+
+backups_count() {
+    on 1 'sudo find /var/lib/raftkv-backups -name "*.rkb" | wc -l'
+}
+
+acknowledged_count() {
+    wc -l <"$SYSTEMS/$APP/root/srv/acknowledged"
+}
+
+acknowledged_exceeds() { # COUNT
+    [ "$(acknowledged_count)" -gt "$1" ]
+}
+
+writes_continue() {
+    eventually acknowledged_exceeds $(($(acknowledged_count) + 2))
+}
+
+# A stale read shows the member's own replica.
+member_has_acknowledged_writes() { # N
+    on 1 "sudo raftkv kv get written/ --recurse --stale --addr 10.0.0.$1" >"$SYSTEMS/stored" &&
+        says '^0$' awk 'FILENAME == ARGV[1] { stored[$0]; next } !($0 in stored) { lost++ } END { print lost + 0 }' \
+            "$SYSTEMS/stored" "$SYSTEMS/$APP/root/srv/acknowledged"
+}
+
+# ---- Steps ----
+
+systems_boot_and_install_the_package() {
+    network_create
+    systems_create 1 2 3 $APP
+}
+
+three_commands_give_a_healthy_cluster() {
+    local commands
+    commands=$(manual_commands 1)
+    on 1 "$commands"
+    voters_are 'n1 n2 n3'
+    cluster_is_healthy
+    refused 1 'Permission denied' 'raftkv kv put greeting hello'
+    on 1 'sudo raftkv kv put greeting hello'
+    not on 1 'curl --silent --fail http://10.0.0.2:8500/v1/status/leader'
+    on 1 'curl --silent --fail --cacert /etc/raftkv/ca.pem https://10.0.0.2:8500/v1/status/leader'
+    eventually on 1 'sudo grep -q name=greeting /var/log/raftkv/audit.log'
+}
+
+unused_nodes_are_set_aside_and_secrets_are_private() {
+    for n in 1 2 3; do
+        on $n 'sudo test -s /var/lib/raftkv/before-setup/raft.db; test -s /etc/raftkv/raftkv.conf.before-setup'
+        says '^raftkv$' on $n "ps -o user= -p $(node_pid $n)"
+        says '^ca.pem client.env raftkv.conf raftkv.conf.before-setup$' \
+            on $n 'find /etc/raftkv -mindepth 1 -maxdepth 1 -readable -printf "%f\n" | sort | xargs'
+        not on $n 'sudo grep -rq hello /var/lib/raftkv'
+    done
+    not on 1 'sudo -u raftkv ls /etc/raftkv/private'
+    not on 1 'sudo -u raftkv cat /etc/raftkv/backup.env'
+    not on 2 'test -e /etc/raftkv/private'
+}
+
+# Makes the timer fire now, and reads the backup with the private folder's key.
+backup_timer_saves_the_data() {
+    local before
+    on 1 'systemctl is-enabled raftkv-backup.timer; systemctl is-active raftkv-backup.timer'
+    not on 2 'systemctl is-enabled raftkv-backup.timer'
+    before=$(backups_count)
+    test "$before" -eq 1
+    on 1 'sudo raftkv kv put backed-up "by $HOSTNAME at $EPOCHSECONDS"
+        sudo mkdir /run/systemd/system/raftkv-backup.timer.d
+        printf "[Timer]\nOnActiveSec=1s\nAccuracySec=1ms\nRandomizedDelaySec=0\n" |
+            sudo tee /run/systemd/system/raftkv-backup.timer.d/soon.conf
+        sudo systemctl daemon-reload
+        sudo systemctl restart raftkv-backup.timer'
+    eventually says '^2$' backups_count
+    on 1 'newest=$(sudo find /var/lib/raftkv-backups -name "*.rkb" | sort | tail -n 1)
+        sudo raftkv kv grep "$(sudo raftkv kv get backed-up)" --from-snapshot "$newest" \
+            --encryption-key-file /etc/raftkv/private/encryption.keys'
+}
+
+# The unit is adapted as its comment says. The program is a development node, because that serves /healthz.
+machine_for_programs_runs_an_app() {
+    local commands
+    on 1 'sudo raftkv kv put config/shop.yaml "pool: 20"
+        sudo raftkv app set shop/prod --layer config/shop.yaml --steps 1,100%'
+    commands=$(manual_commands 4)
+    on 1 "$commands"
+    not on $APP 'systemctl is-active raftkvd || systemctl is-enabled raftkvd'
+    refused $APP 'Permission denied' 'sudo raftkv kv get greeting'
+    install /dev/stdin "$SYSTEMS/$APP/root/usr/local/bin/shop" <<'END'
+#!/bin/sh
+exec raftkvd --dev --client-listen 10.0.0.20:8080 --peer-listen 127.0.0.1:8380
+END
+    on $APP 'sed -e "s|/etc/raftkv/shop.token|/etc/raftkv/apps/shop/prod.token|" -e "/RAFTKV_CA=/d; /RAFTKV_ADDR=/d" \
+            /usr/share/doc/raftkv/deploy/shop.service | sudo tee /etc/systemd/system/shop.service
+        sudo systemctl enable --now shop'
+    eventually says '^Healthy: +1 of 1' on 1 'sudo raftkv app status shop/prod'
+}
+
+# The writer finds the members through client.env, and records only the writes that were acknowledged.
+writes_begin() {
+    install /dev/stdin "$SYSTEMS/$APP/root/usr/local/bin/writer" <<'END'
+#!/bin/bash
+for ((i = 1; ; i++)); do
+    timeout 10 raftkv kv put "written/$i" "value-$i" && printf 'written/%s\tvalue-%s\n' $i $i >>/srv/acknowledged
+    sleep 0.1
+done
+END
+    on 1 'echo "key_prefix \"written/\" { policy = \"write\" }" | sudo raftkv acl policy create writer -
+        sudo raftkv acl token create --policy writer | ssh 10.0.0.20 "cat >writer.token"'
+    on $APP 'sudo touch /srv/acknowledged
+        sudo systemd-run --unit=writer --setenv=RAFTKV_TOKEN_FILE=/home/admin/writer.token writer'
+    writes_continue
+}
+
+dns_flag_serves_the_app() {
+    not on $APP 'drill -t -p 8600 shop-prod.service.consul @10.0.0.1'
+    on 1 'sudo raftkv cluster init n1=10.0.0.1 --dns'
+    eventually says 'A\s+10\.0\.0\.20$' on $APP 'drill -p 8600 shop-prod.service.consul @10.0.0.1'
+    writes_continue
+}
+
+# n5 is invited with a copy of the private folder, and gets a certificate that is due for renewal.
+cluster_grows_to_five() {
+    systems_create 4 5
+    on 1 'sudo tar -C /etc/raftkv -c private | ssh 10.0.0.20 tar -x'
+    on 1 'sudo raftkv cluster invite n4=10.0.0.4 | ssh 10.0.0.4 sudo raftkv cluster join'
+    voters_are 'n1 n2 n3 n4'
+    on $APP 'raftkv cluster invite n5=10.0.0.5 --private ./private --days 5 | ssh 10.0.0.5 sudo raftkv cluster join'
+    voters_are 'n1 n2 n3 n4 n5'
+    for n in 4 5; do
+        eventually says 'A\s+10\.0\.0\.20$' on $APP "drill -p 8600 shop-prod.service.consul @10.0.0.$n"
+    done
+    writes_continue
+}
+
+first_machine_is_lost_while_it_leads() {
+    eventually on 1 'sudo raftkv leader transfer n1'
+    system_destroy 1
+    writes_continue
+    eventually refused $APP '^FAIL +n1 ' 'raftkv doctor --token-file private/management.token'
+}
+
+first_machine_is_replaced() {
+    local commands
+    systems_create 1
+    on $APP 'tar -c private | ssh 10.0.0.1 sudo tar -C /etc/raftkv -x --no-same-owner'
+    commands=$(manual_commands 3)
+    on 1 "$commands"
+    voters_are 'n1 n2 n3 n4 n5'
+    says '^1$' on 1 'sudo raftkv acl token list | grep -c "Scheduled backups"'
+    backup_timer_saves_the_data
+    writes_continue
+}
+
+certificate_is_renewed_without_a_restart() {
+    local before
+    before=$(node_pid 5)
+    eventually refused 1 '^WARN +n5 has a certificate that expires soon' 'sudo raftkv doctor'
+    on 1 'sudo raftkv cluster invite n5=10.0.0.5 | ssh 10.0.0.5 sudo raftkv cluster join'
+    cluster_is_healthy
+    test "$(node_pid 5)" = "$before"
+    writes_continue
+}
+
+restarted_systems_return_to_the_cluster() {
+    for n in 1 5; do
+        system_restart $n
+        eventually on $n "raftkv status --check --addr 10.0.0.$n"
+        writes_continue
+    done
+    on 1 'systemctl is-active raftkv-backup.timer'
+    cluster_is_healthy
+}
+
+no_acknowledged_write_is_lost() {
+    on $APP 'sudo systemctl stop writer'
+    for n in 1 2 3 4 5; do
+        eventually member_has_acknowledged_writes $n
+    done
+}
+
+restarted_machine_for_programs_runs_only_its_app() {
+    system_restart $APP
+    eventually on $APP 'curl --silent --fail http://10.0.0.20:8080/healthz'
+    eventually says '^Healthy: +1 of 1' on 1 'sudo raftkv app status shop/prod'
+    not on $APP 'systemctl is-active raftkvd'
+    # This comes last, because an instance whose program has exited stays critical for a minute.
+    says '^20$' on $APP 'sudo raftkv app run shop/prod --port 0 --no-restart -- printenv POOL'
+}
+
+node_with_a_key_is_refused_and_its_data_can_be_kept() {
+    local before advice='raftkv snapshot save FILE.*stop the node, move.*raftkv snapshot restore FILE --keep-tokens'
+    systems_create $SINGLE
+    on $SINGLE 'raftkv kv put mine precious'
+    before=$(node_pid $SINGLE)
+    refused 1 "$advice" 'sudo raftkv cluster invite n6=10.0.0.30 | ssh 10.0.0.30 sudo raftkv cluster join'
+    voters_are 'n1 n2 n3 n4 n5'
+    refused $SINGLE "$advice" 'sudo raftkv cluster init own=10.0.0.30'
+    test "$(node_pid $SINGLE)" = "$before"
+    says '^raftkv.conf$' on $SINGLE 'ls -A /etc/raftkv | xargs'
+    on $SINGLE 'raftkv snapshot save old.rkb
+        sudo systemctl stop raftkvd
+        sudo sh -c "mkdir /srv/old && mv /var/lib/raftkv/* /srv/old"
+        sudo raftkv cluster init own=10.0.0.30
+        sudo raftkv snapshot restore old.rkb --keep-tokens'
+    says '^precious$' on $SINGLE 'sudo raftkv kv get mine'
+    on $SINGLE 'sudo systemctl start raftkv-backup.service'
+}
+
+journals_print() {
+    local system
+    for system in "$SYSTEMS"/*/; do
+        on "$(basename "$system")" 'sudo journalctl --unit="raftkv*" --unit=shop --unit=writer --lines=10' ||
+            tail "$system/console"
+    done 2>&1 | cut -c 1-300 | sed 's/^/    /'
+}
+
+steps=(
+    systems_boot_and_install_the_package
+    three_commands_give_a_healthy_cluster
+    unused_nodes_are_set_aside_and_secrets_are_private
+    backup_timer_saves_the_data
+    machine_for_programs_runs_an_app
+    writes_begin
+    dns_flag_serves_the_app
+    cluster_grows_to_five
+    first_machine_is_lost_while_it_leads
+    first_machine_is_replaced
+    certificate_is_renewed_without_a_restart
+    restarted_systems_return_to_the_cluster
+    no_acknowledged_write_is_lost
+    restarted_machine_for_programs_runs_only_its_app
+    node_with_a_key_is_refused_and_its_data_can_be_kept
+)
+for name in "${steps[@]}"; do
+    step "$name"
+    grep -q "^ok $name," "$RESULTS" || { journals_print; break; }
+done
