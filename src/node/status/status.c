@@ -86,7 +86,6 @@ static void copy_peer(const struct peer *peer, struct node_view_member *ret)
     ret->round_trip_ms = peer->clock.round_trip_ms;
     ret->clock_offset_ms = peer->clock.offset_ms;
     ret->findings_summary = peer->findings;
-    memcpy(ret->failure, peer->failure, sizeof(ret->failure));
     if (peer->stable_since_ms != 0) {
         ret->stable_since_ms = peer->stable_since_ms;
     }
@@ -128,6 +127,10 @@ static void copy_member(const struct node_status *status, const struct member *m
     }
     if (peer != NULL) {
         copy_peer(peer, ret);
+    }
+    /* Only a leader keeps sending requests, so another node's record may be long out of date. */
+    if (peer != NULL && context_is_leader(context)) {
+        memcpy(ret->failure, peer->failure, sizeof(ret->failure));
     }
     if (member->id != context->id &&
         raft_peer_view(context->raft, member->id, &progress) == RK_OK && progress.contact_ms != 0) {
