@@ -58,6 +58,19 @@ export const worstFirst = (a, b) => severityOf(b.tone) - severityOf(a.tone);
 /** @param {unknown} applies @param {Tone} tone @param {string} text @param {string} [href] @returns {Problem[]} */
 const problem = (applies, tone, text, href) => (applies ? [{ tone, text, href }] : []);
 
+/**
+ * The problems that a token without operator:read can see, because the status of a node needs no permission.
+ * @param {NodeStatus} node
+ */
+export function nodeProblems(node) {
+  return [
+    ...problem(!node.alive, 'bad', `${node.node} is stalled: ${node.not_alive_reason}.`),
+    ...problem(!node.ready, 'bad', `${node.node} is not ready: ${node.not_ready_reason}.`),
+    ...problem(node.disk_nearly_full, 'bad', `${node.node} has a disk that is nearly full.`),
+    ...problem(node.max_state_size > 0 && node.state_size >= node.max_state_size, 'bad', 'The data has reached max-state-size.'),
+  ];
+}
+
 /** @param {Check} check */
 export const isMaintenance = (check) => /^_(service|node)_maintenance(:|$)/.test(check.CheckID);
 

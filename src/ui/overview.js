@@ -7,7 +7,7 @@ import { CatalogPoller, URGENT_MS_PER_ITEM } from './catalog.js';
 import { Causes } from './causes.js';
 import { div, fill, h, heading, notice, span, state } from './dom.js';
 import { count, number, visible } from './format.js';
-import { checkProblems, healthOf, lagOf, LEADER_TIMEOUT_MS, readFindings, worstFirst } from './health.js';
+import { checkProblems, healthOf, lagOf, LEADER_TIMEOUT_MS, nodeProblems, readFindings, worstFirst } from './health.js';
 import { readInstances } from './instances.js';
 import { listFolder } from './kv.js';
 import { appProblems, serviceProblems } from './problems.js';
@@ -82,7 +82,7 @@ export class Overview {
   /** @param {NodeStatus} node @param {boolean} changed */
   async refresh(node, changed) {
     const [{ members, leader, fault, isTeam = false }] = await Promise.all([readMembers(node), this.poller.refresh(node, changed)]);
-    const report = isTeam ? { findings: [], problems: [], leader: null } : await readFindings(node);
+    const report = isTeam ? { findings: [], problems: nodeProblems(node), leader: null } : await readFindings(node);
     const problems = [...report.problems, ...this.catalogProblems];
     fill(this.problems, ...problems.sort(worstFirst).map(problemLine), fault && notice('warn', fault), !problems.length && !fault && !this.causes.cards.size &&
       (isTeam ? notice('plain', 'Nothing that your token can see is failing.') : notice('good', 'All members are healthy, and no check is failing.')));

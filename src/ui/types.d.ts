@@ -3,7 +3,8 @@
 interface NodeStatus {
   node: string; datacenter: string; version: string; role: string; term: number;
   leader: string; commit_index: number; last_applied: number;
-  ready: boolean; not_ready_reason: string;
+  ready: boolean; not_ready_reason: string; alive: boolean; not_alive_reason: string;
+  disk_nearly_full: boolean; state_size: number; max_state_size: number;
 }
 
 interface Finding { kind: string; severity: string; member: string; subject: string; problem: string; evidence: string }

@@ -16,6 +16,16 @@ exports['a member without a key and a lost key file are reported'] = async ({ pa
   await Promise.all([plain.kill(), encrypted.kill()]);
 };
 
+exports['a token without operator:read sees that the node is not ready'] = async ({ page }) => {
+  const [here, other] = await startCluster(2, ['--acl', 'on']);
+  here.headers['X-Consul-Token'] = (await here.put('acl/bootstrap?insecure-peers')).SecretID;
+  await page.openWithToken(here, 'overview', (await here.put('acl/token', {})).SecretID);
+  await page.sees('.problems', 'Nothing that your token can see is failing');
+  await other.kill();
+  await page.sees('.problems .bad', `${here.name} is not ready`);
+  await here.kill();
+};
+
 exports['a follower shows the problem of another follower'] = async ({ page, members, node }) => {
   const { leader } = await node.get('status/node');
   const [here, other] = members.filter(({ name }) => name !== leader);
