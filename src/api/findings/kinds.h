@@ -41,7 +41,7 @@
     X(PLAINTEXT, "plaintext", CRITICAL, MEMBER, "stores in plaintext what other members encrypt", \
       "Restart it with their encryption-key-file and encryption-mode.") \
     X(UNREACHABLE, "unreachable", CRITICAL, MEMBER, "does not answer the leader", \
-      "Start the node, or repair the network to it.") \
+      "Start the node, or repair the network to it. If it exits, keep its data directory and read its log.") \
     X(CATCHING_UP, "catching-up", WARNING, MEMBER, "is catching up", \
       "Wait. If `raftkv member list` shows no progress, check its disk and its network.") \
     X(SLOW_LINK, "slow-link", WARNING, MEMBER, "has a slow link to the leader", "") \
@@ -49,8 +49,8 @@
       "Synchronize the members' clocks, for example with `timedatectl set-ntp true`.") \
     X(NO_TOLERANCE, "no-tolerance", WARNING, CLUSTER, "If one more voter fails, the cluster stops", "") \
     X(NO_LEADER, "no-leader", CRITICAL, CLUSTER, "There is no leader, so nothing can be written", \
-      "Start a majority of the voters, and repair the network between them. If they are lost for good, run " \
-      "`raftkv snapshot save last.rkb --stale` and see \"Disaster recovery\" in the manual.") \
+      "Start a majority of the voters with their data, and repair the network between them. If they are lost for " \
+      "good, do not empty any data directory, and see \"Disaster recovery\" in the manual.") \
     X(STATE_FULL, "state-full", CRITICAL, CLUSTER, "The data has reached max-state-size", \
       "Restart the voters with a higher max-state-size.") \
     X(STATE_FILLING, "state-filling", WARNING, CLUSTER, "The data is close to max-state-size", \
@@ -74,7 +74,9 @@
     X(NO_BACKUP, "no-backup", WARNING, CLUSTER, "There is no recent backup", "") \
     X(HEAVY_CLIENT, "heavy-client", NOTICE, MEMBER, "has a heavy client", \
       "If it polls, make it use blocking queries or `raftkv watch`. max-requests-per-client limits its rate.") \
-    X(UNCHECKED, "unchecked", UNKNOWN, MEMBER, "was not fully checked", "")
+    X(UNCHECKED, "unchecked", UNKNOWN, MEMBER, "was not fully checked", "") \
+    X(STRANGER, "stranger", CRITICAL, CLUSTER, "Nodes that clients use do not share their data", \
+      "Keep all data directories, and see \"Cloned machines\" and \"An empty cluster has formed\" in the manual.")
 /* clang-format on */
 
 #endif

@@ -81,7 +81,7 @@ static void add_unreachable(const struct node_view_member *member, struct findin
 
     if (member->is_seen) {
         FINDING_SET(finding.quorum_remedy,
-                    "If its data is lost, start it with an empty data directory and run `raftkv "
+                    "If its data is lost, start it with a new data directory and run `raftkv "
                     "member replace %s %s %s`.",
                     member->name, member->name, member->peer_address);
     } else {

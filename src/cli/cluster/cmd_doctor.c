@@ -71,6 +71,35 @@ static void remedy_settle(struct finding *finding, bool has_quorum)
     }
 }
 
+/* A member whose key file is lost holds the key only in memory, so a restart would make its data unreadable. */
+static void restarts_defer(struct findings *findings)
+{
+    char advice[FINDING_TEXT_SIZE];
+
+    for (uint32_t i = 0; i < findings->count; i++) {
+        struct finding *it = &findings->items[i];
+        const bool stops_nodes = strcasestr(it->remedy, "restart") != NULL ||
+                                 strstr(it->remedy, "stop all nodes") != NULL;
+        if (stops_nodes) {
+            FINDING_SET(advice, "%s", it->remedy);
+            FINDING_SET(it->remedy, "First restore the missing key files. %.470s", advice);
+        }
+    }
+}
+
+static void remedies_settle(struct findings *findings, bool has_quorum)
+{
+    for (uint32_t i = 0; i < findings->count; i++) {
+        remedy_settle(&findings->items[i], has_quorum);
+    }
+    for (uint32_t i = 0; i < findings->count; i++) {
+        if (finding_is(&findings->items[i], FINDING_KEY_MISSING)) {
+            restarts_defer(findings);
+            break;
+        }
+    }
+}
+
 static struct verdict verdict_of(const struct survey *survey, const struct findings *findings)
 {
     struct verdict verdict = {.is_complete = true};
@@ -175,8 +204,6 @@ enum cli_exit cmd_doctor(struct cli *cli, const struct args *args)
     (void)overview_take(&survey, client_no_interrupts, &overview);
     policies_check(cli, &survey, &overview.findings);
     overview_sort(&overview);
-    for (uint32_t i = 0; i < overview.findings.count; i++) {
-        remedy_settle(&overview.findings.items[i], overview.has_quorum);
-    }
+    remedies_settle(&overview.findings, overview.has_quorum);
     return report(cli, args, &survey, &overview);
 }

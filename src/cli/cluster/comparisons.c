@@ -69,6 +69,10 @@ static void setting_compare(const struct survey *survey, const struct reports *r
     FINDING_SET(finding.remedy,
                 "Give every member the same %s, and restart the changed ones, one at a time.",
                 name);
+    if (strcmp(name, "election-timeout") == 0) { /* a node rejects peers with another value */
+        FINDING_SET(finding.remedy,
+                    "Restart the members that differ with the value of the majority.");
+    }
     values_compare(survey, values, finding, findings);
 }
 
@@ -81,7 +85,7 @@ static uint64_t age_s(const struct member_report *report, uint64_t time_s)
 }
 
 /* A member forgets its backups when it restarts. The shortest uptime is thus the period about which all are certain. */
-static void backup_check(const struct survey *survey, const struct reports *reports,
+static void backup_check(const struct survey *survey, const struct reports *reports, uint64_t now_s,
                          struct findings *findings)
 {
     uint64_t backup_age_s = UINT64_MAX;
@@ -118,8 +122,10 @@ static void backup_check(const struct survey *survey, const struct reports *repo
         finding.severity = FINDING_UNKNOWN;
         FINDING_SET(finding.problem, "No recent backup is known");
     }
+    /* The name is new, so that a backup of an empty cluster cannot replace the last good one. */
     FINDING_SET(finding.quorum_remedy,
-                "Run `raftkv snapshot save backup.rkb`, and schedule daily backups.");
+                "Run `raftkv snapshot save backup-%llu.rkb`, and schedule daily backups.",
+                (unsigned long long)now_s);
     findings_add(findings, finding);
 }
 
@@ -139,14 +145,14 @@ static void dns_check(const char *name, const struct member_report *report,
     }
 }
 
-void comparisons_check(const struct survey *survey, const struct reports *reports,
+void comparisons_check(const struct survey *survey, const struct reports *reports, uint64_t now_s,
                        struct findings *findings)
 {
     versions_compare(survey, findings);
     for (size_t i = 0; i < sizeof(shared_settings) / sizeof(shared_settings[0]); i++) {
         setting_compare(survey, reports, shared_settings[i], findings);
     }
-    backup_check(survey, reports, findings);
+    backup_check(survey, reports, now_s, findings);
     for (uint32_t i = 0; i < survey->rows_count; i++) {
         dns_check(survey->rows[i].name, &reports->members[i], findings);
     }

@@ -8,7 +8,7 @@
 #include "api/findings/findings.h"
 #include "cli/cluster/reports.h"
 
-void comparisons_check(const struct survey *survey, const struct reports *reports,
+void comparisons_check(const struct survey *survey, const struct reports *reports, uint64_t now_s,
                        struct findings *findings);
 
 #endif

@@ -4,9 +4,11 @@
 #include <jansson.h>
 #include <string.h>
 
+#include "api/findings/findings.h"
 #include "base/clock.h"
 #include "base/net/http_status.h"
 #include "cli/cluster/backup_disk.h"
+#include "cli/reply.h"
 
 enum { FORMAT = 1, TIMEOUT_MS = 5000, INDENT = 2 };
 
@@ -182,6 +184,23 @@ static void part_collect(struct bundle *bundle, const struct part *part)
     }
 }
 
+/* These findings quote the description of a token and the ID of a check, which are free text. */
+static void findings_redact(const json_t *report)
+{
+    const json_t *findings = json_object_get(report, "findings");
+    struct finding taken;
+
+    for (size_t i = 0; i < json_array_size(findings); i++) {
+        json_t *finding = json_array_get(findings, i);
+        reply_take_text(finding, "kind", taken.kind, sizeof(taken.kind));
+        if (finding_is(&taken, FINDING_HEAVY_CLIENT) ||
+            finding_is(&taken, FINDING_CHECKS_FAILING)) {
+            (void)json_object_set_new(finding, "subject", json_string(""));
+            (void)json_object_set_new(finding, "evidence", json_string("(omitted)"));
+        }
+    }
+}
+
 static json_t *bundle_collect(struct bundle *bundle, const char *findings_text)
 {
     json_t *findings = json_loads(findings_text, JSON_ALLOW_NUL, NULL);
@@ -189,6 +208,7 @@ static json_t *bundle_collect(struct bundle *bundle, const char *findings_text)
     if (findings == NULL) {
         missing_add(bundle, "", "findings", "they are not valid JSON");
     }
+    findings_redact(findings);
     if (!survey_is_complete(bundle->cli, bundle->survey)) {
         missing_add(bundle, "", "members", SURVEY_INCOMPLETE);
     }

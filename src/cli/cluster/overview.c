@@ -193,13 +193,42 @@ static bool is_outsider(const json_t *status)
     return rk_bytes_equal_text(role, "waiting") || rk_bytes_equal_text(role, "removed");
 }
 
+/* Without a leader, a member can send a backup only until it restarts. The file gets a new name, because `snapshot save`
+ * replaces an existing one. */
+static void add_no_leader(const struct survey *survey, uint64_t now_s, struct finding finding,
+                          struct findings *findings)
+{
+    const struct survey_row *best = NULL;
+    const size_t used = strlen(finding.remedy);
+    char url[SURVEY_URL_SIZE];
+
+    for (uint32_t i = 0; i < survey->rows_count; i++) {
+        const struct survey_row *row = &survey->rows[i];
+        if (row->why[0] == '\0' && row->differs_at == 0 &&
+            row->applied_index > (best != NULL ? best->applied_index : 0)) {
+            best = row;
+        }
+    }
+    if (best != NULL) {
+        survey_row_url(best, "", url);
+        (void)snprintf(finding.remedy + used, sizeof(finding.remedy) - used,
+                       " %s has data: before you restart it, run `raftkv snapshot save "
+                       "last-%llu.rkb --stale --addr %s`.",
+                       best->name, (unsigned long long)now_s, url);
+    }
+    findings_add(findings, finding);
+}
+
 static void cluster_check(const struct survey *survey, const struct reports *reports,
-                          struct overview *overview)
+                          uint64_t now_s, struct overview *overview)
 {
     struct findings *findings = &overview->findings;
     const bool has_members = survey_has_members(survey);
     const bool has_leader = overview->leader[0] != '\0';
 
+    if (survey->stranger[0] != '\0') {
+        findings_add(findings, finding_of(FINDING_STRANGER, "", "%s", survey->stranger));
+    }
     if (survey->denial != NULL) {
         add_unchecked(findings, "members", SURVEY_DENIED, survey->denial);
     } else if (!has_members) {
@@ -208,15 +237,19 @@ static void cluster_check(const struct survey *survey, const struct reports *rep
     if (reports->status == NULL) {
         add_unchecked(findings, "leader", "no node says who leads", "");
     } else if (!has_leader && !is_outsider(reports->status)) {
-        findings_add(findings, finding_of(FINDING_NO_LEADER, "", "no node that answers knows one"));
+        add_no_leader(survey, now_s,
+                      finding_of(FINDING_NO_LEADER, "", "no node that answers knows one"),
+                      findings);
     } else if (has_members && reports->leader_members == NULL &&
                reply_is_true(reports->status, "ready") &&
                rk_bytes_equal_text(reply_bytes(reports->status, "role"), "leader")) {
         add_unchecked(findings, "leader", "the leader did not list the members in time", "");
         overview->has_quorum = true;
     } else if (has_leader && has_members && reports->leader_members == NULL) {
-        findings_add(findings, finding_of(FINDING_NO_LEADER, "", "the leader %s does not answer",
-                                          overview->leader));
+        add_no_leader(
+            survey, now_s,
+            finding_of(FINDING_NO_LEADER, "", "the leader %s does not answer", overview->leader),
+            findings);
     } else {
         overview->has_quorum = has_leader;
     }
@@ -313,9 +346,9 @@ void overview_assess(const struct survey *survey, const struct reports *reports,
             silence_check(&survey->rows[i], reports, findings);
         }
     }
-    cluster_check(survey, reports, ret);
+    cluster_check(survey, reports, now_s, ret);
     checks_aggregate(reports, findings);
-    comparisons_check(survey, reports, findings);
+    comparisons_check(survey, reports, now_s, findings);
     heavy_clients_rank(survey, reports, &ret->clients, findings);
     overview_sort(ret);
 }
@@ -351,5 +384,5 @@ const char *overview_health(const struct overview *overview, const struct survey
             return finding->kind;
         }
     }
-    return "healthy";
+    return row->id != 0 ? "healthy" : "unchecked"; /* without the member list */
 }

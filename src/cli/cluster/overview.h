@@ -39,7 +39,7 @@ void overview_sort(struct overview *overview);
 /* Returns "FAIL", "WARN" or "NOTE". */
 const char *overview_label(const struct finding *finding);
 
-/* Returns the kind of the member's most severe problem, or "healthy". */
+/* Returns the kind of the member's most severe problem, or else "healthy" or "unchecked". */
 const char *overview_health(const struct overview *overview, const struct survey_row *row);
 
 #endif

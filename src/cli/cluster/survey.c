@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/equal.h"
 #include "base/net/http_status.h"
 #include "base/text/rfc3339.h"
 #include "cli/call.h"
@@ -118,11 +119,19 @@ static void encryption_take(struct survey_encryption *ret, const json_t *encrypt
     }
 }
 
+/* The ID of a cluster that is still forming may change. */
+static void cluster_id_take(const json_t *status, char *ret, size_t size)
+{
+    reply_take_text(reply_take_number(status, "commit_index") > 0 ? status : NULL, "cluster_id",
+                    ret, size);
+}
+
 static void facts_take(struct survey_row *row, const json_t *status)
 {
     row->why[0] = '\0';
     reply_take_text(status, "role", row->role, sizeof(row->role));
     reply_take_text(status, "version", row->version, sizeof(row->version));
+    cluster_id_take(status, row->cluster_id, sizeof(row->cluster_id));
     row->term = reply_take_number(status, "term");
     row->commit_index = reply_take_number(status, "commit_index");
     row->applied_index = reply_take_number(status, "last_applied");
@@ -194,6 +203,28 @@ void survey_row_url(const struct survey_row *row, const char *path, char ret[SUR
     }
 }
 
+/* A clone has no row, because the member list leads to the original. Nor does a node of another cluster, such as a member
+ * that is left over after an emptied one has founded a new cluster. */
+static void stranger_take(struct survey *survey, const char *name, const json_t *status)
+{
+    char cluster_id[sizeof(survey->rows[0].cluster_id)];
+
+    if (rk_bytes_equal_text(reply_bytes(status, "role"), "copy")) {
+        (void)snprintf(survey->stranger, sizeof(survey->stranger),
+                       "a node in --addr is a copy of %s, and rejects all requests", name);
+    }
+    cluster_id_take(status, cluster_id, sizeof(cluster_id));
+    for (uint32_t i = 0; i < survey->rows_count && cluster_id[0] != '\0'; i++) {
+        const struct survey_row *row = &survey->rows[i];
+        if (row->why[0] == '\0' && row->cluster_id[0] != '\0' &&
+            strcmp(row->cluster_id, cluster_id) != 0) {
+            (void)snprintf(survey->stranger, sizeof(survey->stranger),
+                           "%s in --addr belongs to the cluster %s, but %s belongs to %s", name,
+                           cluster_id, row->name, row->cluster_id);
+        }
+    }
+}
+
 /* Notes which member responded at the --addr URL `route`, and fills its row if it responded only there. */
 static void route_take(struct survey *survey, const char *route,
                        const struct client_response *response)
@@ -203,6 +234,7 @@ static void route_take(struct survey *survey, const char *route,
     char name[RK_NODE_NAME_SIZE_MAX + 1];
 
     reply_take_text(status, "node", name, sizeof(name));
+    stranger_take(survey, name, status);
     for (uint32_t i = 0; i < survey->rows_count && id != 0; i++) {
         struct survey_row *row = &survey->rows[i];
         if (row->id != id || strcmp(row->name, name) != 0) {
@@ -240,6 +272,7 @@ static void nodes_ask(const struct nodes *chosen, struct survey *survey, const i
         }
     }
     survey->leader[0] = '\0';
+    survey->stranger[0] = '\0';
     survey->taken_ms = rk_monotonic_ms();
     client_fetch(wanted, count, survey->timeout_ms, interrupts, responses);
     for (uint32_t i = 0; i < count; i++) {
@@ -254,10 +287,14 @@ static void nodes_ask(const struct nodes *chosen, struct survey *survey, const i
     lags_compute(survey);
 }
 
-/* Ranks leaders by term, because a deposed leader may still report itself as the leader. */
+/* Ranks leaders by term, because a deposed leader may still report itself as the leader. A node that has
+ * never seen a term, such as an emptied member, knows least. */
 static uint64_t rank(const struct survey_row *row)
 {
-    return strcmp(row->role, "leader") == 0 ? row->term + 2 : row->not_ready[0] == '\0';
+    if (strcmp(row->role, "leader") == 0) {
+        return row->term + 3;
+    }
+    return row->not_ready[0] == '\0' ? 2 : row->term > 0 && strcmp(row->role, "waiting") != 0;
 }
 
 void survey_url(const struct survey *survey, const char *path, char ret[SURVEY_URL_SIZE])

@@ -69,6 +69,7 @@ struct survey_row {
     char listed_encryption[16]; /* "on", "off" or "key-missing" according to the leader, or "" */
     char why[256];              /* why the query failed; if "", the fields below are valid */
     char version[32];
+    char cluster_id[40]; /* "" until it has committed an entry */
     uint64_t term;
     uint64_t commit_index;
     uint64_t applied_index;
@@ -91,10 +92,11 @@ struct survey {
     struct survey_row rows[SURVEY_ROWS_MAX]; /* sorted by name */
     uint32_t rows_count;
     char leader[RK_NODE_NAME_SIZE_MAX + 1]; /* as reported by a member reached via --addr, or "" */
-    uint64_t taken_ms;                      /* monotonic time of the survey */
-    uint32_t timeout_ms;                    /* for each round of requests */
-    const char *denial; /* static advice if listing the members was denied, else NULL */
-    bool was_encrypted; /* set by a caller that saw a member encrypt before a membership change */
+    char stranger[512];  /* why a node in --addr is not part of this cluster, or "" */
+    uint64_t taken_ms;   /* monotonic time of the survey */
+    uint32_t timeout_ms; /* for each round of requests */
+    const char *denial;  /* static advice if listing the members was denied, else NULL */
+    bool was_encrypted;  /* set by a caller that saw a member encrypt before a membership change */
 };
 
 /* Takes the first survey. If no node responds, prints an error and returns CLI_REFUSED. */

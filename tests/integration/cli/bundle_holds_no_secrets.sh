@@ -69,8 +69,9 @@ holds 'all(.members[]; .settings["node-id"] == .name and
 holds '.members[0].settings | [.["max-txn-ops", "log-level", "peer-tls", "dns-token", "dns-token-file", "encryption-mode"]] ==
     ["77", "debug", "require", "(set)", "", "encrypt"]'
 holds 'any(.members[0].log.lines[]; test("event=query_denied name=.omitted. permission=service:read"))'
-# Only the findings may name services, apps and tokens.
+# Only the findings may name apps, and nothing may name a service, a check or a token.
 holds '.members | tostring | test("LABEL") | not'
+holds 'any(.findings.findings[]; .kind == "checks-failing") and (tostring | test("LABEL-(service|token)") | not)'
 
 RAFTKV_TOKEN=${ID}1 bundle 13
 holds '.members[0].status.node == "n1" and any(.missing[]; .part == "members") and

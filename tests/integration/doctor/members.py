@@ -1,4 +1,5 @@
 """Faults of the members of a cluster of three. The peer port of n3 is behind a proxy."""
+import gzip
 import shutil
 import signal
 import subprocess
@@ -47,7 +48,8 @@ class Trio(Patient):
 def test_open_ports_on_loopback_are_only_noted(cluster):
     cluster.settle()
     cluster.finds("no-client-tls", "notice", "n2")
-    check(cluster.must("doctor").endswith("\nThe cluster is healthy.\n"), "the last line")
+    wait_for("the verdict", lambda: cluster.write() or cluster.run("doctor").stdout.endswith(
+        "\nThe cluster is healthy.\n"), every_s=0.3)
 
 
 def test_slow_disk_is_known_to_every_member(cluster):
@@ -139,6 +141,30 @@ def test_member_without_its_data_says_why_and_is_replaced(cluster):
     cluster.all_commands_show(cluster.finds("not-ready", "critical", "n2", "another data directory"))
     check("no-leader" not in kinds(cluster.examine(RAFTKV_ADDR=n2.client)), "n2 cannot know the leader")
     cluster.follow(cluster.finds("unreachable", "critical", "n2", "it refuses"), "member replace")
+    cluster.is_healthy()
+
+
+def test_survivor_among_emptied_members_is_named_and_backed_up(cluster):
+    n1, n2, n3 = cluster.settle()
+    cluster.must("kv put precious 1")
+    wait_for("n3 to apply it", lambda: n3.request("GET", "/v1/kv/precious").status == 200)
+    n2.stop()
+    n1.stop()
+    shutil.move(n1.data_dir, "aside")
+    n1.start()
+    cluster.finds("not-ready", "critical", "n1")
+    finding = cluster.finds("no-leader", "critical", evidence="no node that answers knows one")
+    check("do not empty any" in finding["remedy"] and "n3 has data" in finding["remedy"], finding)
+    earlier = set(Path().glob("last-*.rkb"))
+    cluster.follow(finding, "snapshot save")
+    [backup] = set(Path().glob("last-*.rkb")) - earlier
+    check(b"precious" in gzip.decompress(backup.read_bytes()), "the backup lacks the survivor's data")
+    n1.stop()
+    shutil.rmtree(n1.data_dir)
+    shutil.move("aside", n1.data_dir)
+    n1.start()
+    n2.start()
+    cluster.wait_until_ready()
     cluster.is_healthy()
 
 

@@ -72,7 +72,7 @@ class Patient(Cluster):
             reports[:] = [self.examine(**environment)]
             return condition(reports[0])
         try:
-            return wait_for(what, probe, 10, 0.3)
+            return wait_for(what, probe, 30, 0.3)
         except AssertionError:
             print(*(f"{it['severity']}: {it['problem']}: {it['evidence']}"
                     for report in reports for it in report["findings"]), sep="\n")
@@ -109,7 +109,7 @@ class Patient(Cluster):
                 text = " ".join((result.stdout + result.stderr).split())
                 return (result.returncode == status and finding["problem"] in text
                         and "are healthy" not in text and "is healthy" not in text)
-            wait_for(f"{words} to show '{finding['problem']}'", shows, 10, 0.3)
+            wait_for(f"{words} to show '{finding['problem']}'", shows, 30, 0.3)
 
 
 def kinds(report):

@@ -8,6 +8,7 @@ from pathlib import Path
 
 from harness.cases import cases_in, check, run_cases, same
 from harness.processes import HOST, free_port
+from harness.waiting import wait_for
 from patient import Patient, kinds
 
 MARKER = "hidden-app-marker"
@@ -51,6 +52,10 @@ def test_key_files(cluster):
     cluster.finds("key-readable", "critical", "n2")
     finding = cluster.finds("key-missing", "critical", "n3")
     cluster.all_commands_show(finding)
+    cluster.restart(cluster.nodes[0], "--max-txn-ops", "7")
+    remedy = cluster.finds("settings-differ", "warning")["remedy"]
+    check(remedy.startswith("First restore the missing key files."), remedy)
+    cluster.restart(cluster.nodes[0])
     os.chmod("n2.keys", 0o640)
     os.rename("moved.keys", "n3.keys")
     cluster.is_healthy()
@@ -116,6 +121,21 @@ def test_bundle_has_the_findings(cluster):
     os.chmod("n1.keys", 0o600)
     cluster.is_healthy()
     same(cluster.run("doctor --bundle missing/bundle.json").returncode, 1)
+
+
+def test_bundle_omits_the_token_of_a_heavy_client(cluster):
+    cluster.must("kv put big -", "x" * 500000)
+    reader = cluster.token(MARKER, 'key "big" { policy = "read" }')
+
+    def bundle_with_the_finding():
+        for _ in range(10):
+            cluster.run("kv get big", RAFTKV_TOKEN=reader)
+        output = cluster.run("doctor --bundle bundle.json").stdout
+        return f"(token: {MARKER})" in output and Path("bundle.json").read_text()
+    bundle = wait_for("a heavy client", bundle_with_the_finding)
+    check("heavy-client" in bundle and MARKER not in bundle, "the bundle has the token's description")
+    nothing = cluster.token("no-operator", 'key "a" { policy = "read" }')
+    check("healthy" not in cluster.run("top", RAFTKV_TOKEN=nothing).stdout, "top has checked no member")
 
 
 def test_survivor_that_cannot_verify_tokens_still_says_why(cluster):

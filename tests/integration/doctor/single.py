@@ -1,13 +1,16 @@
 """Findings that need only one node."""
 import json
+import re
+import shutil
 import socket
 import subprocess
 import time
 import unittest
 
 from harness.cases import cases_in, check, run_cases, same
+from harness.cluster import Node
 from harness.waiting import wait_for
-from patient import Patient, kinds, needs_shim
+from patient import RAFTKVD, Patient, kinds, needs_shim
 
 HOUR_US = 3600 * 1000000
 
@@ -81,12 +84,30 @@ def test_open_ports_and_missing_acls():
         cluster.lacks("certificate-expired")
 
 
+def test_clone_or_another_cluster_in_addr():
+    with Patient(1) as cluster, Patient(1) as other:
+        node = cluster.nodes[0]
+        both = f"{node.client},{other.nodes[0].client}"
+        cluster.finds("stranger", "critical", evidence="belongs to the cluster", RAFTKV_ADDR=both)
+
+        clone = Node(RAFTKVD, f"{cluster.directory}/clone")
+        clone.flags = ["--initial-cluster", cluster.initial, "--peer-advertise", node.peer]
+        node.stop()
+        shutil.copytree(node.data_dir, clone.data_dir)
+        cluster.restart(node)
+        with clone:
+            cluster.finds("stranger", "critical", evidence="copy of n1", RAFTKV_ADDR=clone.client)
+        cluster.is_healthy()
+
+
 def test_backups_age_and_are_forgotten_by_a_restart():
     needs_shim()
     with Patient(1) as cluster:
         node = cluster.nodes[0]
         advance(node, 27 * HOUR_US)
-        cluster.follow(cluster.finds("no-backup", "warning", evidence="27 hours"), "snapshot save")
+        finding = cluster.finds("no-backup", "warning", evidence="27 hours")
+        check(re.search(r"save backup-\d+\.rkb", finding["remedy"]), "it could replace an earlier backup")
+        cluster.follow(finding, "snapshot save")
         advance(node, 25 * HOUR_US)
         cluster.is_healthy()
         advance(node, 5 * HOUR_US)
