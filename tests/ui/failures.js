@@ -16,13 +16,18 @@ exports['a member without a key and a lost key file are reported'] = async ({ pa
   await Promise.all([plain.kill(), encrypted.kill()]);
 };
 
-exports['a token without operator:read sees that the node is not ready'] = async ({ page }) => {
-  const [here, other] = await startCluster(2, ['--acl', 'on']);
+exports['a token without operator:read sees that the data has reached its limit'] = async ({ page }) => {
+  const [here] = await startCluster(1, ['--acl', 'on', '--max-state-size', '16MiB']);
   here.headers['X-Consul-Token'] = (await here.put('acl/bootstrap?insecure-peers')).SecretID;
   await page.openWithToken(here, 'overview', (await here.put('acl/token', {})).SecretID);
   await page.sees('.problems', 'Nothing that your token can see is failing');
-  await other.kill();
-  await page.sees('.problems .bad', `${here.name} is not ready`);
+  let key = 0;
+  for (const size of [500000, 50000, 5000, 500, 0]) {
+    while ((await here.fetch(`/v1/kv/big/${key}`, { method: 'PUT', body: 'x'.repeat(size) })).ok) {
+      key += 1;
+    }
+  }
+  await page.sees('.problems .bad', 'The data has reached max-state-size');
   await here.kill();
 };
 
