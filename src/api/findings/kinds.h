@@ -76,7 +76,9 @@
       "If it polls, make it use blocking queries or `raftkv watch`. max-requests-per-client limits its rate.") \
     X(UNCHECKED, "unchecked", UNKNOWN, MEMBER, "was not fully checked", "") \
     X(STRANGER, "stranger", CRITICAL, CLUSTER, "Nodes that clients use do not share their data", \
-      "Keep all data directories, and see \"Cloned machines\" and \"An empty cluster has formed\" in the manual.")
+      "Keep all data directories, and see \"Cloned machines\" and \"An empty cluster has formed\" in the manual.") \
+    X(KEYS_DIFFER, "keys-differ", WARNING, CLUSTER, "The members encrypt with different keys", \
+      "Append the newest key to every member's key file, keep the older ones, and run `raftkv reload --all`.")
 /* clang-format on */
 
 #endif

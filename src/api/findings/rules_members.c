@@ -79,14 +79,19 @@ static void add_unreachable(const struct node_view_member *member, struct findin
                                           member->is_seen ? "no response" : "it has never come up",
                                           member->peer_address, separator, member->failure);
 
-    if (member->is_seen) {
+    if (strstr(member->failure, "election-timeout differs") != NULL) {
+        FINDING_SET(finding.remedy, "Restart it with the election-timeout of the other members.");
+    } else if (member->is_seen) {
         FINDING_SET(finding.quorum_remedy,
-                    "If its data is lost, start it with a new data directory and run `raftkv "
-                    "member replace %s %s %s`.",
+                    "If its data is lost, invite it again, or start it with a new data-dir and run "
+                    "`raftkv member replace %s %s %s`.",
                     member->name, member->name, member->peer_address);
     } else {
-        FINDING_SET(finding.quorum_remedy,
-                    "If it was added by mistake, run `raftkv member remove %s`.", member->name);
+        FINDING_SET(
+            finding.quorum_remedy,
+            "If it may have data that the other members lack, see \"An empty cluster has formed\" "
+            "in the manual. If it was added by mistake, run `raftkv member remove %s`.",
+            member->name);
     }
     findings_add(findings, finding);
 }

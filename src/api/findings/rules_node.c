@@ -116,7 +116,9 @@ static void check_certificate(const struct node_view *node, uint64_t now_s,
                 "node, and %s.",
                 node->node_name, has_expired ? "send it SIGHUP" : "run `raftkv reload --all`");
     FINDING_SET(finding.quorum_remedy,
-                "In a cluster made by raftkv cluster init, invite and join it again instead.");
+                "In a cluster made by raftkv cluster init, run `raftkv cluster invite %s=ADDRESS | "
+                "ssh ADDRESS sudo raftkv cluster join` instead.",
+                node->node_name);
     findings_add(findings, finding);
 }
 

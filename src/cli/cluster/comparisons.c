@@ -53,6 +53,19 @@ static void versions_compare(const struct survey *survey, struct findings *findi
                    findings);
 }
 
+/* A member without a key has a finding of its own. */
+static void keys_compare(const struct survey *survey, struct findings *findings)
+{
+    char values[SURVEY_ROWS_MAX][VALUE_SIZE];
+
+    for (uint32_t i = 0; i < survey->rows_count; i++) {
+        const struct survey_row *row = &survey->rows[i];
+        FINDING_SET(values[i], "%s", row->why[0] == '\0' ? row->encryption.fingerprint : "");
+    }
+    values_compare(survey, values, finding_of(FINDING_KEYS_DIFFER, "", "the key's fingerprint is"),
+                   findings);
+}
+
 static void setting_compare(const struct survey *survey, const struct reports *reports,
                             const char *name, struct findings *findings)
 {
@@ -113,9 +126,10 @@ static void backup_check(const struct survey *survey, const struct reports *repo
         backup_age_s != UINT64_MAX
             ? finding_of(FINDING_NO_BACKUP, "", "the last known one was sent %s ago",
                          finding_duration(backup_age_s, time))
-            : finding_of(FINDING_NO_BACKUP, "",
-                         "no member has sent one since it started, the last of them %s ago",
-                         finding_duration(certain_s, time));
+            : finding_of(
+                  FINDING_NO_BACKUP, "",
+                  "members forget their backups when they restart, and the last restart was %s ago",
+                  finding_duration(certain_s, time));
     if (backup_age_s == UINT64_MAX && cluster_age_s <= BACKUP_AGE_MAX_S) {
         finding.severity = FINDING_NOTICE; /* the first scheduled backup is not due yet */
     } else if (certain_s <= BACKUP_AGE_MAX_S) {
@@ -149,6 +163,7 @@ void comparisons_check(const struct survey *survey, const struct reports *report
                        struct findings *findings)
 {
     versions_compare(survey, findings);
+    keys_compare(survey, findings);
     for (size_t i = 0; i < sizeof(shared_settings) / sizeof(shared_settings[0]); i++) {
         setting_compare(survey, reports, shared_settings[i], findings);
     }

@@ -4,6 +4,7 @@
 
 #include "base/min.h"
 #include "base/net/http_status.h"
+#include "cli/output.h"
 #include "cli/reply.h"
 
 enum { OWN_FINDINGS, OWN_METRICS, OWN_CLIENTS, OWN_SETTINGS, OWN_COUNT };
@@ -44,6 +45,13 @@ static void failure_take(struct member_report *report, const char *path,
     } else if (response->advice != NULL || response->status == 0) {
         (void)snprintf(why, size, "%s: %s", path,
                        response->advice != NULL ? response->advice : response->error);
+    } else if (response->status != HTTP_STATUS_OK) {
+        struct rk_buf text;
+        rk_buf_init(&text, size / 2);
+        output_append_safe(&text, rk_buf_bytes(&response->body));
+        (void)snprintf(why, size, "%s: %u %.*s", path, response->status, (int)text.size,
+                       text.size > 0 ? (const char *)text.data : "");
+        rk_buf_done(&text);
     } else {
         (void)snprintf(why, size, "%s gave an unusable response with status %u", path,
                        response->status);

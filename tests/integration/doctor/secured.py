@@ -61,6 +61,16 @@ def test_key_files(cluster):
     cluster.is_healthy()
 
 
+def test_unfinished_key_rotation(cluster):
+    cluster.must("encryption rotate n2.keys")
+    cluster.must("reload --all")
+    finding = cluster.finds("keys-differ", "warning")
+    for name in ("n1", "n3"):
+        shutil.copy("n2.keys", f"{name}.keys")
+    cluster.follow(finding, "reload")
+    cluster.is_healthy()
+
+
 def test_member_with_weaker_settings(cluster):
     n3 = cluster.nodes[2]
     cluster.restart(n3, "--encryption-mode", "decrypt", "--acl-default-policy", "allow")
