@@ -61,3 +61,17 @@ bool defaults_load(const char *addr, struct defaults *ret)
     }
     return is_read || !is_named || access(named, R_OK) == 0;
 }
+
+bool defaults_find_file(const char *addr, const char *name, char ret[PATH_MAX])
+{
+    struct defaults defaults;
+
+    if (!defaults_load(addr != NULL ? addr : getenv("RAFTKV_ADDR"), &defaults) ||
+        defaults.ca[0] == '\0') {
+        return false;
+    }
+    const char *slash = strrchr(defaults.source, '/');
+    const int directory_size = slash != NULL ? (int)(slash + 1 - defaults.source) : 0;
+    return snprintf(ret, PATH_MAX, "%.*s%s", directory_size, defaults.source, name) < PATH_MAX &&
+           access(ret, R_OK) == 0;
+}

@@ -24,4 +24,8 @@ const char *defaults_directory(void);
  * Returns false, with errno set, if RAFTKV_CLIENT_ENV is unreadable. */
 bool defaults_load(const char *addr, struct defaults *ret);
 
+/* Finds the readable file `name` beside client.env. Returns false if there is none, or if the defaults do not apply to
+ * the nodes of `addr`, which is the value of --addr or NULL. */
+bool defaults_find_file(const char *addr, const char *name, char ret[PATH_MAX]);
+
 #endif

@@ -11,6 +11,7 @@
 #include "base/text/json_write.h"
 #include "cli/call.h"
 #include "cli/cluster/backup_download.h"
+#include "cli/defaults.h"
 #include "cli/output.h"
 
 /* For each kind of change. */
@@ -38,6 +39,7 @@ static const char *const change_names[BACKUP_CHANGES_COUNT] = {"removed", "chang
 
 struct preview {
     const struct cli *cli;
+    const struct args *args;
     struct backup_disk *disk;
     const struct backup_summary *summary;
     char cluster_id[BACKUP_CLUSTER_SIZE]; /* of the target; "" if unknown */
@@ -53,6 +55,22 @@ struct preview {
 static void give_up(struct preview *preview, const char *what, const char *cause)
 {
     (void)snprintf(preview->why, sizeof(preview->why), "%s: %s", what, cause);
+}
+
+static void key_file_request(struct preview *preview, const char *what, const char *advice)
+{
+    const size_t size = sizeof(preview->why);
+    char path[PATH_MAX];
+
+    give_up(preview, what, advice);
+    const size_t used = strlen(preview->why);
+    if (preview->args->encryption_key_file != NULL) {
+        (void)snprintf(preview->why + used, size - used,
+                       "; one file can hold the keys of two clusters only if their numbers differ");
+    } else if (defaults_find_file(preview->args->addr, "encryption.keys", path)) {
+        (void)snprintf(preview->why + used, size - used,
+                       "; the target cluster's keys are in %.300s", path);
+    }
 }
 
 static void cluster_identify(struct preview *preview)
@@ -105,8 +123,8 @@ static void compare(struct preview *preview, struct backup_disk *download)
         backup_open(backup_disk_read, download, UINT64_MAX, &current, &why);
 
     if (status == RK_CONFLICT) {
-        give_up(preview, "the cluster's data is encrypted",
-                "pass a file that has its current key with --encryption-key-file");
+        key_file_request(preview, "the cluster's data is encrypted",
+                         "pass a file that has its current key with --encryption-key-file");
     } else if (status != RK_OK ||
                backup_open(backup_disk_read, preview->disk, UINT64_MAX, &restored, &why) != RK_OK ||
                backup_diff_run(&preview->diff, current, restored, &why) != RK_OK) {
@@ -272,6 +290,7 @@ bool restore_preview(const struct cli *cli, const struct args *args, struct back
 {
     const bool is_dry_run = args_has(args, ARGS_DRY_RUN);
     struct preview preview = {.cli = cli,
+                              .args = args,
                               .disk = disk,
                               .summary = summary,
                               .diff = {.on_key = on_key, .context = &preview},
@@ -281,8 +300,8 @@ bool restore_preview(const struct cli *cli, const struct args *args, struct back
     cluster_identify(&preview); /* first, because it may log in and so supply the token */
     fate_find(&preview, args_has(args, ARGS_KEEP_TOKENS));
     if (summary->is_opaque) {
-        give_up(&preview, "the backup is encrypted",
-                "pass its key file with --encryption-key-file");
+        key_file_request(&preview, "the backup is encrypted",
+                         "pass its key file with --encryption-key-file");
     } else if (preview.why[0] == '\0') {
         changes_find(&preview);
     }
