@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/equal.h"
 #include "base/net/http_status.h"
+#include "cli/output.h"
 #include "cli/setup/member_files.h"
 #include "cli/setup/node_process.h"
 #include "cli/setup/requests.h"
@@ -37,6 +38,39 @@ static void expiry_report(const struct cli *cli)
              "new one with `raftkv cluster invite`");
 }
 
+/* Otherwise that node's status would be taken for the status of the new one, which cannot start. */
+static bool address_check(const struct site *site, const struct invitation *invitation)
+{
+    char address[INVITATION_ADDRESS_SIZE];
+    char detail[DETAIL_SIZE];
+
+    invitation_address(invitation->fields[INVITATION_HOST], INVITATION_CLIENT_PORT, address);
+    json_t *status = requests_node_status(site->cli, address, detail, sizeof(detail));
+    const bool is_free = status == NULL;
+    json_decref(status);
+    if (!is_free) {
+        cli_note(site->cli,
+                 "the address %s is already in use by another node, such as a removed member; stop "
+                 "that node, and repeat this command",
+                 address);
+    }
+    return is_free;
+}
+
+static bool keys_check(struct site *site, const struct invitation *invitation)
+{
+    const struct path file = site_path(site, "encryption.keys.part");
+    bool has_key = false;
+
+    if (site_write(site, file.text, SITE_SECRET,
+                   output_text(invitation->fields[INVITATION_ENCRYPTION_KEYS])) &&
+        requests_check_keys(site, file.text, &has_key) && !has_key) {
+        cli_note(site->cli, "the invitation lacks the encryption key that the cluster now uses; "
+                            "create a new one with `raftkv cluster invite`");
+    }
+    return site_remove(site, file.text) && has_key;
+}
+
 bool admission_check(struct site *site, const struct invitation *invitation)
 {
     const char *name = invitation->fields[INVITATION_NAME];
@@ -60,7 +94,7 @@ bool admission_check(struct site *site, const struct invitation *invitation)
         }
     }
     json_decref(members);
-    return is_free;
+    return is_free && address_check(site, invitation) && keys_check(site, invitation);
 }
 
 /* A conflict is temporary while another machine joins, or until the leader notices that a member is dead. */

@@ -7,8 +7,8 @@
 #include "cli/setup/invitation.h"
 #include "cli/setup/site.h"
 
-/* Before a new machine is changed: fails if the cluster is out of reach, the invitation has expired, or a member with
- * its name responds. */
+/* Before a new machine is changed: fails if the cluster is out of reach, the invitation has expired or lacks the current
+ * encryption key, a member with its name responds, or another node of the cluster has its address. */
 bool admission_check(struct site *site, const struct invitation *invitation);
 
 /* Adds the running node, or replaces the dead member with its name, and waits until it votes and is ready. Each step

@@ -36,6 +36,76 @@ static bool folder_is_unused(const struct init *init)
     return false;
 }
 
+static bool config_edit(const struct site *site, const char *const settings[][2])
+{
+    return site_write(site, site_path(site, restart_marker).text, SITE_PUBLIC, output_text("")) &&
+           site_edit(site, "raftkv.conf", SITE_PUBLIC, settings);
+}
+
+/* Fails if a node that client.env lists still has the data of the cluster with this folder's CA. */
+static bool members_are_gone(struct init *init)
+{
+    struct cli *cli = init->site.cli;
+    const struct path ca = path_join(init->folder.text, "ca.pem");
+    char list[ADDRESS_LIST_SIZE];
+    char reason[REASON_SIZE];
+
+    if (!site_setting(&init->site, "client.env", "RAFTKV_ADDR", list, sizeof(list))) {
+        return true;
+    }
+    bool are_gone = requests_connect(cli, list, ca.text, init->own.fields[INVITATION_TOKEN]);
+    for (char *rest = list; are_gone && rest != NULL;) {
+        const char *address = strsep(&rest, ",");
+        json_t *status = requests_node_status(cli, address, reason, sizeof(reason));
+        are_gone = reply_take_number(status, "last_index") == 0;
+        json_decref(status);
+        if (!are_gone) {
+            cli_note(cli,
+                     "the node at %s still has the cluster's data, so no new cluster was created; "
+                     "see \"Disaster recovery\" in the manual",
+                     address);
+        }
+    }
+    cli->credentials.ca = NULL;
+    return are_gone;
+}
+
+static void data_loss_report(const struct init *init)
+{
+    cli_note(init->site.cli,
+             "this member has lost its data. If the other members have a quorum, replace it with "
+             "`raftkv cluster invite` and `raftkv cluster join`. If no member has the data, stop "
+             "all nodes, move the contents of their data directories elsewhere, delete "
+             "%s/addresses, and repeat this command. That creates an empty cluster with the same "
+             "keys, into which you can restore a backup. See \"Disaster recovery\" in the manual",
+             init->folder.text);
+}
+
+/* A member without data creates a cluster only if the operator has asked for that by deleting `addresses`. */
+static bool member_prepare(struct init *init)
+{
+    const struct site *site = &init->site;
+    struct path value;
+
+    if (site_setting(site, "raftkv.conf", "acl-initial-token-file", value.text, PATH_MAX) ||
+        !site_setting(site, "raftkv.conf", "data-dir", value.text, PATH_MAX) ||
+        path_exists(path_join(value.text, "raft.db").text)) {
+        return true;
+    }
+    if (path_exists(path_join(init->folder.text, "addresses").text)) {
+        data_loss_report(init);
+        return false;
+    }
+    value = site_path(site, "initial.token");
+    return members_are_gone(init) &&
+           site_install(site, "initial.token", SITE_NODE_SECRET,
+                        init->own.fields[INVITATION_TOKEN]) &&
+           config_edit(site, (const char *const[][2]){{"join", NULL},
+                                                      {"initial-cluster", NULL},
+                                                      {"acl-initial-token-file", value.text},
+                                                      {NULL, NULL}});
+}
+
 static bool files_prepare(struct init *init, const struct args *args)
 {
     struct site *site = &init->site;
@@ -61,7 +131,9 @@ static bool files_prepare(struct init *init, const struct args *args)
            private_folder_read(site->cli, folder, "management.token", &init->own,
                                INVITATION_TOKEN) &&
            member_files_check_cluster(site, &init->own) &&
-           (!is_new || member_files_create(site, &init->own, init->own.fields[INVITATION_TOKEN]));
+           (is_new ? members_are_gone(init) &&
+                         member_files_create(site, &init->own, init->own.fields[INVITATION_TOKEN])
+                   : member_prepare(init));
 }
 
 /* A new leader raises the feature level and creates the management token just after it is elected. */
@@ -73,6 +145,11 @@ static bool node_wait(struct init *init, bool is_bootstrapping)
     for (;;) {
         json_t *status = requests_node_status(site->cli, init->address, reason, sizeof(reason));
         bool is_ready = reply_is_true(status, "ready");
+        if (status != NULL && !is_bootstrapping && reply_take_number(status, "last_index") == 0) {
+            json_decref(status);
+            data_loss_report(init);
+            return false;
+        }
         if (status != NULL) {
             reply_take_text(status, "not_ready_reason", reason, sizeof(reason));
         }
@@ -94,12 +171,6 @@ static bool node_wait(struct init *init, bool is_bootstrapping)
     }
 }
 
-static bool config_edit(const struct site *site, const char *const settings[][2])
-{
-    return site_write(site, site_path(site, restart_marker).text, SITE_PUBLIC, output_text("")) &&
-           site_edit(site, "raftkv.conf", SITE_PUBLIC, settings);
-}
-
 /* With `join`, a node that loses its data directory waits to be replaced instead of creating a second cluster. Any
  * address will do, because the leader contacts a new member. */
 static bool bootstrap_end(const struct init *init)
@@ -107,9 +178,10 @@ static bool bootstrap_end(const struct init *init)
     char peer[INVITATION_ADDRESS_SIZE];
 
     invitation_address(init->own.fields[INVITATION_HOST], INVITATION_PEER_PORT, peer);
-    return config_edit(
-        &init->site,
-        (const char *const[][2]){{"acl-initial-token-file", NULL}, {"join", peer}, {NULL, NULL}});
+    return config_edit(&init->site, (const char *const[][2]){{"acl-initial-token-file", NULL},
+                                                             {"initial-cluster", NULL},
+                                                             {"join", peer},
+                                                             {NULL, NULL}});
 }
 
 static bool dns_enable(struct init *init)
@@ -156,12 +228,18 @@ static bool node_configure(struct init *init, const struct args *args)
     struct path token;
     const bool is_bootstrapping =
         site_setting(site, "raftkv.conf", "acl-initial-token-file", token.text, PATH_MAX);
-    /* A restored private folder can have the DNS token of a cluster that no longer exists. */
-    const bool wants_dns = args_has(args, ARGS_DNS) ||
-                           (is_bootstrapping && init->own.fields[INVITATION_DNS_TOKEN] != NULL);
+    const bool could_bootstrap =
+        is_bootstrapping ||
+        site_setting(site, "raftkv.conf", "initial-cluster", token.text, PATH_MAX);
+    const bool serves_dns =
+        site_setting(site, "raftkv.conf", "dns-token-file", token.text, PATH_MAX);
+    /* The folder's DNS token is unknown to a new cluster, and can be after a restore. */
+    const bool wants_dns =
+        args_has(args, ARGS_DNS) ||
+        ((is_bootstrapping || serves_dns) && init->own.fields[INVITATION_DNS_TOKEN] != NULL);
 
     if (!node_process_start(site) || !node_wait(init, is_bootstrapping) ||
-        (wants_dns && !dns_enable(init)) || (is_bootstrapping && !bootstrap_end(init))) {
+        (wants_dns && !dns_enable(init)) || (could_bootstrap && !bootstrap_end(init))) {
         return false;
     }
     return !path_exists(marker.text) ||

@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/equal.h"
+#include "base/net/http_status.h"
 #include "cli/defaults.h"
 #include "cli/input.h"
 #include "cli/output.h"
@@ -14,7 +15,6 @@
 #include "cli/setup/private_folder.h"
 #include "cli/setup/requests.h"
 #include "cli/terminal.h"
-#include "encryption/key_file.h"
 
 static const char policy_name[] = "raftkv-cluster-join";
 static const char policy_rules[] = "operator = \"write\"\n";
@@ -67,7 +67,8 @@ static bool members_fetch(struct invite *invite, const struct args *args)
     const bool is_connected =
         private_folder_read(cli, invite->folder.text, "management.token", &secrets,
                             INVITATION_TOKEN) &&
-        requests_connect(cli, list, invite->ca.text, secrets.fields[INVITATION_TOKEN]);
+        requests_connect(cli, list, args->ca != NULL ? args->ca : invite->ca.text,
+                         secrets.fields[INVITATION_TOKEN]);
     invitation_done(&secrets);
     if (!is_connected) {
         return false;
@@ -76,6 +77,10 @@ static bool members_fetch(struct invite *invite, const struct args *args)
     if (invite->members == NULL) {
         cli_note(cli, "to contact another member, pass --addr; to renew a certificate without a "
                       "working cluster, pass --renew");
+        cli_note(cli,
+                 "this command ignores RAFTKV_CA, and trusts %s. While you rotate the CA, that "
+                 "file must hold both CAs",
+                 args->ca != NULL ? args->ca : invite->ca.text);
     }
     return invite->members != NULL;
 }
@@ -158,32 +163,17 @@ static bool policy_ensure(struct site *site)
 }
 
 /* After a rotation, an old copy of the folder would give the new member a key that the others have dropped. */
-static bool keys_check(const struct invite *invite, const json_t *status)
+static bool keys_check(struct invite *invite)
 {
-    char message[1024];
-    char fingerprint[32];
-    struct key_file *keys = key_file_read(path_join(invite->folder.text, "encryption.keys").text,
-                                          message, sizeof(message));
+    const struct path file = path_join(invite->folder.text, "encryption.keys");
+    bool has_key = false;
 
-    if (keys == NULL) {
-        cli_note(invite->site.cli, "%s", message);
-        return false;
-    }
-    const struct rk_bytes used = reply_bytes(json_object_get(status, "encryption"), "fingerprint");
-    bool is_known = used.size == 0;
-    for (uint32_t i = 0; i < keys->count; i++) {
-        (void)snprintf(fingerprint, sizeof(fingerprint), "%016llx",
-                       (unsigned long long)keys->keys[i].id.fingerprint);
-        is_known = is_known || rk_bytes_equal_text(used, fingerprint);
-    }
-    if (!is_known) {
+    if (requests_check_keys(&invite->site, file.text, &has_key) && !has_key) {
         cli_note(invite->site.cli,
-                 "%s/encryption.keys lacks the key that the cluster uses; copy the current file "
-                 "from a member",
-                 invite->folder.text);
+                 "%s lacks the key that the cluster uses; copy the current file from a member",
+                 file.text);
     }
-    key_file_free(keys);
-    return is_known;
+    return has_key;
 }
 
 static bool member_invite(struct invite *invite)
@@ -203,7 +193,7 @@ static bool member_invite(struct invite *invite)
     }
     invitation_set(invitation, INVITATION_ADDRESSES, output_text(list));
     json_t *status = requests_fetch(&invite->site, "GET", "/v1/status/node", NULL);
-    const bool has_keys = status != NULL && keys_check(invite, status);
+    const bool has_keys = status != NULL && keys_check(invite);
     if (reply_bytes(status, "leader_peer_address").size > 0) { /* it is known to be alive */
         invitation_set(invitation, INVITATION_JOIN, reply_bytes(status, "leader_peer_address"));
     }
@@ -243,6 +233,9 @@ static bool node_invite(struct invite *invite)
             cli_note(cli, "%s still responds at %s; stop it before you replace it", name, peer);
             return false;
         } else if (!reply_is_true(member, "wants_vote")) {
+            char list[ADDRESS_LIST_SIZE] = "";
+            member_addresses_add(invite, 0, list);
+            invitation_set(&invite->invitation, INVITATION_ADDRESSES, output_text(list));
             fprintf(cli->err, "The invitation for %s renews its certificate.\n", name);
             return true;
         }
@@ -260,7 +253,14 @@ static bool app_invite(struct invite *invite, const char *app)
 {
     char list[ADDRESS_LIST_SIZE] = "";
     char description[320];
+    struct call call = call_begin(invite->site.cli, "GET", "/v1/apps/definition/", app);
 
+    /* Not an error, because a machine may be prepared before its app. */
+    if (!requests_send(&call, NULL) && call.response.status == HTTP_STATUS_NOT_FOUND) {
+        cli_note(invite->site.cli,
+                 "warning: the app %s does not exist; check the name with `raftkv app list`", app);
+    }
+    call_done(&call);
     /* Programs use the first node that responds, so each machine gets another order. */
     member_addresses_add(invite, (size_t)(rk_random_u64() % UINT16_MAX), list);
     invitation_set(&invite->invitation, INVITATION_ADDRESSES, output_text(list));

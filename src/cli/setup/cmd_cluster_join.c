@@ -20,6 +20,7 @@ struct join {
     struct invitation invitation;
     struct path ca; /* that the requests trust */
     char address[INVITATION_ADDRESS_SIZE];
+    char expires[64]; /* of a renewed certificate that the node serves */
 };
 
 /* -- a machine for programs -- */
@@ -76,6 +77,12 @@ static bool app_join(struct join *join)
             "This machine can run %s. Its token is in %s, and the addresses and the CA are in "
             "%s/client.env.\n",
             fields[INVITATION_APP], file.text, site->directory.text);
+    if (has_token && strcmp(old.text, file.text) != 0) {
+        fprintf(site->cli->out,
+                "The default token is still %s. For %s, pass --token-file '%s', or change "
+                "RAFTKV_TOKEN_FILE in client.env.\n",
+                old.text, fields[INVITATION_APP], file.text);
+    }
     return true;
 }
 
@@ -89,7 +96,6 @@ static bool certificate_wait(struct join *join)
     const uint64_t expires_ms =
         1000 * (uint64_t)certificate_expiry(output_text(fields[INVITATION_CERTIFICATE]));
     char reason[REASON_SIZE];
-    char expires[64];
     bool is_reloaded = false;
 
     for (;;) {
@@ -102,15 +108,15 @@ static bool certificate_wait(struct join *join)
         }
         json_t *status = requests_node_status(site->cli, join->address, reason, sizeof(reason));
         uint64_t served_ms = 0;
-        reply_take_text(json_object_get(status, "tls"), "expires", expires, sizeof(expires));
-        const bool is_served = rk_rfc3339_parse(expires, &served_ms) && served_ms == expires_ms;
+        reply_take_text(json_object_get(status, "tls"), "expires", join->expires,
+                        sizeof(join->expires));
+        const bool is_served =
+            rk_rfc3339_parse(join->expires, &served_ms) && served_ms == expires_ms;
         if (status != NULL) {
             (void)snprintf(reason, sizeof(reason), "its log may have event=reload_refused");
         }
         json_decref(status);
         if (is_served) {
-            fprintf(site->cli->out, "%s has a new certificate, valid until %.10s.\n",
-                    fields[INVITATION_NAME], expires);
             return true;
         }
         if (!node_process_check(site) ||
@@ -131,7 +137,60 @@ static bool renew(struct join *join)
            certificate_wait(join);
 }
 
+static void renewal_print(const struct join *join)
+{
+    fprintf(join->site.cli->out, "%s has a new certificate, valid until %.10s.\n",
+            join->invitation.fields[INVITATION_NAME], join->expires);
+}
+
+/* Writes the node's own address and those of the invitation to client.env and to `list`. */
+static bool addresses_record(struct join *join, char list[ADDRESS_LIST_SIZE])
+{
+    member_files_address(&join->site, join->address);
+    address_list_add(list, join->address);
+    address_list_add(list, join->invitation.fields[INVITATION_ADDRESSES]);
+    return member_files_set_client(&join->site, list, NULL);
+}
+
+static bool renewal_join(struct join *join)
+{
+    char list[ADDRESS_LIST_SIZE] = "";
+
+    if (!renew(join)) {
+        return false;
+    }
+    renewal_print(join);
+    return join->invitation.fields[INVITATION_ADDRESSES] == NULL || addresses_record(join, list);
+}
+
 /* -- a member -- */
+
+/* With `initial-cluster` left from a recovery, a node without data would create a second cluster. */
+static bool bootstrap_prevent(const struct join *join)
+{
+    struct path value;
+
+    return !site_setting(&join->site, "raftkv.conf", "initial-cluster", value.text, PATH_MAX) ||
+           site_edit(&join->site, "raftkv.conf", SITE_PUBLIC,
+                     (const char *const[][2]){{"initial-cluster", NULL},
+                                              {"join", join->invitation.fields[INVITATION_JOIN]},
+                                              {NULL, NULL}});
+}
+
+/* A machine that was already set up keeps its key file, and may have missed a rotation. */
+static void keys_warn(struct site *site)
+{
+    struct path file;
+    bool has_key = false;
+
+    if (site_setting(site, "raftkv.conf", "encryption-key-file", file.text, PATH_MAX) &&
+        requests_check_keys(site, file.text, &has_key) && !has_key) {
+        cli_note(site->cli,
+                 "warning: %s lacks the key that the cluster uses; copy the current file from a "
+                 "member, and run `raftkv reload`",
+                 file.text);
+    }
+}
 
 /* The CA has a temporary name, because the machine's own files must not change before the checks have passed. */
 static bool member_create(struct join *join)
@@ -180,18 +239,23 @@ static bool member_join(struct join *join)
     struct site *site = &join->site;
     char *const *fields = join->invitation.fields;
     char list[ADDRESS_LIST_SIZE] = "";
+    const bool is_set_up = member_files_exist(site);
 
-    if (!(member_files_exist(site) ? renew(join) : member_create(join))) {
+    if (!(is_set_up ? bootstrap_prevent(join) && renew(join) : member_create(join))) {
         return false;
     }
-    member_files_address(site, join->address);
-    address_list_add(list, join->address);
-    address_list_add(list, fields[INVITATION_ADDRESSES]);
     join->ca = site_path(site, "ca.pem");
-    return member_files_set_client(site, list, NULL) &&
-           requests_connect(site->cli, fields[INVITATION_ADDRESSES], join->ca.text,
-                            fields[INVITATION_TOKEN]) &&
-           admission_run(site, &join->invitation) && administration_set_up(join, list);
+    if (!addresses_record(join, list) ||
+        !requests_connect(site->cli, fields[INVITATION_ADDRESSES], join->ca.text,
+                          fields[INVITATION_TOKEN]) ||
+        !admission_run(site, &join->invitation)) {
+        return false;
+    }
+    if (is_set_up) {
+        renewal_print(join);
+        keys_warn(site);
+    }
+    return administration_set_up(join, list);
 }
 
 static bool join_run(struct join *join)
@@ -220,7 +284,7 @@ static bool join_run(struct join *join)
                  invitation->fields[INVITATION_NAME], site->directory.text);
         return false;
     }
-    return renew(join);
+    return renewal_join(join);
 }
 
 enum cli_exit cmd_cluster_join(struct cli *cli, const struct args *args)

@@ -6,6 +6,7 @@
 #include "base/equal.h"
 #include "base/net/http_status.h"
 #include "cli/output.h"
+#include "encryption/key_file.h"
 
 enum { REASON_SIZE = 512, QUOTE_SIZE_MAX = 300 };
 
@@ -166,5 +167,30 @@ bool requests_check_token(struct site *site, const char *secret, bool *ret_is_va
         is_known = false;
     }
     call_done(&call);
+    return is_known;
+}
+
+bool requests_check_keys(struct site *site, const char *path, bool *ret_has_key)
+{
+    char message[1024];
+    char fingerprint[32];
+    struct key_file *keys = key_file_read(path, message, sizeof(message));
+
+    *ret_has_key = false;
+    if (keys == NULL) {
+        cli_note(site->cli, "%s", message);
+        return false;
+    }
+    json_t *status = requests_fetch(site, "GET", "/v1/status/node", NULL);
+    const bool is_known = status != NULL;
+    const struct rk_bytes used = reply_bytes(json_object_get(status, "encryption"), "fingerprint");
+    *ret_has_key = is_known && used.size == 0;
+    for (uint32_t i = 0; i < keys->count; i++) {
+        (void)snprintf(fingerprint, sizeof(fingerprint), "%016llx",
+                       (unsigned long long)keys->keys[i].id.fingerprint);
+        *ret_has_key = *ret_has_key || rk_bytes_equal_text(used, fingerprint);
+    }
+    json_decref(status);
+    key_file_free(keys);
     return is_known;
 }

@@ -65,6 +65,11 @@ raftkv cluster invite --app shop/prod --dir m1 | raftkv cluster join --dir m7 >/
 refused 403 on m7 kv put shop.yaml x
 [ "$(cd m7 && find . -type f -printf '%p %m\n' | sort | xargs)" = \
     "./apps/shop/prod.token 600 ./ca.pem 644 ./client.env 644" ] || fail "the app's machine has $(find m7)"
+raftkv cluster invite --app shop/prod --dir m1 2>said | raftkv cluster join --dir m7 >again.out &&
+    ! grep -E 'warning|default token' said again.out || fail "a needless warning"
+raftkv cluster invite --app shop/prdo --dir m1 2>said | raftkv cluster join --dir m7 >again.out &&
+    grep -q 'shop/prdo does not exist' said && grep -q -- "--token-file '.*/prdo.token'" again.out ||
+    fail "a second app, which does not exist: $(cat said again.out)"
 
 note "the first machine is lost"
 machine_kill m1
@@ -96,7 +101,9 @@ for i in 2 3; do
     must cluster join --dir m$i <invitation$i >/dev/null
     [[ $(node_field $i .tls.expires) < $before ]] || fail "n$i has its old certificate"
 done
-[ "$(tail -n 1 invitation2 | jq -c keys)" = '["CA","Certificate","Host","Name"]' ] || fail "a renewal holds too much"
+[ "$(tail -n 1 invitation2 | jq -c keys)" = '["Addresses","CA","Certificate","Host","Name"]' ] ||
+    fail "a renewal holds too much"
+grep -q "$NET.6:8500" m2/client.env && ! grep -q "$NET.5:8500" m2/client.env || fail "n2 has old addresses"
 [ "$(node_pids m2)" = "$pid" ] || fail "the renewal restarted n2"
 [ "$(on m1 member list --json | jq -c 'map(.id)')" = "$members" ] || fail "a renewal changed the members"
 

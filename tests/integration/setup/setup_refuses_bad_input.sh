@@ -134,6 +134,10 @@ RAFTKV_CLIENT_ENV=/dev/null refused 403 raftkv kv put k v --addr "$NET.1" --ca m
 ! grep CLIENT_ENV <(RAFTKV_CLIENT_ENV=m1/client.env raftkvd --check-config --config m1/raftkv.conf 2>&1) ||
     fail "raftkvd warns about a variable of raftkv"
 machine_kill other
+preview_with() { # KEY_FILE
+    on m1 snapshot restore other/backups/*.rkb --dry-run --encryption-key-file "$1"
+}
+grep -q 'only if their numbers differ' <(preview_with other/encryption.keys) || fail "the dry run of another cluster"
 
 note "join names what it waits for, and init refuses a member"
 must cluster join --dir m2 <good >/dev/null
@@ -155,6 +159,24 @@ expect_voters m1 "n1 n2 n3"
 note "a removed member keeps its data"
 on m1 member remove n3 || fail "remove"
 refused 'removed or replaced' join_with third m3
+[ ! -s refused.out ] || ! grep 'new certificate' refused.out || fail "a refusal reports a renewal"
+refused "$NET.3:8500 is already in use" join_with third m4
+[ -z "$(ls -A m4)" ] || fail "a refusal left $(ls -A m4)"
+
+note "an invitation from before a key rotation"
+machine_kill m3
+must encryption rotate m1/encryption.keys >/dev/null 2>&1
+cp m1/encryption.keys m2/
+cp m1/encryption.keys m1/private/
+on m1 reload --all --addr "$NET.1,$NET.2" >/dev/null || fail "reload"
+tail -qn 1 other/encryption.keys m1/encryption.keys >both.keys
+preview_with both.keys >/dev/null || fail "a dry run with the keys of two clusters"
+refused 'lacks the encryption key' join_with third m4
+[ -z "$(ls -A m4)" ] || fail "a refusal left $(ls -A m4)"
+rm -r m3/data
+invite 3 | raftkv cluster join --dir m3 >/dev/null 2>said && grep -q 'm3/encryption.keys lacks the key' said ||
+    fail "no warning about the old key: $(<said)"
+on m1 member remove n3 || fail "remove"
 
 note "a renewal needs no quorum"
 machine_kill m2
