@@ -9,6 +9,7 @@ import threading
 from harness.waiting import pause, wait_for
 
 HEARTBEAT = "PUT /v1/apps/heartbeat/shop/prod?wait="
+REFUSAL = b"HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Length: 9\r\n\r\nbad field"
 
 
 class RequestLog(socketserver.ThreadingTCPServer):
@@ -21,6 +22,7 @@ class RequestLog(socketserver.ThreadingTCPServer):
         self.flag = f"--addr=127.0.0.1:{self.server_address[1]}"
         self.requests: list[str] = []
         self.dropped: str | None = None  # requests that begin with this get no response
+        self.refused: str | None = None  # requests that begin with this get status 400
         self.delay_s = 0.0  # of each new connection
         self.is_hung = False
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -46,6 +48,9 @@ class Relay(socketserver.BaseRequestHandler):
                 if sender is not node and (line := re.match(rb"([A-Z]+ /\S*) HTTP/", data)):
                     log.requests.append(line[1].decode())
                     if log.dropped and line[1].decode().startswith(log.dropped):
+                        return
+                    if log.refused and line[1].decode().startswith(log.refused):
+                        self.request.sendall(REFUSAL)
                         return
                 if not log.is_hung:
                     (self.request if sender is node else node).sendall(data)

@@ -18,7 +18,8 @@ enum {
     FLUSH_POLL_MS = 50,
     BEAT_RETRY_TTLS = 4, /* limits the time until an upgrade of the cluster is noticed */
     TRAFFIC_MS = 5000,   /* longest interval between request counts */
-    BEAT_GAP_MS = 100,   /* time for the event loop between two heartbeats that wait */
+    REFUSALS_BEFORE_LOG = 3,
+    BEAT_GAP_MS = 100, /* time for the event loop between two heartbeats that wait */
 };
 
 void presence_set_failing(struct presence *presence, const char *output)
@@ -252,7 +253,25 @@ static bool is_counted(enum beat_result result)
     return result == BEAT_COUNTED || result == BEAT_NEW_OFFER;
 }
 
-/* A refusal needs no message. The separate requests that follow either repair its cause or report it. */
+/* The separate requests that follow a refusal usually repair its cause. If they do not, they keep the instance
+ * healthy but carry no request counts, which nothing else would reveal. */
+static void refusals_report(struct presence *presence)
+{
+    struct call *call = &presence->heartbeat.instance.call;
+    const uint32_t count = presence->refused_beats.count;
+
+    if (count == 0 && presence->has_logged_refusal) {
+        presence->has_logged_refusal = false;
+        cli_note(call->cli, "the cluster accepts heartbeats again");
+    } else if (count >= REFUSALS_BEFORE_LOG && !presence->has_logged_refusal &&
+               !report_is_unsupported(presence)) {
+        presence->has_logged_refusal = true;
+        call->response.outcome = CLIENT_OUTCOME_NONE; /* omit the advice to check or retry */
+        (void)cli_refused(call->cli, "app run: warning: the cluster keeps refusing heartbeats",
+                          &call->response);
+    }
+}
+
 static enum beat_result beat(struct presence *presence, uint64_t wait_ms)
 {
     struct heartbeat *heartbeat = &presence->heartbeat;
@@ -261,6 +280,7 @@ static enum beat_result beat(struct presence *presence, uint64_t wait_ms)
 
     if (result != BEAT_FAILED) {
         setback_record(&presence->refused_beats, &heartbeat->instance, result == BEAT_REFUSED);
+        refusals_report(presence);
     }
     if (is_counted(result)) {
         presence->is_report_due = false;

@@ -28,6 +28,7 @@ struct presence {
     uint64_t restarts;
     uint64_t beat_ms; /* of the last heartbeat that was counted */
     struct setback refused_beats;
+    bool has_logged_refusal;
     struct setback failed_waits; /* a proxy may cut off every request that waits */
     char service[INSTANCE_NAME_SIZE];
     char output[PRESENCE_OUTPUT_SIZE]; /* of the TTL check while it is critical */

@@ -68,8 +68,9 @@ static void beat_write(const struct presence *presence, struct rk_json *json)
     rk_json_object_end(json);
 }
 
-static bool is_unsupported(const struct client_response *response)
+bool report_is_unsupported(const struct presence *presence)
 {
+    const struct client_response *response = &presence->heartbeat.instance.call.response;
     char support[8];
 
     client_header(response, "X-Raftkv-Heartbeat:", support, sizeof(support));
@@ -111,7 +112,7 @@ enum beat_result report_beat(struct presence *presence, uint64_t wait_ms)
     call->request.body = rk_buf_bytes(&body);
     const enum beat_result result = beat_send(call, presence->feed);
     rk_buf_done(&body);
-    if (is_unsupported(&call->response)) {
+    if (report_is_unsupported(presence)) {
         scraper_warn_unsupported(presence->scraper);
     }
     return result;

@@ -21,5 +21,7 @@ bool report_send(struct presence *presence);
 enum beat_result report_beat(struct presence *presence, uint64_t wait_ms);
 /* Returns the Retry-After of the last response, up to a minute, or 0 unless its status is 429. */
 uint64_t report_retry_after_ms(const struct presence *presence);
+/* Whether the last heartbeat failed because the cluster is too old for heartbeats. */
+bool report_is_unsupported(const struct presence *presence);
 
 #endif
