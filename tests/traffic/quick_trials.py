@@ -1,13 +1,16 @@
 """The cases of traffic_reveals_bad_changes.sh. Usage: quick_trials.py RAFTKVD [CASE...]"""
+import http.server
 import shutil
 import socket
 import sys
+import threading
 import unittest
 from importlib.util import find_spec
 from pathlib import Path
 
 from harness.cases import check, same
 from harness.waiting import wait_for
+from request_log import HEARTBEAT, RequestLog
 from running import run_all
 from running_shop import Shop, cli, expect, expect_text, stop, text
 from trial import GOOD, gunicorn, under_traffic
@@ -42,11 +45,61 @@ def test_each_fault_of_the_endpoint_is_explained(shop: Shop) -> None:
     expect_text("log", "HTTP status 404")
     for body, message in (("up 1", "no known request metric"), ("#\nhttp_requests_total{", "line 2 of"),
                           ("http_requests_total 1", "no HTTP status label"), ("#" * (17 << 20), "16 MiB"),
-                          ('http_requests_total{code="200"} 1', "available now")):
+                          ("<html>", "not in the Prometheus text format"),
+                          ('http_requests_total{code="200"} 1', "counting requests in http_requests_total")):
         Path("new").write_text(body)
         Path("new").replace("m")
         expect_text("log", message)
     same(text("log").count("HTTP status 404"), 1)
+
+
+class Redirector(http.server.BaseHTTPRequestHandler):
+    """Redirects everything but /final to `location`."""
+    location = ""
+    paths: list[str] = []
+
+    def do_GET(self) -> None:
+        self.paths.append(self.path)
+        self.send_response(200 if self.path == "/final" else 307)
+        self.send_header("Location", self.location)
+        self.end_headers()
+        self.wfile.write(b'http_requests_total{code="200",path="/a"} 1')
+
+    def log_message(self, *_: object) -> None:
+        pass
+
+
+def test_redirects_are_followed_only_on_the_same_host(shop: Shop) -> None:
+    with http.server.HTTPServer(("127.0.0.1", 0), Redirector) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        port = server.server_port
+        Redirector.location = "/again"
+        shop.serve(f"--metrics=http://127.0.0.1:{port}/m", "--ttl=1s", "--min-uptime=1ms")
+        expect_text("log", "it redirects too often")
+        for location, message in ((f"http://localhost:{port}/final", "it redirects to another host"),
+                                  (f"ftp://127.0.0.1:{port}/final", "it redirects to another protocol")):
+            Redirector.location = location
+            expect_text("log", message)
+        check("/final" not in Redirector.paths, "a forbidden redirect was followed")
+        Redirector.location = "/final"
+        expect_text("log", "metrics: counting requests in http_requests_total")
+        Redirector.paths.clear()
+        wait_for("more scrapes", lambda: Redirector.paths.count("/final") > 5)
+        same(text("log").count("counting requests"), 1)
+        server.shutdown()
+
+
+def test_lasting_refusal_of_heartbeats_is_logged_once(shop: Shop) -> None:
+    log = RequestLog(shop.node.client)
+    shop.serve(log.flag, "--ttl=3s")
+    log.wait_until_idle()
+    log.requests.clear()
+    log.refused = HEARTBEAT
+    expect_text("log", "keeps refusing heartbeats")
+    wait_for("another refusal", lambda: sum(it.startswith(HEARTBEAT) for it in log.requests) > 3)
+    log.refused = None
+    expect_text("log", "accepts heartbeats again")
+    same((text("log").count("keeps refusing"), text("log").count("400 bad field")), (1, 1))
 
 
 def test_hanging_endpoint_delays_neither_a_switch_nor_a_stop(shop: Shop) -> None:

@@ -1,13 +1,14 @@
 #include "cli/app/metrics/scrape.h"
 
 #include "base/min.h"
+#include "cli/app/metrics/coverage.h"
 #include "cli/output.h"
 
 enum { US_PER_MS = 1000, US_PER_SECOND = 1000 * 1000 };
 
 #define SUM_MAX (UINT64_C(1) << 62)
 
-/* A program may count each request in several metrics, so only the first one that has series is used. */
+/* A program may count each request in several metrics, so only the first one that shows failures is used. */
 static const struct {
     const char *duration;
     const char *counter; /* needed if the duration has no status label */
@@ -19,138 +20,137 @@ static const struct {
     {"django_http_requests_latency_seconds_by_view_method",
      "django_http_responses_total_by_status_view_method_total"},
     {"http_request_duration_seconds", ""},
-    {"http_request_duration_seconds", "http_requests_total"}, /* FastAPI */
+    {"http_request_duration_seconds", "http_requests_total"}, /* FastAPI, promhttp */
+    {"http_server_request_duration", ""},                     /* OpenTelemetry for Node */
+    {"http_server_duration", ""},
+    {"grpc_server_handling_seconds", "grpc_server_handled_total"},
 };
 
 enum { FAMILIES_MAX = sizeof(libraries) / sizeof(libraries[0]) };
-
-static const char *const status_labels[] = {
-    "status", "code", "status_code", "http_status", "http_status_code", "http_response_status_code",
-    NULL};
-static const char *const route_labels[] = {"uri",         "path",     "handler",  "route",
-                                           "view",        "endpoint", "url_rule", "http_route",
-                                           "http_target", NULL};
-static const char *const probe_routes[] = {
-    "health", "healthz", "livez", "readyz", "metrics", "prometheus-django-metrics", NULL};
 
 struct family {
     struct rk_bytes duration; /* a histogram or summary */
     struct rk_bytes counter;  /* if empty, the duration's count is used */
     bool is_declared;         /* by a TYPE line */
-    bool has_unselected;
-    bool has_series;
-    bool has_status;
-    uint64_t sums[SCRAPE_SUMS];
+    bool declares_errors;     /* likewise, the metric of --metrics-errors */
+    bool has_series;          /* that match --metrics-select */
+    bool has_timer;
+    bool has_exceptions;
+    bool shows_checks;
+    uint64_t unanswered; /* requests without a status, which failed if the metric has statuses */
+    struct coverage requests;
+    struct coverage errors;
+    struct scrape scrape;
 };
 
-static struct rk_bytes skip(struct rk_bytes text, uint32_t size)
+static bool has_suffix(struct rk_bytes text, const char *suffix)
 {
-    return (struct rk_bytes){.data = text.data + size, .size = text.size - size};
-}
-
-static bool ends_with(struct rk_bytes text, struct rk_bytes end)
-{
-    return text.size >= end.size && rk_bytes_has_prefix(skip(text, text.size - end.size), end);
-}
-
-static struct rk_bytes suffix_remove(struct rk_bytes text, const char *suffix)
-{
-    text.size -= ends_with(text, output_text(suffix)) ? (uint32_t)strlen(suffix) : 0;
-    return text;
+    return series_text_trim(text, suffix).size < text.size;
 }
 
 static bool is_named(struct rk_bytes name, struct rk_bytes base, const char *suffix)
 {
-    return base.size > 0 && name.size == base.size + strlen(suffix) &&
-           rk_bytes_has_prefix(name, base) && ends_with(name, output_text(suffix));
+    return base.size > 0 && rk_bytes_has_prefix(name, base) &&
+           series_text_is(series_text_skip(name, base.size), suffix);
 }
 
-static bool is_given(const struct selector *selector)
+static struct rk_bytes line_take(struct rk_bytes *text)
 {
-    return selector->series.name.size > 0 || selector->series.labels_count > 0;
+    const uint8_t *end = memchr(text->data, '\n', text->size);
+    const struct rk_bytes line = {.data = text->data,
+                                  .size = end != NULL ? (uint32_t)(end - text->data) : text->size};
+
+    *text = series_text_skip(*text, line.size + (end != NULL));
+    return line;
 }
 
-/* `route` is a path, a template or the name of a view. "/" is always traffic, even if a check requests it. */
-static bool route_is_probe(const struct scrape_rules *rules, struct rk_bytes route)
-{
-    if (rk_bytes_has_prefix(route, output_text("/actuator/"))) {
-        return true;
-    }
-    route = suffix_remove(route, "/");
-    if (route.size == 0) {
-        return false;
-    }
-    const uint8_t *start = route.data[0] == '/' ? route.data : memrchr(route.data, '.', route.size);
-    route = skip(route, start != NULL ? (uint32_t)(start - route.data) + 1 : 0);
-    for (const char *const *name = probe_routes; *name != NULL; name++) {
-        if (is_named(route, output_text(*name), "")) {
-            return true;
-        }
-    }
-    /* A route omits the prefix under which the application is mounted. */
-    for (uint32_t i = 0; i < rules->probe_paths_count; i++) {
-        const struct rk_bytes path = suffix_remove(rules->probe_paths[i], "/");
-        if (path.size > route.size && ends_with(path, route) &&
-            path.data[path.size - route.size - 1] == '/') {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool is_probe(const struct scrape_rules *rules, const struct series *series)
-{
-    for (const char *const *name = route_labels; *name != NULL; name++) {
-        if (route_is_probe(rules, series_label(series, output_text(*name)))) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* Returns the first digit of an HTTP status such as "503" or "5xx", or 0. */
-static uint8_t status_class(const struct series *series)
-{
-    for (const char *const *name = status_labels; *name != NULL; name++) {
-        const struct rk_bytes status = series_label(series, output_text(*name));
-        if (status.size == 3 && status.data[0] >= '1' && status.data[0] <= '5') {
-            return status.data[0];
-        }
-    }
-    /* OpenTelemetry records no status if the request failed before its response. */
-    return series_label(series, output_text("error_type")).size > 0 ? '5' : 0;
-}
+/* -- adding up the series -- */
 
 static double unit_us(struct rk_bytes name)
 {
-    if (ends_with(name, output_text("_microseconds"))) {
+    if (has_suffix(name, "_microseconds")) {
         return 1;
     }
-    return ends_with(name, output_text("_milliseconds")) || ends_with(name, output_text("_ms"))
+    return has_suffix(name, "_milliseconds") || has_suffix(name, "_ms") ||
+                   series_text_is(name, "http_server_duration")
                ? US_PER_MS
                : US_PER_SECOND;
 }
 
 /* Integer sums do not depend on the order of the series, so rounding never looks like a reset. */
-static void sum_add(struct family *family, enum scrape_sum sum, double value)
+static void sum_add(uint64_t *sum, double value)
 {
-    const uint64_t amount = value < (double)SUM_MAX ? (uint64_t)value : SUM_MAX;
+    *sum = rk_min_u64(*sum + (value < (double)SUM_MAX ? (uint64_t)value : SUM_MAX), SUM_MAX);
+}
 
-    family->sums[sum] = rk_min_u64(family->sums[sum] + amount, SUM_MAX);
+bool scrape_counts_exceptions(const struct scrape_rules *rules)
+{
+    const struct series *errors = &rules->errors.series;
+
+    for (uint32_t i = 0; i < errors->labels_count; i++) {
+        if (label_is_exception(errors->labels[i].name)) {
+            return false;
+        }
+    }
+    return errors->name.size == 0;
+}
+
+/* Returns whether the series counts failures. */
+static bool failures_add(struct family *family, const struct scrape_rules *rules,
+                         const struct series *series, double value)
+{
+    const bool counts_exceptions = scrape_counts_exceptions(rules);
+    const bool is_error = selector_is_given(&rules->errors)
+                              ? selector_matches(&rules->errors, series, false)
+                              : labels_show_server_error(series);
+
+    if (is_error || (counts_exceptions && labels_show_exception(series))) {
+        sum_add(&family->scrape.sums[SCRAPE_ERRORS], value);
+        return true;
+    }
+    if (counts_exceptions && labels_show_no_response(series)) {
+        sum_add(&family->unanswered, value);
+        return labels_declare_status(series);
+    }
+    return false;
+}
+
+static void labels_record(struct family *family, const struct series *series, enum route_kind route)
+{
+    struct scrape *scrape = &family->scrape;
+
+    family->has_series = true;
+    family->has_exceptions |= labels_show_exception(series);
+    family->shows_checks |= route == ROUTE_CHECK;
+    scrape->has_http_status |= labels_http_status(series) != NULL || labels_declare_status(series);
+    scrape->has_grpc_code |= labels_grpc_code(series).size > 0;
+    scrape->shows_scrapes |= route == ROUTE_SCRAPE;
+    scrape->shows_routes |=
+        route == ROUTE_TRAFFIC || route == ROUTE_CHECK || labels_have_path(series);
+}
+
+/* Checks and scrapes are GET requests that succeed. */
+static bool may_be_own(const struct scrape_rules *rules, const struct series *series,
+                       enum route_kind route)
+{
+    const struct series_label *status = labels_http_status(series);
+
+    return (route == ROUTE_HIDDEN || (route == ROUTE_ROOT && rules->root_checks > 0)) &&
+           labels_allow_get(series) && (status == NULL || status->value.data[0] < '4');
 }
 
 /* Returns false if the line belongs to the family and is malformed. */
 static bool sample_add(struct family *family, const struct scrape_rules *rules,
                        struct rk_bytes name, struct rk_bytes line)
 {
-    const struct selector *errors = &rules->errors;
+    const struct rk_bytes errors = rules->errors.series.name;
     const bool is_time = is_named(name, family->duration, "_sum");
     const bool is_timed = is_named(name, family->duration, "_count");
     const bool is_count = family->counter.size > 0 ? is_named(name, family->counter, "") : is_timed;
-    const bool may_be_error = errors->series.name.size == 0
+    const bool may_be_error = errors.size == 0
                                   ? is_count
-                                  : is_named(name, errors->series.name, "") ||
-                                        is_named(name, errors->series.name, "_count");
+                                  : is_named(name, errors, "") || is_named(name, errors, "_count");
+    uint64_t *sums = family->scrape.sums;
     struct series series;
     double value = 0;
 
@@ -160,27 +160,36 @@ static bool sample_add(struct family *family, const struct scrape_rules *rules,
     if (!series_parse(line, &series, &value) || !(value >= 0 && value < (double)SUM_MAX)) {
         return false;
     }
+    if (is_count) {
+        coverage_add(&family->requests, &rules->requests, &series);
+    }
+    if (may_be_error) {
+        coverage_add(&family->errors, &rules->errors, &series);
+    }
     /* A second metric may lack labels of the one that counts the requests. */
     const bool is_second = !is_count && (family->counter.size > 0 || !is_time);
     if (!selector_matches(&rules->requests, &series, is_second)) {
-        family->has_unselected = true;
         return true;
     }
-    const uint8_t status = status_class(&series);
-    family->has_series |= is_count;
-    family->has_status |= is_count && (status != 0 || is_given(errors));
-    value *= is_time ? unit_us(family->duration) : 1;
-    if (is_probe(rules, &series)) {
-        sum_add(family, SCRAPE_PROBES, value);
+    const enum route_kind route = labels_route(&series, &rules->paths);
+    family->has_timer |= is_time;
+    if (is_count) {
+        labels_record(family, &series, route);
+    }
+    if (route == ROUTE_CHECK || route == ROUTE_SCRAPE) {
+        sum_add(&sums[SCRAPE_PROBES], is_count ? value : 0);
         return true;
     }
-    if (may_be_error &&
-        (is_given(errors) ? selector_matches(errors, &series, false) : status == '5')) {
-        sum_add(family, SCRAPE_ERRORS, value);
+    const bool has_failed = may_be_error && failures_add(family, rules, &series, value);
+    const double count = is_count ? value : 0;
+    const double time_us = is_time ? value * unit_us(family->duration) : 0;
+    sum_add(&sums[SCRAPE_REQUESTS], count);
+    sum_add(&sums[SCRAPE_TIMED], is_timed ? value : 0);
+    sum_add(&sums[SCRAPE_MICROSECONDS], time_us);
+    if (!has_failed && may_be_own(rules, &series, route)) {
+        sum_add(&sums[SCRAPE_MIXED], count);
+        sum_add(&sums[SCRAPE_MIXED_MICROSECONDS], time_us);
     }
-    sum_add(family, SCRAPE_REQUESTS, is_count ? value : 0);
-    sum_add(family, SCRAPE_TIMED, is_timed ? value : 0);
-    sum_add(family, SCRAPE_MICROSECONDS, is_time ? value : 0);
     return true;
 }
 
@@ -189,13 +198,14 @@ static bool line_add(struct family *families, const struct scrape_rules *rules,
 {
     const struct rk_bytes type = output_text("# TYPE ");
     const bool is_type = rk_bytes_has_prefix(line, type);
-    struct rk_bytes rest = skip(line, is_type ? type.size : 0);
+    struct rk_bytes rest = series_text_skip(line, is_type ? type.size : 0);
     const struct rk_bytes name = series_name_take(&rest);
 
     for (struct family *family = families; family < families + FAMILIES_MAX; family++) {
         if (is_type) {
             family->is_declared |=
                 is_named(name, family->duration, "") || is_named(name, family->counter, "");
+            family->declares_errors |= is_named(name, rules->errors.series.name, "");
         } else if (!sample_add(family, rules, name, line)) {
             return false;
         }
@@ -205,39 +215,143 @@ static bool line_add(struct family *families, const struct scrape_rules *rules,
 
 static void families_init(struct family *families, struct rk_bytes selected)
 {
-    if (selected.size > 0) {
-        families[0].duration =
-            suffix_remove(suffix_remove(suffix_remove(selected, "_bucket"), "_sum"), "_count");
-        families[1].counter = selected;
-        return;
-    }
+    const struct rk_bytes duration =
+        series_text_trim(series_text_trim(series_text_trim(selected, "_bucket"), "_sum"), "_count");
+
     for (uint32_t i = 0; i < FAMILIES_MAX; i++) {
-        families[i].duration = output_text(libraries[i].duration);
-        families[i].counter = output_text(libraries[i].counter);
+        if (selected.size == 0) {
+            families[i].duration = output_text(libraries[i].duration);
+            families[i].counter = output_text(libraries[i].counter);
+        } else if (libraries[i].counter[0] != '\0' &&
+                   series_text_is(duration, libraries[i].duration)) {
+            /* The selected histogram may have its statuses on the library's counter. */
+            families[2].duration = duration;
+            families[2].counter = output_text(libraries[i].counter);
+        }
+    }
+    if (selected.size > 0) {
+        families[0].duration = duration;
+        families[1].counter = selected;
     }
 }
 
-static enum scrape_status family_choose(const struct family *families, struct scrape *ret)
+/* -- choosing a metric -- */
+
+/* Sets the metric and the label of *ret. */
+static enum scrape_status family_validate(const struct family *family,
+                                          const struct scrape_rules *rules, struct scrape *ret)
 {
-    bool has_series = false;
-    bool has_unselected = false;
+    const struct selector *errors = &rules->errors;
+
+    ret->metric = family->counter.size > 0 ? family->counter : family->duration;
+    if (!family->has_series) {
+        ret->label = coverage_impossible(&family->requests, &rules->requests);
+        return ret->label.size > 0 ? SCRAPE_IMPOSSIBLE_REQUESTS : SCRAPE_NO_SERIES;
+    }
+    if (!selector_is_given(errors)) {
+        return family->scrape.has_http_status || family->scrape.has_grpc_code ||
+                       family->has_exceptions
+                   ? SCRAPE_OK
+                   : SCRAPE_NO_STATUS;
+    }
+    ret->label = coverage_impossible(&family->errors, errors);
+    if (ret->label.size == 0 && errors->series.name.size == 0) {
+        ret->label = coverage_blind(&family->errors, errors);
+    }
+    if (ret->label.size > 0 && errors->series.name.size > 0) {
+        ret->metric = errors->series.name;
+    }
+    return ret->label.size > 0 ? SCRAPE_IMPOSSIBLE_ERRORS : SCRAPE_OK;
+}
+
+static void family_take(const struct family *family, const struct scrape_rules *rules,
+                        struct scrape *ret)
+{
+    const struct rk_bytes metric = ret->metric;
+
+    *ret = family->scrape;
+    ret->metric = metric;
+    ret->timer = family->has_timer ? family->duration : (struct rk_bytes){0};
+    ret->mixed_checks = rules->root_checks + (family->shows_checks ? 0 : rules->other_checks);
+    ret->lacks_error_metric = !family->errors.has_series && !family->declares_errors;
+    sum_add(&ret->sums[SCRAPE_ERRORS], ret->has_http_status ? (double)family->unanswered : 0);
+}
+
+static bool contains(struct rk_bytes text, const char *word)
+{
+    return memmem(text.data, text.size, word, strlen(word)) != NULL;
+}
+
+/* Whether a sample of any metric proves that the program has served users. A selected metric may leave out probes that
+ * another one counts, so with a selector only a visible route is proof. */
+static bool shows_traffic(const struct scrape_rules *rules, const struct series *series)
+{
+    const enum route_kind route = labels_route(series, &rules->paths);
+
+    return (has_suffix(series->name, "_count") || has_suffix(series->name, "_total")) &&
+           (labels_http_status(series) != NULL || labels_grpc_code(series).size > 0) &&
+           !contains(series->name, "client") && !contains(series->name, "promhttp_") &&
+           !contains(series->name, "_active_") &&
+           (route == ROUTE_TRAFFIC ||
+            (route == ROUTE_HIDDEN && !selector_is_given(&rules->requests)));
+}
+
+/* Tells an idle program from an endpoint at which the rules will find nothing. */
+static enum scrape_status absence_explain(const struct scrape_rules *rules, struct rk_bytes text,
+                                          struct scrape *ret)
+{
+    bool has_samples = false;
+    bool has_other_lines = false;
+
+    while (text.size > 0) {
+        const struct rk_bytes line = line_take(&text);
+        struct series series;
+        double value = 0;
+
+        if (!series_parse(line, &series, &value)) {
+            has_other_lines |= line.size > 1 && line.data[0] != '#';
+        } else if (value > 0 && shows_traffic(rules, &series)) {
+            ret->metric = series_text_trim(series.name, "_count");
+            return SCRAPE_UNMATCHED;
+        } else {
+            has_samples = true;
+        }
+    }
+    return has_other_lines && !has_samples ? SCRAPE_OTHER_FORMAT : SCRAPE_NO_SERIES;
+}
+
+static enum scrape_status family_choose(const struct family *families,
+                                        const struct scrape_rules *rules, struct rk_bytes text,
+                                        struct scrape *ret)
+{
+    enum scrape_status problem = SCRAPE_NO_SERIES;
+    uint32_t best_rank = 0;
     bool is_declared = false;
 
     for (uint32_t i = 0; i < FAMILIES_MAX; i++) {
-        if (families[i].has_status) {
+        struct scrape scrape = {0};
+        const enum scrape_status status = family_validate(&families[i], rules, &scrape);
+
+        if (status == SCRAPE_OK) {
+            family_take(&families[i], rules, &scrape);
+            *ret = scrape;
             ret->family = i + 1;
-            memcpy(ret->sums, families[i].sums, sizeof(ret->sums));
             return SCRAPE_OK;
         }
-        has_series |= families[i].has_series;
-        has_unselected |= families[i].has_unselected;
+        /* A metric in which --metrics-select finds series explains the most, and then one in which it could. */
+        const uint32_t rank = families[i].has_series ? 3U : 1U + (status == SCRAPE_NO_SERIES);
+        if (families[i].requests.has_series && rank >= best_rank) {
+            best_rank = rank;
+            problem = status;
+            *ret = scrape;
+        }
         is_declared |= families[i].is_declared;
     }
-    if (has_series) {
-        return SCRAPE_NO_STATUS;
+    if (problem != SCRAPE_NO_SERIES) {
+        return problem;
     }
-    /* A selector that rejects every series is probably misspelled. */
-    return is_declared && !has_unselected ? SCRAPE_OK : SCRAPE_UNRECOGNIZED;
+    *ret = (struct scrape){0};
+    return is_declared && best_rank == 0 ? SCRAPE_OK : absence_explain(rules, text, ret);
 }
 
 enum scrape_status scrape_parse(const struct scrape_rules *rules, struct rk_bytes text,
@@ -249,17 +363,13 @@ enum scrape_status scrape_parse(const struct scrape_rules *rules, struct rk_byte
     *ret = (struct scrape){0};
     families_init(families, rules->requests.series.name);
     if (rk_bytes_has_prefix(text, byte_order_mark)) {
-        text = skip(text, byte_order_mark.size);
+        text = series_text_skip(text, byte_order_mark.size);
     }
-    while (text.size > 0) {
-        const uint8_t *end = memchr(text.data, '\n', text.size);
-        const struct rk_bytes line = {
-            .data = text.data, .size = end != NULL ? (uint32_t)(end - text.data) : text.size};
+    for (struct rk_bytes rest = text; rest.size > 0;) {
         ret->line++;
-        if (!line_add(families, rules, line)) {
+        if (!line_add(families, rules, line_take(&rest))) {
             return SCRAPE_MALFORMED;
         }
-        text = skip(text, line.size + (end != NULL));
     }
-    return family_choose(families, ret);
+    return family_choose(families, rules, text, ret);
 }

@@ -1,11 +1,13 @@
 #include "cli/app/metrics/scraper.h"
 
 #include <inttypes.h>
+#include <strings.h>
 
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/min.h"
 #include "base/thread.h"
+#include "cli/app/metrics/description.h"
 #include "cli/app/metrics/exporter.h"
 #include "cli/app/metrics/tally.h"
 #include "cli/output.h"
@@ -17,29 +19,29 @@ enum {
     PROBATION_INTERVAL_MS = 10,
     REST_PER_WORK = 10, /* an expensive endpoint is read less often */
     AGE_MAX_MS = 5000,
-    LISTEN_MS = 60 * 1000, /* a JVM can take this long to open its port */
-    FAILURES_BEFORE_WARNING = 3,
-    FAILURE_SIZE = 256,
+    LISTEN_MS = 60 * 1000,        /* a JVM can take this long to open its port */
+    CHECK_INTERVAL_MIN_MS = 1000, /* the cluster runs no check more often */
+    FIRST_CHECK_MAX_MS = 15 * 1000,
+    REPEATS_BEFORE_LOG = 3,
     US_PER_SECOND = 1000 * 1000,
 };
-
-static const char per_worker[] =
-    "the counters keep decreasing, so each worker process seems to have its own; make the endpoint "
-    "add them up (in Python, with the multiprocess mode of prometheus_client)";
 
 struct scraper {
     const struct args *args;
     FILE *err;
     struct scrape_rules rules;
-    struct rk_bytes probe_paths[ARGS_REPEATS_MAX + 1];
+    struct rk_bytes check_paths[ARGS_REPEATS_MAX];
     struct exporter *exporter;
     pthread_t thread;
     bool has_warned_unsupported;
 
     /* Only the scraper's thread uses these fields. */
-    char failure[FAILURE_SIZE]; /* of the last scrape, or empty */
-    uint32_t failures;          /* consecutive scrapes with that outcome */
-    char warned[FAILURE_SIZE];
+    uint64_t read_ms;       /* of the last scrape that went into the tally */
+    uint64_t first_read_ms; /* of the first one since the program's start or reload */
+    struct rk_buf description;
+    struct rk_buf previous; /* the description of the previous scrape */
+    uint32_t repeats;       /* consecutive scrapes with that description */
+    struct rk_buf logged;
 
     pthread_mutex_t mutex; /* guards the fields below, and is never held during I/O */
     uint64_t applied_ms;
@@ -47,88 +49,120 @@ struct scraper {
     struct tally tally;
 };
 
-/* Leaves `failure` empty on success. Returns whether *ret can serve as a baseline. */
-static bool scrape_fetch(struct scraper *scraper, struct scrape *ret, char failure[FAILURE_SIZE])
+/* Returns the path of a URL, or of a target such as http:/PATH. */
+static struct rk_bytes path_find(const char *target)
 {
-    struct rk_bytes body = {0};
-    const char *cause = exporter_get(scraper->exporter, &body);
+    const char *path = target + strcspn(target, "/");
 
-    if (cause != NULL) {
-        (void)snprintf(failure, FAILURE_SIZE, "cannot read the endpoint: %s", cause);
-        return false;
+    if (strncmp(path, "//", 2) == 0) {
+        path += 2 + strcspn(path + 2, "/");
     }
-    switch (scrape_parse(&scraper->rules, body, ret)) {
-    case SCRAPE_OK:
-        return true;
-    case SCRAPE_UNRECOGNIZED:
-        (void)snprintf(failure, FAILURE_SIZE, "%s",
-                       scraper->args->metrics_select != NULL
-                           ? "no series matches --metrics-select yet"
-                           : "the endpoint has no known request metric; if the program has served "
-                             "requests, name its metric with --metrics-select");
-        return true;
-    case SCRAPE_NO_STATUS:
-        (void)snprintf(
-            failure, FAILURE_SIZE,
-            "the request metric has no HTTP status label; select the failed requests with "
-            "--metrics-errors");
-        break;
-    case SCRAPE_MALFORMED:
-        (void)snprintf(failure, FAILURE_SIZE,
-                       "line %" PRIu32 " of the response is not a valid sample of a counter",
-                       ret->line);
-        break;
-    }
-    return false;
+    return (struct rk_bytes){.data = (const uint8_t *)path, .size = (uint32_t)strcspn(path, "?")};
 }
 
-/* Reports each lasting failure once, and its end. */
-static void outcome_report(struct scraper *scraper, const char failure[FAILURE_SIZE])
+static uint64_t check_interval_ms(const struct scraper *scraper)
 {
-    scraper->failures = strcmp(failure, scraper->failure) == 0 ? scraper->failures + 1 : 1;
-    memcpy(scraper->failure, failure, FAILURE_SIZE);
-    if (strcmp(failure, scraper->warned) == 0) {
-        return;
+    const uint64_t interval_ms = scraper->args->interval_ms;
+
+    return interval_ms > CHECK_INTERVAL_MIN_MS ? interval_ms : CHECK_INTERVAL_MIN_MS;
+}
+
+/* Returns whether the scrape can serve as a baseline. */
+static bool scrape_fetch(struct scraper *scraper, struct reading *ret)
+{
+    struct rk_bytes body = {0};
+
+    ret->failure = exporter_get(scraper->exporter, &body);
+    if (ret->failure != NULL) {
+        return false;
     }
-    if (failure[0] == '\0') {
-        fprintf(scraper->err, "raftkv: app run: --metrics: request counts are available now\n");
-    } else if (scraper->failures >= FAILURES_BEFORE_WARNING) {
-        fprintf(scraper->err, "raftkv: app run: warning: --metrics sends no request counts: %s\n",
-                failure);
-    } else {
-        return;
+    scraper->rules.paths.metrics[1] = path_find(exporter_last_url(scraper->exporter));
+    ret->status = scrape_parse(&scraper->rules, body, &ret->scrape);
+    return ret->status == SCRAPE_OK || ret->status == SCRAPE_NO_SERIES ||
+           ret->status == SCRAPE_UNMATCHED;
+}
+
+/* Returns whether the buffer held another text. */
+static bool text_replace(struct rk_buf *buf, const char *text)
+{
+    if (buf->size > 0 && strcmp((const char *)buf->data, text) == 0) {
+        return false;
     }
-    memcpy(scraper->warned, failure, FAILURE_SIZE);
+    rk_buf_reset(buf);
+    rk_buf_append(buf, text, strlen(text) + 1);
+    return true;
+}
+
+/* Logs each lasting description once. */
+static void reading_report(struct scraper *scraper, const struct reading *reading, uint64_t now_ms)
+{
+    static const char *const prefixes[] = {
+        [DESCRIPTION_COUNTING] = "metrics",
+        [DESCRIPTION_INEXACT] = "warning: metrics",
+        [DESCRIPTION_IDLE] = "metrics",
+        [DESCRIPTION_PROBLEM] = "warning: --metrics sends no request counts",
+    };
+    const struct scrape_rules *rules = &scraper->rules;
+    const struct description description = description_make(rules, reading, &scraper->description);
+    /* The first check may create the series that shows how probes are labelled. */
+    const bool awaits_check =
+        description.kind != DESCRIPTION_PROBLEM && rules->other_checks > 0 &&
+        !reading->scrape.shows_routes &&
+        now_ms <
+            scraper->first_read_ms + rk_min_u64(check_interval_ms(scraper), FIRST_CHECK_MAX_MS);
+
+    if (text_replace(&scraper->previous, description.text) || awaits_check) {
+        scraper->repeats = 0;
+    }
+    if (++scraper->repeats >= REPEATS_BEFORE_LOG &&
+        text_replace(&scraper->logged, description.text)) {
+        fprintf(scraper->err, "raftkv: app run: %s: %s\n", prefixes[description.kind],
+                description.text);
+    }
+}
+
+/* The caller holds the mutex. */
+static enum tally_state reading_add(struct scraper *scraper, struct reading *reading,
+                                    uint64_t now_ms)
+{
+    const struct own_requests own = {.scrapes = exporter_requests_count(scraper->exporter),
+                                     .check_rounds = (double)(now_ms - scraper->read_ms) /
+                                                     (double)check_interval_ms(scraper)};
+
+    if (!scraper->tally.has_last) {
+        scraper->first_read_ms = now_ms;
+    }
+    scraper->read_ms = now_ms;
+    const enum tally_state state = tally_add(&scraper->tally, &reading->scrape, own);
+    if (state == TALLY_TRUSTED && reading->status == SCRAPE_OK) {
+        scraper->fresh_until_ms = now_ms + AGE_MAX_MS;
+    } else if (scraper->tally.jumps_count > 0) {
+        scraper->fresh_until_ms = 0;
+    }
+    reading->is_per_worker = state == TALLY_PER_WORKER;
+    reading->subtracts_scrapes = tally_subtracts_scrapes(&scraper->tally);
+    return state;
 }
 
 /* Returns whether the counters are on probation. */
 static bool scrape_take(struct scraper *scraper, uint64_t applied_ms)
 {
-    char failure[FAILURE_SIZE] = "";
-    struct scrape scrape = {0};
-    const bool is_read = scrape_fetch(scraper, &scrape, failure);
+    struct reading reading = {0};
+    const bool is_read = scrape_fetch(scraper, &reading);
     const uint64_t now_ms = rk_boottime_ms();
     enum tally_state state = TALLY_TRUSTED;
 
     (void)pthread_mutex_lock(&scraper->mutex);
     const bool is_current = scraper->applied_ms == applied_ms;
     if (is_current && is_read) {
-        state = tally_add(&scraper->tally, &scrape);
-        if (state == TALLY_TRUSTED && failure[0] == '\0') {
-            scraper->fresh_until_ms = now_ms + AGE_MAX_MS;
-        } else if (scraper->tally.resets_count > 0) {
-            scraper->fresh_until_ms = 0;
-        }
+        state = reading_add(scraper, &reading, now_ms);
     }
     (void)pthread_mutex_unlock(&scraper->mutex);
-    if (state == TALLY_PER_WORKER) {
-        memcpy(failure, per_worker, sizeof(per_worker));
-    }
     const uint64_t grace_ms =
         scraper->args->min_uptime_ms + (exporter_is_absent(scraper->exporter) ? LISTEN_MS : 0);
     const bool is_starting = !is_read && now_ms < applied_ms + grace_ms;
     if (is_current && !is_starting && state != TALLY_PROBATION) {
-        outcome_report(scraper, failure);
+        reading_report(scraper, &reading, now_ms);
     }
     return state == TALLY_PROBATION;
 }
@@ -190,13 +224,20 @@ static bool selector_read(FILE *err, const char *flag, const char *text, struct 
     return text == NULL || flag_check(err, flag, selector_parse(ret, output_text(text)));
 }
 
-static void probe_path_add(struct scraper *scraper, const char *target)
+static void check_add(struct scraper *scraper, const char *check)
 {
-    if (is_http(target)) {
-        const char *path = target + strcspn(target, "/");
-        path += path[1] == '/' ? 2 + strcspn(path + 2, "/") : 0;
-        scraper->probe_paths[scraper->rules.probe_paths_count++] =
-            (struct rk_bytes){.data = (const uint8_t *)path, .size = (uint32_t)strcspn(path, "?")};
+    struct scrape_rules *rules = &scraper->rules;
+
+    if (strncasecmp(check, "grpc", strlen("grpc")) == 0) {
+        rules->other_checks++;
+    } else if (strncasecmp(check, "http", strlen("http")) == 0) {
+        const struct rk_bytes path = path_find(check);
+        /* With --probe-listen, this process repeats the cluster's plain HTTP checks. */
+        const bool is_repeated = args_has(scraper->args, ARGS_PROBE_LISTEN) &&
+                                 strncasecmp(check, "https", strlen("https")) != 0;
+
+        *(path.size > 1 ? &rules->other_checks : &rules->root_checks) += is_repeated ? 2 : 1;
+        scraper->check_paths[rules->paths.checks_count++] = path;
     }
 }
 
@@ -205,11 +246,14 @@ static void scraper_start(struct scraper *scraper)
     const struct args *args = scraper->args;
     struct rk_buf url;
 
-    scraper->rules.probe_paths = scraper->probe_paths;
-    probe_path_add(scraper, args->metrics);
+    scraper->rules.paths =
+        (struct own_paths){.metrics = {path_find(args->metrics)}, .checks = scraper->check_paths};
     for (uint32_t i = 0; i < args->checks.count; i++) {
-        probe_path_add(scraper, args->checks.values[i]);
+        check_add(scraper, args->checks.values[i]);
     }
+    rk_buf_init(&scraper->description, UINT32_MAX); /* bounded like the URL */
+    rk_buf_init(&scraper->previous, UINT32_MAX);
+    rk_buf_init(&scraper->logged, UINT32_MAX);
     rk_buf_init(&url, UINT32_MAX); /* bounded by the system's limit on arguments */
     const bool is_plain = health_check_local_url(args, args->metrics, &url);
     scraper->exporter = exporter_open(is_plain ? (const char *)url.data : args->metrics);
@@ -296,6 +340,9 @@ void scraper_close(struct scraper *scraper)
         (void)pthread_join(scraper->thread, NULL);
         (void)pthread_mutex_destroy(&scraper->mutex);
         exporter_close(scraper->exporter);
+        rk_buf_done(&scraper->description);
+        rk_buf_done(&scraper->previous);
+        rk_buf_done(&scraper->logged);
     }
     selector_done(&scraper->rules.requests);
     selector_done(&scraper->rules.errors);

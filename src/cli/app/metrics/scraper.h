@@ -1,4 +1,4 @@
-/* scraper.h -- reads the request counts of `app run --metrics` from the program, and warns if that fails.
+/* scraper.h -- reads the request counts of `app run --metrics` from the program, and logs what it counts.
  *
  * The scraper has its own thread, so a slow endpoint delays neither heartbeats nor signals.
  *

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/buf.h"
+#include "cli/output.h"
 
 enum { NUMBER_SIZE = 64 };
 
@@ -116,14 +117,42 @@ static bool are_equal(struct rk_bytes a, struct rk_bytes b)
     return a.size == b.size && rk_bytes_has_prefix(a, b);
 }
 
-struct rk_bytes series_label(const struct series *series, struct rk_bytes name)
+bool series_text_is(struct rk_bytes text, const char *other)
+{
+    return are_equal(text, output_text(other));
+}
+
+struct rk_bytes series_text_skip(struct rk_bytes text, uint32_t size)
+{
+    (void)take(&text, size);
+    return text;
+}
+
+struct rk_bytes series_text_trim(struct rk_bytes text, const char *suffix)
+{
+    const uint32_t size = (uint32_t)strlen(suffix);
+
+    if (text.size >= size && series_text_is(series_text_skip(text, text.size - size), suffix)) {
+        text.size -= size;
+    }
+    return text;
+}
+
+const struct series_label *series_label_find(const struct series *series, struct rk_bytes name)
 {
     for (uint32_t i = 0; i < series->labels_count; i++) {
         if (are_equal(series->labels[i].name, name)) {
-            return series->labels[i].value;
+            return &series->labels[i];
         }
     }
-    return (struct rk_bytes){.data = (const uint8_t *)""};
+    return NULL;
+}
+
+struct rk_bytes series_label(const struct series *series, struct rk_bytes name)
+{
+    const struct series_label *label = series_label_find(series, name);
+
+    return label != NULL ? label->value : output_text("");
 }
 
 /* PromQL anchors a pattern at both ends, and its strings double each backslash. */
@@ -148,6 +177,7 @@ const char *selector_parse(struct selector *selector, struct rk_bytes text)
     const struct series *series = &selector->series;
 
     memset(selector, 0, sizeof(*selector));
+    selector->text = text;
     const bool is_parsed = series_take(&text, true, &selector->series);
     (void)take_while(&text, is_space);
     if (!is_parsed || text.size > 0 || series->name.size + series->labels_count == 0) {
@@ -172,16 +202,27 @@ void selector_done(struct selector *selector)
     }
 }
 
+bool selector_is_given(const struct selector *selector)
+{
+    return selector->text.size > 0;
+}
+
+bool selector_accepts(const struct selector *selector, uint32_t index, struct rk_bytes value)
+{
+    const struct series_label *matcher = &selector->series.labels[index];
+    const bool matches = matcher->is_pattern ? regexp_matches(selector->patterns[index], value)
+                                             : are_equal(matcher->value, value);
+
+    return matches != matcher->is_negated;
+}
+
 bool selector_matches(const struct selector *selector, const struct series *series,
                       bool skips_missing)
 {
     for (uint32_t i = 0; i < selector->series.labels_count; i++) {
-        const struct series_label *matcher = &selector->series.labels[i];
-        const struct rk_bytes value = series_label(series, matcher->name);
-        const bool matches = matcher->is_pattern ? regexp_matches(selector->patterns[i], value)
-                                                 : are_equal(matcher->value, value);
+        const struct rk_bytes value = series_label(series, selector->series.labels[i].name);
 
-        if (matches == matcher->is_negated && (value.size > 0 || !skips_missing)) {
+        if (!selector_accepts(selector, i, value) && (value.size > 0 || !skips_missing)) {
             return false;
         }
     }

@@ -2,15 +2,96 @@
 
 #include "base/min.h"
 
+/* This many scrapes in a row without a new request prove that the program does not count scrapes. */
+enum { STILL_SCRAPES = 3 };
+
+/* No program serves this much between two scrapes, so its counter was set or corrupted. */
+#define GROWTH_MAX    (UINT64_C(1) << 32)
+#define GROWTH_MAX_US (UINT64_C(1) << 52)
+/* The cluster accepts counts below 2^53, and times up to 10^12 seconds. */
+#define REQUESTS_MAX (UINT64_C(1) << 52)
+#define TIME_MAX_US  (UINT64_C(1) << 59)
+
 void tally_restart(struct tally *tally)
 {
-    tally->pending = tally->trusted;
-    tally->has_last = false;
-    tally->steady_count = 0;
     /* A program rarely changes its kind of counters, and might pass a new probation by luck. */
-    if (tally->resets_count <= TALLY_RESETS_MAX) {
-        tally->resets_count = 0;
+    const uint32_t jumps_count = tally->jumps_count > TALLY_JUMPS_MAX ? tally->jumps_count : 0;
+
+    *tally = (struct tally){
+        .trusted = tally->trusted, .pending = tally->trusted, .jumps_count = jumps_count};
+}
+
+/* -- growth -- */
+
+bool tally_subtracts_scrapes(const struct tally *tally)
+{
+    return !tally->last.shows_scrapes && tally->still_count < STILL_SCRAPES;
+}
+
+/* Returns how many of the `mixed` new requests were RaftKV's. A request may show up a little earlier or later than
+ * expected, but a program that does not count it at all must not build up a debt. */
+static uint64_t own_take(struct tally *tally, const struct scrape *scrape, struct own_requests own,
+                         uint64_t mixed)
+{
+    const double round = scrape->mixed_checks;
+
+    if (tally->still_count < STILL_SCRAPES) {
+        tally->still_count = mixed == 0 ? tally->still_count + 1 : 0;
     }
+    const uint32_t scrapes_due = tally_subtracts_scrapes(tally) && !scrape->shows_scrapes
+                                     ? tally->scrapes_due + own.scrapes
+                                     : 0;
+    const uint32_t scrapes = (uint32_t)rk_min_u64(scrapes_due, mixed);
+    tally->scrapes_due = (uint32_t)rk_min_u64(scrapes_due - scrapes, own.scrapes);
+
+    /* The phase of the checks is unknown, so one round may be taken in advance. */
+    tally->checks_due += own.check_rounds * round;
+    const double allowed = tally->checks_due + round;
+    const uint64_t checks = rk_min_u64(allowed > 0 ? (uint64_t)allowed : 0, mixed - scrapes);
+    tally->checks_due -= (double)checks;
+    tally->checks_due = tally->checks_due < round ? tally->checks_due : round;
+    return scrapes + checks;
+}
+
+static void growth_add(struct tally *tally, const struct scrape *scrape, struct own_requests own)
+{
+    struct request_counts *counts = &tally->pending;
+    uint64_t growth[SCRAPE_SUMS];
+
+    for (uint32_t i = 0; i < SCRAPE_SUMS; i++) {
+        growth[i] = scrape->sums[i] - tally->last.sums[i];
+    }
+    uint64_t requests = growth[SCRAPE_REQUESTS];
+    uint64_t time_us = growth[SCRAPE_MICROSECONDS];
+    if (requests > GROWTH_MAX || time_us > GROWTH_MAX_US) {
+        return;
+    }
+    const uint64_t errors = rk_min_u64(growth[SCRAPE_ERRORS], requests);
+    const uint64_t mixed = rk_min_u64(growth[SCRAPE_MIXED], requests - errors);
+    const uint64_t own_count = own_take(tally, scrape, own, mixed);
+
+    /* Django times a request twice if it raises an exception. */
+    if (growth[SCRAPE_TIMED] > requests) {
+        time_us = time_us / growth[SCRAPE_TIMED] * requests;
+    }
+    if (own_count > 0) {
+        time_us -= rk_min_u64(growth[SCRAPE_MIXED_MICROSECONDS] / mixed * own_count, time_us);
+        requests -= own_count;
+        time_us = requests > 0 ? time_us : 0;
+    }
+    if (counts->requests > REQUESTS_MAX || counts->microseconds > TIME_MAX_US) {
+        *counts = (struct request_counts){0};
+    }
+    counts->requests += requests;
+    counts->errors += errors;
+    counts->microseconds += time_us;
+}
+
+/* -- resets -- */
+
+static uint64_t total(const struct scrape *scrape)
+{
+    return scrape->sums[SCRAPE_REQUESTS] + scrape->sums[SCRAPE_PROBES];
 }
 
 static bool is_reset(const struct scrape *last, const struct scrape *scrape)
@@ -23,41 +104,59 @@ static bool is_reset(const struct scrape *last, const struct scrape *scrape)
     return last->family != 0 && last->family != scrape->family;
 }
 
-static void growth_add(struct request_counts *counts, const uint64_t *before, const uint64_t *now)
+static void probation_begin(struct tally *tally, bool is_jump)
 {
-    const uint64_t requests = now[SCRAPE_REQUESTS] - before[SCRAPE_REQUESTS];
-    const uint64_t timed = now[SCRAPE_TIMED] - before[SCRAPE_TIMED];
-    const uint64_t time_us = now[SCRAPE_MICROSECONDS] - before[SCRAPE_MICROSECONDS];
-
-    counts->requests += requests;
-    counts->errors += rk_min_u64(now[SCRAPE_ERRORS] - before[SCRAPE_ERRORS], requests);
-    /* Django times a request twice if it raises an exception. */
-    counts->microseconds += timed > requests ? time_us / timed * requests : time_us;
+    tally->pending = tally->trusted;
+    tally->steady_count = 0;
+    if (is_jump) {
+        tally->quiet_count = 0;
+        tally->jumps_count += tally->jumps_count <= TALLY_JUMPS_MAX;
+    }
 }
 
-enum tally_state tally_add(struct tally *tally, const struct scrape *scrape)
+static void change_add(struct tally *tally, const struct scrape *scrape, struct own_requests own)
 {
-    const bool is_suspect =
-        tally->resets_count > TALLY_RESETS_MAX ||
-        (tally->resets_count > 0 && tally->steady_count < TALLY_PROBATION_SCRAPES);
+    const bool is_per_worker = tally->jumps_count > TALLY_JUMPS_MAX;
+    const bool is_on_probation = !is_per_worker && tally->steady_count < TALLY_PROBATION_SCRAPES;
+    const uint64_t before = total(&tally->last);
+    const uint64_t now = total(scrape);
 
-    if (tally->has_last && is_reset(&tally->last, scrape)) {
-        tally->pending = tally->trusted;
-        tally->steady_count = 0;
-        tally->resets_count += tally->resets_count <= TALLY_RESETS_MAX;
-    } else if (tally->has_last) {
-        /* Growth soon after a reset may be a jump back to a busier worker. */
-        if (!is_suspect) {
-            growth_add(&tally->pending, tally->last.sums, scrape->sums);
+    if (is_reset(&tally->last, scrape)) {
+        const bool is_shallow = now > before / 2;
+        probation_begin(tally, is_on_probation || tally->has_leapt || is_shallow);
+        tally->peak = now < before ? before : 0;
+        tally->climb_max = (is_shallow && now < before ? before - now : before) / 2;
+        tally->has_leapt = false;
+        return;
+    }
+    if (tally->peak > 0 && now >= tally->peak) {
+        tally->has_leapt = now - before > tally->climb_max;
+        tally->peak = 0;
+        if (tally->has_leapt) {
+            probation_begin(tally, true);
+            return;
         }
-        tally->steady_count += scrape->family != 0;
+    }
+    /* Growth soon after a jump may be another one, to a busier worker. */
+    if (!is_per_worker && !(is_on_probation && tally->jumps_count > 0)) {
+        growth_add(tally, scrape, own);
+    }
+    tally->steady_count += scrape->family != 0;
+    tally->quiet_count += scrape->family != 0;
+}
+
+enum tally_state tally_add(struct tally *tally, const struct scrape *scrape,
+                           struct own_requests own)
+{
+    if (tally->has_last) {
+        change_add(tally, scrape, own);
     }
     tally->last = *scrape;
     tally->has_last = true;
-    if (tally->steady_count >= TALLY_QUIET_SCRAPES) {
-        tally->resets_count = 0;
+    if (tally->quiet_count >= TALLY_QUIET_SCRAPES) {
+        tally->jumps_count = 0;
     }
-    if (tally->resets_count > TALLY_RESETS_MAX) {
+    if (tally->jumps_count > TALLY_JUMPS_MAX) {
         return TALLY_PER_WORKER;
     }
     if (scrape->family != 0 && tally->steady_count < TALLY_PROBATION_SCRAPES) {

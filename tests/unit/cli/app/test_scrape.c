@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "cli/app/metrics/description.h"
 #include "cli/app/metrics/tally.h"
 #include "cli/output.h"
 #include "support/run.h"
@@ -13,12 +14,17 @@ static void setup(void)
     tally = (struct tally){0};
 }
 
+static enum tally_state add(struct scrape scrape)
+{
+    return tally_add(&tally, &scrape, (struct own_requests){.scrapes = 1});
+}
+
 static void settle(struct scrape scrape)
 {
     for (uint32_t i = 0; i < TALLY_PROBATION_SCRAPES; i++) {
-        (void)tally_add(&tally, &scrape);
+        (void)add(scrape);
     }
-    ck_assert_int_eq(tally_add(&tally, &scrape), TALLY_TRUSTED);
+    ck_assert_int_eq(add(scrape), TALLY_TRUSTED);
 }
 
 static enum scrape_status recording_add(const char *library, const char *suffix)
@@ -48,9 +54,9 @@ static const struct {
     enum scrape_status first;
     uint64_t time_ms;
 } libraries[] = {
-    {"micrometer", SCRAPE_UNRECOGNIZED, 443}, /* Spring Boot 3.5 */
-    {"otel", SCRAPE_UNRECOGNIZED, 193},       /* OpenTelemetry 0.66b2 */
-    {"otel_old", SCRAPE_UNRECOGNIZED, 200},
+    {"micrometer", SCRAPE_NO_SERIES, 443}, /* Spring Boot 3.5 */
+    {"otel", SCRAPE_NO_SERIES, 193},       /* OpenTelemetry 0.66b2 */
+    {"otel_old", SCRAPE_NO_SERIES, 200},
     {"flask", SCRAPE_OK, 188},
     {"fastapi", SCRAPE_OK, 202},
     {"django", SCRAPE_OK, 200}, /* 220 ms in 11 observations */
@@ -66,7 +72,25 @@ START_TEST(each_library_counts_the_same_requests)
 }
 END_TEST
 
-#define TOTAL "http_requests_total"
+#define TOTAL  "http_requests_total"
+#define OTEL   "http_server_duration_milliseconds_count"
+#define SPRING "http_server_requests_seconds_count"
+#define FASTAPI                                                                             \
+    "http_request_duration_seconds_count{handler=\"/a\"} 7\n"                               \
+    "http_request_duration_seconds_sum{handler=\"/a\"} 2\n" TOTAL                           \
+    "{handler=\"/a\",status=\"2xx\"} 4\n" TOTAL "{handler=\"/a\",status=\"4xx\"} 2\n" TOTAL \
+    "{handler=\"/a\",status=\"5xx\"} 1\n"
+#define GRPC                                                                                 \
+    "grpc_server_handled_total{grpc_code=\"OK\",grpc_service=\"grpc.health.v1.Health\"} 8\n" \
+    "grpc_server_handled_total{grpc_code=\"NotFound\",grpc_service=\"Shop\"} 2\n"            \
+    "grpc_server_handled_total{grpc_code=\"Internal\",grpc_service=\"Shop\"} 1\n"            \
+    "grpc_server_handling_seconds_count{grpc_service=\"Shop\"} 3\n"                          \
+    "grpc_server_handling_seconds_sum{grpc_service=\"Shop\"} 1\n"
+#define THROWN                                                       \
+    SPRING "{exception=\"None\",status=\"200\"} 1\n" SPRING          \
+           "{exception=\"IOException\",status=\"200\"} 2\n" SPRING   \
+           "{exception=\"BindException\",status=\"400\"} 4\n" SPRING \
+           "{exception=\"none\",status=\"500\"} 8\n"
 #define RPC                                                                                        \
     "# TYPE rpc_ms summary\nrpc_ms_count{m=\"a.b\",result=\"OK\"} "                                \
     "5\nrpc_ms_sum{m=\"a.b\",result=\"OK\"} 2\n"                                                   \
@@ -89,8 +113,8 @@ static const struct {
                  TOTAL "{code=\"503\",path=\"/shop/up\"} 16\n", SCRAPE_OK, {13}},
     {NULL, NULL, "other{ NaN\n" TOTAL "{code=\"200\"} 1\n" TOTAL "_x{code=\"500\"} 1\n", SCRAPE_OK, {1}},
     {NULL, NULL, "http_server_request_duration_seconds_count{error_type=\"EOF\"} 1", SCRAPE_OK, {1, 1}},
-    {NULL, NULL, "<html>\n", SCRAPE_UNRECOGNIZED, {0}},
-    {NULL, NULL, "", SCRAPE_UNRECOGNIZED, {0}},
+    {NULL, NULL, "<html>\n", SCRAPE_OTHER_FORMAT, {0}},
+    {NULL, NULL, "", SCRAPE_NO_SERIES, {0}},
     {NULL, NULL, TOTAL "{status=\"error\"} 1\n", SCRAPE_NO_STATUS, {0}},
     {NULL, NULL, TOTAL "{code=\"200\"} 1\n" TOTAL "{code=\"50", SCRAPE_MALFORMED, {0}},
     {NULL, NULL, TOTAL "{code=\"200\"} NaN\n", SCRAPE_MALFORMED, {0}},
@@ -102,15 +126,50 @@ static const struct {
     {"rpc_ms", NULL, RPC, SCRAPE_NO_STATUS, {0}},
     {"rpc_ms", "{result!~\"OK|\"}", RPC, SCRAPE_OK, {8, 2, 7000}},
     {"rpc_ms_count{m=~\"a\\\\.b\"}", "{result!=\"OK\"}", RPC, SCRAPE_OK, {5, 0, 2000}},
-    {"rpc_ms{m=~\"a\"}", "{result!=\"OK\"}", RPC, SCRAPE_UNRECOGNIZED, {0}},
+    {"rpc_ms{m=~\"a\"}", "{result!=\"OK\"}", RPC, SCRAPE_NO_SERIES, {0}},
     {"jobs_total", "failed_total", RPC, SCRAPE_OK, {9, 3}},
+    /* exceptions */
+    {NULL, NULL, THROWN, SCRAPE_OK, {15, 10}},
+    {NULL, "{status=\"400\"}", THROWN, SCRAPE_OK, {15, 6}},
+    {NULL, "{status=\"500\",exception=~\".*\"}", THROWN, SCRAPE_OK, {15, 8}},
+    {NULL, NULL, OTEL "{http_status_code=\"\"} 3\n", SCRAPE_OK, {3, 3}},
+    {NULL, NULL, OTEL "{http_method=\"GET\"} 3\n" OTEL "{http_status_code=\"200\"} 4\n", SCRAPE_OK, {7, 3}},
+    {NULL, NULL, OTEL "{http_method=\"GET\"} 3\n", SCRAPE_NO_STATUS, {0}},
+    {"a_total", "{code!=\"\"}", "a_total{code=\"\"} 3\na_total{code=\"E1\"} 1\n", SCRAPE_OK, {4, 1}},
+    /* statuses on a second metric */
+    {NULL, "{status=~\"4xx|5xx\"}", FASTAPI, SCRAPE_OK, {7, 3, 2000000}},
+    {NULL, "{status!=\"2xx\"}", FASTAPI, SCRAPE_OK, {7, 3, 2000000}},
+    {NULL, NULL, GRPC, SCRAPE_OK, {3, 1, 1000000}},
+    {"grpc_server_handling_seconds", "{grpc_code!=\"OK\"}", GRPC, SCRAPE_OK, {3, 3, 1000000}},
+    /* probes */
+    {"a_total", NULL, "a_total{code=\"200\",url=\"/healthz\"} 1\na_total{code=\"200\",url=\"/a\"} 2\n"
+                 "a_total{code=\"200\",view=\"shop.health_check\"} 4\n", SCRAPE_OK, {2}},
+    /* units */
+    {NULL, NULL, "http_server_duration_count{http_status_code=\"200\"} 1\nhttp_server_duration_sum 2\n",
+                 SCRAPE_OK, {1, 0, 2000}},
+    {NULL, NULL, "http_server_request_duration_count{http_response_status_code=\"200\"} 1\n"
+                 "http_server_request_duration_sum 2\n", SCRAPE_OK, {1, 0, 2000000}},
+    /* selectors that can never match, and those that only have not matched yet */
+    {NULL, "{code=\"5xx\"}", FASTAPI, SCRAPE_IMPOSSIBLE_ERRORS, {0}},
+    {NULL, "{code!=\"2xx\"}", FASTAPI, SCRAPE_IMPOSSIBLE_ERRORS, {0}},
+    {NULL, "{status=\"500\"}", FASTAPI, SCRAPE_IMPOSSIBLE_ERRORS, {0}},
+    {NULL, "{status=\"5xx\"}", THROWN, SCRAPE_IMPOSSIBLE_ERRORS, {0}},
+    {NULL, "{status=\"3xx\"}", FASTAPI, SCRAPE_OK, {7, 0, 2000000}},
+    {NULL, "{error_type!=\"\"}", OTEL "{http_status_code=\"200\"} 4\n", SCRAPE_OK, {4}},
+    {"{job=\"shop\"}", NULL, FASTAPI, SCRAPE_IMPOSSIBLE_REQUESTS, {0}},
+    {"{handler=\"/b\"}", NULL, FASTAPI, SCRAPE_UNMATCHED, {0}},
+    {"misspelled", NULL, FASTAPI, SCRAPE_UNMATCHED, {0}},
+    {NULL, NULL, "shop_total{code=\"200\"} 1\n", SCRAPE_UNMATCHED, {0}},
+    {"{path=\"/b\"}", NULL, TOTAL "{code=\"200\",path=\"/healthz\"} 1\n", SCRAPE_NO_SERIES, {0}},
+    {"orders_total", NULL, TOTAL "{code=\"200\"} 1\n", SCRAPE_NO_SERIES, {0}},
+    {NULL, NULL, "http_client_requests_total{code=\"200\"} 1\n", SCRAPE_NO_SERIES, {0}},
 };
 /* clang-format on */
 
 START_TEST(response_is_summed_or_rejected)
 {
     const struct rk_bytes paths[] = {output_text("/"), output_text("/shop/up")};
-    struct scrape_rules rules = {.probe_paths = paths, .probe_paths_count = 2};
+    struct scrape_rules rules = {.paths = {.checks = paths, .checks_count = 2}};
     struct scrape scrape;
 
     ck_assert(cases[_i].select == NULL ||
@@ -121,6 +180,48 @@ START_TEST(response_is_summed_or_rejected)
     ck_assert_mem_eq(scrape.sums, cases[_i].sums, sizeof(cases[_i].sums));
     selector_done(&rules.requests);
     selector_done(&rules.errors);
+}
+END_TEST
+
+/* clang-format off */
+static const struct {
+    const char *errors;
+    const char *text;
+    enum description_kind kind;
+    const char *description;
+} descriptions[] = {
+    {NULL, FASTAPI, DESCRIPTION_COUNTING,
+     "counting requests in http_requests_total, with latency from http_request_duration_seconds; "
+     "failures are 5xx responses and exceptions; probes are excluded by their route"},
+    {"{code=\"429\"}", TOTAL "{code=\"200\"} 1\n", DESCRIPTION_INEXACT,
+     "counting requests in http_requests_total, without latency; failures are {code=\"429\"} and "
+     "exceptions; no label shows the route of probes, so RaftKV's own checks are subtracted; "
+     "such probes from others count as requests"},
+    {"failed_total", GRPC, DESCRIPTION_INEXACT,
+     "counting requests in grpc_server_handled_total, with latency from "
+     "grpc_server_handling_seconds; failures are failed_total, but the endpoint has "
+     "no such metric yet; probes are excluded by their route"},
+    {"{status=\"500\"}", FASTAPI, DESCRIPTION_PROBLEM,
+     "--metrics-errors cannot work: http_requests_total has no label \"status\" with such values"},
+    {NULL, "# TYPE " TOTAL " counter\n", DESCRIPTION_IDLE, "the request metric has no series yet"},
+};
+/* clang-format on */
+
+START_TEST(description_names_the_metric_or_the_problem)
+{
+    struct scrape_rules rules = {.other_checks = 1};
+    struct reading reading = {0};
+    struct rk_buf buf;
+
+    rk_buf_init(&buf, UINT32_MAX);
+    ck_assert(descriptions[_i].errors == NULL ||
+              selector_parse(&rules.errors, output_text(descriptions[_i].errors)) == NULL);
+    reading.status = scrape_parse(&rules, output_text(descriptions[_i].text), &reading.scrape);
+    const struct description description = description_make(&rules, &reading, &buf);
+    ck_assert_str_eq(description.text, descriptions[_i].description);
+    ck_assert_int_eq(description.kind, descriptions[_i].kind);
+    selector_done(&rules.errors);
+    rk_buf_done(&buf);
 }
 END_TEST
 
@@ -172,7 +273,7 @@ START_TEST(counters_per_worker_are_never_trusted)
 
     for (uint32_t i = 0; i < 200; i++) {
         scrape = counted(seen[(i + (uint32_t)_i) % 6] + i / 12);
-        const enum tally_state state = tally_add(&tally, &scrape);
+        const enum tally_state state = add(scrape);
         ck_assert(state == TALLY_PER_WORKER || (state == TALLY_PROBATION && i < 20));
         if (i % 50 == 49) {
             tally_restart(&tally);
@@ -180,7 +281,7 @@ START_TEST(counters_per_worker_are_never_trusted)
     }
     scrape = counted(500);
     for (uint32_t i = 0; i < TALLY_QUIET_SCRAPES; i++) {
-        ck_assert_int_eq(tally_add(&tally, &scrape), TALLY_PER_WORKER);
+        ck_assert_int_eq(add(scrape), TALLY_PER_WORKER);
     }
     settle(scrape);
     settle(counted(503));
@@ -193,15 +294,114 @@ START_TEST(return_to_a_busier_worker_is_not_growth)
     const struct scrape other = counted(2);
 
     settle(counted(900));
-    ck_assert_int_eq(tally_add(&tally, &other), TALLY_PROBATION);
+    ck_assert_int_eq(add(other), TALLY_PROBATION);
     settle(counted(900));
     ck_assert_uint_eq(tally.trusted.requests, 0);
+}
+END_TEST
+
+START_TEST(frequently_recycled_worker_stays_trusted)
+{
+    for (uint32_t cycle = 0; cycle < 20; cycle++) {
+        settle(counted(0));
+        for (uint64_t requests = 10; requests <= 60; requests += 10) {
+            ck_assert_int_eq(add(counted(requests)), TALLY_TRUSTED);
+        }
+    }
+    ck_assert_uint_eq(tally.trusted.requests, 1200);
+    ck_assert_uint_eq(tally.trusted.errors, 120);
+}
+END_TEST
+
+START_TEST(workers_that_take_long_turns_are_not_a_recycled_worker)
+{
+    enum tally_state state = TALLY_TRUSTED;
+
+    for (uint32_t i = 0; i < 200; i++) {
+        state = add(counted(i / 20 % 2 == 0 ? 900 : _i == 0 ? 100 : 800));
+    }
+    ck_assert_int_eq(state, TALLY_PER_WORKER);
+    ck_assert_uint_eq(tally.trusted.requests, 0);
+}
+END_TEST
+
+START_TEST(huge_counters_stay_in_the_range_of_a_heartbeat)
+{
+    const uint64_t huge = UINT64_C(1) << 53;
+    const uint64_t values[] = {0, 10, huge, huge + 20};
+
+    for (uint32_t i = 0; i < 4; i++) {
+        settle((struct scrape){.family = 1, .sums = {values[i]}});
+    }
+    ck_assert_uint_eq(tally.trusted.requests, 30);
+    tally.pending.requests = huge - 1;
+    settle((struct scrape){.family = 1, .sums = {huge + 25}});
+    ck_assert_uint_eq(tally.trusted.requests, 5);
+}
+END_TEST
+
+/* The labels of the successful requests of users, of checks and of scrapes. NULL means that they are not counted. */
+static const struct {
+    const char *users;
+    const char *checks;
+    const char *scrapes;
+    bool checks_root;
+    uint64_t tolerance;
+} layouts[] = {
+    {"", "", "", false, 2},
+    {"", "", NULL, false, 2},
+    {"view=\"buy\"", "view=\"ping\"", "view=\"metrics\"", false, 2},
+    {"path=\"/\"", "path=\"/\"", "path=\"/metrics\"", true, 2},
+    {"path=\"/a\"", "path=\"/healthz\"", "", false, 0},
+    {"path=\"/a\"", NULL, NULL, false, 0},
+    {"method=\"POST\"", NULL, NULL, false, 0},
+};
+
+static void sample_append(struct rk_buf *text, const char *labels, uint32_t code, uint32_t count)
+{
+    if (labels != NULL) {
+        rk_buf_printf(text, TOTAL "{code=\"%u\",%s} %u\n", code, labels, count);
+    }
+}
+
+/* A check arrives every 10 scrapes. After 200 idle scrapes, users send 3 good requests and a failing one for each of 100. */
+START_TEST(own_checks_and_scrapes_are_not_traffic)
+{
+    const struct scrape_rules rules = {.root_checks = layouts[_i].checks_root,
+                                       .other_checks = !layouts[_i].checks_root};
+    struct rk_buf text;
+    struct scrape scrape;
+
+    rk_buf_init(&text, UINT32_MAX);
+    for (uint32_t i = 0; i <= 300; i++) {
+        const uint32_t busy = i > 200 ? i - 200 : 0;
+
+        rk_buf_reset(&text);
+        sample_append(&text, layouts[_i].users, 200, 3 * busy);
+        sample_append(&text, layouts[_i].users, 500, busy);
+        sample_append(&text, layouts[_i].checks, 200, (i + 7) / 10);
+        sample_append(&text, layouts[_i].scrapes, 200, i);
+        ck_assert_int_eq(scrape_parse(&rules, rk_buf_bytes(&text), &scrape), SCRAPE_OK);
+        (void)tally_add(&tally, &scrape, (struct own_requests){.scrapes = 1, .check_rounds = 0.1});
+        ck_assert(busy > 0 || tally.trusted.requests == 0);
+    }
+    ck_assert_uint_le(tally.trusted.requests, 400);
+    ck_assert_uint_ge(tally.trusted.requests, 400 - layouts[_i].tolerance);
+    ck_assert_uint_eq(tally.trusted.errors, 100);
+    rk_buf_done(&text);
 }
 END_TEST
 
 TEST_SUITE(scrape)
 {
     tcase_add_checked_fixture(tcase, setup, NULL);
+    tcase_add_loop_test(tcase, description_names_the_metric_or_the_problem, 0,
+                        sizeof(descriptions) / sizeof(descriptions[0]));
+    tcase_add_loop_test(tcase, own_checks_and_scrapes_are_not_traffic, 0,
+                        sizeof(layouts) / sizeof(layouts[0]));
+    tcase_add_test(tcase, frequently_recycled_worker_stays_trusted);
+    tcase_add_loop_test(tcase, workers_that_take_long_turns_are_not_a_recycled_worker, 0, 2);
+    tcase_add_test(tcase, huge_counters_stay_in_the_range_of_a_heartbeat);
     tcase_add_loop_test(tcase, each_library_counts_the_same_requests, 0,
                         sizeof(libraries) / sizeof(libraries[0]));
     tcase_add_loop_test(tcase, response_is_summed_or_rejected, 0, sizeof(cases) / sizeof(cases[0]));
