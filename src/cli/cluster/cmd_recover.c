@@ -70,8 +70,9 @@ enum cli_exit cmd_recover(struct cli *cli, const struct args *args)
     } else {
         fprintf(cli->out,
                 "cluster %s is gone; %s is cluster %s\n"
-                "start it with --initial-cluster %s=%s, then add members with empty directories\n",
-                recovered.former_cluster, recovered.node, recovered.cluster, recovered.node,
+                "start it with join = %s and no initial-cluster, then add members with empty "
+                "directories\n",
+                recovered.former_cluster, recovered.node, recovered.cluster,
                 recovered.peer_address);
     }
     return CLI_DONE;

@@ -60,6 +60,7 @@ START_TEST(numbers_are_published_at_once_and_the_view_when_it_is_stale)
     context->view.hard_state.term = 5;
     context->last_applied = 11;
     context->now_ms += 10 * (uint64_t)INTERVAL_MS;
+    status->sample_due_ms = UINT64_MAX; /* a new sample would publish the view too */
     ck_assert_uint_eq(turn()->term, 1);
     ck_assert_uint_eq(status->numbers.last_applied, 11);
     ck_assert_uint_eq(status->numbers.version, version);
