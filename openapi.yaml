@@ -1299,7 +1299,7 @@ paths:
         leader, which keeps both in memory.
       parameters:
         - $ref: "#/components/parameters/app"
-        - $ref: "#/components/parameters/expanded_timeline"
+        - $ref: "#/components/parameters/expanded_in_timeline"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
@@ -8351,7 +8351,7 @@ components:
       schema:
         type: boolean
         enum: [true]
-    expanded_timeline:
+    expanded_in_timeline:
       name: expanded
       in: query
       description: Names the instances. This requires `service:read` on the app's service, and `node:read` on all nodes.
