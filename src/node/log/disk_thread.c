@@ -66,7 +66,12 @@ static void *disk_main(void *context)
             atomic_store(&disk->busy_since_ms, 0);
             rk_meter_rest(disk->work.meter, rk_monotonic_us());
         }
-        disk_work_flush(&disk->work, false);
+        /* The high-water mark is synced between batches, and a disk can hang there too. */
+        if (disk_work_deadline_ms(&disk->work) != UINT64_MAX) {
+            atomic_store(&disk->busy_since_ms, rk_monotonic_ms());
+            disk_work_flush(&disk->work, false);
+            atomic_store(&disk->busy_since_ms, 0);
+        }
         if (atomic_load(&disk->stopping) && rk_queue_count(disk->jobs) == 0) {
             return NULL;
         }

@@ -1,5 +1,6 @@
 """Faults of the members of a cluster of three. The peer port of n3 is behind a proxy."""
 import gzip
+import itertools
 import shutil
 import signal
 import subprocess
@@ -79,6 +80,23 @@ def test_hung_disk_stalls_delays_and_lags(cluster):
         cluster.finds("stalled", "critical", "n2", "the disk has not answered")
     finally:
         n2.shim.sync_wait(0)
+    cluster.is_healthy()
+
+
+def test_disk_that_hangs_between_two_writes(cluster):
+    """After two quick writes, the next sync is the delayed one of the high-water mark."""
+    needs_shim()
+    n1, _, _ = cluster.settle()
+    probes = itertools.count()
+    for _ in range(2):
+        n1.request("PUT", "/v1/kv/pulse")
+    n1.shim.sync_wait(600000000)
+    try:
+        # On a slow machine that sync may be over already, so a later write provides another.
+        cluster.finds("stalled", "critical", "n1", "the disk has not answered",
+                      meanwhile=lambda: next(probes) == 3 and n1.request("PUT", "/v1/kv/pulse", timeout=1))
+    finally:
+        n1.shim.sync_wait(0)
     cluster.is_healthy()
 
 
