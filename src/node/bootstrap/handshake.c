@@ -80,8 +80,8 @@ bool handshake_post(struct bootstrap *bootstrap, struct outgoing *outgoing, cons
 
     rk_buf_init(&body, IDENTITY_SIZE);
     wire_encode_identity(request, &body);
-    return transport_post_to(bootstrap->transport, outgoing, address, LINK_CONTROL,
-                             "/raft/identity", &body, timeout_of(bootstrap->context)) == RK_OK;
+    return transport_post_to(bootstrap->transport, outgoing, address, "/raft/identity", &body,
+                             timeout_of(bootstrap->context)) == RK_OK;
 }
 
 static void send_request(struct bootstrap *bootstrap, const struct peer *peer)

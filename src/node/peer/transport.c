@@ -34,22 +34,14 @@ struct wire_envelope transport_envelope(const struct transport *transport, raft_
 
 /* -- requests to peers -- */
 
-enum rk_status transport_post(struct transport *transport, struct outgoing *request,
-                              enum link_class class, const char *path, struct rk_buf *body,
-                              uint32_t timeout_ms)
-{
-    const struct peer *peer = peers_find(transport->peers, request->peer);
+struct destination {
+    const char *address;
+    enum link_class class;
+    const char *path;
+};
 
-    if (peer == NULL) {
-        rk_buf_done(body);
-        return RK_INVALID;
-    }
-    return transport_post_to(transport, request, peer->address, class, path, body, timeout_ms);
-}
-
-enum rk_status transport_post_to(struct transport *transport, struct outgoing *request,
-                                 const char *address, enum link_class class, const char *path,
-                                 struct rk_buf *body, uint32_t timeout_ms)
+static enum rk_status post(struct transport *transport, struct outgoing *request,
+                           struct destination to, struct rk_buf *body, uint32_t timeout_ms)
 {
     struct outgoing *outgoing = rk_heap_alloc(sizeof(*outgoing));
 
@@ -61,14 +53,36 @@ enum rk_status transport_post_to(struct transport *transport, struct outgoing *r
     }
     transport->outgoings = outgoing;
 
-    const enum rk_status status = link_post(transport->link, class, address, path, body, timeout_ms,
-                                            (uint64_t)(uintptr_t)outgoing);
+    const enum rk_status status = link_post(transport->link, to.class, to.address, to.path, body,
+                                            timeout_ms, (uint64_t)(uintptr_t)outgoing);
     if (status == RK_OK) {
         request->items = (struct client_list){0};
     } else {
         transport_finish(transport, outgoing);
     }
     return status;
+}
+
+enum rk_status transport_post(struct transport *transport, struct outgoing *request,
+                              enum link_class class, const char *path, struct rk_buf *body,
+                              uint32_t timeout_ms)
+{
+    const struct peer *peer = peers_find(transport->peers, request->peer);
+
+    if (peer == NULL) {
+        rk_buf_done(body);
+        return RK_INVALID;
+    }
+    return post(transport, request, (struct destination){peer->address, class, path}, body,
+                timeout_ms);
+}
+
+enum rk_status transport_post_to(struct transport *transport, struct outgoing *request,
+                                 const char *address, const char *path, struct rk_buf *body,
+                                 uint32_t timeout_ms)
+{
+    return post(transport, request, (struct destination){address, LINK_CONTROL, path}, body,
+                timeout_ms);
 }
 
 uint32_t transport_append_timeout_ms(const struct node_context *context, uint64_t bytes)

@@ -70,11 +70,10 @@ RK_MUST_USE enum rk_status transport_post(struct transport *transport, struct ou
                                           enum link_class class, const char *path,
                                           struct rk_buf *body, uint32_t timeout_ms);
 
-/* transport_post() to an address that need not be a peer's. */
+/* transport_post() with LINK_CONTROL, to an address that need not be a peer's. */
 RK_MUST_USE enum rk_status transport_post_to(struct transport *transport, struct outgoing *request,
-                                             const char *address, enum link_class class,
-                                             const char *path, struct rk_buf *body,
-                                             uint32_t timeout_ms);
+                                             const char *address, const char *path,
+                                             struct rk_buf *body, uint32_t timeout_ms);
 
 /* transport_post() for a Raft message that is encoded in `body`. */
 RK_MUST_USE enum rk_status transport_post_message(struct transport *transport, raft_node_id to,
