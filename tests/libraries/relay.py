@@ -39,7 +39,10 @@ class Handler(BaseHTTPRequestHandler):
             super().handle()
 
     def forward(self) -> None:
-        body = self.rfile.read(int(self.headers["Content-Length"] or 0))
+        size = int(self.headers["Content-Length"] or 0)
+        body = self.rfile.read(size)
+        if len(body) < size:  # the subject exited between the header and the body
+            return
         response = self.server.refusal if "/apps/heartbeat/" in self.path else None
         self.server.requests.append(
             Request(time.monotonic(), self.path, json.loads(body or "null"), self.client_address[1]))
