@@ -220,7 +220,7 @@ writes_begin() {
 #!/bin/bash
 for ((i = 1; ; i++)); do
     timeout 10 raftkv kv put "written/$i" "value-$i" && printf 'written/%s\tvalue-%s\n' $i $i >>/srv/acknowledged
-    sleep 0.1
+    read -r -t 0.1 <> <(:) # limits the rate of writes
 done
 END
     on 1 'echo "key_prefix \"written/\" { policy = \"write\" }" | sudo raftkv acl policy create writer -
