@@ -368,7 +368,8 @@ static void traffic_consult(struct decision *it)
                                           is_baking ? rk_max_u64(began_ms, tally->last_ready_ms)
                                                     : subject->clock.now_ms,
                                       .has_stable = tally->stable_count > 0,
-                                      .has_live_stable = tally->live_stable_count > 0};
+                                      .has_live_stable = tally->live_stable_count > 0,
+                                      .needs_evidence = subject->needs_evidence};
 
     if (subject->has_guarantees && tally->chosen_count > 0) {
         it->awaits_traffic = !traffic_judge(subject->traffic, &step, &it->plan->traffic);

@@ -175,7 +175,8 @@ static void app_continue(struct app_planner *planner, const struct sm_root *root
 {
     struct survey_subject subject = {.rollout = sm_rollout_get(root, name_bytes(&planner->app)),
                                      .clock = planner->clock,
-                                     .has_guarantees = root->feature_level >= SM_GUARANTEES_LEVEL};
+                                     .has_guarantees = root->feature_level >= SM_GUARANTEES_LEVEL,
+                                     .needs_evidence = root->feature_level >= SM_EVIDENCE_LEVEL};
     struct sm_app_instance instance;
     struct registry_walk walk;
     struct registry_item item;

@@ -26,6 +26,7 @@ struct survey_subject {
     struct survey_clock clock;
     const struct traffic_series *traffic;
     bool has_guarantees; /* the cluster has SM_GUARANTEES_LEVEL */
+    bool needs_evidence; /* it has SM_EVIDENCE_LEVEL */
 };
 
 /* Whether the catalog may still show the health and the versions that the instances had in a restored backup. */

@@ -17,6 +17,7 @@ struct traffic_step {
     uint64_t baking_since_ms;
     bool has_stable;      /* an instance stays on the stable version */
     bool has_live_stable; /* such an instance is, or may soon be, healthy */
+    bool needs_evidence;  /* the cluster has SM_EVIDENCE_LEVEL */
 };
 
 /* Sets *ret to the verdict, and returns whether the traffic allows the step to pass. */

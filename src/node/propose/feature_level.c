@@ -143,6 +143,10 @@ static uint32_t wanted_level(const struct node_context *context, const struct no
         return best_versions_level(context, peers);
     }
     const uint32_t level = feature_level_of_command(command);
+    if (level <= SM_GUARANTEES_LEVEL && level >= SM_APPS_LEVEL && changes_app(command) &&
+        feature_support(context, peers, SM_EVIDENCE_LEVEL) == FEATURE_SUPPORTED) {
+        return SM_EVIDENCE_LEVEL;
+    }
     if (((level == SM_APPS_LEVEL && changes_app(command)) ||
          displaces_live_instance(context->sm, command)) &&
         feature_support(context, peers, SM_GUARANTEES_LEVEL) == FEATURE_SUPPORTED) {

@@ -17,6 +17,7 @@
 enum {
     SM_APPS_LEVEL = 9,
     SM_GUARANTEES_LEVEL = 10, /* slots and held settings outlive a rollout */
+    SM_EVIDENCE_LEVEL = 11,   /* rollouts need evidence of success, step back, and can be frozen */
     SM_APPS_MAX = 10000,
     SM_APP_NAME_SIZE_MAX = 128,
     SM_APP_LAYERS_MAX = 32,
