@@ -290,6 +290,8 @@ static enum wait_cause traffic_cause(enum sm_traffic_state state)
     case SM_TRAFFIC_MISSING:
     case SM_TRAFFIC_NO_STABLE: /* these two wait only while the candidate's counts are late */
     case SM_TRAFFIC_IDLE:
+    case SM_TRAFFIC_UNVISITED:
+    case SM_TRAFFIC_UNREADABLE:
         return WAIT_MISSING_TRAFFIC;
     case SM_TRAFFIC_OUTAGE:
         return WAIT_OUTAGE;
@@ -297,6 +299,9 @@ static enum wait_cause traffic_cause(enum sm_traffic_state state)
     case SM_TRAFFIC_COMPARING:
     case SM_TRAFFIC_ERRORS:
     case SM_TRAFFIC_LATENCY:
+    case SM_TRAFFIC_SUSPECT:
+    case SM_TRAFFIC_DECLINED:
+    case SM_TRAFFIC_LOST:
         break;
     }
     return WAIT_COMPARISON;

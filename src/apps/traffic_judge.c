@@ -8,6 +8,7 @@ enum {
     FAILING_SCORE = 8,
     INTERVALS_PER_POINT = 10,
     SUSPECT_SCORE = 2,
+    RECOVERY_INTERVALS = 3,
     ERRORS_DEVIATIONS = 4,
     LATENCY_MARGIN_US_MIN = 1000,
 
@@ -33,9 +34,9 @@ static bool stable_fails(const struct traffic_interval *it)
 
 static bool stable_is_slow(const struct traffic_series *series, const struct traffic_interval *it)
 {
-    return series->usual_latency_us > 0 &&
+    return series->usual.latency_us > 0 &&
            it->stable.latency_us >
-               larger(OUTAGE_SLOWDOWN * series->usual_latency_us, OUTAGE_LATENCY_US_MIN);
+               larger(OUTAGE_SLOWDOWN * (double)series->usual.latency_us, OUTAGE_LATENCY_US_MIN);
 }
 
 /* Whether the stable instances are in trouble, and the candidate is not clearly better. */
@@ -285,4 +286,16 @@ bool traffic_judge(const struct traffic_series *series, const struct traffic_ste
     ret->stable_number = step->app->stable_number;
     const double score = runs_test(series, policy, ret);
     return !sm_traffic_has_failed(ret) && step_judge(series, step, score, &ret->state);
+}
+
+enum traffic_harm traffic_harm_of(const struct traffic_series *series,
+                                  const struct sm_app_policy *policy, uint64_t now_ms)
+{
+    if (!traffic_is_recent(policy, series->harm.last_ms, now_ms)) {
+        return TRAFFIC_HARM_UNKNOWN;
+    }
+    if (series->harm.is_harmed) {
+        return TRAFFIC_HARMED;
+    }
+    return series->harm.intervals_count >= RECOVERY_INTERVALS ? TRAFFIC_WELL : TRAFFIC_HARM_UNKNOWN;
 }

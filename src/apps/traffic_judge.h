@@ -24,4 +24,11 @@ struct traffic_step {
 bool traffic_judge(const struct traffic_series *series, const struct traffic_step *step,
                    struct sm_traffic *ret);
 
+enum traffic_harm { TRAFFIC_HARM_UNKNOWN, TRAFFIC_HARMED, TRAFFIC_WELL };
+
+/* Whether the app's requests fail or are slow as in an outage, whichever versions its instances run. The result is unknown
+ * without recent requests, and during the first intervals of a recovery. */
+enum traffic_harm traffic_harm_of(const struct traffic_series *series,
+                                  const struct sm_app_policy *policy, uint64_t now_ms);
+
 #endif

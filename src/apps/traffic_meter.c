@@ -285,9 +285,9 @@ static void app_advance(struct app *app, const struct traffic_subject *subject)
     const uint64_t tick = subject->now_ms / subject->app->definition.policy.traffic_interval_ms;
 
     if (sm_rollout_is_active(subject->rollout) && app->series.number != subject->rollout->number) {
-        app->series = (struct traffic_series){.number = subject->rollout->number,
-                                              .usual_latency_us =
-                                                  traffic_history_typical(&app->latencies_us)};
+        app->series = (struct traffic_series){
+            .number = subject->rollout->number,
+            .usual.latency_us = (uint32_t)traffic_history_typical(&app->latencies_us)};
         interval_end(app, subject); /* it may have been open for long */
     } else if (tick != app->tick) {
         interval_end(app, subject);

@@ -16,6 +16,7 @@ struct traffic_counts {
     uint64_t requests;
     uint64_t errors;
     uint64_t time_us;
+    uint64_t declined; /* answered with a redirect or a client error */
 };
 
 /* What one heartbeat reports. */
@@ -26,6 +27,11 @@ struct traffic_sample {
     uint64_t sequence;
     struct rk_uuid applied;
     struct traffic_counts counts; /* cumulative within the incarnation */
+    bool has_declined;
+    bool has_active;
+    uint64_t active; /* the requests in progress */
+    enum sm_traffic_source source;
+    struct rk_bytes source_text;
 };
 
 /* The app of a sample, when it arrives. */

@@ -10,6 +10,8 @@
 enum {
     TRAFFIC_INTERVALS_MAX = 60,
     TRAFFIC_REQUESTS_MIN = 5, /* of each group, for an interval to be compared */
+    TRAFFIC_FLOWS_MAX = 20,
+    TRAFFIC_NAME_SIZE_MAX = 128,
 };
 
 struct traffic_interval {
@@ -19,23 +21,68 @@ struct traffic_interval {
     struct sm_traffic_group stable;
     /* The baseline: how the candidate's instances differed from the others while all ran the stable version. */
     double errors_offset_ppm;
+    double declined_offset_ppm;
     double latency_factor; /* 0: there is no baseline */
+    bool is_against_usual; /* no stable instance served, so `stable` is the app's earlier traffic */
+    bool
+        follows_success; /* the candidate had served well before, or the app was in trouble without it */
+};
+
+/* The requests that the candidate's instances completed in some period, and those that they would have completed at their
+ * usual rates. The other numbers are factors of the usual rates. */
+struct traffic_flow {
+    uint64_t end_ms;
+    float requests;
+    float usual_requests;
+    float stable_load;   /* of the stable instances, or `previous_load` without any */
+    float total_load;    /* of all instances */
+    float previous_load; /* of all instances, before the candidate fell short */
+    bool is_stuck;       /* far more requests than usual are in progress */
+    bool is_vacant;      /* the candidate's instances report that none is */
+};
+
+/* What one instance reports about the origin of its counts. Longer names are truncated. */
+struct traffic_source {
+    enum sm_traffic_source state;
+    uint64_t received_ms;
+    char node[TRAFFIC_NAME_SIZE_MAX + 1];
+    char service_id[TRAFFIC_NAME_SIZE_MAX + 1];
+    char text[SM_TRAFFIC_SOURCE_SIZE_MAX + 1];
+};
+
+/* The latest run of intervals in which the app was harmed, or was not, whichever versions its instances ran. */
+struct traffic_harm_run {
+    bool is_harmed;
+    uint32_t intervals_count;
+    uint64_t since_ms;
+    uint64_t last_ms;
 };
 
 struct traffic_series {
-    uint64_t number;         /* of the latest candidate, or 0 */
-    uint64_t requests_count; /* that it has served, without warm-ups */
-    double usual_latency_us; /* before the rollout; 0: unknown */
+    uint64_t number;               /* of the latest candidate, or 0 */
+    uint64_t requests_count;       /* that it has served, without warm-ups */
+    struct sm_traffic_group usual; /* before the rollout; without requests if it is unknown */
+    /* Its requests that are in no compared interval yet, including those of warm-ups. */
+    struct sm_traffic_group unjudged;
 
     /* When each of these last happened, or 0. */
-    uint64_t received_ms;       /* any instance sent counts */
-    uint64_t counted_ms;        /* an instance of the candidate sent usable counts, if only zeros */
-    uint64_t warming_ms;        /* an instance of the candidate was warming up */
-    uint64_t stable_ms;         /* a stable instance served a request */
+    uint64_t received_ms;   /* any instance sent counts */
+    uint64_t counted_ms;    /* an instance of the candidate sent usable counts, if only zeros */
+    uint64_t warming_ms;    /* an instance of the candidate was warming up */
+    uint64_t unreadable_ms; /* an instance of the candidate reported a problem with its metrics */
+    uint64_t stable_ms;     /* a stable instance served a request */
     uint64_t stable_counted_ms; /* a stable instance sent usable counts, if only zeros */
 
     /* The candidate's instances used to share the load, but only the stable ones serve in the open interval. */
     bool has_lost_requests;
+    bool is_unvisited; /* the same, whether or not they used to share the load */
+
+    /* These two continue from one rollout to the next. */
+    struct traffic_harm_run harm;
+    struct traffic_source source; /* the one that most needs attention */
+
+    uint32_t flows_count;
+    struct traffic_flow flows[TRAFFIC_FLOWS_MAX]; /* oldest first */
 
     uint32_t intervals_count;
     struct traffic_interval intervals[TRAFFIC_INTERVALS_MAX]; /* oldest first */

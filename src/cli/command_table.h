@@ -153,7 +153,7 @@
                 ARGS_MERGE, ARGS_KEEP_ORDER, ARGS_NO_KEEP_ORDER, ARGS_AFTER, ARGS_STEPS,           \
                 ARGS_BAKE, ARGS_READY_TIMEOUT, ARGS_MAX_FAILURES, ARGS_MAX_UNAVAILABLE,            \
                 ARGS_MIN_REQUESTS, ARGS_ERROR_MARGIN, ARGS_LATENCY_MARGIN, ARGS_WARM_UP,           \
-                ARGS_TRAFFIC_INTERVAL, ARGS_MESSAGE, ARGS_SHOW_SECRETS),                           \
+                ARGS_TRAFFIC_INTERVAL, ARGS_DECLINE_MARGIN, ARGS_MESSAGE, ARGS_SHOW_SECRETS),      \
       cmd_app_set,                                                                                 \
       "NAME [--layer KEY]... [--optional-layer KEY]... [--service NAME] [--schema FILE] [--steps " \
       "STEP,...] [--bake TIME] [--after APP] [-m TEXT]",                                           \

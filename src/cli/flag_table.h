@@ -127,6 +127,9 @@
           "After a change, wait until nothing has changed for TIME. The total wait is limited to " \
           "ten times TIME.",                                                                       \
           .default_value = "500ms", .minimum = "0s")                                               \
+    VALUE(DECLINE_MARGIN, "decline-margin", "PERCENT", NAME, decline_margin,                       \
+          "Percentage points by which a candidate's share of redirects and client errors may be "  \
+          "higher (default: 10%). With 100%, they never fail a change.")                           \
     SWITCH(DELETE, "delete", "Also delete the keys under PREFIX that have no file.")               \
     VALUE(DESCRIPTION, "description", "TEXT", UTF8, description,                                   \
           "Free-form description of the ACL object.")                                              \

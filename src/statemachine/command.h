@@ -584,6 +584,13 @@ struct sm_command_heartbeat {
         uint64_t requests;
         uint64_t errors;
         uint64_t microseconds;
+        /* The remaining fields need SM_EVIDENCE_LEVEL. */
+        uint64_t declined;
+        uint64_t active;
+        bool has_declined;
+        bool has_active;
+        uint8_t source; /* enum sm_traffic_source */
+        struct rk_bytes source_text;
     } traffic;
 };
 

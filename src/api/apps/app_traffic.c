@@ -65,12 +65,15 @@ static void numbers_describe(const struct sm_traffic *traffic, char text[MESSAGE
 void app_traffic_message_render(struct rk_json *json, const struct sm_app_policy *policy,
                                 const struct sm_rollout *rollout)
 {
-    static const char *const messages[SM_TRAFFIC_LATENCY + 1] = {
+    static const char *const messages[SM_TRAFFIC_STATES_COUNT] = {
         [SM_TRAFFIC_COMPARING] = "Comparing the candidate's requests with the stable version's.",
         [SM_TRAFFIC_MISSING] = "Waiting, as the chosen instances send no counts or serve nothing.",
         [SM_TRAFFIC_OUTAGE] = "Waiting for the end of an outage that affects both versions.",
         [SM_TRAFFIC_NO_STABLE] = "No stable instance reports requests, so health decides.",
         [SM_TRAFFIC_IDLE] = "There are too few requests to compare, so health decides.",
+        [SM_TRAFFIC_UNVISITED] = "Waiting, as only the stable instances get requests.",
+        [SM_TRAFFIC_UNREADABLE] = "Waiting, as the metrics of the chosen instances cannot be read.",
+        [SM_TRAFFIC_SUSPECT] = "Waiting for more requests, as the candidate's last ones were bad.",
     };
     const struct sm_traffic *traffic = &rollout->traffic;
     char text[MESSAGE_SIZE] = "No requests were compared.";

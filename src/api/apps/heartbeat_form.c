@@ -10,6 +10,7 @@
 #include "base/utf8.h"
 #include "registry/check.h"
 #include "statemachine/apps/heartbeat.h"
+#include "statemachine/apps/traffic.h"
 
 enum { TTL_MS_MIN = 100, TTL_MS_DEFAULT = 15000, TTL_MS_MAX = 24 * 3600 * 1000 };
 enum {
@@ -136,6 +137,50 @@ static bool seconds_take(struct heartbeat_form *form, const struct rk_json_value
     return true;
 }
 
+static bool source_take(struct heartbeat_form *form, const struct rk_json_value *traffic)
+{
+    const struct rk_json_value source = record_pick(traffic, "Source", NULL);
+    const struct rk_json_value state = record_pick(traffic, "SourceState", NULL);
+    struct rk_bytes *text = &form->beat.traffic.source_text;
+    struct rk_bytes word;
+
+    if (!app_form_string(&form->base, &source, "Traffic.Source", text) ||
+        !app_form_string(&form->base, &state, "Traffic.SourceState", &word)) {
+        return false;
+    }
+    text->size = rk_utf8_prefix_size(text->data, text->size, SM_TRAFFIC_SOURCE_SIZE_MAX);
+    for (enum sm_traffic_source it = 0; it <= SM_TRAFFIC_SOURCE_PROBLEM; it++) {
+        if (rk_bytes_equal_text(word, sm_traffic_source_text(it))) {
+            form->beat.traffic.source = (uint8_t)it;
+            return true;
+        }
+    }
+    return record_fault(form->base.response, "Traffic.SourceState",
+                        "must be counting, inexact, idle or problem");
+}
+
+/* Below SM_EVIDENCE_LEVEL the leader may be unable to read the details, and a heartbeat must not raise the level. */
+static bool details_take(struct heartbeat_form *form, const struct rk_json_value *traffic)
+{
+    const struct rk_json_value declined = record_pick(traffic, "Declined", NULL);
+    const struct rk_json_value active = record_pick(traffic, "Active", NULL);
+    const bool is_supported = form->base.call->root->feature_level >= SM_EVIDENCE_LEVEL;
+    struct sm_command_heartbeat *beat = &form->beat;
+
+    if (!number_take(form, &declined, "Traffic.Declined", false, &beat->traffic.declined) ||
+        !number_take(form, &active, "Traffic.Active", false, &beat->traffic.active) ||
+        !source_take(form, traffic)) {
+        return false;
+    }
+    beat->traffic.has_declined = is_supported && declined.kind != RK_JSON_NULL;
+    beat->traffic.has_active = is_supported && active.kind != RK_JSON_NULL;
+    if (!is_supported) {
+        beat->has_traffic &= beat->traffic.source != SM_TRAFFIC_SOURCE_PROBLEM;
+        beat->traffic.source = SM_TRAFFIC_SOURCE_NONE;
+    }
+    return true;
+}
+
 static bool traffic_take(struct heartbeat_form *form, const struct rk_json_value *traffic)
 {
     const struct rk_json_value requests = record_pick(traffic, "Requests", NULL);
@@ -146,7 +191,7 @@ static bool traffic_take(struct heartbeat_form *form, const struct rk_json_value
     beat->has_traffic = traffic->kind != RK_JSON_NULL;
     return number_take(form, &requests, "Traffic.Requests", false, &beat->traffic.requests) &&
            number_take(form, &errors, "Traffic.Errors", false, &beat->traffic.errors) &&
-           seconds_take(form, &seconds);
+           seconds_take(form, &seconds) && details_take(form, traffic);
 }
 
 bool heartbeat_form_parse(struct heartbeat_form *form)

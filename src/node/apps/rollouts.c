@@ -206,13 +206,19 @@ static uint64_t cluster_now_ms(const struct app_rollouts *rollouts)
 void app_rollouts_count(struct app_rollouts *rollouts, const struct sm_command_heartbeat *beat)
 {
     const struct sm_root root = sm_view(rollouts->proposals->context->sm);
-    const struct traffic_sample sample = {
-        .node = beat->report.node,
-        .service_id = beat->report.service_id,
-        .incarnation = beat->incarnation,
-        .sequence = beat->sequence,
-        .applied = beat->report.applied,
-        .counts = {beat->traffic.requests, beat->traffic.errors, beat->traffic.microseconds}};
+    const struct traffic_sample sample = {.node = beat->report.node,
+                                          .service_id = beat->report.service_id,
+                                          .incarnation = beat->incarnation,
+                                          .sequence = beat->sequence,
+                                          .applied = beat->report.applied,
+                                          .counts = {beat->traffic.requests, beat->traffic.errors,
+                                                     beat->traffic.microseconds,
+                                                     beat->traffic.declined},
+                                          .has_declined = beat->traffic.has_declined,
+                                          .has_active = beat->traffic.has_active,
+                                          .active = beat->traffic.active,
+                                          .source = (enum sm_traffic_source)beat->traffic.source,
+                                          .source_text = beat->traffic.source_text};
 
     if (has_current_planner(rollouts, &root)) {
         app_planner_count(rollouts->planner, &root, cluster_now_ms(rollouts), beat->report.app,

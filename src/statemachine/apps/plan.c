@@ -94,9 +94,12 @@ uint32_t sm_plans_level(struct rk_bytes plans)
     struct sm_move move;
     bool is_newer = false;
 
-    while (!is_newer && sm_plan_next(&plans, &plan)) {
-        is_newer = plan.verdict > SM_PLAN_GIVE_UP || plan.is_stalled ||
-                   plan.traffic.state != SM_TRAFFIC_NONE;
+    while (sm_plan_next(&plans, &plan)) {
+        if (sm_traffic_level(&plan.traffic) == SM_EVIDENCE_LEVEL) {
+            return SM_EVIDENCE_LEVEL;
+        }
+        is_newer |= plan.verdict > SM_PLAN_GIVE_UP || plan.is_stalled ||
+                    plan.traffic.state != SM_TRAFFIC_NONE;
         while (!is_newer && sm_move_next(&plan.moves, &move)) {
             is_newer = move.kind == SM_MOVE_RELEASE || has_slot(&move);
         }

@@ -28,7 +28,8 @@
     X(LATENCY_MARGIN, "LatencyMargin", latency_margin_percent, PERCENT, 3, 10, 50, 10, 100000, "10% to 100000%") \
     X(WARM_UP, "WarmUp", warm_up_ms, DURATION, 4, 10, 30000, 0, SM_APP_POLICY_MS_MAX, "at most 168h") \
     X(TRAFFIC_INTERVAL, "TrafficInterval", traffic_interval_ms, DURATION, 5, 10, 5000, 100, 3600000, \
-      "between 100ms and 1h")
+      "between 100ms and 1h") \
+    X(DECLINE_MARGIN, "DeclineMargin", decline_margin_percent, PERCENT, 6, 11, 10, 1, 100, "1% to 100%")
 /* clang-format on */
 
 enum sm_policy_type {

@@ -1,9 +1,10 @@
 /* command_heartbeat.c -- stores the registration, the report and the health of an app's instance in one step.
  *
- *     2 u16 options; bit 0: is_stopped, bit 1: has_traffic
+ *     2 u16 options; bit 0: is_stopped, bit 1: has_traffic, bit 2: the traffic has details
  *     4 u64 incarnation, u64 sequence, u64 restarts, u32 digest, u8 status, ID received, outcome (apps/record.c)
  *    82 app, node, instance, detail, check ID, notes, output, registration: each u32 size and its bytes
- *       with has_traffic, which is never in the log: u64 requests, u64 errors, u64 microseconds */
+ *       with has_traffic, which is never in the log: u64 requests, u64 errors, u64 microseconds
+ *       with details: u8 has_declined, u64 declined, u8 has_active, u64 active, u8 source, u32 size and the source's text */
 #include "base/equal.h"
 #include "statemachine/access/app_identity.h"
 #include "statemachine/access/authorize.h"
@@ -11,10 +12,17 @@
 #include "statemachine/apps/heartbeat.h"
 #include "statemachine/apps/rows.h"
 #include "statemachine/apps/sequence.h"
+#include "statemachine/apps/traffic.h"
 #include "statemachine/command_kind.h"
 #include "statemachine/sm_internal.h"
 
-enum { IS_STOPPED = 1, HAS_TRAFFIC = 2 };
+enum { IS_STOPPED = 1, HAS_TRAFFIC = 2, HAS_DETAILS = 4 };
+
+static bool has_details(const struct sm_command_heartbeat *it)
+{
+    return it->has_traffic && (it->traffic.has_declined || it->traffic.has_active ||
+                               it->traffic.source != SM_TRAFFIC_SOURCE_NONE);
+}
 
 static void encode(const struct sm_command *command, struct rk_buf *buf)
 {
@@ -24,9 +32,10 @@ static void encode(const struct sm_command *command, struct rk_buf *buf)
                                      it->output,        it->registration};
     uint8_t head[SM_COMMAND_HEAD_SIZE];
 
-    sm_command_head(
-        head, command->type,
-        (uint16_t)((it->is_stopped ? IS_STOPPED : 0) | (it->has_traffic ? HAS_TRAFFIC : 0)));
+    sm_command_head(head, command->type,
+                    (uint16_t)((it->is_stopped ? IS_STOPPED : 0) |
+                               (it->has_traffic ? HAS_TRAFFIC : 0) |
+                               (has_details(it) ? HAS_DETAILS : 0)));
     rk_buf_append(buf, head, sizeof(head));
     rk_write_u64(buf, it->incarnation);
     rk_write_u64(buf, it->sequence);
@@ -43,11 +52,30 @@ static void encode(const struct sm_command *command, struct rk_buf *buf)
         rk_write_u64(buf, it->traffic.errors);
         rk_write_u64(buf, it->traffic.microseconds);
     }
+    if (has_details(it)) {
+        rk_buf_append_byte(buf, it->traffic.has_declined);
+        rk_write_u64(buf, it->traffic.declined);
+        rk_buf_append_byte(buf, it->traffic.has_active);
+        rk_write_u64(buf, it->traffic.active);
+        rk_buf_append_byte(buf, it->traffic.source);
+        registry_part_put(buf, it->traffic.source_text);
+    }
 }
 
 static struct rk_bytes part_read(struct rk_reader *in, uint32_t size_max)
 {
     return rk_read_bytes(in, rk_read_u32(in, 0, size_max));
+}
+
+static void details_read(struct rk_reader *in, struct sm_command_heartbeat *it)
+{
+    it->traffic.has_declined = rk_read_u8(in, 0, 1) != 0;
+    it->traffic.declined = rk_read_u64(in, 0, SM_HEARTBEAT_NUMBER_MAX);
+    it->traffic.has_active = rk_read_u8(in, 0, 1) != 0;
+    it->traffic.active = rk_read_u64(in, 0, SM_HEARTBEAT_NUMBER_MAX);
+    it->traffic.source = rk_read_u8(in, 0, SM_TRAFFIC_SOURCE_PROBLEM);
+    it->traffic.source_text = part_read(in, SM_TRAFFIC_SOURCE_SIZE_MAX);
+    in->has_failed |= !has_details(it);
 }
 
 /* Returns false unless the heartbeat has a registration of its own instance. */
@@ -87,6 +115,9 @@ static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
         it.traffic.requests = rk_read_u64(&in, 0, SM_HEARTBEAT_NUMBER_MAX);
         it.traffic.errors = rk_read_u64(&in, 0, SM_HEARTBEAT_NUMBER_MAX);
         it.traffic.microseconds = rk_read_u64(&in, 0, INT64_MAX);
+    }
+    if ((bytes.data[2] & HAS_DETAILS) != 0) {
+        details_read(&in, &it);
     }
     if (rk_read_end(&in) != RK_OK || !sm_app_name_is_valid(it.report.app) ||
         !registry_name_is_legal(it.report.node) ||
@@ -242,15 +273,22 @@ static void measure(struct sm_growth *growth, const struct sm_command *command)
     }
 }
 
+static uint32_t content_level(struct rk_bytes bytes)
+{
+    return bytes.size > 2 && (bytes.data[2] & HAS_DETAILS) != 0 ? SM_EVIDENCE_LEVEL
+                                                                : SM_GUARANTEES_LEVEL;
+}
+
 const struct sm_command_kind sm_kind_app_heartbeat = {
     .name = "app-heartbeat",
     .feature_level = SM_GUARANTEES_LEVEL,
-    .options = IS_STOPPED | HAS_TRAFFIC,
+    .options = IS_STOPPED | HAS_TRAFFIC | HAS_DETAILS,
     .cause = SM_CAUSE_CHECK,
     .encode = encode,
     .decode = decode,
     .apply = apply,
     .show = show,
+    .content_level = content_level,
     .keys = SM_KEYS_UNTOUCHED,
     .authorize = authorize,
     .audit = audit,
