@@ -76,14 +76,32 @@ class Page {
     return until(`no ${selector} with "${text}"`, () => this.evaluate(`!${find(selector, text)}`));
   }
 
-  async click(selector, text = '') {
-    const place = await until(`${selector} with "${text}" to click`, () => this.evaluate(`{
-      const element = ${find(selector, text)};
-      element.scrollIntoView({ block: 'center' });
-      const box = element.getClientRects()[0], x = box.x + box.width / 2, y = box.y + box.height / 2;
-      element.contains(document.elementFromPoint(x, y)) && { x, y } }`));
-    await Promise.all(['mousePressed', 'mouseReleased'].map((type) =>
-      this.send('Input.dispatchMouseEvent', { type, button: 'left', clickCount: 1, ...place })));
+  // A refresh can move or replace the element between the measurement and the click. A click that misses is discarded and repeated.
+  click(selector, text = '') {
+    return until(`${selector} with "${text}" to click`, async () => {
+      const place = await this.evaluate(`{
+        const element = ${find(selector, text)};
+        element.scrollIntoView({ block: 'center' });
+        const box = element.getClientRects()[0], x = box.x + box.width / 2, y = box.y + box.height / 2;
+        window.aim = element.contains(document.elementFromPoint(x, y)) && { element, x, y };
+        window.onAim ??= (event) => {
+          if (window.aim && window.aim.element.contains(event.target)) {
+            window.aim = false;
+          } else if (window.aim) {
+            event.preventDefault();
+            event.stopImmediatePropagation();
+          }
+        };
+        addEventListener('click', window.onAim, true);
+        window.aim && { x, y } }`);
+      if (!place) {
+        return false;
+      }
+      await Promise.all(['mousePressed', 'mouseReleased'].map((type) =>
+        this.send('Input.dispatchMouseEvent', { type, button: 'left', clickCount: 1, ...place })));
+      // A disabled element gets no click, and a click that leaves the page has hit.
+      return this.evaluate('{ const { aim } = window; window.aim = false; !aim || Boolean(aim.element.disabled) }').catch(() => true);
+    });
   }
 
   // As "Enter", "Control+Enter" or "/".

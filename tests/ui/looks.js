@@ -1,5 +1,6 @@
 // Screenshots of a made-up shop with 60 services, 600 instances and 5,000 keys.
 'use strict';
+const assert = require('assert');
 const { startSecured } = require('./cluster');
 
 const CONFIG = { currency: 'EUR', retries: 3, timeout_ms: 2500, providers: ['card', 'invoice'], sandbox: false };
@@ -78,4 +79,19 @@ exports['every section fits three widths'] = async ({ page }) => {
   await page.sees('dialog .diff');
   await page.portray('save');
   await node.kill();
+};
+
+exports['the tests repeat a click whose target has moved, and discard the miss'] = async ({ page, node }) => {
+  await page.open(node, 'watch');
+  await page.sees('h1', 'Watch');
+  await page.evaluate(`{
+    window.clicked = [];
+    const [other, wanted] = ['other', 'wanted'].map((id) => Object.assign(document.createElement('button'),
+      { id, textContent: 'Button', onclick: () => clicked.push(id) }));
+    const measure = document.elementFromPoint.bind(document);
+    document.body.prepend(wanted);
+    document.elementFromPoint = (x, y) => [measure(x, y), other.isConnected || wanted.before(other)][0];
+  }`);
+  await page.click('#wanted');
+  assert.deepStrictEqual(await page.evaluate('clicked'), ['wanted']);
 };

@@ -19,7 +19,8 @@ async function passes(name, test, browser, members) {
     console.log(`ok      ${name} (${((Date.now() - began) / 1000).toFixed(1)} s)`);
     return true;
   } catch (error) {
-    console.log(`FAILED  ${name}\n${error.stack}\n${page.faults.join('\n')}`);
+    // CI repeats the lines that begin with a bar, however early in the log they are.
+    console.log(`FAILED  ${name}\n${[error.stack, ...page.faults].join('\n').replace(/^/gm, '  | ')}`);
     await page.send('Page.bringToFront'); // a hidden tab is never drawn
     await page.screenshot(`failed-${name.replace(/\W+/g, '-')}`);
     return false;
