@@ -79,6 +79,17 @@ def test_unreadable_version_has_no_author_message_or_size():
     assert version["Layers"][1] == {"Name": "", "Optional": False, "Hidden": True}
 
 
+def test_masking_confirms_no_guess_at_a_secret():
+    define("guess")
+    guesser = Token(rules("service_prefix  write", "app_prefix  read"))
+    start_instance("guess", "guess")
+    done(ROOT, "PUT", "secret-prefix/sec/guess/")
+    for token, stored in (ROOT, "(secret)"), (guesser, "hunter2"):
+        done(token, "PUT", "apps/report/guess", {"Instance": "guess", "Detail": "hunter2"})
+        assert done(ROOT, "GET", "apps/status/guess")["Instances"][0]["Detail"] == stored
+    done(ROOT, "DELETE", "secret-prefix/sec/guess/")
+
+
 def test_timeline_names_instances_only_if_all_are_visible():
     define("told")
     assert done(WATCHER, "GET", "apps/timeline/told")["Events"] == []

@@ -4,8 +4,10 @@
 
 #include "api/answer.h"
 #include "api/apps/app_chain.h"
+#include "api/apps/app_mask.h"
 #include "api/apps/app_request.h"
 #include "api/body.h"
+#include "api/extra.h"
 #include "api/record_json.h"
 #include "api/warning.h"
 #include "base/equal.h"
@@ -20,11 +22,13 @@ _Static_assert(SM_APP_STEPS_MAX == 16 && SM_APP_LAYERS_MAX == 32 && SM_APP_LAYER
                    SM_APP_DETAIL_SIZE_MAX == 1024,
                "the messages below state these limits");
 
-/* Decoding never makes a string longer, so `texts` does not move. The extra room is for the default service name. */
+/* Decoding never makes a string longer, so `texts` does not move. The extra room is for the default service name
+ * and the masked texts. */
 void app_form_init(struct app_form *form, struct api_call *call, struct http_response *response)
 {
     *form = (struct app_form){.call = call, .response = response};
-    rk_buf_init(&form->texts, (size_t)call->request->body.size + SM_APP_NAME_SIZE_MAX);
+    rk_buf_init(&form->texts, (size_t)call->request->body.size + SM_APP_NAME_SIZE_MAX +
+                                  SM_APP_DETAIL_SIZE_MAX + REGISTRY_TEXT_SIZE_MAX);
     rk_buf_reserve(&form->texts, form->texts.size_max);
 }
 
@@ -364,6 +368,17 @@ static bool job_take(struct app_form *form, enum sm_app_job *ret)
     return true;
 }
 
+void app_form_mask(struct app_form *form, const struct sm_app_report *report, uint32_t size_max,
+                   struct rk_bytes *text)
+{
+    const size_t start = form->texts.size;
+
+    if (text->size > 0) {
+        app_mask_append(form->call, report, *text, size_max, &form->texts);
+        *text = (struct rk_bytes){form->texts.data + start, (uint32_t)(form->texts.size - start)};
+    }
+}
+
 bool app_form_outcome(struct app_form *form, struct sm_app_report *ret)
 {
     enum { INSTANCE, NODE, APPLIED, REJECTED, REASON, DETAIL, FIELDS_COUNT };
@@ -393,9 +408,13 @@ bool app_form_outcome(struct app_form *form, struct sm_app_report *ret)
     }
     /* A long stack trace must not prevent the rejection from being recorded. */
     if (ret->detail.size > SM_APP_DETAIL_SIZE_MAX) {
-        ret->detail.size =
-            rk_utf8_prefix_size(ret->detail.data, ret->detail.size, SM_APP_DETAIL_SIZE_MAX);
         warning_add(form->call, "the detail is truncated to 1024 bytes");
+    }
+    if (ret->detail.size > 0 && app_mask_is_impossible(form->call, ret)) {
+        ret->detail =
+            extra_bytes("(not stored, because it may quote secrets of an unknown version)");
+    } else {
+        app_form_mask(form, ret, SM_APP_DETAIL_SIZE_MAX, &ret->detail);
     }
     return true;
 }

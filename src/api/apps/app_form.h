@@ -28,6 +28,9 @@ bool app_form_report(struct app_form *form, struct sm_app_report *ret);
 
 /* Reads the body, and parses the fields that reports and heartbeats share. */
 bool app_form_outcome(struct app_form *form, struct sm_app_report *ret);
+/* Replaces *text with at most `size_max` bytes that quote no secret of the report's app (app_mask.h). */
+void app_form_mask(struct app_form *form, const struct sm_app_report *report, uint32_t size_max,
+                   struct rk_bytes *text);
 /* A null is an empty string, and an empty ID leaves *ret unchanged. */
 bool app_form_string(struct app_form *form, const struct rk_json_value *value, const char *name,
                      struct rk_bytes *ret);

@@ -48,8 +48,7 @@ static bool health_take(struct heartbeat_form *form, const struct rk_json_value 
         !app_form_string(&form->base, &fields[OUTPUT], "Output", &beat->output)) {
         return false;
     }
-    beat->output.size =
-        rk_utf8_prefix_size(beat->output.data, beat->output.size, REGISTRY_TEXT_SIZE_MAX);
+    app_form_mask(&form->base, &beat->report, REGISTRY_TEXT_SIZE_MAX, &beat->output);
     beat->is_stopped = rk_bytes_equal_text(word, "stopped");
     beat->status = REGISTRY_CRITICAL;
     if (rk_bytes_equal_text(word, "passing")) {
