@@ -263,10 +263,12 @@
       "Search values for a regular expression, and print the matching lines.")                     \
     X("kv", "sync", 2, 2,                                                                          \
       ARGS_LIST(ARGS_DELETE, ARGS_EXPAND, ARGS_DRY_RUN, ARGS_CHECK, ARGS_YES, ARGS_BATCHES,        \
-                ARGS_EXCLUDE, ARGS_KEEP_ROLLBACKS, ARGS_STRICT, ARGS_SHOW_VALUES,                  \
-                ARGS_WAIT_ROLLOUT, ARGS_TIMEOUT, ARGS_MESSAGE, ARGS_SHOW_SECRETS),                 \
+                ARGS_EXCLUDE, ARGS_KEEP_ROLLBACKS, ARGS_PROTECT_HOTFIXES, ARGS_STRICT,             \
+                ARGS_SHOW_VALUES, ARGS_WAIT_ROLLOUT, ARGS_TIMEOUT, ARGS_MESSAGE,                   \
+                ARGS_SHOW_SECRETS),                                                                \
       cmd_kv_sync,                                                                                 \
-      "DIR PREFIX [--delete] [--expand] [--exclude PATTERN]... [--keep-rollbacks] [--strict] "     \
+      "DIR PREFIX [--delete] [--expand] [--exclude PATTERN]... [--keep-rollbacks] "                \
+      "[--protect-hotfixes] [--strict] "                                                           \
       "[--dry-run | --check | --yes] [--batches] [--wait [--timeout TIME]] [-m TEXT] "             \
       "[--show-secrets] [--show-values]",                                                          \
       "Make the keys under PREFIX match the files in DIR. Show a diff, and write the differences " \

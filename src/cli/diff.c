@@ -300,3 +300,22 @@ void diff_print(FILE *out, struct diff_side before, struct diff_side after)
     rk_heap_free(diff.before.items);
     rk_heap_free(diff.after.items);
 }
+
+void diff_visit_changes(struct rk_bytes before, struct rk_bytes after, diff_visitor *visit,
+                        void *context)
+{
+    const struct diff diff = {.before = lines_split(before, true),
+                              .after = lines_split(after, true)};
+    struct position at = {.before = 0};
+
+    changes_mark(diff.before, diff.after);
+    for ((void)unchanged_skip(&diff, &at); !is_end(&diff, at); (void)unchanged_skip(&diff, &at)) {
+        const struct rk_bytes *removed =
+            is_changed(diff.before, at.before) ? &diff.before.items[at.before++].text : NULL;
+        const struct rk_bytes *added =
+            is_changed(diff.after, at.after) ? &diff.after.items[at.after++].text : NULL;
+        visit(context, removed, added);
+    }
+    rk_heap_free(diff.before.items);
+    rk_heap_free(diff.after.items);
+}

@@ -28,4 +28,11 @@ void diff_print(FILE *out, struct diff_side before, struct diff_side after);
 /* Prints the labels, but neither the values nor their sizes. There is no hunk that patch(1) could apply. */
 void diff_print_masked(FILE *out, struct diff_side before, struct diff_side after);
 
+/* Receives a line and its replacement, without their newlines. One of them may be NULL. */
+typedef void diff_visitor(void *context, const struct rk_bytes *removed,
+                          const struct rk_bytes *added);
+/* Visits the changed lines in order. A final newline makes no difference. */
+void diff_visit_changes(struct rk_bytes before, struct rk_bytes after, diff_visitor *visit,
+                        void *context);
+
 #endif

@@ -326,6 +326,9 @@
     VALUE(PROFILE, "profile", "NAME", PROFILES, profiles,                                          \
           "Spring profile whose documents are merged too, or `none`. With `--merge spring`, "      \
           "it may be repeated or be a comma-separated list.")                                      \
+    SWITCH(PROTECT_HOTFIXES, "protect-hotfixes",                                                   \
+           "Fail before the first write if a key that would change was last written outside a "    \
+           "sync.")                                                                                \
     VALUE(READY_TIMEOUT, "ready-timeout", "TIME", NAME, ready_timeout,                             \
           "Time in which an instance must become healthy with a new version (default: 60s).")      \
     SWITCH(RECURSE, "recurse", "Treat KEY as a prefix and include every key that starts with it.", \

@@ -5,17 +5,68 @@
 #include "base/assert.h"
 #include "base/min.h"
 #include "base/text/json_read.h"
+#include "base/text/parse.h"
 #include "base/utf8.h"
 #include "cli/history/history_call.h"
 #include "cli/history/log_cells.h"
+#include "cli/history/log_changes.h"
 #include "cli/output.h"
 #include "cli/reply.h"
 #include "cli/secrets.h"
 
 enum { PAGE_SIZE_MAX = 1000, PREVIEW_SIZE_MAX = 32 };
 
-static void value_print(FILE *file, const json_t *version, const struct secrets *secrets)
+/* Returns the state of the key before the version at `place`, or NULL if it is unknown. The caller owns the result. The page
+ * usually has it. */
+static json_t *previous_find(const struct history_call *call, size_t place)
 {
+    const json_t *version = json_array_get(call->http.json, place);
+    const uint64_t index = reply_take_number(version, "Index");
+    const char *name = json_object_get(version, "KeyBytes") != NULL ? "KeyBytes" : "Key";
+    struct rk_buf key;
+
+    for (size_t i = place + 1; i < json_array_size(call->http.json); i++) {
+        json_t *older = json_array_get(call->http.json, i);
+        if (json_equal(json_object_get(older, name), json_object_get(version, name))) {
+            return json_incref(older);
+        }
+    }
+    if (index <= 1) {
+        return NULL;
+    }
+    struct call read = call_begin(call->http.cli, "GET", "/v1/kv/", NULL);
+    read.is_paced = true;
+    read.request.keeps_connection = true;
+    history_key_take(version, &key);
+    rk_percent_encode(rk_buf_bytes(&key), "/", &read.url);
+    url_number(&read.url, "at", index - 1);
+    json_t *entry = call_send(&read) ? json_incref(json_array_get(call_json(&read), 0)) : NULL;
+    rk_buf_done(&key);
+    call_done(&read);
+    return entry;
+}
+
+/* Returns false, and prints nothing, if there is no earlier text to compare with. */
+static bool changes_print(FILE *file, const struct history_call *call, size_t place,
+                          struct rk_bytes value)
+{
+    json_t *previous = previous_find(call, place);
+    struct rk_buf before;
+
+    history_value_take(previous, &before);
+    const bool has_text = before.size > 0 && rk_utf8_is_text(rk_buf_bytes(&before));
+    if (has_text) {
+        log_changes_print(file, rk_buf_bytes(&before), value);
+    }
+    rk_buf_done(&before);
+    json_decref(previous);
+    return has_text;
+}
+
+static void value_print(FILE *file, const struct history_call *call, size_t place,
+                        const struct secrets *secrets)
+{
+    const json_t *version = json_array_get(call->http.json, place);
     struct rk_buf value;
 
     history_value_take(version, &value);
@@ -31,7 +82,7 @@ static void value_print(FILE *file, const json_t *version, const struct secrets 
         fputs("(empty)", file);
     } else if (!rk_utf8_is_text(shown)) {
         fprintf(file, "(binary, %u bytes)", shown.size);
-    } else {
+    } else if (shown.size <= PREVIEW_SIZE_MAX || !changes_print(file, call, place, shown)) {
         shown.size = rk_utf8_prefix_size(shown.data, shown.size, PREVIEW_SIZE_MAX);
         log_cells_text(file, shown);
         fputs(shown.size < value.size ? "..." : "", file);
@@ -39,9 +90,10 @@ static void value_print(FILE *file, const json_t *version, const struct secrets 
     rk_buf_done(&value);
 }
 
-static void row_print(FILE *file, const json_t *version, bool shows_key,
+static void row_print(FILE *file, const struct history_call *call, size_t place,
                       const struct secrets *secrets)
 {
+    const json_t *version = json_array_get(call->http.json, place);
     const uint64_t index = reply_take_number(version, "Index"); /* 0: from a restored backup */
 
     fprintf(file, "%s\t", index > 0 ? point_of_index(index).text : "-");
@@ -49,14 +101,14 @@ static void row_print(FILE *file, const json_t *version, bool shows_key,
     fputc('\t', file);
     log_cells_field(file, version, "Cause");
     fputc('\t', file);
-    if (shows_key) {
+    if (call->is_recursive) {
         struct rk_buf key;
         history_key_take(version, &key);
         log_cells_text(file, rk_buf_bytes(&key));
         rk_buf_done(&key);
         fputc('\t', file);
     }
-    value_print(file, version, secrets);
+    value_print(file, call, place, secrets);
     fputc('\t', file);
     log_cells_attribution(file, version);
 }
@@ -74,7 +126,7 @@ static bool table_print(const struct history_call *call, const struct secrets *s
                 call->is_recursive ? "KEY\t" : "");
     }
     for (size_t i = 0; i < json_array_size(call->http.json); i++) {
-        row_print(table, json_array_get(call->http.json, i), call->is_recursive, secrets);
+        row_print(table, call, i, secrets);
     }
     (void)fclose(table);
     output_tabbed(call->http.cli->out,

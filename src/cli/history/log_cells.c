@@ -29,8 +29,9 @@ void log_cells_field(FILE *file, const json_t *object, const char *name)
 }
 
 /* Anyone who can create a token chooses its description, so the start of the accessor ID is shown as well. */
-static void author_print(FILE *file, const json_t *author)
+void log_cells_author(FILE *file, const json_t *version)
 {
+    const json_t *author = json_object_get(version, "Author");
     const struct rk_bytes description = reply_bytes(author, "Description");
     struct rk_bytes accessor = reply_bytes(author, "AccessorID");
 
@@ -46,7 +47,7 @@ static void author_print(FILE *file, const json_t *author)
 
 void log_cells_attribution(FILE *file, const json_t *version)
 {
-    author_print(file, json_object_get(version, "Author"));
+    log_cells_author(file, version);
     fputc('\t', file);
     log_cells_field(file, version, "Message");
     fputc('\n', file);

@@ -11,6 +11,7 @@
 void log_cells_text(FILE *file, struct rk_bytes text);
 /* Prints a string field, or "-" if it is empty. */
 void log_cells_field(FILE *file, const json_t *object, const char *name);
+void log_cells_author(FILE *file, const json_t *version);
 /* Prints the author and the message of a version, and ends the row. */
 void log_cells_attribution(FILE *file, const json_t *version);
 

@@ -22,6 +22,7 @@ static const char batches_advice[] =
 struct batch {
     const struct plan_change *changes;
     uint32_t count;
+    bool is_adoption;
 };
 
 static uint32_t size_of(const struct plan_change *change)
@@ -33,11 +34,12 @@ static uint32_t size_of(const struct plan_change *change)
 /* Returns the largest batch from `start` that fits. The server's max-txn-ops may still reject it. */
 static struct batch batch_at(const struct plan *plan, uint32_t start, uint32_t count_max)
 {
-    struct batch batch = {.changes = plan->changes + start};
+    struct batch batch = {.changes = plan->changes + start, .is_adoption = plan->is_adoption};
+    const uint32_t writes = plan->is_adoption ? 2 : 1; /* for each change */
 
-    for (uint32_t size = 0; start + batch.count < plan->count && batch.count < count_max;
+    for (uint32_t size = 0; start + batch.count < plan->count && writes * batch.count < count_max;
          batch.count++) {
-        size += size_of(&batch.changes[batch.count]);
+        size += writes * size_of(&batch.changes[batch.count]);
         if (size > TXN_SIZE_MAX) {
             break;
         }
@@ -70,21 +72,37 @@ bool apply_is_possible(const struct cli *cli, const struct args *args, const str
     return is_possible;
 }
 
-static void operation_write(struct rk_json *json, const struct plan_change *change)
+static void operation_write(struct rk_json *json, const struct plan_change *change,
+                            const char *verb, uint64_t flags)
 {
     rk_json_object_begin(json);
     rk_json_name(json, "KV");
     rk_json_object_begin(json);
-    rk_json_member_text(json, "Verb", change->wanted != NULL ? "cas" : "delete-cas");
+    rk_json_member_text(json, "Verb", verb);
     rk_json_member_bytes(json, "Key", "KeyBytes", change->key);
-    rk_json_member_u64(json, "Index", change->live != NULL ? change->live->modify_index : 0);
+    if (strcmp(verb, "set") != 0) {
+        rk_json_member_u64(json, "Index", change->live != NULL ? change->live->modify_index : 0);
+    }
     if (change->wanted != NULL) {
-        rk_json_member_u64(json, "Flags", change->live != NULL ? change->live->flags : 0);
+        rk_json_member_u64(json, "Flags", flags);
         rk_json_name(json, "Value");
         rk_json_base64(json, change->wanted->record.value);
     }
     rk_json_object_end(json);
     rk_json_object_end(json);
+}
+
+/* A write that changes neither the value nor the flags leaves no version, so an adoption changes the flags and restores them. */
+static void change_write(struct rk_json *json, const struct plan_change *change, bool is_adoption)
+{
+    const uint64_t flags = change->live != NULL ? change->live->flags : 0;
+
+    if (is_adoption) {
+        operation_write(json, change, "cas", flags ^ 1);
+        operation_write(json, change, "set", flags);
+    } else {
+        operation_write(json, change, change->wanted != NULL ? "cas" : "delete-cas", flags);
+    }
 }
 
 static bool batch_send(struct batch batch, struct call *call)
@@ -96,7 +114,7 @@ static bool batch_send(struct batch batch, struct call *call)
     rk_json_init(&json, &body, false);
     rk_json_array_begin(&json);
     for (uint32_t i = 0; i < batch.count; i++) {
-        operation_write(&json, &batch.changes[i]);
+        change_write(&json, &batch.changes[i], batch.is_adoption);
     }
     rk_json_array_end(&json);
     RK_ASSERT(rk_buf_status(&body) == RK_OK); /* a byte of a key takes at most 7.4 bytes */
@@ -110,7 +128,7 @@ static void conflicts_report(const struct cli *cli, struct batch batch, const js
 {
     for (size_t i = 0; i < json_array_size(errors) && i < CONFLICTS_SHOWN_MAX; i++) {
         const json_t *error = json_array_get(errors, i);
-        const uint64_t position = reply_take_number(error, "OpIndex");
+        const uint64_t position = reply_take_number(error, "OpIndex") / (batch.is_adoption ? 2 : 1);
         const char *reason = json_string_value(json_object_get(error, "What"));
         if (position < batch.count && reason != NULL) {
             key_report(cli, batch.changes[position].key,
@@ -195,9 +213,9 @@ uint32_t apply_plan(const struct cli *cli, const struct args *args, const struct
         if (batch_send(batch, &call)) {
             applied += batch.count;
             progress_show(&progress, applied);
-        } else if (args_has(args, ARGS_BATCHES) && kv_batch_was_too_large(&call.response) &&
-                   batch.count > 1) {
-            count_max = batch.count / 2;
+        } else if ((plan->is_adoption || args_has(args, ARGS_BATCHES)) &&
+                   kv_batch_was_too_large(&call.response) && batch.count > 1) {
+            count_max = plan->is_adoption ? batch.count : batch.count / 2;
         } else {
             progress_end(&progress);
             failure_report(cli, plan, batch, &call.response);

@@ -5,6 +5,7 @@
 #include "cli/schema/precheck.h"
 #include "cli/sync/apply.h"
 #include "cli/sync/directory_read.h"
+#include "cli/sync/hotfix.h"
 #include "cli/sync/rollback.h"
 #include "cli/sync/wait.h"
 
@@ -108,12 +109,31 @@ static bool apps_check(const struct sync *sync, const struct plan *plan, struct 
     return may_go_on;
 }
 
+static bool hotfixes_adopt(const struct sync *sync, const struct plan *adoptions)
+{
+    if (adoptions->count == 0) {
+        return true;
+    }
+    if (apply_plan(sync->cli, sync->args, adoptions) < adoptions->count) {
+        cli_note(sync->cli, "cannot record that the files contain the hotfixes");
+        return false;
+    }
+    if (!sync->args->json) {
+        fprintf(sync->cli->out, "Hotfixes that the files now contain: %u\n", adoptions->count);
+    }
+    return true;
+}
+
 static enum cli_exit plan_run(const struct sync *sync, const struct plan *plan,
-                              struct preview *preview, uint32_t *ret_applied)
+                              const struct hotfixes *hotfixes, struct preview *preview,
+                              uint32_t *ret_applied)
 {
     const struct cli *cli = sync->cli;
     const struct args *args = sync->args;
 
+    if (json_array_size(hotfixes->endangered) > 0 && !args_has(args, ARGS_CHECK)) {
+        return CLI_REFUSED;
+    }
     /* With --json, a user who is asked to confirm still needs to see the diff. */
     if (!args->json || !args_has(args, ARGS_YES, ARGS_DRY_RUN, ARGS_CHECK)) {
         plan_print(plan, &sync->secrets, args->json ? cli->err : cli->out);
@@ -123,7 +143,9 @@ static enum cli_exit plan_run(const struct sync *sync, const struct plan *plan,
     }
     if (plan->count == 0) {
         preview->is_checked = true;
-        return CLI_DONE;
+        return !args_has(args, ARGS_YES) || hotfixes_adopt(sync, &hotfixes->adoptions)
+                   ? CLI_DONE
+                   : CLI_REFUSED;
     }
     if (args_has(args, ARGS_CHECK)) {
         return CLI_INCOMPLETE;
@@ -135,7 +157,8 @@ static enum cli_exit plan_run(const struct sync *sync, const struct plan *plan,
     if (args_has(args, ARGS_DRY_RUN)) {
         return CLI_DONE;
     }
-    if (!confirm_ask(cli, args, "Apply these changes?")) {
+    if (!confirm_ask(cli, args, "Apply these changes?") ||
+        !hotfixes_adopt(sync, &hotfixes->adoptions)) {
         return CLI_REFUSED;
     }
     *ret_applied = apply_plan(cli, args, plan);
@@ -152,6 +175,8 @@ static enum cli_exit differences_sync(const struct sync *sync)
 {
     const struct cli *cli = sync->cli;
     struct plan plan;
+    const struct synced synced = {&sync->folder, &sync->wanted, &sync->live, &plan};
+    struct hotfixes hotfixes = {.endangered = NULL};
     struct preview preview;
     uint32_t applied = 0;
     enum cli_exit result = CLI_USAGE;
@@ -160,12 +185,18 @@ static enum cli_exit differences_sync(const struct sync *sync)
     plan_make(&plan, cli, &sync->exclusions, &sync->wanted, &sync->live, &sync->secrets);
     if (!plan_check_documents(&plan, cli, &sync->wanted)) {
         cli_note(cli, "nothing was written");
-    } else if (!rollback_check(cli, sync->args, &sync->folder, &plan)) {
+    } else if (!rollback_check(cli, sync->args, &sync->folder, &plan) ||
+               (args_has(sync->args, ARGS_PROTECT_HOTFIXES) &&
+                !hotfixes_find(&hotfixes, cli, sync->args, &synced, &sync->secrets))) {
         result = CLI_REFUSED;
     } else {
-        result = plan_run(sync, &plan, &preview, &applied);
+        result = plan_run(sync, &plan, &hotfixes, &preview, &applied);
         if (sync->args->json) {
             plan_print_json(&plan, applied, cli->out);
+            if (json_array_size(hotfixes.endangered) > 0) {
+                fputs(",\"Hotfixes\":", cli->out);
+                (void)json_dumpf(hotfixes.endangered, cli->out, JSON_COMPACT | JSON_ENSURE_ASCII);
+            }
             /* Jobs rely on --json to keep values out of their logs, even those that are not marked as secret. */
             if (args_has(sync->args, ARGS_DRY_RUN, ARGS_STRICT) || preview.broken_count > 0) {
                 preview_print_json(&preview, args_has(sync->args, ARGS_SHOW_VALUES));
@@ -175,12 +206,12 @@ static enum cli_exit differences_sync(const struct sync *sync)
     }
     /* Also without changes, so that repeating a job whose rollout failed does not make it pass. */
     if (result == CLI_DONE && args_has(sync->args, ARGS_WAIT_ROLLOUT)) {
-        result = sync_wait(cli, sync->args,
-                           &(struct synced){&sync->folder, &sync->wanted, &sync->live, &plan});
+        result = sync_wait(cli, sync->args, &synced);
     }
     if (result == CLI_DONE && plan.kept_count > 0) {
         result = CLI_INCOMPLETE;
     }
+    hotfixes_done(&hotfixes);
     preview_done(&preview);
     plan_done(&plan);
     return result;

@@ -25,6 +25,7 @@ struct plan {
     uint32_t extras_count;    /* keys that --delete would delete, if it was not given */
     struct plan_change *kept; /* not part of `changes` or of the counts above */
     uint32_t kept_count;
+    bool is_adoption; /* the keys keep their values, and only get a new version (hotfix.h) */
 };
 
 /* Only the sync of a secret folder deletes secret keys. */

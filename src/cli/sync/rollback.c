@@ -8,17 +8,9 @@
 #include <string.h>
 
 #include "base/heap.h"
-#include "base/net/http_status.h"
-#include "base/text/parse.h"
-#include "cli/call.h"
 #include "cli/history/history_call.h"
 #include "cli/output.h"
-#include "cli/reply.h"
-
-enum {
-    /* With more changes, reading the history of the whole folder takes fewer requests. */
-    SINGLE_KEYS_MAX = 32,
-};
+#include "cli/sync/history_scan.h"
 
 enum verdict {
     VERDICT_OPEN, /* older versions may still matter */
@@ -39,16 +31,12 @@ struct search {
 struct reader {
     struct search *searches; /* in key order */
     uint32_t count;
+    struct search *only; /* of the current scan; NULL if it reads the folder */
+    uint32_t open_count; /* searches that the current scan has yet to end */
     struct call call;
 };
 
 /* -- one key -- */
-
-static bool has_cause(const json_t *version, const char *cause)
-{
-    return key_compare(output_text(json_string_value(json_object_get(version, "Cause"))),
-                       output_text(cause)) == 0;
-}
 
 static bool is_deleted(const json_t *version)
 {
@@ -77,7 +65,7 @@ static bool is_wanted(const json_t *version, const struct key_item *wanted)
 /* Takes the next older version of the key. */
 static void search_step(struct search *search, json_t *version)
 {
-    search->is_oldest_known = !has_cause(version, "unknown");
+    search->is_oldest_known = !history_has_cause(version, "unknown");
     search->has_record = search->has_record || search->is_oldest_known;
     if (search->revert != NULL) {
         if (json_is_true(json_object_get(version, "ValueMissing"))) {
@@ -92,10 +80,10 @@ static void search_step(struct search *search, json_t *version)
             return;
         }
     }
-    search->has_transaction = search->has_transaction || has_cause(version, "transaction");
+    search->has_transaction = search->has_transaction || history_has_cause(version, "transaction");
     if (search->revert == NULL && search->has_transaction) {
         search->verdict = VERDICT_SAFE;
-    } else if (search->revert == NULL && has_cause(version, "revert")) {
+    } else if (search->revert == NULL && history_has_cause(version, "revert")) {
         search->revert = json_incref(version);
     }
 }
@@ -122,10 +110,10 @@ static int search_compare(const void *one, const void *other)
                        ((const struct search *)other)->change->key);
 }
 
-/* Returns the number of searches that the version ends. */
-static uint32_t version_take(const struct reader *reader, struct search *only, json_t *version)
+static bool version_take(void *context, json_t *version)
 {
-    struct search *search = only;
+    struct reader *reader = context;
+    struct search *search = reader->only;
 
     if (search == NULL) {
         struct rk_buf key;
@@ -135,59 +123,24 @@ static uint32_t version_take(const struct reader *reader, struct search *only, j
                          sizeof(*search), search_compare);
         rk_buf_done(&key);
     }
-    if (search == NULL || search->verdict != VERDICT_OPEN) {
-        return 0;
+    if (search != NULL && search->verdict == VERDICT_OPEN) {
+        search_step(search, version);
+        reader->open_count -= search->verdict != VERDICT_OPEN ? 1 : 0;
     }
-    search_step(search, version);
-    return search->verdict != VERDICT_OPEN ? 1 : 0;
-}
-
-/* Returns the next page of versions, or NULL after a failure. */
-static json_t *page_fetch(struct reader *reader, struct rk_bytes key, const char *query)
-{
-    const struct client_response *response = &reader->call.response;
-
-    call_next(&reader->call, "GET", "/v1/kv/", NULL);
-    rk_percent_encode(key, "/", &reader->call.url);
-    url_query(&reader->call.url, query);
-    call_continue(&reader->call);
-    (void)call_send(&reader->call);
-    if (response->status == HTTP_STATUS_NOT_FOUND && response->index != 0) {
-        return json_array();
-    }
-    json_t *page = reply_parse(response);
-    /* A node that has no history ignores the parameter, and responds with the live keys. */
-    if (!json_is_array(page) ||
-        (json_array_size(page) > 0 && json_object_get(json_array_get(page, 0), "Cause") == NULL)) {
-        json_decref(page);
-        return NULL;
-    }
-    return page;
+    return reader->open_count > 0;
 }
 
 /* Reads the history of one key, or of the folder `key` if `only` is NULL, for as long as a search is open. */
 static bool history_read(struct reader *reader, struct rk_bytes key, struct search *only)
 {
-    uint32_t open_count = only != NULL ? 1 : reader->count;
-
-    rk_buf_reset(&reader->call.cursor);
-    do {
-        json_t *page =
-            page_fetch(reader, key, only != NULL ? "history&limit=20" : "history&recurse");
-        if (page == NULL) {
-            return false;
-        }
-        for (size_t i = 0; i < json_array_size(page); i++) {
-            open_count -= version_take(reader, only, json_array_get(page, i));
-        }
-        json_decref(page);
-    } while (open_count > 0 && reader->call.cursor.size > 0);
-    return true;
+    reader->only = only;
+    reader->open_count = only != NULL ? 1 : reader->count;
+    return history_scan(&reader->call, key, only == NULL, version_take, reader);
 }
 
 static bool searches_run(struct reader *reader, const struct key_folder *folder)
 {
-    const bool reads_folder = reader->count > SINGLE_KEYS_MAX;
+    const bool reads_folder = reader->count > HISTORY_SCAN_KEYS_MAX;
 
     if (reads_folder && !history_read(reader, output_text(folder->text), NULL)) {
         return false;
@@ -253,21 +206,12 @@ static void searches_conclude(const struct reader *reader, const struct cli *cli
     }
 }
 
-static void failure_report(const struct cli *cli, const struct client_response *response,
-                           bool keeps)
+static void failure_report(const struct cli *cli, const struct call *call, bool keeps)
 {
-    /* A 409 means that the history is disabled. */
-    const bool has_no_history =
-        response->status == HTTP_STATUS_CONFLICT || response->status == HTTP_STATUS_OK;
-
-    if (has_no_history && !keeps) {
+    if (history_scan_is_unsupported(call) && !keeps) {
         return;
     }
-    if (response->status == HTTP_STATUS_OK) {
-        cli_note(cli, "%s: the node's version has no key history", response->node);
-    } else {
-        (void)cli_refused(cli, cli->what, response);
-    }
+    history_scan_failure_report(call);
     cli_note(cli, "%s",
              keeps ? "--keep-rollbacks needs the history of the keys; nothing was written"
                    : "warning: cannot read the history, so the sync may undo a rollback");
@@ -279,20 +223,18 @@ bool rollback_check(const struct cli *cli, const struct args *args, const struct
     const bool keeps = args_has(args, ARGS_KEEP_ROLLBACKS);
     struct reader reader = {.searches = rk_heap_zalloc(plan->count + 1, sizeof(struct search)),
                             .count = plan->count,
-                            .call = call_begin(cli, "GET", "", NULL)};
+                            .call = history_scan_begin(cli)};
 
     for (uint32_t i = 0; i < plan->count; i++) {
         reader.searches[i].change = &plan->changes[i];
     }
     qsort(reader.searches, reader.count, sizeof(struct search), search_compare);
-    reader.call.is_paced = true;
-    reader.call.request.keeps_connection = true;
     const bool is_read = searches_run(&reader, folder);
     if (is_read) {
         searches_conclude(&reader, cli, keeps);
         plan_set_aside_kept(plan);
     } else {
-        failure_report(cli, &reader.call.response, keeps);
+        failure_report(cli, &reader.call, keeps);
     }
     for (uint32_t i = 0; i < reader.count; i++) {
         json_decref(reader.searches[i].revert);

@@ -544,6 +544,110 @@ def incomplete_history_keeps_a_rollback() -> None:
     sync("--keep-rollbacks", "--yes", says="app/a: warning: the history does not have the last write")
 
 
+PROTECT = ("--delete", "--keep-rollbacks", "--protect-hotfixes")
+
+
+def stopped_by(*flags: str, status: int = 1) -> list[str]:
+    before = entries()
+    result = json.loads(sync(*PROTECT, "--json", *flags, status=status))
+    assert entries() == before
+    return [hotfix["Key"] for hotfix in result["Hotfixes"]]
+
+
+def hotfix_stops_the_sync_until_git_has_it() -> None:
+    """The second round reads the history of the whole folder, and its adoption needs several transactions."""
+    for others in (0, 40):
+        shutil.rmtree("conf", ignore_errors=True)
+        api("DELETE", "kv/?recurse")
+        api("DELETE", "history/kv/?recurse")
+        rest = {f"m{number}": "1" for number in range(others)}
+        write(rest | {"a": "on", "gone": "1", "same": "1"})
+        for name in rest:
+            api("PUT", "kv/app/" + name, "1")
+        sync("--yes")
+        run("kv", "put", "app/a", "off", "--flags", "6", "-m", "stop the discounts")
+        api("PUT", "kv/app/added", "1")
+        api("DELETE", "kv/app/gone")
+        write({"new": "1"})
+        expected = ["app/a", "app/added", "app/gone"]
+        assert stopped_by("--yes") == stopped_by("--dry-run") == stopped_by("--check", status=3) == expected
+        sync(*PROTECT, "--yes", status=1,
+             says="127.0.0.1\nMessage: stop the discounts\n--- app/a\n+++ app/a\n@@ -1 +1 @@\n-off\n+on\n")
+        write({"a": "off", "added": "1"})
+        assert stopped_by("--yes") == ["app/gone"]
+        os.unlink("conf/gone")
+        assert f"now contain: {others + 2}\n" in sync(*PROTECT, "--yes")
+        before = entries()
+        assert before["app/a"]["Flags"] == 6 and live()["app/a"] == "off" and "app/new" in before
+        assert sync(*PROTECT, "--yes") == "No changes.\n" and entries() == before
+        write(dict.fromkeys(rest, "2") | {"a": "on"})
+        sync(*PROTECT, "--yes")
+        assert live()["app/a"] == "on"
+
+
+def hotfix_is_found_among_other_changes_of_its_file() -> None:
+    write({"s.yaml": "a: {x: on}\nb: {x: off}\npool: 1\n"})
+    sync("--yes")
+    api("PUT", "kv/app/s.yaml", "a: {x: off}\nb: {x: off}\npool: 1\n")
+    api("PUT", "kv/app/s.yaml", "a: {x: off}\nb: {x: off}\n")
+    for text in ("a: {x: on}\nb: {x: off}\n", "a: {x: off}\npool: 1\n", "a: 1\n", "a: [\n"):
+        write({"s.yaml": text})
+        assert stopped_by("--yes") == ["app/s.yaml"], text
+    write({"s.yaml": "a:\n  x: off\nb: 2\n"})
+    sync(*PROTECT, "--yes")
+    assert live() == {"app/s.yaml": "a:\n  x: off\nb: 2\n"}
+
+
+def hotfix_is_adopted_only_by_a_confirmed_sync() -> None:
+    write({"a": "1"})
+    api("PUT", "kv/app/a", "1")
+    before = entries()
+    for flags in (["--check"], ["--dry-run"], []):
+        assert sync(*PROTECT, *flags) == "No changes.\n" and entries() == before
+    sync(*PROTECT, "--yes")
+    write({"a": "2"})
+    sync(*PROTECT, "--yes")
+
+
+def hotfix_protection_hides_secrets_and_needs_the_history() -> None:
+    write({"a": "old-password"})
+    api("PUT", "kv/app/a", "new-password")
+    api("PUT", "secret-prefix/app/")
+    sync(*PROTECT, "--yes", status=1, says="+++ app/a\nThe secret value differs.\nraftkv")
+    api("DELETE", "secret-prefix/app/")
+    api("PUT", "history/config", '{"Enabled": false}')
+    sync("--protect-hotfixes", "--yes", status=1, says="--protect-hotfixes needs the history")
+    api("PUT", "history/config", '{"Enabled": true}')
+    sync("--protect-hotfixes", "--yes", says="cannot show a hotfix")
+
+
+def log_shows_the_changed_lines() -> None:
+    head = "# The production settings of the shop\ndb:\n"
+    wide = '{"' + "\u00e9" * 40 + '": 1, "pool": %d, "' + "z" * 40 + '": 1}'
+    steps = [(head + "  pool: 20\n", "# The production settings of the..."),
+             (head + "  pool: 0\n", "-pool: 20 +pool: 0"),
+             (head + "\tpool: 0\n", "-  pool: 0 +\\tpool: 0"),
+             (head + "\tpool: 0", "(final newline changed)"),
+             (head + "\tpool: 0\n  a\nb\nc\nd\ne\nf\n", "+a +b +c +d (2 more)"),
+             ("short", "short"),
+             (wide % 1, '-short +{"' + "\u00e9" * 19 + "..."),
+             (wide % 2, " ".join(f'{sign}...' + "\u00e9" * 3 + f'": 1, "pool": {pool}, "' + "z" * 16 + "..."
+                                 for sign, pool in (("-", 1), ("+", 2))))]
+
+    def cells(*words: str) -> list[str]:
+        return [line.split("\t")[-3] for line in run("kv", "log", *words).splitlines()[1:]]
+
+    for value, cell in steps:
+        run("kv", "put", "app/a b?", "-", stdin=value.encode())
+        api("PUT", "kv/app/other", cell.encode().hex()[:20] + str(len(value)))
+        assert cells("app/a b?", "--limit", "1") == [cell], (cells("app/a b?"), cell)
+    assert cells("app/a b?") == cells("app", "--recurse")[1::2] == [cell for _, cell in reversed(steps)]
+    api("PUT", "secret-prefix/app/")
+    assert set(cells("app/a b?")) == {"(secret)"}
+    assert cells("app/a b?", "--show-secrets")[-2] == steps[1][1]
+    api("DELETE", "secret-prefix/app/")
+
+
 def prefix_is_recovered_from_a_backup() -> None:
     store({"app/a": "1", "app/b/\ufffd<": "", "app2/a": "2"})
     run("kv", "put", "app/flagged", "3", "--flags", "9")
@@ -609,7 +713,9 @@ CASES = (only_differences_are_written_in_one_transaction, patch_accepts_the_diff
          profile_keys_belong_to_their_file, file_named_after_its_profile_keeps_its_folder,
          doubtful_files_are_named,
          rollback_is_found_behind_another_transaction, return_to_the_restored_state_is_not_kept,
-         schema_violation_names_the_file)
+         hotfix_stops_the_sync_until_git_has_it, hotfix_is_found_among_other_changes_of_its_file,
+         hotfix_is_adopted_only_by_a_confirmed_sync, hotfix_protection_hides_secrets_and_needs_the_history,
+         log_shows_the_changed_lines, schema_violation_names_the_file)
 
 for case in CASES:
     if case.__name__ in sys.argv[2:] or not sys.argv[2:]:

@@ -1,0 +1,26 @@
+/* history_scan.h -- reads the history of a sync's keys, newest version first, for as long as the caller needs it.
+ *
+ * Thread: the main one.
+ */
+#ifndef RK_CLI_SYNC_HISTORY_SCAN_H
+#define RK_CLI_SYNC_HISTORY_SCAN_H
+
+#include "cli/call.h"
+
+/* With more keys, reading the history of the whole folder takes fewer requests. */
+enum { HISTORY_SCAN_KEYS_MAX = 32 };
+
+/* Prepares a call for any number of scans. Free it with call_done(). */
+struct call history_scan_begin(const struct cli *cli);
+
+/* Visits the versions of a key or folder until `visit` returns false. Returns false after a failure, and reports nothing. */
+RK_MUST_USE bool history_scan(struct call *call, struct rk_bytes key, bool is_folder,
+                              bool (*visit)(void *context, json_t *version), void *context);
+
+/* After a failed scan: whether the history is disabled, or the node's version has none. */
+bool history_scan_is_unsupported(const struct call *call);
+void history_scan_failure_report(const struct call *call);
+
+bool history_has_cause(const json_t *version, const char *cause);
+
+#endif

@@ -1,0 +1,287 @@
+#include "cli/sync/hotfix.h"
+
+#include <stdlib.h>
+
+#include "apps/paths.h"
+#include "base/equal.h"
+#include "base/heap.h"
+#include "cli/history/history_call.h"
+#include "cli/history/log_cells.h"
+#include "cli/output.h"
+#include "cli/sync/history_scan.h"
+#include "settings/settings.h"
+
+enum {
+    PARSE_STEPS = 100 * 1000 * 1000,
+    ADOPTED_SIZE_MAX = 500 << 10, /* an adoption writes the value twice in one transaction */
+};
+
+struct search {
+    struct plan_change change;
+    bool is_changed; /* otherwise the key already equals its file */
+    bool is_done;
+    json_t *last;   /* owned: the newest version, or NULL */
+    json_t *synced; /* owned: the newest version that a sync wrote before `last`, or NULL */
+};
+
+struct searches {
+    struct search *items; /* in key order */
+    uint32_t count;
+    uint32_t open_count;
+};
+
+/* -- reading the history -- */
+
+/* A folder's history omits the writes that it has not recorded, so its newest version need not be the live one. */
+static bool is_last_write_known(const struct search *search)
+{
+    const uint64_t index = reply_take_number(search->last, "Index"); /* 0 after a restore */
+    const struct key_record *live = search->change.live;
+
+    return search->last != NULL && !history_has_cause(search->last, "unknown") &&
+           (live == NULL || index == 0 || index >= live->modify_index);
+}
+
+static bool is_hotfix(const struct search *search)
+{
+    return is_last_write_known(search) && !history_has_cause(search->last, "transaction") &&
+           !history_has_cause(search->last, "expiry");
+}
+
+/* Takes the next older version of the key, and returns whether more are needed. */
+static bool search_step(void *context, json_t *version)
+{
+    struct search *search = context;
+
+    if (search->last == NULL) {
+        search->last = json_incref(version);
+        search->is_done = !search->is_changed || !is_hotfix(search);
+    } else if (history_has_cause(version, "transaction")) {
+        search->synced = json_incref(version);
+        search->is_done = true;
+    }
+    return !search->is_done;
+}
+
+static int search_compare(const void *one, const void *other)
+{
+    return key_compare(((const struct search *)one)->change.key,
+                       ((const struct search *)other)->change.key);
+}
+
+static bool folder_step(void *context, json_t *version)
+{
+    struct searches *searches = context;
+    struct rk_buf key;
+
+    history_key_take(version, &key);
+    struct search *search =
+        bsearch(&(struct search){.change.key = rk_buf_bytes(&key)}, searches->items,
+                searches->count, sizeof(*search), search_compare);
+    rk_buf_done(&key);
+    if (search != NULL && !search->is_done && !search_step(search, version)) {
+        searches->open_count--;
+    }
+    return searches->open_count > 0;
+}
+
+static struct searches searches_make(const struct synced *synced, bool may_adopt)
+{
+    const struct plan *plan = synced->plan;
+    struct searches searches = {
+        .items =
+            rk_heap_zalloc((size_t)plan->count + synced->wanted->count + 1, sizeof(struct search))};
+
+    for (uint32_t i = 0; i < plan->count; i++) {
+        searches.items[searches.count++] =
+            (struct search){.change = plan->changes[i], .is_changed = true};
+    }
+    for (uint32_t i = 0; may_adopt && i < synced->wanted->count; i++) {
+        const struct key_item *wanted = &synced->wanted->items[i];
+        const struct key_item *live = key_set_find(synced->live, wanted->record.key);
+        if (live != NULL && !live->record.has_ttl && !live->record.is_locked &&
+            live->record.value.size <= ADOPTED_SIZE_MAX &&
+            rk_bytes_equal(live->record.value, wanted->record.value)) {
+            searches.items[searches.count++].change = (struct plan_change){
+                .key = wanted->record.key, .live = &live->record, .wanted = wanted};
+        }
+    }
+    qsort(searches.items, searches.count, sizeof(struct search), search_compare);
+    searches.open_count = searches.count;
+    return searches;
+}
+
+static bool searches_run(struct searches *searches, struct call *call,
+                         const struct key_folder *folder)
+{
+    if (searches->count > HISTORY_SCAN_KEYS_MAX) {
+        return history_scan(call, output_text(folder->text), true, folder_step, searches);
+    }
+    for (uint32_t i = 0; i < searches->count; i++) {
+        struct search *search = &searches->items[i];
+        if (!history_scan(call, search->change.key, false, search_step, search)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* -- comparing a hotfix with its file -- */
+
+/* Returns NULL unless the text is a single document of settings. The caller frees the result with settings_free(). */
+static struct settings *settings_parse(struct rk_bytes text, enum settings_format format)
+{
+    struct settings *settings = rk_heap_alloc(sizeof(*settings));
+    struct schema_budget budget = {PARSE_STEPS};
+    struct schema_violation violation;
+
+    if (settings_read(text, format, &budget, settings, &violation) == RK_OK) {
+        if (settings->documents_count <= 1 && settings->sections_count == 1 &&
+            settings->sections[0].root.kind == DOCUMENT_OBJECT) {
+            return settings;
+        }
+        settings_done(settings);
+    }
+    rk_heap_free(settings);
+    return NULL;
+}
+
+static void settings_free(struct settings *settings)
+{
+    if (settings != NULL) {
+        settings_done(settings);
+        rk_heap_free(settings);
+    }
+}
+
+static bool spares_fixed_settings(const struct settings *synced, const struct settings *live,
+                                  const struct settings *wanted)
+{
+    struct app_paths fixed;
+    struct app_paths planned;
+
+    app_paths_compare(&synced->sections[0].root, &live->sections[0].root, &fixed);
+    app_paths_compare(&live->sections[0].root, &wanted->sections[0].root, &planned);
+    bool spares =
+        fixed.count > 0; /* otherwise the hotfix is something that the parser does not see */
+    for (size_t i = 0; spares && i < fixed.count; i++) {
+        spares = app_paths_above(&planned, fixed.at[i].path) == NULL &&
+                 app_paths_below(&planned, fixed.at[i].path) == NULL;
+    }
+    app_paths_done(&fixed);
+    app_paths_done(&planned);
+    return spares;
+}
+
+/* Whether the file has all that was changed since the last sync. Other commits may have reached the file before the
+ * hotfix did, so it might never be equal to the key. */
+static bool is_in_file(const struct search *search)
+{
+    const struct plan_change *change = &search->change;
+    const enum settings_format format = settings_format_of(change->key);
+    struct rk_buf text;
+
+    if (search->synced == NULL || change->live == NULL || change->wanted == NULL ||
+        format == SETTINGS_NONE || reply_is_true(search->synced, "Deleted") ||
+        reply_is_true(search->synced, "ValueMissing")) {
+        return false;
+    }
+    history_value_take(search->synced, &text);
+    struct settings *synced = settings_parse(rk_buf_bytes(&text), format);
+    struct settings *live = settings_parse(change->live->value, format);
+    struct settings *wanted = settings_parse(change->wanted->record.value, format);
+    const bool has_all = synced != NULL && live != NULL && wanted != NULL &&
+                         spares_fixed_settings(synced, live, wanted);
+    settings_free(synced);
+    settings_free(live);
+    settings_free(wanted);
+    rk_buf_done(&text);
+    return has_all;
+}
+
+/* -- reports -- */
+
+static json_t *hotfix_json(const json_t *version)
+{
+    static const char *const names[] = {"Key",    "KeyBytes", "Time", "Cause",
+                                        "Author", "Message",  NULL};
+    json_t *object = json_object();
+
+    for (size_t i = 0; names[i] != NULL; i++) {
+        (void)json_object_set(object, names[i], json_object_get(version, names[i]));
+    }
+    return object;
+}
+
+static void hotfix_print(const struct cli *cli, const struct search *search)
+{
+    key_report(cli, search->change.key,
+               "the sync would overwrite a change that was made outside a sync");
+    fputs("Changed: ", cli->err);
+    log_cells_field(cli->err, search->last, "Time");
+    fputs(" (", cli->err);
+    log_cells_field(cli->err, search->last, "Cause");
+    fputs(")\nAuthor:  ", cli->err);
+    log_cells_author(cli->err, search->last);
+    fputs("\nMessage: ", cli->err);
+    log_cells_field(cli->err, search->last, "Message");
+    fputc('\n', cli->err);
+}
+
+static void search_conclude(const struct search *search, struct hotfixes *hotfixes,
+                            const struct cli *cli, const struct secrets *secrets_of_diff)
+{
+    if (!search->is_changed) {
+        if (is_hotfix(search)) {
+            hotfixes->adoptions.changes[hotfixes->adoptions.count++] = search->change;
+        }
+    } else if (is_hotfix(search) && !is_in_file(search)) {
+        (void)json_array_append_new(hotfixes->endangered, hotfix_json(search->last));
+        hotfix_print(cli, search);
+        if (secrets_of_diff != NULL) {
+            plan_print_change(&search->change, secrets_of_diff, cli->err);
+        }
+    } else if (search->change.live != NULL && !is_last_write_known(search)) {
+        /* Only warn: stopping would block every setting that is older than the history. */
+        key_report(cli, search->change.key,
+                   "warning: the history does not have the last write of the key, so it cannot "
+                   "show a hotfix");
+    }
+}
+
+bool hotfixes_find(struct hotfixes *hotfixes, const struct cli *cli, const struct args *args,
+                   const struct synced *synced, const struct secrets *secrets)
+{
+    struct searches searches = searches_make(synced, !args_has(args, ARGS_DRY_RUN, ARGS_CHECK));
+    struct call call = history_scan_begin(cli);
+    const bool is_read = searches_run(&searches, &call, synced->folder);
+
+    hotfixes->endangered = json_array();
+    hotfixes->adoptions =
+        (struct plan){.changes = rk_heap_zalloc(searches.count + 1, sizeof(struct plan_change)),
+                      .is_adoption = true};
+    for (uint32_t i = 0; i < searches.count; i++) {
+        if (is_read) {
+            /* Jobs rely on --json to keep values out of their logs. */
+            search_conclude(&searches.items[i], hotfixes, cli, args->json ? NULL : secrets);
+        }
+        json_decref(searches.items[i].last);
+        json_decref(searches.items[i].synced);
+    }
+    if (!is_read) {
+        history_scan_failure_report(&call);
+        cli_note(cli, "--protect-hotfixes needs the history of the keys; nothing was written");
+    } else if (json_array_size(hotfixes->endangered) > 0) {
+        cli_note(cli, "nothing was written; make the same changes in the files, or sync once "
+                      "without --protect-hotfixes to overwrite them");
+    }
+    call_done(&call);
+    rk_heap_free(searches.items);
+    return is_read;
+}
+
+void hotfixes_done(struct hotfixes *hotfixes)
+{
+    json_decref(hotfixes->endangered);
+    plan_done(&hotfixes->adoptions);
+}

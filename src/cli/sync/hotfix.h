@@ -1,0 +1,28 @@
+/* hotfix.h -- `kv sync --protect-hotfixes`: finds the keys that were last written outside a sync.
+ *
+ * The key history does not name the program that wrote a version. A sync writes only with transactions, so every other
+ * write counts as a hotfix.
+ *
+ * Thread: the main one. Memory: hotfixes_done() frees.
+ */
+#ifndef RK_CLI_SYNC_HOTFIX_H
+#define RK_CLI_SYNC_HOTFIX_H
+
+#include "cli/sync/wait.h"
+
+/* A zeroed struct has no hotfixes. */
+struct hotfixes {
+    json_t *endangered; /* the list Hotfixes of --json: those that the plan would overwrite */
+    /* The hotfixes whose files now have the same content. The sync must become their last writer, or the next change of
+     * such a file would look like a stale checkout. */
+    struct plan adoptions;
+};
+
+/* Returns false, with the cause on cli->err, if the history cannot be read. Otherwise describes each endangered hotfix
+ * there. */
+RK_MUST_USE bool hotfixes_find(struct hotfixes *hotfixes, const struct cli *cli,
+                               const struct args *args, const struct synced *synced,
+                               const struct secrets *secrets);
+void hotfixes_done(struct hotfixes *hotfixes);
+
+#endif
