@@ -995,8 +995,12 @@ paths:
       tags: [apps]
       operationId: appList
       summary: List the apps
-      description: Lists the apps that the token may see, with their state. This operation does not block.
+      description: |
+        Lists the apps that the token may see, with their state. A blocking query returns when any app, instance or health check
+        changes, so the list can be the same as before.
       parameters:
+        - $ref: "#/components/parameters/index"
+        - $ref: "#/components/parameters/wait"
         - $ref: "#/components/parameters/key_in_query"
         - $ref: "#/components/parameters/recurse"
         - $ref: "#/components/parameters/at"
@@ -1012,6 +1016,8 @@ paths:
         "200":
           description: The apps, sorted by name.
           headers:
+            X-Consul-Index:
+              $ref: "#/components/headers/X-Consul-Index"
             X-Raftkv-At:
               $ref: "#/components/headers/X-Raftkv-At"
           content:
@@ -1278,6 +1284,43 @@ paths:
                 type: array
                 items:
                   $ref: "#/components/schemas/AppVersion"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          $ref: "#/components/responses/NoApp"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
+
+  /v1/apps/change/{app}:
+    get:
+      tags: [apps]
+      operationId: appChange
+      summary: Describe the change of a version
+      description: |
+        Returns who made a version and which settings it changes, without any value. The default is the newest version. The
+        response has only what the layers that the token may read reveal.
+      parameters:
+        - $ref: "#/components/parameters/app"
+        - $ref: "#/components/parameters/version"
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/leader"
+        - $ref: "#/components/parameters/cached"
+        - $ref: "#/components/parameters/max_stale"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The change.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/AppChange"
         "400":
           $ref: "#/components/responses/BadRead"
         "403":
@@ -9933,6 +9976,35 @@ components:
         Action:
           type: string
           description: One of `create`, `update` and `delete`.
+    AppChange:
+      type: object
+      description: The change that a version of an app makes.
+      required: [Version, Previous, Time, Author, Message, Settings, Partial]
+      properties:
+        Version:
+          type: integer
+          description: The number of the version.
+        Previous:
+          type: integer
+          description: The newest earlier version that was stable and has not been rolled back, or 0.
+        Time:
+          type: string
+          format: date-time
+          nullable: true
+          description: The time of the write that caused the version.
+        Author:
+          $ref: "#/components/schemas/Author"
+        Message:
+          type: string
+          description: The message of that write.
+        Settings:
+          type: array
+          items:
+            type: string
+          description: The names of up to 1,000 settings that differ from the previous version.
+        Partial:
+          type: boolean
+          description: Whether a layer is hidden from the token, or there is no previous version to compare with.
     AppVersion:
       type: object
       description: One version of an app.

@@ -163,6 +163,10 @@
       ARGS_LIST(ARGS_WAIT_ROLLOUT, ARGS_TIMEOUT, ARGS_STALE, ARGS_SHOW_SECRETS), cmd_app_status,   \
       "NAME [--wait [--timeout TIME] | --stale] [--show-secrets]",                                 \
       "Show the rollout of an app, and the version and health of each instance.")                  \
+    X("app", "watch", 0, ARGS_WORDS_MAX,                                                           \
+      ARGS_LIST(ARGS_COMMAND_TIMEOUT, ARGS_KILL_TIMEOUT, ARGS_TIMEOUT), cmd_app_watch,             \
+      "[PREFIX] [-- COMMAND [ARGUMENT]...]",                                                       \
+      "Print a JSON line or run a command when a rollout starts, waits for a person, or ends.")    \
     X("cluster", "init", 1, 1,                                                                     \
       ARGS_LIST(ARGS_OFFLINE, ARGS_DIR, ARGS_DNS, ARGS_DAYS, ARGS_TIMEOUT), cmd_cluster_init,      \
       "NAME=HOST[,HOST]... [--dns] [--dir DIR]",                                                   \

@@ -402,7 +402,7 @@
                IN("app status, kv sync", "With `--wait`, fail after TIME (default: no limit)."),   \
                IN("login", "Maximum time to wait for the browser.", .default_value = "10m"),       \
                IN("snapshot restore", "Maximum time to wait.", .default_value = "1h"),             \
-               IN("app run, env, kv watch, service watch",                                         \
+               IN("app run, app watch, env, kv watch, service watch",                              \
                   "Retry the first read for up to TIME. With 0s, do not retry.",                   \
                   .default_value = "0s", .minimum = "0s")))                                        \
     VALUE(TO, "to", "POINT", POINT, to, NULL,                                                      \

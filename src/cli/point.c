@@ -16,6 +16,19 @@ struct point point_of_index(uint64_t index)
     return point;
 }
 
+struct point point_of_time(uint64_t wall_ms)
+{
+    struct point point;
+    struct tm parts;
+
+    const time_t seconds = (time_t)(wall_ms / 1000);
+    (void)gmtime_r(&seconds, &parts);
+    const size_t size = strftime(point.text, sizeof(point.text), "%Y-%m-%dT%H:%M:%S", &parts);
+    (void)snprintf(point.text + size, sizeof(point.text) - size, ".%03uZ",
+                   (unsigned)(wall_ms % 1000));
+    return point;
+}
+
 static bool age_parse(const char *typed, uint64_t *ret_time_ms)
 {
     const uint64_t now_ms = rk_wall_ms();
@@ -32,7 +45,6 @@ static bool age_parse(const char *typed, uint64_t *ret_time_ms)
 bool point_parse(const char *typed, struct point *ret)
 {
     uint64_t number = 0;
-    struct tm parts;
 
     if (rk_parse_u64(typed, &number) == RK_OK) {
         *ret = point_of_index(number);
@@ -41,9 +53,6 @@ bool point_parse(const char *typed, struct point *ret)
     if (!rk_rfc3339_parse(typed, &number) && !age_parse(typed, &number)) {
         return false;
     }
-    const time_t seconds = (time_t)(number / 1000);
-    (void)gmtime_r(&seconds, &parts);
-    const size_t size = strftime(ret->text, sizeof(ret->text), "%Y-%m-%dT%H:%M:%S", &parts);
-    (void)snprintf(ret->text + size, sizeof(ret->text) - size, ".%03uZ", (unsigned)(number % 1000));
+    *ret = point_of_time(number);
     return true;
 }

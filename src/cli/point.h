@@ -18,5 +18,6 @@ struct point {
 bool point_parse(const char *typed, struct point *ret);
 
 struct point point_of_index(uint64_t index);
+struct point point_of_time(uint64_t wall_ms);
 
 #endif

@@ -34,7 +34,7 @@ def test_hidden_app_looks_like_a_missing_one():
     def responses():
         reads = "app/vip", "app/vip?index=999999999", "apps/status/vip", "apps/versions/vip", "apps?key=sec/"
         answers = [ask(WRITER, "GET", path) for path in (*reads, "apps/definition/vip", "apps/rollback/vip")]
-        answers += [ask(WRITER, "GET", f"apps/{part}/vip") for part in ("traffic", "timeline")]
+        answers += [ask(WRITER, "GET", f"apps/{part}/vip") for part in ("traffic", "timeline", "change")]
         answers += [ask(WRITER, "PUT", f"apps/{verb}/vip", {"Instance": "a"}) for verb in ("report", "abort")]
         return [(each.status, each.text, sorted(each.headers)) for each in answers]
 

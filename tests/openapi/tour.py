@@ -115,6 +115,7 @@ class Tour:
             self.get("apps/status/shop?warnings", "apps/status/shop?at=1&version=1", "apps?at=1",
                      "apps/versions/shop", "apps/traffic/shop", "apps/timeline/shop?expanded", "apps/causes")
             self.send(method, f"apps/{action}")
+        self.get("apps/change/shop", "apps/change/shop?version=1", "apps?index=1&wait=1s")
         self.get("apps", "apps/rollback/shop?version=1&secrets=keep", "app/shop?explain&partial")
         self.send("DELETE", "history/kv/shop/a_b")
         self.send("DELETE", "apps/definition/shop")

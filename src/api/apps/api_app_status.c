@@ -6,6 +6,7 @@
 #include "api/app_names.h"
 #include "api/app_warnings.h"
 #include "api/apps/app_chain.h"
+#include "api/apps/app_change.h"
 #include "api/apps/app_instance.h"
 #include "api/apps/app_pacing.h"
 #include "api/apps/app_readable.h"
@@ -212,7 +213,7 @@ static void apps_finish(struct api_call *call, const struct sm_root *root,
 {
     struct listing *listing = listing_new(call, root, apps_step, response);
 
-    answer_standing_headers(response, node);
+    answer_read_headers(response, node, sm_apps_index(root));
     at_header_add(listing, response);
     listing->list.steps_max = listing->at_index > 0 ? SLICE_STEPS_MERGING : SLICE_STEPS;
     rk_json_array_begin(&listing->list.json);
@@ -310,13 +311,38 @@ static void versions_finish(struct api_call *call, const struct sm_root *root,
     }
 }
 
-/* These routes do not block. Their topic makes them wait for a pending merge. */
+static void change_finish(struct api_call *call, const struct sm_root *root,
+                          const struct node_view *node, struct http_response *response,
+                          bool *ret_streams)
+{
+    struct app_view view = {.access = call->access, .root = root};
+    struct sm_app_version version = {.number = 0};
+    struct rk_json json;
+
+    (void)ret_streams;
+    answer_standing_headers(response, node);
+    if (!app_find(call, root, response, &view.app)) {
+        return;
+    }
+    if (call->parameters.version != NULL
+            ? !app_version_look_up(root, request_key(call), call->memo, &version)
+            : !sm_app_version_before(root, request_key(call), UINT64_MAX, &version)) {
+        app_answer_error(call, response, 404, "has no such version");
+        return;
+    }
+    response->body.size_max = ANSWER_ELEMENT_SIZE_MAX;
+    answer_json_begin(call, response, &json);
+    app_change_render(&json, &view, &version);
+}
+
+/* The routes of one app do not block. Their topic makes them wait for a pending merge. */
 const struct api_route app_status_routes[] = {
     {.method = HTTP_GET,
      .path = "/v1/apps",
      .needs = NEEDS_FOR_EACH(APP),
-     .parameters =
-         PARAMETERS_UNBLOCKED_READ | PARAMETER(used_key) | PARAMETER(recurse) | PARAMETER(at),
+     .topic = SM_TOPIC_APPS,
+     .parameters = PARAMETERS_UNBLOCKED_READ | PARAMETER(index) | PARAMETER(wait_ns) |
+                   PARAMETER(used_key) | PARAMETER(recurse) | PARAMETER(at),
      .begin = apps_begin,
      .finish_read = apps_finish},
     {.method = HTTP_GET,
@@ -334,5 +360,12 @@ const struct api_route app_status_routes[] = {
      .parameters = PARAMETERS_UNBLOCKED_READ,
      .begin = app_read_begin,
      .finish_read = versions_finish},
+    {.method = HTTP_GET,
+     APP_PATH("/v1/apps/change/"),
+     .needs = NEEDS_FOR_FOUND(APP),
+     .topic = SM_TOPIC_APP,
+     .parameters = PARAMETERS_UNBLOCKED_READ | PARAMETER(version),
+     .begin = status_begin,
+     .finish_read = change_finish},
     {.path = NULL},
 };

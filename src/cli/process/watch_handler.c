@@ -11,9 +11,6 @@
 #include "base/min.h"
 
 enum {
-    TIMED_OUT = -1,
-    NOT_EXECUTABLE = 126,
-    NOT_FOUND = 127,
     BACKOFF_MIN_MS = 1000,
     BACKOFF_MAX_MS = 30 * 1000,
     /* Leaves room in the URL for a fully escaped name and the blocking parameters. */
@@ -29,16 +26,16 @@ struct handler {
 };
 
 /* Uses a memfd, as a pipe would block if the command did not read it. Reports errors and returns -1. */
-static int input_open(const struct listing_watch *watch)
+static int input_open(const struct child *child, struct rk_bytes text)
 {
-    const size_t size = watch->listing.size;
+    const size_t size = text.size;
     const int input = memfd_create("raftkv-listing", MFD_CLOEXEC);
 
-    if (input >= 0 && pwrite(input, watch->listing.data, size, 0) == (ssize_t)size &&
+    if (input >= 0 && pwrite(input, text.data, size, 0) == (ssize_t)size &&
         pwrite(input, "\n", 1, (off_t)size) == 1) {
         return input;
     }
-    cli_note(watch->child->cli, "cannot write the input of the command: %s", strerror(errno));
+    cli_note(child->cli, "cannot write the input of the command: %s", strerror(errno));
     if (input >= 0) {
         (void)close(input);
     }
@@ -72,30 +69,32 @@ static json_t *instances_essence(const json_t *entries)
     return instances;
 }
 
-/* Returns the exit status of the command, or TIMED_OUT. */
-static int command_run(const struct handler *handler)
+int watch_command_run(struct child *child, struct rk_bytes input, uint64_t timeout_ms)
 {
-    struct child *child = handler->watch->child;
-
-    index_export(handler->watch->index);
-    child->command.input = input_open(handler->watch);
+    child->command.input = input_open(child, input);
     if (child->command.input < 0) {
-        return NOT_EXECUTABLE;
+        return WATCH_NOT_EXECUTABLE;
     }
     const bool is_started = child_start(child);
     (void)close(child->command.input);
     if (!is_started) {
-        return NOT_EXECUTABLE;
+        return WATCH_NOT_EXECUTABLE;
     }
     /* After SIGTERM, --kill-timeout applies instead of --command-timeout. */
-    if (handler->timeout_ms == 0 ||
-        child_wait_until(child, rk_boottime_ms() + handler->timeout_ms) ||
+    if (timeout_ms == 0 || child_wait_until(child, rk_boottime_ms() + timeout_ms) ||
         child->stop_signal == SIGTERM) {
         return child_wait(child);
     }
     child_send(child, SIGTERM);
     (void)child_wait(child);
-    return TIMED_OUT;
+    return WATCH_TIMED_OUT;
+}
+
+static int command_run(const struct handler *handler)
+{
+    index_export(handler->watch->index);
+    return watch_command_run(handler->watch->child, rk_buf_bytes(&handler->watch->listing),
+                             handler->timeout_ms);
 }
 
 /* Records the outcome of a run, and schedules a retry if it failed. */
@@ -116,7 +115,7 @@ static void run_record(struct handler *handler, int status)
                               ? BACKOFF_MIN_MS
                               : rk_min_u64(2 * handler->backoff_ms, BACKOFF_MAX_MS);
     handler->retry_ms = rk_boottime_ms() + handler->backoff_ms;
-    if (status != TIMED_OUT) {
+    if (status != WATCH_TIMED_OUT) {
         (void)snprintf(outcome, sizeof(outcome), "ended with status %d", status);
     }
     cli_note(child->cli, "%s %s; retrying in %llus", child->command.argv[0], outcome,
@@ -156,7 +155,7 @@ static int changes_follow(struct listing_watch *watch, const struct args *args)
     struct handler handler = {.watch = watch, .timeout_ms = args->command_timeout_ms};
     const int first = command_run(&handler);
 
-    if (first == NOT_EXECUTABLE || first == NOT_FOUND) {
+    if (first == WATCH_NOT_EXECUTABLE || first == WATCH_NOT_FOUND) {
         return first;
     }
     run_record(&handler, first);

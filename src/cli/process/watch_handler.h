@@ -14,4 +14,10 @@
 enum cli_exit watch_handler_run(struct cli *cli, const struct args *args,
                                 struct listing_source source);
 
+enum { WATCH_TIMED_OUT = -1, WATCH_NOT_EXECUTABLE = 126, WATCH_NOT_FOUND = 127 };
+
+/* Runs the command once, with `input` and a newline on its standard input. A timeout of 0 is none. Returns the command's exit
+ * status, or WATCH_TIMED_OUT. */
+int watch_command_run(struct child *child, struct rk_bytes input, uint64_t timeout_ms);
+
 #endif
