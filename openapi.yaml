@@ -1211,10 +1211,52 @@ paths:
           $ref: "#/components/responses/BadRead"
         "403":
           $ref: "#/components/responses/Denied"
+        "404":
+          description: The key of a `Patch` does not exist.
+          content:
+            text/plain; charset=utf-8:
+              schema:
+                type: string
         "410":
           $ref: "#/components/responses/HistoryGone"
         "413":
           $ref: "#/components/responses/TooLarge"
+        "422":
+          $ref: "#/components/responses/Violation"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
+
+  /v1/apps/settings:
+    get:
+      tags: [apps]
+      operationId: appSettings
+      summary: Find a setting in all apps
+      description: |
+        Searches the stable versions of the apps that the token may see for settings whose names contain `name`. Only the
+        layers that the token may read are searched. Secret values are masked, so the request is not audited as a read of secrets.
+      parameters:
+        - $ref: "#/components/parameters/name_in_settings"
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/leader"
+        - $ref: "#/components/parameters/cached"
+        - $ref: "#/components/parameters/max_stale"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The settings.
+          content:
+            application/json:
+              schema:
+                $ref: "#/components/schemas/AppFoundSettings"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
         "429":
           $ref: "#/components/responses/Busy"
         "500":
@@ -8270,6 +8312,13 @@ components:
       description: Removes the instance's existing checks that are not part of this registration.
       schema:
         type: boolean
+    name_in_settings:
+      name: name
+      in: query
+      required: true
+      description: A part of the setting's name, such as `pool` or `db.p`, of up to 256 bytes. The case of ASCII letters is ignored.
+      schema:
+        type: string
     name:
       name: name
       in: query
@@ -9860,7 +9909,7 @@ components:
           description: The changes. The last one of a key counts.
     PreviewChange:
       type: object
-      description: A change of one key. It has exactly one of `Value`, `At` and `Delete`.
+      description: A change of one key. It has exactly one of `Value`, `Patch`, `At` and `Delete`.
       required: [Key]
       properties:
         Key:
@@ -9873,6 +9922,9 @@ components:
           type: string
           nullable: true
           description: The new value in base64.
+        Patch:
+          type: string
+          description: A JSON merge patch in base64, which is applied as by `PATCH`. Only one change of a request may have one.
         At:
           type: integer
           description: The key returns to its state after this index.
@@ -10044,6 +10096,9 @@ components:
           type: string
           enum: ["stable", "candidate", "old"]
           description: One of `stable`, `candidate` and `old`.
+        NeverStable:
+          type: boolean
+          description: Present if the version has only been a candidate, so that a rollback to it is refused.
         Running:
           type: integer
           description: The number of instances that report it as applied.
@@ -10099,6 +10154,42 @@ components:
         ChangedSince:
           type: boolean
           description: Whether the key has been written or deleted again.
+    AppFoundSettings:
+      type: object
+      description: The result of a search for settings.
+      required: [Settings, Truncated]
+      properties:
+        Settings:
+          type: array
+          items:
+            $ref: "#/components/schemas/AppFoundSetting"
+          description: The first 1,000 settings, sorted by app and name.
+        Truncated:
+          type: boolean
+          description: Whether more settings match.
+    AppFoundSetting:
+      type: object
+      description: One setting in the stable version of an app.
+      required: [App, Path, Layer, Key, Value, Partial]
+      properties:
+        App:
+          type: string
+          description: The name of the app.
+        Path:
+          type: string
+          description: The name with dots, such as `db.url`.
+        Layer:
+          type: string
+          description: The layer that supplies it.
+        Key:
+          type: string
+          description: The key in that layer, as in `AppSetting`.
+        Value:
+          type: string
+          description: The value as JSON text, or `(secret)`. It is truncated after 1 KiB.
+        Partial:
+          type: boolean
+          description: Whether the version has a layer that the token may not read, which may override the setting.
     AppOverride:
       type: object
       description: A value that a later layer replaced.

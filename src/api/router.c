@@ -52,6 +52,7 @@ static const struct api_route *const tables[] = {
     app_timeline_routes,
     app_traffic_routes,
     app_causes_routes,
+    app_settings_routes,
     secret_prefix_routes,
     ui_routes,
 };

@@ -92,6 +92,7 @@ extern const struct api_route app_status_routes[];
 extern const struct api_route app_timeline_routes[];
 extern const struct api_route app_traffic_routes[];
 extern const struct api_route app_causes_routes[];
+extern const struct api_route app_settings_routes[];
 extern const struct api_route autopilot_routes[];
 extern const struct api_route catalog_routes[];
 extern const struct api_route catalog_health_routes[];

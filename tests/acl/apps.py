@@ -116,6 +116,23 @@ def test_metrics_and_causes_name_only_what_the_token_may_read():
         done(ROOT, "DELETE", f"apps/definition/{name}")
 
 
+def test_search_masks_secrets_and_skips_hidden_layers():
+    def found(token, name):
+        settings = done(token, "GET", f"apps/settings?name={name}")["Settings"]
+        return [(it["Path"], it["Value"], it["Partial"]) for it in settings if it["App"] == "sought"]
+
+    define("sought")
+    done(ROOT, "PUT", "kv/sec/sought/port", "2")
+    expect(200, '"2"', ROOT, "GET", "app/sought")
+    assert found(PROGRAM, "OR") == [("password", '"hunter2"', False), ("port", '"2"', False)]
+    assert found(WATCHER, "or") == [("port", "1", True)]
+    assert found(WRITER, "or") == found(Token(rules("app_prefix  read")), "or") == []
+    done(ROOT, "PUT", "secret-prefix/sec/sought/pass")
+    assert found(ROOT, "or") == [("password", "(secret)", False), ("port", '"2"', False)]
+    done(ROOT, "DELETE", "secret-prefix/sec/sought/pass")
+    done(ROOT, "DELETE", "apps/definition/sought")
+
+
 def test_rejected_write_reveals_nothing_of_other_layers():
     define("strict", Schema=json.dumps({"dependentRequired": {"password": ["port"]}}))
     expect(422, '"App":"strict"', ROOT, "PUT", "kv/cfg/strict.yaml", "{}")

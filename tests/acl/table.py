@@ -66,6 +66,9 @@ def furnish():
     done(ROOT, "PUT", "event/fire/the-event")
     done(ROOT, "PUT", "schema/the-key", {"type": "object"})  # which the key violates
     done(ROOT, "PUT", "apps/definition/the-app", BODIES["apps/definition/"])
+    done(ROOT, "PUT", "kv/sought.yaml", "sought: 1")
+    done(ROOT, "PUT", "apps/definition/sought", {"Layers": [{"Name": "sought.yaml"}]})
+    done(ROOT, "GET", "app/sought")
     done(ROOT, "PUT", "kv/the-key.yaml", "{}")
     done(ROOT, "PUT", "apps/definition/broken", {"Layers": [{"Name": "the-key.yaml"}]})
     done(ROOT, "DELETE", "kv/the-key.yaml")
@@ -108,7 +111,8 @@ def verdict(answer, scope, resource):
     if answer.status == 403 and not re.search("bootstrap|auth method|via login", answer.text):
         return "no"
     if (scope, resource) == ("each", "app"):
-        return "yes" if answer.status == 200 and not answer.text.startswith(("[]", '{"Apps":[]')) else "no"
+        is_empty = answer.text.startswith(("[]", '{"Apps":[]', '{"Settings":[]'))
+        return "yes" if answer.status == 200 and not is_empty else "no"
     return "no" if scope == "each" and not re.search(MARKS[resource], answer.text) else "yes"
 
 
@@ -134,6 +138,9 @@ def faults_of(rests, method, path, rest, scope, resource, level):
         tokens["lesser"] = token_with("write", app=None, key=None)
     if route == "GET /v1/app/":  # only the layers count
         tokens["lesser"] = token_with("write", key=None)
+        tokens["least"] = token_with(None, key="read")
+    if route == "GET /v1/apps/settings":
+        target += "&name=sought"
         tokens["least"] = token_with(None, key="read")
     if route == "PUT /v1/apps/definition/":
         tokens["least"] = token_with(None, app="write", key="read")

@@ -94,6 +94,7 @@ class Tour:
         self.get("apps/status/shop2")
         self.send("DELETE", "apps/definition/shop2")
         self.send("POST", "apps/preview", {"Apps": ["shop"], "Changes": [{"Key": "shop/c", "Value": "MQ=="}]})
+        self.get("apps/settings?name=a")
         self.send("GET", "app/shop?format=env", status=422)
         report = {"Instance": "shop", "Applied": self.send("GET", "apps/versions/shop")[0]["ID"]}
         self.send("PUT", "apps/report/shop", report, 404)

@@ -2,9 +2,11 @@
 #include "api/answer.h"
 #include "api/apps/app_preview.h"
 #include "api/body.h"
+#include "api/kv/kv_derived.h"
 #include "api/record_json.h"
 #include "api/router.h"
 #include "base/clock.h"
+#include "base/net/http_status.h"
 #include "base/text/parse.h"
 #include "statemachine/versions/versions.h"
 
@@ -15,7 +17,9 @@ struct form {
     const struct api_call *call;
     const struct sm_root *root;
     struct http_response *response;
-    struct rk_buf texts; /* never moves, because decoding makes no string longer */
+    struct rk_buf texts;   /* never moves, because decoding makes no string longer */
+    struct rk_buf patched; /* the result of the patch */
+    bool has_patch;        /* there may be only one, which bounds the work */
     struct app_changes changes;
     struct rk_bytes apps[APPS_MAX];
     uint32_t apps_count;
@@ -64,9 +68,34 @@ static bool old_value_find(const struct form *form, raft_index index, struct app
     return true;
 }
 
+/* Replaces the patch in change->value with its result. */
+static bool patch_apply(struct form *form, struct app_change *change)
+{
+    struct schema_budget budget = {SCHEMA_BUDGET_STEPS};
+    struct schema_violation violation;
+    struct document *patch = NULL;
+    struct sm_kv_entry entry;
+    bool is_applied = false;
+
+    if (document_parse(change->value, DOCUMENT_JSON, &budget, &patch, &violation) != RK_OK ||
+        document_root(patch)->kind != DOCUMENT_OBJECT) {
+        (void)record_fault(form->response, "Patch", "must be a JSON object, in base64");
+    } else if (!sm_kv_get(form->root, change->key, &entry)) {
+        answer_text(form->response, HTTP_STATUS_NOT_FOUND, "The key to patch does not exist");
+    } else {
+        is_applied = kv_derived_value_patch(form->call, &entry, document_root(patch),
+                                            &form->patched, form->response);
+        change->value = rk_buf_bytes(&form->patched);
+    }
+    document_free(patch);
+    return is_applied;
+}
+
 static bool change_take(struct form *form, const struct rk_json_value *object)
 {
     const struct rk_json_value value = record_pick(object, "Value", NULL);
+    const struct rk_json_value patch = record_pick(object, "Patch", NULL);
+    const bool is_patch = rk_json_is_given(&patch);
     const struct rk_json_value at = record_pick(object, "At", NULL);
     const struct rk_json_value deletes = record_pick(object, "Delete", NULL);
     struct app_change change = {.value = {.data = form->texts.data},
@@ -77,9 +106,14 @@ static bool change_take(struct form *form, const struct rk_json_value *object)
     if (!key_take(form, object, &change.key)) {
         return false;
     }
-    if (rk_json_is_given(&value) + rk_json_is_given(&at) + change.is_deletion != 1) {
-        return record_fault(form->response, "each change", "needs one of Value, At and Delete");
+    if (rk_json_is_given(&value) + is_patch + rk_json_is_given(&at) + change.is_deletion != 1) {
+        return record_fault(form->response, "each change",
+                            "needs one of Value, At and Delete, or a Patch");
     }
+    if (is_patch && (form->has_patch || !string_take(form, &patch, true, &change.value))) {
+        return record_fault(form->response, "Patch", "must be in base64, and in only one change");
+    }
+    form->has_patch |= is_patch;
     if (value.kind != RK_JSON_NULL && (!string_take(form, &value, true, &change.value) ||
                                        change.value.size > RK_VALUE_SIZE_MAX)) {
         return record_fault(form->response, "Value", "must be at most 512 KiB, in base64");
@@ -91,7 +125,8 @@ static bool change_take(struct form *form, const struct rk_json_value *object)
     if (!access_shows(form->call->access, ACL_KEY, change.key)) {
         return true;
     }
-    if (index > 0 && !old_value_find(form, index, &change)) {
+    if ((index > 0 && !old_value_find(form, index, &change)) ||
+        (is_patch && !patch_apply(form, &change))) {
         return false;
     }
     change.is_refusable = !change.is_deletion;
@@ -162,6 +197,7 @@ static void preview_finish(struct api_call *call, const struct sm_root *root,
     (void)ret_streams;
     rk_buf_init(&form.texts, (size_t)call->request->body.size + 1);
     rk_buf_reserve(&form.texts, form.texts.size_max);
+    rk_buf_init(&form.patched, call->options->value_size_max);
     app_changes_init(&form.changes);
     if (body_read(call, response, &body) && list_take(&form, &body, "Apps", app_take) &&
         list_take(&form, &body, "Changes", change_take)) {
@@ -169,6 +205,7 @@ static void preview_finish(struct api_call *call, const struct sm_root *root,
         page_render(&form);
     }
     app_changes_done(&form.changes);
+    rk_buf_done(&form.patched);
     rk_buf_done(&form.texts);
     answer_standing_headers(response, node);
 }

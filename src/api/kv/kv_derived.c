@@ -131,10 +131,9 @@ enum api_action kv_derived_delete(struct api_call *call, const struct node_view 
 
 /* --- PATCH --- */
 
-/* Returns false after it has built the error response. */
-static bool value_patch(const struct api_call *call, const struct sm_kv_entry *entry,
-                        const struct document_node *patch, struct rk_buf *ret,
-                        struct http_response *response)
+bool kv_derived_value_patch(const struct api_call *call, const struct sm_kv_entry *entry,
+                            const struct document_node *patch, struct rk_buf *ret,
+                            struct http_response *response)
 {
     struct validator failure = {.key = entry->key, .budget = {SETTINGS_PATCH_STEPS}};
 
@@ -194,7 +193,7 @@ enum api_action kv_derived_patch(struct api_call *call, const struct node_view *
     }
     rk_buf_init(&value, call->options->value_size_max);
     const enum api_action action =
-        value_patch(call, &entry, patch, &value, response)
+        kv_derived_value_patch(call, &entry, patch, &value, response)
             ? patched_propose(call, node, &entry, rk_buf_bytes(&value), response)
             : refuse(call);
     rk_buf_done(&value);

@@ -1,4 +1,5 @@
 """The cases of dry_runs_preview_apps.sh. They share a cluster, so each uses its own prefix."""
+import base64
 import json
 import os
 import random
@@ -286,6 +287,42 @@ def test_invalid_requests_are_refused() -> None:
         assert cause in send("POST", "apps/preview", {"Apps": [], "Changes": [change]}, status)
     for apps in None, [1], ["a//b"], ["a"] * 1001:
         assert "Apps" in send("POST", "apps/preview", {"Apps": apps, "Changes": []}, 400)
+
+
+def test_preview_applies_a_patch_to_the_stored_value() -> None:
+    def patches(*texts: str, key: str = "patch/a.yaml", status: int = 200) -> Any:
+        changes = [{"Key": key, "Patch": base64.b64encode(it.encode()).decode()} for it in texts]
+        return send("POST", "apps/preview", {"Apps": ["patch"], "Changes": changes}, status)
+
+    put("patch/a.yaml", "db: {pool: 1, host: a}\nold: 1")
+    put("patch/b.env", "A=1")
+    define("patch", "patch/a.yaml")
+    [app] = patches('{"db": {"pool": 1.10}, "old": null}')["Apps"]
+    same([(it["Path"], it.get("After")) for it in app["Settings"]], [("db.pool", "1.10"), ("old", None)])
+    same(send("GET", "app/patch")["db"]["pool"], 1)
+    for texts in ["[]"], ["{"], [""], ["{}", "{}"]:
+        assert "Patch" in patches(*texts, status=400)
+    patches("{}", key="patch/missing.yaml", status=404)
+    patches("{}", key="patch/b.env", status=422)
+
+
+def test_search_is_sorted_and_bounded() -> None:
+    put("find/a.yaml", f"db: {{Needle: 1.10}}\nneedle: {'é' * 600}\nother: needle\nneedle2: 1")
+    put("find/b.yaml", "needle2: null\n" + "".join(f"hay{number}: 1\n" for number in range(500)))
+    for name in "find/b", "find/a":
+        define(name, "find/a.yaml", "find/b.yaml")
+        send("GET", f"app/{name}")
+    same([(it["App"], it["Path"], it["Value"]) for it in send("GET", "apps/settings?name=nEEd")["Settings"]],
+         [(app, *it) for app in ("find/a", "find/b")
+          for it in (("db.Needle", "1.10"), ("needle", '"' + "é" * 511 + "..."))])
+    same(len(send("GET", "apps/settings?name=db.need")["Settings"]), 2)
+    for is_truncated in False, True:
+        result = send("GET", "apps/settings?name=hay")
+        same((len(result["Settings"]), result["Truncated"]), (1000, is_truncated))
+        define("find/c", "find/b.yaml")
+        send("GET", "app/find/c")
+    for query in "", "?name=", "?name=" + "a" * 257:
+        assert "name" in send("GET", f"apps/settings{query}", status=400)
 
 
 def test_preview_of_1000_apps_causes_no_election() -> None:
