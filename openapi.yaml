@@ -9824,6 +9824,9 @@ components:
         TrafficInterval:
           type: string
           description: The length of the intervals that are compared. Responses omit the default, `5s`.
+        DeclineMargin:
+          type: string
+          description: The points by which its share of redirects and client errors may be higher. Responses omit the default, `10%`.
     AppDefinition:
       type: object
       description: The definition of an app.
@@ -10418,7 +10421,8 @@ components:
       properties:
         State:
           type: string
-          enum: [comparing, min-requests, missing, outage, no-stable, idle, errors, latency]
+          enum: [comparing, min-requests, missing, outage, no-stable, idle, errors, latency, unvisited, unreadable, suspect,
+                 declined, lost]
           description: Why the step waits, is left to health checks, or has failed.
         Message:
           type: string
@@ -10426,6 +10430,9 @@ components:
         StableVersion:
           type: integer
           description: The version that the candidate was compared with.
+        AgainstBaseline:
+          type: boolean
+          description: Whether `Stable` is that version's traffic before the change, because no stable instance served.
         Candidate:
           $ref: "#/components/schemas/AppTrafficGroup"
         Stable:
@@ -10444,6 +10451,9 @@ components:
         Latency:
           type: number
           description: Their mean duration on a typical instance, in seconds.
+        DeclineRate:
+          type: number
+          description: The share that got a redirect or a client error. It is omitted if the instances do not count them.
     AppTrafficInterval:
       type: object
       description: The requests in one interval.
@@ -10452,6 +10462,9 @@ components:
         Time:
           type: string
           description: The end of the interval.
+        AgainstBaseline:
+          type: boolean
+          description: Whether `Stable` is a typical interval before the change, because no stable instance served.
         Candidate:
           $ref: "#/components/schemas/AppTrafficGroup"
         Stable:
@@ -10467,6 +10480,20 @@ components:
         Requests:
           type: integer
           description: The requests that count towards `MinRequests`.
+        Source:
+          type: object
+          description: |
+            What the instances count as requests, according to the one that most needs attention. It is omitted if none
+            has reported that recently.
+          required: [State, Message]
+          properties:
+            State:
+              type: string
+              enum: [idle, counting, inexact, problem]
+              description: With `problem`, the instance has no counts.
+            Message:
+              type: string
+              description: The metric, its failures and its probes, or the problem.
         Intervals:
           type: array
           items:
@@ -10759,7 +10786,9 @@ components:
           description: A higher number resets the HTTP, TCP and gRPC checks.
         Traffic:
           type: object
-          description: The totals `Requests`, `Errors` and `Seconds` of this incarnation.
+          description: |
+            The totals `Requests`, `Errors`, `Declined` and `Seconds` of this incarnation, and the number of `Active` requests.
+            `Source` describes what is counted, and `SourceState` is `idle`, `counting`, `inexact` or `problem`.
     AppOffer:
       type: object
       description: The response to a heartbeat. It is empty after `stopped`, and has only `Stable` if there is no version to apply.

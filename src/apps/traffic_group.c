@@ -2,16 +2,12 @@
 
 #include "base/min.h"
 
-enum { OUTLIER_DEVIATIONS = 3 };
-
-/* Inserts a value after `count` sorted ones. */
-static void sorted_insert(double *values, uint32_t count, double value)
-{
-    for (; count > 0 && values[count - 1] > value; count--) {
-        values[count] = values[count - 1];
-    }
-    values[count] = value;
-}
+enum {
+    OUTLIER_DEVIATIONS = 3,
+    BASELINE_INTERVALS_MIN = 6, /* a difference between hosts takes longer to show than a rate */
+    OUTAGE_SLOWDOWN = 10,
+    OUTAGE_LATENCY_US_MIN = 100 * 1000,
+};
 
 static double sorted_median(const double *values, uint32_t count)
 {
@@ -26,35 +22,48 @@ bool traffic_exceeds_chance(double errors, double expected, double deviations)
     return excess > 0 && excess * excess > deviations * deviations * (expected + 1);
 }
 
+bool traffic_fails(const struct sm_traffic_group *group)
+{
+    return group->errors_ppm >= TRAFFIC_OUTAGE_PPM;
+}
+
+bool traffic_is_harmed(const struct sm_traffic_group *group, const struct sm_traffic_group *usual)
+{
+    return traffic_fails(group) ||
+           (usual->latency_us > 0 &&
+            group->latency_us >
+                rk_max_u64(OUTAGE_SLOWDOWN * (uint64_t)usual->latency_us, OUTAGE_LATENCY_US_MIN));
+}
+
+bool traffic_harms_candidate(const struct sm_traffic_group *group,
+                             const struct sm_traffic_group *usual,
+                             const struct sm_app_policy *policy)
+{
+    const uint64_t errors_max =
+        usual->errors_ppm + policy->error_margin_percent * TRAFFIC_PPM_PER_PERCENT;
+    const uint64_t latency_max = usual->latency_us * (100 + policy->latency_margin_percent) / 100;
+
+    return traffic_is_harmed(group, usual) &&
+           (group->errors_ppm > errors_max || group->latency_us > latency_max ||
+            traffic_fails(usual));
+}
+
+struct sm_traffic_group traffic_worse_of(const struct sm_traffic_group *a,
+                                         const struct sm_traffic_group *b)
+{
+    return (struct sm_traffic_group){
+        .requests_count = rk_max_u64(a->requests_count, b->requests_count),
+        .errors_ppm = (uint32_t)rk_max_u64(a->errors_ppm, b->errors_ppm),
+        .latency_us = (uint32_t)rk_max_u64(a->latency_us, b->latency_us),
+        .has_declined = a->has_declined || b->has_declined,
+        .declined_ppm = (uint32_t)rk_max_u64(a->declined_ppm, b->declined_ppm)};
+}
+
 /* -- one instance -- */
 
-void traffic_history_add(struct traffic_history *history, double value)
+static double ppm_of(uint64_t part, const struct traffic_counts *counts)
 {
-    history->values[history->added_count++ % TRAFFIC_HISTORY_MAX] = (float)value;
-}
-
-double traffic_history_typical(const struct traffic_history *history)
-{
-    const uint32_t count = (uint32_t)rk_min_u64(history->added_count, TRAFFIC_HISTORY_MAX);
-    const uint32_t quarter = count / 4;
-    double values[TRAFFIC_HISTORY_MAX] = {0};
-    double sum = 0;
-
-    if (count < TRAFFIC_HISTORY_MIN) {
-        return 0;
-    }
-    for (uint32_t i = 0; i < count; i++) {
-        sorted_insert(values, i, (double)history->values[i]);
-    }
-    for (uint32_t i = quarter; i < count - quarter; i++) {
-        sum += values[i];
-    }
-    return sum / (count - 2 * quarter);
-}
-
-static double errors_ppm_of(const struct traffic_counts *counts)
-{
-    return (double)counts->errors * SM_TRAFFIC_MILLION / (double)counts->requests;
+    return (double)part * SM_TRAFFIC_MILLION / (double)counts->requests;
 }
 
 static double latency_us_of(const struct traffic_counts *counts)
@@ -62,13 +71,34 @@ static double latency_us_of(const struct traffic_counts *counts)
     return (double)rk_min_u64(counts->time_us / counts->requests, UINT32_MAX);
 }
 
+struct sm_traffic_group traffic_counts_summarize(const struct traffic_counts *counts,
+                                                 bool has_declined)
+{
+    if (counts->requests == 0) {
+        return (struct sm_traffic_group){.requests_count = 0};
+    }
+    return (struct sm_traffic_group){
+        .requests_count = counts->requests,
+        .errors_ppm = (uint32_t)ppm_of(counts->errors, counts),
+        .latency_us = (uint32_t)latency_us_of(counts),
+        .has_declined = has_declined,
+        .declined_ppm = has_declined ? (uint32_t)ppm_of(counts->declined, counts) : 0};
+}
+
 void traffic_member_learn(struct traffic_member *member, const struct sm_traffic_group *stable)
 {
-    if (member->counts.requests > 0) {
-        traffic_history_add(&member->errors_offsets_ppm,
-                            errors_ppm_of(&member->counts) - stable->errors_ppm);
-        traffic_history_add(&member->latency_factors,
-                            (latency_us_of(&member->counts) + 1) / (stable->latency_us + 1.0));
+    const struct traffic_counts *counts = &member->counts;
+
+    if (counts->requests == 0) {
+        return;
+    }
+    traffic_history_add(&member->errors_offsets_ppm,
+                        ppm_of(counts->errors, counts) - stable->errors_ppm);
+    traffic_history_add(&member->latency_factors,
+                        (latency_us_of(counts) + 1) / (stable->latency_us + 1.0));
+    if (member->has_declined && stable->has_declined) {
+        traffic_history_add(&member->declined_offsets_ppm,
+                            ppm_of(counts->declined, counts) - stable->declined_ppm);
     }
 }
 
@@ -82,52 +112,83 @@ void traffic_group_add(struct traffic_group *group, const struct traffic_member 
     }
 }
 
-/* With few requests the median error rate is 0, so the result is the rate of all instances that are not clearly above it. */
+struct share {
+    uint64_t part;
+    uint64_t requests;
+};
+
+/* With few requests the median share is 0, so the result is that of all instances that are not clearly above it. */
+static uint32_t typical_ppm(const struct share *shares, uint32_t count)
+{
+    double rates[TRAFFIC_MEMBERS_MAX] = {0};
+    struct traffic_counts sum = {.requests = 0};
+    uint64_t part = 0;
+
+    for (uint32_t i = 0; i < count; i++) {
+        traffic_sorted_insert(rates, i, (double)shares[i].part / (double)shares[i].requests);
+    }
+    const double rate = sorted_median(rates, count);
+    for (uint32_t i = 0; i < count; i++) {
+        if (!traffic_exceeds_chance((double)shares[i].part, rate * (double)shares[i].requests,
+                                    OUTLIER_DEVIATIONS)) {
+            sum.requests += shares[i].requests;
+            part += shares[i].part;
+        }
+    }
+    return sum.requests > 0 ? (uint32_t)ppm_of(part, &sum) : 0;
+}
+
 struct sm_traffic_group traffic_group_typical(const struct traffic_group *group)
 {
-    double rates_ppm[TRAFFIC_MEMBERS_MAX] = {0};
     double latencies_us[TRAFFIC_MEMBERS_MAX] = {0};
-    struct traffic_counts sum = {.requests = 0};
+    struct share errors[TRAFFIC_MEMBERS_MAX] = {{0}};
+    struct share declined[TRAFFIC_MEMBERS_MAX] = {{0}};
+    uint32_t declined_count = 0;
 
-    for (uint32_t i = 0; i < group->members_count; i++) {
-        sorted_insert(rates_ppm, i, errors_ppm_of(&group->members[i]->counts));
-        sorted_insert(latencies_us, i, latency_us_of(&group->members[i]->counts));
+    if (group->members_count == 0) {
+        return (struct sm_traffic_group){.requests_count = 0};
     }
-    const double rate = sorted_median(rates_ppm, group->members_count) / SM_TRAFFIC_MILLION;
     for (uint32_t i = 0; i < group->members_count; i++) {
         const struct traffic_counts *counts = &group->members[i]->counts;
-        if (!traffic_exceeds_chance((double)counts->errors, rate * (double)counts->requests,
-                                    OUTLIER_DEVIATIONS)) {
-            sum.requests += counts->requests;
-            sum.errors += counts->errors;
-        }
+        traffic_sorted_insert(latencies_us, i, latency_us_of(counts));
+        errors[i] = (struct share){counts->errors, counts->requests};
+        declined[declined_count] = (struct share){counts->declined, counts->requests};
+        declined_count += group->members[i]->has_declined;
     }
     return (struct sm_traffic_group){
         .requests_count = group->requests_count,
-        .errors_ppm = sum.requests > 0 ? (uint32_t)errors_ppm_of(&sum) : 0,
-        .latency_us = (uint32_t)sorted_median(latencies_us, group->members_count)};
+        .errors_ppm = typical_ppm(errors, group->members_count),
+        .latency_us = (uint32_t)sorted_median(latencies_us, group->members_count),
+        .has_declined = declined_count > 0,
+        .declined_ppm = typical_ppm(declined, declined_count)};
 }
 
 struct baseline {
     double errors_offset_ppm;
+    double declined_offset_ppm;
     double latency_factor; /* 0: no member has a baseline */
 };
 
 static struct baseline baseline_of(const struct traffic_group *group)
 {
-    double offsets_ppm[TRAFFIC_MEMBERS_MAX] = {0};
+    double errors_ppm[TRAFFIC_MEMBERS_MAX] = {0};
+    double declined_ppm[TRAFFIC_MEMBERS_MAX] = {0};
     double factors[TRAFFIC_MEMBERS_MAX] = {0};
     uint32_t count = 0;
 
     for (uint32_t i = 0; i < group->members_count; i++) {
-        const struct traffic_member *member = group->members[i];
-        if (member->latency_factors.added_count >= TRAFFIC_HISTORY_MIN) {
-            sorted_insert(offsets_ppm, count, traffic_history_typical(&member->errors_offsets_ppm));
-            sorted_insert(factors, count, traffic_history_typical(&member->latency_factors));
+        const struct traffic_member *it = group->members[i];
+        if (it->latency_factors.added_count >= BASELINE_INTERVALS_MIN) {
+            traffic_sorted_insert(errors_ppm, count,
+                                  traffic_history_typical(&it->errors_offsets_ppm));
+            traffic_sorted_insert(declined_ppm, count,
+                                  traffic_history_typical(&it->declined_offsets_ppm));
+            traffic_sorted_insert(factors, count, traffic_history_typical(&it->latency_factors));
             count++;
         }
     }
-    return (struct baseline){sorted_median(offsets_ppm, count), sorted_median(factors, count)};
+    return (struct baseline){sorted_median(errors_ppm, count), sorted_median(declined_ppm, count),
+                             sorted_median(factors, count)};
 }
 
 struct traffic_interval traffic_groups_compare(const struct traffic_group *candidate,
@@ -140,5 +201,19 @@ struct traffic_interval traffic_groups_compare(const struct traffic_group *candi
         .candidate = traffic_group_typical(candidate),
         .stable = traffic_group_typical(stable),
         .errors_offset_ppm = own.errors_offset_ppm - other.errors_offset_ppm,
+        .declined_offset_ppm = own.declined_offset_ppm - other.declined_offset_ppm,
         .latency_factor = other.latency_factor > 0 ? own.latency_factor / other.latency_factor : 0};
+}
+
+struct traffic_interval traffic_group_compare_usual(const struct traffic_group *candidate,
+                                                    const struct sm_traffic_group *usual)
+{
+    const struct baseline own = baseline_of(candidate);
+
+    return (struct traffic_interval){.candidate = traffic_group_typical(candidate),
+                                     .stable = *usual,
+                                     .errors_offset_ppm = own.errors_offset_ppm,
+                                     .declined_offset_ppm = own.declined_offset_ppm,
+                                     .latency_factor = own.latency_factor,
+                                     .is_against_usual = true};
 }

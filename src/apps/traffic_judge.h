@@ -1,6 +1,6 @@
-/* traffic_judge.h -- decides whether a candidate serves its requests worse than the stable version.
+/* traffic_judge.h -- decides whether the traffic of a candidate fails its rollout, or allows a step to pass.
  *
- * docs/reference/traffic.md explains the test, and tests/unit/apps/test_traffic_accuracy.c measures how often it is wrong.
+ * traffic_score.h tests its responses, and traffic_flow.h the requests without one. docs/reference/traffic.md has the rules.
  *
  * Thread: any; no state.
  */

@@ -2,7 +2,9 @@
 
 #include <sys/queue.h>
 
+#include "apps/traffic_flow.h"
 #include "apps/traffic_group.h"
+#include "base/assert.h"
 #include "base/heap.h"
 #include "base/min.h"
 #include "omap/omap.h"
@@ -20,20 +22,27 @@ struct instance {
     struct app *app;
     uint64_t key[2]; /* that of its app, and a hash of its name */
 
-    struct traffic_sample last; /* without the names */
+    struct traffic_sample last; /* without the texts */
     uint64_t received_ms;
     uint64_t used_ms; /* the start of its warm-up; 0 until its first request */
     bool is_counted;  /* its last sample was usable */
     bool
         shares_load; /* it serves at the same time as others, unlike a standby; a rollout does not clear this */
     struct traffic_member member;
+    struct traffic_rate rate;
 };
 TAILQ_HEAD(instances, instance);
 
 struct app {
     struct instances instances;
-    uint64_t tick; /* the number of whole intervals in the time of the last sample */
-    struct traffic_history latencies_us;
+    uint64_t tick;          /* the number of whole intervals in the time of the last sample */
+    uint64_t stable_number; /* the version that `usual` describes */
+    struct traffic_usual usual;
+    bool is_stable_harmed; /* in its latest interval */
+    uint64_t source_key;   /* of the instance that series.source describes */
+    /* Of the current candidate. */
+    struct traffic_counts unjudged;
+    bool follows_success; /* it has served well, or the app was in trouble without it */
     struct traffic_series series;
 };
 
@@ -173,65 +182,265 @@ static void series_append(struct traffic_series *series, const struct traffic_in
     series->intervals[series->intervals_count++] = *interval;
 }
 
-/* Baselines stand still during a rollout, because the stable instances that they refer to become fewer. */
-static void baselines_learn(struct app *app, const struct traffic_subject *subject,
-                            const struct traffic_group *stable)
-{
-    const struct sm_traffic_group typical = traffic_group_typical(stable);
+/* The open interval of an app. */
+struct census {
+    struct traffic_group groups[ROLES_COUNT];
+    uint64_t counted[ROLES_COUNT];
+    uint32_t serving_count;
+    bool expects_requests; /* an instance of the candidate used to share the load */
+};
 
-    traffic_history_add(&app->latencies_us, typical.latency_us);
+static void census_take(const struct app *app, const struct traffic_subject *subject,
+                        struct census *ret)
+{
+    const struct sm_app_policy *policy = &subject->app->definition.policy;
+
+    for (const struct instance *it = TAILQ_FIRST(&app->instances); it != NULL;
+         it = TAILQ_NEXT(it, in_app)) {
+        const enum role role = role_of(it, subject);
+        const bool is_counted =
+            it->is_counted && traffic_is_recent(policy, it->received_ms, subject->now_ms);
+        traffic_group_add(&ret->groups[role], &it->member);
+        ret->counted[role] += is_counted;
+        ret->serving_count += it->member.counts.requests > 0;
+        ret->expects_requests |= role == ROLE_CANDIDATE && is_counted && it->shares_load;
+    }
+}
+
+/* Returns false if no version has served enough requests to tell. */
+static bool harm_note(struct app *app, const struct census *census,
+                      const struct sm_traffic_group *usual, const struct traffic_subject *subject)
+{
+    const uint64_t now_ms = subject->now_ms;
+    struct traffic_harm_run *run = &app->series.harm;
+    bool is_known = false;
+    bool is_harmed = false;
+
+    for (const struct traffic_group *it = census->groups; it < census->groups + ROLES_COUNT; it++) {
+        if (it->requests_count >= TRAFFIC_REQUESTS_MIN) {
+            const struct sm_traffic_group typical = traffic_group_typical(it);
+            is_known = true;
+            if (it == &census->groups[ROLE_STABLE]) {
+                app->is_stable_harmed = traffic_is_harmed(&typical, usual);
+                is_harmed |= app->is_stable_harmed;
+            } else {
+                is_harmed |=
+                    traffic_harms_candidate(&typical, usual, &subject->app->definition.policy);
+            }
+        }
+    }
+    if (is_known) {
+        if (run->intervals_count == 0 || run->is_harmed != is_harmed) {
+            *run = (struct traffic_harm_run){.is_harmed = is_harmed, .since_ms = now_ms};
+        }
+        run->intervals_count += run->intervals_count < UINT32_MAX;
+        run->last_ms = now_ms;
+    }
+    return is_known;
+}
+
+/* Ends an interval between rollouts, or returns false. The baselines of instances stand still during a rollout, because the
+ * stable instances that they refer to become fewer. */
+static bool baselines_learn(struct app *app, const struct traffic_subject *subject,
+                            const struct census *census)
+{
+    const struct traffic_group *stable = &census->groups[ROLE_STABLE];
+    const uint64_t counted = census->counted[ROLE_STABLE];
+    const bool is_shared = stable->members_count > 1;
+
+    if (stable->requests_count <
+        counted * (is_shared || counted == 1 ? TRAFFIC_REQUESTS_MIN : AMPLE_REQUESTS)) {
+        return false;
+    }
+    const struct sm_traffic_group usual = traffic_usual_typical(&app->usual);
+    const struct sm_traffic_group typical = traffic_group_typical(stable);
+    (void)harm_note(app, census, &usual, subject);
+    if (typical.requests_count < TRAFFIC_REQUESTS_MIN) {
+        return true;
+    }
+    traffic_usual_add(&app->usual, &typical);
     for (struct instance *it = TAILQ_FIRST(&app->instances); it != NULL;
          it = TAILQ_NEXT(it, in_app)) {
-        if (role_of(it, subject) == ROLE_STABLE) {
+        traffic_rate_learn(&it->rate);
+        if (is_shared && role_of(it, subject) == ROLE_STABLE) {
             traffic_member_learn(&it->member, &typical);
             it->shares_load &= !it->is_counted || it->member.counts.requests > 0;
         }
     }
+    return true;
+}
+
+/* Whether there are no stable instances that count requests, or only standbys. */
+static bool lacks_stable(const struct traffic_series *series, const struct traffic_subject *subject,
+                         const struct census *census)
+{
+    const uint64_t count = census->groups[ROLE_STABLE].requests_count;
+
+    return count < TRAFFIC_REQUESTS_MIN &&
+           (census->counted[ROLE_STABLE] == 0 ||
+            (series->stable_counted_ms > 0 &&
+             !traffic_is_recent(&subject->app->definition.policy, series->stable_ms,
+                                subject->now_ms)));
+}
+
+/* The usual traffic follows the stable instances for as long as they are well, because a rollout may last for hours. */
+static void comparison_note(struct app *app, const struct traffic_interval *interval)
+{
+    struct traffic_series *series = &app->series;
+
+    if (!interval->is_against_usual && !traffic_is_harmed(&interval->stable, &series->usual)) {
+        traffic_usual_add(&app->usual, &interval->stable);
+    }
+    if (series->usual.requests_count == 0) {
+        series->usual = traffic_usual_typical(&app->usual);
+    }
+    app->follows_success |= !traffic_is_harmed(&interval->candidate, &series->usual);
+    app->unjudged = (struct traffic_counts){.requests = 0};
+    series->unjudged = (struct sm_traffic_group){.requests_count = 0};
+}
+
+/* Ends an interval of a rollout, or returns false. */
+static bool versions_compare(struct app *app, const struct traffic_subject *subject,
+                             const struct census *census)
+{
+    const struct traffic_group *candidate = &census->groups[ROLE_CANDIDATE];
+    const struct traffic_group *stable = &census->groups[ROLE_STABLE];
+    const uint64_t *counted = census->counted;
+    struct traffic_series *series = &app->series;
+    struct traffic_interval interval;
+
+    if (series->usual.requests_count > 0 && counted[ROLE_CANDIDATE] > 0 &&
+        lacks_stable(series, subject, census)) {
+        const struct sm_traffic_group latest = traffic_usual_typical(&app->usual);
+        const struct sm_traffic_group usual = traffic_worse_of(&series->usual, &latest);
+        interval = traffic_group_compare_usual(candidate, &usual);
+    } else {
+        interval = traffic_groups_compare(candidate, stable);
+    }
+    if (!traffic_is_comparable(&interval) && counted[ROLE_CANDIDATE] > 0 &&
+        (counted[ROLE_STABLE] > 0 || interval.is_against_usual)) {
+        return false;
+    }
+    if (!harm_note(app, census, &series->usual, subject) && counted[ROLE_STABLE] > 0) {
+        return false;
+    }
+    app->follows_success |= !sm_rollout_is_in_first_step(subject->rollout) ||
+                            (series->unjudged.requests_count >= AMPLE_REQUESTS &&
+                             !traffic_is_harmed(&series->unjudged, &series->usual));
+    interval.is_new_outage = interval.is_against_usual && app->follows_success &&
+                             traffic_harms_candidate(&interval.candidate, &interval.stable,
+                                                     &subject->app->definition.policy);
+    interval.end_ms = subject->now_ms;
+    series_append(series, &interval);
+    if (traffic_is_comparable(&interval)) {
+        comparison_note(app, &interval);
+    }
+    return true;
 }
 
 /* An interval with too few requests stays open, so light traffic and slow heartbeats are judged too, only later. */
 static void interval_end(struct app *app, const struct traffic_subject *subject)
 {
-    const struct sm_app_policy *policy = &subject->app->definition.policy;
-    struct traffic_group groups[ROLES_COUNT] = {{.members_count = 0}};
-    const struct traffic_group *stable = &groups[ROLE_STABLE];
-    uint64_t counted[ROLES_COUNT] = {0};
-    uint32_t serving_count = 0;
-    bool expects_requests = false;
-    struct instance *it = NULL;
+    struct census census = {.serving_count = 0};
 
-    for (it = TAILQ_FIRST(&app->instances); it != NULL; it = TAILQ_NEXT(it, in_app)) {
-        const enum role role = role_of(it, subject);
-        const bool is_counted =
-            it->is_counted && traffic_is_recent(policy, it->received_ms, subject->now_ms);
-        traffic_group_add(&groups[role], &it->member);
-        counted[role] += is_counted;
-        serving_count += it->member.counts.requests > 0;
-        expects_requests |= role == ROLE_CANDIDATE && is_counted && it->shares_load;
-    }
-    app->series.has_lost_requests = expects_requests &&
-                                    groups[ROLE_CANDIDATE].requests_count < TRAFFIC_REQUESTS_MIN &&
-                                    stable->requests_count > AMPLE_REQUESTS * counted[ROLE_STABLE];
-    if (sm_rollout_is_active(subject->rollout)) {
-        struct traffic_interval interval = traffic_groups_compare(&groups[ROLE_CANDIDATE], stable);
-        if (!traffic_is_comparable(&interval) && counted[ROLE_CANDIDATE] > 0 &&
-            counted[ROLE_STABLE] > 0) {
-            return;
-        }
-        interval.end_ms = subject->now_ms;
-        series_append(&app->series, &interval);
-    } else if (stable->members_count > 1) {
-        if (stable->requests_count < TRAFFIC_REQUESTS_MIN * counted[ROLE_STABLE]) {
-            return;
-        }
-        baselines_learn(app, subject, stable);
-    } else if (counted[ROLE_STABLE] > 1) {
+    census_take(app, subject, &census);
+    app->series.is_unvisited =
+        census.counted[ROLE_CANDIDATE] > 0 &&
+        census.groups[ROLE_CANDIDATE].requests_count < TRAFFIC_REQUESTS_MIN &&
+        census.groups[ROLE_STABLE].requests_count > AMPLE_REQUESTS * census.counted[ROLE_STABLE];
+    app->series.has_lost_requests = app->series.is_unvisited && census.expects_requests;
+    if (!(sm_rollout_is_active(subject->rollout) ? versions_compare(app, subject, &census)
+                                                 : baselines_learn(app, subject, &census))) {
         return;
     }
-    for (it = TAILQ_FIRST(&app->instances); it != NULL; it = TAILQ_NEXT(it, in_app)) {
-        it->shares_load |= serving_count > 1 && it->member.counts.requests > 0;
+    for (struct instance *it = TAILQ_FIRST(&app->instances); it != NULL;
+         it = TAILQ_NEXT(it, in_app)) {
+        it->shares_load |= census.serving_count > 1 && it->member.counts.requests > 0;
         it->member.counts = (struct traffic_counts){.requests = 0};
     }
+}
+
+/* -- flows -- */
+
+static void flow_begin(struct app *app)
+{
+    for (struct instance *it = TAILQ_FIRST(&app->instances); it != NULL;
+         it = TAILQ_NEXT(it, in_app)) {
+        it->rate.requests = 0;
+        it->rate.span_ms = 0;
+    }
+}
+
+static void flow_end(struct app *app, const struct traffic_subject *subject)
+{
+    struct traffic_rates rates = {.is_stuck = false};
+
+    for (const struct instance *it = TAILQ_FIRST(&app->instances); it != NULL;
+         it = TAILQ_NEXT(it, in_app)) {
+        traffic_rates_add(&rates, &it->rate, role_of(it, subject) == ROLE_CANDIDATE);
+    }
+    if (traffic_flow_append(&app->series, &rates, subject->now_ms)) {
+        flow_begin(app);
+    }
+}
+
+/* -- rollouts -- */
+
+/* What a promoted version did as a candidate is the baseline of a change that follows it at once. */
+static void stable_follow(struct app *app, uint64_t stable_number)
+{
+    const struct traffic_series *series = &app->series;
+
+    app->stable_number = stable_number;
+    if (series->number != stable_number) {
+        return;
+    }
+    app->usual = (struct traffic_usual){.requests.added_count = 0};
+    for (uint32_t i = 0; i < series->intervals_count; i++) {
+        if (series->intervals[i].candidate.requests_count >= TRAFFIC_REQUESTS_MIN) {
+            traffic_usual_add(&app->usual, &series->intervals[i].candidate);
+        }
+    }
+}
+
+static void series_begin(struct app *app, const struct traffic_subject *subject)
+{
+    const struct sm_traffic_group *stored = &subject->rollout->traffic.usual;
+    /* A new leader has seen neither the traffic before the rollout nor the candidate's first requests. */
+    const bool is_inherited =
+        stored->requests_count > 0 && !traffic_history_is_known(&app->usual.requests);
+
+    for (uint32_t i = 0; is_inherited && i < TRAFFIC_HISTORY_MIN; i++) {
+        traffic_usual_add(&app->usual, stored);
+    }
+    app->series = (struct traffic_series){.number = subject->rollout->number,
+                                          .usual = traffic_usual_typical(&app->usual),
+                                          .harm = app->series.harm,
+                                          .source = app->series.source};
+    app->unjudged = (struct traffic_counts){.requests = 0};
+    app->follows_success = is_inherited || app->is_stable_harmed;
+    flow_begin(app);
+}
+
+static void app_advance(struct app *app, const struct traffic_subject *subject)
+{
+    const uint64_t tick = subject->now_ms / subject->app->definition.policy.traffic_interval_ms;
+    const bool is_active = sm_rollout_is_active(subject->rollout);
+
+    if (app->stable_number != subject->app->stable_number) {
+        stable_follow(app, subject->app->stable_number);
+    }
+    if (is_active && app->series.number != subject->rollout->number) {
+        series_begin(app, subject);
+        interval_end(app, subject); /* it may have been open for long */
+    } else if (tick != app->tick) {
+        interval_end(app, subject);
+        if (is_active) {
+            flow_end(app, subject);
+        }
+    }
+    app->tick = tick;
+    app->series.received_ms = subject->now_ms;
 }
 
 /* -- samples -- */
@@ -247,26 +456,67 @@ static bool is_continuous(const struct instance *it, const struct traffic_sample
     const struct traffic_counts *last = &it->last.counts;
 
     return it->received_ms > 0 && sample->incarnation == it->last.incarnation &&
-           runs(it, &sample->applied) && sample->counts.requests >= last->requests &&
+           runs(it, &sample->applied) && sample->source != SM_TRAFFIC_SOURCE_PROBLEM &&
+           it->last.source != SM_TRAFFIC_SOURCE_PROBLEM &&
+           sample->counts.requests >= last->requests &&
            sample->counts.requests - last->requests <= UINT32_MAX &&
            sample->counts.errors >= last->errors && sample->counts.time_us >= last->time_us;
 }
 
-/* Adds the requests since the last sample to the open interval if they are usable, and returns their number. */
+static void counts_add(struct traffic_counts *sum, const struct traffic_counts *counts)
+{
+    sum->requests += counts->requests;
+    sum->errors += counts->errors;
+    sum->declined += counts->declined;
+    sum->time_us += counts->time_us;
+}
+
+/* Returns the requests since the last sample. Those that have begun to hang count as errors. */
+static struct traffic_counts growth_of(struct instance *it, const struct traffic_sample *sample)
+{
+    const struct traffic_counts *last = &it->last.counts;
+    const struct traffic_counts *now = &sample->counts;
+    const uint64_t count = now->requests - last->requests;
+    const uint64_t errors = rk_min_u64(now->errors - last->errors, count);
+    const uint64_t declined = now->declined - rk_min_u64(last->declined, now->declined);
+    const uint64_t hung =
+        sample->has_active
+            ? traffic_rate_note_active(&it->rate, rk_min_u64(sample->active, UINT32_MAX))
+            : 0;
+
+    return (struct traffic_counts){.requests = count + hung,
+                                   .errors = errors + hung,
+                                   .time_us = now->time_us - last->time_us,
+                                   .declined = rk_min_u64(declined, count - errors)};
+}
+
+/* Adds the requests since the last sample to the open interval if they are usable, and returns how many were completed. */
 static uint64_t requests_add(struct instance *it, const struct traffic_subject *subject,
                              const struct traffic_sample *sample)
 {
     const struct sm_app_policy *policy = &subject->app->definition.policy;
-    struct traffic_counts *sum = &it->member.counts;
 
+    /* Whether a client counts declined requests can change with the feature level, or with its first series. */
+    it->member.has_declined = sample->has_declined && it->last.has_declined;
+    it->rate.has_active = sample->has_active;
     if (!is_continuous(it, sample)) {
-        *sum = (struct traffic_counts){.requests = 0};
+        it->member.counts = (struct traffic_counts){.requests = 0};
+        it->rate.requests = it->rate.span_ms = it->rate.active_peak = 0;
         it->used_ms = 0;
         it->is_counted = false;
         return 0;
     }
     const uint64_t count = sample->counts.requests - it->last.counts.requests;
-    if (it->used_ms == 0 && count > 0) {
+    struct traffic_counts growth = growth_of(it, sample);
+    growth.declined = it->member.has_declined ? growth.declined : 0;
+    it->rate.requests += count;
+    it->rate.span_ms += subject->now_ms - rk_min_u64(it->received_ms, subject->now_ms);
+    if (role_of(it, subject) == ROLE_CANDIDATE) {
+        counts_add(&it->app->unjudged, &growth);
+        it->app->series.unjudged =
+            traffic_counts_summarize(&it->app->unjudged, it->member.has_declined);
+    }
+    if (it->used_ms == 0 && growth.requests > 0) {
         it->used_ms = it->received_ms;
     }
     it->is_counted = (it->used_ms == 0 || it->received_ms >= it->used_ms + policy->warm_up_ms) &&
@@ -274,26 +524,25 @@ static uint64_t requests_add(struct instance *it, const struct traffic_subject *
     if (!it->is_counted) {
         return 0;
     }
-    sum->requests += count;
-    sum->errors += rk_min_u64(sample->counts.errors - it->last.counts.errors, count);
-    sum->time_us += sample->counts.time_us - it->last.counts.time_us;
+    counts_add(&it->member.counts, &growth);
     return count;
 }
 
-static void app_advance(struct app *app, const struct traffic_subject *subject)
+static void source_note(const struct instance *it, const struct traffic_subject *subject,
+                        const struct traffic_sample *sample)
 {
-    const uint64_t tick = subject->now_ms / subject->app->definition.policy.traffic_interval_ms;
+    struct traffic_source *source = &it->app->series.source;
 
-    if (sm_rollout_is_active(subject->rollout) && app->series.number != subject->rollout->number) {
-        app->series = (struct traffic_series){
-            .number = subject->rollout->number,
-            .usual.latency_us = (uint32_t)traffic_history_typical(&app->latencies_us)};
-        interval_end(app, subject); /* it may have been open for long */
-    } else if (tick != app->tick) {
-        interval_end(app, subject);
+    if (sample->source > source->state || it->app->source_key == it->key[1] ||
+        !traffic_is_recent(&subject->app->definition.policy, source->received_ms,
+                           subject->now_ms)) {
+        it->app->source_key = it->key[1];
+        source->state = sample->source;
+        source->received_ms = subject->now_ms;
+        RK_ASSERT(sample->source_text.size < sizeof(source->text));
+        rk_bytes_copy(source->text, sample->source_text);
+        source->text[sample->source_text.size] = '\0';
     }
-    app->tick = tick;
-    app->series.received_ms = subject->now_ms;
 }
 
 void traffic_meter_add(struct traffic_meter *meter, const struct traffic_subject *subject,
@@ -304,19 +553,25 @@ void traffic_meter_add(struct traffic_meter *meter, const struct traffic_subject
     if (it == NULL || is_late(sample, &it->last)) {
         return;
     }
+    struct traffic_series *series = &it->app->series;
     app_advance(it->app, subject);
+    source_note(it, subject, sample);
+    if (it->last.source == SM_TRAFFIC_SOURCE_PROBLEM && role_of(it, subject) == ROLE_CANDIDATE) {
+        series->unreadable_ms = 0;
+    }
     const uint64_t count = requests_add(it, subject, sample);
     it->last = *sample;
-    it->last.node = it->last.service_id = (struct rk_bytes){.size = 0};
+    it->last.node = it->last.service_id = it->last.source_text = (struct rk_bytes){.size = 0};
     it->received_ms = subject->now_ms;
     TAILQ_REMOVE(&meter->by_age, it, by_age);
     TAILQ_INSERT_TAIL(&meter->by_age, it, by_age);
 
-    struct traffic_series *series = &it->app->series;
     const enum role role = role_of(it, subject);
     if (role == ROLE_CANDIDATE && it->is_counted) {
         series->requests_count += count;
         series->counted_ms = subject->now_ms;
+    } else if (role == ROLE_CANDIDATE && sample->source == SM_TRAFFIC_SOURCE_PROBLEM) {
+        series->unreadable_ms = subject->now_ms;
     } else if (role == ROLE_CANDIDATE) {
         series->warming_ms = subject->now_ms;
     } else if (role == ROLE_STABLE && it->is_counted) {

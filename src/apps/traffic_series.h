@@ -10,8 +10,9 @@
 enum {
     TRAFFIC_INTERVALS_MAX = 60,
     TRAFFIC_REQUESTS_MIN = 5, /* of each group, for an interval to be compared */
+    TRAFFIC_PPM_PER_PERCENT = SM_TRAFFIC_MILLION / 100,
+    TRAFFIC_OUTAGE_PPM = 25 * TRAFFIC_PPM_PER_PERCENT,
     TRAFFIC_FLOWS_MAX = 20,
-    TRAFFIC_NAME_SIZE_MAX = 128,
 };
 
 struct traffic_interval {
@@ -24,29 +25,28 @@ struct traffic_interval {
     double declined_offset_ppm;
     double latency_factor; /* 0: there is no baseline */
     bool is_against_usual; /* no stable instance served, so `stable` is the app's earlier traffic */
-    bool
-        follows_success; /* the candidate had served well before, or the app was in trouble without it */
+    /* Against the usual traffic, the candidate is in an outage that did not begin with its first requests. */
+    bool is_new_outage;
 };
 
 /* The requests that the candidate's instances completed in some period, and those that they would have completed at their
  * usual rates. The other numbers are factors of the usual rates. */
 struct traffic_flow {
     uint64_t end_ms;
-    float requests;
-    float usual_requests;
-    float stable_load;   /* of the stable instances, or `previous_load` without any */
-    float total_load;    /* of all instances */
-    float previous_load; /* of all instances, before the candidate fell short */
-    bool is_stuck;       /* far more requests than usual are in progress */
-    bool is_vacant;      /* the candidate's instances report that none is */
+    double requests;
+    double usual_requests;
+    double stable_load;   /* of the other instances, or `previous_load` without any */
+    double total_load;    /* of all instances */
+    double previous_load; /* of all instances, before the candidate fell short */
+    bool has_others;
+    bool is_stuck;  /* far more requests than usual are in progress */
+    bool is_vacant; /* the candidate's instances report that none is */
 };
 
-/* What one instance reports about the origin of its counts. Longer names are truncated. */
+/* What one instance reports about the origin of its counts. */
 struct traffic_source {
     enum sm_traffic_source state;
     uint64_t received_ms;
-    char node[TRAFFIC_NAME_SIZE_MAX + 1];
-    char service_id[TRAFFIC_NAME_SIZE_MAX + 1];
     char text[SM_TRAFFIC_SOURCE_SIZE_MAX + 1];
 };
 

@@ -10,7 +10,7 @@
 #include "base/utf8.h"
 #include "registry/check.h"
 #include "statemachine/apps/heartbeat.h"
-#include "statemachine/apps/traffic.h"
+#include "statemachine/apps/rollout.h"
 
 enum { TTL_MS_MIN = 100, TTL_MS_DEFAULT = 15000, TTL_MS_MAX = 24 * 3600 * 1000 };
 enum {

@@ -105,7 +105,10 @@ static void log_traffic_failure(const char *app, const struct sm_rollout *rollou
            RK_U64("errors_ppm", traffic->candidate.errors_ppm),
            RK_U64("stable_errors_ppm", traffic->stable.errors_ppm),
            RK_U64("latency_us", traffic->candidate.latency_us),
-           RK_U64("stable_latency_us", traffic->stable.latency_us), RK_END);
+           RK_U64("stable_latency_us", traffic->stable.latency_us),
+           RK_TEXT("verdict", sm_traffic_state_text(traffic->state)),
+           RK_U64("declined_ppm", traffic->candidate.declined_ppm),
+           RK_U64("stable_declined_ppm", traffic->stable.declined_ppm), RK_END);
 }
 
 static void log_failure(const char *app, const struct sm_rollout *rollout)
@@ -253,6 +256,10 @@ bool app_rollouts_notes(const struct app_rollouts *rollouts, struct rk_bytes nam
     }
     notes->traffic = has_planner ? *app_planner_traffic(rollouts->planner, &app)
                                  : (struct traffic_series){.number = 0};
+    if (!traffic_is_recent(&app.definition.policy, notes->traffic.source.received_ms,
+                           cluster_now_ms(rollouts))) {
+        notes->traffic.source.state = SM_TRAFFIC_SOURCE_NONE;
+    }
     timeline_recorder_read(has_planner ? app_planner_recorder(rollouts->planner) : NULL, &root,
                            &app, &notes->timeline);
     times_shift(notes, rk_wall_ms() - cluster_now_ms(rollouts));

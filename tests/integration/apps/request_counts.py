@@ -24,6 +24,7 @@ apps:
     min-requests: 200
     error-margin: 10%
     latency-margin: 80%
+    decline-margin: 15%
     warm-up: 100ms
     traffic-interval: 100ms
 """
@@ -35,7 +36,7 @@ stopped = threading.Event()
 def run_instance(cluster: Cluster, number: int) -> None:
     """Reports 100 more requests with each heartbeat, which behave as its settings say."""
     node = cluster.nodes[number % len(cluster.nodes)]
-    counts: dict[str, float] = {"Requests": 0, "Errors": 0, "Seconds": 0}
+    counts: dict[str, float] = {"Requests": 0, "Errors": 0, "Declined": 0, "Seconds": 0}
     beat: dict[str, Any] = {"Instance": f"shop-{number}", "Node": "web", "Incarnation": 1, "Sequence": 0,
                             "Status": "passing", "TTL": "10m", "Traffic": counts}
     settings: dict[str, Any] = {}
@@ -43,6 +44,7 @@ def run_instance(cluster: Cluster, number: int) -> None:
         beat["Sequence"] += 1
         counts["Requests"] += 100
         counts["Errors"] += settings.get("errors", 1)
+        counts["Declined"] += settings.get("declined", 20)
         counts["Seconds"] += settings.get("seconds", 1)
         response = node.request("PUT", f"/v1/apps/heartbeat/{APP}?wait=0s", beat)
         offer = json.loads(response.body) if response.status == 200 else {}
@@ -85,7 +87,7 @@ def test_good_change_waits_for_its_requests(fleet: Fleet) -> None:
     fleet.cli("app", "set", APP, "--min-requests", "200")
     expect_output(fleet.cli("app", "status", APP, "--wait"),
                   r"Traffic: +\d+ requests took 10 ms on average and 1% failed, "
-                  r"against 10 ms and 1% with version 1\.")
+                  r"against 10 ms and 1% with version 1( before the change)?\.")
     same(len(reached[release]), INSTANCES, "the instances that ran the candidate")
 
 
@@ -131,7 +133,27 @@ def test_new_leader_finds_a_slow_candidate(fleet: Fleet) -> None:
 def test_counts_without_times_show_no_latency(fleet: Fleet) -> None:
     fleet.change(seconds=0)
     expect_output(fleet.cli("app", "status", APP, "--wait"),
-                  r"Traffic: +1% of \d+ requests failed, against 1% with version 3\.")
+                  r"Traffic: +1% of \d+ requests failed, against 1% with version 3( before the change)?\.")
+
+
+def test_intended_redirects_pass_with_a_higher_margin(fleet: Fleet) -> None:
+    release = fleet.change(seconds=0, declined=90)
+    expect_output(fleet.cli("app", "status", APP, "--wait", status=3),
+                  r"90% of \d+ requests got a redirect or a client error, against 20% with version \d+\. "
+                  r"If that is intended, raise DeclineMargin")
+    same(len(reached[release]), 1, "the instances that ran the candidate")
+    fleet.cli("app", "set", APP, "--decline-margin", "100%")
+    fleet.cli("app", "retry", APP)
+    fleet.cli("app", "status", APP, "--wait")
+    same(len(reached[release]), INSTANCES, "the instances that ran the candidate")
+
+
+def test_invalid_counts_are_refused(fleet: Fleet) -> None:
+    for field, value in (("Declined", -1), ("Active", "7"), ("Source", 1), ("SourceState", "broken")):
+        response = fleet.cluster.nodes[0].request("PUT", f"/v1/apps/heartbeat/{APP}?wait=0s", {
+            "Instance": "other", "Node": "web", "Incarnation": 1, "Sequence": 1, "Status": "passing",
+            "Traffic": {field: value}})
+        same((response.status, f"Traffic.{field}" in response.body.decode()), (400, True), field)
 
 
 def test_status_without_a_leader_says_that_the_timeline_is_missing(fleet: Fleet) -> None:

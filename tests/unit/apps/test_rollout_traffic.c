@@ -1,100 +1,5 @@
 /* Rollouts of instances that stay healthy, and send request counts. Durations are in intervals of five seconds. */
-#include "unit/apps/rollout_fixture.h"
-
-enum { COUNT = 4, INTERVAL_MS = 5000, WARM_UP = 6, STEP = 20, LONG = 100 };
-
-/* What an instance does in one interval. */
-struct load {
-    uint64_t requests;
-    uint64_t errors;
-    uint64_t latency_ms;
-    bool sends_nothing;
-};
-static const struct load good = {.requests = 100, .latency_ms = 10};
-static const struct load failing = {.requests = 100, .errors = 40, .latency_ms = 10};
-static const struct load slow = {.requests = 100, .latency_ms = 300};
-static const struct load idle = {.requests = 0};
-static const struct load mute = {.sends_nothing = true};
-
-static struct load loads[5]; /* by version */
-static struct host {
-    struct load extra;
-    bool has_left;
-    bool is_standby;
-    struct traffic_sample sample;
-} hosts[COUNT];
-static bool are_ids_equal; /* the instances differ only in their hosts */
-
-static void sample_send(uint32_t i, struct traffic_sample sample)
-{
-    sample.node = bytes_of(are_ids_equal ? id_of(i) : node_of(i));
-    sample.service_id = bytes_of(are_ids_equal ? "web" : id_of(i));
-    app_planner_count(fleet.planner, now(), replica.time_ms, bytes_of("a"), &sample);
-}
-
-static void host_serve(uint32_t i)
-{
-    const struct load load = hosts[i].is_standby ? idle : loads[target_of(i)];
-    struct traffic_sample *sample = &hosts[i].sample;
-
-    if (instance_of(i).applied_number != target_of(i)) {
-        adopt(i);
-    }
-    sample->sequence++;
-    sample->applied = version_id(target_of(i));
-    sample->counts.requests += load.requests;
-    sample->counts.errors += load.errors + hosts[i].extra.errors;
-    sample->counts.time_us += 1000 * load.requests * (load.latency_ms + hosts[i].extra.latency_ms);
-    if (!load.sends_nothing) {
-        sample_send(i, *sample);
-    }
-}
-
-static void serve(uint32_t intervals_count)
-{
-    while (intervals_count-- > 0) {
-        replica.time_ms += INTERVAL_MS - TICK_MS;
-        for (uint32_t i = 0; i < fleet.count; i++) {
-            if (!hosts[i].has_left) {
-                host_serve(i);
-            }
-        }
-        tick();
-    }
-}
-
-static void traffic_open(void)
-{
-    rollout_open();
-    memset(hosts, 0, sizeof(hosts));
-    are_ids_equal = false;
-    for (size_t i = 0; i < sizeof(loads) / sizeof(loads[0]); i++) {
-        loads[i] = good;
-    }
-}
-
-static void change_start(const char *steps, uint32_t count, struct load candidate)
-{
-    fleet_start(steps, count);
-    serve(STEP);
-    loads[2] = candidate;
-    push(V2);
-    tick();
-}
-
-static void leader_change(void)
-{
-    app_planner_free(fleet.planner);
-    fleet.planner = app_planner_new();
-}
-
-static void expect_after(uint32_t intervals_count, const char *text, enum sm_traffic_state state)
-{
-    serve(intervals_count);
-    EXPECT(text);
-    ck_assert_str_eq(sm_traffic_state_text(rollout_now().traffic.state),
-                     sm_traffic_state_text(state));
-}
+#include "unit/apps/traffic_fixture.h"
 
 START_TEST(bad_traffic_fails_a_step_without_a_bake_time)
 {
@@ -116,7 +21,7 @@ START_TEST(difference_within_the_margin_passes)
     fleet.definition.policy.error_margin_percent = 45;
     fleet.definition.policy.latency_margin_percent = 3000;
     change_start("1,100%", COUNT, _i == 0 ? failing : slow);
-    expect_after(2 * STEP, "succeeded 2 2222", SM_TRAFFIC_NO_STABLE);
+    expect_after(3 * STEP, "succeeded 2 2222", SM_TRAFFIC_COMPARING);
     ck_assert_uint_gt(rollout_now().traffic.candidate.requests_count, 0);
 }
 END_TEST
@@ -263,10 +168,23 @@ START_TEST(health_decides_without_a_comparison)
 }
 END_TEST
 
-START_TEST(single_instance_needs_only_its_bake_time)
+START_TEST(single_instance_without_a_baseline_needs_only_its_bake_time)
 {
+    loads[1] = idle;
     change_start("1", 1, good);
     expect_after(BAKE_MS / INTERVAL_MS + 2, "succeeded 1 2", SM_TRAFFIC_NO_STABLE);
+}
+END_TEST
+
+/* This feature level cannot step back, and cannot store a baseline. */
+START_TEST(outage_without_stable_instances_fails_the_change)
+{
+    change_start("1", 1, good);
+    serve(WARM_UP + 3);
+    loads[2] = failing;
+    expect_after(STEP, "failed/traffic 1 1", SM_TRAFFIC_ERRORS);
+    const struct sm_traffic traffic = rollout_now().traffic;
+    ck_assert_uint_eq(sm_traffic_level(&traffic), SM_GUARANTEES_LEVEL);
 }
 END_TEST
 
@@ -510,7 +428,8 @@ TEST_SUITE(rollout_traffic)
     tcase_add_test(tcase, each_wait_for_traffic_has_its_cause);
     tcase_add_loop_test(tcase, missing_counts_never_pass_even_under_a_new_leader, 0, 4);
     tcase_add_loop_test(tcase, health_decides_without_a_comparison, 0, 4);
-    tcase_add_test(tcase, single_instance_needs_only_its_bake_time);
+    tcase_add_test(tcase, single_instance_without_a_baseline_needs_only_its_bake_time);
+    tcase_add_test(tcase, outage_without_stable_instances_fails_the_change);
     tcase_add_test(tcase, suspect_canary_does_not_pass_by_losing_its_traffic);
     tcase_add_loop_test(tcase, canary_whose_requests_hang_waits_even_under_a_new_leader, 0, 3);
     tcase_add_test(tcase, canary_that_was_drained_before_the_change_is_idle);

@@ -1,4 +1,4 @@
-/* Measures how often the traffic judge is wrong about a first step, in seeded fleets with the default policy.
+/* Measures how often the traffic judge is wrong about a step, in seeded fleets with the default policy.
  *
  * Set TRAFFIC_SEED to use ten times as many other fleets. */
 #include <stdio.h>
@@ -16,43 +16,73 @@ enum {
     /* In seconds; the simulation advances by one at a time. */
     HEARTBEAT = 5,
     SWITCH_TIME = 150,
-    BURST_LENGTH = 5, /* this and the next three are means of geometric distributions */
+    BURST_LENGTH = 5, /* this and the next five are means of geometric distributions */
     HOST_BURST_GAP = 120,
     SHARED_BURST_GAP = 300,
     RESET_GAP = 900,
-    STUCK_TIME = 1200,
+    OUTAGE_LENGTH = 60,
+    OUTAGE_GAP = 3600,
+    STUCK_TIME = 1800,
 };
 
+enum change { GOOD, GOOD_BUT_AVOIDED, ERRORS, SLOW, REFUSALS, DROPS, HANGS };
+enum setting { FIRST_STEP, NEW_LEADER, LAST_STEP, ONE_INSTANCE };
+
+static const char *const change_names[] = {"good",
+                                           "good, but half of its requests go elsewhere",
+                                           "10 points of errors",
+                                           "triple latency",
+                                           "30 points of refusals",
+                                           "half of the requests dropped",
+                                           "all requests hang"};
+static const char *const setting_names[] = {"first step", "new leader without baselines",
+                                            "last step", "one instance"};
+
+/* clang-format off */
 static const struct scenario {
-    const char *name;
+    enum change change;
+    enum setting setting;
     uint32_t rate; /* requests per second of a typical instance */
     uint32_t bake;
-    double added_errors;
-    double slowdown;
-    bool has_new_leader; /* so there are no baselines */
     uint32_t runs_count;
     uint32_t wrong_percent_max;
 } scenarios[] = {
-    {"good", 10, 120, 0, 1, false, 500, 1},
-    {"10 points of errors", 10, 120, 0.1, 1, false, 200, 5},
-    {"triple latency", 10, 120, 0, 3, false, 200, 5},
-    {"good", 2, 120, 0, 1, false, 500, 1},
-    {"10 points of errors", 2, 120, 0.1, 1, false, 200, 10},
-    {"triple latency", 2, 120, 0, 3, false, 200, 10},
-    {"10 points of errors", 10, 0, 0.1, 1, false, 200, 5},
-    {"triple latency", 10, 0, 0, 3, false, 200, 5},
-    {"good", 10, 1800, 0, 1, false, 40, 5},
-    {"good", 2, 1800, 0, 1, false, 40, 10},
-    {"good, under a new leader", 10, 120, 0, 1, true, 200, 10},
-    {"10 points of errors, under a new leader", 10, 120, 0.1, 1, true, 200, 10},
-    {"triple latency, under a new leader", 10, 120, 0, 3, true, 200, 30},
+    {GOOD, FIRST_STEP, 10, 120, 500, 1},
+    {GOOD, FIRST_STEP, 2, 120, 500, 1},
+    {GOOD, LAST_STEP, 10, 120, 300, 1},
+    {GOOD, ONE_INSTANCE, 10, 120, 1000, 1},
+    {GOOD, ONE_INSTANCE, 2, 120, 1000, 1},
+    {GOOD_BUT_AVOIDED, FIRST_STEP, 10, 120, 300, 3},
+    {GOOD, FIRST_STEP, 10, 1800, 40, 5},
+    {GOOD, FIRST_STEP, 2, 1800, 40, 10},
+    {GOOD, NEW_LEADER, 10, 120, 200, 10},
+    {ERRORS, FIRST_STEP, 10, 120, 200, 5},
+    {ERRORS, FIRST_STEP, 2, 120, 200, 10},
+    {ERRORS, FIRST_STEP, 10, 0, 200, 5},
+    {ERRORS, NEW_LEADER, 10, 120, 200, 10},
+    {ERRORS, ONE_INSTANCE, 10, 120, 200, 10},
+    {SLOW, FIRST_STEP, 10, 120, 200, 5},
+    {SLOW, FIRST_STEP, 2, 120, 200, 10},
+    {SLOW, FIRST_STEP, 10, 0, 200, 5},
+    {SLOW, NEW_LEADER, 10, 120, 200, 30},
+    {SLOW, ONE_INSTANCE, 10, 120, 200, 15},
+    {REFUSALS, FIRST_STEP, 10, 120, 100, 5},
+    {REFUSALS, FIRST_STEP, 2, 120, 100, 10},
+    {REFUSALS, ONE_INSTANCE, 10, 120, 100, 5},
+    {HANGS, FIRST_STEP, 10, 120, 100, 5},
+    {HANGS, ONE_INSTANCE, 10, 120, 100, 5},
+    {DROPS, FIRST_STEP, 10, 120, 100, 85},
 };
+/* clang-format on */
 
 struct host {
     uint8_t name;
     uint32_t phase;
     double rate;
     double error_rate;
+    double decline_rate;
+    double loss_rate;
+    bool hangs;
     double latency_us;
     double coldness; /* decays from 1 after a start */
     double burst;    /* the error rate that a burst adds, or 0 */
@@ -89,83 +119,150 @@ static void burst_advance(double *burst, uint32_t gap)
     }
 }
 
-static void host_draw(struct host *host, uint32_t rate, double error_rate)
+struct fleet {
+    struct host hosts[HOSTS_MAX];
+    uint32_t count;
+    double load; /* a factor of every rate, which drifts */
+    double burst;
+    double outage; /* like a burst, but longer and worse */
+};
+
+/* Half of the apps answer a steady share of their requests with 404. */
+static void fleet_draw(struct fleet *fleet, const struct scenario *scenario)
 {
-    host->phase = (uint32_t)rk_prng_below(&prng, HEARTBEAT);
-    host->rate = rate * lognormal(0.3);
-    host->latency_us = 20000 * lognormal(0.3);
-    host->error_rate = error_rate + (rk_prng_chance(&prng, 100) ? 0.08 * uniform() : 0);
-    host->sample = (struct traffic_sample){.service_id = {&host->name, 1}, .applied = {{1}}};
+    const double error_rate = 0.003 * lognormal(1);
+    const double decline_rate = rk_prng_chance(&prng, 500) ? 0.4 * uniform() : 0;
+
+    fleet->load = 1;
+    fleet->count =
+        scenario->setting == ONE_INSTANCE ? 1 : 2 + (uint32_t)rk_prng_below(&prng, HOSTS_MAX - 1);
+    for (uint32_t i = 0; i < fleet->count; i++) {
+        struct host *host = &fleet->hosts[i];
+        host->name = (uint8_t)i;
+        host->phase = (uint32_t)rk_prng_below(&prng, HEARTBEAT);
+        host->rate = scenario->rate * lognormal(0.3);
+        host->latency_us = 20000 * lognormal(0.3);
+        host->error_rate = error_rate + (rk_prng_chance(&prng, 100) ? 0.08 * uniform() : 0);
+        host->decline_rate = decline_rate * lognormal(0.1);
+        host->sample = (struct traffic_sample){.service_id = {&host->name, 1},
+                                               .applied = {{1}},
+                                               .has_declined = true,
+                                               .has_active = true};
+    }
 }
 
-static void host_serve(struct host *host, double shared_burst)
+static void fleet_advance(struct fleet *fleet)
+{
+    fleet->load *= 1 + 0.01 * (uniform() - 0.5);
+    burst_advance(&fleet->burst, SHARED_BURST_GAP);
+    if (rk_prng_below(&prng, fleet->outage > 0 ? OUTAGE_LENGTH : OUTAGE_GAP) == 0) {
+        fleet->outage = fleet->outage > 0 ? 0 : 0.3 + 0.7 * uniform();
+    }
+}
+
+static void host_serve(struct host *host, const struct fleet *fleet)
 {
     struct traffic_counts *counts = &host->sample.counts;
 
     if (rk_prng_below(&prng, RESET_GAP) == 0) {
         *counts = (struct traffic_counts){.requests = 0};
+        host->sample.active = 0;
         host->coldness = 1;
     }
     burst_advance(&host->burst, HOST_BURST_GAP);
     host->coldness *= 0.9;
-    const double trouble = host->burst + shared_burst;
+    const double trouble = host->burst + fleet->burst + fleet->outage;
     const double error_rate = host->error_rate + trouble + 0.1 * host->coldness;
     const double latency_us = host->latency_us * (1 + 5 * trouble + 5 * host->coldness);
-    for (uint32_t count = (uint32_t)(2 * host->rate * uniform() + 0.5); count > 0; count--) {
+    const double rate = host->rate * fleet->load * (1 - host->loss_rate);
+    uint32_t count = (uint32_t)(2 * rate * uniform() + 0.5);
+
+    if (host->hangs) {
+        host->sample.active += count;
+        return;
+    }
+    for (; count > 0; count--) {
         const uint64_t bits = rk_prng_next(&prng);
+        const bool fails = (double)(bits >> 32) < error_rate * 0x1p32;
         counts->requests++;
-        counts->errors += (double)(bits >> 32) < error_rate * 0x1p32;
+        counts->errors += fails;
+        counts->declined += !fails && (double)(uint16_t)(bits >> 16) < host->decline_rate * 0x1p16;
         counts->time_us += (uint64_t)(latency_us * latencies[bits % LATENCIES_COUNT]);
     }
 }
 
-/* Returns whether the step fails, and adds its duration to *seconds. The first host is the canary. */
-static bool step_fails(const struct scenario *scenario, uint64_t *seconds)
+/* The first host is the canary. */
+static void fleet_switch(struct fleet *fleet, const struct scenario *scenario, struct rk_uuid id)
+{
+    struct host *canary = fleet->hosts;
+
+    for (uint32_t i = 0; i < (scenario->setting == LAST_STEP ? fleet->count : 1); i++) {
+        fleet->hosts[i].sample.applied = id;
+        fleet->hosts[i].coldness = 1;
+    }
+    canary->error_rate += scenario->change == ERRORS ? 0.1 : 0;
+    canary->latency_us *= scenario->change == SLOW ? 3 : 1;
+    canary->decline_rate += scenario->change == REFUSALS ? 0.3 : 0;
+    canary->loss_rate = scenario->change == DROPS ? 0.5 : 0;
+    canary->hangs = scenario->change == HANGS;
+    if (scenario->change == GOOD_BUT_AVOIDED) {
+        canary->rate /= 2;
+        for (uint32_t i = 1; i < fleet->count; i++) {
+            fleet->hosts[i].rate += canary->rate / (fleet->count - 1);
+        }
+    }
+}
+
+struct results {
+    uint32_t failed_count;
+    uint32_t outages_count; /* steps in which the planner would step back */
+    uint64_t seconds;
+};
+
+static void step_run(const struct scenario *scenario, struct results *results)
 {
     const struct sm_app app = {.definition.policy = sm_app_policy_default(), .stable_number = 1};
-    struct sm_rollout rollout = {.number = 2, .id = {{2}}};
+    struct sm_rollout rollout = {.number = 2, .id = {{2}}, .step = scenario->setting == LAST_STEP};
     struct traffic_subject subject = {.app = &app, .stable_id = {{1}}, .rollout = &rollout};
-    struct traffic_step step = {.app = &app, .rollout = &rollout, .has_live_stable = true};
+    struct traffic_step step = {.app = &app,
+                                .rollout = &rollout,
+                                .baking_since_ms = 1000ULL * SWITCH_TIME,
+                                .has_live_stable = scenario->setting < LAST_STEP,
+                                .needs_evidence = true};
     struct traffic_meter *meter = traffic_meter_new();
-    struct host hosts[HOSTS_MAX] = {{.name = 0}};
-    const uint32_t count = 2 + (uint32_t)rk_prng_below(&prng, HOSTS_MAX - 1);
-    const double error_rate = 0.003 * lognormal(1);
-    struct sm_traffic verdict = {.state = SM_TRAFFIC_NONE};
-    double shared_burst = 0;
+    struct fleet fleet = {.count = 0};
+    bool has_outage = false;
     bool is_over = false;
 
-    for (uint32_t i = 0; i < count; i++) {
-        hosts[i].name = (uint8_t)i;
-        host_draw(&hosts[i], scenario->rate, error_rate);
-    }
-    for (uint32_t time = scenario->has_new_leader ? SWITCH_TIME : 1; !is_over; time++) {
+    fleet_draw(&fleet, scenario);
+    for (uint32_t time = scenario->setting == NEW_LEADER ? SWITCH_TIME : 1; !is_over; time++) {
         step.now_ms = subject.now_ms = 1000ULL * time;
         if (time == SWITCH_TIME) {
             rollout.state = SM_ROLLOUT_RUNNING;
-            step.baking_since_ms = step.now_ms;
-            hosts[0].sample.applied = rollout.id;
-            hosts[0].coldness = 1;
-            hosts[0].error_rate += scenario->added_errors;
-            hosts[0].latency_us *= scenario->slowdown;
+            fleet_switch(&fleet, scenario, rollout.id);
         }
-        burst_advance(&shared_burst, SHARED_BURST_GAP);
-        for (struct host *host = hosts; host < hosts + count; host++) {
-            host_serve(host, shared_burst);
+        fleet_advance(&fleet);
+        for (struct host *host = fleet.hosts; host < fleet.hosts + fleet.count; host++) {
+            host_serve(host, &fleet);
             if (time % HEARTBEAT == host->phase) {
                 host->sample.sequence++;
                 traffic_meter_add(meter, &subject, &host->sample);
             }
         }
         if (time > SWITCH_TIME && time % HEARTBEAT == 0) {
+            struct sm_traffic verdict;
             const bool may_pass = traffic_judge(traffic_meter_series(meter, &app), &step, &verdict);
+            rollout.traffic = verdict;
+            has_outage |= verdict.state == SM_TRAFFIC_OUTAGE;
             is_over = sm_traffic_has_failed(&verdict) ||
                       (may_pass && time >= SWITCH_TIME + scenario->bake);
             quick_assert(time < SWITCH_TIME + scenario->bake + STUCK_TIME);
-            *seconds += HEARTBEAT;
+            results->seconds += HEARTBEAT;
         }
     }
     traffic_meter_free(meter);
-    return sm_traffic_has_failed(&verdict);
+    results->failed_count += sm_traffic_has_failed(&rollout.traffic);
+    results->outages_count += has_outage;
 }
 
 START_TEST(few_verdicts_are_wrong)
@@ -173,20 +270,22 @@ START_TEST(few_verdicts_are_wrong)
     const struct scenario *it = &scenarios[_i];
     const char *seed = getenv("TRAFFIC_SEED");
     const uint32_t runs_count = it->runs_count * (seed != NULL ? 10 : 1);
-    const bool is_bad = it->added_errors > 0 || it->slowdown > 1;
-    uint32_t wrong_count = 0;
-    uint64_t seconds = 0;
+    struct results results = {.seconds = 0};
 
     rk_prng_seed(&prng, seed != NULL ? strtoull(seed, NULL, 10) : 0);
     for (uint32_t i = 0; i < LATENCIES_COUNT; i++) {
         latencies[i] = lognormal(1) * (i % 200 == 0 ? 20 : 1);
     }
     for (uint32_t i = 0; i < runs_count; i++) {
-        wrong_count += step_fails(it, &seconds) != is_bad;
+        step_run(it, &results);
     }
-    fprintf(stderr, "%s, %u requests/s, bake %u s: %u of %u wrong, after %u s on average\n",
-            it->name, it->rate, it->bake, wrong_count, runs_count,
-            (unsigned)(seconds / runs_count));
+    const uint32_t wrong_count =
+        it->change >= ERRORS ? runs_count - results.failed_count : results.failed_count;
+    fprintf(stderr,
+            "%s, %s, %u requests/s, bake %u s: %u of %u wrong, %u with an outage, after %u s on "
+            "average\n",
+            change_names[it->change], setting_names[it->setting], it->rate, it->bake, wrong_count,
+            runs_count, results.outages_count, (unsigned)(results.seconds / runs_count));
     ck_assert_uint_le(wrong_count, runs_count * it->wrong_percent_max / 100);
 }
 END_TEST

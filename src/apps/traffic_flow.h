@@ -1,0 +1,64 @@
+/* traffic_flow.h -- finds requests that hang or vanish, which no counter of responses shows.
+ *
+ * The candidate's instances then complete fewer requests than they used to. That also happens if a load balancer sends the
+ * requests elsewhere, but then the other instances complete more.
+ *
+ * Thread: any; no state.
+ */
+#ifndef RK_APPS_TRAFFIC_FLOW_H
+#define RK_APPS_TRAFFIC_FLOW_H
+
+#include "apps/traffic_history.h"
+#include "apps/traffic_series.h"
+
+/* One instance. Initialize with zeros. */
+struct traffic_rate {
+    /* The open period, including any warm-up. */
+    uint64_t requests;
+    uint64_t span_ms;
+
+    bool has_active;
+    uint64_t active;
+    uint64_t active_peak;
+
+    /* Between rollouts. */
+    struct traffic_history per_second;
+    struct traffic_history actives;
+};
+
+/* Adds the open period to the baseline. */
+void traffic_rate_learn(struct traffic_rate *rate);
+/* Records the number of requests in progress, and returns how many more of them than before seem to hang. */
+uint64_t traffic_rate_note_active(struct traffic_rate *rate, uint64_t active);
+
+/* The open periods of an app's instances. Initialize with zeros. */
+struct traffic_rates {
+    struct traffic_rates_sum {
+        double per_second;
+        double usual_per_second;
+    } candidate, others;
+    /* Of the candidate. */
+    double requests;
+    double usual_requests;
+    bool is_stuck;
+    bool may_be_busy;
+};
+
+void traffic_rates_add(struct traffic_rates *rates, const struct traffic_rate *rate,
+                       bool is_candidate);
+/* Appends a flow to the series. Returns false if the period must stay open, because it is too short to show a loss. */
+bool traffic_flow_append(struct traffic_series *series, const struct traffic_rates *rates,
+                         uint64_t now_ms);
+
+struct traffic_loss {
+    uint32_t score; /* the periods with a loss, less those without; 0 unless requests may be lost */
+    bool is_proven;
+    uint64_t requests_count;
+    uint64_t expected_count;
+};
+
+/* Tests every run of the flows after `since_ms` that ends with the latest one, and returns the worst. */
+struct traffic_loss traffic_loss_since(const struct traffic_series *series,
+                                       const struct sm_app_policy *policy, uint64_t since_ms);
+
+#endif
