@@ -21,12 +21,25 @@ def require_gunicorn() -> None:
         raise unittest.SkipTest("needs gunicorn and python3-prometheus-client")
 
 
+def expect_status(phrase: str) -> None:
+    wait_for(f"{phrase} in the status", lambda: phrase in cli("app", "status", "shop/prod"))
+
+
 def test_errors_behind_a_passing_check_stop_at_one_copy(shop: Shop) -> None:
     require_gunicorn()
     with under_traffic(shop, gunicorn, 3) as trial:
         trial.expect_stopped("errors", error_rate=0.6)
         trial.expect_passed("good")
+        expect_status("counting requests in http_request_duration_seconds")
     check("keep decreasing" not in text("log"), "shared counters were distrusted")
+
+
+def test_refusals_fail_the_only_copy(shop: Shop) -> None:
+    require_gunicorn()
+    with under_traffic(shop, gunicorn, 1) as trial:
+        trial.expect_passed("good")  # its requests are the baseline
+        trial.expect_stopped("declined", refusal_rate=1)
+        same(shop.status()["Rollout"]["Traffic"]["AgainstBaseline"], True)
 
 
 def test_counters_per_worker_approve_nothing(shop: Shop) -> None:
@@ -35,7 +48,8 @@ def test_counters_per_worker_approve_nothing(shop: Shop) -> None:
         expect_text("log", "each worker process seems to have its own", 2)
         shop.put("next", **GOOD, per_worker=1)
         wait_for("the canary", lambda: trial.copies_that_served("next"))
-        expect(lambda: shop.status()["Rollout"]["Traffic"]["State"], "missing")
+        expect(lambda: shop.status()["Rollout"]["Traffic"]["State"], "unreadable")
+        expect_status("sends no request counts: the counters keep decreasing")
         same((shop.rollout(), shop.api("GET", "apps/traffic/shop/prod")["Requests"]), ("running", 0))
 
 

@@ -20,7 +20,7 @@ enum description_kind {
     DESCRIPTION_COUNTING,
     DESCRIPTION_INEXACT, /* counts are sent, but need a warning */
     DESCRIPTION_IDLE,    /* there is nothing to count yet */
-    DESCRIPTION_PROBLEM, /* no counts are sent */
+    DESCRIPTION_PROBLEM, /* there are no counts */
 };
 
 struct description {

@@ -151,6 +151,16 @@ bool labels_show_server_error(const struct series *series)
     return has_status_class(series, '5') || is_among(labels_grpc_code(series), grpc_errors);
 }
 
+bool labels_show_refusal(const struct series *series)
+{
+    static const char *const accepted[] = {"", "OK", NULL};
+
+    return has_status_class(series, '4') ||
+           (has_status_class(series, '3') &&
+            !series_text_is(labels_http_status(series)->value, "304")) ||
+           (!is_among(labels_grpc_code(series), accepted) && !labels_show_server_error(series));
+}
+
 bool labels_show_exception(const struct series *series)
 {
     static const char *const nothing[] = {"", "none", "None", "false", NULL};

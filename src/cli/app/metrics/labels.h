@@ -33,6 +33,8 @@ const struct series_label *labels_http_status(const struct series *series);
 struct rk_bytes labels_grpc_code(const struct series *series);
 /* Whether the status is 5xx, or a gRPC code for a fault of the server. */
 bool labels_show_server_error(const struct series *series);
+/* Whether the status is 4xx, 3xx other than 304, or a gRPC code other than OK. A label with only the class hides a 304. */
+bool labels_show_refusal(const struct series *series);
 /* Whether a label names an exception. One that the program turned into a 4xx response is the client's fault. */
 bool labels_show_exception(const struct series *series);
 /* Whether OpenTelemetry recorded the requests without a status, as it does after an uncaught exception. */

@@ -26,6 +26,19 @@ static const struct {
     {"grpc_server_handling_seconds", "grpc_server_handled_total"},
 };
 
+/* Gauges of the requests in progress. */
+static const char *const active_gauges[] = {
+    "http_server_active_requests",                      /* OpenTelemetry */
+    "http_server_requests_active_seconds_count",        /* Micrometer */
+    "http_server_requests_active_seconds_active_count", /* with older Prometheus clients */
+    "http_server_requests_active_seconds_gcount",       /* with histograms */
+    "http_requests_inprogress",                         /* FastAPI */
+    "http_requests_in_flight",
+    "starlette_requests_in_progress",
+    "caddy_http_requests_in_flight",
+    NULL,
+};
+
 enum { FAMILIES_MAX = sizeof(libraries) / sizeof(libraries[0]) };
 
 struct family {
@@ -183,11 +196,14 @@ static bool sample_add(struct family *family, const struct scrape_rules *rules,
     const bool has_failed = may_be_error && failures_add(family, rules, &series, value);
     const double count = is_count ? value : 0;
     const double time_us = is_time ? value * unit_us(family->duration) : 0;
+    const double declined = !has_failed && labels_show_refusal(&series) ? count : 0;
     sum_add(&sums[SCRAPE_REQUESTS], count);
+    sum_add(&sums[SCRAPE_DECLINED], declined);
     sum_add(&sums[SCRAPE_TIMED], is_timed ? value : 0);
     sum_add(&sums[SCRAPE_MICROSECONDS], time_us);
     if (!has_failed && may_be_own(rules, &series, route)) {
         sum_add(&sums[SCRAPE_MIXED], count);
+        sum_add(&sums[SCRAPE_MIXED_DECLINED], declined);
         sum_add(&sums[SCRAPE_MIXED_MICROSECONDS], time_us);
     }
     return true;
@@ -211,6 +227,29 @@ static bool line_add(struct family *families, const struct scrape_rules *rules,
         }
     }
     return true;
+}
+
+/* The sum of the first such gauge in a response. */
+struct gauge {
+    struct rk_bytes name;
+    uint64_t sum;
+};
+
+static void gauge_add(struct gauge *gauge, const struct scrape_rules *rules, struct rk_bytes line)
+{
+    struct rk_bytes rest = line;
+    const struct rk_bytes name = series_name_take(&rest);
+    struct series series;
+    double value = 0;
+
+    for (const char *const *it = active_gauges; *it != NULL; it++) {
+        if (series_text_is(name, *it) &&
+            (gauge->name.size == 0 || series_text_is(gauge->name, *it)) &&
+            series_parse(line, &series, &value) && value >= 0 && value <= UINT32_MAX) {
+            gauge->name = name;
+            sum_add(&gauge->sum, selector_matches(&rules->requests, &series, true) ? value : 0);
+        }
+    }
 }
 
 static void families_init(struct family *families, struct rk_bytes selected)
@@ -359,6 +398,7 @@ enum scrape_status scrape_parse(const struct scrape_rules *rules, struct rk_byte
 {
     const struct rk_bytes byte_order_mark = output_text("\xef\xbb\xbf");
     struct family families[FAMILIES_MAX] = {0};
+    struct gauge gauge = {0};
 
     *ret = (struct scrape){0};
     families_init(families, rules->requests.series.name);
@@ -366,10 +406,15 @@ enum scrape_status scrape_parse(const struct scrape_rules *rules, struct rk_byte
         text = series_text_skip(text, byte_order_mark.size);
     }
     for (struct rk_bytes rest = text; rest.size > 0;) {
+        const struct rk_bytes line = line_take(&rest);
         ret->line++;
-        if (!line_add(families, rules, line_take(&rest))) {
+        if (!line_add(families, rules, line)) {
             return SCRAPE_MALFORMED;
         }
+        gauge_add(&gauge, rules, line);
     }
-    return family_choose(families, rules, text, ret);
+    const enum scrape_status status = family_choose(families, rules, text, ret);
+    ret->has_active = gauge.name.size > 0;
+    ret->active = rk_min_u64(gauge.sum - (gauge.sum > 0), UINT32_MAX);
+    return status;
 }

@@ -23,6 +23,8 @@ enum scrape_sum {
     SCRAPE_PROBES, /* not part of any other sum */
     SCRAPE_MIXED,  /* the successful requests that no label tells from checks and scrapes */
     SCRAPE_MIXED_MICROSECONDS,
+    SCRAPE_DECLINED,       /* redirects and client errors that are not in SCRAPE_ERRORS */
+    SCRAPE_MIXED_DECLINED, /* those of them that are in SCRAPE_MIXED */
     SCRAPE_SUMS,
 };
 
@@ -30,6 +32,8 @@ enum scrape_sum {
 struct scrape {
     uint32_t family; /* identifies the metric that was read; 0 if it has no series yet */
     uint64_t sums[SCRAPE_SUMS];
+    bool has_active;
+    uint64_t active;       /* the requests in progress, without the scrape */
     uint32_t mixed_checks; /* the requests in one round of checks that may be in SCRAPE_MIXED */
     bool shows_scrapes;    /* they are in SCRAPE_PROBES */
     bool shows_routes;     /* a label tells checks from other requests */

@@ -7,6 +7,7 @@
 #include "base/heap.h"
 #include "base/min.h"
 #include "base/thread.h"
+#include "base/utf8.h"
 #include "cli/app/metrics/description.h"
 #include "cli/app/metrics/exporter.h"
 #include "cli/app/metrics/tally.h"
@@ -23,6 +24,7 @@ enum {
     CHECK_INTERVAL_MIN_MS = 1000, /* the cluster runs no check more often */
     FIRST_CHECK_MAX_MS = 15 * 1000,
     REPEATS_BEFORE_LOG = 3,
+    SOURCE_SIZE_MAX = 512, /* the cluster keeps no more */
     US_PER_SECOND = 1000 * 1000,
 };
 
@@ -47,6 +49,8 @@ struct scraper {
     uint64_t applied_ms;
     uint64_t fresh_until_ms;
     struct tally tally;
+    enum description_kind kind;
+    struct rk_buf source; /* the text of that kind for heartbeats; empty before the first scrape */
 };
 
 /* Returns the path of a URL, or of a target such as http:/PATH. */
@@ -94,7 +98,8 @@ static bool text_replace(struct rk_buf *buf, const char *text)
 }
 
 /* Logs each lasting description once. */
-static void reading_report(struct scraper *scraper, const struct reading *reading, uint64_t now_ms)
+static void reading_report(struct scraper *scraper, const struct reading *reading,
+                           struct description description, uint64_t now_ms)
 {
     static const char *const prefixes[] = {
         [DESCRIPTION_COUNTING] = "metrics",
@@ -103,7 +108,6 @@ static void reading_report(struct scraper *scraper, const struct reading *readin
         [DESCRIPTION_PROBLEM] = "warning: --metrics sends no request counts",
     };
     const struct scrape_rules *rules = &scraper->rules;
-    const struct description description = description_make(rules, reading, &scraper->description);
     /* The first check may create the series that shows how probes are labelled. */
     const bool awaits_check =
         description.kind != DESCRIPTION_PROBLEM && rules->other_checks > 0 &&
@@ -134,9 +138,9 @@ static enum tally_state reading_add(struct scraper *scraper, struct reading *rea
     }
     scraper->read_ms = now_ms;
     const enum tally_state state = tally_add(&scraper->tally, &reading->scrape, own);
-    if (state == TALLY_TRUSTED && reading->status == SCRAPE_OK) {
+    if (state == TALLY_TRUSTED && reading->status != SCRAPE_UNMATCHED) {
         scraper->fresh_until_ms = now_ms + AGE_MAX_MS;
-    } else if (scraper->tally.jumps_count > 0) {
+    } else if (scraper->tally.jumps_count > 0 || reading->status == SCRAPE_UNMATCHED) {
         scraper->fresh_until_ms = 0;
     }
     reading->is_per_worker = state == TALLY_PER_WORKER;
@@ -161,10 +165,22 @@ static bool scrape_take(struct scraper *scraper, uint64_t applied_ms)
     const uint64_t grace_ms =
         scraper->args->min_uptime_ms + (exporter_is_absent(scraper->exporter) ? LISTEN_MS : 0);
     const bool is_starting = !is_read && now_ms < applied_ms + grace_ms;
-    if (is_current && !is_starting && state != TALLY_PROBATION) {
-        reading_report(scraper, &reading, now_ms);
+    if (!is_current || state == TALLY_PROBATION) {
+        return state == TALLY_PROBATION;
     }
-    return state == TALLY_PROBATION;
+    const struct description description =
+        description_make(&scraper->rules, &reading, &scraper->description);
+    /* A rollout must not pass while an endpoint that has never been read may still be starting. */
+    if (!is_starting || scraper->read_ms == 0) {
+        (void)pthread_mutex_lock(&scraper->mutex);
+        scraper->kind = description.kind;
+        (void)text_replace(&scraper->source, description.text);
+        (void)pthread_mutex_unlock(&scraper->mutex);
+    }
+    if (!is_starting) {
+        reading_report(scraper, &reading, description, now_ms);
+    }
+    return false;
 }
 
 static void *scrapes_run(void *context)
@@ -254,6 +270,7 @@ static void scraper_start(struct scraper *scraper)
     rk_buf_init(&scraper->description, UINT32_MAX); /* bounded like the URL */
     rk_buf_init(&scraper->previous, UINT32_MAX);
     rk_buf_init(&scraper->logged, UINT32_MAX);
+    rk_buf_init(&scraper->source, UINT32_MAX);
     rk_buf_init(&url, UINT32_MAX); /* bounded by the system's limit on arguments */
     const bool is_plain = health_check_local_url(args, args->metrics, &url);
     scraper->exporter = exporter_open(is_plain ? (const char *)url.data : args->metrics);
@@ -295,29 +312,54 @@ void scraper_follow(struct scraper *scraper, uint64_t applied_ms)
     (void)pthread_mutex_unlock(&scraper->mutex);
 }
 
-void scraper_write(struct scraper *scraper, struct rk_json *json)
+/* The caller holds the mutex. */
+static void traffic_write(const struct scraper *scraper, bool has_source, struct rk_json *json)
 {
+    static const char *const states[] = {
+        [DESCRIPTION_COUNTING] = "counting",
+        [DESCRIPTION_INEXACT] = "inexact",
+        [DESCRIPTION_IDLE] = "idle",
+        [DESCRIPTION_PROBLEM] = "problem",
+    };
+    const struct request_counts *counts = &scraper->tally.trusted;
     char seconds[RK_U64_DIGITS_MAX + sizeof(".000000")];
 
+    (void)snprintf(seconds, sizeof(seconds), "%" PRIu64 ".%06" PRIu64,
+                   counts->microseconds / US_PER_SECOND, counts->microseconds % US_PER_SECOND);
+    rk_json_name(json, "Traffic");
+    rk_json_object_begin(json);
+    rk_json_member_u64(json, "Requests", counts->requests);
+    rk_json_member_u64(json, "Errors", counts->errors);
+    rk_json_member_u64(json, "Declined", counts->declined);
+    rk_json_name(json, "Seconds");
+    rk_json_number(json, output_text(seconds));
+    if (scraper->tally.last.has_active) {
+        rk_json_member_u64(json, "Active", scraper->tally.last.active);
+    }
+    if (has_source) {
+        const struct rk_bytes text = output_text((const char *)scraper->source.data);
+        rk_json_member_text(json, "SourceState", states[scraper->kind]);
+        rk_json_name(json, "Source");
+        (void)rk_json_bytes(
+            json, (struct rk_bytes){text.data,
+                                    rk_utf8_prefix_size(text.data, text.size, SOURCE_SIZE_MAX)});
+    }
+    rk_json_object_end(json);
+}
+
+void scraper_write(struct scraper *scraper, struct rk_json *json)
+{
     if (scraper == NULL) {
         return;
     }
     (void)pthread_mutex_lock(&scraper->mutex);
-    const struct request_counts counts = scraper->tally.trusted;
     const bool is_fresh = rk_boottime_ms() < scraper->fresh_until_ms;
-    (void)pthread_mutex_unlock(&scraper->mutex);
-    if (!is_fresh) {
-        return;
+    const bool has_problem = scraper->kind == DESCRIPTION_PROBLEM;
+    /* A failed scrape is no problem while the previous counts are still fresh. */
+    if (is_fresh || has_problem) {
+        traffic_write(scraper, scraper->source.size > 0 && is_fresh != has_problem, json);
     }
-    (void)snprintf(seconds, sizeof(seconds), "%" PRIu64 ".%06" PRIu64,
-                   counts.microseconds / US_PER_SECOND, counts.microseconds % US_PER_SECOND);
-    rk_json_name(json, "Traffic");
-    rk_json_object_begin(json);
-    rk_json_member_u64(json, "Requests", counts.requests);
-    rk_json_member_u64(json, "Errors", counts.errors);
-    rk_json_name(json, "Seconds");
-    rk_json_number(json, output_text(seconds));
-    rk_json_object_end(json);
+    (void)pthread_mutex_unlock(&scraper->mutex);
 }
 
 void scraper_warn_unsupported(struct scraper *scraper)
@@ -343,6 +385,7 @@ void scraper_close(struct scraper *scraper)
         rk_buf_done(&scraper->description);
         rk_buf_done(&scraper->previous);
         rk_buf_done(&scraper->logged);
+        rk_buf_done(&scraper->source);
     }
     selector_done(&scraper->rules.requests);
     selector_done(&scraper->rules.errors);

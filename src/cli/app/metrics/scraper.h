@@ -20,7 +20,7 @@ RK_MUST_USE bool scraper_open(const struct args *args, FILE *err, struct scraper
 
 /* `applied_ms` is the time (rk_boottime_ms()) of the program's last start or reload, or 0 while it is not running. */
 void scraper_follow(struct scraper *scraper, uint64_t applied_ms);
-/* Writes the heartbeat's "Traffic" field into an open object, unless the current counts are unknown. */
+/* Writes the heartbeat's "Traffic" field into an open object, unless the counts are late for no known reason. */
 void scraper_write(struct scraper *scraper, struct rk_json *json);
 /* Warns once that the cluster does not accept request counts. */
 void scraper_warn_unsupported(struct scraper *scraper);

@@ -53,6 +53,20 @@ static uint64_t own_take(struct tally *tally, const struct scrape *scrape, struc
     return scrapes + checks;
 }
 
+/* Returns how many of RaftKV's own requests were redirected: all but the last one of the scrape, and any others that the
+ * successes cannot account for. */
+static uint64_t own_redirects(const struct tally *tally, const uint64_t *growth,
+                              struct own_requests own, uint64_t own_count)
+{
+    const uint64_t redirects = growth[SCRAPE_MIXED_DECLINED];
+    const uint64_t successes = growth[SCRAPE_MIXED] - rk_min_u64(redirects, growth[SCRAPE_MIXED]);
+    const uint64_t of_scrape =
+        tally_subtracts_scrapes(tally) && own.scrapes > 0 ? own.scrapes - 1 : 0;
+
+    return rk_min_u64(rk_min_u64(redirects, own_count),
+                      rk_max_u64(of_scrape, own_count - rk_min_u64(successes, own_count)));
+}
+
 static void growth_add(struct tally *tally, const struct scrape *scrape, struct own_requests own)
 {
     struct request_counts *counts = &tally->pending;
@@ -69,6 +83,9 @@ static void growth_add(struct tally *tally, const struct scrape *scrape, struct 
     const uint64_t errors = rk_min_u64(growth[SCRAPE_ERRORS], requests);
     const uint64_t mixed = rk_min_u64(growth[SCRAPE_MIXED], requests - errors);
     const uint64_t own_count = own_take(tally, scrape, own, mixed);
+    const uint64_t declined =
+        growth[SCRAPE_DECLINED] -
+        rk_min_u64(own_redirects(tally, growth, own, own_count), growth[SCRAPE_DECLINED]);
 
     /* Django times a request twice if it raises an exception. */
     if (growth[SCRAPE_TIMED] > requests) {
@@ -84,6 +101,7 @@ static void growth_add(struct tally *tally, const struct scrape *scrape, struct 
     }
     counts->requests += requests;
     counts->errors += errors;
+    counts->declined += rk_min_u64(declined, requests - errors);
     counts->microseconds += time_us;
 }
 

@@ -19,6 +19,7 @@ enum {
 struct request_counts {
     uint64_t requests;
     uint64_t errors;
+    uint64_t declined;
     uint64_t microseconds;
 };
 

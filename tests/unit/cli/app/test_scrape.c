@@ -68,6 +68,7 @@ START_TEST(each_library_counts_the_same_requests)
     ck_assert_int_eq(recording_add(libraries[_i].name, ""), SCRAPE_OK);
     ck_assert_uint_eq(tally.trusted.requests, 10);
     ck_assert_uint_eq(tally.trusted.errors, 3);
+    ck_assert_uint_eq(tally.trusted.declined, 1);
     ck_assert_uint_eq(tally.trusted.microseconds / 1000, libraries[_i].time_ms);
 }
 END_TEST
@@ -222,6 +223,50 @@ START_TEST(description_names_the_metric_or_the_problem)
     ck_assert_int_eq(description.kind, descriptions[_i].kind);
     selector_done(&rules.errors);
     rk_buf_done(&buf);
+}
+END_TEST
+
+/* clang-format off */
+static const struct {
+    const char *text;
+    uint64_t declined;
+    int64_t active;
+} outcomes[] = {
+    {TOTAL "{code=\"302\"} 1\n" TOTAL "{code=\"304\"} 2\n" TOTAL "{code=\"403\"} 4\n" TOTAL "{code=\"503\"} 8\n"
+     TOTAL "{code=\"404\",path=\"/healthz\"} 16\n", 5, -1},
+    {THROWN SPRING "{exception=\"IOException\",status=\"302\"} 16\n", 4, -1},
+    {GRPC, 2, -1},
+    {FASTAPI "http_requests_inprogress 0\n", 2, 0},
+    {FASTAPI "http_server_active_requests{http_method=\"GET\"} 1\nhttp_requests_in_flight 50\n"
+     "http_server_active_requests{http_method=\"PUT\"} 7\n", 2, 7},
+    {FASTAPI "http_requests_in_flight NaN\nhttp_requests_in_flight -1\n", 2, -1},
+};
+/* clang-format on */
+
+START_TEST(declined_and_active_requests_are_counted)
+{
+    static const struct scrape_rules rules;
+    struct scrape scrape;
+
+    ck_assert_int_eq(scrape_parse(&rules, output_text(outcomes[_i].text), &scrape), SCRAPE_OK);
+    ck_assert_uint_eq(scrape.sums[SCRAPE_DECLINED], outcomes[_i].declined);
+    ck_assert_int_eq(scrape.has_active ? (int64_t)scrape.active : -1, outcomes[_i].active);
+}
+END_TEST
+
+/* No label shows the route. Between two scrapes, users get three responses with status 200 and one redirect. */
+START_TEST(redirect_of_a_scrape_is_not_a_declined_request)
+{
+    for (uint64_t i = 0; i <= 20; i++) {
+        const struct scrape scrape = {.family = 1,
+                                      .sums = {[SCRAPE_REQUESTS] = 6 * i,
+                                               [SCRAPE_MIXED] = 6 * i,
+                                               [SCRAPE_DECLINED] = 2 * i,
+                                               [SCRAPE_MIXED_DECLINED] = 2 * i}};
+        (void)tally_add(&tally, &scrape, (struct own_requests){.scrapes = 2});
+    }
+    ck_assert_uint_eq(tally.trusted.requests, 80);
+    ck_assert_uint_eq(tally.trusted.declined, 20);
 }
 END_TEST
 
@@ -399,6 +444,9 @@ TEST_SUITE(scrape)
                         sizeof(descriptions) / sizeof(descriptions[0]));
     tcase_add_loop_test(tcase, own_checks_and_scrapes_are_not_traffic, 0,
                         sizeof(layouts) / sizeof(layouts[0]));
+    tcase_add_loop_test(tcase, declined_and_active_requests_are_counted, 0,
+                        sizeof(outcomes) / sizeof(outcomes[0]));
+    tcase_add_test(tcase, redirect_of_a_scrape_is_not_a_declined_request);
     tcase_add_test(tcase, frequently_recycled_worker_stays_trusted);
     tcase_add_loop_test(tcase, workers_that_take_long_turns_are_not_a_recycled_worker, 0, 2);
     tcase_add_test(tcase, huge_counters_stay_in_the_range_of_a_heartbeat);
