@@ -930,6 +930,8 @@ paths:
               $ref: "#/components/headers/X-Raftkv-App-Env-Layers"
             X-Raftkv-App-Candidate:
               $ref: "#/components/headers/X-Raftkv-App-Candidate"
+            X-Raftkv-App-Needs-Start:
+              $ref: "#/components/headers/X-Raftkv-App-Needs-Start"
             X-Raftkv-App-Turn:
               $ref: "#/components/headers/X-Raftkv-App-Turn"
             X-Consul-Index:
@@ -965,6 +967,8 @@ paths:
               $ref: "#/components/headers/X-Raftkv-App-Stage"
             X-Raftkv-App-Candidate:
               $ref: "#/components/headers/X-Raftkv-App-Candidate"
+            X-Raftkv-App-Needs-Start:
+              $ref: "#/components/headers/X-Raftkv-App-Needs-Start"
             X-Raftkv-App-Turn:
               $ref: "#/components/headers/X-Raftkv-App-Turn"
             X-Consul-Index:
@@ -1493,6 +1497,7 @@ paths:
         Here `wait` only shortens the wait, which is a third of the TTL, and `0s` means no wait.
       parameters:
         - $ref: "#/components/parameters/app"
+        - $ref: "#/components/parameters/X-Raftkv-Process"
         - $ref: "#/components/parameters/wait"
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/pretty"
@@ -7945,6 +7950,15 @@ components:
       schema:
         type: string
       example: "*"
+    X-Raftkv-Process:
+      name: X-Raftkv-Process
+      in: header
+      description: |
+        RaftKV extension. The [start, the exits and a revert](docs/reference/heartbeats.md#starts-and-exits) of the instance's
+        process, as `name=value` pairs with commas between them. It is ignored below feature level 11.
+      schema:
+        type: string
+      example: started=3277778a-440f-4907-227a-fc7fb2c39571
     X-Raftkv-Sequence:
       name: X-Raftkv-Sequence
       in: header
@@ -8861,6 +8875,12 @@ components:
       description: The number of the candidate. It is sent only during a rollout.
       schema:
         type: integer
+    X-Raftkv-App-Needs-Start:
+      description: |
+        Sent with `X-Raftkv-App-Turn` for a candidate. It is `true` during the first step, until an instance has started with
+        the candidate.
+      schema:
+        type: string
     X-Raftkv-App-Turn:
       description: |
         Sent with `instance` if the app has a rollout policy, from feature level 10 on. With `now`, the instance may
@@ -10529,6 +10549,25 @@ components:
         Partial:
           type: boolean
           description: Whether the lists are truncated, or empty because a layer of the app or of a predecessor is unreadable.
+    AppRuns:
+      type: object
+      description: The starts and exits of instances with the stable version. They are recorded from feature level 11 on.
+      required: [Start, Exits, RollbackTo]
+      properties:
+        Start:
+          type: string
+          description: |
+            `started` if a process has started with these settings and was healthy afterwards, `reloaded-only` if instances have
+            only reloaded them, or `unknown` if no instance has reported either.
+        Exits:
+          type: integer
+          description: The number of unexpected exits since the version became stable.
+        LastExit:
+          type: string
+          description: The time of the last one, if there is one.
+        RollbackTo:
+          type: integer
+          description: The number of the previous stable version, or 0.
     AppSummary:
       type: object
       description: The state of an app.
@@ -10580,6 +10619,8 @@ components:
           $ref: "#/components/schemas/AppCounts"
         Rollout:
           $ref: "#/components/schemas/AppRollout"
+        Runs:
+          $ref: "#/components/schemas/AppRuns"
         Stalled:
           type: boolean
           description: Whether an instance cannot switch because all holders of the `MaxUnavailable` slots are overdue.
@@ -10791,8 +10832,11 @@ components:
             `Source` describes what is counted, and `SourceState` is `idle`, `counting`, `inexact` or `problem`.
     AppOffer:
       type: object
-      description: The response to a heartbeat. It is empty after `stopped`, and has only `Stable` if there is no version to apply.
+      description: The response to a heartbeat. It is empty after `stopped`, and has no `Version` if there is none to apply.
       properties:
+        RevertAfterMs:
+          type: integer
+          description: Only for a canary. After this long without a leader, it should return to the stable version.
         Stable:
           type: string
           description: The ID of the stable version.

@@ -563,6 +563,15 @@ struct sm_app_report {
 #define SM_HEARTBEAT_NUMBER_MAX ((UINT64_C(1) << 53) - 1) /* exact in every JSON parser */
 enum { SM_HEARTBEAT_REGISTRATION_SIZE_MAX = 256 << 10 };
 
+/* What a heartbeat says about its process (apps/process.h). An ID of zeros is none. Needs feature level 11. */
+struct sm_process {
+    struct rk_uuid started;  /* the version with which the program has started */
+    struct rk_uuid reverted; /* the candidate that it has left for want of a leader */
+    struct rk_uuid exited;   /* the version with which it exited last */
+    uint64_t exits;
+    uint64_t wall_ms; /* when the heartbeat was received */
+};
+
 /* The whole state of an instance (apps/heartbeat.h). Rejections: SM_STALE_INDEX (a late copy), SM_NOT_HOLDER (the
  * incarnation has ended; the body may have a u64 with which to continue), SM_CHECK_UNKNOWN (`notes` do not match),
  * SM_KEY_MISSING (no such app), SM_VALIDATION_OUTDATED (it needs a current registration), and those of a registration. */
@@ -578,6 +587,8 @@ struct sm_command_heartbeat {
     struct rk_bytes output;
     struct rk_bytes notes; /* of the check, if the client registers itself; otherwise empty */
     struct rk_bytes registration; /* an encoded SM_COMMAND_REGISTER_DISPLACING, or empty */
+    bool has_process;
+    struct sm_process process; /* zeros without has_process */
     bool is_stopped;
     bool has_traffic;
     struct {

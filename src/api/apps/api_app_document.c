@@ -19,6 +19,7 @@
 #include "apps/render.h"
 #include "base/heap.h"
 #include "statemachine/apps/rollout.h"
+#include "statemachine/apps/runs.h"
 
 #define WEAK_PREFIX "W/" /* gzip changes the bytes, but not the ETag */
 
@@ -212,6 +213,20 @@ static bool etag_compare(const struct api_call *call, const struct sm_app_versio
     return conditions_client_has(call, etag + strlen(WEAK_PREFIX));
 }
 
+/* Whether the version is a candidate in its first step, with which no instance has started yet. */
+static bool needs_start(const struct selection *selection)
+{
+    const struct rk_bytes name = selection->view.app.definition.name;
+    const struct sm_root *root = selection->view.root;
+
+    if (selection->version.standing != SM_APP_UNPROMOTED) {
+        return false;
+    }
+    const struct sm_rollout rollout = sm_rollout_get(root, name);
+    return sm_rollout_is_in_first_step(&rollout) &&
+           sm_app_runs_get(root, name, &selection->version.id).start != SM_APP_STARTED;
+}
+
 /* All instances that get the same version share a cache entry. An explanation is not cached, because it counts the
  * running instances. */
 static raft_index document_data_index(struct api_call *call, const struct sm_root *root)
@@ -224,8 +239,9 @@ static raft_index document_data_index(struct api_call *call, const struct sm_roo
     if ((is_conditional || call->parameters.instance != NULL) &&
         version_select(call, root, &selection)) {
         const bool is_unchanged = is_conditional && etag_compare(call, &selection.version, etag);
-        call->variant = 4 * (TURNS_COUNT * selection.version.number + selection.turn) +
-                        (selection.is_offered ? 2 : 0) + is_unchanged;
+        call->variant = 8 * (TURNS_COUNT * selection.version.number + selection.turn) +
+                        (needs_start(&selection) ? 4 : 0) + (selection.is_offered ? 2 : 0) +
+                        is_unchanged;
     }
     return call->parameters.explain ? 0 : sm_app_document_index(root, request_key(call));
 }
@@ -249,6 +265,10 @@ static void version_headers_add(const struct selection *selection, struct http_r
         sm_rollout_get(selection->view.root, selection->view.app.definition.name);
     if (sm_rollout_is_active(&rollout)) {
         http_response_header_u64(response, "X-Raftkv-App-Candidate", rollout.number);
+    }
+    if (selection->turn != TURN_UNPACED && version->standing == SM_APP_UNPROMOTED) {
+        http_response_header_static(response, "X-Raftkv-App-Needs-Start",
+                                    needs_start(selection) ? "true" : "false");
     }
     if (selection->turn != TURN_UNPACED) {
         http_response_header_static(response, "X-Raftkv-App-Turn",

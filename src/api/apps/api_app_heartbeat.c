@@ -2,6 +2,7 @@
 #include "api/answer.h"
 #include "api/answer_list.h"
 #include "api/apps/app_request.h"
+#include "api/apps/app_runs.h"
 #include "api/apps/heartbeat_form.h"
 #include "api/caller.h"
 #include "api/catalog/registration.h"
@@ -11,12 +12,13 @@
 #include "base/le.h"
 #include "base/min.h"
 #include "statemachine/apps/heartbeat.h"
+#include "statemachine/apps/revert.h"
 #include "statemachine/apps/rollout.h"
 
 enum {
     TRAFFIC_WAIT_MS = 5000,
     CRITICAL_WAIT_MS = 20000, /* a critical instance is removed a minute after its last heartbeat */
-    COMMAND_FIXED_SIZE = 144,
+    COMMAND_FIXED_SIZE = 256,
 };
 
 /* What the request keeps while it waits, in call->memo. */
@@ -161,7 +163,9 @@ static enum api_action heartbeat_begin(struct api_call *call, const struct node_
     app_form_init(&form.base, call, response);
     rk_buf_init(&registration, SM_HEARTBEAT_REGISTRATION_SIZE_MAX);
     const enum api_action action =
-        heartbeat_form_parse(&form) ? form_propose(&form, node, &registration) : API_RESPOND;
+        heartbeat_form_parse(&form) && app_process_parse(call, response, &form.beat)
+            ? form_propose(&form, node, &registration)
+            : API_RESPOND;
     rk_buf_done(&registration);
     app_form_done(&form.base);
     return action;
@@ -239,10 +243,19 @@ static uint64_t offer_of(const struct api_call *call, const struct sm_root *root
     return sm_heartbeat_offer(root, beat, &match);
 }
 
-/* All instances that are offered the same version share a response. */
+static uint64_t revert_after_ms(const struct api_call *call, const struct sm_root *root)
+{
+    const struct sm_app_report *report = &((const struct waiter *)call->memo)->beat.report;
+    struct sm_app app;
+
+    return sm_app_get(root, report->app, &app) ? sm_app_revert_after_ms(root, &app, report) : 0;
+}
+
+/* All instances that are offered the same version share a response, except for canaries. */
 static raft_index heartbeat_data_index(struct api_call *call, const struct sm_root *root)
 {
-    call->variant = is_managed(call->memo) ? offer_of(call, root) : 0;
+    call->variant =
+        is_managed(call->memo) && revert_after_ms(call, root) == 0 ? offer_of(call, root) : 0;
     return call->variant != 0 ? sm_app_document_index(root, request_key(call)) : 0;
 }
 
@@ -291,6 +304,10 @@ static void read_finish(struct api_call *call, const struct sm_root *root,
     answer_json_begin(call, response, &json);
     rk_json_object_begin(&json);
     id_render(&json, "Stable", &version.id);
+    const uint64_t revert_ms = revert_after_ms(call, root);
+    if (revert_ms > 0) {
+        rk_json_member_u64(&json, "RevertAfterMs", revert_ms);
+    }
     if (!sm_app_version_get(root, name, offer_of(call, root), &version)) {
         caller_text(call, source);
         http_response_header(response, "X-Raftkv-Source", source);

@@ -12,6 +12,7 @@
 #include "api/apps/app_readable.h"
 #include "api/apps/app_request.h"
 #include "api/apps/app_rollout.h"
+#include "api/apps/app_runs.h"
 #include "api/apps/app_unserved.h"
 #include "api/extra.h"
 #include "api/router.h"
@@ -126,6 +127,7 @@ static void summary_open(struct listing *listing, const struct sm_app_version *s
     rk_json_member_bool(json, "HasSecrets", secret_reads_app_has_any(view->root, &app->definition));
     app_gate_render(json, view, listing->is_of_one_app);
     app_rollout_render(json, view, &listing->rollout);
+    app_runs_render(json, view);
     if (listing->at_index > 0) {
         app_unserved_render(json, view, &listing->filter, listing->at_index, substitute);
     }

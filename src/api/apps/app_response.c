@@ -126,6 +126,9 @@ void app_version_render(struct rk_json *json, const struct app_view *view,
     layers_render(json, view->access, &version->layers);
     rk_json_member_u64(json, "Size", is_readable ? version->document.size : 0);
     rk_json_member_text(json, "Stage", sm_app_stage_text(view->root, &view->app, version->number));
+    if (version->standing == SM_APP_UNPROMOTED) {
+        rk_json_member_bool(json, "NeverStable", true);
+    }
     rk_json_member_u64(json, "Running",
                        sm_app_running_count(view->root, view->app.definition.name, &version->id));
     rk_json_member_bool(json, "Readable", is_readable);

@@ -184,6 +184,8 @@ void sm_heartbeat_match(const struct sm_root *root, const struct sm_command_hear
     ret->is_stored = is_listed && !ret->needs_registration && !ret->is_restart &&
                      registry_check_status(&ret->check) == beat->status &&
                      (!ret->has_app || sm_app_reports_are_equal(&old, &ret->report));
+    ret->news = sm_process_compare(root, beat, ret, &old);
+    ret->is_stored = ret->is_stored && !sm_process_has_news(&ret->news);
 }
 
 bool sm_heartbeat_is_awaited(const struct sm_root *root, const struct sm_command_heartbeat *beat,

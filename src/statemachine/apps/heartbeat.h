@@ -9,6 +9,7 @@
 
 #include "statemachine/apps/apps.h"
 #include "statemachine/apps/incarnation.h"
+#include "statemachine/apps/process.h"
 #include "statemachine/result.h"
 
 struct sm_heartbeat_match {
@@ -23,6 +24,7 @@ struct sm_heartbeat_match {
     bool needs_registration;
     bool is_restart; /* the results of the probes describe an earlier process */
     bool is_stored;  /* the heartbeat would change at most the output and the sequence number */
+    struct sm_process_news news;
 };
 
 /* *ret points into `root` and `beat`. */

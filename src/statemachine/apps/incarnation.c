@@ -29,6 +29,7 @@ static bool row_read(const struct omap_entry *row, struct sm_incarnation *ret)
     ret->restarts = rk_read_u64(&in, 0, SM_HEARTBEAT_NUMBER_MAX);
     ret->digest = rk_read_u32(&in, 0, UINT32_MAX);
     ret->state = (enum sm_incarnation_state)rk_read_u8(&in, 0, SM_INCARNATION_STOPPED);
+    ret->exits = in.rest.size > 0 ? rk_read_u64(&in, 1, SM_HEARTBEAT_NUMBER_MAX) : 0;
     return rk_read_end(&in) == RK_OK;
 }
 
@@ -101,6 +102,9 @@ void sm_incarnation_put(struct sm_apps *apps, struct rk_bytes node, struct rk_by
     rk_write_u64(&apps->value, incarnation.restarts);
     rk_write_u32(&apps->value, incarnation.digest);
     rk_buf_append_byte(&apps->value, (uint8_t)incarnation.state);
+    if (incarnation.exits > 0) {
+        rk_write_u64(&apps->value, incarnation.exits);
+    }
     row.value = rk_buf_bytes(&apps->value);
     sm_incarnation_order(apps, &row);
     sm_apps_put_value(apps, row);

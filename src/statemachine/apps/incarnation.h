@@ -24,6 +24,7 @@ struct sm_incarnation {
     uint64_t number;
     uint64_t sequence; /* of its last logged heartbeat */
     uint64_t restarts;
+    uint64_t exits;  /* of its program, as it has counted them */
     uint32_t digest; /* of its registration */
     enum sm_incarnation_state state;
 };

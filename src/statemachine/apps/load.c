@@ -1,6 +1,7 @@
 /* load.c -- validates and loads the rows of a snapshot or a backup, which arrive in key order. */
 #include "statemachine/apps/incarnation.h"
 #include "statemachine/apps/rows.h"
+#include "statemachine/apps/runs.h"
 #include "statemachine/apps/store.h"
 
 /* -- single rows -- */
@@ -98,6 +99,8 @@ bool sm_apps_row_is_legal(const struct omap_entry *row)
                row->value.size <= SM_APP_DETAIL_SIZE_MAX;
     case APP_ROW_VACANCY:
         return report_key_read(row->key, &report) && sm_app_vacancy_read(row, &vacancy);
+    case APP_ROW_RUNS:
+        return sm_app_runs_row_is_legal(row);
     case APP_ROW_VERSION:
         return version_is_legal(row);
     case APP_ROW_STATUS:
@@ -243,6 +246,9 @@ static bool follow(struct sm_apps *apps, const struct omap_entry *row, raft_inde
     case APP_ROW_VACANCY:
         (void)report_key_read(row->key, &report);
         return has_row(apps, sm_app_key(&key, APP_ROW_ROLLOUT, report.app));
+    case APP_ROW_RUNS:
+        (void)report_key_read(row->key, &report); /* for the name of the app */
+        return has_row(apps, sm_app_key(&key, APP_ROW_DEFINITION, report.app));
     case APP_ROW_VERSION:
         return version_follow(apps, row);
     case APP_ROW_STATUS:

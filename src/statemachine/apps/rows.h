@@ -5,7 +5,8 @@
  *   d APP                a cause and the definition
  *   g                    empty; modified by the last deletion of an app, and by a restore
  *   h APP                the hold, unless it is empty; lock_index: its due_index. Since SM_GUARANTEES_LEVEL.
- *   i NODE 0 ID          an incarnation: u64 number, u64 sequence, u64 restarts, u32 digest, u8 state;
+ *   i NODE 0 ID          an incarnation: u64 number, u64 sequence, u64 restarts, u32 digest, u8 state, and
+ *                        since SM_EVIDENCE_LEVEL u64 exits unless that is 0;
  *                        lock_index: the time of its last change. Since SM_GUARANTEES_LEVEL.
  *   l LAYER              the cause of the last change to a key in it; exists while a definition has this layer
  *   p APP                the rollout (rollout.c); lock_index: its cause_index. Every app with a policy has this row.
@@ -18,6 +19,8 @@
  *   v APP 0 NUMBER 1     the rest of that version; lock_index: its cause_index; flags: its standing
  *   w APP                the status: u64 stable_number, u64 unpromoted_number, u64 last_number, u64 stable_index,
  *                        u8 fault, detail; for its indexes, see struct app_status
+ *   x APP 0 UUID         the runs of a version, which may have been erased: u8 start, u64 exits_count,
+ *                        u64 last_exit_wall_ms. Since SM_EVIDENCE_LEVEL.
  *
  * Only the status has a log index in its value, so a restore renumbers the other rows without rewriting them. The
  * lock_index of a `d` or `l` row is 0, or the modify_index that it had in the restored backup.
@@ -56,6 +59,7 @@ enum {
     APP_ROW_VACANCY = 'u',
     APP_ROW_VERSION = 'v',
     APP_ROW_STATUS = 'w',
+    APP_ROW_RUNS = 'x',
 
     APP_ORDER_ASSIGNED = 'a',
     APP_ORDER_UNSETTLED = 'b',

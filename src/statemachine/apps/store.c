@@ -332,6 +332,7 @@ static void delete_app(struct sm_apps *apps, raft_index index, const struct sm_a
     (void)omap_delete(&apps->orders, sm_app_key(&key, APP_ORDER_FORMER, old->name));
     (void)omap_delete(&apps->rows, sm_app_key(&key, APP_ROW_ROLLOUT, old->name));
     (void)omap_delete(&apps->rows, sm_app_key(&key, APP_ROW_HOLD, old->name));
+    (void)omap_delete_prefix(&apps->rows, sm_app_key_prefix(&key, APP_ROW_RUNS, old->name));
     sm_apps_order_unsettled(apps, old->name);
     sm_apps_record_deletion(apps, index);
 }

@@ -1,8 +1,9 @@
 /* command_heartbeat.c -- stores the registration, the report and the health of an app's instance in one step.
  *
- *     2 u16 options; bit 0: is_stopped, bit 1: has_traffic, bit 2: the traffic has details
+ *     2 u16 options; bit 0: is_stopped, bit 1: has_traffic, bit 2: the traffic has details, bit 3: has_process
  *     4 u64 incarnation, u64 sequence, u64 restarts, u32 digest, u8 status, ID received, outcome (apps/record.c)
  *    82 app, node, instance, detail, check ID, notes, output, registration: each u32 size and its bytes
+ *       with has_process: ID started, ID reverted, ID exited, u64 exits, u64 wall_ms
  *       with has_traffic, which is never in the log: u64 requests, u64 errors, u64 microseconds
  *       with details: u8 has_declined, u64 declined, u8 has_active, u64 active, u8 source, u32 size and the source's text */
 #include "base/equal.h"
@@ -16,7 +17,7 @@
 #include "statemachine/command_kind.h"
 #include "statemachine/sm_internal.h"
 
-enum { IS_STOPPED = 1, HAS_TRAFFIC = 2, HAS_DETAILS = 4 };
+enum { IS_STOPPED = 1, HAS_TRAFFIC = 2, HAS_DETAILS = 4, HAS_PROCESS = 8 };
 
 static bool has_details(const struct sm_command_heartbeat *it)
 {
@@ -33,7 +34,7 @@ static void encode(const struct sm_command *command, struct rk_buf *buf)
     uint8_t head[SM_COMMAND_HEAD_SIZE];
 
     sm_command_head(head, command->type,
-                    (uint16_t)((it->is_stopped ? IS_STOPPED : 0) |
+                    (uint16_t)((it->is_stopped ? IS_STOPPED : 0) | (it->has_process ? HAS_PROCESS : 0) |
                                (it->has_traffic ? HAS_TRAFFIC : 0) |
                                (has_details(it) ? HAS_DETAILS : 0)));
     rk_buf_append(buf, head, sizeof(head));
@@ -46,6 +47,9 @@ static void encode(const struct sm_command *command, struct rk_buf *buf)
     sm_app_outcome_write(buf, &it->report);
     for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
         registry_part_put(buf, parts[i]);
+    }
+    if (it->has_process) {
+        sm_process_write(buf, &it->process);
     }
     if (it->has_traffic) {
         rk_write_u64(buf, it->traffic.requests);
@@ -111,6 +115,10 @@ static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
     it.notes = part_read(&in, REGISTRY_TEXT_SIZE_MAX);
     it.output = part_read(&in, REGISTRY_TEXT_SIZE_MAX);
     it.registration = part_read(&in, SM_HEARTBEAT_REGISTRATION_SIZE_MAX);
+    it.has_process = (bytes.data[2] & HAS_PROCESS) != 0;
+    if (it.has_process) {
+        it.process = sm_process_read(&in);
+    }
     if (it.has_traffic) {
         it.traffic.requests = rk_read_u64(&in, 0, SM_HEARTBEAT_NUMBER_MAX);
         it.traffic.errors = rk_read_u64(&in, 0, SM_HEARTBEAT_NUMBER_MAX);
@@ -166,6 +174,7 @@ static void state_apply(struct sm *sm, const struct sm_place *place,
     const struct sm_command report = report_of(&match->report);
     const bool is_failing = it->status == REGISTRY_CRITICAL;
 
+    sm_apps_follow_process(&sm->apps, it, &match->news);
     if (match->is_restart) {
         sm_apps_reset_probes(&sm->apps, it->report.node, it->report.service_id);
     }
@@ -207,6 +216,7 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
         .number = it->incarnation,
         .sequence = it->sequence,
         .restarts = keeps_restarts ? match.holder.restarts : it->restarts,
+        .exits = it->process.exits,
         .digest = it->digest,
         .state = it->is_stopped ? SM_INCARNATION_STOPPED : SM_INCARNATION_LISTED};
     sm_incarnation_put(&sm->apps, it->report.node, it->report.service_id, holder);
@@ -275,14 +285,14 @@ static void measure(struct sm_growth *growth, const struct sm_command *command)
 
 static uint32_t content_level(struct rk_bytes bytes)
 {
-    return bytes.size > 2 && (bytes.data[2] & HAS_DETAILS) != 0 ? SM_EVIDENCE_LEVEL
+    return bytes.size > 2 && (bytes.data[2] & (HAS_DETAILS | HAS_PROCESS)) != 0 ? SM_EVIDENCE_LEVEL
                                                                 : SM_GUARANTEES_LEVEL;
 }
 
 const struct sm_command_kind sm_kind_app_heartbeat = {
     .name = "app-heartbeat",
     .feature_level = SM_GUARANTEES_LEVEL,
-    .options = IS_STOPPED | HAS_TRAFFIC | HAS_DETAILS,
+    .options = IS_STOPPED | HAS_TRAFFIC | HAS_DETAILS | HAS_PROCESS,
     .cause = SM_CAUSE_CHECK,
     .encode = encode,
     .decode = decode,
