@@ -116,6 +116,9 @@
     X("app", "diff", 1, 2, ARGS_LIST(ARGS_SHOW_SECRETS), cmd_app_diff,                             \
       "NAME[@VERSION] [NAME[@VERSION]] [--show-secrets]",                                          \
       "Compare the settings of two apps or versions, or show the latest change of one.")           \
+    X("app", "export-cache", 1, 2, ARGS_LIST(ARGS_ENV_SEPARATOR, ARGS_STALE),                      \
+      cmd_app_export_cache, "NAME [FILE] [--stale]",                                               \
+      "Write the stable version as a cache file, from which programs can start without a quorum.") \
     X("app", "get", 1, 1,                                                                          \
       ARGS_LIST(ARGS_APP_FORMAT, ARGS_ENV_SEPARATOR, ARGS_EXPLAIN, ARGS_STALE, ARGS_CONSISTENT,    \
                 ARGS_SHOW_SECRETS),                                                                \
@@ -142,10 +145,10 @@
                 ARGS_CACHE, ARGS_APP_FILE, ARGS_APP_FORMAT, ARGS_ENV_SEPARATOR, ARGS_MIN_UPTIME,   \
                 ARGS_NO_RESTART, ARGS_STOP_SIGNAL, ARGS_DRAIN, ARGS_PROBE_LISTEN, ARGS_JOB,        \
                 ARGS_WRITE, ARGS_RELOAD_COMMAND, ARGS_METRICS, ARGS_METRICS_SELECT,                \
-                ARGS_METRICS_ERRORS),                                                              \
+                ARGS_METRICS_ERRORS, ARGS_RESTART_CANARY),                                         \
       cmd_app_run,                                                                                 \
       "NAME --port N [--check CHECK]... [--file FILE] [--write SETTING=PATH]... "                  \
-      "[--signal SIGNAL | --reload-command COMMAND] [--validate COMMAND] "                         \
+      "[--signal SIGNAL | --reload-command COMMAND] [--restart-canary] [--validate COMMAND] "      \
       "[--cache FILE] [--no-restart] -- COMMAND [ARGUMENT]...",                                    \
       "Run a command as an instance of an app, and restart or signal it for each new version.")    \
     X("app", "set", 1, 1,                                                                          \

@@ -342,6 +342,9 @@
            .conflicts = ARGS_LIST(ARGS_APP))                                                       \
     SWITCH(REQUIRE_KEYS, "require-keys",                                                           \
            "Treat a prefix without keys as an error: do not start or restart the command.")        \
+    SWITCH(RESTART_CANARY, "restart-canary",                                                       \
+           "Restart the first canary instead of reloading it, to prove that the program can "      \
+           "start with the new version.")                                                          \
     VALUE(ROLE, "role", "NAME", ROLES, roles,                                                      \
           "Name or ID of an ACL role to attach. May be repeated.",                                 \
           .conflicts = ARGS_LIST(ARGS_NO_ROLES))                                                   \

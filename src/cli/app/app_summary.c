@@ -39,6 +39,11 @@ bool app_only_inherits(const json_t *app)
            !rollback_has_failed(json_object_get(app, "Rollout"));
 }
 
+uint64_t app_exits_count(const json_t *app)
+{
+    return reply_take_number(json_object_get(app, "Runs"), "Exits");
+}
+
 void rollout_describe(const json_t *app, struct rk_buf *out)
 {
     const json_t *rollout = json_object_get(app, "Rollout");
@@ -61,6 +66,10 @@ void rollout_describe(const json_t *app, struct rk_buf *out)
     if (!state_is(rollout, "failed") && reply_take_number(rollout, "Failures") > 0) {
         reply_append_field(out, " (failures: ", rollout, "Failures");
         rk_buf_append_text(out, ")");
+    }
+    if (state_is(rollout, "succeeded") && app_exits_count(app) > 0 &&
+        reply_take_number(rollout, "Version") == reply_take_number(app, "Version")) {
+        rk_buf_append_text(out, ", but instances have exited since");
     }
     if (state_is(rollout, "failed")) {
         reply_append_field(out, " on ", rollout, "Instance");

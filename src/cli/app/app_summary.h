@@ -11,6 +11,9 @@ enum { APP_LEADER_TIMEOUT_MS = 1000 }; /* `app status --stale` must work without
 
 bool rollout_is_in_progress(const json_t *rollout);
 
+/* The exits of instances with the stable version, since it became stable. */
+uint64_t app_exits_count(const json_t *app);
+
 /* These append one line, without its line break, about the field Rollout, Fault or Stalled. */
 void rollout_describe(const json_t *app, struct rk_buf *out);
 void app_fault_describe(const json_t *app, struct rk_buf *out);

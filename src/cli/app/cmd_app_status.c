@@ -161,6 +161,39 @@ static void rollout_append(const struct cli *cli, struct rk_buf *text, const jso
     }
 }
 
+/* During a rollout, and after a failed one, a rollback has another default target or none. */
+static void rollback_append(struct rk_buf *text, const json_t *app)
+{
+    const json_t *runs = json_object_get(app, "Runs");
+
+    if (reply_take_number(runs, "RollbackTo") == 0) {
+        return;
+    }
+    reply_append_field(text, "\n            If the version is the cause: raftkv app rollback ", app,
+                       "Name");
+    if (reply_take_number(runs, "RollbackTo") != reply_take_number(app, "Previous")) {
+        reply_append_field(text, " --to ", runs, "RollbackTo");
+    }
+    rk_buf_append_text(text, reply_is_true(app, "HasSecrets") ? " --secrets keep" : "");
+}
+
+static void runs_append(struct rk_buf *text, const json_t *app)
+{
+    const json_t *runs = json_object_get(app, "Runs");
+
+    if (rk_bytes_equal_text(reply_bytes(runs, "Start"), "reloaded-only")) {
+        reply_append_field(text, "\nUnproven:   no instance has started with version ", app,
+                           "Version");
+        rk_buf_append_text(text, "; it has only been reloaded. Restart one instance to test it.");
+    }
+    if (app_exits_count(app) > 0) {
+        reply_append_field(text, "\nExits:      ", runs, "Exits");
+        reply_append_field(text, " since version ", app, "Version");
+        reply_append_field(text, " became stable, the last at ", runs, "LastExit");
+        rollback_append(text, app);
+    }
+}
+
 /* The output of such a check names localhost, which misleads if the program does respond there. */
 static bool are_all_refusing_checks(const json_t *instances)
 {
@@ -196,6 +229,7 @@ static enum cli_exit status_print(const struct cli *cli, const json_t *app)
     }
     gate_append(&text, app);
     rollout_append(cli, &text, app);
+    runs_append(&text, app);
     if (reply_is_true(app, "Partial")) {
         rk_buf_append_text(&text, "\nPartial:    " APP_PARTIAL_TEXT);
     }

@@ -43,31 +43,45 @@ static bool may_replace(const char *path, const char *magic)
            (S_ISREG(info.st_mode) && (info.st_size == 0 || begins_with(path, magic)));
 }
 
+static void magic_format(const struct cache_kind *kind, char ret[MAGIC_SIZE])
+{
+    (void)snprintf(ret, MAGIC_SIZE, "{\"%s\":1,", kind->magic);
+}
+
+void cache_print(const struct cache *cache, struct rk_bytes data, FILE *file)
+{
+    const struct cache_kind *kind = cache->kind;
+    struct rk_buf source;
+    char magic[MAGIC_SIZE];
+
+    magic_format(kind, magic);
+    source_encode(cache, &source);
+    fprintf(file, "%s\"%s\":\"%s\",\"Cluster\":\"%s\",\"%s\":", magic, kind->source_field,
+            (const char *)source.data, cache->cluster, kind->data_field);
+    rk_buf_done(&source);
+    output_bytes(file, data);
+    fputs("}\n", file);
+}
+
 /* Returns the cause of a failure, or NULL. */
 static const char *file_replace(const struct cache *cache, struct rk_bytes data)
 {
     const struct cache_kind *kind = cache->kind;
     struct staged_file staged;
-    struct rk_buf source;
     char magic[MAGIC_SIZE];
 
-    (void)snprintf(magic, sizeof(magic), "{\"%s\":1,", kind->magic);
+    magic_format(kind, magic);
     if (!may_replace(cache->path, magic)) {
         return kind->not_a_cache;
     }
     if (!staged_file_open(&staged, cache->path)) {
         return strerror(errno);
     }
-    source_encode(cache, &source);
-    fprintf(staged.file, "%s\"%s\":\"%s\",\"Cluster\":\"%s\",\"%s\":", magic, kind->source_field,
-            (const char *)source.data, cache->cluster, kind->data_field);
-    rk_buf_done(&source);
-    output_bytes(staged.file, data);
-    fputs("}\n", staged.file);
+    cache_print(cache, data, staged.file);
     return staged_file_close(&staged) && staged_file_commit(&staged) ? NULL : strerror(errno);
 }
 
-void cache_save(struct cache *cache, struct rk_bytes data, const char *cluster)
+bool cache_save(struct cache *cache, struct rk_bytes data, const char *cluster)
 {
     (void)snprintf(cache->cluster, sizeof(cache->cluster), "%s", cluster);
     const char *failure = file_replace(cache, data);
@@ -75,6 +89,7 @@ void cache_save(struct cache *cache, struct rk_bytes data, const char *cluster)
         fprintf(cache->err, "raftkv: %s: cannot write the cache %s: %s\n", cache->kind->what,
                 cache->path, failure);
     }
+    return failure == NULL;
 }
 
 /* Returns the cause of a failure, or NULL. The caller frees *ret in either case. */

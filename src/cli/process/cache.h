@@ -41,8 +41,10 @@ struct cache {
 };
 
 /* Atomically replaces the file, with mode 0600. `data` is JSON text. A non-empty file
- * that is not a cache is left alone. A failure is only a warning, because the command can run without a cache. */
-void cache_save(struct cache *cache, struct rk_bytes data, const char *cluster);
+ * that is not a cache is left alone. Returns false after printing a warning. */
+bool cache_save(struct cache *cache, struct rk_bytes data, const char *cluster);
+/* Writes the contents of such a file, for cache->cluster. */
+void cache_print(const struct cache *cache, struct rk_bytes data, FILE *file);
 
 /* Returns the saved data, which the caller owns. Returns NULL if the file is missing, corrupt, made for another
  * source, or open to tampering by other users. Reports nothing. */

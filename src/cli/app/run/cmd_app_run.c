@@ -39,7 +39,8 @@ static void turn(struct wrapper *wrapper)
     }
     uint64_t due_ms = UINT64_MAX;
     if (!reload_step(wrapper)) {
-        due_ms = offer_step(wrapper);
+        due_ms = outage_step(wrapper);
+        due_ms = rk_min_u64(due_ms, offer_step(wrapper));
         due_ms = rk_min_u64(due_ms, program_step(wrapper));
     }
     due_ms = rk_min_u64(due_ms, health_step(wrapper));
@@ -179,23 +180,24 @@ bool first_version_try(struct wrapper *wrapper, const struct version *version)
     return version_exists(&wrapper->current);
 }
 
-/* The cache replaces the cluster's offer only during an outage, or if a different cluster responds. */
+/* Something else replaces the cluster's offer only during an outage, or if a different cluster responds. */
 static int first_offer_read(struct wrapper *wrapper)
 {
     const int status = feed_begin(&wrapper->feed);
 
-    if (wrapper->cache.path == NULL) {
-        return status;
+    if (wrapper->cache.path != NULL) {
+        fallback_load(wrapper);
     }
-    fallback_load(wrapper);
     if (status != CLI_REFUSED || !feed_is_cut_off(&wrapper->feed, wrapper->worked.cluster)) {
         return status;
     }
-    cache_report(&wrapper->cache);
-    version_copy(&wrapper->feed.offered, &wrapper->worked);
     wrapper->presence.heartbeat.outlasts_refusal =
         true; /* a new cluster does not know the token yet */
-    return version_exists(&wrapper->worked) ? CLI_DONE : status;
+    const bool has_offer = outage_start(wrapper);
+    if (child_signal_take(&wrapper->child)) {
+        return child_signal_status(&wrapper->child);
+    }
+    return has_offer ? CLI_DONE : status;
 }
 
 static void cached_version_try(struct wrapper *wrapper, const struct version *version)
@@ -296,6 +298,10 @@ static const char *args_fault(const struct args *args)
     }
     if (args->reload_command != NULL && !file_set_is_requested(args)) {
         return "--reload-command requires --file or --write";
+    }
+    if (args_has(args, ARGS_RESTART_CANARY) && args->signal == 0 && args->reload_command == NULL) {
+        return "--restart-canary requires --signal or --reload-command, because every instance "
+               "is restarted without them";
     }
     if (args_has(args, ARGS_APP_FORMAT) && args->app_file == NULL) {
         return "--format requires --file";

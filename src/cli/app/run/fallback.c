@@ -22,7 +22,8 @@ void fallback_save(struct wrapper *wrapper)
     struct rk_json json;
     struct rk_buf text;
 
-    if (wrapper->cache.path == NULL || !version_exists(&wrapper->worked)) {
+    if (wrapper->cache.path == NULL || wrapper->has_exported_cache ||
+        !version_exists(&wrapper->worked)) {
         return;
     }
     rk_buf_init(&text, CLIENT_BODY_SIZE_MAX);
@@ -40,7 +41,7 @@ void fallback_save(struct wrapper *wrapper)
         rk_json_member_u64(&json, "Retries", wrapper->retry.failures - 1);
     }
     rk_json_object_end(&json);
-    cache_save(&wrapper->cache, rk_buf_bytes(&text), wrapper->worked.cluster);
+    (void)cache_save(&wrapper->cache, rk_buf_bytes(&text), wrapper->worked.cluster);
     rk_buf_done(&text);
 }
 
@@ -60,6 +61,12 @@ void fallback_load(struct wrapper *wrapper)
     reply_take_text(data, "Exited", wrapper->retry.id, sizeof(wrapper->retry.id));
     wrapper->retry.failures =
         retries >= 0 && retries < FAILURES_MAX ? (uint32_t)retries : FAILURES_MAX;
+    const uint64_t saved_s = reply_take_number(data, "SavedAt");
+    const uint64_t now_s = rk_wall_ms() / 1000;
+    wrapper->has_exported_cache = saved_s > 0;
+    if (wrapper->has_exported_cache) { /* the file's own time is that of the mount */
+        cache->age_s = now_s > saved_s ? now_s - saved_s : 0;
+    }
     json_decref(data);
     if (!version_exists(&wrapper->worked)) {
         cache->failure = cache->kind->corrupt;

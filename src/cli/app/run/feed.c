@@ -13,6 +13,7 @@
 enum {
     FIRST_ANSWER_MS = 10 * 1000,
     FORMAT_ANSWER_MS = 3000,
+    STALE_ANSWER_MS = 2000,
     HANDSHAKE_MAX_MS = 15 * 1000,
     WAIT_MS = 20 * 1000,
     INTERVAL_MS = 50, /* minimum interval between reads */
@@ -54,11 +55,14 @@ static enum feed_turn turn_of(const struct client_response *response, const char
     return turn[0] != '\0' ? FEED_NOW : FEED_UNPACED;
 }
 
-static void instance_name(const struct feed *feed, struct call *call)
+static void reader_describe(const struct feed *feed, struct call *call)
 {
     if (feed->instance_id != NULL) {
         url_parameter(&call->url, "instance", feed->instance_id);
         url_parameter(&call->url, "node", registration_node(feed->args));
+    }
+    if (feed->is_stale) {
+        url_query(&call->url, "stale");
     }
 }
 
@@ -69,7 +73,7 @@ static struct call format_request(const struct feed *feed, const struct version 
     struct call call = call_begin(feed->child->cli, "GET", "/v1/app/", feed->args->words[2]);
 
     url_parameter(&call.url, "version", version->id);
-    instance_name(feed, &call); /* an app identity reads only what is offered */
+    reader_describe(feed, &call); /* an app identity reads only what is offered */
     url_parameter(&call.url, "format", app_format_name(delivery_format(feed->args)));
     url_parameter(&call.url, "env-separator", feed->args->env_separator);
     if (are_variables) {
@@ -146,6 +150,7 @@ static bool offer_take(struct feed *feed, bool is_of_instance)
     const struct client_response *response = &feed->call.response;
     struct version version = {.document = NULL};
     char candidate[sizeof(version.number)];
+    char needs_start[8];
     char stage[16];
 
     client_header(response, "X-Raftkv-App-Version-Id:", version.id, sizeof(version.id));
@@ -158,6 +163,8 @@ static bool offer_take(struct feed *feed, bool is_of_instance)
     }
     client_header(response, "X-Raftkv-App-Candidate:", candidate, sizeof(candidate));
     feed->has_candidate = candidate[0] != '\0';
+    client_header(response, "X-Raftkv-App-Needs-Start:", needs_start, sizeof(needs_start));
+    feed->needs_start = strcmp(needs_start, "false") != 0; /* a 0.4.0 node does not tell */
     const bool is_known = version_is(&feed->offered, &version);
     const enum feed_turn turn = is_of_instance ? turn_of(response, stage) : FEED_UNKNOWN;
     feed->may_lack_report = feed->may_lack_report || (turn == FEED_WAIT && feed->turn != FEED_WAIT);
@@ -258,15 +265,29 @@ static void failure_record(struct feed *feed)
     feed->due_ms = rk_boottime_ms() + backoff_ms(++feed->failures, RETRY_MAX_MS);
 }
 
+bool feed_read_stable(struct feed *feed)
+{
+    call_next(&feed->call, "GET", "/v1/app/", feed->args->words[2]);
+    reader_describe(feed, &feed->call);
+    feed->call.request.timeout_ms = feed->is_stale ? STALE_ANSWER_MS : FIRST_ANSWER_MS;
+    return offer_read(feed, false);
+}
+
+void feed_set_offer(struct feed *feed, const struct version *version)
+{
+    version_copy(&feed->offered, version);
+    feed->turn = FEED_UNKNOWN;
+    feed->etag[0] = '\0';
+    feed->index = 0;
+}
+
 /* A missing app is retried too, because a deployment may start the program before it defines the app. */
 static bool first_read(struct feed *feed)
 {
     const struct client_response *response = &feed->call.response;
     const uint64_t until_ms = first_read_begin(feed->args->timeout_ms);
 
-    call_next(&feed->call, "GET", "/v1/app/", feed->args->words[2]);
-    feed->call.request.timeout_ms = FIRST_ANSWER_MS;
-    while (!offer_read(feed, false)) {
+    while (!feed_read_stable(feed)) {
         const bool may_appear =
             (response->status == HTTP_STATUS_NOT_FOUND || feed->is_incomplete) &&
             rk_monotonic_ms() < until_ms;
@@ -308,7 +329,7 @@ static bool instance_read(struct feed *feed, const struct instance *instance, ui
     feed->due_ms = rk_boottime_ms() + INTERVAL_MS;
     call_next(call, "GET", "/v1/app/", feed->args->words[2]);
     feed->instance_id = is_of_instance ? instance->id : NULL;
-    instance_name(feed, call);
+    reader_describe(feed, call);
     call->request.timeout_ms = instance_timeout_ms(instance);
     call->request.is_blocking = feed->index != 0 && wait_ms > 0;
     if (call->request.is_blocking) {

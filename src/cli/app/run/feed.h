@@ -22,6 +22,8 @@ struct feed {
     struct version offered;
     enum feed_turn turn;
     bool has_candidate; /* the app has a rollout */
+    bool needs_start;   /* no instance is known to have started with the offered candidate */
+    bool is_stale;      /* set by the caller: the reads need no leader */
     bool skips_turn;    /* set by the caller: take a new offer even with FEED_WAIT */
     /* After an outage, a restore or a deregistration, the cluster may lack the instance's report. The caller clears this. */
     bool may_lack_report;
@@ -42,6 +44,11 @@ void feed_done(struct feed *feed);
 /* Reads the stable version, retrying for up to --timeout. Returns CLI_DONE, or an exit status: CLI_REFUSED after printing
  * an error, or the status for a signal. */
 int feed_begin(struct feed *feed);
+
+/* Reads the stable version once. Returns false, with the failure in feed->call, and prints nothing then. */
+bool feed_read_stable(struct feed *feed);
+/* Replaces the offer with a stable version that was not read for this instance. */
+void feed_set_offer(struct feed *feed, const struct version *version);
 
 /* Whether feed_begin() failed because no node could serve, or because a cluster other than `cluster` responded. */
 bool feed_is_cut_off(const struct feed *feed, const char *cluster);

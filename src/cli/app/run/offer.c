@@ -181,7 +181,8 @@ uint64_t offer_confirm(struct wrapper *wrapper)
     struct feed *feed = &wrapper->feed;
     struct offer *offer = &wrapper->offer;
 
-    if (feed->turn == FEED_UNPACED || feed->turn == FEED_CANDIDATE) {
+    if (feed->turn == FEED_UNPACED || feed->turn == FEED_CANDIDATE ||
+        outage_is_reverting(wrapper)) {
         return 0;
     }
     if (feed->turn == FEED_WAIT) {

@@ -101,6 +101,12 @@ void presence_set_restarted(struct presence *presence)
     }
 }
 
+void presence_add_exit(struct presence *presence)
+{
+    presence->exits++;
+    memcpy(presence->exited, presence->applied, sizeof(presence->exited));
+}
+
 void presence_set_service(struct presence *presence, const char *service)
 {
     if (strcmp(presence->service, service) != 0) {
@@ -272,12 +278,30 @@ static void refusals_report(struct presence *presence)
     }
 }
 
+/* An overloaded or refusing node can still withdraw a candidate. */
+static void contact_record(struct presence *presence)
+{
+    const struct instance *instance = &presence->heartbeat.instance;
+    const uint32_t status = instance->call.response.status;
+
+    if (status != 0 && status < HTTP_STATUS_INTERNAL_SERVER_ERROR) {
+        presence->cut_off_ms = 0;
+    } else if (presence->cut_off_ms == 0) {
+        presence->cut_off_ms = rk_boottime_ms();
+    }
+}
+
 static enum beat_result beat(struct presence *presence, uint64_t wait_ms)
 {
     struct heartbeat *heartbeat = &presence->heartbeat;
     const uint64_t sent_ms = rk_boottime_ms();
     const enum beat_result result = report_beat(presence, wait_ms);
 
+    contact_record(presence);
+    if (is_counted(result) && heartbeat->instance.failure == NULL &&
+        strcmp(presence->applied, presence->feed->offered.id) == 0) {
+        presence->reverted[0] = '\0';
+    }
     if (result != BEAT_FAILED) {
         setback_record(&presence->refused_beats, &heartbeat->instance, result == BEAT_REFUSED);
         refusals_report(presence);
@@ -306,6 +330,7 @@ static bool ttl_send(struct presence *presence)
         instance->sequence++;
     }
     const bool is_sent = ttl_update_send(heartbeat);
+    contact_record(presence);
     if (is_sent && instance->stored_sequence == instance->sequence) {
         presence->stale_until_ms = 0;
     }

@@ -26,7 +26,13 @@ struct presence {
     struct scraper *scraper; /* set and freed by the caller; NULL without --metrics */
     uint64_t incarnation;
     uint64_t restarts;
-    uint64_t beat_ms; /* of the last heartbeat that was counted */
+    uint64_t exits;                 /* those that the wrapper has not caused */
+    char exited[VERSION_ID_SIZE];   /* the version of the last one */
+    char started[VERSION_ID_SIZE];  /* the version of the running process at its start */
+    char reverted[VERSION_ID_SIZE]; /* the candidate that it has left for want of a leader */
+    uint64_t revert_after_ms;       /* from the last response; 0: never */
+    uint64_t cut_off_ms;            /* since when no leader has responded; 0 if one does */
+    uint64_t beat_ms;               /* of the last heartbeat that was counted */
     struct setback refused_beats;
     bool has_logged_refusal;
     struct setback failed_waits; /* a proxy may cut off every request that waits */
@@ -68,6 +74,9 @@ void presence_set_failing(struct presence *presence, const char *output);
 void presence_set_up(struct presence *presence, uint64_t up_ms);
 /* Keeps the instance from passing on the probe results of the previous process. */
 void presence_set_restarted(struct presence *presence);
+
+/* Counts an exit of the program with the applied version. */
+void presence_add_exit(struct presence *presence);
 
 void presence_set_service(struct presence *presence, const char *service);
 void presence_set_applied(struct presence *presence, const char *id);

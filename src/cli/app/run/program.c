@@ -89,6 +89,7 @@ static void start(struct wrapper *wrapper)
         presence_set_restarted(presence);
     }
     version_copy(&wrapper->launched, &wrapper->current);
+    memcpy(presence->started, wrapper->current.id, sizeof(presence->started));
     program->starts++;
     program->state = PROGRAM_RUNNING;
     program->started_ms = rk_boottime_ms();
@@ -127,7 +128,15 @@ void program_reap(struct wrapper *wrapper)
         program->state = PROGRAM_ENDED; /* the command line is wrong */
         return;
     }
+    presence_add_exit(&wrapper->presence);
     fallback_choose(wrapper, cause, is_early);
+}
+
+/* A reload shows only that a running process survives the version. */
+static bool must_prove_start(const struct wrapper *wrapper)
+{
+    return args_has(wrapper->args, ARGS_RESTART_CANARY) && wrapper->accepted.is_candidate &&
+           wrapper->feed.needs_start;
 }
 
 /* A program whose probes fail may hang, so it is restarted even with --signal. */
@@ -139,7 +148,8 @@ static uint64_t switch_begin(struct wrapper *wrapper)
     const char *reloading = has_command ? "reloading" : "signalling";
     const bool has_exited =
         wrapper->retry.has_exited && strcmp(wrapper->retry.id, wrapper->accepted.id) == 0;
-    const bool may_reload = (has_command || (signal != 0 && signal != SIGTERM)) && !has_exited;
+    const bool may_reload = (has_command || (signal != 0 && signal != SIGTERM)) && !has_exited &&
+                            !must_prove_start(wrapper);
 
     if (may_reload && rk_boottime_ms() < program->started_ms + STARTUP_MS) {
         return program->started_ms + STARTUP_MS;
@@ -179,7 +189,7 @@ static uint64_t stop_step(struct wrapper *wrapper)
         return 0;
     }
     if (program->state == PROGRAM_LEAVING) {
-        if (!wrapper->presence.is_withdrawn) {
+        if (!wrapper->presence.is_withdrawn && !outage_is_reverting(wrapper)) {
             return wrapper->presence.heartbeat.due_ms;
         }
         program->state = PROGRAM_DRAINING;

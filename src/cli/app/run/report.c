@@ -6,7 +6,7 @@
 #include "base/text/parse.h"
 #include "cli/service/registration.h"
 
-enum { RETRY_AFTER_MAX_S = 60 };
+enum { RETRY_AFTER_MAX_S = 60, PROCESS_HEADER_SIZE = 256 };
 
 /* Opens the request's object, and writes the fields that both requests have. The caller frees `body`. */
 static void body_begin(const struct presence *presence, struct rk_json *json, struct rk_buf *body)
@@ -68,6 +68,26 @@ static void beat_write(const struct presence *presence, struct rk_json *json)
     rk_json_object_end(json);
 }
 
+static void item_append(struct rk_buf *header, const char *name, const char *id)
+{
+    if (id[0] != '\0') {
+        rk_buf_printf(header, ", %s=%s", name, id);
+    }
+}
+
+/* These facts travel in a header, because a 0.4.0 node refuses unknown fields. The caller frees `header`. */
+static const char *process_header(const struct presence *presence, struct rk_buf *header)
+{
+    rk_buf_init(header, PROCESS_HEADER_SIZE);
+    rk_buf_append_text(header, "X-Raftkv-Process: exits=");
+    rk_buf_append_u64(header, presence->exits);
+    item_append(header, "exited", presence->exited);
+    item_append(header, "started", presence->started);
+    item_append(header, "reverted", presence->reverted);
+    rk_buf_append_byte(header, '\0');
+    return (const char *)header->data;
+}
+
 bool report_is_unsupported(const struct presence *presence)
 {
     const struct client_response *response = &presence->heartbeat.instance.call.response;
@@ -79,7 +99,7 @@ bool report_is_unsupported(const struct presence *presence)
 }
 
 /* The feed reads a new version itself, because it also needs the turn and the rules of the merge. */
-static enum beat_result beat_send(struct call *call, struct feed *feed)
+static enum beat_result beat_send(struct call *call, struct presence *presence)
 {
     char stable[VERSION_ID_SIZE];
 
@@ -88,7 +108,8 @@ static enum beat_result beat_send(struct call *call, struct feed *feed)
     }
     const json_t *response = call_json(call);
     reply_take_text(response, "Stable", stable, sizeof(stable));
-    feed_set_stable(feed, stable);
+    feed_set_stable(presence->feed, stable);
+    presence->revert_after_ms = reply_take_number(response, "RevertAfterMs");
     return response == NULL || json_object_get(response, "Version") != NULL ? BEAT_NEW_OFFER
                                                                             : BEAT_COUNTED;
 }
@@ -99,6 +120,7 @@ enum beat_result report_beat(struct presence *presence, uint64_t wait_ms)
     struct call *call =
         instance_call(instance, "PUT", "/v1/apps/heartbeat/", instance->args->words[2]);
     struct rk_json json;
+    struct rk_buf header;
     struct rk_buf body;
 
     url_query(&call->url, "wait=");
@@ -110,7 +132,10 @@ enum beat_result report_beat(struct presence *presence, uint64_t wait_ms)
     beat_write(presence, &json);
     rk_json_object_end(&json);
     call->request.body = rk_buf_bytes(&body);
-    const enum beat_result result = beat_send(call, presence->feed);
+    call->request.header = process_header(presence, &header);
+    const enum beat_result result = beat_send(call, presence);
+    call->request.header = NULL;
+    rk_buf_done(&header);
     rk_buf_done(&body);
     if (report_is_unsupported(presence)) {
         scraper_warn_unsupported(presence->scraper);

@@ -1,5 +1,6 @@
 #include "cli/app/run/version.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 const struct cache_kind version_cache_kind = {
@@ -37,6 +38,15 @@ bool version_has_settings_of(const struct version *version, const struct version
 {
     return json_equal(version->document, other->document) != 0 &&
            version->is_spring == other->is_spring;
+}
+
+bool version_is_newer(const struct version *version, const struct version *other)
+{
+    if (!version_exists(version) || !version_exists(other)) {
+        return version_exists(version);
+    }
+    return (other->cluster[0] == '\0' || strcmp(version->cluster, other->cluster) == 0) &&
+           strtoull(version->number, NULL, 10) > strtoull(other->number, NULL, 10);
 }
 
 void version_write(const struct version *version, struct rk_json *json)

@@ -35,6 +35,9 @@ void version_copy(struct version *to, const struct version *from);
 bool version_is(const struct version *version, const struct version *other);
 bool version_has_settings_of(const struct version *version, const struct version *other);
 
+/* Whether `version` exists, and `other` is missing or an earlier version in the same cluster. */
+bool version_is_newer(const struct version *version, const struct version *other);
+
 /* Writes the fields into an open JSON object. */
 void version_write(const struct version *version, struct rk_json *json);
 /* Fills an empty version from those fields. It stays empty if `data` is NULL or incomplete. */

@@ -88,7 +88,9 @@ struct wrapper {
     struct presence presence;
     struct health health;
     struct worker worker;
-    struct cache cache; /* path is NULL without --cache */
+    struct cache cache;      /* path is NULL without --cache */
+    bool has_exported_cache; /* it is never replaced, because it is usually mounted read-only */
+    uint64_t revert_ms;      /* earliest time of the next attempt to leave a candidate */
     struct offer offer;
     struct reload reload;
     struct retry retry;
@@ -142,6 +144,14 @@ void reload_begin(struct wrapper *wrapper);
 bool reload_step(struct wrapper *wrapper);
 /* Ends the command after an exit of the program, which then counts against the new version. */
 void reload_cancel(struct wrapper *wrapper);
+
+/* Offers the cache or the stable version of any member, whichever is newer, after feed_begin() was cut off. Returns false if
+ * there is neither. */
+bool outage_start(struct wrapper *wrapper);
+/* Offers the stable version to a canary that has been without a leader for too long. */
+uint64_t outage_step(struct wrapper *wrapper);
+/* Whether the program is returning to the stable version, and can tell nobody. */
+bool outage_is_reverting(const struct wrapper *wrapper);
 
 /* Chooses the version for the restart after an exit. */
 void fallback_choose(struct wrapper *wrapper, const char *cause, bool is_early);
