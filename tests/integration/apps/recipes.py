@@ -4,6 +4,7 @@ import contextlib
 import http.client
 import os
 import re
+import socket
 import subprocess
 import threading
 from collections.abc import Iterator
@@ -113,11 +114,15 @@ def test_nginx(shop: Shop) -> None:
         recipe.good_change("proxy/site.conf", "blue", "green")
         recipe.bad_change("proxy/site.conf", "return", "retrun")
     same({body for _, body in responses}, {"blue", "green"})
-    check("restarting" not in text("log"), "nginx was restarted")
+    same((text("log").count("restarting"), text("log").count("signalling")), (1, 2))
     with recipe.traffic("/") as responses:
         recipe.bad_change("proxy/site.conf", "retrun 200", "return 500")
     check(len({port for port, body in responses if body != "green"}) <= 1, responses)
     same(text("log").count("for version 4"), 1)
+    recipe.expect_everywhere("green")
+    with socket.create_server(("127.0.0.1", 0)) as other:  # nginx would refuse to reload this, and stay healthy
+        recipe.bad_change("proxy/site.conf", "location / { return 500",
+                          f"listen 127.0.0.1:{other.getsockname()[1]}; location / {{ return 200")
     recipe.expect_everywhere("green")
 
 

@@ -1,0 +1,152 @@
+"""The cases of programs_outlast_a_lost_quorum.sh. Usage: outages.py RAFTKVD [CASE...]"""
+import contextlib
+import json
+import os
+import uuid
+from collections.abc import Iterator
+from pathlib import Path
+
+from beating import Process
+from harness.cases import check, same
+from harness.cluster import Cluster, Node
+from harness.waiting import wait_for
+from running import PAUSED, QUICK, RELOAD, run_all
+from running_shop import RAFTKVD, Shop, cached, cli, expect, expect_events, expect_text, stop, text
+
+IMPATIENT = PAUSED | {"Bake": "1ms", "ReadyTimeout": "4s"}
+
+
+@contextlib.contextmanager
+def members(shop: Shop, count: int) -> Iterator[list[Node]]:
+    """Moves the app to a cluster, whose first member is shop.node."""
+    alone = shop.node
+    os.mkdir("cluster")
+    with Cluster(RAFTKVD, count, [], os.path.abspath("cluster")) as cluster:
+        shop.node = cluster.nodes[0]
+        os.environ["RAFTKV_ADDR"] = ",".join(node.client for node in cluster.nodes)
+        shop.put("a")
+        shop.define()
+        try:
+            yield cluster.nodes
+        finally:
+            for process in shop.processes:
+                stop(process)
+            shop.node = alone
+
+
+def await_no_leader(node: Node) -> None:
+    wait_for("the loss of the leader", lambda: node.request("GET", "/v1/status/leader").body.strip() == b'""')
+
+
+def expect_start(shop: Shop, name: str, message: str, *flags: str) -> None:
+    for file in "events", "log":
+        Path(file).write_text("")
+    wrapper = shop.run("--timeout=1s", "--ttl=1s", *flags)
+    expect_text("events", f"start {name}")
+    check(message in text("log"), message)
+    stop(wrapper)
+
+
+def test_program_starts_with_the_newest_of_the_members_and_the_cache(shop: Shop) -> None:
+    with members(shop, 4) as nodes:
+        cli("app", "export-cache", "shop/prod", "old")
+        shop.put("b")
+        newer = json.loads(cli("app", "export-cache", "shop/prod"))
+        newer["Version"] |= {"Number": "10", "ID": str(uuid.uuid4()), "Document": '{"v":"z"}'}
+        Path("new").write_text(json.dumps(newer))
+        shop.define(Policy=PAUSED)
+        shop.put("candidate")
+        for node in nodes[1:]:
+            node.kill()
+        await_no_leader(shop.node)
+        await_no_leader(nodes[1].start())  # it cannot apply its log, so it lacks the app
+        everybody = "--addr=" + ",".join(node.client for node in nodes[::-1])
+        heard = f"version 2 from http://{shop.node.client}, which last heard from a leader"
+        expect_start(shop, "b", heard, everybody)
+        expect_start(shop, "b", heard, everybody, "--cache=old")
+        expect_start(shop, "z", "using the settings that were cached in new", everybody, "--cache=new")
+
+
+def test_exported_cache_works_from_a_secret_volume(shop: Shop) -> None:
+    shop.define(Policy=PAUSED)
+    shop.put("candidate")
+    exported = json.loads(cli("app", "export-cache", "shop/prod"))
+    exported["Version"]["SavedAt"] -= 3 * 3600
+    os.makedirs("secret/..data")
+    Path("secret/..data/cache").write_text(json.dumps(exported))
+    os.chmod("secret/..data/cache", 0o444)
+    os.symlink("..data/cache", "secret/cache")
+    cli("app", "export-cache", "mail", status=1, says="does not exist")
+    cli("app", "export-cache", "shop/prod", "secret", status=1, says="cannot write the cache")
+    shop.node.kill()
+    shop.run("--cache=secret/cache", "--drain=1ms", *QUICK)
+    expect_text("log", "cached in secret/cache 3h00m ago")
+    expect_events("start a")
+    shop.start_node()
+    expect(shop.rollout, "paused")
+    cli("app", "promote", "shop/prod", "--all")
+    shop.put("a")
+    expect(shop.state, "passing 3")
+    expect_events("start a, stop, start candidate, stop, start a")
+    check("cannot write" not in text("log"), "the wrapper tried to replace the file")
+
+
+def canary_loses_its_leader(shop: Shop, switch: str, *flags: str) -> None:
+    shop.define(Policy=IMPATIENT)
+    shop.serve("--ttl=6s", "--drain=1ms", "--cache=cache", *QUICK, *flags)
+    expect(cached, "a")
+    shop.put("b")
+    expect(shop.rollout, "paused")
+    shop.node.kill()
+    expect_events(f"start a, {switch} b, {switch} a")
+    expect_text("log", "returning from the candidate to version 1")
+    shop.start_node()
+    expect_events(f"start a, {switch} b, {switch} a, {switch} b")
+    expect(lambda: shop.instance()["Progress"], "ready")
+    same((shop.rollout(), shop.status()["Rollout"]["Failures"]), ("paused", 0))
+    Path("crash-b").write_text("1")
+    expect(shop.rollout, "failed")
+
+
+def test_canary_restarts_with_the_stable_version_and_resumes(shop: Shop) -> None:
+    canary_loses_its_leader(shop, "stop, start")
+
+
+def test_canary_reloads_the_stable_version_and_resumes(shop: Shop) -> None:
+    canary_loses_its_leader(shop, "reload", *RELOAD)
+
+
+def test_canaries_revert_and_return_one_at_a_time(shop: Shop) -> None:
+    def progress() -> list[str]:
+        return sorted(it["Progress"] for it in shop.status()["Instances"])
+
+    def ready_count() -> int:
+        for it in fleet:
+            if version := it.beat().get("Version"):
+                it.apply(version["ID"])
+        return progress().count("ready")
+
+    def limits() -> list[int]:
+        return sorted(it.beat().get("RevertAfterMs", 0) for it in fleet)
+    shop.define(Policy={"Steps": ["2", "pause", "100%", "pause"], "Bake": "1ms", "ReadyTimeout": "100s"})
+    fleet = [Process(shop, name).start() for name in "xyz"]
+    shop.put("b")
+    expect(ready_count, 2)
+    expect(shop.rollout, "paused")
+    same(limits(), [0, 100_000, 200_000])
+    for it in fleet:
+        if (candidate := it.state["Applied"]) != it.started:
+            it.state |= {"Applied": it.started, "Received": it.started}
+            it.beat(f"reverted={candidate}")
+    same(progress(), ["", "", "switching"])
+    expect(ready_count, 2)
+    same(shop.status()["Rollout"]["Failures"], 0)
+    cli("app", "promote", "shop/prod")
+    expect(ready_count, 3)
+    same(limits(), [0, 0, 0])
+    fleet[0].beat(Applied=fleet[0].started)  # without the header, this is a crash
+    expect(shop.rollout, "failed")
+
+
+if __name__ == "__main__":
+    run_all(globals())
