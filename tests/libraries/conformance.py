@@ -288,6 +288,8 @@ def test_duplicate_id_belongs_to_the_newer_process(world: World) -> None:
     for it in newer:
         it.directory = Path(f"{it.name}-newer")
         it.directory.mkdir()
+        it.environment = dict(it.environment)
+        it.use_relay()  # with the same RAFTKV_ADDR, two Python processes would form one instance
     serve(newer, NO_HEARTBEAT_S)
     for it in older:
         it.expect_log("another")
@@ -430,7 +432,7 @@ def test_library_sends_cumulative_counts(world: World) -> None:
         for it in subjects:
             check("Traffic" not in it.relay.seen()[0].body, f"{it.name} invented counts")
             it.expect(lambda: it.relay.seen()[-1].body["Traffic"],
-                      {"Requests": 2 * n, "Errors": n, "Seconds": 0.75 * n})
+                      {"Requests": 2 * n, "Errors": n, "Seconds": 0.75 * n, "Declined": 0, "Active": 0})
     change(subjects, "b", "a b", "passing 2")
 
 

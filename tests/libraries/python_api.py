@@ -1,5 +1,5 @@
 """Properties of the Python library that only its own process can observe."""
-import asyncio
+import contextlib
 import functools
 import math
 import operator
@@ -9,6 +9,7 @@ import sys
 import threading
 import unittest
 from typing import Any
+from unittest import mock
 
 from harness.cases import same
 from harness.processes import free_port
@@ -30,7 +31,7 @@ def test_bad_options_name_their_cause(world: World) -> None:
     cases: dict[str, dict[str, Any]] = {
         "name of an app": {"app": "shop?x"}, "404": {"app": "cart"}, "port": {"port": "80"},
         "ttl": {"ttl": math.nan}, "tags": {"tags": "blue"}, "health": {"health": "fine"},
-        "coroutine": {"apply": asyncio.sleep}, "400": {"checks": [{"Interval": "soon"}]},
+        "400": {"checks": [{"Interval": "soon"}]},
         "rejected the settings: KeyError": {"apply": operator.itemgetter("missing")},
         "RAFTKV_ADDR": cluster(addr="127.0.0.1:x"), "RAFTKV_CA": cluster(ca="missing"),
         "needs its certificate": cluster(key="key"), "RAFTKV_TOKEN:": cluster(token="a\nb"),
@@ -49,6 +50,7 @@ def test_library_leaves_the_process_alone(world: World) -> None:
     shop, before = Program(world, "shop"), handlers()
     shop.put("a", hosts=[{"password": "hunter2"}])
     with raftkv.start("shop", cluster=raftkv.Cluster(addr=world.address), health="warning",
+                      handle_sigterm=False,
                       apply=lambda settings: settings["v"] == "b" and sys.exit(1)) as instance:
         same(handlers(), before)
         first = instance.snapshot
@@ -66,6 +68,21 @@ def test_library_leaves_the_process_alone(world: World) -> None:
         shop.expect(shop.state, "warning 4")
     same((first.settings["v"], instance.settings["v"], "hunter2" in repr(first)), ("a", "c", False))
     shop.expect(lambda: [it for it in threading.enumerate() if it.name.startswith("raftkv")], [])
+
+
+def test_without_a_reporter_a_child_says_that_it_cannot_follow(world: World) -> None:
+    world.start()
+    shop = Program(world, "shop")
+    with mock.patch("sys.frozen", True, create=True), \
+            raftkv.start("shop", cluster=raftkv.Cluster(addr=world.address)) as instance:
+        shop.put("b")
+        shop.expect(shop.state, "passing 2")
+        if not (child := os.fork()):
+            with contextlib.suppress(raftkv.Error):
+                os._exit(len(instance.settings))
+            os._exit(0)
+        same(os.waitpid(child, 0)[1], 0)
+    same(shop.state(), "")
 
 
 def test_exception_is_not_an_orderly_stop(world: World) -> None:

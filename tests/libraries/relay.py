@@ -15,6 +15,7 @@ class Request(NamedTuple):
     path: str
     body: Any
     port: int  # identifies the connection
+    process: str  # the header X-Raftkv-Process
 
 
 class Relay(ThreadingHTTPServer):
@@ -44,8 +45,8 @@ class Handler(BaseHTTPRequestHandler):
         if len(body) < size:  # the subject exited between the header and the body
             return
         response = self.server.refusal if "/apps/heartbeat/" in self.path else None
-        self.server.requests.append(
-            Request(time.monotonic(), self.path, json.loads(body or "null"), self.client_address[1]))
+        self.server.requests.append(Request(time.monotonic(), self.path, json.loads(body or "null"),
+                                            self.client_address[1], self.headers.get("X-Raftkv-Process", "")))
         response = response or try_request(self.server.target, self.command, self.path, body,
                                            dict(self.headers))
         body = self.server.rewrite(response.body)

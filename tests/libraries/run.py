@@ -8,20 +8,27 @@ import sys
 import tempfile
 
 import conformance
+import conformance_calls
+import frameworks
 import installing
 import python_api
+import python_local
+import python_processes
 import under_gunicorn
 from harness.cases import cases_in, run_cases
 from world import HERE, run, run_alone
 
+MODULES = (installing, conformance, conformance_calls, under_gunicorn, python_processes, python_api,
+           python_local, frameworks)
 JOBS = 6  # the cases mostly wait
 
 
 def main() -> None:
     build, *words = sys.argv[1:]
-    cases = [case for module in (installing, conformance, under_gunicorn, python_api)
-             for case in cases_in(vars(module))
+    cases = [case for module in MODULES for case in cases_in(vars(module))
              if any(word in f"{module.__name__}.{case.__name__}" for word in words or [""])]
+    if not words:  # the other recipes need the packages that `make check-frameworks` installs
+        cases = [case for case in cases if case.__module__ != "frameworks" or "uwsgi" in case.__name__]
     for name in [name for name in os.environ if name.startswith("RAFTKV_")]:
         del os.environ[name]  # they would direct the tests to the user's cluster
     with tempfile.TemporaryDirectory() as programs, concurrent.futures.ProcessPoolExecutor(JOBS) as pool:

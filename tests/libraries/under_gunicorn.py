@@ -1,12 +1,14 @@
 """The workers of a real gunicorn form one instance."""
 import os
+import shutil
 import signal
+import unittest
 from pathlib import Path
 
 from harness.cases import check, same
 from harness.client import request
 from harness.waiting import wait_for
-from world import Program, World, need
+from world import CLIENTS, HERE, Program, World, need, reporter_of
 
 
 class Server(Program):
@@ -87,7 +89,7 @@ def test_recycled_workers_keep_their_counts_and_blame_nothing(world: World) -> N
     responses = [server.get("/" if n % 4 else "/fail") for n in range(20)]
     same({value for _, value in responses}, {"b"})
     server.expect(lambda: server.relay.seen()[-1].body["Traffic"],
-                  {"Requests": 20, "Errors": 5, "Seconds": 10})
+                  {"Requests": 20, "Errors": 5, "Seconds": 10, "Declined": 0, "Active": 0})
     server.settle("b", "passing 2")
 
 
@@ -120,13 +122,14 @@ def test_hanging_workers_hold_nobody_up(world: World) -> None:
     server.tell_one("hang-b")
     server.put("b", padding="x" * 450000)  # more than a socket's buffer
     server.expect(lambda: sorted(server.histories().values()), ["a", "a", "aba"])
-    server.expect(server.state, "passing 1, error 2")
+    server.expect(server.state, "critical 1, error 2")
     server.relay.requests.clear()
     server.expect(lambda: len(server.relay.seen()) >= 3)
-    same(server.state(), "passing 1, error 2", "the state after the return")
+    same(server.state(), "critical 1, error 2", "the state after the return")
     os.kill(stopped, signal.SIGCONT)
     (server.directory / "hang-b").write_text("")
     server.expect(lambda: list(server.histories().values()), ["aba"] * 3)
+    server.expect(server.state, "passing 1, error 2")
 
 
 def test_worst_worker_decides_the_health(world: World) -> None:
@@ -141,24 +144,72 @@ def test_worst_worker_decides_the_health(world: World) -> None:
     server.expect(server.state, "critical 1, invalid 2")
 
 
-def test_killed_reporter_is_replaced_and_ends_with_a_killed_master(world: World) -> None:
+def test_killed_reporter_is_replaced(world: World) -> None:
     server = Server(world).serve()
-    reporter, = server.children() - set(server.histories())
-    os.kill(reporter, signal.SIGKILL)
+    os.kill(reporter_of(recycled := min(server.histories())), signal.SIGKILL)
     server.expect_log("the reporting process has ended")
-    same(server.get()[1], "a")
+    os.kill(recycled, signal.SIGTERM)
     server.put("b")
-    server.replace_workers()
-    server.expect(lambda: list(server.histories().values()), ["b"] * 3)
+    server.settle("b", "passing 2", without=recycled)
+    server.process.terminate()
+    server.expect_exit(0)
+    server.expect(server.state, "")
+
+
+def test_killed_master_is_a_failure(world: World) -> None:
+    server = Server(world).serve()
     os.killpg(server.process.pid, signal.SIGKILL)
     wait_for("the last report", lambda: any("master died" in it.body["Output"] for it in server.relay.seen()))
 
 
+def test_stop_is_reported_before_the_graceful_timeout(world: World) -> None:
+    server = Server(world).serve("--graceful-timeout=600")
+    server.try_candidate()
+    os.kill(stuck := min(server.histories()), signal.SIGSTOP)
+    server.process.terminate()
+    server.expect(server.state, "")
+    os.kill(stuck, signal.SIGKILL)
+    server.expect_exit(0)
+    server.launch("--config=python:raftkv.gunicorn")
+    server.settle("b", "passing 2")
+    same(server.rollout(), "running")
+
+
+def test_workers_of_another_user_need_no_access_to_the_token(world: World) -> None:
+    if os.geteuid() != 0:
+        raise unittest.SkipTest("needs root")
+    server = Server(world)
+    for directory, mode in (Path(), 0o755), (server.directory, 0o777):
+        directory.chmod(mode)
+    shutil.copytree(CLIENTS / "python/raftkv", server.directory / "raftkv")
+    shutil.copy(HERE / "wsgi_service.py", server.directory)
+    (server.directory / "token").write_text("secret")
+    (server.directory / "token").chmod(0o600)
+    server.environment.update(RAFTKV_TOKEN_FILE="token", PYTHONPATH=".")
+    for number, flags in enumerate([["--threads=1"], ["--preload"]], 1):
+        server.launch("--config=python:raftkv.gunicorn", "--user=nobody", *flags)
+        server.expect(server.state, f"passing {number}")
+        server.put(value := "bc"[number - 1])
+        server.settle(value, f"passing {number + 1}")
+        server.process.terminate()
+        server.expect_exit(0)
+
+
+def test_workers_need_no_hooks(world: World) -> None:
+    server = Server(world)
+    for number, flag in enumerate(["--max-requests=1", "--preload"], 1):
+        server.launch(flag)
+        server.expect(server.state, f"passing {number}")
+        server.put(value := f"v{number}")
+        server.expect(server.state, f"passing {number + 1}")
+        same({server.get()[1] for _ in range(4)}, {value})
+        server.process.terminate()
+        server.expect_exit(0)
+        server.expect(server.state, "")
+
+
 def test_failed_start_names_its_cause(world: World) -> None:
     server = Server(world)
-    server.launch("--workers=1")
-    server.expect_log("gunicorn needs `-c python:raftkv.gunicorn`")
-    server.expect_exit(3)
     (server.directory / "gunicorn.conf.py").write_text("from raftkv.gunicorn import *\n")
     (server.directory / "refuse-a").write_text("all")
     server.launch("--workers=1")

@@ -121,6 +121,22 @@ def kill_group(process: subprocess.Popen[bytes]) -> None:
         process.wait()
 
 
+def is_alive(pid: int) -> bool:
+    try:
+        return Path(f"/proc/{pid}/stat").read_text().rpartition(") ")[2][0] != "Z"
+    except OSError:
+        return False
+
+
+def reporter_of(pid: int) -> int:
+    """Finds the Python library's reporting process at the other end of a worker's socket."""
+    sockets = {it.readlink().name[8:-1] for it in Path(f"/proc/{pid}/fd").iterdir() if it.is_socket()}
+    for line in run("ss", "-xpH").splitlines():
+        if (match := re.search(r"@raftkv-\w+ +\d+ +\* +(\d+) .*pid=(\d+)", line)) and match[1] in sockets:
+            return int(match[2])
+    raise AssertionError(f"process {pid} has no reporting process")
+
+
 def run_alone(case: Callable[[World], None]) -> None:
     world = World()
     with tempfile.TemporaryDirectory() as directory, world.cleanup:

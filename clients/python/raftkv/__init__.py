@@ -1,10 +1,16 @@
-"""Follows the settings of a RaftKV app, and takes part in its rollouts.
+"""Reads the settings of a RaftKV app, follows them, or takes part in the app's rollouts.
+
+    print(raftkv.read("shop/prod")["db"]["host"])
 
     with raftkv.start("shop/prod", port=8080, apply=reconfigure) as instance:
-        print(instance.settings["db"]["host"])
+        serve(instance)
 """
+from ._calls import follow, follow_async, read, start, start_async
 from ._cluster import Cluster
-from ._instance import Instance, start
-from ._types import Error, Health, Settings, Snapshot
+from ._instance import Instance
+from ._middleware import ASGIMiddleware, WSGIMiddleware
+from ._settings import thaw
+from ._types import Error, Health, RestartRequired, Settings, Snapshot
 
-__all__ = ["Cluster", "Error", "Health", "Instance", "Settings", "Snapshot", "start"]
+__all__ = ["ASGIMiddleware", "Cluster", "Error", "Health", "Instance", "RestartRequired", "Settings",
+           "Snapshot", "WSGIMiddleware", "follow", "follow_async", "read", "start", "start_async", "thaw"]

@@ -3,13 +3,32 @@ import json
 import os
 import tempfile
 from pathlib import Path
+from typing import Any, NamedTuple
 
 from ._types import Error, Version, log, parse_version
 
 SIZE_MAX = 4 << 20
 
 
-def load(path: Path, app: str) -> Version | None:
+class Cached(NamedTuple):
+    version: Version
+    saved_at: float
+    is_exported: bool = False  # `raftkv app run` could not read it after save()
+
+
+def parse_exported(content: dict[str, Any], modified_at: float) -> Cached:
+    """Reads the output of `raftkv app export-cache`."""
+    match content:
+        case {"RaftKVAppCache": 1, "Version": {"Number": str(number), "Document": str(document)} as fields}:
+            message = {"Version": {**fields, "Number": int(number)}, "Document": json.loads(document)}
+            saved_at = fields.get("SavedAt")
+            if not (isinstance(saved_at, int) and 0 < saved_at < 1 << 40):
+                saved_at = modified_at
+            return Cached(parse_version(message, content.get("Cluster", "")), saved_at, is_exported=True)
+    raise ValueError("expected a version and its document")
+
+
+def load(path: Path, app: str) -> Cached | None:
     """Raises Error for any other file than the app's cache, so that a wrong path destroys nothing."""
     try:
         if not path.exists():
@@ -21,7 +40,9 @@ def load(path: Path, app: str) -> Version | None:
         content = json.loads(text)
         if not isinstance(content, dict) or content.get("App") != app:
             raise ValueError("it was not written for this app")
-        return parse_version(content, content.get("Cluster"))
+        if "RaftKVAppCache" in content:
+            return parse_exported(content, path.stat().st_mtime)
+        return Cached(parse_version(content, content.get("Cluster")), path.stat().st_mtime)
     except (OSError, ValueError, RecursionError) as error:
         raise Error(f"running without a cache, because {path} is not one: {error}") from None
 

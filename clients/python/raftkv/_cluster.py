@@ -10,6 +10,7 @@ import socket
 import ssl
 import threading
 import time
+from collections.abc import Iterator
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any, NamedTuple
@@ -19,6 +20,7 @@ from ._types import Error, log
 
 BODY_SIZE_MAX = 4 << 20
 SECRET_SIZE_MAX = 32 << 10
+STALE_READ_S = 2
 LOGIN_S = 10  # a node may need 5 s to fetch the issuer's keys
 FAILURES = (Error, OSError, ValueError, http.client.HTTPException)
 
@@ -49,6 +51,14 @@ def resolve(given: Cluster) -> Cluster:
 
 class Interrupted(Exception):
     """Another thread abandoned the request."""
+
+
+class Request(NamedTuple):
+    method: str
+    path: str
+    body: object
+    headers: dict[str, str]
+    may_interrupt: bool = False  # an abandoned login would leave a token behind
 
 
 class Response(NamedTuple):
@@ -83,14 +93,22 @@ def read_secret(path: str, source: str) -> str:
         raise Error(f"{source}: {error.strerror}") from None
 
 
-def parse_address(address: str, scheme: str) -> tuple[str, str, int]:
+class Node(NamedTuple):
+    """An entry of RAFTKV_ADDR. Its host may have several addresses."""
+    scheme: str
+    host: str
+    port: int
+    prefix: str
+
+
+def parse_address(address: str, scheme: str) -> Node:
     with contextlib.suppress(ValueError):
         url = urlsplit(address if "://" in address else f"{scheme}://{address}")
-        is_bare = not url.path.strip("/") and not re.search(r"[\s@?#]", address)
-        if url.scheme in ("http", "https") and url.hostname and is_bare:
+        is_plain = url.path.isascii() and not re.search(r"[\0- @?#]", address)
+        if url.scheme in ("http", "https") and url.hostname and is_plain:
             default = {"http": 80, "https": 443}[url.scheme] if "://" in address else 8500
-            return url.scheme, url.hostname, url.port or default
-    raise Error(f"RAFTKV_ADDR: expected HOST, HOST:PORT or http[s]://HOST:PORT, not {address!r}")
+            return Node(url.scheme, url.hostname, url.port or default, url.path.rstrip("/"))
+    raise Error(f"RAFTKV_ADDR: expected HOST, HOST:PORT or http[s]://HOST:PORT[/PREFIX], not {address!r}")
 
 
 def tls_context(cluster: Cluster) -> ssl.SSLContext:
@@ -114,13 +132,16 @@ def lifetime_s(token: dict[str, Any]) -> float:
 
 
 class Connection:
-    """A persistent connection to one node at a time. Other threads may call only interrupt()."""
+    """A persistent connection to one address at a time. Other threads may call only interrupt()."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         scheme = "https" if cluster.ca or cluster.cert else "http"
         self.nodes = [parse_address(it.strip(), scheme) for it in (cluster.addr or "127.0.0.1").split(",")]
         random.SystemRandom().shuffle(self.nodes)  # spreads a fleet over the nodes
+        self.nodes_tried = 0  # counts a node after its last address
+        self._addresses: list[tuple[int, Any]] = []  # those of nodes[0] that have not failed
+        self._failed_address: tuple[int, Any] | None = None
         self._http: http.client.HTTPConnection | None = None
         self._lock = threading.Lock()
         self._waiting: socket.socket | None = None
@@ -143,16 +164,18 @@ class Connection:
             self._logs_in = True
 
     def __str__(self) -> str:
-        return "{}://{}:{}".format(*self.nodes[0])
+        return "{}://{}:{}{}".format(*self.nodes[0])
 
-    def put(self, path: str, body: object, timeout_s: float) -> Response:
+    def request(self, method: str, path: str, body: object, timeout_s: float,
+                headers: dict[str, str]) -> Response:
         """Raises Interrupted or one of FAILURES. A refused login is returned as the response."""
         if self._logs_in and not self._token:
             if refusal := self._log_in(LOGIN_S):
                 return refusal
         elif self._logs_in and time.monotonic() >= self._login_at:
             self._renew(min(2, timeout_s / 2))
-        response = self._send("PUT", path, body, self._token, timeout_s)
+        request = Request(method, path, body, headers, may_interrupt=True)
+        response = self._send(request, self._token, timeout_s)
         if response.status != 403:
             return response
         denied = self._token
@@ -160,7 +183,16 @@ class Connection:
             response = self._log_in(LOGIN_S) or response
         elif self._cluster.token_file and not self._cluster.token:
             self._token = read_secret(self._cluster.token_file, "RAFTKV_TOKEN_FILE")
-        return response if self._token == denied else self._send("PUT", path, body, self._token, timeout_s)
+        return response if self._token == denied else self._send(request, self._token, timeout_s)
+
+    def read_everywhere(self, path: str) -> Iterator[tuple[str, Response]]:
+        """Yields each address that responds. It does not log in, because that needs a quorum."""
+        end = self.nodes_tried + len(self.nodes) + bool(self._addresses)
+        while self.nodes_tried < end:
+            with contextlib.suppress(*FAILURES):
+                response = self._send(Request("GET", path, None, {}), self._token, STALE_READ_S)
+                yield "{}:{}".format(*self._addresses[0][1]), response
+            self.next_address()
 
     def explain(self, response: Response) -> str:
         """Describes a refusal, with the variable that is missing."""
@@ -171,27 +203,32 @@ class Connection:
         return str(response)
 
     def interrupt(self) -> None:
-        """Makes put() raise Interrupted, until its caller clears `is_interrupted`."""
+        """Makes request() raise Interrupted, until its caller clears `is_interrupted`."""
         with self._lock, contextlib.suppress(OSError):
             self.is_interrupted = True
             if self._waiting:
                 # SSLSocket.shutdown() would also discard the TLS state, which the other thread is using.
                 socket.socket.shutdown(self._waiting, socket.SHUT_RDWR)
 
-    def next_node(self) -> None:
+    def next_address(self) -> None:
+        """Also opens a new connection to a single address, which may be that of a load balancer."""
         self._disconnect()
-        self.nodes.append(self.nodes.pop(0))
+        if self._addresses:
+            self._failed_address = self._addresses.pop(0)
+        if not self._addresses:
+            self.nodes.append(self.nodes.pop(0))
+            self.nodes_tried += 1
 
     def close(self) -> None:
         if self._logs_in and self._token:
             with contextlib.suppress(*FAILURES):
-                self._send("POST", "/v1/acl/logout", {}, self._token, 1)
+                self._send(Request("POST", "/v1/acl/logout", {}, {}), self._token, 1)
         self._disconnect()
 
     def _log_in(self, timeout_s: float) -> Response | None:
         jwt = read_secret(self._cluster.login_file, "RAFTKV_LOGIN_FILE")
         body = {"AuthMethod": self._cluster.login_method, "BearerToken": jwt}
-        response = self._send("POST", "/v1/acl/login", body, "", timeout_s)
+        response = self._send(Request("POST", "/v1/acl/login", body, {}), "", timeout_s)
         if response.status != 200:  # the error page of a proxy may quote the request
             return response._replace(body=b"cannot log in: " + response.body.replace(jwt.encode(), b"..."))
         token = response.json()
@@ -213,24 +250,44 @@ class Connection:
             self._http.close()
         self._http = None
 
+    def _open_socket(self, timeout_s: float) -> socket.socket:
+        if not self._addresses:
+            found = socket.getaddrinfo(self.nodes[0].host, self.nodes[0].port, type=socket.SOCK_STREAM)
+            self._addresses = list({(it[0], it[4]) for it in found})
+            random.SystemRandom().shuffle(self._addresses)
+            self._addresses.sort(key=lambda it: it == self._failed_address)
+        while True:
+            family, address = self._addresses[0]
+            try:
+                with socket.socket(family) as attempt:
+                    attempt.settimeout(timeout_s)
+                    attempt.connect(address)
+                    attempt.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                    return attempt.dup()
+            except OSError as error:  # a name often has an IPv6 address that the node does not listen on
+                if len(self._addresses) == 1 or isinstance(error, TimeoutError):
+                    raise
+                del self._addresses[0]
+
     def _connect(self, timeout_s: float) -> http.client.HTTPConnection:
         if not self._http or not self._http.sock:
-            scheme, host, port = self.nodes[0]
+            scheme, host, port, _ = self.nodes[0]
+            self._http = http.client.HTTPConnection(host, port)
+            self._http.sock = self._open_socket(timeout_s)
             if scheme == "https":  # a new context picks up renewed certificates
-                self._http = http.client.HTTPSConnection(host, port, context=tls_context(self._cluster))
-            else:
-                self._http = http.client.HTTPConnection(host, port)
-            self._http.timeout = timeout_s
-            try:
-                self._http.connect()
-            except ssl.SSLCertVerificationError as error:
-                raise Error(f"{error}; check RAFTKV_CA and RAFTKV_ADDR") from None
+                self._http.default_port = http.client.HTTPS_PORT
+                try:
+                    self._http.sock = tls_context(self._cluster).wrap_socket(self._http.sock,
+                                                                             server_hostname=host)
+                except ssl.SSLCertVerificationError as error:
+                    raise Error(f"{error}; check RAFTKV_CA and RAFTKV_ADDR") from None
         self._http.sock.settimeout(timeout_s)
         return self._http
 
-    def _send(self, method: str, path: str, body: object, token: str, timeout_s: float) -> Response:
-        headers = {"Content-Type": "application/json"} | ({"X-Consul-Token": token} if token else {})
-        may_interrupt = method == "PUT"  # an abandoned login would leave a token behind
+    def _send(self, request: Request, token: str, timeout_s: float) -> Response:
+        method, path, body, headers, may_interrupt = request
+        headers = headers | {"Content-Type": "application/json"}
+        headers |= {"X-Consul-Token": token} if token else {}
         is_reusable = False
         try:
             connection = self._connect(timeout_s)
@@ -239,7 +296,8 @@ class Connection:
                     is_reusable = True
                     raise Interrupted
                 self._waiting = connection.sock if may_interrupt else None
-            connection.request(method, path, json.dumps(body).encode(), headers)
+            connection.request(method, self.nodes[0].prefix + path,
+                               None if body is None else json.dumps(body).encode(), headers)
             with connection.getresponse() as response:
                 content = response.read(BODY_SIZE_MAX)
                 if len(content) == BODY_SIZE_MAX or response.length:

@@ -1,178 +1,278 @@
-"""The process that reports for all of gunicorn's workers, and a worker's link to it.
+"""The process that sends the heartbeats for all workers of an instance.
 
-A thread in the master would not do, because a worker could be forked while that thread holds a lock of the
-resolver or of OpenSSL. Workers inherit a datagram socket, through which each passes one end of a new socket
-pair. No other process can connect. Messages are JSON arrays, one on each line.
+A thread in one of the workers would not do. It would end whenever that worker is recycled, and the worker
+could fork while the thread holds a lock of the resolver or of OpenSSL.
+
+The first worker binds the instance's local socket, and passes it to this process through the datagram socket
+on its standard input. If this process dies, the workers do that again, and tell the new one what they run.
 """
 import contextlib
-import json
 import logging
 import os
 import queue
+import secrets
+import select
 import signal
 import socket
 import threading
-from collections.abc import Iterator
+import time
+from dataclasses import dataclass, field
 from typing import Any
 
 from ._cluster import Cluster
-from ._follower import Follower, Options
-from ._types import Error, Health, Traffic, Version, log
+from ._heartbeats import Heartbeats
+from ._session import Options
+from ._types import Error, Notice, Offer, Traffic, Version, log
+from ._wire import POLL_S, UNANNOUNCED, Manner, credentials, hang_up, is_gone, receive, send
 from ._workers import Worker
 
-LINE_SIZE_MAX = 16 << 20
-POLL_S = 0.25
+STOP = b"stop"  # from a supervisor; a datagram with a socket has the ID of the sender's user instead
+GREETING_S = 10
 
 
-def send(peer: socket.socket, *message: object) -> None:
-    with contextlib.suppress(OSError):  # the receiving thread notices a closed socket
-        peer.sendall(json.dumps(message, default=vars).encode() + b"\n")
+@dataclass(eq=False)
+class Member:
+    """The connection of a worker."""
+    peer: socket.socket
+    options: Options
+    pid: int
+    family: list[int]  # its parent and its process group, which the workers of one server share
+    outbox: queue.SimpleQueue[tuple[object, ...]] = field(default_factory=queue.SimpleQueue)
+
+    def __post_init__(self) -> None:
+        self.worker = Worker(self.offer)
+
+    def offer(self, offer: Offer) -> None:
+        if isinstance(offer, Notice):
+            self.outbox.put(("notice", offer.name))
+        else:
+            self.outbox.put(("problem" if isinstance(offer, str) else "version", offer))
+
+    def send_all(self) -> None:
+        """Has a thread of its own, because a stopped worker does not read."""
+        pid = credentials(self.peer)[0]
+        while True:
+            try:
+                if not (message := self.outbox.get(timeout=1)):
+                    return hang_up(self.peer)
+                send(self.peer, *message)
+            except queue.Empty:
+                if is_gone(pid):  # a child of the dead worker keeps the socket open
+                    return hang_up(self.peer)
 
 
-def receive(peer: socket.socket) -> Iterator[list[Any]]:
-    with contextlib.suppress(OSError), peer.makefile("rb") as lines:
-        while (line := lines.readline(LINE_SIZE_MAX)).endswith(b"\n"):
-            yield json.loads(line)
+class Group:
+    """The workers of one instance."""
 
-
-def hang_up(peer: socket.socket) -> None:
-    with contextlib.suppress(OSError):
-        peer.shutdown(socket.SHUT_RDWR)
-
-
-class Link:
-    """Stands in for the Follower in a worker."""
-
-    def __init__(self, entrance: socket.socket, options: Options) -> None:
-        self._entrance, self._options = entrance, options
-        self._sending = threading.RLock()
-        self._closed = threading.Event()
-        self._threads = [threading.Thread(target=target, name="raftkv-link", daemon=True)
-                         for target in (self._receive_offers, self._send_counts)]
-
-    def join(self, worker: Worker) -> None:
-        self._worker = worker
-        self._peer, other = socket.socketpair()
-        self._peer.settimeout(None)  # the program may have set a default
-        with other:
-            socket.send_fds(self._entrance, [b"."], [other.fileno()])
-        self._send(os.getpid(), self._options, worker.health, worker.output)
-        for thread in self._threads:
-            thread.start()
-
-    def answer(self, worker: Worker, error: str) -> None:
-        self._send("traffic", *worker.traffic)  # these requests belong to the previous version
-        self._send("answer", error)
-
-    def set_health(self, worker: Worker, health: Health, output: str) -> None:
-        self._send("health", health, output)
-
-    def close(self, failure: str = "") -> None:
-        self._closed.set()
-        self._send("traffic", *self._worker.traffic)
-        if not failure:
-            self._send("leave")
-        hang_up(self._peer)
-        for thread in self._threads:
-            thread.join()
-        self._peer.close()
-
-    def _send(self, *message: object) -> None:
-        with self._sending:
-            send(self._peer, *message)
-
-    def _receive_offers(self) -> None:
-        for offer, in receive(self._peer):
-            self._worker.offer(offer if isinstance(offer, str) else Version(*offer))
-        if not self._closed.is_set():
-            problem = "the reporting process has ended; SIGHUP makes gunicorn start another"
-            log.warning("%s: %s", self._options.app, problem)
-            self._worker.offer(problem)
-
-    def _send_counts(self) -> None:
-        sent = Traffic()
-        while not self._closed.wait(POLL_S):
-            if sent != self._worker.traffic:
-                sent = self._worker.traffic
-                self._send("traffic", *sent)
-
-
-class Server:
-    def __init__(self) -> None:
-        self._followers: dict[tuple[str, str, object], Follower] = {}
-        self._lock = threading.Lock()
+    def __init__(self, listener: socket.socket, uid: int, supervisor: int) -> None:
+        self.listener, self._users = listener, {0, os.geteuid(), uid}
+        self._supervisor = supervisor  # replaces workers, so the instance outlives them
+        self._key = secrets.token_hex()  # admits a worker or its child after a change of user
+        self._lock = threading.RLock()
+        self._members: list[Member] = []
+        self._session: Heartbeats | None = None
+        self._options: Options | None = None
+        self._failure = ""
+        self._preloader = 0  # a master whose first worker has yet to join
+        self._vanished: Member | None = None
+        self._ends_at = time.monotonic() + GREETING_S  # if no worker joins
+        self.connected: list[Member] = []  # also has those that wait for the end of the session
+        self.has_ended = False
 
     def serve(self, peer: socket.socket) -> None:
         with peer:
-            peer.settimeout(None)
-            messages = receive(peer)
-            if not (greeting := next(messages, None)):
-                return
-            pid, fields, health, output = greeting
-            options = Options._make([*fields[:-1], Cluster(**fields[-1])])
-            offers: queue.SimpleQueue[Version | str] = queue.SimpleQueue()
-            worker = Worker(offers.put, f"worker {pid}", health, output)
-            try:
-                follower = self._join(options, worker)
-            except Error as error:
-                return send(peer, str(error))
-            sender = threading.Thread(target=send_offers, args=(peer, pid, offers), daemon=True)
+            peer.settimeout(GREETING_S)
+            messages, is_trusted = receive(peer), credentials(peer)[1] in self._users
+            match next(messages, None):
+                case [dict(greeting)] if is_trusted or greeting.get("key") == self._key:
+                    peer.settimeout(None)
+                case _:
+                    return
+            *fields, cluster = greeting["options"]
+            member = Member(peer, Options._make([*fields, Cluster(**cluster)]), greeting["pid"],
+                            greeting["family"])
+            sender = threading.Thread(target=member.send_all, daemon=True)
             sender.start()
-            follower.leave(worker, has_crashed=not relay(messages, follower, worker))
-            offers.put("")
+            self.connected.append(member)
+            if session := self._join(member, greeting):
+                for message in messages:
+                    if message[0] == "leave":
+                        self._leave(member, *message[1:])
+                        break
+                    self._handle(session, member, message)
+                else:
+                    self._lose(member, greeting["ends_silently"])
+            member.outbox.put(())
             sender.join()
+            self.connected.remove(member)
 
-    def close(self, failure: str) -> None:
+    def expire(self) -> None:
+        if self._session:
+            self._session.expire()
+        if not self._members and not (self._session and self._supervisor):
+            with self._lock:
+                is_late = is_gone(self._preloader) if self._session else time.monotonic() >= self._ends_at
+                if is_late and not self._members:
+                    self._failure = "no worker has started"
+                    self._end(Notice.STOPPED)
+
+    def release(self, failure: str) -> None:
+        """The supervisor has begun to stop its workers, or has died."""
         with self._lock:
-            for follower in self._followers.values():
-                follower.close(failure)
+            supervisor, self._supervisor, self._failure = self._supervisor, 0, failure
+            others = [it for it in self._members if it.family[0] != supervisor and not it.worker.is_forked]
+            if others:  # they belong to a new server, which has a reporting process of its own
+                for member in set(self._members) - set(others):
+                    member.offer(Notice.STOPPED)
+            self._end(None if others else Notice.STOPPED)
 
-    def _join(self, options: Options, worker: Worker) -> Follower:
-        key = (options.app, options.node, options.instance or options.service["Port"])
+    def _join(self, member: Member, greeting: dict[str, Any]) -> Heartbeats | None:
         with self._lock:
-            if key not in self._followers:
-                self._followers[key] = Follower(options)
-            self._followers[key].join(worker)
-            return self._followers[key]
-
-
-def relay(messages: Iterator[list[Any]], follower: Follower, worker: Worker) -> bool:
-    """Returns whether the worker left in an orderly way."""
-    for kind, *arguments in messages:
-        if kind == "answer":
-            follower.answer(worker, *arguments)
-        elif kind == "health":
-            follower.set_health(worker, *arguments)
-        elif kind == "traffic":
-            worker.traffic = max(worker.traffic, Traffic(*arguments))  # several threads send counts
-        elif kind == "leave":
-            return True
-    return False
-
-
-def send_offers(peer: socket.socket, pid: int, offers: queue.SimpleQueue[Version | str]) -> None:
-    """Has a thread of its own, because a stopped worker does not read."""
-    while True:
-        try:
-            if not (offer := offers.get(timeout=1)):
-                return
-            send(peer, offer)
-        except queue.Empty:
+            if self.has_ended:
+                return None
             try:
-                os.kill(pid, 0)
-            except ProcessLookupError:  # a child of the dead worker keeps the socket open
-                return hang_up(peer)
+                self._session = self._session or Heartbeats(member.options)
+            except Error as error:
+                member.offer(str(error))
+                self._end(None)
+                return None
+            self._options = self._options or member.options
+            worker = member.worker
+            worker.name, worker.is_forked = f"worker {member.pid}", greeting["is_forked"]
+            worker.applying = greeting["applying"]
+            self._members.append(member)
+            member.outbox.put(("welcome", self._key))
+            self._handle(self._session, member, ["state", *greeting["state"]])
+            running = greeting["running"] and Version(*greeting["running"])
+            if self._vanished and self._vanished.family == member.family and not worker.is_forked:
+                self._session.blame(self._vanished.worker)
+                self._vanished = None
+            self._session.join(worker, running, greeting["started"])
+            return self._session
+
+    def _handle(self, session: Heartbeats, member: Member, message: list[Any]) -> None:
+        worker = member.worker
+        worker.silent_at = time.monotonic() + member.options.ttl_s + POLL_S
+        match message:
+            case ["state", health, output, traffic]:
+                worker.traffic = traffic and Traffic(*traffic)
+                session.set_health(worker, health, output)
+            case ["answer", error, needs_restart]:
+                with self._lock:
+                    if session.answer(worker, error, needs_restart):
+                        self._failure = ""
+                        self._end(Notice.RESTART)
+
+    def _lose(self, member: Member, ends_silently: bool) -> None:
+        """uWSGI kills its busy workers when it stops, so only a replacement shows that one has crashed."""
+        with self._lock:
+            if is_open := ends_silently and not (member.worker.applying or member.worker.is_forked):
+                self._vanished = member
+            self._leave(member, "" if is_open else UNANNOUNCED, "close")
+
+    def _leave(self, member: Member, failure: str, manner: Manner) -> None:
+        with self._lock:
+            if self.has_ended or not self._session:
+                return
+            oldest = next((it for it in self._members if not it.worker.is_forked), member)
+            self._members.remove(member)
+            independent = [it for it in self._members if not it.worker.is_forked]
+            # A forked child ends without a word. Another family is a management command or a second server.
+            is_harmless = member.worker.is_forked or member.family != oldest.family or \
+                (manner == "exit" and member is not oldest)
+            if not member.worker.is_forked:
+                self._failure = failure
+            if manner == "preload":  # a stop would count against the candidate
+                self._preloader = member.pid
+            elif not (self._supervisor or independent or (self._failure and self._members)):
+                return self._end(Notice.STOPPED)
+            self._session.leave(member.worker, has_crashed=bool(failure) and not is_harmless)
+            if independent and all(it.options != self._options for it in independent):
+                self._end(None)  # a deployment has changed the registration or the credentials
+
+    def _end(self, notice: Notice | None) -> None:
+        """Without a notice, the workers continue the instance with a new group.
+
+        The socket stays bound until the stop is reported, or a successor's start would look like a crash.
+        """
+        if self.has_ended:
+            return
+        if self._session:
+            if notice:
+                self._session.stop(self._failure)
+            else:
+                self._session.abandon()
+            self._session.wait()
+        self.has_ended = True
+        hang_up(self.listener)
+        for member in self._members:
+            if notice:
+                member.offer(notice)
+            member.outbox.put(())
 
 
-def main(descriptor: int, master: int) -> None:
-    logging.basicConfig(level=logging.INFO, datefmt="%Y-%m-%d %H:%M:%S %z",
-                        format="[%(asctime)s] [%(process)d] [%(levelname)s] raftkv: %(message)s")
-    stopping = threading.Event()
-    signal.signal(signal.SIGTERM, lambda *_: stopping.set())
-    server, entrance = Server(), socket.socket(fileno=descriptor)
-    entrance.settimeout(POLL_S)
-    while not stopping.is_set() and os.getppid() == master:
-        with contextlib.suppress(TimeoutError):
-            for peer in socket.recv_fds(entrance, 1, 1)[1]:
-                threading.Thread(target=server.serve, args=(socket.socket(fileno=peer),), daemon=True).start()
-    server.close("" if stopping.is_set() else "gunicorn's master died")
+class Reporter(logging.Handler):
+    """Also passes log records to a worker, so that they reach the program's own handlers."""
+
+    def __init__(self, entrance: socket.socket, supervisor: int) -> None:
+        super().__init__()
+        self._entrance, self._supervisor = entrance, supervisor
+        self._groups: list[Group] = []
+
+    def emit(self, record: logging.LogRecord) -> None:
+        if members := [member for group in self._groups for member in group.connected]:
+            if members[0].outbox.qsize() < 1000:
+                members[0].outbox.put(("log", record.levelno, record.getMessage()))
+        elif record.levelno >= logging.WARNING:
+            with contextlib.suppress(OSError):
+                os.write(2, f"raftkv: {record.getMessage()}\n".encode())
+
+    def run(self) -> None:
+        if not self._supervisor:
+            self._receive()
+        while self._supervisor or self._groups:
+            listeners = {it.listener: it for it in self._groups if not it.has_ended}
+            for ready in select.select([self._entrance, *listeners], [], [], POLL_S)[0]:
+                if ready is self._entrance:
+                    self._receive()
+                    continue
+                with contextlib.suppress(OSError):
+                    peer = ready.accept()[0]
+                    threading.Thread(target=listeners[ready].serve, args=[peer], daemon=True).start()
+            if self._supervisor and os.getppid() != self._supervisor:
+                self._release("gunicorn's master died")
+            for group in self._groups:
+                group.expire()
+                if group.has_ended:
+                    group.listener.close()
+            self._groups = [it for it in self._groups if it.connected or not it.has_ended]
+
+    def _receive(self) -> None:
+        with contextlib.suppress(OSError):
+            message, descriptors, _, _ = socket.recv_fds(self._entrance, 32, 1)
+            for descriptor in descriptors:
+                listener = socket.socket(fileno=descriptor)
+                listener.setblocking(False)
+                self._groups.append(Group(listener, int(message), self._supervisor))
+            if message == STOP:
+                self._release("")
+
+    def _release(self, failure: str) -> None:
+        if self._supervisor:
+            self._supervisor = 0
+            for group in self._groups:
+                group.release(failure)
+
+
+def main(supervisor: int) -> None:
+    # systemd signals every process of a service, and this one must still report the stop.
+    for number in signal.SIGTERM, signal.SIGINT, signal.SIGHUP:
+        signal.signal(number, signal.SIG_IGN)
+    if not supervisor and os.fork():  # the program must not find a child that it did not start
+        os._exit(0)
+    entrance = socket.socket(fileno=0)
+    entrance.settimeout(GREETING_S)
+    reporter = Reporter(entrance, supervisor)
+    log.addHandler(reporter)
+    log.setLevel(logging.INFO)
+    reporter.run()

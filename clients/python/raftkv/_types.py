@@ -1,10 +1,12 @@
 """Values that the modules share."""
+import enum
 import json
 import logging
 import re
 from collections.abc import Mapping
-from types import MappingProxyType
 from typing import Any, Literal, NamedTuple
+
+from ._settings import freeze
 
 log = logging.getLogger("raftkv")
 
@@ -17,8 +19,18 @@ class Error(Exception):
     """The options are invalid, or there are no usable settings."""
 
 
+class RestartRequired(Exception):
+    """A callback raises it for a version that only a new process can run."""
+
+
+class Notice(enum.Enum):
+    """Tells a process that the instance has stopped."""
+    STOPPED = 1
+    RESTART = 2
+
+
 class Snapshot(NamedTuple):
-    """One version of the settings. Objects are read-only mappings, and arrays are tuples."""
+    """One version of the settings. Objects are read-only dictionaries, and arrays are tuples."""
     id: str
     number: int
     settings: Settings
@@ -37,20 +49,21 @@ class Version(NamedTuple):
         return Snapshot(self.id, self.number, freeze(json.loads(self.document)))
 
 
+Offer = Version | Notice | str  # a string says why there are no settings
+
+
 class Traffic(NamedTuple):
     requests: int = 0
     errors: int = 0
     seconds: float = 0.0
+    declined: int = 0
+    active: int = 0
 
     def plus(self, other: "Traffic") -> "Traffic":
-        return Traffic(self.requests + other.requests, self.errors + other.errors,
-                       self.seconds + other.seconds)
+        return Traffic._make(mine + theirs for mine, theirs in zip(self, other))
 
-
-def freeze(value: Any) -> Any:
-    if isinstance(value, dict):
-        return MappingProxyType({name: freeze(member) for name, member in value.items()})
-    return tuple(map(freeze, value)) if isinstance(value, list) else value
+    def since(self, earlier: "Traffic") -> "Traffic":
+        return Traffic._make(now - then for now, then in zip(self, earlier._replace(active=0)))
 
 
 def parse_version(message: Any, cluster: object) -> Version:

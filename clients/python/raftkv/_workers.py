@@ -1,29 +1,34 @@
-"""Keeps the workers of an instance on one version. A program without gunicorn is a single worker.
+"""Keeps the workers of an instance on one version. A worker is a process that has the settings.
 
 A version is on trial until every worker has accepted it. If one rejects it, the others return to the applied
 version. This module does no I/O, and its caller holds a lock.
 """
+import math
 import random
 import time
 from collections.abc import Callable
 from dataclasses import dataclass
-from functools import reduce
 
-from ._types import HEALTHS, Health, Traffic, Version, clip, log
+from ._types import HEALTHS, Health, Offer, Traffic, Version, clip, log
 
 RETRY_MIN_S, RETRY_MAX_S = 10, 600
+CANCEL_S = 1  # a cancelled coroutine needs a moment to end
 
 
 @dataclass(eq=False)
 class Worker:
-    offer: Callable[[Version | str], None]  # must not block; a string says why there are no settings
+    offer: Callable[[Offer], None]  # must not block
     name: str = ""
     health: Health = "passing"
     output: str = ""
-    traffic: Traffic = Traffic()
+    traffic: Traffic | None = None  # None unless the program counts requests
+    is_forked: bool = False  # it inherited the instance from another worker
     running: str = ""  # these three are IDs of versions
     applying: str = ""
     refused: str = ""
+    applying_since: float = 0
+    starting_until: float = 0  # set until the worker first becomes healthy
+    silent_at: float = math.inf
 
 
 class Workers:
@@ -34,15 +39,27 @@ class Workers:
         self.applied: Version | None = None
         self.fallback: Version | None = None  # the last applied version that was stable
         self.stable_id = ""
+        self.started_id = ""  # the first applied version
+        self.reverted_id = ""  # the candidate that the instance left because there was no leader
+        self.is_reverting = False
         self.rejection: dict[str, str] = {}
         self._app, self._apply_timeout_s, self._vacancy_s = app, apply_timeout_s, vacancy_s
         self._trial_ends_at = self._retry_at = self._vacancy_ends_at = 0.0
         self._retry_s = RETRY_MIN_S
-        self._departed = Traffic()
+        self._departed: Traffic | None = None
         self._last_health: tuple[Health, str] = ("critical", "")
 
+    def join(self, worker: Worker) -> None:
+        worker.applying_since = time.monotonic()
+        worker.starting_until = worker.applying_since + self._apply_timeout_s
+        self.all.append(worker)
+
+    def revert(self, candidate: Version, stable: Version) -> None:
+        self.receive(stable)
+        self.reverted_id, self.is_reverting = candidate.id, True
+
     def receive(self, version: Version) -> None:
-        self.received, self.rejection = version, {}
+        self.received, self.rejection, self.is_reverting = version, {}, False
         if self.applied and self.applied.id == version.id:  # a hanging worker must not get it rejected
             self.applied, self.trial = version, None
         else:
@@ -57,7 +74,9 @@ class Workers:
         version_id, worker.applying = worker.applying, ""
         if error:
             worker.refused = version_id
-            self._reject(version_id, "invalid", f"{worker.name}: {error}" if worker.name else error)
+            is_late = time.monotonic() >= worker.applying_since + self._apply_timeout_s
+            self._reject(version_id, "error" if is_late else "invalid",
+                         f"{worker.name}: {error}" if len(self.all) > 1 else error)
         else:
             worker.running, worker.refused = version_id, ""
 
@@ -66,15 +85,20 @@ class Workers:
             self._last_health = self.health()
             self._vacancy_ends_at = time.monotonic() + (0 if has_crashed else self._vacancy_s)
         self.all.remove(worker)
-        self._departed = self._departed.plus(worker.traffic)
+        if worker.traffic:
+            self._departed = worker.traffic._replace(active=0).plus(self._departed or Traffic())
+        if has_crashed:
+            self.blame(worker)
+
+    def blame(self, worker: Worker) -> None:
         version_id = worker.applying or worker.running
-        if has_crashed and not (self.fallback and self.fallback.id == version_id):
+        if not (self.fallback and self.fallback.id == version_id):
             self._reject(version_id, "exited", f"{worker.name} died")
 
     def expire(self) -> None:
-        """Handles the deadlines. It is called before each heartbeat."""
+        """Handles the deadlines."""
         now = time.monotonic()
-        late = [worker.name or "the program" for worker in self.all if worker.applying]
+        late = [self._name(worker) for worker in self.all if worker.applying]
         if self.trial and self.applied and late and now >= self._trial_ends_at:
             detail = f"{late[0]} did not apply it within {self._apply_timeout_s:g} s"
             self._reject(self.trial.id, "error", detail)
@@ -89,27 +113,45 @@ class Workers:
         if self.trial and {(it.running, it.applying) for it in self.all} == {(self.trial.id, "")}:
             log.info("%s: applied version %d", self._app, self.trial.number)
             self.applied, self.trial, self._retry_s = self.trial, None, RETRY_MIN_S
+            self.started_id, self.is_reverting = self.started_id or self.applied.id, False
         if self.applied and self.applied.id == self.stable_id:
             self.fallback = self.applied
         wanted = self.trial or self.applied
         for worker in self.all:
+            if worker.running and worker.health != "critical":
+                worker.starting_until = 0
             if wanted and not worker.applying and wanted.id not in (worker.running, worker.refused):
-                worker.applying = wanted.id
+                worker.applying, worker.applying_since = wanted.id, time.monotonic()
                 worker.offer(wanted)
 
     def health(self) -> tuple[Health, str]:
+        now = time.monotonic()
         serving = [worker for worker in self.all if worker.running]
-        if not serving:  # requests queue up while gunicorn replaces its workers, so none fails
-            is_brief = time.monotonic() < self._vacancy_ends_at
-            return self._last_health if is_brief else ("critical", "no worker has settings")
+        independent = [worker for worker in serving if not worker.is_forked]
+        if not independent:  # requests queue up while gunicorn replaces its workers, so none fails
+            problem = "the main process has ended" if serving else "no worker has settings"
+            return self._last_health if now < self._vacancy_ends_at else ("critical", problem)
+        if all(now >= worker.silent_at for worker in independent):
+            return "critical", "the program does not respond"
         for worker in serving:
+            if worker.applying and now >= worker.applying_since + self._apply_timeout_s + CANCEL_S:
+                return "critical", f"the callback of {self._name(worker)} hangs"
             if self.applied and worker.refused == self.applied.id:
-                return "critical", f"{worker.name} cannot return to version {self.applied.number}".strip()
-        worst = max(serving, key=lambda worker: HEALTHS.index(worker.health))
+                return "critical", f"{self._name(worker)} cannot return to version {self.applied.number}"
+        # A replacement that is still warming up must not make the running workers look unhealthy.
+        started = [worker for worker in serving if now >= worker.starting_until]
+        worst = max(started or serving, key=lambda worker: HEALTHS.index(worker.health))
         return worst.health, worst.output
 
-    def traffic(self) -> Traffic:
-        return reduce(Traffic.plus, (worker.traffic for worker in self.all), self._departed)
+    def traffic(self) -> Traffic | None:
+        total = self._departed
+        for worker in self.all:
+            if worker.traffic:
+                total = worker.traffic.plus(total or Traffic())
+        return total
+
+    def _name(self, worker: Worker) -> str:
+        return worker.name if len(self.all) > 1 else "the program"
 
     def _reject(self, version_id: str, reason: str, detail: str) -> None:
         if self.trial and self.trial.id == version_id:
@@ -119,7 +161,9 @@ class Workers:
         else:
             return
         log.warning("%s: rejected version %d: %s", self._app, version.number, detail)
-        if not self.rejection or version == self.received:
+        if self.is_reverting and version == self.received:  # the instance stays on the candidate
+            self.received, self.reverted_id, self.is_reverting = self.applied, "", False
+        elif not self.rejection or version == self.received:
             self.rejection = {"Rejected": version_id, "Reason": reason, "Detail": clip(detail)}
         self._retry_at = time.monotonic() + self._retry_s * random.uniform(1, 2)
         self._retry_s = min(2 * self._retry_s, RETRY_MAX_S)

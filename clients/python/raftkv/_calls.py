@@ -1,0 +1,140 @@
+"""The functions that open an app."""
+import asyncio
+import contextlib
+import contextvars
+import json
+import os
+import re
+import socket
+from collections.abc import AsyncIterator, Callable, Mapping, Sequence
+from typing import Any, ParamSpec
+
+from . import _process
+from ._callback import Callback
+from ._cluster import Cluster, resolve
+from ._instance import Instance, Role, check_health
+from ._local import Local
+from ._session import Options
+from ._types import Error, Health, Settings, Traffic
+
+Arguments = ParamSpec("Arguments")
+TTL_S = 15
+NO_RESTART = "the program passed no restart function"
+_loop: contextvars.ContextVar[asyncio.AbstractEventLoop | None] = contextvars.ContextVar("loop", default=None)
+
+
+def make_options(app: str, ttl: float, timeout: float, apply_timeout: float,
+                 cache_file: str | os.PathLike[str], cluster: Cluster) -> Options:
+    if not re.fullmatch(r"[\w.-]+(/[\w.-]+)*", app, re.ASCII):
+        raise Error(f"expected the name of an app, such as shop/prod, not {app!r}")
+    if ttl < 1 or not all(0 < seconds <= 86400 for seconds in (ttl, timeout, apply_timeout)):
+        raise Error("ttl must be at least a second, timeouts must be positive, and none may exceed a day")
+    return Options(app, "", "", {}, ttl, timeout, apply_timeout,
+                   os.path.abspath(cache_file) if cache_file else "", resolve(cluster))
+
+
+def make_callback(apply: Callable[[Settings], object] | None, timeout_s: float) -> Callback:
+    loop = _loop.get()
+    _loop.set(None)  # the callback inherits this context, and may open another app
+    return Callback(apply, timeout_s, loop if apply else None)
+
+
+def read(app: str, *, cache_file: str | os.PathLike[str] = "", timeout: float = 20,
+         cluster: Cluster = Cluster(), local: Local | None = None) -> Settings:
+    """Returns the stable version of `app`. The process does not register, and no thread remains.
+
+    Raises Error if an option is invalid, the cluster refuses the read, or `timeout` passes.
+    """
+    options = make_options(app, TTL_S, timeout, timeout, cache_file, cluster)
+    with Instance(options, Callback(None, timeout), Role(), local) as instance:
+        instance._join(is_forked=False, follows=False)
+    return instance.settings
+
+
+def follow(app: str, *, apply: Callable[[Settings], object] | None = None,
+           cache_file: str | os.PathLike[str] = "", timeout: float = 20, apply_timeout: float = 30,
+           restart: Callable[[], object] | None = None, cluster: Cluster = Cluster(),
+           local: Local | None = None) -> Instance:
+    """Waits for the stable version of `app`, and follows it in the background without registering.
+
+    The options are those of start(). A rejection is only logged, and health and counts go nowhere.
+    """
+    options = make_options(app, TTL_S, timeout, apply_timeout, cache_file, cluster)
+    if local is None:
+        _process.prepare_uwsgi()
+    role = Role(restart=restart, restart_obstacle="" if restart else NO_RESTART)
+    instance = Instance(options, make_callback(apply, apply_timeout), role, local)
+    instance._start()
+    return instance
+
+
+def start(app: str, *, port: int = 0, apply: Callable[[Settings], object] | None = None,
+          cache_file: str | os.PathLike[str] = "", health: Health = "passing", id: str = "", node: str = "",
+          address: str = "", tags: Sequence[str] = (), meta: Mapping[str, str] | None = None,
+          checks: Sequence[Mapping[str, Any]] = (), ttl: float = TTL_S, timeout: float = 20,
+          apply_timeout: float = 30, cluster: Cluster = Cluster(), counts: bool = False,
+          restart: Callable[[], object] | None = None, handle_sigterm: bool = True,
+          local: Local | None = None) -> Instance:
+    """Registers an instance of `app`, waits for its first settings, and follows it in the background.
+
+    Processes on one host that pass the same `port` or `id` form one instance with their forked children.
+
+    `apply` receives each version before it becomes Instance.settings, and raises an exception to reject it.
+    The exception's text is sent to the cluster. Calls never overlap. Times are in seconds.
+
+    Raises Error if an option is invalid, the cluster refuses the instance, or a timeout passes.
+    """
+    options = make_options(app, ttl, timeout, apply_timeout, cache_file, cluster)
+    if not isinstance(port, int) or not 0 <= port <= 65535:
+        raise Error(f"port: expected an integer from 0 to 65535, not {port!r}")
+    if isinstance(tags, str):
+        raise Error("tags: expected a list of strings")
+    check_health(health)
+    if local is None:
+        _process.prepare_uwsgi()
+    service = {"Port": port, "Address": address, "Tags": list(tags), "Meta": meta or {}, "Checks": checks}
+    suffix = port or f"pid{_process.server_pid()}"
+    options = options._replace(instance=id or f"{app.replace('/', '-')}-{suffix}",
+                               node=node or socket.gethostname(),
+                               service=json.loads(json.dumps(service, default=dict)))
+    obstacle = "" if id or port else "the next process would have another instance ID; pass port or id"
+    role = Role(True, handle_sigterm and local is None, restart, obstacle if restart else NO_RESTART)
+    instance = Instance(options, make_callback(apply, apply_timeout), role, local)
+    instance._worker.health = health
+    instance._worker.traffic = Traffic() if counts or _process.has_middleware else None
+    instance._start()
+    return instance
+
+
+def asynchronous(function: Callable[Arguments, Instance]) \
+        -> Callable[Arguments, contextlib.AbstractAsyncContextManager[Instance]]:
+    def discard(opening: "asyncio.Future[Instance]") -> None:
+        if not opening.cancelled() and not opening.exception():
+            opening.result().close()
+
+    @contextlib.asynccontextmanager
+    async def manage(*arguments: Arguments.args, **options: Arguments.kwargs) -> AsyncIterator[Instance]:
+        """For `async with`. It does not block the event loop, and runs `apply` in that loop."""
+        loop, context = asyncio.get_running_loop(), contextvars.copy_context()
+        context.run(_loop.set, loop)
+        opening = loop.run_in_executor(None, lambda: context.run(function, *arguments, **options))
+        try:
+            instance = await asyncio.shield(opening)
+        except asyncio.CancelledError:
+            opening.add_done_callback(discard)
+            raise
+        if instance._role.handles_sigterm:
+            _process.handle_sigterm()
+        failure: BaseException | None = None
+        try:
+            yield instance
+        except BaseException as error:
+            failure = error
+            raise
+        finally:
+            await asyncio.to_thread(instance.__exit__, None, failure, None)
+    return manage
+
+
+start_async = asynchronous(start)
+follow_async = asynchronous(follow)

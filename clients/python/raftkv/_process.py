@@ -1,0 +1,118 @@
+"""Connects the instances of this process to its life cycle: fork, SIGTERM and exit."""
+import atexit
+import os
+import signal
+import sys
+import threading
+import traceback
+from collections.abc import Callable
+from types import FrameType
+from typing import TYPE_CHECKING, Any
+
+from . import _link
+from ._types import Error
+
+if TYPE_CHECKING:
+    from ._instance import Instance
+
+instances: list["Instance"] = []  # those that have not been closed
+has_middleware = False
+gunicorn_master = 0  # set by the hooks
+
+
+def uwsgi() -> Any:
+    module = sys.modules.get("uwsgi")
+    return module if hasattr(module, "worker_id") else None
+
+
+def is_gunicorn() -> bool:
+    return os.environ.get("SERVER_SOFTWARE", "").startswith("gunicorn/") and "gunicorn.arbiter" in sys.modules
+
+
+def is_gunicorn_master() -> bool:
+    if gunicorn_master or not is_gunicorn():
+        return gunicorn_master == os.getpid()
+    callers = {it.f_globals.get("__name__") for it, _ in traceback.walk_stack(None)}
+    return "gunicorn.arbiter" in callers and "gunicorn.workers.base" not in callers
+
+
+def server_pid() -> int:
+    """Returns a number that all workers of a server share."""
+    if uwsgi():
+        return int(uwsgi().masterpid()) or os.getpid()
+    return os.getppid() if is_gunicorn() and not is_gunicorn_master() else os.getpid()
+
+
+def is_preloading() -> bool:
+    """Whether this is a master that serves nothing, and whose workers will call join_all()."""
+    if uwsgi():
+        return bool(uwsgi().worker_id() == 0)
+    return "raftkv.gunicorn" in sys.modules and is_gunicorn_master()
+
+
+def join_all() -> None:
+    """Called in a worker of a master that has preloaded the program."""
+    for instance in list(instances):
+        instance._ensure_joined()
+
+
+def prepare_uwsgi() -> None:
+    """uWSGI runs neither Python's threads nor its fork handlers by default."""
+    if not (server := uwsgi()):
+        return
+    if not server.has_threads:
+        raise Error("uWSGI needs --enable-threads, or its workers would never get new settings")
+    previous: Callable[[], object] = getattr(server, "post_fork_hook", lambda: None)
+
+    def after_fork() -> None:
+        join_all()
+        previous()
+    server.post_fork_hook = after_fork
+
+
+class Termination:
+    """Reports the stop, and then does what SIGTERM did before."""
+
+    def __init__(self, previous: Callable[[int, FrameType | None], object] | int) -> None:
+        self.previous = previous
+
+    def __call__(self, number: int, frame: FrameType | None) -> None:
+        stopping = [it for it in instances if it._role.handles_sigterm]
+        for instance in stopping:
+            instance._stop("")
+        if callable(self.previous):
+            self.previous(number, frame)
+            return
+        for instance in stopping:
+            instance.close()
+        signal.signal(number, signal.SIG_DFL)
+        os.kill(os.getpid(), number)
+
+
+def handle_sigterm() -> None:
+    """May be called again after a server has installed its own handler."""
+    if threading.current_thread() is not threading.main_thread() or uwsgi():
+        return
+    previous = signal.getsignal(signal.SIGTERM)
+    if previous is not None and previous != signal.SIG_IGN and not isinstance(previous, Termination):
+        signal.signal(signal.SIGTERM, Termination(previous))
+        if is_gunicorn():  # its workers do not let the signal disturb a request
+            signal.siginterrupt(signal.SIGTERM, False)
+
+
+def after_fork() -> None:
+    _link.close_inherited()
+    if isinstance(handler := signal.getsignal(signal.SIGTERM), Termination):
+        signal.signal(signal.SIGTERM, handler.previous)
+    for instance in list(instances):
+        instance._continue_in_child()
+
+
+def at_exit() -> None:
+    for instance in list(instances):
+        instance._exit()
+
+
+atexit.register(at_exit)
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=after_fork)
