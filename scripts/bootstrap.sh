@@ -22,7 +22,7 @@ ci='ccache procps xz-utils zsh fish clang-tidy flake8 mypy eslint node-v8-compil
     node-typescript chromium prometheus debootstrap systemd-container musl-tools golang-go python3-pip python3-setuptools
     python3-wheel'
 clients='knot-dnsutils dnsmasq-base gunicorn haproxy nginx patroni python3-jsonschema
-    python3-prometheus-client redis-server'
+    python3-prometheus-client python3-venv redis-server uwsgi-core uwsgi-plugin-python3'
 bench='etcd-server golang-go golang-etcd-server-dev unbound dnsperf wrk valgrind'
 # The client tests need npm. Use an existing installation if there is one.
 command -v npm >/dev/null || clients="$clients nodejs npm"
