@@ -2,6 +2,7 @@
 
 #include <poll.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -93,11 +94,64 @@ static bool await_result(const int interrupts[CLIENT_INTERRUPTS_MAX], int timeou
     return poll(watched, count, timeout_ms) <= 0 || watched[0].revents != 0;
 }
 
+struct address_list {
+    char at[RESOLVER_ADDRESSES_MAX][RK_IP_TEXT_SIZE]; /* without brackets */
+    uint32_t count;
+    uint32_t ipv6_count;
+};
+
+static void addresses_split(const char *text, struct address_list *ret)
+{
+    *ret = (struct address_list){.count = 0};
+    while (*text != '\0' && ret->count < RESOLVER_ADDRESSES_MAX) {
+        ret->ipv6_count += *text == '[';
+        text += *text == '[';
+        const size_t size = strcspn(text, "],");
+        (void)snprintf(ret->at[ret->count++], RK_IP_TEXT_SIZE, "%.*s", (int)size, text);
+        text += size + strspn(text + size, "],");
+    }
+}
+
+static int addresses_compare(const void *a, const void *b)
+{
+    return strcmp(a, b);
+}
+
+/* libcurl moves to the next address only if it cannot connect. The kernel of a hung node still accepts
+ * connections, so the order must change instead. */
+static void addresses_order(const char *text, struct nodes_addresses *position,
+                            char ret[NAME_ADDRESSES_SIZE])
+{
+    struct address_list list;
+    uint32_t first = 0;
+    size_t size = 0;
+
+    addresses_split(text, &list);
+    if (position->failed[0] != '\0') {
+        qsort(list.at, list.count, sizeof list.at[0], addresses_compare);
+        while (first < list.count && strcmp(list.at[first], position->failed) <= 0) {
+            first++;
+        }
+    }
+    for (uint32_t i = 0; i < list.count; i++) {
+        const char *address = list.at[(first + i) % list.count];
+        size += (size_t)snprintf(ret + size, NAME_ADDRESSES_SIZE - size,
+                                 strchr(address, ':') != NULL ? "%s[%s]" : "%s%s", i > 0 ? "," : "",
+                                 address);
+    }
+    memcpy(position->used, list.at[first < list.count ? first : 0], sizeof position->used);
+    /* A host with one address of each family is a single node. */
+    const uint32_t ipv4_count = list.count - list.ipv6_count;
+    position->count = ipv4_count > list.ipv6_count ? ipv4_count : list.ipv6_count;
+}
+
 CURLcode lookup_wait(const char *url, uint64_t deadline_ms,
-                     const int interrupts[CLIENT_INTERRUPTS_MAX], struct curl_slist **ret,
-                     char error[CURL_ERROR_SIZE])
+                     const int interrupts[CLIENT_INTERRUPTS_MAX], struct nodes_addresses *position,
+                     struct curl_slist **ret, char error[CURL_ERROR_SIZE])
 {
     struct endpoint endpoint;
+    struct nodes_addresses unused = {.count = 0};
+    char addresses[NAME_ADDRESSES_SIZE];
     char rule[sizeof endpoint + NAME_ADDRESSES_SIZE];
 
     *ret = NULL;
@@ -120,7 +174,8 @@ CURLcode lookup_wait(const char *url, uint64_t deadline_ms,
     if (entry->needs_zone) { /* CURLOPT_RESOLVE cannot express an IPv6 zone */
         return CURLE_OK;
     }
-    (void)snprintf(rule, sizeof rule, "%s:%s:%s", endpoint.host, endpoint.port, entry->addresses);
+    addresses_order(entry->addresses, position != NULL ? position : &unused, addresses);
+    (void)snprintf(rule, sizeof rule, "%s:%s:%s", endpoint.host, endpoint.port, addresses);
     *ret = curl_slist_append(NULL, rule);
     return CURLE_OK;
 }

@@ -17,9 +17,11 @@ void lookup_start(const char *url);
 
 /* Resolves the host of `url` and stores the value for CURLOPT_RESOLVE in *ret. The value may be NULL;
  * the caller frees it. Does not wait beyond `deadline_ms`, a time of rk_monotonic_ms().
+ * Unless `position` is NULL, the addresses follow position->failed in a fixed cycle, whatever order the
+ * resolver has, and `position` receives their number and the first of them.
  * Errors: CURLE_COULDNT_RESOLVE_HOST, explained in `error`; CURLE_ABORTED_BY_CALLBACK (interrupted). */
 CURLcode lookup_wait(const char *url, uint64_t deadline_ms,
-                     const int interrupts[CLIENT_INTERRUPTS_MAX], struct curl_slist **ret,
-                     char error[CURL_ERROR_SIZE]);
+                     const int interrupts[CLIENT_INTERRUPTS_MAX], struct nodes_addresses *position,
+                     struct curl_slist **ret, char error[CURL_ERROR_SIZE]);
 
 #endif

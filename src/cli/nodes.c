@@ -29,18 +29,31 @@ static enum rk_status port_cut(char *host, uint64_t *port)
     return status == RK_OK && *port >= 1 && *port <= PORT_MAX ? RK_OK : RK_INVALID;
 }
 
-/* Rejects a bare number: the user means a port, but it would be parsed as an IPv4 address. */
-static bool is_host(const char *text)
+static bool is_plain(const char *text, const char *forbidden)
 {
-    if (text[strspn(text, "0123456789")] == '\0') {
-        return false;
-    }
     for (const char *at = text; *at != '\0'; at++) {
-        if (*at <= ' ' || *at >= 0x7f || strchr("/?#@\\", *at) != NULL) {
+        if (*at <= ' ' || *at >= 0x7f || strchr(forbidden, *at) != NULL) {
             return false;
         }
     }
     return true;
+}
+
+/* Rejects a bare number: the user means a port, but it would be parsed as an IPv4 address. */
+static bool is_host(const char *text)
+{
+    return text[strspn(text, "0123456789")] != '\0' && is_plain(text, "?#@\\");
+}
+
+/* Rejects the API's and the UI's own paths, which come from a pasted URL. */
+static bool is_prefix(const char *text)
+{
+    const size_t first_size = strcspn(text, "/");
+
+    if (first_size == 2 && (strncmp(text, "v1", 2) == 0 || strncmp(text, "ui", 2) == 0)) {
+        return false;
+    }
+    return is_plain(text, "?#\\");
 }
 
 /* Converts one address to a URL. Modifies `text`. */
@@ -54,14 +67,18 @@ static enum rk_status url_make(char *text, bool want_tls, char url[NODES_URL_SIZ
     for (size_t size = strlen(host); size > 0 && host[size - 1] == '/'; size--) {
         host[size - 1] = '\0';
     }
+    char *prefix = host + strcspn(host, "/");
+    if (*prefix != '\0') {
+        *prefix++ = '\0';
+    }
     const bool is_bare = is_bare_ipv6(host);
-    if ((!is_bare && port_cut(host, &port) != RK_OK) || !is_host(host)) {
+    if ((!is_bare && port_cut(host, &port) != RK_OK) || !is_host(host) || !is_prefix(prefix)) {
         return RK_INVALID;
     }
     const int used =
-        snprintf(url, NODES_URL_SIZE, "%s://%s%s%s:%llu",
+        snprintf(url, NODES_URL_SIZE, "%s://%s%s%s:%llu%s%s",
                  is_https || (want_tls && !is_http) ? "https" : "http", is_bare ? "[" : "", host,
-                 is_bare ? "]" : "", (unsigned long long)port);
+                 is_bare ? "]" : "", (unsigned long long)port, *prefix != '\0' ? "/" : "", prefix);
     return used < NODES_URL_SIZE ? RK_OK : RK_INVALID;
 }
 

@@ -7,17 +7,26 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "base/net/network.h"
 #include "base/status.h"
 
 enum { NODES_MAX = 16, NODES_URL_SIZE = 300, NODES_PORT = 8500 };
 
+/* The position among the addresses of a host name, which may stand for several nodes. */
+struct nodes_addresses {
+    uint32_t count;               /* in the larger address family; 0: the name is not resolved */
+    char used[RK_IP_TEXT_SIZE];   /* by the last request */
+    char failed[RK_IP_TEXT_SIZE]; /* requests begin with its successor; "": none has failed */
+};
+
 struct nodes {
-    char urls[NODES_MAX][NODES_URL_SIZE]; /* scheme, host and port */
+    char urls[NODES_MAX][NODES_URL_SIZE]; /* scheme, host, port and any path prefix */
+    struct nodes_addresses addresses[NODES_MAX];
     uint32_t count;
     uint32_t current; /* index of the node to try next */
 };
 
-/* Parses a comma-separated list such as "a, b:8501, [::1], http://c". The default port is the scheme's if
+/* Parses a comma-separated list such as "a, b:8501, [::1], http://c/raftkv". The default port is the scheme's if
  * one is given, and otherwise NODES_PORT. The default scheme is https if `want_tls`. Errors: RK_INVALID
  * (malformed address), RK_TOO_LARGE (more than NODES_MAX). */
 RK_MUST_USE enum rk_status nodes_parse(const char *text, bool want_tls, struct nodes *ret);

@@ -61,8 +61,62 @@ void client_clear_deadline(void)
 
 void client_skip_node(void)
 {
+    struct nodes_addresses *addresses = &nodes->addresses[nodes->current];
+
     connections_disconnect();
+    memcpy(addresses->failed, addresses->used, sizeof(addresses->failed));
     nodes->current = (nodes->current + 1) % nodes->count;
+}
+
+/* A round tries each address of each node once. The names take turns, because their hosts are more likely
+ * to fail independently. */
+struct round {
+    uint32_t tries[NODES_MAX];
+};
+
+static uint32_t untried_of(const struct round *round, uint32_t node)
+{
+    const uint32_t count = nodes->addresses[node].count > 0 ? nodes->addresses[node].count : 1;
+
+    return count > round->tries[node] ? count - round->tries[node] : 0;
+}
+
+static uint32_t untried_count(const struct round *round)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < nodes->count; i++) {
+        count += untried_of(round, i);
+    }
+    return count;
+}
+
+static uint32_t addresses_count(void)
+{
+    return untried_count(&(struct round){.tries = {0}});
+}
+
+/* Moves on from a failed address. Returns false if that begins a new round. */
+static bool round_advance(struct round *round)
+{
+    round->tries[nodes->current]++;
+    client_skip_node();
+    if (untried_count(round) == 0) {
+        *round = (struct round){.tries = {0}};
+        return false;
+    }
+    while (untried_of(round, nodes->current) == 0) {
+        nodes->current = (nodes->current + 1) % nodes->count;
+    }
+    return true;
+}
+
+/* Returns NULL for a request to a particular node. */
+static struct nodes_addresses *addresses_of(const struct transfer *transfer)
+{
+    const bool is_chosen = nodes != NULL && transfer->response->node == nodes->urls[nodes->current];
+
+    return is_chosen ? &nodes->addresses[nodes->current] : NULL;
 }
 
 static uint64_t time_until(uint64_t until_ms)
@@ -207,7 +261,7 @@ CURLcode transfer_add(struct transfer *transfer, CURLM *multi,
     const uint64_t share_ms =
         transfer->silence_ms > 0 ? rk_monotonic_ms() + transfer->silence_ms : requests_deadline_ms;
     const CURLcode code = lookup_wait(response->node, rk_min_u64(deadline_ms, share_ms), interrupts,
-                                      &transfer->resolve, response->error);
+                                      addresses_of(transfer), &transfer->resolve, response->error);
 
     if (code != CURLE_OK) {
         return code;
@@ -232,10 +286,9 @@ static bool is_repeatable(const struct transfer *transfer)
 }
 
 /* Sets the timeouts, which are shorter if there is another node to try. */
-static void timeouts_set(struct transfer *transfer, uint32_t asked)
+static void timeouts_set(struct transfer *transfer, uint32_t untried)
 {
-    const bool has_others = *transfer->request->url == '/' && nodes->count > 1;
-    const uint32_t untried = nodes->count - (asked % nodes->count);
+    const bool has_others = *transfer->request->url == '/' && addresses_count() > 1;
     const uint32_t connect_ms = has_others ? CONNECT_OTHERS_MS : CONNECT_MS;
 
     if (has_others && untried > 1 && requests_deadline_ms != UINT64_MAX) {
@@ -296,12 +349,25 @@ static bool has_handshake_timed_out(const struct transfer *transfer, CURLcode co
            uses_tls(transfer);
 }
 
+/* The address need not be the first of its name: that may have refused, or the connection may be a kept one. */
+static void address_record(const struct transfer *transfer)
+{
+    struct nodes_addresses *addresses = addresses_of(transfer);
+    char *address = NULL;
+
+    curl_easy_getinfo(transfer->easy, CURLINFO_PRIMARY_IP, &address);
+    if (addresses != NULL && address != NULL && *address != '\0') {
+        (void)snprintf(addresses->used, sizeof(addresses->used), "%s", address);
+    }
+}
+
 void transfer_end(struct transfer *transfer, CURLcode code)
 {
     struct client_response *response = transfer->response;
     long status = STATUS_NO_ANSWER;
 
     connections_record(transfer->easy);
+    address_record(transfer);
     if (transfer->multi != NULL) {
         curl_multi_remove_handle(transfer->multi, transfer->easy);
     }
@@ -378,7 +444,7 @@ void transfers_results(CURLM *multi, const struct transfer *transfers, uint32_t 
 }
 
 /* Whether to try the next node, or to start another round in case a node is just starting. */
-static bool goes_on(const struct transfer *transfer, uint32_t asked, uint64_t until_ms)
+static bool goes_on(const struct transfer *transfer, struct round *round, uint64_t until_ms)
 {
     const struct client_response *response = transfer->response;
     const bool is_answered =
@@ -388,7 +454,8 @@ static bool goes_on(const struct transfer *transfer, uint32_t asked, uint64_t un
         is_answered) {
         return false;
     }
-    client_skip_node(); /* even without a retry, the next request starts at another node */
+    /* Even without a retry, the next request starts at another node. */
+    const bool has_untried = round_advance(round);
     if (time_until(requests_deadline_ms) == 0) {
         return false;
     }
@@ -397,7 +464,7 @@ static bool goes_on(const struct transfer *transfer, uint32_t asked, uint64_t un
         (transfer->is_read_once || response->status == STATUS_NO_ANSWER)) {
         return false;
     }
-    if (asked % nodes->count != 0) {
+    if (has_untried) {
         return true;
     }
     if (!transfer->is_refused || rk_monotonic_ms() >= until_ms) {
@@ -449,12 +516,16 @@ static bool run_in_time(const struct transfer *transfer)
                                       : transfers_run(transfer->multi, interrupts, UINT64_MAX);
 }
 
-static void run(struct transfer *transfer)
+static void run(struct transfer *transfer, const struct round *round)
 {
     CURLM *multi = curl_multi_init();
+    const uint32_t untried = untried_count(round);
 
     RK_ASSERT(multi != NULL);
     CURLcode result = transfer_add(transfer, multi, transfer->request->interrupts);
+    if (untried_count(round) > untried) { /* the lookup has found further addresses */
+        timeouts_set(transfer, untried_count(round));
+    }
     if (transfer->multi != NULL && !run_in_time(transfer)) {
         result = CURLE_OPERATION_TIMEDOUT;
         (void)snprintf(transfer->response->error, sizeof(transfer->response->error),
@@ -482,7 +553,7 @@ static void other_failures_append(struct client_response *response, uint32_t ask
 
     memcpy(last, response->error, sizeof(last));
     (void)snprintf(response->error, sizeof(response->error), "none of %u nodes answered; %.200s",
-                   asked < nodes->count ? asked : nodes->count, last);
+                   asked < addresses_count() ? asked : addresses_count(), last);
 }
 
 /* A summary of the failed attempts so far. */
@@ -517,7 +588,7 @@ static void attempts_report(const struct attempts *attempts, const struct transf
         response->node = attempts->node;
         response->error[0] = '\0';
         rk_buf_append_text(&response->body, attempts->text);
-    } else if (response->status == STATUS_NO_ANSWER && asked > 1 && nodes->count > 1) {
+    } else if (response->status == STATUS_NO_ANSWER && asked > 1 && addresses_count() > 1) {
         response->advice = attempts->advice;
         response->is_denied = !attempts->may_pass;
         other_failures_append(response, asked);
@@ -544,6 +615,7 @@ void transfer_do(const struct client_request *request, const struct transfer_kin
     const uint64_t until_ms =
         rk_min_u64(rk_monotonic_ms() + PORT_WAIT_MS, requests_deadline_ms - (4 * PORT_POLL_MS));
     struct attempts attempts = {.node = NULL};
+    struct round round = {.tries = {0}};
     struct transfer transfer;
     uint32_t asked = 0;
     bool is_open = false;
@@ -557,16 +629,16 @@ void transfer_do(const struct client_request *request, const struct transfer_kin
         transfer_begin(&transfer, request, response);
         transfer.is_read_once = kind->is_read_once;
         transfer.is_stream = kind->is_stream;
-        timeouts_set(&transfer, asked);
+        timeouts_set(&transfer, untried_count(&round));
         if (kind->prepare != NULL) {
             kind->prepare(&transfer, kind->context);
         }
-        run(&transfer);
+        run(&transfer, &round);
         outcome_take(response, &is_open);
         attempts_record(&attempts, response);
         is_rotated = !is_rotated && has_token_rotated(&transfer);
         asked += is_rotated ? 0 : 1;
-    } while (is_rotated || goes_on(&transfer, asked, until_ms));
+    } while (is_rotated || goes_on(&transfer, &round, until_ms));
     if (has_stream_ended(&transfer)) { /* its node may hang or lack a leader: resume at the next */
         client_skip_node();
     }

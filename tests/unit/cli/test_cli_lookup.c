@@ -14,6 +14,7 @@ uint32_t __wrap_resolver_system(const char *name, struct target_address *ret, ui
 }
 
 static uint64_t deadline_ms = UINT64_MAX;
+static struct nodes_addresses position;
 
 static void expect(const char *url, CURLcode code, const char *rule)
 {
@@ -21,7 +22,7 @@ static void expect(const char *url, CURLcode code, const char *rule)
     char error[CURL_ERROR_SIZE];
     struct curl_slist *rules = NULL;
 
-    ck_assert_int_eq(lookup_wait(url, deadline_ms, no_interrupts, &rules, error), code);
+    ck_assert_int_eq(lookup_wait(url, deadline_ms, no_interrupts, &position, &rules, error), code);
     ck_assert_str_eq(rules != NULL ? rules->data : "", rule);
     curl_slist_free_all(rules);
 }
@@ -51,6 +52,23 @@ START_TEST(more_addresses_are_kept_than_a_check_uses)
     expect("http://peer.test", CURLE_OK,
            "peer.test:80:127.0.0.1,127.0.0.2,127.0.0.3,127.0.0.4,127.0.0.5,127.0.0.6,127.0.0.7,"
            "127.0.0.8,127.0.0.9");
+}
+END_TEST
+
+START_TEST(failures_visit_every_address_although_the_resolver_reorders_them)
+{
+    static const char *const answers[] = {"\2\1\3", "\2\3\1", "\3\2\1", "\1\3"};
+    static const char *const rules[] = {
+        "peer.test:80:127.0.0.2,127.0.0.1,127.0.0.3", "peer.test:80:127.0.0.3,127.0.0.1,127.0.0.2",
+        "peer.test:80:127.0.0.1,127.0.0.2,127.0.0.3", "peer.test:80:127.0.0.3,127.0.0.1"};
+
+    for (size_t i = 0; i < sizeof(rules) / sizeof(rules[0]); i++) {
+        atomic_store(&peer_hosts, answers[i]);
+        advance_time(REFRESH_MS);
+        expect("http://peer.test", CURLE_OK, rules[i]);
+        ck_assert_uint_eq(position.count, strlen(answers[i]));
+        memcpy(position.failed, position.used, sizeof(position.failed));
+    }
 }
 END_TEST
 
@@ -87,6 +105,7 @@ TEST_SUITE(cli_lookup)
     tcase_add_test(tcase, a_request_after_a_pause_uses_the_current_address);
     tcase_add_test(tcase, an_old_failure_does_not_fail_a_request);
     tcase_add_test(tcase, more_addresses_are_kept_than_a_check_uses);
+    tcase_add_test(tcase, failures_visit_every_address_although_the_resolver_reorders_them);
     tcase_add_test(tcase, waits_for_a_hanging_resolver_are_bounded);
     tcase_add_test(tcase, hosts_with_a_zone_and_localhost_are_left_to_libcurl);
 }

@@ -39,7 +39,13 @@ static const struct {
     {"a:65536", {NULL}},
     {"a:http", {NULL}},
     {"a,ftp://b", {NULL}},
+    {"https://a/raftkv/, b:1/x:y/z, ::1/v10",
+     {"https://a:443/raftkv", "http://b:1/x:y/z", "http://[::1]:8500/v10"}},
     {"a/v1", {NULL}},
+    {"http://a:8500/ui/apps", {NULL}},
+    {"a/b?c", {NULL}},
+    {"a/b c", {NULL}},
+    {"/raftkv", {NULL}},
     {"user@a", {NULL}},
 };
 
