@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"time"
 )
 
 // cache is the content of Config.CacheFile.
@@ -16,6 +17,21 @@ type cache struct {
 	Cluster  string
 	Version  version
 	Document json.RawMessage
+
+	savedAt    time.Time
+	isExported bool
+}
+
+// exportedCache is the format of "raftkv app export-cache" and "raftkv app run --cache".
+type exportedCache struct {
+	RaftKVAppCache int
+	App, Cluster   string
+	Version        struct {
+		ID       string
+		Number   uint64 `json:",string"`
+		Document string
+		SavedAt  int64
+	}
 }
 
 // readFile refuses pipes and devices, which could block forever, and skips a byte-order mark.
@@ -41,17 +57,38 @@ func loadCache(path, app string) (*cache, error) {
 		return nil, err
 	}
 	var c cache
-	if json.Unmarshal(data, &c) != nil || c.App != app || !isVersion(c.Version, c.Document) {
+	if info, err := os.Stat(path); err == nil {
+		c.savedAt = info.ModTime()
+	}
+	var exported exportedCache
+	if json.Unmarshal(data, &exported) == nil && exported.RaftKVAppCache == 1 {
+		v := exported.Version
+		c.App, c.Cluster, c.isExported = exported.App, exported.Cluster, true
+		c.Version, c.Document = version{v.ID, v.Number}, json.RawMessage(v.Document)
+		if v.SavedAt > 0 {
+			c.savedAt = time.Unix(v.SavedAt, 0)
+		}
+	} else {
+		err = json.Unmarshal(data, &c)
+	}
+	if err != nil || c.App != app || !isVersion(c.Version, c.Document) {
 		return nil, fmt.Errorf("%s is not a cache of this app", path)
 	}
 	return &c, nil
 }
 
-func (c *cache) settings() *Settings { return &Settings{version: c.Version, document: c.Document} }
+// settings returns nil if there is no cache.
+func (c *cache) settings() *Settings {
+	if c == nil {
+		return nil
+	}
+	return &Settings{c.Version, c.Document}
+}
 
 // save replaces the file atomically, so that a crash leaves either version.
 func (c *cache) save(path string) error {
-	file, err := os.CreateTemp(filepath.Dir(path), filepath.Base(path)+".*")
+	directory, name := filepath.Split(path)
+	file, err := os.CreateTemp(directory+".", name+".*")
 	if err != nil {
 		return err
 	}
@@ -66,5 +103,6 @@ func (c *cache) save(path string) error {
 	if err != nil {
 		return err
 	}
+	c.savedAt = time.Now()
 	return os.Rename(file.Name(), path)
 }

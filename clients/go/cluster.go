@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand"
+	"net"
 	"net/http"
 	"os"
 	"strings"
@@ -36,27 +37,60 @@ type cluster struct {
 	config     *Config
 	client     *http.Client
 	random     *rand.Rand // Go 1.19 gives the global source the same seed in every process
+	dialers    []*dialer  // one for each server
 	server     int
 	id         string // of the cluster that responded last
 	loginToken string
 	renewAt    time.Time // zero if loginToken does not expire
 }
 
+type request struct {
+	method, path, token string
+	header              http.Header
+	body                any
+}
+
 func newCluster(config *Config) *cluster {
-	random := rand.New(rand.NewSource(time.Now().UnixNano() + int64(os.Getpid())))
-	client := &http.Client{
-		Transport: &http.Transport{TLSClientConfig: config.TLS, TLSHandshakeTimeout: config.TTL},
+	c := &cluster{config: config, random: rand.New(rand.NewSource(time.Now().UnixNano() + int64(os.Getpid())))}
+	for range config.Servers {
+		random := rand.New(rand.NewSource(c.random.Int63()))
+		lookup := net.DefaultResolver.LookupHost
+		c.dialers = append(c.dialers, &dialer{lookup: lookup, tlsConfig: config.tlsConfig, random: random})
+	}
+	c.connect(c.random.Intn(len(config.Servers)))
+	return c
+}
+
+// connect begins with an empty pool, so that no request uses a connection that was still being opened.
+func (c *cluster) connect(server int) {
+	c.server, c.client = server, &http.Client{
+		Transport: &http.Transport{DialContext: c.dialers[server].dial, DialTLSContext: c.dialers[server].dialTLS},
 		// A redirect would pass the token to another host.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
-	return &cluster{config: config, client: client, random: random, server: random.Intn(len(config.Servers))}
 }
 
+// nextServer gives up the connection even if there is only one address, which may be a load balancer's.
 func (c *cluster) nextServer() {
-	c.server = (c.server + 1) % len(c.config.Servers)
-	if len(c.config.Servers) > 1 {
-		c.client.CloseIdleConnections()
+	c.client.CloseIdleConnections()
+	c.dialers[c.server].skipAddress()
+	c.connect((c.server + 1) % len(c.dialers))
+}
+
+// roundSize returns the number of attempts that reach every known address of every server.
+func (c *cluster) roundSize() int {
+	most := 1
+	for _, dialer := range c.dialers {
+		if count := dialer.count(); count > most {
+			most = count
+		}
 	}
+	return most * len(c.dialers)
+}
+
+func (c *cluster) serverName() string {
+	_, name, _ := strings.Cut(c.config.Servers[c.server], "://")
+	return name[strings.LastIndex(name, "@")+1:] // without a proxy's credentials
 }
 
 // jitter returns a random time between half of limit and limit.
@@ -64,25 +98,31 @@ func (c *cluster) jitter(limit time.Duration) time.Duration {
 	return limit/2 + time.Duration(c.random.Int63n(int64(limit/2)+1))
 }
 
-func (c *cluster) send(ctx context.Context, method, path, token string, body, result any) error {
-	data, err := json.Marshal(body)
-	if err != nil {
-		return err
+// send decodes the body of a 200 into result. It returns the header of any response.
+func (c *cluster) send(ctx context.Context, r request, result any) (_ http.Header, err error) {
+	var data []byte
+	if r.body != nil {
+		if data, err = json.Marshal(r.body); err != nil {
+			return nil, err
+		}
 	}
-	request, err := http.NewRequestWithContext(ctx, method, c.config.Servers[c.server]+path, bytes.NewReader(data))
+	outgoing, err := http.NewRequestWithContext(ctx, r.method, c.config.Servers[c.server]+r.path, bytes.NewReader(data))
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if token != "" {
-		request.Header.Set("X-Consul-Token", token)
+	for name, values := range r.header {
+		outgoing.Header[name] = values
 	}
-	response, err := c.client.Do(request)
+	if r.token != "" {
+		outgoing.Header.Set("X-Consul-Token", r.token)
+	}
+	response, err := c.client.Do(outgoing)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer response.Body.Close()
 	if data, err = io.ReadAll(io.LimitReader(response.Body, maxBodySize)); err != nil {
-		return err
+		return nil, err
 	}
 	if id := response.Header.Get("X-Raftkv-Cluster"); id != "" {
 		c.id = id
@@ -92,9 +132,9 @@ func (c *cluster) send(ctx context.Context, method, path, token string, body, re
 		if text == "ACL not found" {
 			c.renewAt = time.Now()
 		}
-		return &StatusError{response.StatusCode, text, response.Header}
+		return response.Header, &StatusError{response.StatusCode, text, response.Header}
 	}
-	return json.Unmarshal(data, result)
+	return response.Header, json.Unmarshal(data, result)
 }
 
 func readSecret(path string) (string, error) {
@@ -109,13 +149,22 @@ func readSecret(path string) (string, error) {
 	return words[0], nil
 }
 
-// token returns the token for the next request, and logs in if that is due.
-func (c *cluster) token(ctx context.Context) (string, error) {
+// presentToken returns the token that is available without a login.
+func (c *cluster) presentToken() (string, error) {
 	switch {
-	case c.config.Token != "" || c.config.TokenFile+c.config.LoginMethod == "":
+	case c.config.Token != "":
 		return c.config.Token, nil
 	case c.config.TokenFile != "":
 		return readSecret(c.config.TokenFile)
+	}
+	return c.loginToken, nil
+}
+
+// token returns the token for the next request, and logs in if that is due.
+func (c *cluster) token(ctx context.Context) (string, error) {
+	switch {
+	case c.config.Token+c.config.TokenFile != "" || c.config.LoginMethod == "":
+		return c.presentToken()
 	case c.loginToken == "":
 		if err := c.login(ctx, loginTimeout); err != nil {
 			return "", err
@@ -141,7 +190,7 @@ func (c *cluster) login(ctx context.Context, timeout time.Duration) error {
 		CreateTime, ExpirationTime time.Time
 	}
 	body := map[string]string{"AuthMethod": c.config.LoginMethod, "BearerToken": jwt}
-	if err := c.send(ctx, http.MethodPost, "/v1/acl/login", "", body, &token); err != nil {
+	if _, err := c.send(ctx, request{http.MethodPost, "/v1/acl/login", "", nil, body}, &token); err != nil {
 		return fmt.Errorf("cannot log in: %w", err)
 	}
 	c.loginToken, c.renewAt = token.SecretID, time.Time{}
@@ -157,7 +206,7 @@ func (c *cluster) close(ctx context.Context) {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
 		// A failure only leaves an unused token behind.
-		_ = c.send(ctx, http.MethodPost, "/v1/acl/logout", c.loginToken, nil, new(any))
+		_, _ = c.send(ctx, request{http.MethodPost, "/v1/acl/logout", c.loginToken, nil, nil}, new(any))
 	}
 	c.client.CloseIdleConnections()
 }

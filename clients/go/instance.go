@@ -1,5 +1,5 @@
-// Package raftkv runs a program as an instance of a RaftKV app. The instance registers itself,
-// receives settings without a restart, and takes part in rollouts.
+// Package raftkv gives a program the settings of a RaftKV app. Read and Follow only read the stable
+// version. Start also registers the program as an instance, which takes part in rollouts.
 //
 // The package installs no signal handlers and never exits the process. For keys and locks, use
 // Consul's client.
@@ -7,6 +7,7 @@ package raftkv
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -16,70 +17,116 @@ import (
 
 // Instance follows an app in the background. Its methods are safe for concurrent use.
 type Instance struct {
-	config   Config
-	settings atomic.Pointer[Settings]
-	offers   chan *Settings // holds the latest version that Apply has yet to see
-	changed  chan struct{}  // the cluster should hear of the state at once
-	started  chan error     // the first value is the result of Start
-	follower *follower
-	stop     context.CancelFunc
-	stopped  chan struct{}
-	closing  sync.Once
+	config     Config
+	settings   atomic.Pointer[Settings]
+	offers     chan offer      // holds the latest version that Apply has yet to see
+	changed    chan struct{}   // the cluster should hear of the state at once
+	started    chan error      // the first value is the result of Start
+	follower   *follower       // nil with local settings
+	background context.Context // ends when Close is called
+	stop       context.CancelFunc
+	stopped    chan struct{}
+	closing    sync.Once
 
-	mutex   sync.Mutex
-	state   state
-	traffic traffic
+	pushing sync.Mutex
+	pushes  uint64
+
+	mutex      sync.Mutex
+	state      state
+	stuck      string // why the instance is critical whatever SetHealth says
+	traffic    traffic
+	isCounting bool
 }
 
-// Start returns once the instance has accepted its first settings, from the cluster or else from
-// the cache file. It retries until ctx ends, but fails at once if the cluster refuses the instance
+// Read returns the stable version. It registers nothing, so it suits scripts, migrations and any other
+// program that must not become a canary. It retries and uses the cache as Start does.
+func Read(ctx context.Context, config Config) (*Settings, error) {
+	i, err := Follow(ctx, config)
+	if err != nil {
+		return nil, err
+	}
+	return i.Settings(), i.Close(context.Background())
+}
+
+// Follow is like Start, but registers nothing. The program receives each version once it is stable,
+// and cannot affect a rollout: a rejection is only logged, and health and counts are not sent.
+func Follow(ctx context.Context, config Config) (*Instance, error) { return start(ctx, config, false) }
+
+// Start registers the program as an instance of the app, and returns once it has accepted its first
+// settings. If the cluster has no leader, they come from a member's last stable version or from the
+// cache file. Start retries until ctx ends, but fails at once if the cluster refuses the instance
 // or Apply rejects both versions. After Start has returned, ctx has no effect, and the instance keeps
 // its settings through any failure.
-func Start(ctx context.Context, config Config) (*Instance, error) {
+func Start(ctx context.Context, config Config) (*Instance, error) { return start(ctx, config, true) }
+
+func start(ctx context.Context, config Config, registers bool) (*Instance, error) {
 	if err := config.complete(); err != nil {
 		return nil, fmt.Errorf("raftkv: %w", err)
 	}
-	background, stop := context.WithCancel(context.Background())
 	i := &Instance{
-		config:  config,
-		offers:  make(chan *Settings, 1),
-		changed: make(chan struct{}, 1),
-		started: make(chan error, 1),
-		stop:    stop,
-		stopped: make(chan struct{}),
+		config:     config,
+		offers:     make(chan offer, 1),
+		changed:    make(chan struct{}, 1),
+		started:    make(chan error, 1),
+		stopped:    make(chan struct{}),
+		isCounting: config.Counts,
 	}
+	i.background, i.stop = context.WithCancel(context.Background())
 	i.SetHealth(config.Health)
-	i.follower = newFollower(i)
-	cached, overdue := i.follower.cache, make(chan struct{})
-	go i.applyOffers(background, cached, overdue)
-	go func() {
-		defer close(i.stopped)
-		i.follower.run(background)
-	}()
-
-	var err error
-	select {
-	case err = <-i.started:
-	case <-ctx.Done():
-		// Servers that hang can use up the time before all of them have been tried.
-		if err = ctx.Err(); cached != nil && err == context.DeadlineExceeded {
-			select {
-			case overdue <- struct{}{}:
-				err = <-i.started
-			default: // Apply is what takes too long
-			}
+	var cached *Settings
+	if config.isLocal() {
+		settings, err := firstLocal(&config)
+		if err != nil {
+			return nil, fmt.Errorf("raftkv: %s: %w", config.App, err)
 		}
+		i.offer(offer{settings: settings})
+	} else {
+		i.follower = newFollower(i, registers)
+		cached = i.follower.cache.settings()
+		go func() {
+			defer close(i.stopped)
+			i.follower.run(i.background)
+		}()
 	}
+	err := i.awaitStart(ctx, cached)
 	if err == nil {
 		return i, nil
 	}
 	cleanup, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	_ = i.Close(cleanup) // the cluster also removes an instance that stays silent
-	if err == ctx.Err() && i.follower.lastError != "" {
+	if err == ctx.Err() && i.follower != nil && i.follower.lastError != "" {
 		err = fmt.Errorf("%w, after: %s", err, i.follower.lastError)
 	}
 	return nil, fmt.Errorf("raftkv: %s: %w", config.App, err)
+}
+
+func (i *Instance) awaitStart(ctx context.Context, cached *Settings) error {
+	overdue := make(chan struct{})
+	go (&applier{Instance: i}).run(cached, overdue)
+	select {
+	case err := <-i.started:
+		return err
+	case <-ctx.Done():
+	}
+	// Servers that hang can use up the time before all of them have been tried.
+	if cached == nil || ctx.Err() != context.DeadlineExceeded {
+		return ctx.Err()
+	}
+	select {
+	case overdue <- struct{}{}:
+		i.log(fmt.Errorf("no response in time: starting with the cached version %d", cached.Number()))
+	default: // Apply is what takes too long
+		return ctx.Err()
+	}
+	timer := time.NewTimer(i.config.applyLimit)
+	defer timer.Stop()
+	select {
+	case err := <-i.started:
+		return err
+	case <-timer.C:
+		return fmt.Errorf("%w within %v", errTimeout, i.config.applyLimit)
+	}
 }
 
 // Settings returns the version that was accepted last.
@@ -100,26 +147,20 @@ func (i *Instance) SetHealth(problem error) {
 	i.state.Status, i.state.Output = status, output
 }
 
-// Record counts a request that the program has served, so that rollouts can compare the versions.
-// Leave out health probes, and do not count a client's mistake as failed.
-func (i *Instance) Record(elapsed time.Duration, failed bool) {
-	i.mutex.Lock()
-	defer i.mutex.Unlock()
-	i.traffic.Requests++
-	if failed {
-		i.traffic.Errors++
-	}
-	if elapsed > 0 {
-		i.traffic.Seconds += elapsed.Seconds()
-	}
-}
-
-// Close deregisters the instance. Call it before the program stops serving, because an exit without
-// it counts as a crash. It tries each server once, and does not wait for a running call of Apply.
-// Settings stays usable, and further calls do nothing.
+// Close deregisters the instance. Call it as soon as the program is asked to stop, before it drains its
+// connections, because an exit without it counts as a crash. It tries each server once, and does not
+// wait for a running call of Apply. If ctx has already ended, as that of signal.NotifyContext has,
+// Close takes up to 5 seconds instead. Settings stays usable, and further calls only wait for the first.
 func (i *Instance) Close(ctx context.Context) (err error) {
+	if ctx.Err() != nil {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(context.Background(), 5*time.Second)
+		defer cancel()
+	}
 	i.closing.Do(func() {
-		i.stop()
+		if i.stop(); i.follower == nil {
+			return
+		}
 		<-i.stopped
 		if err = i.follower.leave(ctx); err != nil {
 			err = fmt.Errorf("raftkv: %s: cannot deregister: %w", i.config.App, err)
@@ -128,81 +169,33 @@ func (i *Instance) Close(ctx context.Context) (err error) {
 	return err
 }
 
+// update changes the state, and has it sent at once.
+func (i *Instance) update(change func()) {
+	i.mutex.Lock()
+	defer i.mutex.Unlock()
+	change()
+	trySend(i.changed, struct{}{})
+}
+
 func (i *Instance) clearRejection() {
 	i.mutex.Lock()
 	defer i.mutex.Unlock()
 	i.state.rejection = rejection{}
 }
 
-// offer passes a version to Apply, in place of one that is still waiting.
-func (i *Instance) offer(settings *Settings) {
-	i.clearRejection()
-	drain(i.offers)
-	i.offers <- settings
-}
-
-func (i *Instance) applyOffers(ctx context.Context, cached *cache, overdue <-chan struct{}) {
-	for ctx.Err() == nil {
-		select {
-		case <-ctx.Done():
-		case <-overdue:
-			if i.Settings() == nil {
-				trySend(i.started, i.try(cached.settings()))
-			}
-		case settings := <-i.offers:
-			err := i.try(settings)
-			if err != nil && settings.isCandidate {
-				continue // the cluster will offer the stable version
-			}
-			if i.Settings() == nil && cached != nil && cached.Version != settings.version &&
-				i.try(cached.settings()) == nil {
-				err = nil
-			}
-			trySend(i.started, err)
-		}
-	}
-}
-
-// try applies a version and reports the result.
-func (i *Instance) try(settings *Settings) error {
-	err := i.apply(settings)
-	i.mutex.Lock()
-	if err == nil {
-		i.settings.Store(settings)
-		i.state.Applied = settings.ID()
-	} else {
-		i.state.rejection = rejection{settings.ID(), "invalid", excerpt(err)}
-	}
-	trySend(i.changed, struct{}{})
-	i.mutex.Unlock()
-	if err != nil {
-		err = fmt.Errorf("version %d is rejected: %w", settings.Number(), err)
-		i.log(err)
-	}
-	return err
-}
-
-func (i *Instance) apply(settings *Settings) (err error) {
-	if current := i.Settings(); i.config.Apply == nil || (current != nil && current.ID() == settings.ID()) {
-		return nil
-	}
-	defer func() {
-		if cause := recover(); cause != nil {
-			err = fmt.Errorf("panic: %v", cause)
-		}
-	}()
-	return i.config.Apply(settings)
-}
-
-// report returns what the next heartbeat says. The traffic is nil until a request has been recorded.
+// report returns what the next heartbeat says. The traffic is nil unless the program counts requests.
 func (i *Instance) report() (state, *traffic) {
 	i.mutex.Lock()
 	defer i.mutex.Unlock()
 	drain(i.changed)
-	if counts := i.traffic; counts.Requests > 0 {
-		return i.state, &counts
+	current, counts := i.state, i.traffic
+	if i.stuck != "" {
+		current.Status, current.Output = "critical", excerpt(errors.New(i.stuck))
 	}
-	return i.state, nil
+	if !i.isCounting {
+		return current, nil
+	}
+	return current, &counts
 }
 
 func (i *Instance) log(err error) { i.config.ErrorLog.Printf("raftkv: %s: %v", i.config.App, err) }

@@ -12,6 +12,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 )
@@ -20,6 +21,7 @@ import (
 
 type exchange struct {
 	heartbeat
+	process string // X-Raftkv-Process
 	respond chan reply
 }
 
@@ -27,14 +29,21 @@ type script struct {
 	*testing.T
 	requests chan exchange
 	config   Config
+	isDown   atomic.Bool
+	refusals atomic.Int32
 }
 
 func newScript(t *testing.T) *script {
 	s := &script{T: t, requests: make(chan exchange, 100)}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		e := exchange{respond: make(chan reply, 1)}
+		e := exchange{process: r.Header.Get("X-Raftkv-Process"), respond: make(chan reply, 1)}
 		body, _ := io.ReadAll(r.Body)
 		_ = json.Unmarshal(body, &e.heartbeat)
+		if r.Method == http.MethodGet || (s.isDown.Load() && e.Status != "stopped") {
+			s.refusals.Add(1)
+			http.Error(w, "No cluster leader", http.StatusInternalServerError)
+			return
+		}
 		if e.Status == "stopped" {
 			e.respond <- reply{}
 		}
@@ -53,19 +62,26 @@ func newScript(t *testing.T) *script {
 func id(number uint64) string { return fmt.Sprintf("%036d", number) }
 
 func offerOf(number uint64) reply {
-	return reply{&version{id(number), number}, json.RawMessage(`{"pool":1}`), id(1)}
+	return reply{Version: &version{id(number), number}, Document: json.RawMessage(`{"pool":1}`), Stable: id(1)}
 }
 
 func (s *script) await(received, applied uint64) exchange {
 	s.Helper()
+	return s.awaitThat(fmt.Sprintf("has received %d and applied %d", received, applied), func(e exchange) bool {
+		return e.Received == id(received) && e.Applied == id(applied)
+	})
+}
+
+func (s *script) awaitThat(description string, matches func(exchange) bool) exchange {
+	s.Helper()
 	for timeout := time.After(30 * time.Second); ; {
 		select {
 		case e := <-s.requests:
-			if e.Received == id(received) && e.Applied == id(applied) {
+			if matches(e) {
 				return e
 			}
 		case <-timeout:
-			s.Fatalf("no heartbeat has received %d and applied %d", received, applied)
+			s.Fatalf("no heartbeat %s", description)
 		}
 	}
 }
@@ -165,7 +181,7 @@ func TestOnlyABareHostGetsTheDefaultPort(t *testing.T) {
 func TestCacheIsUsedIfTheServerHangsUntilTheDeadline(t *testing.T) {
 	s, offer := newScript(t), offerOf(1)
 	s.config.CacheFile = filepath.Join(t.TempDir(), "cache")
-	if err := (&cache{"shop", "", *offer.Version, offer.Document}).save(s.config.CacheFile); err != nil {
+	if err := (&cache{App: "shop", Version: *offer.Version, Document: offer.Document}).save(s.config.CacheFile); err != nil {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
