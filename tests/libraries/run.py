@@ -9,6 +9,7 @@ import tempfile
 
 import conformance
 import conformance_calls
+import failover
 import frameworks
 import installing
 import python_api
@@ -19,7 +20,7 @@ from harness.cases import cases_in, run_cases
 from world import HERE, run, run_alone
 
 MODULES = (installing, conformance, conformance_calls, under_gunicorn, python_processes, python_api,
-           python_local, frameworks)
+           python_local, failover, frameworks)
 JOBS = 6  # the cases mostly wait
 
 
