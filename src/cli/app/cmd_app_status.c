@@ -4,6 +4,7 @@
 #include "base/equal.h"
 #include "cli/app/app_timeline.h"
 #include "cli/app/comparison.h"
+#include "cli/app/metrics/source.h"
 #include "cli/app/rollout_wait.h"
 #include "cli/output.h"
 #include "cli/secrets.h"
@@ -229,6 +230,7 @@ static enum cli_exit status_print(const struct cli *cli, const json_t *app)
     }
     gate_append(&text, app);
     rollout_append(cli, &text, app);
+    app_metrics_describe(cli, app, "\nMetrics:    ", &text);
     runs_append(&text, app);
     if (reply_is_true(app, "Partial")) {
         rk_buf_append_text(&text, "\nPartial:    " APP_PARTIAL_TEXT);

@@ -9,9 +9,9 @@ from pathlib import Path
 from beating import Process
 from harness.cases import check, same
 from harness.cluster import Cluster, Node
-from harness.waiting import wait_for
+from harness.waiting import wait_for, wait_for_value
 from running import PAUSED, QUICK, RELOAD, run_all
-from running_shop import RAFTKVD, Shop, cached, cli, expect, expect_events, expect_text, stop, text
+from running_shop import RAFTKVD, Shop, cached, cli, expect, expect_events, expect_text, text
 
 IMPATIENT = PAUSED | {"Bake": "1ms", "ReadyTimeout": "4s"}
 
@@ -30,21 +30,12 @@ def members(shop: Shop, count: int) -> Iterator[list[Node]]:
             yield cluster.nodes
         finally:
             for process in shop.processes:
-                stop(process)
+                process.kill()  # a deregistration would wait for a leader
             shop.node = alone
 
 
 def await_no_leader(node: Node) -> None:
     wait_for("the loss of the leader", lambda: node.request("GET", "/v1/status/leader").body.strip() == b'""')
-
-
-def expect_start(shop: Shop, name: str, message: str, *flags: str) -> None:
-    for file in "events", "log":
-        Path(file).write_text("")
-    wrapper = shop.run("--timeout=1s", "--ttl=1s", *flags)
-    expect_text("events", f"start {name}")
-    check(message in text("log"), message)
-    stop(wrapper)
 
 
 def test_program_starts_with_the_newest_of_the_members_and_the_cache(shop: Shop) -> None:
@@ -61,10 +52,13 @@ def test_program_starts_with_the_newest_of_the_members_and_the_cache(shop: Shop)
         await_no_leader(shop.node)
         await_no_leader(nodes[1].start())  # it cannot apply its log, so it lacks the app
         everybody = "--addr=" + ",".join(node.client for node in nodes[::-1])
-        heard = f"version 2 from http://{shop.node.client}, which last heard from a leader"
-        expect_start(shop, "b", heard, everybody)
-        expect_start(shop, "b", heard, everybody, "--cache=old")
-        expect_start(shop, "z", "using the settings that were cached in new", everybody, "--cache=new")
+        for name in "none", "old", "new":
+            cache = [] if name == "none" else [f"--cache={name}"]
+            shop.run(everybody, "--timeout=1s", "--ttl=1s", *cache, command=["sh", "-c", f"echo $V >{name}.v"])
+        wait_for_value("the starts", lambda: [text(f"{name}.v") for name in ("none", "old", "new")],
+                       ["b\n", "b\n", "z\n"], 60)
+        same(text("log").count(f"version 2 from http://{shop.node.client}, which last heard from a leader"), 2)
+        same(text("log").count("using the settings that were cached in new"), 1)
 
 
 def test_exported_cache_works_from_a_secret_volume(shop: Shop) -> None:
