@@ -92,3 +92,39 @@ void app_timeline_describe(const struct cli *cli, const json_t *app, struct rk_b
     }
     client_clear_deadline();
 }
+
+void app_timeline_attach(struct call *status)
+{
+    json_t *app = status->cli->json ? json_deep_copy(call_json(status)) : NULL;
+
+    if (json_is_object(json_object_get(app, "Rollout"))) {
+        struct call call = call_begin(status->cli, "GET", "/v1/apps/timeline/",
+                                      json_string_value(json_object_get(app, "Name")));
+        client_set_deadline(rk_monotonic_ms() + APP_LEADER_TIMEOUT_MS);
+        if (call_send(&call) && call_json(&call) != NULL &&
+            json_object_set(app, "Wait", json_object_get(call.json, "Wait")) == 0) {
+            char *text = json_dumps(app, JSON_COMPACT);
+            rk_buf_reset(&status->response.body);
+            rk_buf_append_text(&status->response.body, text != NULL ? text : "");
+            free(text);
+        }
+        client_clear_deadline();
+        call_done(&call);
+    }
+    json_decref(app);
+}
+
+void app_timeline_cause_describe(const struct cli *cli, const char *name, struct rk_buf *out)
+{
+    struct call call = call_begin(cli, "GET", "/v1/apps/timeline/", name);
+
+    if (call_send(&call) && call_json(&call) != NULL) {
+        const json_t *wait = json_object_get(call.json, "Wait");
+        reply_append_field(out, "waiting: ", wait, "Cause");
+        reply_append_field(out, ". ", wait, "Message");
+        if (reply_is_true(wait, "NeedsPerson")) {
+            reply_append_field(out, " ", wait, "Advice");
+        }
+    }
+    call_done(&call);
+}

@@ -5,6 +5,7 @@
 #include "base/min.h"
 #include "base/text/parse.h"
 #include "cli/app/app_definition.h"
+#include "cli/app/app_timeline.h"
 #include "cli/output.h"
 #include "cli/secrets.h"
 
@@ -12,6 +13,7 @@ enum {
     PAUSE_MS_MIN = 50,
     PAUSE_MS_MAX = 1000,
     OUTAGE_MS_MAX = 60 * 1000,
+    CAUSE_PERIOD_MS = 2000,
     LINE_SIZE_MAX = 16384,
     NS_PER_MS = 1000 * 1000,
 };
@@ -25,6 +27,8 @@ struct wait {
     /* An object for each app, by name:
      *   Layers    those that it had at first
      *   Line      the line that was printed last
+     *   Cause     the same for the cause of the wait
+     *   CauseMs   when the cause was last requested, or the app first had to be waited for
      *   Carrier   the ID of the first version that was seen to have all the settings
      *   LaggedMs  when instances began to lag, or a healthy one was last seen without the settings
      *   Followed  true if the wait has followed the rollout of that version */
@@ -32,6 +36,7 @@ struct wait {
     size_t counts[OUTCOMES_COUNT];
     bool has_new_failure;
     bool has_old_server;
+    bool has_requested_cause; /* for the current response */
 };
 
 /* One app in one response. */
@@ -302,6 +307,40 @@ static enum outcome outcome_by_carrier(struct poll *poll, const char *name, cons
     return outcome;
 }
 
+/* Prints the line unless it is empty or was the last one of its kind. */
+static void line_print(const struct poll *poll, const char *name, const char *kind)
+{
+    const struct rk_bytes line = rk_buf_bytes(&poll->line);
+
+    if (line.size > 0 && !rk_bytes_equal(line, reply_bytes(poll->note, kind))) {
+        fprintf(poll->wait->cli->err, "%s: %.*s\n", name, (int)line.size, (const char *)line.data);
+        (void)fflush(poll->wait->cli->err);
+        json_object_set_new(poll->note, kind,
+                            json_stringn_nocheck((const char *)line.data, line.size));
+    }
+}
+
+/* Each cause takes a request to the leader, so one poll asks for at most one, and brief waits go unexplained. Later apps
+ * ask less often, which leaves a turn for each. `place` counts from 1. */
+static void cause_follow(struct poll *poll, const char *name, size_t place)
+{
+    const uint64_t now_ms = rk_monotonic_ms();
+    const bool is_first = json_object_get(poll->note, "CauseMs") == NULL;
+    const bool is_due =
+        !is_first && !poll->wait->has_requested_cause &&
+        now_ms >= reply_take_number(poll->note, "CauseMs") + CAUSE_PERIOD_MS * place * place;
+
+    if (is_first || is_due) {
+        json_object_set_new(poll->note, "CauseMs", json_real((double)now_ms));
+    }
+    if (is_due) {
+        poll->wait->has_requested_cause = true;
+        rk_buf_reset(&poll->line);
+        app_timeline_cause_describe(poll->wait->cli, name, &poll->line);
+        line_print(poll, name, "Cause");
+    }
+}
+
 /* `app` is NULL if the response lacks it. */
 static void app_follow(struct wait *wait, const char *name, json_t *note, const json_t *app)
 {
@@ -323,11 +362,9 @@ static void app_follow(struct wait *wait, const char *name, json_t *note, const 
         rk_buf_append_text(&poll.line, "; stalled: ");
         app_stall_describe(app, &poll.line);
     }
-    const struct rk_bytes line = rk_buf_bytes(&poll.line);
-    if (line.size > 0 && !rk_bytes_equal(line, reply_bytes(note, "Line"))) {
-        fprintf(wait->cli->err, "%s: %.*s\n", name, (int)line.size, (const char *)line.data);
-        (void)fflush(wait->cli->err);
-        json_object_set_new(note, "Line", json_stringn_nocheck((const char *)line.data, line.size));
+    line_print(&poll, name, "Line");
+    if (outcome == OUTCOME_OPEN && json_is_object(json_object_get(app, "Rollout"))) {
+        cause_follow(&poll, name, wait->counts[OUTCOME_OPEN]);
     }
     rk_buf_done(&poll.line);
 }
@@ -357,6 +394,7 @@ static bool response_follow(struct wait *wait, json_t *response)
     json_t *apps = apps_take(wait, response);
 
     memset(wait->counts, 0, sizeof(wait->counts));
+    wait->has_requested_cause = false;
     for (void *at = json_object_iter(wait->notes); at != NULL;
          at = json_object_iter_next(wait->notes, at)) {
         const char *name = json_object_iter_key(at);
