@@ -10337,7 +10337,7 @@ components:
           type: string
           description: |
             A fixed code for why the rollout waits or has ended. After a failure it is `rejected`, `exited`, `not-ready`,
-            `unhealthy`, `silent`, `no-healthy-instance`, `stopped` or `traffic`.
+            `unhealthy`, `silent`, `no-healthy-instance`, `stopped`, `traffic` or `harm`.
         Message:
           type: string
           description: A sentence that describes the state.
@@ -10375,7 +10375,7 @@ components:
       type: object
       nullable: true
       description: What the app waits for, or null. It is never null while a rollout is in progress.
-      required: [Cause, Message, Advice, Since, MayBeOlder]
+      required: [Cause, Message, Advice, NeedsPerson, Since, MayBeOlder]
       properties:
         Cause:
           type: string
@@ -10385,6 +10385,9 @@ components:
         Advice:
           type: string
           description: What a person can do.
+        NeedsPerson:
+          type: boolean
+          description: The wait is unlikely to end until somebody acts.
         Since:
           type: string
           format: date-time

@@ -1,5 +1,6 @@
 #include "apps/decide.h"
 
+#include "apps/harm_judge.h"
 #include "apps/traffic_judge.h"
 #include "base/min.h"
 
@@ -14,7 +15,9 @@ struct decision {
     uint32_t moves_count;
     struct sm_plan *plan;
     bool awaits_traffic;
-    bool lacks_slot; /* a move was left out for want of one */
+    bool has_chosen;
+    bool lacks_slot;    /* a move was left out for want of one */
+    bool lacks_process; /* the same, because of the rollout of another app */
     struct rollout_wait wait;
 };
 
@@ -66,7 +69,7 @@ static bool is_paced(enum survey_group group)
 {
     return group == GROUP_HEALTHY_CANARY || group == GROUP_HEALTHY_OLD_CANARY ||
            group == GROUP_PREFERRED || group == GROUP_HEALTHY || group == GROUP_RECOVERED ||
-           group == GROUP_OUTDATED;
+           group == GROUP_LAST_RESORT || group == GROUP_OUTDATED;
 }
 
 /* Whether no slot is expected to become free. */
@@ -90,6 +93,7 @@ static void move_add(struct decision *it, struct sm_move move)
     }
     sm_move_append(&move, it->moves);
     it->moves_count++;
+    it->has_chosen |= move.kind == SM_MOVE_TO_CANDIDATE;
 }
 
 /* Adds the moves of up to `count` instances of a group to the plan, and returns their number. */
@@ -143,7 +147,8 @@ static bool can_choose_healthy(const struct decision *it)
     const uint32_t *groups = it->survey->tally.groups;
 
     return groups[GROUP_HEALTHY_CANARY] + groups[GROUP_HEALTHY_OLD_CANARY] +
-               groups[GROUP_RESTARTING] + groups[GROUP_PREFERRED] + groups[GROUP_HEALTHY] >
+               groups[GROUP_RESTARTING] + groups[GROUP_PREFERRED] + groups[GROUP_HEALTHY] +
+               groups[GROUP_LAST_RESORT] + groups[GROUP_OCCUPIED] >
            0;
 }
 
@@ -162,15 +167,15 @@ static uint32_t eligible_in(const struct decision *it, enum survey_group group)
 /* The first step reuses earlier canaries, and otherwise prefers the instances that can show a fault. */
 static const enum survey_group first_step_order[] = {
     GROUP_CANARY,     GROUP_HEALTHY_CANARY, GROUP_OLD_CANARY, GROUP_HEALTHY_OLD_CANARY,
-    GROUP_RESTARTING, GROUP_PREFERRED,      GROUP_HEALTHY,    GROUP_STARTING,
-    GROUP_UNHEALTHY,
+    GROUP_RESTARTING, GROUP_PREFERRED,      GROUP_HEALTHY,    GROUP_LAST_RESORT,
+    GROUP_OCCUPIED,   GROUP_STARTING,       GROUP_UNHEALTHY,
 };
 
 /* Later steps begin with the unhealthy instances, so that a fix reaches them early. */
 static const enum survey_group later_step_order[] = {
     GROUP_UNHEALTHY,          GROUP_CANARY,     GROUP_HEALTHY_CANARY, GROUP_OLD_CANARY,
     GROUP_HEALTHY_OLD_CANARY, GROUP_RESTARTING, GROUP_PREFERRED,      GROUP_HEALTHY,
-    GROUP_STARTING,
+    GROUP_LAST_RESORT,        GROUP_OCCUPIED,   GROUP_STARTING,
 };
 
 _Static_assert(sizeof(first_step_order) == GROUPS_ELIGIBLE_COUNT * sizeof(enum survey_group) &&
@@ -187,6 +192,9 @@ static bool choose(struct decision *it, uint32_t count)
     uint32_t places_count = count;
     uint32_t taken_count = 0;
 
+    if (it->subject->is_frozen || it->subject->is_occupancy_unknown) {
+        return false;
+    }
     for (uint32_t i = 0; i < GROUPS_ELIGIBLE_COUNT; i++) {
         const enum survey_group group = order[i];
         if (is_first &&
@@ -194,7 +202,8 @@ static bool choose(struct decision *it, uint32_t count)
             places_count = excess(count, it->survey->tally.canaries_count);
         }
         const uint32_t share = (uint32_t)rk_min_u64(places_count, eligible_in(it, group));
-        if (group != GROUP_STARTING || takes_starting) {
+        it->lacks_process |= group == GROUP_OCCUPIED && share > 0;
+        if (group != GROUP_OCCUPIED && (group != GROUP_STARTING || takes_starting)) {
             taken_count += take(it, group, share);
         }
         places_count -= is_paced(group) && is_blocked(it) ? 0 : share;
@@ -270,11 +279,17 @@ static enum wait_cause shortage_cause(const struct decision *it)
 {
     const struct survey_tally *tally = &it->survey->tally;
 
+    if (it->subject->is_occupancy_unknown) {
+        return WAIT_LEADER;
+    }
     if (it->lacks_slot) {
         return WAIT_SLOT;
     }
     if (it->moves_count > 0 || tally->undecided_count > 0) {
         return WAIT_READINESS;
+    }
+    if (it->lacks_process) {
+        return WAIT_OTHER_APP;
     }
     return sm_rollout_is_in_first_step(&it->subject->rollout) &&
                    tally->canaries_count >= missing_count(it)
@@ -290,21 +305,35 @@ static enum wait_cause traffic_cause(enum sm_traffic_state state)
     case SM_TRAFFIC_MISSING:
     case SM_TRAFFIC_NO_STABLE: /* these two wait only while the candidate's counts are late */
     case SM_TRAFFIC_IDLE:
-    case SM_TRAFFIC_UNVISITED:
-    case SM_TRAFFIC_UNREADABLE:
         return WAIT_MISSING_TRAFFIC;
+    case SM_TRAFFIC_UNVISITED:
+        return WAIT_UNVISITED;
+    case SM_TRAFFIC_UNREADABLE:
+        return WAIT_UNREADABLE;
+    case SM_TRAFFIC_SUSPECT:
+        return WAIT_OPEN_EVIDENCE;
     case SM_TRAFFIC_OUTAGE:
         return WAIT_OUTAGE;
     case SM_TRAFFIC_NONE:
     case SM_TRAFFIC_COMPARING:
     case SM_TRAFFIC_ERRORS:
     case SM_TRAFFIC_LATENCY:
-    case SM_TRAFFIC_SUSPECT:
     case SM_TRAFFIC_DECLINED:
     case SM_TRAFFIC_LOST:
         break;
     }
     return WAIT_COMPARISON;
+}
+
+/* A load balancer may favor other instances, as when its clients keep their connections. */
+static bool may_exchange(const struct decision *it)
+{
+    const struct sm_rollout *rollout = &it->subject->rollout;
+    const uint32_t *groups = it->survey->tally.groups;
+
+    return rollout->exchanged_ms == 0 && rollout->harm.phase == SM_HARM_WATCHING &&
+           sm_rollout_is_in_first_step(rollout) &&
+           groups[GROUP_PREFERRED] + groups[GROUP_HEALTHY] > 0;
 }
 
 /* Judges a step that has all its instances. */
@@ -320,6 +349,9 @@ static enum sm_plan_verdict evidence_judge(struct decision *it)
     if (tally->undecided_count > 0) {
         return step_waits(it, WAIT_READINESS);
     }
+    if (traffic == WAIT_UNVISITED && may_exchange(it)) {
+        return SM_PLAN_EXCHANGE;
+    }
     /* A comparison runs during the bake, but the other causes may need a person. */
     if (subject->clock.now_ms < end_ms && (traffic == WAIT_NONE || traffic == WAIT_COMPARISON)) {
         it->wait.until_ms = end_ms;
@@ -333,6 +365,9 @@ static enum sm_plan_verdict step_judge(struct decision *it)
     const struct survey_tally *tally = &it->survey->tally;
     const uint32_t missing = missing_count(it);
 
+    if (it->subject->is_frozen) {
+        return step_waits(it, WAIT_FROZEN);
+    }
     if (must_give_up(it)) {
         return SM_PLAN_GIVE_UP;
     }
@@ -376,9 +411,56 @@ static void traffic_consult(struct decision *it)
                                       .has_live_stable = tally->live_stable_count > 0,
                                       .needs_evidence = subject->needs_evidence};
 
-    if (subject->has_guarantees && tally->chosen_count > 0) {
+    if (subject->has_guarantees && tally->chosen_count > 0 &&
+        !sm_rollout_has_stepped_back(&subject->rollout)) {
         it->awaits_traffic = !traffic_judge(subject->traffic, &step, &it->plan->traffic);
     }
+}
+
+/* Returns the verdict that the harm to the rest of the app calls for, or SM_PLAN_KEEP if the step may go on. */
+static enum sm_plan_verdict harm_consult(struct decision *it)
+{
+    const struct harm_verdict verdict =
+        harm_judge(&it->survey->tally, it->subject, it->plan->traffic.state);
+
+    it->plan->harm = verdict.harm;
+    (void)take(it, verdict.group, verdict.tries_count);
+    if (verdict.has_failed) {
+        return SM_PLAN_WITHDRAW;
+    }
+    return verdict.cause != WAIT_NONE ? step_waits(it, verdict.cause) : SM_PLAN_KEEP;
+}
+
+/* Stepping back takes longer than a step. */
+static bool must_yield(const struct decision *it)
+{
+    const struct sm_rollout *rollout = &it->subject->rollout;
+
+    return rollout->defers_changes &&
+           have_rounds_passed(it, rollout->step_ms,
+                              rollout->harm.phase > SM_HARM_WATCHING ? 2 * DEFERRING_ROUNDS
+                                                                     : DEFERRING_ROUNDS);
+}
+
+/* Judges a rollout whose own instances and requests have not failed it. */
+static enum sm_plan_verdict progress_judge(struct decision *it)
+{
+    const struct sm_rollout *rollout = &it->subject->rollout;
+    const bool is_pause = rollout->reason == SM_ROLLOUT_PAUSE_STEP;
+
+    if (must_yield(it)) {
+        return SM_PLAN_YIELD;
+    }
+    enum sm_plan_verdict verdict = harm_consult(it);
+    if (verdict == SM_PLAN_KEEP && is_pause) {
+        (void)choose(it, missing_count(it));
+        return waits(it, WAIT_PROMOTION, SM_PLAN_KEEP);
+    }
+    verdict = verdict == SM_PLAN_KEEP ? step_judge(it) : verdict;
+    const bool is_known =
+        (verdict == SM_PLAN_RUN && (rollout->state == SM_ROLLOUT_RUNNING || is_pause)) ||
+        (verdict == SM_PLAN_WAIT && rollout->state == SM_ROLLOUT_WAITING);
+    return is_known ? SM_PLAN_KEEP : verdict;
 }
 
 static enum sm_plan_verdict rollout_judge(struct decision *it)
@@ -393,10 +475,13 @@ static enum sm_plan_verdict rollout_judge(struct decision *it)
     if (!it->subject->clock.can_judge) {
         return waits(it, is_pause ? WAIT_PROMOTION : WAIT_CLUSTER, suspension);
     }
-    it->plan->tolerated_count = sm_rollout_is_in_first_step(rollout)
-                                    ? 0
-                                    : amount_of(it->subject->app.definition.policy.max_failures,
-                                                it->chosen_count, ROUND_DOWN);
+    /* The failures that were tolerated before a step back still are. */
+    const uint32_t chosen_count =
+        (uint32_t)rk_max_u64(it->chosen_count, rollout->harm.chosen_count);
+    it->plan->tolerated_count =
+        sm_rollout_is_in_first_step(rollout)
+            ? 0
+            : amount_of(it->subject->app.definition.policy.max_failures, chosen_count, ROUND_DOWN);
     if (take(it, GROUP_FAILING, UINT32_MAX) > 0 ||
         rollout->failures_count > it->plan->tolerated_count) {
         return SM_PLAN_BLAME;
@@ -405,20 +490,7 @@ static enum sm_plan_verdict rollout_judge(struct decision *it)
         return waits(it, is_pause ? WAIT_PROMOTION : WAIT_NETWORK, suspension);
     }
     traffic_consult(it);
-    if (sm_traffic_has_failed(&it->plan->traffic)) {
-        return SM_PLAN_BLAME;
-    }
-    if (is_pause) {
-        (void)choose(it, missing_count(it));
-        return waits(it, WAIT_PROMOTION, SM_PLAN_KEEP);
-    }
-    if (rollout->defers_changes && have_rounds_passed(it, rollout->step_ms, DEFERRING_ROUNDS)) {
-        return SM_PLAN_YIELD;
-    }
-    const enum sm_plan_verdict verdict = step_judge(it);
-    const bool is_known = (verdict == SM_PLAN_RUN && rollout->state == SM_ROLLOUT_RUNNING) ||
-                          (verdict == SM_PLAN_WAIT && rollout->state == SM_ROLLOUT_WAITING);
-    return is_known ? SM_PLAN_KEEP : verdict;
+    return sm_traffic_has_failed(&it->plan->traffic) ? SM_PLAN_BLAME : progress_judge(it);
 }
 
 static enum sm_plan_verdict rollback_judge(struct decision *it)
@@ -464,10 +536,23 @@ static enum wait_cause paced_cause(const struct decision *it)
     const bool is_pacing =
         cause == WAIT_SLOT || (it->lacks_slot && !sm_rollout_is_active(&it->subject->rollout));
 
-    if (it->plan->is_stalled && (is_pacing || cause == WAIT_PROMOTION)) {
+    if (it->plan->is_stalled && (is_pacing || cause == WAIT_PROMOTION || cause == WAIT_STEP_BACK)) {
         return WAIT_STALLED;
     }
     return is_pacing ? WAIT_SLOT : cause;
+}
+
+/* A freeze halts the spread of a promoted version, but not the return from a withdrawn one. */
+static void outdated_switch(struct decision *it)
+{
+    const struct sm_rollout *rollout = &it->subject->rollout;
+
+    if (it->subject->is_frozen && rollout->state == SM_ROLLOUT_SUCCEEDED &&
+        !rollout->pace.is_hurried && it->survey->tally.groups[GROUP_OUTDATED] > 0) {
+        it->wait.cause = WAIT_FROZEN;
+    } else {
+        (void)take(it, GROUP_OUTDATED, UINT32_MAX);
+    }
 }
 
 uint32_t decide_plan(const struct survey *survey, const struct survey_subject *subject,
@@ -496,7 +581,11 @@ uint32_t decide_plan(const struct survey *survey, const struct survey_subject *s
         if (ret->verdict != SM_PLAN_PASS &&
             ret->verdict != SM_PLAN_UNDO) { /* they change the stable version */
             (void)take(&it, GROUP_UNPACED, UINT32_MAX);
-            (void)take(&it, GROUP_OUTDATED, UINT32_MAX);
+            outdated_switch(&it);
+        }
+        if (subject->needs_evidence && subject->rollout.harm.phase == SM_HARM_NONE &&
+            (it.has_chosen || tally->chosen_count > 0)) {
+            ret->harm = harm_baseline(tally, subject);
         }
     }
     ret->moves = rk_buf_bytes(moves);

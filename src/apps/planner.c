@@ -24,6 +24,9 @@ struct app_planner {
     struct survey_clock clock;
     struct traffic_meter *meter;
     struct timeline_recorder *recorder;
+    struct occupancy *occupancy;
+    bool knows_occupancy; /* the previous round has recorded that of all apps */
+    bool has_omission;    /* this round has not */
     bool suspects_network;
     bool is_only_overloaded;
     bool keeps_bakes; /* nothing but an overload has interrupted the judging */
@@ -61,6 +64,7 @@ struct app_planner *app_planner_new(void)
 
     planner->meter = traffic_meter_new();
     planner->recorder = timeline_recorder_new();
+    planner->occupancy = occupancy_new();
     survey_init(&planner->survey);
     rk_buf_init(&planner->moves, RK_COMMAND_SIZE_MAX);
     rk_buf_init(&planner->plans, RK_COMMAND_SIZE_MAX);
@@ -72,6 +76,7 @@ void app_planner_free(struct app_planner *planner)
     if (planner != NULL) {
         traffic_meter_free(planner->meter);
         timeline_recorder_free(planner->recorder);
+        occupancy_free(planner->occupancy);
         survey_done(&planner->survey);
         rk_buf_done(&planner->moves);
         rk_buf_done(&planner->plans);
@@ -130,6 +135,9 @@ static bool app_begin(struct app_planner *planner, const struct sm_root *root)
         planner->round_work = 0;
         planner->has_backlog = false;
         planner->app.size = 0;
+        planner->knows_occupancy = !planner->has_omission;
+        planner->has_omission = false;
+        occupancy_end_round(planner->occupancy);
         return false;
     }
     name_set(&planner->app, name);
@@ -139,6 +147,37 @@ static bool app_begin(struct app_planner *planner, const struct sm_root *root)
     planner->service_id.size = 0;
     survey_reset(&planner->survey);
     return true;
+}
+
+/* An app that is the only unsettled one, as a large app usually is, is spared the cost of recording its processes. */
+static void occupancy_consult(struct app_planner *planner, const struct sm_root *root,
+                              struct survey_subject *subject)
+{
+    struct rk_bytes name;
+
+    if (subject->needs_evidence &&
+        sm_app_next_unsettled(root, (struct rk_bytes){.size = 0}, &name) &&
+        sm_app_next_unsettled(root, name, &name)) {
+        subject->occupancy = planner->occupancy;
+        subject->is_occupancy_unknown = !planner->knows_occupancy;
+    } else {
+        planner->has_omission = true;
+    }
+}
+
+/* The next app may be planned before this plan is applied. */
+static void choices_record(struct app_planner *planner, const struct sm_root *root,
+                           const struct survey_subject *subject, struct rk_bytes moves)
+{
+    struct registry_item item;
+    struct sm_move move;
+
+    while (subject->occupancy != NULL && sm_move_next(&moves, &move)) {
+        if (move.kind == SM_MOVE_TO_CANDIDATE &&
+            registry_get(&root->registry, REGISTRY_SERVICE, move.node, move.service_id, &item)) {
+            occupancy_add(planner->occupancy, subject->app.create_index, &item, OCCUPATION_TRYING);
+        }
+    }
 }
 
 /* The vacancies come last, so that the slot of an instance that has left during the survey is not missed. */
@@ -159,8 +198,9 @@ static void app_end(struct app_planner *planner, const struct sm_root *root,
     timeline_recorder_note_wait(planner->recorder, root, &subject->app, wait);
     if (moves_count > 0 || plan.verdict != SM_PLAN_KEEP ||
         plan.is_stalled != subject->rollout.pace.is_stalled ||
-        (plan.traffic.state != SM_TRAFFIC_NONE &&
-         plan.traffic.state != subject->rollout.traffic.state)) {
+        sm_traffic_differs(&plan.traffic, &subject->rollout.traffic) ||
+        plan.harm.phase != SM_HARM_NONE) {
+        choices_record(planner, root, subject, plan.moves);
         plan.seen_index = planner->seen_index;
         sm_plan_append(&plan, &planner->plans);
         timeline_recorder_expect(planner->recorder, root, &plan);
@@ -193,6 +233,7 @@ static void app_continue(struct app_planner *planner, const struct sm_root *root
         planner->is_surveying = false;
         return;
     }
+    occupancy_consult(planner, root, &subject);
     registry_walk_service(&walk, &root->registry, subject.app.definition.service);
     registry_walk_service_seek(&walk, name_bytes(&planner->node), name_bytes(&planner->service_id));
     while (registry_walk_next(&walk, &item)) {
@@ -200,6 +241,10 @@ static void app_continue(struct app_planner *planner, const struct sm_root *root
         survey_add(&planner->survey, &subject, &instance,
                    planner->suspects_network && instance.own_health == SM_APP_CRITICAL &&
                        outage_is_silent(&root->registry, &item));
+        if (subject.occupancy != NULL) {
+            occupancy_add(planner->occupancy, subject.app.create_index, &item,
+                          survey_occupation(&subject, &instance));
+        }
         if (++planner->round_work >= work_limit) {
             name_set(&planner->node, item.node);
             name_set(&planner->service_id, item.id);

@@ -45,7 +45,8 @@ struct visit {
     bool is_cut_off;
     bool may_return; /* it has only just been deregistered, perhaps by its own program */
     bool holds_slot;
-    bool is_restarting; /* it holds a slot, and may still recover in time */
+    bool is_restarting;         /* it holds a slot, and may still recover in time */
+    enum occupation occupation; /* of its process by other apps */
 };
 
 static void raise_to(uint64_t *latest_ms, uint64_t time_ms)
@@ -102,7 +103,7 @@ static enum sm_rollout_reason trouble_of(const struct visit *it)
     return assignment->reason;
 }
 
-static uint64_t grace_ms(const struct survey_subject *subject)
+uint64_t survey_grace_ms(const struct survey_subject *subject)
 {
     return rk_min_u64(SILENCE_GRACE_MS, subject->app.definition.policy.ready_timeout_ms);
 }
@@ -113,7 +114,7 @@ bool survey_must_wait(const struct survey_subject *subject)
     const struct sm_pace *pace = &subject->rollout.pace;
 
     return pace->written_off_ms > 0 && !pace->is_hurried &&
-           subject->clock.now_ms < pace->written_off_ms + grace_ms(subject);
+           subject->clock.now_ms < pace->written_off_ms + survey_grace_ms(subject);
 }
 
 /* Whether the reason comes from a health check, as opposed to a report of the instance. */
@@ -137,16 +138,27 @@ static bool is_failed_check(enum sm_rollout_reason reason)
     case SM_ROLLOUT_RESTORED:
     case SM_ROLLOUT_STOPPED:
     case SM_ROLLOUT_TRAFFIC:
+    case SM_ROLLOUT_HARM:
         break;
     }
     return false;
+}
+
+/* Whether the chosen instance was down, and has tried the candidate since harm was last suspected. */
+static bool is_trying_cure(const struct visit *it)
+{
+    const struct sm_app_assignment *assignment = &it->instance->assignment;
+
+    return !sm_app_was_healthy(assignment) &&
+           assignment->since_ms >= it->subject->rollout.harm.since_ms;
 }
 
 static void troubled_add(const struct visit *it, enum sm_rollout_reason trouble)
 {
     const struct sm_app_assignment *assignment = &it->instance->assignment;
     const struct survey_clock *clock = &it->subject->clock;
-    const uint64_t doubt_ms = assignment->reason == SM_ROLLOUT_SILENT ? grace_ms(it->subject) : 0;
+    const uint64_t doubt_ms =
+        assignment->reason == SM_ROLLOUT_SILENT ? survey_grace_ms(it->subject) : 0;
     const bool was_unjudged = assignment->progress == SM_APP_LAPSED &&
                               assignment->since_ms < clock->judging_since_ms + doubt_ms;
 
@@ -162,6 +174,7 @@ static void troubled_add(const struct visit *it, enum sm_rollout_reason trouble)
     } else if (sm_app_was_healthy(assignment)) {
         group_add(it, GROUP_FAILING, (struct sm_move){.kind = SM_MOVE_FAIL, .reason = trouble});
     } else {
+        it->survey->tally.uncured_count += is_trying_cure(it) && !it->instance->is_silent;
         group_add(it, it->is_healthy && !it->holds_slot ? GROUP_RECOVERED : GROUP_UNCURED,
                   move_to_stable(it));
     }
@@ -196,10 +209,36 @@ static void chosen_add(const struct visit *it)
         troubled_add(it, trouble);
     } else if (assignment->progress == SM_APP_READY && !assignment->is_job) {
         tally->ready_count++;
+        tally->cured_count += is_trying_cure(it);
         raise_to(&tally->last_ready_ms, assignment->since_ms);
     } else {
         tally->undecided_count++;
+        tally->trying_count += is_trying_cure(it);
     }
+}
+
+/* Whether the instance has been a canary without requests, or still is one. */
+static bool was_exchanged(const struct visit *it)
+{
+    const struct sm_app_assignment *assignment = &it->instance->assignment;
+    const struct sm_rollout *rollout = &it->subject->rollout;
+
+    if (rollout->exchanged_ms == 0 || !sm_rollout_is_in_first_step(rollout)) {
+        return false;
+    }
+    return it->instance->is_chosen
+               ? assignment->progress == SM_APP_READY &&
+                     assignment->since_ms < rollout->exchanged_ms
+               : assignment->was_chosen && assignment->since_ms >= rollout->exchanged_ms;
+}
+
+/* Whether a chosen instance must go back to the stable version. A failure that it has had is counted first. */
+static bool must_return(const struct visit *it)
+{
+    const struct sm_app_assignment *assignment = &it->instance->assignment;
+    const bool is_failing = assignment->progress == SM_APP_LAPSED && sm_app_was_healthy(assignment);
+
+    return (sm_rollout_has_stepped_back(&it->subject->rollout) && !is_failing) || was_exchanged(it);
 }
 
 /* -- other instances -- */
@@ -208,6 +247,50 @@ static bool has_replaced_candidate(const struct visit *it)
 {
     return sm_rollout_is_active(&it->subject->rollout) &&
            it->instance->assignment.number >= it->subject->rollout.first_number;
+}
+
+/* A canary whose host has died is critical before it is silent, and would fail the next candidate too. One that lives reports
+ * that it has left its version. */
+static bool may_be_dead(const struct visit *it)
+{
+    const struct sm_app_instance *instance = it->instance;
+    const uint64_t stable_number = it->subject->app.stable_number;
+
+    if (!it->subject->needs_evidence || !instance->is_canary ||
+        instance->own_health != SM_APP_CRITICAL) {
+        return false;
+    }
+    return instance->assignment.number == stable_number
+               ? instance->applied_number != stable_number &&
+                     instance->rejected_number != stable_number
+               : is_failed_check(instance->assignment.reason);
+}
+
+/* An instance that is down because another app's candidate has crashed its process says nothing about this app. */
+static bool is_down(const struct visit *it)
+{
+    const struct sm_app_instance *instance = it->instance;
+
+    return instance->own_health == SM_APP_CRITICAL && sm_app_instance_counts(instance) &&
+           !it->is_cut_off && it->occupation != OCCUPATION_TRYING &&
+           !(instance->is_chosen && sm_app_was_healthy(&instance->assignment));
+}
+
+static void condition_add(const struct visit *it)
+{
+    const struct sm_app_instance *instance = it->instance;
+    const uint64_t stable_number = it->subject->app.stable_number;
+    struct survey_tally *tally = &it->survey->tally;
+
+    tally->healthy_count += it->is_healthy;
+    if (is_down(it)) {
+        tally->restarting_count += it->is_restarting;
+        tally->starting_count += !it->is_restarting && it->is_starting;
+        tally->down_count += !it->is_restarting && !it->is_starting;
+    }
+    tally->unreturned_count +=
+        instance->target_number != stable_number ||
+        (instance->applied_number != stable_number && !instance->is_silent && !it->is_overdue);
 }
 
 /* Whether the current step has returned the instance, because the candidate did not cure it. */
@@ -257,6 +340,15 @@ static enum survey_group eligible_group(const struct visit *it)
     if (it->instance->is_canary) {
         return canary_rank(it, is_paced);
     }
+    /* A step that has instances waits only for a time, so two rollouts cannot wait for each other. */
+    if (it->occupation == OCCUPATION_TRYING ||
+        (it->occupation == OCCUPATION_BAKED && it->subject->rollout.chosen_count == 0 &&
+         sm_rollout_is_in_first_step(&it->subject->rollout))) {
+        return GROUP_OCCUPIED;
+    }
+    if (is_paced && (it->occupation == OCCUPATION_BAKED || was_exchanged(it))) {
+        return GROUP_LAST_RESORT;
+    }
     if (is_paced) {
         const raft_index cause_index = it->subject->rollout.cause_index;
         return has_replaced_candidate(it) || it->instance->item.create_index > cause_index
@@ -281,6 +373,10 @@ static void eligible_add(const struct visit *it)
         move.health_before = SM_APP_WARNING;
     }
     group_add(it, eligible_group(it), move);
+    if (is_down(it) && !it->is_restarting) {
+        move.health_before = SM_APP_CRITICAL;
+        group_add(it, it->is_starting ? GROUP_NEVER_UP : GROUP_DOWN, move);
+    }
 }
 
 /* A restore into another cluster loses the slots. An instance with an unknown version may have held one, so it counts as a
@@ -328,19 +424,24 @@ static void other_add(const struct visit *it)
 {
     const struct sm_app_instance *instance = it->instance;
     const bool counts = sm_app_instance_counts(instance);
-    const bool is_eligible =
-        counts && sm_rollout_is_active(&it->subject->rollout) && !was_tried(it);
+    const bool is_leaving = instance->is_canary && was_exchanged(it);
+    const bool is_eligible = counts && sm_rollout_is_active(&it->subject->rollout) &&
+                             !was_tried(it) && !may_be_dead(it) && !is_leaving;
+    const bool may_keep_candidate = has_replaced_candidate(it) && !is_leaving &&
+                                    !sm_rollout_has_stepped_back(&it->subject->rollout);
     const bool is_underway =
         counts && it->is_restarting && instance->assignment.progress == SM_APP_SWITCHING;
 
     it->survey->tally.tried_count += counts && was_tried(it);
-    it->survey->tally.canaries_count += instance->is_canary && (is_eligible || !it->is_overdue);
+    it->survey->tally.canaries_count +=
+        instance->is_canary &&
+        (is_eligible || !it->is_overdue || (is_leaving && instance->is_chosen));
     if (is_eligible) {
         eligible_add(it);
     }
     rollback_judge(it, it->is_overdue);
     if ((instance->target_number == it->subject->app.stable_number && !instance->must_wait) ||
-        (has_replaced_candidate(it) && (is_underway || it->is_healthy))) {
+        (may_keep_candidate && (is_underway || it->is_healthy))) {
         return;
     }
     if (instance->must_wait && counts && !it->subject->rollout.pace.is_hurried) {
@@ -349,6 +450,25 @@ static void other_add(const struct visit *it)
         group_add(it, it->is_healthy && !it->holds_slot ? GROUP_OUTDATED : GROUP_UNPACED,
                   move_to_stable(it));
     }
+}
+
+enum occupation survey_occupation(const struct survey_subject *subject,
+                                  const struct sm_app_instance *instance)
+{
+    const struct sm_rollout *rollout = &subject->rollout;
+    const struct sm_app_policy *policy = &subject->app.definition.policy;
+
+    if (!sm_rollout_is_active(rollout) || !(instance->is_chosen || instance->is_canary)) {
+        return OCCUPATION_NONE;
+    }
+    /* A running first step may need longer than its bake time for the verdict on its traffic. */
+    const bool is_baking =
+        instance->is_chosen && instance->assignment.progress == SM_APP_READY &&
+        (!sm_rollout_is_in_first_step(rollout) || rollout->reason == SM_ROLLOUT_PAUSE_STEP);
+    const uint64_t duration_ms =
+        is_baking ? sm_rollout_bake_ms(rollout, policy) : sm_rollout_round_ms(rollout, policy);
+    return subject->clock.now_ms < instance->assignment.since_ms + duration_ms ? OCCUPATION_TRYING
+                                                                               : OCCUPATION_BAKED;
 }
 
 void survey_add(struct survey *survey, const struct survey_subject *subject,
@@ -376,6 +496,11 @@ void survey_add(struct survey *survey, const struct survey_subject *subject,
 
     it.holds_slot = sm_app_holds_slot(&subject->rollout, instance, it.is_overdue);
     it.is_restarting = it.holds_slot && !it.is_overdue;
+    if (subject->occupancy != NULL) {
+        it.occupation =
+            occupancy_find(subject->occupancy, subject->app.create_index, &instance->item);
+    }
+    condition_add(&it);
     tally->reporting_count++;
     tally->unreachable_count += is_unreachable;
     tally->fleet_count += it.holds_slot || it.is_healthy;
@@ -389,7 +514,7 @@ void survey_add(struct survey *survey, const struct survey_subject *subject,
     if (it.holds_slot) {
         holder_add(&it);
     }
-    if (instance->is_chosen && !has_withdrawn) {
+    if (instance->is_chosen && !has_withdrawn && !must_return(&it)) {
         chosen_add(&it);
     } else if (instance->assignment.is_job) {
         tally->canaries_count += instance->is_canary;
@@ -413,8 +538,8 @@ void survey_add_vacancy(struct survey *survey, const struct survey_subject *subj
         .survey = survey,
         .subject = subject,
         .instance = &absent,
-        .may_return =
-            vacancy->left_ms > 0 && subject->clock.now_ms < vacancy->left_ms + grace_ms(subject),
+        .may_return = vacancy->left_ms > 0 &&
+                      subject->clock.now_ms < vacancy->left_ms + survey_grace_ms(subject),
         .holds_slot = sm_app_slot_is_open(rollout, assignment),
         .is_overdue =
             has_timed_out(subject, vacancy->left_ms > 0 ? vacancy->left_ms : assignment->since_ms)};

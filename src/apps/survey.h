@@ -5,6 +5,7 @@
 #ifndef RK_APPS_SURVEY_H
 #define RK_APPS_SURVEY_H
 
+#include "apps/occupancy.h"
 #include "apps/traffic_series.h"
 #include "statemachine/apps/plan.h"
 
@@ -27,7 +28,17 @@ struct survey_subject {
     const struct traffic_series *traffic;
     bool has_guarantees; /* the cluster has SM_GUARANTEES_LEVEL */
     bool needs_evidence; /* it has SM_EVIDENCE_LEVEL */
+    bool is_frozen;
+    /* Both are unset while no other app is unsettled. */
+    const struct occupancy *occupancy;
+    bool is_occupancy_unknown;
 };
+
+/* How long the planner waits before it believes that an instance is silent, gone or down. */
+uint64_t survey_grace_ms(const struct survey_subject *subject);
+/* How the app uses the process of the instance. */
+enum occupation survey_occupation(const struct survey_subject *subject,
+                                  const struct sm_app_instance *instance);
 
 /* Whether the catalog may still show the health and the versions that the instances had in a restored backup. */
 bool survey_must_wait(const struct survey_subject *subject);
@@ -41,7 +52,9 @@ enum survey_group {
     GROUP_HEALTHY_OLD_CANARY, /* paced */
     GROUP_RESTARTING,
     GROUP_PREFERRED, /* paced; it has a replaced candidate, or is too new for a deployment to stop it next */
-    GROUP_HEALTHY, /* paced */
+    GROUP_HEALTHY,     /* paced */
+    GROUP_LAST_RESORT, /* paced; it got no requests as a canary, or runs another app's candidate */
+    GROUP_OCCUPIED,    /* it must wait for the rollout of another app */
     GROUP_STARTING,
     GROUP_UNHEALTHY,
     GROUPS_ELIGIBLE_COUNT,
@@ -50,7 +63,9 @@ enum survey_group {
         GROUPS_ELIGIBLE_COUNT, /* with the candidate, or with the target of a rollback */
     GROUP_UNCURED,             /* chosen instances that were unhealthy, and have stayed so */
     GROUP_RECOVERED, /* paced; the same, but healthy again after a lapse, perhaps with another version */
-    GROUP_GONE,      /* silent holders and vacancies, whose slots a replacement frees */
+    GROUP_DOWN,      /* eligible ones that can try the candidate as a cure */
+    GROUP_NEVER_UP, /* the same, but still starting */
+    GROUP_GONE,     /* silent holders and vacancies, whose slots a replacement frees */
     GROUP_UNPACED,  /* moves that are always made */
     GROUP_OUTDATED, /* paced; it waits for its turn to switch to the stable version */
     GROUPS_COUNT,
@@ -84,6 +99,17 @@ struct survey_tally {
     uint32_t suspect_count; /* chosen instances whose health is in doubt, as in a network fault */
     uint32_t cut_off_count;
     uint64_t last_ready_ms;
+
+    /* For harm_judge.h. Silent instances and those that fail with the candidate are in none of these. */
+    uint32_t healthy_count;
+    uint32_t starting_count;
+    uint32_t restarting_count;
+    uint32_t down_count;       /* the other critical ones */
+    uint32_t unreturned_count; /* they have yet to follow a step back */
+    /* Instances that were chosen while they were down, since harm was last suspected. */
+    uint32_t trying_count;
+    uint32_t cured_count;
+    uint32_t uncured_count;
 };
 
 struct survey {

@@ -27,6 +27,9 @@ enum timeline_kind {
     TIMELINE_ENDED,
     TIMELINE_RETURNED, /* instances were told to leave the version for the stable one */
     TIMELINE_SWITCHED, /* instances were told to switch to the version after its promotion */
+    TIMELINE_STEPPED_BACK,
+    TIMELINE_RESUMED,
+    TIMELINE_EXCHANGED,
 };
 
 struct timeline_event {

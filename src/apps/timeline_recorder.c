@@ -17,6 +17,8 @@ struct position {
     uint32_t step;
     uint64_t step_ms;
     uint32_t failures_count;
+    bool has_stepped_back;
+    bool has_exchanged;
 };
 
 struct record {
@@ -146,7 +148,9 @@ static struct position position_of(const struct sm_rollout *rollout)
                              .is_active = sm_rollout_is_active(rollout),
                              .step = rollout->step,
                              .step_ms = rollout->step_ms,
-                             .failures_count = rollout->failures_count};
+                             .failures_count = rollout->failures_count,
+                             .has_stepped_back = sm_harm_has_stepped_back(&rollout->harm),
+                             .has_exchanged = rollout->exchanged_ms != 0};
 }
 
 /* Whether the rollout is in the same step, or has had no new end. */
@@ -296,6 +300,19 @@ static void failures_add(const struct subject *it)
     }
 }
 
+static void detours_add(const struct subject *it)
+{
+    const struct position now = position_of(&it->rollout);
+    const struct position *seen = &it->record->seen;
+
+    if (now.has_stepped_back != seen->has_stepped_back) {
+        step_add(it, now.has_stepped_back ? TIMELINE_STEPPED_BACK : TIMELINE_RESUMED, now.step);
+    }
+    if (now.has_exchanged && !seen->has_exchanged) {
+        step_add(it, TIMELINE_EXCHANGED, now.step);
+    }
+}
+
 /* A new service starts the same candidate again, at the first step. */
 static bool is_another_rollout(const struct sm_rollout *rollout, const struct position *seen)
 {
@@ -316,6 +333,7 @@ static void changes_add(const struct subject *it)
         step_add(it, TIMELINE_PASSED, step);
         step_add(it, TIMELINE_STEP, step + 1);
     }
+    detours_add(it);
     failures_add(it);
     if (has_moved && !sm_rollout_is_active(rollout)) {
         if (rollout->state == SM_ROLLOUT_SUCCEEDED && rollout->reason == SM_ROLLOUT_NO_REASON) {

@@ -29,6 +29,15 @@ enum wait_cause {
     WAIT_MISSING_TRAFFIC,
     WAIT_OUTAGE,
     WAIT_COMPARISON,
+    WAIT_UNVISITED,
+    WAIT_UNREADABLE,
+    WAIT_OPEN_EVIDENCE,
+    WAIT_HARM,
+    WAIT_CURE,
+    WAIT_STEP_BACK,
+    WAIT_RECOVERY,
+    WAIT_OTHER_APP,
+    WAIT_FROZEN,
     WAIT_PROMOTION,
     WAIT_ROLLBACK_TRIAL,
     WAIT_CAUSES_COUNT,
@@ -42,6 +51,8 @@ struct rollout_wait {
 /* The fields Cause and Message of the API. */
 const char *wait_cause_text(enum wait_cause cause);
 const char *wait_message(enum wait_cause cause);
+/* Whether the wait is unlikely to end until somebody acts. */
+bool wait_needs_person(enum wait_cause cause);
 /* Appends what a person can do. */
 void wait_advice_append(enum wait_cause cause, struct rk_bytes app, struct rk_buf *out);
 

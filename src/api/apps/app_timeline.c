@@ -55,6 +55,7 @@ static void wait_render(struct rk_json *json, const struct timeline *timeline, s
     rk_json_member_text(json, "Message", wait_message(wait->cause));
     wait_advice_append(wait->cause, app, text);
     text_render(json, "Advice", text);
+    rk_json_member_bool(json, "NeedsPerson", wait_needs_person(wait->cause));
     timestamp_render(json, "Since", timeline->waiting_since_ms);
     rk_json_member_bool(json, "MayBeOlder", timeline->may_be_older);
     if (wait->until_ms > 0) {

@@ -64,15 +64,17 @@ static void count_app(struct app_census *census, const struct sm_root *root,
     if (app_gate_is_blocked(&app->hold)) {
         alert_add(census, app, RK_FIGURE_ROLLOUTS_STUCK,
                   (struct rk_app_alert){.state = "stuck", .index = app->merged_index});
-    } else if (sm_rollout_is_active(&rollout) && rollout.reason != SM_ROLLOUT_PAUSE_STEP) {
+    } else if (sm_rollout_is_active(&rollout)) {
         const uint64_t limit_ms = sm_rollout_round_ms(&rollout, policy) + APP_CENSUS_STUCK_MS;
-        if (cluster_ms > rollout.step_ms + limit_ms) {
+        const bool is_pause = rollout.reason == SM_ROLLOUT_PAUSE_STEP;
+        if (sm_rollout_needs_repair(&rollout) ||
+            (!is_pause && cluster_ms > rollout.step_ms + limit_ms)) {
             alert_add(census, app, RK_FIGURE_ROLLOUTS_STUCK,
                       (struct rk_app_alert){.state = "stuck",
                                             .version = rollout.number,
                                             .index = rollout.modify_index});
         }
-        census->has_active = true;
+        census->has_active |= !is_pause;
     }
 }
 

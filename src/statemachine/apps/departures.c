@@ -2,6 +2,7 @@
  *
  * A supervisor stops a hanging program in the same orderly way as a healthy one. Only repeated stops show that the
  * candidate is the cause. */
+#include "base/equal.h"
 #include "statemachine/apps/rows.h"
 #include "statemachine/apps/store.h"
 
@@ -107,7 +108,7 @@ static void replacement_fail(struct sm_apps *apps, const struct sm_app_report *r
     }
 }
 
-void sm_apps_follow_departure(struct sm_apps *apps, const struct sm_app_report *report)
+static void depart(struct sm_apps *apps, const struct sm_app_report *report, bool is_displaced)
 {
     struct sm_app_assignment assignment = sm_app_assignment_get(APPS_ROOT(apps), report);
     struct sm_rollout rollout = sm_rollout_get(APPS_ROOT(apps), report->app);
@@ -118,7 +119,7 @@ void sm_apps_follow_departure(struct sm_apps *apps, const struct sm_app_report *
                                !rk_uuid_equal(&report->applied, &rollout.id);
     bool has_failed = assignment.progress >= SM_APP_LAPSED;
 
-    if (is_chosen && sm_app_was_healthy(&assignment)) {
+    if (is_chosen && sm_app_was_healthy(&assignment) && (has_failed || !is_displaced)) {
         has_failed = chosen_leave(apps, report, &rollout, &assignment);
     } else if (!is_chosen && !sm_app_slot_is_open(&rollout, &assignment)) {
         stops_excuse(apps, report->app, &rollout);
@@ -141,6 +142,22 @@ void sm_apps_follow_departure(struct sm_apps *apps, const struct sm_app_report *
             .assignment = assignment};
         sm_apps_put_vacancy(apps, report->app, &vacancy);
         sm_apps_order_unsettled(apps, report->app);
+    }
+}
+
+void sm_apps_follow_departure(struct sm_apps *apps, const struct sm_app_report *report)
+{
+    depart(apps, report, false);
+}
+
+void sm_apps_displace(struct sm_apps *apps, const struct sm_app_report *newcomer)
+{
+    struct sm_app_report old;
+
+    if (sm_app_report_get(APPS_ROOT(apps), newcomer->node, newcomer->service_id, &old) &&
+        !rk_bytes_equal(old.app, newcomer->app)) {
+        depart(apps, &old, true);
+        sm_apps_unassign(apps, &old);
     }
 }
 

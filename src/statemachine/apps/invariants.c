@@ -51,6 +51,9 @@ static const char *active_violation(const struct sm_root *root, const struct sm_
         (rollout->state != SM_ROLLOUT_RUNNING || !sm_rollout_is_in_first_step(rollout))) {
         return "only a running first step may defer changes";
     }
+    if (rollout->harm.phase != SM_HARM_NONE && root->feature_level < SM_EVIDENCE_LEVEL) {
+        return "a rollout may record harm only if all members can read it";
+    }
     if (rollout->lost_count > rollout->failures_count) {
         return "every lost instance must count as a failure";
     }

@@ -64,6 +64,24 @@ static void rollback_fail(struct sm_edit *edit, struct rk_bytes moves)
     sm_edit_end_rollout(edit, SM_ROLLOUT_FAILED, edit->rollout.failure.reason);
 }
 
+static void harm_apply(struct sm_edit *edit, const struct sm_plan *plan)
+{
+    struct sm_rollout *rollout = &edit->rollout;
+
+    if (plan->harm.phase != SM_HARM_NONE) {
+        if (sm_harm_has_stepped_back(&plan->harm)) {
+            rollout->filled_ms = 0; /* the step chooses its instances anew */
+        }
+        rollout->harm = plan->harm;
+    }
+    if (plan->verdict == SM_PLAN_EXCHANGE) {
+        rollout->exchanged_ms = edit->apps->time_ms;
+    } else if (plan->verdict == SM_PLAN_WITHDRAW) {
+        rollout->failure = (struct sm_rollout_failure){.reason = SM_ROLLOUT_NO_REASON};
+        sm_edit_end_rollout(edit, SM_ROLLOUT_FAILED, SM_ROLLOUT_HARM);
+    }
+}
+
 static void verdict_apply(struct sm_edit *edit, const struct sm_plan *plan, bool is_current)
 {
     struct sm_rollout *rollout = &edit->rollout;
@@ -76,6 +94,7 @@ static void verdict_apply(struct sm_edit *edit, const struct sm_plan *plan, bool
         sm_edit_end_rollout(edit, SM_ROLLOUT_FAILED, SM_ROLLOUT_TRAFFIC);
         return;
     }
+    harm_apply(edit, plan);
     if (plan->verdict == SM_PLAN_BLAME && rollout->failures_count > plan->tolerated_count) {
         sm_edit_end_rollout(edit, SM_ROLLOUT_FAILED, rollout->failure.reason);
     }

@@ -1,13 +1,14 @@
 /*   move   u8 kind, u8 own_health, u8 health_before, u8 reason, text node, text service ID,
  *          and u32 slot if MOVE_HAS_SLOT is added to the kind
  *   plan   text name, u64 seen_index, u8 verdict, u8 flags, u32 ready_count, u32 tolerated_count, part moves,
- *          and traffic (traffic.c) with PLAN_HAS_TRAFFIC
+ *          traffic (traffic.c) with PLAN_HAS_TRAFFIC, and harm (harm.c) with PLAN_HAS_HARM
  */
 #include "statemachine/apps/plan.h"
 
 #include "statemachine/apps/record.h"
 
-enum { MOVE_HAS_SLOT = 4, PLAN_IS_FILLED = 1, PLAN_IS_STALLED = 2, PLAN_HAS_TRAFFIC = 4 };
+enum { MOVE_HAS_SLOT = 4 };
+enum { PLAN_IS_FILLED = 1, PLAN_IS_STALLED = 2, PLAN_HAS_TRAFFIC = 4, PLAN_HAS_HARM = 8 };
 
 static bool has_slot(const struct sm_move *move)
 {
@@ -53,11 +54,13 @@ void sm_plan_append(const struct sm_plan *plan, struct rk_buf *plans)
     rk_buf_append_byte(plans,
                        (uint8_t)((plan->is_filled ? PLAN_IS_FILLED : 0) |
                                  (plan->is_stalled ? PLAN_IS_STALLED : 0) |
-                                 (plan->traffic.state != SM_TRAFFIC_NONE ? PLAN_HAS_TRAFFIC : 0)));
+                                 (plan->traffic.state != SM_TRAFFIC_NONE ? PLAN_HAS_TRAFFIC : 0) |
+                                 (plan->harm.phase != SM_HARM_NONE ? PLAN_HAS_HARM : 0)));
     rk_write_u32(plans, plan->ready_count);
     rk_write_u32(plans, plan->tolerated_count);
     registry_part_put(plans, plan->moves);
     sm_traffic_write(plans, &plan->traffic);
+    sm_harm_write(plans, &plan->harm);
 }
 
 bool sm_plan_next(struct rk_bytes *rest, struct sm_plan *ret)
@@ -67,8 +70,9 @@ bool sm_plan_next(struct rk_bytes *rest, struct sm_plan *ret)
 
     ret->name = sm_app_text_read(&in);
     ret->seen_index = rk_read_u64(&in, 0, UINT64_MAX);
-    ret->verdict = (enum sm_plan_verdict)rk_read_u8(&in, 0, SM_PLAN_UNDO);
-    const uint8_t flags = rk_read_u8(&in, 0, PLAN_IS_FILLED | PLAN_IS_STALLED | PLAN_HAS_TRAFFIC);
+    ret->verdict = (enum sm_plan_verdict)rk_read_u8(&in, 0, SM_PLAN_EXCHANGE);
+    const uint8_t flags =
+        rk_read_u8(&in, 0, PLAN_IS_FILLED | PLAN_IS_STALLED | PLAN_HAS_TRAFFIC | PLAN_HAS_HARM);
     ret->is_filled = (flags & PLAN_IS_FILLED) != 0;
     ret->is_stalled = (flags & PLAN_IS_STALLED) != 0;
     ret->ready_count = rk_read_u32(&in, 0, UINT32_MAX);
@@ -77,6 +81,10 @@ bool sm_plan_next(struct rk_bytes *rest, struct sm_plan *ret)
     ret->traffic = (struct sm_traffic){.state = SM_TRAFFIC_NONE};
     if ((flags & PLAN_HAS_TRAFFIC) != 0) {
         sm_traffic_read(&in, &ret->traffic);
+    }
+    ret->harm = (struct sm_harm){.phase = SM_HARM_NONE};
+    if ((flags & PLAN_HAS_HARM) != 0) {
+        sm_harm_read(&in, &ret->harm);
     }
     struct rk_bytes moves = ret->moves;
     for (uint32_t count = 0; moves.size > 0; count++) {
@@ -95,7 +103,8 @@ uint32_t sm_plans_level(struct rk_bytes plans)
     bool is_newer = false;
 
     while (sm_plan_next(&plans, &plan)) {
-        if (sm_traffic_level(&plan.traffic) == SM_EVIDENCE_LEVEL) {
+        if (sm_traffic_level(&plan.traffic) == SM_EVIDENCE_LEVEL || plan.verdict > SM_PLAN_UNDO ||
+            plan.harm.phase != SM_HARM_NONE) {
             return SM_EVIDENCE_LEVEL;
         }
         is_newer |= plan.verdict > SM_PLAN_GIVE_UP || plan.is_stalled ||

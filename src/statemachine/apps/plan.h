@@ -40,6 +40,9 @@ enum sm_plan_verdict {
     SM_PLAN_YIELD,  /* the rollout no longer defers changes */
     SM_PLAN_SETTLE, /* ends the trial of a rollback, and the effect of ?now */
     SM_PLAN_UNDO,   /* the rollback has failed on the instances of the SM_MOVE_FAIL moves */
+    /* These need SM_EVIDENCE_LEVEL. */
+    SM_PLAN_WITHDRAW, /* fails the rollout, because stepping back has ended the harm */
+    SM_PLAN_EXCHANGE, /* the canaries get no requests, and must make room for others */
 };
 
 /* A plan is skipped if the app's definition, stable version or rollout has changed after seen_index, or if another
@@ -55,6 +58,7 @@ struct sm_plan {
     struct rk_bytes moves;
     /* Replaces that of the rollout, unless its state is SM_TRAFFIC_NONE. A failure ends the rollout. */
     struct sm_traffic traffic;
+    struct sm_harm harm; /* replaces that of the rollout, unless its phase is SM_HARM_NONE */
 };
 
 void sm_move_append(const struct sm_move *move, struct rk_buf *moves);

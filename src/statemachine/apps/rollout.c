@@ -5,9 +5,12 @@
  *             the failure: u8 reason, text node, text service ID;
  *             since SM_GUARANTEES_LEVEL: u64 began_ms, u8 defers_changes, stops, pace, and traffic (traffic.c) if it has any
  *   stops     u8 weight, u64 last_ms, u64 excused_until_ms
- *   pace      u64 proven_number, u64 former_number, u64 written_off_ms, u8 is_hurried, u8 is_stalled
+ *   pace      u64 proven_number, u64 former_number, u64 written_off_ms, u8 is_hurried, u8 flags,
+ *             and with HAS_HARM: harm (harm.c), u64 exchanged_ms
  */
 #include "statemachine/apps/rows.h"
+
+enum { IS_STALLED = 1, HAS_HARM = 2 };
 
 void sm_rollout_write(struct rk_buf *out, const struct sm_rollout *rollout)
 {
@@ -40,7 +43,13 @@ void sm_rollout_tail_write(struct rk_buf *out, const struct sm_rollout *rollout)
     rk_write_u64(out, rollout->pace.former_number);
     rk_write_u64(out, rollout->pace.written_off_ms);
     rk_buf_append_byte(out, rollout->pace.is_hurried);
-    rk_buf_append_byte(out, rollout->pace.is_stalled);
+    const bool has_harm = rollout->harm.phase != SM_HARM_NONE;
+    rk_buf_append_byte(
+        out, (uint8_t)((rollout->pace.is_stalled ? IS_STALLED : 0) | (has_harm ? HAS_HARM : 0)));
+    if (has_harm) {
+        sm_harm_write(out, &rollout->harm);
+        rk_write_u64(out, rollout->exchanged_ms);
+    }
     sm_traffic_write(out, &rollout->traffic);
 }
 
@@ -55,7 +64,12 @@ static void tail_read(struct rk_reader *in, struct sm_rollout *ret)
     ret->pace.former_number = rk_read_u64(in, 0, INT64_MAX);
     ret->pace.written_off_ms = rk_read_u64(in, 0, UINT64_MAX);
     ret->pace.is_hurried = rk_read_u8(in, 0, 1) != 0;
-    ret->pace.is_stalled = rk_read_u8(in, 0, 1) != 0;
+    const uint8_t flags = rk_read_u8(in, 0, IS_STALLED | HAS_HARM);
+    ret->pace.is_stalled = (flags & IS_STALLED) != 0;
+    if ((flags & HAS_HARM) != 0) {
+        sm_harm_read(in, &ret->harm);
+        ret->exchanged_ms = rk_read_u64(in, 0, UINT64_MAX);
+    }
     if (in->rest.size > 0) {
         sm_traffic_read(in, &ret->traffic);
     }
@@ -67,7 +81,7 @@ bool sm_rollout_read(const struct omap_entry *row, struct sm_rollout *ret)
 
     *ret = (struct sm_rollout){.cause_index = row->lock_index, .modify_index = row->modify_index};
     ret->state = (enum sm_rollout_state)rk_read_u8(&in, 0, SM_ROLLOUT_CANCELLED);
-    ret->reason = (enum sm_rollout_reason)rk_read_u8(&in, 0, SM_ROLLOUT_TRAFFIC);
+    ret->reason = (enum sm_rollout_reason)rk_read_u8(&in, 0, SM_ROLLOUT_HARM);
     ret->number = rk_read_u64(&in, ret->state != SM_ROLLOUT_NONE, INT64_MAX);
     ret->id = sm_app_id_read(&in);
     ret->first_number = rk_read_u64(&in, 0, ret->number);
@@ -134,6 +148,16 @@ bool sm_rollout_is_in_first_step(const struct sm_rollout *rollout)
         count += rollout->steps.items[i].unit != SM_APP_PAUSE;
     }
     return count <= 1;
+}
+
+bool sm_rollout_needs_repair(const struct sm_rollout *rollout)
+{
+    if (sm_rollout_has_stepped_back(rollout)) {
+        return rollout->harm.phase == SM_HARM_OUTLASTED;
+    }
+    return rollout->state == SM_ROLLOUT_RUNNING &&
+           (rollout->traffic.state == SM_TRAFFIC_UNVISITED ||
+            rollout->traffic.state == SM_TRAFFIC_UNREADABLE);
 }
 
 uint64_t sm_rollout_bake_ms(const struct sm_rollout *rollout, const struct sm_app_policy *policy)
@@ -243,6 +267,9 @@ static const struct description reasons[] = {
     [SM_ROLLOUT_STOPPED] = {"stopped",
                             "Instances were stopped repeatedly while they ran the candidate."},
     [SM_ROLLOUT_TRAFFIC] = {"traffic", NULL},
+    [SM_ROLLOUT_HARM] =
+        {"harm", "Other instances went down or requests failed after the candidate was applied, "
+                 "and this ended when its instances returned to the stable version."},
 };
 
 const char *sm_rollout_state_text(enum sm_rollout_state state)
@@ -262,6 +289,10 @@ const char *sm_rollout_message(const struct sm_rollout *rollout)
     if (rollout->state == SM_ROLLOUT_FAILED && rollout->steps.count == 0) {
         return "Healthy instances failed with the target of the rollback, so the former version is "
                "stable again.";
+    }
+    if (sm_rollout_has_stepped_back(rollout)) {
+        return "The app is in trouble, so the rollout has stepped back to the stable version for "
+               "now.";
     }
     return message != NULL ? message : states[rollout->state].message;
 }

@@ -10,6 +10,7 @@
 #define RK_STATEMACHINE_APPS_ROLLOUT_H
 
 #include "statemachine/apps/apps.h"
+#include "statemachine/apps/harm.h"
 #include "statemachine/apps/traffic.h"
 
 /* -- rollouts. The values of the enums in this file are stored on disk. -- */
@@ -47,6 +48,7 @@ enum sm_rollout_reason {
     /* Another failure of an instance, since SM_GUARANTEES_LEVEL. */
     SM_ROLLOUT_STOPPED,
     SM_ROLLOUT_TRAFFIC, /* a failure of the candidate as a whole */
+    SM_ROLLOUT_HARM,    /* another one, since SM_EVIDENCE_LEVEL */
 };
 
 struct sm_rollout_failure {
@@ -99,6 +101,10 @@ struct sm_rollout {
     struct sm_stops stops;
     struct sm_pace pace;
     struct sm_traffic traffic; /* as of the last plan */
+
+    /* These are stored since SM_EVIDENCE_LEVEL. */
+    struct sm_harm harm;
+    uint64_t exchanged_ms; /* when the canaries were given up for want of requests, or 0 */
 };
 
 /* Returns the current or last rollout. Its state is SM_ROLLOUT_NONE if there is none. O(log n). */
@@ -108,6 +114,15 @@ static inline bool sm_rollout_is_active(const struct sm_rollout *rollout)
 {
     return rollout->state >= SM_ROLLOUT_RUNNING && rollout->state <= SM_ROLLOUT_PAUSED;
 }
+
+/* Whether no instance should run the candidate for now, although the rollout goes on. */
+static inline bool sm_rollout_has_stepped_back(const struct sm_rollout *rollout)
+{
+    return sm_rollout_is_active(rollout) && sm_harm_has_stepped_back(&rollout->harm);
+}
+
+/* Whether the step cannot pass until somebody repairs the instances or their metrics. Pauses and stalls are not included. */
+bool sm_rollout_needs_repair(const struct sm_rollout *rollout);
 
 /* A pause belongs to the step before it. */
 bool sm_rollout_is_in_first_step(const struct sm_rollout *rollout);
@@ -271,6 +286,11 @@ void sm_app_instance_read(const struct sm_root *root, const struct sm_app *app,
 bool sm_app_awaits_check(const struct sm_root *root, const struct registry_item *check);
 
 /* -- vacancies -- */
+
+struct sm_apps;
+/* Call this before a process registers. If an instance of another app has its ID, that instance loses its assignment, so that the
+ * health of the newcomer does not count against its candidate. Thread: the node thread. */
+void sm_apps_displace(struct sm_apps *apps, const struct sm_app_report *newcomer);
 
 /* The slot of an instance that has left the catalog. The instance takes it again if it returns. */
 struct sm_app_vacancy {

@@ -118,6 +118,19 @@ static void first_step_inherit(struct sm_edit *edit, const struct sm_rollout *ol
         now_ms >= edit->rollout.began_ms + sm_rollout_round_ms(&edit->rollout, policy);
 }
 
+/* Harm that the replaced candidate has caused must not count as the normal state of the app, because the new one may have the
+ * same settings. */
+static void baseline_inherit(struct sm_edit *edit, const struct sm_rollout *old)
+{
+    if (sm_rollout_is_active(old) && old->harm.phase != SM_HARM_NONE &&
+        old->harm.phase != SM_HARM_OUTLASTED) {
+        edit->rollout.harm = (struct sm_harm){.phase = SM_HARM_WATCHING,
+                                              .since_ms = edit->apps->time_ms,
+                                              .excused_count = old->harm.excused_count,
+                                              .excuses_traffic = old->harm.excuses_traffic};
+    }
+}
+
 static void start(struct sm_edit *edit, const struct sm_app_version *candidate)
 {
     const struct sm_rollout old = edit->rollout;
@@ -126,6 +139,7 @@ static void start(struct sm_edit *edit, const struct sm_app_version *candidate)
     edit->rollout.first_number = sm_rollout_is_active(&old) ? old.first_number : candidate->number;
     edit->rollout.steps = edit->app.definition.policy.steps;
     first_step_inherit(edit, &old);
+    baseline_inherit(edit, &old);
     edit->status.unpromoted_number = candidate->number;
     step_begin(edit, 0);
 }

@@ -33,10 +33,10 @@ static void encode(const struct sm_command *command, struct rk_buf *buf)
                                      it->output,        it->registration};
     uint8_t head[SM_COMMAND_HEAD_SIZE];
 
-    sm_command_head(head, command->type,
-                    (uint16_t)((it->is_stopped ? IS_STOPPED : 0) | (it->has_process ? HAS_PROCESS : 0) |
-                               (it->has_traffic ? HAS_TRAFFIC : 0) |
-                               (has_details(it) ? HAS_DETAILS : 0)));
+    sm_command_head(
+        head, command->type,
+        (uint16_t)((it->is_stopped ? IS_STOPPED : 0) | (it->has_process ? HAS_PROCESS : 0) |
+                   (it->has_traffic ? HAS_TRAFFIC : 0) | (has_details(it) ? HAS_DETAILS : 0)));
     rk_buf_append(buf, head, sizeof(head));
     rk_write_u64(buf, it->incarnation);
     rk_write_u64(buf, it->sequence);
@@ -198,6 +198,9 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
         return;
     }
     if (match.needs_registration && registration_of(it, &registration)) {
+        if (root.feature_level >= SM_EVIDENCE_LEVEL) {
+            sm_apps_displace(&sm->apps, &it->report);
+        }
         sm_kind_of(&registration)->apply(sm, place, &registration, ret);
         if (ret->reason != SM_DONE) {
             return;
@@ -285,8 +288,9 @@ static void measure(struct sm_growth *growth, const struct sm_command *command)
 
 static uint32_t content_level(struct rk_bytes bytes)
 {
-    return bytes.size > 2 && (bytes.data[2] & (HAS_DETAILS | HAS_PROCESS)) != 0 ? SM_EVIDENCE_LEVEL
-                                                                : SM_GUARANTEES_LEVEL;
+    return bytes.size > 2 && (bytes.data[2] & (HAS_DETAILS | HAS_PROCESS)) != 0
+               ? SM_EVIDENCE_LEVEL
+               : SM_GUARANTEES_LEVEL;
 }
 
 const struct sm_command_kind sm_kind_app_heartbeat = {

@@ -1,0 +1,48 @@
+/* harm.h -- the leader's findings on harm to the rest of an app during a rollout, as plans and rollouts store them.
+ *
+ * apps/harm_judge.h has the rules. All of it needs SM_EVIDENCE_LEVEL.
+ *
+ * Thread: any; no state. The values of the enum are stored on disk.
+ */
+#ifndef RK_STATEMACHINE_APPS_HARM_H
+#define RK_STATEMACHINE_APPS_HARM_H
+
+#include "base/codec.h"
+
+enum sm_harm_phase {
+    SM_HARM_NONE, /* no instance has been chosen yet */
+    SM_HARM_WATCHING,
+    SM_HARM_SUSPECTED, /* the step is halted, and instances that are down may try the candidate */
+    /* The rollout has stepped back: no instance should run the candidate. */
+    SM_HARM_RETURNING,
+    SM_HARM_OBSERVING, /* all have returned, and the harm ends now if the candidate caused it */
+    SM_HARM_OUTLASTED, /* it did not, so the rollout waits until the app is well */
+};
+
+struct sm_harm {
+    enum sm_harm_phase phase;
+    uint64_t since_ms; /* when the phase began */
+    uint64_t calm_ms;  /* since when no harm has been seen; 0 while it goes on */
+    /* Trouble that the candidate has not caused. */
+    uint32_t excused_count; /* of instances that are down */
+    bool excuses_traffic;
+
+    uint8_t returns_count; /* how often the rollout has stepped back */
+    /* The rest describes the app at the last time. */
+    uint32_t chosen_count;
+    uint32_t down_count; /* 0 unless there were too many */
+    bool has_traffic;    /* requests failed or were slow */
+    bool is_outage;      /* so did the candidate's */
+    bool is_doubtful;    /* the end of this harm could easily be a coincidence */
+};
+
+static inline bool sm_harm_has_stepped_back(const struct sm_harm *harm)
+{
+    return harm->phase >= SM_HARM_RETURNING;
+}
+
+/* Writes nothing for SM_HARM_NONE. */
+void sm_harm_write(struct rk_buf *out, const struct sm_harm *harm);
+void sm_harm_read(struct rk_reader *in, struct sm_harm *ret);
+
+#endif

@@ -1,0 +1,453 @@
+/* Rollouts during which instances that do not run the candidate get into trouble, and the choice of a canary that can be blamed. */
+#include "unit/apps/rollout_fixture.h"
+
+enum { COUNT = 5, INTERVAL_MS = 5000, LONG_MS = 20 * (BAKE_MS + TIMEOUT_MS) };
+
+/* A model of what the instances have in common. It returns whether instance `i` passes its check. */
+static bool (*is_well)(uint32_t i);
+/* The same for its requests, or NULL if the instances send no counts. */
+static bool (*serves_well)(uint32_t i);
+static bool (*gets_requests)(uint32_t i);
+static bool is_outage;
+static struct traffic_sample samples[COUNT];
+static uint32_t exposed_max;
+
+static uint32_t exposed_count(void)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < fleet.count; i++) {
+        count += target_of(i) != 1;
+    }
+    return count;
+}
+
+static bool always(uint32_t i)
+{
+    (void)i;
+    return true;
+}
+
+static bool unless_starved(uint32_t i)
+{
+    return i == 0 || target_of(0) == 1;
+}
+
+static bool unless_overloaded(uint32_t i)
+{
+    (void)i;
+    return exposed_count() == 0;
+}
+
+static bool with_the_candidate(uint32_t i)
+{
+    return target_of(i) == 2;
+}
+
+static bool unless_outage(uint32_t i)
+{
+    (void)i;
+    return !is_outage;
+}
+
+static bool first_or_no_outage(uint32_t i)
+{
+    return i == 0 || !is_outage;
+}
+
+static bool unless_second(uint32_t i)
+{
+    return i != 1;
+}
+
+static bool unless_first(uint32_t i)
+{
+    return i != 0;
+}
+
+static bool unless_first_two(uint32_t i)
+{
+    return i > 1;
+}
+
+static void requests_count(uint32_t i)
+{
+    struct traffic_sample *sample = &samples[i];
+    const uint64_t count = gets_requests(i) ? 100 : 0;
+
+    sample->sequence++;
+    sample->applied = version_id(target_of(i));
+    sample->counts.requests += count;
+    sample->counts.errors += serves_well(i) ? 0 : count;
+    sample->counts.time_us += 10000 * count;
+    sample->node = bytes_of(node_of(i));
+    sample->service_id = bytes_of(id_of(i));
+    app_planner_count(fleet.planner, now(), replica.time_ms, bytes_of("a"), sample);
+}
+
+static void live(uint64_t duration_ms)
+{
+    for (uint64_t ms = 0; ms < duration_ms; ms += INTERVAL_MS) {
+        replica.time_ms += INTERVAL_MS - TICK_MS;
+        for (uint32_t i = 0; i < fleet.count; i++) {
+            send_report(i, target_of(i), 0, SM_APP_REASON_NONE);
+            update(i, is_well(i) ? REGISTRY_PASSING : REGISTRY_CRITICAL);
+            if (serves_well != NULL) {
+                requests_count(i);
+            }
+        }
+        tick();
+        exposed_max = exposed_count() > exposed_max ? exposed_count() : exposed_max;
+    }
+}
+
+static const char *cause_now(void)
+{
+    static struct timeline timeline;
+    const struct sm_app app = app_of("a");
+
+    tick();
+    timeline_recorder_read(app_planner_recorder(fleet.planner), now(), &app, &timeline);
+    return wait_cause_text(timeline.wait.cause);
+}
+
+static void live_until(const char *cause)
+{
+    for (uint32_t ms = 0; ms < LONG_MS && strcmp(cause_now(), cause) != 0; ms += INTERVAL_MS) {
+        live(INTERVAL_MS);
+    }
+    ck_assert_str_eq(cause_now(), cause);
+}
+
+static void harm_open(void)
+{
+    rollout_open();
+    (void)apply((struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
+                                    .feature_level.level = SM_EVIDENCE_LEVEL});
+    is_well = gets_requests = always;
+    serves_well = NULL;
+    is_outage = false;
+    exposed_max = 0;
+    memset(samples, 0, sizeof(samples));
+}
+
+static void change_start(const char *steps)
+{
+    fleet_start(steps, COUNT);
+    live(2 * TIMEOUT_MS);
+    push(V2);
+    tick();
+}
+
+static void leader_change(void)
+{
+    app_planner_free(fleet.planner);
+    fleet.planner = app_planner_new();
+}
+
+/* -- checks -- */
+
+START_TEST(canary_that_starves_the_others_is_withdrawn)
+{
+    static const char *const causes[] = {"harm", "cure", "step-back"};
+
+    change_start("1,100%");
+    is_well = unless_starved;
+    live_until(causes[_i]);
+    leader_change();
+    live(4 * TIMEOUT_MS);
+    EXPECT("failed/harm 1 11111");
+    ck_assert_uint_eq(exposed_max, 2);
+    ck_assert_uint_eq(rollout_now().harm.returns_count, 1);
+}
+END_TEST
+
+START_TEST(harm_that_begins_during_a_pause_must_repeat_before_it_fails_the_change)
+{
+    change_start("1,pause,100%");
+    live(3 * BAKE_MS);
+    EXPECT("paused/pause 2 21111");
+    is_well = unless_starved;
+    live(8 * TIMEOUT_MS);
+    EXPECT("failed/harm 2 11111");
+    ck_assert_uint_eq(rollout_now().harm.returns_count, 2);
+}
+END_TEST
+
+START_TEST(next_change_does_not_take_the_harm_of_the_last_for_normal)
+{
+    change_start("1,100%");
+    is_well = unless_starved;
+    live_until("cure");
+    push(V3);
+    live(8 * TIMEOUT_MS);
+    EXPECT("failed/harm 1 11111");
+}
+END_TEST
+
+START_TEST(candidate_that_cures_reaches_all_that_are_down_but_passes_no_pause)
+{
+    change_start("1,pause,100%");
+    is_well = with_the_candidate;
+    live(BAKE_MS + 2 * INTERVAL_MS);
+    EXPECT("running 1 22222");
+    live(2 * TIMEOUT_MS);
+    EXPECT("paused/pause 2 22222");
+    ck_assert_uint_eq(rollout_now().harm.returns_count, 0);
+}
+END_TEST
+
+START_TEST(rollout_waits_without_a_canary_until_an_unrelated_outage_ends)
+{
+    change_start("1,100%");
+    is_well = first_or_no_outage;
+    is_outage = true;
+    live_until("recovery");
+    live(5 * TIMEOUT_MS);
+    EXPECT("running 1 11111");
+    const struct sm_rollout rollout = rollout_now();
+    ck_assert(sm_rollout_needs_repair(&rollout));
+    is_outage = false;
+    live(4 * TIMEOUT_MS);
+    EXPECT("succeeded 2 22222");
+}
+END_TEST
+
+START_TEST(one_broken_instance_does_not_block_a_change)
+{
+    change_start("1,100%");
+    is_well = unless_second;
+    live(8 * TIMEOUT_MS);
+    EXPECT("succeeded 2 22222");
+    ck_assert_uint_eq(rollout_now().harm.returns_count, 1);
+}
+END_TEST
+
+START_TEST(instances_that_were_down_before_or_are_tolerated_are_no_harm)
+{
+    is_well = _i == 0 ? unless_second : always;
+    fleet.definition.policy.max_failures.unit = SM_APP_PERCENT;
+    fleet.definition.policy.max_failures.value = _i == 0 ? 0 : 20;
+    change_start("1,100%");
+    is_well = unless_second;
+    live(4 * TIMEOUT_MS);
+    EXPECT("succeeded 2 22222");
+    ck_assert_uint_eq(rollout_now().harm.returns_count, 0);
+}
+END_TEST
+
+START_TEST(step_back_takes_one_slot_at_a_time)
+{
+    fleet.definition.policy.max_unavailable = (struct sm_app_amount){SM_APP_INSTANCES, 1};
+    change_start("3,pause");
+    live(3 * BAKE_MS);
+    EXPECT("paused/pause 2 22211");
+    update(3, REGISTRY_CRITICAL);
+    update(4, REGISTRY_CRITICAL);
+    wait_ms(GRACE_MS);
+    wait_ms(TIMEOUT_MS);
+    EXPECT("paused/pause 2 12211");
+    wait_ms(MARGIN_MS);
+    EXPECT("paused/pause 2 12211");
+    adopt_range(0, 0);
+    EXPECT("paused/pause 2 11211");
+}
+END_TEST
+
+/* -- requests -- */
+
+START_TEST(canary_that_makes_all_requests_fail_is_withdrawn)
+{
+    serves_well = unless_overloaded;
+    change_start("1,100%");
+    live(6 * TIMEOUT_MS);
+    EXPECT("failed/harm 1 11111");
+    ck_assert_uint_eq(exposed_max, 1);
+}
+END_TEST
+
+START_TEST(canary_that_makes_only_the_requests_of_the_others_fail_is_withdrawn)
+{
+    serves_well = unless_starved;
+    change_start("1,pause,100%");
+    live(6 * TIMEOUT_MS);
+    EXPECT("failed/harm 1 11111");
+}
+END_TEST
+
+/* The outage begins some time after the switch, and ends at any moment of the step back or later. */
+START_TEST(shared_outage_does_not_fail_a_good_change)
+{
+    serves_well = unless_outage;
+    change_start("1,100%");
+    live(BAKE_MS);
+    is_outage = true;
+    live((uint64_t)_i * 4 * INTERVAL_MS);
+    is_outage = false;
+    live(8 * TIMEOUT_MS);
+    EXPECT("succeeded 2 22222");
+}
+END_TEST
+
+START_TEST(canary_without_requests_is_exchanged_for_another)
+{
+    serves_well = always;
+    gets_requests = unless_first;
+    change_start("1,pause");
+    live(8 * TIMEOUT_MS);
+    EXPECT("paused/pause 2 12111");
+    ck_assert_uint_eq(exposed_max, 1);
+}
+END_TEST
+
+START_TEST(second_canary_without_requests_needs_a_person)
+{
+    serves_well = always;
+    gets_requests = unless_first_two;
+    change_start("1,100%");
+    live(LONG_MS);
+    ck_assert_str_eq(cause_now(), "unvisited");
+    EXPECT("running 1 12111");
+    const struct sm_rollout rollout = rollout_now();
+    ck_assert(sm_rollout_needs_repair(&rollout));
+}
+END_TEST
+
+/* -- blame -- */
+
+START_TEST(retry_does_not_choose_a_canary_that_has_not_answered_since_it_failed)
+{
+    fleet.definition.policy.max_unavailable = (struct sm_app_amount){SM_APP_INSTANCES, 2};
+    rollout_start("1,100%", COUNT);
+    adopt_range(0, 0);
+    update(0, REGISTRY_CRITICAL);
+    tick();
+    EXPECT("failed/unhealthy 1 21111");
+    if (_i == 1) {
+        tick();
+    }
+    ck_assert(control(SM_APP_RETRY, 0));
+    merge_layers();
+    wait_ms(MARGIN_MS);
+    EXPECT("running 1 11111");
+    wait_ms(TIMEOUT_MS);
+    EXPECT("running 1 13111");
+}
+END_TEST
+
+/* App "b" has the service "flags", and an instance in each process of app "a". */
+static void neighbor_report(uint32_t i, uint64_t version)
+{
+    char id[16];
+
+    (void)snprintf(id, sizeof(id), "f%u", i);
+    struct sm_command command = {.type = SM_COMMAND_REGISTER,
+                                 .registration = registration_begin(&parts, "h", "192.0.2.1")};
+    struct registry_writer writer = {.kind = REGISTRY_CHECK, .buf = &scratch};
+    registration_service(&parts, &command.registration, id, "flags", (uint16_t)(i + 1));
+    rk_buf_reset(&scratch);
+    quick_assert(registry_put_number(&writer, REGISTRY_CHECK_STATUS, REGISTRY_PASSING) &&
+                 registry_put_text(&writer, REGISTRY_CHECK_SERVICE_ID, bytes_of(id)) &&
+                 registry_put_number(&writer, REGISTRY_CHECK_TTL, 1));
+    registry_check_put(&parts.checks, bytes_of(id), rk_buf_bytes(&scratch));
+    command.registration.checks = rk_buf_bytes(&parts.checks);
+    quick_assert(apply(command) == SM_DONE);
+    command = report_command("b", "h", id, version);
+    command.app_report.rejected = version_id(0);
+    quick_assert(apply(command) == SM_DONE);
+}
+
+static void neighbor_push(const char *document, uint64_t version)
+{
+    const struct rk_uuid id = version_id(version);
+    struct sm_app_merged merged;
+    struct app_merge result;
+
+    (void)apply(
+        (struct sm_command){.type = SM_COMMAND_KV_PUT,
+                            .put = {.key = bytes_of("b.json"), .value = bytes_of(document)}});
+    const struct sm_app app = app_of("b");
+    app_merge(now(), &app.definition, &result);
+    app_result_make(now(), &app, &result, &id, EPOCH_MS, &merged);
+    (void)apply(merged_command(&merged));
+    app_merge_done(&result);
+}
+
+static void neighbor_start(const char *steps)
+{
+    struct sm_app_definition definition = definition_of("b", "b.json");
+
+    definition.service = bytes_of("flags");
+    definition.policy = sm_app_policy_default();
+    definition.policy.steps = steps_of(steps);
+    quick_assert(apply(set_command(&definition)) == SM_DONE);
+    neighbor_push(V1, 101);
+    for (uint32_t i = 0; i < fleet.count; i++) {
+        neighbor_report(i, 101);
+    }
+}
+
+static uint64_t neighbor_target(const char *id)
+{
+    const struct sm_app app = app_of("b");
+
+    return sm_app_target(now(), &app, bytes_of("h"), bytes_of(id)).number;
+}
+
+/* The second change comes at the same time, later, or under a new leader. */
+START_TEST(apps_in_one_process_choose_different_canaries)
+{
+    fleet_start("1,100%", 3);
+    neighbor_start("1,100%");
+    neighbor_push(V2, 102);
+    if (_i > 0) {
+        wait_ms(MARGIN_MS);
+    }
+    if (_i > 1) {
+        leader_change();
+    }
+    push(V2);
+    wait_ms(MARGIN_MS);
+    ck_assert_uint_eq(target_of(0) + neighbor_target("f0"), 3);
+    ck_assert_uint_eq(target_of(1) + neighbor_target("f1"), 3);
+}
+END_TEST
+
+START_TEST(only_process_tries_one_candidate_after_the_other)
+{
+    fleet_start("1", 1);
+    neighbor_start("1");
+    push(V2);
+    tick();
+    adopt_range(0, 0);
+    neighbor_push(V2, 102);
+    wait_ms(BAKE_MS / 2);
+    ck_assert_uint_eq(neighbor_target("f0"), 1);
+    wait_ms(BAKE_MS);
+    wait_ms(MARGIN_MS);
+    EXPECT("succeeded 1 2");
+    ck_assert_uint_eq(neighbor_target("f0"), 2);
+}
+END_TEST
+
+TEST_SUITE(rollout_harm)
+{
+    tcase_add_checked_fixture(tcase, harm_open, rollout_close);
+    tcase_add_loop_test(tcase, canary_that_starves_the_others_is_withdrawn, 0, 3);
+    tcase_add_test(tcase, harm_that_begins_during_a_pause_must_repeat_before_it_fails_the_change);
+    tcase_add_test(tcase, next_change_does_not_take_the_harm_of_the_last_for_normal);
+    tcase_add_test(tcase, candidate_that_cures_reaches_all_that_are_down_but_passes_no_pause);
+    tcase_add_test(tcase, rollout_waits_without_a_canary_until_an_unrelated_outage_ends);
+    tcase_add_test(tcase, one_broken_instance_does_not_block_a_change);
+    tcase_add_loop_test(tcase, instances_that_were_down_before_or_are_tolerated_are_no_harm, 0, 2);
+    tcase_add_test(tcase, step_back_takes_one_slot_at_a_time);
+    tcase_add_test(tcase, canary_that_makes_all_requests_fail_is_withdrawn);
+    tcase_add_test(tcase, canary_that_makes_only_the_requests_of_the_others_fail_is_withdrawn);
+    tcase_add_loop_test(tcase, shared_outage_does_not_fail_a_good_change, 1, 10);
+    tcase_add_test(tcase, canary_without_requests_is_exchanged_for_another);
+    tcase_add_test(tcase, second_canary_without_requests_needs_a_person);
+    tcase_add_loop_test(tcase, retry_does_not_choose_a_canary_that_has_not_answered_since_it_failed,
+                        0, 2);
+    tcase_add_loop_test(tcase, apps_in_one_process_choose_different_canaries, 0, 3);
+    tcase_add_test(tcase, only_process_tries_one_candidate_after_the_other);
+}
