@@ -13,6 +13,7 @@ from harness.cases import cases_in, check, same
 OLD_RELEASE, OLD_LEVEL = Path(os.environ["OLD_RELEASE"]), int(os.environ["OLD_LEVEL"])
 HERE = Path(__file__).resolve().parent
 COPIES = 4
+EVIDENCE_LEVEL = 11
 KVLOAD = BUILD / "tests/integration/kvload"
 ACKS = Path("acks")  # the outcome of each write of the load
 
@@ -126,7 +127,7 @@ def test_running_rollout_survives(fleet):
         fleet.wait_for_rollout(State="running", Ready=1, Version=version)
         fleet.wait_for_canary(release)
         fleet.set_policy(steps="1,100%", bake="2h")
-        wait("a change of the app to raise the feature level to 10", lambda: feature_level(fleet) >= 10)
+        wait("a change of the app to raise the feature level", lambda: feature_level(fleet) >= EVIDENCE_LEVEL)
         raise_to_highest_level(fleet)
         fleet.wait_for_rollout(State="running", Ready=1, Version=version)
         fleet.set_policy(steps="1,100%")

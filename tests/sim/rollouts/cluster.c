@@ -113,8 +113,13 @@ static struct status status_refresh(void)
         .state = rollout.state,
         .reason = rollout.reason,
         .step = rollout.step,
-        .is_stalled = rollout.pace.is_stalled};
+        .is_stalled = rollout.pace.is_stalled,
+        .has_stepped_back = sm_rollout_has_stepped_back(&rollout)};
 
+    if (new.has_stepped_back != old.has_stepped_back &&new.candidate == old.candidate) {
+        trace("status: %s", new.has_stepped_back ? "stepped back" : "resumed");
+        world.counts[new.has_stepped_back ? COUNT_STEP_BACK : COUNT_RESUMPTION]++;
+    }
     if (new.stable != old.stable || new.candidate != old.candidate || new.state != old.state ||
         new.step != old.step || new.is_stalled != old.is_stalled) {
         trace("status: stable v%u, candidate v%u, step %u, %s %s%s", new.stable, new.candidate,
@@ -231,6 +236,10 @@ static void plan_trace(struct rk_bytes plans)
     struct sm_move move;
 
     while (world.is_traced && sm_plan_next(&plans, &plan)) {
+        if (plan.harm.phase != SM_HARM_NONE) {
+            trace("leader: harm is in phase %u%s, with %u instances excused", plan.harm.phase,
+                  plan.harm.calm_ms != 0 ? " (calm)" : "", plan.harm.excused_count);
+        }
         while (sm_move_next(&plan.moves, &move)) {
             trace("leader: %s %.*s (%s)", texts[move.kind], (int)move.service_id.size,
                   (const char *)move.service_id.data, sm_app_health_text(move.own_health));
@@ -265,6 +274,7 @@ void cluster_tick(void)
     plan_propose();
     if (proposal_is_due(&cluster.plan)) {
         plan_trace(rk_buf_bytes(&cluster.plan.items));
+        RK_ASSERT(sm_plans_level(rk_buf_bytes(&cluster.plan.items)) <= cluster.root.feature_level);
         (void)cluster_apply((struct sm_command){.type = SM_COMMAND_APP_PLAN,
                                                 .app_plan = rk_buf_bytes(&cluster.plan.items)});
         rk_buf_reset(&cluster.plan.items);
@@ -312,10 +322,10 @@ static void level_set(uint32_t level)
 
 void cluster_upgrade(void)
 {
-    if (!world.is_upgraded) {
-        world.is_upgraded = true;
+    if (!world.needs_evidence) {
+        world.is_upgraded = world.needs_evidence = true;
         world.counts[COUNT_UPGRADE] += world.status.candidate != 0;
-        level_set(SM_GUARANTEES_LEVEL);
+        level_set(SM_EVIDENCE_LEVEL);
     }
 }
 
@@ -421,6 +431,9 @@ void cluster_open(void)
     }
     planner_renew();
     level_set(world.is_upgraded ? SM_GUARANTEES_LEVEL : SM_APPS_LEVEL);
+    if (world.needs_evidence) {
+        level_set(SM_EVIDENCE_LEVEL);
+    }
 }
 
 void cluster_close(void)

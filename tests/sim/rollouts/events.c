@@ -89,16 +89,11 @@ static void revoke_old(void)
     }
 }
 
-static void revoke_stable(void)
+void events_revoke(uint32_t value, enum effect effect)
 {
-    const uint32_t value = world.versions[world.status.stable].values[setting_draw()];
-
-    if (world.values[value].effect != EFFECT_NONE) {
-        return;
-    }
     trace("the stable value %u stops working", value);
     world.counts[COUNT_OUTAGE]++;
-    world.values[value].effect = one_in(TAPE_FAULT, 2) ? EFFECT_EXIT : EFFECT_HANG;
+    world.values[value].effect = effect;
     for (uint32_t i = 0; i < world.instances_count; i++) {
         struct instance *instance = &world.instances[i];
         if (instance->phase >= PHASE_STARTING &&
@@ -106,6 +101,26 @@ static void revoke_stable(void)
             program_exit(instance);
         }
     }
+}
+
+static void revoke_stable(void)
+{
+    const uint32_t value = world.versions[world.status.stable].values[setting_draw()];
+
+    if (world.values[value].effect == EFFECT_NONE) {
+        events_revoke(value, one_in(TAPE_FAULT, 2) ? EFFECT_EXIT : EFFECT_HANG);
+    }
+}
+
+static void write_greedy(void)
+{
+    const uint32_t value = value_new(EFFECT_NONE);
+
+    trace("the value %u exhausts the database", value);
+    world.is_database_small = true;
+    world.values[value].sharing =
+        one_in(TAPE_CLIENT, 3) ? SHARING_OVERLOADS : SHARING_TAKES_CONNECTIONS;
+    value_write(setting_draw(), value);
 }
 
 /* -- operators -- */
@@ -217,6 +232,7 @@ static const struct event {
     {6, 1, write_any, NULL},
     {60, 10, write_good, NULL},
     {6, 4, write_half, NULL},
+    {3, 5, write_greedy, NULL},
     {3, 2, revert, NULL},
     {12, 2, revoke_old, NULL},
     {1, 5, revoke_stable, NULL},

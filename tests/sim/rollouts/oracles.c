@@ -12,6 +12,7 @@
  *   restore has removed from the catalog.
  * - Legacy. After a restore, an upgrade or a new policy, the cluster does not know which changes have passed a first step.
  *   Exposure is checked for the changes that follow once each instance runs the stable version or has switched.
+ * - Cures. An instance that was down with the stable version, or cannot start with it, while another served with the candidate, is not exposed by trying it.
  * - Reloads. A program that silently refuses a reload counts as having switched, because nothing shows the refusal.
  *   Its failing requests can thus become its baseline (traffic.c).
  * - Order. A write that has not been merged at the time of an abort or a rollback counts as a later change.
@@ -32,6 +33,9 @@ struct instance_facts {
     uint64_t alive_ms;
     bool has_legacy;   /* it loaded its version before a restore, or without the guarantees */
     bool is_forgotten; /* a restore has removed it since its switch */
+    uint64_t down_ms;  /* when it was last down, other than for a start or a switch */
+    bool has_trouble;  /* since it last served */
+    bool tries_cure;   /* until it serves the stable version again */
     uint32_t serving_version;
     uint64_t serving_since_ms;
 };
@@ -40,6 +44,8 @@ struct version_facts {
     uint64_t baked_ms;  /* when an instance had last served with it for the bake time */
     uint64_t harmed_ms; /* when an instance that had served until its switch first exited with it */
     uint32_t stops_count;
+    bool has_served;
+    bool has_bystander; /* an instance without it was in trouble while it was the candidate */
     bool has_failed;
     bool has_trouble; /* an instance was in trouble with it, for whatever cause */
 };
@@ -208,13 +214,19 @@ static void exposure_follow(void)
 void oracles_on_load(const struct instance *instance)
 {
     exposure_follow();
-    facts.instances[instance->index].has_legacy = !is_guaranteed();
+    struct instance_facts *it = &facts.instances[instance->index];
+
+    it->has_legacy = !is_guaranteed();
+    it->tries_cure |= world.needs_evidence && it->down_ms != 0 &&
+                      world.now_ms <= it->down_ms + COMMIT_MS_MAX + STOP_MS_MAX + 2 * TICK_MS &&
+                      facts.versions[instance->loaded].has_served &&
+                      instance->loaded != world.status.stable;
     for (uint32_t setting = 0; setting < SETTINGS; setting++) {
         const uint32_t value = world.versions[instance->loaded].values[setting];
         uint32_t count = 0;
         for (uint32_t i = 0; i < world.instances_count && !facts.values[value].is_proven; i++) {
             const struct instance *other = &world.instances[i];
-            count += other->phase >= PHASE_STARTING &&
+            count += other->phase >= PHASE_STARTING && !facts.instances[i].tries_cure &&
                      document_has(&world.versions[other->loaded], value) &&
                      document_has(&world.versions[other->wrapper.report.applied], value);
         }
@@ -303,6 +315,7 @@ void oracles_on_restore(void)
 static void trouble_record(const struct instance *instance)
 {
     facts.versions[catalog_offer(instance).version].has_trouble = true;
+    facts.instances[instance->index].has_trouble = true;
 }
 
 void oracles_on_trouble(const struct instance *instance)
@@ -343,6 +356,14 @@ static void evidence_follow(const struct instance *instance)
     if (instance_is_alive(instance)) {
         it->alive_ms = world.now_ms;
     }
+    facts.versions[version].has_served = true;
+    it->tries_cure &= version != world.status.stable;
+    if (instance_is_alive(instance) && version == 0 &&
+        (it->has_trouble || document_effect(&world.versions[world.status.stable]) >= EFFECT_HANG)) {
+        it->down_ms = world.now_ms;
+        facts.versions[world.status.candidate].has_bystander = true;
+    }
+    it->has_trouble &= version == 0;
 }
 
 static void pass_check(const struct status *before)
@@ -375,6 +396,15 @@ static void failure_check(uint32_t version)
 
     if (reason == SM_ROLLOUT_TRAFFIC) {
         traffic_on_failure(version);
+        return;
+    }
+    if (reason == SM_ROLLOUT_HARM) {
+        world.counts[COUNT_HARM]++;
+        if (!it->has_bystander && document_sharing(&world.versions[version]) == SHARING_FAIR &&
+            document_works(&world.versions[version]) &&
+            document_works(&world.versions[world.status.stable])) {
+            violation(EVIDENCE, "v%u fails as harm, but no other instance was in trouble", version);
+        }
         return;
     }
     world.counts[reason <= SM_ROLLOUT_NONE_HEALTHY ? COUNT_REJECTED + reason - SM_ROLLOUT_REJECTED

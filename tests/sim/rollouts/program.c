@@ -282,6 +282,7 @@ void program_tick(struct instance *instance)
         trace("%s: is no longer sick", instance->name);
         instance->sick_until_ms = 0;
     }
+    instance->is_starved = world.database_holder != NULL && world.database_holder != instance;
     if (world.now_ms >= instance->due_ms) {
         phase_end(instance);
     }

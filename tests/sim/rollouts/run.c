@@ -5,15 +5,18 @@ enum {
     EVENT_TICKS_MAX = 500,
     WAIT_ROUNDS = 40, /* and two more for each instance */
     VERDICT_ROUNDS = 12,
+    FIRST_INCIDENT_ENDING = 6,
+    ENDINGS = 10,
 };
 
 static uint64_t fixed_ms; /* when the operator last wrote or retried a fix */
 
-static void tick(void)
+void run_tick(void)
 {
     world.now_ms += TICK_MS - world.now_ms % TICK_MS;
     cluster_tick();
     supervisor_tick();
+    database_tick();
     traffic_tick();
     oracles_tick();
 }
@@ -28,10 +31,10 @@ static void calm_tick(void)
     if (world.status.is_stalled || world.status.reason == SM_ROLLOUT_PAUSE_STEP) {
         (void)cluster_control(SM_APP_PROMOTE, 0, false);
     }
-    tick();
+    run_tick();
 }
 
-static bool await(bool (*is_reached)(void), enum guarantee guarantee, const char *goal)
+bool run_await(bool (*is_reached)(void), enum guarantee guarantee, const char *goal)
 {
     const uint64_t deadline_ms =
         world.now_ms + (WAIT_ROUNDS + 2 * supervisor_fleet_count()) * round_ms();
@@ -134,12 +137,12 @@ static bool good_document_check(void)
     world.counts[COUNT_RESCUE] += world.status.stable != 0 && serving_count(NULL) == 0;
     fixed_ms = world.now_ms;
     cluster_write(keys);
-    return await(are_keys_in_effect, PROGRESS, "all instances serve a good document");
+    return run_await(are_keys_in_effect, PROGRESS, "all instances serve a good document");
 }
 
 static bool unrelated_change_check(void)
 {
-    if (!await(is_settled_or_broken, PROGRESS, "all instances serve the stable version")) {
+    if (!run_await(is_settled_or_broken, PROGRESS, "all instances serve the stable version")) {
         return false;
     }
     if (!document_works(stable_document())) {
@@ -147,7 +150,7 @@ static bool unrelated_change_check(void)
     }
     world.counts[COUNT_BYPASS] += !document_works(&world.keys);
     events_write(UNRELATED_SETTING, EFFECT_NONE);
-    return await(is_change_in_effect, HOLDING_BACK, "all instances serve an unrelated change");
+    return run_await(is_change_in_effect, HOLDING_BACK, "all instances serve an unrelated change");
 }
 
 static void busy_key_check(void)
@@ -179,7 +182,7 @@ static void bad_rollback_check(void)
         world.values[value].effect =
             world.knobs.reloads || one_in(TAPE_FAULT, 2) ? EFFECT_HANG : EFFECT_EXIT;
         (void)cluster_control(SM_APP_ROLLBACK, 0, false);
-        (void)await(is_rollback_over, AVAILABILITY, "a rollback that fails is undone");
+        (void)run_await(is_rollback_over, AVAILABILITY, "a rollback that fails is undone");
     }
 }
 
@@ -188,17 +191,20 @@ static void progress_check(uint32_t ending)
     const struct sm_app_policy *policy = &world.knobs.policy;
 
     cluster_upgrade();
+    world.is_database_small = false;
     if (!world.has_policy) {
         cluster_define(true);
     }
-    (void)await(are_faults_over, PROGRESS, "the faults are over");
+    (void)run_await(are_faults_over, PROGRESS, "the faults are over");
     for (uint32_t ms = 0; ms <= TTL_MS + COMMIT_MS_MAX; ms += TICK_MS) {
-        tick();
+        run_tick();
     }
-    if (ending % 2 == 1) {
+    if (ending < FIRST_INCIDENT_ENDING && ending % 2 == 1) {
         (void)unrelated_change_check();
     } else if (!good_document_check()) {
         return;
+    } else if (ending >= FIRST_INCIDENT_ENDING) {
+        incident_play();
     } else if (ending == 2 && policy->steps.items[0].unit != SM_APP_PAUSE) {
         busy_key_check();
     } else if (ending == 4 && (policy->max_failures.unit == SM_APP_PERCENT ||
@@ -211,7 +217,7 @@ void run(struct tape *tape, bool is_traced)
 {
     world_begin(tape, is_traced);
     const uint32_t ticks_count = draw(TAPE_KNOB, EVENT_TICKS_MAX);
-    const uint32_t ending = draw(TAPE_KNOB, 6);
+    const uint32_t ending = draw(TAPE_KNOB, ENDINGS);
 
     oracles_open();
     events_open();
@@ -223,7 +229,7 @@ void run(struct tape *tape, bool is_traced)
         cluster_back_up();
         for (uint32_t i = 0; i < ticks_count; i++) {
             events_tick();
-            tick();
+            run_tick();
         }
         progress_check(ending);
     }

@@ -39,6 +39,17 @@ enum effect document_effect(const struct document *document)
     return worst;
 }
 
+enum sharing document_sharing(const struct document *document)
+{
+    enum sharing worst = SHARING_FAIR;
+
+    for (uint32_t i = 0; i < SETTINGS; i++) {
+        const enum sharing sharing = world.values[document->values[i]].sharing;
+        worst = sharing > worst ? sharing : worst;
+    }
+    return worst;
+}
+
 bool document_works(const struct document *document)
 {
     return document_effect(document) <= EFFECT_SLOW_START && !traffic_fails_with(document);

@@ -56,7 +56,8 @@ bool traffic_fails_with(const struct document *document)
 static void requests_serve(const struct instance *instance)
 {
     const uint32_t applied = instance->wrapper.report.applied;
-    const bool fails = traffic_fails_with(&world.versions[instance->loaded]);
+    const bool fails =
+        traffic_fails_with(&world.versions[instance->loaded]) || world.are_requests_failing;
     const uint32_t sound_version = instance_serves(instance) && !fails ? applied : 0;
     struct instance_traffic *it = &traffic.instances[instance->index];
     struct version_traffic *version = &traffic.versions[applied];

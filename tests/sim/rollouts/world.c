@@ -103,4 +103,5 @@ void world_begin(struct tape *tape, bool is_traced)
     knobs->keeps_names = !one_in(TAPE_KNOB, 2);
     knobs->has_slow_log = one_in(TAPE_KNOB, 2);
     world.is_upgraded = !one_in(TAPE_KNOB, 8);
+    world.needs_evidence = world.is_upgraded && !one_in(TAPE_KNOB, 7);
 }

@@ -42,11 +42,19 @@ enum effect {
     EFFECTS,
 };
 
+/* What a value does to the other programs, while the database is small. The last one prevails. */
+enum sharing {
+    SHARING_FAIR,
+    SHARING_OVERLOADS,         /* the requests of all instances fail, but their checks pass */
+    SHARING_TAKES_CONNECTIONS, /* the checks of all other instances fail */
+};
+
 /* A value is an index of world.values, and belongs to one setting. */
 struct value {
     enum effect effect;
     uint32_t partner; /* the program exits unless the document also has this value; 0: none */
     bool fails_requests;
+    enum sharing sharing;
 };
 
 struct document {
@@ -57,6 +65,7 @@ uint32_t value_new(enum effect effect);
 bool document_has(const struct document *document, uint32_t value);
 bool documents_are_equal(const struct document *a, const struct document *b);
 enum effect document_effect(const struct document *document);
+enum sharing document_sharing(const struct document *document);
 bool document_works(const struct document *document);
 struct document document_from_json(struct rk_bytes json);
 const char *document_json(const struct document *document); /* valid until the next call */
@@ -113,6 +122,7 @@ struct instance {
     enum effect effect;
     uint64_t started_ms;
     uint64_t sick_until_ms;
+    bool is_starved;  /* another program has all connections of the database */
     uint64_t live_ms; /* the start of `app run`, or the last success of the liveness probe */
     uint64_t heartbeat_ms;
     bool may_be_listed;
@@ -128,6 +138,7 @@ struct status {
     enum sm_rollout_reason reason;
     uint32_t step;
     bool is_stalled;
+    bool has_stepped_back;
 };
 
 /* The parameters of a run. */
@@ -154,7 +165,11 @@ struct world {
     uint64_t killed_ms; /* when an instance was last killed */
     struct knobs knobs;
     bool has_policy;
-    bool is_upgraded;
+    bool is_upgraded;    /* the cluster has SM_GUARANTEES_LEVEL */
+    bool needs_evidence; /* it has SM_EVIDENCE_LEVEL */
+    bool is_database_small;
+    const struct instance *database_holder;
+    bool are_requests_failing;
     struct status status;
     struct document keys;
     struct value values[VALUES_MAX];
@@ -175,7 +190,7 @@ static inline bool instance_is_alive(const struct instance *instance)
 
 static inline bool instance_serves(const struct instance *instance)
 {
-    return instance->phase == PHASE_UP && instance->sick_until_ms == 0;
+    return instance->phase == PHASE_UP && instance->sick_until_ms == 0 && !instance->is_starved;
 }
 
 /* The longest time that a step with one instance needs for its verdict. */
@@ -197,6 +212,17 @@ void violation(enum guarantee guarantee, const char *format, ...)
 
 /* Leaves its results in `world`. */
 void run(struct tape *tape, bool is_traced);
+void run_tick(void);
+/* Lets time pass with an operator who answers pauses and stalls. A timeout is a violation. */
+bool run_await(bool (*is_reached)(void), enum guarantee guarantee, const char *goal);
+
+/* -- incidents.c -- */
+
+void incident_play(void);
+
+/* -- database.c -- */
+
+void database_tick(void);
 
 /* -- cluster.c -- */
 
@@ -261,6 +287,8 @@ void traffic_on_failure(uint32_t version);
 void events_open(void);
 void events_tick(void);
 void events_write(uint32_t setting, enum effect effect);
+/* The value stops working, and the programs that use it exit. */
+void events_revoke(uint32_t value, enum effect effect);
 
 /* -- oracles.c -- */
 

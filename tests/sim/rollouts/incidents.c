@@ -1,0 +1,196 @@
+/* incidents.c -- plays incidents in a calm world, and checks that they end well without an operator.
+ *
+ * Each begins when all instances serve a good document. Nobody answers a pause or a stall while an incident lasts. */
+#include "sim/rollouts/world.h"
+
+enum { ENDING_ROUNDS = 8, OUTAGE_ROUNDS = 5 };
+
+static uint32_t changed_value;
+
+static uint32_t serving_count(void)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < world.instances_count; i++) {
+        count += instance_serves(&world.instances[i]);
+    }
+    return count;
+}
+
+static bool has_change(const struct instance *instance)
+{
+    return document_has(&world.versions[instance->loaded], changed_value);
+}
+
+static struct instance *canary_find(void)
+{
+    for (uint32_t i = 0; i < world.instances_count; i++) {
+        if (instance_serves(&world.instances[i]) && has_change(&world.instances[i])) {
+            return &world.instances[i];
+        }
+    }
+    return NULL;
+}
+
+static uint32_t tolerated_count(void)
+{
+    const struct sm_app_amount amount = world.knobs.policy.max_failures;
+
+    return amount.unit == SM_APP_PERCENT ? supervisor_fleet_count() * amount.value / 100
+                                         : amount.value;
+}
+
+/* -- goals -- */
+
+static bool has_canary(void)
+{
+    return canary_find() != NULL;
+}
+
+static bool has_failed(void)
+{
+    return world.status.state == SM_ROLLOUT_FAILED;
+}
+
+static bool has_ended(void)
+{
+    return world.status.candidate == 0;
+}
+
+static bool is_serving(void)
+{
+    return serving_count() + tolerated_count() >= supervisor_fleet_count();
+}
+
+static bool is_withdrawn(void)
+{
+    return has_failed() && !has_canary() && serving_count() == supervisor_fleet_count();
+}
+
+static bool happens_unattended(bool (*is_reached)(void), const char *goal)
+{
+    const uint64_t deadline_ms = world.now_ms + ENDING_ROUNDS * round_ms();
+
+    trace("-- waiting without an operator until %s", goal);
+    while (!is_reached() && world.now_ms < deadline_ms) {
+        run_tick();
+    }
+    if (!is_reached()) {
+        violation(PROGRESS, "it takes an operator until %s", goal);
+    }
+    return is_reached();
+}
+
+static void success_expect(const char *change)
+{
+    if (run_await(has_ended, PROGRESS, "the rollout has ended") &&
+        !document_has(&world.versions[world.status.stable], changed_value)) {
+        violation(EVIDENCE, "%s fails as %s", change, sm_rollout_reason_text(world.status.reason));
+    }
+}
+
+/* -- incidents -- */
+
+static bool change_begin(enum sharing sharing)
+{
+    struct document keys = world.keys;
+
+    keys.values[0] = changed_value = value_new(EFFECT_NONE);
+    world.values[changed_value].sharing = sharing;
+    cluster_write(keys);
+    return run_await(has_canary, PROGRESS, "a canary serves the change");
+}
+
+static void canary_starves_the_others(void)
+{
+    trace("-- the canary takes all connections of the database");
+    world.is_database_small = true;
+    if (change_begin(SHARING_TAKES_CONNECTIONS) &&
+        happens_unattended(is_withdrawn, "a change that starves the others is withdrawn")) {
+        world.counts[COUNT_STARVATION_ENDED]++;
+    }
+}
+
+static void old_password_is_revoked(void)
+{
+    const uint32_t old = world.keys.values[0];
+
+    trace("-- the old password is revoked during its rotation");
+    if (!change_begin(SHARING_FAIR)) {
+        return;
+    }
+    events_revoke(old, one_in(TAPE_FAULT, 2) ? EFFECT_EXIT : EFFECT_HANG);
+    if (happens_unattended(is_serving, "the instances that are down have the new password")) {
+        world.counts[COUNT_CURE]++;
+        success_expect("the new password");
+    }
+}
+
+static void other_instances_fall_sick(void)
+{
+    const uint64_t end_ms = world.now_ms + (OUTAGE_ROUNDS + 1) * round_ms();
+    const bool is_single = one_in(TAPE_FAULT, 2);
+
+    trace("-- an outage that has nothing to do with the change");
+    if (!change_begin(SHARING_FAIR)) {
+        return;
+    }
+    for (uint32_t i = 0, count = 0; i < world.instances_count && !(is_single && count > 0); i++) {
+        struct instance *instance = &world.instances[i];
+        if (instance_serves(instance) && !has_change(instance)) {
+            oracles_on_trouble(instance);
+            instance->sick_until_ms =
+                is_single ? world.now_ms + draw(TAPE_FAULT, 90000) + 1 : end_ms;
+            count++;
+        }
+    }
+    world.counts[COUNT_UNRELATED_OUTAGE]++;
+    success_expect("a good change during an unrelated outage");
+}
+
+/* The canary's check fails just before its host dies, so the rollout has failed before its TTL expires. */
+static void dead_canary_is_retried(void)
+{
+    trace("-- the host of the canary dies, and the change is retried at once");
+    if (!change_begin(SHARING_FAIR)) {
+        return;
+    }
+    struct instance *canary = canary_find();
+    program_hang(canary);
+    run_tick();
+    supervisor_stop(canary, false);
+    supervisor_scale(supervisor_fleet_count());
+    if (run_await(has_failed, PROGRESS, "the rollout has failed") &&
+        cluster_control(SM_APP_RETRY, 0, false)) {
+        world.counts[COUNT_DEAD_CANARY]++;
+        for (uint32_t ms = 0; ms <= COMMIT_MS_MAX || has_failed(); ms += TICK_MS) {
+            run_tick();
+            if (ms > round_ms()) {
+                break;
+            }
+        }
+        success_expect("the retry");
+    }
+}
+
+void incident_play(void)
+{
+    const struct sm_app_steps *steps = &world.knobs.policy.steps;
+    const struct sm_app_amount first = steps->items[steps->items[0].unit == SM_APP_PAUSE];
+    const uint32_t kind = draw(TAPE_FAULT, 4);
+
+    /* These incidents need one canary, and more other instances than MaxFailures tolerates. */
+    if (first.unit == SM_APP_PERCENT || first.value != 1 ||
+        supervisor_fleet_count() <= 1 + tolerated_count()) {
+        return;
+    }
+    if (kind == 0) {
+        canary_starves_the_others();
+    } else if (kind == 1) {
+        old_password_is_revoked();
+    } else if (kind == 2 && world.knobs.liveness_ms == 0) { /* a probe would end the outage */
+        other_instances_fall_sick();
+    } else if (kind == 3 && !world.knobs.keeps_names) {
+        dead_canary_is_retried();
+    }
+}
