@@ -1596,6 +1596,118 @@ paths:
         "500":
           $ref: "#/components/responses/WriteFailed"
 
+  /v1/apps/freezes:
+    get:
+      tags: [apps]
+      operationId: appFreezes
+      summary: List the freezes
+      description: |
+        Lists the freezes that cover an app that the token may see, ordered by prefix.
+      parameters:
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/leader"
+        - $ref: "#/components/parameters/cached"
+        - $ref: "#/components/parameters/max_stale"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The freezes.
+          content:
+            application/json:
+              schema:
+                type: array
+                items:
+                  $ref: "#/components/schemas/AppFreeze"
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
+
+  /v1/apps/freeze/{app-prefix}:
+    put:
+      tags: [apps]
+      operationId: appFreeze
+      summary: Freeze apps
+      description: |
+        Keeps the apps whose names begin with the prefix from getting new versions and from taking further steps. It replaces
+        a freeze with the same prefix. `X-Raftkv-Message` gives the reason, and is required. The token needs `app:write` on all names
+        with the prefix.
+      parameters:
+        - $ref: "#/components/parameters/app-prefix"
+        - $ref: "#/components/parameters/ttl_in_freeze"
+        - $ref: "#/components/parameters/X-Raftkv-Message"
+        - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The freeze is in force.
+          content:
+            application/json:
+              schema:
+                type: boolean
+              example: true
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "409":
+          description: There are already 64 freezes.
+          content:
+            text/plain:
+              schema:
+                type: string
+        "422":
+          $ref: "#/components/responses/TokenReused"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/WriteFailed"
+    delete:
+      tags: [apps]
+      operationId: appUnfreeze
+      summary: Lift a freeze
+      description: |
+        Lifts the freeze that has exactly this prefix. The token needs `app:write` on all names with the prefix.
+      parameters:
+        - $ref: "#/components/parameters/app-prefix"
+        - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The freeze was lifted.
+          content:
+            application/json:
+              schema:
+                type: boolean
+              example: true
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          description: No freeze has this prefix.
+          content:
+            text/plain:
+              schema:
+                type: string
+        "422":
+          $ref: "#/components/responses/TokenReused"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/WriteFailed"
+
   /v1/apps/promote/{app}:
     put:
       tags: [apps]
@@ -1603,8 +1715,8 @@ paths:
       summary: Promote a rollout
       description: |
         Continues a rollout that waits at a `pause` step, or with `all` makes its candidate stable. It also writes off
-        the instances that stall the app. Without a pause, a stall or parameters, it overrides the app's `Gate`. The token
-        needs `app:write`.
+        the instances that stall the app. Without a pause, a stall or parameters, it overrides the app's `Gate`. In a
+        frozen app, it lets the running rollout go on, or else the deferred change begin. The token needs `app:write`.
       parameters:
         - $ref: "#/components/parameters/app"
         - $ref: "#/components/parameters/expect"
@@ -8143,6 +8255,20 @@ components:
       schema:
         type: string
       example: app/
+    app-prefix:
+      name: app-prefix
+      in: path
+      required: true
+      description: The beginning of the names of apps. The empty prefix covers all apps.
+      schema:
+        type: string
+      example: shop/
+    ttl_in_freeze:
+      name: ttl
+      in: query
+      description: Lifts the freeze automatically after this duration, which is at most `8760h`.
+      schema:
+        $ref: "#/components/schemas/Duration"
     app:
       name: app
       in: path
@@ -10008,7 +10134,9 @@ components:
           description: Whether the preview comes from the readable layers alone, and ignores what is held back.
         Deferred:
           type: boolean
-          description: Whether the change would wait for the running rollout.
+          description: Whether the change would wait for the running rollout or for a freeze.
+        Freeze:
+          $ref: "#/components/schemas/AppFreeze"
         Waits:
           type: boolean
           description: Whether the change would wait for a predecessor. Omitted without one, or if its layers are unreadable.
@@ -10128,6 +10256,35 @@ components:
         Readable:
           type: boolean
           description: Whether the token may read it. If not, `Author`, `Message` and `Size` are empty.
+    AppFreeze:
+      type: object
+      description: A freeze. In an app, it is the newest one that covers the app, and is absent if none does.
+      required: [Prefix, Index, Time, Until, Author, Message]
+      properties:
+        Prefix:
+          type: string
+          description: The beginning of the names of the frozen apps.
+        Index:
+          type: integer
+          description: The index at which the freeze was set.
+        Time:
+          type: string
+          format: date-time
+          nullable: true
+          description: The time at which the freeze was set.
+        Until:
+          type: string
+          format: date-time
+          nullable: true
+          description: The time at which it ends, or `null` if it lasts until it is lifted.
+        Author:
+          $ref: "#/components/schemas/Author"
+        Message:
+          type: string
+          description: The reason.
+        Promoted:
+          type: boolean
+          description: Only in an app. Whether its current rollout has been let through the freeze.
     AppCause:
       type: object
       description: A write that made apps fail.
@@ -10600,7 +10757,9 @@ components:
           description: Whether a change has not been merged yet, or another attempt may be about to start.
         Deferred:
           type: boolean
-          description: Whether changes wait for the first step of the running rollout.
+          description: Whether changes wait for the first step of the running rollout, or for a freeze.
+        Freeze:
+          $ref: "#/components/schemas/AppFreeze"
         OnlyInherited:
           type: boolean
           description: Present if settings are held back only because a predecessor holds them, and not because of `Rollout`.

@@ -594,6 +594,24 @@ tests:
               summary: A rollout or rollback of shop has failed
               runbook: docs/operations/on-call.md#alerts
 
+  - name: RaftKVLongFreeze fires once for the cluster, until the freeze is lifted
+    interval: 1m
+    input_series:
+      - series: raftkv_app_freezes_overdue{job="raftkv",instance="a"}
+        values: 0x9 1x9 0x9
+      - series: raftkv_app_freezes_overdue{job="raftkv",instance="b"}
+        values: 0x9 1x9 0x9
+    alert_rule_test:
+      - {eval_time: 9m, alertname: RaftKVLongFreeze}
+      - eval_time: 15m
+        alertname: RaftKVLongFreeze
+        exp_alerts:
+          - exp_labels: {job: raftkv, severity: warning}
+            exp_annotations:
+              summary: Apps have been frozen for more than four hours, so changes do not reach them
+              runbook: docs/operations/on-call.md#alerts
+      - {eval_time: 25m, alertname: RaftKVLongFreeze}
+
   - name: RaftKVRolloutStuck without names, then for an old app and a new one, then with one unnamed
     interval: 1m
     input_series:

@@ -270,6 +270,14 @@ groups:
           summary: 'The rollout of {{ or $labels.app_name "an app" }} is overdue or blocked by its predecessor'
           runbook: docs/operations/on-call.md#alerts
 
+      - alert: RaftKVLongFreeze
+        expr: max without (instance, pod, node) (raftkv_app_freezes_overdue) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: Apps have been frozen for more than four hours, so changes do not reach them
+          runbook: docs/operations/on-call.md#alerts
+
       - alert: RaftKVAppStalled
         expr: |
           max without (instance, pod, node) (raftkv_app_attention{state="stalled"})

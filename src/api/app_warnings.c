@@ -3,6 +3,7 @@
 #include "api/app_access.h"
 #include "api/warning.h"
 #include "apps/sample.h"
+#include "statemachine/apps/freeze.h"
 
 /* Leaves room for the note about omissions. */
 enum { HEADER_LINE_SIZE_MAX = WARNINGS_SIZE_MAX - 40 };
@@ -64,6 +65,7 @@ struct prediction {
     struct app_prediction *result;
     struct app_set examined;
     uint32_t visits_count;
+    bool has_frozen;
 };
 
 static void app_predict(struct prediction *it, const struct sm_app_definition *definition)
@@ -113,14 +115,15 @@ static bool user_visit(void *context, struct rk_bytes name)
            it->trial.budget.steps > it->trial.compile_steps;
 }
 
-static bool users_visit(struct prediction *it, const struct rk_buf *list)
+static bool users_visit(struct prediction *it, const struct rk_buf *list,
+                        bool (*visit)(void *context, struct rk_bytes name))
 {
     const struct app_change *changes = (const void *)list->data;
     bool continues = true;
 
     for (size_t i = 0; continues && i < list->size / sizeof(*changes); i++) {
-        continues = sm_apps_visit_users(it->call->root, changes[i].key, changes[i].is_prefix,
-                                        user_visit, it);
+        continues =
+            sm_apps_visit_users(it->call->root, changes[i].key, changes[i].is_prefix, visit, it);
     }
     return continues;
 }
@@ -134,7 +137,28 @@ void app_warnings_predict(const struct api_call *call, const struct app_changes 
                             .trial = {.root = call->root, .budget = {PREDICTION_STEPS}}};
 
     *ret = (struct app_prediction){.merged.count = 0};
-    if (users_visit(&it, &changes->keys)) {
-        (void)users_visit(&it, &changes->prefixes);
+    if (users_visit(&it, &changes->keys, user_visit)) {
+        (void)users_visit(&it, &changes->prefixes, user_visit);
+    }
+}
+
+static bool frozen_visit(void *context, struct rk_bytes name)
+{
+    struct prediction *it = context;
+
+    it->has_frozen = sm_freeze_of(it->call->root, name, NULL);
+    return !it->has_frozen && ++it->visits_count < VISITS_MAX;
+}
+
+void app_warnings_send_freeze(struct api_call *call, const struct app_changes *changes)
+{
+    struct prediction it = {.call = call};
+
+    if (sm_freezes_count(call->root) > 0 && users_visit(&it, &changes->keys, frozen_visit)) {
+        (void)users_visit(&it, &changes->prefixes, frozen_visit);
+    }
+    if (it.has_frozen) {
+        warning_add(call, "an app that uses these keys is frozen, so its changes wait (see `raftkv "
+                          "app freezes`)");
     }
 }

@@ -28,4 +28,7 @@ void app_warnings_predict(const struct api_call *call, const struct app_changes 
 /* Adds as many warnings to the X-Raftkv-Warning header as fit. */
 void app_warnings_send(struct api_call *call, const struct app_warnings *warnings);
 
+/* Warns if a freeze covers an app that uses the changed keys. */
+void app_warnings_send_freeze(struct api_call *call, const struct app_changes *changes);
+
 #endif

@@ -139,7 +139,7 @@ static bool needs_annotation(const struct api_call *call, const struct sm_comman
 {
     return sm_command_may_be_annotated(command->type) &&
            (call->validated_index != 0 || command->type == SM_COMMAND_APP_SET ||
-            sm_versions_want_annotation(call->root));
+            command->type == SM_COMMAND_APP_FREEZE || sm_versions_want_annotation(call->root));
 }
 
 /* Starts the frame with the outermost wrapper. An idempotent retry still matches, because the fingerprint is inside. */

@@ -53,6 +53,7 @@ static const struct api_route *const tables[] = {
     app_traffic_routes,
     app_causes_routes,
     app_settings_routes,
+    app_freeze_routes,
     secret_prefix_routes,
     ui_routes,
 };

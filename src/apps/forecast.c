@@ -4,6 +4,7 @@
 #include "apps/held.h"
 #include "apps/result.h"
 #include "base/equal.h"
+#include "statemachine/apps/freeze.h"
 #include "statemachine/apps/rollout.h"
 
 void app_forecast_make(const struct sm_root *root, const struct app_changes *changes,
@@ -18,7 +19,8 @@ void app_forecast_make(const struct sm_root *root, const struct app_changes *cha
     app_result_make(root, app, &ret->merge, &no_id, 0, &result);
     ret->version = result.version;
     ret->hold = result.hold;
-    ret->is_deferred = app->unpromoted_number > 0 && result.hold.is_deferred;
+    ret->is_deferred =
+        result.hold.is_deferred && (app->unpromoted_number > 0 || sm_freeze_of(root, name, NULL));
     if (result.fault != SM_APP_OK) {
         (void)sm_app_version_get(root, name,
                                  sm_rollout_is_active(&rollout) ? app->unpromoted_number

@@ -10,7 +10,7 @@
 
 struct app_forecast {
     struct app_merge merge; /* for the fault, and the settings that are held back */
-    bool is_deferred;       /* the document has to wait for the running rollout */
+    bool is_deferred;       /* the document has to wait for the running rollout or a freeze */
     struct sm_app_hold hold;
     /* After a fault, this is the version that the app keeps. It is empty if there is none. */
     struct sm_app_version version;

@@ -2,6 +2,7 @@
 
 #include "apps/attempt.h"
 #include "base/equal.h"
+#include "statemachine/apps/freeze.h"
 #include "statemachine/apps/rollout.h"
 #include "statemachine/apps/sources_format.h"
 
@@ -56,6 +57,7 @@ static void change_postpone(const struct app_merge *merge, bool is_deferred,
                             struct sm_app_merged *item)
 {
     item->change = merge->gate.retracts ? SM_APP_BACK_TO_STABLE : SM_APP_KEEP_VERSION;
+    item->has_hold = true;
     item->hold = (struct sm_app_hold){.is_deferred = is_deferred,
                                       .is_waiting = !is_deferred,
                                       .inherits = item->hold.inherits,
@@ -78,7 +80,8 @@ static void change_decide(const struct sm_root *root, const struct sm_app *app,
     item->change =
         change_of(root, app, app->unpromoted_number > 0 ? unpromoted_number : app->stable_number,
                   &item->version);
-    const bool is_deferred = sm_rollout_defers_changes(&rollout);
+    const bool is_deferred = sm_rollout_defers_changes(&rollout) ||
+                             !sm_app_admits_version(root, app, sm_app_cause(root, app).index);
     if (item->change == SM_APP_NEW_VERSION && (is_deferred || merge->gate.is_closed)) {
         change_postpone(merge, is_deferred, item);
     }

@@ -119,6 +119,11 @@
     X("app", "export-cache", 1, 2, ARGS_LIST(ARGS_ENV_SEPARATOR, ARGS_STALE),                      \
       cmd_app_export_cache, "NAME [FILE] [--stale]",                                               \
       "Write the stable version as a cache file, from which programs can start without a quorum.") \
+    X("app", "freeze", 0, 1, ARGS_LIST(ARGS_MESSAGE, ARGS_FOR), cmd_app_freeze,                    \
+      "[PREFIX] -m TEXT [--for TIME]",                                                             \
+      "Keep all apps, or those whose names begin with PREFIX, from changing.")                     \
+    X("app", "freezes", 0, 0, ARGS_LIST(ARGS_STALE), cmd_app_freezes, "[--stale]",                 \
+      "List the freezes with their authors and reasons.")                                          \
     X("app", "get", 1, 1,                                                                          \
       ARGS_LIST(ARGS_APP_FORMAT, ARGS_ENV_SEPARATOR, ARGS_EXPLAIN, ARGS_STALE, ARGS_CONSISTENT,    \
                 ARGS_SHOW_SECRETS),                                                                \
@@ -131,8 +136,8 @@
       "List the versions of an app, newest first.")                                                \
     X("app", "promote", 1, 1, ARGS_LIST(ARGS_ALL, ARGS_NOW), cmd_app_promote,                      \
       "NAME [--all [--now]]",                                                                      \
-      "Continue a rollout that waits at a `pause` step, or write off the instances that stall "    \
-      "it.")                                                                                       \
+      "Continue a rollout that waits at a `pause` step or for a freeze, or write off the "         \
+      "instances that stall it.")                                                                  \
     X("app", "retry", 1, 1, NO_FLAGS, cmd_app_retry, "NAME",                                       \
       "Roll out the settings that are held back again.")                                           \
     X("app", "rollback", 1, 1,                                                                     \
@@ -166,6 +171,8 @@
       ARGS_LIST(ARGS_WAIT_ROLLOUT, ARGS_TIMEOUT, ARGS_STALE, ARGS_SHOW_SECRETS), cmd_app_status,   \
       "NAME [--wait [--timeout TIME] | --stale] [--show-secrets]",                                 \
       "Show the rollout of an app, and the version and health of each instance.")                  \
+    X("app", "unfreeze", 0, 1, NO_FLAGS, cmd_app_unfreeze, "[PREFIX]",                             \
+      "Lift the freeze that has exactly this prefix.")                                             \
     X("app", "watch", 0, ARGS_WORDS_MAX,                                                           \
       ARGS_LIST(ARGS_COMMAND_TIMEOUT, ARGS_KILL_TIMEOUT, ARGS_TIMEOUT), cmd_app_watch,             \
       "[PREFIX] [-- COMMAND [ARGUMENT]...]",                                                       \

@@ -182,7 +182,8 @@
     SWITCH(FOLLOW, "follow",                                                                       \
            "After the copy, keep applying changes and deletions of keys. On SIGINT or SIGTERM, "   \
            "make a final pass and exit.")                                                          \
-    VALUE(FOR, "for", "TIME", TIME, for_ms, "End maintenance mode automatically after TIME.")      \
+    VALUE(FOR, "for", "TIME", TIME, for_ms, "End maintenance mode automatically after TIME.",      \
+          USES(IN("app freeze", "Lift the freeze automatically after TIME.")))                     \
     VALUE(FORMAT, "format", "FORMAT", FORMAT, format,                                              \
           "Format of the values: `json` or `yaml`. The schema may be written in either.",          \
           .default_value = "json")                                                                 \
@@ -269,7 +270,8 @@
     VALUE(MERGE, "merge", "RULES", NAME, merge,                                                    \
           "Merge the layers by these rules: `patch` (the default) or `spring`.")                   \
     VALUE(MESSAGE, "message", "TEXT", MESSAGE, message,                                            \
-          "Record TEXT in the history as the reason for the change.", .letter = 'm')               \
+          "Record TEXT in the history as the reason for the change.", .letter = 'm',               \
+          USES(IN("app freeze", "The reason for the freeze. Required.")))                          \
     VALUE(META, "meta", "KEY=VALUE", LIST, meta,                                                   \
           "Metadata to include in the token's description. May be repeated.")                      \
     VALUE(METRICS, "metrics", "TARGET", NAME, metrics,                                             \

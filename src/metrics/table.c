@@ -94,6 +94,10 @@ const struct metrics_row metrics_rows[METRICS_COUNT] = {
     [METRIC_APPS_STALLED] = {GAUGE(
         "raftkv_apps_stalled", WHOLE,
         "Number of apps that wait for switched instances that have not recovered.")},
+    [METRIC_APP_FREEZES] = {GAUGE("raftkv_app_freezes", WHOLE, "Number of freezes of apps.")},
+    [METRIC_APP_FREEZES_OVERDUE] = {GAUGE(
+        "raftkv_app_freezes_overdue", WHOLE,
+        "Number of freezes that have no end and are more than four hours old.")},
     [METRIC_ROLLOUTS_RUNNING] = {GAUGE(
                                      "raftkv_rollouts", WHOLE,
                                      "Number of rollouts. A failed one counts while its settings "

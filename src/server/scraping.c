@@ -10,7 +10,7 @@
 #include "encryption/keyring.h"
 #include "metrics/metrics.h"
 #include "server/dns_denials.h"
-#include "statemachine/apps/apps.h"
+#include "statemachine/apps/freeze.h"
 #include "statemachine/versions/versions.h"
 
 struct scraping {
@@ -155,6 +155,18 @@ static void read_busy_poll(uint64_t *values)
 }
 
 /* The maps store their counts, so no scan is needed. */
+static uint64_t overdue_freezes_count(const struct sm_root *root)
+{
+    enum { OVERDUE_MS = 4 * 60 * 60 * 1000 };
+    struct sm_freeze freeze = {.cause.index = 0};
+    uint64_t count = 0;
+
+    while (sm_freeze_next(root, &freeze)) {
+        count += freeze.duration_ms == 0 && freeze.cause.wall_ms + OVERDUE_MS < rk_wall_ms();
+    }
+    return count;
+}
+
 static void read_root(const struct sm_root *root, uint64_t *values)
 {
     const struct rk_bytes all = {.data = (const uint8_t *)"", .size = 0};
@@ -172,6 +184,8 @@ static void read_root(const struct sm_root *root, uint64_t *values)
     values[METRIC_SERVICES] = counts.services;
     values[METRIC_INSTANCES] = counts.instances;
     values[METRIC_APPS] = sm_apps_count(root);
+    values[METRIC_APP_FREEZES] = sm_freezes_count(root);
+    values[METRIC_APP_FREEZES_OVERDUE] = overdue_freezes_count(root);
 }
 
 static void read_state(struct scraping *scraping, uint64_t *values)

@@ -99,6 +99,7 @@
     X(SM_COMMAND_APP_PLAN, 113, sm_kind_app_plan)                            \
     X(SM_COMMAND_APP_CONTROL, 114, sm_kind_app_control)                      \
     X(SM_COMMAND_APP_HEARTBEAT, 115, sm_kind_app_heartbeat)                  \
+    X(SM_COMMAND_APP_FREEZE, 116, sm_kind_app_freeze)                        \
     X(SM_COMMAND_SECRET_ADD, 125, sm_kind_secret_add)                        \
     X(SM_COMMAND_SECRET_REMOVE, 126, sm_kind_secret_remove)                  \
     X(SM_COMMAND_RESTORE_BEGIN_KEEP_TOKENS, 45, sm_kind_restore_begin_keep_tokens)
@@ -611,7 +612,8 @@ enum sm_app_action {
     SM_APP_PROMOTE_ALL,
     SM_APP_ABORT,
     SM_APP_RETRY,
-    SM_APP_ROLLBACK
+    SM_APP_ROLLBACK,
+    SM_APP_HOTFIX /* needs feature level 11; apps/hotfix.h builds the command */
 };
 
 /* An operator's action on the rollout of an app. Rejections: SM_KEY_MISSING (no such app), SM_STALE_INDEX (the action
@@ -619,13 +621,25 @@ enum sm_app_action {
 struct sm_command_app_control {
     enum sm_app_action action;
     struct rk_bytes name;
-    uint64_t number; /* the target of a rollback; 0: sm_app_previous_number() */
-    bool is_hurried; /* ?now: all instances switch at once; needs feature level 10 */
+    uint64_t number;    /* the target of a rollback; 0: sm_app_previous_number() */
+    bool is_hurried;    /* ?now: all instances switch at once; needs feature level 10 */
+    bool passes_freeze; /* a promotion that is meant for a frozen app; needs feature level 11 */
     bool has_expected;
     struct rk_uuid expected; /* the rollout's version, or for a rollback the stable one */
     struct rk_uuid new_id;   /* random, for the version that a retry or a rollback creates */
-    /* Empty, or what a rollback makes stable in place of its target (sm_app_content_encode()); needs feature level 10. */
+    /* Empty, or what a rollback or a hotfix makes stable (sm_app_content_encode()); needs feature level 10. */
     struct rk_bytes version;
+    raft_index seen_index;       /* a hotfix is rejected if the app's topic has changed since */
+    struct rk_bytes held_record; /* these two replace the fields of struct sm_app_hold */
+    bool has_held;
+};
+
+/* Sets or lifts a freeze (apps/freeze.h). Rejections: SM_TOO_MANY_SERVICES, or when lifting SM_KEY_MISSING. */
+struct sm_command_app_freeze {
+    struct rk_bytes prefix; /* of the names of apps; may be empty */
+    bool is_lifted;
+    uint64_t duration_ms; /* 0: until it is lifted */
+    raft_index index;     /* if not 0, lifts only the freeze that was set at this index */
 };
 
 /* Whether the encoded command creates ACL tokens, by bootstrap or restore, or is sent in the name of one. */
@@ -661,6 +675,7 @@ struct sm_command {
         struct rk_bytes app_merged; /* one or more items from sm_app_merged_append() */
         struct rk_bytes app_plan;   /* one or more items from sm_plan_append() */
         struct sm_command_app_control app_control;
+        struct sm_command_app_freeze app_freeze;
         struct sm_command_acl acl;
         struct sm_command_acl_purge acl_purge;
         bool acl_keeps_secrets; /* ACL_CONFIG */

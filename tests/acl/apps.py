@@ -233,4 +233,26 @@ def test_actions_are_audited_even_if_they_are_denied():
                                                 "name=audited"))
 
 
+def test_freeze_needs_all_names_with_its_prefix_and_is_audited():
+    def is_audited(what):
+        return any(f"what={what}" in line and team.accessor in line for line in AUDIT.read_text().splitlines())
+
+    team = Token(rules("app_prefix icy write"))
+    reason = {"X-Raftkv-Message": "outage"}
+    define("icy")
+    for prefix in "", "ic", "other":
+        expect(403, "app:write", team, "PUT", f"apps/freeze/{prefix}", headers=reason)
+    done(team, "PUT", "apps/freeze/icy", headers=reason)
+    assert done(Token(rules("app other read")), "GET", "apps/freezes") == []
+    assert done(team, "GET", "apps/freezes")[0]["Author"]["AccessorID"] == team.accessor
+    done(ROOT, "PUT", "kv/cfg/icy.yaml", "port: 2")
+    assert done(team, "GET", "apps/status/icy")["Deferred"]
+    expect(403, "app:write", WATCHER, "PUT", "apps/promote/icy")
+    done(team, "PUT", "apps/promote/icy")
+    expect(403, "app:write", WATCHER, "DELETE", "apps/freeze/icy")
+    done(team, "DELETE", "apps/freeze/icy")
+    for what in "app-freeze", "app-pass-freeze", "app-unfreeze":
+        wait_for(what, lambda: is_audited(what))
+
+
 run_cases(cases_in(globals()))

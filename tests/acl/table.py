@@ -73,6 +73,7 @@ def furnish():
     done(ROOT, "PUT", "apps/definition/broken", {"Layers": [{"Name": "the-key.yaml"}]})
     done(ROOT, "DELETE", "kv/the-key.yaml")
     wait_for("a cause", lambda: done(ROOT, "GET", "apps/causes"))
+    done(ROOT, "PUT", "apps/freeze/broken", headers={"X-Raftkv-Message": "why"})
     return {"": "", "app": "the-app", "key": "the-key", "prefix": "the-key",
             "session": session, "service": "web",
             "check": "beat", "node-name": "box", "state": "any", "event": "the-event",

@@ -118,6 +118,10 @@ class Tour:
             self.send(method, f"apps/{action}")
         self.get("apps/change/shop", "apps/change/shop?version=1", "apps?index=1&wait=1s")
         self.get("apps", "apps/rollback/shop?version=1&secrets=keep", "app/shop?explain&partial")
+        self.send("PUT", "apps/freeze/shop?ttl=1h", headers={"X-Raftkv-Message": "outage"})
+        self.get("apps/freezes", "apps/status/shop")
+        self.send("DELETE", "apps/freeze/shop")
+        self.send("DELETE", "apps/freeze/shop", status=404)
         self.send("DELETE", "history/kv/shop/a_b")
         self.send("DELETE", "apps/definition/shop")
 

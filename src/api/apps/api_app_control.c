@@ -14,6 +14,7 @@
 #include "base/heap.h"
 #include "base/le.h"
 #include "base/limits.h"
+#include "statemachine/apps/freeze.h"
 
 /* Returns false after it has responded with an error. */
 static bool control_parse(const struct api_call *call, enum sm_app_action action,
@@ -33,11 +34,20 @@ static bool control_parse(const struct api_call *call, enum sm_app_action action
         answer_text(response, 400, "Invalid value for ?expect: expected a version ID");
         return false;
     }
+    ret->app_control.passes_freeze =
+        action <= SM_APP_PROMOTE_ALL && sm_freeze_of(call->root, request_key(call), NULL);
     if (action == SM_APP_RETRY || action == SM_APP_ROLLBACK) {
         rk_le_put_u64(ret->app_control.new_id.bytes, rk_random_u64());
         rk_le_put_u64(ret->app_control.new_id.bytes + sizeof(uint64_t), rk_random_u64());
     }
     return true;
+}
+
+/* control_finish() sends the warning, because it is true only if the command is accepted. */
+static void warning_defer(struct api_call *call, const char *text, const char *names)
+{
+    call->memo = rk_heap_alloc(WARNINGS_SIZE_MAX);
+    (void)snprintf(call->memo, WARNINGS_SIZE_MAX, "%s%s", text, names);
 }
 
 static enum api_action control_propose(struct api_call *call, enum sm_app_action action,
@@ -57,6 +67,9 @@ static enum api_action promote_begin(struct api_call *call, const struct node_vi
     if (call->parameters.now && !call->parameters.all) {
         return answer_text(response, 400, "?now needs ?all");
     }
+    if (api_waits_for_refresh(call)) { /* the command says whether the app is frozen */
+        return API_READ;
+    }
     return control_propose(call, call->parameters.all ? SM_APP_PROMOTE_ALL : SM_APP_PROMOTE,
                            response);
 }
@@ -72,6 +85,9 @@ static enum api_action retry_begin(struct api_call *call, const struct node_view
                                    struct http_response *response)
 {
     (void)node;
+    if (sm_freeze_of(call->root, request_key(call), NULL)) {
+        warning_defer(call, "the app is frozen, so the released settings wait", "");
+    }
     return control_propose(call, SM_APP_RETRY, response);
 }
 
@@ -162,13 +178,6 @@ static const struct app_paths *kept_filter(struct rollback *it)
         app_partial_keep_changed(stable, target, &it->plan.kept);
     }
     return &it->plan.kept;
-}
-
-/* control_finish() sends the warning, because it is true only if the command is accepted. */
-static void warning_defer(struct api_call *call, const char *text, const char *names)
-{
-    call->memo = rk_heap_alloc(WARNINGS_SIZE_MAX);
-    (void)snprintf(call->memo, WARNINGS_SIZE_MAX, "%s%s", text, names);
 }
 
 /* The command carries the whole version, so the old secrets are never stable, not even until the next merge. */

@@ -7,6 +7,7 @@
 #include "api/app_warnings.h"
 #include "api/apps/app_chain.h"
 #include "api/apps/app_change.h"
+#include "api/apps/app_freeze.h"
 #include "api/apps/app_instance.h"
 #include "api/apps/app_pacing.h"
 #include "api/apps/app_readable.h"
@@ -116,6 +117,7 @@ static void summary_open(struct listing *listing, const struct sm_app_version *s
     app_id_render(json, "VersionID", &listing->version.id);
     rk_json_member_bool(json, "Pending", sm_app_is_stale(view->root, app));
     rk_json_member_bool(json, "Deferred", app->hold.is_deferred);
+    app_freeze_render(json, view);
     if (app_held_is_only_inherited(app)) {
         rk_json_member_bool(json, "OnlyInherited", true);
     }

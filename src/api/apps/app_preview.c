@@ -6,6 +6,7 @@
 #include "api/app_names.h"
 #include "api/app_warnings.h"
 #include "api/apps/app_chain.h"
+#include "api/apps/app_freeze.h"
 #include "api/apps/app_response.h"
 #include "apps/forecast.h"
 #include "apps/guard.h"
@@ -253,6 +254,7 @@ void app_preview_render(struct rk_json *json, const struct api_access *access,
                         const struct app_changes *changes)
 {
     struct preview it = {.root = root, .changes = changes};
+    struct app_view view = {.access = access, .root = root};
 
     apps_select(&it, access, definition);
     forecasts_make(&it);
@@ -265,6 +267,9 @@ void app_preview_render(struct rk_json *json, const struct api_access *access,
     rk_json_member_text(json, "Schema", schema_verdict(&it));
     rk_json_member_bool(json, "Partial", it.is_partial);
     rk_json_member_bool(json, "Deferred", it.after.is_deferred);
+    if (sm_app_get(root, definition->name, &view.app)) {
+        app_freeze_render(json, &view);
+    }
     if (!it.is_partial) {
         app_gate_preview_render(json, &(struct app_view){access, root, it.planned}, &it.after.hold);
     }

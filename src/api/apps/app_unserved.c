@@ -124,8 +124,9 @@ static bool is_settled_since(const struct app_view *view, raft_index index)
     const struct sm_app *app = &view->app;
     const struct sm_rollout rollout = sm_rollout_get(view->root, app->definition.name);
 
-    return app->fault == SM_APP_OK && !app->hold.is_waiting && !sm_rollout_is_active(&rollout) &&
-           !sm_rollout_holds_back(&rollout, app) && sm_app_cause(view->root, app).index <= index;
+    return app->fault == SM_APP_OK && !sm_app_hold_postpones(&app->hold) &&
+           !sm_rollout_is_active(&rollout) && !sm_rollout_holds_back(&rollout, app) &&
+           sm_app_cause(view->root, app).index <= index;
 }
 
 /* Clients poll throughout a rollout, whose candidate usually is the result of this merge. The app must not be stale. */

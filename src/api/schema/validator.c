@@ -298,6 +298,7 @@ static enum api_action apps_propose(struct api_call *call, const struct sm_comma
     } else if (verdict.outcome == APP_REFUSED) {
         refusal_respond(call, &changes, &verdict, response);
     } else {
+        app_warnings_send_freeze(call, &changes);
         verdict_warn(call, &verdict);
         app_warnings_send(call, &prediction.warnings);
         action = propose(call, command, bytes_size);

@@ -5,6 +5,7 @@
 #include "base/limits.h"
 #include "base/min.h"
 #include "statemachine/apps/chain.h"
+#include "statemachine/apps/freeze.h"
 
 enum {
     ITEMS_SIZE_MAX = RK_COMMAND_SIZE_MAX - 64,
@@ -196,6 +197,9 @@ static void find_work(struct merge_job *job)
                                  &(struct descent){.job = job});
     if (sm_apps_deletion_index(job->root) > job->seen_index) {
         (void)sm_apps_visit_successors(job->root, (struct rk_bytes){.size = 0}, consider, job);
+    }
+    if (sm_freezes_index(job->root) > job->seen_index) {
+        (void)sm_apps_visit_modified(job->root, 0, consider, job);
     }
     (void)sm_apps_visit_changed(job->root, job->seen_index, consider, job);
     job->seen_index = job->root->last_applied;

@@ -2,6 +2,7 @@
 
 #include "base/log.h"
 #include "base/min.h"
+#include "statemachine/apps/freeze.h"
 #include "statemachine/size.h"
 #include "statemachine/sm.h"
 
@@ -93,6 +94,47 @@ static uint64_t next_job_ms(const struct app_merges *merges, const struct sm_roo
     return job->queue.count > 0 ? rk_min_u64(merges->retry_parked_ms, job->wake_ms) : UINT64_MAX;
 }
 
+/* Returns the time until the freeze ends, or UINT64_MAX. */
+static uint64_t freeze_left_ms(const struct proposals *proposals, const struct sm_freeze *freeze)
+{
+    const struct node_context *context = proposals->context;
+
+    if (freeze->duration_ms == 0) {
+        return UINT64_MAX;
+    }
+    const bool is_restored = freeze->ends_ms == 0;
+    const uint64_t ends_ms =
+        is_restored ? freeze->cause.wall_ms + freeze->duration_ms : freeze->ends_ms;
+    const uint64_t now_ms =
+        is_restored ? member_clocks_wall_ms(proposals->peers, context)
+                    : cluster_time_ms(&proposals->consensus->log->time, context->now_ms);
+    return ends_ms - rk_min_u64(ends_ms, now_ms);
+}
+
+/* Proposes to lift one freeze whose time is up, and returns whether there is one. Otherwise lowers due_ms to the next end. */
+static bool freeze_expire(struct app_merges *merges, const struct sm_root *root)
+{
+    const uint64_t now_ms = merges->proposals->context->now_ms;
+    struct sm_freeze freeze = {.cause.index = 0};
+
+    while (sm_freeze_next(root, &freeze)) {
+        const uint64_t left_ms = freeze_left_ms(merges->proposals, &freeze);
+        if (left_ms == 0) {
+            const struct sm_command lift = {.type = SM_COMMAND_APP_FREEZE,
+                                            .app_freeze = {.prefix = freeze.prefix,
+                                                           .is_lifted = true,
+                                                           .index = freeze.cause.index}};
+            merges->proposed = proposals_add_own(merges->proposals, &lift);
+            merges->due_ms = now_ms + MERGES_REJECTED_MS;
+            return true;
+        }
+        if (left_ms != UINT64_MAX) {
+            merges->due_ms = rk_min_u64(merges->due_ms, now_ms + left_ms);
+        }
+    }
+    return false;
+}
+
 void app_merges_turn(struct app_merges *merges)
 {
     const struct node_context *context = merges->proposals->context;
@@ -115,7 +157,7 @@ void app_merges_turn(struct app_merges *merges)
         merge_job_reset(&merges->job);
     }
     merges->due_ms = next_job_ms(merges, root);
-    if (merges->due_ms <= context->now_ms) {
+    if (!freeze_expire(merges, root) && merges->due_ms <= context->now_ms) {
         begin_job(merges);
     }
 }

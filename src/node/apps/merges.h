@@ -1,7 +1,8 @@
 /* merges.h -- on the leader: merges the apps whose layers or definitions have changed, and proposes the results.
  *
  * One batch is merged or in the log at a time. The replicated state says which apps are stale, so a new leader continues
- * the work of the previous one. docs/internals/apps.md has the design.
+ * the work of the previous one. It also lifts the freezes whose time is up.
+ * docs/internals/apps.md has the design.
  *
  * Thread: the node thread. */
 #ifndef RK_NODE_APPS_MERGES_H

@@ -10,8 +10,10 @@ static const char *retry(struct sm_edit *edit, const struct rk_uuid *id)
     if (!edit->app.hold.has_held && !sm_rollout_holds_back(&edit->rollout, &edit->app)) {
         return "nothing is held back, so there is nothing to retry";
     }
-    /* No version has the content of the keys. A fault may be due to the hold itself. Only a merge consults the predecessors. */
-    if (!sm_app_hold_is_empty(&edit->app.hold) || edit->app.definition.after.size > 0 ||
+    /* No version has the content of the keys. A fault may be due to the hold itself. Only a merge consults the predecessors
+     * and the freezes. */
+    if (sm_freeze_of(APPS_ROOT(edit->apps), edit->name, NULL) ||
+        !sm_app_hold_is_empty(&edit->app.hold) || edit->app.definition.after.size > 0 ||
         (edit->apps->has_guarantees && edit->app.fault != SM_APP_OK)) {
         if (!sm_rollout_is_active(&edit->rollout)) {
             edit->status.unpromoted_number = 0;
@@ -156,27 +158,148 @@ static bool promotes_past_gate(const struct sm_edit *edit,
            (hold->is_waiting || (hold->inherits && !sm_rollout_is_active(&edit->rollout)));
 }
 
-static const char *gate_override(struct sm_edit *edit)
+/* The same for a change that waits for a freeze. A running rollout comes first. */
+static bool promotes_deferred(const struct sm_edit *edit,
+                              const struct sm_command_app_control *control)
+{
+    return control->action == SM_APP_PROMOTE && control->passes_freeze && !control->has_expected &&
+           !edit->rollout.pace.is_stalled && !sm_rollout_is_active(&edit->rollout) &&
+           edit->app.hold.is_deferred;
+}
+
+/* Lets the next merge make a version of the change that waits. */
+static const char *postponement_override(struct sm_edit *edit, bool passes_gate)
 {
     struct sm_app_hold hold = edit->app.hold;
 
     if (sm_app_cause(APPS_ROOT(edit->apps), &edit->app).index > edit->app.merged_index) {
         return "the app has just changed; check its status and promote again";
     }
-    hold.is_promoted = true;
+    hold.is_promoted = passes_gate;
+    sm_edit_give_pass(edit, edit->status.last_number + 1);
     sm_edit_request_merge(edit, hold);
     return NULL;
 }
 
 static const char *idle_conflict(const struct sm_edit *edit)
 {
+    if (edit->app.hold.is_deferred) {
+        return "no rollout is in progress, because the app is frozen; promote without options to "
+               "start it";
+    }
     return edit->app.hold.is_waiting ? "no rollout is in progress, because the change waits for a "
                                        "predecessor; promote without options to start it"
                                      : "no rollout is in progress";
 }
 
+/* Lets a frozen rollout go on, or the instances switch to the version that it has made stable. Returns whether it did. */
+static bool freeze_pass(const struct sm_edit *edit)
+{
+    const struct sm_root *root = APPS_ROOT(edit->apps);
+    const bool is_switching =
+        edit->rollout.state == SM_ROLLOUT_SUCCEEDED && sm_app_is_unsettled(root, edit->name);
+
+    if (!sm_app_is_frozen(root, &edit->app) ||
+        !(sm_rollout_is_active(&edit->rollout) || is_switching)) {
+        return false;
+    }
+    sm_edit_give_pass(edit, edit->rollout.number);
+    return true;
+}
+
+static const char *promote(struct sm_edit *edit, const struct sm_command_app_control *control)
+{
+    if (!control->passes_freeze && sm_freeze_of(APPS_ROOT(edit->apps), edit->name, NULL)) {
+        return "the app has just been frozen; check its status and promote again";
+    }
+    if (promotes_deferred(edit, control)) {
+        return postponement_override(edit, false);
+    }
+    if (promotes_past_gate(edit, control) &&
+        !(sm_rollout_is_active(&edit->rollout) &&
+          sm_app_is_frozen(APPS_ROOT(edit->apps), &edit->app))) {
+        return postponement_override(edit, true);
+    }
+    const bool has_written_off = holders_write_off(edit);
+    if (has_written_off && control->action == SM_APP_PROMOTE) {
+        return NULL; /* a pause and a freeze need their own approval */
+    }
+    const bool has_passed = freeze_pass(edit);
+    if (!sm_rollout_is_active(&edit->rollout)) {
+        /* ?now also hurries a promotion that is still being paced. */
+        return has_written_off || has_passed ||
+                       (control->is_hurried && edit->rollout.state == SM_ROLLOUT_SUCCEEDED)
+                   ? NULL
+                   : idle_conflict(edit);
+    }
+    if (control->action == SM_APP_PROMOTE_ALL) {
+        sm_edit_promote(edit, SM_ROLLOUT_REQUESTED);
+    } else if (edit->rollout.reason == SM_ROLLOUT_PAUSE_STEP) {
+        sm_edit_pass_step(edit);
+    } else if (!has_passed) {
+        return "the rollout is not at a pause step; promote with --all (?all) to skip the "
+               "remaining steps";
+    }
+    return NULL;
+}
+
+/* Makes the version stable, in place of any rollout. The next merge finds the other changes of the keys again. */
+static void hotfix_insert(struct sm_edit *edit, const struct sm_command_app_control *control,
+                          struct sm_app_version version)
+{
+    const struct sm_app_version stable = sm_edit_version(edit, edit->status.stable_number);
+    struct sm_app_hold hold = edit->app.hold;
+
+    if (sm_app_versions_are_alike(&stable, &version)) {
+        version = stable;
+    } else {
+        sm_edit_put_version(edit, &version);
+    }
+    edit->status.stable_number = version.number;
+    edit->status.unpromoted_number = 0;
+    edit->status.good_index = 0;
+    if (sm_app_has_policy(&edit->app.definition)) {
+        sm_edit_renew_rollout(edit, &version);
+        sm_edit_end_rollout(edit, SM_ROLLOUT_SUCCEEDED, SM_ROLLOUT_REQUESTED);
+    }
+    hold.record = control->held_record;
+    hold.has_held = control->has_held;
+    sm_edit_request_merge(edit, hold);
+}
+
+static const char *hotfix(struct sm_edit *edit, const struct sm_command_app_control *control)
+{
+    const struct sm_app_cause cause = sm_app_cause(APPS_ROOT(edit->apps), &edit->app);
+    struct sm_app_version version = {.standing = SM_APP_PROMOTED,
+                                     .id = control->new_id,
+                                     .cause_index = cause.index,
+                                     .wall_ms = cause.wall_ms,
+                                     .author = cause.author};
+
+    if (edit->status.modify_index > control->seen_index || edit->status.stable_number == 0) {
+        return "the app has changed during the request; try again";
+    }
+    if (control->version.size == 0) {
+        return NULL;
+    }
+    sm_app_content_read(&(struct rk_reader){.rest = control->version}, &version);
+    const bool is_active = sm_rollout_is_active(&edit->rollout);
+    const struct sm_app_version current =
+        sm_edit_version(edit, is_active ? edit->rollout.number : edit->status.stable_number);
+    if (is_active && sm_app_versions_are_alike(&current, &version)) {
+        sm_edit_promote(edit, SM_ROLLOUT_REQUESTED); /* the canaries need not switch again */
+    } else {
+        hotfix_insert(edit, control, version);
+    }
+    sm_edit_give_pass(edit, edit->status.stable_number);
+    return NULL;
+}
+
 static const char *act(struct sm_edit *edit, const struct sm_command_app_control *control)
 {
+    if (control->action == SM_APP_HOTFIX) {
+        return hotfix(edit, control);
+    }
     if (control->action == SM_APP_ROLLBACK) {
         return control->has_expected &&
                        !sm_app_version_has_id(APPS_ROOT(edit->apps), edit->name,
@@ -190,29 +313,13 @@ static const char *act(struct sm_edit *edit, const struct sm_command_app_control
     if (control->action == SM_APP_RETRY) {
         return retry(edit, &control->new_id);
     }
-    if (promotes_past_gate(edit, control)) {
-        return gate_override(edit);
+    if (control->action != SM_APP_ABORT) {
+        return promote(edit, control);
     }
-    const bool has_written_off = control->action != SM_APP_ABORT && holders_write_off(edit);
     if (!sm_rollout_is_active(&edit->rollout)) {
-        /* ?now also hurries a promotion that is still being paced. */
-        return has_written_off ||
-                       (control->is_hurried && edit->rollout.state == SM_ROLLOUT_SUCCEEDED)
-                   ? NULL
-                   : idle_conflict(edit);
+        return idle_conflict(edit);
     }
-    if (control->action == SM_APP_ABORT) {
-        sm_edit_end_rollout(edit, SM_ROLLOUT_ABORTED, SM_ROLLOUT_REQUESTED);
-    } else if (control->action == SM_APP_PROMOTE_ALL) {
-        sm_edit_promote(edit, SM_ROLLOUT_REQUESTED);
-    } else if (has_written_off) {
-        return NULL; /* a pause needs its own approval */
-    } else if (edit->rollout.reason == SM_ROLLOUT_PAUSE_STEP) {
-        sm_edit_pass_step(edit);
-    } else {
-        return "the rollout is not at a pause step; promote with --all (?all) to skip the "
-               "remaining steps";
-    }
+    sm_edit_end_rollout(edit, SM_ROLLOUT_ABORTED, SM_ROLLOUT_REQUESTED);
     return NULL;
 }
 

@@ -44,6 +44,9 @@ void sm_edit_undo_rollback(struct sm_edit *edit);
 /* jobs.c: forgets the run that has a candidate, so that it decides nothing. */
 void sm_apps_dismiss_job(struct sm_apps *apps, struct rk_bytes name);
 
+/* freeze.c: lets this version through the freezes that cover the app now. */
+void sm_edit_give_pass(const struct sm_edit *edit, uint64_t number);
+
 /* hold.c: stores the hold, and makes the app stale. */
 void sm_edit_request_merge(struct sm_edit *edit, struct sm_app_hold hold);
 /* Requests a merge if the edit has outdated the hold. */

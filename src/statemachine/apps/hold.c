@@ -39,6 +39,14 @@ void sm_edit_request_merge(struct sm_edit *edit, struct sm_app_hold hold)
     edit->wakes_readers = true;
 }
 
+static bool defers_changes(const struct sm_edit *edit)
+{
+    const struct sm_root *root = APPS_ROOT(edit->apps);
+
+    return sm_rollout_defers_changes(&edit->rollout) ||
+           !sm_app_admits_version(root, &edit->app, sm_app_cause(root, &edit->app).index);
+}
+
 void sm_edit_review_hold(struct sm_edit *edit)
 {
     const struct sm_app_hold hold = sm_app_hold_get(edit->apps->rows.root, edit->name);
@@ -47,7 +55,7 @@ void sm_edit_review_hold(struct sm_edit *edit)
         edit->status.fence_index = edit->apps->index; /* a merge in flight would undo the verdict */
     }
     if ((edit->has_verdict && !sm_app_hold_is_empty(&hold)) ||
-        (hold.is_deferred && !sm_rollout_defers_changes(&edit->rollout))) {
+        (hold.is_deferred && !defers_changes(edit))) {
         sm_edit_request_merge(edit, hold);
     }
 }

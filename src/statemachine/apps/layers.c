@@ -156,9 +156,9 @@ raft_index sm_app_due_index(const struct sm_root *root, const struct sm_app *app
 {
     const raft_index caused = sm_app_cause(root, app).index;
     const raft_index chained = sm_app_chain_index(root, app);
-    const raft_index index = caused > chained ? caused : chained;
+    const raft_index thawed = app->hold.is_deferred ? sm_freezes_index(root) : 0;
 
-    return index > app->hold.due_index ? index : app->hold.due_index;
+    return rk_max_u64(rk_max_u64(caused, chained), rk_max_u64(thawed, app->hold.due_index));
 }
 
 bool sm_app_is_stale(const struct sm_root *root, const struct sm_app *app)

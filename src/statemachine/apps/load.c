@@ -57,6 +57,14 @@ static bool version_is_legal(const struct omap_entry *row)
     return rk_read_end(&in) == RK_OK;
 }
 
+static bool freeze_is_legal(const struct omap_entry *row)
+{
+    struct sm_freeze freeze;
+
+    return sm_freeze_read(row, &freeze) && sm_freeze_prefix_is_valid(freeze.prefix) &&
+           row->modify_index > 0;
+}
+
 bool sm_apps_row_is_legal(const struct omap_entry *row)
 {
     struct rk_reader in = {.rest = row->value};
@@ -75,6 +83,12 @@ bool sm_apps_row_is_legal(const struct omap_entry *row)
     switch (*row->key.data) {
     case APP_ROW_DEFINITION:
         return definition_read(row, &definition);
+    case APP_ROW_FREEZE:
+        return freeze_is_legal(row);
+    case APP_ROW_PASS:
+        return sm_app_name_is_valid(sm_app_key_rest(row->key, 1)) &&
+               row->value.size == sizeof(uint64_t);
+    case APP_ROW_FREEZES_CHANGED:
     case APP_ROW_GONE:
         return row->key.size == 1 && row->value.size == 0;
     case APP_ROW_HOLD:
@@ -237,6 +251,7 @@ static bool follow(struct sm_apps *apps, const struct omap_entry *row, raft_inde
                                                                       sm_app_key_rest(row->key, 1)))
                    .count > 0;
     case APP_ROW_HOLD:
+    case APP_ROW_PASS:
     case APP_ROW_ROLLOUT:
         return has_row(apps, sm_app_key(&key, APP_ROW_DEFINITION, sm_app_key_rest(row->key, 1)));
     case APP_ROW_REPORT:
@@ -319,8 +334,10 @@ bool sm_apps_load(struct sm_apps *apps, const struct omap_entry *row, raft_index
     struct omap_entry stored = *row;
     raft_index cause_index = 0;
 
-    /* Without its incarnation, a running instance must send its state again before it is offered anything. */
-    if (restore_index > 0 && *row->key.data == APP_ROW_INCARNATION) {
+    /* Without its incarnation, a running instance must send its state again before it is offered anything. A pass
+     * was meant for the rollout that the restore cancels. */
+    if (restore_index > 0 &&
+        (*row->key.data == APP_ROW_INCARNATION || *row->key.data == APP_ROW_PASS)) {
         return true;
     }
     if (!follow(apps, row, &cause_index)) {

@@ -3,12 +3,15 @@
  * `rows` is replicated. record.c describes the encodings of its values. Loading verifies each reference at the later row.
  *
  *   d APP                a cause and the definition
+ *   e                    empty; modified when a freeze is set or lifted. This row, `f` and `o` need SM_EVIDENCE_LEVEL.
+ *   f PREFIX             a freeze: u64 duration_ms and a cause; lock_index: its ends_ms
  *   g                    empty; modified by the last deletion of an app, and by a restore
  *   h APP                the hold, unless it is empty; lock_index: its due_index. Since SM_GUARANTEES_LEVEL.
  *   i NODE 0 ID          an incarnation: u64 number, u64 sequence, u64 restarts, u32 digest, u8 state, and
  *                        since SM_EVIDENCE_LEVEL u64 exits unless that is 0;
  *                        lock_index: the time of its last change. Since SM_GUARANTEES_LEVEL.
  *   l LAYER              the cause of the last change to a key in it; exists while a definition has this layer
+ *   o APP                u64 number of the version that may pass the freezes that are older than the row
  *   p APP                the rollout (rollout.c); lock_index: its cause_index. Every app with a policy has this row.
  *   r APP 0 NODE 0 ID    the outcome of a report; lock_index: its joined_ms
  *   s APP 0 NODE 0 ID    the assignment: u64 number, u8 progress, u8 reason, u8 health_before, and since
@@ -43,15 +46,19 @@
 #define RK_STATEMACHINE_APPS_ROWS_H
 
 #include "omap/omap.h"
+#include "statemachine/apps/freeze.h"
 #include "statemachine/apps/record.h"
 #include "statemachine/apps/rollout.h"
 
 enum {
     APP_ROW_DEFINITION = 'd',
+    APP_ROW_FREEZES_CHANGED = 'e',
+    APP_ROW_FREEZE = 'f',
     APP_ROW_GONE = 'g',
     APP_ROW_HOLD = 'h',
     APP_ROW_INCARNATION = 'i',
     APP_ROW_LAYER = 'l',
+    APP_ROW_PASS = 'o',
     APP_ROW_ROLLOUT = 'p',
     APP_ROW_REPORT = 'r',
     APP_ROW_ASSIGNMENT = 's',
@@ -150,6 +157,9 @@ bool sm_app_reports_are_equal(const struct sm_app_report *a, const struct sm_app
 
 /* hold.c: returns zeros if the app has none. */
 struct sm_app_hold sm_app_hold_get(const struct omap_node *rows, struct rk_bytes name);
+
+/* freeze.c: returns false if the row is invalid. */
+bool sm_freeze_read(const struct omap_entry *row, struct sm_freeze *ret);
 
 /* -- rollout.c -- */
 

@@ -333,6 +333,7 @@ static void delete_app(struct sm_apps *apps, raft_index index, const struct sm_a
     (void)omap_delete(&apps->rows, sm_app_key(&key, APP_ROW_ROLLOUT, old->name));
     (void)omap_delete(&apps->rows, sm_app_key(&key, APP_ROW_HOLD, old->name));
     (void)omap_delete_prefix(&apps->rows, sm_app_key_prefix(&key, APP_ROW_RUNS, old->name));
+    (void)omap_delete(&apps->rows, sm_app_key(&key, APP_ROW_PASS, old->name));
     sm_apps_order_unsettled(apps, old->name);
     sm_apps_record_deletion(apps, index);
 }
@@ -410,6 +411,15 @@ static bool merge_overlooks_hold(const struct sm_apps *apps, const struct sm_app
            merged->unpromoted_number != 0 && !sm_rollout_is_active(&rollout);
 }
 
+static bool merge_overlooks_freeze(const struct sm_apps *apps, const struct sm_app_merged *merged)
+{
+    struct sm_app app;
+
+    return merged->change == SM_APP_NEW_VERSION &&
+           sm_app_get(APPS_ROOT(apps), merged->name, &app) &&
+           !sm_app_admits_version(APPS_ROOT(apps), &app, merged->version.cause_index);
+}
+
 static void hold_update(struct sm_apps *apps, const struct sm_app_merged *merged)
 {
     struct sm_app_hold hold = merged->hold;
@@ -452,7 +462,7 @@ void sm_apps_merged(struct sm_apps *apps, raft_index index, const struct sm_app_
         return;
     }
     status.modify_index = index;
-    if (merge_overlooks_hold(apps, merged)) {
+    if (merge_overlooks_hold(apps, merged) || merge_overlooks_freeze(apps, merged)) {
         sm_apps_put_status(apps, merged->name, &status); /* makes the leader merge again */
         return;
     }

@@ -51,6 +51,11 @@ void sm_apps_remove_report(struct sm_apps *apps, struct rk_bytes node, struct rk
 /* Wakes the blocking queries of apps that no longer exist. */
 void sm_apps_record_deletion(struct sm_apps *apps, raft_index index);
 
+/* freeze.c */
+enum sm_reason sm_apps_freeze(struct sm_apps *apps, const struct sm_command_app_freeze *freeze);
+/* Adds the freezes of the state that a restore replaces. If there are too many, those of the backup give way. */
+void sm_apps_keep_freezes(struct sm_apps *apps, const struct sm_root *before);
+
 /* moves.c */
 void sm_apps_plan(struct sm_apps *apps, const struct sm_plan *plan);
 /* control.c */

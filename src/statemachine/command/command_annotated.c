@@ -116,7 +116,7 @@ bool sm_command_may_be_annotated(enum sm_command_type type)
 {
     const struct sm_command_kind *kind = sm_command_kind((uint8_t)type);
 
-    return type == SM_COMMAND_APP_SET ||
+    return type == SM_COMMAND_APP_SET || type == SM_COMMAND_APP_FREEZE ||
            (kind != NULL && (kind->keys == SM_KEYS_DELETED || kind->keys == SM_KEYS_STORED));
 }
 

@@ -7,8 +7,10 @@
  *      no definition for a deletion            the detail and an optional sequence number (apps/sequence.h)
  *
  *   control                                                                  plan
- *    2 u16 options; bit 0: has_expected, bit 1: is_hurried                    4 one or more items (apps/plan.c)
+ *    2 u16 options; bit 0: has_expected, bit 1: is_hurried,                   4 one or more items (apps/plan.c)
+ *      bit 3: passes_freeze
  *    4 u8 action, u64 number, ID expected, ID new_id, text name;
+ *      for a hotfix: u64 seen_index, u8 has_held, part held_record;
  *      with bit 2 of the options: content
  */
 #include "base/equal.h"
@@ -521,10 +523,10 @@ const struct sm_command_kind sm_kind_app_plan = {
 
 /* -- control -- */
 
-enum { OPTION_IS_HURRIED = 2, OPTION_HAS_VERSION = 4 };
+enum { OPTION_IS_HURRIED = 2, OPTION_HAS_VERSION = 4, OPTION_PASSES_FREEZE = 8 };
 
-static const char *const actions[] = {"app-promote", "app-promote-all", "app-abort", "app-retry",
-                                      "app-rollback"};
+static const char *const actions[] = {"app-promote", "app-promote-all", "app-abort",
+                                      "app-retry",   "app-rollback",    "app-hotfix"};
 
 static void control_encode(const struct sm_command *command, struct rk_buf *buf)
 {
@@ -533,12 +535,18 @@ static void control_encode(const struct sm_command *command, struct rk_buf *buf)
     head_append(buf, command->type,
                 (uint16_t)((it->has_expected ? SM_OPTION_HAS_CAS : 0) |
                            (it->is_hurried ? OPTION_IS_HURRIED : 0) |
+                           (it->passes_freeze ? OPTION_PASSES_FREEZE : 0) |
                            (it->version.size > 0 ? OPTION_HAS_VERSION : 0)));
     rk_buf_append_byte(buf, (uint8_t)it->action);
     rk_write_u64(buf, it->number);
     rk_buf_append(buf, it->expected.bytes, RK_UUID_SIZE);
     rk_buf_append(buf, it->new_id.bytes, RK_UUID_SIZE);
     sm_app_text_write(buf, it->name);
+    if (it->action == SM_APP_HOTFIX) {
+        rk_write_u64(buf, it->seen_index);
+        rk_buf_append_byte(buf, it->has_held);
+        registry_part_put(buf, it->held_record);
+    }
     rk_buf_append(buf, it->version.data, it->version.size);
 }
 
@@ -548,18 +556,27 @@ static enum rk_status control_decode(struct rk_bytes bytes, struct sm_command *r
                                         .has_expected = (bytes.data[2] & SM_OPTION_HAS_CAS) != 0};
     struct rk_reader in = {.rest = body_of(bytes)};
 
-    it.action = (enum sm_app_action)rk_read_u8(&in, 0, SM_APP_ROLLBACK);
+    it.passes_freeze = (bytes.data[2] & OPTION_PASSES_FREEZE) != 0;
+    it.action = (enum sm_app_action)rk_read_u8(&in, 0, SM_APP_HOTFIX);
     it.number = rk_read_u64(&in, 0, UINT64_MAX);
     it.expected = sm_app_id_read(&in);
     it.new_id = sm_app_id_read(&in);
     it.name = sm_app_text_read(&in);
+    const bool is_hotfix = it.action == SM_APP_HOTFIX;
+    if (is_hotfix) {
+        it.seen_index = rk_read_u64(&in, 0, UINT64_MAX);
+        it.has_held = rk_read_u8(&in, 0, 1) != 0;
+        it.held_record = rk_read_bytes(&in, rk_read_u32(&in, 0, SM_APP_HOLD_SIZE_MAX));
+    }
     if ((bytes.data[2] & OPTION_HAS_VERSION) != 0) {
         it.version = in.rest;
         sm_app_content_read(&in, &(struct sm_app_version){.number = 0});
-        in.has_failed |= it.action != SM_APP_ROLLBACK || !it.has_expected;
+        in.has_failed |= !is_hotfix && (it.action != SM_APP_ROLLBACK || !it.has_expected);
     }
     if (rk_read_end(&in) != RK_OK || !sm_app_name_is_valid(it.name) ||
-        (it.is_hurried && it.action != SM_APP_PROMOTE_ALL && it.action != SM_APP_ROLLBACK)) {
+        (it.passes_freeze && it.action > SM_APP_PROMOTE_ALL) ||
+        (it.action != SM_APP_PROMOTE_ALL && it.action != SM_APP_ROLLBACK &&
+         it.is_hurried != is_hotfix)) {
         return RK_CORRUPT;
     }
     *ret = (struct sm_command){.type = SM_COMMAND_APP_CONTROL, .app_control = it};
@@ -568,13 +585,17 @@ static enum rk_status control_decode(struct rk_bytes bytes, struct sm_command *r
 
 static uint32_t control_content_level(struct rk_bytes bytes)
 {
+    if (bytes.size > SM_COMMAND_HEAD_SIZE && ((bytes.data[2] & OPTION_PASSES_FREEZE) != 0 ||
+                                              bytes.data[SM_COMMAND_HEAD_SIZE] == SM_APP_HOTFIX)) {
+        return SM_EVIDENCE_LEVEL;
+    }
     return bytes.size > 2 && (bytes.data[2] & ~SM_OPTION_HAS_CAS) != 0 ? SM_GUARANTEES_LEVEL
                                                                        : SM_APPS_LEVEL;
 }
 
 static const char *action_text(const struct sm_command_app_control *control)
 {
-    if (control->is_hurried) {
+    if (control->is_hurried && control->action != SM_APP_HOTFIX) {
         return control->action == SM_APP_ROLLBACK ? "app-rollback-now" : "app-promote-all-now";
     }
     return actions[control->action];
@@ -609,6 +630,9 @@ static bool control_authorize(const struct sm_authorizer *auth, const struct sm_
 static void control_audit(const struct sm_command *command, struct rk_buf *texts)
 {
     sm_audit(texts, action_text(&command->app_control), command->app_control.name);
+    if (command->app_control.passes_freeze) {
+        sm_audit(texts, "app-pass-freeze", command->app_control.name);
+    }
 }
 
 /* Only a retry, which copies a version, needs room. The other actions must work in a full cluster. */
@@ -634,7 +658,7 @@ static void control_measure(struct sm_growth *growth, const struct sm_command *c
 const struct sm_command_kind sm_kind_app_control = {
     .name = "app-control",
     .feature_level = SM_APPS_LEVEL,
-    .options = SM_OPTION_HAS_CAS | OPTION_IS_HURRIED | OPTION_HAS_VERSION,
+    .options = SM_OPTION_HAS_CAS | OPTION_IS_HURRIED | OPTION_HAS_VERSION | OPTION_PASSES_FREEZE,
     .may_be_once = true,
     .encode = control_encode,
     .decode = control_decode,
