@@ -1596,6 +1596,95 @@ paths:
         "500":
           $ref: "#/components/responses/WriteFailed"
 
+  /v1/apps/hotfix:
+    get:
+      tags: [apps]
+      operationId: appHotfixTargets
+      summary: List the apps for a hotfix
+      description: |
+        Lists the apps that have the key in a layer. The token needs `key:read` on the key and `app:write` on all of these apps.
+        Send this request before patching the key, so that a denied hotfix does not become an ordinary change.
+      parameters:
+        - $ref: "#/components/parameters/key_in_query"
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/leader"
+        - $ref: "#/components/parameters/cached"
+        - $ref: "#/components/parameters/max_stale"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The names of the apps.
+          content:
+            application/json:
+              schema:
+                type: array
+                items:
+                  type: string
+              example: [shop/prod]
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "409":
+          description: A member of the cluster is too old for hotfixes.
+          content:
+            text/plain:
+              schema:
+                type: string
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
+
+  /v1/apps/hotfix/{app}:
+    put:
+      tags: [apps]
+      operationId: appHotfix
+      summary: Make patched settings stable at once
+      description: |
+        Adds the settings that a `PATCH` of the key has changed to the stable version, and switches all instances at once. Any other
+        pending change starts again at its first step. No key is changed. The token needs `app:write`, and `key:read` on the key.
+      parameters:
+        - $ref: "#/components/parameters/app"
+        - $ref: "#/components/parameters/key_in_query"
+        - $ref: "#/components/parameters/Idempotency-Key"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      requestBody:
+        required: true
+        description: The JSON merge patch that was applied to the key. The key must still have its values.
+        content:
+          application/json:
+            schema:
+              type: object
+            example: {discounts: "off"}
+      responses:
+        "200":
+          description: Whether the app takes any of these settings from the key. If not, nothing was done.
+          content:
+            application/json:
+              schema:
+                type: boolean
+              example: true
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          $ref: "#/components/responses/NoApp"
+        "409":
+          $ref: "#/components/responses/AppConflict"
+        "422":
+          $ref: "#/components/responses/TokenReused"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/WriteFailed"
+
   /v1/apps/freezes:
     get:
       tags: [apps]
@@ -1709,6 +1798,75 @@ paths:
           $ref: "#/components/responses/WriteFailed"
 
   /v1/apps/promote/{app}:
+    get:
+      tags: [apps]
+      operationId: appPromotePreview
+      summary: Preview a full promotion
+      description: |
+        Lists the writes since the stable version to the keys whose settings the candidate changes. Without a key history, it lists
+        only the last write, with an empty `Key`.
+      parameters:
+        - $ref: "#/components/parameters/app"
+        - $ref: "#/components/parameters/stale"
+        - $ref: "#/components/parameters/consistent"
+        - $ref: "#/components/parameters/leader"
+        - $ref: "#/components/parameters/cached"
+        - $ref: "#/components/parameters/max_stale"
+        - $ref: "#/components/parameters/pretty"
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+      responses:
+        "200":
+          description: The preview.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [Version, Writes, Truncated]
+                properties:
+                  Version:
+                    type: integer
+                    description: The candidate, or 0 if no rollout is in progress.
+                  Writes:
+                    type: array
+                    description: Up to 16 writes for each of up to 100 keys.
+                    items:
+                      type: object
+                      required: [Key, Index, Time, Author, Message]
+                      properties:
+                        Key:
+                          type: string
+                          description: The key.
+                        KeyBytes:
+                          type: string
+                          format: byte
+                          description: The key, if it is not valid UTF-8.
+                        Index:
+                          type: integer
+                          description: The index of the write.
+                        Time:
+                          type: string
+                          format: date-time
+                          nullable: true
+                          description: The time of the write.
+                        Author:
+                          $ref: "#/components/schemas/Author"
+                        Message:
+                          type: string
+                          description: The message of the write.
+                  Truncated:
+                    type: boolean
+                    description: Whether writes were omitted. All are, unless the token may read every layer.
+        "400":
+          $ref: "#/components/responses/BadRead"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "404":
+          $ref: "#/components/responses/NoApp"
+        "429":
+          $ref: "#/components/responses/Busy"
+        "500":
+          $ref: "#/components/responses/ReadFailed"
     put:
       tags: [apps]
       operationId: appPromote
@@ -1892,6 +2050,9 @@ paths:
                     items:
                       type: string
                     description: The first 1,000 names, from the layers that the token may read.
+                  OnlySecrets:
+                    type: boolean
+                    description: Present if the rollback would change nothing but secrets.
                   RestoresRotated:
                     type: boolean
                     description: Present if rotated secrets would be restored, because a member is too old to keep them.
@@ -1914,7 +2075,8 @@ paths:
       summary: Roll an app back
       description: |
         Makes an earlier stable version stable again, and holds back the settings that differ. The default is `Previous`
-        in the status. If secrets are kept, the result is a new version, and `X-Raftkv-Warning` names them.
+        in the status, but `secrets=keep` skips the versions that differ only in secrets. If secrets are kept,
+        the result is a new version, and `X-Raftkv-Warning` names them.
         No key is changed. The token needs `app:write`.
       parameters:
         - $ref: "#/components/parameters/app"
@@ -8309,7 +8471,7 @@ components:
     key_in_query:
       name: key
       in: query
-      description: Lists only the apps that have this key in a layer that the token may read, at least in part. For secret prefixes, it selects the keys that `OtherKeysReadable` describes.
+      description: Lists only the apps that have this key in a layer that the token may read, at least in part. For secret prefixes, it selects the keys that `OtherKeysReadable` describes. For a hotfix, it is the patched key, and is required.
       schema:
         type: string
     all:
@@ -10934,6 +11096,10 @@ components:
                 type: string
               description: |
                 Shell commands that revert the changed layers, as far as they are readable and in the key history.
+                They spare the secrets that were written on their own.
+            Undo:
+              type: string
+              description: Present after a rollback that changed only secrets. The shell command that undoes it.
             Previous:
               type: integer
               description: The default target of a rollback, or 0 if there is none or the latest rollout failed.

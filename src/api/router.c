@@ -54,6 +54,8 @@ static const struct api_route *const tables[] = {
     app_causes_routes,
     app_settings_routes,
     app_freeze_routes,
+    app_hotfix_routes,
+    app_promotion_routes,
     secret_prefix_routes,
     ui_routes,
 };

@@ -89,6 +89,7 @@ extern const struct api_route app_freeze_routes[];
 extern const struct api_route app_heartbeat_routes[];
 extern const struct api_route app_hotfix_routes[];
 extern const struct api_route app_preview_routes[];
+extern const struct api_route app_promotion_routes[];
 extern const struct api_route app_report_routes[];
 extern const struct api_route app_status_routes[];
 extern const struct api_route app_timeline_routes[];

@@ -2,6 +2,7 @@
 
 #include "acl/secret_prefixes.h"
 #include "apps/compose.h"
+#include "base/equal.h"
 
 struct search {
     const struct sm_root *root;
@@ -32,6 +33,39 @@ static bool only_secrets_differ(const struct search *it, const struct app_conten
     }
     app_paths_done(&changed);
     return are_secret;
+}
+
+bool app_rollback_is_of_secrets(const struct sm_root *root, const struct sm_app_version *a,
+                                const struct sm_app_version *b)
+{
+    struct search it = {.prefixes = secret_prefixes_get(root->registry.rows).rules};
+    struct app_paths changed;
+
+    if (it.prefixes.size == 0) {
+        return false;
+    }
+    app_content_open(a, &it.stable);
+    app_content_open(b, &it.target);
+    app_paths_compare(it.stable.root, it.target.root, &changed);
+    const bool is_of_secrets =
+        changed.count > 0 && only_secrets_differ(&it, &it.stable, &it.target);
+    app_paths_done(&changed);
+    app_content_close(&it.target);
+    app_content_close(&it.stable);
+    return is_of_secrets;
+}
+
+uint64_t app_rollback_skip_rotations(const struct sm_root *root, struct rk_bytes name,
+                                     const struct sm_app_version *stable, uint64_t number)
+{
+    struct sm_app_version version;
+
+    while (sm_app_version_get(root, name, number, &version) &&
+           (rk_bytes_equal(stable->document, version.document) ||
+            app_rollback_is_of_secrets(root, stable, &version))) {
+        number = sm_app_stable_before(root, name, number);
+    }
+    return number;
 }
 
 /* Keeps the secrets that changed between these versions, if nothing else did or `is_unknown`. */

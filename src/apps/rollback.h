@@ -20,6 +20,13 @@ struct app_rollback {
     struct sm_app_layers layers;
 };
 
+/* Whether the versions differ, and only in secrets. */
+bool app_rollback_is_of_secrets(const struct sm_root *root, const struct sm_app_version *a,
+                                const struct sm_app_version *b);
+/* Returns the newest former stable version, from `number` back, that differs from `stable` in more than secrets, or 0. */
+uint64_t app_rollback_skip_rotations(const struct sm_root *root, struct rk_bytes name,
+                                     const struct sm_app_version *stable, uint64_t number);
+
 void app_rollback_plan(const struct sm_root *root, const struct sm_app *app,
                        const struct sm_app_version *stable, const struct sm_app_version *target,
                        enum app_secrets secrets, struct app_rollback *ret);

@@ -134,8 +134,8 @@
       "List the apps with their versions and health.")                                             \
     X("app", "log", 1, 1, NO_FLAGS, cmd_app_log, "NAME",                                           \
       "List the versions of an app, newest first.")                                                \
-    X("app", "promote", 1, 1, ARGS_LIST(ARGS_ALL, ARGS_NOW), cmd_app_promote,                      \
-      "NAME [--all [--now]]",                                                                      \
+    X("app", "promote", 1, 1, ARGS_LIST(ARGS_ALL, ARGS_NOW, ARGS_YES, ARGS_SHOW_SECRETS),          \
+      cmd_app_promote, "NAME [--all [--now] [--yes] [--show-secrets]]",                            \
       "Continue a rollout that waits at a `pause` step or for a freeze, or write off the "         \
       "instances that stall it.")                                                                  \
     X("app", "retry", 1, 1, NO_FLAGS, cmd_app_retry, "NAME",                                       \
@@ -237,8 +237,9 @@
       "KEY [VALUE | - | @FILE] [--cas N] [--flags N] [--ttl TIME] [--dry-run] [-m TEXT]",          \
       "Set the value of a key. Use `-` to read the value from standard input, or `@FILE` to read " \
       "it from a file.")                                                                           \
-    X("kv", "patch", 2, ARGS_WORDS_MAX, ARGS_LIST(ARGS_CAS, ARGS_MESSAGE, ARGS_OF_DRY_RUN),        \
-      cmd_kv_patch, "KEY {NAME=VALUE... | PATCH | - | @FILE} [--cas N] [--dry-run] [-m TEXT]",     \
+    X("kv", "patch", 2, ARGS_WORDS_MAX,                                                            \
+      ARGS_LIST(ARGS_CAS, ARGS_NOW, ARGS_MESSAGE, ARGS_OF_DRY_RUN), cmd_kv_patch,                  \
+      "KEY {NAME=VALUE... | PATCH | - | @FILE} [--cas N] [--now | --dry-run] [-m TEXT]",           \
       "Change settings in a JSON or YAML value, and keep the rest of its text.")                   \
     X("kv", "delete", 1, 1,                                                                        \
       ARGS_LIST(ARGS_CAS, ARGS_RECURSE, ARGS_YES, ARGS_MESSAGE, ARGS_OF_DRY_RUN), cmd_kv_delete,   \

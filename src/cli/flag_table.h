@@ -301,7 +301,10 @@
     VALUE(NODE_IDENTITY, "node-identity", "NAME:DC", IDENTITIES, node_identities,                  \
           "Grant the permissions that the catalog node NAME needs in datacenter DC. May be "       \
           "repeated.")                                                                             \
-    SWITCH(NOW, "now", "Switch all instances at once, regardless of `--max-unavailable`.")         \
+    SWITCH(NOW, "now", "Switch all instances at once, regardless of `--max-unavailable`.",         \
+           .conflicts = ARGS_LIST(ARGS_DRY_RUN),                                                   \
+           USES(IN("kv patch", "Make exactly these settings stable in the apps that use them, on " \
+                               "all instances at once.")))                                         \
     SWITCH(ONCE, "once", "Read the keys once instead of watching them for changes.",               \
            .conflicts = ARGS_LIST(ARGS_SPLAY, ARGS_SIGNAL, ARGS_DEBOUNCE))                         \
     VALUE(OPTIONAL_LAYER, "optional-layer", "KEY", LAYERS, optional_layers,                        \

@@ -235,7 +235,8 @@ def test_actions_are_audited_even_if_they_are_denied():
 
 def test_freeze_needs_all_names_with_its_prefix_and_is_audited():
     def is_audited(what):
-        return any(f"what={what}" in line and team.accessor in line for line in AUDIT.read_text().splitlines())
+        lines = AUDIT.read_text().splitlines()
+        return any(f"what={what}" in line and team.accessor in line for line in lines)
 
     team = Token(rules("app_prefix icy write"))
     reason = {"X-Raftkv-Message": "outage"}

@@ -145,6 +145,9 @@ def faults_of(rests, method, path, rest, scope, resource, level):
         tokens["least"] = token_with(None, key="read")
     if route == "PUT /v1/apps/definition/":
         tokens["least"] = token_with(None, app="write", key="read")
+    if route == "GET /v1/apps/hotfix":
+        target += "&key=the-key/a"
+        tokens["least"] = token_with(None, app="write", key="read")
     if path.endswith("logout"):  # it needs a secret
         del tokens["anonymous"]
     for kind, token in tokens.items():

@@ -122,6 +122,15 @@ class Tour:
         self.get("apps/freezes", "apps/status/shop")
         self.send("DELETE", "apps/freeze/shop")
         self.send("DELETE", "apps/freeze/shop", status=404)
+        self.send("PUT", "kv/hot.json", {"a": 1})
+        definition = {"Layers": [{"Name": "hot.json"}], "Policy": {"Steps": ["1"]}}
+        self.send("PUT", "apps/definition/hot", definition)
+        self.get("apps/status/hot")
+        self.send("PUT", "kv/hot.json", {"a": 2})
+        self.get("apps/promote/hot", "apps/hotfix?key=hot.json")
+        self.send("PUT", "apps/hotfix/hot?key=hot.json", {"a": 3}, 409)
+        self.send("PUT", "apps/hotfix/hot?key=hot.json", {"a": 2})
+        self.send("DELETE", "apps/definition/hot")
         self.send("DELETE", "history/kv/shop/a_b")
         self.send("DELETE", "apps/definition/shop")
 

@@ -3,6 +3,7 @@
 
 #include "api/answer.h"
 #include "api/app_names.h"
+#include "api/apps/app_control.h"
 #include "api/apps/app_readable.h"
 #include "api/apps/app_request.h"
 #include "api/apps/app_rollout.h"
@@ -15,6 +16,15 @@
 #include "base/le.h"
 #include "base/limits.h"
 #include "statemachine/apps/freeze.h"
+
+struct rk_uuid app_version_id_new(void)
+{
+    struct rk_uuid id;
+
+    rk_le_put_u64(id.bytes, rk_random_u64());
+    rk_le_put_u64(id.bytes + sizeof(uint64_t), rk_random_u64());
+    return id;
+}
 
 /* Returns false after it has responded with an error. */
 static bool control_parse(const struct api_call *call, enum sm_app_action action,
@@ -37,13 +47,12 @@ static bool control_parse(const struct api_call *call, enum sm_app_action action
     ret->app_control.passes_freeze =
         action <= SM_APP_PROMOTE_ALL && sm_freeze_of(call->root, request_key(call), NULL);
     if (action == SM_APP_RETRY || action == SM_APP_ROLLBACK) {
-        rk_le_put_u64(ret->app_control.new_id.bytes, rk_random_u64());
-        rk_le_put_u64(ret->app_control.new_id.bytes + sizeof(uint64_t), rk_random_u64());
+        ret->app_control.new_id = app_version_id_new();
     }
     return true;
 }
 
-/* control_finish() sends the warning, because it is true only if the command is accepted. */
+/* app_control_finish() sends the warning, because it is true only if the command is accepted. */
 static void warning_defer(struct api_call *call, const char *text, const char *names)
 {
     call->memo = rk_heap_alloc(WARNINGS_SIZE_MAX);
@@ -100,6 +109,8 @@ struct rollback {
     struct sm_app_version stable;
     struct sm_app_version target;
     struct app_rollback plan;
+    const char *refusal;   /* NULL, or why there is no default target that keeps the secrets */
+    bool is_of_secrets;    /* the rollback would change nothing but secrets */
     bool restores_rotated; /* the cluster is too old to keep the secrets */
 };
 
@@ -126,19 +137,44 @@ static bool rollback_find(const struct api_call *call, struct rollback *it)
 {
     const struct sm_root *root = it->view.root;
     const struct rk_bytes name = request_key(call);
+    const struct sm_rollout rollout = sm_rollout_get(root, name);
+    const bool is_named = call->parameters.version != NULL;
+    struct sm_app_version undone;
 
-    return sm_app_get(root, name, &it->view.app) &&
-           sm_app_version_get(root, name, it->view.app.stable_number, &it->stable) &&
-           (call->parameters.version != NULL
-                ? app_version_look_up(root, name, &it->name, &it->target)
-                : sm_app_version_get(root, name, app_default_target(&it->view), &it->target));
+    if (!sm_app_get(root, name, &it->view.app) ||
+        !sm_app_version_get(root, name, it->view.app.stable_number, &it->stable) ||
+        !(is_named ? app_version_look_up(root, name, &it->name, &it->target)
+                   : sm_app_version_get(root, name, app_default_target(&it->view), &it->target))) {
+        return false;
+    }
+    const bool undoes_candidate = it->target.number == it->stable.number &&
+                                  sm_rollout_is_active(&rollout) &&
+                                  sm_app_version_get(root, name, rollout.number, &undone);
+    it->is_of_secrets =
+        app_rollback_is_of_secrets(root, undoes_candidate ? &undone : &it->stable, &it->target);
+    if (it->secrets == APP_SECRETS_KEEP && undoes_candidate) {
+        it->refusal =
+            it->is_of_secrets && !is_named
+                ? "the rollout in progress changes only secrets; to withdraw them, abort it"
+                : NULL;
+    } else if (it->secrets == APP_SECRETS_KEEP) {
+        it->is_of_secrets = false;
+        if (!is_named &&
+            !sm_app_version_get(
+                root, name, app_rollback_skip_rotations(root, name, &it->stable, it->target.number),
+                &it->target)) {
+            it->refusal = "there is nothing to roll back except secrets; to restore the old ones, "
+                          "use --secrets restore (?secrets=restore)";
+        }
+    }
+    return true;
 }
 
-static bool has_old_member(const struct node_view *node)
+bool app_has_member_below(const struct node_view *node, uint32_t level)
 {
     for (uint32_t i = 0; i < node->members_count; i++) {
-        const uint32_t level = node->members[i].feature_level;
-        if (level > 0 && level < SM_GUARANTEES_LEVEL) {
+        const uint32_t supported = node->members[i].feature_level;
+        if (supported > 0 && supported < level) {
             return true;
         }
     }
@@ -149,12 +185,16 @@ static bool has_old_member(const struct node_view *node)
 static bool rollback_plan(struct rollback *it, const struct node_view *node,
                           struct http_response *response)
 {
+    if (it->refusal != NULL) {
+        answer_text(response, 409, it->refusal);
+        return false;
+    }
     app_rollback_plan(it->view.root, &it->view.app, &it->stable, &it->target, it->secrets,
                       &it->plan);
     /* A refusal would leave clients of 0.3.0, which lack ?secrets, without a rollback. */
     it->restores_rotated = it->plan.kept.count > 0 && it->secrets == APP_SECRETS_ROTATED &&
                            it->view.root->feature_level < SM_GUARANTEES_LEVEL &&
-                           has_old_member(node);
+                           app_has_member_below(node, SM_GUARANTEES_LEVEL);
     if (it->restores_rotated) {
         app_rollback_done(&it->plan);
         it->plan = (struct app_rollback){.merge.fault = SM_APP_OK};
@@ -180,6 +220,14 @@ static const struct app_paths *kept_filter(struct rollback *it)
     return &it->plan.kept;
 }
 
+/* The plan is right only for this stable version. */
+static void target_pin(const struct rollback *it, struct sm_command_app_control *control)
+{
+    control->number = it->target.number;
+    control->expected = control->has_expected ? control->expected : it->stable.id;
+    control->has_expected = true;
+}
+
 /* The command carries the whole version, so the old secrets are never stable, not even until the next merge. */
 static enum api_action keeping_propose(struct api_call *call, struct rollback *it,
                                        struct sm_command command)
@@ -197,9 +245,7 @@ static enum api_action keeping_propose(struct api_call *call, struct rollback *i
                                  .sources = rk_buf_bytes(&it->plan.merge.sources)},
         &version);
     control->version = rk_buf_bytes(&version);
-    control->number = it->target.number;
-    control->expected = control->has_expected ? control->expected : it->stable.id;
-    control->has_expected = true;
+    target_pin(it, control);
     const enum api_action action = propose(call, &command, control->name.size + version.size);
     rk_buf_done(&version);
     return action;
@@ -223,6 +269,8 @@ static enum api_action rollback_begin(struct api_call *call, const struct node_v
     if (call->parameters.version != NULL) {
         /* An unknown version is rejected by the state machine, after the authorization. */
         command.app_control.number = needs_plan ? it.target.number : UINT64_MAX;
+    } else if (needs_plan && it.secrets == APP_SECRETS_KEEP) {
+        target_pin(&it, &command.app_control);
     }
     if (!propose_is_authorized(call, &command)) {
         needs_plan = false;
@@ -232,6 +280,9 @@ static enum api_action rollback_begin(struct api_call *call, const struct node_v
             warning_defer(call,
                           "the rollback also restores rotated secrets, because a member is too old "
                           "to keep them",
+                          "");
+        } else if (it.is_of_secrets && app_held_is_shown(call->access, call->root, &it.view.app)) {
+            warning_defer(call, "the rollback changes nothing but secrets, to their old values",
                           "");
         }
         action = it.plan.kept.count > 0
@@ -263,6 +314,9 @@ static void preview_finish(struct api_call *call, const struct sm_root *root,
         rk_json_object_begin(&json);
         rk_json_member_u64(&json, "Version", it.target.number);
         app_names_render(&json, "KeptSecrets", kept_filter(&it));
+        if (it.is_of_secrets && app_held_is_shown(call->access, root, &it.view.app)) {
+            rk_json_member_bool(&json, "OnlySecrets", true);
+        }
         if (it.restores_rotated) {
             rk_json_member_bool(&json, "RestoresRotated", true);
         }
@@ -273,8 +327,8 @@ static void preview_finish(struct api_call *call, const struct sm_root *root,
 
 /* -- routes -- */
 
-static void control_finish(struct api_call *call, const struct sm_result *result,
-                           struct http_response *response)
+void app_control_finish(struct api_call *call, const struct sm_result *result,
+                        struct http_response *response)
 {
     if (result->accepted) {
         if (call->memo != NULL) {
@@ -293,7 +347,7 @@ static void control_finish(struct api_call *call, const struct sm_result *result
 /* The body is ignored without a warning, so that an alert's webhook can call these routes. */
 #define CONTROL(more_parameters)                                                                \
     .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(expect) | (more_parameters), \
-    .has_raw_body = true, .body_limit = BODY_IGNORED, .finish_write = control_finish
+    .has_raw_body = true, .body_limit = BODY_IGNORED, .finish_write = app_control_finish
 
 const struct api_route app_control_routes[] = {
     {.method = HTTP_PUT,

@@ -3,11 +3,11 @@
 #include "api/app_names.h"
 #include "api/apps/app_instance.h"
 #include "api/apps/app_readable.h"
+#include "api/apps/app_revert.h"
 #include "api/apps/app_traffic.h"
 #include "apps/held.h"
-#include "statemachine/versions/versions.h"
 
-enum { HELD_NAMES_MAX = 1000, COMMAND_SIZE_MAX = 4 * SM_APP_LAYER_SIZE_MAX + 128 };
+enum { HELD_NAMES_MAX = 1000 };
 
 void app_rollout_render(struct rk_json *json, const struct app_view *view,
                         const struct sm_rollout *rollout)
@@ -84,68 +84,10 @@ uint64_t app_default_target(const struct app_view *view)
                : sm_app_previous_number(view->root, &view->app);
 }
 
-static void shell_word_append(struct rk_buf *command, struct rk_bytes word)
-{
-    static const char plain[] =
-        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./";
-    const char *quote = "";
-
-    for (uint32_t i = 0; i < word.size; i++) {
-        quote = strchr(plain, word.data[i]) == NULL ? "'" : quote;
-    }
-    rk_buf_append_text(command, quote);
-    for (uint32_t i = 0; i < word.size; i++) {
-        rk_buf_append_text(command, word.data[i] == '\'' ? "'\\'" : "");
-        rk_buf_append_byte(command, word.data[i]);
-    }
-    rk_buf_append_text(command, quote);
-}
-
-/* Writes the command only if the layer has changed since `index`, and the key history can undo that. */
-static void revert_render(struct rk_json *json, const struct app_view *view, struct rk_bytes layer,
-                          raft_index index)
-{
-    const struct sm_versions_scope scope = {.key = layer,
-                                            .is_prefix = sm_app_layer_is_folder(layer)};
-    struct sm_versions_point oldest;
-    struct rk_buf command;
-
-    if (index == 0 || !app_access_reads_layer(view->access, layer) ||
-        sm_app_layer_index(view->root, layer) <= index ||
-        sm_versions_check(view->root, scope, index, &oldest) != SM_VERSIONS_AVAILABLE) {
-        return;
-    }
-    rk_buf_init(&command, COMMAND_SIZE_MAX);
-    rk_buf_append_text(&command, "raftkv kv revert ");
-    rk_buf_append_text(&command, layer.data[0] == '-' ? "/" : ""); /* or it would be a flag */
-    shell_word_append(&command, layer);
-    rk_buf_append_text(&command, scope.is_prefix ? " --recurse --to " : " --to ");
-    rk_buf_append_u64(&command, index);
-    (void)rk_json_bytes(json, rk_buf_bytes(&command));
-    rk_buf_done(&command);
-}
-
 void app_recovery_render(struct rk_json *json, const struct app_view *view,
                          const struct sm_rollout *rollout)
 {
-    const struct sm_app *app = &view->app;
-    struct sm_app_version stable = {.number = 0};
-    bool can_revert =
-        sm_rollout_holds_back(rollout, app) &&
-        sm_app_version_get(view->root, app->definition.name, app->stable_number, &stable);
-
-    for (uint32_t i = 0; i < stable.layers.count; i++) {
-        can_revert &= !stable.layers.items[i].is_mixed; /* the keys never had that content */
-    }
     app_held_render(json, view);
-    rk_json_name(json, "Revert");
-    rk_json_array_begin(json);
-    for (uint32_t i = 0; can_revert && i < app->definition.layers.count; i++) {
-        const struct rk_bytes layer = app->definition.layers.items[i].name;
-        if (sm_app_layers_have(&stable.layers, layer)) { /* reverting a new layer would delete it */
-            revert_render(json, view, layer, app->stable_index);
-        }
-    }
-    rk_json_array_end(json);
+    app_revert_render(json, view, rollout);
     rk_json_member_u64(json, "Previous", app_default_target(view));
 }

@@ -4,7 +4,58 @@
 #include "cli/app/comparison.h"
 #include "cli/app/rollout_wait.h"
 #include "cli/confirm.h"
+#include "cli/history/log_cells.h"
 #include "cli/output.h"
+
+/* Prints nothing if the server is too old to list the writes. */
+static void writes_print(const struct cli *cli, const char *name, FILE *report)
+{
+    struct call call = call_begin(cli, "GET", "/v1/apps/promote/", name);
+    const json_t *promotion = call_send(&call) ? call_json(&call) : NULL;
+    const json_t *writes = json_object_get(promotion, "Writes");
+
+    fputs(json_array_size(writes) > 0 ? "Written by:\n" : "", report);
+    for (size_t i = 0; i < json_array_size(writes); i++) {
+        fputs("  ", report);
+        log_cells_field(report, json_array_get(writes, i), "Key");
+        fputc('\t', report);
+        log_cells_field(report, json_array_get(writes, i), "Time");
+        fputc('\t', report);
+        log_cells_attribution(report, json_array_get(writes, i));
+    }
+    if (promotion == NULL || reply_is_true(promotion, "Truncated")) {
+        fputs("Not all authors are shown; see `raftkv kv log`.\n", report);
+    }
+    call_done(&call);
+}
+
+/* Shows what `promotion` would make stable, and limits it to that candidate. */
+static enum cli_exit promotion_confirm(const struct cli *cli, const struct args *args,
+                                       struct call *promotion)
+{
+    const char *name = args->words[2];
+    struct call call = call_begin(cli, "GET", "/v1/apps/status/", name);
+    FILE *report = args->json ? cli->err : cli->out;
+
+    if (call_fetch(&call) == NULL) {
+        return call_end(&call, CLI_REFUSED);
+    }
+    const json_t *rollout = json_object_get(call.json, "Rollout");
+    url_parameter(&promotion->url, "expect",
+                  json_string_value(json_object_get(rollout, "VersionID")));
+    if (!rollout_is_in_progress(rollout)) {
+        return call_end(&call, CLI_DONE);
+    }
+    /* A token may promote without the permission to read the settings, so a failure here only leaves the user less to go by. */
+    (void)comparison_print(cli, report,
+                           app_reference_of(name, reply_take_number(call.json, "Version")),
+                           app_reference_of(name, reply_take_number(rollout, "Version")), NULL);
+    writes_print(cli, name, report);
+    (void)fflush(report);
+    return call_end(&call, confirm_ask(cli, args, "Make all of these settings stable?")
+                               ? CLI_DONE
+                               : CLI_REFUSED);
+}
 
 enum cli_exit cmd_app_promote(struct cli *cli, const struct args *args)
 {
@@ -19,6 +70,10 @@ enum cli_exit cmd_app_promote(struct cli *cli, const struct args *args)
     if (args_has(args, ARGS_ALL)) {
         url_query(&call.url, "all");
     }
+    if (args_has(args, ARGS_ALL) && !args_has(args, ARGS_YES) && confirm_is_possible(cli) &&
+        promotion_confirm(cli, args, &call) != CLI_DONE) {
+        return call_end(&call, CLI_REFUSED);
+    }
     return call_run(call, NULL);
 }
 
@@ -32,12 +87,19 @@ enum cli_exit cmd_app_retry(struct cli *cli, const struct args *args)
     return call_run(call_begin(cli, "PUT", "/v1/apps/retry/", args->words[2]), NULL);
 }
 
+static bool keeps_secrets(const struct args *args)
+{
+    return args->secrets_choice != NULL && strcmp(args->secrets_choice, "keep") == 0;
+}
+
 static struct call rollback_call(const struct cli *cli, const struct args *args, const char *method,
                                  uint64_t target)
 {
     struct call call = call_begin(cli, method, "/v1/apps/rollback/", args->words[2]);
 
-    url_number(&call.url, "version", target);
+    if (target > 0) {
+        url_number(&call.url, "version", target);
+    }
     url_parameter(&call.url, "secrets", args->secrets_choice);
     return call;
 }
@@ -65,7 +127,7 @@ static enum cli_exit preview_print(const struct cli *cli, const struct args *arg
     if (!has_preview && call.response.status != HTTP_STATUS_METHOD_NOT_ALLOWED) {
         return call_end(&call, call_refused(&call));
     }
-    if (!has_preview && args->secrets_choice != NULL && strcmp(args->secrets_choice, "keep") == 0) {
+    if (!has_preview && keeps_secrets(args)) {
         return call_end(&call,
                         cli_fail(cli, CLI_REFUSED, "the server is too old for --secrets keep"));
     }
@@ -75,6 +137,12 @@ static enum cli_exit preview_print(const struct cli *cli, const struct args *arg
     if (result == CLI_DONE && json_array_size(kept) > 0) {
         kept_print(report, kept);
     }
+    if (result == CLI_DONE && has_preview && reply_is_true(call.json, "OnlySecrets")) {
+        fputs("This rollback changes nothing but secrets. If their old values have been revoked, "
+              "the app will fail.\nTo undo the last change of other settings instead, use "
+              "--secrets keep.\n",
+              report);
+    }
     if (result == CLI_DONE && has_preview && reply_is_true(call.json, "RestoresRotated")) {
         fputs("Rotated secrets will get their old values, because a member is too old to keep "
               "them.\n",
@@ -83,16 +151,33 @@ static enum cli_exit preview_print(const struct cli *cli, const struct args *arg
     return call_end(&call, result);
 }
 
+/* With --secrets keep, the server skips the versions that differ only in secrets. Returns false after reporting a failure. */
+static bool target_choose(const struct cli *cli, const struct args *args, uint64_t *target)
+{
+    if (*target == 0 || args_has(args, ARGS_TO_VERSION) || !keeps_secrets(args)) {
+        return true;
+    }
+    struct call call = rollback_call(cli, args, "GET", 0);
+    const bool is_chosen = call_send(&call);
+    /* preview_print() explains that a server without previews is too old. */
+    const bool has_failed = !is_chosen && call.response.status != HTTP_STATUS_METHOD_NOT_ALLOWED;
+    *target = is_chosen ? reply_take_number(call_json(&call), "Version") : *target;
+    return call_end(&call, has_failed ? call_refused(&call) : CLI_DONE) == CLI_DONE;
+}
+
 static enum cli_exit rollback_run(const struct cli *cli, const struct args *args,
                                   const json_t *status)
 {
     const char *name = args->words[2];
     const uint64_t stable = reply_take_number(status, "Version");
-    const uint64_t target =
+    uint64_t target =
         args_has(args, ARGS_TO_VERSION) ? args->to_version : reply_take_number(status, "Previous");
     const json_t *rollout = json_object_get(status, "Rollout");
     FILE *report = args->json ? cli->err : cli->out;
 
+    if (!target_choose(cli, args, &target)) {
+        return CLI_REFUSED;
+    }
     if (target == 0 && rk_bytes_equal_text(reply_bytes(rollout, "State"), "failed")) {
         return cli_fail(cli, CLI_REFUSED,
                         "the latest rollout failed and is already undone; to withdraw the stable "

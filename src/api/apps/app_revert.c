@@ -1,0 +1,195 @@
+#include "api/apps/app_revert.h"
+
+#include <inttypes.h>
+
+#include "acl/secret_prefixes.h"
+#include "api/app_names.h"
+#include "apps/rollback.h"
+#include "base/equal.h"
+#include "statemachine/versions/versions.h"
+
+enum {
+    COMMAND_SIZE_MAX = 4 * RK_KEY_SIZE_MAX + 128,
+    WRITES_MAX = 32, /* to a layer with secrets; with more, it gets no command */
+    KEYS_MAX = 32,   /* that are examined of one write */
+};
+
+static void shell_word_append(struct rk_buf *command, struct rk_bytes word)
+{
+    static const char plain[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./";
+    const char *quote = "";
+
+    for (uint32_t i = 0; i < word.size; i++) {
+        quote = strchr(plain, word.data[i]) == NULL ? "'" : quote;
+    }
+    rk_buf_append_text(command, quote);
+    for (uint32_t i = 0; i < word.size; i++) {
+        rk_buf_append_text(command, word.data[i] == '\'' ? "'\\'" : "");
+        rk_buf_append_byte(command, word.data[i]);
+    }
+    rk_buf_append_text(command, quote);
+}
+
+static void command_render(struct rk_json *json, struct sm_versions_scope scope, raft_index index)
+{
+    struct rk_buf command;
+
+    rk_buf_init(&command, COMMAND_SIZE_MAX);
+    rk_buf_append_text(&command, "raftkv kv revert ");
+    rk_buf_append_text(&command, scope.key.data[0] == '-' ? "/" : ""); /* or it would be a flag */
+    shell_word_append(&command, scope.key);
+    rk_buf_append_text(&command, scope.is_prefix ? " --recurse --to " : " --to ");
+    rk_buf_append_u64(&command, index);
+    (void)rk_json_bytes(json, rk_buf_bytes(&command));
+    rk_buf_done(&command);
+}
+
+/* -- rotated secrets -- */
+
+static struct rk_bytes secrets_of(const struct app_view *view)
+{
+    return secret_prefixes_get(view->root->registry.rows).rules;
+}
+
+static bool is_ordinary_setting(const struct app_view *view, struct rk_bytes key)
+{
+    const struct sm_app_layers *layers = &view->app.definition.layers;
+    bool is_used = false;
+
+    for (uint32_t i = 0; i < layers->count; i++) {
+        const struct rk_bytes layer = layers->items[i].name;
+        is_used |= sm_app_layer_is_folder(layer) ? rk_bytes_has_prefix(key, layer)
+                                                 : rk_bytes_equal(key, layer);
+    }
+    return is_used && secret_prefixes_match(secrets_of(view), key) == 0;
+}
+
+/* Whether the write changed a secret, and none of the app's other keys. In doubt it did, because a revoked one does more harm. */
+static bool is_rotation(const struct app_view *view, const struct sm_version *write)
+{
+    struct sm_version keys[KEYS_MAX];
+
+    if (write->is_prefix ? !secret_prefixes_overlap(secrets_of(view), write->key)
+                         : secret_prefixes_match(secrets_of(view), write->key) == 0) {
+        return false;
+    }
+    if (write->index == 0 || write->cause == SM_CAUSE_NONE) {
+        return true;
+    }
+    const struct sm_versions_query query = {
+        .scope.is_prefix = true,
+        .since_index = write->index - 1,
+        .after_position = sm_versions_position_after(view->root, write->index)};
+    const uint32_t count = sm_versions_log(view->root, &query, keys, KEYS_MAX);
+    for (uint32_t i = 0; i < count; i++) {
+        if (is_ordinary_setting(view, keys[i].key)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* If the layer has rotated secrets, writes a command for each of its other changed keys. Returns whether it has. */
+static bool rotations_spare(struct rk_json *json, const struct app_view *view,
+                            struct sm_versions_scope scope, raft_index index)
+{
+    const struct sm_versions_query query = {.scope = scope, .since_index = index};
+    struct sm_version writes[WRITES_MAX + 1];
+    bool is_rotated[WRITES_MAX];
+    bool has_rotated = false;
+    const uint32_t count = sm_versions_log(view->root, &query, writes, WRITES_MAX + 1);
+
+    if (count > WRITES_MAX) {
+        return true;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        is_rotated[i] = is_rotation(view, &writes[i]);
+        has_rotated |= is_rotated[i];
+    }
+    for (uint32_t i = 0; has_rotated && i < count; i++) {
+        bool is_omitted = writes[i].is_prefix;
+        for (uint32_t k = 0; k < count; k++) {
+            is_omitted |= rk_bytes_equal(writes[k].key, writes[i].key) && (is_rotated[k] || k < i);
+        }
+        if (!is_omitted) {
+            command_render(json, (struct sm_versions_scope){.key = writes[i].key}, index);
+        }
+    }
+    return has_rotated;
+}
+
+/* -- the fields -- */
+
+/* Writes commands only if the layer has changed since `index`, and the key history can undo that. */
+static void layer_render(struct rk_json *json, const struct app_view *view, struct rk_bytes layer,
+                         raft_index index)
+{
+    const struct sm_versions_scope scope = {.key = layer,
+                                            .is_prefix = sm_app_layer_is_folder(layer)};
+    struct sm_versions_point oldest;
+
+    if (index == 0 || !app_access_reads_layer(view->access, layer) ||
+        sm_app_layer_index(view->root, layer) <= index ||
+        sm_versions_check(view->root, scope, index, &oldest) != SM_VERSIONS_AVAILABLE) {
+        return;
+    }
+    if (!secret_prefixes_overlap(secrets_of(view), layer) ||
+        !rotations_spare(json, view, scope, index)) {
+        command_render(json, scope, index);
+    }
+}
+
+/* A candidate that was withdrawn has never been stable, so no rollback leads to it. */
+static void undo_render(struct rk_json *json, const struct app_view *view,
+                        const struct sm_rollout *rollout, const struct sm_app_version *stable)
+{
+    const struct rk_bytes name = view->app.definition.name;
+    const char *end_of_flags = name.data[0] == '-' ? "-- " : "";
+    struct sm_app_version undone;
+    struct rk_buf command;
+
+    if (rollout->state != SM_ROLLOUT_ROLLED_BACK ||
+        !app_held_is_shown(view->access, view->root, &view->app) ||
+        !sm_app_version_get(view->root, name, rollout->number, &undone) ||
+        !app_access_reads(view->access, &undone.layers) ||
+        !app_rollback_is_of_secrets(view->root, &undone, stable)) {
+        return;
+    }
+    rk_buf_init(&command, COMMAND_SIZE_MAX);
+    if (undone.standing == SM_APP_UNPROMOTED) {
+        rk_buf_append_text(&command, "raftkv app retry ");
+    } else {
+        rk_buf_printf(&command, "raftkv app rollback --to %" PRIu64 " --secrets restore ",
+                      undone.number);
+    }
+    rk_buf_printf(&command, "%s%.*s", end_of_flags, (int)name.size, (const char *)name.data);
+    app_text_render(json, "Undo", rk_buf_bytes(&command));
+    rk_buf_done(&command);
+}
+
+void app_revert_render(struct rk_json *json, const struct app_view *view,
+                       const struct sm_rollout *rollout)
+{
+    const struct sm_app *app = &view->app;
+    struct sm_app_version stable = {.number = 0};
+    bool can_revert =
+        sm_rollout_holds_back(rollout, app) &&
+        sm_app_version_get(view->root, app->definition.name, app->stable_number, &stable);
+
+    if (can_revert) {
+        undo_render(json, view, rollout, &stable);
+    }
+    for (uint32_t i = 0; i < stable.layers.count; i++) {
+        can_revert &= !stable.layers.items[i].is_mixed; /* the keys never had that content */
+    }
+    rk_json_name(json, "Revert");
+    rk_json_array_begin(json);
+    for (uint32_t i = 0; can_revert && i < app->definition.layers.count; i++) {
+        const struct rk_bytes layer = app->definition.layers.items[i].name;
+        if (sm_app_layers_have(&stable.layers, layer)) { /* reverting a new layer would delete it */
+            layer_render(json, view, layer, app->stable_index);
+        }
+    }
+    rk_json_array_end(json);
+}

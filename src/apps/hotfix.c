@@ -1,0 +1,281 @@
+#include "apps/hotfix.h"
+
+#include "apps/compose.h"
+#include "apps/held.h"
+#include "apps/json.h"
+#include "base/equal.h"
+#include "base/limits.h"
+#include "statemachine/apps/rollout.h"
+
+struct selection {
+    struct rk_bytes key;
+    bool is_spring;
+    bool has_deletion;
+    struct app_paths named; /* the leaves of the patch; with Spring's rules, their dotted names */
+    struct app_content keys;
+};
+
+/* -- the settings that a patch names -- */
+
+static void names_collect(struct selection *it, const struct document_node *patch)
+{
+    struct app_paths leaves;
+    struct rk_buf name;
+
+    app_paths_compare(NULL, patch, &leaves);
+    app_paths_init(&it->named);
+    rk_buf_init(&name, SIZE_MAX);
+    for (size_t i = 0; i < leaves.count; i++) {
+        const struct rk_bytes path = leaves.at[i].path;
+        const enum document_kind kind = app_path_value(patch, path)->kind;
+        rk_buf_reset(&name);
+        app_path_print(&name, path);
+        it->has_deletion |= kind == DOCUMENT_NULL;
+        if (kind != DOCUMENT_OBJECT) { /* an empty object changes none of the members */
+            app_paths_add(&it->named, it->is_spring ? rk_buf_bytes(&name) : path, NULL, 0);
+        }
+    }
+    app_paths_sort(&it->named);
+    rk_buf_done(&name);
+    app_paths_done(&leaves);
+}
+
+/* Spring's documents are flat, so `db` in the patch stands for `db.url` and `db[0]`. */
+static bool is_property_named(const struct selection *it, struct rk_bytes path)
+{
+    struct rk_buf name;
+    bool is_found = false;
+
+    rk_buf_init(&name, SIZE_MAX);
+    app_path_print(&name, path);
+    for (uint32_t size = 1; !is_found && size <= name.size; size++) {
+        is_found = (size == name.size || name.data[size] == '.' || name.data[size] == '[') &&
+                   app_paths_find(&it->named, (struct rk_bytes){name.data, size}) != NULL;
+    }
+    rk_buf_done(&name);
+    return is_found;
+}
+
+/* Whether the key supplies the setting at `path` in this content, and the patch names it. */
+static bool is_patched(const struct selection *it, const struct app_content *content,
+                       struct rk_bytes path)
+{
+    const struct app_path *found = app_paths_above(&content->sources, path);
+    const struct app_source *source = found != NULL ? found->item : NULL;
+
+    if (source == NULL || source->is_defined || !rk_bytes_equal(source->key, it->key)) {
+        return false;
+    }
+    if (sm_app_layer_is_folder(content->layers->items[source->layer].name)) {
+        /* The key is one setting, which a schema may have turned into an object. */
+        path = (struct rk_bytes){path.data + found->path.size, path.size - found->path.size};
+        return path.size == 0 || app_paths_above(&it->named, path) != NULL;
+    }
+    return it->is_spring ? is_property_named(it, path) : app_paths_above(&it->named, path) != NULL;
+}
+
+enum share { SHARE_NONE, SHARE_SOME, SHARE_ALL };
+
+/* A setting whose type has changed can be a whole object. Returns how much of the value is patched. */
+static enum share patched_share(const struct selection *it, const struct app_content *content,
+                                struct rk_bytes path)
+{
+    const struct app_paths *sources = &content->sources;
+    bool has_patched = false;
+    bool has_other = false;
+
+    if (app_path_value(content->root, path) == NULL) {
+        return SHARE_NONE;
+    }
+    if (app_paths_above(sources, path) != NULL) {
+        return is_patched(it, content, path) ? SHARE_ALL : SHARE_NONE;
+    }
+    for (const struct app_path *at = app_paths_below(sources, path);
+         at != NULL && at < sources->at + sources->count && rk_bytes_has_prefix(at->path, path);
+         at++) {
+        *(is_patched(it, content, at->path) ? &has_patched : &has_other) = true;
+    }
+    if (!has_patched) {
+        return SHARE_NONE;
+    }
+    return has_other ? SHARE_SOME : SHARE_ALL;
+}
+
+/* The key no longer supplies the setting. Returns whether the keys have what its value in `base` used to override, as opposed to
+ * a pending change of another layer. */
+static bool is_uncovered(const struct selection *it, const struct app_content *base,
+                         struct rk_bytes path)
+{
+    const struct document_node *value = app_path_value(it->keys.root, path);
+    const struct app_path *found = app_paths_find(&base->sources, path);
+    const struct sm_app_layer *layer = NULL;
+    struct rk_bytes overridden = {.size = 0};
+    struct rk_buf text;
+
+    if (found == NULL) {
+        return value == NULL;
+    }
+    struct rk_bytes overrides = ((const struct app_source *)found->item)->overrides;
+    const bool has_override = sources_next_override(&overrides, base->layers, &layer, &overridden);
+    if (value == NULL) {
+        return app_paths_above(&it->keys.removals, path) == NULL &&
+               (!has_override || it->is_spring); /* Spring replaces a list as a whole */
+    }
+    rk_buf_init(&text, SIZE_MAX);
+    app_json_node(&text, value);
+    const bool is_same = has_override && rk_bytes_equal(overridden, rk_buf_bytes(&text));
+    rk_buf_done(&text);
+    return is_same;
+}
+
+/* Initializes *ret with the patched settings in which `base` differs from the keys. Returns false if one of them cannot be
+ * separated from another change. */
+static bool settings_select(const struct selection *it, const struct app_content *base,
+                            struct app_paths *ret)
+{
+    struct app_paths different;
+    bool is_separate = true;
+
+    app_paths_init(ret);
+    app_paths_compare(base->root, it->keys.root, &different);
+    for (size_t i = 0; i < different.count; i++) {
+        const struct rk_bytes path = different.at[i].path;
+        const enum share share = patched_share(it, &it->keys, path);
+        if (share != SHARE_NONE || patched_share(it, base, path) != SHARE_NONE) {
+            is_separate &=
+                share == SHARE_ALL || (share == SHARE_NONE && is_uncovered(it, base, path));
+            app_paths_add(ret, path, NULL, 0);
+        }
+    }
+    app_paths_done(&different);
+    return is_separate;
+}
+
+static bool is_any_used(const struct selection *it)
+{
+    const struct app_paths *sources = &it->keys.sources;
+    bool is_used = it->has_deletion;
+
+    for (size_t i = 0; !is_used && i < sources->count; i++) {
+        is_used = is_patched(it, &it->keys, sources->at[i].path);
+    }
+    return is_used;
+}
+
+/* A candidate that lacks the hotfix would undo it, on its canaries now and everywhere later. */
+static bool candidate_lacks(const struct sm_root *root, const struct sm_app *app,
+                            const struct selection *it)
+{
+    struct sm_app_version version;
+    struct app_content candidate;
+    struct app_paths lacking;
+    const struct sm_rollout rollout = sm_rollout_get(root, app->definition.name);
+
+    if (!sm_rollout_is_active(&rollout) ||
+        !sm_app_version_get(root, app->definition.name, rollout.number, &version)) {
+        return false;
+    }
+    app_content_open(&version, &candidate);
+    (void)settings_select(it, &candidate, &lacking);
+    const bool has_any = lacking.count > 0;
+    app_paths_done(&lacking);
+    app_content_close(&candidate);
+    return has_any;
+}
+
+/* -- the command -- */
+
+/* What is held back may so far follow only from comparing the pending version with the stable one, which the hotfix replaces. */
+static void record_update(const struct sm_root *root, const struct sm_app *app,
+                          const struct app_content *stable, struct app_hotfix *hotfix)
+{
+    struct app_paths paths;
+    struct app_held held;
+
+    app_held_open(root, app, stable->root, &held);
+    app_held_paths(&held, &paths);
+    if (app_held_encode(&held, &hotfix->merge.record)) {
+        hotfix->command.app_control.held_record = rk_buf_bytes(&hotfix->merge.record);
+        hotfix->command.app_control.has_held = paths.count > 0;
+    } else {
+        app_merge_fail(&hotfix->merge, SM_APP_LIMIT, "too many settings are held back");
+    }
+    app_paths_done(&paths);
+    app_held_close(&held);
+}
+
+static void version_make(const struct sm_root *root, const struct sm_app *app,
+                         const struct selection *it, struct sm_app_version version,
+                         struct app_hotfix *hotfix)
+{
+    struct sm_app_layers layers;
+    struct app_content stable;
+    struct app_paths taken;
+
+    app_content_open(&version, &stable);
+    if (!settings_select(it, &stable, &taken)) {
+        app_merge_fail(&hotfix->merge, SM_APP_SCHEMA,
+                       "one of the settings also has a pending change from another write");
+    } else if (taken.count > 0) {
+        app_merge_done(&hotfix->merge);
+        app_compose(&stable, &it->keys, &taken, &hotfix->merge, &layers);
+        app_merge_validate(&(struct app_trial){.root = root, .budget = {APP_MERGE_STEPS}},
+                           &app->definition, &hotfix->merge);
+        for (uint32_t i = 0; i < layers.count; i++) {
+            layers.items[i].is_mixed = true; /* the other values are older than the new version */
+        }
+    }
+    if (hotfix->merge.fault == SM_APP_OK && (taken.count > 0 || candidate_lacks(root, app, it))) {
+        record_update(root, app, &stable, hotfix);
+        if (taken.count > 0) {
+            version = (struct sm_app_version){.layers = layers,
+                                              .document = rk_buf_bytes(&hotfix->merge.document),
+                                              .sources = rk_buf_bytes(&hotfix->merge.sources)};
+        }
+        sm_app_content_encode(&version, &hotfix->content);
+        hotfix->command.app_control.version = rk_buf_bytes(&hotfix->content);
+    }
+    hotfix->is_used = taken.count > 0 || is_any_used(it);
+    app_paths_done(&taken);
+    app_content_close(&stable);
+}
+
+void app_hotfix_plan(const struct sm_root *root, const struct sm_app *app, struct rk_bytes key,
+                     const struct document_node *patch, const struct rk_uuid *new_id,
+                     struct app_hotfix *ret)
+{
+    struct selection it = {.key = key, .is_spring = app->definition.is_spring};
+    struct sm_app_version stable;
+    struct app_merge keys;
+
+    *ret = (struct app_hotfix){.command = {.type = SM_COMMAND_APP_CONTROL,
+                                           .app_control = {.action = SM_APP_HOTFIX,
+                                                           .name = app->definition.name,
+                                                           .is_hurried = true,
+                                                           .new_id = *new_id,
+                                                           .seen_index = root->last_applied}}};
+    app_merge_init(&ret->merge);
+    rk_buf_init(&ret->content, RK_COMMAND_SIZE_MAX);
+    app_merge(root, &app->definition, &keys);
+    if (keys.fault != SM_APP_OK) {
+        app_merge_fail(&ret->merge, keys.fault, keys.detail);
+    } else if (!sm_app_version_get(root, app->definition.name, app->stable_number, &stable)) {
+        app_merge_fail(&ret->merge, SM_APP_LAYER_MISSING, "the app has no version yet");
+    } else {
+        const struct sm_app_version merged = {.layers = app->definition.layers,
+                                              .document = rk_buf_bytes(&keys.document),
+                                              .sources = rk_buf_bytes(&keys.sources)};
+        names_collect(&it, patch);
+        app_content_open(&merged, &it.keys);
+        version_make(root, app, &it, stable, ret);
+        app_content_close(&it.keys);
+        app_paths_done(&it.named);
+    }
+    app_merge_done(&keys);
+}
+
+void app_hotfix_done(struct app_hotfix *hotfix)
+{
+    app_merge_done(&hotfix->merge);
+    rk_buf_done(&hotfix->content);
+}

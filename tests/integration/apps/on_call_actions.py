@@ -1,0 +1,196 @@
+"""The cases of on_call_actions_work.sh. They share a cluster, so each uses its own apps.
+
+A rollout without instances waits, so the cases decide how each one ends.
+"""
+import json
+import os
+import pty
+import shlex
+import subprocess
+from typing import Any
+
+from commands import document, put, run
+from harness.cases import cases_in, run_cases, same
+from harness.waiting import wait_for
+
+
+def status(app: str) -> Any:
+    return json.loads(run(f"app status {app} --json"))
+
+
+def define(app: str, flags: str = "") -> None:
+    put(f"{app}.yaml", "sale: 1\npool: 1\n")
+    put(f"vault/{app}/pin", "revoked")
+    run(f"app set {app} --layer {app}.yaml --layer vault/{app}/ {flags}")
+    document(app)
+
+
+def settings(app: str) -> tuple[int, int, str]:
+    merged = document(app)
+    return merged["sale"], merged["pool"], merged["pin"]
+
+
+def patch(app: str, words: str, **expected: Any) -> str:
+    output: str = run(f"kv patch {app}.yaml {words}", **expected)
+    document(app)  # waits for the merge
+    return output
+
+
+def rotate(app: str, pin: str) -> None:
+    put(f"vault/{app}/pin", pin)
+    document(app)
+
+
+def token_with(name: str, rules: str) -> str:
+    run(f"acl policy create {name} -", stdin=rules)
+    token: str = run(f"acl token create --policy {name} --description {name}").strip()
+    return token
+
+
+def test_freeze_defers_only_the_apps_with_its_prefix():
+    define("cold")
+    define("warm")
+    run("app freeze co", 2, "-m")
+    run("app freeze 'a b' -m why", 1, "Invalid prefix")
+    run("app freeze co -m 'checkout fails'")
+    patch("cold", "pool=2", says="is frozen")
+    patch("warm", "pool=2")
+    same((settings("cold"), settings("warm")), ((1, 1, "revoked"), (1, 2, "revoked")))
+    assert "checkout fails" in run("app freezes")
+    run("app promote cold")
+    same(settings("cold"), (1, 2, "revoked"))
+    patch("cold", "pool=3")
+    same(settings("cold"), (1, 2, "revoked"))
+    run("app unfreeze cold", 1, "exactly this prefix")
+    run("app unfreeze co")
+    same(settings("cold"), (1, 3, "revoked"))
+
+
+def test_freeze_ends_on_time_under_another_leader():
+    define("timed")
+    run("app freeze timed -m why --for 1h")
+    patch("timed", "pool=2")
+    run("leader transfer")
+    same(settings("timed"), (1, 1, "revoked"))
+    run("app freeze timed -m why --for 2s")
+    run("leader transfer")
+    wait_for("the change", lambda: settings("timed") == (1, 2, "revoked"))
+    assert "timed" not in run("app freezes")
+
+
+def test_restore_keeps_freezes_and_ends_those_of_the_backup():
+    run("app freeze lasting -m why")
+    run("app freeze brief -m why --for 3s")
+    run("snapshot save frozen.snap")
+    run("app unfreeze lasting")
+    wait_for("the end", lambda: "brief" not in run("app freezes"))
+    run("app freeze current -m why")
+    run("snapshot restore frozen.snap --yes")
+    wait_for("the end", lambda: "brief" not in run("app freezes"))
+    run("app unfreeze lasting")
+    run("app unfreeze current")
+
+
+def test_hotfix_reaches_each_user_without_the_pending_change():
+    define("hot", "--steps 1,100%")
+    put("override.yaml", "sale: 7")
+    run("app set hot2 --layer hot.yaml --layer override.yaml --steps 1")
+    run("app set hot3 --layer hot.yaml")
+    patch("hot", "pool=2")
+    run("app freeze hot3 -m why")
+    same(patch("hot", "sale=0 --now -m 'switch off'").splitlines(),
+         ["hot: the settings are stable", "hot2: takes none of these settings from this key",
+          "hot3: the settings are stable"])
+    same((settings("hot"), document("hot2")["sale"], document("hot3")["sale"]), ((0, 1, "revoked"), 7, 0))
+    candidate = document(f"hot@{status('hot')['Rollout']['Version']}")
+    same((candidate["sale"], candidate["pool"]), (0, 2))
+    run("app abort hot")
+    same((settings("hot"), status("hot")["HeldBack"], status("hot")["Revert"]),
+         ((0, 1, "revoked"), ["pool"], []))
+    run("app unfreeze hot3")
+
+
+def test_hotfix_that_cannot_work_says_so():
+    define("denied", "--steps 1")
+    token = token_with("writer", 'key "denied.yaml" { policy = "write" }')
+    run(f"kv patch denied.yaml sale=0 --now --token {token}", 1, "app:write")
+    assert "sale: 1" in run("kv get denied.yaml")
+    put("lonely.yaml", "a: 1")
+    run("kv patch lonely.yaml a=2 --now", 1, "nothing was written")
+    patch("denied", "pin=mine --now", status=3, says="override")
+
+
+def test_full_promotion_at_a_terminal_shows_settings_and_authors():
+    def promote(answer: bytes) -> subprocess.CompletedProcess[str]:
+        keyboard, terminal = pty.openpty()
+        os.write(keyboard, answer)
+        done = subprocess.run(shlex.split("raftkv app promote shown --all"), stdin=terminal, text=True,
+                              capture_output=True, timeout=60)
+        os.close(keyboard)
+        os.close(terminal)
+        return done
+
+    define("shown", "--steps 1")
+    token = token_with("alice", 'key "shown.yaml" { policy = "write" }')
+    patch("shown", f"pool=2 -m 'larger pool' --token {token}")
+    patch("shown", "sale=0 -m 'no sale'")
+    declined = promote(b"n\n")
+    for part in "+pool: 2", "+sale: 0", "alice", "larger pool", "no sale":
+        assert part in declined.stdout, declined
+    same((declined.returncode, settings("shown")), (1, (1, 1, "revoked")))
+    same((promote(b"y\n").returncode, settings("shown")), (0, (0, 2, "revoked")))
+
+
+def test_advised_rollback_skips_rotations():
+    define("kept")
+    rotate("kept", "also-revoked")
+    run("app rollback kept --secrets keep --yes", 1, "nothing to roll back except secrets")
+    for pool in 2, 3:
+        patch("kept", f"pool={pool}")
+        rotate("kept", f"revoked{pool}")
+    rotate("kept", "current")
+    for pool in 2, 1:
+        run("app rollback kept --secrets keep --yes")
+        same(settings("kept"), (1, pool, "current"))
+    run("app rollback kept --secrets keep --yes", 1, "except secrets")
+
+
+def test_advised_rollback_leaves_a_rotation_in_progress_alone():
+    define("turning", "--steps 1")
+    rotate("turning", "current")
+    run("app rollback turning --secrets keep --yes", 1, "changes only secrets")
+    assert "nothing but secrets" in run("app rollback turning --yes")
+    same(status("turning")["Undo"], "raftkv app retry turning")
+
+
+def test_rollback_of_a_secret_says_so_and_shows_the_way_back():
+    define("plain")
+    rotate("plain", "current")
+    assert "nothing but secrets" in run("app rollback plain --yes", says="nothing but secrets")
+    same((settings("plain"), status("plain")["Revert"]), ((1, 1, "revoked"), []))
+    run(status("plain")["Undo"].removeprefix("raftkv ") + " --yes")
+    same(settings("plain"), (1, 1, "current"))
+    assert "Undo" not in status("plain")
+
+
+def test_revert_spares_a_secret_that_was_written_on_its_own():
+    run("secret add mixed/pin --yes")
+    run("secret add mixed/token --yes")
+    for name in "pin", "token", "host", "pool":
+        put(f"mixed/{name}", "old")
+    run("app set mixed --layer mixed/ --steps 1")
+    document("mixed")
+    put("mixed/pin", "new")
+    put("mixed/pool", "new")
+    run("txn -", stdin=json.dumps([{"KV": {"Verb": "set", "Key": f"mixed/{name}", "Value": "bmV3"}}
+                                   for name in ("host", "token")]))
+    document("mixed")
+    run("app abort mixed")
+    for command in status("mixed")["Revert"]:
+        run(command.removeprefix("raftkv ") + " --yes")
+    same([run(f"kv get mixed/{name}").strip() for name in ("pin", "token", "host", "pool")],
+         ["new", "old", "old", "old"])
+
+
+run("secret add vault/ --yes")
+run_cases(cases_in(globals()))

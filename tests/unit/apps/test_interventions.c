@@ -1,0 +1,530 @@
+/* Freezes and hotfixes, alone and in random sequences with everything else that happens to an app. */
+#include "apps/hotfix.h"
+#include "apps/json.h"
+#include "base/prng.h"
+#include "statemachine/apps/freeze.h"
+#include "unit/apps/held_fixture.h"
+
+static void app_open(void)
+{
+    rollout_open();
+    (void)apply((struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
+                                    .feature_level.level = SM_EVIDENCE_LEVEL});
+}
+
+static enum sm_reason freeze_apply(const char *prefix, struct sm_command_app_freeze command)
+{
+    command.prefix = bytes_of(prefix);
+    return apply((struct sm_command){.type = SM_COMMAND_APP_FREEZE, .app_freeze = command});
+}
+
+static void freeze(const char *prefix)
+{
+    quick_assert(freeze_apply(prefix, (struct sm_command_app_freeze){.is_lifted = false}) ==
+                 SM_DONE);
+}
+
+static bool lift(const char *prefix)
+{
+    return freeze_apply(prefix, (struct sm_command_app_freeze){.is_lifted = true}) == SM_DONE;
+}
+
+static bool is_covered(void)
+{
+    return sm_freeze_of(now(), bytes_of("a"), NULL);
+}
+
+static bool is_frozen(void)
+{
+    const struct sm_app app = app_of("a");
+
+    return sm_app_is_frozen(now(), &app);
+}
+
+static bool promote(enum sm_app_action action)
+{
+    struct sm_command command = control_command(action, 0);
+
+    command.app_control.passes_freeze = is_covered();
+    return apply(command) == SM_DONE;
+}
+
+static void key_put(const char *key, const char *document)
+{
+    (void)apply((struct sm_command){
+        .type = SM_COMMAND_KV_PUT,
+        .put = {.key = bytes_of(key), .value = bytes_of(requoted(bytes_of(document)))}});
+}
+
+static void plan_make(const char *patch, struct app_hotfix *ret)
+{
+    static uint64_t count = 30000;
+    const struct rk_uuid id = version_id(++count);
+    const struct sm_app app = app_of("a");
+    struct document *document = app_json_parse(bytes_of(requoted(bytes_of(patch))));
+
+    app_hotfix_plan(now(), &app, bytes_of("a.json"), document_root(document), &id, ret);
+    document_free(document);
+}
+
+/* Returns "done", "unused" or "refused". */
+static const char *hotfix(const char *patch)
+{
+    struct app_hotfix plan;
+
+    plan_make(patch, &plan);
+    const bool is_refused = plan.merge.fault != SM_APP_OK;
+    const bool is_done = !is_refused && plan.is_used;
+    quick_assert(!is_done || apply(plan.command) == SM_DONE);
+    app_hotfix_done(&plan);
+    if (is_refused) {
+        return "refused";
+    }
+    return is_done ? "done" : "unused";
+}
+
+static void start(const char *steps, const char *document)
+{
+    steps_set(steps);
+    keys_set(document);
+}
+
+#define EXPECT_APP(stable, candidate, held)            \
+    do {                                               \
+        merge_if_due();                                \
+        ck_assert_str_eq(stable_text(), stable);       \
+        ck_assert_str_eq(candidate_text(), candidate); \
+        ck_assert_str_eq(held_text(), held);           \
+    } while (0)
+
+/* -- freezes -- */
+
+START_TEST(change_waits_until_every_covering_freeze_is_lifted)
+{
+    start(_i == 0 ? "" : "1", "{`x`:1}");
+    freeze("");
+    freeze("a");
+    freeze("ab");
+    keys_set("{`x`:2}");
+    ck_assert(app_of("a").hold.is_deferred && lift(""));
+    replica_reload(&replica);
+    EXPECT_APP("{`x`:1}", "", "");
+    ck_assert(lift("a") && !lift("a"));
+    EXPECT_APP(_i == 0 ? "{`x`:2}" : "{`x`:1}", _i == 0 ? "" : "{`x`:2}", "");
+}
+END_TEST
+
+START_TEST(merge_and_promotion_in_flight_do_not_pass_a_new_freeze)
+{
+    start("1", "{`x`:1}");
+    keys_set("{`x`:2}");
+    key_put("a.json", "{`x`:3}");
+    const struct sm_app_merged merged = merged_of("a", SM_APP_NEW_VERSION);
+    freeze("");
+    (void)apply(merged_command(&merged));
+    ck_assert(!control(SM_APP_PROMOTE_ALL, 0));
+    EXPECT_APP("{`x`:1}", "{`x`:2}", "");
+}
+END_TEST
+
+START_TEST(promotion_lets_one_change_through)
+{
+    start("1", "{`x`:1}");
+    keys_set("{`x`:2}");
+    freeze("");
+    keys_set("{`x`:3}");
+    ck_assert(is_frozen() && promote(SM_APP_PROMOTE) && !is_frozen());
+    EXPECT_APP("{`x`:1}", "{`x`:2}", "");
+    verdict_give(SM_PLAN_PASS);
+    EXPECT_APP("{`x`:2}", "", "");
+    ck_assert(promote(SM_APP_PROMOTE));
+    EXPECT_APP("{`x`:2}", "{`x`:3}", "");
+    ck_assert(!is_frozen());
+    freeze("");
+    ck_assert(is_frozen());
+}
+END_TEST
+
+START_TEST(promotion_does_not_cover_a_later_write)
+{
+    start("", "{`x`:1}");
+    freeze("");
+    keys_set("{`x`:2}");
+    ck_assert(promote(SM_APP_PROMOTE));
+    keys_set("{`x`:3}");
+    EXPECT_APP("{`x`:1}", "", "");
+}
+END_TEST
+
+START_TEST(expiry_spares_a_freeze_that_was_renewed)
+{
+    const struct sm_command_app_freeze timed = {.duration_ms = 1000};
+    struct sm_freeze first;
+
+    ck_assert_int_eq(freeze_apply("a", timed), SM_DONE);
+    ck_assert(sm_freeze_of(now(), bytes_of("a"), &first));
+    ck_assert_uint_eq(first.ends_ms, replica.time_ms + 1000);
+    freeze("a");
+    const struct sm_command_app_freeze expiry = {.is_lifted = true, .index = first.cause.index};
+    ck_assert_int_eq(freeze_apply("a", expiry), SM_KEY_MISSING);
+}
+END_TEST
+
+START_TEST(freezes_are_bounded_even_by_a_restore)
+{
+    struct replica backup = replica_at_level(SM_EVIDENCE_LEVEL);
+    char prefix[16];
+
+    freeze("a");
+    freeze("b");
+    replica_restore(&backup, &replica);
+    ck_assert(lift("a") && lift("b"));
+    for (uint32_t i = 0; i < SM_FREEZES_MAX; i++) {
+        (void)snprintf(prefix, sizeof(prefix), "p%u.", i);
+        freeze(prefix);
+    }
+    ck_assert_int_eq(freeze_apply("a", (struct sm_command_app_freeze){.duration_ms = 1}),
+                     SM_TOO_MANY_SERVICES);
+    freeze("p0.");
+    ck_assert(lift("p1."));
+    replica_restore(&replica, &backup);
+    sm_free(backup.sm);
+    ck_assert_uint_eq(sm_freezes_count(now()), SM_FREEZES_MAX);
+    ck_assert(lift("p0.") && lift("p63.") && lift("b"));
+}
+END_TEST
+
+/* -- hotfixes -- */
+
+START_TEST(pending_change_goes_on_and_its_abort_keeps_the_hotfix)
+{
+    start("1", "{`on`:1,`x`:1}");
+    keys_set("{`on`:1,`x`:2}");
+    key_put("a.json", "{`on`:0,`x`:2}");
+    if (_i == 1) {
+        merge_if_due();
+    }
+    ck_assert_str_eq(hotfix("{`on`:0}"), "done");
+    ck_assert(rollout_now().pace.is_hurried);
+    EXPECT_APP("{`on`:0,`x`:1}", "{`on`:0,`x`:2}", "");
+    const uint64_t number = rollout_now().number;
+    ck_assert_str_eq(hotfix("{`on`:0}"), "done");
+    ck_assert_uint_eq(rollout_now().number, number);
+    ck_assert(control(SM_APP_ABORT, 0));
+    EXPECT_APP("{`on`:0,`x`:1}", "", "x");
+}
+END_TEST
+
+START_TEST(hotfix_does_not_release_a_failure_that_no_merge_has_recorded)
+{
+    start("1", "{`on`:1,`x`:1}");
+    keys_set("{`on`:1,`x`:2}");
+    verdict_give(SM_PLAN_GIVE_UP);
+    key_put("a.json", "{`on`:0,`x`:2}");
+    ck_assert_str_eq(hotfix("{`on`:0}"), "done");
+    EXPECT_APP("{`on`:0,`x`:1}", "", "x");
+}
+END_TEST
+
+START_TEST(outdated_hotfix_is_rejected)
+{
+    struct app_hotfix plan;
+
+    start("1", "{`on`:1,`x`:1}");
+    keys_set("{`on`:0,`x`:2}");
+    plan_make("{`on`:0}", &plan);
+    plan.command.app_control.name = bytes_of("a");
+    verdict_give(SM_PLAN_PASS);
+    ck_assert_int_eq(apply(plan.command), SM_STALE_INDEX);
+    app_hotfix_done(&plan);
+}
+END_TEST
+
+/* The layers are low.json, a.json and top.json. */
+static const struct {
+    const char *before[3];
+    const char *after[3];
+    const char *patch;
+    const char *outcome;
+    const char *stable;
+    bool is_spring;
+} selections[] = {
+    {{"{}", "{`db`:{`a`:1,`b`:1}}", "{}"},
+     {"{}", "{`db`:{`a`:2,`b`:2}}", "{}"},
+     "{`db`:{`a`:2}}",
+     "done",
+     "{`db`:{`a`:2,`b`:1}}",
+     false},
+    {{"{}", "{`db`:{`a`:1,`ab`:1}}", "{}"},
+     {"{}", "{`db`:{`a`:2,`ab`:2}}", "{}"},
+     "{`db`:{`a`:2}}",
+     "done",
+     "{`db.a`:2,`db.ab`:1}",
+     true},
+    {{"{}", "{`x`:1}", "{}"},
+     {"{}", "{`db`:{`a`:2,`b`:2},`x`:1}", "{}"},
+     "{`db`:{`a`:2}}",
+     "done",
+     "{`db`:{`a`:2},`x`:1}",
+     false},
+    {{"{}", "{`db`:{`a`:1},`x`:1}", "{}"},
+     {"{}", "{`db`:{`a`:2},`x`:2}", "{}"},
+     "{`db`:{},`x`:2}",
+     "done",
+     "{`db`:{`a`:1},`x`:2}",
+     false},
+    {{"{}", "{`db`:1}", "{}"},
+     {"{}", "{`db`:{`a`:2,`b`:2}}", "{}"},
+     "{`db`:{`a`:2}}",
+     "refused",
+     "{`db`:1}",
+     false},
+    {{"{}", "{`x`:1}", "{`x`:5}"},
+     {"{}", "{`x`:2}", "{`x`:6}"},
+     "{`x`:2}",
+     "unused",
+     "{`x`:5}",
+     false},
+    {{"{}", "{`x`:1}", "{}"}, {"{}", "{`x`:2}", "{`x`:6}"}, "{`x`:2}", "refused", "{`x`:1}", false},
+    {{"{}", "{`x`:1,`y`:1}", "{}"},
+     {"{}", "{`y`:2}", "{}"},
+     "{`x`:null}",
+     "done",
+     "{`y`:1}",
+     false},
+    {{"{`x`:0}", "{`x`:1}", "{}"},
+     {"{`x`:0,`y`:1}", "{}", "{}"},
+     "{`x`:null}",
+     "done",
+     "{`x`:0}",
+     false},
+    {{"{`x`:0}", "{`x`:1}", "{}"},
+     {"{`x`:9}", "{}", "{}"},
+     "{`x`:null}",
+     "refused",
+     "{`x`:1}",
+     false},
+};
+
+static void layers_put(const char *const documents[3])
+{
+    key_put("low.json", documents[0]);
+    key_put("a.json", documents[1]);
+    key_put("top.json", documents[2]);
+    merge_layers();
+}
+
+START_TEST(hotfix_takes_only_the_patched_settings_of_its_key)
+{
+    fleet.definition.layers = definition_of("a", "low.json a.json top.json").layers;
+    fleet.definition.is_spring = selections[_i].is_spring;
+    steps_set("1");
+    layers_put(selections[_i].before);
+    layers_put(selections[_i].after);
+    ck_assert_str_eq(hotfix(selections[_i].patch), selections[_i].outcome);
+    ck_assert_str_eq(stable_text(), selections[_i].stable);
+}
+END_TEST
+
+/* -- random sequences. Every write has a new value, so a value shows which write has reached a version. -- */
+
+enum { SETTINGS = 4, SEEDS = 150, ACTIONS = 80, DOCUMENT_SIZE = 128, VALUES_MAX = ACTIONS + 2 };
+
+struct values {
+    uint32_t of[SETTINGS];
+};
+
+static struct {
+    struct rk_prng prng;
+    struct values keys;
+    uint32_t last_value;
+    uint32_t
+        passed_value; /* during a freeze, no later write may get into a version, except by a hotfix */
+    bool is_hotfix[VALUES_MAX];
+    bool is_aborted[VALUES_MAX];
+} model;
+
+static struct values values_of(uint64_t number)
+{
+    struct document *document = app_json_parse(numbered(number).document);
+    struct values values;
+
+    for (uint32_t i = 0; i < SETTINGS; i++) {
+        const struct rk_bytes text = document_root(document)->members[i].value.text;
+        values.of[i] = 0;
+        for (uint32_t k = 0; k < text.size; k++) {
+            values.of[i] = values.of[i] * 10 + (uint32_t)(text.data[k] - '0');
+        }
+    }
+    document_free(document);
+    return values;
+}
+
+static struct values stable_values(void)
+{
+    return values_of(app_of("a").stable_number);
+}
+
+static bool is_active(void)
+{
+    const struct sm_rollout rollout = rollout_now();
+
+    return sm_rollout_is_active(&rollout);
+}
+
+static void keys_write(void)
+{
+    const uint32_t *of = model.keys.of;
+    char text[DOCUMENT_SIZE];
+
+    (void)snprintf(text, sizeof(text), "{`a`:%u,`b`:%u,`c`:%u,`d`:%u}", of[0], of[1], of[2], of[3]);
+    key_put("a.json", text);
+}
+
+static uint32_t setting_change(void)
+{
+    const uint32_t place = (uint32_t)rk_prng_below(&model.prng, SETTINGS);
+
+    model.keys.of[place] = ++model.last_value;
+    keys_write();
+    return place;
+}
+
+static void hotfix_check(void)
+{
+    const uint32_t place = setting_change();
+    char patch[DOCUMENT_SIZE];
+
+    if (rk_prng_chance(&model.prng, 500)) {
+        merge_if_due();
+    }
+    struct values expected = stable_values();
+    expected.of[place] = model.last_value;
+    model.is_hotfix[model.last_value] = true;
+    (void)snprintf(patch, sizeof(patch), "{`%c`:%u}", (char)('a' + place), model.last_value);
+    quick_assert(strcmp(hotfix(patch), "done") == 0);
+    merge_if_due();
+    const struct values stable = stable_values();
+    quick_assert(stable.of[place] == model.last_value);
+    quick_assert(!is_active() || values_of(rollout_now().number).of[place] == model.last_value);
+    quick_assert(!sm_app_has_policy(&fleet.definition) ||
+                 memcmp(&stable, &expected, sizeof(stable)) == 0);
+}
+
+static void abort_check(void)
+{
+    const struct values stable = stable_values();
+    const struct values candidate = is_active() ? values_of(rollout_now().number) : stable;
+
+    const bool was_active = is_active();
+    quick_assert(control(SM_APP_ABORT, 0) == was_active);
+    for (uint32_t i = 0; i < SETTINGS; i++) {
+        model.is_aborted[candidate.of[i]] |= candidate.of[i] != stable.of[i];
+    }
+}
+
+static void operator_act(uint64_t choice)
+{
+    if (choice == 0) {
+        freeze("");
+        model.passed_value = model.last_value;
+    } else if (choice == 1) {
+        (void)lift("");
+    } else if (choice == 2 &&
+               promote(rk_prng_chance(&model.prng, 250) ? SM_APP_PROMOTE_ALL : SM_APP_PROMOTE)) {
+        model.passed_value = model.last_value;
+    } else if (choice == 3) {
+        abort_check();
+    } else if (choice == 4 &&
+               control(rk_prng_chance(&model.prng, 500) ? SM_APP_RETRY : SM_APP_ROLLBACK, 0)) {
+        memset(model.is_aborted, 0, sizeof(model.is_aborted));
+    } else if (choice >= 5) {
+        hotfix_check();
+    }
+}
+
+static void world_act(uint64_t choice)
+{
+    if (choice < 3) {
+        (void)setting_change();
+    } else if (choice < 6) {
+        merge_if_due();
+    } else if (choice == 6 && !is_frozen()) {
+        verdict_give(SM_PLAN_PASS);
+    } else if (choice == 7) {
+        verdict_give(SM_PLAN_GIVE_UP);
+    } else if (choice == 8 && rk_prng_chance(&model.prng, 300)) {
+        replica_restore(&replica, &replica);
+    } else if (choice == 8) {
+        replica_reload(&replica);
+    }
+}
+
+static void versions_check(void)
+{
+    const struct values stable = stable_values();
+    const struct values newest = is_active() ? values_of(rollout_now().number) : stable;
+
+    for (uint32_t i = 0; i < SETTINGS; i++) {
+        quick_assert(!model.is_aborted[stable.of[i]] && !model.is_aborted[newest.of[i]]);
+        quick_assert(!is_covered() || model.is_hotfix[newest.of[i]] ||
+                     newest.of[i] <= model.passed_value);
+        /* A candidate never undoes a hotfix that the keys still have. */
+        quick_assert(!model.is_hotfix[stable.of[i]] || model.keys.of[i] != stable.of[i] ||
+                     newest.of[i] == stable.of[i]);
+    }
+}
+
+/* Once the freeze is lifted and every rollout passes, only what is held back may be missing. */
+static void progress_check(void)
+{
+    (void)lift("");
+    for (merge_if_due(); is_active(); merge_if_due()) {
+        verdict_give(SM_PLAN_PASS);
+    }
+    const struct values stable = stable_values();
+    for (uint32_t i = 0; i < SETTINGS; i++) {
+        quick_assert((stable.of[i] != model.keys.of[i]) ==
+                     (strchr(held_text(), (int)('a' + i)) != NULL));
+    }
+}
+
+START_TEST(random_sequences_keep_freezes_and_hotfixes_exact)
+{
+    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+        rollout_close();
+        app_open();
+        memset(&model, 0, sizeof(model));
+        rk_prng_seed(&model.prng, seed);
+        steps_set(seed % 4 == 0 ? "" : "1,100%");
+        keys_write();
+        merge_layers();
+        for (uint32_t i = 0; i < ACTIONS; i++) {
+            if (rk_prng_chance(&model.prng, 350)) {
+                operator_act(rk_prng_below(&model.prng, 7));
+            } else {
+                world_act(rk_prng_below(&model.prng, 9));
+            }
+            versions_check();
+        }
+        progress_check();
+    }
+}
+END_TEST
+
+TEST_SUITE(interventions)
+{
+    tcase_add_checked_fixture(tcase, app_open, rollout_close);
+    tcase_add_loop_test(tcase, change_waits_until_every_covering_freeze_is_lifted, 0, 2);
+    tcase_add_test(tcase, merge_and_promotion_in_flight_do_not_pass_a_new_freeze);
+    tcase_add_test(tcase, promotion_lets_one_change_through);
+    tcase_add_test(tcase, promotion_does_not_cover_a_later_write);
+    tcase_add_test(tcase, expiry_spares_a_freeze_that_was_renewed);
+    tcase_add_test(tcase, freezes_are_bounded_even_by_a_restore);
+    tcase_add_loop_test(tcase, pending_change_goes_on_and_its_abort_keeps_the_hotfix, 0, 2);
+    tcase_add_test(tcase, hotfix_does_not_release_a_failure_that_no_merge_has_recorded);
+    tcase_add_test(tcase, outdated_hotfix_is_rejected);
+    tcase_add_loop_test(tcase, hotfix_takes_only_the_patched_settings_of_its_key, 0,
+                        (int)(sizeof(selections) / sizeof(selections[0])));
+    tcase_add_test(tcase, random_sequences_keep_freezes_and_hotfixes_exact);
+}
