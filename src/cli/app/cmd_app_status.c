@@ -4,6 +4,7 @@
 #include "base/equal.h"
 #include "cli/app/app_timeline.h"
 #include "cli/app/comparison.h"
+#include "cli/app/freeze_text.h"
 #include "cli/app/metrics/source.h"
 #include "cli/app/rollout_wait.h"
 #include "cli/output.h"
@@ -145,7 +146,15 @@ static void rollout_append(const struct cli *cli, struct rk_buf *text, const jso
         rollout_describe(app, text);
         app_traffic_describe(cli, app, "\nTraffic:    ", text);
     }
-    if (reply_is_true(app, "Deferred")) {
+    const json_t *freeze = json_object_get(app, "Freeze");
+    if (freeze != NULL) {
+        rk_buf_append_text(text, "\nFreeze:     ");
+        freeze_describe(freeze, text);
+    }
+    if (freeze != NULL && reply_is_true(app, "Deferred")) {
+        rk_buf_append_text(
+            text, "\nDeferred:   changes wait for `raftkv app unfreeze` or `raftkv app promote`");
+    } else if (reply_is_true(app, "Deferred")) {
         rk_buf_append_text(text,
                            "\nDeferred:   newer changes wait for the first step of this rollout");
     }
@@ -156,6 +165,7 @@ static void rollout_append(const struct cli *cli, struct rk_buf *text, const jso
         rk_buf_append_text(text, "\nHeld back:  ");
         reply_append_joined(text, json_object_get(app, "HeldBack"), ", ");
     }
+    reply_append_field(text, "\nTo undo:    ", app, "Undo");
     if (json_array_size(json_object_get(app, "Revert")) > 0) {
         rk_buf_append_text(text, "\nTo revert:  ");
         reply_append_joined(text, json_object_get(app, "Revert"), "\n            ");
