@@ -12,6 +12,7 @@ from typing import Any
 from unittest import mock
 
 from harness.cases import same
+from harness.client import Response
 from harness.processes import free_port
 from world import Program, World
 
@@ -83,6 +84,20 @@ def test_without_a_reporter_a_child_says_that_it_cannot_follow(world: World) -> 
             os._exit(0)
         same(os.waitpid(child, 0)[1], 0)
     same(shop.state(), "")
+
+
+def test_stop_is_repeated_until_an_overloaded_node_takes_it(world: World) -> None:
+    def recover(body: bytes) -> bytes:
+        if sum(it.body["Status"] == "stopped" for it in shop.relay.seen()) == 3:
+            shop.relay.refusal = None
+        return body
+
+    world.start()
+    shop = Program(world, "shop")
+    shop.use_relay()
+    with raftkv.start("shop", cluster=raftkv.Cluster(addr=shop.relay.address)):
+        shop.relay.refusal, shop.relay.rewrite = Response(429, b"overloaded", {}), recover
+    shop.expect(shop.state, "")
 
 
 def test_exception_is_not_an_orderly_stop(world: World) -> None:

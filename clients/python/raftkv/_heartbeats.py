@@ -1,13 +1,12 @@
 """Registers an instance, and reports its state. See docs/reference/heartbeats.md."""
-import contextlib
 import math
 import time
 
 from ._cluster import FAILURES, Response
-from ._session import Options, Session
+from ._session import CLOSE_S, Options, Session
 from ._types import log, parse_version
 
-FAREWELL_S = 2
+FAREWELL_S, FAREWELL_GAP_S = 2, 0.25
 
 
 class Heartbeats(Session):
@@ -61,8 +60,6 @@ class Heartbeats(Session):
                 return 0
             self._warn(f"another process has the instance ID {self._options.instance}")
             return self._options.ttl_s / 3
-        if response.status in (404, 405) and not (response.body or "X-Raftkv-Heartbeat" in response.headers):
-            return self._fail(f"the cluster is too old, and needs feature level 10 ({response})")
         return self._handle_error(response)
 
     def _accept(self, response: Response) -> float:
@@ -108,11 +105,19 @@ class Heartbeats(Session):
     def _finish(self) -> None:
         if not self._farewell:
             return
-        connection = self._connection
-        connection.nodes_tried = 0
-        while connection.nodes_tried <= len(connection.nodes):  # the first connection may be stale
-            with contextlib.suppress(*FAILURES):
-                if self._send(FAREWELL_S, is_last=True).status < 500:
+        connection, problem = self._connection, ""
+        connection.nodes_tried, deadline = 0, time.monotonic() + CLOSE_S - FAREWELL_GAP_S
+        # The first connection may be stale, so its node gets a second try.
+        while connection.nodes_tried <= len(connection.nodes) and (left_s := deadline - time.monotonic()) > 0:
+            try:
+                response = self._send(min(FAREWELL_S, left_s), is_last=True)
+                if response.status in (200, 404, 409):  # with the last two, there is nothing to deregister
                     return
+                problem = connection.explain(response)
+                if response.status == 429:  # an unreported stop would count as a crash, so keep trying
+                    connection.nodes_tried = 0
+                    time.sleep(FAREWELL_GAP_S)
+            except FAILURES as error:
+                problem = str(error)
             connection.next_address()
-        log.warning("%s: cannot report the stop to any node", self._options.app)
+        log.warning("%s: cannot report the stop to any node: %s", self._options.app, problem)
