@@ -71,16 +71,15 @@ static void remedy_settle(struct finding *finding, bool has_quorum)
     }
 }
 
-/* A member whose key file is lost holds the key only in memory, so a restart would make its data unreadable. */
-static void restarts_defer(struct findings *findings)
+/* A member whose key file is lost holds the key only in memory, so a restart would make its data unreadable.
+ * Many remedies involve a restart, so all of them wait. */
+static void remedies_defer(struct findings *findings)
 {
     char advice[FINDING_TEXT_SIZE];
 
     for (uint32_t i = 0; i < findings->count; i++) {
         struct finding *it = &findings->items[i];
-        const bool stops_nodes = strcasestr(it->remedy, "restart") != NULL ||
-                                 strstr(it->remedy, "stop all nodes") != NULL;
-        if (stops_nodes) {
+        if (it->remedy[0] != '\0' && !finding_is(it, FINDING_KEY_MISSING)) {
             FINDING_SET(advice, "%s", it->remedy);
             FINDING_SET(it->remedy, "First restore the missing key files. %.470s", advice);
         }
@@ -94,7 +93,7 @@ static void remedies_settle(struct findings *findings, bool has_quorum)
     }
     for (uint32_t i = 0; i < findings->count; i++) {
         if (finding_is(&findings->items[i], FINDING_KEY_MISSING)) {
-            restarts_defer(findings);
+            remedies_defer(findings);
             break;
         }
     }
