@@ -81,7 +81,7 @@ static void warn_of_open_door(struct node *node)
     enum { AGAIN_MS = 60000 };
 
     node->acl_warning_ms = node->context.now_ms + AGAIN_MS;
-    if (!options_peer_is_on_loopback(node->context.options) &&
+    if (!options_is_on_loopback(node->context.options->peer_listen) &&
         tls_modes(node->context.options->tls).peer != RK_PEER_TLS_REQUIRE) {
         rk_log(RK_LOG_WARN, "acl", "peer_port_open",
                RK_TEXT("cause", "the cluster uses ACL tokens, but without peer-tls = require "

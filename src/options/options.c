@@ -446,10 +446,8 @@ static bool begins_with(const char *text, const char *prefix)
     return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-bool options_peer_is_on_loopback(const struct options *options)
+bool options_is_on_loopback(const char *address)
 {
-    const char *at = options->peer_listen;
-
-    return begins_with(at, "localhost:") || begins_with(at, "[::1]:") ||
-           (begins_with(at, "127.") && at[strspn(at, "0123456789.")] == ':');
+    return begins_with(address, "localhost:") || begins_with(address, "[::1]:") ||
+           (begins_with(address, "127.") && address[strspn(address, "0123456789.")] == ':');
 }

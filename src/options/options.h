@@ -145,8 +145,8 @@ RK_MUST_USE enum rk_status options_tls_open(struct options *options, char *messa
                                             size_t message_size);
 void options_tls_close(struct options *options);
 
-/* Whether peer-listen is a loopback address or localhost. */
-bool options_peer_is_on_loopback(const struct options *options);
+/* Whether the host of a listening address is a loopback address or localhost. */
+bool options_is_on_loopback(const char *address);
 
 /* Logs unrecognized RAFTKV_* environment variables. */
 void options_log_variables(void);

@@ -52,14 +52,6 @@ static bool dns_lacks_token(const struct options *options, const struct sm_root 
            !acl_allows(&anonymous, ACL_NODE, any, ACL_READ);
 }
 
-static bool is_on_loopback(const char *address)
-{
-    return strncmp(address, "localhost:", strlen("localhost:")) == 0 ||
-           strncmp(address, "[::1]:", strlen("[::1]:")) == 0 ||
-           (strncmp(address, "127.", strlen("127.")) == 0 &&
-            address[strspn(address, "0123456789.")] == ':');
-}
-
 void vitals_sample(struct vitals_sampler *sampler, const struct node_context *context,
                    struct rk_meters *meters)
 {
@@ -73,8 +65,8 @@ void vitals_sample(struct vitals_sampler *sampler, const struct node_context *co
     vitals->data_size = context->data_size;
     vitals->delay_ms = context->delay_ms;
     vitals->election_timeout_ms = options->election_timeout_ms;
-    vitals->is_client_port_local = is_on_loopback(options->client_listen);
-    vitals->is_peer_port_local = is_on_loopback(options->peer_listen);
+    vitals->is_client_port_local = options_is_on_loopback(options->client_listen);
+    vitals->is_peer_port_local = options_is_on_loopback(options->peer_listen);
     vitals->acls = acls_of(context, &root);
     vitals->dns_lacks_token = vitals->acls == NODE_ACLS_DENY && dns_lacks_token(options, &root);
 }

@@ -71,8 +71,8 @@ START_TEST(peer_port_is_known_to_be_on_loopback)
         {.peer_listen = "0.0.0.0:1"}, {.peer_listen = "[::]:1"}, {.peer_listen = "127.example:1"}};
 
     for (size_t i = 0; i < sizeof(closed) / sizeof(closed[0]); i++) {
-        ck_assert(options_peer_is_on_loopback(&closed[i]));
-        ck_assert(!options_peer_is_on_loopback(&exposed[i]));
+        ck_assert(options_is_on_loopback(closed[i].peer_listen));
+        ck_assert(!options_is_on_loopback(exposed[i].peer_listen));
     }
 }
 END_TEST
