@@ -84,7 +84,9 @@ def test_masking_confirms_no_guess_at_a_secret():
     guesser = Token(rules("service_prefix  write", "app_prefix  read"))
     start_instance("guess", "guess")
     done(ROOT, "PUT", "secret-prefix/sec/guess/")
-    for token, stored in (ROOT, "(secret)"), (guesser, "hunter2"):
+    identity = {"TemplateName": "builtin/app", "TemplateVariables": {"name": "guess"}}
+    instance = Token(rules("service guess write"), TemplatedPolicies=[identity])
+    for token, stored in (ROOT, "(secret)"), (guesser, "hunter2"), (instance, "(secret)"):
         done(token, "PUT", "apps/report/guess", {"Instance": "guess", "Detail": "hunter2"})
         assert done(ROOT, "GET", "apps/status/guess")["Instances"][0]["Detail"] == stored
     done(ROOT, "DELETE", "secret-prefix/sec/guess/")

@@ -172,7 +172,7 @@ static void rollout_compare(const struct finder *finder, const json_t *old, cons
     }
 }
 
-/* Without a policy, and in a hotfix, a version becomes stable without a rollout. */
+/* Without a policy, a version becomes stable without a rollout. */
 static void stable_compare(const struct finder *finder, const json_t *before, size_t first_event)
 {
     const uint64_t number = reply_take_number(finder->app, "Version");

@@ -153,6 +153,18 @@ def test_rollouts_between_two_reads_are_not_lost() -> None:
             watch.expect(kind, version)
 
 
+def test_hotfix_is_reported_beside_the_pending_change() -> None:
+    define("hot")
+    change("hot", 7777)
+    with watching("hot") as watch:
+        watch.expect("waiting", 2)
+        run("kv patch hot.yaml color=red --now -m urgent")
+        events = (json.loads(watch.lines.get(timeout=DEADLINE_S)) for _ in range(10))
+        hotfix = next(event for event in events if event["Event"] == "succeeded")
+        same((hotfix["Settings"], hotfix["Message"], hotfix["Reason"]), (["color"], "urgent", "requested"))
+        watch.expect("started", hotfix["Version"] + 1, Settings=["db.pool"])
+
+
 def test_token_learns_only_about_its_layers() -> None:
     put("vault/password", "old")
     define("part", "--layer vault/")
