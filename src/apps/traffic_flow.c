@@ -31,11 +31,11 @@ void traffic_rate_learn(struct traffic_rate *rate)
     rate->span_ms = 0;
 }
 
-/* Counts that arrive late make one period short and the next one long, which only the mean evens out. An instance that was
- * drained just before the rollout is not expected to serve. */
+/* Counts that arrive late make one period short and the next one long, which only a mean evens out. The first period
+ * may include a lull. An instance that was drained just before the rollout is not expected to serve. */
 static double usual_per_second(const struct traffic_rate *rate)
 {
-    const double mean = traffic_history_mean(&rate->per_second);
+    const double mean = traffic_history_mean(&rate->per_second, 1);
 
     return traffic_history_latest(&rate->per_second) > SILENT_SHARE * mean ? mean : 0;
 }

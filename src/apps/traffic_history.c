@@ -17,10 +17,14 @@ void traffic_history_add(struct traffic_history *history, double value)
     history->values[history->added_count++ % TRAFFIC_HISTORY_MAX] = (float)value;
 }
 
-double traffic_history_typical(const struct traffic_history *history)
+static uint32_t count_of(const struct traffic_history *history)
 {
-    const uint32_t count = (uint32_t)rk_min_u64(history->added_count, TRAFFIC_HISTORY_MAX);
-    const uint32_t quarter = count / 4;
+    return (uint32_t)rk_min_u64(history->added_count, TRAFFIC_HISTORY_MAX);
+}
+
+double traffic_history_mean(const struct traffic_history *history, uint32_t trimmed_count)
+{
+    const uint32_t count = count_of(history);
     double values[TRAFFIC_HISTORY_MAX] = {0};
     double sum = 0;
 
@@ -30,21 +34,15 @@ double traffic_history_typical(const struct traffic_history *history)
     for (uint32_t i = 0; i < count; i++) {
         traffic_sorted_insert(values, i, (double)history->values[i]);
     }
-    for (uint32_t i = quarter; i < count - quarter; i++) {
+    for (uint32_t i = trimmed_count; i < count - trimmed_count; i++) {
         sum += values[i];
     }
-    return sum / (count - 2 * quarter);
+    return sum / (count - 2 * trimmed_count);
 }
 
-double traffic_history_mean(const struct traffic_history *history)
+double traffic_history_typical(const struct traffic_history *history)
 {
-    const uint32_t count = (uint32_t)rk_min_u64(history->added_count, TRAFFIC_HISTORY_MAX);
-    double sum = 0;
-
-    for (uint32_t i = 0; i < count; i++) {
-        sum += (double)history->values[i];
-    }
-    return traffic_history_is_known(history) ? sum / count : 0;
+    return traffic_history_mean(history, count_of(history) / 4);
 }
 
 double traffic_history_latest(const struct traffic_history *history)
@@ -75,7 +73,7 @@ static uint32_t typical_up_to(const struct traffic_history *history, uint32_t ma
 static uint32_t share_of(const struct traffic_history *ppms)
 {
     const uint64_t typical = typical_up_to(ppms, SM_TRAFFIC_MILLION);
-    const uint64_t mean = (uint64_t)traffic_history_mean(ppms);
+    const uint64_t mean = (uint64_t)traffic_history_mean(ppms, 0);
 
     return (uint32_t)rk_max_u64(typical, rk_min_u64(mean, typical + SHARE_BIAS_PPM_MAX));
 }

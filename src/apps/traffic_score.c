@@ -23,9 +23,11 @@ bool traffic_is_outage(const struct traffic_series *series, const struct traffic
     if (it->is_new_outage && can_step_back) {
         return true;
     }
-    /* Otherwise the stable instances must be in trouble, and the candidate not clearly better. */
+    /* Otherwise the stable instances must be in trouble, and the candidate not clearly better. An outage in the usual
+     * traffic may have ended since. */
     if (traffic_fails(&it->stable)) {
-        return it->candidate.errors_ppm > it->stable.errors_ppm / 2;
+        return it->candidate.errors_ppm > it->stable.errors_ppm / 2 &&
+               (!it->is_against_usual || traffic_fails(&it->candidate));
     }
     return traffic_is_harmed(&it->stable, &series->usual) &&
            (it->candidate.latency_us > it->stable.latency_us / 4 || traffic_fails(&it->candidate));
