@@ -1,19 +1,24 @@
-// The error rate and latency of a rollout's candidate beside those of the stable version.
+// The errors, declined requests and latency of a rollout's candidate beside those of the stable version.
 import { appPath, isActive, readOptional } from './app_data.js';
 import { div, fill, h, span } from './dom.js';
 import { count, dateTime } from './format.js';
 
-/** @typedef {{title: string, field: 'ErrorRate' | 'Latency', least: number, format: (value: number) => string}} Measure */
+/** @typedef {{title: string, field: 'ErrorRate' | 'DeclineRate' | 'Latency', least: number, format: (value: number) => string}} Measure */
 
 /** @param {number} value */
 const rounded = (value) => Number(value.toPrecision(3));
+/** @param {number} rate */
+const percent = (rate) => `${rounded(100 * rate)}%`;
+/** Older clients do not count declined requests. @param {Partial<Record<Measure['field'], number>>} counts @param {Measure['field']} field */
+const valueOf = (counts, field) => counts[field] || 0;
 
 /**
  * The axis reaches at least `least`, so that noise does not look like a fault.
  * @type {Measure[]}
  */
 const MEASURES = [
-  { title: 'Failed requests', field: 'ErrorRate', least: 0.05, format: (rate) => `${rounded(100 * rate)}%` },
+  { title: 'Failed requests', field: 'ErrorRate', least: 0.05, format: percent },
+  { title: 'Redirects and client errors', field: 'DeclineRate', least: 0.1, format: percent },
   { title: 'Mean latency', field: 'Latency', least: 0.001, format: (s) => (s < 1 ? `${rounded(1000 * s)} ms` : `${rounded(s)} s`) },
 ];
 const SIDES = /** @type {const} */ (['Candidate', 'Stable']);
@@ -31,13 +36,13 @@ function svg(tag, attributes, ...children) {
  * @param {Measure} measure @param {TrafficInterval[]} intervals
  */
 function chartOf({ title, field, least, format }, intervals) {
-  const highest = Math.max(least, ...intervals.flatMap((interval) => SIDES.map((side) => interval[side][field])));
+  const highest = Math.max(least, ...intervals.flatMap((interval) => SIDES.map((side) => valueOf(interval[side], field))));
   const unit = 10 ** Math.floor(Math.log10(highest));
   const top = Math.ceil(highest / unit) * unit;
   const ends = [intervals[0].Time, intervals[intervals.length - 1].Time];
   const [first, last] = ends.map(Date.parse);
   const lines = SIDES.map((side) => svg('path', { class: side.toLowerCase(), d: intervals.map(({ Time, [side]: counts }, at) => {
-    const point = `${rounded(100 * (Date.parse(Time) - first) / (last - first || 1))} ${rounded(100 - 100 * counts[field] / top)}`;
+    const point = `${rounded(100 * (Date.parse(Time) - first) / (last - first || 1))} ${rounded(100 - 100 * valueOf(counts, field) / top)}`;
     return counts.Requests ? `${at > 0 && intervals[at - 1][side].Requests ? '' : `M${point}`}L${point}` : '';
   }).join('') }));
   return div('chart', div('scale', span('', format(top)), span('', '0')),
@@ -48,7 +53,7 @@ function chartOf({ title, field, least, format }, intervals) {
 /** @param {Measure} measure @param {Traffic} traffic @param {number} version of the candidate @param {TrafficInterval[]} intervals */
 function measureView(measure, traffic, version, intervals) {
   const figures = SIDES.map((side, at) => div(side.toLowerCase(), h('dt', {}, `${side} v${[version, traffic.StableVersion][at]}`),
-    h('dd', {}, traffic[side].Requests ? measure.format(traffic[side][measure.field]) : '–'),
+    h('dd', {}, traffic[side].Requests ? measure.format(valueOf(traffic[side], measure.field)) : '–'),
     h('dd', { class: 'muted' }, count(traffic[side].Requests, 'request'))));
   return div('measure', h('strong', {}, measure.title), h('dl', {}, ...figures), intervals.length > 0 && chartOf(measure, intervals));
 }
@@ -56,8 +61,10 @@ function measureView(measure, traffic, version, intervals) {
 /** @param {TrafficCounts[]} all @returns {TrafficCounts} */
 function total(all) {
   const Requests = all.reduce((sum, one) => sum + one.Requests, 0);
-  const [ErrorRate, Latency] = MEASURES.map(({ field }) => all.reduce((sum, one) => sum + one[field] * one.Requests, 0) / Requests);
-  return { Requests, ErrorRate, Latency };
+  const [ErrorRate, DeclineRate, Latency] = MEASURES.map(({ field }) =>
+    all.reduce((sum, one) => sum + valueOf(one, field) * one.Requests, 0) / Requests);
+  const counts = { Requests, ErrorRate, DeclineRate, Latency };
+  return counts;
 }
 
 export class TrafficPanel {
@@ -88,7 +95,8 @@ export class TrafficPanel {
       SIDES.forEach((side) => { traffic[side] = total(compared.map((interval) => interval[side])); });
     }
     this.ended = series && !isActive(rollout) ? rollout.VersionID : '';
+    const measures = MEASURES.filter(({ field }) => field !== 'DeclineRate' || SIDES.some((side) => valueOf(traffic[side], field) > 0));
     fill(this.element, isActive(rollout) && traffic.Message !== rollout.Message && h('p', {}, traffic.Message),
-      div('traffic', ...MEASURES.map((measure) => measureView(measure, traffic, rollout.Version, intervals))));
+      div('traffic', ...measures.map((measure) => measureView(measure, traffic, rollout.Version, intervals))));
   }
 }
