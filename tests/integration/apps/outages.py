@@ -54,10 +54,12 @@ def test_program_starts_with_the_newest_of_the_members_and_the_cache(shop: Shop)
         everybody = "--addr=" + ",".join(node.client for node in nodes[::-1])
         for name in "none", "old", "new":
             cache = [] if name == "none" else [f"--cache={name}"]
-            shop.run(everybody, "--timeout=1s", "--ttl=1s", *cache, command=["sh", "-c", f"echo $V >{name}.v"])
+            shop.run(everybody, "--timeout=1s", "--ttl=1s", *cache,
+                     command=["sh", "-c", f"echo $V >{name}.v"])
         wait_for_value("the starts", lambda: [text(f"{name}.v") for name in ("none", "old", "new")],
                        ["b\n", "b\n", "z\n"], 60)
-        same(text("log").count(f"version 2 from http://{shop.node.client}, which last heard from a leader"), 2)
+        heard = f"version 2 from http://{shop.node.client}, which last heard from a leader"
+        same(text("log").count(heard), 2)
         same(text("log").count("using the settings that were cached in new"), 1)
 
 

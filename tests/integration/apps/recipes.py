@@ -120,7 +120,8 @@ def test_nginx(shop: Shop) -> None:
     check(len({port for port, body in responses if body != "green"}) <= 1, responses)
     same(text("log").count("for version 4"), 1)
     recipe.expect_everywhere("green")
-    with socket.create_server(("127.0.0.1", 0)) as other:  # nginx would refuse to reload this, and stay healthy
+    # nginx would refuse to reload this, and stay healthy.
+    with socket.create_server(("127.0.0.1", 0)) as other:
         recipe.bad_change("proxy/site.conf", "location / { return 500",
                           f"listen 127.0.0.1:{other.getsockname()[1]}; location / {{ return 200")
     recipe.expect_everywhere("green")
