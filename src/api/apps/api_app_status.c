@@ -127,9 +127,9 @@ static void summary_open(struct listing *listing, const struct sm_app_version *s
         rk_json_member_bool(json, "Partial", !app_held_is_shown(view->access, view->root, app));
     }
     rk_json_member_bool(json, "HasSecrets", secret_reads_app_has_any(view->root, &app->definition));
+    app_runs_render(json, view);
     app_gate_render(json, view, listing->is_of_one_app);
     app_rollout_render(json, view, &listing->rollout);
-    app_runs_render(json, view);
     if (listing->at_index > 0) {
         app_unserved_render(json, view, &listing->filter, listing->at_index, substitute);
     }

@@ -137,6 +137,10 @@ static void route_words(const struct api_route *route)
         snprintf(text, sizeof(text), "%s X-Raftkv-Sequence", head);
         words_add(&routes, text);
     }
+    if (route->is_heartbeat) {
+        snprintf(text, sizeof(text), "%s X-Raftkv-Process", head);
+        words_add(&routes, text);
+    }
     for (uint32_t i = 0; route->takes_conditions && i < 2; i++) {
         snprintf(text, sizeof(text), "%s %s", head, i == 0 ? "If-Match" : "If-None-Match");
         words_add(&routes, text);
@@ -284,6 +288,7 @@ static void read_component_key(struct reader *reader, const char *line, size_t i
         const bool in_header = strcmp(reader->parameter, "Idempotency-Key") == 0 ||
                                strncmp(reader->parameter, "If-", strlen("If-")) == 0 ||
                                strcmp(reader->parameter, "X-Raftkv-Sequence") == 0 ||
+                               strcmp(reader->parameter, "X-Raftkv-Process") == 0 ||
                                strcmp(reader->parameter, "X-Raftkv-Message") == 0;
         if (strcmp(value, in_header ? "header" : in_path ? "path" : "query") != 0) {
             problem(line, "a parameter in the wrong place");
