@@ -96,7 +96,7 @@ static enum wait_cause watch(struct inquiry *it)
 }
 
 /* Unrelated trouble may also end while the rollout has stepped back. That is unlikely only if the trouble also began right after a
- * switch, and did not strike a single instance. */
+ * switch, and did not strike a single instance. An earlier candidate that is withdrawn at the same time may be the cause too. */
 static enum wait_cause step_back(struct inquiry *it)
 {
     const struct survey_tally *tally = it->tally;
@@ -115,7 +115,7 @@ static enum wait_cause step_back(struct inquiry *it)
     harm->down_count = has_down ? unwell_count(it) : 0;
     harm->has_traffic = has_traffic_harm(it);
     harm->is_outage = harm->has_traffic && it->is_outage;
-    harm->is_doubtful = !points_by_health && !points_by_traffic;
+    harm->is_doubtful = (!points_by_health && !points_by_traffic) || tally->third_version_count > 0;
     phase_enter(it, SM_HARM_RETURNING);
     return WAIT_STEP_BACK;
 }

@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/heap.h"
 #include "registry/outage.h"
+#include "statemachine/apps/freeze.h"
 
 /* Work is measured in visits of an instance. */
 enum {
@@ -233,6 +234,7 @@ static void app_continue(struct app_planner *planner, const struct sm_root *root
         planner->is_surveying = false;
         return;
     }
+    subject.is_frozen = sm_app_is_frozen(root, &subject.app);
     occupancy_consult(planner, root, &subject);
     registry_walk_service(&walk, &root->registry, subject.app.definition.service);
     registry_walk_service_seek(&walk, name_bytes(&planner->node), name_bytes(&planner->service_id));

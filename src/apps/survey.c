@@ -288,6 +288,7 @@ static void condition_add(const struct visit *it)
         tally->starting_count += !it->is_restarting && it->is_starting;
         tally->down_count += !it->is_restarting && !it->is_starting;
     }
+    tally->third_version_count += !instance->is_chosen && instance->target_number != stable_number;
     tally->unreturned_count +=
         instance->target_number != stable_number ||
         (instance->applied_number != stable_number && !instance->is_silent && !it->is_overdue);

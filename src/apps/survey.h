@@ -104,8 +104,9 @@ struct survey_tally {
     uint32_t healthy_count;
     uint32_t starting_count;
     uint32_t restarting_count;
-    uint32_t down_count;       /* the other critical ones */
-    uint32_t unreturned_count; /* they have yet to follow a step back */
+    uint32_t down_count;          /* the other critical ones */
+    uint32_t unreturned_count;    /* they have yet to follow a step back */
+    uint32_t third_version_count; /* they have neither the candidate nor the stable version */
     /* Instances that were chosen while they were down, since harm was last suspected. */
     uint32_t trying_count;
     uint32_t cured_count;

@@ -2,6 +2,7 @@
 
 #include "apps/gate_report.h"
 #include "apps/held.h"
+#include "statemachine/apps/freeze.h"
 #include "statemachine/apps/rollout.h"
 
 _Static_assert((int)SM_APP_NAME_SIZE_MAX < (int)RK_APP_ALERT_NAME_SIZE, "an alert holds any name");
@@ -64,7 +65,7 @@ static void count_app(struct app_census *census, const struct sm_root *root,
     if (app_gate_is_blocked(&app->hold)) {
         alert_add(census, app, RK_FIGURE_ROLLOUTS_STUCK,
                   (struct rk_app_alert){.state = "stuck", .index = app->merged_index});
-    } else if (sm_rollout_is_active(&rollout)) {
+    } else if (sm_rollout_is_active(&rollout) && !sm_app_is_frozen(root, app)) {
         const uint64_t limit_ms = sm_rollout_round_ms(&rollout, policy) + APP_CENSUS_STUCK_MS;
         const bool is_pause = rollout.reason == SM_ROLLOUT_PAUSE_STEP;
         if (sm_rollout_needs_repair(&rollout) ||

@@ -3,6 +3,7 @@
  * A job cannot wait for the leader's planner, so its own reports make both decisions. Only the chosen run has a stored report. */
 #include "base/equal.h"
 #include "statemachine/apps/edit.h"
+#include "statemachine/apps/freeze.h"
 
 /* Whether the step is open, and the app has no instances apart from this many runs. */
 static bool is_up_to_jobs(const struct sm_edit *edit, uint64_t runs_count)
@@ -11,6 +12,7 @@ static bool is_up_to_jobs(const struct sm_edit *edit, uint64_t runs_count)
     struct app_key key;
 
     return sm_rollout_is_active(&edit->rollout) && edit->rollout.reason != SM_ROLLOUT_PAUSE_STEP &&
+           !sm_app_is_frozen(root, &edit->app) &&
            omap_prefix_total(root->apps.rows, sm_app_key_prefix(&key, APP_ROW_REPORT, edit->name))
                    .count == runs_count &&
            !sm_app_vacancy_next(root, edit->name, &(struct sm_app_vacancy){.left_ms = 0});

@@ -1,6 +1,7 @@
 /* moves.c -- applies the moves and the verdict of a plan. */
 #include "base/equal.h"
 #include "statemachine/apps/edit.h"
+#include "statemachine/apps/freeze.h"
 
 static void move_apply(struct sm_edit *edit, const struct sm_move *move, raft_index seen_index)
 {
@@ -128,6 +129,11 @@ void sm_apps_plan(struct sm_apps *apps, const struct sm_plan *plan)
 
     if (!sm_edit_begin(&edit, apps, plan->name) || !sm_app_has_policy(&edit.app.definition) ||
         edit.status.stable_number == 0 || edit.rollout.modify_index > plan->seen_index) {
+        return;
+    }
+    /* The planner has not seen the freeze. It makes another plan in its next round. */
+    if (sm_freezes_index(APPS_ROOT(apps)) > plan->seen_index &&
+        sm_app_is_frozen(APPS_ROOT(apps), &edit.app)) {
         return;
     }
     const bool is_current =

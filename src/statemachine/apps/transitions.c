@@ -1,6 +1,7 @@
 /* transitions.c -- starts, advances and ends rollouts. */
 #include "base/assert.h"
 #include "statemachine/apps/edit.h"
+#include "statemachine/apps/freeze.h"
 
 void sm_apps_put_rollout(struct sm_apps *apps, struct rk_bytes name,
                          const struct sm_rollout *rollout)
@@ -226,7 +227,8 @@ void sm_apps_follow_merge(struct sm_apps *apps, const struct sm_app_merged *merg
     const struct sm_rollout rollout = sm_rollout_get(APPS_ROOT(apps), merged->name);
     struct sm_edit edit;
     /* The rollout may have stopped deferring since the merge. Storing it otherwise would void the plan in flight. */
-    const bool is_overdue = merged->hold.is_deferred && !sm_rollout_defers_changes(&rollout);
+    const bool is_overdue = merged->hold.is_deferred && !sm_rollout_defers_changes(&rollout) &&
+                            !sm_freeze_of(APPS_ROOT(apps), merged->name, NULL);
 
     if ((merged->change < SM_APP_NEW_VERSION && !is_overdue) ||
         !sm_edit_begin(&edit, apps, merged->name)) {

@@ -185,6 +185,25 @@ START_TEST(next_change_does_not_take_the_harm_of_the_last_for_normal)
 }
 END_TEST
 
+static bool unless_version_2_runs(uint32_t i)
+{
+    (void)i;
+    return target_of(0) != 2 && target_of(1) != 2;
+}
+
+START_TEST(fix_is_not_blamed_for_the_harm_of_the_candidate_that_it_replaces)
+{
+    serves_well = unless_version_2_runs;
+    fleet.definition.policy.max_unavailable = (struct sm_app_amount){SM_APP_INSTANCES, 1};
+    change_start("2,100%");
+    live(3 * INTERVAL_MS);
+    EXPECT("running 1 22111");
+    push(V3);
+    live(10 * TIMEOUT_MS);
+    EXPECT("succeeded 2 33333");
+}
+END_TEST
+
 START_TEST(candidate_that_cures_reaches_all_that_are_down_but_passes_no_pause)
 {
     change_start("1,pause,100%");
@@ -313,6 +332,59 @@ START_TEST(second_canary_without_requests_needs_a_person)
 }
 END_TEST
 
+/* -- freezes -- */
+
+static void freeze(bool is_frozen)
+{
+    quick_assert(apply((struct sm_command){.type = SM_COMMAND_APP_FREEZE,
+                                           .app_freeze.is_lifted = !is_frozen}) == SM_DONE);
+}
+
+START_TEST(frozen_rollout_stays_where_it_is)
+{
+    change_start("1,100%");
+    live(INTERVAL_MS);
+    replica.time_ms += BAKE_MS;
+    const struct sm_command pass = plan_next();
+    ck_assert_uint_gt(pass.app_plan.size, 0);
+    freeze(true);
+    (void)apply(pass);
+    live(LONG_MS);
+    EXPECT("running 1 21111");
+    ck_assert_str_eq(cause_now(), "frozen");
+    freeze(false);
+    live(2 * TIMEOUT_MS);
+    EXPECT("succeeded 2 22222");
+}
+END_TEST
+
+START_TEST(frozen_rollout_withdraws_a_bad_canary_without_exposing_another_instance)
+{
+    change_start("1,100%");
+    live(INTERVAL_MS);
+    freeze(true);
+    is_well = _i == 0 ? unless_starved : unless_first;
+    live(4 * TIMEOUT_MS);
+    EXPECT(_i == 0 ? "failed/harm 1 11111" : "failed/unhealthy 1 11111");
+    ck_assert_uint_eq(exposed_max, 1);
+}
+END_TEST
+
+START_TEST(freeze_halts_the_switch_to_a_promoted_version)
+{
+    change_start("1");
+    live_until("slot");
+    freeze(true);
+    const uint32_t count = exposed_count();
+    live(2 * TIMEOUT_MS);
+    ck_assert_uint_eq(exposed_count(), count);
+    ck_assert_str_eq(cause_now(), "frozen");
+    freeze(false);
+    live(TIMEOUT_MS);
+    EXPECT("succeeded 1 22222");
+}
+END_TEST
+
 /* -- blame -- */
 
 START_TEST(retry_does_not_choose_a_canary_that_has_not_answered_since_it_failed)
@@ -436,6 +508,7 @@ TEST_SUITE(rollout_harm)
     tcase_add_loop_test(tcase, canary_that_starves_the_others_is_withdrawn, 0, 3);
     tcase_add_test(tcase, harm_that_begins_during_a_pause_must_repeat_before_it_fails_the_change);
     tcase_add_test(tcase, next_change_does_not_take_the_harm_of_the_last_for_normal);
+    tcase_add_test(tcase, fix_is_not_blamed_for_the_harm_of_the_candidate_that_it_replaces);
     tcase_add_test(tcase, candidate_that_cures_reaches_all_that_are_down_but_passes_no_pause);
     tcase_add_test(tcase, rollout_waits_without_a_canary_until_an_unrelated_outage_ends);
     tcase_add_test(tcase, one_broken_instance_does_not_block_a_change);
@@ -449,5 +522,9 @@ TEST_SUITE(rollout_harm)
     tcase_add_loop_test(tcase, retry_does_not_choose_a_canary_that_has_not_answered_since_it_failed,
                         0, 2);
     tcase_add_loop_test(tcase, apps_in_one_process_choose_different_canaries, 0, 3);
+    tcase_add_test(tcase, frozen_rollout_stays_where_it_is);
+    tcase_add_loop_test(
+        tcase, frozen_rollout_withdraws_a_bad_canary_without_exposing_another_instance, 0, 2);
+    tcase_add_test(tcase, freeze_halts_the_switch_to_a_promoted_version);
     tcase_add_test(tcase, only_process_tries_one_candidate_after_the_other);
 }
