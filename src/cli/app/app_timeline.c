@@ -95,7 +95,7 @@ void app_timeline_describe(const struct cli *cli, const json_t *app, struct rk_b
 
 void app_timeline_attach(struct call *status)
 {
-    json_t *app = status->cli->json ? json_deep_copy(call_json(status)) : NULL;
+    json_t *app = status->cli->json ? json_copy(call_json(status)) : NULL;
 
     if (json_is_object(json_object_get(app, "Rollout"))) {
         struct call call = call_begin(status->cli, "GET", "/v1/apps/timeline/",

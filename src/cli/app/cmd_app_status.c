@@ -71,6 +71,7 @@ static enum cli_exit masked_run(struct call call, call_printer *print)
         cli_omission_tell(call.cli, call.what, &call.response);
     }
     secrets_mask_apps(&call);
+    app_timeline_attach(&call);
     return call_end(&call, call_print(&call, print));
 }
 
@@ -279,6 +280,7 @@ enum cli_exit cmd_app_status(struct cli *cli, const struct args *args)
     }
     const enum cli_exit result = rollout_wait(&call, args->timeout_ms);
     if (result != CLI_REFUSED) {
+        app_timeline_attach(&call);
         (void)call_print(&call, status_print);
     }
     return call_end(&call, result);
