@@ -5,6 +5,7 @@
 #include "registry/check.h"
 #include "registry/report.h"
 #include "sim/rollouts/world.h"
+#include "statemachine/apps/revert.h"
 #include "support/registrations.h"
 
 enum { REAP_MS = 20000 };
@@ -40,6 +41,7 @@ bool catalog_register(struct instance *instance)
                          (uint16_t)(instance->index + 1));
     const bool is_written =
         registry_put_number(&writer, REGISTRY_CHECK_STATUS, REGISTRY_CRITICAL) &&
+        registry_put_text(&writer, REGISTRY_CHECK_NOTES, bytes_of(instance->name)) &&
         registry_put_text(&writer, REGISTRY_CHECK_SERVICE_ID, bytes_of(instance->name)) &&
         registry_put_number(&writer, REGISTRY_CHECK_TTL, TTL_MS);
     registry_check_put(&parts.checks, bytes_of(instance->name), rk_buf_bytes(&record));
@@ -73,19 +75,50 @@ void catalog_update(struct instance *instance, bool is_passing)
     }
 }
 
-void catalog_report(const struct instance *instance)
+static struct sm_app_report report_of(const struct instance *instance)
 {
     const struct report *report = &instance->wrapper.report;
+
+    return (struct sm_app_report){.app = bytes_of("shop"),
+                                  .node = bytes_of(instance->name),
+                                  .service_id = bytes_of(instance->name),
+                                  .applied = cluster_version_id(report->applied),
+                                  .rejected = cluster_version_id(report->rejected),
+                                  .reason = report->reason};
+}
+
+void catalog_report(const struct instance *instance)
+{
     const bool is_done = cluster_apply(
-        (struct sm_command){.type = SM_COMMAND_APP_REPORT,
-                            .app_report = {.app = bytes_of("shop"),
-                                           .node = bytes_of(instance->name),
-                                           .service_id = bytes_of(instance->name),
-                                           .applied = cluster_version_id(report->applied),
-                                           .rejected = cluster_version_id(report->rejected),
-                                           .reason = report->reason}});
+        (struct sm_command){.type = SM_COMMAND_APP_REPORT, .app_report = report_of(instance)});
 
     RK_ASSERT(is_done);
+}
+
+void catalog_revert(const struct instance *instance)
+{
+    const struct sm_command_heartbeat heartbeat = {
+        .report = report_of(instance),
+        .received = cluster_version_id(world.status.stable),
+        .incarnation = 1,
+        .sequence = world.now_ms,
+        .status = instance_serves(instance) ? REGISTRY_PASSING : REGISTRY_CRITICAL,
+        .check_id = bytes_of(instance->name),
+        .notes = bytes_of(instance->name),
+        .has_process = true,
+        .process.reverted = cluster_version_id(instance->wrapper.reverted)};
+    const bool is_done = cluster_apply(
+        (struct sm_command){.type = SM_COMMAND_APP_HEARTBEAT, .heartbeat = heartbeat});
+
+    RK_ASSERT(is_done);
+}
+
+uint64_t catalog_revert_after_ms(const struct instance *instance)
+{
+    const struct sm_app_report report = report_of(instance);
+    const struct sm_app app = cluster_app();
+
+    return sm_app_revert_after_ms(cluster_root(), &app, &report);
 }
 
 struct offer catalog_offer(const struct instance *instance)
@@ -108,7 +141,8 @@ void catalog_expire(struct instance *instance)
     struct registry_item check;
     struct rk_buf items;
 
-    if (!instance->may_be_listed || world.now_ms < instance->heartbeat_ms + TTL_MS) {
+    if (world.is_leaderless || !instance->may_be_listed ||
+        world.now_ms < instance->heartbeat_ms + TTL_MS) {
         return;
     }
     instance->may_be_listed = check_get(instance, &check);

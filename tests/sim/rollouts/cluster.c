@@ -1,8 +1,10 @@
 /* cluster.c -- one real state machine, and a leader whose merges and plans may be applied late or never. */
+#include "apps/hotfix.h"
 #include "apps/planner.h"
 #include "apps/result.h"
 #include "base/assert.h"
 #include "sim/rollouts/world.h"
+#include "statemachine/apps/freeze.h"
 #include "statemachine/apps/invariants.h"
 #include "statemachine/image/image.h"
 #include "statemachine/image/restore.h"
@@ -113,6 +115,7 @@ static struct status status_refresh(void)
         .state = rollout.state,
         .reason = rollout.reason,
         .step = rollout.step,
+        .chosen_count = rollout.chosen_count,
         .is_stalled = rollout.pace.is_stalled,
         .has_stepped_back = sm_rollout_has_stepped_back(&rollout)};
 
@@ -175,6 +178,7 @@ bool cluster_control(enum sm_app_action action, uint64_t number, bool is_hurried
         .name = bytes_of("shop"),
         .number = number,
         .is_hurried = is_hurried,
+        .passes_freeze = world.is_frozen && action <= SM_APP_PROMOTE_ALL,
         .new_id = cluster_version_id(world.versions_count + 1)};
 
     if (!cluster_apply(
@@ -188,6 +192,45 @@ bool cluster_control(enum sm_app_action action, uint64_t number, bool is_hurried
     const struct status before = status_refresh();
     oracles_on_control(&before, action, is_hurried);
     return true;
+}
+
+void cluster_freeze(bool is_frozen)
+{
+    if (world.needs_evidence &&
+        cluster_apply((struct sm_command){.type = SM_COMMAND_APP_FREEZE,
+                                          .app_freeze.is_lifted = !is_frozen})) {
+        trace("operator: %s", is_frozen ? "freeze" : "unfreeze");
+        world.counts[COUNT_FREEZE] += is_frozen;
+        world.is_frozen = is_frozen;
+        oracles_on_freeze();
+    }
+}
+
+void cluster_hotfix(uint32_t setting, uint32_t value)
+{
+    const uint8_t name = (uint8_t)('a' + setting);
+    const struct document_member member = {
+        .key = {.kind = DOCUMENT_STRING, .text = {&name, 1}},
+        .value = {.kind = DOCUMENT_NUMBER, .text = bytes_of("0")}};
+    const struct document_member *const sorted = &member;
+    const struct document_node patch = {
+        .kind = DOCUMENT_OBJECT, .count = 1, .members = &member, .sorted = &sorted};
+    const struct rk_uuid id = cluster_version_id(++world.versions_count);
+    struct document keys = world.keys;
+    struct app_hotfix hotfix;
+
+    keys.values[setting] = value;
+    cluster_write(keys);
+    const struct sm_app app = cluster_app();
+    app_hotfix_plan(&cluster.root, &app, bytes_of("shop.json"), &patch, &id, &hotfix);
+    const bool is_done =
+        hotfix.is_used && hotfix.merge.fault == SM_APP_OK && cluster_apply(hotfix.command);
+    RK_ASSERT(is_done);
+    app_hotfix_done(&hotfix);
+    trace("operator: hurries the value %u", value);
+    world.counts[COUNT_HOTFIX]++;
+    const struct status before = status_refresh();
+    oracles_on_hotfix(&before, setting, value);
 }
 
 /* -- the leader -- */
@@ -263,6 +306,9 @@ static void plan_propose(void)
 
 void cluster_tick(void)
 {
+    if (world.is_leaderless) {
+        return;
+    }
     merge_propose();
     if (proposal_is_due(&cluster.merge)) {
         (void)cluster_apply((struct sm_command){.type = SM_COMMAND_APP_MERGED,
@@ -273,6 +319,7 @@ void cluster_tick(void)
     }
     plan_propose();
     if (proposal_is_due(&cluster.plan)) {
+        (void)status_refresh(); /* instances that come and go change the number of chosen ones */
         plan_trace(rk_buf_bytes(&cluster.plan.items));
         RK_ASSERT(sm_plans_level(rk_buf_bytes(&cluster.plan.items)) <= cluster.root.feature_level);
         (void)cluster_apply((struct sm_command){.type = SM_COMMAND_APP_PLAN,
@@ -285,7 +332,9 @@ void cluster_tick(void)
 
 void cluster_count(const struct traffic_sample *sample)
 {
-    app_planner_count(cluster.planner, &cluster.root, world.now_ms, bytes_of("shop"), sample);
+    if (!world.is_leaderless) {
+        app_planner_count(cluster.planner, &cluster.root, world.now_ms, bytes_of("shop"), sample);
+    }
 }
 
 /* -- faults and maintenance -- */
@@ -405,6 +454,7 @@ void cluster_restore(void)
     state_replace(sm_take_successor(cluster.sm));
     planner_renew();
     world.keys = backup->keys;
+    world.is_frozen = sm_freeze_of(&cluster.root, bytes_of("shop"), NULL);
     world.has_policy = cluster_app().definition.policy.steps.count > 0;
     for (uint32_t i = 0; i < world.instances_count; i++) {
         world.instances[i].wrapper.is_report_due =

@@ -15,6 +15,8 @@
     X(RETRY, "retry")                                                \
     X(ROLLBACK, "rollback")                                          \
     X(HURRY, "actions with --now")                                   \
+    X(FREEZE, "freezes")                                             \
+    X(HOTFIX, "hotfixes")                                            \
     X(POLICY_REMOVAL, "policies removed")                            \
     X(LATE_ENTRY, "plans and merges delayed")                        \
     X(LOST_ENTRY, "plans and merges lost")                           \
@@ -62,6 +64,7 @@
     X(CURE, "revoked passwords replaced without an operator")        \
     X(UNRELATED_OUTAGE, "unrelated outages during a good change")    \
     X(DEAD_CANARY, "retries beside a dead canary")                   \
+    X(LOST_QUORUM, "canaries that reverted without a leader")        \
     X(BUSY_VERDICT, "verdicts under constant changes")
 
 #define COUNT_NAME(name, text) COUNT_##name,

@@ -158,6 +158,19 @@ static void roll_back(void)
     (void)cluster_control(SM_APP_ROLLBACK, number, hurry_draw());
 }
 
+static void freeze_or_lift(void)
+{
+    cluster_freeze(!world.is_frozen || one_in(TAPE_MEMBER, 4));
+}
+
+static void hotfix(void)
+{
+    if (world.needs_evidence) {
+        const uint32_t value = value_new(EFFECT_NONE);
+        cluster_hotfix(setting_draw(), value);
+    }
+}
+
 static void define(void)
 {
     const bool removes = world.has_policy && one_in(TAPE_MEMBER, 4);
@@ -241,6 +254,8 @@ static const struct event {
     {3, 3, abort_rollout, NULL},
     {4, 3, retry, NULL},
     {6, 2, roll_back, NULL},
+    {6, 4, freeze_or_lift, NULL},
+    {3, 4, hotfix, NULL},
     {4, 6, define, NULL},
     {4, 4, back_up_or_restore, NULL},
     {3, 1, cluster_upgrade, NULL},

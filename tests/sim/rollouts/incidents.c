@@ -52,6 +52,11 @@ static bool has_failed(void)
     return world.status.state == SM_ROLLOUT_FAILED;
 }
 
+static bool is_retried(void)
+{
+    return !has_failed();
+}
+
 static bool has_ended(void)
 {
     return world.status.candidate == 0;
@@ -79,6 +84,13 @@ static bool happens_unattended(bool (*is_reached)(void), const char *goal)
         violation(PROGRESS, "it takes an operator until %s", goal);
     }
     return is_reached();
+}
+
+static void time_pass(uint64_t duration_ms)
+{
+    for (const uint64_t end_ms = world.now_ms + duration_ms; world.now_ms < end_ms;) {
+        run_tick();
+    }
 }
 
 static void success_expect(const char *change)
@@ -163,21 +175,39 @@ static void dead_canary_is_retried(void)
     if (run_await(has_failed, PROGRESS, "the rollout has failed") &&
         cluster_control(SM_APP_RETRY, 0, false)) {
         world.counts[COUNT_DEAD_CANARY]++;
-        for (uint32_t ms = 0; ms <= COMMIT_MS_MAX || has_failed(); ms += TICK_MS) {
-            run_tick();
-            if (ms > round_ms()) {
-                break;
-            }
-        }
+        (void)run_await(is_retried, PROGRESS, "the retry has begun");
         success_expect("the retry");
     }
+}
+
+/* The leader may come back while the canary is still restarting with the stable version. */
+static void quorum_is_lost(void)
+{
+    trace("-- the cluster loses its quorum while the canary bakes");
+    if (!change_begin(SHARING_FAIR)) {
+        return;
+    }
+    struct instance *canary = canary_find();
+    const uint64_t delay_ms = catalog_revert_after_ms(canary);
+    if (delay_ms != world.knobs.policy.ready_timeout_ms) {
+        violation(EXPOSURE, "the canary may keep its candidate for %u ms without a leader",
+                  (unsigned)delay_ms);
+    }
+    world.is_leaderless = true;
+    time_pass(delay_ms);
+    program_revert(canary);
+    time_pass(TICK_MS + draw(TAPE_FAULT, 2 * (STOP_MS_MAX + START_MS_MAX)));
+    world.is_leaderless = false;
+    world.counts[COUNT_LOST_QUORUM]++;
+    cluster_elect();
+    success_expect("a change whose canary has lost the leader");
 }
 
 void incident_play(void)
 {
     const struct sm_app_steps *steps = &world.knobs.policy.steps;
     const struct sm_app_amount first = steps->items[steps->items[0].unit == SM_APP_PAUSE];
-    const uint32_t kind = draw(TAPE_FAULT, 4);
+    const uint32_t kind = draw(TAPE_FAULT, 5);
 
     /* These incidents need one canary, and more other instances than MaxFailures tolerates. */
     if (first.unit == SM_APP_PERCENT || first.value != 1 ||
@@ -192,5 +222,7 @@ void incident_play(void)
         other_instances_fall_sick();
     } else if (kind == 3 && !world.knobs.keeps_names) {
         dead_canary_is_retried();
+    } else if (kind == 4) {
+        quorum_is_lost();
     }
 }

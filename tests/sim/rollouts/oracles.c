@@ -64,7 +64,8 @@ static struct {
     raft_index written_indexes[SETTINGS];
     uint32_t requested_version; /* the newest one at the last write or action */
     uint32_t unpaced_version;
-    uint64_t exempt_ms; /* when the app last had no policy, or the cluster no guarantees */
+    bool must_keep_still; /* the app is frozen, and nobody has let a change through since */
+    uint64_t exempt_ms;   /* when the app last had no policy, or the cluster no guarantees */
 } facts;
 
 void oracles_open(void)
@@ -274,6 +275,9 @@ void oracles_on_merge(const struct status *before, const struct document *keys)
     if (version == before->candidate || version == before->stable) {
         return;
     }
+    if (facts.must_keep_still) {
+        violation(EXPOSURE, "a frozen app gets the version v%u", version);
+    }
     world.counts[COUNT_REPLACED] += before->candidate != 0;
     world.counts[COUNT_HELD] += !documents_are_equal(&world.versions[version], keys);
     for (uint32_t i = 0; i < SETTINGS; i++) {
@@ -307,6 +311,7 @@ void oracles_on_restore(void)
         facts.instances[i].is_forgotten |= !sm_app_report_get(cluster_root(), name, name, &report);
     }
     facts.withdrawn = facts.saved_withdrawn;
+    facts.must_keep_still = false;
     facts.requested_version = world.versions_count;
 }
 
@@ -371,6 +376,9 @@ static void pass_check(const struct status *before)
     const struct document *document = &world.versions[before->candidate];
 
     world.counts[COUNT_PASSED]++;
+    if (facts.must_keep_still) {
+        violation(EXPOSURE, "v%u passes a step during a freeze", before->candidate);
+    }
     traffic_on_pass(before);
     for (uint32_t i = 0; i < SETTINGS; i++) {
         world.counts[COUNT_PAIR] +=
@@ -430,7 +438,10 @@ void oracles_on_plan(const struct status *before)
             trouble_record(instance);
         }
     }
-
+    if (facts.must_keep_still && after->candidate != 0 &&
+        after->chosen_count > before->chosen_count) {
+        violation(EXPOSURE, "v%u gets another instance during a freeze", after->candidate);
+    }
     if (before->candidate != 0 && after->state == SM_ROLLOUT_FAILED) {
         facts.versions[before->candidate].has_failed = true;
         failure_check(before->candidate);
@@ -447,6 +458,7 @@ void oracles_on_control(const struct status *before, enum sm_app_action action, 
 {
     facts.requested_version = world.versions_count;
     version_prove(world.status.stable);
+    facts.must_keep_still &= action > SM_APP_PROMOTE_ALL;
     if (is_hurried) {
         facts.unpaced_version = world.status.stable;
     }
@@ -458,6 +470,25 @@ void oracles_on_control(const struct status *before, enum sm_app_action action, 
     } else if (before->is_stalled) {
         overdue_write_off();
     }
+}
+
+void oracles_on_freeze(void)
+{
+    facts.must_keep_still = world.is_frozen;
+}
+
+void oracles_on_hotfix(const struct status *before, uint32_t setting, uint32_t value)
+{
+    struct document expected = world.versions[before->stable];
+
+    expected.values[setting] = value;
+    if (!documents_are_equal(&world.versions[world.status.stable], &expected)) {
+        violation(EXPOSURE, "the hotfix v%u differs from v%u in more or less than the value %u",
+                  world.status.stable, before->stable, value);
+    }
+    facts.requested_version = world.versions_count;
+    facts.unpaced_version = world.status.stable;
+    version_prove(world.status.stable);
 }
 
 void oracles_tick(void)

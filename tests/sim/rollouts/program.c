@@ -20,7 +20,15 @@ static void presence_send(struct instance *it)
 {
     struct wrapper *wrapper = &it->wrapper;
 
+    if (world.is_leaderless) {
+        return;
+    }
     wrapper->is_report_due |= catalog_register(it);
+    if (wrapper->reverted != 0) {
+        catalog_revert(it);
+        wrapper->reverted = 0;
+        wrapper->read_index = 0;
+    }
     if (!instance_serves(it)) {
         catalog_update(it, false); /* a rejection must not arrive while the check passes */
     }
@@ -202,7 +210,7 @@ static void stop(struct instance *it)
     it->phase = PHASE_STOPPING;
     it->due_ms = world.now_ms + world.knobs.stop_ms;
     presence_send(it);
-    if (world.knobs.deregisters_itself) {
+    if (world.knobs.deregisters_itself && !world.is_leaderless) {
         trace("%s: is deregistered by its program", it->name);
         world.counts[COUNT_SELF_DEREGISTRATION]++;
         catalog_deregister(it);
@@ -270,11 +278,20 @@ static void offer_follow(struct instance *it)
     }
 }
 
+void program_revert(struct instance *instance)
+{
+    struct wrapper *wrapper = &instance->wrapper;
+
+    trace("%s: has no leader, and leaves v%u", instance->name, wrapper->offer.version);
+    wrapper->reverted = wrapper->offer.version;
+    wrapper->offer = (struct offer){.version = world.status.stable, .is_stable = true};
+}
+
 void program_tick(struct instance *instance)
 {
     struct wrapper *wrapper = &instance->wrapper;
 
-    if (wrapper->read_index != cluster_index()) {
+    if (wrapper->read_index != cluster_index() && !world.is_leaderless && wrapper->reverted == 0) {
         offer_read(instance);
     }
     offer_follow(instance);

@@ -108,6 +108,8 @@ struct wrapper {
     struct report report;
     bool is_report_due;
     bool was_passing;
+    uint32_t
+        reverted; /* the candidate that it has left for want of a leader, until it has told one */
     uint32_t exits_count;
     uint64_t retry_ms; /* of a stable version that it has rejected */
 };
@@ -137,6 +139,7 @@ struct status {
     enum sm_rollout_state state;
     enum sm_rollout_reason reason;
     uint32_t step;
+    uint32_t chosen_count;
     bool is_stalled;
     bool has_stepped_back;
 };
@@ -167,6 +170,8 @@ struct world {
     bool has_policy;
     bool is_upgraded;    /* the cluster has SM_GUARANTEES_LEVEL */
     bool needs_evidence; /* it has SM_EVIDENCE_LEVEL */
+    bool is_frozen;
+    bool is_leaderless; /* no request reaches the cluster */
     bool is_database_small;
     const struct instance *database_holder;
     bool are_requests_failing;
@@ -238,6 +243,9 @@ uint32_t cluster_version(uint64_t number);
 void cluster_define(bool has_policy);
 void cluster_write(struct document keys);
 bool cluster_control(enum sm_app_action action, uint64_t number, bool is_hurried);
+void cluster_freeze(bool is_frozen);
+/* Writes the value, and makes it stable at once. */
+void cluster_hotfix(uint32_t setting, uint32_t value);
 void cluster_count(const struct traffic_sample *sample);
 void cluster_elect(void);
 void cluster_blind(void);
@@ -253,6 +261,9 @@ bool catalog_register(struct instance *instance);
 void catalog_deregister(const struct instance *instance);
 void catalog_update(struct instance *instance, bool is_passing);
 void catalog_report(const struct instance *instance);
+/* Sends the heartbeat that reports a revert. */
+void catalog_revert(const struct instance *instance);
+uint64_t catalog_revert_after_ms(const struct instance *instance);
 struct offer catalog_offer(const struct instance *instance);
 void catalog_expire(struct instance *instance);
 
@@ -261,6 +272,7 @@ void catalog_expire(struct instance *instance);
 void program_boot(struct instance *instance);
 void program_tick(struct instance *instance);
 void program_exit(struct instance *instance);
+void program_revert(struct instance *instance);
 void program_hang(struct instance *instance);
 
 /* -- supervisor.c -- */
@@ -304,6 +316,8 @@ void oracles_on_write(const struct document *before);
 void oracles_on_merge(const struct status *before, const struct document *keys);
 void oracles_on_plan(const struct status *before);
 void oracles_on_control(const struct status *before, enum sm_app_action action, bool is_hurried);
+void oracles_on_freeze(void);
+void oracles_on_hotfix(const struct status *before, uint32_t setting, uint32_t value);
 void oracles_on_backup(void);
 void oracles_on_restore(void);
 
