@@ -165,6 +165,17 @@ def test_hotfix_is_reported_beside_the_pending_change() -> None:
         watch.expect("started", hotfix["Version"] + 1, Settings=["db.pool"])
 
 
+def test_freeze_is_reported_as_a_wait() -> None:
+    define("cold", "--steps 1,100% --bake 1h")
+    call("PUT", "agent/service/register", {"Name": "cold", "Check": {"TTL": "1h", "Status": "passing"}})
+    report("cold")
+    with watching("cold") as watch:
+        change("cold", 7777)
+        watch.expect("started", 2)
+        run("app freeze cold -m incident")
+        watch.expect("waiting", 2, Reason="frozen")
+
+
 def test_token_learns_only_about_its_layers() -> None:
     put("vault/password", "old")
     define("part", "--layer vault/")
