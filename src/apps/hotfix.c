@@ -187,12 +187,21 @@ static bool candidate_lacks(const struct sm_root *root, const struct sm_app *app
 
 /* What is held back may so far follow only from comparing the pending version with the stable one, which the hotfix replaces. */
 static void record_update(const struct sm_root *root, const struct sm_app *app,
-                          const struct app_content *stable, struct app_hotfix *hotfix)
+                          const struct app_content *stable, const struct app_paths *taken,
+                          struct app_hotfix *hotfix)
 {
     struct app_paths paths;
     struct app_held held;
+    size_t count = 0;
 
     app_held_open(root, app, stable->root, &held);
+    /* During a freeze no merge would remove the old entry of a hurried setting, and a rollback would then not hold it back. */
+    for (size_t i = 0; i < held.settings.count; i++) {
+        if (app_paths_above(taken, held.settings.at[i].path) == NULL) {
+            held.settings.at[count++] = held.settings.at[i];
+        }
+    }
+    held.settings.count = count;
     app_held_paths(&held, &paths);
     if (app_held_encode(&held, &hotfix->merge.record)) {
         hotfix->command.app_control.held_record = rk_buf_bytes(&hotfix->merge.record);
@@ -226,7 +235,7 @@ static void version_make(const struct sm_root *root, const struct sm_app *app,
         }
     }
     if (hotfix->merge.fault == SM_APP_OK && (taken.count > 0 || candidate_lacks(root, app, it))) {
-        record_update(root, app, &stable, hotfix);
+        record_update(root, app, &stable, &taken, hotfix);
         if (taken.count > 0) {
             version = (struct sm_app_version){.layers = layers,
                                               .document = rk_buf_bytes(&hotfix->merge.document),

@@ -226,6 +226,22 @@ START_TEST(hotfix_does_not_release_a_failure_that_no_merge_has_recorded)
 }
 END_TEST
 
+START_TEST(rollback_during_a_freeze_holds_back_the_hotfix_of_a_held_setting)
+{
+    start("1", "{`x`:1,`y`:1,`z`:1}");
+    keys_set("{`x`:2,`y`:1,`z`:1}");
+    ck_assert(control(SM_APP_ABORT, 0));
+    keys_set("{`x`:2,`y`:2,`z`:1}");
+    verdict_give(SM_PLAN_PASS);
+    freeze("");
+    keys_set("{`x`:3,`y`:2,`z`:2}");
+    ck_assert_str_eq(hotfix("{`x`:3}"), "done");
+    merge_if_due();
+    ck_assert(control(SM_APP_ROLLBACK, 0) && lift(""));
+    EXPECT_APP("{`x`:1,`y`:2,`z`:1}", "{`x`:1,`y`:2,`z`:2}", "x");
+}
+END_TEST
+
 START_TEST(outdated_hotfix_is_rejected)
 {
     struct app_hotfix plan;
@@ -523,6 +539,7 @@ TEST_SUITE(interventions)
     tcase_add_test(tcase, freezes_are_bounded_even_by_a_restore);
     tcase_add_loop_test(tcase, pending_change_goes_on_and_its_abort_keeps_the_hotfix, 0, 2);
     tcase_add_test(tcase, hotfix_does_not_release_a_failure_that_no_merge_has_recorded);
+    tcase_add_test(tcase, rollback_during_a_freeze_holds_back_the_hotfix_of_a_held_setting);
     tcase_add_test(tcase, outdated_hotfix_is_rejected);
     tcase_add_loop_test(tcase, hotfix_takes_only_the_patched_settings_of_its_key, 0,
                         (int)(sizeof(selections) / sizeof(selections[0])));
