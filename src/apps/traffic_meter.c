@@ -207,7 +207,8 @@ static void census_take(const struct app *app, const struct traffic_subject *sub
     }
 }
 
-/* Returns false if no version has served enough requests to tell. */
+/* Returns false if no version has served enough requests to tell. What a replaced candidate does to its own instances is
+ * no evidence against the next one. */
 static bool harm_note(struct app *app, const struct census *census,
                       const struct sm_traffic_group *usual, const struct traffic_subject *subject)
 {
@@ -216,7 +217,7 @@ static bool harm_note(struct app *app, const struct census *census,
     bool is_known = false;
     bool is_harmed = false;
 
-    for (const struct traffic_group *it = census->groups; it < census->groups + ROLES_COUNT; it++) {
+    for (const struct traffic_group *it = census->groups; it < census->groups + ROLE_OTHER; it++) {
         if (it->requests_count >= TRAFFIC_REQUESTS_MIN) {
             const struct sm_traffic_group typical = traffic_group_typical(it);
             is_known = true;
@@ -417,6 +418,9 @@ static void series_begin(struct app *app, const struct traffic_subject *subject)
                                           .usual = traffic_usual_typical(&app->usual),
                                           .harm = app->series.harm,
                                           .source = app->series.source};
+    if (app->series.harm.is_harmed && !app->is_stable_harmed) {
+        app->series.harm = (struct traffic_harm_run){.is_harmed = false};
+    }
     app->unjudged = (struct traffic_counts){.requests = 0};
     app->follows_success = is_inherited || app->is_stable_harmed;
     flow_begin(app);

@@ -50,7 +50,7 @@ struct traffic_source {
     char text[SM_TRAFFIC_SOURCE_SIZE_MAX + 1];
 };
 
-/* The latest run of intervals in which the app was harmed, or was not, whichever versions its instances ran. */
+/* The latest run of intervals in which the app was harmed, or was not, with the stable version or the candidate. */
 struct traffic_harm_run {
     bool is_harmed;
     uint32_t intervals_count;

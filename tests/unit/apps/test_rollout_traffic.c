@@ -98,8 +98,21 @@ START_TEST(outage_blames_nothing_and_passes_only_a_better_candidate)
 }
 END_TEST
 
+START_TEST(short_outage_delays_a_step_by_ten_intervals)
+{
+    change_start("1,pause", COUNT, good);
+    serve(WARM_UP + 7);
+    loads[1] = loads[2] = failing;
+    serve(3);
+    loads[1] = loads[2] = good;
+    expect_after(8, "running 1 2111", SM_TRAFFIC_COMPARING);
+    expect_after(5, "paused/pause 2 2111", SM_TRAFFIC_COMPARING);
+}
+END_TEST
+
 START_TEST(outage_that_fails_only_the_stable_checks_passes_nothing)
 {
+    loads[1] = _i == 0 ? good : idle; /* with or without a baseline */
     change_start("1,pause", 2, failing);
     loads[1] = failing;
     update(1, REGISTRY_CRITICAL);
@@ -272,6 +285,26 @@ START_TEST(replacing_candidate_is_judged_by_its_own_requests)
 }
 END_TEST
 
+START_TEST(failures_of_a_replaced_candidate_are_not_harm_of_the_next)
+{
+    fleet.definition.policy.warm_up_ms = 0;
+    change_start("2,pause", COUNT, failing);
+    serve(4);
+    const struct sm_app app = app_of("a");
+    ck_assert(app_planner_traffic(fleet.planner, &app)->harm.is_harmed);
+    push(V3);
+    hosts[1].has_left = true; /* it keeps running version 2 */
+    for (uint32_t i = 0; i < 4; i++) {
+        hosts[1].sample.sequence++;
+        hosts[1].sample.counts.requests += 100;
+        hosts[1].sample.counts.errors += 100;
+        sample_send(1, hosts[1].sample);
+        serve(1);
+    }
+    ck_assert(!app_planner_traffic(fleet.planner, &app)->harm.is_harmed);
+}
+END_TEST
+
 START_TEST(late_copies_and_resets_add_no_requests)
 {
     fleet.definition.policy.warm_up_ms = 0;
@@ -423,7 +456,8 @@ TEST_SUITE(rollout_traffic)
     tcase_add_loop_test(tcase, canary_is_not_blamed_for_its_host, 0, 2);
     tcase_add_loop_test(tcase, sick_stable_instance_does_not_hide_a_fault, 0, 2);
     tcase_add_loop_test(tcase, outage_blames_nothing_and_passes_only_a_better_candidate, 0, 4);
-    tcase_add_test(tcase, outage_that_fails_only_the_stable_checks_passes_nothing);
+    tcase_add_test(tcase, short_outage_delays_a_step_by_ten_intervals);
+    tcase_add_loop_test(tcase, outage_that_fails_only_the_stable_checks_passes_nothing, 0, 2);
     tcase_add_test(tcase, first_step_waits_for_min_requests);
     tcase_add_test(tcase, each_wait_for_traffic_has_its_cause);
     tcase_add_loop_test(tcase, missing_counts_never_pass_even_under_a_new_leader, 0, 4);
@@ -438,6 +472,7 @@ TEST_SUITE(rollout_traffic)
     tcase_add_test(tcase, light_traffic_is_judged_in_longer_intervals);
     tcase_add_loop_test(tcase, new_leader_or_canary_still_finds_the_fault, 0, 2);
     tcase_add_loop_test(tcase, replacing_candidate_is_judged_by_its_own_requests, 0, 2);
+    tcase_add_test(tcase, failures_of_a_replaced_candidate_are_not_harm_of_the_next);
     tcase_add_test(tcase, late_copies_and_resets_add_no_requests);
     tcase_add_test(tcase, restarted_canary_is_judged_although_its_sequence_starts_again);
     tcase_add_test(tcase, restarted_canary_warms_up_again);
