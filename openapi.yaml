@@ -10763,8 +10763,7 @@ components:
       properties:
         State:
           type: string
-          enum: [comparing, min-requests, missing, outage, no-stable, idle, errors, latency, unvisited, unreadable, suspect,
-                 declined, lost]
+          enum: [comparing, min-requests, missing, outage, no-stable, idle, errors, latency, unvisited, unreadable, suspect, declined, lost]
           description: Why the step waits, is left to health checks, or has failed.
         Message:
           type: string
