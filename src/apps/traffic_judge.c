@@ -12,6 +12,7 @@ enum {
     OUTAGE_INTERVALS = 6,            /* of the latest ten */
     RECURRING_OUTAGE_INTERVALS = 12, /* of the series */
     RECOVERY_INTERVALS = 3,
+    CLEARING_REQUESTS = SM_APP_TRAFFIC_INTERVALS * TRAFFIC_REQUESTS_MIN,
 };
 
 /* -- what a step has seen -- */
@@ -118,6 +119,17 @@ static uint64_t warm_ms_of(const struct traffic_step *step)
     return step->baking_since_ms + step->app->definition.policy.warm_up_ms;
 }
 
+/* Heartbeats are not synchronized, so when a lull begins, the stable instances may report requests after the last compared
+ * interval. Returns whether they went on for longer than that. */
+static bool stable_has_served_alone(const struct traffic_series *series,
+                                    const struct traffic_step *step,
+                                    const struct evidence *evidence)
+{
+    return evidence->last_ms == 0 ||
+           series->stable_ms >
+               evidence->last_ms + sm_app_traffic_timeout_ms(&step->app->definition.policy) / 4;
+}
+
 /* Also gives *traffic the numbers of the comparison, and any failure. */
 static struct evidence evidence_of(const struct traffic_series *series,
                                    const struct traffic_step *step, struct sm_traffic *traffic)
@@ -136,6 +148,10 @@ static struct evidence evidence_of(const struct traffic_series *series,
     it.is_early = is_recent(step, warm_ms_of(step)) || is_recent(step, series->warming_ms);
     it.is_flowing = it.is_early || is_recent(step, it.last_ms);
     it.is_missing = !it.is_early && !is_recent(step, series->counted_ms);
+    if (!it.is_flowing && it.loss.score < SUSPECT_SCORE &&
+        !stable_has_served_alone(series, step, &it)) {
+        it.loss.score = 0;
+    }
     return it;
 }
 
@@ -146,16 +162,30 @@ static bool is_open(const struct evidence *evidence)
     return evidence->score > 0 || evidence->loss.score > 0 || evidence->has_bad_unjudged;
 }
 
-/* Whether a new leader must wait for as many good intervals as a step needs. Without a baseline, it might get none. */
-static bool stays_suspect(const struct evidence *evidence, const struct sm_traffic *traffic)
+/* Without a baseline or stable instances, no interval will be compared, so good requests must do. They do not answer an
+ * earlier comparison with a sound stable version. */
+static bool serves_well_alone(const struct traffic_series *series, const struct traffic_step *step,
+                              const struct evidence *evidence, const struct sm_traffic *traffic)
+{
+    return traffic->usual.requests_count == 0 && !evidence->is_early &&
+           !is_recent(step, series->stable_ms) &&
+           series->unjudged.requests_count >= CLEARING_REQUESTS &&
+           (traffic->stable.requests_count == 0 ||
+            (traffic_fails(&traffic->stable) && !traffic_fails(&series->unjudged)));
+}
+
+/* Whether a new leader must wait for as many good intervals as a step needs. */
+static bool stays_suspect(const struct traffic_series *series, const struct traffic_step *step,
+                          const struct evidence *evidence, const struct sm_traffic *traffic)
 {
     if (evidence->score >= SUSPECT_SCORE || evidence->loss.score >= SUSPECT_SCORE ||
-        (evidence->score > 0 && !evidence->is_flowing) ||
-        (evidence->has_bad_unjudged && traffic->usual.requests_count > 0)) {
+        (evidence->score > 0 && !evidence->is_flowing) || evidence->has_bad_unjudged ||
+        evidence->has_outage) {
         return true;
     }
     return traffic->is_suspect &&
-           (is_open(evidence) || evidence->scored_count < SM_APP_TRAFFIC_INTERVALS);
+           (is_open(evidence) || (evidence->scored_count < SM_APP_TRAFFIC_INTERVALS &&
+                                  !serves_well_alone(series, step, evidence, traffic)));
 }
 
 /* -- verdicts -- */
@@ -176,7 +206,8 @@ static enum sm_traffic_state first_step_cause(const struct traffic_series *serie
                                               const struct evidence *evidence)
 {
     if (step->needs_evidence && series->is_unvisited && !evidence->is_flowing &&
-        !evidence->is_missing && evidence->loss.score == 0) {
+        !evidence->is_missing && evidence->loss.score == 0 &&
+        stable_has_served_alone(series, step, evidence)) {
         return SM_TRAFFIC_UNVISITED;
     }
     if (series->requests_count < step->app->definition.policy.min_requests) {
@@ -277,7 +308,7 @@ bool traffic_judge(const struct traffic_series *series, const struct traffic_ste
     ret->usual = ret->usual.requests_count > 0 ? ret->usual : series->usual;
     const struct evidence evidence = evidence_of(series, step, ret);
     if (!sm_traffic_has_failed(ret)) {
-        ret->is_suspect = stays_suspect(&evidence, ret);
+        ret->is_suspect = stays_suspect(series, step, &evidence, ret);
         may_pass = step_judge(series, step, &evidence, ret) && !is_due;
         if (step->needs_evidence && sm_rollout_is_in_first_step(step->rollout) &&
             ret->state != SM_TRAFFIC_OUTAGE && is_unreadable(series, source, step)) {

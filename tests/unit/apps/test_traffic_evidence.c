@@ -56,6 +56,67 @@ START_TEST(lull_after_good_requests_passes)
 }
 END_TEST
 
+/* Heartbeats are not synchronized, so the last requests of the stable instances can arrive after those of the canary. */
+START_TEST(lull_that_the_canary_reports_first_passes)
+{
+    hosts[0].has_active = _i == 1;
+    change_start("1,pause", COUNT, good);
+    serve(WARM_UP + 3);
+    loads[1].requests = 50;
+    loads[2] = idle;
+    serve(1);
+    loads[1] = idle;
+    expect_after(LONG, "paused/pause 2 2111", SM_TRAFFIC_IDLE);
+}
+END_TEST
+
+START_TEST(lull_keeps_a_loss_open)
+{
+    change_start("1,pause", COUNT, good);
+    serve(WARM_UP + 3);
+    loads[2] = idle;
+    serve(3);
+    loads[1] = idle;
+    expect_after(LONG, "running 1 2111", SM_TRAFFIC_SUSPECT);
+}
+END_TEST
+
+/* Nothing is scored: the app has no baseline, or the failures look like an outage because they follow good requests. */
+START_TEST(new_leader_keeps_failures_that_were_not_scored)
+{
+    loads[1] = _i == 0 ? idle : good;
+    fleet.definition.policy.bake_ms = (uint64_t)(STEP + 8) * INTERVAL_MS;
+    change_start("1", 1, good);
+    serve(_i == 0 ? 0 : STEP);
+    loads[2] = (struct load){.requests = 100, .errors = 100, .latency_ms = 10};
+    serve(3);
+    loads[2] = idle;
+    expect_after(LONG, "running 1 2", SM_TRAFFIC_SUSPECT);
+    leader_change();
+    expect_after(LONG, "running 1 2", SM_TRAFFIC_SUSPECT);
+    loads[2] = good;
+    expect_after(STEP, "succeeded 1 2", _i == 0 ? SM_TRAFFIC_NO_STABLE : SM_TRAFFIC_COMPARING);
+}
+END_TEST
+
+/* The fix fails like the stable version at first, and the stable instance ends before ten intervals are compared. */
+START_TEST(fix_without_a_baseline_passes_on_its_own_requests)
+{
+    fleet.definition.policy.warm_up_ms = 0;
+    loads[1] = idle;
+    change_start("1,pause", 2, failing);
+    loads[1] = failing;
+    serve(3);
+    loads[2] = good;
+    serve(3);
+    ck_assert(rollout_now().traffic.is_suspect);
+    leave(1);
+    hosts[1].has_left = true;
+    serve(LONG);
+    ck_assert_uint_eq(rollout_now().step, 1);
+}
+END_TEST
+
 START_TEST(loss_of_the_stable_instances_does_not_clear_a_bad_score)
 {
     change_start("1,100%", 2, poor);
@@ -308,6 +369,10 @@ TEST_SUITE(traffic_evidence)
     tcase_add_checked_fixture(tcase, evidence_open, rollout_close);
     tcase_add_loop_test(tcase, lull_and_new_leader_keep_a_bad_score, 0, 6);
     tcase_add_test(tcase, lull_after_good_requests_passes);
+    tcase_add_loop_test(tcase, lull_that_the_canary_reports_first_passes, 0, 2);
+    tcase_add_test(tcase, lull_keeps_a_loss_open);
+    tcase_add_loop_test(tcase, new_leader_keeps_failures_that_were_not_scored, 0, 2);
+    tcase_add_test(tcase, fix_without_a_baseline_passes_on_its_own_requests);
     tcase_add_loop_test(tcase, loss_of_the_stable_instances_does_not_clear_a_bad_score, 0, 2);
     tcase_add_test(tcase, refusals_fail_a_change_until_the_margin_allows_them);
     tcase_add_loop_test(tcase, declined_requests_pass_unless_successes_are_fewer, 0, 3);
