@@ -55,7 +55,7 @@ export function deadline(ms) {
  * @param {string} path below /v1/ @param {RequestInit} options
  */
 export async function request(path, options = {}) {
-  const isWrite = options.method !== undefined;
+  const isWrite = options.method !== undefined && !path.startsWith('apps/preview');
   const headers = new Headers({ ...token.get() && { 'X-Consul-Token': token.get() }, ...options.headers });
   // Identifies the page's own writes where a reverse proxy has replaced the Host header.
   headers.set('X-Raftkv-Page', '1');
@@ -83,7 +83,7 @@ export const readJson = async (path) => (await read(path)).json();
 
 /**
  * Sends a write, and makes the current section reload. `message` is recorded in the history of the changed keys.
- * @param {string} method @param {string} path @param {string} [body] @param {string} [message]
+ * @param {string} method @param {string} path @param {string | Blob} [body] @param {string} [message]
  */
 export async function send(method, path, body, message) {
   const response = await request(path, { method, body, headers: message ? { 'X-Raftkv-Message': encodeURIComponent(message) } : {} });

@@ -31,6 +31,22 @@ export async function readOptional(path) {
 export const readApps = async (query = '') => await readOptional(`apps${query}`) || [];
 
 /**
+ * The query that selects the apps which use a key or a folder.
+ * @param {Scope} scope
+ */
+export const usersQuery = ({ key, isPrefix }) => `key=${encodeURIComponent(key)}${isPrefix ? '&recurse' : ''}`;
+
+/**
+ * The apps that use a key or a folder. `isFiltered` means that ACLs may hide more of them.
+ * @param {Scope} scope @returns {Promise<{apps: App[], index: number, isFiltered: boolean}>}
+ */
+export async function readUsers(scope) {
+  const response = await read(`apps?${usersQuery(scope)}`);
+  return { apps: response.ok ? await response.json() : [], index: Number(response.headers.get('X-Raftkv-At')),
+    isFiltered: response.headers.has('X-Consul-Results-Filtered-By-ACLs') };
+}
+
+/**
  * The versions are read last, so that they include those that the status names.
  * @param {string} name @returns {Promise<AppStatus | null>}
  */
@@ -60,13 +76,15 @@ function parseKeepingValues(text) {
   return JSON.parse(result + text.slice(start));
 }
 
+/** @param {string} pointer a JSON pointer */
+export const namesOf = (pointer) => pointer.split('/').slice(1).map((part) => part.replaceAll('~1', '/').replaceAll('~0', '~'));
+
 /**
  * Converts a JSON pointer to a dotted path. Unusual names are quoted, so that different settings never share a path.
  * @param {string} pointer
  */
 function pathOf(pointer) {
-  return pointer.split('/').slice(1).map((part) => part.replaceAll('~1', '/').replaceAll('~0', '~'))
-    .map((name) => (/^[^."\s\p{Cc}]+$/u.test(name) ? name : JSON.stringify(name))).join('.');
+  return namesOf(pointer).map((name) => (/^[^."\s\p{Cc}]+$/u.test(name) ? name : JSON.stringify(name))).join('.');
 }
 
 export const partialNotice = (more = '') => notice('warn', `Partial: only the layers that your token can read are shown. ${more}`);
@@ -123,6 +141,12 @@ export const findVersion = (app, number) => app.versions.find((version) => versi
 /** @param {Rollout | null} rollout */
 export const isActive = (rollout) => rollout !== null && ['running', 'waiting', 'paused'].includes(rollout.State);
 
+/**
+ * Whether the keys still have a change that this app has withdrawn.
+ * @param {App} app
+ */
+export const canRevert = ({ Rollout, OnlyInherited }) => Rollout !== null && Rollout.Held && !OnlyInherited;
+
 /** @param {Rollout} rollout @returns {[Tone, string]} */
 export const stateOf = ({ State, Steps }) => (State === 'failed' && Steps.length === 0 ? ['bad', 'Rollback failed'] : ROLLOUT_STATES[State]);
 
@@ -140,13 +164,14 @@ export function gateStateOf({ State, App, Reason }) {
  * The conditions of an app that need attention.
  * @param {App} app
  */
-export function conditionsOf({ Fault, Gate, OnlyInherited, Rollout, Stalled, Counts: { Critical, Healthy, Rejecting } }) {
+export function conditionsOf({ Deferred, Fault, Freeze, Gate, OnlyInherited, Rollout, Stalled, Counts: { Critical, Healthy, Rejecting } }) {
   return /** @type {[Tone, string][]} */ ([
     Fault && ['bad', `Broken (${Fault})`],
     Critical && (Healthy ? ['warn', `${count(Critical, 'instance')} failing`] : ['bad', 'No healthy instance']),
     Stalled && ['bad', 'Stalled'],
     Rollout && !OnlyInherited && (isActive(Rollout) || Rollout.Held)
       && (['succeeded', 'cancelled'].includes(Rollout.State) ? ['warn', 'Settings held back'] : stateOf(Rollout)),
+    Freeze && Deferred && ['warn', 'Change waits for the freeze'],
     Gate && Gate.State !== 'open' && gateStateOf(Gate),
     Rejecting && ['warn', `${count(Rejecting, 'instance')} rejected a version`],
   ].filter(Boolean));

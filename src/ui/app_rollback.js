@@ -7,16 +7,16 @@ import { button, div, fill, h, notice, tags } from './dom.js';
 const SECRET_CHOICES = [['Keep rotated secrets', ''], ['Keep all secrets', '&secrets=keep'], ['Restore old secrets', '&secrets=restore']];
 
 /**
- * Returns the secrets that the rollback keeps, or null if it restores them all because a member runs version 0.3.0.
- * @param {string} path @returns {Promise<string[] | null>}
+ * `kept` has the secrets that the rollback keeps, or is null if it restores them all because a member runs version 0.3.0.
+ * @param {string} path @returns {Promise<{kept: string[] | null, isOnlySecrets: boolean}>}
  */
-async function readKept(path) {
+async function readSecrets(path) {
   const response = await read(path).catch((error) => (hasStatus(error, 405) ? null : Promise.reject(error)));
   if (response && !response.ok) {
     throw new Error(await response.text());
   }
   const preview = response && await response.json();
-  return preview && !preview.RestoresRotated ? preview.KeptSecrets : null;
+  return { kept: preview && !preview.RestoresRotated ? preview.KeptSecrets : null, isOnlySecrets: Boolean(preview && preview.OnlySecrets) };
 }
 
 /** @param {AppStatus} app @param {number} target @param {string} path of the rollback */
@@ -24,8 +24,9 @@ async function previewOf(app, target, path) {
   // During a rollout, the default target is the stable version, and the rollback undoes the candidate.
   const current = target === app.Version && app.Rollout ? app.Rollout.Version : app.Version;
   try {
-    const kept = await readKept(path);
+    const { kept, isOnlySecrets } = await readSecrets(path);
     return [!kept && app.HasSecrets && notice('warn', 'A member is too old to keep secrets, so the rollback restores them all.'),
+      isOnlySecrets && notice('warn', 'This rollback does nothing but restore old secrets, which may have been revoked.'),
       await versionDiff(app.Name, findVersion(app, current), findVersion(app, target), kept || []),
       kept && kept.length > 0 && div('counts', 'These secrets keep their current values:', tags(kept))];
   } catch (error) {

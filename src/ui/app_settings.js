@@ -2,6 +2,8 @@
 import { partialNotice, readSettings } from './app_data.js';
 import { div, fill, h, span } from './dom.js';
 import { count, matches, number, visible } from './format.js';
+import { isHidden } from './secrets.js';
+import { editSetting } from './setting_edit.js';
 import { groupBy, Table } from './table.js';
 import { linkTo, parameter, pathLink } from './url.js';
 
@@ -14,7 +16,7 @@ const sourceLink = (key, text = key) => h('a', { class: 'mono', title: key, href
  * With Spring's rules, a list from a folder has no single key, and the app's profile has no layer.
  * @param {{Layer: string, Key: string}} source
  */
-const originOf = ({ Layer, Key }, text = Key || Layer) => (Layer ? sourceLink(Key || Layer, text) : span('mono', visible(text)));
+export const originOf = ({ Layer, Key }, text = Key || Layer) => (Layer ? sourceLink(Key || Layer, text) : span('mono', visible(text)));
 
 /**
  * The settings of the stable version, or null if the token cannot read them.
@@ -22,11 +24,17 @@ const originOf = ({ Layer, Key }, text = Key || Layer) => (Layer ? sourceLink(Ke
  */
 const readStable = async ({ Name, Version, VersionID }) => (Version ? readSettings(Name, VersionID) : { settings: [], isPartial: false });
 
-/** @param {Setting} setting */
-function cellsOf({ Path, Value, Layer, Key, Overrides }) {
+/**
+ * A masked value can be edited only after Reveal.
+ * @param {Setting} setting @param {(setting: Setting) => unknown} edit
+ */
+function cellsOf(setting, edit) {
+  const { Path, Value, Layer, Key, Overrides } = setting;
   return [div('mono', visible(Path)), Value ? div('mono value', visible(Value)) : span('muted', 'Removed'), div('mono', originOf({ Layer, Key })),
     Overrides.length > 0 && div('mono value muted', ...Overrides.map((old) =>
-      div('', old.Value && h('s', {}, visible(old.Value)), ' ', originOf(old))))];
+      div('', old.Value && h('s', {}, visible(old.Value)), ' ', originOf(old)))),
+    Layer && !setting.isMasked && !isHidden(Key || Layer)
+      && div('actions', h('button', { type: 'button', class: 'quiet', 'aria-label': `Edit ${Path}`, click: () => edit(setting) }, 'Edit'))];
 }
 
 export class SettingsTab {
@@ -38,7 +46,8 @@ export class SettingsTab {
     this.layers = div('caption');
     this.partial = div('');
     /** @type {Table<Setting>} */
-    this.table = new Table('settings', ['Setting', 'Value', 'Source', 'Overrides'], ({ Path }) => Path, cellsOf);
+    this.table = new Table('settings', ['Setting', 'Value', 'Source', 'Overrides', 'Actions'], ({ Path }) => Path,
+      (setting) => cellsOf(setting, (one) => this.app && editSetting(this.app, one)));
     this.element = div('', this.layers, this.partial, this.table.element);
   }
 

@@ -7,7 +7,7 @@ import { authorOf, timeOf } from './history.js';
 import { Table } from './table.js';
 import { parameter, setParameters } from './url.js';
 
-/** @typedef {AppVersion & {isSelected: boolean}} Row */
+/** @typedef {AppVersion & {isSelected: boolean, mark: string}} Row */
 
 /** @param {Record<string, string>} parameters */
 function select(parameters) {
@@ -15,10 +15,29 @@ function select(parameters) {
   dispatchEvent(new Event('outdated'));
 }
 
+/**
+ * Why an old version is not in use, if it was not simply replaced. Only the result of the latest rollout is known.
+ * @param {AppStatus} app @param {AppVersion} version
+ */
+function markOf({ Rollout }, { ID, Stage, NeverStable }) {
+  const isLatest = Rollout !== null && Rollout.VersionID === ID && ['failed', 'aborted', 'rolled-back'].includes(Rollout.State);
+  return Stage !== 'old' ? '' : isLatest ? Rollout.State.replace('-', ' ') : NeverStable ? 'never stable' : '';
+}
+
+/** @param {AppStatus} app @param {AppVersion} version */
+function actionOf(app, version) {
+  if (version.Stage !== 'old') {
+    return '';
+  }
+  const hasFailed = markOf(app, version) === 'failed';
+  return hasFailed || version.NeverStable ? span('muted', `No rollback: this version ${hasFailed ? 'failed' : 'was never stable'}.`)
+    : button('Roll back to this version', () => rollBackApp(app, version.Number));
+}
+
 /** @param {Row} row */
 function cellsOf(row) {
   return [h('button', { class: 'title', 'aria-current': String(row.isSelected), click: () => select({ version: String(row.Number) }) },
-    `v${row.Number} `, row.Stage !== 'old' && span('tag accent', row.Stage)),
+    `v${row.Number} `, row.Stage !== 'old' && span('tag accent', row.Stage), row.mark && span(`tag ${row.mark === 'failed' ? 'bad' : 'warn'}`, row.mark)),
   timeOf(row), row.Running > 0 && number(row.Running), authorOf(row), visible(row.Message || '')];
 }
 
@@ -41,13 +60,13 @@ export class VersionsTab {
     const version = parameter('version') ? findVersion(app, Number(parameter('version'))) : versions[0];
     const withStable = parameter('compare') === 'stable';
     const base = withStable ? findVersion(app, app.Version) : version && versions[versions.indexOf(version) + 1];
-    const compared = [app.VersionID, ...[base, version].map((one) => one && one.ID + one.Stage)].join();
+    const compared = [app.VersionID, ...[base, version].map((one) => one && one.ID + one.Stage + markOf(app, one))].join();
     if (compared !== this.compared) {
       this.diff.replaceChildren(version ? await versionDiff(app.Name, base, version) : emptyState('Version not found'));
-      this.action.replaceChildren(version && version.Stage === 'old' ? button('Roll back to this version', () => rollBackApp(app, version.Number)) : '');
+      this.action.replaceChildren(version ? actionOf(app, version) : '');
       this.compared = compared;
     }
-    this.rows = versions.map((one) => ({ ...one, isSelected: one === version }));
+    this.rows = versions.map((one) => ({ ...one, isSelected: one === version, mark: markOf(app, one) }));
     this.modes.forEach((mode, at) => mode.setAttribute('aria-current', String(withStable === (at === 1))));
   }
 

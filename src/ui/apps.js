@@ -5,6 +5,7 @@ import { CatalogPoller, URGENT_MS_PER_ITEM } from './catalog.js';
 import { div, fill, h, heading, span, state } from './dom.js';
 import { count, matches, number, shortDurations } from './format.js';
 import { severityOf } from './health.js';
+import { SettingSearch } from './setting_search.js';
 import { Table } from './table.js';
 import { parameter, searchBox } from './url.js';
 
@@ -51,9 +52,10 @@ export class Apps {
       return this.apps.length;
     }, URGENT_MS_PER_ITEM);
     this.summary = span('muted');
-    this.search = searchBox('Find by name, layer or status', () => this.show());
+    this.search = searchBox('Find an app or a setting', () => this.show());
     this.table = appTable();
-    this.list = div('', heading('Apps', this.summary, this.search), this.table.element);
+    this.settings = new SettingSearch(() => this.show());
+    this.list = div('', heading('Apps', this.summary, this.search), this.table.element, this.settings.element);
     this.element = div('');
   }
 
@@ -79,8 +81,10 @@ export class Apps {
     if (this.apps) {
       const found = this.apps.filter((app) => matches(this.search.value,
         [app.Name, app.Service, ...app.Layers.map(({ Name }) => Name), ...statusOf(app).map(([, text]) => text)]));
-      fill(this.summary, count(found.length, 'app'));
-      this.table.show(urgentFirst(found), this.search.value ? 'No app matches.' : 'No apps to show. Define one with "raftkv app set".');
+      this.settings.search(this.page ? '' : this.search.value, this.apps);
+      this.table.element.hidden = found.length === 0 && this.settings.count > 0;
+      fill(this.summary, !this.table.element.hidden && count(found.length, 'app'));
+      this.table.show(urgentFirst(found), this.search.value ? 'No app or setting matches.' : 'No apps to show. Define one with "raftkv app set".');
     }
   }
 }

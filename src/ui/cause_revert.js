@@ -1,11 +1,14 @@
 // Undoes one write. Unlike a rollback, this never undoes a later write, because the write's own index guards each key.
 import { hasStatus, readJson, send } from './api.js';
+import { readOptional } from './app_data.js';
 import { explain, openDialog, toast } from './dialog.js';
-import { h, notice } from './dom.js';
-import { count, number } from './format.js';
-import { messageField } from './history.js';
+import { div, h, notice, span } from './dom.js';
+import { count, number, visible } from './format.js';
+import { authorOf, messageField, timeOf } from './history.js';
 import { pathOf } from './kv.js';
+import { tryPreview } from './preview.js';
 import { commonFolder, planView, valueView } from './rollback.js';
+import { isSecret, loadSecrets } from './secrets.js';
 
 /**
  * With KeyBytes, `Key` is not the exact name, and would address another key.
@@ -47,11 +50,14 @@ async function confirmAndApply(cause) {
   const plan = await readPlan(cause);
   const changes = plan.filter(({ Action }) => Action !== 'skip');
   if (changes.length === 0) {
-    throw new Error('Nothing can be reverted: the keys have changed again, or are locked.');
+    throw new Error('Nothing can be reverted: the keys have changed again, or are locked. Edit the settings instead.');
   }
   const message = messageField(`Revert the change at index ${Index}`);
+  const keys = changes.map(({ Key }) => Key);
+  const preview = await tryPreview(keys.length === 1 ? { key: keys[0] } : { key: commonFolder(keys), isPrefix: true }, keys.map((Key) => ({ Key, At: Index - 1 })));
   const submit = async () => {
     const done = await apply(changes, Index, message.value);
+    preview.follow();
     if (done < changes.length) {
       toast(`Reverted ${number(done)} of ${count(changes.length, 'key')}. The others changed in the meantime.`, 'warn');
     } else {
@@ -59,10 +65,34 @@ async function confirmAndApply(cause) {
     }
   };
   await openDialog({ title: 'Revert this change?', verb: 'Revert', isDanger: true, size: changes.length === 1 ? 'wide' : 'medium', submit },
+    div('counts', cause.Message && h('strong', {}, visible(cause.Message)), cause.Author && authorOf(cause), span('muted', timeOf(cause))),
     h('p', {}, 'These keys return to their previous values, for all apps that use them. If they are synced from a repository, correct it too.'),
     ...planView(plan, 'Keys'), ...changes.length === 1 ? await valueView(changes[0].Key, Index - 1) : [],
-    changes.length < plan.length && notice('warn', 'Only a part of the change is reverted. Keys that have changed again or are locked are skipped.'), message);
+    changes.length < plan.length && notice('warn', 'Only a part of the change is reverted. Keys that have changed again or are locked are skipped.'),
+    ...preview.view, message);
 }
 
 /** @param {Cause} cause */
 export const revertCause = (cause) => confirmAndApply(cause).catch((error) => toast(explain(error), 'bad'));
+
+/**
+ * Finds the write that made a rollout fail. A secret that was rotated meanwhile is held back too, but is rarely the cause.
+ * @param {App[]} apps @returns {Promise<Cause>}
+ */
+async function findCause(apps) {
+  /** @type {Cause[]} */
+  const all = await readOptional('apps/causes') || [];
+  const causes = all.filter(({ Apps, Certain }) => Certain && apps.some(({ Name }) => Apps.includes(Name)));
+  await loadSecrets();
+  const cause = causes.find(({ Keys }) => !Keys.every(({ Key }) => isSecret(Key))) || causes[0];
+  if (!cause || cause.Keys.length === 0) {
+    throw new Error('No write to revert was found: the change was to a definition, your token cannot read its keys, or the history lacks it.');
+  }
+  if (cause.Truncated) {
+    throw new Error('The write changed too many keys to revert here. Use raftkv kv revert.');
+  }
+  return cause;
+}
+
+/** @param {App[]} apps */
+export const revertFailure = (apps) => findCause(apps).then(revertCause, (error) => toast(explain(error), 'bad'));

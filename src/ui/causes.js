@@ -3,7 +3,7 @@ import { messageOf } from './api.js';
 import { appHref, conditionsOf, readOptional } from './app_data.js';
 import { isRevertible, revertCause } from './cause_revert.js';
 import { diffView, entrySide } from './diff_view.js';
-import { button, div, h, notice, span, state } from './dom.js';
+import { button, div, fill, h, notice, span, state } from './dom.js';
 import { count, number, visible } from './format.js';
 import { authorOf, timeOf } from './history.js';
 import { readEntry } from './kv.js';
@@ -68,33 +68,44 @@ function appLinks(apps) {
   return div('counts', ...apps.slice(0, LINKS_MAX).map(linkOf), rest.length > 0 && more);
 }
 
+export class AffectedApps {
+  constructor(kind = '') {
+    this.shown = '';
+    this.element = div(kind);
+  }
+
+  /**
+   * Redraws only after a change, so that an expanded list stays expanded.
+   * @param {ReturnType<typeof groupByCondition>} groups
+   */
+  show(groups) {
+    const shown = JSON.stringify(groups.map((group) => [group.text, group.apps.map(({ Name }) => Name)]));
+    if (shown !== this.shown) {
+      this.shown = shown;
+      this.element.replaceChildren(...groups.map((group) => div('affected', state(group.tone, group.text), appLinks(group.apps))));
+    }
+  }
+}
+
 class Card {
   /** @param {Cause} cause @param {App[]} apps @param {boolean} isOpen */
   constructor(cause, apps, isOpen) {
     const remarks = remarksOf(cause);
     this.title = h('h2');
-    this.apps = div('');
-    this.shown = '';
+    this.apps = new AffectedApps();
     this.element = h('section', { class: 'card rollout cause' },
       div('bar', this.title, !cause.Truncated && cause.Keys.some(isRevertible) && button('Revert', () => revertCause(cause), 'danger')),
       div('', div('counts', cause.Message && h('strong', {}, visible(cause.Message)), cause.Author && authorOf(cause),
         span('muted', timeOf(cause), ` · index ${number(cause.Index)}`)), remarks && h('p', { class: 'muted' }, remarks)),
-      this.apps, keysView(cause, apps, isOpen));
+      this.apps.element, keysView(cause, apps, isOpen));
   }
 
-  /**
-   * Redraws only after a change, so that an expanded list stays expanded.
-   * @param {App[]} apps
-   */
+  /** @param {App[]} apps */
   show(apps) {
     const groups = groupByCondition(apps);
-    const shown = JSON.stringify(groups.map((group) => [group.text, group.apps.map(({ Name }) => Name)]));
-    if (shown !== this.shown) {
-      this.shown = shown;
-      const subject = apps.length === 1 ? apps[0].Name : count(apps.length, 'app');
-      this.title.replaceChildren(state(groups[0].tone === 'bad' ? 'bad' : 'warn', `One change affects ${subject}`));
-      this.apps.replaceChildren(...groups.map((group) => div('affected', state(group.tone, group.text), appLinks(group.apps))));
-    }
+    const subject = apps.length === 1 ? apps[0].Name : count(apps.length, 'app');
+    fill(this.title, state(groups[0].tone === 'bad' ? 'bad' : 'warn', `One change affects ${subject}`));
+    this.apps.show(groups);
   }
 }
 
@@ -124,11 +135,16 @@ export class Causes {
         cards.set(id, card);
       }
     }
-    if ([...cards.keys()].join() !== [...this.cards.keys()].join()) {
-      this.element.replaceChildren(...[...cards.values()].map(({ element }) => element));
-    }
     this.cards = cards;
     const explained = new Set(causes.flatMap(({ Apps }) => Apps));
     return apps.filter(({ Name }) => !explained.has(Name));
+  }
+
+  /** Draws the loaded cards. This is separate, so that they appear together with what is above them, and do not move. */
+  show() {
+    const elements = [...this.cards.values()].map(({ element }) => element);
+    if (elements.length !== this.element.children.length || elements.some((element, at) => element !== this.element.children[at])) {
+      this.element.replaceChildren(...elements);
+    }
   }
 }

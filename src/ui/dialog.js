@@ -3,6 +3,9 @@ import { isDenied, messageOf, request, token } from './api.js';
 import { button, byId, div, fill, h, notice } from './dom.js';
 import { beginLogin, isSignedIn, listMethods } from './sso.js';
 
+/** If `submit` returns this, its dialog stays open without an error. */
+export const STAY_OPEN = Symbol('stay open');
+
 let toastTimer = 0;
 let wasTokenAsked = false;
 
@@ -36,8 +39,10 @@ export function openDialog({ title, verb, isDanger = false, canCancel = true, si
     }
     isBusy = true;
     try {
-      await (submit && submit());
-      dialog.close('yes');
+      fill(errors);
+      if (await (submit && submit()) !== STAY_OPEN) {
+        dialog.close('yes');
+      }
     } catch (error) {
       fill(errors, notice('bad', messageOf(error)));
       errors.scrollIntoView({ block: 'nearest' });
@@ -45,7 +50,9 @@ export function openDialog({ title, verb, isDanger = false, canCancel = true, si
     isBusy = false;
   };
   const onKey = (/** @type {KeyboardEvent} */ event) => {
-    if ((event.ctrlKey || event.metaKey) && event.key === 'Enter' && !isDanger) {
+    if (event.key === 'Enter' && event.repeat && !(event.target instanceof HTMLTextAreaElement)) {
+      event.preventDefault(); // the key that opened the dialog is still down
+    } else if ((event.ctrlKey || event.metaKey) && event.key === 'Enter' && !isDanger) {
       event.preventDefault();
       confirm.click();
     }
@@ -56,7 +63,7 @@ export function openDialog({ title, verb, isDanger = false, canCancel = true, si
   dialog.append(h('form', { submit: onSubmit, keydown: onKey }, h('h2', {}, title), ...children, errors, div('buttons', cancel, confirm)));
   document.body.append(dialog);
   dialog.showModal();
-  if (document.activeElement && document.activeElement.matches('.diff')) {
+  if (document.activeElement && document.activeElement.matches('.diff, .preview')) {
     confirm.focus(); // there is no field, and Enter should confirm
   }
   return new Promise((resolve) => dialog.addEventListener('close', () => {

@@ -59,6 +59,9 @@ export function tags(labels, limit = Infinity) {
     labels.length > limit && span('muted', `+${labels.length - limit}`));
 }
 
+/** @param {string} text a message of the server, which puts commands in backticks */
+export const withCode = (text) => text.split('`').map((part, at) => (at % 2 ? h('code', {}, part) : part));
+
 /** @param {string} label @param {HTMLElement} control */
 export const labelled = (label, control) => h('label', { class: 'field' }, label, control);
 

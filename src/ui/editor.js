@@ -1,15 +1,18 @@
 // The editor for one key. It shows live updates until the user edits. After that, a concurrent change appears beside
 // the edit, and only the button under that version can overwrite it.
 import { ApiError } from './api.js';
-import { readApps } from './app_data.js';
+import { readUsers } from './app_data.js';
+import { AffectedApps } from './causes.js';
 import { explain, openDialog, toast } from './dialog.js';
 import { diffView } from './diff_view.js';
 import { button, div, fill, h, notice, span } from './dom.js';
-import { bytesOf, count, number, textOf, visible } from './format.js';
+import { base64Of, bytesOf, count, number, textOf, visible } from './format.js';
 import { jsonFault } from './highlight.js';
 import { authorOf, messageField, readHistory, timeOf } from './history.js';
 import { KeyHistory } from './key_history.js';
 import { readEntry, remove, save, valueOf, versionOf } from './kv.js';
+import { tryPreview } from './preview.js';
+import { groupByCondition } from './problems.js';
 import { isHidden, isSecret, revealButton } from './secrets.js';
 import { linkTo, parameter, setParameters } from './url.js';
 import { ValueField } from './value.js';
@@ -53,11 +56,13 @@ export class Editor {
     this.base = null;
     this.isLoaded = false;
     this.isWriting = false;
+    this.isPreviewing = false;
     this.reads = 0; // results of superseded reads are ignored
     this.field = new ValueField(() => this.enable());
     this.facts = div('tags');
     this.users = div('users');
     this.userNames = ''; // the list is redrawn only if these change, so that it stays open
+    this.conditions = new AffectedApps('conditions'); // below the value, which must not move while the user types
     this.conflict = h('div', { class: 'conflict', role: 'alert' });
     this.saveButton = button('Save', () => this.save(this.base), 'primary');
     this.deleteButton = button('Delete', () => this.remove(this.base));
@@ -69,7 +74,7 @@ export class Editor {
     this.violation = h('div', { class: 'violation', role: 'alert' });
     this.history = new KeyHistory(key, () => this.current);
     this.valueTab = div('', this.conflict, this.violation, this.field.element,
-      div('bar', this.field.verdict, div('buttons', this.deleteButton, this.saveButton)), this.lastChange);
+      div('bar', this.field.verdict, div('buttons', this.deleteButton, this.saveButton)), this.conditions.element, this.lastChange);
     this.tabs = [button('Value', () => this.openTab('')), button('History', () => this.openTab('history'))];
     this.cover = div('');
     this.content = div('', this.users, this.valueTab, this.history.element);
@@ -117,8 +122,8 @@ export class Editor {
     if (this.content.hidden) {
       return;
     }
-    const [entry, { versions: [latest], disabled }, apps] =
-      await Promise.all([readEntry(this.key), readHistory(this.key, 'limit=1'), readApps(`?key=${encodeURIComponent(this.key)}`)]);
+    const [entry, { versions: [latest], disabled }, { apps }] =
+      await Promise.all([readEntry(this.key), readHistory(this.key, 'limit=1'), readUsers(this)]);
     if (read !== this.reads || this.isWriting) {
       return;
     }
@@ -127,6 +132,7 @@ export class Editor {
       this.userNames = userNames;
       fill(this.users, usersOf(apps));
     }
+    this.conditions.show(groupByCondition(apps));
     this.current = entry;
     this.hasHistory = !disabled;
     fill(this.lastChange, attribution(latest, entry));
@@ -170,34 +176,50 @@ export class Editor {
         button('Overwrite with mine', () => this.save(theirs)))));
   }
 
+  /**
+   * Returns null if a dialog is about to open already, or if the user has left meanwhile.
+   * @param {{Value: string} | {Delete: true}} change
+   */
+  async preview(change) {
+    if (this.isPreviewing) {
+      return null;
+    }
+    this.isPreviewing = true;
+    const preview = await tryPreview({ key: this.key }, [{ Key: this.key, ...change }]);
+    this.isPreviewing = false;
+    return this.element.isConnected ? preview : null;
+  }
+
   /** @param {Entry | null} base */
   async save(base) {
     const [text, typed] = [this.field.text(), this.field.area.value];
+    const preview = await this.preview({ Value: base64Of(text) });
     const fault = jsonFault(text);
     const message = messageField(this.message);
     message.autofocus = true;
-    if (await openDialog({ title: `Save ${visible(this.key)}?`, verb: fault ? 'Save anyway' : 'Save', size: 'wide' },
+    if (preview && await openDialog({ title: `Save ${visible(this.key)}?`, verb: fault ? 'Save anyway' : 'Save', size: 'wide' },
       fault && notice('warn', `This is not valid JSON: ${fault}`),
       diffView({ label: 'Current value', bytes: valueOf(base) }, { label: 'New value', bytes: new TextEncoder().encode(text) }),
-      this.hasHistory && message)) {
+      ...preview.view, this.hasHistory && message)) {
       this.message = message.value;
-      this.change(() => save(this.key, base, text, message.value), 'Saved', typed);
+      this.change(() => save(this.key, base, text, message.value), 'Saved', typed, preview);
     }
   }
 
   /** @param {Entry | null} base */
   async remove(base) {
+    const preview = await this.preview({ Delete: true });
     const message = messageField();
     const text = this.hasHistory ? `You can restore ${visible(this.key)} later, unless it is excluded from the history or its history expires.`
       : `${visible(this.key)} cannot be recovered after it is deleted.`;
-    if (await openDialog({ title: 'Delete this key?', verb: 'Delete', isDanger: true }, h('p', {}, text),
-      this.userNames && notice('warn', 'Deleting this key can change or break the apps that use it.'), this.hasHistory && message)) {
-      this.change(() => remove(this.key, base, message.value), 'Deleted', this.field.area.value);
+    if (preview && await openDialog({ title: 'Delete this key?', verb: 'Delete', isDanger: true, size: 'medium' },
+      h('p', {}, text), ...preview.view, this.hasHistory && message)) {
+      this.change(() => remove(this.key, base, message.value), 'Deleted', this.field.area.value, preview);
     }
   }
 
-  /** @param {() => Promise<boolean>} write @param {string} done @param {string} typed no longer unsaved once it is done */
-  async change(write, done, typed) {
+  /** @param {() => Promise<boolean>} write @param {string} done @param {string} typed no longer unsaved once it is done @param {Preview} preview */
+  async change(write, done, typed, preview) {
     if (this.isWriting) {
       return;
     }
@@ -208,6 +230,9 @@ export class Editor {
       this.field.loaded = isDone ? typed : this.field.loaded;
       this.message = isDone ? '' : this.message;
       toast(isDone ? done : `Not ${done.toLowerCase()}: the key has changed.`, isDone ? 'good' : 'warn');
+      if (isDone) {
+        preview.follow();
+      }
       await this.refresh();
     } catch (error) {
       if (error instanceof ApiError && error.violation) {

@@ -55,6 +55,9 @@ export function matches(query, texts) {
 /** @param {string | null | undefined} base64 */
 export const bytesOf = (base64) => Uint8Array.from(atob(base64 || ''), (byte) => byte.charCodeAt(0));
 
+/** @param {string} text */
+export const base64Of = (text) => btoa(Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join(''));
+
 /**
  * Returns the text, or null for binary data. `isCut` means that the data may be truncated within a character.
  * @param {Uint8Array} bytes

@@ -1,6 +1,6 @@
 // Reads the history of a key or prefix, and formats its versions.
 import { hasStatus, messageOf, read } from './api.js';
-import { emptyState, h, span, state } from './dom.js';
+import { emptyState, h, span, state, withCode } from './dom.js';
 import { dateTime, visible } from './format.js';
 import { parseEntries, pathOf } from './kv.js';
 
@@ -73,7 +73,7 @@ export class VersionList {
 /** @param {string} reason the server's message, which names the command that enables history */
 export function historyOff(reason) {
   return emptyState('History is off', 'The cluster does not record old values or their authors.',
-    h('p', {}, ...reason.split('`').map((part, at) => (at % 2 ? h('code', {}, part) : part))));
+    h('p', {}, ...withCode(reason)));
 }
 
 /** @param {Attribution} version */

@@ -5,9 +5,12 @@
 import { Access } from './access.js';
 import { deadline, link, request, token } from './api.js';
 import { Apps } from './apps.js';
+import { revertFailure } from './cause_revert.js';
 import { Changes } from './changes.js';
 import { ask, askToken, askTokenOnce, explain } from './dialog.js';
 import { button, byId, fill, h, notice, state } from './dom.js';
+import { refreshFollower, stopFollowing } from './follow.js';
+import { askFreeze, forgetFreezes, refreshFreezes } from './freeze.js';
 import { Keys } from './keys.js';
 import { Locks } from './locks.js';
 import { Nodes } from './nodes.js';
@@ -97,6 +100,8 @@ function onStatus(node) {
   if (!shown.isBusy) {
     refresh(node);
   }
+  refreshFreezes(node);
+  refreshFollower(node);
 }
 
 async function pulse() {
@@ -159,14 +164,18 @@ addEventListener('hashchange', async () => {
 addEventListener('tokenchange', () => {
   labelToken();
   Object.assign(secrets, { prefixes: null, areRevealed: false });
+  forgetFreezes();
+  stopFollowing();
   redraw();
 });
 addEventListener('secretschange', redraw);
 addEventListener('beforeunload', (event) => hasUnsaved() && event.preventDefault());
 addEventListener('outdated', reload);
 addEventListener('written', (event) => showWarning(/** @type {CustomEvent} */ (event).detail));
+addEventListener('revert', (event) => revertFailure(/** @type {CustomEvent} */ (event).detail));
 addEventListener('keydown', onKey);
 document.addEventListener('visibilitychange', pulse);
+byId('freeze').addEventListener('click', askFreeze);
 byId('token').addEventListener('click', () => askToken());
 labelToken();
 route();

@@ -86,6 +86,7 @@ export class Overview {
     const problems = [...report.problems, ...this.catalogProblems];
     fill(this.problems, ...problems.sort(worstFirst).map(problemLine), fault && notice('warn', fault), !problems.length && !fault && !this.causes.cards.size &&
       (isTeam ? notice('plain', 'Nothing that your token can see is failing.') : notice('good', 'All members are healthy, and no check is failing.')));
+    this.causes.show();
     this.cluster.hidden = isTeam;
     this.team.hidden = !isTeam;
     if (isTeam) {

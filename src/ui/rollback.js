@@ -7,6 +7,7 @@ import { div, h, notice, span, state } from './dom.js';
 import { count, number, visible } from './format.js';
 import { messageField } from './history.js';
 import { pathOf, readEntry } from './kv.js';
+import { tryPreview } from './preview.js';
 import { isHidden } from './secrets.js';
 
 const LISTED_KEYS_MAX = 200;
@@ -65,7 +66,8 @@ async function confirmAndApply(key, index, selected) {
   const name = visible(key) || 'all keys';
   /** @type {RevertPlan} */
   const plan = await readJson(path);
-  const changed = plan.Changes.filter(({ Action }) => Action !== 'skip').length;
+  const changes = plan.Changes.filter(({ Action }) => Action !== 'skip').map(({ Key }) => ({ Key, At: index }));
+  const changed = changes.length;
   if (plan.ContinueAfter) {
     throw new Error(`Rolling back ${name} to index ${index} is too large for one atomic write. Use raftkv kv revert --batches.`);
   }
@@ -73,7 +75,8 @@ async function confirmAndApply(key, index, selected) {
     toast(`Nothing to roll back: ${name} would not change.${plan.Changes.length > 0 ? ` ${SKIPPED}` : ''}`, 'warn');
     return;
   }
-  const preview = selected ? prefixView(plan, selected) : await valueView(key, index);
+  const content = selected ? prefixView(plan, selected) : await valueView(key, index);
+  const preview = await tryPreview({ key, isPrefix: Boolean(selected) }, changes);
   const message = messageField();
   let applied = 0;
   const submit = () => send('PUT', `${path}&cas=${plan.Index}`, undefined, message.value).then(async (response) => {
@@ -84,7 +87,8 @@ async function confirmAndApply(key, index, selected) {
   const text = `${selected ? 'Every key under this prefix' : 'The key'} returns to its state at index ${number(index)}, ` +
     'which undoes all later changes. The rollback is recorded as a new change.';
   if (await openDialog({ title: `Roll back ${name}?`, verb: 'Roll back', isDanger: true, size: selected ? 'medium' : 'wide', submit },
-    h('p', {}, text), ...preview, changed < plan.Changes.length && h('p', { class: 'muted' }, SKIPPED), message)) {
+    h('p', {}, text), ...content, changed < plan.Changes.length && h('p', { class: 'muted' }, SKIPPED), ...preview.view, message)) {
+    preview.follow();
     if (applied < changed) {
       toast(`Rolled back ${number(applied)} of ${count(changed, 'key')}. The others were locked or erased in the meantime.`, 'warn');
     } else {

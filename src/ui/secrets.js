@@ -37,13 +37,14 @@ export const revealButton = () => button(secrets.areRevealed ? 'Hide' : 'Reveal'
 /**
  * Numbers the distinct secret values of a setting, so that comparisons still show where they differ. An overridden object
  * may have been merged from other keys than the one that is named.
- * @param {string} path @param {{Key: string, Value?: string}} source
+ * @param {string} path @param {{Key: string, Value?: string, isMasked?: boolean}} source
  */
 export function maskSetting(path, source) {
   if (source.Value && isHidden(source.Value.startsWith('{"') ? '' : source.Key)) {
     const values = [...new Set(maskedValues.get(path)).add(source.Value)];
     maskedValues.set(path, values);
     source.Value = `(secret ${values.indexOf(source.Value) + 1})`;
+    source.isMasked = true;
   }
 }
 

@@ -47,15 +47,28 @@ interface App {
   Name: string; Service: string; Layers: { Name: string; Optional: boolean }[]; Policy: { Steps: string[]; Bake: string } | null;
   Version: number; VersionID: string; Fault: string; FaultDetail: string; HasSecrets: boolean; Rollout: Rollout | null;
   Stalled: boolean; Deferred: boolean; After?: string; Gate?: Gate; OnlyInherited?: boolean;
+  Runs?: { Start: string; Exits: number; LastExit?: string; RollbackTo: number };
+  Pending: boolean; Freeze?: Freeze; Unserved?: { State: string }[] | null;
   Counts: { Instances: number; Healthy: number; Critical: number; Rejecting: number; Outdated: number };
 }
 
 /** The page adds `versions` from a second request. */
 interface AppStatus extends App {
   Instances: AppInstance[]; HeldBack: string[]; Revert: string[]; Previous: number; versions: AppVersion[];
-  Partial?: boolean; Warnings?: string[]; Holders?: { Node: string; ID: string; Registered: boolean }[];
+  Undo?: string; Partial?: boolean; Warnings?: string[]; Holders?: { Node: string; ID: string; Registered: boolean }[];
 }
-interface AppVersion extends Attribution { Number: number; ID: string; Stage: string; Running: number }
+interface AppVersion extends Attribution { Number: number; ID: string; Stage: string; Running: number; NeverStable?: boolean }
+interface Freeze extends Attribution { Prefix: string; Until: string | null; Promoted?: boolean }
+interface FoundSetting { App: string; Path: string; Value: string; Layer: string; Key: string; Partial: boolean }
+
+/** A key, or all keys with a prefix. */
+interface Scope { key: string; isPrefix?: boolean }
+interface PreviewChange { Key: string; Value?: string; Patch?: string; At?: number; Delete?: boolean }
+interface AppPreview {
+  Name: string; Instances: number; HasPolicy: boolean; Outcome: string; FaultDetail: string; Partial: boolean; Deferred: boolean; Waits?: boolean;
+  Freeze?: Freeze; Untested?: string[]; Settings: { Path: string; Before?: string; After?: string }[]; HeldBack: string[]; Omitted: number; Warnings: string[];
+}
+interface Preview { view: Child[]; affected: string[]; follow(): void }
 
 interface AppInstance {
   Node: string; ID: string; Address: string; Port: number; Health: string; Output: string; Reporting: boolean; Applied: number;
@@ -63,21 +76,21 @@ interface AppInstance {
 }
 
 interface Rollout {
-  State: string; Version: number; VersionID: string; Step: number; Steps: string[]; Chosen: number; Ready: number; Failures: number;
+  State: string; Version: number; VersionID: string; CauseIndex: number; Step: number; Steps: string[]; Chosen: number; Ready: number; Failures: number;
   Message: string; Node: string; Instance: string; Held: boolean; Traffic?: Traffic;
 }
 
 interface Gate { State: string; App: string; Reason: string; Message: string; Settings?: string[]; Untested?: string[]; Partial?: boolean }
 interface Timeline {
   Version: number; Incomplete: string; Events: { Time: string; Version: number; Message: string }[];
-  Wait: { Message: string; Advice: string; Since: string; MayBeOlder: boolean } | null;
+  Wait: { Message: string; Advice: string; Since: string; MayBeOlder: boolean; NeedsPerson?: boolean } | null;
 }
 interface TrafficCounts { Requests: number; ErrorRate: number; Latency: number }
 interface Traffic { State: string; Message: string; StableVersion: number; Candidate: TrafficCounts; Stable: TrafficCounts }
 interface TrafficInterval { Time: string; Candidate: TrafficCounts; Stable: TrafficCounts }
 
 /** `Value` is JSON text here, so that numbers keep their digits. A removed setting has no value. */
-interface Setting { Path: string; plainPath: string; Pointer: string; Value?: string; Layer: string; Key: string; Overrides: { Layer: string; Key: string; Value?: string }[] }
+interface Setting { Path: string; plainPath: string; Pointer: string; Value?: string; isMasked?: boolean; Layer: string; Key: string; Overrides: { Layer: string; Key: string; Value?: string }[] }
 
 interface Explanation { settings: Setting[]; isPartial: boolean }
 

@@ -36,7 +36,7 @@ exports['settings keep their digits and link to their keys, which link back'] = 
   const { node } = await openApp(page, 'cart/prod');
   await page.sees('.settings td');
   const rows = await page.rows('.settings');
-  assert.deepStrictEqual(rows['db.host'], ['"db.prod.example"', 'config/cart/prod.yaml', '"localhost" config/shared.yaml']);
+  assert.deepStrictEqual(rows['db.host'], ['"db.prod.example"', 'config/cart/prod.yaml', '"localhost" config/shared.yaml', 'Edit']);
   assert.deepStrictEqual(['rate', 'tenant', 'regions', 'debug'].map((path) => rows[path][0]), ['1.10', '9007199254740993', '["eu","us"]', 'Removed']);
   await page.portray('app-settings');
   await node.put('kv/secrets/cart/prod/log/level', 'info'); // the same value, so there is no new version
@@ -91,7 +91,7 @@ exports['the editor names the app that a write would break, and warns before a d
   await page.sees('.violation', 'would break identity/dev');
   await page.sees('.invalid', '0644');
   await page.click('button', 'Delete');
-  await page.sees('dialog .notice', 'break the apps that use it');
+  await page.sees('dialog .preview', 'Breaks 1 app');
 };
 
 exports["a team's first page has its apps, services and keys"] = async ({ page }) => {

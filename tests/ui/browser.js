@@ -115,6 +115,22 @@ class Page {
     }
   }
 
+  // Presses a key until the element has the focus.
+  async tabTo(selector, text = '', key = 'Tab') {
+    await this.sees(selector, text);
+    await until(`the focus is on ${selector} with "${text}"`, async () =>
+      await this.evaluate(`document.activeElement === ${find(selector, text)}`) || this.press(key));
+  }
+
+  // Verifies the page with all default rules of axe.
+  async isAccessible() {
+    if (!await this.evaluate('Boolean(window.axe)')) {
+      await this.evaluate(`${fs.readFileSync('tests/ui/npm/node_modules/axe-core/axe.min.js', 'utf8')}; null`);
+    }
+    assert.deepStrictEqual(await this.evaluate(`axe.run({ resultTypes: ['violations'], preload: false }).then(({ violations }) =>
+      violations.flatMap(({ id, nodes }) => nodes.map(({ html, failureSummary }) => [id, html, failureSummary].join(': '))))`), []);
+  }
+
   // Replaces what the field holds.
   async type(selector, text) {
     await this.click(`${selector}:read-write`);

@@ -71,16 +71,22 @@ class App {
     });
   }
 
+  // The canary exits with the candidate, which fails the rollout.
+  async reject(Detail = '') {
+    const { ID, AppliedID } = await this.canary();
+    await this.report(ID, { Applied: AppliedID, Rejected: (await this.status()).Rollout.VersionID, Reason: 'exited', Detail });
+  }
+
   canary() {
     return until('an instance is chosen', async () => (await this.status()).Instances.find(({ Chosen, Target, Applied }) => Chosen && Target !== Applied));
   }
 }
 
-async function startCompany() {
+async function startCompany(services = SERVICES, environments = Object.keys(COPIES)) {
   const { node, manager } = await startSecured();
   await node.put('kv/config/shared.yaml', 'db:\n  host: localhost\n  port: 5432\ndebug: true\nlog:\n  level: info\nregions: [eu, us]\n');
-  await Promise.all(SERVICES.map((service) => node.put(`kv/config/${service}/base.json`, '{"rate": 1.10, "tenant": 9007199254740993}')));
-  const apps = SERVICES.flatMap((service) => Object.keys(COPIES).map((environment) => new App(node, service, environment)));
+  await Promise.all(services.map((service) => node.put(`kv/config/${service}/base.json`, '{"rate": 1.10, "tenant": 9007199254740993}')));
+  const apps = services.flatMap((service) => environments.map((environment) => new App(node, service, environment)));
   await Promise.all(apps.map((app) => app.create()));
   return { node, manager, apps: Object.fromEntries(apps.map((app) => [app.name, app])) };
 }

@@ -19,6 +19,7 @@ exports['a rollout shows its steps, instances and diff live, and is promoted at 
   await app.followUntil('paused');
   await page.sees('.steps [aria-current]', 'pause');
   await page.sees('.rollout p', 'raftkv app promote checkout/prod');
+  await page.sees('.wait.notice', 'Waiting for a person');
   await page.sees('.rollout', `Chose ${ID} on`);
   await page.portray('rollout');
   await page.click('.heading button', 'Roll back');

@@ -7,7 +7,7 @@ const { startCluster } = require('./cluster');
 
 // The last suite stops nodes.
 const SUITES = ['looks', 'safety', 'origins', 'keys', 'services', 'live', 'tokens', 'access', 'history', 'apps', 'rollouts',
-  'causes', 'traffic', 'secrets', 'sso', 'failures'];
+  'causes', 'settings', 'freeze', 'runs', 'traffic', 'secrets', 'sso', 'failures'];
 
 async function passes(name, test, browser, members) {
   const page = await browser.newPage();

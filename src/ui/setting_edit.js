@@ -1,0 +1,146 @@
+// Changes one setting of an app, in a layer that the user chooses.
+import { read, write } from './api.js';
+import { appPath, namesOf, readOptional, readUsers } from './app_data.js';
+import { explain, openDialog, STAY_OPEN, toast } from './dialog.js';
+import { div, h, labelled, notice, span } from './dom.js';
+import { base64Of, count, visible } from './format.js';
+import { messageField } from './history.js';
+import { pathOf, readEntry, remove, save } from './kv.js';
+import { readPreview } from './preview.js';
+import { isSecret } from './secrets.js';
+import { keyLink } from './url.js';
+
+/** @typedef {{key: string, isFile: boolean, isSource: boolean, users: number, isFiltered: boolean, obstacle: string}} Target a key that can hold the setting */
+/** @typedef {{change: PreviewChange, write: (message: string) => Promise<boolean>}} Plan */
+
+/**
+ * The setting's source, and the later layers, which can override it. A value never moves into or out of a secret key.
+ * @param {App} app @param {Setting} setting @param {boolean} isSpring @returns {Promise<Target[]>}
+ */
+function readTargets({ Layers }, { Layer, Key, Pointer }, isSpring) {
+  const names = isSpring ? namesOf(Pointer)[0].split('.') : namesOf(Pointer);
+  const layers = Layers.map(({ Name }) => Name);
+  const targets = layers.slice(Math.max(0, layers.indexOf(Layer))).filter(Boolean).map((layer) => {
+    const [isFile, isSource] = [!layer.endsWith('/'), layer === Layer];
+    const key = isSource && Key || (isFile ? layer : layer + names.join('/'));
+    const obstacle = isFile ? !/\.(json|ya?ml)$/i.test(key) && 'Only JSON and YAML can be edited here.'
+      : (isSource ? !Key : names.some((name) => !name || name.includes('/'))) && 'No single key in this folder can hold the setting.';
+    return { key, isFile, isSource, obstacle: obstacle || '' };
+  });
+  return Promise.all(targets.filter(({ key, isSource }) => isSource || isSecret(key) === isSecret(Key || Layer))
+    .map(async (target) => {
+      const { apps, isFiltered } = await readUsers(target);
+      return { ...target, users: apps.length, isFiltered };
+    }));
+}
+
+/**
+ * With Spring's rules, a file may nest a name at any of its dots. Returns the nesting that `object` uses, or else the flat name.
+ * @param {any} object @param {string} name @returns {string[]}
+ */
+function springNames(object, name) {
+  const parent = !(name in object) && Object.keys(object).filter((member) => name.startsWith(`${member}.`) && object[member]
+    && typeof object[member] === 'object' && !Array.isArray(object[member])).sort((a, b) => b.length - a.length)[0];
+  return parent ? [parent, ...springNames(object[parent], name.slice(parent.length + 1))] : [name];
+}
+
+/**
+ * Reads a value like `raftkv kv patch`, but rejects broken JSON. The result is text, so that numbers keep their digits.
+ * @param {string} text
+ */
+function jsonOf(text) {
+  try {
+    JSON.parse(text);
+    return text.trim();
+  } catch {
+    if (/^\s*["[{]/.test(text)) {
+      throw new Error('The value begins like JSON, but is not valid JSON.');
+    }
+    return JSON.stringify(text);
+  }
+}
+
+/**
+ * The write is a check-and-set, so that it does what the preview shows.
+ * @param {Target} target @param {string} pointer @param {string} json @param {boolean} isSpring @returns {Promise<Plan>}
+ */
+async function planOf({ key, isFile }, pointer, json, isSpring) {
+  const entry = await readEntry(key);
+  const put = (/** @type {string} */ text) => ({ change: { Key: key, Value: base64Of(text) },
+    write: (/** @type {string} */ message) => save(key, entry, text, message) });
+  if (!isFile) {
+    return json === 'null' ? { change: { Key: key, Delete: true }, write: (message) => remove(key, entry, message) }
+      : put(json.startsWith('"') ? JSON.parse(json) : json);
+  }
+  const names = isSpring && entry ? springNames(await (await read(`${pathOf(key)}?pointer=`)).json() || {}, namesOf(pointer)[0]) : namesOf(pointer);
+  const patch = names.reduceRight((value, name) => `{${JSON.stringify(name)}: ${value}}`, json);
+  if (!entry) {
+    return put(`${patch}\n`); // an optional layer; JSON is also YAML
+  }
+  return { change: { Key: key, Patch: base64Of(patch) },
+    write: (message) => write('PATCH', `${pathOf(key)}?cas=${entry.ModifyIndex}`, new Blob([patch], { type: 'application/merge-patch+json' }), message) };
+}
+
+/**
+ * Returns whether the change was saved.
+ * @param {App} app @param {Setting} setting @param {Plan} plan @param {HTMLInputElement} message
+ */
+async function review({ Name }, { Path }, plan, message) {
+  const key = plan.change.Key;
+  const preview = await readPreview({ key }, [plan.change]);
+  const submit = async () => {
+    if (!await plan.write(message.value)) {
+      throw new Error('Not saved: the key has changed since this preview. Press Cancel and review the change again.');
+    }
+    preview.follow();
+  };
+  return openDialog({ title: `Save ${visible(Path)} in ${visible(key)}?`, verb: 'Save', size: 'medium', submit },
+    !preview.affected.includes(Name) && notice('warn', `The settings of ${Name} stay the same.`), ...preview.view, message);
+}
+
+/** @param {Target} target @param {HTMLInputElement} radio */
+function targetView({ key, isSource, users, isFiltered, obstacle }, radio) {
+  const reach = users > 1 ? `Shared: affects up to ${count(users, 'app')}` : `${isFiltered ? 'Affects' : 'Own layer: affects only'} this app`;
+  return div('', h('label', {}, radio, span('', span('mono', visible(key)), ' ', isSource && span('tag', 'source'),
+    span(users > 1 ? 'reach shared' : 'reach', reach, isFiltered && ', and perhaps apps that your token cannot see'))),
+  obstacle && h('p', { class: 'muted' }, obstacle, ' ', h('a', { href: keyLink(key), target: '_blank' }, 'Open the key in a new tab')));
+}
+
+/** @param {App} app @param {Setting} setting */
+async function edit(app, setting) {
+  const isSpring = (await readOptional(appPath('apps/definition', app.Name)) || {}).Merge === 'spring';
+  const targets = await readTargets(app, setting, isSpring);
+  const usable = targets.filter(({ obstacle }) => !obstacle);
+  // The default reaches the fewest apps. A file keeps the value's type, which a key in a folder does not.
+  const [first] = [...usable].sort((a, b) => a.users - b.users || Number(b.isSource) - Number(a.isSource) || Number(b.isFile) - Number(a.isFile));
+  const radios = targets.map((target) => h('input', { type: 'radio', name: 'layer', checked: target === first, disabled: !usable.includes(target) }));
+  const value = h('input', { class: 'mono', value: setting.Value || '', spellcheck: 'false', autocomplete: 'off', autofocus: true });
+  const message = messageField();
+  message.autofocus = true;
+  const submit = async () => {
+    const target = targets[radios.findIndex(({ checked }) => checked)];
+    if (!target) {
+      throw new Error('This setting can be changed only by editing its key.');
+    }
+    return await review(app, setting, await planOf(target, setting.Pointer, jsonOf(value.value), isSpring), message) || STAY_OPEN;
+  };
+  const isSaved = openDialog({ title: `Change ${visible(setting.Path)} of ${app.Name}`, verb: 'Review', size: 'medium', submit },
+    div('field', labelled('Value', value), h('p', { class: 'muted' }, 'Text that is not JSON is a string. null removes the setting from the layer.')),
+    h('fieldset', { class: 'targets' }, h('legend', {}, 'Save it in'), ...targets.map((target, at) => targetView(target, radios[at]))),
+    first && first.users > 1 && notice('warn', `${app.Name} has no layer of its own that can override this setting here.`));
+  value.select();
+  if (await isSaved) {
+    toast('Saved');
+  }
+}
+
+let isEditing = false;
+
+/** @param {App} app @param {Setting} setting */
+export async function editSetting(app, setting) {
+  if (!isEditing) { // the dialog opens only after several requests
+    isEditing = true;
+    await edit(app, setting).catch((error) => toast(explain(error), 'bad'));
+    isEditing = false;
+  }
+}
