@@ -1,5 +1,5 @@
 #!/bin/bash
-# Data directories whose logs have every command of feature levels 5 to 10 still open, and replay to the same state.
+# Data directories whose logs have every command of feature levels 5 to 11 still open, and replay to the same state.
 # So does one in database format 3.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -18,6 +18,12 @@ expect_field() {
 has_version() { # PATH VERSION
     as "$TOKEN" 200 GET 1 "$1"
     [ "$(header X-Raftkv-App-Version)" = "$2" ]
+}
+
+# shellcheck disable=SC2317 # wait_for calls it
+has_field() { # PATH FILTER VALUE
+    as "$TOKEN" 200 GET 1 "$1"
+    [ "$(jq -c "$2" <<<"$BODY")" = "$3" ]
 }
 
 directory_open() { # NAME
@@ -170,6 +176,24 @@ for name in level-10-apps level-10-apps-snapshot; do
 
     [ $name = level-10-apps-snapshot ] || as "$TOKEN" 200 DELETE 1 history/kv/forgot/password
     expect_field apps/versions/forgot 'map(.Number)' '[3,1]'
+    node_stop 1
+done
+
+# tests/data/directories/record-level-11.sh describes these apps.
+for name in level-11-apps level-11-apps-snapshot; do
+    directory_open $name
+    expect_field apps/freezes 'map([.Prefix, .Message, .Until])' '[["frozen-","Sale",null]]'
+    expect_field apps/status/frozen-passed '[.Freeze.Promoted, .Rollout.Version]' '[true,2]'
+    expect_field apps/status/frozen-waiting '[.Freeze.Promoted, .Deferred]' '[false,true]'
+    as "$TOKEN" 200 DELETE 1 apps/freeze/frozen-
+    wait_for 10 "the deferred change" has_field apps/status/frozen-waiting .Rollout.Version 2
+
+    expect_field app/hotfix . '{"discounts":"off","pool":1}'
+    expect_field apps/status/hotfix .HeldBack '["pool"]'
+    expect_field apps/status/exits '.Runs | [.Start, .Exits]' '["started",2]'
+    expect_field apps/definition/declined .Policy.DeclineMargin '"20%"'
+    expect_field apps/status/declined '.Rollout.Traffic | [.State, .Candidate.DeclineRate == 0.5]' '["declined",true]'
+    wait_for 20 "the trial of the candidate as a cure" has_field apps/timeline/harmed .Wait.Cause '"cure"'
     node_stop 1
 done
 
