@@ -25,7 +25,7 @@ canary_is_ready() {
 harm_is_suspected() {
     beat harmed a
     for instance in b c d; do
-        beat harmed $instance critical
+        beat harmed "$instance" critical
     done
     as "$TOKEN" 200 GET 1 apps/timeline/harmed
     jq -e '.Wait.Cause == "cure"' <<<"$BODY" >/dev/null
