@@ -58,7 +58,7 @@ static uint64_t comparison_ms(const struct inquiry *it)
 
 static bool has_traffic_harm(const struct inquiry *it)
 {
-    return it->traffic == TRAFFIC_HARMED && !it->harm.excuses_traffic;
+    return it->is_outage || (it->traffic == TRAFFIC_HARMED && !it->harm.excuses_traffic);
 }
 
 /* A liveness probe replaces the instances that are down, so those that are starting are no sign of a recovery. */
@@ -74,13 +74,19 @@ static void phase_enter(struct inquiry *it, enum sm_harm_phase phase)
     it->harm.calm_ms = 0;
 }
 
-/* Returns whether the harm has ended. Programs in a crash loop are healthy now and then, so one calm moment is not enough. */
+/* Returns whether the harm has ended. Programs in a crash loop are healthy now and then, so one calm moment is not enough.
+ * Missing instances may have been scaled in, or stopped by a liveness probe. Only time tells which. */
 static bool calm_follow(struct inquiry *it, bool is_calm)
 {
+    const bool is_complete =
+        (uint64_t)it->tally->healthy_count + it->down_max >= it->harm.fleet_count;
+    const uint64_t duration_ms =
+        detection_ms(it) + (is_complete ? 0 : it->policy->ready_timeout_ms);
+
     if (!is_calm || it->harm.calm_ms == 0) {
         it->harm.calm_ms = is_calm ? it->subject->clock.now_ms : 0;
     }
-    return is_calm && survey_clock_has_run(&it->subject->clock, it->harm.calm_ms, detection_ms(it));
+    return is_calm && survey_clock_has_run(&it->subject->clock, it->harm.calm_ms, duration_ms);
 }
 
 /* -- before stepping back -- */
@@ -91,6 +97,7 @@ static enum wait_cause watch(struct inquiry *it)
     if (it->tally->down_count <= it->down_max && !has_traffic_harm(it)) {
         return WAIT_NONE;
     }
+    it->harm.fleet_count = it->tally->healthy_count + it->tally->down_count;
     phase_enter(it, SM_HARM_SUSPECTED);
     return WAIT_HARM;
 }
@@ -105,7 +112,7 @@ static enum wait_cause step_back(struct inquiry *it)
     const bool points_by_health = has_down && unwell_count(it) > 2 * (uint64_t)it->down_max + 1 &&
                                   harm->since_ms <= tally->last_ready_ms + detection_ms(it);
     const bool points_by_traffic =
-        has_traffic_harm(it) &&
+        has_traffic_harm(it) && !harm->excuses_traffic &&
         it->subject->traffic->harm.since_ms <=
             tally->last_ready_ms + ONSET_INTERVALS * it->policy->traffic_interval_ms;
 
@@ -116,6 +123,7 @@ static enum wait_cause step_back(struct inquiry *it)
     harm->has_traffic = has_traffic_harm(it);
     harm->is_outage = harm->has_traffic && it->is_outage;
     harm->is_doubtful = (!points_by_health && !points_by_traffic) || tally->third_version_count > 0;
+    harm->excuses_traffic &= !harm->is_outage;
     phase_enter(it, SM_HARM_RETURNING);
     return WAIT_STEP_BACK;
 }
@@ -123,7 +131,9 @@ static enum wait_cause step_back(struct inquiry *it)
 /* Under a liveness probe, instances that cannot start are always new. Those of a deployment are too, but they are a minority. */
 static bool are_starts_failing(const struct inquiry *it)
 {
-    return has_lasted(it, it->policy->ready_timeout_ms) &&
+    return survey_clock_has_run(&it->subject->clock,
+                                rk_max_u64(it->harm.since_ms, it->tally->last_ready_ms),
+                                it->policy->ready_timeout_ms) &&
            (uint64_t)unwell_count(it) + it->tally->ready_count > it->tally->healthy_count;
 }
 
@@ -291,7 +301,9 @@ struct harm_verdict harm_judge(const struct survey_tally *tally,
                                                           UINT32_MAX),
                          .harm = *old};
 
-    it.is_outage = traffic == SM_TRAFFIC_OUTAGE && has_traffic_harm(&it);
+    /* Trouble from before the rollout may have given way to the candidate's own, so it is worth one step back. */
+    it.is_outage = traffic == SM_TRAFFIC_OUTAGE && it.traffic == TRAFFIC_HARMED &&
+                   (!old->excuses_traffic || old->returns_count == 0);
     it.verdict.cause = phase_judge(&it);
     if (it.harm.phase != old->phase || it.harm.calm_ms != old->calm_ms ||
         it.harm.excuses_traffic != old->excuses_traffic) {

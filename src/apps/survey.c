@@ -566,6 +566,7 @@ void survey_add_vacancy(struct survey *survey, const struct survey_subject *subj
     if (sm_rollout_has_chosen(rollout, assignment) && sm_rollout_is_in_first_step(rollout)) {
         tally->chosen_count++;
         tally->undecided_count++;
+        tally->trying_count += is_trying_cure(&it);
     } else if (assignment->number == subject->app.stable_number
                    ? it.may_return
                    : assignment->number > rollout->pace.proven_number) {

@@ -88,8 +88,8 @@ static const struct {
     [WAIT_UNREADABLE] =
         {"unreadable-metrics",
          "The metrics of the canary cannot be read, so its requests cannot be judged.",
-         "Correct the problem that `raftkv app status APP` shows, or run the instances without "
-         "--metrics.",
+         "Correct the problem that `raftkv app status APP` shows, or skip the steps with `raftkv "
+         "app promote APP --all`.",
          true},
     [WAIT_OPEN_EVIDENCE] =
         {"open-evidence",

@@ -1,5 +1,5 @@
 /*   harm   u8 phase, u8 flags, u8 returns_count, u64 since_ms, u64 calm_ms, u32 excused_count, u32 chosen_count,
- *          u32 down_count
+ *          u32 down_count, u32 fleet_count
  */
 #include "statemachine/apps/harm.h"
 
@@ -21,6 +21,7 @@ void sm_harm_write(struct rk_buf *out, const struct sm_harm *harm)
     rk_write_u32(out, harm->excused_count);
     rk_write_u32(out, harm->chosen_count);
     rk_write_u32(out, harm->down_count);
+    rk_write_u32(out, harm->fleet_count);
 }
 
 void sm_harm_read(struct rk_reader *in, struct sm_harm *ret)
@@ -38,4 +39,5 @@ void sm_harm_read(struct rk_reader *in, struct sm_harm *ret)
     ret->excused_count = rk_read_u32(in, 0, UINT32_MAX);
     ret->chosen_count = rk_read_u32(in, 0, UINT32_MAX);
     ret->down_count = rk_read_u32(in, 0, UINT32_MAX);
+    ret->fleet_count = rk_read_u32(in, 0, UINT32_MAX);
 }

@@ -21,8 +21,9 @@ enum sm_harm_phase {
 
 struct sm_harm {
     enum sm_harm_phase phase;
-    uint64_t since_ms; /* when the phase began */
-    uint64_t calm_ms;  /* since when no harm has been seen; 0 while it goes on */
+    uint64_t since_ms;    /* when the phase began */
+    uint64_t calm_ms;     /* since when no harm has been seen; 0 while it goes on */
+    uint32_t fleet_count; /* when harm was last suspected */
     /* Trouble that the candidate has not caused. */
     uint32_t excused_count; /* of instances that are down */
     bool excuses_traffic;

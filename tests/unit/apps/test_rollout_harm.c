@@ -294,6 +294,26 @@ START_TEST(canary_that_makes_only_the_requests_of_the_others_fail_is_withdrawn)
 }
 END_TEST
 
+static bool unless_outage_or_overloaded(uint32_t i)
+{
+    return unless_outage(i) && unless_overloaded(i);
+}
+
+START_TEST(errors_just_before_the_switch_do_not_keep_a_harmful_canary_in_service)
+{
+    serves_well = unless_outage_or_overloaded;
+    fleet_start("1,100%", COUNT);
+    live(2 * TIMEOUT_MS);
+    is_outage = true;
+    live(3 * INTERVAL_MS);
+    is_outage = false;
+    push(V2);
+    tick();
+    live(10 * TIMEOUT_MS);
+    EXPECT("failed/harm 1 11111");
+}
+END_TEST
+
 /* The outage begins some time after the switch, and ends at any moment of the step back or later. */
 START_TEST(shared_outage_does_not_fail_a_good_change)
 {
@@ -516,6 +536,7 @@ TEST_SUITE(rollout_harm)
     tcase_add_test(tcase, step_back_takes_one_slot_at_a_time);
     tcase_add_test(tcase, canary_that_makes_all_requests_fail_is_withdrawn);
     tcase_add_test(tcase, canary_that_makes_only_the_requests_of_the_others_fail_is_withdrawn);
+    tcase_add_test(tcase, errors_just_before_the_switch_do_not_keep_a_harmful_canary_in_service);
     tcase_add_loop_test(tcase, shared_outage_does_not_fail_a_good_change, 1, 10);
     tcase_add_test(tcase, canary_without_requests_is_exchanged_for_another);
     tcase_add_test(tcase, second_canary_without_requests_needs_a_person);
