@@ -128,32 +128,48 @@ static enum wait_cause step_back(struct inquiry *it)
     return WAIT_STEP_BACK;
 }
 
+static bool has_lasted_since_cure(const struct inquiry *it, uint64_t duration_ms)
+{
+    const uint64_t cured_ms = it->tally->cured_count > 0 ? it->tally->last_ready_ms : 0;
+
+    return survey_clock_has_run(&it->subject->clock, rk_max_u64(it->harm.since_ms, cured_ms),
+                                duration_ms);
+}
+
+/* Stepping back from a candidate that keeps curing instances would take them down again. */
+static bool are_trials_over(const struct inquiry *it)
+{
+    return it->tally->uncured_count > 0 || it->subject->is_frozen ||
+           has_lasted_since_cure(it, SUSPECTING_ROUNDS *
+                                         sm_rollout_round_ms(&it->subject->rollout, it->policy)) ||
+           has_lasted_rounds(it, OUTLASTING_ROUNDS);
+}
+
 /* Under a liveness probe, instances that cannot start are always new. Those of a deployment are too, but they are a minority. */
 static bool are_starts_failing(const struct inquiry *it)
 {
-    return survey_clock_has_run(&it->subject->clock,
-                                rk_max_u64(it->harm.since_ms, it->tally->last_ready_ms),
-                                it->policy->ready_timeout_ms) &&
+    return it->tally->groups[GROUP_DOWN] == 0 &&
+           has_lasted_since_cure(it, it->policy->ready_timeout_ms) &&
            (uint64_t)unwell_count(it) + it->tally->ready_count > it->tally->healthy_count;
 }
 
-/* An instance that is down has nothing to lose. Each cure allows one more to try, so the number doubles. */
+/* An instance that is down has nothing to lose. Each cure allows one more to try, so the number doubles. Starts that fail
+ * take a ready timeout to show, so after one cure all of those instances try. */
 static bool trial_continues(struct inquiry *it)
 {
     const struct survey_tally *tally = it->tally;
-    const uint32_t rounds_count =
-        (uint32_t)rk_min_u64((uint64_t)SUSPECTING_ROUNDS + tally->cured_count, OUTLASTING_ROUNDS);
+    const enum survey_group group = are_starts_failing(it) ? GROUP_NEVER_UP : GROUP_DOWN;
+    const uint32_t allowed_count = group == GROUP_NEVER_UP && tally->cured_count > 0
+                                       ? UINT32_MAX
+                                       : (uint32_t)rk_max_u64(tally->cured_count, 1);
 
-    if (tally->uncured_count > 0 || it->subject->is_frozen || it->is_outage ||
-        has_lasted_rounds(it, rounds_count)) {
+    if (it->is_outage || are_trials_over(it)) {
         return false;
     }
-    it->verdict.group =
-        tally->groups[GROUP_DOWN] == 0 && are_starts_failing(it) ? GROUP_NEVER_UP : GROUP_DOWN;
     if (tally->trying_count == 0 && tally->ready_count > 0 &&
         unwell_count(it) > it->harm.excused_count) {
-        it->verdict.tries_count = (uint32_t)rk_min_u64(rk_max_u64(tally->cured_count, 1),
-                                                       tally->groups[it->verdict.group]);
+        it->verdict.group = group;
+        it->verdict.tries_count = (uint32_t)rk_min_u64(allowed_count, tally->groups[group]);
     }
     return tally->trying_count + it->verdict.tries_count > 0;
 }
@@ -180,9 +196,7 @@ static enum wait_cause suspect(struct inquiry *it)
         return WAIT_HARM;
     }
     /* Without an outage, the comparison may yet blame the candidate, or the checks may fail and allow a trial. */
-    const bool is_due = has_down ? tally->uncured_count > 0 || it->subject->is_frozen ||
-                                       has_lasted_rounds(it, SUSPECTING_ROUNDS)
-                                 : has_lasted(it, comparison_ms(it));
+    const bool is_due = has_down ? are_trials_over(it) : has_lasted(it, comparison_ms(it));
     return is_due || it->is_outage ? step_back(it) : WAIT_HARM;
 }
 
