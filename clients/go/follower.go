@@ -13,7 +13,11 @@ import (
 	"unicode"
 )
 
-const loggedCausesMax = 16
+const (
+	loggedCausesMax = 16
+	closeLimit      = 5 * time.Second // for repeating a stop, and for a Close whose context has ended
+	closePause      = 250 * time.Millisecond
+)
 
 // follower gets an instance's versions from the cluster: with heartbeats if it registers, and otherwise
 // with blocking reads. It is not safe for concurrent use.
@@ -269,7 +273,7 @@ func (f *follower) saveCache() {
 	f.cache = next
 }
 
-func (f *follower) leave(ctx context.Context) (err error) {
+func (f *follower) leave(ctx context.Context) error {
 	defer f.cluster.close(ctx)
 	f.request.state, f.request.Traffic = f.instance.report()
 	if !f.registers {
@@ -281,17 +285,34 @@ func (f *follower) leave(ctx context.Context) (err error) {
 		// Otherwise the cluster would count a stop with the new version, which this process never ran.
 		f.request.Received = f.request.Applied
 	}
+	// An unreported stop counts as a crash, so an election or a moment of overload must not lose it.
+	for began := time.Now(); ; {
+		mayPass, err := f.reportStop(ctx)
+		if !mayPass || time.Since(began) >= closeLimit {
+			return err
+		}
+		select {
+		case <-time.After(closePause):
+		case <-ctx.Done():
+			return err
+		}
+	}
+}
+
+// reportStop tries each server once. mayPass is set if none took the stop, and one was busy or had no leader.
+func (f *follower) reportStop(ctx context.Context) (mayPass bool, err error) {
 	for left := f.cluster.roundSize(); left > 0; left-- {
 		attempt, cancel := share(ctx, left)
 		_, err = f.send(attempt, false)
 		cancel()
-		var refusal *StatusError
+		refusal := &StatusError{}
 		if err == nil || (errors.As(err, &refusal) && refusal.Status == http.StatusConflict) {
-			return nil // after a conflict, the registration belongs to a successor
+			return false, nil // after a conflict, the registration belongs to a successor
 		}
+		mayPass = mayPass || refusal.Status == http.StatusTooManyRequests || refusal.Status >= http.StatusInternalServerError
 		f.cluster.nextServer()
 	}
-	return err
+	return mayPass, err
 }
 
 // share returns a context for one of count attempts, so that a node that hangs leaves time for the others.

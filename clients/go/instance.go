@@ -148,13 +148,14 @@ func (i *Instance) SetHealth(problem error) {
 }
 
 // Close deregisters the instance. Call it as soon as the program is asked to stop, before it drains its
-// connections, because an exit without it counts as a crash. It tries each server once, and does not
-// wait for a running call of Apply. If ctx has already ended, as that of signal.NotifyContext has,
-// Close takes up to 5 seconds instead. Settings stays usable, and further calls only wait for the first.
+// connections, because an exit without it counts as a crash. It tries each server, for up to 5 seconds
+// if one is overloaded or has no leader, and does not wait for a running call of Apply. If ctx has already
+// ended, as that of signal.NotifyContext has, Close takes up to 5 seconds instead. Settings stays usable,
+// and further calls only wait for the first.
 func (i *Instance) Close(ctx context.Context) (err error) {
 	if ctx.Err() != nil {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(context.Background(), 5*time.Second)
+		ctx, cancel = context.WithTimeout(context.Background(), closeLimit)
 		defer cancel()
 	}
 	i.closing.Do(func() {
