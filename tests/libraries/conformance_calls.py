@@ -129,6 +129,18 @@ def test_stop_is_reported_when_draining_begins(world: World) -> None:
         same(it.rollout(), "running", it.name)
 
 
+def test_stop_is_repeated_until_a_node_takes_it(world: World) -> None:
+    for it in serve(prepare(world, only_libraries=True), relayed=True):
+        def recover(body: bytes) -> bytes:
+            stops = sum(request.body["Status"] == "stopped" for request in it.relay.seen())
+            it.relay.refusal = Response(500, b"no leader", {}) if stops < 3 else None
+            return body
+
+        it.relay.refusal, it.relay.rewrite = Response(429, b"overloaded", {}), recover
+        it.stop()
+        it.expect(it.state, "")
+
+
 def test_rejection_names_the_setting_instead_of_its_value(world: World) -> None:
     subjects = serve(libraries(world), relayed=True)
     mark(subjects, "quote-b")
@@ -157,6 +169,8 @@ def test_middleware_counts_outcomes_but_no_probes(world: World) -> None:
         wait_for("the server", lambda: get(it, "/healthz") == 200)
         get(it, "/500", "kube-probe/1.30")
         get(it, "/500", "RaftKV Health Check")
+        get(it, "/500", "Prometheus/2.42.0")
+        get(it, "/healthcheck")
         for path in "200", "304", "302", "404", "429", "503", "raise":
             get(it, f"/{path}")
         os.mkfifo(it.directory / "slow-request")

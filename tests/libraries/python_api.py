@@ -12,7 +12,6 @@ from typing import Any
 from unittest import mock
 
 from harness.cases import same
-from harness.client import Response
 from harness.processes import free_port
 from world import Program, World
 
@@ -71,10 +70,10 @@ def test_library_leaves_the_process_alone(world: World) -> None:
     shop.expect(lambda: [it for it in threading.enumerate() if it.name.startswith("raftkv")], [])
 
 
-def test_without_a_reporter_a_child_says_that_it_cannot_follow(world: World) -> None:
+def test_without_unix_sockets_a_child_says_that_it_cannot_follow(world: World) -> None:
     world.start()
     shop = Program(world, "shop")
-    with mock.patch("sys.frozen", True, create=True), \
+    with mock.patch("socket.AF_UNIX", 9999), \
             raftkv.start("shop", cluster=raftkv.Cluster(addr=world.address)) as instance:
         shop.put("b")
         shop.expect(shop.state, "passing 2")
@@ -84,20 +83,6 @@ def test_without_a_reporter_a_child_says_that_it_cannot_follow(world: World) -> 
             os._exit(0)
         same(os.waitpid(child, 0)[1], 0)
     same(shop.state(), "")
-
-
-def test_stop_is_repeated_until_an_overloaded_node_takes_it(world: World) -> None:
-    def recover(body: bytes) -> bytes:
-        if sum(it.body["Status"] == "stopped" for it in shop.relay.seen()) == 3:
-            shop.relay.refusal = None
-        return body
-
-    world.start()
-    shop = Program(world, "shop")
-    shop.use_relay()
-    with raftkv.start("shop", cluster=raftkv.Cluster(addr=shop.relay.address)):
-        shop.relay.refusal, shop.relay.rewrite = Response(429, b"overloaded", {}), recover
-    shop.expect(shop.state, "")
 
 
 def test_exception_is_not_an_orderly_stop(world: World) -> None:

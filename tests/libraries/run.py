@@ -13,6 +13,7 @@ import failover
 import frameworks
 import installing
 import python_api
+import python_embedding
 import python_local
 import python_processes
 import under_gunicorn
@@ -20,7 +21,7 @@ from harness.cases import cases_in, run_cases
 from world import HERE, run, run_alone
 
 MODULES = (installing, conformance, conformance_calls, under_gunicorn, python_processes, python_api,
-           python_local, failover, frameworks)
+           python_embedding, python_local, failover, frameworks)
 JOBS = 6  # the cases mostly wait
 
 

@@ -114,7 +114,7 @@ class Heartbeats(Session):
                 if response.status in (200, 404, 409):  # with the last two, there is nothing to deregister
                     return
                 problem = connection.explain(response)
-                if response.status == 429:  # an unreported stop would count as a crash, so keep trying
+                if response.status == 429 or response.status >= 500:  # an unreported stop counts as a crash
                     connection.nodes_tried = 0
                     time.sleep(FAREWELL_GAP_S)
             except FAILURES as error:

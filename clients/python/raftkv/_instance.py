@@ -116,11 +116,10 @@ class Instance:
 
     def _start(self) -> None:
         if not self._local and self._role.registers:
-            if _link.find_interpreter():
-                self._rendezvous = Rendezvous(address_of(self._options))
-            else:
-                log.warning("%s: this instance must be a single process, because no reporting process can be "
-                            "started", self._options.app)
+            try:
+                self._rendezvous = Rendezvous(address_of(self._options), _process.may_launch())
+            except OSError as error:
+                log.warning("%s: this instance must be a single process: %s", self._options.app, error)
         is_preloading = not self._local and _process.is_preloading()
         health = self._worker.health, self._worker.output
         if is_preloading:
@@ -146,7 +145,7 @@ class Instance:
         elif self._rendezvous:
             self._source = Link(self._options, self._rendezvous, ends_silently=bool(_process.uwsgi()))
         elif is_forked:
-            raise Error(f"{self._options.app}: a forked child cannot follow without a reporting process")
+            raise Error(f"{self._options.app}: a forked child cannot follow without a Unix socket")
         else:
             self._source = Heartbeats(self._options)
         self._offers: queue.SimpleQueue[Offer] = queue.SimpleQueue()
@@ -233,6 +232,7 @@ class Instance:
         if self._pid == os.getpid():
             self._source.wait()
         _process.instances[:] = [it for it in _process.instances if it is not self]
+        _process.restore_sigterm()
 
     def _exit(self) -> None:
         """The interpreter is exiting with an unknown status, and the program has not closed the instance."""

@@ -12,9 +12,10 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from ._reporter import report_in_thread
 from ._session import CLOSE_S, Options
 from ._types import Error, Health, Notice, Traffic, Version, log
-from ._wire import POLL_S, Manner, credentials, hang_up, receive, send
+from ._wire import POLL_S, Manner, credentials, hang_up, private_sockets, receive, send
 from ._workers import Worker
 
 PROGRAM = """import sys
@@ -30,12 +31,11 @@ class Launch(NamedTuple):
 
 
 supervised: Launch | None = None  # the reporting process of gunicorn's master
-_sockets: set[socket.socket] = set()
 
 
 def find_interpreter() -> str:
     """Under uWSGI and other embedding servers, sys.executable is the server."""
-    if not hasattr(socket, "send_fds") or getattr(sys, "frozen", False):
+    if getattr(sys, "frozen", False):
         return ""
     paths = sys.executable or "", "{}/bin/python{}.{}".format(sys.base_exec_prefix, *sys.version_info)
     return next((it for it in paths
@@ -44,9 +44,11 @@ def find_interpreter() -> str:
 
 def launch(supervisor: int = 0) -> Launch:
     """Starts a reporting process in a session of its own, so that it can still deregister after Ctrl-C."""
+    if not (interpreter := find_interpreter()):
+        raise Error("there is no Python interpreter to run")
     entrance, other = socket.socketpair(type=socket.SOCK_DGRAM)
     library = str(Path(__file__).resolve().parents[1])
-    words = [find_interpreter(), "-BIS", "-c", PROGRAM, library, str(supervisor)]
+    words = [interpreter, "-BIS", "-c", PROGRAM, library, str(supervisor)]
     with other:
         return Launch(subprocess.Popen(words, stdin=other.fileno(), stdout=subprocess.DEVNULL, cwd="/",
                                        start_new_session=True), entrance)
@@ -58,32 +60,35 @@ def supervise() -> None:
     if not supervised or supervised.process.poll() is not None:
         if supervised:
             supervised.entrance.close()
-        supervised = launch(os.getpid())
+        supervised = None
+        with contextlib.suppress(Error, OSError):  # a worker will try again, and log the cause
+            supervised = launch(os.getpid())
 
 
-def hand_over(listener: socket.socket) -> None:
+def hand_over(listener: socket.socket, may_launch: bool) -> None:
     message = [str(os.geteuid()).encode()], [listener.fileno()]
     if supervised:
         with contextlib.suppress(OSError):  # it has died
             socket.send_fds(supervised.entrance, *message)
             return
-    process, entrance = launch()
-    with entrance:
-        socket.send_fds(entrance, *message)
-        if status := process.wait():
-            raise Error(f"the reporting process failed with status {status}")
-
-
-def close_inherited() -> None:
-    """A child that kept these sockets would hide the death of its parent, or of the reporting process."""
-    while _sockets:
-        _sockets.pop().close()
+    if may_launch:
+        try:
+            process, entrance = launch()
+            with entrance, contextlib.suppress(ConnectionError):  # its status says more
+                socket.send_fds(entrance, *message)
+            if status := process.wait():
+                raise Error(f"it exited with status {status}")
+            return
+        except (Error, OSError) as error:
+            log.warning("reporting from a thread, because the reporting process cannot start: %s", error)
+    report_in_thread(listener.dup())
 
 
 @dataclass
 class Rendezvous:
     """Where an instance's workers meet. Forked children inherit it."""
     address: str
+    may_launch: bool  # otherwise a thread of a worker does the work of the reporting process
     key: str = ""
 
 
@@ -98,6 +103,8 @@ class Link:
         self._applying: Version | None = None
         self._counted = Traffic()  # by earlier reporting processes
         self._is_closed = False
+        self._farewell: tuple[str, str, Manner] | None = None
+        self._is_dismissed = False  # the reporting process knows that this worker has left
         self._has_left = threading.Event()
         self._threads = [threading.Thread(target=target, name="raftkv-link", daemon=True)
                          for target in (self._stay_connected, self._send_all)]
@@ -118,8 +125,9 @@ class Link:
             self._outbox.put(())
 
     def stop(self, failure: str = "", manner: Manner = "close") -> None:
+        self._farewell = "leave", failure, manner
         self._is_closed = True
-        self._outbox.put(("leave", failure, manner))
+        self._outbox.put(self._farewell)
 
     def wait(self) -> None:
         self._threads[0].join(CLOSE_S + 1)
@@ -169,27 +177,34 @@ class Link:
             if not self._is_closed:
                 self._has_left.wait(delay_s)
             delay_s = min(2 * delay_s, RETRY_MAX_S)
+        if self._owes_farewell():
+            try:
+                self._converse()
+            except (Error, OSError, RuntimeError) as error:  # an exiting interpreter starts no thread
+                log.warning("%s: cannot report the stop: %s", self._options.app, error)
+
+    def _owes_farewell(self) -> bool:
+        """A stop that coincides with the end of the reporting process must not look like a crash."""
+        return bool(self._running) and not (self._is_dismissed or self._worker.is_forked)
 
     def _start_reporter(self) -> None:
         address = self._rendezvous.address
         with socket.socket(socket.AF_UNIX) as listener:
-            _sockets.add(listener)
+            private_sockets.add(listener)
             try:
                 if not address.startswith("\0"):
                     Path(address).unlink(missing_ok=True)
                 listener.bind(address)
                 listener.listen(socket.SOMAXCONN)
-                hand_over(listener)
+                hand_over(listener, self._rendezvous.may_launch)
             except OSError as error:
                 if error.errno != errno.EADDRINUSE:  # another worker was quicker
                     raise
-            finally:
-                _sockets.discard(listener)
 
     def _converse(self) -> bool:
         """Returns whether the reporting process had accepted this worker."""
         with socket.socket(socket.AF_UNIX) as peer:
-            _sockets.add(peer)
+            private_sockets.add(peer)
             try:
                 peer.settimeout(None)  # the program may have set a default
                 if peer.connect_ex(self._rendezvous.address):
@@ -203,11 +218,10 @@ class Link:
                 hang_up(peer)
                 with self._sending:
                     self._peer = None
-                _sockets.discard(peer)
 
     def _greet(self, peer: socket.socket) -> bool:
         with self._sending:
-            if self._is_closed:
+            if self._is_closed and not self._owes_farewell():
                 return False
             self._peer = peer
             send(peer, {"options": self._options, "key": self._rendezvous.key, "pid": os.getpid(),
@@ -215,6 +229,8 @@ class Link:
                         "running": self._running, "started": self._started_id,
                         "ends_silently": self._ends_silently,
                         "applying": self._applying.id if self._applying else ""})
+            if self._farewell:
+                send(peer, *self._farewell)
             return True
 
     def _receive_all(self, peer: socket.socket) -> bool:
@@ -228,7 +244,10 @@ class Link:
                     self._worker.offer(self._applying)
                 case ["problem", problem]:
                     self._worker.offer(problem)
+                case ["goodbye"]:
+                    self._is_dismissed = True
                 case ["notice", name]:
+                    self._is_dismissed = True
                     self.stop()
                     self._worker.offer(Notice[name])
                 case ["log", level, text]:

@@ -8,8 +8,10 @@ from . import _process
 from ._instance import Instance
 from ._types import Error, Traffic
 
-PROBE_PATHS = "/health", "/healthz", "/livez", "/readyz", "/ready", "/metrics"
-PROBE_AGENTS = "kube-probe/", "ELB-HealthChecker/", "GoogleHC/", "Consul Health Check", "RaftKV Health Check"
+PROBE_PATHS = ("/health", "/healthz", "/healthcheck", "/health-check", "/health_check", "/livez", "/readyz",
+               "/ready", "/metrics")
+PROBE_AGENTS = ("kube-probe/", "ELB-HealthChecker/", "GoogleHC/", "Prometheus/", "Consul Health Check",
+                "RaftKV Health Check")
 ABANDONED = 499  # the status of a request whose client left before the response
 
 

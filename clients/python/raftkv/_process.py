@@ -9,7 +9,7 @@ from collections.abc import Callable
 from types import FrameType
 from typing import TYPE_CHECKING, Any
 
-from . import _link
+from . import _link, _wire
 from ._types import Error
 
 if TYPE_CHECKING:
@@ -50,6 +50,14 @@ def is_preloading() -> bool:
     return "raftkv.gunicorn" in sys.modules and is_gunicorn_master()
 
 
+def may_launch() -> bool:
+    """Whether a reporting process can run without the program noticing a child that it did not start."""
+    if not _link.find_interpreter():
+        return False
+    is_init = os.getpid() == 1  # it would adopt that process
+    return bool(uwsgi()) or is_gunicorn() or not (is_init or callable(signal.getsignal(signal.SIGCHLD)))
+
+
 def join_all() -> None:
     """Called in a worker of a master that has preloaded the program."""
     for instance in list(instances):
@@ -74,7 +82,7 @@ class Termination:
     """Reports the stop, and then does what SIGTERM did before."""
 
     def __init__(self, previous: Callable[[int, FrameType | None], object] | int) -> None:
-        self.previous = previous
+        self.previous, self._has_run = previous, False
 
     def __call__(self, number: int, frame: FrameType | None) -> None:
         stopping = [it for it in instances if it._role.handles_sigterm]
@@ -82,6 +90,11 @@ class Termination:
             instance._stop("")
         if callable(self.previous):
             self.previous(number, frame)
+            return
+        # A later handler that calls its predecessor would not have called SIG_DFL, and may want to drain.
+        installed: object = signal.getsignal(number)
+        if installed is not self and not self._has_run:
+            self._has_run = True
             return
         for instance in stopping:
             instance.close()
@@ -100,8 +113,16 @@ def handle_sigterm() -> None:
             signal.siginterrupt(signal.SIGTERM, False)
 
 
+def restore_sigterm() -> None:
+    """A Python handler cannot end a process that is busy in C code, so it must not stay without need."""
+    is_needed = any(it._role.handles_sigterm for it in instances)
+    if not is_needed and threading.current_thread() is threading.main_thread():
+        if isinstance(handler := signal.getsignal(signal.SIGTERM), Termination):
+            signal.signal(signal.SIGTERM, handler.previous)
+
+
 def after_fork() -> None:
-    _link.close_inherited()
+    _wire.close_inherited()
     if isinstance(handler := signal.getsignal(signal.SIGTERM), Termination):
         signal.signal(signal.SIGTERM, handler.previous)
     for instance in list(instances):

@@ -1,6 +1,6 @@
 """The process that sends the heartbeats for all workers of an instance.
 
-A thread in one of the workers would not do. It would end whenever that worker is recycled, and the worker
+A thread in one of the workers is only the fallback. It ends whenever that worker is recycled, and the worker
 could fork while the thread holds a lock of the resolver or of OpenSSL.
 
 The first worker binds the instance's local socket, and passes it to this process through the datagram socket
@@ -11,7 +11,7 @@ import logging
 import os
 import queue
 import secrets
-import select
+import selectors
 import signal
 import socket
 import threading
@@ -23,11 +23,12 @@ from ._cluster import Cluster
 from ._heartbeats import Heartbeats
 from ._session import Options
 from ._types import Error, Notice, Offer, Traffic, Version, log
-from ._wire import POLL_S, UNANNOUNCED, Manner, credentials, hang_up, is_gone, receive, send
+from ._wire import POLL_S, UNANNOUNCED, Manner, credentials, hang_up, is_gone, private_sockets, receive, send
 from ._workers import Worker
 
 STOP = b"stop"  # from a supervisor; a datagram with a socket has the ID of the sender's user instead
 GREETING_S = 10
+STRANGERS_MAX = 8  # connections of other users that have yet to present the key
 
 
 @dataclass(eq=False)
@@ -68,6 +69,7 @@ class Group:
         self.listener, self._users = listener, {0, os.geteuid(), uid}
         self._supervisor = supervisor  # replaces workers, so the instance outlives them
         self._key = secrets.token_hex()  # admits a worker or its child after a change of user
+        self._strangers = threading.Semaphore(STRANGERS_MAX)
         self._lock = threading.RLock()
         self._members: list[Member] = []
         self._session: Heartbeats | None = None
@@ -79,11 +81,22 @@ class Group:
         self.connected: list[Member] = []  # also has those that wait for the end of the session
         self.has_ended = False
 
-    def serve(self, peer: socket.socket) -> None:
+    def accept(self) -> None:
+        peer = self.listener.accept()[0]
+        private_sockets.add(peer)
+        is_trusted = credentials(peer)[1] in self._users
+        if is_trusted or self._strangers.acquire(blocking=False):
+            threading.Thread(target=self._serve, args=[peer, is_trusted], daemon=True).start()
+        else:
+            peer.close()
+
+    def _serve(self, peer: socket.socket, is_trusted: bool) -> None:
         with peer:
             peer.settimeout(GREETING_S)
-            messages, is_trusted = receive(peer), credentials(peer)[1] in self._users
-            match next(messages, None):
+            first = next(messages := receive(peer), None)
+            if not is_trusted:
+                self._strangers.release()
+            match first:
                 case [dict(greeting)] if is_trusted or greeting.get("key") == self._key:
                     peer.settimeout(None)
                 case _:
@@ -97,7 +110,10 @@ class Group:
             if session := self._join(member, greeting):
                 for message in messages:
                     if message[0] == "leave":
-                        self._leave(member, *message[1:])
+                        with self._lock:
+                            if not self.has_ended:
+                                member.outbox.put(("goodbye",))
+                            self._leave(member, *message[1:])
                         break
                     self._handle(session, member, message)
                 else:
@@ -214,7 +230,7 @@ class Group:
 class Reporter(logging.Handler):
     """Also passes log records to a worker, so that they reach the program's own handlers."""
 
-    def __init__(self, entrance: socket.socket, supervisor: int) -> None:
+    def __init__(self, entrance: socket.socket | None, supervisor: int) -> None:
         super().__init__()
         self._entrance, self._supervisor = entrance, supervisor
         self._groups: list[Group] = []
@@ -227,18 +243,22 @@ class Reporter(logging.Handler):
             with contextlib.suppress(OSError):
                 os.write(2, f"raftkv: {record.getMessage()}\n".encode())
 
+    def add(self, listener: socket.socket, uid: int) -> None:
+        private_sockets.add(listener)
+        listener.setblocking(False)
+        self._groups.append(Group(listener, uid, self._supervisor))
+
     def run(self) -> None:
-        if not self._supervisor:
-            self._receive()
         while self._supervisor or self._groups:
-            listeners = {it.listener: it for it in self._groups if not it.has_ended}
-            for ready in select.select([self._entrance, *listeners], [], [], POLL_S)[0]:
-                if ready is self._entrance:
-                    self._receive()
-                    continue
-                with contextlib.suppress(OSError):
-                    peer = ready.accept()[0]
-                    threading.Thread(target=listeners[ready].serve, args=[peer], daemon=True).start()
+            with selectors.PollSelector() as selector:  # select() fails in a worker with many open files
+                if self._entrance:
+                    selector.register(self._entrance, selectors.EVENT_READ, self.receive)
+                for group in self._groups:
+                    if not group.has_ended:
+                        selector.register(group.listener, selectors.EVENT_READ, group.accept)
+                for ready, _ in selector.select(POLL_S):
+                    with contextlib.suppress(OSError):
+                        ready.data()
             if self._supervisor and os.getppid() != self._supervisor:
                 self._release("gunicorn's master died")
             for group in self._groups:
@@ -247,15 +267,13 @@ class Reporter(logging.Handler):
                     group.listener.close()
             self._groups = [it for it in self._groups if it.connected or not it.has_ended]
 
-    def _receive(self) -> None:
-        with contextlib.suppress(OSError):
-            message, descriptors, _, _ = socket.recv_fds(self._entrance, 32, 1)
-            for descriptor in descriptors:
-                listener = socket.socket(fileno=descriptor)
-                listener.setblocking(False)
-                self._groups.append(Group(listener, int(message), self._supervisor))
-            if message == STOP:
-                self._release("")
+    def receive(self) -> None:
+        assert self._entrance
+        message, descriptors, _, _ = socket.recv_fds(self._entrance, 32, 1)
+        for descriptor in descriptors:
+            self.add(socket.socket(fileno=descriptor), int(message))
+        if message == STOP:
+            self._release("")
 
     def _release(self, failure: str) -> None:
         if self._supervisor:
@@ -264,15 +282,26 @@ class Reporter(logging.Handler):
                 group.release(failure)
 
 
+def report_in_thread(listener: socket.socket) -> None:
+    reporter = Reporter(None, 0)
+    reporter.add(listener, os.geteuid())
+    threading.Thread(target=reporter.run, name="raftkv-reporter", daemon=True).start()
+
+
 def main(supervisor: int) -> None:
     # systemd signals every process of a service, and this one must still report the stop.
     for number in signal.SIGTERM, signal.SIGINT, signal.SIGHUP:
         signal.signal(number, signal.SIG_IGN)
-    if not supervisor and os.fork():  # the program must not find a child that it did not start
-        os._exit(0)
+    if not supervisor:
+        os.dup2(1, 2)  # /dev/null: whoever reads the program's stderr must see its end
+        if os.fork():  # the program must not find a child that it did not start
+            os._exit(0)
     entrance = socket.socket(fileno=0)
     entrance.settimeout(GREETING_S)
     reporter = Reporter(entrance, supervisor)
     log.addHandler(reporter)
     log.setLevel(logging.INFO)
+    threading.excepthook = lambda it: log.error("the reporting process has failed: %r", it.exc_value)
+    if not supervisor:
+        reporter.receive()
     reporter.run()

@@ -10,6 +10,7 @@ import socket
 import struct
 import sys
 import tempfile
+import weakref
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, Literal
@@ -25,9 +26,24 @@ UNANNOUNCED = "the process ended without an orderly stop"
 # How a worker leaves: with a known outcome, with an unknown exit status, or as a master before it forks.
 Manner = Literal["close", "exit", "preload"]
 
+# A forked child that kept these sockets would hide the death of its parent, or of the reporting process.
+private_sockets: weakref.WeakSet[socket.socket] = weakref.WeakSet()
+
+
+def close_inherited() -> None:
+    for it in list(private_sockets):
+        it.close()
+    private_sockets.clear()
+
 
 def address_of(options: Options) -> str:
-    """On Linux, the name belongs to the network namespace, like the instance's port, and needs no file."""
+    """On Linux, the name belongs to the network namespace, like the instance's port, and needs no file.
+
+    Raises OSError if the platform or a sandbox has no local sockets.
+    """
+    if not hasattr(socket, "send_fds"):
+        raise OSError("this platform has no Unix sockets")
+    socket.socket(socket.AF_UNIX).close()
     key = [PROTOCOL, os.geteuid(), options.app, options.node, options.instance, options.cluster.addr]
     name = hashlib.sha256(json.dumps(key).encode()).hexdigest()[:24]
     if sys.platform == "linux":
@@ -56,7 +72,7 @@ def send(peer: socket.socket, *message: object) -> None:
 def receive(peer: socket.socket) -> Iterator[list[Any]]:
     """Uses no buffered file, whose lock a forked child would inherit."""
     rest = b""
-    with contextlib.suppress(OSError, ValueError):
+    with contextlib.suppress(OSError, ValueError, RecursionError):
         while len(rest) < LINE_SIZE_MAX and (data := peer.recv(1 << 16)):
             *lines, rest = (rest + data).split(b"\n")
             yield from map(json.loads, lines)
