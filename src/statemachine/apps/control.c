@@ -259,7 +259,9 @@ static void hotfix_insert(struct sm_edit *edit, const struct sm_command_app_cont
     edit->status.unpromoted_number = 0;
     edit->status.good_index = 0;
     if (sm_app_has_policy(&edit->app.definition)) {
+        const struct sm_rollout old = edit->rollout;
         sm_edit_renew_rollout(edit, &version);
+        sm_edit_inherit_baseline(edit, &old);
         sm_edit_end_rollout(edit, SM_ROLLOUT_SUCCEEDED, SM_ROLLOUT_REQUESTED);
     }
     hold.record = control->held_record;

@@ -30,6 +30,8 @@ void sm_edit_set_state(struct sm_edit *edit, enum sm_rollout_state state,
                        enum sm_rollout_reason reason);
 /* Replaces the rollout with an empty one for this version, which inherits the pace. */
 void sm_edit_renew_rollout(struct sm_edit *edit, const struct sm_app_version *version);
+/* Gives a renewed rollout the normal state of the app that `old` has recorded, if that still applies. */
+void sm_edit_inherit_baseline(struct sm_edit *edit, const struct sm_rollout *old);
 void sm_edit_end_rollout(struct sm_edit *edit, enum sm_rollout_state state,
                          enum sm_rollout_reason reason);
 void sm_edit_promote(struct sm_edit *edit, enum sm_rollout_reason reason);

@@ -120,10 +120,14 @@ static void first_step_inherit(struct sm_edit *edit, const struct sm_rollout *ol
 }
 
 /* Harm that the replaced candidate has caused must not count as the normal state of the app, because the new one may have the
- * same settings. */
-static void baseline_inherit(struct sm_edit *edit, const struct sm_rollout *old)
+ * same settings. A hotfix hands the baseline on to the candidate that starts again, unless the app has had time to recover. */
+void sm_edit_inherit_baseline(struct sm_edit *edit, const struct sm_rollout *old)
 {
-    if (sm_rollout_is_active(old) && old->harm.phase != SM_HARM_NONE &&
+    const bool is_recent_hotfix =
+        old->state == SM_ROLLOUT_SUCCEEDED && old->steps.count == 0 &&
+        edit->apps->time_ms < old->step_ms + edit->app.definition.policy.ready_timeout_ms;
+
+    if ((sm_rollout_is_active(old) || is_recent_hotfix) && old->harm.phase != SM_HARM_NONE &&
         old->harm.phase != SM_HARM_OUTLASTED) {
         edit->rollout.harm = (struct sm_harm){.phase = SM_HARM_WATCHING,
                                               .since_ms = edit->apps->time_ms,
@@ -140,7 +144,7 @@ static void start(struct sm_edit *edit, const struct sm_app_version *candidate)
     edit->rollout.first_number = sm_rollout_is_active(&old) ? old.first_number : candidate->number;
     edit->rollout.steps = edit->app.definition.policy.steps;
     first_step_inherit(edit, &old);
-    baseline_inherit(edit, &old);
+    sm_edit_inherit_baseline(edit, &old);
     edit->status.unpromoted_number = candidate->number;
     step_begin(edit, 0);
 }

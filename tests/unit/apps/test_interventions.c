@@ -41,6 +41,13 @@ static bool is_frozen(void)
     return sm_app_is_frozen(now(), &app);
 }
 
+static bool is_active(void)
+{
+    const struct sm_rollout rollout = rollout_now();
+
+    return sm_rollout_is_active(&rollout);
+}
+
 static bool promote(enum sm_app_action action)
 {
     struct sm_command command = control_command(action, 0);
@@ -58,8 +65,7 @@ static void key_put(const char *key, const char *document)
 
 static void plan_make(const char *patch, struct app_hotfix *ret)
 {
-    static uint64_t count = 30000;
-    const struct rk_uuid id = version_id(++count);
+    const struct rk_uuid id = version_id(++fleet.versions_count);
     const struct sm_app app = app_of("a");
     struct document *document = app_json_parse(bytes_of(requoted(bytes_of(patch))));
 
@@ -256,6 +262,91 @@ START_TEST(outdated_hotfix_is_rejected)
 }
 END_TEST
 
+/* -- hotfixes with instances -- */
+
+enum { INSTANCES = 6, HEARTBEAT_MS = 5000 };
+
+static bool has_change(uint32_t i)
+{
+    return strstr(requoted(numbered(target_of(i)).document), "`v`:2") != NULL;
+}
+
+static uint32_t exposed_count(void)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < fleet.count; i++) {
+        count += has_change(i);
+    }
+    return count;
+}
+
+/* Sends one heartbeat for each instance. The last `starved_count` fail their checks. */
+static void heartbeats_send(uint32_t starved_count)
+{
+    replica.time_ms += HEARTBEAT_MS;
+    for (uint32_t i = 0; i < fleet.count; i++) {
+        const bool is_starved = i >= fleet.count - starved_count;
+        send_report(i, target_of(i), 0, SM_APP_REASON_NONE);
+        update(i, is_starved ? REGISTRY_CRITICAL : REGISTRY_PASSING);
+    }
+    tick();
+}
+
+static void live(uint64_t duration_ms, uint32_t exposed_max)
+{
+    for (uint64_t ms = 0; ms < duration_ms; ms += HEARTBEAT_MS) {
+        heartbeats_send(0);
+        ck_assert_uint_le(exposed_count(), exposed_max);
+    }
+}
+
+/* The patch of the key can become a candidate, which has both changes, before the hotfix arrives. */
+START_TEST(hotfix_spreads_no_pending_change_and_passes_no_pause)
+{
+    rollout_start("1,pause,50%,pause,100%", INSTANCES);
+    live(3 * BAKE_MS, 1);
+    if (_i >= 3) {
+        ck_assert(promote(SM_APP_PROMOTE));
+        live(3 * BAKE_MS, INSTANCES / 2);
+        EXPECT("paused/pause 4 222111");
+    }
+    const uint32_t exposed_max = exposed_count();
+    keys_set("{`on`:0,`v`:2}");
+    live(_i % 3 == 2 ? 3 * BAKE_MS : (uint64_t)(_i % 3) * HEARTBEAT_MS, exposed_max);
+    ck_assert_str_eq(hotfix("{`on`:0}"), "done");
+    merge_if_due();
+    tick();
+    for (uint32_t i = 0; i < INSTANCES; i++) {
+        ck_assert_uint_eq(target_of(i), app_of("a").stable_number);
+    }
+    live(10 * BAKE_MS, 1);
+    ck_assert_uint_eq(exposed_count(), 1);
+    ck_assert(rollout_now().reason == SM_ROLLOUT_PAUSE_STEP && rollout_now().step == 1);
+}
+END_TEST
+
+/* The instances take a while to recover, so they are still down when the change starts again. */
+START_TEST(hotfix_does_not_excuse_the_harm_of_the_pending_change)
+{
+    uint64_t harmed_until_ms = 0;
+
+    rollout_start("1", INSTANCES);
+    for (uint32_t i = 0; i < 200 && is_active(); i++) {
+        if (i == 2) {
+            keys_set("{`on`:0,`v`:2}");
+            ck_assert_str_eq(hotfix("{`on`:0}"), "done");
+            merge_if_due();
+            tick();
+        }
+        harmed_until_ms = exposed_count() > 0 ? replica.time_ms + BAKE_MS / 2 : harmed_until_ms;
+        heartbeats_send(replica.time_ms < harmed_until_ms ? 3 : 0);
+    }
+    ck_assert_str_eq(stable_text(), "{`on`:0,`v`:1}");
+    ck_assert(rollout_now().reason == SM_ROLLOUT_HARM);
+}
+END_TEST
+
 /* The layers are low.json, a.json and top.json. */
 static const struct {
     const char *before[3];
@@ -379,13 +470,6 @@ static struct values values_of(uint64_t number)
 static struct values stable_values(void)
 {
     return values_of(app_of("a").stable_number);
-}
-
-static bool is_active(void)
-{
-    const struct sm_rollout rollout = rollout_now();
-
-    return sm_rollout_is_active(&rollout);
 }
 
 static void keys_write(void)
@@ -541,6 +625,8 @@ TEST_SUITE(interventions)
     tcase_add_test(tcase, hotfix_does_not_release_a_failure_that_no_merge_has_recorded);
     tcase_add_test(tcase, rollback_during_a_freeze_holds_back_the_hotfix_of_a_held_setting);
     tcase_add_test(tcase, outdated_hotfix_is_rejected);
+    tcase_add_loop_test(tcase, hotfix_spreads_no_pending_change_and_passes_no_pause, 0, 6);
+    tcase_add_test(tcase, hotfix_does_not_excuse_the_harm_of_the_pending_change);
     tcase_add_loop_test(tcase, hotfix_takes_only_the_patched_settings_of_its_key, 0,
                         (int)(sizeof(selections) / sizeof(selections[0])));
     tcase_add_test(tcase, random_sequences_keep_freezes_and_hotfixes_exact);
