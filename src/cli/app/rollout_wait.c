@@ -6,6 +6,7 @@
 #include "base/text/parse.h"
 #include "cli/app/app_definition.h"
 #include "cli/app/app_timeline.h"
+#include "cli/app/freeze_text.h"
 #include "cli/output.h"
 #include "cli/secrets.h"
 
@@ -65,9 +66,16 @@ static enum outcome fail(struct poll *poll, const char *cause)
 
 static enum outcome rollout_follow(struct poll *poll)
 {
+    const bool is_frozen = json_object_get(poll->app, "Freeze") != NULL;
+
+    if (is_frozen && !rollout_is_in_progress(json_object_get(poll->app, "Rollout"))) {
+        rk_buf_append_text(&poll->line, "the change waits");
+        return OUTCOME_OPEN;
+    }
     rollout_describe(poll->app, &poll->line);
     if (reply_is_true(poll->app, "Deferred")) {
-        rk_buf_append_text(&poll->line, " (newer changes wait for its first step)");
+        rk_buf_append_text(&poll->line, is_frozen ? " (newer changes wait)"
+                                                  : " (newer changes wait for its first step)");
     }
     return OUTCOME_OPEN;
 }
@@ -341,6 +349,21 @@ static void cause_follow(struct poll *poll, const char *name, size_t place)
     }
 }
 
+/* Appends what only a person can resolve: a stall, and a freeze that keeps anything waiting. */
+static void obstacles_append(const json_t *app, struct rk_buf *line)
+{
+    const json_t *freeze = json_object_get(app, "Freeze");
+
+    if (reply_is_true(app, "Stalled")) {
+        rk_buf_append_text(line, "; stalled: ");
+        app_stall_describe(app, line);
+    }
+    if (freeze != NULL && (!reply_is_true(freeze, "Promoted") || reply_is_true(app, "Deferred"))) {
+        rk_buf_append_text(line, "; ");
+        freeze_describe(freeze, line);
+    }
+}
+
 /* `app` is NULL if the response lacks it. */
 static void app_follow(struct wait *wait, const char *name, json_t *note, const json_t *app)
 {
@@ -358,9 +381,8 @@ static void app_follow(struct wait *wait, const char *name, json_t *note, const 
     if (outcome == OUTCOME_OPEN && json_object_get(note, "Carrier") != NULL) {
         json_object_set_new(note, "Followed", json_true());
     }
-    if (outcome == OUTCOME_OPEN && poll.line.size > 0 && reply_is_true(app, "Stalled")) {
-        rk_buf_append_text(&poll.line, "; stalled: ");
-        app_stall_describe(app, &poll.line);
+    if (outcome == OUTCOME_OPEN && poll.line.size > 0) {
+        obstacles_append(app, &poll.line);
     }
     line_print(&poll, name, "Line");
     if (outcome == OUTCOME_OPEN && json_is_object(json_object_get(app, "Rollout"))) {

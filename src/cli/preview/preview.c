@@ -150,7 +150,10 @@ static void entry_print(FILE *file, const json_t *entry)
         fputs("  The change would wait for a predecessor.\n", file);
     }
     if (reply_is_true(entry, "Deferred")) {
-        fputs("  The change would wait for the running rollout.\n", file);
+        fputs(json_object_get(entry, "Freeze") != NULL
+                  ? "  The app is frozen, so the change would wait.\n"
+                  : "  The change would wait for the running rollout.\n",
+              file);
     }
     if (reply_is_true(entry, "Partial")) {
         fputs("  Partial: from the readable layers alone. Schema: ", file);
