@@ -1,6 +1,8 @@
 #include "apps/result.h"
 
 #include "apps/attempt.h"
+#include "apps/json.h"
+#include "apps/paths.h"
 #include "base/equal.h"
 #include "statemachine/apps/freeze.h"
 #include "statemachine/apps/rollout.h"
@@ -87,6 +89,58 @@ static void change_decide(const struct sm_root *root, const struct sm_app *app,
     }
 }
 
+/* Whether `earlier` has all the settings in which `result` differs from `stable`. */
+static bool has_changes_of(const struct sm_app_version *earlier,
+                           const struct sm_app_version *stable, const struct sm_app_version *result)
+{
+    struct document *old = app_json_parse(earlier->document);
+    struct document *before = app_json_parse(stable->document);
+    struct document *after = app_json_parse(result->document);
+    bool has_all = old != NULL && before != NULL && after != NULL;
+
+    if (has_all) {
+        struct app_paths changed;
+        app_paths_compare(document_root(before), document_root(after), &changed);
+        for (size_t i = 0; has_all && i < changed.count; i++) {
+            has_all = app_path_digest(document_root(old), changed.at[i].path) ==
+                      app_path_digest(document_root(after), changed.at[i].path);
+        }
+        app_paths_done(&changed);
+    }
+    document_free(after);
+    document_free(before);
+    document_free(old);
+    return has_all;
+}
+
+/* If the last write is already stable, as after a hotfix, the new version consists of older changes. It takes the author of
+ * the candidate that had them. If a hotfix has overtaken changes that no candidate had, their author is unknown. */
+static void author_correct(const struct sm_root *root, const struct sm_app *app,
+                           struct sm_app_version *result)
+{
+    const struct rk_bytes name = app->definition.name;
+    const struct sm_rollout rollout = sm_rollout_get(root, name);
+    struct sm_app_version earlier = {.number = UINT64_MAX};
+    struct sm_app_version stable;
+    bool is_found = false;
+
+    if (!sm_app_version_get(root, name, app->stable_number, &stable) ||
+        stable.cause_index != result->cause_index) {
+        return;
+    }
+    /* The versions of another definition may have had other readers. */
+    while (!is_found && sm_app_version_before(root, name, earlier.number, &earlier) &&
+           earlier.index > app->modify_index) {
+        is_found =
+            earlier.standing == SM_APP_UNPROMOTED && earlier.cause_index < result->cause_index;
+    }
+    if (is_found && has_changes_of(&earlier, &stable, result)) {
+        result->author = earlier.author;
+    } else if (rollout.state == SM_ROLLOUT_SUCCEEDED && rollout.steps.count == 0) {
+        result->author = (struct sm_author){.has_accessor = false};
+    }
+}
+
 void app_result_make(const struct sm_root *root, const struct sm_app *app, struct app_merge *merge,
                      const struct rk_uuid *id, uint64_t wall_ms, struct sm_app_merged *ret)
 {
@@ -125,4 +179,7 @@ void app_result_make(const struct sm_root *root, const struct sm_app *app, struc
                                      .inherits = merge->gate.inherits,
                                      .gate_report = rk_buf_bytes(&merge->gate.report)};
     change_decide(root, app, merge, ret);
+    if (ret->change == SM_APP_NEW_VERSION) {
+        author_correct(root, app, &ret->version);
+    }
 }

@@ -53,6 +53,7 @@ def test_freeze_defers_only_the_apps_with_its_prefix():
     run("app freeze co", 2, "-m")
     run("app freeze 'a b' -m why", 1, "Invalid prefix")
     run("app freeze co -m 'checkout fails'")
+    assert "The app is frozen" in run("kv patch cold.yaml pool=2 --dry-run")
     patch("cold", "pool=2", says="is frozen")
     patch("warm", "pool=2")
     same((settings("cold"), settings("warm")), ((1, 1, "revoked"), (1, 2, "revoked")))
@@ -64,6 +65,28 @@ def test_freeze_defers_only_the_apps_with_its_prefix():
     run("app unfreeze cold", 1, "exactly this prefix")
     run("app unfreeze co")
     same(settings("cold"), (1, 3, "revoked"))
+
+
+def test_wait_says_who_froze_and_why():
+    def first_line(app: str) -> str:
+        with subprocess.Popen(["raftkv", "app", "status", app, "--wait", "--timeout", "60s"], text=True,
+                              stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as waiting:
+            assert waiting.stderr is not None
+            line = waiting.stderr.readline()
+            waiting.terminate()
+        return line
+
+    define("iced-plain")
+    define("iced-running", "--steps 1")
+    patch("iced-running", "pool=2")
+    token = token_with("carol", 'app_prefix "iced" { policy = "write" }')
+    run(f"app freeze iced -m 'checkout fails' --token {token}")
+    patch("iced-plain", "pool=2")
+    for app, start in ("iced-plain", "the change waits"), ("iced-running", "version 2 is"):
+        line = first_line(app)
+        assert line.startswith(f"{app}: {start}") and "frozen by carol since" in line, line
+        assert line.endswith(": checkout fails\n"), line
+    run("app unfreeze iced")
 
 
 def test_freeze_ends_on_time_under_another_leader():
@@ -108,6 +131,38 @@ def test_hotfix_reaches_each_user_without_the_pending_change():
     same((settings("hot"), status("hot")["HeldBack"], status("hot")["Revert"]),
          ((0, 1, "revoked"), ["pool"], []))
     run("app unfreeze hot3")
+
+
+def test_status_prints_integers_without_a_fraction():
+    define("whole", "--steps 1")
+    patch("whole", "pool=2")
+    printed = json.loads(run("app status whole --json"), parse_float=str)
+    same((printed["Version"], printed["Rollout"]["Version"], "Wait" in printed), (1, 2, True))
+
+
+def test_restarted_change_keeps_its_own_author():
+    def candidate() -> Any:
+        number = status("blamed")["Rollout"]["Version"]
+        [version] = [it for it in json.loads(run("app log blamed --json")) if it["Number"] == number]
+        return (version["Author"] or {}).get("Description"), version["Message"]
+
+    define("blamed", "--steps 1")
+    token = token_with("bob", 'key "blamed.yaml" { policy = "write" }')
+    patch("blamed", f"pool=2 -m 'larger pool' --token {token}")
+    for sale in 0, 5:
+        patch("blamed", f"sale={sale} --now -m hotfix")
+        same((settings("blamed"), candidate()), ((sale, 1, "revoked"), ("bob", "larger pool")))
+    run("app abort blamed")
+    patch("blamed", "sale=6 --now -m hotfix")
+    run("app retry blamed")
+    document("blamed")
+    same(candidate(), ("bob", "larger pool"))
+    run("app freeze blamed -m why")
+    patch("blamed", "pool=3 -m 'never a candidate'")
+    patch("blamed", "sale=7 --now -m hotfix")
+    run("app unfreeze blamed")
+    document("blamed")
+    same(candidate(), (None, ""))
 
 
 def test_hotfix_that_cannot_work_says_so():
