@@ -47,7 +47,7 @@ async function apply(changes, index, message) {
 /** @param {Cause} cause */
 async function confirmAndApply(cause) {
   const { Index } = cause;
-  const plan = await readPlan(cause);
+  const [plan] = await Promise.all([readPlan(cause), loadSecrets()]);
   const changes = plan.filter(({ Action }) => Action !== 'skip');
   if (changes.length === 0) {
     throw new Error('Nothing can be reverted: the keys have changed again, or are locked. Edit the settings instead.');
@@ -67,6 +67,7 @@ async function confirmAndApply(cause) {
   await openDialog({ title: 'Revert this change?', verb: 'Revert', isDanger: true, size: changes.length === 1 ? 'wide' : 'medium', submit },
     div('counts', cause.Message && h('strong', {}, visible(cause.Message)), cause.Author && authorOf(cause), span('muted', timeOf(cause))),
     h('p', {}, 'These keys return to their previous values, for all apps that use them. If they are synced from a repository, correct it too.'),
+    keys.every(isSecret) && notice('warn', 'This does nothing but restore old secrets, which may have been revoked.'),
     ...planView(plan, 'Keys'), ...changes.length === 1 ? await valueView(changes[0].Key, Index - 1) : [],
     changes.length < plan.length && notice('warn', 'Only a part of the change is reverted. Keys that have changed again or are locked are skipped.'),
     ...preview.view, message);

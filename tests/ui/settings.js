@@ -184,6 +184,21 @@ exports['a token that cannot see all apps is not told that a layer is its own'] 
   await page.sees('dialog .notice.bad', 'Permission denied');
 };
 
+exports['the revert of nothing but a secret warns, and shows no value'] = async ({ page }) => {
+  const { node, manager } = await startSecured();
+  await Promise.all([node.put('secret-prefix/vault/'), node.put('kv/vault/pin', 'revoked-one')]);
+  await node.put('apps/definition/a', { Layers: [{ Name: 'vault/' }], Policy: { Steps: ['1'] } });
+  await page.openWithToken(node, 'apps?app=a', manager);
+  await page.sees('.settings', 'pin');
+  await node.put('kv/vault/pin', 'hunter2');
+  await page.sees('.rollout button', 'Abort');
+  await node.put('apps/abort/a');
+  await page.click('.rollout button', 'Revert');
+  await page.sees('dialog .notice.warn', 'restore old secrets');
+  assert(!/revoked-one|hunter2/.test((await page.texts('body')).join()));
+  await node.kill();
+};
+
 exports['the search masks secrets without reading them'] = async ({ page }) => {
   await open(page, 'apps?q=password');
   await page.sees('.caption', '20 settings in 20 apps');
