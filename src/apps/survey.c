@@ -153,6 +153,18 @@ static bool is_trying_cure(const struct visit *it)
            assignment->since_ms >= it->subject->rollout.harm.since_ms;
 }
 
+/* A canary of the first step may have been restarting with the stable version when this leader appeared, and a probe can be
+ * quicker than the heartbeat that reports it (revert.h). */
+static bool may_have_reverted(const struct visit *it)
+{
+    const struct survey_subject *subject = it->subject;
+
+    return subject->needs_evidence && it->instance->assignment.reason == SM_ROLLOUT_UNHEALTHY &&
+           sm_rollout_is_in_first_step(&subject->rollout) &&
+           subject->rollout.step_ms < subject->clock.judging_since_ms &&
+           !survey_clock_has_run(&subject->clock, 0, survey_grace_ms(subject));
+}
+
 static void troubled_add(const struct visit *it, enum sm_rollout_reason trouble)
 {
     const struct sm_app_assignment *assignment = &it->instance->assignment;
@@ -169,7 +181,8 @@ static void troubled_add(const struct visit *it, enum sm_rollout_reason trouble)
                   (struct sm_move){.kind = SM_MOVE_TO_CANDIDATE,
                                    .health_before = assignment->health_before,
                                    .slot = assignment->slot});
-    } else if (!survey_clock_has_run(clock, assignment->since_ms, doubt_ms)) {
+    } else if (!survey_clock_has_run(clock, assignment->since_ms, doubt_ms) ||
+               may_have_reverted(it)) {
         it->survey->tally.suspect_count++;
     } else if (sm_app_was_healthy(assignment)) {
         group_add(it, GROUP_FAILING, (struct sm_move){.kind = SM_MOVE_FAIL, .reason = trouble});

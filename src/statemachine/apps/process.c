@@ -85,7 +85,7 @@ struct sm_process_news sm_process_compare(const struct sm_root *root,
     news.has_revert = sm_app_id_is_set(&process->reverted) &&
                       (beat->status == REGISTRY_CRITICAL ||
                        !rk_uuid_equal(&report->applied, &process->reverted)) &&
-                      sm_app_is_ready_with(root, report, &process->reverted);
+                      sm_app_revert_would_blame(root, report, &process->reverted);
     const struct rk_uuid *exited = exited_version(beat, &match->holder, old);
     news.has_exit = exited != NULL;
     if (exited != NULL &&

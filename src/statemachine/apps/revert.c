@@ -47,14 +47,15 @@ uint64_t sm_app_revert_after_ms(const struct sm_root *root, const struct sm_app 
     return app->definition.policy.ready_timeout_ms * (1 + rank / slots_count(root, app));
 }
 
-bool sm_app_is_ready_with(const struct sm_root *root, const struct sm_app_report *report,
-                          const struct rk_uuid *candidate)
+bool sm_app_revert_would_blame(const struct sm_root *root, const struct sm_app_report *report,
+                               const struct rk_uuid *candidate)
 {
     const struct sm_rollout rollout = sm_rollout_get(root, report->app);
     const struct sm_app_assignment assignment = sm_app_assignment_get(root, report);
 
     return rk_uuid_equal(&rollout.id, candidate) && sm_rollout_has_chosen(&rollout, &assignment) &&
-           assignment.progress == SM_APP_READY;
+           (assignment.progress == SM_APP_READY ||
+            (assignment.progress == SM_APP_LAPSED && assignment.reason == SM_ROLLOUT_UNHEALTHY));
 }
 
 /* The instance stays the canary if it can, so that no other one is exposed. That takes a slot, because it switches again. */
@@ -70,7 +71,8 @@ void sm_apps_follow_revert(struct sm_apps *apps, const struct sm_app_report *rep
     const uint64_t switching_count =
         sm_app_assigned_count(root, report->app, rollout.number, SM_APP_SWITCHING) +
         sm_app_assigned_count(root, report->app, app.stable_number, SM_APP_SWITCHING);
-    if (is_down || switching_count < slots_count(root, &app)) {
+    const bool has_slot = sm_app_assignment_get(root, report).slot != 0;
+    if (is_down || (has_slot && switching_count < slots_count(root, &app))) {
         sm_apps_set_progress(apps, report, SM_APP_SWITCHING, SM_ROLLOUT_NO_REASON);
     } else {
         sm_apps_unassign(apps, report);

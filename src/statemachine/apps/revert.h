@@ -12,9 +12,10 @@ struct sm_apps;
 uint64_t sm_app_revert_after_ms(const struct sm_root *root, const struct sm_app *app,
                                 const struct sm_app_report *report);
 
-/* Whether the rollout of `candidate` counts the instance as ready, so that a switch or a failing check would fail it. */
-bool sm_app_is_ready_with(const struct sm_root *root, const struct sm_app_report *report,
-                          const struct rk_uuid *candidate);
+/* Whether the rollout of `candidate` would take a revert for a failure. It either counts the instance as ready, or has yet to
+ * judge a failed check, which may have probed the program during its restart. */
+bool sm_app_revert_would_blame(const struct sm_root *root, const struct sm_app_report *report,
+                               const struct rk_uuid *candidate);
 
 /* Makes such an instance prove itself again. `is_down`: it is restarting. */
 void sm_apps_follow_revert(struct sm_apps *apps, const struct sm_app_report *report, bool is_down);
