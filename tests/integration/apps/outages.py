@@ -1,7 +1,10 @@
 """The cases of programs_outlast_a_lost_quorum.sh. Usage: outages.py RAFTKVD [CASE...]"""
 import contextlib
+import http.server
 import json
 import os
+import threading
+import time
 import uuid
 from collections.abc import Iterator
 from pathlib import Path
@@ -9,9 +12,10 @@ from pathlib import Path
 from beating import Process
 from harness.cases import check, same
 from harness.cluster import Cluster, Node
+from harness.processes import free_port
 from harness.waiting import wait_for, wait_for_value
 from running import PAUSED, QUICK, RELOAD, run_all
-from running_shop import RAFTKVD, Shop, cached, cli, expect, expect_events, expect_text, text
+from running_shop import RAFTKVD, Shop, cached, cli, expect, expect_events, expect_text, stop, text
 
 IMPATIENT = PAUSED | {"Bake": "1ms", "ReadyTimeout": "4s"}
 
@@ -21,7 +25,7 @@ def members(shop: Shop, count: int) -> Iterator[list[Node]]:
     """Moves the app to a cluster, whose first member is shop.node."""
     alone = shop.node
     os.mkdir("cluster")
-    with Cluster(RAFTKVD, count, [], os.path.abspath("cluster")) as cluster:
+    with Cluster(RAFTKVD, count, ["--election-timeout=2s"], os.path.abspath("cluster")) as cluster:
         shop.node = cluster.nodes[0]
         os.environ["RAFTKV_ADDR"] = ",".join(node.client for node in cluster.nodes)
         shop.put("a")
@@ -80,6 +84,7 @@ def test_exported_cache_works_from_a_secret_volume(shop: Shop) -> None:
     expect_events("start a")
     shop.start_node()
     expect(shop.rollout, "paused")
+    expect_events("start a, stop, start candidate")
     cli("app", "promote", "shop/prod", "--all")
     shop.put("a")
     expect(shop.state, "passing 3")
@@ -93,10 +98,12 @@ def canary_loses_its_leader(shop: Shop, switch: str, *flags: str) -> None:
     expect(cached, "a")
     shop.put("b")
     expect(shop.rollout, "paused")
+    expect_events(f"start a, {switch} b")
     shop.node.kill()
     expect_events(f"start a, {switch} b, {switch} a")
     expect_text("log", "returning from the candidate to version 1")
     shop.start_node()
+    shop.define(Policy=IMPATIENT | {"ReadyTimeout": "10m"})
     expect_events(f"start a, {switch} b, {switch} a, {switch} b")
     expect(lambda: shop.instance()["Progress"], "ready")
     same((shop.rollout(), shop.status()["Rollout"]["Failures"]), ("paused", 0))
@@ -110,6 +117,64 @@ def test_canary_restarts_with_the_stable_version_and_resumes(shop: Shop) -> None
 
 def test_canary_reloads_the_stable_version_and_resumes(shop: Shop) -> None:
     canary_loses_its_leader(shop, "reload", *RELOAD)
+
+
+def test_crash_without_a_leader_still_fails_the_rollout(shop: Shop) -> None:
+    """The second canary reverts later than the first one would, and so serves as the clock."""
+    shop.define(Policy=IMPATIENT | {"Steps": ["2", "pause", "100%"]})
+    flags = ["--ttl=6s", "--drain=1ms", *QUICK]
+    shop.serve("--id=first", *flags)
+    shop.port = free_port()
+    shop.run("--id=second", *flags, command=["sh", "-c", "printf $V >>clock; exec tail -f /dev/null"])
+    expect(lambda: shop.status()["Counts"]["Healthy"], 2)
+    shop.put("b")
+    expect(shop.rollout, "paused")
+    expect_events("start a, stop, start b")
+    expect_text("clock", "ab")
+    shop.node.kill()
+    Path("crash-b").write_text("1")
+    expect_events("start a, stop, start b, start a")
+    os.remove("crash-b")
+    wait_for_value("the second canary's revert", lambda: text("clock"), "aba")
+    same(text("log").count("returning from the candidate"), 1)
+    shop.start_node()
+    expect(shop.rollout, "failed")
+    same(shop.status()["Rollout"]["Reason"], "exited")
+    expect_events("start a, stop, start b, start a")
+
+
+def test_canary_stays_while_a_leader_answers_its_reads(shop: Shop) -> None:
+    failed: list[float] = []
+
+    class Proxy(http.server.BaseHTTPRequestHandler):
+        """Replaces the responses to heartbeats once `failed` has an element."""
+
+        def do_GET(self) -> None:
+            body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            response = shop.node.request(self.command, self.path, body or None, headers=dict(self.headers))
+            is_lost = bool(failed) and self.path.startswith("/v1/apps/heartbeat/")
+            if is_lost:
+                failed.append(time.monotonic())
+            with contextlib.suppress(OSError):
+                self.send_response_only(503 if is_lost else response.status)
+                for name, value in response.headers.items():
+                    self.send_header(name, value)
+                self.send_header("Connection", "close")
+                self.end_headers()
+                self.wfile.write(response.body)
+        do_PUT = do_GET
+
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Proxy) as proxy:
+        threading.Thread(target=proxy.serve_forever, daemon=True).start()
+        shop.define(Policy=IMPATIENT)
+        wrapper = shop.serve(f"--addr=127.0.0.1:{proxy.server_port}", "--ttl=6s", *RELOAD, *QUICK)
+        shop.put("b")
+        expect(shop.rollout, "paused")
+        failed.append(time.monotonic())
+        wait_for("the end of the ReadyTimeout", lambda: len(failed) > 1 and failed[-1] > failed[1] + 5)
+        expect_events("start a, reload b")
+        stop(wrapper)
+        proxy.shutdown()
 
 
 def test_canaries_revert_and_return_one_at_a_time(shop: Shop) -> None:

@@ -228,6 +228,7 @@ static bool offer_read(struct feed *feed, bool is_of_instance)
         return false;
     }
     feed->index = call->response.index;
+    feed->read_ms = rk_boottime_ms();
     client_header(&call->response, "X-Raftkv-App-Version-Index:", version_index,
                   sizeof(version_index));
     const bool is_restored =

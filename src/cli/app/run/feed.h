@@ -31,6 +31,7 @@ struct feed {
     uint32_t failures;       /* consecutive failed reads */
     uint32_t failure_status; /* HTTP status of the failure that was printed last */
     uint64_t due_ms;         /* earliest time of the next read */
+    uint64_t read_ms;        /* time of the last successful read */
     uint64_t index;          /* 0: the next read does not block */
     char etag[96];
     char version_index[RK_U64_DIGITS_MAX + 1];

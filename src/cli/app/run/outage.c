@@ -101,6 +101,12 @@ bool outage_is_reverting(const struct wrapper *wrapper)
            !wrapper->feed.offered.is_candidate;
 }
 
+/* A leader that answers reads can withdraw the candidate, and after an outage a read may succeed before a heartbeat does. */
+static uint64_t leaderless_since_ms(const struct wrapper *wrapper)
+{
+    return rk_max_u64(wrapper->presence.cut_off_ms, wrapper->feed.read_ms);
+}
+
 /* A member may know of a promotion that the instance has missed. */
 static void candidate_leave(struct wrapper *wrapper)
 {
@@ -113,7 +119,7 @@ static void candidate_leave(struct wrapper *wrapper)
     if (version_is(&copy.version, &wrapper->feed.offered)) {
         feed_set_stable(&wrapper->feed, copy.version.id);
     } else if (version_exists(&copy.version)) {
-        output_duration((rk_boottime_ms() - presence->cut_off_ms) / 1000, duration);
+        output_duration((rk_boottime_ms() - leaderless_since_ms(wrapper)) / 1000, duration);
         cli_note(wrapper->child.cli,
                  "no leader has responded for %s: returning from the candidate to version %s",
                  duration, copy.version.number);
@@ -123,16 +129,23 @@ static void candidate_leave(struct wrapper *wrapper)
     version_clear(&copy.version);
 }
 
+/* Replacing the offer would also end the rejection, which the next leader must still receive. */
+static bool has_left_candidate(const struct wrapper *wrapper)
+{
+    return strcmp(wrapper->presence.rejected, wrapper->feed.offered.id) == 0 &&
+           !wrapper->current.is_candidate;
+}
+
 uint64_t outage_step(struct wrapper *wrapper)
 {
     const struct presence *presence = &wrapper->presence;
 
     if (presence->cut_off_ms == 0 || presence->revert_after_ms == 0 ||
-        !wrapper->feed.offered.is_candidate) {
+        !wrapper->feed.offered.is_candidate || has_left_candidate(wrapper)) {
         return UINT64_MAX;
     }
     const uint64_t due_ms =
-        rk_max_u64(presence->cut_off_ms + presence->revert_after_ms, wrapper->revert_ms);
+        rk_max_u64(leaderless_since_ms(wrapper) + presence->revert_after_ms, wrapper->revert_ms);
     if (rk_boottime_ms() < due_ms) {
         return due_ms;
     }
