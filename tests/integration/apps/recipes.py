@@ -7,12 +7,13 @@ import re
 import socket
 import subprocess
 import threading
+import time
 from collections.abc import Iterator
 from pathlib import Path
 
 from harness.cases import check, same
 from harness.processes import free_port
-from harness.waiting import wait_for_value
+from harness.waiting import wait_for, wait_for_value
 from running import run_all
 from running_shop import Shop, cli, text
 
@@ -73,17 +74,26 @@ class Recipe:
                     len({it["Applied"] for it in instances}))
         wait_for_value("healthy copies", states, ([("passing", "")] * len(self.ports), 1))
 
-    def change(self, file: str, old: str, new: str, status: int, *policy: str) -> None:
-        cli("app", "set", self.app, *policy)
+    def change(self, file: str, old: str, new: str, status: int, bake: str) -> None:
+        cli("app", "set", self.app, "--bake", bake, "--ready-timeout", "10m")
         Path("config", file).write_text(text(f"config/{file}").replace(old, new))
         cli("kv", "sync", "config", "config", "--yes", "--wait", status=status)
         self.await_stable()
 
     def good_change(self, file: str, old: str, new: str) -> None:
-        self.change(file, old, new, 0, "--bake", "1s", "--ready-timeout", "1m")
+        self.change(file, old, new, 0, "1s")
 
     def bad_change(self, file: str, old: str, new: str) -> None:
-        self.change(file, old, new, 3, "--bake", "30s", "--ready-timeout", "5s")
+        """The canary has 5 s to become healthy, however long its validation and its restart have taken."""
+        def has_switched() -> bool:
+            status = self.shop.api("GET", f"apps/status/{self.app}")
+            return any(it["Applied"] > status["Version"] for it in status["Instances"])
+        began = time.monotonic()
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            sync = pool.submit(self.change, file, old, new, 3, "30s")
+            wait_for("the canary", lambda: sync.done() or has_switched(), 120, 0.2)
+            cli("app", "set", self.app, "--ready-timeout", f"{int(time.monotonic() - began) + 5}s")
+            sync.result()
 
     @contextlib.contextmanager
     def traffic(self, *paths: str) -> Iterator[set[tuple[int, str]]]:

@@ -23,7 +23,8 @@ PAUSED = {"Steps": ["1", "pause", "100%"], "Bake": "1s", "ReadyTimeout": "10m"}
 
 def test_stable_version_is_retried_after_a_refused_reload(shop):
     shop.define(Policy={"Steps": ["100%"], "Bake": "1s"})
-    shop.serve(*RELOAD, "--cache", "cache", "--min-uptime", "3s")
+    # Without a probe, a start that is slow to fail would count as one that has worked.
+    shop.serve(*RELOAD, *PROBE, "--cache", "cache", "--min-uptime", "3s")
     expect_text("log", "warning: --signal without --validate")
     Path("refuse-b").touch()
     shop.put("b")
@@ -31,7 +32,7 @@ def test_stable_version_is_retried_after_a_refused_reload(shop):
     Path("crash-a").write_text("1")
     expect_text("log", "status 1")
     os.remove("crash-a")
-    expect(shop.state, "passing 1, exited 2")
+    expect(lambda: "{Reason} {Rejected}".format(**shop.instance()), "exited 2")
     os.remove("refuse-b")
     wait_for_value("the retry", shop.state, "passing 2", 30)
     expect_events("start a, reload b, start b, start a, stop, start b")
