@@ -127,6 +127,21 @@ def test_each_exit_counts_once_and_only_for_the_stable_version(shop: Shop) -> No
         check("X-Raftkv-Process" in it.beat(header, 400), header)
 
 
+def test_backups_load_after_evictions_and_after_a_deletion(shop: Shop) -> None:
+    it = Process(shop, "it").start()
+    for number in range(25):
+        shop.put(f"v{number}")
+        it.apply(it.offer())
+    check(len(shop.api("GET", "apps/versions/shop/prod")) < 25, "no version was evicted")
+    it.beat(f"exits=1,exited={it.state['Applied']}")
+    cli("snapshot", "save", "evicted")
+    cli("app", "delete", "shop/prod", "--yes")
+    cli("snapshot", "save", "deleted")
+    cli("snapshot", "restore", "deleted")
+    cli("snapshot", "restore", "evicted")
+    expect_runs(shop, "reloaded-only", 1)
+
+
 def test_process_that_stops_for_a_version_is_judged_by_its_next_start(shop: Shop) -> None:
     shop.define(Policy=PAUSED | {"Bake": "1ms"})
     it = Process(shop, "it").start()
