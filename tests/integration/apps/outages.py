@@ -1,5 +1,6 @@
 """The cases of programs_outlast_a_lost_quorum.sh. Usage: outages.py RAFTKVD [CASE...]"""
 import contextlib
+import http.client
 import http.server
 import json
 import os
@@ -8,6 +9,7 @@ import time
 import uuid
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 from beating import Process
 from harness.cases import check, same
@@ -15,9 +17,9 @@ from harness.cluster import Cluster, Node
 from harness.processes import free_port
 from harness.waiting import wait_for, wait_for_value
 from running import PAUSED, QUICK, RELOAD, run_all
-from running_shop import RAFTKVD, Shop, cached, cli, expect, expect_events, expect_text, stop, text
+from running_shop import RAFTKVD, Shop, cached, cli, expect, expect_events, expect_text, text
 
-IMPATIENT = PAUSED | {"Bake": "1ms", "ReadyTimeout": "4s"}
+PATIENT = PAUSED | {"Bake": "1ms"}
 
 
 @contextlib.contextmanager
@@ -92,18 +94,60 @@ def test_exported_cache_works_from_a_secret_volume(shop: Shop) -> None:
     check("cannot write" not in text("log"), "the wrapper tried to replace the file")
 
 
+class Proxy(http.server.ThreadingHTTPServer):
+    """Forwards requests to the node, and records the limits that the canaries have received."""
+
+    def __init__(self, shop: Shop) -> None:
+        super().__init__(("127.0.0.1", 0), Forwarder)
+        self.shop, self.flag = shop, f"--addr=127.0.0.1:{self.server_port}"
+        self.limits: set[int] = set()
+        self.loses_heartbeats = False
+        self.losses: list[float] = []
+        threading.Thread(target=self.serve_forever, daemon=True).start()
+
+    def pause_with_limits(self, policy: dict[str, Any], *limits: int) -> None:
+        """Shortens the ReadyTimeout only after the switch, which can take long on a busy machine."""
+        self.shop.put("b")
+        expect(self.shop.rollout, "paused")
+        self.shop.define(Policy=policy | {"ReadyTimeout": "4s"})
+        wait_for("the new limits", lambda: self.limits.issuperset(limits))
+
+
+class Forwarder(http.server.BaseHTTPRequestHandler):
+    server: Proxy
+
+    def do_GET(self) -> None:
+        body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        is_heartbeat = self.path.startswith("/v1/apps/heartbeat/")
+        with contextlib.suppress(OSError, http.client.HTTPException):
+            response = self.server.shop.node.request(self.command, self.path, body or None,
+                                                     headers=dict(self.headers))
+            if is_heartbeat and self.server.loses_heartbeats:
+                self.server.losses.append(time.monotonic())
+                return
+            self.send_response_only(response.status)
+            for name, value in response.headers.items():
+                self.send_header(name, value)
+            self.send_header("Connection", "close")
+            self.end_headers()
+            self.wfile.write(response.body)
+            if is_heartbeat and response.status == 200:
+                self.server.limits.add(json.loads(response.body).get("RevertAfterMs", 0))
+    do_PUT = do_GET
+
+
 def canary_loses_its_leader(shop: Shop, switch: str, *flags: str) -> None:
-    shop.define(Policy=IMPATIENT)
-    shop.serve("--ttl=6s", "--drain=1ms", "--cache=cache", *QUICK, *flags)
+    proxy = Proxy(shop)
+    shop.define(Policy=PATIENT)
+    shop.serve(proxy.flag, "--ttl=6s", "--drain=1ms", "--cache=cache", *QUICK, *flags)
     expect(cached, "a")
-    shop.put("b")
-    expect(shop.rollout, "paused")
+    proxy.pause_with_limits(PATIENT, 4000)
     expect_events(f"start a, {switch} b")
     shop.node.kill()
     expect_events(f"start a, {switch} b, {switch} a")
     expect_text("log", "returning from the candidate to version 1")
     shop.start_node()
-    shop.define(Policy=IMPATIENT | {"ReadyTimeout": "10m"})
+    shop.define(Policy=PATIENT)
     expect_events(f"start a, {switch} b, {switch} a, {switch} b")
     expect(lambda: shop.instance()["Progress"], "ready")
     same((shop.rollout(), shop.status()["Rollout"]["Failures"]), ("paused", 0))
@@ -121,14 +165,15 @@ def test_canary_reloads_the_stable_version_and_resumes(shop: Shop) -> None:
 
 def test_crash_without_a_leader_still_fails_the_rollout(shop: Shop) -> None:
     """The second canary reverts later than the first one would, and so serves as the clock."""
-    shop.define(Policy=IMPATIENT | {"Steps": ["2", "pause", "100%"]})
-    flags = ["--ttl=6s", "--drain=1ms", *QUICK]
+    proxy, policy = Proxy(shop), PATIENT | {"Steps": ["2", "pause", "100%"]}
+    flags = [proxy.flag, "--ttl=6s", "--drain=1ms", *QUICK]
+    shop.define(Policy=policy)
     shop.serve("--id=first", *flags)
     shop.port = free_port()
     shop.run("--id=second", *flags, command=["sh", "-c", "printf $V >>clock; exec tail -f /dev/null"])
+    expect_text("clock", "a")
     expect(lambda: shop.status()["Counts"]["Healthy"], 2)
-    shop.put("b")
-    expect(shop.rollout, "paused")
+    proxy.pause_with_limits(policy, 4000, 8000)
     expect_events("start a, stop, start b")
     expect_text("clock", "ab")
     shop.node.kill()
@@ -144,37 +189,13 @@ def test_crash_without_a_leader_still_fails_the_rollout(shop: Shop) -> None:
 
 
 def test_canary_stays_while_a_leader_answers_its_reads(shop: Shop) -> None:
-    failed: list[float] = []
-
-    class Proxy(http.server.BaseHTTPRequestHandler):
-        """Replaces the responses to heartbeats once `failed` has an element."""
-
-        def do_GET(self) -> None:
-            body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-            response = shop.node.request(self.command, self.path, body or None, headers=dict(self.headers))
-            is_lost = bool(failed) and self.path.startswith("/v1/apps/heartbeat/")
-            if is_lost:
-                failed.append(time.monotonic())
-            with contextlib.suppress(OSError):
-                self.send_response_only(503 if is_lost else response.status)
-                for name, value in response.headers.items():
-                    self.send_header(name, value)
-                self.send_header("Connection", "close")
-                self.end_headers()
-                self.wfile.write(response.body)
-        do_PUT = do_GET
-
-    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Proxy) as proxy:
-        threading.Thread(target=proxy.serve_forever, daemon=True).start()
-        shop.define(Policy=IMPATIENT)
-        wrapper = shop.serve(f"--addr=127.0.0.1:{proxy.server_port}", "--ttl=6s", *RELOAD, *QUICK)
-        shop.put("b")
-        expect(shop.rollout, "paused")
-        failed.append(time.monotonic())
-        wait_for("the end of the ReadyTimeout", lambda: len(failed) > 1 and failed[-1] > failed[1] + 5)
-        expect_events("start a, reload b")
-        stop(wrapper)
-        proxy.shutdown()
+    proxy = Proxy(shop)
+    shop.define(Policy=PATIENT)
+    shop.serve(proxy.flag, "--ttl=6s", *RELOAD, *QUICK)
+    proxy.pause_with_limits(PATIENT, 4000)
+    proxy.loses_heartbeats = True
+    wait_for("the end of the ReadyTimeout", lambda: proxy.losses and proxy.losses[-1] > proxy.losses[0] + 6)
+    expect_events("start a, reload b")
 
 
 def test_canaries_revert_and_return_one_at_a_time(shop: Shop) -> None:
