@@ -112,3 +112,22 @@ def test_restart_stops_every_worker(world: World) -> None:
     service.launch("sh", "-c", WORKERS, "sh", *service.command)
     service.settle("bbb", "passing 2")
     same(service.rollout(), "running")
+
+
+def test_another_worker_takes_over_from_a_reporting_thread(world: World) -> None:
+    service = Service(world)
+    frozen = f"import runpy, sys; sys.frozen = True; runpy.run_path({service.command[2]!r})"
+    service.command[1:3] = "-BSc", frozen
+    service.launch(*service.command)
+    first = service.process
+    service.try_candidate(1)
+    same(reporter_of(first.pid), first.pid)
+    service.launch(*service.command)
+    service.settle("bb", "passing 2")
+    first.terminate()
+    service.settle("b", "passing 2")
+    same(service.rollout(), "running")
+    service.put("c")
+    service.settle("c", "passing 3")
+    service.process.terminate()
+    service.settle("", "")
