@@ -115,9 +115,11 @@ static bool change_begin(enum sharing sharing)
 
 static void canary_starves_the_others(void)
 {
-    trace("-- the canary takes all connections of the database");
+    const bool overloads = traffic_is_sent() && !one_in(TAPE_FAULT, 3);
+
+    trace("-- the canary %s the database", overloads ? "overloads" : "takes all connections of");
     world.is_database_small = true;
-    if (change_begin(SHARING_TAKES_CONNECTIONS) &&
+    if (change_begin(overloads ? SHARING_OVERLOADS : SHARING_TAKES_CONNECTIONS) &&
         happens_unattended(is_withdrawn, "a change that starves the others is withdrawn")) {
         world.counts[COUNT_STARVATION_ENDED]++;
     }

@@ -32,6 +32,11 @@ void traffic_open(void)
     }
 }
 
+bool traffic_is_sent(void)
+{
+    return traffic.is_sent;
+}
+
 uint32_t traffic_value_new(void)
 {
     const uint32_t value = value_new(EFFECT_NONE);

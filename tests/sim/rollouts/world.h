@@ -288,6 +288,7 @@ uint32_t supervisor_fleet_count(void);
 /* -- traffic.c -- */
 
 void traffic_open(void);
+bool traffic_is_sent(void);
 void traffic_tick(void);
 uint32_t traffic_value_new(void); /* one that no health check objects to */
 bool traffic_fails_with(const struct document *document);
