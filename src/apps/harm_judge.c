@@ -18,6 +18,7 @@ struct inquiry {
     const struct survey_subject *subject;
     const struct sm_app_policy *policy;
     enum traffic_harm traffic;
+    bool is_lull;      /* there have been too few requests lately to judge them */
     bool is_outage;    /* the candidate's requests are no better than the others */
     uint32_t down_max; /* the instances that may be down without counting as harm */
     struct sm_harm harm;
@@ -91,13 +92,25 @@ static bool calm_follow(struct inquiry *it, bool is_calm)
 
 /* -- before stepping back -- */
 
-static enum wait_cause watch(struct inquiry *it)
+/* Trouble that has ended excuses no later trouble. An instance that keeps failing and recovering thus causes a step back, but
+ * only one. */
+static void excuses_review(struct inquiry *it)
 {
     it->harm.excuses_traffic &= it->traffic != TRAFFIC_WELL;
+    if (it->harm.returns_count == 0) {
+        it->harm.excused_count = (uint32_t)rk_min_u64(
+            it->harm.excused_count, (uint64_t)unwell_count(it) + it->tally->restarting_count);
+    }
+}
+
+static enum wait_cause watch(struct inquiry *it)
+{
+    excuses_review(it);
     if (it->tally->down_count <= it->down_max && !has_traffic_harm(it)) {
         return WAIT_NONE;
     }
     it->harm.fleet_count = it->tally->healthy_count + it->tally->down_count;
+    it->harm.has_traffic = has_traffic_harm(it);
     phase_enter(it, SM_HARM_SUSPECTED);
     return WAIT_HARM;
 }
@@ -179,7 +192,10 @@ static enum wait_cause suspect(struct inquiry *it)
     const struct survey_tally *tally = it->tally;
     const bool has_down = unwell_count(it) > it->down_max;
 
-    if (calm_follow(it, !has_down && !has_traffic_harm(it))) {
+    if (!it->is_lull) { /* only good requests end the harm to requests */
+        it->harm.has_traffic = has_traffic_harm(it);
+    }
+    if (calm_follow(it, !has_down && !it->harm.has_traffic)) {
         phase_enter(it, SM_HARM_WATCHING);
         return WAIT_LEADER;
     }
@@ -194,6 +210,9 @@ static enum wait_cause suspect(struct inquiry *it)
     }
     if (it->harm.calm_ms != 0) {
         return WAIT_HARM;
+    }
+    if (!has_down && it->is_lull) {
+        return WAIT_OPEN_EVIDENCE; /* stepping back would show nothing */
     }
     /* Without an outage, the comparison may yet blame the candidate, or the checks may fail and allow a trial. */
     const bool is_due = has_down ? are_trials_over(it) : has_lasted(it, comparison_ms(it));
@@ -261,6 +280,10 @@ static enum wait_cause outlast(struct inquiry *it)
     }
     it->harm.excused_count = (uint32_t)rk_max_u64(
         rk_max_u64(it->harm.excused_count, it->harm.down_count), it->tally->down_count);
+    if (it->harm.has_traffic && it->is_lull) { /* nothing has cleared the candidate */
+        phase_enter(it, SM_HARM_SUSPECTED);
+        return WAIT_LEADER;
+    }
     it->harm.excuses_traffic |= it->harm.has_traffic || it->traffic == TRAFFIC_HARMED;
     return resume(it);
 }
@@ -310,6 +333,8 @@ struct harm_verdict harm_judge(const struct survey_tally *tally,
                          .subject = subject,
                          .policy = policy,
                          .traffic = traffic_of(subject),
+                         .is_lull = !traffic_is_recent(policy, subject->traffic->harm.last_ms,
+                                                       subject->clock.now_ms),
                          .down_max = (uint32_t)rk_min_u64((uint64_t)old->excused_count +
                                                               tolerated_count(tally, policy),
                                                           UINT32_MAX),
@@ -320,7 +345,8 @@ struct harm_verdict harm_judge(const struct survey_tally *tally,
                    (!old->excuses_traffic || old->returns_count == 0);
     it.verdict.cause = phase_judge(&it);
     if (it.harm.phase != old->phase || it.harm.calm_ms != old->calm_ms ||
-        it.harm.excuses_traffic != old->excuses_traffic) {
+        it.harm.excuses_traffic != old->excuses_traffic ||
+        it.harm.excused_count != old->excused_count || it.harm.has_traffic != old->has_traffic) {
         it.verdict.harm = it.harm;
     }
     return it.verdict;

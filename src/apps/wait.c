@@ -93,8 +93,8 @@ static const struct {
          true},
     [WAIT_OPEN_EVIDENCE] =
         {"open-evidence",
-         "The candidate's last requests were worse than the stable version's, and too few have "
-         "followed for a verdict.",
+         "The last requests suggest that the candidate does harm, and too few have followed for a "
+         "verdict.",
          "Send requests to the chosen instances, or stop with `raftkv app abort APP`.", true},
     [WAIT_HARM] =
         {"harm",

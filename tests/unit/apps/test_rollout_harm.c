@@ -65,6 +65,12 @@ static bool unless_first(uint32_t i)
     return i != 0;
 }
 
+static bool never(uint32_t i)
+{
+    (void)i;
+    return false;
+}
+
 static bool unless_first_two(uint32_t i)
 {
     return i > 1;
@@ -185,6 +191,19 @@ START_TEST(next_change_does_not_take_the_harm_of_the_last_for_normal)
 }
 END_TEST
 
+START_TEST(instances_that_have_recovered_since_the_first_switch_are_no_longer_excused)
+{
+    is_well = first_or_no_outage;
+    is_outage = true;
+    change_start("1,100%");
+    is_outage = false;
+    live(2 * INTERVAL_MS);
+    is_well = unless_starved;
+    live(10 * TIMEOUT_MS);
+    EXPECT("failed/harm 1 11111");
+}
+END_TEST
+
 static bool unless_version_2_runs(uint32_t i)
 {
     (void)i;
@@ -290,6 +309,41 @@ START_TEST(canary_that_makes_only_the_requests_of_the_others_fail_is_withdrawn)
     serves_well = unless_starved;
     change_start("1,pause,100%");
     live(6 * TIMEOUT_MS);
+    EXPECT("failed/harm 1 11111");
+}
+END_TEST
+
+/* The requests stop before the rollout has stepped back, or just after. Bit 1 of the case adds a new leader, and bit 2 lets the
+ * next requests succeed. */
+START_TEST(lull_does_not_end_the_harm_to_requests)
+{
+    serves_well = unless_starved;
+    change_start("1,100%");
+    live_until((_i & 1) != 0 ? "step-back" : "harm");
+    gets_requests = never;
+    if ((_i & 2) != 0) {
+        leader_change();
+    }
+    live(LONG_MS);
+    EXPECT("running 1 21111");
+    ck_assert_str_eq(cause_now(), "open-evidence");
+    gets_requests = always;
+    serves_well = (_i & 4) != 0 ? always : unless_starved;
+    live(10 * TIMEOUT_MS);
+    EXPECT((_i & 4) != 0 ? "succeeded 2 22222" : "failed/harm 1 11111");
+}
+END_TEST
+
+START_TEST(long_lull_after_a_step_back_does_not_excuse_an_outage)
+{
+    serves_well = unless_overloaded;
+    change_start("1,100%");
+    live_until("step-back");
+    gets_requests = never;
+    live(LONG_MS);
+    live(LONG_MS);
+    gets_requests = always;
+    live(10 * TIMEOUT_MS);
     EXPECT("failed/harm 1 11111");
 }
 END_TEST
@@ -522,12 +576,53 @@ START_TEST(only_process_tries_one_candidate_after_the_other)
 }
 END_TEST
 
+/* A process of app "b" starts with the service and the ID of the canary, and is critical until it is up. */
+START_TEST(instance_of_another_app_with_the_same_id_fails_nothing)
+{
+    struct sm_app_definition neighbor = definition_of("b", "b.json");
+    struct sm_command registration = {.type = SM_COMMAND_REGISTER_DISPLACING};
+    struct registry_writer writer = {.kind = REGISTRY_CHECK, .buf = &scratch};
+    struct rk_buf encoded;
+
+    rollout_start("1,100%", 3);
+    neighbor.service = bytes_of("web");
+    quick_assert(apply(set_command(&neighbor)) == SM_DONE);
+    neighbor_push(V1, 101);
+    adopt_range(0, 0);
+    registration.registration = registration_begin(&parts, "h", "192.0.2.1");
+    registration_service(&parts, &registration.registration, "c0", "web", 1);
+    rk_buf_reset(&scratch);
+    quick_assert(registry_put_number(&writer, REGISTRY_CHECK_STATUS, REGISTRY_CRITICAL) &&
+                 registry_put_text(&writer, REGISTRY_CHECK_SERVICE_ID, bytes_of("c0")) &&
+                 registry_put_number(&writer, REGISTRY_CHECK_TTL, 1));
+    registry_check_put(&parts.checks, bytes_of("c0"), rk_buf_bytes(&scratch));
+    registration.registration.checks = rk_buf_bytes(&parts.checks);
+    rk_buf_init(&encoded, RK_COMMAND_SIZE_MAX);
+    sm_command_encode(&registration, &encoded);
+    const struct sm_command heartbeat = {
+        .type = SM_COMMAND_APP_HEARTBEAT,
+        .heartbeat = {.report = report_command("b", "h", "c0", 101).app_report,
+                      .incarnation = 1,
+                      .sequence = 1,
+                      .status = REGISTRY_CRITICAL,
+                      .check_id = bytes_of("c0"),
+                      .registration = rk_buf_bytes(&encoded)}};
+    ck_assert_int_eq(apply(heartbeat), SM_DONE);
+    rk_buf_done(&encoded);
+    wait_ms(MARGIN_MS);
+    wait_ms(TIMEOUT_MS);
+    EXPECT("running 1 121");
+}
+END_TEST
+
 TEST_SUITE(rollout_harm)
 {
     tcase_add_checked_fixture(tcase, harm_open, rollout_close);
     tcase_add_loop_test(tcase, canary_that_starves_the_others_is_withdrawn, 0, 3);
     tcase_add_test(tcase, harm_that_begins_during_a_pause_must_repeat_before_it_fails_the_change);
     tcase_add_test(tcase, next_change_does_not_take_the_harm_of_the_last_for_normal);
+    tcase_add_test(tcase,
+                   instances_that_have_recovered_since_the_first_switch_are_no_longer_excused);
     tcase_add_test(tcase, fix_is_not_blamed_for_the_harm_of_the_candidate_that_it_replaces);
     tcase_add_test(tcase, candidate_that_cures_reaches_all_that_are_down_but_passes_no_pause);
     tcase_add_test(tcase, rollout_waits_without_a_canary_until_an_unrelated_outage_ends);
@@ -536,6 +631,8 @@ TEST_SUITE(rollout_harm)
     tcase_add_test(tcase, step_back_takes_one_slot_at_a_time);
     tcase_add_test(tcase, canary_that_makes_all_requests_fail_is_withdrawn);
     tcase_add_test(tcase, canary_that_makes_only_the_requests_of_the_others_fail_is_withdrawn);
+    tcase_add_loop_test(tcase, lull_does_not_end_the_harm_to_requests, 0, 8);
+    tcase_add_test(tcase, long_lull_after_a_step_back_does_not_excuse_an_outage);
     tcase_add_test(tcase, errors_just_before_the_switch_do_not_keep_a_harmful_canary_in_service);
     tcase_add_loop_test(tcase, shared_outage_does_not_fail_a_good_change, 1, 10);
     tcase_add_test(tcase, canary_without_requests_is_exchanged_for_another);
@@ -543,6 +640,7 @@ TEST_SUITE(rollout_harm)
     tcase_add_loop_test(tcase, retry_does_not_choose_a_canary_that_has_not_answered_since_it_failed,
                         0, 2);
     tcase_add_loop_test(tcase, apps_in_one_process_choose_different_canaries, 0, 3);
+    tcase_add_test(tcase, instance_of_another_app_with_the_same_id_fails_nothing);
     tcase_add_test(tcase, frozen_rollout_stays_where_it_is);
     tcase_add_loop_test(
         tcase, frozen_rollout_withdraws_a_bad_canary_without_exposing_another_instance, 0, 2);

@@ -95,7 +95,8 @@ START_TEST(new_leader_keeps_failures_that_were_not_scored)
     leader_change();
     expect_after(LONG, "running 1 2", SM_TRAFFIC_SUSPECT);
     loads[2] = good;
-    expect_after(STEP, "succeeded 1 2", _i == 0 ? SM_TRAFFIC_NO_STABLE : SM_TRAFFIC_COMPARING);
+    expect_after(_i == 0 ? STEP : 2 * STEP, "succeeded 1 2", /* an outage must also stay away */
+                 _i == 0 ? SM_TRAFFIC_NO_STABLE : SM_TRAFFIC_COMPARING);
 }
 END_TEST
 
