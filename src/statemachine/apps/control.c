@@ -224,6 +224,12 @@ static const char *promote(struct sm_edit *edit, const struct sm_command_app_con
     if (has_written_off && control->action == SM_APP_PROMOTE) {
         return NULL; /* a pause and a freeze need their own approval */
     }
+    if (control->action == SM_APP_PROMOTE && sm_rollout_has_stepped_back(&edit->rollout) &&
+        edit->rollout.reason == SM_ROLLOUT_PAUSE_STEP &&
+        edit->rollout.step + 1 == edit->rollout.steps.count) {
+        return "the rollout has stepped back because the candidate may be harming the app; wait "
+               "until it resumes, or promote with --all (?all) to make the candidate stable";
+    }
     const bool has_passed = freeze_pass(edit);
     if (!sm_rollout_is_active(&edit->rollout)) {
         /* ?now also hurries a promotion that is still being paced. */

@@ -119,15 +119,18 @@ static void first_step_inherit(struct sm_edit *edit, const struct sm_rollout *ol
         now_ms >= edit->rollout.began_ms + sm_rollout_round_ms(&edit->rollout, policy);
 }
 
-/* Harm that the replaced candidate has caused must not count as the normal state of the app, because the new one may have the
- * same settings. A hotfix hands the baseline on to the candidate that starts again, unless the app has had time to recover. */
+/* Harm that the previous candidate has caused must not count as the normal state of the app, because the new one may have the
+ * same settings. A hotfix or a withdrawal hands the baseline on to the next candidate, unless the app has had time to recover. */
 void sm_edit_inherit_baseline(struct sm_edit *edit, const struct sm_rollout *old)
 {
-    const bool is_recent_hotfix =
-        old->state == SM_ROLLOUT_SUCCEEDED && old->steps.count == 0 &&
+    const bool is_hotfix = old->state == SM_ROLLOUT_SUCCEEDED && old->steps.count == 0;
+    const bool has_left_harm =
+        old->state != SM_ROLLOUT_SUCCEEDED && old->harm.phase > SM_HARM_WATCHING;
+    const bool is_recovering =
+        (is_hotfix || has_left_harm) &&
         edit->apps->time_ms < old->step_ms + edit->app.definition.policy.ready_timeout_ms;
 
-    if ((sm_rollout_is_active(old) || is_recent_hotfix) && old->harm.phase != SM_HARM_NONE &&
+    if ((sm_rollout_is_active(old) || is_recovering) && old->harm.phase != SM_HARM_NONE &&
         old->harm.phase != SM_HARM_OUTLASTED) {
         edit->rollout.harm = (struct sm_harm){.phase = SM_HARM_WATCHING,
                                               .since_ms = edit->apps->time_ms,

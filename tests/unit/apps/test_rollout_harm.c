@@ -191,6 +191,21 @@ START_TEST(next_change_does_not_take_the_harm_of_the_last_for_normal)
 }
 END_TEST
 
+/* The other instances have yet to recover when the operator retries. */
+START_TEST(retry_does_not_take_the_harm_of_an_aborted_change_for_normal)
+{
+    change_start("1,100%");
+    is_well = unless_starved;
+    live_until("harm");
+    ck_assert(control(SM_APP_ABORT, 0));
+    ck_assert(control(SM_APP_RETRY, 0));
+    merge_layers();
+    tick();
+    live(10 * TIMEOUT_MS);
+    EXPECT("failed/harm 1 11111");
+}
+END_TEST
+
 START_TEST(instances_that_have_recovered_since_the_first_switch_are_no_longer_excused)
 {
     is_well = first_or_no_outage;
@@ -201,6 +216,18 @@ START_TEST(instances_that_have_recovered_since_the_first_switch_are_no_longer_ex
     is_well = unless_starved;
     live(10 * TIMEOUT_MS);
     EXPECT("failed/harm 1 11111");
+}
+END_TEST
+
+START_TEST(last_pause_is_not_promoted_during_a_step_back)
+{
+    change_start("1,pause");
+    live_until("promotion");
+    is_well = unless_starved;
+    live_until("step-back");
+    ck_assert(!control(SM_APP_PROMOTE, 0));
+    ck_assert_uint_eq(app_of("a").stable_number, 1);
+    ck_assert(control(SM_APP_PROMOTE_ALL, 0));
 }
 END_TEST
 
@@ -621,8 +648,10 @@ TEST_SUITE(rollout_harm)
     tcase_add_loop_test(tcase, canary_that_starves_the_others_is_withdrawn, 0, 3);
     tcase_add_test(tcase, harm_that_begins_during_a_pause_must_repeat_before_it_fails_the_change);
     tcase_add_test(tcase, next_change_does_not_take_the_harm_of_the_last_for_normal);
+    tcase_add_test(tcase, retry_does_not_take_the_harm_of_an_aborted_change_for_normal);
     tcase_add_test(tcase,
                    instances_that_have_recovered_since_the_first_switch_are_no_longer_excused);
+    tcase_add_test(tcase, last_pause_is_not_promoted_during_a_step_back);
     tcase_add_test(tcase, fix_is_not_blamed_for_the_harm_of_the_candidate_that_it_replaces);
     tcase_add_test(tcase, candidate_that_cures_reaches_all_that_are_down_but_passes_no_pause);
     tcase_add_test(tcase, rollout_waits_without_a_canary_until_an_unrelated_outage_ends);
