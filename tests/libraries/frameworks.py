@@ -147,6 +147,8 @@ def go_through_rollouts(servers: list[Server], work: Callable[[Server], str] = S
     canary.expect(canary.state, "passing 4; passing 4")
 
     canary.put("bad", **DJANGO)
+    canary.expect(lambda: sorted(canary.state().split("; ")), ["critical 5", "passing 4"], START_S)
+    canary.world.cli("app", "set", "shop", "--ready-timeout=5s")  # instead of waiting for a minute
     canary.expect(canary.rollout, "failed", START_S)
     for it in servers:
         it.expect(it.runs, ["better"] * 3)
