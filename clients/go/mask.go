@@ -18,6 +18,7 @@ const (
 )
 
 var quotation = regexp.MustCompile(`"([^"]{4,})"`)
+var urlPassword = regexp.MustCompile(`^[\w+.-]+://[^/:@]*:(.+)@`)
 
 // masker finds the parts of an error's text that come from a document. The library cannot know which
 // settings are secret, so it treats every string as one.
@@ -98,6 +99,13 @@ func formsOf(value string) map[string]bool {
 	encoded, _ := json.Marshal(value)
 	for _, quoted := range []string{string(encoded), strconv.Quote(value), strconv.QuoteToASCII(value)} {
 		forms[quoted[1:len(quoted)-1]] = true
+	}
+	if match := urlPassword.FindStringSubmatch(value); match != nil { // parsers end a password at / ? or #
+		decoded, _ := url.PathUnescape(match[1])
+		forms[match[1]], forms[decoded] = true, true
+		for _, part := range strings.FieldsFunc(match[1], func(r rune) bool { return strings.ContainsRune("/?#@", r) }) {
+			forms[part] = true
+		}
 	}
 	delete(forms, "")
 	return forms

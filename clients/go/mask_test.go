@@ -71,3 +71,12 @@ func TestRejectionHidesTheNewAndTheRunningSecret(t *testing.T) {
 		t.Fatal(state, logged.String())
 	}
 }
+
+func TestMaskFindsThePasswordOfAURL(t *testing.T) {
+	for _, password := range []string{"hunter2", "hunter2/a", "a#hunter2", "hunte%722"} {
+		settings := &Settings{document: []byte(`{"url": "postgres://bob:` + password + `@db/x"}`)}
+		if got := mask("wrong: hunter2", settings); got != "wrong: <url>" {
+			t.Errorf("%s: %s", password, got)
+		}
+	}
+}

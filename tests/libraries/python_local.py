@@ -59,7 +59,8 @@ def test_no_spelling_of_a_value_is_published(world: World) -> None:
                     instance.push({"db": [{"password": secret}], "mode": "o"})
                 check(not set("QZXJ") & set(str(caught.exception)), f"{secret!r}: {caught.exception}")
         spelling = "QZXJ"
-        raises(raftkv.Error, "<url>", instance.push, {"url": "postgres://shop:QZXJ@db/shop"})
+        for password in "QZXJ", "QZXJ/a", "a#QZXJ", "Q%5AXJ":
+            raises(raftkv.Error, "<url>", instance.push, {"url": f"postgres://shop:{password}@db/shop"})
     check("Traceback" in log.getvalue() and "QZ" not in log.getvalue(), "the debug log has a secret")
 
 

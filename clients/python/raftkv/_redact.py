@@ -6,7 +6,7 @@ import json
 import re
 from collections.abc import Iterator, Mapping
 from itertools import groupby
-from urllib.parse import quote, quote_plus
+from urllib.parse import quote, quote_plus, unquote
 
 TEXT_SIZE_MAX = 8192
 FRAGMENT_SIZE = 8  # errors shorten long values, or quote only the password of a URL
@@ -17,8 +17,9 @@ ELLIPSIS = re.compile(r"([^\s'\"]{0,7})(?:\.\.\.|…)([^\s'\"]{0,7})")
 def strings(value: object, path: tuple[str, ...] = ()) -> Iterator[tuple[str, str]]:
     if isinstance(value, str) and value.strip():
         yield ".".join(path), value
-        if url := re.match(r"[\w+.-]+://[^/:@]*:([^/]+)@", value):
-            yield ".".join(path), url[1]
+        if url := re.match(r"[\w+.-]+://[^/:@]*:(.+)@", value):  # parsers end a password at / ? or #
+            parts = url[1], unquote(url[1]), *re.split("[/?#@]", url[1])
+            yield from ((".".join(path), part) for part in parts if part.strip())
     elif isinstance(value, (Mapping, list, tuple)):
         for name, member in value.items() if isinstance(value, Mapping) else enumerate(value):
             yield from strings(member, (*path, str(name)))
