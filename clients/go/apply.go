@@ -28,7 +28,9 @@ type offer struct {
 
 // offer passes a version to Apply, in place of one that is still waiting.
 func (i *Instance) offer(next offer) {
-	i.clearRejection()
+	if !next.isRevert {
+		i.clearRejection()
+	}
 	select {
 	case replaced := <-i.offers:
 		trySend(replaced.done, errors.New("a later version came first"))

@@ -115,6 +115,9 @@ func (f *follower) revertIfDue(ctx context.Context, refusal *StatusError) {
 	if r.after <= 0 || time.Since(r.since) < r.after || applied == "" || applied == f.stable {
 		return
 	}
+	if f.request.Received != applied && f.request.Rejected == "" {
+		return // a call of Apply is in progress, and its result must be reported
+	}
 	target := known{settings: r.stable}
 	if r.stable != nil {
 		target.origin = fmt.Sprint("version ", r.stable.Number())
@@ -125,7 +128,9 @@ func (f *follower) revertIfDue(ctx context.Context, refusal *StatusError) {
 		return
 	}
 	f.instance.log(fmt.Errorf("no leader for %v: returning from the candidate to %s", r.after, target.origin))
-	r.after, r.candidate, r.done = 0, applied, make(chan error, 1)
-	f.request.Received = target.settings.ID()
+	r.after, r.done = 0, make(chan error, 1)
+	if f.request.Rejected == "" { // otherwise the next leader must still receive the rejection
+		r.candidate, f.request.Received = applied, target.settings.ID()
+	}
 	f.instance.offer(offer{settings: target.settings, isRevert: true, done: r.done})
 }

@@ -141,3 +141,35 @@ func TestInstanceStaysUnlessItWasToldToRevert(t *testing.T) {
 		t.Fatalf("sent %+v", e)
 	}
 }
+
+func TestRevertKeepsTheRejectionOfALaterCandidate(t *testing.T) {
+	s, calls, release := newScript(t), make(chan uint64, 10), make(chan bool)
+	s.config.Apply = func(settings *Settings) error {
+		if calls <- settings.Number(); settings.Number() == 3 {
+			<-release
+			return fs.ErrInvalid
+		}
+		return nil
+	}
+	s.start()
+	s.await(1, 1).respond <- offerOf(2)
+	e, later := s.await(2, 2), offerOf(3)
+	later.RevertAfterMs = 1
+	s.isDown.Store(true)
+	e.respond <- later
+	// The revert becomes due while Apply still runs.
+	for deadline := time.Now().Add(30 * time.Second); s.refusals.Load() < 3 && time.Now().Before(deadline); {
+		<-time.After(10 * time.Millisecond)
+	}
+	close(release)
+	for _, wanted := range []uint64{1, 2, 3, 1} {
+		if number := <-calls; number != wanted {
+			t.Fatalf("applied %d instead of %d", number, wanted)
+		}
+	}
+	s.isDown.Store(false)
+	e = s.awaitThat("has applied 1", func(e exchange) bool { return e.Applied == id(1) })
+	if e.Received != id(3) || e.Rejected != id(3) || strings.Contains(e.process, "reverted") {
+		t.Fatalf("sent %+v", e)
+	}
+}

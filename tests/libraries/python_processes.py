@@ -6,6 +6,8 @@ import sys
 from pathlib import Path
 
 from harness.cases import same
+from raftkv._types import Version
+from raftkv._workers import Worker, Workers
 from world import HERE, Program, World, is_alive, reporter_of
 
 WORKERS = 'for n in 1 2 3; do "$@" & done; wait'
@@ -131,3 +133,24 @@ def test_another_worker_takes_over_from_a_reporting_thread(world: World) -> None
     service.settle("c", "passing 3")
     service.process.terminate()
     service.settle("", "")
+
+
+def test_revert_keeps_the_death_of_a_worker_that_started_with_the_candidate(world: World) -> None:
+    stable, candidate = Version("id1", 1, "{}", ""), Version("id2", 2, "{}", "")
+    for error, applied in ("", stable), ("refused", candidate):
+        workers, survivor, victim = Workers("shop", 60, 60), Worker(lambda _: None), Worker(lambda _: None)
+        workers.stable_id = stable.id
+        workers.join(survivor)
+        workers.join(victim)
+        workers.receive(candidate)
+        workers.advance()
+        for worker in survivor, victim:
+            workers.answer(worker, "")
+        workers.advance()
+        workers.leave(victim, has_crashed=True)
+        workers.revert(candidate, stable)
+        workers.advance()
+        workers.answer(survivor, error)
+        workers.advance()
+        same((workers.applied, workers.received, workers.reverted_id), (applied, candidate, ""))
+        same((workers.rejection.get("Rejected"), workers.rejection.get("Reason")), (candidate.id, "exited"))

@@ -55,8 +55,12 @@ class Workers:
         self.all.append(worker)
 
     def revert(self, candidate: Version, stable: Version) -> None:
-        self.receive(stable)
-        self.reverted_id, self.is_reverting = candidate.id, True
+        if self.rejection:  # the next leader must still receive it
+            self.begin_trial(stable)
+        else:
+            self.receive(stable)
+            self.reverted_id = candidate.id
+        self.is_reverting = True
 
     def receive(self, version: Version) -> None:
         self.received, self.rejection, self.is_reverting = version, {}, False
