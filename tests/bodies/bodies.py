@@ -22,7 +22,7 @@ KIB, MIB = 1 << 10, 1 << 20
 SPACES = memoryview(b" " * (8 * MIB))
 IGNORED = "the request body is ignored"
 # The limits of docs/reference/limits.md. The first pattern that matches applies; None is max-request-size.
-LIMITS = {"kv/": 512 * KIB, "txn|history/revert|schema|apps/": None, "history/config": 2098176,
+LIMITS = {"kv/|apps/hotfix": 512 * KIB, "txn|history/revert|schema|apps/": None, "history/config": 2098176,
           "acl/(login|oidc)": 40 * KIB, "query|coordinate|acl/config": 32 * KIB, "acl/": 256 * KIB,
           "session|cluster/members": 64 * KIB, "event": 4 * KIB, "": 512 * KIB}
 SEQUENCES = itertools.count(1)
