@@ -62,13 +62,16 @@ static void assert_quiet(void)
 
 START_TEST(first_definition_raises_the_feature_level)
 {
+    const uint32_t oldest_level = _i == 0 ? SM_GUARANTEES_LEVEL : SM_EVIDENCE_LEVEL;
+
     fixture_close();
     leader_open();
+    fixture.others_level = oldest_level;
     run_for(500);
     ck_assert_uint_lt(sm_feature_level(context->sm), SM_APPS_LEVEL);
     ck_assert_int_eq(set_app(definition_of("shop", "shop/")), RK_NOT_LEADER);
     commit();
-    ck_assert_uint_eq(sm_feature_level(context->sm), SM_GUARANTEES_LEVEL);
+    ck_assert_uint_eq(sm_feature_level(context->sm), oldest_level);
     start_shop();
     ck_assert(serves("shop", "{\"v\":\"1\"}"));
 }
@@ -467,7 +470,7 @@ END_TEST
 TEST_SUITE(merges)
 {
     tcase_add_checked_fixture(tcase, apps_open, fixture_close);
-    tcase_add_test(tcase, first_definition_raises_the_feature_level);
+    tcase_add_loop_test(tcase, first_definition_raises_the_feature_level, 0, 2);
     tcase_add_test(tcase, definition_keeps_its_author_while_the_level_is_raised);
     tcase_add_test(tcase, only_a_changed_document_gets_a_version_with_a_new_id);
     tcase_add_test(tcase, broken_app_keeps_its_version_until_it_is_repaired);
