@@ -329,16 +329,16 @@ struct harm_verdict harm_judge(const struct survey_tally *tally,
 {
     const struct sm_app_policy *policy = &subject->app.definition.policy;
     const struct sm_harm *old = &subject->rollout.harm;
-    struct inquiry it = {.tally = tally,
-                         .subject = subject,
-                         .policy = policy,
-                         .traffic = traffic_of(subject),
-                         .is_lull = !traffic_is_recent(policy, subject->traffic->harm.last_ms,
-                                                       subject->clock.now_ms),
-                         .down_max = (uint32_t)rk_min_u64((uint64_t)old->excused_count +
-                                                              tolerated_count(tally, policy),
-                                                          UINT32_MAX),
-                         .harm = *old};
+    struct inquiry it = {
+        .tally = tally,
+        .subject = subject,
+        .policy = policy,
+        .traffic = traffic_of(subject),
+        .is_lull =
+            !traffic_is_recent(policy, subject->traffic->harm.last_ms, subject->clock.now_ms),
+        .down_max = (uint32_t)rk_min_u64(
+            (uint64_t)old->excused_count + tolerated_count(tally, policy), UINT32_MAX),
+        .harm = *old};
 
     /* Trouble from before the rollout may have given way to the candidate's own, so it is worth one step back. */
     it.is_outage = traffic == SM_TRAFFIC_OUTAGE && it.traffic == TRAFFIC_HARMED &&

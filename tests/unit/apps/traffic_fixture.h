@@ -101,7 +101,8 @@ static inline void leader_change(void)
     fleet.planner = app_planner_new();
 }
 
-static inline void expect_after(uint32_t intervals_count, const char *text, enum sm_traffic_state state)
+static inline void expect_after(uint32_t intervals_count, const char *text,
+                                enum sm_traffic_state state)
 {
     serve(intervals_count);
     EXPECT(text);
