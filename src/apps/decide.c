@@ -166,16 +166,26 @@ static uint32_t eligible_in(const struct decision *it, enum survey_group group)
 
 /* The first step reuses earlier canaries, and otherwise prefers the instances that can show a fault. */
 static const enum survey_group first_step_order[] = {
-    GROUP_CANARY,     GROUP_HEALTHY_CANARY, GROUP_OLD_CANARY, GROUP_HEALTHY_OLD_CANARY,
-    GROUP_RESTARTING, GROUP_PREFERRED,      GROUP_HEALTHY,    GROUP_LAST_RESORT,
-    GROUP_OCCUPIED,   GROUP_STARTING,       GROUP_UNHEALTHY,
+    GROUP_CANARY,
+    GROUP_HEALTHY_CANARY,
+    GROUP_UNTRIED_CANARY,
+    GROUP_OLD_CANARY,
+    GROUP_HEALTHY_OLD_CANARY,
+    GROUP_RESTARTING,
+    GROUP_PREFERRED,
+    GROUP_HEALTHY,
+    GROUP_LAST_RESORT,
+    GROUP_OCCUPIED,
+    GROUP_STARTING,
+    GROUP_UNHEALTHY,
 };
 
 /* Later steps begin with the unhealthy instances, so that a fix reaches them early. */
 static const enum survey_group later_step_order[] = {
-    GROUP_UNHEALTHY,          GROUP_CANARY,     GROUP_HEALTHY_CANARY, GROUP_OLD_CANARY,
-    GROUP_HEALTHY_OLD_CANARY, GROUP_RESTARTING, GROUP_PREFERRED,      GROUP_HEALTHY,
-    GROUP_LAST_RESORT,        GROUP_OCCUPIED,   GROUP_STARTING,
+    GROUP_UNHEALTHY,      GROUP_CANARY,     GROUP_HEALTHY_CANARY,
+    GROUP_UNTRIED_CANARY, GROUP_OLD_CANARY, GROUP_HEALTHY_OLD_CANARY,
+    GROUP_RESTARTING,     GROUP_PREFERRED,  GROUP_HEALTHY,
+    GROUP_LAST_RESORT,    GROUP_OCCUPIED,   GROUP_STARTING,
 };
 
 _Static_assert(sizeof(first_step_order) == GROUPS_ELIGIBLE_COUNT * sizeof(enum survey_group) &&

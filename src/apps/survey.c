@@ -341,10 +341,18 @@ static enum survey_group canary_rank(const struct visit *it, bool is_paced)
     }
     if (number > survey->tally.canary_number) {
         group_merge(survey, GROUP_CANARY, GROUP_OLD_CANARY);
+        group_merge(survey, GROUP_UNTRIED_CANARY, GROUP_OLD_CANARY);
         group_merge(survey, GROUP_HEALTHY_CANARY, GROUP_HEALTHY_OLD_CANARY);
         survey->tally.canary_number = number;
     }
-    return is_paced ? GROUP_HEALTHY_CANARY : GROUP_CANARY;
+    if (is_paced) {
+        return GROUP_HEALTHY_CANARY;
+    }
+    /* One that was about to try a cure must not take the place of the canary that runs it. */
+    return it->subject->needs_evidence && !sm_app_was_healthy(&it->instance->assignment) &&
+                   it->instance->applied_number != number
+               ? GROUP_UNTRIED_CANARY
+               : GROUP_CANARY;
 }
 
 static enum survey_group eligible_group(const struct visit *it)

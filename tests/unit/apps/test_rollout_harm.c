@@ -191,6 +191,20 @@ START_TEST(next_change_does_not_take_the_harm_of_the_last_for_normal)
 }
 END_TEST
 
+START_TEST(next_change_goes_to_the_canary_and_not_to_an_instance_that_was_about_to_try_a_cure)
+{
+    change_start("1,100%");
+    is_well = with_the_candidate;
+    live_until("cure");
+    EXPECT("running 1 22111");
+    fleet.definition.policy.max_failures = (struct sm_app_amount){SM_APP_INSTANCES, COUNT};
+    steps_set("1,100%"); /* so that harm does not halt the new step */
+    push(V3);
+    tick();
+    EXPECT("running 1 31111");
+}
+END_TEST
+
 /* The other instances have yet to recover when the operator retries. */
 START_TEST(retry_does_not_take_the_harm_of_an_aborted_change_for_normal)
 {
@@ -652,6 +666,8 @@ TEST_SUITE(rollout_harm)
     tcase_add_test(tcase,
                    instances_that_have_recovered_since_the_first_switch_are_no_longer_excused);
     tcase_add_test(tcase, last_pause_is_not_promoted_during_a_step_back);
+    tcase_add_test(
+        tcase, next_change_goes_to_the_canary_and_not_to_an_instance_that_was_about_to_try_a_cure);
     tcase_add_test(tcase, fix_is_not_blamed_for_the_harm_of_the_candidate_that_it_replaces);
     tcase_add_test(tcase, candidate_that_cures_reaches_all_that_are_down_but_passes_no_pause);
     tcase_add_test(tcase, rollout_waits_without_a_canary_until_an_unrelated_outage_ends);
