@@ -158,7 +158,7 @@ void app_warnings_send_freeze(struct api_call *call, const struct app_changes *c
         (void)users_visit(&it, &changes->prefixes, frozen_visit);
     }
     if (it.has_frozen) {
-        warning_add(call, "an app that uses these keys is frozen, so its changes wait (see `raftkv "
-                          "app freezes`)");
+        warning_add(call, "an app that uses these keys is frozen, so changes other than hotfixes "
+                          "wait (see `raftkv app freezes`)");
     }
 }

@@ -8,6 +8,7 @@
 #include "apps/gate_report.h"
 #include "base/equal.h"
 #include "statemachine/apps/chain.h"
+#include "statemachine/apps/freeze.h"
 
 _Static_assert(SM_APP_CHAIN_MAX == 8, "an error message states this limit");
 
@@ -87,6 +88,15 @@ static bool names_are_shown(const struct app_view *view)
     return are_shown;
 }
 
+static bool is_stopped_by_freeze(const struct sm_root *root, struct rk_bytes name,
+                                 const struct sm_rollout *rollout)
+{
+    struct sm_app app;
+
+    return sm_freeze_of(root, name, NULL) && sm_app_get(root, name, &app) &&
+           (sm_rollout_is_active(rollout) ? sm_app_is_frozen(root, &app) : app.hold.is_deferred);
+}
+
 static void cause_render(struct rk_json *json, const struct app_view *view,
                          struct app_gate_cause cause)
 {
@@ -116,6 +126,10 @@ static void cause_render(struct rk_json *json, const struct app_view *view,
         remark = cause.verdict == APP_GATE_ROLLOUT && rollout.reason == SM_ROLLOUT_NO_INSTANCES
                      ? ", which has no instances"
                      : texts[cause.verdict].remark;
+        if (cause.verdict == APP_GATE_ROLLOUT &&
+            is_stopped_by_freeze(view->root, chain.names[cause.place], &rollout)) {
+            remark = ", which is frozen";
+        }
     }
     (void)snprintf(message, sizeof(message), "%s %s%s",
                    is_held ? "settings are held back in" : "the change waits until it is stable in",

@@ -207,6 +207,17 @@ static bool freeze_pass(const struct sm_edit *edit)
     return true;
 }
 
+/* Whether a change waits, and ?all has neither a rollout to end nor a paced switch to hurry. Success would suggest that the
+ * waiting change is stable. */
+static bool misses_waiting_change(const struct sm_edit *edit,
+                                  const struct sm_command_app_control *control)
+{
+    return edit->apps->has_evidence && control->action == SM_APP_PROMOTE_ALL &&
+           sm_app_hold_postpones(&edit->app.hold) && !sm_rollout_is_active(&edit->rollout) &&
+           (edit->rollout.pace.is_hurried ||
+            !sm_app_is_unsettled(APPS_ROOT(edit->apps), edit->name));
+}
+
 static const char *promote(struct sm_edit *edit, const struct sm_command_app_control *control)
 {
     if (!control->passes_freeze && sm_freeze_of(APPS_ROOT(edit->apps), edit->name, NULL)) {
@@ -229,6 +240,9 @@ static const char *promote(struct sm_edit *edit, const struct sm_command_app_con
         edit->rollout.step + 1 == edit->rollout.steps.count) {
         return "the rollout has stepped back because the candidate may be harming the app; wait "
                "until it resumes, or promote with --all (?all) to make the candidate stable";
+    }
+    if (!has_written_off && misses_waiting_change(edit, control)) {
+        return idle_conflict(edit);
     }
     const bool has_passed = freeze_pass(edit);
     if (!sm_rollout_is_active(&edit->rollout)) {

@@ -24,6 +24,7 @@ void sm_apps_begin_entry(struct sm_apps *apps, raft_index index, uint64_t time_m
                          uint32_t feature_level)
 {
     apps->has_guarantees = feature_level >= SM_GUARANTEES_LEVEL;
+    apps->has_evidence = feature_level >= SM_EVIDENCE_LEVEL;
     apps->index = index;
     apps->time_ms = time_ms;
     apps->is_removing_failed = false;

@@ -19,6 +19,7 @@ struct sm_apps {
     raft_index index;
     uint64_t time_ms;
     bool has_guarantees; /* the cluster has SM_GUARANTEES_LEVEL */
+    bool has_evidence;   /* the cluster has SM_EVIDENCE_LEVEL */
     struct rk_buf cause; /* encoded; empty until it is known */
     bool
         is_removing_failed; /* the instances that it removes were not shut down in an orderly way */

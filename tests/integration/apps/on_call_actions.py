@@ -67,6 +67,33 @@ def test_freeze_defers_only_the_apps_with_its_prefix():
     same(settings("cold"), (1, 3, "revoked"))
 
 
+def test_hurried_promotion_does_not_pass_over_a_waiting_change():
+    define("rush", "--steps 1")
+    run("app set rush2 --layer rush.yaml --steps 1 --after rush")
+    document("rush2")
+
+    def promote_both(pool: int) -> None:
+        for app in "rush", "rush2":
+            wait_for("a rollout", lambda: (status(app)["Rollout"] or {}).get("State") == "waiting")
+            run(f"app promote {app} --all --now")
+            same(document(app)["pool"], pool)
+
+    patch("rush", "pool=2")
+    promote_both(2)
+    run("app freeze rush -m why")
+    patch("rush", "pool=3", says="other than hotfixes")
+    for app in "rush", "rush2":
+        document(app)
+        run(f"app promote {app} --all --now", 1, "the app is frozen")
+    run("app promote rush2")
+    wait_for("the freeze is named", lambda: "rush, which is frozen" in run("app status rush2"))
+    run("app promote rush2 --all --now", 1, "waits for a predecessor")
+    run("app promote rush")
+    wait_for("the next cause", lambda: "rush, which has no instances" in run("app status rush2"))
+    promote_both(3)
+    run("app unfreeze rush")
+
+
 def test_wait_says_who_froze_and_why():
     def first_line(app: str) -> str:
         with subprocess.Popen(["raftkv", "app", "status", app, "--wait", "--timeout", "60s"], text=True,
