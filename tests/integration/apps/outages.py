@@ -81,6 +81,7 @@ def test_exported_cache_works_from_a_secret_volume(shop: Shop) -> None:
     cli("app", "export-cache", "mail", status=1, says="does not exist")
     cli("app", "export-cache", "shop/prod", "secret", status=1, says="cannot write the cache")
     shop.node.kill()
+    cli("app", "run", "shop/prod", "--port=1", "--", "true", status=1, says="none are cached")
     shop.run("--cache=secret/cache", "--drain=1ms", *QUICK)
     expect_text("log", "cached in secret/cache 3h00m ago")
     expect_events("start a")

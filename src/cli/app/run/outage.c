@@ -83,8 +83,8 @@ bool outage_start(struct wrapper *wrapper)
     struct stale_copy copy = {.contact_ms = 0};
 
     version_copy(&copy.version, &wrapper->worked);
-    const bool is_of_member =
-        client_may_pass(&wrapper->feed.call.response) && members_search(wrapper, &copy);
+    const bool is_outage = client_may_pass(&wrapper->feed.call.response);
+    const bool is_of_member = is_outage && members_search(wrapper, &copy);
     if (is_of_member) {
         copy_report(wrapper->child.cli, &copy);
     } else if (wrapper->cache.path != NULL) {
@@ -92,6 +92,11 @@ bool outage_start(struct wrapper *wrapper)
     }
     feed_set_offer(&wrapper->feed, &copy.version);
     version_clear(&copy.version);
+    if (!version_exists(&wrapper->feed.offered) && is_outage) {
+        cli_note(wrapper->child.cli,
+                 "cannot start: no member supplied the settings, and none are cached; see `raftkv "
+                 "status`. With ACLs, a start during a loss of quorum needs --cache");
+    }
     return version_exists(&wrapper->feed.offered);
 }
 
