@@ -69,6 +69,22 @@ def test_program_starts_with_the_newest_of_the_members_and_the_cache(shop: Shop)
         same(text("log").count("using the settings that were cached in new"), 1)
 
 
+def test_rejected_cache_gives_way_to_an_older_version_of_the_same_cluster(shop: Shop) -> None:
+    with members(shop, 2) as nodes:
+        newer = json.loads(cli("app", "export-cache", "shop/prod"))
+        newer["Version"] |= {"Number": "10", "ID": str(uuid.uuid4()), "Document": '{"v":"z"}'}
+        Path("ours").write_text(json.dumps(newer))
+        Path("foreign").write_text(json.dumps(newer | {"Cluster": uuid.uuid4().hex}))
+        nodes[1].kill()
+        await_no_leader(shop.node)
+        flags = [f"--addr={shop.node.client}", "--timeout=1s", "--ttl=1s", "--validate=[ $V != z ]"]
+        shop.run(*flags, "--cache=ours", command=["sh", "-c", "echo $V >started"])
+        expect_text("started", "a\n")
+        expect_text("log", f"starting with version 1 from http://{shop.node.client}")
+        cli("app", "run", "shop/prod", "--port=1", *flags, "--cache=foreign", "--", "true",
+            status=1, says="was not started")
+
+
 def test_exported_cache_works_from_a_secret_volume(shop: Shop) -> None:
     shop.define(Policy=PAUSED)
     shop.put("candidate")

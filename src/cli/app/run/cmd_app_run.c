@@ -209,6 +209,17 @@ static void cached_version_try(struct wrapper *wrapper, const struct version *ve
     }
 }
 
+static void older_version_try(struct wrapper *wrapper)
+{
+    struct version older = {.document = NULL};
+
+    if (!version_exists(&wrapper->current) && wrapper->child.stop_signal == 0 &&
+        outage_find_older(wrapper, &older)) {
+        (void)first_version_try(wrapper, &older);
+    }
+    version_clear(&older);
+}
+
 int first_version_choose(struct wrapper *wrapper)
 {
     const struct child *child = &wrapper->child;
@@ -224,6 +235,7 @@ int first_version_choose(struct wrapper *wrapper)
         if (!version_is(&wrapper->started, &wrapper->worked)) {
             cached_version_try(wrapper, &wrapper->started);
         }
+        older_version_try(wrapper);
     }
     if (child->stop_signal != 0) {
         return child_signal_status(child);

@@ -100,6 +100,28 @@ bool outage_start(struct wrapper *wrapper)
     return version_exists(&wrapper->feed.offered);
 }
 
+bool outage_find_older(struct wrapper *wrapper, struct version *ret)
+{
+    struct stale_copy copy = {.contact_ms = 0};
+
+    if (!client_may_pass(&wrapper->feed.call.response) ||
+        !version_is(&wrapper->worked, &wrapper->feed.offered)) {
+        return false;
+    }
+    /* Every version of the cache's cluster is newer than this. */
+    version_copy(&copy.version, &wrapper->worked);
+    (void)snprintf(copy.version.number, sizeof(copy.version.number), "0");
+    const bool is_found = members_search(wrapper, &copy) &&
+                          !version_is(&copy.version, &wrapper->worked) &&
+                          !version_is(&copy.version, &wrapper->started);
+    if (is_found) {
+        copy_report(wrapper->child.cli, &copy);
+        version_copy(ret, &copy.version);
+    }
+    version_clear(&copy.version);
+    return is_found;
+}
+
 bool outage_is_reverting(const struct wrapper *wrapper)
 {
     return wrapper->presence.reverted[0] != '\0' && wrapper->presence.cut_off_ms != 0 &&

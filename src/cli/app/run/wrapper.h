@@ -148,6 +148,8 @@ void reload_cancel(struct wrapper *wrapper);
 /* Offers the cache or the stable version of any member, whichever is newer, after feed_begin() was cut off. Returns false if
  * there is neither. */
 bool outage_start(struct wrapper *wrapper);
+/* After the cached versions were rejected at such a start, copies a member's older version to *ret. Returns false if there is none. */
+bool outage_find_older(struct wrapper *wrapper, struct version *ret);
 /* Offers the stable version to a canary that has been without a leader for too long. */
 uint64_t outage_step(struct wrapper *wrapper);
 /* Whether the program is returning to the stable version, and can tell nobody. */
