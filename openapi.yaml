@@ -1603,9 +1603,10 @@ paths:
       summary: List the apps for a hotfix
       description: |
         Lists the apps that have the key in a layer. The token needs `key:read` on the key and `app:write` on all of these apps.
-        Send this request before patching the key, so that a denied hotfix does not become an ordinary change.
+        Send this request before writing the key, so that a denied hotfix does not become an ordinary change.
       parameters:
         - $ref: "#/components/parameters/key_in_query"
+        - $ref: "#/components/parameters/raw_in_hotfix_targets"
         - $ref: "#/components/parameters/stale"
         - $ref: "#/components/parameters/consistent"
         - $ref: "#/components/parameters/leader"
@@ -1629,7 +1630,7 @@ paths:
         "403":
           $ref: "#/components/responses/Denied"
         "409":
-          description: A member of the cluster is too old for hotfixes.
+          description: A member of the cluster is too old for hotfixes, or `raw` is given and the key is a settings file of an app.
           content:
             text/plain:
               schema:
@@ -1650,18 +1651,23 @@ paths:
       parameters:
         - $ref: "#/components/parameters/app"
         - $ref: "#/components/parameters/key_in_query"
+        - $ref: "#/components/parameters/raw_in_hotfix"
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
       requestBody:
         required: true
-        description: The JSON merge patch that was applied to the key. The key must still have its values.
+        description: The JSON merge patch that was applied to the key, or with `raw` the value that was written. The key must still have these values.
         content:
           application/json:
             schema:
               type: object
             example: {discounts: "off"}
+          application/octet-stream:
+            schema:
+              type: string
+              format: binary
       responses:
         "200":
           description: Whether the app takes any of these settings from the key. If not, nothing was done.
@@ -8471,9 +8477,25 @@ components:
     key_in_query:
       name: key
       in: query
-      description: Lists only the apps that have this key in a layer that the token may read, at least in part. For secret prefixes, it selects the keys that `OtherKeysReadable` describes. For a hotfix, it is the patched key, and is required.
+      description: Lists only the apps that have this key in a layer that the token may read, at least in part. For secret prefixes, it selects the keys that `OtherKeysReadable` describes. For a hotfix, it is the written key, and is required.
       schema:
         type: string
+    raw_in_hotfix_targets:
+      name: raw
+      in: query
+      description: Verifies that the key's whole value can be a hotfix, which it cannot if the key is a settings file of an app.
+      allowEmptyValue: true
+      schema:
+        type: boolean
+        enum: [true]
+    raw_in_hotfix:
+      name: raw
+      in: query
+      description: The hotfix is the key's whole value instead of a patch. The key must be in a folder layer, and must not be a layer itself.
+      allowEmptyValue: true
+      schema:
+        type: boolean
+        enum: [true]
     all:
       name: all
       in: query

@@ -10,6 +10,7 @@
 struct selection {
     struct rk_bytes key;
     bool is_spring;
+    bool is_whole; /* there is no patch: the key is one setting of a folder */
     bool has_deletion;
     struct app_paths named; /* the leaves of the patch; with Spring's rules, their dotted names */
     struct app_content keys;
@@ -22,8 +23,11 @@ static void names_collect(struct selection *it, const struct document_node *patc
     struct app_paths leaves;
     struct rk_buf name;
 
-    app_paths_compare(NULL, patch, &leaves);
     app_paths_init(&it->named);
+    if (it->is_whole) {
+        return;
+    }
+    app_paths_compare(NULL, patch, &leaves);
     rk_buf_init(&name, SIZE_MAX);
     for (size_t i = 0; i < leaves.count; i++) {
         const struct rk_bytes path = leaves.at[i].path;
@@ -69,7 +73,7 @@ static bool is_patched(const struct selection *it, const struct app_content *con
     if (sm_app_layer_is_folder(content->layers->items[source->layer].name)) {
         /* The key is one setting, which a schema may have turned into an object. */
         path = (struct rk_bytes){path.data + found->path.size, path.size - found->path.size};
-        return path.size == 0 || app_paths_above(&it->named, path) != NULL;
+        return it->is_whole || path.size == 0 || app_paths_above(&it->named, path) != NULL;
     }
     return it->is_spring ? is_property_named(it, path) : app_paths_above(&it->named, path) != NULL;
 }
@@ -253,7 +257,8 @@ void app_hotfix_plan(const struct sm_root *root, const struct sm_app *app, struc
                      const struct document_node *patch, const struct rk_uuid *new_id,
                      struct app_hotfix *ret)
 {
-    struct selection it = {.key = key, .is_spring = app->definition.is_spring};
+    struct selection it = {
+        .key = key, .is_spring = app->definition.is_spring, .is_whole = patch == NULL};
     struct sm_app_version stable;
     struct app_merge keys;
 

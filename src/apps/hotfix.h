@@ -15,7 +15,7 @@ struct app_hotfix {
 };
 
 /* `patch` is a JSON merge patch that has already been applied to `key`. It only names the settings. The values are those that
- * the app's keys have now. Call app_hotfix_done() in any case. */
+ * the app's keys have now. NULL stands for the whole value of a key in a folder layer. Call app_hotfix_done() in any case. */
 void app_hotfix_plan(const struct sm_root *root, const struct sm_app *app, struct rk_bytes key,
                      const struct document_node *patch, const struct rk_uuid *new_id,
                      struct app_hotfix *ret);

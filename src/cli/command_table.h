@@ -232,9 +232,10 @@
       ARGS_LIST(ARGS_RECURSE, ARGS_POINTER, ARGS_AT, ARGS_STALE, ARGS_CONSISTENT), cmd_kv_get,     \
       "KEY [--recurse | --pointer POINTER] [--at POINT] [--stale | --consistent]",                 \
       "Print the value of a key.")                                                                 \
-    X("kv", "put", 1, 2, ARGS_LIST(ARGS_CAS, ARGS_FLAGS, ARGS_TTL, ARGS_MESSAGE, ARGS_OF_DRY_RUN), \
+    X("kv", "put", 1, 2,                                                                           \
+      ARGS_LIST(ARGS_CAS, ARGS_FLAGS, ARGS_TTL, ARGS_NOW, ARGS_MESSAGE, ARGS_OF_DRY_RUN),          \
       cmd_kv_put,                                                                                  \
-      "KEY [VALUE | - | @FILE] [--cas N] [--flags N] [--ttl TIME] [--dry-run] [-m TEXT]",          \
+      "KEY [VALUE | - | @FILE] [--cas N] [--flags N] [--ttl TIME] [--now | --dry-run] [-m TEXT]",  \
       "Set the value of a key. Use `-` to read the value from standard input, or `@FILE` to read " \
       "it from a file.")                                                                           \
     X("kv", "patch", 2, ARGS_WORDS_MAX,                                                            \

@@ -304,7 +304,9 @@
     SWITCH(NOW, "now", "Switch all instances at once, regardless of `--max-unavailable`.",         \
            .conflicts = ARGS_LIST(ARGS_DRY_RUN),                                                   \
            USES(IN("kv patch", "Make exactly these settings stable in the apps that use them, on " \
-                               "all instances at once.")))                                         \
+                               "all instances at once."),                                          \
+                IN("kv put", "Make the value of a key in a folder layer stable in the apps that "  \
+                             "use it, on all instances at once.")))                                \
     SWITCH(ONCE, "once", "Read the keys once instead of watching them for changes.",               \
            .conflicts = ARGS_LIST(ARGS_SPLAY, ARGS_SIGNAL, ARGS_DEBOUNCE))                         \
     VALUE(OPTIONAL_LAYER, "optional-layer", "KEY", LAYERS, optional_layers,                        \

@@ -23,12 +23,33 @@ static bool key_is_readable(const struct api_call *call)
                       &call->access->why);
 }
 
+/* Replacing a whole file could hurry the pending changes of other people. */
+static bool is_file_of(const struct sm_app *app, struct rk_bytes key)
+{
+    const struct sm_app_layers *layers = &app->definition.layers;
+
+    for (uint32_t i = 0; i < layers->count; i++) {
+        if (rk_bytes_equal(layers->items[i].name, key) && !sm_app_layer_is_folder(key)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum api_action file_refuse(struct http_response *response)
+{
+    return answer_text(response, 409,
+                       "the key is a whole settings file; name the settings with `raftkv kv patch "
+                       "KEY NAME=VALUE --now`");
+}
+
 /* -- the apps that use a key -- */
 
 struct users {
     const struct api_call *call;
     const struct sm_root *root;
     struct app_paths names;
+    bool is_file; /* of one of these apps */
 };
 
 static bool user_add(void *context, struct rk_bytes name)
@@ -39,6 +60,7 @@ static bool user_add(void *context, struct rk_bytes name)
 
     if (access == NULL || acl_allows(&access->token.rights, ACL_APP, name, ACL_WRITE)) {
         app_paths_add(&it->names, name, NULL, 0);
+        it->is_file |= sm_app_get(it->root, name, &app) && is_file_of(&app, key_of(it->call));
         return true;
     }
     if (sm_app_get(it->root, name, &app) && app_access_shows(access, &app.definition)) {
@@ -70,7 +92,11 @@ static void users_finish(struct api_call *call, const struct sm_root *root,
         return;
     }
     app_paths_init(&it.names);
-    if (key_is_readable(call) && sm_apps_visit_users(root, key_of(call), false, user_add, &it)) {
+    const bool is_allowed =
+        key_is_readable(call) && sm_apps_visit_users(root, key_of(call), false, user_add, &it);
+    if (is_allowed && it.is_file && call->parameters.raw) {
+        file_refuse(response);
+    } else if (is_allowed) {
         const struct app_path *names = it.names.at;
         app_paths_sort(&it.names);
         answer_json_begin(call, response, &json);
@@ -98,6 +124,9 @@ static bool key_has_patch(const struct api_call *call, const struct document_nod
     if (!sm_kv_get(call->root, key_of(call), &entry)) {
         return false;
     }
+    if (patch == NULL) {
+        return rk_bytes_equal(call->request->body, entry.value);
+    }
     rk_buf_init(&patched, (size_t)entry.value.size + 1);
     const bool has_patch =
         settings_patch(entry.key, entry.value, patch, &budget, &patched, &violation) == RK_OK &&
@@ -106,6 +135,7 @@ static bool key_has_patch(const struct api_call *call, const struct document_nod
     return has_patch;
 }
 
+/* `patch` is NULL if the body is the key's whole value. */
 static enum api_action plan_propose(struct api_call *call, const struct document_node *patch,
                                     struct http_response *response)
 {
@@ -118,9 +148,12 @@ static enum api_action plan_propose(struct api_call *call, const struct document
     if (!app_find(call, call->root, response, &app) || !key_is_readable(call)) {
         return API_RESPOND;
     }
+    if (patch == NULL && is_file_of(&app, key_of(call))) {
+        return file_refuse(response);
+    }
     if (!key_has_patch(call, patch)) {
         return answer_text(response, 409,
-                           "the key does not have the values of the patch; it may have been "
+                           "the key does not have the values of the hotfix; it may have been "
                            "written again");
     }
     app_hotfix_plan(call->root, &app, key_of(call), patch, &id, &plan);
@@ -167,6 +200,9 @@ static enum api_action hotfix_begin(struct api_call *call, const struct node_vie
     if (key_of(call).size == 0) {
         return answer_text(response, 400, "Missing ?key");
     }
+    if (call->parameters.raw) {
+        return plan_propose(call, NULL, response);
+    }
     const bool is_object =
         document_parse(call->request->body, DOCUMENT_JSON, &budget, &patch, &violation) == RK_OK &&
         document_root(patch)->kind == DOCUMENT_OBJECT;
@@ -183,13 +219,13 @@ const struct api_route app_hotfix_routes[] = {
     {.method = HTTP_GET,
      .path = "/v1/apps/hotfix",
      .needs = NEEDS_FOR_FOUND(APP),
-     .parameters = PARAMETERS_UNBLOCKED_READ | PARAMETER(used_key),
+     .parameters = PARAMETERS_UNBLOCKED_READ | PARAMETER(used_key) | PARAMETER(raw),
      .begin = users_begin,
      .finish_read = users_finish},
     {.method = HTTP_PUT,
      APP_PATH("/v1/apps/hotfix/"),
      .needs = NEEDS_TO_WRITE(APP),
-     .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(used_key),
+     .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(used_key) | PARAMETER(raw),
      .has_raw_body = true,
      .body_limit = BODY_OF_VALUE,
      .begin = hotfix_begin,

@@ -12,6 +12,7 @@
 #include "cli/confirm.h"
 #include "cli/history/history_support.h"
 #include "cli/input.h"
+#include "cli/kv/hotfix.h"
 #include "cli/kv/kv_write.h"
 #include "cli/output.h"
 #include "cli/readable.h"
@@ -54,7 +55,7 @@ enum cli_exit cmd_kv_put(struct cli *cli, const struct args *args)
     } else {
         struct call call = call_begin(cli, "PUT", "/v1/kv/", args_operand(args, 0));
         call.request.body = rk_buf_bytes(&value);
-        result = kv_write_run(call, args);
+        result = args_has(args, ARGS_NOW) ? hotfix_run(call, args) : kv_write_run(call, args);
     }
     rk_buf_done(&value);
     return result;

@@ -160,6 +160,58 @@ def test_hotfix_reaches_each_user_without_the_pending_change():
     run("app unfreeze hot3")
 
 
+def test_hotfix_of_a_folder_key_hurries_only_that_key():
+    define("flat", "--steps 1")
+    run("app set flat2 --layer vault/flat/ --steps 1")
+    document("flat2")
+    patch("flat", "pool=2")
+    put("vault/flat/other", "pending")
+    for key, value in ("pin", "off"), ("pin", '{"a": null}\n'), ("db/new.yaml", "a: 1"), ("pin", ""):
+        same(run(f"kv put vault/flat/{key} - --now", stdin=value).splitlines(),
+             ["flat: the settings are stable", "flat2: the settings are stable"])
+        for merged in document("flat"), document("flat2"):
+            same((merged["pin"] if key == "pin" else merged["db"]["new.yaml"], "other" in merged),
+                 (value, False))
+    run("app abort flat")
+    same((settings("flat"), status("flat")["HeldBack"]), ((1, 1, ""), ["other", "pool"]))
+
+
+def test_hotfix_replaces_a_folder_key_that_a_schema_makes_an_object():
+    put("typed/db", '{"host": "a", "port": 1}')
+    schema = {"type": "object", "properties": {"db": {"type": "object"}}}
+    with open("typed.json", "w") as file:
+        json.dump(schema, file)
+    run("app set typed --layer typed/ --steps 1 --schema typed.json")
+    same(document("typed"), {"db": {"host": "a", "port": 1}})
+    run("kv put typed/db - --now", stdin='{"host": "b", "tls": true}')
+    same(document("typed"), {"db": {"host": "b", "tls": True}})
+
+
+def test_hotfix_of_a_whole_value_is_refused_before_the_write():
+    define("guarded", "--steps 1")
+    token = token_with("pinner", 'key_prefix "vault/guarded/" { policy = "write" }')
+    run(f"kv put vault/guarded/pin new --now --token {token}", 1, "app:write")
+    run("kv put vault/guarded/pin new --now --cas 1", 1, "nothing was written")
+    run("kv put vault/guarded/pin new --now --dry-run", 2, "--now")
+    run("kv put guarded.yaml 'sale: 0' --now", 1, "kv patch KEY NAME=VALUE --now")
+    run("kv put unused new --now", 1, "nothing was written")
+    run("kv get unused", 1)
+    same((run("kv get vault/guarded/pin").strip(), run("kv get guarded.yaml")),
+         ("revoked", "sale: 1\npool: 1\n"))
+
+
+def test_hotfix_during_a_freeze_gives_no_warning():
+    define("quiet", "--steps 1")
+    run("app freeze quiet -m why")
+    patch("quiet", "pool=2", says="is frozen")
+    for words in "patch quiet.yaml sale=0", "put vault/quiet/pin new":
+        done = subprocess.run(shlex.split(f"raftkv kv {words} --now"), text=True, capture_output=True,
+                              timeout=60)
+        same((done.returncode, done.stdout, done.stderr), (0, "quiet: the settings are stable\n", ""))
+    same(settings("quiet"), (0, 1, "new"))
+    run("app unfreeze quiet")
+
+
 def test_status_prints_integers_without_a_fraction():
     define("whole", "--steps 1")
     patch("whole", "pool=2")
