@@ -10,7 +10,7 @@ import traceback
 from collections.abc import Callable
 from typing import NamedTuple
 
-from . import _link, _process
+from . import _link, _process, _stop_request
 from ._callback import Callback, Overdue
 from ._heartbeats import Heartbeats
 from ._link import Link, Rendezvous
@@ -190,6 +190,8 @@ class Instance:
         threading.Thread(target=self._run, name="raftkv-apply", daemon=True).start()
         if self._role.handles_sigterm and not self._worker.is_forked:
             _process.handle_sigterm()
+            if not (_process.uwsgi() or _process.is_gunicorn()):
+                _stop_request.watch_signals()
 
     def _ensure_joined(self) -> None:
         """Catches a fork that ran no handler."""
@@ -238,9 +240,8 @@ class Instance:
         """The interpreter is exiting with an unknown status, and the program has not closed the instance."""
         if self._pid != os.getpid():
             return
-        has_failed = hasattr(sys, "last_value")
-        is_worker = _process.uwsgi() or _process.is_gunicorn()  # these servers decide when it ends
-        if self._is_closed or not self._role.registers or (is_worker and not has_failed):
+        has_failed = hasattr(sys, "last_value") and not isinstance(sys.last_value, KeyboardInterrupt)
+        if self._is_closed or not self._role.registers or (_process.ends_on_request() and not has_failed):
             self.close()
         elif isinstance(self._source, Link):
             self._source.stop(UNANNOUNCED, "close" if has_failed else "exit")

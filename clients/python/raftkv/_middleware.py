@@ -4,7 +4,7 @@ from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator
 from typing import Any
 from urllib.parse import urlsplit
 
-from . import _process
+from . import _process, _stop_request
 from ._instance import Instance
 from ._types import Error, Traffic
 
@@ -110,8 +110,15 @@ class ASGIMiddleware(Middleware):
             self._has_run = True
             if any(it._role.handles_sigterm for it in self._instances()):
                 _process.handle_sigterm()
+
+        async def watch_lifespan() -> Any:
+            message = await receive()
+            if message["type"] == "lifespan.shutdown":  # a master may stop its workers without a signal
+                _stop_request.record()
+            return message
+
         if scope["type"] != "http":
-            await self.app(scope, receive, send)
+            await self.app(scope, watch_lifespan if scope["type"] == "lifespan" else receive, send)
             return
         agent = next((value for name, value in scope["headers"] if name == b"user-agent"), b"")
         measurement = self._measure(scope["path"], agent.decode("latin-1"))

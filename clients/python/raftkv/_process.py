@@ -9,7 +9,7 @@ from collections.abc import Callable
 from types import FrameType
 from typing import TYPE_CHECKING, Any
 
-from . import _link, _wire
+from . import _link, _stop_request, _wire
 from ._types import Error
 
 if TYPE_CHECKING:
@@ -117,11 +117,13 @@ def restore_sigterm() -> None:
     """A Python handler cannot end a process that is busy in C code, so it must not stay without need."""
     is_needed = any(it._role.handles_sigterm for it in instances)
     if not is_needed and threading.current_thread() is threading.main_thread():
+        _stop_request.unwatch_signals()
         if isinstance(handler := signal.getsignal(signal.SIGTERM), Termination):
             signal.signal(signal.SIGTERM, handler.previous)
 
 
 def after_fork() -> None:
+    _stop_request.forget_in_child()
     _wire.close_inherited()
     if isinstance(handler := signal.getsignal(signal.SIGTERM), Termination):
         signal.signal(signal.SIGTERM, handler.previous)
@@ -129,7 +131,14 @@ def after_fork() -> None:
         instance._continue_in_child()
 
 
+def ends_on_request() -> bool:
+    """Whether somebody asked for this exit. gunicorn and uWSGI decide when their workers end."""
+    was_interrupted = isinstance(getattr(sys, "last_value", None), KeyboardInterrupt)
+    return was_interrupted or _stop_request.is_recent() or bool(uwsgi()) or is_gunicorn()
+
+
 def at_exit() -> None:
+    _stop_request.unwatch_signals()
     for instance in list(instances):
         instance._exit()
 
