@@ -2,6 +2,7 @@
 import asyncio
 import concurrent.futures
 import copy
+import inspect
 import io
 import json
 import logging.config
@@ -122,9 +123,38 @@ def test_restart_needs_a_function_and_a_lasting_id(world: World) -> None:
     restarts: list[int] = []
     with raftkv.start("shop", local={}, apply=apply) as instance:
         raises(raftkv.Error, "no restart function", instance.push, {})
-    with raftkv.start("shop", local={}, apply=apply, restart=lambda: restarts.append(1)) as instance:
+    raises(raftkv.Error, "^restart: pass port or id", raftkv.start, "shop", local={}, restart=print)
+    with raftkv.start("shop", local={}, id="a", apply=apply, restart=lambda: restarts.append(1)) as instance:
         instance.push({"v": "b"})
     same((restarts, instance.settings), ([1], {}))
+
+
+def test_push_to_a_closed_instance_raises(world: World) -> None:
+    seen: list[object] = []
+    instance = raftkv.start("shop", local={}, apply=seen.append)
+    instance.close()
+    raises(raftkv.Error, "closed", instance.push, {"v": "b"})
+    same((seen, instance.settings), ([{}], {}))
+
+
+def test_wrong_type_names_the_option(world: World) -> None:
+    cluster: Any = raftkv.Cluster
+    wrong: dict[str, list[Any]] = {
+        "app": [None], "timeout": [None, "5", 0], "cache_file": [5], "local": [["hunter2"], "missing.json"],
+        "cluster": ["n1:8500", cluster(addr=["n1"]), cluster(token=b"hunter2")],
+        "apply": [5], "apply_timeout": [None, 0], "restart": [True, False],
+        "ttl": ["15s", 0.5], "id": [5], "node": [5], "address": [5], "tags": [5, [5]],
+        "meta": [["a"], {"a": 1}], "checks": [{"HTTP": "x"}, ["x"], [{"HTTP": object()}]],
+        "counts": ["no"], "handle_sigterm": ["no"]}
+    calls: list[Any] = [raftkv.read, raftkv.follow, raftkv.start]
+    for call in calls:
+        for name in wrong.keys() & inspect.signature(call).parameters:
+            for value in wrong[name]:
+                with raises(raftkv.Error, rf"^{name}\b") as caught:
+                    call(**{"app": "shop", "local": {}, name: value})
+                check("hunter2" not in str(caught.exception), caught.exception)
+    unset: Any = None  # as from os.environ.get()
+    raftkv.start("shop", local={}, id=unset, cache_file=unset, cluster=cluster(addr=unset)).close()
 
 
 def test_asgi_middleware_counts_each_request_once(world: World) -> None:

@@ -6,7 +6,7 @@ import json
 import os
 import re
 import socket
-from collections.abc import AsyncIterator, Callable, Mapping, Sequence
+from collections.abc import AsyncIterator, Callable, Iterable, Mapping, Sequence
 from typing import Any, ParamSpec
 
 from . import _process
@@ -15,22 +15,58 @@ from ._cluster import Cluster, resolve
 from ._instance import Instance, Role, check_health
 from ._local import Local
 from ._session import Options
-from ._types import Error, Health, Settings, Traffic
+from ._types import Error, Health, Settings, Traffic, check_type
 
 Arguments = ParamSpec("Arguments")
 TTL_S = 15
-NO_RESTART = "the program passed no restart function"
+DAY_S = 86400
 _loop: contextvars.ContextVar[asyncio.AbstractEventLoop | None] = contextvars.ContextVar("loop", default=None)
 
 
 def make_options(app: str, ttl: float, timeout: float, apply_timeout: float,
                  cache_file: str | os.PathLike[str], cluster: Cluster) -> Options:
+    check_type("app", app, str, "the name of an app, such as shop/prod")
     if not re.fullmatch(r"[\w.-]+(/[\w.-]+)*", app, re.ASCII):
         raise Error(f"expected the name of an app, such as shop/prod, not {app!r}")
-    if ttl < 1 or not all(0 < seconds <= 86400 for seconds in (ttl, timeout, apply_timeout)):
-        raise Error("ttl must be at least a second, timeouts must be positive, and none may exceed a day")
+    for name, seconds in {"ttl": ttl, "timeout": timeout, "apply_timeout": apply_timeout}.items():
+        check_type(name, seconds, (int, float), "a number of seconds")
+        if not 0 < seconds <= DAY_S:
+            raise Error(f"{name}: expected more than 0 and at most {DAY_S} seconds, not {seconds}")
+    if ttl < 1:
+        raise Error(f"ttl: expected at least 1 second, not {ttl}")
+    check_type("cache_file", cache_file or "", (str, os.PathLike), "a path")
     return Options(app, "", "", {}, ttl, timeout, apply_timeout,
                    os.path.abspath(cache_file) if cache_file else "", resolve(cluster))
+
+
+def check_functions(**functions: object) -> None:
+    for name, function in functions.items():
+        if function is not None:
+            check_type(name, function, Callable, "a function")
+
+
+def make_list(name: str, items: Iterable[object], kind: type, expected: str) -> list[object]:
+    if isinstance(items, (str, Mapping)) or not isinstance(items, Iterable):
+        raise Error(f"{name}: expected a list, not {type(items).__name__}")
+    for item in (result := list(items)):
+        check_type(name, item, kind, f"each item to be {expected}")
+    return result
+
+
+def make_service(port: int, address: str, tags: Sequence[str], meta: Mapping[str, str],
+                 checks: Sequence[Mapping[str, Any]]) -> dict[str, Any]:
+    if not isinstance(port, int) or not 0 <= port <= 65535:
+        raise Error(f"port: expected an integer from 0 to 65535, not {port!r}")
+    check_type("meta", meta, Mapping, "a dictionary")
+    for key, value in meta.items():
+        check_type(f"meta[{key!r}]", value, str, "a string")
+    service = {"Port": port, "Address": address, "Tags": make_list("tags", tags, str, "a string"),
+               "Meta": dict(meta)}
+    try:
+        text = json.dumps(make_list("checks", checks, Mapping, "a dictionary"), default=dict)
+    except (TypeError, ValueError):
+        raise Error("checks: expected only values that JSON can represent") from None
+    return service | {"Checks": json.loads(text)}
 
 
 def make_callback(apply: Callable[[Settings], object] | None, timeout_s: float) -> Callback:
@@ -60,10 +96,10 @@ def follow(app: str, *, apply: Callable[[Settings], object] | None = None,
     The options are those of start(). A rejection is only logged, and health and counts go nowhere.
     """
     options = make_options(app, TTL_S, timeout, apply_timeout, cache_file, cluster)
+    check_functions(apply=apply, restart=restart)
     if local is None:
         _process.prepare_uwsgi()
-    role = Role(restart=restart, restart_obstacle="" if restart else NO_RESTART)
-    instance = Instance(options, make_callback(apply, apply_timeout), role, local)
+    instance = Instance(options, make_callback(apply, apply_timeout), Role(restart=restart), local)
     instance._start()
     return instance
 
@@ -85,20 +121,21 @@ def start(app: str, *, port: int = 0, apply: Callable[[Settings], object] | None
     Raises Error if an option is invalid, the cluster refuses the instance, or a timeout passes.
     """
     options = make_options(app, ttl, timeout, apply_timeout, cache_file, cluster)
-    if not isinstance(port, int) or not 0 <= port <= 65535:
-        raise Error(f"port: expected an integer from 0 to 65535, not {port!r}")
-    if isinstance(tags, str):
-        raise Error("tags: expected a list of strings")
+    for name, text in {"id": id, "node": node, "address": address}.items():
+        check_type(name, text or "", str, "a string")
+    for name, flag in {"counts": counts, "handle_sigterm": handle_sigterm}.items():
+        check_type(name, flag, int, "True or False")
+    service = make_service(port, address, tags, meta or {}, checks or ())
+    check_functions(apply=apply, restart=restart)
+    if restart and not (id or port):
+        raise Error("restart: pass port or id too, or the next process would have another instance ID")
     check_health(health)
     if local is None:
         _process.prepare_uwsgi()
-    service = {"Port": port, "Address": address, "Tags": list(tags), "Meta": meta or {}, "Checks": checks}
     suffix = port or f"pid{_process.server_pid()}"
     options = options._replace(instance=id or f"{app.replace('/', '-')}-{suffix}",
-                               node=node or socket.gethostname(),
-                               service=json.loads(json.dumps(service, default=dict)))
-    obstacle = "" if id or port else "the next process would have another instance ID; pass port or id"
-    role = Role(True, handle_sigterm and local is None, restart, obstacle if restart else NO_RESTART)
+                               node=node or socket.gethostname(), service=service)
+    role = Role(True, handle_sigterm and local is None, restart)
     instance = Instance(options, make_callback(apply, apply_timeout), role, local)
     instance._worker.health = health
     instance._worker.traffic = Traffic() if counts or _process.has_middleware else None

@@ -16,12 +16,13 @@ from datetime import datetime
 from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
-from ._types import Error, log
+from ._types import Error, check_type, log
 
 BODY_SIZE_MAX = 4 << 20
 SECRET_SIZE_MAX = 32 << 10
 STALE_READ_S = 2
 LOGIN_S = 10  # a node may need 5 s to fetch the issuer's keys
+PATHS = ("ca", "cert", "key", "token_file", "login_file")  # fields of Cluster
 FAILURES = (Error, OSError, ValueError, http.client.HTTPException)
 
 
@@ -40,11 +41,14 @@ class Cluster:
 
 def resolve(given: Cluster) -> Cluster:
     """Applies the environment. Credentials that the program passes override all those from there."""
+    check_type("cluster", given, Cluster, "a raftkv.Cluster")
+    for name, value in vars(given).items():
+        check_type(f"cluster.{name}", value or "", (str, os.PathLike) if name in PATHS else str, "a string")
     values = {name: value or os.environ.get(f"RAFTKV_{name.upper()}", "")
               for name, value in vars(given).items()}
     if given.token or given.token_file or given.login_method:
         values.update(token=given.token, token_file=given.token_file)
-    for name in "ca", "cert", "key", "token_file", "login_file":  # the program may change its directory
+    for name in PATHS:  # the program may change its directory
         values[name] = values[name] and os.path.abspath(values[name])
     return Cluster(**values)
 

@@ -29,7 +29,6 @@ class Role(NamedTuple):
     registers: bool = False
     handles_sigterm: bool = False
     restart: Callable[[], object] | None = None
-    restart_obstacle: str = ""
 
 
 class Instance:
@@ -82,9 +81,14 @@ class Instance:
         self._count(Traffic(1, int(failed), seconds, int(is_declined)))
 
     def push(self, settings: Local) -> None:
-        """Applies a version to an instance that was started with `local`. Raises Error on a rejection."""
+        """Applies a version to an instance that was started with `local`.
+
+        Raises Error on a rejection, and if the instance is closed.
+        """
         if not self._local:
             raise Error("push() needs an instance that was started with local=")
+        if self._is_closed:
+            raise Error(f"{self._options.app}: push() was called on a closed instance")
         with self._lock("apply"):
             error = self._try(local_version(settings, self._snapshot.number + 1), self._callback.call)
         if isinstance(error, RestartRequired) and self._role.restart:
@@ -266,14 +270,15 @@ class Instance:
             self._rejection = self._describe(error, version)
         else:
             self._version, self._snapshot, self._rejection = version, snapshot, ""
-        needs_restart = isinstance(error, RestartRequired) and not self._role.restart_obstacle
+        needs_restart = isinstance(error, RestartRequired) and self._role.restart is not None
         if self._source.answer(self._worker, self._rejection, needs_restart):
             self._offers.put(Notice.RESTART)
         return error
 
     def _describe(self, error: BaseException, version: Version) -> str:
         if isinstance(error, RestartRequired):
-            return f"the version needs a restart, but {self._role.restart_obstacle or 'none is possible'}"
+            return "the version needs a restart, but " + \
+                ("none is possible" if self._role.restart else "the program passed no restart function")
         documents = [json.loads(it.document) for it in (version, self._version) if it]
         if log.isEnabledFor(logging.DEBUG):
             log.debug("%s: the callback failed\n%s", self._options.app,

@@ -8,21 +8,22 @@ from typing import Any
 
 from ._cache import SIZE_MAX
 from ._settings import thaw
-from ._types import Error, Health, Version
+from ._types import Error, Health, Version, check_type
 from ._workers import Worker
 
 Local = Mapping[str, Any] | str | os.PathLike[str]
 
 
 def local_version(local: Local, number: int) -> Version:
-    name = "local" if isinstance(local, Mapping) else str(local)
+    check_type("local", local, (Mapping, str, os.PathLike), "a dictionary or the path of a JSON file")
+    name = "local" if isinstance(local, Mapping) else f"local: {local}"
     try:
         if isinstance(local, Mapping):
             document = thaw(local)
         elif Path(local).is_file() and Path(local).stat().st_size <= SIZE_MAX:
             document = json.loads(Path(local).read_bytes())
         else:
-            raise ValueError("there is no regular file of at most 4 MiB")
+            raise Error(f"{name}: there is no such regular file of at most 4 MiB")
         if not isinstance(document, dict):
             raise ValueError(f"found {type(document).__name__}")
         version = Version(str(uuid.uuid4()), number, json.dumps(document, allow_nan=False), "")

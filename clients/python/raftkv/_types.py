@@ -75,6 +75,12 @@ def parse_version(message: Any, cluster: object) -> Version:
     raise ValueError("expected a version and its document")
 
 
+def check_type(name: str, value: object, kind: Any, expected: str) -> None:
+    """The error omits the value, which may be a secret."""
+    if not isinstance(value, kind):
+        raise Error(f"{name}: expected {expected}, not {type(value).__name__}")
+
+
 def clip(text: str) -> str:
     """The server refuses a whole heartbeat whose text is too long or is not UTF-8."""
     return text.replace("\0", " ").encode(errors="replace")[:1024].decode(errors="ignore")
