@@ -150,11 +150,11 @@ static bool rollback_find(const struct api_call *call, struct rollback *it)
     const bool undoes_candidate = it->target.number == it->stable.number &&
                                   sm_rollout_is_active(&rollout) &&
                                   sm_app_version_get(root, name, rollout.number, &undone);
-    it->is_of_secrets =
-        app_rollback_is_of_secrets(root, undoes_candidate ? &undone : &it->stable, &it->target);
+    it->is_of_secrets = app_readable_is_of_secrets(
+        &it->view, undoes_candidate ? &undone : &it->stable, &it->target);
     if (it->secrets == APP_SECRETS_KEEP && undoes_candidate) {
         it->refusal =
-            it->is_of_secrets && !is_named
+            !is_named && app_rollback_is_of_secrets(root, &undone, &it->target)
                 ? "the rollout in progress changes only secrets; to withdraw them, abort it"
                 : NULL;
     } else if (it->secrets == APP_SECRETS_KEEP) {
@@ -200,8 +200,13 @@ static bool rollback_plan(struct rollback *it, const struct node_view *node,
         it->plan = (struct app_rollback){.merge.fault = SM_APP_OK};
     }
     if (it->plan.merge.fault != SM_APP_OK) {
+        const bool is_shown = app_access_reads(it->view.access, &it->stable.layers) &&
+                              app_access_reads(it->view.access, &it->target.layers);
         answer_text(response, 409, "cannot keep the current secrets, because ");
-        rk_buf_append_text(&response->body, it->plan.merge.detail);
+        rk_buf_append_text(&response->body,
+                           is_shown ? it->plan.merge.detail
+                                    : "the result would be invalid (the cause is shown only with "
+                                      "read permission on all layers)");
         rk_buf_append_text(&response->body,
                            "; restore the old ones with --secrets restore (?secrets=restore)");
     }
@@ -281,7 +286,7 @@ static enum api_action rollback_begin(struct api_call *call, const struct node_v
                           "the rollback also restores rotated secrets, because a member is too old "
                           "to keep them",
                           "");
-        } else if (it.is_of_secrets && app_held_is_shown(call->access, call->root, &it.view.app)) {
+        } else if (it.is_of_secrets) {
             warning_defer(call, "the rollback changes nothing but secrets, to their old values",
                           "");
         }
@@ -314,7 +319,7 @@ static void preview_finish(struct api_call *call, const struct sm_root *root,
         rk_json_object_begin(&json);
         rk_json_member_u64(&json, "Version", it.target.number);
         app_names_render(&json, "KeptSecrets", kept_filter(&it));
-        if (it.is_of_secrets && app_held_is_shown(call->access, root, &it.view.app)) {
+        if (it.is_of_secrets) {
             rk_json_member_bool(&json, "OnlySecrets", true);
         }
         if (it.restores_rotated) {

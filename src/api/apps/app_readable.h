@@ -11,6 +11,10 @@
 struct app_partial app_readable_part(const struct api_access *access,
                                      const struct sm_app_version *version);
 
+/* Whether to tell the caller that the versions differ only in secrets, which needs no permission to read them. */
+bool app_readable_is_of_secrets(const struct app_view *view, const struct sm_app_version *a,
+                                const struct sm_app_version *b);
+
 /* Reduces the held settings to those in which the readable layers differ from the stable version. May merge the app. */
 void app_readable_filter_held(const struct app_view *view, struct app_paths *held);
 

@@ -3,7 +3,7 @@
 #include <inttypes.h>
 
 #include "acl/secret_prefixes.h"
-#include "api/app_names.h"
+#include "api/apps/app_readable.h"
 #include "apps/rollback.h"
 #include "base/equal.h"
 #include "statemachine/versions/versions.h"
@@ -150,10 +150,8 @@ static void undo_render(struct rk_json *json, const struct app_view *view,
     struct rk_buf command;
 
     if (rollout->state != SM_ROLLOUT_ROLLED_BACK ||
-        !app_held_is_shown(view->access, view->root, &view->app) ||
         !sm_app_version_get(view->root, name, rollout->number, &undone) ||
-        !app_access_reads(view->access, &undone.layers) ||
-        !app_rollback_is_of_secrets(view->root, &undone, stable)) {
+        !app_readable_is_of_secrets(view, &undone, stable)) {
         return;
     }
     rk_buf_init(&command, COMMAND_SIZE_MAX);

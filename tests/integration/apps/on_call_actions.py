@@ -5,6 +5,7 @@ A rollout without instances waits, so the cases decide how each one ends.
 import json
 import os
 import pty
+import re
 import shlex
 import subprocess
 from typing import Any
@@ -81,6 +82,7 @@ def test_hurried_promotion_does_not_pass_over_a_waiting_change():
     patch("rush", "pool=2")
     promote_both(2)
     run("app freeze rush -m why")
+    document("rush")  # the warning comes from this node's state, which may lag
     patch("rush", "pool=3", says="other than hotfixes")
     for app in "rush", "rush2":
         document(app)
@@ -203,6 +205,7 @@ def test_hotfix_of_a_whole_value_is_refused_before_the_write():
 def test_hotfix_during_a_freeze_gives_no_warning():
     define("quiet", "--steps 1")
     run("app freeze quiet -m why")
+    document("quiet")  # the warning comes from this node's state, which may lag
     patch("quiet", "pool=2", says="is frozen")
     for words in "patch quiet.yaml sale=0", "put vault/quiet/pin new":
         done = subprocess.run(shlex.split(f"raftkv kv {words} --now"), text=True, capture_output=True,
@@ -215,8 +218,8 @@ def test_hotfix_during_a_freeze_gives_no_warning():
 def test_status_prints_integers_without_a_fraction():
     define("whole", "--steps 1")
     patch("whole", "pool=2")
-    printed = json.loads(run("app status whole --json"), parse_float=str)
-    same((printed["Version"], printed["Rollout"]["Version"], "Wait" in printed), (1, 2, True))
+    shown = json.loads(run("app status whole --json"), parse_float=str)
+    same((shown["Version"], shown["Rollout"]["Version"], "Wait" in shown), (1, 2, True))
 
 
 def test_restarted_change_keeps_its_own_author():
@@ -305,6 +308,74 @@ def test_rollback_of_a_secret_says_so_and_shows_the_way_back():
     run(status("plain")["Undo"].removeprefix("raftkv ") + " --yes")
     same(settings("plain"), (1, 1, "current"))
     assert "Undo" not in status("plain")
+
+
+def team_token(app: str) -> str:
+    return token_with(app, f'app "{app}" {{ policy = "write" }}\nkey "{app}.yaml" {{ policy = "write" }}')
+
+
+def printed(line: str, status: int = 0) -> str:
+    done = subprocess.run(["raftkv", *shlex.split(line)], text=True, capture_output=True, timeout=60)
+    assert done.returncode == status, done
+    return done.stdout + done.stderr
+
+
+def assert_no_secret(text: str) -> None:
+    assert not re.search(r"\bpin\b|vault|revoked\d|s3cret", text), text
+
+
+def test_team_that_cannot_read_secrets_is_told_of_their_rollback():
+    define("team")
+    token = team_token("team")
+    rotate("team", "revoked1")
+    rotate("team", "s3cret")
+    text = printed(f"app rollback team --yes --token {token}")
+    for part in "This rollback changes nothing but secrets", "warning: the rollback changes nothing but":
+        assert part in text, text
+    seen = run(f"app status team --json --token {token}")
+    assert_no_secret(text + seen)
+    same(settings("team"), (1, 1, "revoked1"))
+    run(json.loads(seen)["Undo"].removeprefix("raftkv ") + f" --yes --token {token}")
+    same(settings("team"), (1, 1, "s3cret"))
+
+
+def test_team_that_cannot_read_secrets_keeps_them():
+    define("crew")
+    token = team_token("crew")
+    patch("crew", "pool=2")
+    rotate("crew", "s3cret")
+    text = printed(f"app rollback crew --secrets keep --yes --token {token}")
+    assert "+pool: 1" in text and "keeps the current values of secrets" in text, text
+    same(settings("crew"), (1, 1, "s3cret"))
+    assert_no_secret(text + printed(f"app rollback crew --secrets keep --yes --token {token}", 1))
+
+
+def test_refusal_to_keep_secrets_names_them_only_to_their_readers():
+    define("strict")
+    token = team_token("strict")
+    patch("strict", "pool=2")
+    rotate("strict", "s3cret")
+    with open("strict.json", "w") as file:
+        json.dump({"anyOf": [{"properties": {"pool": {"const": 2}}}, {"properties": {"pin": {"const": "x"}}}],
+                   "properties": {"pin": {"type": "string"}}}, file)
+    run("app set strict --schema strict.json")
+    document("strict")
+    line = "app rollback strict --secrets keep --yes"
+    assert "read permission" not in printed(line, 1)
+    text = printed(f"{line} --token {token}", 1)
+    assert "cannot keep" in text and "read permission" in text, text
+    assert_no_secret(text)
+
+
+def test_rollback_warning_confirms_no_guess_at_a_secret():
+    put("vault/guess/pin", "s3cret")
+    put("guess.yaml", "pool: 1")
+    run("app set guess --layer vault/guess/ --layer guess.yaml")
+    document("guess")
+    token = team_token("guess")
+    for guess in "wrong", "s3cret":
+        patch("guess", f"pin={guess}")
+        assert "nothing but" not in printed(f"app rollback guess --to 1 --token {token}", 1)
 
 
 def test_revert_spares_a_secret_that_was_written_on_its_own():
