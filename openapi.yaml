@@ -1604,6 +1604,7 @@ paths:
       description: |
         Lists the apps that have the key in a layer. The token needs `key:read` on the key and `app:write` on all of these apps.
         Send this request before writing the key, so that a denied hotfix does not become an ordinary change.
+        If the write has the header `X-Raftkv-Hotfix: true`, it gets no warning about freezes or held settings.
       parameters:
         - $ref: "#/components/parameters/key_in_query"
         - $ref: "#/components/parameters/raw_in_hotfix_targets"

@@ -298,8 +298,14 @@ static enum api_action apps_propose(struct api_call *call, const struct sm_comma
     } else if (verdict.outcome == APP_REFUSED) {
         refusal_respond(call, &changes, &verdict, response);
     } else {
-        app_warnings_send_freeze(call, &changes);
-        verdict_warn(call, &verdict);
+        /* The hotfix that follows such a write passes freezes and releases its settings. */
+        const bool is_hotfix = http_request_header(call->request, "X-Raftkv-Hotfix") != NULL;
+        if (!is_hotfix) {
+            app_warnings_send_freeze(call, &changes);
+        }
+        if (!is_hotfix || verdict.outcome != APP_HELD) {
+            verdict_warn(call, &verdict);
+        }
         app_warnings_send(call, &prediction.warnings);
         action = propose(call, command, bytes_size);
     }

@@ -3,7 +3,6 @@
 #include "base/net/http_status.h"
 #include "cli/kv/kv_write.h"
 #include "cli/output.h"
-#include "cli/warning.h"
 
 /* Without an app, the request lists the apps that use the key. */
 static struct call hotfix_call(const struct cli *cli, const struct args *args, const char *app,
@@ -81,9 +80,7 @@ enum cli_exit hotfix_run(struct call write, const struct args *args)
         call_done(&write);
         return call_end(&apps, result);
     }
-    /* The server cannot know that a hotfix follows the write. */
-    warning_suppress("an app that uses these keys is frozen, so changes other than hotfixes wait "
-                     "(see `raftkv app freezes`)");
+    write.request.header = "X-Raftkv-Hotfix: true";
     result = kv_write_run(write, args);
     if (result == CLI_DONE) {
         result = hotfixes_send(apps.cli, args, &request, call_json(&apps));

@@ -378,6 +378,20 @@ def test_rollback_warning_confirms_no_guess_at_a_secret():
         assert "nothing but" not in printed(f"app rollback guess --to 1 --token {token}", 1)
 
 
+def test_hotfix_of_a_held_setting_gives_no_warning():
+    define("freed", "--steps 1")
+    patch("freed", "pool=2 sale=0")
+    rotate("freed", "new")
+    run("app abort freed")
+    document("freed")
+    patch("freed", "other=1", says="stay held back")
+    run("app abort freed")
+    document("freed")
+    for words in "patch freed.yaml pool=2 -m why", "put vault/freed/pin new":
+        same(printed(f"kv {words} --now"), "freed: the settings are stable\n")
+    same((settings("freed"), status("freed")["HeldBack"]), ((1, 2, "new"), ["other", "sale"]))
+
+
 def test_revert_spares_a_secret_that_was_written_on_its_own():
     run("secret add mixed/pin --yes")
     run("secret add mixed/token --yes")
