@@ -264,13 +264,21 @@ static void step_add(const struct subject *it, enum timeline_kind kind, uint32_t
                       .kind = kind, .step = step + 1, .amount = it->rollout.steps.items[step]});
 }
 
+/* A hotfix has no steps, and keeps the stable version if that has its settings already. */
+static bool has_replaced(const struct sm_rollout *rollout, const struct position *seen)
+{
+    if (rollout->steps.count == 0) {
+        return rollout->state == SM_ROLLOUT_SUCCEEDED && rollout->number != seen->number;
+    }
+    return rollout->number > seen->number && rollout->first_number <= seen->number;
+}
+
 static void rollout_begin(const struct subject *it)
 {
     const struct sm_rollout *rollout = &it->rollout;
     struct record *record = it->record;
 
-    if (record->seen.is_active && rollout->steps.count > 0 &&
-        rollout->number > record->seen.number && rollout->first_number <= record->seen.number) {
+    if (record->seen.is_active && has_replaced(rollout, &record->seen)) {
         event_add(it, (struct timeline_event){.kind = TIMELINE_REPLACED,
                                               .step = record->seen.step + 1,
                                               .other_number = rollout->number});

@@ -159,8 +159,12 @@ def test_hotfix_is_reported_beside_the_pending_change() -> None:
     with watching("hot") as watch:
         watch.expect("waiting", 2)
         run("kv patch hot.yaml color=red --now -m urgent")
-        events = (json.loads(watch.lines.get(timeout=DEADLINE_S)) for _ in range(10))
-        hotfix = next(event for event in events if event["Event"] == "succeeded")
+        kinds = []
+        while (hotfix := json.loads(watch.lines.get(timeout=DEADLINE_S)))["Event"] != "succeeded":
+            kinds.append(hotfix["Event"])
+        # The write may have become a candidate before the hotfix arrived.
+        same([kind for kind in kinds if kind not in ("started", "waiting")],
+             ["replaced"] * (1 + kinds.count("started")))
         same((hotfix["Settings"], hotfix["Message"], hotfix["Reason"]), (["color"], "urgent", "requested"))
         watch.expect("started", hotfix["Version"] + 1, Settings=["db.pool"])
 
