@@ -65,8 +65,10 @@ static bool is_ordinary_setting(const struct app_view *view, struct rk_bytes key
     return is_used && secret_prefixes_match(secrets_of(view), key) == 0;
 }
 
-/* Whether the write changed a secret, and none of the app's other keys. In doubt it did, because a revoked one does more harm. */
-static bool is_rotation(const struct app_view *view, const struct sm_version *write)
+/* Whether the write changed a secret, and none of the app's other keys. In doubt it did, because a revoked one does more harm.
+ * With `keeps_secrets`, every write of a secret counts. */
+static bool is_rotation(const struct app_view *view, const struct sm_version *write,
+                        bool keeps_secrets)
 {
     struct sm_version keys[KEYS_MAX];
 
@@ -74,7 +76,7 @@ static bool is_rotation(const struct app_view *view, const struct sm_version *wr
                          : secret_prefixes_match(secrets_of(view), write->key) == 0) {
         return false;
     }
-    if (write->index == 0 || write->cause == SM_CAUSE_NONE) {
+    if (keeps_secrets || write->index == 0 || write->cause == SM_CAUSE_NONE) {
         return true;
     }
     const struct sm_versions_query query = {
@@ -92,7 +94,7 @@ static bool is_rotation(const struct app_view *view, const struct sm_version *wr
 
 /* If the layer has rotated secrets, writes a command for each of its other changed keys. Returns whether it has. */
 static bool rotations_spare(struct rk_json *json, const struct app_view *view,
-                            struct sm_versions_scope scope, raft_index index)
+                            struct sm_versions_scope scope, raft_index index, bool keeps_secrets)
 {
     const struct sm_versions_query query = {.scope = scope, .since_index = index};
     struct sm_version writes[WRITES_MAX + 1];
@@ -104,7 +106,7 @@ static bool rotations_spare(struct rk_json *json, const struct app_view *view,
         return true;
     }
     for (uint32_t i = 0; i < count; i++) {
-        is_rotated[i] = is_rotation(view, &writes[i]);
+        is_rotated[i] = is_rotation(view, &writes[i], keeps_secrets);
         has_rotated |= is_rotated[i];
     }
     for (uint32_t i = 0; has_rotated && i < count; i++) {
@@ -123,7 +125,7 @@ static bool rotations_spare(struct rk_json *json, const struct app_view *view,
 
 /* Writes commands only if the layer has changed since `index`, and the key history can undo that. */
 static void layer_render(struct rk_json *json, const struct app_view *view, struct rk_bytes layer,
-                         raft_index index)
+                         raft_index index, bool keeps_secrets)
 {
     const struct sm_versions_scope scope = {.key = layer,
                                             .is_prefix = sm_app_layer_is_folder(layer)};
@@ -135,7 +137,7 @@ static void layer_render(struct rk_json *json, const struct app_view *view, stru
         return;
     }
     if (!secret_prefixes_overlap(secrets_of(view), layer) ||
-        !rotations_spare(json, view, scope, index)) {
+        !rotations_spare(json, view, scope, index, keeps_secrets)) {
         command_render(json, scope, index);
     }
 }
@@ -166,6 +168,33 @@ static void undo_render(struct rk_json *json, const struct app_view *view,
     rk_buf_done(&command);
 }
 
+/* The keys never had the content of such a version. */
+static bool is_mixed(const struct sm_app_version *version)
+{
+    bool has_mixed = false;
+
+    for (uint32_t i = 0; i < version->layers.count; i++) {
+        has_mixed |= version->layers.items[i].is_mixed;
+    }
+    return has_mixed;
+}
+
+/* Whether a rollback made the stable version from an unmixed one and newer secrets. It then has the cause of that version, and
+ * its other settings are those of the keys at stable_index. */
+static bool has_kept_secrets(const struct app_view *view, const struct sm_app_version *stable)
+{
+    struct sm_app_version target = *stable;
+
+    while (stable->cause_index == view->app.stable_index &&
+           sm_app_version_before(view->root, view->app.definition.name, target.number, &target)) {
+        if (target.cause_index == stable->cause_index && target.standing != SM_APP_UNPROMOTED &&
+            !is_mixed(&target)) {
+            return app_rollback_is_of_secrets(view->root, &target, stable);
+        }
+    }
+    return false;
+}
+
 void app_revert_render(struct rk_json *json, const struct app_view *view,
                        const struct sm_rollout *rollout)
 {
@@ -178,15 +207,14 @@ void app_revert_render(struct rk_json *json, const struct app_view *view,
     if (can_revert) {
         undo_render(json, view, rollout, &stable);
     }
-    for (uint32_t i = 0; i < stable.layers.count; i++) {
-        can_revert &= !stable.layers.items[i].is_mixed; /* the keys never had that content */
-    }
+    const bool keeps_secrets = is_mixed(&stable) && has_kept_secrets(view, &stable);
+    can_revert &= keeps_secrets || !is_mixed(&stable);
     rk_json_name(json, "Revert");
     rk_json_array_begin(json);
     for (uint32_t i = 0; can_revert && i < app->definition.layers.count; i++) {
         const struct rk_bytes layer = app->definition.layers.items[i].name;
         if (sm_app_layers_have(&stable.layers, layer)) { /* reverting a new layer would delete it */
-            layer_render(json, view, layer, app->stable_index);
+            layer_render(json, view, layer, app->stable_index, keeps_secrets);
         }
     }
     rk_json_array_end(json);

@@ -378,6 +378,34 @@ def test_rollback_warning_confirms_no_guess_at_a_secret():
         assert "nothing but" not in printed(f"app rollback guess --to 1 --token {token}", 1)
 
 
+def test_revert_is_offered_after_a_rollback_that_keeps_secrets():
+    define("back")
+    for pool in 2, 3:
+        patch("back", f"pool={pool}")
+        rotate("back", f"pin{pool}")
+    for _ in range(2):
+        run("app rollback back --secrets keep --yes")
+    [command] = status("back")["Revert"]
+    run(command.removeprefix("raftkv ") + " --yes")
+    same((settings("back"), run("kv get vault/back/pin").strip()), ((1, 1, "pin3"), "pin3"))
+    same((status("back")["HeldBack"], status("back")["Revert"]), ([], []))
+
+
+def test_revert_spares_a_kept_secret_that_was_written_with_a_setting():
+    run("secret add pair/pin --yes")
+    for name in "pin", "host":
+        put(f"pair/{name}", "old")
+    run("app set pair --layer pair/")
+    document("pair")
+    run("txn -", stdin=json.dumps([{"KV": {"Verb": "set", "Key": f"pair/{name}", "Value": "bmV3"}}
+                                   for name in ("host", "pin")]))
+    document("pair")
+    run("app rollback pair --secrets keep --yes")
+    [command] = status("pair")["Revert"]
+    run(command.removeprefix("raftkv ") + " --yes")
+    same((document("pair"), status("pair")["HeldBack"]), ({"host": "old", "pin": "new"}, []))
+
+
 def test_hotfix_of_a_held_setting_gives_no_warning():
     define("freed", "--steps 1")
     patch("freed", "pool=2 sale=0")
