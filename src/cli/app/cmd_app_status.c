@@ -11,6 +11,8 @@
 #include "cli/secrets.h"
 #include "cli/warning.h"
 
+enum { NOTED_APPS_MAX = 5 };
+
 /* An instance can run a version from its cache that the cluster no longer has. */
 static void version_append(struct rk_buf *table, const json_t *object, const char *number,
                            const char *id)
@@ -54,10 +56,48 @@ static void app_append(struct rk_buf *table, const json_t *app)
     reply_append_cell(table, app, "Fault", '\n');
 }
 
+static bool is_frozen(const json_t *app)
+{
+    return json_object_get(app, "Freeze") != NULL;
+}
+
+static bool has_exits(const json_t *app)
+{
+    return app_exits_count(app) > 0;
+}
+
+/* This goes to standard error, because scripts read the columns of the table. */
+static void apps_note(const struct cli *cli, const json_t *apps, bool (*matches)(const json_t *app),
+                      const char *label, const char *command)
+{
+    struct rk_buf names;
+    size_t count = 0;
+
+    rk_buf_init(&names, CLIENT_BODY_SIZE_MAX);
+    for (size_t i = 0; i < json_array_size(apps); i++) {
+        if (matches(json_array_get(apps, i)) && ++count <= NOTED_APPS_MAX) {
+            reply_append_field(&names, count > 1 ? ", " : "", json_array_get(apps, i), "Name");
+        }
+    }
+    if (count > NOTED_APPS_MAX) {
+        rk_buf_printf(&names, " and %zu more", count - NOTED_APPS_MAX);
+    }
+    if (count > 0) {
+        cli_note(cli, "%s: %.*s (see `%s`)", label, (int)names.size, (const char *)names.data,
+                 command);
+    }
+    rk_buf_done(&names);
+}
+
 static enum cli_exit apps_print(const struct cli *cli, const json_t *apps)
 {
-    return reply_print_table(cli, "APP\tSERVICE\tVERSION\tHEALTHY\tROLLOUT\tFAULT\n", apps,
-                             app_append);
+    const enum cli_exit result = reply_print_table(
+        cli, "APP\tSERVICE\tVERSION\tHEALTHY\tROLLOUT\tFAULT\n", apps, app_append);
+
+    (void)fflush(cli->out);
+    apps_note(cli, apps, is_frozen, "frozen", "raftkv app freezes");
+    apps_note(cli, apps, has_exits, "exits with the stable version", "raftkv app status NAME");
+    return result;
 }
 
 static enum cli_exit masked_run(struct call call, call_printer *print)

@@ -420,6 +420,14 @@ def test_hotfix_of_a_held_setting_gives_no_warning():
     same((settings("freed"), status("freed")["HeldBack"]), ((1, 2, "new"), ["other", "sale"]))
 
 
+def test_list_notes_freezes_and_keeps_its_columns():
+    define("listed")
+    run("app freeze listed -m why")
+    assert "\nlisted\tlisted\t1\t0/0\t-\t-\n" in run("app list", says="frozen: listed (see")
+    run("app unfreeze listed")
+    assert "frozen" not in printed("app list")
+
+
 def test_revert_spares_a_secret_that_was_written_on_its_own():
     run("secret add mixed/pin --yes")
     run("secret add mixed/token --yes")

@@ -84,6 +84,7 @@ def test_exits_after_the_promotion_are_shown_with_the_way_back(shop: Shop) -> No
     status = cli("app", "status", "shop/prod")
     for part in "succeeded, but instances have exited since", f"Exits:      {exits} since version 2":
         check(part in status, status)
+    cli("app", "list", says="exits with the stable version: shop/prod (see")
     stop(wrapper)
     shop.run("--drain=1ms")
     expect(shop.state, "passing 2")
