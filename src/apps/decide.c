@@ -473,6 +473,24 @@ static enum sm_plan_verdict progress_judge(struct decision *it)
     return is_known ? SM_PLAN_KEEP : verdict;
 }
 
+/* A candidate that kills the other instances looks like a network fault, so the rollout steps back during one too. It passes no
+ * step, and judges no other harm. */
+static enum sm_plan_verdict network_judge(struct decision *it, enum sm_plan_verdict suspension)
+{
+    const struct survey_tally *tally = &it->survey->tally;
+    const struct sm_rollout *rollout = &it->subject->rollout;
+
+    if ((tally->ready_count > 0 || sm_rollout_has_stepped_back(rollout)) &&
+        harm_is_silence(tally, it->subject) && harm_consult(it) == SM_PLAN_WITHDRAW) {
+        return SM_PLAN_WITHDRAW;
+    }
+    if (it->wait.cause == WAIT_STEP_BACK) {
+        return suspension;
+    }
+    return waits(it, rollout->reason == SM_ROLLOUT_PAUSE_STEP ? WAIT_PROMOTION : WAIT_NETWORK,
+                 suspension);
+}
+
 static enum sm_plan_verdict rollout_judge(struct decision *it)
 {
     const struct survey_tally *tally = &it->survey->tally;
@@ -497,7 +515,7 @@ static enum sm_plan_verdict rollout_judge(struct decision *it)
         return SM_PLAN_BLAME;
     }
     if (tally->cut_off_count > 0 || 3 * tally->unreachable_count > tally->reporting_count) {
-        return waits(it, is_pause ? WAIT_PROMOTION : WAIT_NETWORK, suspension);
+        return network_judge(it, suspension);
     }
     traffic_consult(it);
     return sm_traffic_has_failed(&it->plan->traffic) ? SM_PLAN_BLAME : progress_judge(it);

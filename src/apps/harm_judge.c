@@ -25,14 +25,12 @@ struct inquiry {
     struct harm_verdict verdict;
 };
 
-static uint32_t tolerated_count(const struct survey_tally *tally,
-                                const struct sm_app_policy *policy)
+static uint32_t tolerated_count(uint32_t total, const struct sm_app_policy *policy)
 {
     const struct sm_app_amount amount = policy->max_failures;
 
-    return amount.unit == SM_APP_PERCENT
-               ? (uint32_t)((uint64_t)tally->reporting_count * amount.value / 100)
-               : amount.value;
+    return amount.unit == SM_APP_PERCENT ? (uint32_t)((uint64_t)total * amount.value / 100)
+                                         : amount.value;
 }
 
 static bool has_lasted(const struct inquiry *it, uint64_t duration_ms)
@@ -90,6 +88,62 @@ static bool calm_follow(struct inquiry *it, bool is_calm)
     return is_calm && survey_clock_has_run(&it->subject->clock, it->harm.calm_ms, duration_ms);
 }
 
+/* -- silent instances --
+ *
+ * A crashed program may return under another ID, and its silent entry may be removed although it has not returned. The number of
+ * silent instances therefore means little without the size of the fleet. Until the rollout steps back, harm.fleet_count is the
+ * expected size, and harm.down_count is the number of silent instances that the fleet does not miss. */
+
+static uint32_t excess(uint32_t count, uint32_t limit)
+{
+    return count > limit ? count - limit : 0;
+}
+
+static uint32_t missing_count(const struct survey_tally *tally, const struct sm_harm *harm)
+{
+    return excess(harm->fleet_count, tally->present_count);
+}
+
+/* The instances that have fallen silent and have not been replaced. */
+static uint32_t lost_count(const struct survey_tally *tally, const struct sm_harm *harm)
+{
+    return (uint32_t)rk_min_u64(excess(tally->silent_count, harm->down_count),
+                                missing_count(tally, harm));
+}
+
+static bool has_losses(const struct inquiry *it)
+{
+    return lost_count(it->tally, &it->harm) > tolerated_count(it->harm.fleet_count, it->policy);
+}
+
+/* Whether silence was the only reason for the current step back. */
+static bool was_silence(const struct sm_harm *harm)
+{
+    return harm->down_count == 0 && !harm->has_traffic;
+}
+
+/* The expected size follows an orderly stop or the return of a silent instance at once. Other growth must last, because a crashed
+ * program is counted beside its successor until its TTL expires. */
+static void fleet_follow(struct inquiry *it)
+{
+    const struct survey_tally *tally = it->tally;
+    const struct survey_clock *clock = &it->subject->clock;
+    struct sm_harm *harm = &it->harm;
+    const uint32_t lost = lost_count(tally, harm);
+    const uint64_t returned_count = excess(harm->down_count, tally->silent_count);
+
+    harm->fleet_count =
+        (uint32_t)rk_min_u64(harm->fleet_count + returned_count, tally->present_count + lost);
+    harm->down_count = tally->silent_count - lost;
+    if (tally->present_count <= harm->fleet_count) {
+        harm->calm_ms = 0;
+    } else if (harm->calm_ms == 0) {
+        harm->calm_ms = clock->now_ms;
+    } else if (survey_clock_has_run(clock, harm->calm_ms, it->policy->ready_timeout_ms)) {
+        harm->fleet_count = tally->present_count;
+    }
+}
+
 /* -- before stepping back -- */
 
 /* Trouble that has ended excuses no later trouble. An instance that keeps failing and recovering thus causes a step back, but
@@ -106,24 +160,34 @@ static void excuses_review(struct inquiry *it)
 static enum wait_cause watch(struct inquiry *it)
 {
     excuses_review(it);
-    if (it->tally->down_count <= it->down_max && !has_traffic_harm(it)) {
+    fleet_follow(it);
+    if (it->tally->down_count <= it->down_max && !has_traffic_harm(it) && !has_losses(it)) {
         return WAIT_NONE;
     }
-    it->harm.fleet_count = it->tally->healthy_count + it->tally->down_count;
+    if (!has_losses(it)) {
+        it->harm.fleet_count = (uint32_t)rk_max_u64(
+            it->harm.fleet_count, it->tally->healthy_count + it->tally->down_count);
+    }
     it->harm.has_traffic = has_traffic_harm(it);
     phase_enter(it, SM_HARM_SUSPECTED);
     return WAIT_HARM;
 }
 
 /* Unrelated trouble may also end while the rollout has stepped back. That is unlikely only if the trouble also began right after a
- * switch, and did not strike a single instance. An earlier candidate that is withdrawn at the same time may be the cause too. */
+ * switch, and did not strike a single instance. An earlier candidate that is withdrawn at the same time may be the cause too, and
+ * so may a failed host. Instances that are starting beside silent ones are their replacements. */
 static enum wait_cause step_back(struct inquiry *it)
 {
     const struct survey_tally *tally = it->tally;
     struct sm_harm *harm = &it->harm;
-    const bool has_down = unwell_count(it) > it->down_max;
-    const bool points_by_health = has_down && unwell_count(it) > 2 * (uint64_t)it->down_max + 1 &&
-                                  harm->since_ms <= tally->last_ready_ms + detection_ms(it);
+    const bool has_lost = has_losses(it);
+    const bool has_down = (has_lost ? tally->down_count : unwell_count(it)) > it->down_max;
+    const bool is_prompt = harm->since_ms <= tally->last_ready_ms + detection_ms(it);
+    const bool points_by_health =
+        is_prompt && has_down && unwell_count(it) > 2 * (uint64_t)it->down_max + 1;
+    const bool points_by_silence =
+        is_prompt &&
+        lost_count(tally, harm) > 2 * (uint64_t)tolerated_count(harm->fleet_count, it->policy) + 1;
     const bool points_by_traffic =
         has_traffic_harm(it) && !harm->excuses_traffic &&
         it->subject->traffic->harm.since_ms <=
@@ -135,7 +199,9 @@ static enum wait_cause step_back(struct inquiry *it)
     harm->down_count = has_down ? unwell_count(it) : 0;
     harm->has_traffic = has_traffic_harm(it);
     harm->is_outage = harm->has_traffic && it->is_outage;
-    harm->is_doubtful = (!points_by_health && !points_by_traffic) || tally->third_version_count > 0;
+    const bool points = was_silence(harm) ? points_by_silence
+                                          : (points_by_health || points_by_traffic) && !has_lost;
+    harm->is_doubtful = !points || tally->third_version_count > 0;
     harm->excuses_traffic &= !harm->is_outage;
     phase_enter(it, SM_HARM_RETURNING);
     return WAIT_STEP_BACK;
@@ -191,11 +257,12 @@ static enum wait_cause suspect(struct inquiry *it)
 {
     const struct survey_tally *tally = it->tally;
     const bool has_down = unwell_count(it) > it->down_max;
+    const bool has_lost = has_losses(it);
 
     if (!it->is_lull) { /* only good requests end the harm to requests */
         it->harm.has_traffic = has_traffic_harm(it);
     }
-    if (calm_follow(it, !has_down && !it->harm.has_traffic)) {
+    if (calm_follow(it, !has_down && !has_lost && !it->harm.has_traffic)) {
         phase_enter(it, SM_HARM_WATCHING);
         return WAIT_LEADER;
     }
@@ -211,6 +278,9 @@ static enum wait_cause suspect(struct inquiry *it)
     if (it->harm.calm_ms != 0) {
         return WAIT_HARM;
     }
+    if (!has_down && has_lost) {
+        return step_back(it); /* a silent instance cannot try the candidate */
+    }
     if (!has_down && it->is_lull) {
         return WAIT_OPEN_EVIDENCE; /* stepping back would show nothing */
     }
@@ -221,15 +291,24 @@ static enum wait_cause suspect(struct inquiry *it)
 
 /* -- after stepping back -- */
 
-static enum wait_cause resume(struct inquiry *it)
+/* The instances that are still silent are not the candidate's doing. */
+static enum wait_cause resume(struct inquiry *it, enum sm_harm_phase phase)
 {
-    phase_enter(it, SM_HARM_WATCHING);
+    it->harm.down_count = it->tally->silent_count;
+    phase_enter(it, phase);
     return WAIT_LEADER;
+}
+
+/* The instances that must still return or be replaced. The removal of a silent instance is no recovery. */
+static uint32_t awaited_count(const struct inquiry *it)
+{
+    return was_silence(&it->harm) ? missing_count(it->tally, &it->harm) : 0;
 }
 
 static bool is_well(const struct inquiry *it)
 {
     return it->tally->healthy_count > 0 &&
+           awaited_count(it) <= tolerated_count(it->harm.fleet_count, it->policy) &&
            unwell_count(it) + it->tally->restarting_count <= it->down_max &&
            (it->harm.has_traffic ? it->traffic == TRAFFIC_WELL : !has_traffic_harm(it));
 }
@@ -238,16 +317,20 @@ static bool is_well(const struct inquiry *it)
 static enum wait_cause harm_end(struct inquiry *it, uint8_t returns_count)
 {
     it->verdict.has_failed = it->harm.returns_count >= returns_count;
-    return it->verdict.has_failed ? WAIT_LEADER : resume(it);
+    return it->verdict.has_failed ? WAIT_LEADER : resume(it, SM_HARM_WATCHING);
 }
 
 static enum wait_cause observe(struct inquiry *it)
 {
-    const uint64_t limit_ms = rk_max_u64(it->harm.down_count > 0 ? it->policy->ready_timeout_ms : 0,
-                                         it->harm.has_traffic ? comparison_ms(it) : 0);
+    const bool is_silence = was_silence(&it->harm);
+    const uint64_t limit_ms =
+        rk_max_u64(it->harm.down_count > 0 || is_silence ? it->policy->ready_timeout_ms : 0,
+                   it->harm.has_traffic ? comparison_ms(it) : 0);
+    const uint8_t returns_count = it->harm.is_doubtful ? RETURNS_IF_DOUBTFUL : 1;
 
     if (calm_follow(it, is_well(it))) {
-        return harm_end(it, it->harm.is_doubtful ? RETURNS_IF_DOUBTFUL : 1);
+        /* A host that reboots looks the same, so silence must repeat once more than other harm. */
+        return harm_end(it, (uint8_t)(returns_count + is_silence));
     }
     if (it->harm.calm_ms == 0 && has_lasted(it, limit_ms)) {
         phase_enter(it, SM_HARM_OUTLASTED);
@@ -267,7 +350,8 @@ static bool is_worth_waiting(const struct inquiry *it)
     if (it->harm.is_outage && it->traffic != TRAFFIC_WELL) {
         return is_patient || it->traffic == TRAFFIC_HARMED;
     }
-    return is_patient && unwell_count(it) > rk_max_u64(it->down_max, it->tally->healthy_count);
+    return is_patient && rk_max_u64(unwell_count(it), awaited_count(it)) >
+                             rk_max_u64(it->down_max, it->tally->healthy_count);
 }
 
 static enum wait_cause outlast(struct inquiry *it)
@@ -281,11 +365,10 @@ static enum wait_cause outlast(struct inquiry *it)
     it->harm.excused_count = (uint32_t)rk_max_u64(
         rk_max_u64(it->harm.excused_count, it->harm.down_count), it->tally->down_count);
     if (it->harm.has_traffic && it->is_lull) { /* nothing has cleared the candidate */
-        phase_enter(it, SM_HARM_SUSPECTED);
-        return WAIT_LEADER;
+        return resume(it, SM_HARM_SUSPECTED);
     }
     it->harm.excuses_traffic |= it->harm.has_traffic || it->traffic == TRAFFIC_HARMED;
-    return resume(it);
+    return resume(it, SM_HARM_WATCHING);
 }
 
 static enum wait_cause phase_judge(struct inquiry *it)
@@ -320,8 +403,18 @@ struct sm_harm harm_baseline(const struct survey_tally *tally, const struct surv
 {
     return (struct sm_harm){.phase = SM_HARM_WATCHING,
                             .since_ms = subject->clock.now_ms,
+                            .fleet_count = tally->present_count,
+                            .down_count = tally->silent_count,
                             .excused_count = tally->down_count,
                             .excuses_traffic = traffic_of(subject) == TRAFFIC_HARMED};
+}
+
+bool harm_is_silence(const struct survey_tally *tally, const struct survey_subject *subject)
+{
+    const struct inquiry it = {
+        .tally = tally, .policy = &subject->app.definition.policy, .harm = subject->rollout.harm};
+
+    return sm_harm_has_stepped_back(&it.harm) ? was_silence(&it.harm) : has_losses(&it);
 }
 
 struct harm_verdict harm_judge(const struct survey_tally *tally,
@@ -336,8 +429,9 @@ struct harm_verdict harm_judge(const struct survey_tally *tally,
         .traffic = traffic_of(subject),
         .is_lull =
             !traffic_is_recent(policy, subject->traffic->harm.last_ms, subject->clock.now_ms),
-        .down_max = (uint32_t)rk_min_u64(
-            (uint64_t)old->excused_count + tolerated_count(tally, policy), UINT32_MAX),
+        .down_max = (uint32_t)rk_min_u64((uint64_t)old->excused_count +
+                                             tolerated_count(tally->reporting_count, policy),
+                                         UINT32_MAX),
         .harm = *old};
 
     /* Trouble from before the rollout may have given way to the candidate's own, so it is worth one step back. */
@@ -346,6 +440,7 @@ struct harm_verdict harm_judge(const struct survey_tally *tally,
     it.verdict.cause = phase_judge(&it);
     if (it.harm.phase != old->phase || it.harm.calm_ms != old->calm_ms ||
         it.harm.excuses_traffic != old->excuses_traffic ||
+        it.harm.fleet_count != old->fleet_count || it.harm.down_count != old->down_count ||
         it.harm.excused_count != old->excused_count || it.harm.has_traffic != old->has_traffic) {
         it.verdict.harm = it.harm;
     }

@@ -24,6 +24,9 @@ struct harm_verdict {
 struct sm_harm harm_baseline(const struct survey_tally *tally,
                              const struct survey_subject *subject);
 
+/* Whether too many instances have fallen silent, or the rollout has stepped back for that reason alone. */
+bool harm_is_silence(const struct survey_tally *tally, const struct survey_subject *subject);
+
 /* For an active rollout, while the cluster can judge health. `traffic` is the current verdict on the candidate's requests. */
 struct harm_verdict harm_judge(const struct survey_tally *tally,
                                const struct survey_subject *subject, enum sm_traffic_state traffic);

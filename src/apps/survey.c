@@ -280,13 +280,34 @@ static bool may_be_dead(const struct visit *it)
 }
 
 /* An instance that is down because another app's candidate has crashed its process says nothing about this app. */
+static bool is_bystander(const struct visit *it)
+{
+    return it->occupation != OCCUPATION_TRYING &&
+           !(it->instance->is_chosen && sm_app_was_healthy(&it->instance->assignment));
+}
+
 static bool is_down(const struct visit *it)
 {
     const struct sm_app_instance *instance = it->instance;
 
     return instance->own_health == SM_APP_CRITICAL && sm_app_instance_counts(instance) &&
-           !it->is_cut_off && it->occupation != OCCUPATION_TRYING &&
-           !(instance->is_chosen && sm_app_was_healthy(&instance->assignment));
+           !it->is_cut_off && is_bystander(it);
+}
+
+static void presence_add(const struct visit *it)
+{
+    const struct sm_app_instance *instance = it->instance;
+    struct survey_tally *tally = &it->survey->tally;
+
+    if (instance->assignment.is_job) {
+        return;
+    }
+    if (it->is_restarting ||
+        (sm_app_instance_counts(instance) && !it->is_cut_off && !it->is_starting)) {
+        tally->present_count++;
+    } else if ((instance->is_silent || it->is_cut_off) && !instance->is_cut_off) {
+        tally->silent_count += is_bystander(it);
+    }
 }
 
 static void condition_add(const struct visit *it)
@@ -523,6 +544,7 @@ void survey_add(struct survey *survey, const struct survey_subject *subject,
             occupancy_find(subject->occupancy, subject->app.create_index, &instance->item);
     }
     condition_add(&it);
+    presence_add(&it);
     tally->reporting_count++;
     tally->unreachable_count += is_unreachable;
     tally->fleet_count += it.holds_slot || it.is_healthy;
@@ -575,6 +597,7 @@ void survey_add_vacancy(struct survey *survey, const struct survey_subject *subj
     }
     if (it.holds_slot) {
         tally->fleet_count++;
+        tally->present_count += !it.is_overdue;
         holder_add(&it);
     }
     /* A liveness probe also stops each replacement, so the verdict cannot wait until the vacancy is overdue. */

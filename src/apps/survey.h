@@ -101,7 +101,10 @@ struct survey_tally {
     uint32_t cut_off_count;
     uint64_t last_ready_ms;
 
-    /* For harm_judge.h. Silent instances and those that fail with the candidate are in none of these. */
+    /* For harm_judge.h. Instances that fail with the candidate are neither silent nor down. */
+    uint32_t
+        present_count; /* instances that respond and are not starting, and those that are restarting */
+    uint32_t silent_count; /* also those that are unreachable, unless their member is too */
     uint32_t healthy_count;
     uint32_t starting_count;
     uint32_t restarting_count;

@@ -134,6 +134,7 @@ void sm_edit_inherit_baseline(struct sm_edit *edit, const struct sm_rollout *old
         old->harm.phase != SM_HARM_OUTLASTED) {
         edit->rollout.harm = (struct sm_harm){.phase = SM_HARM_WATCHING,
                                               .since_ms = edit->apps->time_ms,
+                                              .fleet_count = old->harm.fleet_count,
                                               .excused_count = old->harm.excused_count,
                                               .excuses_traffic = old->harm.excuses_traffic};
     }

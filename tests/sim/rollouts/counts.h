@@ -61,6 +61,8 @@
     X(RESCUE, "fixes written while every instance was down")         \
     X(BYPASS, "unrelated changes written beside a bad setting")      \
     X(STARVATION_ENDED, "changes withdrawn that starved the others") \
+    X(KILLING_ENDED, "changes withdrawn that killed the others")     \
+    X(HOST_FAILURE, "host failures during a good change")            \
     X(CURE, "revoked passwords replaced without an operator")        \
     X(UNRELATED_OUTAGE, "unrelated outages during a good change")    \
     X(DEAD_CANARY, "retries beside a dead canary")                   \

@@ -7,6 +7,19 @@ static bool takes_connections(const struct instance *instance)
            document_sharing(&world.versions[instance->loaded]) == SHARING_TAKES_CONNECTIONS;
 }
 
+static void others_kill(void)
+{
+    for (uint32_t i = 0; i < world.instances_count; i++) {
+        struct instance *instance = &world.instances[i];
+        if (instance != world.database_holder && instance_is_alive(instance)) {
+            supervisor_stop(instance, false);
+        }
+        if (instance->phase == PHASE_ABSENT && instance->due_ms <= world.now_ms + TICK_MS) {
+            instance->due_ms = world.now_ms + TICK_MS + draw(TAPE_CLOCK, START_MS_MAX) + 1;
+        }
+    }
+}
+
 /* The first program that takes all connections keeps them until it stops or reloads. */
 void database_tick(void)
 {
@@ -19,6 +32,9 @@ void database_tick(void)
             trace("%s: takes all connections of the database", world.instances[i].name);
             world.database_holder = &world.instances[i];
         }
+    }
+    if (world.database_holder != NULL && world.is_starvation_fatal) {
+        others_kill();
     }
     world.are_requests_failing = false;
     for (uint32_t i = 0; i < world.instances_count; i++) {

@@ -125,6 +125,41 @@ static void canary_starves_the_others(void)
     }
 }
 
+static void canary_kills_the_others(void)
+{
+    trace("-- the canary takes all connections of the database, and the others die");
+    world.is_database_small = world.is_starvation_fatal = true;
+    if (change_begin(SHARING_TAKES_CONNECTIONS) &&
+        happens_unattended(is_withdrawn, "a change that kills the others is withdrawn")) {
+        world.counts[COUNT_KILLING_ENDED]++;
+    }
+}
+
+/* The instances return or are replaced at any moment of the step back, later, or never. */
+static void other_hosts_fail(void)
+{
+    const uint32_t outage_ms = draw(TAPE_FAULT, (uint32_t)(2 * round_ms()));
+    const bool is_final = one_in(TAPE_FAULT, 4);
+    uint32_t count = 1 + draw(TAPE_FAULT, supervisor_fleet_count());
+
+    trace("-- hosts fail during a good change");
+    if (!change_begin(SHARING_FAIR)) {
+        return;
+    }
+    for (uint32_t i = 0; i < world.instances_count; i++) {
+        struct instance *instance = &world.instances[i];
+        if (count > 0 && instance_serves(instance) && !has_change(instance)) {
+            supervisor_stop(instance, false);
+            count--;
+        }
+        if (instance->phase == PHASE_ABSENT) {
+            instance->due_ms = is_final ? UINT64_MAX : instance->due_ms + outage_ms;
+        }
+    }
+    world.counts[COUNT_HOST_FAILURE]++;
+    success_expect("a good change during a failure of hosts");
+}
+
 static void old_password_is_revoked(void)
 {
     const uint32_t old = world.keys.values[0];
@@ -209,7 +244,7 @@ void incident_play(void)
 {
     const struct sm_app_steps *steps = &world.knobs.policy.steps;
     const struct sm_app_amount first = steps->items[steps->items[0].unit == SM_APP_PAUSE];
-    const uint32_t kind = draw(TAPE_FAULT, 5);
+    const uint32_t kind = draw(TAPE_FAULT, 7);
 
     /* These incidents need one canary, and more other instances than MaxFailures tolerates. */
     if (first.unit == SM_APP_PERCENT || first.value != 1 ||
@@ -226,5 +261,9 @@ void incident_play(void)
         dead_canary_is_retried();
     } else if (kind == 4) {
         quorum_is_lost();
+    } else if (kind == 5) {
+        canary_kills_the_others();
+    } else if (kind == 6) {
+        other_hosts_fail();
     }
 }

@@ -173,6 +173,7 @@ struct world {
     bool is_frozen;
     bool is_leaderless; /* no request reaches the cluster */
     bool is_database_small;
+    bool is_starvation_fatal; /* a program without a connection dies unreported, and cannot start */
     const struct instance *database_holder;
     bool are_requests_failing;
     struct status status;
