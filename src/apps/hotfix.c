@@ -3,6 +3,7 @@
 #include "apps/compose.h"
 #include "apps/held.h"
 #include "apps/json.h"
+#include "base/assert.h"
 #include "base/equal.h"
 #include "base/limits.h"
 #include "statemachine/apps/rollout.h"
@@ -31,7 +32,9 @@ static void names_collect(struct selection *it, const struct document_node *patc
     rk_buf_init(&name, SIZE_MAX);
     for (size_t i = 0; i < leaves.count; i++) {
         const struct rk_bytes path = leaves.at[i].path;
-        const enum document_kind kind = app_path_value(patch, path)->kind;
+        const struct document_node *leaf = app_path_value(patch, path);
+        RK_ASSERT(leaf != NULL); /* the path comes from the patch */
+        const enum document_kind kind = leaf->kind;
         rk_buf_reset(&name);
         app_path_print(&name, path);
         it->has_deletion |= kind == DOCUMENT_NULL;
