@@ -254,13 +254,11 @@ static void step_run(const struct scenario *scenario, struct results *results)
             const bool may_pass = traffic_judge(traffic_meter_series(meter, &app), &step, &verdict);
             rollout.traffic = verdict;
             has_outage |= verdict.state == SM_TRAFFIC_OUTAGE;
-            is_over = sm_traffic_has_failed(&verdict) ||
-                      (may_pass && time >= SWITCH_TIME + scenario->bake);
+            const bool is_stuck = time >= SWITCH_TIME + scenario->bake + STUCK_TIME;
             /* An app that always fails a fifth of its requests cannot be told from one in an outage. */
-            if (time >= SWITCH_TIME + scenario->bake + STUCK_TIME) {
-                quick_assert(has_outage && fleet.hosts[0].error_rate > 0.15);
-                is_over = true;
-            }
+            quick_assert(!is_stuck || (has_outage && fleet.hosts[0].error_rate > 0.15));
+            is_over = is_stuck || sm_traffic_has_failed(&verdict) ||
+                      (may_pass && time >= SWITCH_TIME + scenario->bake);
             results->seconds += HEARTBEAT;
         }
     }
