@@ -35,6 +35,8 @@ type follower struct {
 	offeredAt time.Time
 	revert    revert
 
+	basicUntil time.Time // until then, heartbeats have only the counts that release 0.4.0 knows
+
 	failures  int // in a row
 	lastError string
 	logged    map[string]bool // the causes of those failures

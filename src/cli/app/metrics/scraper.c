@@ -24,6 +24,7 @@ enum {
     CHECK_INTERVAL_MIN_MS = 1000, /* the cluster runs no check more often */
     FIRST_CHECK_MAX_MS = 15 * 1000,
     REPEATS_BEFORE_LOG = 3,
+    BASIC_MS = 60 * 1000,  /* after which the node may have been upgraded */
     SOURCE_SIZE_MAX = 512, /* the cluster keeps no more */
     US_PER_SECOND = 1000 * 1000,
 };
@@ -36,6 +37,8 @@ struct scraper {
     struct exporter *exporter;
     pthread_t thread;
     bool has_warned_unsupported;
+    bool has_written_details;
+    uint64_t basic_until_ms; /* until then, heartbeats have only the fields of release 0.4.0 */
 
     /* Only the scraper's thread uses these fields. */
     uint64_t read_ms;       /* of the last scrape that went into the tally */
@@ -312,8 +315,8 @@ void scraper_follow(struct scraper *scraper, uint64_t applied_ms)
     (void)pthread_mutex_unlock(&scraper->mutex);
 }
 
-/* The caller holds the mutex. */
-static void traffic_write(const struct scraper *scraper, bool has_source, struct rk_json *json)
+/* The caller of these two functions holds the mutex. */
+static void details_write(const struct scraper *scraper, bool has_source, struct rk_json *json)
 {
     static const char *const states[] = {
         [DESCRIPTION_COUNTING] = "counting",
@@ -321,18 +324,8 @@ static void traffic_write(const struct scraper *scraper, bool has_source, struct
         [DESCRIPTION_IDLE] = "idle",
         [DESCRIPTION_PROBLEM] = "problem",
     };
-    const struct request_counts *counts = &scraper->tally.trusted;
-    char seconds[RK_U64_DIGITS_MAX + sizeof(".000000")];
 
-    (void)snprintf(seconds, sizeof(seconds), "%" PRIu64 ".%06" PRIu64,
-                   counts->microseconds / US_PER_SECOND, counts->microseconds % US_PER_SECOND);
-    rk_json_name(json, "Traffic");
-    rk_json_object_begin(json);
-    rk_json_member_u64(json, "Requests", counts->requests);
-    rk_json_member_u64(json, "Errors", counts->errors);
-    rk_json_member_u64(json, "Declined", counts->declined);
-    rk_json_name(json, "Seconds");
-    rk_json_number(json, output_text(seconds));
+    rk_json_member_u64(json, "Declined", scraper->tally.trusted.declined);
     if (scraper->tally.last.has_active) {
         rk_json_member_u64(json, "Active", scraper->tally.last.active);
     }
@@ -343,6 +336,24 @@ static void traffic_write(const struct scraper *scraper, bool has_source, struct
         (void)rk_json_bytes(
             json, (struct rk_bytes){text.data,
                                     rk_utf8_prefix_size(text.data, text.size, SOURCE_SIZE_MAX)});
+    }
+}
+
+static void traffic_write(const struct scraper *scraper, bool has_source, struct rk_json *json)
+{
+    const struct request_counts *counts = &scraper->tally.trusted;
+    char seconds[RK_U64_DIGITS_MAX + sizeof(".000000")];
+
+    (void)snprintf(seconds, sizeof(seconds), "%" PRIu64 ".%06" PRIu64,
+                   counts->microseconds / US_PER_SECOND, counts->microseconds % US_PER_SECOND);
+    rk_json_name(json, "Traffic");
+    rk_json_object_begin(json);
+    rk_json_member_u64(json, "Requests", counts->requests);
+    rk_json_member_u64(json, "Errors", counts->errors);
+    rk_json_name(json, "Seconds");
+    rk_json_number(json, output_text(seconds));
+    if (scraper->has_written_details) {
+        details_write(scraper, has_source, json);
     }
     rk_json_object_end(json);
 }
@@ -355,11 +366,22 @@ void scraper_write(struct scraper *scraper, struct rk_json *json)
     (void)pthread_mutex_lock(&scraper->mutex);
     const bool is_fresh = rk_boottime_ms() < scraper->fresh_until_ms;
     const bool has_problem = scraper->kind == DESCRIPTION_PROBLEM;
+    scraper->has_written_details =
+        (is_fresh || has_problem) && rk_boottime_ms() >= scraper->basic_until_ms;
     /* A failed scrape is no problem while the previous counts are still fresh. */
-    if (is_fresh || has_problem) {
+    if (is_fresh || scraper->has_written_details) {
         traffic_write(scraper, scraper->source.size > 0 && is_fresh != has_problem, json);
     }
     (void)pthread_mutex_unlock(&scraper->mutex);
+}
+
+bool scraper_drop_details(struct scraper *scraper)
+{
+    if (scraper == NULL || !scraper->has_written_details) {
+        return false;
+    }
+    scraper->basic_until_ms = rk_boottime_ms() + BASIC_MS;
+    return true;
 }
 
 void scraper_warn_unsupported(struct scraper *scraper)

@@ -114,7 +114,7 @@ static enum beat_result beat_send(struct call *call, struct presence *presence)
                                                                             : BEAT_COUNTED;
 }
 
-enum beat_result report_beat(struct presence *presence, uint64_t wait_ms)
+static enum beat_result beat_try(struct presence *presence, uint64_t wait_ms)
 {
     struct instance *instance = &presence->heartbeat.instance;
     struct call *call =
@@ -137,6 +137,17 @@ enum beat_result report_beat(struct presence *presence, uint64_t wait_ms)
     call->request.header = NULL;
     rk_buf_done(&header);
     rk_buf_done(&body);
+    return result;
+}
+
+enum beat_result report_beat(struct presence *presence, uint64_t wait_ms)
+{
+    enum beat_result result = beat_try(presence, wait_ms);
+
+    if (presence->heartbeat.instance.call.response.status == HTTP_STATUS_BAD_REQUEST &&
+        scraper_drop_details(presence->scraper)) {
+        result = beat_try(presence, wait_ms);
+    }
     if (report_is_unsupported(presence)) {
         scraper_warn_unsupported(presence->scraper);
     }
