@@ -224,11 +224,14 @@ static bool are_trials_over(const struct inquiry *it)
            has_lasted_rounds(it, OUTLASTING_ROUNDS);
 }
 
-/* Under a liveness probe, instances that cannot start are always new. Those of a deployment are too, but they are a minority. */
+/* Under a liveness probe, instances that cannot start are always new. Those of a deployment are too, but they are a minority.
+ * If a deployment has just replaced the canary too, the start of its successor shows that starts succeed. */
 static bool are_starts_failing(const struct inquiry *it)
 {
+    const uint64_t since_ms = rk_max_u64(it->harm.since_ms, it->tally->last_ready_ms);
+
     return it->tally->groups[GROUP_DOWN] == 0 &&
-           has_lasted_since_cure(it, it->policy->ready_timeout_ms) &&
+           survey_clock_has_run(&it->subject->clock, since_ms, it->policy->ready_timeout_ms) &&
            (uint64_t)unwell_count(it) + it->tally->ready_count > it->tally->healthy_count;
 }
 

@@ -230,6 +230,45 @@ START_TEST(silent_instance_that_is_replaced_or_tolerated_is_no_harm)
 }
 END_TEST
 
+static uint32_t starting_join(void)
+{
+    check_register(fleet.count, id_of(fleet.count), REGISTRY_CHECK_TTL, REGISTRY_CRITICAL);
+    send_report(fleet.count, 1, 0, SM_APP_REASON_NONE);
+    tick();
+    return fleet.count++;
+}
+
+/* A brief fault raises a suspicion, and a slow deployment keeps it alive until it has replaced the canary too. */
+START_TEST(deployment_during_a_suspicion_gets_no_second_canary)
+{
+    uint32_t other = 1;
+
+    rollout_start("1,pause,100%", 2);
+    adopt_range(0, 0);
+    update(other, REGISTRY_CRITICAL);
+    tick();
+    for (uint32_t ms = 0; ms < TIMEOUT_MS - BAKE_MS / 2; ms += BAKE_MS / 2) {
+        leave(other);
+        other = starting_join();
+        adopt(other);
+        wait_ms(BAKE_MS / 2);
+    }
+    leave(0);
+    const uint32_t canary = other;
+    other = starting_join();
+    wait_ms(BAKE_MS / 2);
+    adopt(other);
+    wait_ms(BAKE_MS / 2);
+    const uint32_t chosen = target_of(canary) == 2 ? canary : other;
+    leave(chosen == canary ? other : canary);
+    other = starting_join();
+    adopt_range(chosen, chosen);
+    ck_assert_int_eq(rollout_now().harm.phase, SM_HARM_SUSPECTED);
+    ck_assert_uint_eq(target_of(chosen), 2);
+    ck_assert_uint_eq(target_of(other), 1);
+}
+END_TEST
+
 TEST_SUITE(rollout_silence)
 {
     tcase_add_checked_fixture(tcase, silence_open, rollout_close);
@@ -243,4 +282,5 @@ TEST_SUITE(rollout_silence)
     tcase_add_loop_test(tcase, instances_that_never_return_hold_a_rollout_only_for_a_time, 0, 4);
     tcase_add_test(tcase, scale_in_is_no_harm_even_beside_an_instance_that_was_silent_before);
     tcase_add_loop_test(tcase, silent_instance_that_is_replaced_or_tolerated_is_no_harm, 0, 2);
+    tcase_add_test(tcase, deployment_during_a_suspicion_gets_no_second_canary);
 }
