@@ -216,7 +216,10 @@ static bool choose(struct decision *it, uint32_t count)
         if (group != GROUP_OCCUPIED && (group != GROUP_STARTING || takes_starting)) {
             taken_count += take(it, group, share);
         }
-        places_count -= is_paced(group) && is_blocked(it) ? 0 : share;
+        /* A stalled canary keeps its place from an instance that has yet to try the earlier candidate. */
+        const bool keeps_place = is_first && group == GROUP_HEALTHY_CANARY &&
+                                 it->survey->tally.groups[GROUP_UNTRIED_CANARY] > 0;
+        places_count -= is_paced(group) && is_blocked(it) && !keeps_place ? 0 : share;
     }
     return taken_count == count;
 }
