@@ -75,3 +75,8 @@ def read_tree(path):
             with open(entry.path, "rb") as file:
                 image[entry.name] = file.read()
     return image
+
+
+def snapshot_in(image, name):
+    """Returns the bytes of a snapshot in the image of a node's disk, or None."""
+    return image.get("var", {}).get("data", {}).get("snapshots", {}).get(name)

@@ -41,7 +41,7 @@ import tempfile
 import time
 
 import judge
-from damage import damage, read_tree
+from damage import damage, read_tree, snapshot_in
 from harness.cases import Failure, setting
 from harness.processes import is_sanitized
 from journal import Disk, Journal, write_image
@@ -212,6 +212,10 @@ class Test:
             write_image(path, image)
             paths.append(os.path.join(path, "var/data"))
         looks = self.looker.look(paths)
+        for look, image, began in zip(looks, images, round_.began):
+            # A healed node may still have the file that damage() corrupted. The cut has not torn that one.
+            look.torn = [name for name in look.torn
+                         if snapshot_in(image, name) != snapshot_in(began, name)]
         expected = judge.expected_at(round_, place)
         promises = seen or judge.promises_before(round_.records, place)
         judge.judge(looks, expected, promises, round_.damaged, self.told)
