@@ -51,8 +51,8 @@ static void others_follow(void)
             lives[i] = KILLED;
         } else if (!is_starved && lives[i] == KILLED) {
             lives[i] = changes_ids ? SILENT : ALIVE;
+            quick_assert(!changes_ids || fleet.count < INSTANCES_MAX);
             if (changes_ids) {
-                quick_assert(fleet.count < INSTANCES_MAX);
                 join();
             }
         }
