@@ -7,7 +7,7 @@ from ._session import CLOSE_S, Options, Session
 from ._types import log, parse_version
 
 FAREWELL_S, FAREWELL_GAP_S = 2, 0.25
-# A node of release 0.4.0 refuses these counts. They are left out for a while, after which it may have been upgraded.
+# A node of release 0.4.0 refuses these counts. They are left out for a while, because it may be upgraded.
 NEW_COUNTS, BASIC_S = ("Declined", "Active"), 60
 
 
