@@ -110,9 +110,9 @@ static void live(uint64_t duration_ms)
 static const char *cause_now(void)
 {
     static struct timeline timeline;
-    const struct sm_app app = app_of("a");
 
     tick();
+    const struct sm_app app = app_of("a");
     timeline_recorder_read(app_planner_recorder(fleet.planner), now(), &app, &timeline);
     return wait_cause_text(timeline.wait.cause);
 }
