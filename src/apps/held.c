@@ -30,6 +30,8 @@ struct setting {
     uint32_t change; /* the same for settings that one merge found changed; higher is later */
     uint32_t group;  /* the same for settings that failed together; higher is later; 0: none */
     uint64_t digest; /* of its value in the keys */
+    /* Of its value in a version that has just been withdrawn, or 0; not stored. Deferred writes may have restored that value. */
+    uint64_t withdrawn_digest;
     bool is_promoted;
     bool is_marked;   /* by app_held_mark_inherited(); not stored */
     bool was_invalid; /* before this merge; not stored */
@@ -363,7 +365,12 @@ static void pending_add(struct app_held *held, struct rk_bytes text,
                 .digest = app_setting_digest(held->stable, document_root(pending), path)};
             app_paths_add(&held->settings, path, &it, sizeof(it));
         } else if (is_withdrawn) {
-            ((struct setting *)known->item)->state = WITHDRAWN;
+            struct setting *it = known->item;
+            it->state = WITHDRAWN;
+            it->withdrawn_digest = app_setting_digest(held->stable, document_root(pending), path);
+            if (app_setting_has_digest(held->stable, path, it->digest)) {
+                it->digest = it->withdrawn_digest;
+            }
         }
     }
     app_paths_done(&changed);
@@ -434,7 +441,10 @@ static void changes_notice(struct app_held *held, const struct document_node *ke
     for (size_t i = 0; i < held->settings.count; i++) {
         const struct setting *it = setting_at(held, i);
         const uint8_t flags = it->state == TRYING ? it->flags : 0;
-        has_changed[i] = !app_setting_has_digest(keys, held->settings.at[i].path, it->digest);
+        const struct rk_bytes path = held->settings.at[i].path;
+        has_changed[i] = !app_setting_has_digest(keys, path, it->digest) &&
+                         (it->withdrawn_digest == 0 ||
+                          !app_setting_has_digest(keys, path, it->withdrawn_digest));
         has_same_cause |= (flags & FAILED_WITHOUT_GROUP) != 0 && !has_changed[i];
         has_new_evidence |= (flags != 0 || it->state == SUSPECT) && has_changed[i];
     }

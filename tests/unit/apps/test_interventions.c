@@ -248,6 +248,24 @@ START_TEST(rollback_during_a_freeze_holds_back_the_hotfix_of_a_held_setting)
 }
 END_TEST
 
+/* The record still has an aborted value of x, which is the value of the rollback's target or another one. */
+START_TEST(rollback_during_a_freeze_holds_back_a_value_that_the_keys_have_returned_to)
+{
+    start("1", "{`x`:1,`y`:1}");
+    keys_set("{`x`:2,`y`:1}");
+    verdict_give(SM_PLAN_PASS);
+    keys_set(_i == 0 ? "{`x`:1,`y`:1}" : "{`x`:3,`y`:1}");
+    ck_assert(control(SM_APP_ABORT, 0));
+    keys_set(_i == 0 ? "{`x`:1,`y`:2}" : "{`x`:3,`y`:2}");
+    verdict_give(SM_PLAN_PASS);
+    merge_if_due();
+    freeze("");
+    keys_set("{`x`:2,`y`:3}");
+    ck_assert(control(SM_APP_ROLLBACK, 1) && lift(""));
+    EXPECT_APP("{`x`:1,`y`:1}", "{`x`:1,`y`:3}", "x");
+}
+END_TEST
+
 START_TEST(outdated_hotfix_is_rejected)
 {
     struct app_hotfix plan;
@@ -624,6 +642,8 @@ TEST_SUITE(interventions)
     tcase_add_loop_test(tcase, pending_change_goes_on_and_its_abort_keeps_the_hotfix, 0, 2);
     tcase_add_test(tcase, hotfix_does_not_release_a_failure_that_no_merge_has_recorded);
     tcase_add_test(tcase, rollback_during_a_freeze_holds_back_the_hotfix_of_a_held_setting);
+    tcase_add_loop_test(
+        tcase, rollback_during_a_freeze_holds_back_a_value_that_the_keys_have_returned_to, 0, 2);
     tcase_add_test(tcase, outdated_hotfix_is_rejected);
     tcase_add_loop_test(tcase, hotfix_spreads_no_pending_change_and_passes_no_pause, 0, 6);
     tcase_add_test(tcase, hotfix_does_not_excuse_the_harm_of_the_pending_change);
