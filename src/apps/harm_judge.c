@@ -144,13 +144,22 @@ static void fleet_follow(struct inquiry *it)
     }
 }
 
+/* The expected size is fixed during a suspicion. The removal of instances that were silent before must not hide a loss. */
+static void losses_follow(struct inquiry *it)
+{
+    it->harm.down_count =
+        has_losses(it) ? 0 : (uint32_t)rk_min_u64(it->harm.down_count, it->tally->silent_count);
+}
+
 /* -- before stepping back -- */
 
 /* Trouble that has ended excuses no later trouble. An instance that keeps failing and recovering thus causes a step back, but
- * only one. */
+ * only one. Requests that keep failing and recovering cause as many as it takes to fail a rollout. */
 static void excuses_review(struct inquiry *it)
 {
-    it->harm.excuses_traffic &= it->traffic != TRAFFIC_WELL;
+    if (it->harm.returns_count < RETURNS_IF_LATE) {
+        it->harm.excuses_traffic &= it->traffic != TRAFFIC_WELL;
+    }
     if (it->harm.returns_count == 0) {
         it->harm.excused_count = (uint32_t)rk_min_u64(
             it->harm.excused_count, (uint64_t)unwell_count(it) + it->tally->restarting_count);
@@ -168,6 +177,7 @@ static enum wait_cause watch(struct inquiry *it)
         it->harm.fleet_count = (uint32_t)rk_max_u64(
             it->harm.fleet_count, it->tally->healthy_count + it->tally->down_count);
     }
+    losses_follow(it);
     it->harm.has_traffic = has_traffic_harm(it);
     phase_enter(it, SM_HARM_SUSPECTED);
     return WAIT_HARM;
@@ -225,14 +235,19 @@ static bool are_trials_over(const struct inquiry *it)
 }
 
 /* Under a liveness probe, instances that cannot start are always new. Those of a deployment are too, but they are a minority.
- * If a deployment has just replaced the canary too, the start of its successor shows that starts succeed. */
+ * If a deployment has just replaced the canary too, the start of its successor shows that starts succeed. Instances that
+ * have fallen back to an older version say nothing about the stable one. */
 static bool are_starts_failing(const struct inquiry *it)
 {
     const uint64_t since_ms = rk_max_u64(it->harm.since_ms, it->tally->last_ready_ms);
 
+    /* Failing requests keep a suspicion alive while no instance is down, so its age then says nothing about starts. */
+    if (it->harm.has_traffic && it->tally->cured_count == 0) {
+        return false;
+    }
     return it->tally->groups[GROUP_DOWN] == 0 &&
            survey_clock_has_run(&it->subject->clock, since_ms, it->policy->ready_timeout_ms) &&
-           (uint64_t)unwell_count(it) + it->tally->ready_count > it->tally->healthy_count;
+           unwell_count(it) > it->tally->healthy_stable_count;
 }
 
 /* An instance that is down has nothing to lose. Each cure allows one more to try, so the number doubles. Starts that fail
@@ -262,6 +277,7 @@ static enum wait_cause suspect(struct inquiry *it)
     const bool has_down = unwell_count(it) > it->down_max;
     const bool has_lost = has_losses(it);
 
+    losses_follow(it);
     if (!it->is_lull) { /* only good requests end the harm to requests */
         it->harm.has_traffic = has_traffic_harm(it);
     }

@@ -310,6 +310,17 @@ static void presence_add(const struct visit *it)
     }
 }
 
+/* Whether the instance runs and is served only versions from before the rollout. If it has fallen back from a stable version that
+ * does not work, it tries that version again and again, so a step back must neither wait for it nor compete with it for slots. */
+static bool is_unexposed(const struct visit *it)
+{
+    const struct sm_app_instance *instance = it->instance;
+
+    return !instance->is_canary && !instance->must_wait &&
+           rk_max_u64(instance->target_number, instance->applied_number) <
+               it->subject->rollout.first_number;
+}
+
 static void condition_add(const struct visit *it)
 {
     const struct sm_app_instance *instance = it->instance;
@@ -317,6 +328,7 @@ static void condition_add(const struct visit *it)
     struct survey_tally *tally = &it->survey->tally;
 
     tally->healthy_count += it->is_healthy;
+    tally->healthy_stable_count += it->is_healthy && instance->applied_number == stable_number;
     if (is_down(it)) {
         tally->restarting_count += it->is_restarting;
         tally->starting_count += !it->is_restarting && it->is_starting;
@@ -324,8 +336,9 @@ static void condition_add(const struct visit *it)
     }
     tally->third_version_count += !instance->is_chosen && instance->target_number != stable_number;
     tally->unreturned_count +=
-        instance->target_number != stable_number ||
-        (instance->applied_number != stable_number && !instance->is_silent && !it->is_overdue);
+        !is_unexposed(it) &&
+        (instance->target_number != stable_number ||
+         (instance->applied_number != stable_number && !instance->is_silent && !it->is_overdue));
 }
 
 /* Whether the current step has returned the instance, because the candidate did not cure it. */
@@ -349,11 +362,13 @@ static void group_merge(struct survey *survey, enum survey_group from, enum surv
 }
 
 /* After a scale-in, there may be more canaries than places. Those with the latest candidate come first, because choosing
- * another would expose one more instance to that candidate's changes. */
+ * another would expose one more instance to that candidate's changes. One that has rejected a candidate does not run it. */
 static enum survey_group canary_rank(const struct visit *it, bool is_paced)
 {
     struct survey *survey = it->survey;
-    const uint64_t assigned = it->instance->assignment.number;
+    const bool has_rejected = it->subject->needs_evidence &&
+                              it->instance->rejected_number == it->instance->assignment.number;
+    const uint64_t assigned = has_rejected ? 0 : it->instance->assignment.number;
     const uint64_t number =
         assigned > it->instance->applied_number ? assigned : it->instance->applied_number;
 
@@ -472,6 +487,8 @@ static void other_add(const struct visit *it)
                              !was_tried(it) && !may_be_dead(it) && !is_leaving;
     const bool may_keep_candidate = has_replaced_candidate(it) && !is_leaving &&
                                     !sm_rollout_has_stepped_back(&it->subject->rollout);
+    const bool is_returning = sm_rollout_has_stepped_back(&it->subject->rollout) &&
+                              it->subject->rollout.harm.phase == SM_HARM_RETURNING;
     const bool is_underway =
         counts && it->is_restarting && instance->assignment.progress == SM_APP_SWITCHING;
 
@@ -489,9 +506,10 @@ static void other_add(const struct visit *it)
     }
     if (instance->must_wait && counts && !it->subject->rollout.pace.is_hurried) {
         unknown_add(it);
-    } else {
-        group_add(it, it->is_healthy && !it->holds_slot ? GROUP_OUTDATED : GROUP_UNPACED,
-                  move_to_stable(it));
+    } else if (!it->is_healthy || it->holds_slot) {
+        group_add(it, GROUP_UNPACED, move_to_stable(it));
+    } else if (!is_returning || !is_unexposed(it)) {
+        group_add(it, GROUP_OUTDATED, move_to_stable(it));
     }
 }
 

@@ -106,6 +106,7 @@ struct survey_tally {
         present_count; /* instances that respond and are not starting, and those that are restarting */
     uint32_t silent_count; /* also those that are unreachable, unless their member is too */
     uint32_t healthy_count;
+    uint32_t healthy_stable_count; /* those that run the stable version */
     uint32_t starting_count;
     uint32_t restarting_count;
     uint32_t down_count;          /* the other critical ones */

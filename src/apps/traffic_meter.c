@@ -24,8 +24,9 @@ struct instance {
 
     struct traffic_sample last; /* without the texts */
     uint64_t received_ms;
-    uint64_t used_ms; /* the start of its warm-up; 0 until its first request */
-    bool is_counted;  /* its last sample was usable */
+    uint64_t used_ms;          /* the start of its warm-up; 0 until its first request */
+    uint64_t candidate_number; /* of the last candidate that it ran */
+    bool is_counted;           /* its last sample was usable */
     bool
         shares_load; /* it serves at the same time as others, unlike a standby; a rollout does not clear this */
     struct traffic_member member;
@@ -185,22 +186,30 @@ static void series_append(struct traffic_series *series, const struct traffic_in
 /* The open interval of an app. */
 struct census {
     struct traffic_group groups[ROLES_COUNT];
+    /* After a step back, the stable instances that have not run the candidate. Those that have returned may outnumber them, which
+     * would look like the end of their trouble. */
+    struct traffic_group bystanders;
     uint64_t counted[ROLES_COUNT];
     uint32_t serving_count;
     bool expects_requests; /* an instance of the candidate used to share the load */
 };
 
-static void census_take(const struct app *app, const struct traffic_subject *subject,
-                        struct census *ret)
+static void census_take(struct app *app, const struct traffic_subject *subject, struct census *ret)
 {
     const struct sm_app_policy *policy = &subject->app->definition.policy;
 
-    for (const struct instance *it = TAILQ_FIRST(&app->instances); it != NULL;
+    for (struct instance *it = TAILQ_FIRST(&app->instances); it != NULL;
          it = TAILQ_NEXT(it, in_app)) {
         const enum role role = role_of(it, subject);
         const bool is_counted =
             it->is_counted && traffic_is_recent(policy, it->received_ms, subject->now_ms);
         traffic_group_add(&ret->groups[role], &it->member);
+        if (role == ROLE_CANDIDATE) {
+            it->candidate_number = subject->rollout->number;
+        } else if (role == ROLE_STABLE && sm_rollout_has_stepped_back(subject->rollout) &&
+                   it->candidate_number != subject->rollout->number) {
+            traffic_group_add(&ret->bystanders, &it->member);
+        }
         ret->counted[role] += is_counted;
         ret->serving_count += it->member.counts.requests > 0;
         ret->expects_requests |= role == ROLE_CANDIDATE && is_counted && it->shares_load;
@@ -229,6 +238,10 @@ static bool harm_note(struct app *app, const struct census *census,
                     traffic_harms_candidate(&typical, usual, &subject->app->definition.policy);
             }
         }
+    }
+    if (census->bystanders.requests_count >= TRAFFIC_REQUESTS_MIN) {
+        const struct sm_traffic_group typical = traffic_group_typical(&census->bystanders);
+        is_harmed |= traffic_is_harmed(&typical, usual);
     }
     if (is_known) {
         if (run->intervals_count == 0 || run->is_harmed != is_harmed) {

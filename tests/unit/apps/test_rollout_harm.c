@@ -1,4 +1,4 @@
-/* Rollouts during which instances that do not run the candidate get into trouble, and the choice of a canary that can be blamed. */
+/* Rollouts during which instances that do not run the candidate get into trouble. */
 #include "unit/apps/rollout_fixture.h"
 
 enum { COUNT = 5, INTERVAL_MS = 5000, LONG_MS = 20 * (BAKE_MS + TIMEOUT_MS) };
@@ -409,6 +409,59 @@ START_TEST(errors_just_before_the_switch_do_not_keep_a_harmful_canary_in_service
 }
 END_TEST
 
+/* The requests stop while they are failing, and much later the app is scaled out. */
+START_TEST(old_harm_to_requests_gives_no_new_instance_the_candidate)
+{
+    serves_well = unless_starved;
+    change_start("1,100%");
+    live_until("harm");
+    gets_requests = never;
+    live(2 * TIMEOUT_MS);
+    for (uint32_t i = COUNT; i < 2 * COUNT; i++) {
+        check_register(i, id_of(i), REGISTRY_CHECK_TTL, REGISTRY_CRITICAL);
+        send_report(i, 1, 0, SM_APP_REASON_NONE);
+        fleet.count++;
+    }
+    tick();
+    EXPECT("running 1 2111111111");
+}
+END_TEST
+
+/* The requests of the stable instances fail again and again, and for longer than a step back lasts. */
+START_TEST(recurring_unrelated_errors_cause_only_three_steps_back)
+{
+    serves_well = first_or_no_outage;
+    change_start("1,pause");
+    for (uint32_t i = 0; i < 4; i++) {
+        live(4 * TIMEOUT_MS);
+        is_outage = true;
+        bool has_returned = false;
+        for (uint32_t ms = 0; ms < 10 * TIMEOUT_MS; ms += INTERVAL_MS) {
+            live(INTERVAL_MS);
+            has_returned |= exposed_count() == 0;
+        }
+        is_outage = false;
+        ck_assert_msg(has_returned == (i < 3), "outage %u: %s", i, summary());
+    }
+    EXPECT("paused/pause 2 21111");
+}
+END_TEST
+
+static bool unless_last_and_stable(uint32_t i)
+{
+    return i != COUNT - 1 || target_of(i) != 1;
+}
+
+/* The one bad instance becomes the typical stable one as the others switch, and an outlier again when they return. */
+START_TEST(step_back_that_only_dilutes_errors_does_not_fail_a_good_change)
+{
+    serves_well = unless_last_and_stable;
+    change_start("4,100%");
+    live(2 * LONG_MS);
+    EXPECT("succeeded 2 22222");
+}
+END_TEST
+
 /* The outage begins some time after the switch, and ends at any moment of the step back or later. */
 START_TEST(shared_outage_does_not_fail_a_good_change)
 {
@@ -500,162 +553,6 @@ START_TEST(freeze_halts_the_switch_to_a_promoted_version)
 }
 END_TEST
 
-/* -- blame -- */
-
-START_TEST(retry_does_not_choose_a_canary_that_has_not_answered_since_it_failed)
-{
-    fleet.definition.policy.max_unavailable = (struct sm_app_amount){SM_APP_INSTANCES, 2};
-    rollout_start("1,100%", COUNT);
-    adopt_range(0, 0);
-    update(0, REGISTRY_CRITICAL);
-    tick();
-    EXPECT("failed/unhealthy 1 21111");
-    if (_i == 1) {
-        tick();
-    }
-    ck_assert(control(SM_APP_RETRY, 0));
-    merge_layers();
-    wait_ms(MARGIN_MS);
-    EXPECT("running 1 11111");
-    wait_ms(TIMEOUT_MS);
-    EXPECT("running 1 13111");
-}
-END_TEST
-
-/* App "b" has the service "flags", and an instance in each process of app "a". */
-static void neighbor_report(uint32_t i, uint64_t version)
-{
-    char id[16];
-
-    (void)snprintf(id, sizeof(id), "f%u", i);
-    struct sm_command command = {.type = SM_COMMAND_REGISTER,
-                                 .registration = registration_begin(&parts, "h", "192.0.2.1")};
-    struct registry_writer writer = {.kind = REGISTRY_CHECK, .buf = &scratch};
-    registration_service(&parts, &command.registration, id, "flags", (uint16_t)(i + 1));
-    rk_buf_reset(&scratch);
-    quick_assert(registry_put_number(&writer, REGISTRY_CHECK_STATUS, REGISTRY_PASSING) &&
-                 registry_put_text(&writer, REGISTRY_CHECK_SERVICE_ID, bytes_of(id)) &&
-                 registry_put_number(&writer, REGISTRY_CHECK_TTL, 1));
-    registry_check_put(&parts.checks, bytes_of(id), rk_buf_bytes(&scratch));
-    command.registration.checks = rk_buf_bytes(&parts.checks);
-    quick_assert(apply(command) == SM_DONE);
-    command = report_command("b", "h", id, version);
-    command.app_report.rejected = version_id(0);
-    quick_assert(apply(command) == SM_DONE);
-}
-
-static void neighbor_push(const char *document, uint64_t version)
-{
-    const struct rk_uuid id = version_id(version);
-    struct sm_app_merged merged;
-    struct app_merge result;
-
-    (void)apply(
-        (struct sm_command){.type = SM_COMMAND_KV_PUT,
-                            .put = {.key = bytes_of("b.json"), .value = bytes_of(document)}});
-    const struct sm_app app = app_of("b");
-    app_merge(now(), &app.definition, &result);
-    app_result_make(now(), &app, &result, &id, EPOCH_MS, &merged);
-    (void)apply(merged_command(&merged));
-    app_merge_done(&result);
-}
-
-static void neighbor_start(const char *steps)
-{
-    struct sm_app_definition definition = definition_of("b", "b.json");
-
-    definition.service = bytes_of("flags");
-    definition.policy = sm_app_policy_default();
-    definition.policy.steps = steps_of(steps);
-    quick_assert(apply(set_command(&definition)) == SM_DONE);
-    neighbor_push(V1, 101);
-    for (uint32_t i = 0; i < fleet.count; i++) {
-        neighbor_report(i, 101);
-    }
-}
-
-static uint64_t neighbor_target(const char *id)
-{
-    const struct sm_app app = app_of("b");
-
-    return sm_app_target(now(), &app, bytes_of("h"), bytes_of(id)).number;
-}
-
-/* The second change comes at the same time, later, or under a new leader. */
-START_TEST(apps_in_one_process_choose_different_canaries)
-{
-    fleet_start("1,100%", 3);
-    neighbor_start("1,100%");
-    neighbor_push(V2, 102);
-    if (_i > 0) {
-        wait_ms(MARGIN_MS);
-    }
-    if (_i > 1) {
-        leader_change();
-    }
-    push(V2);
-    wait_ms(MARGIN_MS);
-    ck_assert_uint_eq(target_of(0) + neighbor_target("f0"), 3);
-    ck_assert_uint_eq(target_of(1) + neighbor_target("f1"), 3);
-}
-END_TEST
-
-START_TEST(only_process_tries_one_candidate_after_the_other)
-{
-    fleet_start("1", 1);
-    neighbor_start("1");
-    push(V2);
-    tick();
-    adopt_range(0, 0);
-    neighbor_push(V2, 102);
-    wait_ms(BAKE_MS / 2);
-    ck_assert_uint_eq(neighbor_target("f0"), 1);
-    wait_ms(BAKE_MS);
-    wait_ms(MARGIN_MS);
-    EXPECT("succeeded 1 2");
-    ck_assert_uint_eq(neighbor_target("f0"), 2);
-}
-END_TEST
-
-/* A process of app "b" starts with the service and the ID of the canary, and is critical until it is up. */
-START_TEST(instance_of_another_app_with_the_same_id_fails_nothing)
-{
-    struct sm_app_definition neighbor = definition_of("b", "b.json");
-    struct sm_command registration = {.type = SM_COMMAND_REGISTER_DISPLACING};
-    struct registry_writer writer = {.kind = REGISTRY_CHECK, .buf = &scratch};
-    struct rk_buf encoded;
-
-    rollout_start("1,100%", 3);
-    neighbor.service = bytes_of("web");
-    quick_assert(apply(set_command(&neighbor)) == SM_DONE);
-    neighbor_push(V1, 101);
-    adopt_range(0, 0);
-    registration.registration = registration_begin(&parts, "h", "192.0.2.1");
-    registration_service(&parts, &registration.registration, "c0", "web", 1);
-    rk_buf_reset(&scratch);
-    quick_assert(registry_put_number(&writer, REGISTRY_CHECK_STATUS, REGISTRY_CRITICAL) &&
-                 registry_put_text(&writer, REGISTRY_CHECK_SERVICE_ID, bytes_of("c0")) &&
-                 registry_put_number(&writer, REGISTRY_CHECK_TTL, 1));
-    registry_check_put(&parts.checks, bytes_of("c0"), rk_buf_bytes(&scratch));
-    registration.registration.checks = rk_buf_bytes(&parts.checks);
-    rk_buf_init(&encoded, RK_COMMAND_SIZE_MAX);
-    sm_command_encode(&registration, &encoded);
-    const struct sm_command heartbeat = {
-        .type = SM_COMMAND_APP_HEARTBEAT,
-        .heartbeat = {.report = report_command("b", "h", "c0", 101).app_report,
-                      .incarnation = 1,
-                      .sequence = 1,
-                      .status = REGISTRY_CRITICAL,
-                      .check_id = bytes_of("c0"),
-                      .registration = rk_buf_bytes(&encoded)}};
-    ck_assert_int_eq(apply(heartbeat), SM_DONE);
-    rk_buf_done(&encoded);
-    wait_ms(MARGIN_MS);
-    wait_ms(TIMEOUT_MS);
-    EXPECT("running 1 121");
-}
-END_TEST
-
 TEST_SUITE(rollout_harm)
 {
     tcase_add_checked_fixture(tcase, harm_open, rollout_close);
@@ -679,16 +576,14 @@ TEST_SUITE(rollout_harm)
     tcase_add_loop_test(tcase, lull_does_not_end_the_harm_to_requests, 0, 8);
     tcase_add_test(tcase, long_lull_after_a_step_back_does_not_excuse_an_outage);
     tcase_add_test(tcase, errors_just_before_the_switch_do_not_keep_a_harmful_canary_in_service);
+    tcase_add_test(tcase, old_harm_to_requests_gives_no_new_instance_the_candidate);
+    tcase_add_test(tcase, recurring_unrelated_errors_cause_only_three_steps_back);
+    tcase_add_test(tcase, step_back_that_only_dilutes_errors_does_not_fail_a_good_change);
     tcase_add_loop_test(tcase, shared_outage_does_not_fail_a_good_change, 1, 10);
     tcase_add_test(tcase, canary_without_requests_is_exchanged_for_another);
     tcase_add_test(tcase, second_canary_without_requests_needs_a_person);
-    tcase_add_loop_test(tcase, retry_does_not_choose_a_canary_that_has_not_answered_since_it_failed,
-                        0, 2);
-    tcase_add_loop_test(tcase, apps_in_one_process_choose_different_canaries, 0, 3);
-    tcase_add_test(tcase, instance_of_another_app_with_the_same_id_fails_nothing);
     tcase_add_test(tcase, frozen_rollout_stays_where_it_is);
     tcase_add_loop_test(
         tcase, frozen_rollout_withdraws_a_bad_canary_without_exposing_another_instance, 0, 2);
     tcase_add_test(tcase, freeze_halts_the_switch_to_a_promoted_version);
-    tcase_add_test(tcase, only_process_tries_one_candidate_after_the_other);
 }

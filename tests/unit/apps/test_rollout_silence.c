@@ -269,6 +269,90 @@ START_TEST(deployment_during_a_suspicion_gets_no_second_canary)
 }
 END_TEST
 
+/* Instances 3 and 4 were silent before the rollout, and are removed just after the canary has killed 1 and 2. */
+START_TEST(removal_of_instances_that_were_silent_before_hides_no_loss)
+{
+    fleet_start("1,100%", COUNT);
+    lives_set(3, 4, SILENT);
+    push(V2);
+    live(2 * INTERVAL_MS);
+    is_fatal = true;
+    others_follow();
+    tick();
+    lives_set(3, 4, GONE);
+    live(6 * ROUND_MS);
+    ck_assert_int_eq(rollout_now().state, SM_ROLLOUT_FAILED);
+    ck_assert_int_eq(rollout_now().reason, SM_ROLLOUT_HARM);
+}
+END_TEST
+
+/* The instance exits with version 2 and falls back to version 1. */
+static void fall_back(uint32_t i)
+{
+    send_report(i, 1, 2, SM_APP_REASON_EXITED);
+    update(i, REGISTRY_PASSING);
+}
+
+/* Makes version 2 stable. The instances before `first` fall back, and the others adopt it. */
+static void fallbacks_start(uint32_t first)
+{
+    rollout_start("1,pause,100%", COUNT);
+    ck_assert(control(SM_APP_PROMOTE_ALL, 0));
+    for (uint32_t i = 0; i < COUNT; i++) {
+        ck_assert_uint_eq(target_of(i), 2);
+        if (i < first) {
+            fall_back(i);
+        } else {
+            adopt(i);
+        }
+        tick();
+    }
+}
+
+/* Instance 0 asks for the only slot again as soon as it has freed it. */
+START_TEST(instance_that_keeps_falling_back_does_not_hold_up_a_step_back)
+{
+    fallbacks_start(1);
+    update(0, REGISTRY_CRITICAL);
+    push(V3);
+    tick();
+    adopt_range(1, 1);
+    ck_assert_uint_eq(target_of(1), 3);
+    lives_set(2, 3, SILENT);
+    for (uint32_t ms = 0; ms < 3 * GRACE_MS; ms += TICK_MS) {
+        if (target_of(0) == 2) {
+            fall_back(0);
+            send_report(0, 1, 0, SM_APP_REASON_NONE);
+        }
+        adopt_range(1, 1);
+    }
+    ck_assert_uint_eq(target_of(1), 2);
+    ck_assert_int_eq(rollout_now().harm.phase, SM_HARM_OBSERVING);
+}
+END_TEST
+
+/* A liveness probe replaces instance 4 and its successor before they are overdue. */
+START_TEST(instances_that_have_fallen_back_do_not_hide_failing_starts)
+{
+    uint32_t last = COUNT - 1;
+
+    fallbacks_start(last);
+    push(V3);
+    tick();
+    adopt_range(0, 0);
+    wait_ms(ROUND_MS);
+    update(last, REGISTRY_CRITICAL);
+    tick();
+    for (uint32_t i = 0; i < 2; i++) {
+        leave(last);
+        last = starting_join();
+        ck_assert_uint_ne(target_of(last), 3);
+        wait_ms(TIMEOUT_MS / 2 + MARGIN_MS);
+    }
+    ck_assert_uint_eq(target_of(last), 3);
+}
+END_TEST
+
 TEST_SUITE(rollout_silence)
 {
     tcase_add_checked_fixture(tcase, silence_open, rollout_close);
@@ -283,4 +367,7 @@ TEST_SUITE(rollout_silence)
     tcase_add_test(tcase, scale_in_is_no_harm_even_beside_an_instance_that_was_silent_before);
     tcase_add_loop_test(tcase, silent_instance_that_is_replaced_or_tolerated_is_no_harm, 0, 2);
     tcase_add_test(tcase, deployment_during_a_suspicion_gets_no_second_canary);
+    tcase_add_test(tcase, removal_of_instances_that_were_silent_before_hides_no_loss);
+    tcase_add_test(tcase, instance_that_keeps_falling_back_does_not_hold_up_a_step_back);
+    tcase_add_test(tcase, instances_that_have_fallen_back_do_not_hide_failing_starts);
 }
