@@ -84,17 +84,23 @@ static void subject_add(struct rk_buf *texts, const char *what, const char *name
     rk_buf_append_byte(texts, 0);
 }
 
+static void bytes_add(struct rk_buf *texts, const char *what, struct rk_bytes bytes)
+{
+    char name[SM_SUBJECT_SIZE_MAX] = "";
+
+    if (bytes.size > 0) {
+        memcpy(name, bytes.data, bytes.size < sizeof(name) ? bytes.size : sizeof(name) - 1);
+    }
+    subject_add(texts, what, name);
+}
+
 /* For a request that produced no command. Logs only KV keys: other paths may have a secret in place of an
  * ID. */
 static void key_add(struct rk_buf *texts, const struct api_call *api)
 {
-    char name[SM_SUBJECT_SIZE_MAX] = "";
-    const struct rk_bytes key = request_key(api);
+    const bool is_key = api->route->rest != NULL && strcmp(api->route->rest, "key") == 0;
 
-    if (api->route->rest != NULL && strcmp(api->route->rest, "key") == 0 && key.size > 0) {
-        memcpy(name, key.data, key.size < sizeof(name) ? key.size : sizeof(name) - 1);
-    }
-    subject_add(texts, "", name);
+    bytes_add(texts, "", is_key ? request_key(api) : (struct rk_bytes){.size = 0});
 }
 
 void gateway_audit_begin(struct call *call)
@@ -140,6 +146,13 @@ static bool is_audited(const struct call *call, const struct http_response *resp
     const bool starts_login =
         route->is_of_acl && route->finish_write == NULL && response->status == 200;
     return !only_reads && !starts_login && !is_sign_of_life(call, response);
+}
+
+/* A heartbeat is logged as soon as it is stored, because it may then wait for minutes. That wait can still fail. */
+static bool is_failed_offer(const struct call *call, const struct http_response *response)
+{
+    return call->api.waits_after_write && call->api.action == API_READ &&
+           !call->api.wants_refresh && response->status != 200;
 }
 
 static const char *outcome_of(const struct call *call, const struct http_response *response)
@@ -332,7 +345,10 @@ void gateway_audit_end(struct call *call, const struct http_response *response)
     if (response->status == 200 && call->events == NULL && call->monitor == NULL) {
         secrets_report(call);
     }
-    if (!is_audited(call, response)) {
+    if (is_failed_offer(call, response)) {
+        rk_buf_reset(&call->subjects);
+        bytes_add(&call->subjects, "app-offer", request_key(&call->api));
+    } else if (!is_audited(call, response)) {
         return;
     }
     if (call->subjects.size == 0 || call->subjects.overflowed) {

@@ -26,6 +26,7 @@ struct waiter {
     struct sm_command_heartbeat beat; /* without its output and registration */
     struct sm_topic_instance watched;
     uint64_t stable_number; /* when the request arrived */
+    bool registers;
     uint8_t texts[];
 };
 
@@ -33,7 +34,7 @@ struct waiter {
 
 /* Returns the size of the texts that it has copied. */
 static size_t waiter_keep(struct api_call *call, struct sm_command_heartbeat beat,
-                          uint64_t stable_number)
+                          const struct sm_heartbeat_match *match)
 {
     struct rk_bytes *const texts[] = {&beat.report.node,   &beat.report.service_id,
                                       &beat.report.detail, &beat.check_id,
@@ -52,7 +53,8 @@ static size_t waiter_keep(struct api_call *call, struct sm_command_heartbeat bea
     }
     beat.output = (struct rk_bytes){.size = 0};
     waiter->beat = beat;
-    waiter->stable_number = stable_number;
+    waiter->stable_number = match->app.stable_number;
+    waiter->registers = match->needs_registration;
     waiter->watched =
         (struct sm_topic_instance){.node = beat.report.node, .id = beat.report.service_id};
     call->memo = waiter;
@@ -78,11 +80,16 @@ static uint64_t wait_ms_of(const struct heartbeat_form *form)
     return wait_ms;
 }
 
-/* Denies the request if it returns false. */
-static bool may_read(const struct api_call *call, const struct sm_app_version *version)
+static bool is_readable(const struct api_call *call, const struct sm_app_layers *layers)
 {
-    if (app_access_reads(call->access, &version->layers) ||
-        app_access_is_instance(call->access, request_key(call))) {
+    return app_access_is_instance(call->access, request_key(call)) ||
+           app_access_reads(call->access, layers);
+}
+
+/* Denies the request if it returns false. */
+static bool may_read(const struct api_call *call, const struct sm_app_layers *layers)
+{
+    if (is_readable(call, layers)) {
         return true;
     }
     rk_buf_append_text(&call->access->why,
@@ -90,17 +97,31 @@ static bool may_read(const struct api_call *call, const struct sm_app_version *v
     return false;
 }
 
-/* A running instance keeps its registration without the permission to read, but a newcomer would never start. */
-static bool is_permitted(struct api_call *call, const struct sm_heartbeat_match *match)
+/* Denies the request now if the version that follows the registration would be denied. */
+static void offer_authorize(const struct api_call *call, const struct sm_command_heartbeat *beat,
+                            const struct sm_app *app)
 {
-    struct sm_app_version stable;
+    const struct sm_app_target target =
+        sm_app_target(call->root, app, beat->report.node, beat->report.service_id);
+    struct sm_app_version version;
 
+    if (!sm_app_version_get(call->root, request_key(call), target.number, &version)) {
+        (void)may_read(call, &app->definition.layers);
+    } else if (!rk_uuid_equal(&version.id, &beat->received)) {
+        (void)may_read(call, &version.layers);
+    }
+}
+
+/* A running instance keeps its registration without the permission to read. Otherwise adding a layer that its token may
+ * not read would take a whole fleet out of service discovery. */
+static bool is_permitted(struct api_call *call, const struct sm_command_heartbeat *beat,
+                         const struct sm_heartbeat_match *match)
+{
     if (call->access == NULL) {
         return true;
     }
-    if (call->access->why.size == 0 && call->is_newcomer &&
-        sm_app_version_get(call->root, request_key(call), match->app.stable_number, &stable)) {
-        (void)may_read(call, &stable);
+    if (call->access->why.size == 0 && match->needs_registration) {
+        offer_authorize(call, beat, &match->app);
     }
     if (call->access->why.size > 0 || (!match->has_app && match->refusal != SM_DONE)) {
         app_deny_if_hidden(call);
@@ -146,9 +167,9 @@ static enum api_action form_propose(const struct heartbeat_form *form, const str
     call->awaits_merge = !sm_app_id_is_set(&beat->report.applied);
     call->is_newcomer = call->awaits_merge && !match.has_check && !beat->is_stopped;
     (void)propose(call, &command,
-                  COMMAND_FIXED_SIZE + waiter_keep(call, *beat, match.app.stable_number) +
-                      beat->report.app.size + beat->output.size + registration->size);
-    return is_permitted(call, &match) && beat->notes.size > 0 &&
+                  COMMAND_FIXED_SIZE + waiter_keep(call, *beat, &match) + beat->report.app.size +
+                      beat->output.size + registration->size);
+    return is_permitted(call, beat, &match) && beat->notes.size > 0 &&
                    call->root->feature_level < SM_GUARANTEES_LEVEL
                ? unavailable(call, &match, form->base.response)
                : API_PROPOSE;
@@ -236,11 +257,17 @@ static bool heartbeat_is_unchanged(struct api_call *call, const struct sm_root *
 
 static uint64_t offer_of(const struct api_call *call, const struct sm_root *root)
 {
-    const struct sm_command_heartbeat *beat = &((const struct waiter *)call->memo)->beat;
+    const struct waiter *waiter = call->memo;
     struct sm_heartbeat_match match;
+    struct sm_app_version version;
 
-    sm_heartbeat_match(root, beat, &match);
-    return sm_heartbeat_offer(root, beat, &match);
+    sm_heartbeat_match(root, &waiter->beat, &match);
+    const uint64_t number = sm_heartbeat_offer(root, &waiter->beat, &match);
+    /* The version or the token has changed since the registration. The next heartbeat gets the denial. */
+    const bool is_withheld = waiter->registers &&
+                             sm_app_version_get(root, request_key(call), number, &version) &&
+                             !is_readable(call, &version.layers);
+    return is_withheld ? 0 : number;
 }
 
 static uint64_t revert_after_ms(const struct api_call *call, const struct sm_root *root)
@@ -311,7 +338,7 @@ static void read_finish(struct api_call *call, const struct sm_root *root,
     if (!sm_app_version_get(root, name, offer_of(call, root), &version)) {
         caller_text(call, source);
         http_response_header(response, "X-Raftkv-Source", source);
-    } else if (may_read(call, &version)) {
+    } else if (may_read(call, &version.layers)) {
         offer_render(&json, root, &app, &version);
         if (is_managed(call->memo)) {
             rk_json_name(&json, "Document");

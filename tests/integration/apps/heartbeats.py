@@ -4,6 +4,7 @@ import http.client
 import itertools
 import json
 import os
+import re
 import signal
 import socket
 import subprocess
@@ -34,6 +35,12 @@ def send(method: str, path: str, body: Any = None, status: int = 200, token: str
         same(len(response.headers.get_all("X-Raftkv-Cluster")), 1)
     is_json = response.headers["Content-Type"] == "application/json"
     return json.loads(response.body) if is_json else response.body
+
+
+def audited(text: str) -> list[str]:
+    """Returns the status, outcome and operation of the audit records that have the text."""
+    return sorted(" ".join(re.findall(r" (?:status|outcome|what)=(\S+)", line)) for node in cluster.nodes
+                  for line in node.log().splitlines() if "event=request" in line and text in line)
 
 
 def log_position() -> tuple[int, int]:
@@ -167,6 +174,7 @@ def test_revocation_ends_the_wait() -> None:
     wait_for("the wait", is_waiting)
     send("DELETE", f"acl/token/{accessor}")
     same(waiting.result(), b"ACL not found")
+    wait_for("the audit record", lambda: "403 denied app-offer" in audited("name=revoked"))
 
 
 def test_crashed_canary_fails_the_rollout_and_its_successor_gets_the_stable_version() -> None:
@@ -283,6 +291,35 @@ def test_token_reaches_only_its_own_app() -> None:
     same(victim.app.health(), ["passing"])
     victim.token = it.token
     victim.beat(403, Received="")
+
+
+def test_denied_heartbeat_registers_nothing() -> None:
+    app = App("cached")
+    stable = app.status()["VersionID"]
+    send("PUT", "kv/unmerged/a.json", "[")
+    send("PUT", "apps/definition/unmerged", {"Layers": [{"Name": "unmerged/a.json"}], "Service": "cached"})
+    it = Process(app, Instance="denied")
+    it.token = token_with("cached", 'service "cached" { policy = "write" }')
+    it.beat(403)
+    it.beat(403, Applied=stable)
+    it.beat(403, Applied=stable, Received=ROOT)
+    send("PUT", "apps/heartbeat/unmerged", it.state, 403, it.token)
+    same(app.health(), [])
+    wait_for("the audit records", lambda: len(audited("name=denied")) >= 4)
+    same([record.split()[:2] for record in audited("name=denied")], [["403", "denied"]] * 4)
+
+
+def test_running_instance_outlives_its_permission_to_read() -> None:
+    app = App("grown")
+    it = Process(app, Applied=app.status()["VersionID"], Received=app.status()["VersionID"])
+    it.token = token_with("grown", 'service "grown" { policy = "write" }')
+    registration = it.poll()
+    app.push(2)
+    check("Version" not in registration.result(), "the token got a version that it may not read")
+    it.beat(403, Status="warning")
+    it.beat(403, Incarnation=200, Service={"Port": 9})
+    same((app.health(), send("GET", "catalog/service/grown")[0]["ServicePort"]), (["warning"], 0))
+    wait_for("the audit record", lambda: "403 denied app-offer" in audited("name=grown"))
 
 
 def test_audit_log_has_changes_and_deliveries_of_secrets() -> None:
