@@ -13,6 +13,7 @@
 #include "api/router.h"
 #include "base/clock.h"
 #include "base/heap.h"
+#include "statemachine/apps/reporters.h"
 #include "statemachine/versions/versions.h"
 
 enum { CAUSES_MAX = 20, KEYS_MAX = 256, SLICE_STEPS = 4, STEP_INSTANCES = 128 };
@@ -27,7 +28,7 @@ struct causes {
     struct sm_root root;
     struct app_view view; /* the app that is being examined */
     struct app_blame blame;
-    struct registry_walk instances;
+    struct sm_reporters instances;
     enum { NEXT_APP, NEXT_INSTANCES, NEXT_CAUSE } next;
     struct rk_buf failures; /* struct failure */
     size_t rendered_count;  /* of those */
@@ -59,7 +60,7 @@ static void app_examine(struct causes *it)
     } else if (app_access_shows(it->view.access, &app->definition)) {
         it->blame.count = 0;
         app_blame_settings(&it->root, app, &it->blame);
-        registry_walk_service(&it->instances, &it->root.registry, app->definition.service);
+        sm_reporters_begin(&it->instances, &it->root, &app->definition);
         it->next = NEXT_INSTANCES;
     }
 }
@@ -72,7 +73,7 @@ static void instances_examine(struct causes *it)
     struct sm_app_instance instance;
     struct registry_item item;
 
-    for (uint32_t count = 1; registry_walk_next(&it->instances, &item); count++) {
+    for (uint32_t count = 1; sm_reporters_next(&it->instances, &item); count++) {
         sm_app_instance_read(&it->root, app, &rollout, &item, &instance);
         app_blame_instance(&it->root, app, &instance, wall_ms, &it->blame);
         if (count == STEP_INSTANCES) {

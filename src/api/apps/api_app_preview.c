@@ -163,7 +163,8 @@ static bool list_take(struct form *form, const struct rk_json_value *body, const
 static void page_render(const struct form *form)
 {
     const struct api_call *call = form->call;
-    const uint64_t end_ms = rk_monotonic_ms() + PAGE_MS;
+    struct app_unreported services = {.buckets = {NULL}};
+    uint64_t end_ms = 0;
     uint32_t count = 0;
     struct rk_json json;
     struct sm_app app;
@@ -175,10 +176,16 @@ static void page_render(const struct form *form)
     for (bool has_room = true; has_room && count < form->apps_count; count++) {
         if (sm_app_get(form->root, form->apps[count], &app) &&
             app_access_shows(call->access, &app.definition)) {
-            app_preview_render(&json, call->access, form->root, &app.definition, &form->changes);
+            const uint64_t instances_count =
+                app_preview_count(call->access, form->root, &app.definition, &services);
+            /* The clock starts now, or each page could end after walking the same large service. */
+            end_ms = end_ms > 0 ? end_ms : rk_monotonic_ms() + PAGE_MS;
+            app_preview_render(&json, call->access, form->root, &app.definition, &form->changes,
+                               instances_count);
             has_room = json.buf->size < PAGE_SIZE_MAX && rk_monotonic_ms() < end_ms;
         }
     }
+    app_unreported_done(&services);
     rk_json_array_end(&json);
     rk_json_member_u64(&json, "Examined", count);
     rk_json_member_u64(&json, "MaxKeySize", call->options->key_size_max);

@@ -14,13 +14,16 @@
 #include "api/apps/app_request.h"
 #include "api/apps/app_rollout.h"
 #include "api/apps/app_runs.h"
+#include "api/apps/app_unreported.h"
 #include "api/apps/app_unserved.h"
 #include "api/extra.h"
 #include "api/router.h"
 #include "api/secret_reads.h"
 #include "apps/held.h"
+#include "base/equal.h"
 #include "base/heap.h"
 #include "base/text/parse.h"
+#include "statemachine/apps/reporters.h"
 
 enum {
     SLICE_STEPS = 512,       /* reading an instance takes a dozen lookups */
@@ -33,7 +36,12 @@ struct listing {
     struct app_view view;          /* the current app */
     struct sm_app_version version; /* its stable version, or the last one that was listed */
     struct sm_rollout rollout;
+    bool
+        walks_service; /* the app is the first of its service; the others walk only their reporters */
     struct registry_walk instances;
+    struct sm_reporters reporters;
+    struct app_unreported services;
+    struct app_counts *unreported; /* of the app's service */
     struct app_counts counts;
     struct app_pacing pacing;
     bool is_of_one_app;
@@ -63,6 +71,7 @@ static enum api_action apps_begin(struct api_call *call, const struct node_view 
 
 static void listing_free(struct answer_list *list)
 {
+    app_unreported_done(&((struct listing *)list)->services);
     rk_heap_free(list);
 }
 
@@ -105,11 +114,17 @@ static void summary_open(struct listing *listing, const struct sm_app_version *s
     listing->version.id = (struct rk_uuid){.bytes = {0}};
     (void)sm_app_version_get(view->root, app->definition.name, app->stable_number,
                              &listing->version);
-    listing->counts = (struct app_counts){.instances = 0};
+    listing->unreported =
+        app_unreported_of(&listing->services, app->definition.service, &listing->walks_service);
+    listing->counts = *listing->unreported;
     listing->pacing = (struct app_pacing){.view = view, .rollout = &listing->rollout};
     listing->is_counting = true;
     listing->rollout = sm_rollout_get(view->root, app->definition.name);
-    registry_walk_service(&listing->instances, &view->root->registry, app->definition.service);
+    if (listing->walks_service) {
+        registry_walk_service(&listing->instances, &view->root->registry, app->definition.service);
+    } else {
+        sm_reporters_begin(&listing->reporters, view->root, &app->definition);
+    }
 
     rk_json_object_begin(json);
     app_outline_render(json, view->access, &app->definition);
@@ -135,14 +150,15 @@ static void summary_open(struct listing *listing, const struct sm_app_version *s
     }
 }
 
-/* Whether to omit an instance that does not report to the app. It may run another app of the same service. A definition can
- * also name any service, and must not reveal a hidden one. */
+/* Whether to omit an instance of the app's service. It may run another app. A definition can also name any service, and must
+ * not reveal a hidden one. */
 static bool is_foreign(const struct app_view *view, const struct registry_item *item)
 {
-    struct sm_app_report other;
+    struct sm_app_report report;
 
-    return !access_shows_service(view->access, item) ||
-           sm_app_report_get(view->root, item->node, item->id, &other);
+    return sm_app_report_get(view->root, item->node, item->id, &report)
+               ? !rk_bytes_equal(report.app, view->app.definition.name)
+               : !access_shows_service(view->access, item);
 }
 
 /* Counts the next instance, even a hidden one, so that a failing app never looks healthy. Returns false at the end. */
@@ -152,12 +168,16 @@ static bool instance_step(struct listing *listing, bool is_rendered)
     struct sm_app_instance instance;
     struct registry_item item;
 
-    if (!registry_walk_next(&listing->instances, &item)) {
+    if (listing->walks_service ? !registry_walk_next(&listing->instances, &item)
+                               : !sm_reporters_next(&listing->reporters, &item)) {
         return false;
     }
-    sm_app_instance_read(view->root, &view->app, &listing->rollout, &item, &instance);
-    if (!instance.is_reporting && is_foreign(view, &item)) {
+    if (listing->walks_service && is_foreign(view, &item)) {
         return true;
+    }
+    sm_app_instance_read(view->root, &view->app, &listing->rollout, &item, &instance);
+    if (!instance.is_reporting) {
+        app_counts_add(listing->unreported, &instance, view->app.stable_number);
     }
     app_counts_add(&listing->counts, &instance, view->app.stable_number);
     app_pacing_add(&listing->pacing, &instance);

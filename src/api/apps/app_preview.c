@@ -14,6 +14,7 @@
 #include "apps/order.h"
 #include "base/equal.h"
 #include "base/utf8.h"
+#include "statemachine/apps/reporters.h"
 #include "statemachine/apps/rollout.h"
 
 enum {
@@ -89,22 +90,34 @@ static const char *schema_verdict(const struct preview *it)
     return fault == SM_APP_OK ? "passed" : fault == SM_APP_SCHEMA ? "failed" : "not checked";
 }
 
-/* Counts the same instances as the app's status. */
-static uint64_t instances_count(const struct api_access *access, const struct sm_root *root,
-                                const struct sm_app_definition *definition)
+uint64_t app_preview_count(const struct api_access *access, const struct sm_root *root,
+                           const struct sm_app_definition *definition,
+                           struct app_unreported *services)
 {
+    bool is_new = false;
+    struct app_counts *unreported = app_unreported_of(services, definition->service, &is_new);
     struct sm_app_report report;
+    struct sm_reporters reporters;
     struct registry_walk walk;
     struct registry_item item;
     uint64_t count = 0;
 
+    if (!is_new) {
+        for (sm_reporters_begin(&reporters, root, definition);
+             sm_reporters_next(&reporters, &item);) {
+            count++;
+        }
+        return count + unreported->instances;
+    }
     registry_walk_service(&walk, &root->registry, definition->service);
     while (registry_walk_next(&walk, &item)) {
-        count += sm_app_report_get(root, item.node, item.id, &report)
-                     ? rk_bytes_equal(report.app, definition->name)
-                     : access_shows_service(access, &item);
+        if (sm_app_report_get(root, item.node, item.id, &report)) {
+            count += rk_bytes_equal(report.app, definition->name);
+        } else {
+            unreported->instances += access_shows_service(access, &item);
+        }
     }
-    return count;
+    return count + unreported->instances;
 }
 
 /* A parser's message may quote the key in which it found the fault. The schema's messages quote no values. */
@@ -251,7 +264,7 @@ static void warnings_render(struct rk_json *json, const struct api_access *acces
 
 void app_preview_render(struct rk_json *json, const struct api_access *access,
                         const struct sm_root *root, const struct sm_app_definition *definition,
-                        const struct app_changes *changes)
+                        const struct app_changes *changes, uint64_t instances_count)
 {
     struct preview it = {.root = root, .changes = changes};
     struct app_view view = {.access = access, .root = root};
@@ -260,7 +273,7 @@ void app_preview_render(struct rk_json *json, const struct api_access *access,
     forecasts_make(&it);
     rk_json_object_begin(json);
     app_text_render(json, "Name", definition->name);
-    rk_json_member_u64(json, "Instances", instances_count(access, root, definition));
+    rk_json_member_u64(json, "Instances", instances_count);
     rk_json_member_bool(json, "HasPolicy", sm_app_has_policy(definition));
     rk_json_member_text(json, "Outcome", outcome_of(&it));
     fault_render(json, &it);

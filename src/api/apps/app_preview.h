@@ -8,12 +8,17 @@
 #define RK_API_APPS_APP_PREVIEW_H
 
 #include "api/app_access.h"
+#include "api/apps/app_unreported.h"
 #include "apps/changes.h"
 #include "base/text/json_write.h"
 
+/* Counts the same instances as the app's status. */
+uint64_t app_preview_count(const struct api_access *access, const struct sm_root *root,
+                           const struct sm_app_definition *definition,
+                           struct app_unreported *services);
 /* Writes an AppPreview object of at most about 2 MiB. The app need not exist, and `changes` may be NULL. */
 void app_preview_render(struct rk_json *json, const struct api_access *access,
                         const struct sm_root *root, const struct sm_app_definition *definition,
-                        const struct app_changes *changes);
+                        const struct app_changes *changes, uint64_t instances_count);
 
 #endif

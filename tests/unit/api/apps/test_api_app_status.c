@@ -1,4 +1,6 @@
 /* The listings of apps, the reports of instances, and the control of rollouts. */
+#include <stdio.h>
+
 #include "unit/api/apps/app_steps.h"
 
 #define REPORT "/v1/apps/report/shop/prod?node=box"
@@ -58,6 +60,57 @@ START_TEST(status_shows_versions_beside_health)
     has(counts);
     has("`Version`:0,`VersionID`:``");
     has("`Counts`:{`Instances`:3,");
+}
+END_TEST
+
+/* The member Counts of the first summary in `text`. */
+static const char *counts_in(const char *text)
+{
+    const char *start = strstr(text, "\"Counts\"");
+
+    ck_assert_ptr_nonnull(start);
+    return quoted("%.*s", (int)strcspn(start, "}"), start);
+}
+
+/* The status of one app walks its whole service. The list and the preview do that only for the first app of each service. */
+START_TEST(apps_of_one_service_are_counted_as_in_their_status)
+{
+    static const char *const apps[] = {"t", "t/1", "t1", "t2", "u", "v"};
+    enum { APPS = sizeof(apps) / sizeof(apps[0]), INSTANCES = 40 };
+    uint32_t random = (uint32_t)_i;
+    char expected[256];
+
+    for (uint32_t i = 0; i < APPS; i++) {
+        change(quoted("/v1/apps/definition/%s", apps[i]),
+               quoted("{`Layers`:[{`Name`:`base.yaml`}],`Service`:`web%u`}", i % 2));
+    }
+    for (uint32_t step = 0; step < 2 * INSTANCES; step++) {
+        random = random * 1103515245U + 12345U;
+        const uint32_t app = (random >> 8) % APPS;
+        const uint32_t id = (random >> 16) % INSTANCES;
+        put(quoted("/v1/agent/service/register?node=n%u", id % 3),
+            quoted("{`Name`:`web%u`,`ID`:`i%u`,`Check`:{`TTL`:`1h`,`Status`:`%s`}}", app % 2, id,
+                   random >> 31 != 0 ? "passing" : "critical"));
+        if ((random >> 24) % 3 != 0) {
+            put(quoted("/v1/apps/report/%s?node=n%u", apps[app], id % 3),
+                quoted("{`Instance`:`i%u`}", id));
+        }
+    }
+    change("/v1/apps/definition/t2", "{`Layers`:[{`Name`:`base.yaml`}],`Service`:`web0`}");
+    for (uint32_t i = 0; i < APPS; i++) {
+        (void)snprintf(expected, sizeof(expected), "%s",
+                       counts_in(get(quoted("/v1/apps/status/%s", apps[i]))->body));
+        ck_assert_str_eq(counts_in(strstr(get("/v1/apps")->body, quoted("{`Name`:`%s`", apps[i]))),
+                         expected);
+        const char *count = strstr(expected, "\"Instances\"");
+        expect_containing(
+            "POST", "/v1/apps/preview",
+            quoted("{`Apps`:[`%s`,`%s`],`Changes`:[]}", apps[(i + 2) % APPS], apps[i]), 200, "");
+        if (strstr(harness.answer.body, "\"Examined\":2") !=
+            NULL) { /* a page also ends with its time */
+            has(quoted("{`Name`:`%s`,%.*s,", apps[i], (int)strcspn(count, ","), count));
+        }
+    }
 }
 END_TEST
 
@@ -204,6 +257,7 @@ TEST_SUITE(api_app_status)
     tcase_add_checked_fixture(tcase, shop_open, harness_close);
     tcase_add_test(tcase, listing_selects_the_apps_that_use_a_key);
     tcase_add_test(tcase, status_shows_versions_beside_health);
+    tcase_add_loop_test(tcase, apps_of_one_service_are_counted_as_in_their_status, 0, 5);
     tcase_add_test(tcase, instances_are_counted_and_listed_in_slices);
     tcase_add_test(tcase, report_is_validated_and_does_not_wake_readers);
     tcase_add_test(tcase, only_the_chosen_instance_gets_the_candidate);
