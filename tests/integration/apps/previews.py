@@ -216,6 +216,36 @@ def test_revert_is_previewed() -> None:
     run("kv get back/a.yaml")
 
 
+def test_key_is_absent_at_an_index_before_its_creation() -> None:
+    def preview_at(index: int, *keys: str) -> tuple[str, str, dict[str, Any]]:
+        body = {"Apps": ["young"], "Changes": [{"Key": f"young/{key}", "At": index} for key in keys]}
+        entry = send("POST", "apps/preview", body)["Apps"][0]
+        return entry["Outcome"], entry["Fault"], changes(entry)
+
+    def store(key: str, value: str) -> int:
+        put(f"young/{key}", value)
+        return int(send("GET", f"kv/young/{key}")[0]["ModifyIndex"])
+
+    start = store("folder/old", "1")
+    created = store("a.yaml", "pool: 1")
+    store("folder/new", "1")
+    store("folder/new", "2")
+    first_life = store("folder/again", "1")
+    send("DELETE", "kv/young/folder/again")
+    second_life = store("folder/again", "2")
+    define("young", "young/a.yaml", "young/folder/")
+    same(preview_at(start, "folder/old", "folder/new", "folder/again"),
+         ("changed", "", {"new": ('"2"', None), "again": ('"2"', None)}))
+    same(preview_at(first_life, "folder/again"), ("changed", "", {"again": ('"2"', '"1"')}))
+    same(preview_at(second_life - 1, "folder/again"), ("changed", "", {"again": ('"2"', None)}))
+    same(preview_at(start, "folder/never"), ("unchanged", "", {}))
+    same(preview_at(created, "a.yaml"), ("unchanged", "", {}))
+    same(preview_at(created - 1, "a.yaml"), ("broken", "missing-layer", {}))
+    # The cluster agrees: it accepts the deletion, and the app breaks.
+    run(f"kv revert young/a.yaml --to {created - 1} --yes")
+    same(send("GET", "apps/status/young")["Fault"], "missing-layer")
+
+
 def test_apply_is_previewed() -> None:
     put("def/1.yaml", "a: 1")
     put("def/2.yaml", "a: 2")
