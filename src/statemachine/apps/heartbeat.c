@@ -133,9 +133,16 @@ static void rejection_complete(const struct sm_root *root, const struct sm_comma
         report->reason = old->reason;
         report->detail = old->detail;
     }
+    if (!is_start(beat, &match->holder)) {
+        return;
+    }
+    const struct sm_app_assignment assignment = sm_app_assignment_get(root, old);
+    /* A program that was already down may have died of the stable version, so its next start must get the candidate. */
+    const bool awaits_cure =
+        root->feature_level >= SM_EVIDENCE_LEVEL && !sm_app_was_healthy(&assignment) &&
+        !sm_app_version_has_id(root, old->app, assignment.number, &old->applied);
     /* An orderly stop would have removed the report. The predecessor may have died before it could confirm the candidate. */
-    if (is_start(beat, &match->holder) &&
-        sm_app_version_get(root, old->app, sm_app_assignment_get(root, old).number, &assigned) &&
+    if (!awaits_cure && sm_app_version_get(root, old->app, assignment.number, &assigned) &&
         assigned.standing == SM_APP_UNPROMOTED && !rk_uuid_equal(&report->rejected, &assigned.id)) {
         report->rejected = assigned.id;
         report->reason = SM_APP_REASON_EXITED;
