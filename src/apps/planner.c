@@ -5,6 +5,7 @@
 #include "base/heap.h"
 #include "registry/outage.h"
 #include "statemachine/apps/freeze.h"
+#include "statemachine/apps/reporters.h"
 
 /* Work is measured in visits of an instance. */
 enum {
@@ -219,7 +220,7 @@ static void app_continue(struct app_planner *planner, const struct sm_root *root
                                      .has_guarantees = root->feature_level >= SM_GUARANTEES_LEVEL,
                                      .needs_evidence = root->feature_level >= SM_EVIDENCE_LEVEL};
     struct sm_app_instance instance;
-    struct registry_walk walk;
+    struct sm_reporters walk;
     struct registry_item item;
 
     planner->round_work += APP_WORK;
@@ -236,9 +237,9 @@ static void app_continue(struct app_planner *planner, const struct sm_root *root
     }
     subject.is_frozen = sm_app_is_frozen(root, &subject.app);
     occupancy_consult(planner, root, &subject);
-    registry_walk_service(&walk, &root->registry, subject.app.definition.service);
-    registry_walk_service_seek(&walk, name_bytes(&planner->node), name_bytes(&planner->service_id));
-    while (registry_walk_next(&walk, &item)) {
+    sm_reporters_begin(&walk, root, &subject.app.definition);
+    sm_reporters_seek(&walk, name_bytes(&planner->node), name_bytes(&planner->service_id));
+    while (sm_reporters_next(&walk, &item)) {
         sm_app_instance_read(root, &subject.app, &subject.rollout, &item, &instance);
         survey_add(&planner->survey, &subject, &instance,
                    planner->suspects_network && instance.own_health == SM_APP_CRITICAL &&

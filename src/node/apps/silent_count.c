@@ -1,5 +1,6 @@
 #include "node/apps/silent_count.h"
 
+#include "statemachine/apps/reporters.h"
 #include "statemachine/apps/rollout.h"
 
 enum { SLICE = 256, INTERVAL_MS = 50 };
@@ -20,16 +21,16 @@ static bool count_instance(struct silent_count *count, const struct sm_root *roo
 {
     const struct sm_rollout rollout = sm_rollout_get(root, recall(&count->app));
     struct sm_app app;
-    struct registry_walk walk;
+    struct sm_reporters walk;
     struct registry_item item;
     struct sm_app_instance instance;
 
     if (!sm_rollout_is_active(&rollout) || !sm_app_get(root, recall(&count->app), &app)) {
         return false;
     }
-    registry_walk_service(&walk, &root->registry, app.definition.service);
-    registry_walk_service_seek(&walk, recall(&count->node), recall(&count->id));
-    if (!registry_walk_next(&walk, &item)) {
+    sm_reporters_begin(&walk, root, &app.definition);
+    sm_reporters_seek(&walk, recall(&count->node), recall(&count->id));
+    if (!sm_reporters_next(&walk, &item)) {
         return false;
     }
     sm_app_instance_read(root, &app, &rollout, &item, &instance);
