@@ -98,12 +98,14 @@ async function review({ Name }, { Path }, plan, message) {
     !preview.affected.includes(Name) && notice('warn', `The settings of ${Name} stay the same.`), ...preview.view, message);
 }
 
-/** @param {Target} target @param {HTMLInputElement} radio */
-function targetView({ key, isSource, users, isFiltered, obstacle }, radio) {
+/** @param {Target} target @param {HTMLInputElement} radio @param {Setting} setting */
+function targetView({ key, isFile, isSource, users, isFiltered, obstacle }, radio, { Value }) {
+  const losesType = !isFile && !isSource && !obstacle && Value !== undefined && !Value.startsWith('"');
   const reach = users > 1 ? `Shared: affects up to ${count(users, 'app')}` : `${isFiltered ? 'Affects' : 'Own layer: affects only'} this app`;
   return div('', h('label', {}, radio, span('', span('mono', visible(key)), ' ', isSource && span('tag', 'source'),
     span(users > 1 ? 'reach shared' : 'reach', reach, isFiltered && ', and perhaps apps that your token cannot see'))),
-  obstacle && h('p', { class: 'muted' }, obstacle, ' ', h('a', { href: keyLink(key), target: '_blank' }, 'Open the key in a new tab')));
+  obstacle && h('p', { class: 'muted' }, obstacle, ' ', h('a', { href: keyLink(key), target: '_blank' }, 'Open the key in a new tab')),
+  losesType && h('p', { class: 'muted' }, "In a folder, the value becomes a string, unless the app's schema converts it."));
 }
 
 /** @param {App} app @param {Setting} setting */
@@ -126,7 +128,7 @@ async function edit(app, setting) {
   };
   const isSaved = openDialog({ title: `Change ${visible(setting.Path)} of ${app.Name}`, verb: 'Review', size: 'medium', submit },
     div('field', labelled('Value', value), h('p', { class: 'muted' }, 'Text that is not JSON is a string. null removes the setting from the layer.')),
-    h('fieldset', { class: 'targets' }, h('legend', {}, 'Save it in'), ...targets.map((target, at) => targetView(target, radios[at]))),
+    h('fieldset', { class: 'targets' }, h('legend', {}, 'Save it in'), ...targets.map((target, at) => targetView(target, radios[at], setting))),
     first && first.users > 1 && notice('warn', `${app.Name} has no layer of its own that can override this setting here.`));
   value.select();
   if (await isSaved) {

@@ -172,6 +172,22 @@ exports['folders, missing layers, Spring files and secrets are edited in their o
   await node.kill();
 };
 
+exports['the choice of a folder says when a value would lose its type'] = async ({ page }) => {
+  const { node, manager } = await startSecured();
+  await Promise.all([node.put('kv/base.yaml', '{pool: 20, hosts: [a], title: Shop}'), node.put('kv/own/color', 'blue')]);
+  await node.put('apps/definition/shop', { Layers: [{ Name: 'base.yaml' }, { Name: 'own/' }] });
+  await page.openWithToken(node, 'apps?app=shop', manager);
+  for (const [path, keys] of [['pool', ['own/pool']], ['hosts', ['own/hosts']], ['title', []], ['color', []]]) {
+    await page.click(`[aria-label="Edit ${path}"]`);
+    await page.sees('.targets');
+    assert.deepStrictEqual(await page.texts('.targets div:has(p) .mono'), keys);
+    await (path === 'pool' && page.sees('.targets p', 'becomes a string').then(() => page.screenshot('setting-folder')));
+    await page.press('Escape');
+    await page.misses('dialog');
+  }
+  await node.kill();
+};
+
 exports['a token that cannot see all apps is not told that a layer is its own'] = async ({ page }) => {
   const { node } = await (started = started || start());
   await node.put('acl/policy', { Name: 'orders', Rules: 'key_prefix "config/" { policy = "read" }\napp "orders/prod" { policy = "read" }' });
