@@ -17,7 +17,14 @@ export async function askFreeze() {
   // A browser would resolve "." and ".." in the path, and so freeze all apps.
   const prefix = h('input', { class: 'mono', placeholder: 'Empty for all apps', spellcheck: 'false', pattern: '(?!\\.\\.?$)[\\w.\\/\\-]*' });
   const time = h('input', { placeholder: 'Such as 2h. Empty until it is lifted', spellcheck: 'false' });
-  const submit = () => send('PUT', freezePath(prefix.value) + (time.value.trim() && `?ttl=${encodeURIComponent(time.value.trim())}`), undefined, reason.value);
+  const advise = (/** @type {Error} */ error) => {
+    if (isDenied(error) && !prefix.value) {
+      error.message += '. To freeze only your own apps, enter the beginning of their names.';
+    }
+    throw error;
+  };
+  const submit = () => send('PUT', freezePath(prefix.value) + (time.value.trim() && `?ttl=${encodeURIComponent(time.value.trim())}`), undefined, reason.value)
+    .catch(advise);
   if (await openDialog({ title: 'Freeze rollouts', verb: 'Freeze', submit },
     h('p', {}, 'The apps get no new version, and their rollouts take no further step. A failing canary is still withdrawn, and you can still abort and roll back.'),
     labelled('Reason', reason), labelled('Apps whose names begin with', prefix), labelled('Duration', time))) {

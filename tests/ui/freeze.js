@@ -1,5 +1,6 @@
 'use strict';
 const assert = require('assert');
+const { startSecured } = require('./cluster');
 const { startCompany } = require('./company');
 
 const freezeAll = (node, reason) => node.fetch('/v1/apps/freeze/', { method: 'PUT', headers: { ...node.headers, 'X-Raftkv-Message': reason } });
@@ -39,6 +40,22 @@ exports['a freeze is set and lifted on any page, and a change waits for it'] = a
   await page.click('dialog button', 'Lift');
   await page.misses('#freezes', 'Outage');
   assert.deepStrictEqual((await node.get('apps/freezes')).map(({ Prefix }) => Prefix), ['']);
+  await node.kill();
+};
+
+exports['a team that may not freeze all apps is told to enter its prefix'] = async ({ page }) => {
+  const { node } = await startSecured();
+  await node.put('acl/policy', { Name: 'cart', Rules: 'app_prefix "cart/" { policy = "write" }' });
+  await page.openWithToken(node, 'apps', (await node.put('acl/token', { Policies: [{ Name: 'cart' }] })).SecretID);
+  await page.sees('#standing', 'Live');
+  await page.click('#freeze');
+  await page.sees('dialog input:focus');
+  await page.press(...'Outage', 'Enter');
+  await page.sees('dialog .notice.bad', 'enter the beginning of their names');
+  await page.type('dialog input.mono', 'cart/');
+  await page.press('Enter');
+  await page.misses('dialog');
+  assert.deepStrictEqual((await node.get('apps/freezes')).map(({ Prefix }) => Prefix), ['cart/']);
   await node.kill();
 };
 
