@@ -41,12 +41,17 @@ struct rk_bytes rk_read_bytes(struct rk_reader *in, uint32_t size)
     return bytes;
 }
 
-static uint64_t read_integer(struct rk_reader *in, uint32_t size, uint64_t min, uint64_t max)
+/* Returns zeros after a failure. */
+static const uint8_t *read_fixed(struct rk_reader *in, uint32_t size)
 {
-    uint8_t padded[sizeof(uint64_t)] = {0};
+    static const uint8_t zeros[sizeof(uint64_t)];
+    const struct rk_bytes bytes = rk_read_bytes(in, size);
 
-    rk_bytes_copy(padded, rk_read_bytes(in, size));
-    const uint64_t value = rk_le_u64(padded);
+    return bytes.size > 0 ? bytes.data : zeros;
+}
+
+static uint64_t in_range(struct rk_reader *in, uint64_t value, uint64_t min, uint64_t max)
+{
     if (value < min || value > max) {
         in->has_failed = true;
         return 0;
@@ -56,22 +61,22 @@ static uint64_t read_integer(struct rk_reader *in, uint32_t size, uint64_t min, 
 
 uint8_t rk_read_u8(struct rk_reader *in, uint8_t min, uint8_t max)
 {
-    return (uint8_t)read_integer(in, sizeof(uint8_t), min, max);
+    return (uint8_t)in_range(in, *read_fixed(in, sizeof(uint8_t)), min, max);
 }
 
 uint16_t rk_read_u16(struct rk_reader *in, uint16_t min, uint16_t max)
 {
-    return (uint16_t)read_integer(in, sizeof(uint16_t), min, max);
+    return (uint16_t)in_range(in, rk_le_u16(read_fixed(in, sizeof(uint16_t))), min, max);
 }
 
 uint32_t rk_read_u32(struct rk_reader *in, uint32_t min, uint32_t max)
 {
-    return (uint32_t)read_integer(in, sizeof(uint32_t), min, max);
+    return (uint32_t)in_range(in, rk_le_u32(read_fixed(in, sizeof(uint32_t))), min, max);
 }
 
 uint64_t rk_read_u64(struct rk_reader *in, uint64_t min, uint64_t max)
 {
-    return read_integer(in, sizeof(uint64_t), min, max);
+    return in_range(in, rk_le_u64(read_fixed(in, sizeof(uint64_t))), min, max);
 }
 
 enum rk_status rk_read_end(const struct rk_reader *in)
