@@ -44,10 +44,10 @@ START_TEST(parts_continue_to_the_crc_of_the_whole)
 }
 END_TEST
 
-/* Every size and alignment: the instruction goes by words, with a head and a tail. */
+/* Every size and alignment: the instruction goes by blocks, then by words, then by bytes. */
 START_TEST(instruction_and_table_agree)
 {
-    enum { SIZE = 300 };
+    enum { SIZE = 2500 };
     uint8_t *bytes = rk_heap_alloc(SIZE);
     struct rk_prng prng;
     rk_prng_seed(&prng, 7);
