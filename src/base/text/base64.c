@@ -2,6 +2,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "base/min.h"
 #include "base/text/parse.h"
 
 static const uint8_t alphabet[] =
@@ -72,7 +73,8 @@ static bool shape_of(struct rk_bytes text, struct shape *shape)
     return shape->padding_count <= 2 && (shape->digits_count + shape->padding_count) % 4 == 0;
 }
 
-enum rk_status rk_base64_decode(struct rk_bytes text, struct rk_buf *buf)
+/* Decodes any text, one digit at a time. */
+static enum rk_status decode_digits(struct rk_bytes text, struct rk_buf *buf)
 {
     struct shape shape = {0};
     if (!shape_of(text, &shape)) {
@@ -97,4 +99,47 @@ enum rk_status rk_base64_decode(struct rk_bytes text, struct rk_buf *buf)
         }
     }
     return RK_OK;
+}
+
+/* Has all bits set for a byte that is not a digit. */
+static uint32_t digit_of(uint8_t byte)
+{
+    return digit_plus_one[byte] - 1U;
+}
+
+/* Decodes the groups of four digits at the start of `text`, as far as the buffer has room. Returns the rest. */
+static struct rk_bytes decode_groups(struct rk_bytes text, struct rk_buf *buf)
+{
+    if (text.size < 4 || buf->overflowed) {
+        return text;
+    }
+    rk_buf_reserve(buf, (size_t)text.size / 4 * 3);
+    const uint64_t count_max = rk_min_u64(text.size / 4, (buf->capacity - buf->size) / 3);
+    const uint8_t *from = text.data;
+    uint8_t *to = count_max > 0 ? buf->data + buf->size : NULL;
+    uint32_t count = 0;
+
+    for (; count < count_max; count++, from += 4, to += 3) {
+        const uint32_t bits = digit_of(from[0]) << 18 | digit_of(from[1]) << 12 |
+                              digit_of(from[2]) << 6 | digit_of(from[3]);
+        if (bits >> 24 != 0) {
+            break;
+        }
+        to[0] = (uint8_t)(bits >> 16);
+        to[1] = (uint8_t)(bits >> 8);
+        to[2] = (uint8_t)bits;
+    }
+    buf->size += (size_t)count * 3;
+    return (struct rk_bytes){.data = from, .size = text.size - count * 4};
+}
+
+enum rk_status rk_base64_decode(struct rk_bytes text, struct rk_buf *buf)
+{
+    const size_t size = buf->size;
+    const enum rk_status status = decode_digits(decode_groups(text, buf), buf);
+
+    if (status != RK_OK) {
+        buf->size = size;
+    }
+    return status;
 }

@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#include "base/le.h"
+#include "base/text/json_scan.h"
 #include "base/utf8.h"
 
 static const char no_end[] = "unexpected end of JSON input";
@@ -30,7 +32,7 @@ static bool starts_with(const struct scan *scan, const char *text)
 
 static void skip_blanks(struct scan *scan)
 {
-    while (scan->rest.size > 0 && memchr(" \t\r\n", *scan->rest.data, 4) != NULL) {
+    while (scan->rest.size > 0 && rk_json_is_blank(*scan->rest.data)) {
         step(scan, 1);
     }
 }
@@ -85,11 +87,13 @@ static bool fail(struct scan *scan, const char *reason)
 
 static bool take(struct scan *scan, const char *any)
 {
-    if (scan->rest.size == 0 || *scan->rest.data == 0 || strchr(any, *scan->rest.data) == NULL) {
-        return false;
+    for (; scan->rest.size > 0 && *any != '\0'; any++) {
+        if (*scan->rest.data == (uint8_t)*any) {
+            step(scan, 1);
+            return true;
+        }
     }
-    step(scan, 1);
-    return true;
+    return false;
 }
 
 static bool scan_word(struct scan *scan, const char *word)
@@ -186,10 +190,28 @@ static bool scan_character(struct scan *scan)
     return true;
 }
 
+/* Skips the bytes of a string that need no check, except within the last seven bytes of the document. */
+static void skip_plain(struct scan *scan)
+{
+    const struct rk_bytes rest = scan->rest;
+    uint32_t at = 0;
+
+    for (; rest.size - at >= 8; at += 8) {
+        const uint64_t word = rk_le_u64(&rest.data[at]);
+        const uint64_t matches =
+            rk_word_match_unprintable(word) | rk_word_match(word, '"') | rk_word_match(word, '\\');
+        if (matches != 0) {
+            at += rk_word_first(matches);
+            break;
+        }
+    }
+    step(scan, at);
+}
+
 static bool scan_text(struct scan *scan)
 {
     step(scan, 1); /* the quote */
-    while (scan->rest.size > 0) {
+    for (skip_plain(scan); scan->rest.size > 0; skip_plain(scan)) {
         const uint8_t byte = *scan->rest.data;
         if (byte < 0x20) {
             return fail_here(scan, "a control character in a string: write it as an escape");
@@ -231,7 +253,7 @@ static bool scan_name(struct scan *scan)
 static bool scan_more(struct scan *scan, struct rk_bytes comma)
 {
     skip_blanks(scan);
-    if (scan->rest.size > 0 && memchr("]}", *scan->rest.data, 2) != NULL) {
+    if (scan->rest.size > 0 && (*scan->rest.data == ']' || *scan->rest.data == '}')) {
         scan->rest = comma;
         return fail_here(scan, "JSON does not allow a trailing comma");
     }

@@ -3,7 +3,9 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/le.h"
 #include "base/text/json_check.h"
+#include "base/text/json_scan.h"
 #include "base/text/json_usage.h"
 
 /* What is walked was checked before: only its ends are looked for. */
@@ -15,11 +17,19 @@ static void step(struct rk_bytes *rest, uint32_t size)
     rest->size -= size;
 }
 
-static void skip_blanks(struct rk_bytes *rest)
+static inline void skip_blanks(struct rk_bytes *rest)
 {
-    while (rest->size > 0 && memchr(" \t\r\n", *rest->data, 4) != NULL) {
+    while (rest->size > 0 && rk_json_is_blank(*rest->data)) {
         step(rest, 1);
     }
+}
+
+/* Most strings are names, for which a call to memchr() would cost more than the search. */
+static const uint8_t *next_quote(const uint8_t *from, size_t size)
+{
+    const uint64_t matches = size >= 8 ? rk_word_match(rk_le_u64(from), '"') : 0;
+
+    return matches != 0 ? from + rk_word_first(matches) : memchr(from, '"', size);
 }
 
 /* A quote ends a text if an even number of backslashes stands before it. */
@@ -30,7 +40,7 @@ static void skip_text(struct rk_bytes *rest)
     const uint8_t *plain = NULL;
 
     do {
-        quote = memchr(quote + 1, '"', rest->size - (size_t)(quote + 1 - rest->data));
+        quote = next_quote(quote + 1, rest->size - (size_t)(quote + 1 - rest->data));
         RK_ASSERT(quote != NULL);
         plain = quote;
         while (plain > begin && plain[-1] == '\\') {
@@ -218,6 +228,7 @@ void rk_json_pick(const struct rk_json_value *object, const char *const *names, 
     struct rk_json_walk walk;
     struct rk_json_value value;
     struct rk_bytes name;
+    bool has_others = false;
 
     for (uint32_t i = 0; i < count; i++) {
         ret[i] = (struct rk_json_value){.kind = RK_JSON_NULL};
@@ -228,12 +239,13 @@ void rk_json_pick(const struct rk_json_value *object, const char *const *names, 
         while (i < count && !rk_json_name_is(name, names[i])) {
             i++;
         }
+        has_others = has_others || i == count || rk_json_is_given(&ret[i]);
         if (i < count) {
             ret[i] = value;
         }
     }
     if (object->usage != NULL) {
-        rk_json_mark_searched(object);
+        rk_json_mark_searched(object, has_others);
         for (uint32_t i = 0; i < count; i++) {
             rk_json_mark_used(&ret[i]);
         }

@@ -23,6 +23,7 @@ void rk_json_usage_begin(struct rk_json_usage *usage, struct rk_json_value *root
     rk_json_usage_done(usage);
     root->usage = usage;
     usage->root = *root;
+    usage->may_have_unused = false;
     usage->marks = rk_heap_zalloc(root->text.size / MARKS_PER_BYTE + 1, 1);
 }
 
@@ -57,8 +58,9 @@ static unsigned marks_of(const struct rk_json_value *value, uint32_t at)
            3;
 }
 
-void rk_json_mark_searched(const struct rk_json_value *object)
+void rk_json_mark_searched(const struct rk_json_value *object, bool has_others)
 {
+    object->usage->may_have_unused |= has_others;
     mark(object, object->text.size - 1, MARK_SEARCHED);
 }
 
@@ -74,7 +76,8 @@ void rk_json_mark_used(const struct rk_json_value *field)
 
 void rk_json_mark_ignored(const struct rk_json_value *field)
 {
-    if (field->kind != RK_JSON_NULL) {
+    if (field->kind != RK_JSON_NULL && field->usage != NULL) {
+        field->usage->may_have_unused = true;
         mark(field, 0, MARK_IGNORED);
     }
 }
@@ -278,7 +281,7 @@ void rk_json_usage_visit(const struct rk_json_usage *usage,
                          bool (*visit)(void *context, const struct rk_json_unused *field),
                          void *context)
 {
-    if (usage->marks != NULL && is_container(&usage->root)) {
+    if (usage->marks != NULL && usage->may_have_unused && is_container(&usage->root)) {
         (void)search_in(&(struct search){.visit = visit, .context = context}, &usage->root, NULL);
     }
 }

@@ -16,15 +16,16 @@
 /* Zero-initialize before the first use. */
 struct rk_json_usage {
     struct rk_json_value root;
-    uint8_t *marks; /* owned; two bits for each byte of root.text */
+    uint8_t *marks;       /* owned; two bits for each byte of root.text */
+    bool may_have_unused; /* false spares the search */
 };
 
 /* Tracks `root` and every value that is later taken from it. Forgets any earlier document. */
 void rk_json_usage_begin(struct rk_json_usage *usage, struct rk_json_value *root);
 void rk_json_usage_done(struct rk_json_usage *usage);
 
-/* For rk_json_pick(): fields were looked up in this object; this field was found. */
-void rk_json_mark_searched(const struct rk_json_value *object);
+/* For rk_json_pick(): fields were looked up in this object, which may have others too; this field was found. */
+void rk_json_mark_searched(const struct rk_json_value *object, bool has_others);
 void rk_json_mark_used(const struct rk_json_value *field);
 
 /* Reports the field as unused even though it was picked. Does nothing for an absent or untracked value. */

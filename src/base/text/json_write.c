@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/assert.h"
+#include "base/text/json_scan.h"
 #include "base/text/parse.h"
 #include "base/utf8.h"
 
@@ -27,9 +28,6 @@ static inline void append_byte(struct rk_buf *buf, uint8_t byte)
     buf->size++;
 }
 
-/* A word of eight equal bytes. */
-#define EACH(byte) ((uint64_t)(byte)*0x0101010101010101U)
-
 /* Everything but the plain bytes, which are copied in runs: control, quote, backslash, <>&, and
  * what is not ASCII. */
 static inline bool is_special(uint8_t byte)
@@ -40,20 +38,13 @@ static inline bool is_special(uint8_t byte)
     return (uint8_t)(byte - 0x20) >= 0x60 || is_listed[byte];
 }
 
-/* The same for eight bytes at once: most text is plain, and is scanned by words. A byte of `zero`
- * is 0 where the word holds what is looked for: '<' and '>', '"' and '&' differ in one bit each. */
-static bool has_zero(uint64_t zero)
-{
-    return ((zero - EACH(0x01)) & ~zero & EACH(0x80)) != 0;
-}
-
+/* The same for eight bytes at once. '<' and '>' differ in one bit, and so do '"' and '&'. */
 static bool has_special(const uint8_t *data)
 {
     uint64_t word;
     memcpy(&word, data, sizeof(word));
-    return ((word | ((word - EACH(0x20)) & ~word)) & EACH(0x80)) != 0 ||
-           has_zero((word | EACH('<' ^ '>')) ^ EACH('>')) ||
-           has_zero((word | EACH('"' ^ '&')) ^ EACH('&')) || has_zero(word ^ EACH('\\'));
+    return (rk_word_match_unprintable(word) | rk_word_match(word | RK_EACH('<' ^ '>'), '>') |
+            rk_word_match(word | RK_EACH('"' ^ '&'), '&') | rk_word_match(word, '\\')) != 0;
 }
 
 /* How many bytes at the start of `data` are plain. */

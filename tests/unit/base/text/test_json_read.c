@@ -4,6 +4,7 @@
 #include "base/limits.h"
 #include "base/text/json_read.h"
 #include "support/bytes.h"
+#include "support/quick.h"
 #include "support/run.h"
 
 static struct rk_buf buf;
@@ -261,6 +262,33 @@ START_TEST(integers_are_whole_to_the_last)
 }
 END_TEST
 
+/* Strings are scanned eight bytes at a time. */
+START_TEST(every_byte_is_checked_at_every_position_of_a_string)
+{
+    enum { SIZE = 20 };
+
+    for (uint32_t at = 2; at < SIZE - 2; at++) {
+        for (uint32_t byte = 0; byte <= UINT8_MAX; byte++) {
+            uint8_t text[SIZE + 1] = "[\"xxxxxxxxxxxxxxxx\"]";
+            struct rk_json_value array;
+            struct rk_json_value string;
+            struct rk_json_walk walk;
+            text[at] = (uint8_t)byte;
+            const bool is_plain = byte >= 0x20 && byte < 0x80 && byte != '"' && byte != '\\';
+            const enum rk_status status =
+                rk_json_read((struct rk_bytes){text, SIZE}, &array, &fault);
+            quick_assert((status == RK_OK) == is_plain);
+            if (!is_plain) {
+                quick_assert(byte == '"' || byte == '\\' || fault.offset == at);
+                continue;
+            }
+            rk_json_walk_begin(&walk, &array);
+            quick_assert(rk_json_walk_element(&walk, &string) && string.text.size == SIZE - 2);
+        }
+    }
+}
+END_TEST
+
 TEST_SUITE(json_read)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -276,5 +304,6 @@ TEST_SUITE(json_read)
     tcase_add_test(tcase, last_member_of_a_name_counts);
     tcase_add_test(tcase, elements_come_in_order);
     tcase_add_test(tcase, escapes_are_undone);
+    tcase_add_test(tcase, every_byte_is_checked_at_every_position_of_a_string);
     tcase_add_test(tcase, integers_are_whole_to_the_last);
 }

@@ -1,7 +1,10 @@
 #include <string.h>
 
+#include "base/equal.h"
+#include "base/prng.h"
 #include "base/text/parse.h"
 #include "support/bytes.h"
+#include "support/quick.h"
 #include "support/run.h"
 
 enum { UNTOUCHED = 4711 };
@@ -288,6 +291,38 @@ START_TEST(base64_past_the_ceiling_is_too_large)
 }
 END_TEST
 
+/* Whole groups are decoded at once, but after a line break the digits are decoded one by one. */
+START_TEST(base64_is_the_same_after_a_line_break)
+{
+    static const char bytes[] = "AZaz09+/AZaz09+/AZaz09+/AZaz09+/AZaz09+/==\n\\\xff";
+    struct rk_prng prng;
+    uint32_t valid_count = 0;
+
+    rk_prng_seed(&prng, 1);
+    for (int round = 0; round < 20000; round++) {
+        uint8_t text[1 + 16] = {'\n'};
+        const uint32_t size = (uint32_t)rk_prng_below(&prng, sizeof(text));
+        struct rk_buf results[2];
+        enum rk_status statuses[2];
+        const size_t size_max = 1 + rk_prng_below(&prng, 16);
+        for (uint32_t i = 1; i <= size; i++) {
+            text[i] = (uint8_t)bytes[rk_prng_below(&prng, sizeof(bytes) - 1)];
+        }
+        for (uint32_t i = 0; i < 2; i++) {
+            rk_buf_init(&results[i], size_max);
+            rk_buf_append_byte(&results[i], 'x');
+            statuses[i] = rk_base64_decode((struct rk_bytes){&text[i], size + 1 - i}, &results[i]);
+        }
+        quick_assert(statuses[0] == statuses[1] && results[0].overflowed == results[1].overflowed);
+        quick_assert(rk_bytes_equal(rk_buf_bytes(&results[0]), rk_buf_bytes(&results[1])));
+        valid_count += statuses[1] == RK_OK && results[1].size > 4;
+        rk_buf_done(&results[0]);
+        rk_buf_done(&results[1]);
+    }
+    ck_assert_uint_gt(valid_count, 500);
+}
+END_TEST
+
 START_TEST(percent_leaves_what_needs_no_escape)
 {
     rk_buf_reset(&buf);
@@ -313,6 +348,7 @@ TEST_SUITE(parse)
     tcase_add_test(tcase, percent_past_the_ceiling_is_too_large);
     tcase_add_loop_test(tcase, base64_encodes_and_decodes, 0, COUNT(base64_cases));
     tcase_add_test(tcase, base64_takes_line_breaks);
+    tcase_add_test(tcase, base64_is_the_same_after_a_line_break);
     tcase_add_loop_test(tcase, base64_refuses_what_is_not_standard, 0, COUNT(base64_refused));
     tcase_add_test(tcase, base64_past_the_ceiling_is_too_large);
 }
