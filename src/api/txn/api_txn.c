@@ -216,6 +216,7 @@ static enum api_action txn_begin(struct api_call *call, const struct node_view *
     reading.parser.usage = call->body_usage;
     host_origin(call, node, reading.parser.origin);
     rk_buf_init(&reading.ops, SM_TXN_SIZE_MAX);
+    rk_buf_reserve(&reading.ops, call->request->body.size); /* the encoding is usually shorter */
     enum api_action action = txn_take(call, &reading, response);
     if (action == API_PROPOSE && reading.ops.size + call->message.size > SM_TXN_SIZE_MAX) {
         action = too_large(response, reading.ops.size + call->message.size);
@@ -416,6 +417,7 @@ static void txn_render(struct api_call *call, const struct sm_result *result,
     struct rk_json json;
 
     response->body.size_max = ANSWER_SIZE_MAX;
+    rk_buf_reserve(&response->body, result->body.size / 2 * 3);
     answer_json_begin(call, response, &json);
     rk_json_object_begin(&json);
     rk_json_name(&json, "Results");

@@ -137,6 +137,12 @@ static bool base64_take(const struct rk_json_value *value, struct rk_buf *ret)
 {
     struct rk_buf text;
 
+    /* Base64 has no backslash, so a string with escapes fails here and is unescaped below. */
+    if (value->kind == RK_JSON_TEXT &&
+        rk_base64_decode((struct rk_bytes){value->text.data + 1, value->text.size - 2}, ret) ==
+            RK_OK) {
+        return true;
+    }
     rk_buf_init(&text, value->text.size + 1);
     const bool is_good = rk_json_read_text(value, &text) == RK_OK &&
                          rk_base64_decode(rk_buf_bytes(&text), ret) == RK_OK;
@@ -173,40 +179,36 @@ static bool key_take(struct txn_parser *parser, const struct rk_json_value *text
     return !is_given || ret->size > 0 || op_fault(parser, "Key must not consist only of slashes");
 }
 
+enum { VERB, KEY, KEY_BYTES, VALUE, FLAGS, INDEX, SESSION, TTL, MEMBERS_COUNT };
+
+static const char *const member_names[MEMBERS_COUNT] = {"Verb",  "Key",   "KeyBytes", "Value",
+                                                        "Flags", "Index", "Session",  "TTL"};
+
 /* For example, `set` with an Index writes unconditionally. */
-static void mark_unused_by_verb(const struct rk_json_value *object, struct txn_op *op)
+static void mark_unused_by_verb(const struct rk_json_value *object,
+                                const struct rk_json_value values[MEMBERS_COUNT], struct txn_op *op)
 {
-    enum { VALUE, FLAGS, INDEX, SESSION, COUNT };
-    static const char *const names[COUNT] = {"Value", "Flags", "Index", "Session"};
     const enum sm_kv_verb verb = op->op.verb;
     const bool locks = verb == SM_KV_LOCK || verb == SM_KV_UNLOCK;
     const bool stores = locks || verb == SM_KV_SET || verb == SM_KV_CAS;
-    const bool is_used[COUNT] = {
+    const bool is_used[MEMBERS_COUNT] = {
         [VALUE] = stores,
         [FLAGS] = stores,
         [INDEX] = verb == SM_KV_CAS || verb == SM_KV_DELETE_CAS || verb == SM_KV_CHECK_INDEX,
         [SESSION] = locks || verb == SM_KV_CHECK_SESSION,
     };
-    struct rk_json_value values[COUNT];
 
-    rk_json_pick(object, names, COUNT, values);
     op->lacks_value = stores && !rk_json_is_given(&values[VALUE]) && rk_json_has_unused(object);
-    for (uint32_t i = 0; i < COUNT; i++) {
+    for (uint32_t i = VALUE; i <= SESSION; i++) {
         if (!is_used[i]) {
             rk_json_mark_ignored(&values[i]);
         }
     }
 }
 
-static bool members_take(struct txn_parser *parser, const struct rk_json_value *object,
-                         struct txn_op *op)
+static bool members_take(struct txn_parser *parser,
+                         const struct rk_json_value values[MEMBERS_COUNT], struct txn_op *op)
 {
-    enum { VERB, KEY, KEY_BYTES, VALUE, FLAGS, INDEX, SESSION, TTL, COUNT };
-    static const char *const names[COUNT] = {"Verb",  "Key",   "KeyBytes", "Value",
-                                             "Flags", "Index", "Session",  "TTL"};
-    struct rk_json_value values[COUNT];
-
-    rk_json_pick(object, names, COUNT, values);
     /* What the caller counts on may not be left out in silence; other names only cause a warning. */
     if (values[TTL].kind != RK_JSON_NULL) {
         return op_fault(parser, "TTL is not supported in a transaction");
@@ -305,6 +307,7 @@ bool txn_parser_next(struct txn_parser *parser, struct txn_op *ret)
 {
     struct rk_json_value element;
     struct rk_json_value inner;
+    struct rk_json_value values[MEMBERS_COUNT];
 
     *ret = (struct txn_op){.op = {.verb = SM_KV_GET}};
     rk_buf_reset(&parser->texts);
@@ -319,19 +322,17 @@ bool txn_parser_next(struct txn_parser *parser, struct txn_op *ret)
     if (element.kind != RK_JSON_OBJECT) {
         return op_fault(parser, "expected a JSON object");
     }
-    const char *kind = txn_registered_kind(&element, &inner);
-    if (kind != NULL) {
-        return registered_take(parser, kind, &inner, ret);
-    }
     if (!kv_take(&element, &inner)) {
-        return op_fault(parser, "only KV, Node, Service and Check operations are supported");
+        const char *kind = txn_registered_kind(&element, &inner);
+        return kind != NULL
+                   ? registered_take(parser, kind, &inner, ret)
+                   : op_fault(parser, "only KV, Node, Service and Check operations are supported");
     }
-    if (!members_take(parser, &inner, ret) || !op_finish(parser, ret)) {
+    rk_json_pick(&inner, member_names, MEMBERS_COUNT, values);
+    if (!members_take(parser, values, ret) || !op_finish(parser, ret)) {
         return false;
     }
-    if (parser->usage != NULL) {
-        mark_unused_by_verb(&inner, ret);
-    }
+    mark_unused_by_verb(&inner, values, ret);
     parser->op++;
     return true;
 }

@@ -337,6 +337,17 @@ START_TEST(largest_answer_fits)
 }
 END_TEST
 
+/* PHP escapes slashes, .NET escapes plus signs, and MIME encoders break lines. */
+START_TEST(base64_may_contain_escapes)
+{
+    const char *body = "[{\"KV\":{\"Verb\":\"set\",\"KeyBytes\":\"a2V5Pz8\\/\","
+                       "\"Value\":\"Zm9vPz8\\/\\nPj4\\u002b\"}}]";
+
+    ck_assert_uint_eq(send_text("PUT", "/v1/txn", body)->status, 200);
+    ck_assert_str_eq(get("/v1/kv/key%3F%3F%3F?raw")->body, "foo?\?\?>>>");
+}
+END_TEST
+
 TEST_SUITE(api_txn)
 {
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
@@ -358,4 +369,5 @@ TEST_SUITE(api_txn)
     tcase_add_test(tcase, transaction_has_a_size_and_is_told_it);
     tcase_add_test(tcase, read_only_transaction_is_a_read);
     tcase_add_test(tcase, largest_answer_fits);
+    tcase_add_test(tcase, base64_may_contain_escapes);
 }
