@@ -85,6 +85,9 @@ void sm_kv_remove(struct sm *sm, raft_index index, struct rk_bytes key);
 /* command_put.c, command_delete.c: shared with transactions. */
 void sm_kv_apply_put(struct sm *sm, const struct sm_place *place, const struct sm_command_put *put,
                      struct sm_result *ret);
+/* Performs a put whose condition holds. `old` is from sm_kv_find(). Returns the key's modify index. */
+raft_index sm_kv_write(struct sm *sm, const struct sm_place *place,
+                       const struct sm_command_put *put, const struct omap_entry *old);
 void sm_kv_apply_delete(struct sm *sm, raft_index index, const struct sm_command_delete *command,
                         struct sm_result *ret);
 void sm_kv_apply_delete_prefix(struct sm *sm, raft_index index,

@@ -79,28 +79,36 @@ static bool changes(const struct sm_command_put *put, const struct omap_entry *o
     return put->value.size > 0 && memcmp(old->value.data, put->value.data, put->value.size) != 0;
 }
 
+raft_index sm_kv_write(struct sm *sm, const struct sm_place *place,
+                       const struct sm_command_put *put, const struct omap_entry *old)
+{
+    const bool is_change = changes(put, old) || sm_ttl_of(sm, put->key) != put->ttl_ms;
+
+    if (is_change) {
+        sm_versions_record(sm, old, put->ttl_ms > 0 ? SM_WRITE_TTL : SM_WRITE_PLAIN);
+        sm_kv_store(sm, place->index,
+                    &(struct omap_entry){.key = put->key,
+                                         .value = put->value,
+                                         .flags = put->flags,
+                                         .lock_index = old->lock_index},
+                    old);
+    }
+    sm_ttl_set(sm, place, put->key, put->ttl_ms);
+    return is_change ? place->index : old->modify_index;
+}
+
 void sm_kv_apply_put(struct sm *sm, const struct sm_place *place, const struct sm_command_put *put,
                      struct sm_result *ret)
 {
     struct omap_entry old;
 
     (void)sm_kv_find(sm, put->key, &old);
-    ret->modify_index = old.modify_index;
-    if (!cas_holds(put, &old)) {
+    if (cas_holds(put, &old)) {
+        ret->modify_index = sm_kv_write(sm, place, put, &old);
+    } else {
+        ret->modify_index = old.modify_index;
         ret->reason = SM_STALE_INDEX;
-        return;
     }
-    if (changes(put, &old) || sm_ttl_of(sm, put->key) != put->ttl_ms) {
-        sm_versions_record(sm, &old, put->ttl_ms > 0 ? SM_WRITE_TTL : SM_WRITE_PLAIN);
-        sm_kv_store(sm, place->index,
-                    &(struct omap_entry){.key = put->key,
-                                         .value = put->value,
-                                         .flags = put->flags,
-                                         .lock_index = old.lock_index},
-                    &old);
-        ret->modify_index = place->index;
-    }
-    sm_ttl_set(sm, place, put->key, put->ttl_ms);
 }
 
 static void apply(struct sm *sm, const struct sm_place *place, const struct sm_command *command,

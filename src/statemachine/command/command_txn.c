@@ -126,18 +126,37 @@ static void op_yield(const struct sm_root *root, const struct sm_kv_op *op, stru
     }
 }
 
-static void op_do(struct sm *sm, const struct sm_place *place, const struct sm_kv_op *op)
+/* The result is made from the key's previous state, which saves a second search. */
+static void set_apply(struct sm *sm, const struct sm_place *place, const struct sm_kv_op *op,
+                      struct rk_buf *body)
+{
+    const struct sm_command_put put = {.key = op->key, .value = op->value, .flags = op->flags};
+    struct omap_entry old;
+    raft_index acquire_index = 0;
+    const bool exists = sm_kv_find(sm, op->key, &old);
+    struct sm_kv_entry entry = {.key = op->key,
+                                .flags = op->flags,
+                                .create_index = exists ? old.create_index : place->index,
+                                .modify_index = sm_kv_write(sm, place, &put, &old),
+                                .lock_index = old.lock_index};
+
+    entry.is_locked =
+        old.lock_index > 0 && sm_lock_holder(sm, op->key, &entry.session, &acquire_index);
+    sm_txn_entry_append(&entry, false, body);
+}
+
+static void op_apply(struct sm *sm, const struct sm_place *place, const struct sm_kv_op *op,
+                     struct rk_buf *body)
 {
     const raft_index index = place->index;
-    const struct sm_command_put put = {.key = op->key, .value = op->value, .flags = op->flags};
     const struct sm_command_delete gone = {.key = op->key};
     struct sm_result result = {.reason = SM_DONE};
 
     switch (op->verb) {
     case SM_KV_SET:
     case SM_KV_CAS:
-        sm_kv_apply_put(sm, place, &put, &result);
-        break;
+        set_apply(sm, place, op, body);
+        return;
     case SM_KV_LOCK:
         sm_lock_take(sm, place, op, &result);
         break;
@@ -167,6 +186,8 @@ static void op_do(struct sm *sm, const struct sm_place *place, const struct sm_k
         break;
     }
     RK_ASSERT(result.reason == SM_DONE);
+    const struct sm_root root = sm_view(sm);
+    op_yield(&root, op, body);
 }
 
 /* Returns zeroed room for the `holders` of sm_txn_check(), or NULL if the transaction needs none. */
@@ -182,7 +203,7 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
 {
     const struct sm_command_txn *txn = &command->txn;
     struct rk_bytes *holders = holders_new(txn);
-    struct sm_root root = sm_view(sm);
+    const struct sm_root root = sm_view(sm);
     struct rk_bytes rest = txn->ops;
     struct registry_key key;
     struct sm_kv_op op;
@@ -197,9 +218,7 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
             sm_txn_registry_redirect(&op, holders[i], &key);
             sm_txn_registry_retire(sm, place->index, &op, holders[i]);
         }
-        op_do(sm, place, &op);
-        root = sm_view(sm);
-        op_yield(&root, &op, &ret->body);
+        op_apply(sm, place, &op, &ret->body);
     }
     rk_heap_free(holders);
     RK_ASSERT(!ret->body.overflowed);

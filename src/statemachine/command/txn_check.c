@@ -28,6 +28,7 @@ struct check {
     struct omap overlay;      /* a key: its struct key_state */
     struct rk_bytes *deleted; /* prefixes that were deleted before */
     uint32_t deleted_count;
+    uint32_t dependent_count; /* see dependent_count() */
     uint32_t locks_taken;
     uint64_t set_cost; /* of what was set before: a tree that is read may hold it */
     uint64_t cost;     /* of the answer so far */
@@ -250,10 +251,24 @@ static uint32_t value_size_now(const struct check *check, const struct sm_kv_op 
     return yields_value ? state_of(check, op->key).value.size : 0;
 }
 
+/* Returns the number of operations up to the last one that depends on the state. The writes after it cannot fail, and
+ * nothing reads what they would put in the overlay. */
+static uint32_t dependent_count(struct rk_bytes ops)
+{
+    struct sm_kv_op op;
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; sm_kv_op_next(&ops, &op); i++) {
+        count = op.verb == SM_KV_SET || op.verb == SM_KV_DELETE ? count : i + 1;
+    }
+    return count;
+}
+
 static enum sm_reason op_check_cost(struct check *check, const struct sm_kv_op *op,
                                     struct sm_txn_error *error)
 {
-    const enum sm_reason reason = op_check(check, op, error);
+    const enum sm_reason reason =
+        error->op < check->dependent_count ? op_check(check, op, error) : SM_DONE;
 
     check->cost += op->verb >= SM_REGISTRY_GET
                        ? registry_cost(check, op)
@@ -271,6 +286,7 @@ bool sm_txn_check(const struct sm_root *root, struct sm *sm, const struct sm_pla
     bool is_good = true;
 
     check.cost_max = sm != NULL ? sm->answer_cost_max : SM_TXN_COST_MAX;
+    check.dependent_count = dependent_count(txn->ops);
     omap_heap_init(&check.heap, 1);
     omap_init(&check.overlay, &check.heap);
     check.registry = (struct txn_registry){

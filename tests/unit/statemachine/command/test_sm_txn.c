@@ -4,8 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/equal.h"
 #include "base/heap.h"
 #include "base/prng.h"
+#include "statemachine/sm_internal.h"
 #include "statemachine/txn.h"
 #include "support/quick.h"
 #include "support/run.h"
@@ -505,6 +507,49 @@ START_TEST(transaction_comes_to_what_its_operations_come_to)
 }
 END_TEST
 
+/* `set` computes its result, and `check-index` reads the same fields from the state. */
+START_TEST(set_yields_the_stored_entry)
+{
+    struct rk_buf yielded;
+    struct sm_kv_op op;
+    char key[3];
+
+    create(1);
+    create(2);
+    rk_buf_init(&yielded, RK_COMMAND_SIZE_MAX);
+    rk_prng_seed(&prng, 1);
+    for (int round = 0; round < 3000; round++) {
+        random_op(&op, key);
+        if (!is_done_alone(sm, &op) || op.verb != SM_KV_SET) {
+            continue;
+        }
+        struct rk_bytes rest = rk_buf_bytes(&result.body);
+        struct sm_kv_entry entry;
+        bool has_value = false;
+        rk_buf_reset(&yielded);
+        rk_buf_append(&yielded, rest.data, rest.size);
+        quick_assert(sm_txn_entry_next(&rest, &entry, &has_value));
+        add(SM_KV_CHECK_INDEX, key, "", entry.modify_index);
+        quick_assert(apply() == SM_DONE);
+        quick_assert(rk_bytes_equal(rk_buf_bytes(&yielded), rk_buf_bytes(&result.body)));
+    }
+    rk_buf_done(&yielded);
+}
+END_TEST
+
+/* Such writes are not evaluated in advance, but their results are bounded too. */
+START_TEST(final_writes_count_in_the_answer)
+{
+    sm->answer_cost_max = 2 * sm_txn_cost(1, 0);
+    add(SM_KV_SET, "a", "v", 0);
+    add(SM_KV_DELETE, "b", "", 0);
+    add(SM_KV_SET, "c", "v", 0);
+    ck_assert_int_eq(apply(), SM_ROLLED_BACK);
+    ck_assert_int_eq(error_at(0).reason, SM_RESULT_TOO_LARGE);
+    ck_assert_uint_eq(error_at(0).op, 2);
+}
+END_TEST
+
 TEST_SUITE(sm_txn)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -517,6 +562,8 @@ TEST_SUITE(sm_txn)
     tcase_add_test(tcase, what_changes_nothing_keeps_its_index);
     tcase_add_test(tcase, tree_yields_each_key_with_its_value);
     tcase_add_test(tcase, too_large_an_answer_rolls_back);
+    tcase_add_test(tcase, final_writes_count_in_the_answer);
+    tcase_add_test(tcase, set_yields_the_stored_entry);
     tcase_add_test(tcase, tree_that_was_just_filled_counts_in_the_answer);
     tcase_add_test(tcase, request_with_a_token_leaves_nothing_behind_for_the_next);
     tcase_add_test(tcase, empty_transaction_is_done);
