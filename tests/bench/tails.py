@@ -8,19 +8,20 @@ between and after. The last column is the longest fdatasync of a file of its own
 the machine was slow for everybody, and a factor says nothing of the nodes. The WAL is folded into the
 database several times a second throughout, the quiet times too.
 
-Exit 1 when the factor of a p99 is above FACTOR_MAX, or an answer was bad. BUILD_DIR holds raftkvd, raftkv and
-tests/bench/write_load. Needs 10,100 descriptors and a quiet machine."""
+A second table shows slow and hung disks of a follower and of the leader (disk_faults.py).
+
+Exit 1 when the factor of a p99 is above FACTOR_MAX, or an answer was bad. BUILD_DIR holds raftkvd, raftkv,
+tests/bench/write_load and tests/integration/faults/shim.so. Needs 10,100 descriptors and a quiet machine."""
 import os
-import re
 import resource
 import signal
 import socket
 import statistics
-import subprocess
 import sys
 import threading
 import time
 
+import disk_faults
 from blocking_queries import open_watchers, settle
 from cluster import Cluster, ask
 from harness.waiting import pause
@@ -79,14 +80,11 @@ class Tails:
     def measure(self, what):
         self.disk.longest_s = 0
         with Beside(self.disk.look):
-            line = subprocess.run(
-                [f"{self.cluster.build}/tests/bench/write_load", str(self.leader.port),
-                 str(CLIENTS), str(self.seconds)], capture_output=True, text=True).stdout
-        found = dict(re.findall(r"(\w+)=([0-9.]+)", line))
+            found = disk_faults.write_load(self.cluster, CLIENTS, self.seconds)
         if self.leader.json("/v1/status/node")["role"] != "leader" or not found:
             raise SystemExit(f"{what}: the leader did not stay one")
         self.bad += int(found["bad"])
-        self.rows.append((what, {name: float(value) for name, value in found.items()}, self.disk.longest_s * 1000))
+        self.rows.append((what, found, self.disk.longest_s * 1000))
 
     def follower(self):
         return (self.cluster.leader + 1) % 3
@@ -191,6 +189,7 @@ def main():
             condition()
         tails.measure("baseline")
         is_good = tails.show(factor_max)
+    is_good = disk_faults.run(build, CLIENTS, seconds, factor_max) and is_good
     sys.exit(0 if is_good else 1)
 
 
