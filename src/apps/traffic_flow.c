@@ -62,6 +62,21 @@ uint64_t traffic_rate_note_active(struct traffic_rate *rate, uint64_t active)
     return 0;
 }
 
+bool traffic_rate_is_busy(const struct traffic_rate *rate, uint64_t silence_ms)
+{
+    return usual_per_second(rate) * (double)silence_ms / 1000 >= EXPECTED_MIN;
+}
+
+/* A quiet program may have long polls or streams open. */
+bool traffic_rate_is_blocked(const struct traffic_rate *rate, uint64_t silence_ms)
+{
+    const uint64_t usual_max =
+        traffic_history_is_known(&rate->actives) ? active_max(rate) : STUCK_EXCESS;
+
+    return rate->has_active &&
+           rate->active > (traffic_rate_is_busy(rate, silence_ms) ? 0 : usual_max);
+}
+
 void traffic_rates_add(struct traffic_rates *rates, const struct traffic_rate *rate,
                        bool is_candidate)
 {

@@ -31,6 +31,11 @@ void traffic_rate_learn(struct traffic_rate *rate);
 /* Records the number of requests in progress, and returns how many more of them than before seem to hang. */
 uint64_t traffic_rate_note_active(struct traffic_rate *rate, uint64_t active);
 
+/* Whether the instance used to complete so many requests that chance cannot explain `silence_ms` without any. */
+bool traffic_rate_is_busy(const struct traffic_rate *rate, uint64_t silence_ms);
+/* Whether its requests in progress must be hanging, if it has completed none for so long. */
+bool traffic_rate_is_blocked(const struct traffic_rate *rate, uint64_t silence_ms);
+
 /* The open periods of an app's instances. Initialize with zeros. */
 struct traffic_rates {
     struct traffic_rates_sum {

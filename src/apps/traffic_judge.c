@@ -3,6 +3,7 @@
 #include "apps/traffic_flow.h"
 #include "apps/traffic_group.h"
 #include "apps/traffic_score.h"
+#include "apps/traffic_stall.h"
 #include "base/min.h"
 
 enum {
@@ -11,7 +12,6 @@ enum {
     /* Shorter outages only delay a step. They are over before a return to the stable version could show their cause. */
     OUTAGE_INTERVALS = 6,            /* of the latest ten */
     RECURRING_OUTAGE_INTERVALS = 12, /* of the series */
-    RECOVERY_INTERVALS = 3,
     CLEARING_REQUESTS = SM_APP_TRAFFIC_INTERVALS * TRAFFIC_REQUESTS_MIN,
 };
 
@@ -242,7 +242,8 @@ static bool comparison_judge(const struct traffic_series *series, const struct t
      * requests stop, so it relies on the logged state. */
     const bool has_stopped =
         !evidence->is_flowing && (series->has_lost_requests || evidence->score >= SUSPECT_SCORE);
-    const bool was_missing = stored == SM_TRAFFIC_MISSING && evidence->last_ms == 0;
+    const bool was_missing = stored == SM_TRAFFIC_MISSING && evidence->last_ms == 0 &&
+                             series->stall.phase <= TRAFFIC_STALL_SUSPECTED;
 
     if (lacks_reference(series, step, evidence, ret)) {
         ret->state = SM_TRAFFIC_NO_STABLE;
@@ -287,6 +288,26 @@ static bool step_judge(const struct traffic_series *series, const struct traffic
     return false;
 }
 
+/* Whether the candidate's requests may be hanging, which only a step back can show. `state` is the verdict otherwise. */
+static bool is_stalled(const struct traffic_series *series, const struct traffic_step *step,
+                       const struct evidence *evidence, enum sm_traffic_state state)
+{
+    const struct traffic_stall *stall = &series->stall;
+    const enum sm_traffic_state stored = step->rollout->traffic.state;
+    /* Another canary is cheaper. The planner exchanges it at once, or not at all. */
+    const bool may_exchange = state == SM_TRAFFIC_UNVISITED && step->rollout->exchanged_ms == 0 &&
+                              stored != SM_TRAFFIC_UNVISITED && stored != SM_TRAFFIC_MISSING;
+
+    if (stall->phase == TRAFFIC_STALL_CLEARED || may_exchange ||
+        is_recent(step, rk_max_u64(evidence->last_ms, warm_ms_of(step))) ||
+        !traffic_is_expected(series, &step->app->definition.policy, step->now_ms)) {
+        return false;
+    }
+    return stall->owed_count > 0 || stall->is_stuck || is_recent(step, series->problem_ms) ||
+           (series->is_unvisited && !stall->is_standby &&
+            stable_has_served_alone(series, step, evidence));
+}
+
 bool traffic_judge(const struct traffic_series *series, const struct traffic_step *step,
                    struct sm_traffic *ret)
 {
@@ -315,6 +336,10 @@ bool traffic_judge(const struct traffic_series *series, const struct traffic_ste
             ret->state = SM_TRAFFIC_UNREADABLE;
             may_pass = false;
         }
+        if (step->needs_evidence && is_stalled(series, step, &evidence, ret->state)) {
+            ret->state = SM_TRAFFIC_MISSING;
+            may_pass = false;
+        }
     }
     if (!step->needs_evidence) {
         ret->is_suspect = ret->is_against_usual = false;
@@ -332,5 +357,6 @@ enum traffic_harm traffic_harm_of(const struct traffic_series *series,
     if (series->harm.is_harmed) {
         return TRAFFIC_HARMED;
     }
-    return series->harm.intervals_count >= RECOVERY_INTERVALS ? TRAFFIC_WELL : TRAFFIC_HARM_UNKNOWN;
+    return series->harm.intervals_count >= TRAFFIC_RECOVERY_INTERVALS ? TRAFFIC_WELL
+                                                                      : TRAFFIC_HARM_UNKNOWN;
 }

@@ -4,6 +4,7 @@
 
 #include "apps/traffic_flow.h"
 #include "apps/traffic_group.h"
+#include "apps/traffic_stall.h"
 #include "base/assert.h"
 #include "base/heap.h"
 #include "base/min.h"
@@ -12,8 +13,6 @@
 enum {
     FORGET_MS = 60 * 60 * 1000,
     FORGET_COUNT = 2, /* for each sample, which adds at most one instance */
-    /* Once each stable instance has served so many, chance does not explain a candidate with too few requests. */
-    AMPLE_REQUESTS = 3 * TRAFFIC_REQUESTS_MIN,
 };
 
 struct instance {
@@ -25,10 +24,13 @@ struct instance {
     struct traffic_sample last; /* without the texts */
     uint64_t received_ms;
     uint64_t used_ms;          /* the start of its warm-up; 0 until its first request */
+    uint64_t served_ms;        /* of its last completed request, or else of its first sample */
     uint64_t candidate_number; /* of the last candidate that it ran */
     bool is_counted;           /* its last sample was usable */
     bool
         shares_load; /* it serves at the same time as others, unlike a standby; a rollout does not clear this */
+    bool was_idle;     /* when it last ran the stable version */
+    bool is_bystander; /* it reported another version than the candidate when a stall was tested */
     struct traffic_member member;
     struct traffic_rate rate;
 };
@@ -221,8 +223,6 @@ static void census_take(struct app *app, const struct traffic_subject *subject, 
 static bool harm_note(struct app *app, const struct census *census,
                       const struct sm_traffic_group *usual, const struct traffic_subject *subject)
 {
-    const uint64_t now_ms = subject->now_ms;
-    struct traffic_harm_run *run = &app->series.harm;
     bool is_known = false;
     bool is_harmed = false;
 
@@ -244,11 +244,7 @@ static bool harm_note(struct app *app, const struct census *census,
         is_harmed |= traffic_is_harmed(&typical, usual);
     }
     if (is_known) {
-        if (run->intervals_count == 0 || run->is_harmed != is_harmed) {
-            *run = (struct traffic_harm_run){.is_harmed = is_harmed, .since_ms = now_ms};
-        }
-        run->intervals_count += run->intervals_count < UINT32_MAX;
-        run->last_ms = now_ms;
+        traffic_harm_add(&app->series.harm, is_harmed, subject->now_ms);
     }
     return is_known;
 }
@@ -263,7 +259,7 @@ static bool baselines_learn(struct app *app, const struct traffic_subject *subje
     const bool is_shared = stable->members_count > 1;
 
     if (stable->requests_count <
-        counted * (is_shared || counted == 1 ? TRAFFIC_REQUESTS_MIN : AMPLE_REQUESTS)) {
+        counted * (is_shared || counted == 1 ? TRAFFIC_REQUESTS_MIN : TRAFFIC_AMPLE_REQUESTS)) {
         return false;
     }
     const struct sm_traffic_group usual = traffic_usual_typical(&app->usual);
@@ -311,6 +307,9 @@ static void comparison_note(struct app *app, const struct traffic_interval *inte
     app->follows_success |= !traffic_is_harmed(&interval->candidate, &series->usual);
     app->unjudged = (struct traffic_counts){.requests = 0};
     series->unjudged = (struct sm_traffic_group){.requests_count = 0};
+    if (series->stall.phase == TRAFFIC_STALL_CLEARED) {
+        series->stall.phase = TRAFFIC_STALL_NONE;
+    }
 }
 
 /* Ends an interval of a rollout, or returns false. */
@@ -339,7 +338,7 @@ static bool versions_compare(struct app *app, const struct traffic_subject *subj
         return false;
     }
     app->follows_success |= !sm_rollout_is_in_first_step(subject->rollout) ||
-                            (series->unjudged.requests_count >= AMPLE_REQUESTS &&
+                            (series->unjudged.requests_count >= TRAFFIC_AMPLE_REQUESTS &&
                              !traffic_is_harmed(&series->unjudged, &series->usual));
     interval.is_new_outage = interval.is_against_usual && app->follows_success &&
                              traffic_harms_candidate(&interval.candidate, &interval.stable,
@@ -361,7 +360,8 @@ static void interval_end(struct app *app, const struct traffic_subject *subject)
     app->series.is_unvisited =
         census.counted[ROLE_CANDIDATE] > 0 &&
         census.groups[ROLE_CANDIDATE].requests_count < TRAFFIC_REQUESTS_MIN &&
-        census.groups[ROLE_STABLE].requests_count > AMPLE_REQUESTS * census.counted[ROLE_STABLE];
+        census.groups[ROLE_STABLE].requests_count >
+            TRAFFIC_AMPLE_REQUESTS * census.counted[ROLE_STABLE];
     app->series.has_lost_requests = app->series.is_unvisited && census.expects_requests;
     if (!(sm_rollout_is_active(subject->rollout) ? versions_compare(app, subject, &census)
                                                  : baselines_learn(app, subject, &census))) {
@@ -395,6 +395,58 @@ static void flow_end(struct app *app, const struct traffic_subject *subject)
     }
     if (traffic_flow_append(&app->series, &rates, subject->now_ms)) {
         flow_begin(app);
+    }
+}
+
+/* -- stalls -- */
+
+static uint64_t silence_ms_of(const struct traffic_subject *subject)
+{
+    return sm_app_traffic_timeout_ms(&subject->app->definition.policy) / 2;
+}
+
+static bool is_silent(const struct instance *it, const struct traffic_subject *subject)
+{
+    return it->served_ms + silence_ms_of(subject) <= subject->now_ms;
+}
+
+static void stall_follow(struct app *app, const struct traffic_subject *subject)
+{
+    struct traffic_stall *stall = &app->series.stall;
+
+    traffic_stall_follow(&app->series, subject);
+    stall->is_stuck = false;
+    stall->is_standby = true;
+    for (struct instance *it = TAILQ_FIRST(&app->instances); it != NULL;
+         it = TAILQ_NEXT(it, in_app)) {
+        const bool is_candidate = role_of(it, subject) == ROLE_CANDIDATE;
+        const bool reports =
+            traffic_is_recent(&subject->app->definition.policy, it->received_ms, subject->now_ms);
+        stall->is_stuck |= is_candidate && reports && is_silent(it, subject) &&
+                           traffic_rate_is_blocked(&it->rate, silence_ms_of(subject));
+        stall->is_standby &= !is_candidate || it->was_idle;
+        if (stall->phase == TRAFFIC_STALL_SUSPECTED) {
+            it->is_bystander = reports && !is_candidate;
+        }
+    }
+}
+
+/* `count` includes the requests of a warm-up. */
+static void stall_note(struct instance *it, const struct traffic_subject *subject,
+                       enum role last_role, uint64_t count)
+{
+    struct traffic_stall *stall = &it->app->series.stall;
+    const enum role role = role_of(it, subject);
+
+    it->served_ms = count > 0 || it->served_ms == 0 ? subject->now_ms : it->served_ms;
+    if (role == ROLE_STABLE) {
+        it->was_idle = is_silent(it, subject);
+        stall->returned_count += it->is_bystander ? 0 : count;
+    } else if (role == ROLE_CANDIDATE && last_role == ROLE_CANDIDATE) {
+        stall->owed_count -= rk_min_u64(stall->owed_count, count);
+    } else if (role == ROLE_CANDIDATE && !it->was_idle &&
+               traffic_rate_is_busy(&it->rate, silence_ms_of(subject))) {
+        stall->owed_count = TRAFFIC_AMPLE_REQUESTS;
     }
 }
 
@@ -434,6 +486,9 @@ static void series_begin(struct app *app, const struct traffic_subject *subject)
     if (app->series.harm.is_harmed && !app->is_stable_harmed) {
         app->series.harm = (struct traffic_harm_run){.is_harmed = false};
     }
+    if (subject->rollout->traffic.state == SM_TRAFFIC_MISSING) {
+        app->series.stall.owed_count = TRAFFIC_AMPLE_REQUESTS;
+    }
     app->unjudged = (struct traffic_counts){.requests = 0};
     app->follows_success = is_inherited || app->is_stable_harmed;
     flow_begin(app);
@@ -455,6 +510,7 @@ static void app_advance(struct app *app, const struct traffic_subject *subject)
         if (is_active) {
             flow_end(app, subject);
         }
+        stall_follow(app, subject);
     }
     app->tick = tick;
     app->series.received_ms = subject->now_ms;
@@ -507,7 +563,7 @@ static struct traffic_counts growth_of(struct instance *it, const struct traffic
                                    .declined = rk_min_u64(declined, count - errors)};
 }
 
-/* Adds the requests since the last sample to the open interval if they are usable, and returns how many were completed. */
+/* Adds the requests since the last sample to the open interval if they are usable. Returns how many were completed, even if not. */
 static uint64_t requests_add(struct instance *it, const struct traffic_subject *subject,
                              const struct traffic_sample *sample)
 {
@@ -538,10 +594,9 @@ static uint64_t requests_add(struct instance *it, const struct traffic_subject *
     }
     it->is_counted = (it->used_ms == 0 || it->received_ms >= it->used_ms + policy->warm_up_ms) &&
                      traffic_is_recent(policy, it->received_ms, subject->now_ms);
-    if (!it->is_counted) {
-        return 0;
+    if (it->is_counted) {
+        counts_add(&it->member.counts, &growth);
     }
-    counts_add(&it->member.counts, &growth);
     return count;
 }
 
@@ -573,7 +628,8 @@ void traffic_meter_add(struct traffic_meter *meter, const struct traffic_subject
     struct traffic_series *series = &it->app->series;
     app_advance(it->app, subject);
     source_note(it, subject, sample);
-    if (it->last.source == SM_TRAFFIC_SOURCE_PROBLEM && role_of(it, subject) == ROLE_CANDIDATE) {
+    const enum role last_role = role_of(it, subject);
+    if (it->last.source == SM_TRAFFIC_SOURCE_PROBLEM && last_role == ROLE_CANDIDATE) {
         series->unreadable_ms = 0;
     }
     const uint64_t count = requests_add(it, subject, sample);
@@ -583,12 +639,13 @@ void traffic_meter_add(struct traffic_meter *meter, const struct traffic_subject
     TAILQ_REMOVE(&meter->by_age, it, by_age);
     TAILQ_INSERT_TAIL(&meter->by_age, it, by_age);
 
+    stall_note(it, subject, last_role, count);
     const enum role role = role_of(it, subject);
     if (role == ROLE_CANDIDATE && it->is_counted) {
         series->requests_count += count;
         series->counted_ms = subject->now_ms;
     } else if (role == ROLE_CANDIDATE && sample->source == SM_TRAFFIC_SOURCE_PROBLEM) {
-        series->unreadable_ms = subject->now_ms;
+        series->unreadable_ms = series->problem_ms = subject->now_ms;
     } else if (role == ROLE_CANDIDATE) {
         series->warming_ms = subject->now_ms;
     } else if (role == ROLE_STABLE && it->is_counted) {

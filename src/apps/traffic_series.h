@@ -12,7 +12,10 @@ enum {
     TRAFFIC_REQUESTS_MIN = 5, /* of each group, for an interval to be compared */
     TRAFFIC_PPM_PER_PERCENT = SM_TRAFFIC_MILLION / 100,
     TRAFFIC_OUTAGE_PPM = 25 * TRAFFIC_PPM_PER_PERCENT,
+    /* Once an instance has served so many, chance does not explain another with too few requests. */
+    TRAFFIC_AMPLE_REQUESTS = 3 * TRAFFIC_REQUESTS_MIN,
     TRAFFIC_FLOWS_MAX = 20,
+    TRAFFIC_RECOVERY_INTERVALS = 3, /* without harm, before the app counts as well */
 };
 
 struct traffic_interval {
@@ -58,6 +61,22 @@ struct traffic_harm_run {
     uint64_t last_ms;
 };
 
+/* The test of a candidate that has stopped completing requests; see traffic_stall.h. */
+struct traffic_stall {
+    enum traffic_stall_phase {
+        TRAFFIC_STALL_NONE,
+        TRAFFIC_STALL_SUSPECTED,
+        TRAFFIC_STALL_TESTING, /* the rollout has stepped back */
+        TRAFFIC_STALL_ENDED,   /* the instances serve again with the stable version */
+        TRAFFIC_STALL_CLEARED, /* they did not; this lasts until the candidate is compared again */
+    } phase;
+    uint64_t returned_count; /* the requests that they have completed during the test */
+    /* The candidate must complete so many more before a silence of the whole app counts as a lull. */
+    uint64_t owed_count;
+    bool is_stuck;   /* one of its instances has requests in progress, but completes none */
+    bool is_standby; /* none of them got requests with the stable version either */
+};
+
 struct traffic_series {
     uint64_t number;               /* of the latest candidate, or 0 */
     uint64_t requests_count;       /* that it has served, without warm-ups */
@@ -70,12 +89,14 @@ struct traffic_series {
     uint64_t counted_ms;    /* an instance of the candidate sent usable counts, if only zeros */
     uint64_t warming_ms;    /* an instance of the candidate was warming up */
     uint64_t unreadable_ms; /* an instance of the candidate reported a problem with its metrics */
+    uint64_t problem_ms;    /* the same, even if the problem has ended since */
     uint64_t stable_ms;     /* a stable instance served a request */
     uint64_t stable_counted_ms; /* a stable instance sent usable counts, if only zeros */
 
     /* The candidate's instances used to share the load, but only the stable ones serve in the open interval. */
     bool has_lost_requests;
     bool is_unvisited; /* the same, whether or not they used to share the load */
+    struct traffic_stall stall;
 
     /* These two continue from one rollout to the next. */
     struct traffic_harm_run harm;
@@ -92,6 +113,15 @@ static inline bool traffic_is_comparable(const struct traffic_interval *interval
 {
     return interval->candidate.requests_count >= TRAFFIC_REQUESTS_MIN &&
            interval->stable.requests_count >= TRAFFIC_REQUESTS_MIN;
+}
+
+static inline void traffic_harm_add(struct traffic_harm_run *run, bool is_harmed, uint64_t now_ms)
+{
+    if (run->intervals_count == 0 || run->is_harmed != is_harmed) {
+        *run = (struct traffic_harm_run){.is_harmed = is_harmed, .since_ms = now_ms};
+    }
+    run->intervals_count += run->intervals_count < UINT32_MAX;
+    run->last_ms = now_ms;
 }
 
 /* `time_ms` may be 0 for never, or in the future. */

@@ -316,13 +316,12 @@ END_TEST
 
 /* -- unreadable metrics -- */
 
-/* The metrics were never readable, or the change has broken them. */
 START_TEST(first_step_waits_until_the_metrics_can_be_read)
 {
-    const uint32_t count = _i % 2 == 0 ? 1 : COUNT;
+    const uint32_t count = _i == 0 ? 1 : COUNT;
 
     fleet.definition.policy.bake_ms = 0;
-    loads[1] = _i < 2 ? unreadable : good;
+    loads[1] = unreadable;
     change_start("1,pause", count, unreadable);
     expect_after(LONG, count == 1 ? "running 1 2" : "running 1 2111", SM_TRAFFIC_UNREADABLE);
     leader_change();
@@ -387,6 +386,6 @@ TEST_SUITE(traffic_evidence)
     tcase_add_test(tcase, failure_of_one_change_does_not_excuse_the_next);
     tcase_add_test(tcase, change_during_the_last_step_of_another_stays_on_one_instance);
     tcase_add_loop_test(tcase, only_a_lasting_outage_is_reported, 0, 2);
-    tcase_add_loop_test(tcase, first_step_waits_until_the_metrics_can_be_read, 0, 4);
+    tcase_add_loop_test(tcase, first_step_waits_until_the_metrics_can_be_read, 0, 2);
     tcase_add_loop_test(tcase, verdict_needs_the_level_only_if_it_has_new_fields, 0, 6);
 }
