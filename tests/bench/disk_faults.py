@@ -70,7 +70,7 @@ def measure(cluster: FaultyCluster, fault: Fault, clients: int, seconds: float) 
     if not figures:
         raise SystemExit(f"disk fault '{fault.name}': the clients lost their connections")
     # The next case must not depend on a member that is still catching up.
-    wait_for("a linearizable read", lambda: victim.request("GET", "/v1/kv/bench/key-000000").status == 200, 60)
+    wait_for("a read", lambda: victim.request("GET", "/v1/kv/bench/key-000000").status == 200, 60)
     cluster.leader = cluster.find_leader()
     return Result(fault, figures, cluster.nodes[cluster.leader] is not leader)
 
