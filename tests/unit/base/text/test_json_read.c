@@ -278,8 +278,8 @@ START_TEST(every_byte_is_checked_at_every_position_of_a_string)
             const enum rk_status status =
                 rk_json_read((struct rk_bytes){text, SIZE}, &array, &fault);
             quick_assert((status == RK_OK) == is_plain);
+            quick_assert(is_plain || byte == '"' || byte == '\\' || fault.offset == at);
             if (!is_plain) {
-                quick_assert(byte == '"' || byte == '\\' || fault.offset == at);
                 continue;
             }
             rk_json_walk_begin(&walk, &array);
