@@ -3,6 +3,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Scanner;
+import java.util.SortedMap;
 import org.springframework.boot.context.config.ConfigDataEnvironmentPostProcessor;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
@@ -18,7 +19,8 @@ public class Judge {
     public record Route(String id, List<String> pathRules, Db db, Map<String, String> args) {}
 
     public record Shop(String name, String retryDelay, Db mainDb, List<String> allowedHosts, List<Route> routes,
-            List<List<String>> grid, Map<String, String> levels, Map<Integer, String> codes, Map<String, Db> tenants) {}
+            List<List<String>> grid, Map<String, String> levels, Map<Integer, String> codes, Map<String, Db> tenants,
+            SortedMap<String, String> imported) {}
 
     record Request(Map<String, Object> variables) {}
 

@@ -2,6 +2,7 @@
 """Compares what Spring Boot binds from random files with what it binds from their app, in every format.
 
 The values, the order of maps and the active profiles must be equal. A warning excuses no difference.
+Imported files have settings of their own, because an import does not keep its place among the layers.
 """
 import argparse
 import json
@@ -15,7 +16,7 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
-from stacks import Stack, generate
+from stacks import IMPORTED, Stack, generate
 
 HERE = Path(__file__).resolve().parent
 Bind = Callable[[dict[str, str], dict[str, str]], dict[str, Any]]
@@ -26,6 +27,9 @@ def start_judge(work: Path) -> subprocess.Popen[str]:
         sys.exit("check-spring needs Maven and a JDK, version 17 or later")
     subprocess.run(["mvn", "-q", "-B", "-f", HERE / "pom.xml", "dependency:build-classpath",
                     f"-Dmdep.outputFile={work}/classpath"], check=True)
+    for name, text in IMPORTED.items():
+        (work / name).parent.mkdir(parents=True, exist_ok=True)
+        (work / name).write_text(text)
     return subprocess.Popen(["java", "-XX:TieredStopAtLevel=1", "-cp", (work / "classpath").read_text(),
                              str(HERE / "Judge.java")],
                             cwd=work, stdin=subprocess.PIPE, stdout=subprocess.PIPE, encoding="utf-8")
@@ -73,6 +77,25 @@ def compare(node: Any, bind: Bind, name: str, stack: Stack) -> str | None:
     return texts["json"]
 
 
+def check_documented_differences(node: Any, bind: Bind, work: Path) -> None:
+    """Verifies what the guide and the warnings say about the precedence and the location of imports."""
+    def imported(files: dict[str, str], variables: dict[str, str]) -> list[str]:
+        result = bind(files, variables)
+        return [result["shop"]["imported"][name] for name in ("aa", "ab")] if "shop" in result else []
+
+    text = ("spring.config.import: imports/a.properties\nshop.imported.aa: default\n"
+            "---\nshop.imported.ab: later\n")
+    call(node, "PUT", "/v1/kv/differences.yml", text.encode())
+    call(node, "PUT", "/v1/apps/definition/differences",
+         {"Merge": "spring", "Layers": [{"Name": "differences.yml"}]})
+    variable, file = (call(node, "GET", f"/v1/app/differences?format={form}") for form in ("json", "yaml"))
+    (work / "elsewhere").mkdir()
+    assert imported({"differences.yml": text}, {}) == ["a", "later"]
+    assert imported({}, {"SPRING_APPLICATION_JSON": variable}) == ["default", "later"]
+    assert imported({"app.yaml": file}, {}) == ["a", "a"]
+    assert imported({"elsewhere/app.yaml": file}, {}) == []
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path)
@@ -83,6 +106,7 @@ def main() -> None:
     cases = []
     cluster = import_module("harness.cluster").Cluster(options.build.resolve() / "raftkvd", 1)  # untyped
     with cluster, tempfile.TemporaryDirectory() as work, start_judge(Path(work)) as judge:
+        check_documented_differences(cluster.nodes[0], binder(judge, Path(work)), Path(work))
         for seed in range(options.seed, options.seed + options.count):
             stack = generate(seed)
             try:

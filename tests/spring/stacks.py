@@ -19,6 +19,12 @@ SCALARS = ["", "~", "null", "''", "yes", "No", "ON", "off", "y", "True", "tRue",
            "1.2.3", "!!str 010", '" a b "', '"caf\\u00e9 \\\\ \\n"', '"it\'s `x` $HOME"', "a,b", "a=b#c",
            "${shop.name:none}", "${UNSET:x}"]
 PROFILES = ["prod", "eu", "dev", "prod-db", "default"]
+# Each pair of imported files shares a setting, so the order of all imports shows in `shop.imported`.
+IMPORTED = {f"imports/{name}.properties":
+            "".join(f"shop.imported.{min(name, other)}{max(name, other)}={name}\n" for other in "abcdet")
+            for name in "abcde"} | {f"imports/tree/shop/imported/{other}t": "t" for other in "abcdet"}
+LOCATIONS = [*(f"file:imports/{name}.properties" for name in "abc"), "configtree:imports/tree/",
+             "imports/d.properties", "file:${FOLDER:imports}/e.properties"]
 
 
 @dataclass
@@ -66,6 +72,16 @@ def listed(rng: Random, items: list[str]) -> Any:
     return rng.choice([[json.dumps(item) for item in items], json.dumps(", ".join(items))])
 
 
+def imports(rng: Random) -> Any:
+    locations = [rng.choice(["", "optional:"]) + location
+                 for location in rng.choices(LOCATIONS, k=rng.choice([0, 1, 1, 2, 2, 3]))]
+    if rng.random() < 0.2:
+        locations.insert(rng.randint(0, len(locations)), "optional:file:imports/missing.yml")
+    if not locations and rng.random() < 0.5:
+        return json.dumps(rng.choice(["${EXTRA:}", "optional:${EXTRA:}"]))
+    return listed(rng, locations)
+
+
 def document(rng: Random, is_conditional: bool) -> Tree:
     def profiles() -> Any:
         return listed(rng, rng.sample(PROFILES[:-1], rng.randint(1, 2)))
@@ -74,6 +90,12 @@ def document(rng: Random, is_conditional: bool) -> Tree:
     if is_conditional:
         conditions = listed(rng, [expression(rng) for _ in range(rng.choice([1, 1, 2]))])
         tree["spring.config"] = {"activate": {spelled(rng, "on-profile"): conditions}}
+    if rng.random() < 0.3:
+        tree["spring.config.import"] = imports(rng)
+    if rng.random() < 0.1:  # each of these groups contains the next
+        chain = rng.sample(PROFILES[:-1], 4)
+        tree["spring.profiles"] = {f"group.{group}": json.dumps(member)
+                                   for group, member in zip(chain, chain[1:])}
     for name in ("active", "include", "default", f"group.{rng.choice(PROFILES)}"):
         is_mistake = is_conditional and name == "include"
         if rng.random() < (0.01 if is_mistake else 0.12):

@@ -115,9 +115,10 @@ bool spring_combine(struct merger *merger, bool has_sources)
 
     rk_buf_init(&list, SIZE_MAX); /* the budget limits its size */
     const bool is_resolved = spring_profiles_apply(merger) && spring_resolve(merger, &list);
-    const struct spring_setting *settings = (const void *)list.data;
+    struct spring_setting *settings = (void *)list.data;
     const size_t count = list.size / sizeof(*settings);
-    const bool is_valid = is_resolved && document_write(merger, settings, count) &&
+    const bool is_valid = is_resolved && spring_imports_join(merger, settings, count) &&
+                          document_write(merger, settings, count) &&
                           (merger->schema == NULL || validate(merger, settings, count));
     /* Even without sources, their first byte must tell app_compose() which rules apply. */
     sources_write(merger, settings, is_valid && has_sources ? count : 0);

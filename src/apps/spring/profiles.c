@@ -142,7 +142,7 @@ static bool list_activate(struct selection *it, const char *name, struct rk_byte
 
 bool spring_joins_layers(struct rk_bytes name)
 {
-    return spring_name_take(&name, INCLUDE);
+    return spring_name_take(&name, INCLUDE) || spring_name_take(&name, SPRING_IMPORT);
 }
 
 /* The merged document has a single list of includes, which must name those of all documents. */
@@ -315,6 +315,9 @@ static bool documents_select(struct selection *it)
     size_t kept_count = 0;
 
     for (size_t i = 0; i < count; i++) {
+        all[i].is_conditional = it->is_inactive[all[i].document];
+    }
+    for (size_t i = 0; i < count; i++) {
         if (is_below(&all[i], CONDITION) && !condition_evaluate(it, &all[i])) {
             return false;
         }
@@ -324,11 +327,6 @@ static bool documents_select(struct selection *it)
         if ((it->is_inactive[property.document] && !is_below(&property, "spring.profiles")) ||
             is_below(&property, CONDITION)) {
             continue;
-        }
-        if (is_of(&property, "spring.config.import") && property.value.text.size > 0) {
-            property_warn(it->merger, &property,
-                          "spring.config.import is left to the program, so versions omit the "
-                          "imported settings; add them as a layer");
         }
         all[kept_count++] = property;
     }

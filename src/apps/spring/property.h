@@ -1,7 +1,7 @@
 /* property.h -- the stages of a merge by Spring's rules, and the data that they pass on.
  *
  * flatten.c turns the layers into properties, profiles.c removes the inactive ones, resolve.c groups the rest into
- * settings, and document.c writes those. Memory: merger->arena.
+ * settings, imports.c joins their imports, and document.c writes them. Memory: merger->arena.
  */
 #ifndef RK_APPS_SPRING_PROPERTY_H
 #define RK_APPS_SPRING_PROPERTY_H
@@ -10,6 +10,7 @@
 #include "apps/spring/spring.h"
 
 #define SPRING_ACTIVE "spring.profiles.active"
+#define SPRING_IMPORT "spring.config.import"
 
 /* A scalar under its full name. */
 struct property {
@@ -21,7 +22,8 @@ struct property {
     uint32_t layer;      /* SM_APP_LAYERS_MAX if it comes from the app's definition */
     uint32_t document;   /* counted across the layers; a higher one overrides a lower one */
     uint32_t order;
-    bool is_in_map; /* a number in its name was the key of a mapping */
+    bool is_in_map;      /* a number in its name was the key of a mapping */
+    bool is_conditional; /* its document has a condition; set by spring_profiles_apply() */
 };
 
 static inline struct property *properties_of(const struct merger *merger)
@@ -74,5 +76,8 @@ struct spring_setting {
 
 /* Appends the settings to `out` in the order of the document. */
 bool spring_resolve(struct merger *merger, struct rk_buf *out);
+
+/* Gives spring.config.import the locations of all documents, since SM_EVIDENCE_LEVEL, and warns about them. */
+bool spring_imports_join(struct merger *merger, struct spring_setting *settings, size_t count);
 
 #endif

@@ -10,6 +10,7 @@ from harness.processes import free_port
 from harness.waiting import wait_for
 
 ON = "\n---\nspring.config.activate.on-profile: "
+IMPORT = "spring.config.import: "
 PORT = free_port()
 
 
@@ -50,13 +51,42 @@ def test_nested_schema_is_refused_even_before_the_keys_exist() -> None:
 
 
 def test_doubtful_layers_get_warnings() -> None:
-    define("import", "a: 1\nspring.config.import: more.yml", says="line 2: spring.config.import")
     define("gap", "l[0]: a\nl[2]: b", says="an earlier index is missing")
     define("twice", "a-b: 1\naB: 2", says="sets this name twice")
     define("map", "m: {0: a, 1: b}\n---\nm: {0: c}", says="replaced whole")
     define("typo", f"a: 1{ON}prod\na: 2", "--merge spring --profile prd", "prd selects no document")
     define("clean", f"a-b: [1, 2]\nc:{ON}prod\naB: [3]", "--merge spring --profile prod")
     same(json.loads(run("app status clean --json")).get("Warnings"), None)
+
+
+def test_imports_get_warnings() -> None:
+    def warnings(text: str) -> str:
+        change("import", text)
+        return str(json.loads(run("app status import --json")).get("Warnings"))
+
+    define("import", f"a: 1\n{IMPORT}/a.yml", says="line 2: spring.config.import is left to the program")
+    for location in "a.yml", "optional:./a.yml", "etc/", "a-${B:c}.yml", "[/a.yml;b.yml, /c.yml]":
+        assert "a relative import" in warnings(IMPORT + location), location
+    for location in "/a.yml", "optional:file:a.yml", "classpath:a.yml", "${A:b,c}/d.yml", "aws-sm:a":
+        assert "a relative import" not in warnings(IMPORT + location), location
+    same(warnings(f"{IMPORT}''{ON}other\n{IMPORT}a.yml"), "None")
+    assert "line 3: as in Spring Boot, an empty" in warnings(f"{IMPORT}/a.yml\n---\n{IMPORT}")
+    assert "must name a single" in warnings(f"{IMPORT}${{A}}\n---\n{IMPORT}['s:a,b']")
+
+
+def test_joined_imports_reveal_no_secret_or_hidden_layer() -> None:
+    run("secret add vault/ --yes")
+    put("vault/spring/config/import", "configserver:https://me:hush@config")
+    put("site.yml", f"{IMPORT}/site.yml")
+    run("app set site --merge spring --layer vault/ --layer site.yml")
+    same(document("site"), {"spring.config.import": "configserver:https://me:hush@config,/site.yml"})
+    run("acl policy create site -",
+        stdin='key "site.yml" { policy = "read" }\napp "site" { policy = "read" }')
+    write("site.token", json.loads(run("acl token create --policy site --json"))["SecretID"])
+    put("site.yml", f"{IMPORT}/moved.yml")
+    shown = run("app get site --explain") + run("app diff site@1 site")
+    assert "/moved.yml" in shown and "hush" not in shown, shown
+    assert "hush" not in run("app get site --explain --json --token-file site.token")
 
 
 def test_program_gets_the_form_of_its_version() -> None:

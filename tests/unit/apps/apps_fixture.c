@@ -12,7 +12,8 @@ void fixture_open(void)
 {
     sm = sm_new();
     last_index = 0;
-    fixture = (struct fixture){.definition = {.name = bytes_of("shop")}};
+    fixture = (struct fixture){.definition = {.name = bytes_of("shop")},
+                               .feature_level = RK_FEATURE_LEVEL_MAX};
     rk_buf_init(&fixture.text, 16 << 20);
     rk_buf_init(&string, 16 << 20);
 }
@@ -83,9 +84,10 @@ const char *fixture_string(struct rk_bytes bytes)
 
 const char *fixture_merge(void)
 {
-    const struct sm_root root = sm_view(sm);
+    struct sm_root root = sm_view(sm);
     struct app_merge *merge = &fixture.merge;
 
+    root.feature_level = fixture.feature_level;
     app_merge_done(merge);
     app_merge(&root, &fixture.definition, merge);
     if (merge->fault == SM_APP_OK) {

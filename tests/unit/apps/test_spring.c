@@ -6,7 +6,8 @@
 #include "statemachine/apps/key_search.h"
 #include "unit/apps/apps_fixture.h"
 
-#define ON "\n---\nspring.config.activate.on-profile: "
+#define ON     "\n---\nspring.config.activate.on-profile: "
+#define IMPORT "spring.config.import: "
 
 static void spring_open(void)
 {
@@ -83,6 +84,20 @@ static const char *const merges[][5] = {
     {"{'A_B_C':'2','a.b-c':'2'}", "1.yml=a.b-c: 1", "2.env=A_B_C=2"},
     {"{'A_B_0':'z','a-b':['z']}", "1.yml=a-b: [x, y]", "2.env=A_B_0=z"},
     {"{}", "1.yml=# nothing"},
+    {"import':'/a,/b,optional:/c'}", "1.yml=" IMPORT "/a , /b,", "2.yml=" IMPORT "[optional:/c]"},
+    {"import':'/a,${B:optional:classpath:no-import.properties},${B}${C:}'}", "1.yml=" IMPORT "/a",
+     "2.yml=" IMPORT "${B:},${B}${C:}"},
+    {"import':'${B:}'}", "1.yml=" IMPORT "${B:}"},
+    {"import':'/a,/b'}", "1.yml=" IMPORT "/a,,/b,"},
+    {"import':'/a'}", "1.yml=" IMPORT "/a", "2.yml=" IMPORT "[]"},
+    {"import':'/b , /c'}", "1.yml=" IMPORT "''", "2.yml=" IMPORT "/b , /c"},
+    {"import':'/b,/a'}", "1.yml=" IMPORT "/a,/b", "2.yml=" IMPORT "optional:/a"},
+    {"import':'/a,/b'}", "1.yml=" IMPORT "/a,/b" ON "'!x'\n" IMPORT "/a" ON "x\n" IMPORT "/c"},
+    {"import':['${A:/a,/b}','/c','s:x,y']}", "1.yml=" IMPORT "${A:/a,/b},/c",
+     "s/spring/config/import/0=s:x,y"},
+    {"IMPORT':'/a,/b','spring.config.import':'/a,/b'}", "1.yml=" IMPORT "/a",
+     "2.yml=spring.config.IMPORT: /b"},
+    {"'a':2", "1.yml=spring.profiles: {active: x, group: {x: y, y: [z, x]}}" ON "z\na: 2"},
     {"'a':2", "1.yml=spring.profiles.active: dev" ON "prod\na: 2" ON "dev\na: 3",
      "2.yml=spring.profiles.active: prod"},
     {"1.yml: line 3, column 36: expected a profile expression", "1.yml=a: 1" ON "a & b | c"},
@@ -103,6 +118,15 @@ START_TEST(layers_are_merged_or_refused)
 }
 END_TEST
 
+/* Otherwise the document would change whenever a member of version 0.4.0 takes over as the leader. */
+START_TEST(last_import_replaces_the_others_below_level_11)
+{
+    fixture.feature_level = SM_GUARANTEES_LEVEL;
+    merge_check((const char *[]){"1.yml=" IMPORT "/a", "2.yml=" IMPORT "[/b]", NULL},
+                "import':['/b']}");
+}
+END_TEST
+
 #define POOL "properties: {db.max-pool: {type: integer, maximum: 9}}"
 #define LIST "properties: {l: {type: array, items: {type: integer}}}"
 #define ITEM "properties: {l: {items: {properties: {a-b: {properties: {c: {const: 1}}}}}}}"
@@ -114,6 +138,8 @@ static const char *const validations[][5] = {
      "2.yml=b: 1"},
     {POOL, "schema: s/db/MAX_POOL: /db.max-pool", "s/db/MAX_POOL=many"},
     {POOL, "'${N}'}", "1.yml=db.max-pool: ${N}"},
+    {"properties: {spring.config.import: {type: array, minItems: 2}}", "'/a,/b'}",
+     "1.yml=" IMPORT "[/a]", "2.yml=" IMPORT "[/b]"},
     {LIST, "'l':'1, 2'}", "1.yml=l: 1, 2"},
     {LIST, "/l/1", "1.yml=l: 1, x"},
     {LIST, "/l/1", "1.properties=l[0]=${N}\nl[1]=x"},
@@ -222,6 +248,7 @@ TEST_SUITE(spring)
     tcase_add_checked_fixture(tcase, spring_open, fixture_close);
     tcase_add_test(tcase, recorded_stacks_merge_as_in_spring_boot);
     tcase_add_loop_test(tcase, layers_are_merged_or_refused, 0, COUNT(merges));
+    tcase_add_test(tcase, last_import_replaces_the_others_below_level_11);
     tcase_add_loop_test(tcase, schema_sees_what_spring_would_bind, 0, COUNT(validations));
     tcase_add_test(tcase, spellings_that_double_at_each_level_reach_the_size_limit);
     tcase_add_test(tcase, long_condition_reaches_the_work_limit);
