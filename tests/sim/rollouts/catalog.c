@@ -125,7 +125,8 @@ struct offer catalog_offer(const struct instance *instance)
 {
     const struct rk_bytes name = bytes_of(instance->name);
     const struct sm_app app = cluster_app();
-    const uint64_t number = sm_app_target(cluster_root(), &app, name, name).number;
+    const struct sm_app_target target = sm_app_target(cluster_root(), &app, name, name);
+    const uint64_t number = target.number;
     const bool has_turn = world.has_policy && cluster_root()->feature_level >= SM_GUARANTEES_LEVEL;
 
     return (struct offer){
@@ -133,7 +134,7 @@ struct offer catalog_offer(const struct instance *instance)
         .is_stable = number == app.stable_number,
         .is_candidate = strcmp(sm_app_stage_text(cluster_root(), &app, number), "candidate") == 0,
         .has_turn = has_turn,
-        .must_wait = has_turn && sm_app_target(cluster_root(), &app, name, name).must_wait};
+        .must_wait = has_turn && target.must_wait};
 }
 
 void catalog_expire(struct instance *instance)

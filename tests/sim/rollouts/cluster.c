@@ -29,6 +29,7 @@ struct backup {
 static struct {
     struct sm *sm;
     struct sm_root root;
+    struct sm_app app; /* of that root, or zeros until it is needed */
     struct sm_place place;
     struct app_planner *planner;
     uint64_t blind_until_ms;
@@ -53,11 +54,17 @@ const struct sm_root *cluster_root(void)
 
 struct sm_app cluster_app(void)
 {
-    struct sm_app app;
-    const bool exists = sm_app_get(&cluster.root, bytes_of("shop"), &app);
+    const bool exists =
+        cluster.app.create_index != 0 || sm_app_get(&cluster.root, bytes_of("shop"), &cluster.app);
 
     RK_ASSERT(exists);
-    return app;
+    return cluster.app;
+}
+
+static void root_publish(void)
+{
+    cluster.root = sm_publish(cluster.sm);
+    cluster.app.create_index = 0;
 }
 
 bool cluster_apply(struct sm_command command)
@@ -72,7 +79,7 @@ bool cluster_apply(struct sm_command command)
         sm_apply(cluster.sm, &cluster.place, rk_buf_bytes(&cluster.entry), &result);
     RK_ASSERT(status == RK_OK);
     sm_result_done(&result);
-    cluster.root = sm_publish(cluster.sm);
+    root_publish();
     (void)sm_reclaim(cluster.sm, cluster.root.version, UINT32_MAX);
     const char *violation = sm_apps_violation(&cluster.root);
     if (violation != NULL) {
@@ -383,7 +390,7 @@ static void state_replace(struct sm *sm)
     RK_ASSERT(sm != NULL);
     sm_free(cluster.sm);
     cluster.sm = sm;
-    cluster.root = sm_publish(sm);
+    root_publish();
 }
 
 void cluster_reload(void)
