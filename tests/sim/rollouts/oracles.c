@@ -28,7 +28,8 @@
 struct instance_facts {
     uint64_t switched_ms; /* when it stopped serving for a version; 0 once it has recovered */
     uint64_t deregistered_ms;
-    uint64_t arrived_ms; /* when it added to the serving fleet; 0 once it has replaced another */
+    uint64_t arrived_ms;    /* when it added to the serving fleet; 0 once it has replaced another */
+    uint64_t lent_until_ms; /* it replaces one that counts as scaled in from then on */
     uint64_t served_ms;
     uint64_t alive_ms;
     bool has_legacy;   /* it loaded its version before a restore, or without the guarantees */
@@ -104,14 +105,23 @@ static uint32_t first_step(void)
 
 /* -- availability -- */
 
-static bool replacement_take(uint64_t switched_ms)
+/* Nothing shows which instance a newcomer replaces. One that turns out to be scaled in needs no replacement. */
+static bool replacement_take(const struct instance *absent)
 {
+    const struct instance_facts *old = &facts.instances[absent->index];
+
     for (uint32_t i = 0; i < world.instances_count; i++) {
         struct instance_facts *it = &facts.instances[i];
-        if (it->arrived_ms != 0 && it->arrived_ms + COMMIT_MS_MAX >= switched_ms) {
-            it->arrived_ms = 0;
-            return true;
+        if (it->arrived_ms == 0 || it->arrived_ms + COMMIT_MS_MAX < old->switched_ms ||
+            world.now_ms < it->lent_until_ms) {
+            continue;
         }
+        if (absent->phase == PHASE_RETIRED && old->deregistered_ms != 0) {
+            it->lent_until_ms = old->deregistered_ms + world.knobs.policy.ready_timeout_ms;
+        } else {
+            it->arrived_ms = 0;
+        }
+        return true;
     }
     return false;
 }
@@ -131,6 +141,7 @@ static void recovery_follow(const struct instance *instance)
     if (instance_serves(instance)) {
         if (it->serving_version == 0 && it->switched_ms == 0) {
             it->arrived_ms = world.now_ms;
+            it->lent_until_ms = 0;
         }
         it->served_ms = world.now_ms;
         it->switched_ms = 0;
@@ -142,7 +153,7 @@ static void absence_follow(const struct instance *instance)
     struct instance_facts *it = &facts.instances[instance->index];
 
     if (!is_guaranteed() || !is_unavailable(instance) ||
-        ((!instance_is_alive(instance) || it->is_forgotten) && replacement_take(it->switched_ms))) {
+        ((!instance_is_alive(instance) || it->is_forgotten) && replacement_take(instance))) {
         it->switched_ms = 0;
     }
 }
