@@ -388,7 +388,13 @@ void app_held_open(const struct sm_root *root, const struct sm_app *app,
     struct sm_app_version pending;
     struct app_paths recorded;
 
-    *ret = (struct app_held){.stable = stable, .has_policy = has_policy};
+    *ret = (struct app_held){.stable = stable,
+                             .has_policy = has_policy,
+                             .root = root,
+                             .name = app->definition.name,
+                             .follows_rollback = has_ended &&
+                                                 rollout.state == SM_ROLLOUT_ROLLED_BACK &&
+                                                 !sm_app_hold_is_empty(&app->hold)};
     app_paths_init(&ret->settings);
     record_read(app->hold.record, &recorded);
     if (sm_app_version_get(root, app->definition.name, app->unpromoted_number, &pending)) {
@@ -468,6 +474,27 @@ static void changes_notice(struct app_held *held, const struct document_node *ke
     }
 }
 
+/* A deferred write may have returned a setting to the value of the version that a rollback has withdrawn since. Neither the record
+ * nor the pending version shows that, so the setting looks like a later change. */
+static void withdrawn_values_hold(struct app_held *held, uint32_t change)
+{
+    struct sm_app_version version = {.number = UINT64_MAX};
+
+    while (sm_app_version_before(held->root, held->name, version.number, &version)) {
+        struct document *withdrawn =
+            version.standing == SM_APP_WITHDRAWN ? app_json_parse(version.document) : NULL;
+        for (size_t i = 0; withdrawn != NULL && i < held->settings.count; i++) {
+            struct setting *it = setting_at(held, i);
+            if (it->change == change &&
+                app_setting_has_digest(document_root(withdrawn), held->settings.at[i].path,
+                                       it->digest)) {
+                it->state = WITHDRAWN;
+            }
+        }
+        document_free(withdrawn);
+    }
+}
+
 void app_held_follow(struct app_held *held, const struct document_node *keys)
 {
     const uint32_t change = next_number(held);
@@ -499,6 +526,9 @@ void app_held_follow(struct app_held *held, const struct document_node *keys)
     app_paths_done(&different);
     app_paths_done(&held->settings);
     held->settings = settings;
+    if (held->follows_rollback) {
+        withdrawn_values_hold(held, change);
+    }
     waiting_resume(held);
     for (size_t i = 0; i < held->settings.count; i++) {
         setting_at(held, i)->was_invalid = setting_at(held, i)->state == INVALID;

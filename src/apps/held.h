@@ -15,6 +15,9 @@ struct app_held {
     struct app_paths settings;
     const struct document_node *stable; /* borrowed */
     bool has_policy;
+    const struct sm_root *root;
+    struct rk_bytes name;
+    bool follows_rollback; /* writes from before a rollback may not have been merged yet */
 };
 
 void app_held_open(const struct sm_root *root, const struct sm_app *app,
