@@ -120,6 +120,18 @@ static bool must_wait(const struct sm_root *root, const struct sm_app_report *re
            root->feature_level >= SM_GUARANTEES_LEVEL;
 }
 
+struct sm_app_target sm_app_target_of_report(const struct sm_root *root, const struct sm_app *app,
+                                             const struct sm_app_report *report,
+                                             uint64_t assigned_number)
+{
+    if (!sm_app_has_policy(&app->definition)) {
+        return (struct sm_app_target){.number = app->stable_number};
+    }
+    const uint64_t number = target_of(root, app, report, assigned_number);
+    return (struct sm_app_target){
+        .number = number, .must_wait = assigned_number == 0 && must_wait(root, report, number)};
+}
+
 struct sm_app_target sm_app_target(const struct sm_root *root, const struct sm_app *app,
                                    struct rk_bytes node, struct rk_bytes service_id)
 {
@@ -130,10 +142,7 @@ struct sm_app_target sm_app_target(const struct sm_root *root, const struct sm_a
         !rk_bytes_equal(report.app, app->definition.name)) {
         return (struct sm_app_target){.number = app->stable_number, .must_wait = has_policy};
     }
-    const uint64_t assigned_number = sm_app_assignment_get(root, &report).number;
-    const uint64_t number = target_of(root, app, &report, assigned_number);
-    return (struct sm_app_target){
-        .number = number, .must_wait = assigned_number == 0 && must_wait(root, &report, number)};
+    return sm_app_target_of_report(root, app, &report, sm_app_assignment_get(root, &report).number);
 }
 
 /* -- checks -- */
