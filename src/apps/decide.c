@@ -1,5 +1,6 @@
 #include "apps/decide.h"
 
+#include "apps/amount.h"
 #include "apps/harm_judge.h"
 #include "apps/traffic_judge.h"
 #include "base/min.h"
@@ -21,26 +22,12 @@ struct decision {
     struct rollout_wait wait;
 };
 
-enum rounding { ROUND_DOWN = 0, ROUND_UP = 99 };
-
 /* Limits in rounds, each of which is a ready timeout and a bake. */
 enum {
     FILLING_ROUNDS = 2,   /* for taking new instances into a step */
     DEFERRING_ROUNDS = 2, /* for deferring changes until the first step has its verdict */
     TRYING_ROUNDS = 16,   /* for trying one unhealthy instance after another */
 };
-
-static uint32_t amount_of(struct sm_app_amount amount, uint32_t total, enum rounding rounding)
-{
-    return amount.unit == SM_APP_PERCENT
-               ? (uint32_t)(((uint64_t)total * amount.value + rounding) / 100)
-               : amount.value;
-}
-
-static uint32_t excess(uint32_t count, uint32_t limit)
-{
-    return count > limit ? count - limit : 0;
-}
 
 static bool have_rounds_passed(const struct decision *it, uint64_t since_ms, uint32_t count)
 {
@@ -96,6 +83,14 @@ static void move_add(struct decision *it, struct sm_move move)
     it->has_chosen |= move.kind == SM_MOVE_TO_CANDIDATE;
 }
 
+/* A holder needs no further slot, unless it is still serving and there are more holders than slots, as after `--now`. */
+static bool exceeds_slots(const struct decision *it, const struct sm_move *move)
+{
+    return it->subject->has_guarantees && !it->subject->rollout.pace.is_hurried &&
+           it->survey->tally.holders_count > it->slots_count && move->slot != 0 &&
+           move->own_health <= SM_APP_WARNING && move->kind <= SM_MOVE_TO_CANDIDATE;
+}
+
 /* Adds the moves of up to `count` instances of a group to the plan, and returns their number. */
 static uint32_t take(struct decision *it, enum survey_group group, uint32_t count)
 {
@@ -110,6 +105,10 @@ static uint32_t take(struct decision *it, enum survey_group group, uint32_t coun
             it->plan->is_stalled = is_blocked(it) && it->subject->has_guarantees;
             break;
         }
+        if (exceeds_slots(it, &move)) {
+            it->lacks_slot = true;
+            continue;
+        }
         if (is_paced(group)) {
             it->free_count--;
             move.slot = it->survey->tally.fleet_count;
@@ -121,14 +120,15 @@ static uint32_t take(struct decision *it, enum survey_group group, uint32_t coun
 }
 
 /* A holder that is gone has been replaced if the fleet is as large without it as when it took its slot. This holds whether
- * the replacement came before or after the loss. */
+ * the replacement came before or after the loss. A slot from before SM_GUARANTEES_LEVEL lacks that size, and ends with its holder. */
 static void replaced_release(struct decision *it)
 {
     struct rk_bytes rest = rk_buf_bytes(&it->survey->moves[GROUP_GONE]);
     struct sm_move move;
 
     while (sm_move_next(&rest, &move)) {
-        if (it->survey->tally.fleet_count - it->moves_count > move.slot) {
+        if (it->survey->tally.fleet_count - it->moves_count > move.slot ||
+            move.slot == sm_app_implied_slot(SM_APP_PASSING)) {
             move_add(it, move);
         }
     }
@@ -166,26 +166,16 @@ static uint32_t eligible_in(const struct decision *it, enum survey_group group)
 
 /* The first step reuses earlier canaries, and otherwise prefers the instances that can show a fault. */
 static const enum survey_group first_step_order[] = {
-    GROUP_CANARY,
-    GROUP_HEALTHY_CANARY,
-    GROUP_UNTRIED_CANARY,
-    GROUP_OLD_CANARY,
-    GROUP_HEALTHY_OLD_CANARY,
-    GROUP_RESTARTING,
-    GROUP_PREFERRED,
-    GROUP_HEALTHY,
-    GROUP_LAST_RESORT,
-    GROUP_OCCUPIED,
-    GROUP_STARTING,
-    GROUP_UNHEALTHY,
+    GROUP_CANARY,     GROUP_HEALTHY_CANARY, GROUP_OLD_CANARY, GROUP_HEALTHY_OLD_CANARY,
+    GROUP_RESTARTING, GROUP_PREFERRED,      GROUP_HEALTHY,    GROUP_LAST_RESORT,
+    GROUP_OCCUPIED,   GROUP_STARTING,       GROUP_UNHEALTHY,
 };
 
 /* Later steps begin with the unhealthy instances, so that a fix reaches them early. */
 static const enum survey_group later_step_order[] = {
-    GROUP_UNHEALTHY,      GROUP_CANARY,     GROUP_HEALTHY_CANARY,
-    GROUP_UNTRIED_CANARY, GROUP_OLD_CANARY, GROUP_HEALTHY_OLD_CANARY,
-    GROUP_RESTARTING,     GROUP_PREFERRED,  GROUP_HEALTHY,
-    GROUP_LAST_RESORT,    GROUP_OCCUPIED,   GROUP_STARTING,
+    GROUP_UNHEALTHY,          GROUP_CANARY,     GROUP_HEALTHY_CANARY, GROUP_OLD_CANARY,
+    GROUP_HEALTHY_OLD_CANARY, GROUP_RESTARTING, GROUP_PREFERRED,      GROUP_HEALTHY,
+    GROUP_LAST_RESORT,        GROUP_OCCUPIED,   GROUP_STARTING,
 };
 
 _Static_assert(sizeof(first_step_order) == GROUPS_ELIGIBLE_COUNT * sizeof(enum survey_group) &&
@@ -216,10 +206,7 @@ static bool choose(struct decision *it, uint32_t count)
         if (group != GROUP_OCCUPIED && (group != GROUP_STARTING || takes_starting)) {
             taken_count += take(it, group, share);
         }
-        /* A stalled canary keeps its place from an instance that has yet to try the earlier candidate. */
-        const bool keeps_place = is_first && group == GROUP_HEALTHY_CANARY &&
-                                 it->survey->tally.groups[GROUP_UNTRIED_CANARY] > 0;
-        places_count -= is_paced(group) && is_blocked(it) && !keeps_place ? 0 : share;
+        places_count -= is_paced(group) && is_blocked(it) ? 0 : share;
     }
     return taken_count == count;
 }
@@ -512,7 +499,7 @@ static enum sm_plan_verdict rollout_judge(struct decision *it)
     it->plan->tolerated_count =
         sm_rollout_is_in_first_step(rollout)
             ? 0
-            : amount_of(it->subject->app.definition.policy.max_failures, chosen_count, ROUND_DOWN);
+            : tolerated_count(chosen_count, &it->subject->app.definition.policy);
     if (take(it, GROUP_FAILING, UINT32_MAX) > 0 ||
         rollout->failures_count > it->plan->tolerated_count) {
         return SM_PLAN_BLAME;
@@ -530,8 +517,7 @@ static enum sm_plan_verdict rollback_judge(struct decision *it)
     const struct sm_app_policy *policy = &it->subject->app.definition.policy;
 
     if (it->subject->clock.can_judge &&
-        tally->groups[GROUP_FAILING] >
-            amount_of(policy->max_failures, tally->switched_count, ROUND_DOWN)) {
+        tally->groups[GROUP_FAILING] > tolerated_count(tally->switched_count, policy)) {
         (void)take(it, GROUP_FAILING, UINT32_MAX);
         return SM_PLAN_UNDO;
     }

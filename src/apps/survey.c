@@ -4,6 +4,8 @@
 
 /* A network fault silences instances before the cluster recognizes it, and for a while after it has ended. */
 enum { SILENCE_GRACE_MS = 5000 };
+/* The slot of an instance that may have held one before a restore. No fleet is large enough to show its replacement. */
+enum { UNKNOWN_SLOT = INT32_MAX };
 
 bool survey_clock_has_run(const struct survey_clock *clock, uint64_t since_ms, uint64_t duration_ms)
 {
@@ -361,41 +363,50 @@ static void group_merge(struct survey *survey, enum survey_group from, enum surv
     rk_buf_reset(&survey->moves[from]);
 }
 
+/* Whether the instance was assigned its version as a cure, and is still down. */
+static bool awaits_cure(const struct visit *it)
+{
+    return it->subject->needs_evidence && !it->is_healthy &&
+           !sm_app_was_healthy(&it->instance->assignment);
+}
+
+/* The latest version that a canary runs or is about to run. */
+static uint64_t canary_number_of(const struct visit *it)
+{
+    const struct sm_app_instance *instance = it->instance;
+    const bool has_rejected =
+        it->subject->needs_evidence && instance->rejected_number == instance->assignment.number;
+
+    return has_rejected || awaits_cure(it)
+               ? instance->applied_number
+               : rk_max_u64(instance->assignment.number, instance->applied_number);
+}
+
 /* After a scale-in, there may be more canaries than places. Those with the latest candidate come first, because choosing
- * another would expose one more instance to that candidate's changes. One that has rejected a candidate does not run it. */
+ * another would expose one more instance to that candidate's changes. */
 static enum survey_group canary_rank(const struct visit *it, bool is_paced)
 {
     struct survey *survey = it->survey;
-    const bool has_rejected = it->subject->needs_evidence &&
-                              it->instance->rejected_number == it->instance->assignment.number;
-    const uint64_t assigned = has_rejected ? 0 : it->instance->assignment.number;
-    const uint64_t number =
-        assigned > it->instance->applied_number ? assigned : it->instance->applied_number;
+    const uint64_t number = canary_number_of(it);
 
     if (number < survey->tally.canary_number) {
         return is_paced ? GROUP_HEALTHY_OLD_CANARY : GROUP_OLD_CANARY;
     }
     if (number > survey->tally.canary_number) {
         group_merge(survey, GROUP_CANARY, GROUP_OLD_CANARY);
-        group_merge(survey, GROUP_UNTRIED_CANARY, GROUP_OLD_CANARY);
         group_merge(survey, GROUP_HEALTHY_CANARY, GROUP_HEALTHY_OLD_CANARY);
         survey->tally.canary_number = number;
     }
-    if (is_paced) {
-        return GROUP_HEALTHY_CANARY;
-    }
-    /* One that was about to try a cure must not take the place of the canary that runs it. */
-    return it->subject->needs_evidence && !sm_app_was_healthy(&it->instance->assignment) &&
-                   it->instance->applied_number != number
-               ? GROUP_UNTRIED_CANARY
-               : GROUP_CANARY;
+    return is_paced ? GROUP_HEALTHY_CANARY : GROUP_CANARY;
 }
 
 static enum survey_group eligible_group(const struct visit *it)
 {
     const bool is_paced = it->is_healthy && !it->holds_slot;
 
-    if (it->instance->is_canary) {
+    /* One that was only about to try a cure must not take the place of the canary that runs it. */
+    if (it->instance->is_canary &&
+        !(awaits_cure(it) && it->instance->applied_number == it->subject->app.stable_number)) {
         return canary_rank(it, is_paced);
     }
     /* A step that has instances waits only for a time, so two rollouts cannot wait for each other. */
@@ -449,7 +460,7 @@ static void unknown_add(const struct visit *it)
     }
     it->survey->tally.holders_count++;
     if (!it->is_starting) { /* otherwise it may be serving, and only its checks are new */
-        move.slot = UINT32_MAX;
+        move.slot = UNKNOWN_SLOT;
         group_add(it, GROUP_UNPACED, move);
     }
 }
@@ -587,11 +598,24 @@ void survey_add(struct survey *survey, const struct survey_subject *subject,
 
 /* -- vacancies -- */
 
+/* Whether a rollback must wait for a starting instance, whose health shows if the holder was scaled in or replaced without success.
+ * If a liveness probe stops that instance first, the state machine clears left_ms. */
+static bool awaits_replacement(const struct survey *survey, const struct survey_subject *subject,
+                               const struct sm_app_vacancy *vacancy)
+{
+    const uint64_t joined_ms = survey->tally.last_joined_ms;
+
+    return subject->rollout.pace.former_number != 0 && !sm_rollout_is_active(&subject->rollout) &&
+           vacancy->left_ms > 0 && vacancy->left_ms <= joined_ms &&
+           !has_timed_out(subject, joined_ms);
+}
+
 void survey_add_vacancy(struct survey *survey, const struct survey_subject *subject,
                         const struct sm_app_vacancy *vacancy)
 {
     const struct sm_app_assignment *assignment = &vacancy->assignment;
     const struct sm_rollout *rollout = &subject->rollout;
+    const bool is_awaited = awaits_replacement(survey, subject, vacancy);
     const struct sm_app_instance absent = {
         .item = {.node = vacancy->node, .id = vacancy->service_id},
         .is_silent = true,
@@ -604,6 +628,7 @@ void survey_add_vacancy(struct survey *survey, const struct survey_subject *subj
                       subject->clock.now_ms < vacancy->left_ms + survey_grace_ms(subject),
         .holds_slot = sm_app_slot_is_open(rollout, assignment),
         .is_overdue =
+            !is_awaited &&
             has_timed_out(subject, vacancy->left_ms > 0 ? vacancy->left_ms : assignment->since_ms)};
     struct survey_tally *tally = &survey->tally;
     /* If a newcomer does not become healthy, the instance was not scaled in, but replaced without success. */
@@ -618,8 +643,7 @@ void survey_add_vacancy(struct survey *survey, const struct survey_subject *subj
         tally->present_count += !it.is_overdue;
         holder_add(&it);
     }
-    /* A liveness probe also stops each replacement, so the verdict cannot wait until the vacancy is overdue. */
-    rollback_judge(&it, vacancy->left_ms <= tally->last_joined_ms &&
+    rollback_judge(&it, !is_awaited && vacancy->left_ms <= tally->last_joined_ms &&
                             has_timed_out(subject, assignment->since_ms));
     if (assignment->progress == SM_APP_FAILED || it.is_overdue) {
         return;

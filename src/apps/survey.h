@@ -48,7 +48,6 @@ enum survey_group {
     /* Those that a step can choose. */
     GROUP_CANARY,
     GROUP_HEALTHY_CANARY,     /* paced */
-    GROUP_UNTRIED_CANARY,     /* it was down, and has yet to apply the latest candidate */
     GROUP_OLD_CANARY,         /* another canary has a later candidate */
     GROUP_HEALTHY_OLD_CANARY, /* paced */
     GROUP_RESTARTING,

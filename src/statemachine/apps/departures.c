@@ -31,12 +31,14 @@ static void stops_excuse(struct sm_apps *apps, struct rk_bytes name, struct sm_r
     }
 }
 
-/* Records the orderly stop of a chosen instance that ran the candidate, and returns whether it is one too many. */
+/* Records the orderly stop of a chosen instance that ran the candidate, and returns whether it is one too many. A stop that an
+ * earlier version may have caused never is, but it still counts, or constant changes would postpone the verdict. */
 static bool stop_add(const struct sm_apps *apps, struct sm_rollout *rollout,
                      struct sm_app_assignment *assignment)
 {
     const bool is_early = assignment->progress == SM_APP_SWITCHING;
     const bool is_repeated = is_early && assignment->has_stopped;
+    const bool is_due = is_early && assignment->is_stop_due && !is_repeated;
     struct sm_stops *stops = &rollout->stops;
 
     assignment->has_stopped = is_early;
@@ -45,6 +47,7 @@ static bool stop_add(const struct sm_apps *apps, struct sm_rollout *rollout,
         assignment->since_ms >= stops->last_ms) {
         stops->weight =
             (uint8_t)(stops->weight + (is_early ? EARLY_STOP_WEIGHT : LATE_STOP_WEIGHT));
+        stops->weight = is_due ? EARLY_STOP_WEIGHT : stops->weight;
         stops->last_ms = apps->time_ms;
     }
     return is_repeated || stops->weight >= FAILING_WEIGHT;

@@ -19,9 +19,10 @@ bool sm_app_assignment_read(const struct omap_entry *row, struct sm_app_assignme
         APP_WAS_CHOSEN; /* older rows do not tell, and a step must not try an instance for ever */
     if (in.rest.size > 0) {
         ret->slot = rk_read_u32(&in, 0, UINT32_MAX);
-        flags = rk_read_u8(&in, 0, APP_HAS_STOPPED | APP_WAS_CHOSEN | APP_IS_JOB);
+        flags = rk_read_u8(&in, 0, APP_HAS_STOPPED | APP_WAS_CHOSEN | APP_IS_JOB | APP_IS_STOP_DUE);
     }
     ret->has_stopped = (flags & APP_HAS_STOPPED) != 0;
+    ret->is_stop_due = (flags & APP_IS_STOP_DUE) != 0;
     ret->was_chosen = (flags & APP_WAS_CHOSEN) != 0;
     ret->is_job = (flags & APP_IS_JOB) != 0;
     ret->since_ms = row->lock_index;

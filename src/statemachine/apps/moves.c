@@ -35,6 +35,8 @@ static void move_apply(struct sm_edit *edit, const struct sm_move *move, raft_in
             .health_before = move->health_before,
             .slot = move->slot,
             .is_job = old.is_job,
+            .is_stop_due = apps->has_evidence && move->kind == SM_MOVE_TO_CANDIDATE &&
+                           move->slot != 0 && move->own_health == SM_APP_CRITICAL,
             .was_chosen = sm_rollout_has_chosen(&edit->rollout, &old),
             .since_ms = apps->time_ms};
         sm_apps_assign(apps, &report, &assignment);

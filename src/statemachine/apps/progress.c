@@ -57,9 +57,11 @@ static void assignment_put(struct sm_apps *apps, uint8_t row, const struct sm_ap
     rk_buf_append_byte(&apps->value, (uint8_t)assignment->health_before);
     if (apps->has_guarantees) {
         rk_write_u32(&apps->value, assignment->slot);
-        rk_buf_append_byte(&apps->value, (uint8_t)((assignment->has_stopped ? APP_HAS_STOPPED : 0) |
-                                                   (assignment->was_chosen ? APP_WAS_CHOSEN : 0) |
-                                                   (assignment->is_job ? APP_IS_JOB : 0)));
+        rk_buf_append_byte(&apps->value,
+                           (uint8_t)((assignment->has_stopped ? APP_HAS_STOPPED : 0) |
+                                     (assignment->was_chosen ? APP_WAS_CHOSEN : 0) |
+                                     (assignment->is_job ? APP_IS_JOB : 0) |
+                                     (assignment->is_stop_due ? APP_IS_STOP_DUE : 0)));
     }
     sm_apps_put_value(apps, (struct omap_entry){.key = sm_app_key_of_report(&key, row, report),
                                                 .create_index = apps->index,
@@ -195,8 +197,9 @@ static bool needs_new_turn(const struct sm_apps *apps, const struct sm_app_repor
             !sm_app_version_find(APPS_ROOT(apps), report->app, &report->applied, &applied));
 }
 
-/* An instance that recovers with its old version, as after a partition, needs a new turn unless it still holds a slot.
- * Otherwise it would restart at the same time as the next one. */
+/* An instance that recovers with its old version, as after a partition, needs a new turn unless it was healthy when it got
+ * its slot and still holds it. Otherwise it would restart at the same time as the next one. A slot that it has only kept, as over
+ * a restore, may be beyond the limit. */
 static void turn_expire(struct sm_apps *apps, const struct sm_app_report *report,
                         const struct sm_app_assignment *assignment)
 {
@@ -209,6 +212,7 @@ static void turn_expire(struct sm_apps *apps, const struct sm_app_report *report
         return;
     }
     if (!sm_app_slot_is_open(&rollout, assignment) ||
+        (apps->has_evidence && !sm_app_was_healthy(assignment)) ||
         apps->time_ms >= assignment->since_ms + app.definition.policy.ready_timeout_ms) {
         sm_apps_unassign(apps, report);
     }

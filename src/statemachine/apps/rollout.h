@@ -196,8 +196,11 @@ struct sm_app_assignment {
      * of the fleet at that time, which shows when another instance has replaced it. See sm_app_slot_is_open(). */
     uint32_t slot;
     bool has_stopped; /* it has left the catalog once with this version before it was ready */
-    bool was_chosen;  /* its previous assignment was the candidate of an active rollout */
-    bool is_job;      /* it never switches, and only its exit status can pass a step */
+    /* It held a slot and was down when it was chosen, so a liveness probe may stop it for an earlier version. Since
+     * SM_EVIDENCE_LEVEL. */
+    bool is_stop_due;
+    bool was_chosen; /* its previous assignment was the candidate of an active rollout */
+    bool is_job;     /* it never switches, and only its exit status can pass a step */
     uint64_t
         since_ms; /* when it was assigned, relapsed, or last made progress as a chosen instance */
     /* While it is switching, only check results after this index are evidence. */

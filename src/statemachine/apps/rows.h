@@ -138,7 +138,8 @@ struct app_status {
     enum sm_app_fault fault;
     struct rk_bytes fault_detail;
 };
-enum { APP_HAS_STOPPED = 1, APP_WAS_CHOSEN = 2, APP_IS_JOB = 4 }; /* the flags of an assignment */
+/* The flags of an assignment. */
+enum { APP_HAS_STOPPED = 1, APP_WAS_CHOSEN = 2, APP_IS_JOB = 4, APP_IS_STOP_DUE = 8 };
 enum { APP_STATUS_FIXED_SIZE = 33, APP_ROLLOUT_SIZE_MIN = 71, APP_ROLLOUT_TAIL_SIZE = 52 };
 
 /* The version that the last merge without a fault produced. */

@@ -32,6 +32,12 @@ static inline void rollout_open(void)
     fleet.definition.policy = sm_app_policy_default();
 }
 
+static inline void evidence_enable(void)
+{
+    (void)apply((struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
+                                    .feature_level.level = SM_EVIDENCE_LEVEL});
+}
+
 static inline void rollout_close(void)
 {
     app_planner_free(fleet.planner);
