@@ -1,5 +1,6 @@
 #include "apps/harm_judge.h"
 
+#include "apps/amount.h"
 #include "apps/traffic_judge.h"
 #include "base/min.h"
 
@@ -24,14 +25,6 @@ struct inquiry {
     struct sm_harm harm;
     struct harm_verdict verdict;
 };
-
-static uint32_t tolerated_count(uint32_t total, const struct sm_app_policy *policy)
-{
-    const struct sm_app_amount amount = policy->max_failures;
-
-    return amount.unit == SM_APP_PERCENT ? (uint32_t)((uint64_t)total * amount.value / 100)
-                                         : amount.value;
-}
 
 static bool has_lasted(const struct inquiry *it, uint64_t duration_ms)
 {
@@ -71,6 +64,8 @@ static void phase_enter(struct inquiry *it, enum sm_harm_phase phase)
     it->harm.phase = phase;
     it->harm.since_ms = it->subject->clock.now_ms;
     it->harm.calm_ms = 0;
+    it->harm.has_failed_start = false;
+    it->harm.is_crash_loop = false;
 }
 
 /* Returns whether the harm has ended. Programs in a crash loop are healthy now and then, so one calm moment is not enough.
@@ -94,19 +89,17 @@ static bool calm_follow(struct inquiry *it, bool is_calm)
  * silent instances therefore means little without the size of the fleet. Until the rollout steps back, harm.fleet_count is the
  * expected size, and harm.down_count is the number of silent instances that the fleet does not miss. */
 
-static uint32_t excess(uint32_t count, uint32_t limit)
-{
-    return count > limit ? count - limit : 0;
-}
-
 static uint32_t missing_count(const struct survey_tally *tally, const struct sm_harm *harm)
 {
     return excess(harm->fleet_count, tally->present_count);
 }
 
-/* The instances that have fallen silent and have not been replaced. */
+/* The instances that have fallen silent and have not been replaced. The trials in a crash loop can outlast their entries. */
 static uint32_t lost_count(const struct survey_tally *tally, const struct sm_harm *harm)
 {
+    if (harm->is_crash_loop) {
+        return missing_count(tally, harm);
+    }
     return (uint32_t)rk_min_u64(excess(tally->silent_count, harm->down_count),
                                 missing_count(tally, harm));
 }
@@ -149,6 +142,14 @@ static void losses_follow(struct inquiry *it)
 {
     it->harm.down_count =
         has_losses(it) ? 0 : (uint32_t)rk_min_u64(it->harm.down_count, it->tally->silent_count);
+}
+
+/* The instances that are still silent are not the candidate's doing. */
+static enum wait_cause resume(struct inquiry *it, enum sm_harm_phase phase)
+{
+    it->harm.down_count = it->tally->silent_count;
+    phase_enter(it, phase);
+    return WAIT_LEADER;
 }
 
 /* -- before stepping back -- */
@@ -234,28 +235,28 @@ static bool are_trials_over(const struct inquiry *it)
            has_lasted_rounds(it, OUTLASTING_ROUNDS);
 }
 
-/* Under a liveness probe, instances that cannot start are always new. Those of a deployment are too, but they are a minority.
+/* Under a liveness probe, instances that cannot start are always new. Those of a deployment are too, but they succeed.
  * If a deployment has just replaced the canary too, the start of its successor shows that starts succeed. Instances that
  * have fallen back to an older version say nothing about the stable one. */
 static bool are_starts_failing(const struct inquiry *it)
 {
     const uint64_t since_ms = rk_max_u64(it->harm.since_ms, it->tally->last_ready_ms);
 
-    /* Failing requests keep a suspicion alive while no instance is down, so its age then says nothing about starts. */
-    if (it->harm.has_traffic && it->tally->cured_count == 0) {
-        return false;
-    }
-    return it->tally->groups[GROUP_DOWN] == 0 &&
+    return (it->harm.has_failed_start || it->tally->cured_count > 0) &&
+           it->tally->groups[GROUP_DOWN] == 0 &&
            survey_clock_has_run(&it->subject->clock, since_ms, it->policy->ready_timeout_ms) &&
            unwell_count(it) > it->tally->healthy_stable_count;
 }
 
 /* An instance that is down has nothing to lose. Each cure allows one more to try, so the number doubles. Starts that fail
- * take a ready timeout to show, so after one cure all of those instances try. */
+ * take a ready timeout to show, so after one cure all of those instances try. A program in a crash loop lives too briefly for a
+ * plan, and may have a new ID each time, so the state machine offers the candidate to whichever starts next. */
 static bool trial_continues(struct inquiry *it)
 {
     const struct survey_tally *tally = it->tally;
-    const enum survey_group group = are_starts_failing(it) ? GROUP_NEVER_UP : GROUP_DOWN;
+    const bool is_crash_loop = it->harm.is_crash_loop;
+    const enum survey_group group =
+        !is_crash_loop && are_starts_failing(it) ? GROUP_NEVER_UP : GROUP_DOWN;
     const uint32_t allowed_count = group == GROUP_NEVER_UP && tally->cured_count > 0
                                        ? UINT32_MAX
                                        : (uint32_t)rk_max_u64(tally->cured_count, 1);
@@ -268,7 +269,12 @@ static bool trial_continues(struct inquiry *it)
         it->verdict.group = group;
         it->verdict.tries_count = (uint32_t)rk_min_u64(allowed_count, tally->groups[group]);
     }
-    return tally->trying_count + it->verdict.tries_count > 0;
+    const uint32_t trials_count = tally->trying_count + it->verdict.tries_count;
+    if (is_crash_loop && tally->ready_count > 0) {
+        it->harm.offers_count = excess(
+            (uint32_t)rk_min_u64(allowed_count, missing_count(tally, &it->harm)), trials_count);
+    }
+    return trials_count + it->harm.offers_count > 0;
 }
 
 static enum wait_cause suspect(struct inquiry *it)
@@ -278,6 +284,7 @@ static enum wait_cause suspect(struct inquiry *it)
     const bool has_lost = has_losses(it);
 
     losses_follow(it);
+    it->harm.is_crash_loop |= has_lost && tally->crashed_starts_count + tally->cured_count > 0;
     if (!it->is_lull) { /* only good requests end the harm to requests */
         it->harm.has_traffic = has_traffic_harm(it);
     }
@@ -291,32 +298,27 @@ static enum wait_cause suspect(struct inquiry *it)
     if (!has_lasted(it, survey_grace_ms(it->subject))) {
         return WAIT_HARM;
     }
-    if ((has_down || tally->cured_count > 0) && trial_continues(it)) {
+    if ((has_down || has_lost || tally->cured_count > 0) && trial_continues(it)) {
         return WAIT_CURE;
     }
     if (it->harm.calm_ms != 0) {
         return WAIT_HARM;
     }
     if (!has_down && has_lost) {
-        return step_back(it); /* a silent instance cannot try the candidate */
+        /* If the candidate has cured every program that tried it, it has not silenced the others. */
+        return tally->cured_count > 0 && tally->uncured_count == 0 ? resume(it, SM_HARM_WATCHING)
+                                                                   : step_back(it);
     }
     if (!has_down && it->is_lull) {
         return WAIT_OPEN_EVIDENCE; /* stepping back would show nothing */
     }
     /* Without an outage, the comparison may yet blame the candidate, or the checks may fail and allow a trial. */
-    const bool is_due = has_down ? are_trials_over(it) : has_lasted(it, comparison_ms(it));
+    const bool is_due =
+        has_down ? are_trials_over(it) : has_lasted_since_cure(it, comparison_ms(it));
     return is_due || it->is_outage ? step_back(it) : WAIT_HARM;
 }
 
 /* -- after stepping back -- */
-
-/* The instances that are still silent are not the candidate's doing. */
-static enum wait_cause resume(struct inquiry *it, enum sm_harm_phase phase)
-{
-    it->harm.down_count = it->tally->silent_count;
-    phase_enter(it, phase);
-    return WAIT_LEADER;
-}
 
 /* The instances that must still return or be replaced. The removal of a silent instance is no recovery. */
 static uint32_t awaited_count(const struct inquiry *it)
@@ -456,11 +458,13 @@ struct harm_verdict harm_judge(const struct survey_tally *tally,
     /* Trouble from before the rollout may have given way to the candidate's own, so it is worth one step back. */
     it.is_outage = traffic == SM_TRAFFIC_OUTAGE && it.traffic == TRAFFIC_HARMED &&
                    (!old->excuses_traffic || old->returns_count == 0);
+    it.harm.offers_count = 0; /* unless a trial renews them */
     it.verdict.cause = phase_judge(&it);
     if (it.harm.phase != old->phase || it.harm.calm_ms != old->calm_ms ||
         it.harm.excuses_traffic != old->excuses_traffic ||
         it.harm.fleet_count != old->fleet_count || it.harm.down_count != old->down_count ||
-        it.harm.excused_count != old->excused_count || it.harm.has_traffic != old->has_traffic) {
+        it.harm.excused_count != old->excused_count || it.harm.has_traffic != old->has_traffic ||
+        it.harm.offers_count != old->offers_count || it.harm.is_crash_loop != old->is_crash_loop) {
         it.verdict.harm = it.harm;
     }
     return it.verdict;

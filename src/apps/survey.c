@@ -206,6 +206,11 @@ static bool awaits_checks(const struct visit *it)
                                       instance->own_health == SM_APP_CRITICAL));
 }
 
+static bool has_crashed_at_start(const struct sm_app_instance *instance)
+{
+    return instance->is_silent && instance->report.joined_ms != 0;
+}
+
 static void chosen_add(const struct visit *it)
 {
     const struct sm_app_assignment *assignment = &it->instance->assignment;
@@ -218,6 +223,9 @@ static void chosen_add(const struct visit *it)
         return;
     }
     tally->cut_off_count += it->is_cut_off;
+    /* A process that has applied the stable version may have died before it could try the candidate. */
+    tally->uncured_count += is_trying_cure(it) && has_crashed_at_start(it->instance) &&
+                            it->instance->applied_number != it->subject->app.stable_number;
     if (awaits_checks(it)) {
         tally->suspect_count++;
     } else if (trouble != SM_ROLLOUT_NO_REASON) {
@@ -309,6 +317,7 @@ static void presence_add(const struct visit *it)
         tally->present_count++;
     } else if ((instance->is_silent || it->is_cut_off) && !instance->is_cut_off) {
         tally->silent_count += is_bystander(it);
+        tally->crashed_starts_count += is_bystander(it) && has_crashed_at_start(instance);
     }
 }
 

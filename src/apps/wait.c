@@ -98,8 +98,8 @@ static const struct {
          "Send requests to the chosen instances, or stop with `raftkv app abort APP`.", true},
     [WAIT_HARM] =
         {"harm",
-         "Other instances have gone down or requests have failed since the first switch, so the "
-         "step is halted.",
+         "Other instances have gone down or requests have failed or stopped since the first "
+         "switch, so the step is halted.",
          "Nothing. If this goes on, the rollout finds out whether the change is the cause.", false},
     [WAIT_CURE] =
         {"cure", "Instances that are down with the stable version are trying the candidate.",

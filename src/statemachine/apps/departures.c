@@ -111,6 +111,24 @@ static void replacement_fail(struct sm_apps *apps, const struct sm_app_report *r
     }
 }
 
+/* An instance leaves without ever having been healthy. One that registered after it was assigned a version has merely been
+ * switching, because its program deregisters itself. */
+static void start_fail(struct sm_apps *apps, const struct sm_app_report *report,
+                       const struct sm_app_assignment *assignment, struct sm_rollout *rollout)
+{
+    const bool is_assigned = assignment->progress != SM_APP_UNASSIGNED;
+
+    if (rollout->pace.former_number != 0 && !is_assigned) {
+        replacement_fail(apps, report);
+    }
+    if (sm_rollout_is_active(rollout) && rollout->harm.phase == SM_HARM_SUSPECTED &&
+        !rollout->harm.has_failed_start &&
+        (!is_assigned || report->joined_ms < assignment->since_ms)) {
+        rollout->harm.has_failed_start = true;
+        sm_apps_put_rollout(apps, report->app, rollout);
+    }
+}
+
 static void depart(struct sm_apps *apps, const struct sm_app_report *report, bool is_displaced)
 {
     struct sm_app_assignment assignment = sm_app_assignment_get(APPS_ROOT(apps), report);
@@ -127,9 +145,8 @@ static void depart(struct sm_apps *apps, const struct sm_app_report *report, boo
     } else if (!is_chosen && !sm_app_slot_is_open(&rollout, &assignment)) {
         stops_excuse(apps, report->app, &rollout);
     }
-    if (rollout.pace.former_number != 0 && report->joined_ms != 0 &&
-        assignment.progress == SM_APP_UNASSIGNED) {
-        replacement_fail(apps, report);
+    if (report->joined_ms != 0) {
+        start_fail(apps, report, &assignment, &rollout);
     }
     /* A canary keeps its slot even if it was ready, because the candidate may be why it is stopped. */
     if (assignment.progress != SM_APP_READY ||

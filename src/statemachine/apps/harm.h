@@ -21,20 +21,28 @@ enum sm_harm_phase {
 
 struct sm_harm {
     enum sm_harm_phase phase;
-    uint64_t since_ms;    /* when the phase began */
-    uint64_t calm_ms;     /* since when no harm has been seen; 0 while it goes on */
-    uint32_t fleet_count; /* when harm was last suspected */
+    uint64_t since_ms; /* when the phase began */
+    uint64_t calm_ms;  /* since when no harm has been seen; 0 while it goes on */
+    /* The expected number of instances, against which silence is measured. It follows the fleet until harm is suspected. */
+    uint32_t fleet_count;
+    /* Until the rollout steps back: the silent instances that fleet_count does not include. Afterwards: the instances that were
+     * down at that time, or 0 unless there were too many. */
+    uint32_t down_count;
+    bool is_crash_loop; /* during this phase, restarted programs have fallen silent too */
+    /* So many starting processes get the candidate as their first version, to try it as a cure. */
+    uint32_t offers_count;
+    /* An instance has left during this phase without ever having been healthy. The state machine sets it. */
+    bool has_failed_start;
     /* Trouble that the candidate has not caused. */
     uint32_t excused_count; /* of instances that are down */
     bool excuses_traffic;
 
     uint8_t returns_count; /* how often the rollout has stepped back */
-    /* The rest describes the app at the last time. */
+    /* The rest describes the app at the last step back. */
     uint32_t chosen_count;
-    uint32_t down_count; /* 0 unless there were too many */
-    bool has_traffic;    /* requests failed or were slow */
-    bool is_outage;      /* so did the candidate's */
-    bool is_doubtful;    /* the end of this harm could easily be a coincidence */
+    bool has_traffic; /* requests failed or were slow */
+    bool is_outage;   /* so did the candidate's */
+    bool is_doubtful; /* the end of this harm could easily be a coincidence */
 };
 
 static inline bool sm_harm_has_stepped_back(const struct sm_harm *harm)

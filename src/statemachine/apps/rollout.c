@@ -268,8 +268,8 @@ static const struct description reasons[] = {
                             "Instances were stopped repeatedly while they ran the candidate."},
     [SM_ROLLOUT_TRAFFIC] = {"traffic", NULL},
     [SM_ROLLOUT_HARM] =
-        {"harm", "Other instances went down or requests failed after the candidate was applied, "
-                 "and this ended when its instances returned to the stable version."},
+        {"harm", "Other instances went down, or requests failed or hung, after the candidate was "
+                 "applied, and this ended when its instances returned to the stable version."},
 };
 
 const char *sm_rollout_state_text(enum sm_rollout_state state)

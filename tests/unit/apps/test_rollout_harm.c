@@ -462,6 +462,32 @@ START_TEST(step_back_that_only_dilutes_errors_does_not_fail_a_good_change)
 }
 END_TEST
 
+static bool first_or_candidate_or_no_outage(uint32_t i)
+{
+    return first_or_no_outage(i) || with_the_candidate(i);
+}
+
+/* The requests of the stable instances fail, and their checks do too just before the rollout would step back. */
+START_TEST(requests_get_time_to_recover_after_a_cure)
+{
+    const struct sm_app_policy *policy = &fleet.definition.policy;
+
+    serves_well = first_or_candidate_or_no_outage;
+    fleet.definition.policy.max_failures = (struct sm_app_amount){SM_APP_INSTANCES, 0};
+    fleet_start("1,pause", 2);
+    live(2 * TIMEOUT_MS);
+    push(V2);
+    live_until("promotion");
+    is_outage = true;
+    live_until("harm");
+    live(policy->warm_up_ms + sm_app_traffic_timeout_ms(policy) - 2 * INTERVAL_MS);
+    is_well = with_the_candidate;
+    live(4 * TIMEOUT_MS);
+    EXPECT("paused/pause 2 22");
+    ck_assert_uint_eq(rollout_now().harm.returns_count, 0);
+}
+END_TEST
+
 /* The outage begins some time after the switch, and ends at any moment of the step back or later. */
 START_TEST(shared_outage_does_not_fail_a_good_change)
 {
@@ -579,6 +605,7 @@ TEST_SUITE(rollout_harm)
     tcase_add_test(tcase, old_harm_to_requests_gives_no_new_instance_the_candidate);
     tcase_add_test(tcase, recurring_unrelated_errors_cause_only_three_steps_back);
     tcase_add_test(tcase, step_back_that_only_dilutes_errors_does_not_fail_a_good_change);
+    tcase_add_test(tcase, requests_get_time_to_recover_after_a_cure);
     tcase_add_loop_test(tcase, shared_outage_does_not_fail_a_good_change, 1, 10);
     tcase_add_test(tcase, canary_without_requests_is_exchanged_for_another);
     tcase_add_test(tcase, second_canary_without_requests_needs_a_person);

@@ -233,7 +233,7 @@ END_TEST
 static uint32_t starting_join(void)
 {
     check_register(fleet.count, id_of(fleet.count), REGISTRY_CHECK_TTL, REGISTRY_CRITICAL);
-    send_report(fleet.count, 1, 0, SM_APP_REASON_NONE);
+    send_report(fleet.count, app_of("a").stable_number, 0, SM_APP_REASON_NONE);
     tick();
     return fleet.count++;
 }
@@ -353,6 +353,38 @@ START_TEST(instances_that_have_fallen_back_do_not_hide_failing_starts)
 }
 END_TEST
 
+/* A liveness probe removes the broken instance during its trial. Nothing suggests that its successor cannot start. */
+START_TEST(first_replacement_of_a_broken_instance_gets_no_candidate)
+{
+    rollout_start("1,100%", 2);
+    adopt_range(0, 0);
+    update(1, REGISTRY_CRITICAL);
+    wait_ms(GRACE_MS);
+    EXPECT("running 1 22");
+    send_report(1, 2, 0, SM_APP_REASON_NONE);
+    wait_ms(TIMEOUT_MS - MARGIN_MS);
+    leave(1);
+    ck_assert_uint_eq(target_of(starting_join()), 1);
+}
+END_TEST
+
+/* The probe stops a replacement just after its ready timeout, when it has only just been chosen. */
+START_TEST(replacement_that_is_stopped_during_its_trial_shows_that_starts_fail)
+{
+    rollout_start("1,100%", 2);
+    adopt_range(0, 0);
+    update(1, REGISTRY_CRITICAL);
+    tick();
+    leave(1);
+    const uint32_t first = starting_join();
+    wait_ms(TIMEOUT_MS);
+    ck_assert_uint_eq(target_of(first), 2);
+    send_report(first, 2, 0, SM_APP_REASON_NONE);
+    leave(first);
+    ck_assert_uint_eq(target_of(starting_join()), 2);
+}
+END_TEST
+
 TEST_SUITE(rollout_silence)
 {
     tcase_add_checked_fixture(tcase, silence_open, rollout_close);
@@ -370,4 +402,6 @@ TEST_SUITE(rollout_silence)
     tcase_add_test(tcase, removal_of_instances_that_were_silent_before_hides_no_loss);
     tcase_add_test(tcase, instance_that_keeps_falling_back_does_not_hold_up_a_step_back);
     tcase_add_test(tcase, instances_that_have_fallen_back_do_not_hide_failing_starts);
+    tcase_add_test(tcase, first_replacement_of_a_broken_instance_gets_no_candidate);
+    tcase_add_test(tcase, replacement_that_is_stopped_during_its_trial_shows_that_starts_fail);
 }
