@@ -478,6 +478,7 @@ bool combine(struct merger *merger, bool has_sources)
 
     rk_buf_init(&merger->lint.names, SIZE_MAX); /* the budget limits their number */
     bool is_written = document_write(&writer);
+    result->paths_size = writer.paths_size;
     if (is_written && merger_lints(merger)) {
         lint_finish(merger);
     }

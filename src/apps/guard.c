@@ -225,7 +225,7 @@ static enum app_outcome app_judge(struct guard *guard, const struct sm_app *app,
         guard->merged != NULL && app_set_has(guard->merged, app->definition.name);
 
     if (!has_hold(guard->trial.root, app) &&
-        (is_merged || app_sample_merges(&guard->trial, guard->changes, app))) {
+        (is_merged || app_sample_merges(&guard->trial, guard->changes, &app->definition))) {
         return APP_UNHARMED;
     }
     if (merges(guard, app, guard->changes, false, merge)) {

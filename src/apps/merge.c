@@ -60,7 +60,7 @@ static bool validate(struct merger *merger)
     const struct rk_bytes document = rk_buf_bytes(&merger->result->document);
     struct schema_violation *violation = &merger->result->violation;
 
-    if (merger->schema == NULL) {
+    if (merger->schema == NULL || merger->trial->skips_validation) {
         return true;
     }
     const enum rk_status status =

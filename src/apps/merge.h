@@ -29,6 +29,8 @@ struct app_merge {
     struct rk_buf document; /* minified JSON object, by default sorted bytewise */
     struct rk_buf sources;  /* see sources.h; at most SM_APP_SOURCES_SIZE_MAX bytes */
 
+    uint64_t paths_size; /* see APP_PATHS_SIZE_MAX; 0 with Spring's rules */
+
     /* The parts of `detail`. */
     struct rk_buf key;                 /* empty if no single key is at fault */
     struct schema_violation violation; /* the line is 0 if the fault has no position in `key` */
@@ -66,6 +68,7 @@ struct app_trial {
     /* If not 0, further stored keys of a folder are left out. */
     uint32_t folder_keys_max;
     bool has_left_out_keys; /* set if a folder exceeds that limit */
+    bool skips_validation;  /* the schema only converts strings; not for Spring's rules */
     /* Saves work by omitting parser warnings of the files that `changes` leaves alone. */
     bool is_quiet_on_unchanged_files;
 };

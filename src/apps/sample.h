@@ -11,9 +11,9 @@
 
 enum { APP_SAMPLE_KEYS = 100 }; /* the stored keys that are read of each folder */
 
-/* Returns true if the changes do not break the app, and false if only a whole merge can tell. Uses the root and the
- * budget of `trial`. */
+/* Returns true if the changes do not break an app that merges without them, and false if only a whole merge can tell. Uses the
+ * root of `trial`, and charges its budget only if it returns true. */
 bool app_sample_merges(struct app_trial *trial, const struct app_changes *changes,
-                       const struct sm_app *app);
+                       const struct sm_app_definition *definition);
 
 #endif

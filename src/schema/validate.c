@@ -565,3 +565,15 @@ enum validate_result validate_document(const struct subschema *schema,
     }
     return is_valid ? VALIDATE_VALID : VALIDATE_INVALID;
 }
+
+bool validate_part(const struct subschema *schema, const struct document_node *node, uint32_t depth,
+                   struct schema_budget *budget)
+{
+    struct failure failure;
+    struct validator validator = {.budget = budget, .failure = &failure, .depth = depth};
+
+    rk_buf_init(&validator.evaluated, SIZE_MAX); /* the budget limits its size */
+    const bool is_valid = check(&validator, schema, node);
+    rk_buf_done(&validator.evaluated);
+    return is_valid && spend(&validator, 0);
+}

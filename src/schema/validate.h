@@ -26,5 +26,8 @@ enum validate_result { VALIDATE_VALID, VALIDATE_INVALID, VALIDATE_EXHAUSTED, VAL
 enum validate_result validate_document(const struct subschema *schema,
                                        const struct document_node *root, bool is_template,
                                        struct schema_budget *budget, struct failure *failure);
+/* Whether a value is valid, if it is reached with `depth` active subschemas. False if a limit is reached. */
+bool validate_part(const struct subschema *schema, const struct document_node *node, uint32_t depth,
+                   struct schema_budget *budget);
 
 #endif
