@@ -1,6 +1,8 @@
 /* api_app_status.c -- lists the apps, and the instances and versions of one app.
  *
  * Each step of a listing handles one app, instance or version, so that a large service cannot stall the HTTP loop. */
+#include <stdlib.h>
+
 #include "api/answer.h"
 #include "api/answer_list.h"
 #include "api/app_names.h"
@@ -28,6 +30,8 @@
 enum {
     SLICE_STEPS = 512,       /* reading an instance takes a dozen lookups */
     SLICE_STEPS_MERGING = 4, /* with ?at, each app may have to be merged */
+    /* With more users of ?key, all apps are examined, which can be done in slices. */
+    USERS_MAX = 512,
 };
 
 struct listing {
@@ -36,8 +40,8 @@ struct listing {
     struct app_view view;          /* the current app */
     struct sm_app_version version; /* its stable version, or the last one that was listed */
     struct sm_rollout rollout;
-    bool
-        walks_service; /* the app is the first of its service; the others walk only their reporters */
+    /* The app is the first of its service. The others walk only their reporters. */
+    bool walks_service;
     struct registry_walk instances;
     struct sm_reporters reporters;
     struct app_unreported services;
@@ -48,6 +52,10 @@ struct listing {
     bool is_counting;
     raft_index at_index; /* 0 without ?at */
     struct app_key_filter filter;
+    bool has_users;
+    uint32_t users_count;
+    /* The apps that may use ?key and are yet to be listed, in reverse order and with repetitions. */
+    struct rk_bytes users[USERS_MAX];
     uint8_t key[];
 };
 
@@ -210,10 +218,49 @@ static bool uses_key(const struct listing *listing)
     return false;
 }
 
+static bool user_add(void *context, struct rk_bytes name)
+{
+    struct listing *listing = context;
+
+    listing->users[listing->users_count++] = name;
+    return listing->users_count < USERS_MAX;
+}
+
+static int last_first(const void *a, const void *b)
+{
+    return omap_bytes_compare(*(const struct rk_bytes *)b, *(const struct rk_bytes *)a);
+}
+
+static void users_find(struct listing *listing)
+{
+    const struct app_key_filter *filter = &listing->filter;
+
+    listing->has_users =
+        filter->has_key &&
+        sm_apps_visit_users(&listing->root, filter->key, filter->is_prefix, user_add, listing);
+    qsort(listing->users, listing->users_count, sizeof(listing->users[0]), last_first);
+}
+
+static bool app_advance(struct listing *listing)
+{
+    struct sm_app *app = &listing->view.app;
+
+    if (!listing->has_users) {
+        return sm_app_next(&listing->root, app->definition.name, app);
+    }
+    while (listing->users_count > 0) {
+        const struct rk_bytes name = listing->users[--listing->users_count];
+        if (!rk_bytes_equal(name, app->definition.name) && sm_app_get(&listing->root, name, app)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool apps_step(struct answer_list *list)
 {
     struct listing *listing = (struct listing *)list;
-    struct sm_app *app = &listing->view.app;
+    const struct sm_app *app = &listing->view.app;
 
     if (listing->is_counting) {
         if (!instance_step(listing, false)) {
@@ -221,7 +268,7 @@ static bool apps_step(struct answer_list *list)
         }
         return true;
     }
-    if (!sm_app_next(&listing->root, app->definition.name, app)) {
+    if (!app_advance(listing)) {
         rk_json_array_end(&list->json);
         return false;
     }
@@ -239,6 +286,7 @@ static void apps_finish(struct api_call *call, const struct sm_root *root,
 
     answer_read_headers(response, node, sm_apps_index(root));
     at_header_add(listing, response);
+    users_find(listing);
     listing->list.steps_max = listing->at_index > 0 ? SLICE_STEPS_MERGING : SLICE_STEPS;
     rk_json_array_begin(&listing->list.json);
     answer_list_finish(&listing->list, response, ret_streams);

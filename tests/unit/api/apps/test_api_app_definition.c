@@ -144,7 +144,7 @@ START_TEST(ten_thousand_apps_are_the_limit_and_are_listed_in_slices)
     ck_assert(get("/v1/apps")->streamed);
     has("`Name`:`a9999`");
     ck_assert_uint_eq(count_in("/v1/apps?key=shop/x", "Counts"), 2);
-    ck_assert(harness.answer.streamed);
+    ck_assert(!harness.answer.streamed); /* the other apps are not examined */
 }
 END_TEST
 

@@ -29,6 +29,33 @@ START_TEST(listing_selects_the_apps_that_use_a_key)
 }
 END_TEST
 
+/* Up to 512 layers are found through an index. Each app has 30, and the apps are in the opposite order of their layers. */
+START_TEST(listing_by_prefix_has_each_app_once_and_in_order)
+{
+    const uint32_t count = _i == 0 ? 3 : 20;
+    struct rk_buf body;
+
+    rk_buf_init(&body, SIZE_MAX);
+    for (uint32_t app = 0; app < count; app++) {
+        rk_buf_reset(&body);
+        for (uint32_t i = 0; i < 30; i++) {
+            rk_buf_append_text(&body, quoted("%s{`Name`:`many/%02u/%u/`}",
+                                             i == 0 ? "{\"Layers\":[" : ",", count - app, i));
+        }
+        rk_buf_append(&body, "]}", sizeof("]}"));
+        ck_assert_uint_eq(
+            put(quoted("/v1/apps/definition/m%02u", app), (const char *)body.data)->status, 200);
+    }
+    rk_buf_done(&body);
+    ck_assert_uint_eq(count_in("/v1/apps?key=many&recurse", "Counts"), count);
+    const char *rest = harness.answer.body;
+    for (uint32_t app = 0; app < count; app++) {
+        rest = strstr(rest, quoted("{`Name`:`m%02u`", app));
+        ck_assert_ptr_nonnull(rest);
+    }
+}
+END_TEST
+
 START_TEST(status_shows_versions_beside_health)
 {
     static const char counts[] =
@@ -256,6 +283,7 @@ TEST_SUITE(api_app_status)
 {
     tcase_add_checked_fixture(tcase, shop_open, harness_close);
     tcase_add_test(tcase, listing_selects_the_apps_that_use_a_key);
+    tcase_add_loop_test(tcase, listing_by_prefix_has_each_app_once_and_in_order, 0, 2);
     tcase_add_test(tcase, status_shows_versions_beside_health);
     tcase_add_loop_test(tcase, apps_of_one_service_are_counted_as_in_their_status, 0, 5);
     tcase_add_test(tcase, instances_are_counted_and_listed_in_slices);
