@@ -42,6 +42,11 @@ static inline bool acl_identity_has_fixed_rules(enum acl_identity_kind kind)
     return kind >= ACL_DNS_TEMPLATE && kind <= ACL_NOMAD_CLIENT_TEMPLATE;
 }
 
+static inline bool acl_identity_is_of_service(enum acl_identity_kind kind)
+{
+    return kind == ACL_SERVICE_IDENTITY || kind == ACL_SERVICE_TEMPLATE;
+}
+
 /* Lowercase letters and digits, with '-' and '_' allowed between them. App identities have app names instead. */
 bool acl_identity_name_is_valid(struct rk_bytes name);
 /* Appends an identity with a valid name, unless the list has an equal one. Returns false if the list is full. */

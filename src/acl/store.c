@@ -1,5 +1,6 @@
 #include "acl/store.h"
 
+#include "acl/links.h"
 #include "acl/read_only.h"
 #include "acl/secret.h"
 #include "base/le.h"
@@ -301,18 +302,19 @@ bool acl_row_is_legal(const struct omap_entry *row)
 
 /* --- writing --- */
 
-void acl_remove(struct omap *rows, enum acl_table table, struct rk_uuid id)
+void acl_remove(struct omap *rows, struct omap *orders, enum acl_table table, struct rk_uuid id)
 {
     uint8_t key[KEY_SIZE_MAX];
     struct acl_item old;
 
     if (acl_get(rows->root, table, id, &old)) {
+        acl_links_set(orders, &old, false);
         (void)omap_delete(rows, key_of(key, (int)table + BY_HANDLE, old.fields[ACL_HANDLE]));
         (void)omap_delete(rows, key_of(key, (int)table, id_bytes(&id)));
     }
 }
 
-void acl_put(struct omap *rows, raft_index index, const struct acl_item *item)
+void acl_put(struct omap *rows, struct omap *orders, raft_index index, const struct acl_item *item)
 {
     struct omap_entry row = {.create_index = item->create_index > 0 ? item->create_index : index,
                              .modify_index = index};
@@ -321,7 +323,8 @@ void acl_put(struct omap *rows, raft_index index, const struct acl_item *item)
 
     rk_buf_init(&record, ACL_RECORD_SIZE_MAX);
     acl_record_write(item, &record);
-    acl_remove(rows, item->table, item->id);
+    acl_remove(rows, orders, item->table, item->id);
+    acl_links_set(orders, item, true);
     row.key = key_of(key, (int)item->table, id_bytes(&item->id));
     row.value = rk_buf_bytes(&record);
     omap_put(rows, &row);
@@ -331,6 +334,16 @@ void acl_put(struct omap *rows, raft_index index, const struct acl_item *item)
         omap_put(rows, &row);
     }
     rk_buf_done(&record);
+}
+
+void acl_follow(struct omap *orders, const struct omap_entry *row)
+{
+    struct acl_item item = {.table = (enum acl_table)row->key.data[1]};
+
+    if (acl_table_name(item.table) != NULL && fields_split(row->value, &item)) {
+        item.id = id_at(row->key.data + 2);
+        acl_links_set(orders, &item, true);
+    }
 }
 
 void acl_mark(struct omap *rows, raft_index index, enum acl_mark mark)

@@ -144,14 +144,16 @@ bool acl_keeps_secrets(const struct omap_node *rows);
 /* Validates a row from a snapshot. Its key must have at least two bytes. */
 bool acl_row_is_legal(const struct omap_entry *row);
 
-/* Adds or replaces an item. No other item may have the same handle. */
-void acl_put(struct omap *rows, raft_index index, const struct acl_item *item);
+/* Adds or replaces an item. No other item may have the same handle. `orders` has the index of links.h. */
+void acl_put(struct omap *rows, struct omap *orders, raft_index index, const struct acl_item *item);
 /* Does nothing if the item does not exist. */
-void acl_remove(struct omap *rows, enum acl_table table, struct rk_uuid id);
+void acl_remove(struct omap *rows, struct omap *orders, enum acl_table table, struct rk_uuid id);
+/* Updates that index for a valid row that was loaded. Its key must begin with ACL_ROW. */
+void acl_follow(struct omap *orders, const struct omap_entry *row);
 void acl_mark(struct omap *rows, raft_index index, enum acl_mark mark);
 void acl_unmark(struct omap *rows, enum acl_mark mark);
-/* Copies about `size_max` bytes of these rows, beginning after the last one that `to` has. Returns true if more
- * rows remain. */
+/* Copies about `size_max` bytes of these rows or of their index, beginning after the last one that `to` has. Returns
+ * true if more remain. */
 bool acl_copy(struct omap *to, const struct omap_node *from, uint64_t size_max);
 
 #endif

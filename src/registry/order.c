@@ -1,5 +1,6 @@
 /* order.c -- maintains the secondary indexes (`orders`) and the modify indexes of services. */
 #include "acl/store.h"
+#include "base/min.h"
 #include "registry/internal.h"
 
 enum {
@@ -304,8 +305,9 @@ void registry_follow(struct registry *registry, const struct omap_entry *row)
 
     registry_end_add(registry, row);
     registry_extra_follow(registry, row);
-    if (*row->key.data == ACL_ROW && row->modify_index > registry->acl_index) {
-        registry->acl_index = row->modify_index;
+    if (*row->key.data == ACL_ROW) {
+        registry->acl_index = rk_max_u64(registry->acl_index, row->modify_index);
+        acl_follow(&registry->orders, row);
     }
     if (registry_change_of(row, &service) == REGISTRY_ONE_SERVICE) {
         registry_names_set_service(registry, service, true);

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "acl/identity.h"
+#include "acl/links.h"
 #include "acl/read_only.h"
 #include "api/acl/acl_auth.h"
 #include "api/acl/acl_secrets.h"
@@ -11,6 +12,7 @@
 #include "api/extra.h"
 #include "api/router.h"
 #include "api/warning.h"
+#include "base/assert.h"
 #include "base/clock.h"
 #include "base/heap.h"
 
@@ -222,6 +224,9 @@ struct list {
     struct answer_list base; /* must be first */
     const struct api_guard *guard;
     const struct omap_node *rows;
+    const struct omap_node *orders;
+    struct acl_link link; /* of the filter that selects the candidates; no target: all items */
+    struct rk_uuid link_id;
     bool with_secrets;
     bool ends_with_read_only;
     struct acl_item last;
@@ -246,7 +251,7 @@ static bool has_service(struct rk_bytes identities, const char *wanted)
     bool has = *wanted == '\0';
 
     while (!has && acl_identity_next(&identities, &identity)) {
-        has = (identity.kind == ACL_SERVICE_IDENTITY || identity.kind == ACL_SERVICE_TEMPLATE) &&
+        has = acl_identity_is_of_service(identity.kind) &&
               catalog_bytes_compare(identity.name, extra_bytes(wanted)) == 0;
     }
     return has;
@@ -266,11 +271,43 @@ static bool is_wanted(const struct list *list)
            is_alive(list->rows, &list->last);
 }
 
+/* The most selective kinds come first. The few binding rules have no index. */
+static void link_choose(struct list *list)
+{
+    const struct rk_bytes id = {.data = list->link_id.bytes, .size = RK_UUID_SIZE};
+
+    if (*list->service != '\0') {
+        list->link = (struct acl_link){ACL_LINK_SERVICE, extra_bytes(list->service)};
+    } else if (acl_id_parse(extra_bytes(list->role), &list->link_id)) {
+        list->link = (struct acl_link){ACL_LINK_ROLE, id};
+    } else if (acl_id_parse(extra_bytes(list->policy), &list->link_id)) {
+        list->link = (struct acl_link){ACL_LINK_POLICY, id};
+    } else if (list->last.table == ACL_TOKENS) {
+        list->link = (struct acl_link){ACL_LINK_METHOD, extra_bytes(list->method)};
+    }
+}
+
+static bool candidate_next(struct list *list)
+{
+    const enum acl_table table = list->last.table;
+    struct rk_uuid id = list->last.id;
+
+    if (list->link.target.size == 0) {
+        return acl_next(list->rows, table, id, &list->last);
+    }
+    if (!acl_links_find_next(list->orders, table, list->link, &id)) {
+        return false;
+    }
+    const bool exists = acl_get(list->rows, table, id, &list->last);
+    RK_ASSERT(exists);
+    return true;
+}
+
 static bool list_step(struct answer_list *base)
 {
     struct list *list = (struct list *)base;
 
-    if (!acl_next(list->rows, list->last.table, list->last.id, &list->last)) {
+    if (!candidate_next(list)) {
         if (list->ends_with_read_only) {
             item_render(&base->json, list->guard, list->rows, &acl_read_only_policy, false, false);
         }
@@ -324,6 +361,7 @@ static void list_finish(struct api_call *call, const struct sm_root *root,
     *list = (struct list){.base = {.step = list_step, .free = list_free},
                           .guard = call->access->guard,
                           .rows = root->registry.rows,
+                          .orders = root->registry.orders,
                           .with_secrets = acl_may_read_secrets(call->access),
                           .last = {.table = acl_table_of(call)}};
     /* Below that level, the list must equal that of an older member. */
@@ -337,6 +375,7 @@ static void list_finish(struct api_call *call, const struct sm_root *root,
     filter_copy(list->role, sizeof(list->role), call->parameters.role);
     filter_copy(list->method, sizeof(list->method), call->parameters.auth_method);
     filter_copy(list->service, sizeof(list->service), call->parameters.service_name);
+    link_choose(list);
     answer_list_begin(&list->base, call, response);
     rk_json_array_begin(&list->base.json);
     answer_list_finish(&list->base, response, ret_streams);

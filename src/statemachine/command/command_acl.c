@@ -110,8 +110,9 @@ static enum sm_reason conflict_of(const struct omap_node *rows, const struct acl
 }
 
 /* Below feature level 6, an expired token stays until its room is needed. */
-static bool room_make(struct omap *rows, const struct acl_item *item)
+static bool room_make(struct registry *registry, const struct acl_item *item)
 {
+    struct omap *rows = &registry->rows;
     const uint32_t limit = item->table == ACL_TOKENS ? ACL_BASIC_TOKENS_MAX : ACL_POLICIES_MAX;
     struct acl_item old = {.table = ACL_TOKENS};
 
@@ -120,7 +121,7 @@ static bool room_make(struct omap *rows, const struct acl_item *item)
     }
     while (item->table == ACL_TOKENS && acl_next(rows->root, ACL_TOKENS, old.id, &old)) {
         if (acl_token_has_expired(&old, acl_token_ms(item, ACL_TOKEN_CREATED))) {
-            acl_remove(rows, ACL_TOKENS, old.id);
+            acl_remove(rows, &registry->orders, ACL_TOKENS, old.id);
             return true;
         }
     }
@@ -134,11 +135,11 @@ static void set_apply(struct sm *sm, const struct sm_place *place, const struct 
 
     item.create_index = command->acl.index;
     ret->reason = conflict_of(sm->registry.rows.root, &item);
-    if (ret->reason == SM_DONE && !room_make(&sm->registry.rows, &item)) {
+    if (ret->reason == SM_DONE && !room_make(&sm->registry, &item)) {
         ret->reason = SM_TOO_MANY_SERVICES;
     }
     if (ret->reason == SM_DONE) {
-        acl_put(&sm->registry.rows, place->index, &item);
+        acl_put(&sm->registry.rows, &sm->registry.orders, place->index, &item);
         note_change(sm, place->index);
     }
 }
@@ -169,18 +170,19 @@ static void put_apply(struct sm *sm, const struct sm_place *place, const struct 
         ret->reason = SM_TOO_MANY_SERVICES;
     }
     if (ret->reason == SM_DONE) {
-        acl_put(rows, place->index, &item);
+        acl_put(rows, &sm->registry.orders, place->index, &item);
         note_change(sm, place->index);
     }
 }
 
-static void binding_rules_remove(struct omap *rows, const struct acl_item *method)
+static void binding_rules_remove(struct registry *registry, const struct acl_item *method)
 {
+    struct omap *rows = &registry->rows;
     struct acl_item rule = {.table = ACL_BINDING_RULES};
 
     while (acl_next(rows->root, ACL_BINDING_RULES, rule.id, &rule)) {
         if (omap_bytes_compare(rule.fields[ACL_BINDING_METHOD], method->fields[ACL_HANDLE]) == 0) {
-            acl_remove(rows, ACL_BINDING_RULES, rule.id);
+            acl_remove(rows, &registry->orders, ACL_BINDING_RULES, rule.id);
         }
     }
 }
@@ -195,13 +197,13 @@ static void delete_apply(struct sm *sm, const struct sm_place *place,
     (void)ret;
     if (command->acl.table == ACL_METHODS &&
         acl_get(rows->root, ACL_METHODS, command->acl.id, &method)) {
-        binding_rules_remove(rows, &method);
+        binding_rules_remove(&sm->registry, &method);
     }
-    acl_remove(rows, command->acl.table, command->acl.id);
+    acl_remove(rows, &sm->registry.orders, command->acl.table, command->acl.id);
     note_change(sm, place->index);
 }
 
-static void builtins_put(struct omap *rows, raft_index index, const struct acl_item *first,
+static void builtins_put(struct registry *registry, raft_index index, const struct acl_item *first,
                          struct rk_bytes management)
 {
     const struct acl_item policy = item_of(ACL_POLICIES, acl_management_id, management);
@@ -211,8 +213,8 @@ static void builtins_put(struct omap *rows, raft_index index, const struct acl_i
         .fields = {[ACL_DESCRIPTION] = REGISTRY_BYTES("Anonymous Token"),
                    [ACL_TOKEN_CREATED] = first->fields[ACL_TOKEN_CREATED]}};
 
-    acl_put(rows, index, &policy);
-    acl_put(rows, index, &anonymous);
+    acl_put(&registry->rows, &registry->orders, index, &policy);
+    acl_put(&registry->rows, &registry->orders, index, &anonymous);
 }
 
 /* The token is stored even if the table is full, because a bootstrap is how operators regain access. */
@@ -229,9 +231,9 @@ static void bootstrap_apply(struct sm *sm, const struct sm_place *place,
         return;
     }
     if (ret->modify_index == 0) {
-        builtins_put(rows, place->index, &token, command->acl.management);
+        builtins_put(&sm->registry, place->index, &token, command->acl.management);
     }
-    acl_put(rows, place->index, &token);
+    acl_put(rows, &sm->registry.orders, place->index, &token);
     acl_mark(rows, place->index, ACL_BOOTSTRAPPED);
     note_change(sm, place->index);
 }
@@ -414,7 +416,7 @@ static void purge_apply(struct sm *sm, const struct sm_place *place,
     (void)ret;
     while (acl_link_next(rows->root, ACL_TOKENS, &accessors, &token)) {
         if (!acl_token_is_valid(rows->root, &token, command->acl_purge.wall_ms)) {
-            acl_remove(rows, ACL_TOKENS, token.id);
+            acl_remove(rows, &sm->registry.orders, ACL_TOKENS, token.id);
             has_changed = true;
         }
     }

@@ -114,11 +114,13 @@ void sm_restore_apply_begin(struct sm *sm, const struct sm_place *place,
 static bool records_end(const struct sm *sm, struct sm_restore *restore)
 {
     const uint8_t row = ACL_ROW;
+    const struct rk_bytes acl = {.data = &row, .size = 1};
 
     restore->successor = sm_image_reader_take(restore->reader);
     struct registry *registry = &restore->successor->registry;
     if (restore->keeps_tokens || registry->acl_index == 0) {
-        (void)omap_delete_prefix(&registry->rows, (struct rk_bytes){.data = &row, .size = 1});
+        (void)omap_delete_prefix(&registry->rows, acl);
+        (void)omap_delete_prefix(&registry->orders, acl);
         registry->acl_index = sm->registry.acl_index;
         restore->is_copying_tokens = true;
         return secret_prefixes_join(&registry->rows, restore->image.index,
@@ -136,8 +138,10 @@ bool sm_restore_prepare(struct sm *sm)
     if (restore == NULL || !restore->is_copying_tokens) {
         return false;
     }
+    struct registry *registry = &restore->successor->registry;
     restore->is_copying_tokens =
-        acl_copy(&restore->successor->registry.rows, sm->registry.rows.root, COPY_SLICE_SIZE);
+        acl_copy(&registry->rows, sm->registry.rows.root, COPY_SLICE_SIZE) ||
+        acl_copy(&registry->orders, sm->registry.orders.root, COPY_SLICE_SIZE);
     return restore->is_copying_tokens;
 }
 
