@@ -105,9 +105,26 @@ bool registry_check_is_vital(const struct registry_item *check)
                                                           : registry_check_is_of_host(check);
 }
 
+static void failing_add(struct registry *registry, const struct registry_item *check, int by)
+{
+    struct registry_key key;
+
+    registry_order_key_of_failing(&key, registry_check_status(check));
+    registry_key_add(&key, check->node);
+    registry_key_part(&key);
+    registry_key_add(&key, check->id);
+    count_add(&registry->orders, registry_key_bytes(&key), by);
+}
+
 void registry_tally_add(struct registry *registry, const struct registry_item *item, int by)
 {
-    if (item->record.kind != REGISTRY_CHECK || !registry_check_is_vital(item)) {
+    if (item->record.kind != REGISTRY_CHECK) {
+        return;
+    }
+    if (registry_check_status(item) != REGISTRY_PASSING) {
+        failing_add(registry, item, by);
+    }
+    if (!registry_check_is_vital(item)) {
         return;
     }
     tally_add(registry, REGISTRY_ORDER_CHECKED, item, by);

@@ -33,7 +33,7 @@ void registry_checks_remove(struct registry *registry, raft_index index, struct 
 /* leave.c: removes the serfHealth check that the registry created for the node. */
 void registry_host_check_remove(struct registry *registry, raft_index index, struct rk_bytes node);
 
-/* check.c: adds the item to registry_tally() (`by` = 1) or subtracts it (-1). */
+/* check.c: adds the item to registry_tally() and registry_walk_failing() (`by` = 1), or subtracts it (-1). */
 void registry_tally_add(struct registry *registry, const struct registry_item *item, int by);
 
 /* names.c: adds a service's name, or a node's name and ID, to the indexes of names.h, or removes them. */

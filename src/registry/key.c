@@ -99,3 +99,11 @@ void registry_order_key_of_checks(struct registry_key *key, struct rk_bytes node
     registry_key_add(key, service);
     registry_key_part(key);
 }
+
+void registry_order_key_of_failing(struct registry_key *key, enum registry_status status)
+{
+    const uint8_t byte = (uint8_t)status;
+
+    registry_key_begin(key, REGISTRY_ORDER_FAILING);
+    registry_key_add(key, (struct rk_bytes){.data = &byte, .size = 1});
+}

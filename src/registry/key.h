@@ -9,6 +9,7 @@
  *    m SERVICE          its maintenance,    p PORT SIZE ADDRESS NODE 0 INSTANCE  (a node: PORT 0, INSTANCE empty)
  *                       shown as a check on all its instances
  *    t c|i|n|s          the index of the last deletion from that table
+ *                                           b STATUS NODE 0 CHECK        a check that is not passing
  *
  * The tables of extra.h also hold records and have a `t` row:
  *    e NUMBER           a user event
@@ -18,7 +19,8 @@
  * The modify index of an `s` entry in `orders` tracks the instance, its node, its checks, and the removal
  * of the preceding instance. It is not replicated: see registry_walk_service_unchanged().
  *
- * Rows that begin with `a` are ACL objects: acl/store.h. The row `xs` belongs to acl/secret_prefixes.h.
+ * Rows that begin with `a` are ACL objects (acl/store.h), and such orders are their index (acl/links.h). The row `xs`
+ * belongs to acl/secret_prefixes.h.
  *
  * The value of a check, node or instance row is its record. Names contain no NUL
  * (registry_name_is_legal()). The flags of a check row are the cluster time at which it expires, or 0. */
@@ -43,6 +45,7 @@ enum {
     REGISTRY_ROW_COORDINATE = 'o',
     REGISTRY_ROW_QUERY = 'q',
 
+    REGISTRY_ORDER_FAILING = 'b',
     REGISTRY_ORDER_END = 'e',
     REGISTRY_ORDER_CRITICAL = 'f',
     REGISTRY_ORDER_CHECKED = 'j',
@@ -85,6 +88,8 @@ bool registry_key_is_legal(struct rk_bytes key);
 /* Builds the prefix in `orders` of an instance's checks, or of the node's own if `service` is empty. */
 void registry_order_key_of_checks(struct registry_key *key, struct rk_bytes node,
                                   struct rk_bytes service);
+/* Builds the prefix in `orders` of the checks with this status. */
+void registry_order_key_of_failing(struct registry_key *key, enum registry_status status);
 /* Consumes a name and its terminating NUL from the front of *rest. */
 struct rk_bytes registry_key_take(struct rk_bytes *rest);
 

@@ -227,18 +227,33 @@ void registry_walk_checks(struct registry_walk *walk, const struct registry_root
     walk_begin(walk);
 }
 
+void registry_walk_failing(struct registry_walk *walk, const struct registry_root *root,
+                           enum registry_status status)
+{
+    RK_ASSERT(status != REGISTRY_PASSING);
+    walk->root = *root;
+    walk->map = root->orders;
+    registry_order_key_of_failing(&walk->prefix, status);
+    walk_begin(walk);
+}
+
 /* Reads the item that a secondary index key refers to. */
 static void order_read(const struct registry_walk *walk, struct rk_bytes key,
                        struct registry_item *ret)
 {
-    struct rk_bytes rest = {.data = key.data + 1, .size = key.size - 1};
+    const uint8_t order = *key.data;
+    const uint32_t head_size = order == REGISTRY_ORDER_FAILING ? walk->prefix.size : 1;
+    struct rk_bytes rest = {.data = key.data + head_size, .size = key.size - head_size};
     struct rk_bytes node = registry_key_take(&rest);
-    const bool is_check = *key.data == REGISTRY_ORDER_CHECK;
-    const struct rk_bytes second = registry_key_take(&rest);
 
-    node = is_check ? node : second;
-    const bool is_there =
-        registry_get(&walk->root, is_check ? REGISTRY_CHECK : REGISTRY_SERVICE, node, rest, ret);
+    if (order == REGISTRY_ORDER_SERVICE) {
+        node = registry_key_take(&rest);
+    } else if (order == REGISTRY_ORDER_CHECK) {
+        (void)registry_key_take(&rest);
+    }
+    const bool is_there = registry_get(
+        &walk->root, order == REGISTRY_ORDER_SERVICE ? REGISTRY_SERVICE : REGISTRY_CHECK, node,
+        rest, ret);
     RK_ASSERT(is_there); /* every index entry has a row */
 }
 

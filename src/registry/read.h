@@ -63,6 +63,9 @@ void registry_walk_on_node(struct registry_walk *walk, const struct registry_roo
 /* The checks of an instance, or those that are the node's own (`id` empty). */
 void registry_walk_checks(struct registry_walk *walk, const struct registry_root *root,
                           struct rk_bytes node, struct rk_bytes id);
+/* The checks with a status other than passing, ordered by node and ID. */
+void registry_walk_failing(struct registry_walk *walk, const struct registry_root *root,
+                           enum registry_status status);
 bool registry_walk_next(struct registry_walk *walk, struct registry_item *ret);
 
 /* Finds the next service by name, or the first if `after` is empty. Returns false at the end. */

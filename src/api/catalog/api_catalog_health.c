@@ -113,7 +113,7 @@ static void check_render(struct catalog_list *list, const struct registry_item *
     }
 }
 
-/* The maintenance of a service is one row, which is listed as a check of each instance. */
+/* The maintenance of a service is one row, which is listed as a critical check of each instance. */
 static bool maintenance_step(struct catalog_list *list)
 {
     const struct registry_root *registry = &list->root.registry;
@@ -126,7 +126,8 @@ static bool maintenance_step(struct catalog_list *list)
         }
         return true;
     }
-    if (list->is_of_node || !registry_maintenance_next(registry, list->service, &list->service)) {
+    if (list->is_of_node || (list->status != 0 && list->status != REGISTRY_CRITICAL) ||
+        !registry_maintenance_next(registry, list->service, &list->service)) {
         rk_json_array_end(&list->list.json);
         return false;
     }
@@ -212,7 +213,12 @@ static void health_state_finish(struct api_call *call, const struct sm_root *roo
 
     readable_header_listing(call, ACL_NODE, response);
     list->status = status_of(request_key(call));
-    registry_walk_all(&list->walk, &list->root.registry, REGISTRY_CHECK, all);
+    if (list->status > REGISTRY_PASSING) {
+        registry_walk_failing(&list->walk, &list->root.registry,
+                              (enum registry_status)list->status);
+    } else {
+        registry_walk_all(&list->walk, &list->root.registry, REGISTRY_CHECK, all);
+    }
     rk_json_array_begin(&list->list.json);
     catalog_list_finish(list, call, node, sm_checks_index(root), response, ret_streams);
 }
