@@ -5,11 +5,10 @@
 #include "base/frame.h"
 #include "registry/check.h"
 #include "statemachine/command/command_guarded.h"
-#include "statemachine/image/image.h"
-#include "statemachine/image/restore.h"
 #include "support/run.h"
 #include "support/sm_commands.h"
 #include "unit/api/acl/secured_api.h"
+#include "unit/api/harness_backup.h"
 
 #define READ_A "key a {policy=read}"
 
@@ -144,50 +143,6 @@ START_TEST(wait_is_cut_short_at_the_expiry_of_the_token)
     ck_assert_uint_eq(access_time_left_ms(&access, 500), 0);
 }
 END_TEST
-
-/* Appends the records of a backup, each after its type and size. Returns the command that announces them. */
-static struct sm_command backup_take(struct sm *sm, struct rk_buf *records)
-{
-    const struct sm_root root = sm_publish(sm);
-    struct sm_command begin = {.type = SM_COMMAND_RESTORE_BEGIN_REGISTRY, .restore = {.id = 1}};
-    struct sm_image_writer writer;
-    struct rk_buf body;
-    uint8_t type = 0;
-
-    sm_image_writer_init(&writer, &root);
-    rk_buf_init(&body, SM_IMAGE_RECORD_SIZE_MAX);
-    for (; sm_image_write(&writer, &body, &type); rk_buf_reset(&body)) {
-        if (sm_restore_takes(type)) {
-            begin.restore.number++;
-            begin.restore.digest =
-                sm_restore_digest(begin.restore.digest, type, rk_buf_bytes(&body));
-            rk_buf_append_byte(records, type);
-            registry_part_put(records, rk_buf_bytes(&body));
-        }
-    }
-    rk_buf_done(&body);
-    return begin;
-}
-
-static void backup_restore(const struct sm_command *begin, struct rk_bytes records)
-{
-    struct sm_command part = {.type = SM_COMMAND_RESTORE_RECORD, .restore = {.id = 1}};
-
-    (void)sm_do(harness.sm, ++harness.index, begin);
-    while (records.size > 0) {
-        part.restore.number++;
-        part.restore.record_type = *records.data++;
-        records.size--;
-        ck_assert(registry_part_take(&records, &part.restore.body));
-        (void)sm_do(harness.sm, ++harness.index, &part);
-    }
-    part = (struct sm_command){.type = SM_COMMAND_RESTORE_END, .restore = {.id = 1}};
-    ck_assert(sm_do(harness.sm, ++harness.index, &part).accepted);
-    struct sm *successor = sm_take_successor(harness.sm);
-    sm_continue(successor, sm_publish(harness.sm).version);
-    sm_free(harness.sm);
-    harness.sm = successor;
-}
 
 START_TEST(restore_replaces_tokens_unless_they_are_kept_or_the_backup_has_none)
 {
