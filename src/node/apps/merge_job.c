@@ -199,7 +199,7 @@ static void find_work(struct merge_job *job)
         (void)sm_apps_visit_successors(job->root, (struct rk_bytes){.size = 0}, consider, job);
     }
     if (sm_freezes_index(job->root) > job->seen_index) {
-        (void)sm_apps_visit_modified(job->root, 0, consider, job);
+        (void)sm_apps_visit_held(job->root, consider, job);
     }
     (void)sm_apps_visit_changed(job->root, job->seen_index, consider, job);
     job->seen_index = job->root->last_applied;

@@ -278,6 +278,9 @@ raft_index sm_apps_deletion_index(const struct sm_root *root); /* of the last de
 /* Visits the existing apps whose SM_TOPIC_APP changed after `index`. */
 bool sm_apps_visit_modified(const struct sm_root *root, raft_index index,
                             bool (*visit)(void *context, struct rk_bytes app_name), void *context);
+/* Visits the apps whose hold is not empty. Only these can become stale when a freeze ends. */
+bool sm_apps_visit_held(const struct sm_root *root,
+                        bool (*visit)(void *context, struct rk_bytes app_name), void *context);
 /* Visits the apps that may have assigned a version to an instance after `index`. */
 bool sm_apps_visit_planned(const struct sm_root *root, raft_index index,
                            bool (*visit)(void *context, struct rk_bytes app_name), void *context);

@@ -260,6 +260,14 @@ bool sm_apps_visit_changed(const struct sm_root *root, raft_index index,
            visit_rows(&layers, APP_ROW_LAYER, index);
 }
 
+bool sm_apps_visit_held(const struct sm_root *root,
+                        bool (*visit)(void *context, struct rk_bytes app_name), void *context)
+{
+    const struct visitor apps = {.root = root, .visit = visit, .context = context};
+
+    return visit_rows(&apps, APP_ROW_HOLD, 0);
+}
+
 bool sm_apps_visit_modified(const struct sm_root *root, raft_index index,
                             bool (*visit)(void *context, struct rk_bytes app_name), void *context)
 {
