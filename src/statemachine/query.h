@@ -60,10 +60,11 @@ struct sm_apps_root {
 /* One immutable version of everything the state machine holds. */
 struct sm_root {
     const struct omap_node *kv;
-    const struct omap_node *locks; /* these six: see sm_internal.h */
+    const struct omap_node *locks; /* these seven: see sm_internal.h */
     const struct omap_node *held;
     const struct omap_node *delays;
     const struct omap_node *sessions;
+    const struct omap_node *placed;
     const struct omap_node *tokens;
     const struct omap_node *ttls;
     const struct omap_node *catalog;        /* see catalog.c */
@@ -195,6 +196,9 @@ bool sm_lock_next_of(const struct sm_root *root, const struct rk_uuid *id, struc
 bool sm_session_get(const struct sm_root *root, const struct rk_uuid *id, struct sm_session *ret);
 /* Finds the next session by ID, or the first if `id` is NULL. Returns false at the end. */
 bool sm_session_next(const struct sm_root *root, const struct rk_uuid *id, struct sm_session *ret);
+/* The same among the sessions of a node, whose name has at most RK_NODE_NAME_SIZE_MAX bytes. */
+bool sm_session_next_on(const struct sm_root *root, struct rk_bytes node, const struct rk_uuid *id,
+                        struct sm_session *ret);
 /* X-Consul-Index of all session reads. Never 0. */
 raft_index sm_session_index(const struct sm_root *root);
 

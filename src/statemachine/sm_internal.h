@@ -59,6 +59,7 @@ struct sm {
     struct omap held;      /* key: session ID, locked key */
     struct omap checked;   /* key: member name, 0, ID of a session tied to its serfHealth */
     struct omap ties;      /* the same for registry checks: sm_ties.c */
+    struct omap placed;    /* key: u8 size and name of a node, ID of one of its sessions */
     uint64_t tokens_bytes; /* total size of the values in `tokens` */
     struct omap deadlines; /* key: kind, big-endian u64 cluster time, name of the item */
     struct sm_ttl_hand {   /* position of the scan for stale key deadlines */
@@ -69,7 +70,7 @@ struct sm {
 };
 
 /* sm.c: access to every map by number. */
-enum { SM_MAPS_COUNT = 20 };
+enum { SM_MAPS_COUNT = 21 };
 struct omap *sm_map(struct sm *sm, uint32_t i);
 
 /* sm_kv.c: keys. */
@@ -154,6 +155,10 @@ void sm_catalog_tie(struct sm *sm, struct rk_bytes node, const struct rk_uuid *i
 void sm_catalog_untie(struct sm *sm, struct rk_bytes node, const struct rk_uuid *id);
 void sm_catalog_rebuild(struct sm *sm);
 void sm_catalog_follow(struct sm *sm, const struct omap_entry *session); /* indexes one session */
+
+/* sm_placed.c: sessions by node. */
+void sm_placed_add(struct sm *sm, struct rk_bytes node, const struct rk_uuid *id);
+void sm_placed_remove(struct sm *sm, struct rk_bytes node, const struct rk_uuid *id);
 
 /* sm_ties.c: sessions that end when a check fails. */
 bool sm_ties_has_member(const struct session_record *record); /* uses a member's serfHealth */

@@ -51,6 +51,7 @@ void sm_ties_add(struct sm *sm, const struct session_record *record, const struc
 {
     struct registry_key key;
 
+    sm_placed_add(sm, record->node, id);
     if (sm_ties_has_member(record)) {
         sm_catalog_tie(sm, record->node, id);
     }
@@ -68,6 +69,7 @@ void sm_ties_remove(struct sm *sm, const struct session_record *record, const st
 {
     struct registry_key key;
 
+    sm_placed_remove(sm, record->node, id);
     if (sm_ties_has_member(record)) {
         sm_catalog_untie(sm, record->node, id);
     }

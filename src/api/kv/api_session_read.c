@@ -1,5 +1,3 @@
-#include <string.h>
-
 #include "api/access.h"
 #include "api/answer.h"
 #include "api/kv/api_session.h"
@@ -108,29 +106,29 @@ struct list {
     bool has_node;
 };
 
-static bool is_listed(const struct list *list, const struct sm_session *session)
+static bool session_next(const struct list *list, struct sm_session *ret)
 {
-    const struct rk_bytes node = session->record.node;
+    const struct rk_uuid *last = list->has_last ? &list->last : NULL;
+    const struct rk_bytes node = {.data = (const uint8_t *)list->node, .size = list->node_size};
 
-    return !list->has_node ||
-           (node.size == list->node_size && memcmp(node.data, list->node, node.size) == 0);
+    return list->has_node ? sm_session_next_on(&list->root, node, last, ret)
+                          : sm_session_next(&list->root, last, ret);
 }
 
-/* Bounded by bytes and by what is looked at: most may be of other nodes. */
+/* Limits the sessions as well as the bytes, because the token may be allowed to read few of them. */
 static void slice_render(struct list *list)
 {
     struct sm_session session;
 
     for (uint32_t seen = 0; seen < SEEN_MAX && list->chunk.size < SLICE_SIZE; seen++) {
-        if (!sm_session_next(&list->root, list->has_last ? &list->last : NULL, &session)) {
+        if (!session_next(list, &session)) {
             rk_json_array_end(&list->json);
             list->is_done = true;
             break;
         }
         list->last = session.id;
         list->has_last = true;
-        if (is_listed(list, &session) &&
-            access_shows(list->access, ACL_SESSION, session.record.node)) {
+        if (access_shows(list->access, ACL_SESSION, session.record.node)) {
             session_render(&list->json, &session);
         }
     }

@@ -13,7 +13,17 @@
 #define TOKEN_ID  "cccccccc-0000-4000-8000-00000000000%u"
 
 enum { SEEDS = 6, STEPS = 300, NAMES = 3, TOKENS = 6, LIST_SIZE_MAX = 1 << 20 };
-enum filter { BY_POLICY, BY_ROLE, BY_METHOD, BY_SERVICE, BY_BOTH, OF_ROLES, BY_STATUS, FILTERS };
+enum filter {
+    BY_POLICY,
+    BY_ROLE,
+    BY_METHOD,
+    BY_SERVICE,
+    BY_BOTH,
+    OF_ROLES,
+    BY_STATUS,
+    BY_NODE,
+    FILTERS
+};
 
 /* Each name is a prefix of the next. */
 static const char *const names[NAMES] = {"a", "ab", "abc"};
@@ -135,6 +145,21 @@ static void maintenance_change(void)
             "");
 }
 
+/* The session ends with its check or its node, or when it is destroyed. */
+static void session_change(void)
+{
+    static struct uuid last;
+    const char *node = names[draw(NAMES)];
+
+    if (draw(4) == 0) {
+        attempt(formatted("PUT session/destroy/%s", last.text), "");
+    } else if (secured_send(ROOT_SECRET, "PUT session/create",
+                            formatted("{'Node':'%s','Checks':[%s]}", node,
+                                      draw(2) == 0 ? "'a'" : "")) == 200) {
+        last = secured_uuid("ID");
+    }
+}
+
 static void state_change(void)
 {
     const uint32_t choice = draw(4);
@@ -227,9 +252,10 @@ static void acl_compare(uint32_t number)
 
 START_TEST(indexed_lists_equal_the_scans_across_snapshots_and_restores)
 {
-    static void (*const changes[])(void) = {
-        policy_change, role_change,  token_change,   token_change,       login_change,
-        check_change,  check_change, catalog_remove, maintenance_change, state_change};
+    static void (*const changes[])(void) = {policy_change,  role_change,    token_change,
+                                            token_change,   login_change,   check_change,
+                                            check_change,   catalog_remove, maintenance_change,
+                                            session_change, session_change, state_change};
 
     rk_prng_seed(&prng, (uint64_t)_i + 1);
     memset(matches_count, 0, sizeof(matches_count));
@@ -245,6 +271,8 @@ START_TEST(indexed_lists_equal_the_scans_across_snapshots_and_restores)
         compare(BY_STATUS, "GET health/state/any",
                 formatted("GET health/state/%s", statuses[number]),
                 formatted("\"Status\":\"%s\"", statuses[number]), "");
+        compare(BY_NODE, "GET session/list", formatted("GET session/node/%s", names[number]),
+                formatted("\"Node\":\"%s\"", names[number]), "");
     }
     for (uint32_t filter = 0; filter < FILTERS; filter++) {
         ck_assert_msg(matches_count[filter] > 0, "filter %u never matched", filter);

@@ -247,7 +247,7 @@ static enum sm_command_type random_type(void)
 }
 
 /* So that none can be left out of the image. test_apps_model.c fills the two maps of apps. */
-_Static_assert(SM_MAPS_COUNT == 20, "a new table needs a command here that fills it");
+_Static_assert(SM_MAPS_COUNT == 21, "a new table needs a command here that fills it");
 
 static const struct sm_command_versions_config small_history = {.fields = SM_VERSIONS_FIELDS_ALL,
                                                                 .is_enabled = true,
@@ -368,6 +368,7 @@ static void check_answers(struct sm *a, struct sm *b)
     quick_assert(sm_catalog_index(&root_a) == sm_catalog_index(&root_b));
     quick_assert(orders_digest(root_a.registry.orders) == orders_digest(root_b.registry.orders));
     quick_assert(omap_total(a->ties.root).digest == omap_total(b->ties.root).digest);
+    quick_assert(omap_total(a->placed.root).digest == omap_total(b->placed.root).digest);
     check_service(&root_a, &root_b, bytes_of("web"));
     check_service(&root_a, &root_b, bytes_of("api"));
     quick_assert(sm_tied_count(a, bytes_of("n1")) == sm_tied_count(b, bytes_of("n1")));
