@@ -65,7 +65,7 @@ static void phase_enter(struct inquiry *it, enum sm_harm_phase phase)
     it->harm.since_ms = it->subject->clock.now_ms;
     it->harm.calm_ms = 0;
     it->harm.has_failed_start = false;
-    it->harm.is_crash_loop = false;
+    it->harm.has_silence = false;
 }
 
 /* Returns whether the harm has ended. Programs in a crash loop are healthy now and then, so one calm moment is not enough.
@@ -94,10 +94,10 @@ static uint32_t missing_count(const struct survey_tally *tally, const struct sm_
     return excess(harm->fleet_count, tally->present_count);
 }
 
-/* The instances that have fallen silent and have not been replaced. The trials in a crash loop can outlast their entries. */
+/* The instances that have fallen silent and have not been replaced. The trials can outlast their entries. */
 static uint32_t lost_count(const struct survey_tally *tally, const struct sm_harm *harm)
 {
-    if (harm->is_crash_loop) {
+    if (harm->has_silence) {
         return missing_count(tally, harm);
     }
     return (uint32_t)rk_min_u64(excess(tally->silent_count, harm->down_count),
@@ -248,15 +248,25 @@ static bool are_starts_failing(const struct inquiry *it)
            unwell_count(it) > it->tally->healthy_stable_count;
 }
 
+/* The crashed programs whose restarts are expected. Without any sign of a restart, their hosts may have failed, so the rollout
+ * waits only briefly. */
+static uint32_t restarts_count(const struct inquiry *it)
+{
+    const struct survey_tally *tally = it->tally;
+    const bool is_expected = tally->crashed_starts_count + tally->cured_count > 0 ||
+                             !has_lasted(it, survey_grace_ms(it->subject) + detection_ms(it));
+
+    return tally->versionless_count +
+           (it->harm.has_silence && is_expected ? missing_count(tally, &it->harm) : 0);
+}
+
 /* An instance that is down has nothing to lose. Each cure allows one more to try, so the number doubles. Starts that fail
  * take a ready timeout to show, so after one cure all of those instances try. A program in a crash loop lives too briefly for a
  * plan, and may have a new ID each time, so the state machine offers the candidate to whichever starts next. */
 static bool trial_continues(struct inquiry *it)
 {
     const struct survey_tally *tally = it->tally;
-    const bool is_crash_loop = it->harm.is_crash_loop;
-    const enum survey_group group =
-        !is_crash_loop && are_starts_failing(it) ? GROUP_NEVER_UP : GROUP_DOWN;
+    const enum survey_group group = are_starts_failing(it) ? GROUP_NEVER_UP : GROUP_DOWN;
     const uint32_t allowed_count = group == GROUP_NEVER_UP && tally->cured_count > 0
                                        ? UINT32_MAX
                                        : (uint32_t)rk_max_u64(tally->cured_count, 1);
@@ -270,9 +280,9 @@ static bool trial_continues(struct inquiry *it)
         it->verdict.tries_count = (uint32_t)rk_min_u64(allowed_count, tally->groups[group]);
     }
     const uint32_t trials_count = tally->trying_count + it->verdict.tries_count;
-    if (is_crash_loop && tally->ready_count > 0) {
-        it->harm.offers_count = excess(
-            (uint32_t)rk_min_u64(allowed_count, missing_count(tally, &it->harm)), trials_count);
+    if (tally->ready_count > 0) {
+        it->harm.offers_count =
+            excess((uint32_t)rk_min_u64(allowed_count, restarts_count(it)), trials_count);
     }
     return trials_count + it->harm.offers_count > 0;
 }
@@ -284,7 +294,7 @@ static enum wait_cause suspect(struct inquiry *it)
     const bool has_lost = has_losses(it);
 
     losses_follow(it);
-    it->harm.is_crash_loop |= has_lost && tally->crashed_starts_count + tally->cured_count > 0;
+    it->harm.has_silence |= has_lost;
     if (!it->is_lull) { /* only good requests end the harm to requests */
         it->harm.has_traffic = has_traffic_harm(it);
     }
@@ -464,7 +474,7 @@ struct harm_verdict harm_judge(const struct survey_tally *tally,
         it.harm.excuses_traffic != old->excuses_traffic ||
         it.harm.fleet_count != old->fleet_count || it.harm.down_count != old->down_count ||
         it.harm.excused_count != old->excused_count || it.harm.has_traffic != old->has_traffic ||
-        it.harm.offers_count != old->offers_count || it.harm.is_crash_loop != old->is_crash_loop) {
+        it.harm.offers_count != old->offers_count || it.harm.has_silence != old->has_silence) {
         it.verdict.harm = it.harm;
     }
     return it.verdict;

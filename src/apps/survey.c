@@ -1,6 +1,7 @@
 #include "apps/survey.h"
 
 #include "base/min.h"
+#include "statemachine/apps/heartbeat.h"
 
 /* A network fault silences instances before the cluster recognizes it, and for a while after it has ended. */
 enum { SILENCE_GRACE_MS = 5000 };
@@ -206,9 +207,11 @@ static bool awaits_checks(const struct visit *it)
                                       instance->own_health == SM_APP_CRITICAL));
 }
 
-static bool has_crashed_at_start(const struct sm_app_instance *instance)
+/* Whether the process is busy with its first version, or has died of it. */
+static bool is_versionless(const struct sm_app_instance *instance)
 {
-    return instance->is_silent && instance->report.joined_ms != 0;
+    return !sm_app_id_is_set(&instance->report.applied) &&
+           !sm_app_id_is_set(&instance->report.rejected);
 }
 
 static void chosen_add(const struct visit *it)
@@ -223,9 +226,10 @@ static void chosen_add(const struct visit *it)
         return;
     }
     tally->cut_off_count += it->is_cut_off;
-    /* A process that has applied the stable version may have died before it could try the candidate. */
-    tally->uncured_count += is_trying_cure(it) && has_crashed_at_start(it->instance) &&
-                            it->instance->applied_number != it->subject->app.stable_number;
+    /* A process with another version may have died before it could try the candidate. */
+    tally->uncured_count +=
+        is_trying_cure(it) && it->instance->is_silent &&
+        (is_versionless(it->instance) || it->instance->applied_number == assignment->number);
     if (awaits_checks(it)) {
         tally->suspect_count++;
     } else if (trouble != SM_ROLLOUT_NO_REASON) {
@@ -317,7 +321,8 @@ static void presence_add(const struct visit *it)
         tally->present_count++;
     } else if ((instance->is_silent || it->is_cut_off) && !instance->is_cut_off) {
         tally->silent_count += is_bystander(it);
-        tally->crashed_starts_count += is_bystander(it) && has_crashed_at_start(instance);
+        tally->crashed_starts_count +=
+            is_bystander(it) && (instance->report.joined_ms != 0 || is_versionless(instance));
     }
 }
 
@@ -344,6 +349,8 @@ static void condition_add(const struct visit *it)
         tally->restarting_count += it->is_restarting;
         tally->starting_count += !it->is_restarting && it->is_starting;
         tally->down_count += !it->is_restarting && !it->is_starting;
+        tally->versionless_count +=
+            !it->is_restarting && !it->is_starting && is_versionless(instance);
     }
     tally->third_version_count += !instance->is_chosen && instance->target_number != stable_number;
     tally->unreturned_count +=
@@ -451,7 +458,7 @@ static void eligible_add(const struct visit *it)
         move.health_before = SM_APP_WARNING;
     }
     group_add(it, eligible_group(it), move);
-    if (is_down(it) && !it->is_restarting) {
+    if (is_down(it) && !it->is_restarting && !is_versionless(it->instance)) {
         move.health_before = SM_APP_CRITICAL;
         group_add(it, it->is_starting ? GROUP_NEVER_UP : GROUP_DOWN, move);
     }

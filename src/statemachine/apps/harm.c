@@ -10,7 +10,7 @@ enum {
     IS_DOUBTFUL = 8,
     HAS_OFFERS = 16,
     HAS_FAILED_START = 32,
-    IS_CRASH_LOOP = 64
+    HAS_SILENCE = 64
 };
 
 void sm_harm_write(struct rk_buf *out, const struct sm_harm *harm)
@@ -25,7 +25,7 @@ void sm_harm_write(struct rk_buf *out, const struct sm_harm *harm)
                                       (harm->is_doubtful ? IS_DOUBTFUL : 0) |
                                       (harm->offers_count > 0 ? HAS_OFFERS : 0) |
                                       (harm->has_failed_start ? HAS_FAILED_START : 0) |
-                                      (harm->is_crash_loop ? IS_CRASH_LOOP : 0)));
+                                      (harm->has_silence ? HAS_SILENCE : 0)));
     rk_buf_append_byte(out, harm->returns_count);
     rk_write_u64(out, harm->since_ms);
     rk_write_u64(out, harm->calm_ms);
@@ -43,13 +43,13 @@ void sm_harm_read(struct rk_reader *in, struct sm_harm *ret)
     ret->phase = (enum sm_harm_phase)rk_read_u8(in, SM_HARM_WATCHING, SM_HARM_OUTLASTED);
     const uint8_t flags = rk_read_u8(in, 0,
                                      EXCUSES_TRAFFIC | HAS_TRAFFIC | IS_OUTAGE | IS_DOUBTFUL |
-                                         HAS_OFFERS | HAS_FAILED_START | IS_CRASH_LOOP);
+                                         HAS_OFFERS | HAS_FAILED_START | HAS_SILENCE);
     ret->excuses_traffic = (flags & EXCUSES_TRAFFIC) != 0;
     ret->has_traffic = (flags & HAS_TRAFFIC) != 0;
     ret->is_outage = (flags & IS_OUTAGE) != 0;
     ret->is_doubtful = (flags & IS_DOUBTFUL) != 0;
     ret->has_failed_start = (flags & HAS_FAILED_START) != 0;
-    ret->is_crash_loop = (flags & IS_CRASH_LOOP) != 0;
+    ret->has_silence = (flags & HAS_SILENCE) != 0;
     ret->returns_count = rk_read_u8(in, 0, UINT8_MAX);
     ret->since_ms = rk_read_u64(in, 0, UINT64_MAX);
     ret->calm_ms = rk_read_u64(in, 0, UINT64_MAX);

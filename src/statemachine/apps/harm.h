@@ -28,7 +28,7 @@ struct sm_harm {
     /* Until the rollout steps back: the silent instances that fleet_count does not include. Afterwards: the instances that were
      * down at that time, or 0 unless there were too many. */
     uint32_t down_count;
-    bool is_crash_loop; /* during this phase, restarted programs have fallen silent too */
+    bool has_silence; /* too many instances have fallen silent during this phase */
     /* So many starting processes get the candidate as their first version, to try it as a cure. */
     uint32_t offers_count;
     /* An instance has left during this phase without ever having been healthy. The state machine sets it. */

@@ -3,7 +3,6 @@
 #include "base/equal.h"
 #include "registry/check.h"
 #include "statemachine/apps/freeze.h"
-#include "statemachine/apps/heartbeat.h"
 #include "statemachine/apps/rows.h"
 #include "statemachine/apps/store.h"
 
@@ -223,31 +222,31 @@ static void turn_expire(struct sm_apps *apps, const struct sm_app_report *report
 
 /* -- events -- */
 
-/* A program that crashes with the stable version is gone before a plan could choose it, so the state machine gives it the candidate
- * as its first version, if the leader has allowed that. Returns whether it did. */
-static bool cure_offer(struct sm_apps *apps, const struct sm_app_report *report,
-                       const struct sm_app_assignment *old)
+/* A program that crashes with the stable version is gone before a plan could choose it. */
+void sm_apps_offer_cure(struct sm_apps *apps, const struct sm_app_report *report)
 {
     struct sm_rollout rollout = sm_rollout_get(APPS_ROOT(apps), report->app);
+    const struct sm_app_assignment old = sm_app_assignment_get(APPS_ROOT(apps), report);
+    struct sm_app_report stored;
     struct sm_app app;
 
     if (rollout.harm.offers_count == 0 || !sm_rollout_is_active(&rollout) ||
-        old->number == rollout.number || rk_uuid_equal(&report->rejected, &rollout.id) ||
-        sm_apps_checks(apps, report).own_health != SM_APP_CRITICAL ||
+        old.number == rollout.number || rk_uuid_equal(&report->rejected, &rollout.id) ||
+        !sm_app_report_get(APPS_ROOT(apps), report->node, report->service_id, &stored) ||
+        !rk_bytes_equal(stored.app, report->app) ||
         !sm_app_get(APPS_ROOT(apps), report->app, &app) ||
         sm_app_is_frozen(APPS_ROOT(apps), &app)) {
-        return false;
+        return;
     }
     sm_apps_assign(
         apps, report,
         &(struct sm_app_assignment){.number = rollout.number,
                                     .progress = SM_APP_SWITCHING,
                                     .health_before = SM_APP_CRITICAL,
-                                    .slot = sm_app_slot_is_open(&rollout, old) ? old->slot : 0,
+                                    .slot = sm_app_slot_is_open(&rollout, &old) ? old.slot : 0,
                                     .since_ms = apps->time_ms});
     rollout.harm.offers_count--;
     sm_apps_put_rollout(apps, report->app, &rollout);
-    return true;
 }
 
 /* A chosen instance cannot take back a lapse, or a program that restarts quickly would hide its crashes. */
@@ -256,8 +255,7 @@ void sm_apps_follow_report(struct sm_apps *apps, const struct sm_app_report *rep
 {
     const struct sm_app_assignment assignment = sm_app_assignment_get(APPS_ROOT(apps), report);
 
-    if ((!sm_app_id_is_set(&report->applied) && cure_offer(apps, report, &assignment)) ||
-        assignment.progress == SM_APP_UNASSIGNED) {
+    if (assignment.progress == SM_APP_UNASSIGNED) {
         return;
     }
     const bool is_on_trial = is_chosen(apps, report->app, &assignment);

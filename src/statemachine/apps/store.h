@@ -135,6 +135,8 @@ void sm_apps_follow_restore(struct sm_apps *apps, const struct sm_root *before);
 /* progress.c. A stored report identifies the instance. `has_switched`: its applied version has changed. */
 void sm_apps_follow_report(struct sm_apps *apps, const struct sm_app_report *report,
                            bool has_switched);
+/* Assigns the candidate to a process that has no version yet, if the leader has allowed that (struct sm_harm). */
+void sm_apps_offer_cure(struct sm_apps *apps, const struct sm_app_report *report);
 void sm_apps_assign(struct sm_apps *apps, const struct sm_app_report *report,
                     const struct sm_app_assignment *assignment);
 void sm_apps_put_vacancy(struct sm_apps *apps, struct rk_bytes name,

@@ -183,6 +183,9 @@ static void state_apply(struct sm *sm, const struct sm_place *place,
     if (it->notes.size > 0) {
         sm_sequence_store(&sm->apps, it->report.node, it->report.service_id, it->sequence);
     }
+    if (is_failing && !sm_app_id_is_set(&it->received) && !sm_app_id_is_set(&it->report.applied)) {
+        sm_apps_offer_cure(&sm->apps, &match->report);
+    }
 }
 
 static void apply(struct sm *sm, const struct sm_place *place, const struct sm_command *command,

@@ -4,6 +4,7 @@
 
 enum {
     COUNT = 5,
+    CASES = 12,
     STEP_MS = 2500,
     TTL_MS = 15000,
     REMOVAL_MS = 60000,
@@ -23,6 +24,8 @@ static uint64_t heard_ms[INSTANCES_MAX]; /* 0 once the instance has been removed
 static bool (*survives)(uint32_t program, uint64_t version);
 static uint64_t restart_delay_ms;
 static bool changes_ids;
+static bool reports_crashes; /* a helper process lets the TTL expire at once */
+static bool crashes_late;    /* it first confirms its version, and is healthy */
 static uint32_t exposed_max;
 
 static bool always(uint32_t program, uint64_t version)
@@ -113,6 +116,13 @@ static void program_run(uint32_t i)
     const uint64_t offer = beat(it);
     it->version = offer != 0 ? offer : it->version;
     if (!survives(i, it->version)) {
+        if (crashes_late) {
+            (void)beat(it);
+            tick();
+        }
+        if (reports_crashes) {
+            fall_silent(it->id);
+        }
         it->version = 0;
         it->restart_ms = replica.time_ms + restart_delay_ms;
     }
@@ -141,7 +151,8 @@ static void live(uint64_t duration_ms)
     }
 }
 
-/* Bit 0 of the case says whether a restarted program has a new ID, and bit 1 whether its restarts are slow. */
+/* Bit 0 of the case says whether a restarted program has a new ID, and bit 1 whether its restarts are slow. From 4 on, crashes
+ * are reported, and from 8 on they are late too. */
 static void canary_start(int variant)
 {
     evidence_enable();
@@ -152,6 +163,8 @@ static void canary_start(int variant)
     survives = always;
     changes_ids = (variant & 1) != 0;
     restart_delay_ms = (variant & 2) != 0 ? TTL_MS : 2 * STEP_MS;
+    reports_crashes = variant >= 4;
+    crashes_late = variant >= 8;
     exposed_max = 0;
     fleet_start("1,pause,100%", 0);
     live(2 * STEP_MS);
@@ -189,9 +202,9 @@ START_TEST(canary_that_crashes_restarting_programs_is_withdrawn)
 {
     canary_start(_i);
     survives = unless_starved;
-    live(ROUND_MS);
-    ck_assert_uint_eq(rollout_now().harm.returns_count, 1);
-    live(8 * ROUND_MS);
+    live(ROUND_MS + BAKE_MS);
+    ck_assert_uint_ge(rollout_now().harm.returns_count, 1);
+    live(6 * ROUND_MS);
     ck_assert_int_eq(rollout_now().reason, SM_ROLLOUT_HARM);
     ck_assert_uint_eq(exposed_max, 1);
 }
@@ -210,11 +223,10 @@ START_TEST(rollout_steps_back_if_no_program_takes_its_offer)
 }
 END_TEST
 
-/* A restart after a single crash shows nothing against the stable version. */
-START_TEST(programs_that_restart_successfully_get_the_stable_version)
+START_TEST(programs_that_restart_promptly_get_the_stable_version)
 {
     canary_start(_i);
-    restart_delay_ms = TTL_MS + STEP_MS;
+    restart_delay_ms = STEP_MS;
     survives = with_the_candidate;
     live(STEP_MS);
     survives = always;
@@ -227,10 +239,10 @@ END_TEST
 TEST_SUITE(rollout_crash_loops)
 {
     tcase_add_checked_fixture(tcase, rollout_open, rollout_close);
-    tcase_add_loop_test(tcase, fix_reaches_programs_that_crash_with_the_stable_version, 0, 4);
+    tcase_add_loop_test(tcase, fix_reaches_programs_that_crash_with_the_stable_version, 0, CASES);
     tcase_add_loop_test(tcase, program_that_never_restarts_does_not_withdraw_the_fix_of_the_others,
                         0, 4);
-    tcase_add_loop_test(tcase, canary_that_crashes_restarting_programs_is_withdrawn, 0, 4);
+    tcase_add_loop_test(tcase, canary_that_crashes_restarting_programs_is_withdrawn, 0, CASES);
     tcase_add_test(tcase, rollout_steps_back_if_no_program_takes_its_offer);
-    tcase_add_loop_test(tcase, programs_that_restart_successfully_get_the_stable_version, 0, 2);
+    tcase_add_loop_test(tcase, programs_that_restart_promptly_get_the_stable_version, 4, 6);
 }

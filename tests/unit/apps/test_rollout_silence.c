@@ -86,7 +86,7 @@ static void change_start(const char *steps)
 
 static void step_back_await(void)
 {
-    for (uint32_t ms = 0; ms < BAKE_MS && has_canary(); ms += INTERVAL_MS) {
+    for (uint32_t ms = 0; ms < 2 * BAKE_MS && has_canary(); ms += INTERVAL_MS) {
         live(INTERVAL_MS);
     }
     ck_assert(!has_canary());
@@ -319,7 +319,7 @@ START_TEST(instance_that_keeps_falling_back_does_not_hold_up_a_step_back)
     adopt_range(1, 1);
     ck_assert_uint_eq(target_of(1), 3);
     lives_set(2, 3, SILENT);
-    for (uint32_t ms = 0; ms < 3 * GRACE_MS; ms += TICK_MS) {
+    for (uint32_t ms = 0; ms < BAKE_MS + 3 * GRACE_MS; ms += TICK_MS) {
         if (target_of(0) == 2) {
             fall_back(0);
             send_report(0, 1, 0, SM_APP_REASON_NONE);
