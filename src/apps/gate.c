@@ -1,6 +1,7 @@
 #include "apps/gate.h"
 
 #include "apps/gate_report.h"
+#include "apps/joined.h"
 #include "apps/json.h"
 #include "apps/order.h"
 #include "base/equal.h"
@@ -71,13 +72,24 @@ static uint32_t layers_of(const struct app_gate *gate, const struct app_content 
     return layers;
 }
 
+static uint32_t parts_lacking(const struct app_gate *gate, const struct app_content *content,
+                              const struct app_content *other, struct rk_bytes path)
+{
+    const struct sm_app_layers *layers = &gate->app->definition.layers;
+
+    return (uint32_t)(app_joined_changes(content, other, path, layers) &
+                      ((UINT64_C(1) << layers->count) - 1));
+}
+
 /* Later layers have higher bits. If the old value came from a later layer than the new one, that layer has dropped it. */
 static uint32_t causing_layers(const struct app_gate *gate, struct rk_bytes path)
 {
     const uint32_t before = layers_of(gate, gate->stable, path);
     const uint32_t after = layers_of(gate, gate->keys, path);
 
-    return before > after ? before | after : after;
+    return (before > after ? before | after : after) |
+           parts_lacking(gate, gate->keys, gate->stable, path) |
+           parts_lacking(gate, gate->stable, gate->keys, path);
 }
 
 /* -- one predecessor -- */
@@ -180,6 +192,18 @@ static struct rk_bytes path_translate(const struct predecessor *it, struct rk_by
     return found != NULL ? *(const struct rk_bytes *)found->item : path;
 }
 
+/* A joined setting differs between the apps if each adds a part of its own, so only the parts of shared layers are compared. */
+static bool gets_part(const struct app_gate *gate, const struct predecessor *it,
+                      struct rk_bytes path)
+{
+    const uint32_t added = parts_lacking(gate, gate->keys, gate->stable, path);
+    const uint32_t dropped = parts_lacking(gate, gate->stable, gate->keys, path) & ~added;
+    const uint32_t same = (added & ~parts_lacking(gate, gate->keys, &it->keys, path)) |
+                          (dropped & parts_lacking(gate, gate->stable, &it->keys, path));
+
+    return (same & it->shared_layers) != 0;
+}
+
 /* Whether the keys give the predecessor the same change, at its `path`. Its overrides are never compared with the new
  * value, because that would let a writer of the shared layer guess them. */
 static bool gets_change(const struct app_gate *gate, const struct predecessor *it,
@@ -191,6 +215,9 @@ static bool gets_change(const struct app_gate *gate, const struct predecessor *i
 
     if (ours == NULL || theirs == NULL) { /* a deletion or an order */
         return ours == theirs && app_setting_has_digest(it->keys.root, path, change->digest);
+    }
+    if (gets_part(gate, it, change->path)) {
+        return true;
     }
     const uint32_t layers =
         layers_of(gate, gate->keys, change->path) & layers_of(gate, &it->keys, path);

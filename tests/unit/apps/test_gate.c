@@ -280,6 +280,35 @@ START_TEST(merge_rules_and_profiles_may_differ)
 }
 END_TEST
 
+START_TEST(shared_part_of_a_joined_import_waits)
+{
+    static const char *const contents[] = {"spring.config.import: /a", "spring.config.import: /b",
+                                           "{}"};
+    struct sm_app_definition staging = STAGING;
+    struct sm_app_definition prod = PROD;
+
+    evidence_enable();
+    staging.is_spring = prod.is_spring = true;
+    staging.profile = bytes_of(_i == 0 ? "" : "staging");
+    quick_assert(definition_store(staging) == SM_DONE && definition_store(prod) == SM_DONE);
+    layer_put("staging.yaml", "spring.config.import: /staging");
+    layer_put("prod.yaml", "spring.config.import: /prod");
+    change("all.yaml", "{}");
+    for (size_t i = 0; i < sizeof(contents) / sizeof(contents[0]); i++) {
+        change("all.yaml", contents[i]);
+        ck_assert(!is_rolling("prod"));
+        rollout_end("staging", true);
+        merge_all();
+        ck_assert(is_rolling("prod"));
+        ck_assert_str_eq(untested_of("prod"), "");
+        rollout_end("prod", true);
+    }
+    change("staging.yaml", "[");
+    change("prod.yaml", "spring.config.import: /own");
+    prod_expect("{`spring.config.import`:`/own`}", APP_GATE_PASSED);
+}
+END_TEST
+
 START_TEST(converted_value_waits)
 {
     struct sm_app_definition prod = chained("prod", "f/", "staging");
@@ -336,6 +365,7 @@ TEST_SUITE(gate)
     tcase_add_loop_test(tcase, check_of_a_write_notices_an_inherited_hold, 0, 2);
     tcase_add_test(tcase, promotion_covers_only_what_was_waiting);
     tcase_add_loop_test(tcase, merge_rules_and_profiles_may_differ, 0, 4);
+    tcase_add_loop_test(tcase, shared_part_of_a_joined_import_waits, 0, 2);
     tcase_add_test(tcase, converted_value_waits);
     tcase_add_test(tcase, new_order_waits);
     tcase_add_test(tcase, state_machine_refuses_the_definition_that_closes_a_cycle);
