@@ -70,6 +70,30 @@ int connector_open(const struct sockaddr *to, const struct target_address *valid
     return socket(to->sa_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_TCP);
 }
 
+int connector_connect(const struct target_address *validated, uint16_t port, int *ret_socket)
+{
+    union socket_address to = address_write(validated);
+    const bool is_v4 = to.any.sa_family == AF_INET;
+
+    *(is_v4 ? &to.v4.sin_port : &to.v6.sin6_port) = htons(port);
+    *ret_socket = connector_open(&to.any, validated, port);
+    return *ret_socket >= 0 &&
+                   connect(*ret_socket, &to.any, is_v4 ? sizeof to.v4 : sizeof to.v6) == 0
+               ? 0
+               : errno;
+}
+
+int connector_progress(int socket)
+{
+    int number = 0;
+    socklen_t size = sizeof number;
+
+    if (getsockopt(socket, SOL_SOCKET, SO_ERROR, &number, &size) != 0) {
+        return errno;
+    }
+    return number != 0 || connector_is_connected(socket) ? number : EINPROGRESS;
+}
+
 bool connector_is_connected(int socket)
 {
     union socket_address peer;

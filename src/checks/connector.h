@@ -19,6 +19,10 @@ bool connector_permits(const struct target_address *address);
  * `port`. */
 int connector_open(const struct sockaddr *to, const struct target_address *validated,
                    uint16_t port);
+/* Opens a socket like connector_open(), and begins to connect it. The caller owns *ret_socket, which is -1 if none was
+ * opened. Both functions return 0 when connected, EINPROGRESS until then, or the error. */
+int connector_connect(const struct target_address *validated, uint16_t port, int *ret_socket);
+int connector_progress(int socket);
 bool connector_is_connected(int socket);
 
 /* Whether `address` is a wildcard or belongs to this machine; true if unknown. Sends no packets. */

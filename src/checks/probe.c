@@ -11,8 +11,9 @@
 #include "checks/probe_internal.h"
 
 enum {
-    EVENTS_MAX = 2,  /* events per clock check; a TLS handshake step takes milliseconds */
-    SHARE_US = 2000, /* time budget for each kind of work in one prober_run() */
+    EVENTS_MAX = 2,       /* events per clock check; a TLS handshake step takes milliseconds */
+    CONNECTIONS_MAX = 64, /* plain connections per event */
+    SHARE_US = 2000,      /* time budget for each kind of work in one prober_run() */
 };
 
 /* If epoll_ctl() fails, the probe times out. Returning an error to libcurl would abort all other probes. */
@@ -44,17 +45,20 @@ static bool multi_open(struct prober *prober)
            curl_multi_setopt(prober->multi, CURLMOPT_SOCKETDATA, prober) == CURLM_OK;
 }
 
+static bool watch(const struct prober *prober, int fd)
+{
+    struct epoll_event event = {.events = EPOLLIN, .data.fd = fd};
+
+    return epoll_ctl(prober->epoll, EPOLL_CTL_ADD, fd, &event) == 0;
+}
+
 static bool resolver_open(struct prober *prober)
 {
     const struct prober_options *options = &prober->options;
 
     prober->resolver = resolver_new(options->resolve != NULL ? options->resolve : connector_resolve,
                                     options->probes_max + PROBE_OWN_PORTS_MAX);
-    if (prober->resolver == NULL) {
-        return false;
-    }
-    struct epoll_event event = {.events = EPOLLIN, .data.fd = resolver_fd(prober->resolver)};
-    return epoll_ctl(prober->epoll, EPOLL_CTL_ADD, event.data.fd, &event) == 0;
+    return prober->resolver != NULL && watch(prober, resolver_fd(prober->resolver));
 }
 
 enum rk_status prober_new(const struct prober_options *options, struct prober **ret)
@@ -68,7 +72,8 @@ enum rk_status prober_new(const struct prober_options *options, struct prober **
         TAILQ_INIT(&prober->probes[phase]);
     }
     prober->epoll = epoll_create1(EPOLL_CLOEXEC);
-    if (prober->epoll < 0 || !multi_open(prober) || !resolver_open(prober)) {
+    prober->plain_epoll = epoll_create1(EPOLL_CLOEXEC);
+    if (!watch(prober, prober->plain_epoll) || !multi_open(prober) || !resolver_open(prober)) {
         prober_free(prober);
         return RK_IO;
     }
@@ -94,6 +99,9 @@ void prober_free(struct prober *prober)
     (void)curl_multi_cleanup(prober->multi);
     if (prober->epoll >= 0) {
         (void)close(prober->epoll);
+    }
+    if (prober->plain_epoll >= 0) {
+        (void)close(prober->plain_epoll);
     }
     resolver_free(prober->resolver);
     curl_global_cleanup();
@@ -168,6 +176,16 @@ static void take_name(struct prober *prober)
     }
 }
 
+static void take_connections(const struct prober *prober)
+{
+    struct epoll_event events[CONNECTIONS_MAX];
+    const int count = epoll_wait(prober->plain_epoll, events, CONNECTIONS_MAX, 0);
+
+    for (int i = 0; i < count; i++) {
+        probe_poll(events[i].data.ptr);
+    }
+}
+
 static bool take_events(struct prober *prober)
 {
     struct epoll_event events[EVENTS_MAX];
@@ -176,6 +194,8 @@ static bool take_events(struct prober *prober)
     for (int i = 0; i < count; i++) {
         if (events[i].data.fd == resolver_fd(prober->resolver)) {
             take_name(prober);
+        } else if (events[i].data.fd == prober->plain_epoll) {
+            take_connections(prober);
         } else {
             act(prober, events[i].data.fd);
         }
@@ -218,7 +238,9 @@ static bool expire_one(struct prober *prober)
     if (probe == NULL) {
         return false;
     }
-    if (probe->phase == PROBE_TRANSFERRING) {
+    if (probe->phase == PROBE_TRANSFERRING && probe->transfer->easy == NULL) {
+        probe_poll(probe);
+    } else if (probe->phase == PROBE_TRANSFERRING) {
         act(prober, probe->transfer->socket);
     }
     if (probe->phase == PROBE_TRANSFERRING || probe->phase == PROBE_RESOLVING) {

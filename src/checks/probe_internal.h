@@ -42,6 +42,7 @@ struct prober {
     struct resolver *resolver;
     CURLM *multi;
     int epoll;
+    int plain_epoll; /* within `epoll`; has the probes that wait for a plain connection */
     TAILQ_HEAD(probe_list, probe) probes[PROBE_PHASES_COUNT];
     uint32_t count;
     uint64_t due_ms; /* lower bound of all probes' due_ms */
@@ -55,6 +56,7 @@ void probe_free(struct probe *probe);
 void probe_advance(struct probe *probe);
 void probe_resolved(struct probe *probe, const struct resolver_answer *answer); /* for any name */
 void probe_transferred(struct probe *probe, CURLcode code);
+void probe_poll(struct probe *probe); /* of a plain connection */
 void probe_overdue(struct probe *probe);
 
 #endif

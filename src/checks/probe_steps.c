@@ -1,5 +1,8 @@
 /* probe_steps.c -- the state machine of one probe. It resolves the host once, then validates and tries
  * each address until one connects. A redirect is validated again and uses the same address. */
+#include <errno.h>
+#include <sys/epoll.h>
+
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/heap.h"
@@ -10,11 +13,18 @@
 
 static void transfer_drop(struct probe *probe)
 {
-    if (probe->transfer != NULL) {
-        (void)curl_multi_remove_handle(probe->prober->multi, probe->transfer->easy);
-        probe_transfer_free(probe->transfer);
-        probe->transfer = NULL;
+    struct probe_transfer *transfer = probe->transfer;
+
+    if (transfer == NULL) {
+        return;
     }
+    if (transfer->easy != NULL) {
+        (void)curl_multi_remove_handle(probe->prober->multi, transfer->easy);
+    } else {
+        (void)epoll_ctl(probe->prober->plain_epoll, EPOLL_CTL_DEL, transfer->socket, NULL);
+    }
+    probe_transfer_free(transfer);
+    probe->transfer = NULL;
 }
 
 static void due_set(struct probe *probe, uint64_t due_ms)
@@ -135,6 +145,31 @@ void probe_free(struct probe *probe)
     rk_heap_free(probe);
 }
 
+void probe_poll(struct probe *probe)
+{
+    struct probe_transfer *transfer = probe->transfer;
+
+    if (transfer->open_errno == EINPROGRESS) {
+        transfer->open_errno = connector_progress(transfer->socket);
+    }
+    if (transfer->open_errno != EINPROGRESS) {
+        probe_transferred(probe, transfer->open_errno == 0 ? CURLE_OK : CURLE_COULDNT_CONNECT);
+    }
+}
+
+/* If epoll_ctl() fails, the probe is polled at its timeout. */
+static void plain_start(struct probe *probe, const struct target_address *address)
+{
+    struct epoll_event event = {.events = EPOLLOUT, .data.ptr = probe};
+
+    probe->transfer = probe_transfer_connect(address, probe->plan.url.port);
+    if (probe->transfer->open_errno == EINPROGRESS) {
+        (void)epoll_ctl(probe->prober->plain_epoll, EPOLL_CTL_ADD, probe->transfer->socket, &event);
+    } else {
+        probe_poll(probe);
+    }
+}
+
 /* Divides the remaining time among the untried addresses, so that an unresponsive one cannot use it all. */
 static void transfer_start(struct probe *probe, const struct target_address *address)
 {
@@ -143,6 +178,10 @@ static void transfer_start(struct probe *probe, const struct target_address *add
 
     enter(probe, PROBE_TRANSFERRING);
     due_set(probe, now_ms + left_ms / (probe->addresses.count - probe->tried_count));
+    if (probe->plan.kind == PROBE_KIND_TCP && !probe->plan.url.is_tls) {
+        plain_start(probe, address);
+        return;
+    }
     probe->transfer = probe_transfer_new(&probe->plan, address, probe->prober->options.tls, probe);
     if (probe->transfer->refusal != CURLE_OK) {
         end(probe, PROBE_NOT_TRIED, curl_easy_strerror(probe->transfer->refusal));

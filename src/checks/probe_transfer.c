@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "base/assert.h"
 #include "base/heap.h"
@@ -161,8 +162,20 @@ struct probe_transfer *probe_transfer_new(const struct probe_plan *plan,
     return transfer;
 }
 
+struct probe_transfer *probe_transfer_connect(const struct target_address *address, uint16_t port)
+{
+    struct probe_transfer *transfer = rk_heap_alloc(sizeof *transfer);
+
+    *transfer = (struct probe_transfer){.address = *address, .port = port};
+    transfer->open_errno = connector_connect(address, port, &transfer->socket);
+    return transfer;
+}
+
 void probe_transfer_free(struct probe_transfer *transfer)
 {
+    if (transfer->easy == NULL && transfer->socket >= 0) {
+        (void)close(transfer->socket);
+    }
     curl_easy_cleanup(transfer->easy);
     curl_url_cleanup(transfer->url);
     curl_slist_free_all(transfer->route);
@@ -173,7 +186,9 @@ static int errno_of(const struct probe_transfer *transfer)
 {
     long number = 0;
 
-    (void)curl_easy_getinfo(transfer->easy, CURLINFO_OS_ERRNO, &number);
+    if (transfer->easy != NULL) {
+        (void)curl_easy_getinfo(transfer->easy, CURLINFO_OS_ERRNO, &number);
+    }
     return transfer->open_errno != 0 ? transfer->open_errno : (int)number;
 }
 

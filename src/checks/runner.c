@@ -4,6 +4,7 @@
 
 enum {
     RETRY_MS = 3000,
+    HOST_TICK_MS = 250,
     STALL_MS = 1000, /* an iteration this late means that the process was paused */
 };
 
@@ -77,10 +78,12 @@ void runner_wake_by(struct runner *runner, uint64_t at_ms)
     }
 }
 
-/* If a probe took longer than the interval, the target gets a full interval to recover. */
+/* If a probe took longer than the interval, the target gets a full interval to recover. The probes of hosts are
+ * many and cheap, so they share their wake-ups. */
 void runner_schedule_next(struct runner *runner, struct job *job)
 {
-    const uint64_t on_time_ms = job->started_ms + job->interval_ms;
+    const uint64_t early_ms = job->kind == CHECK_HOST ? job->started_ms % HOST_TICK_MS : 0;
+    const uint64_t on_time_ms = job->started_ms - early_ms + job->interval_ms;
 
     if (job->is_hurried) {
         runner_retry(runner, job);
