@@ -40,6 +40,7 @@ bool gateway_heartbeat_admit(struct call *call)
      * the message to the leader and its round of Raft heartbeats, which cost more than the requests themselves. */
     call->until_ms = rk_monotonic_ms() + wait_ms;
     call->until_ms -= wait_ms >= ALIGNED_WAIT_MS_MIN ? call->until_ms % TICK_MS : 0;
+    call->request.wait.until_ms = call->until_ms; /* lets the node batch the write (writes.c) */
     return true;
 }
 
@@ -75,7 +76,7 @@ static bool wait_choose(struct call *call, const struct sm_root *root, struct cl
     }
     if (rk_monotonic_ms() < call->until_ms && api->route->is_unchanged(api, root, view)) {
         *ret = (struct client_wait){.topic = api->topic,
-                                    .after = sm_topic_state(root, &api->topic).index,
+                                    .after = root->last_applied,
                                     .until_ms = call->until_ms,
                                     .is_confirmed = true,
                                     .token = api->access != NULL ? &call->access->token : NULL};

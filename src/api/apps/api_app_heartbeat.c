@@ -21,14 +21,58 @@ enum {
     COMMAND_FIXED_SIZE = 256,
 };
 
+/* What one state means for a heartbeat. Each stage of the request needs it, and an idle cluster stays in that state. */
+struct outlook {
+    uint64_t lineage;
+    raft_index index; /* of the state; 0 if there is no outlook yet */
+    bool may_wait;
+    uint64_t offer; /* see sm_heartbeat_offer() */
+    uint64_t revert_after_ms;
+};
+
 /* What the request keeps while it waits, in call->memo. */
 struct waiter {
     struct sm_command_heartbeat beat; /* without its output and registration */
     struct sm_topic_instance watched;
     uint64_t stable_number; /* when the request arrived */
     bool registers;
+    struct outlook outlook;
     uint8_t texts[];
 };
+
+static bool is_promoted(const struct waiter *waiter, const struct sm_root *root,
+                        const struct sm_app *app)
+{
+    struct sm_app_version stable;
+
+    return app->stable_number != waiter->stable_number &&
+           sm_app_version_get(root, waiter->beat.report.app, app->stable_number, &stable) &&
+           rk_uuid_equal(&stable.id, &waiter->beat.report.applied);
+}
+
+/* A client that sends Check reads its documents itself, and needs to know of a promotion to judge a crash. */
+static bool is_managed(const struct waiter *waiter)
+{
+    return waiter->beat.notes.size == 0;
+}
+
+static void outlook_store(struct waiter *waiter, const struct sm_root *root,
+                          const struct sm_heartbeat_match *match)
+{
+    const struct sm_command_heartbeat *beat = &waiter->beat;
+    const uint64_t offer = sm_heartbeat_offer(root, beat, match);
+
+    waiter->outlook = (struct outlook){
+        .lineage = root->lineage,
+        .index = root->last_applied,
+        .may_wait = match->is_stored && match->app.stable_number != 0 && offer == 0 &&
+                    (is_managed(waiter) || !is_promoted(waiter, root, &match->app)) &&
+                    !sm_heartbeat_is_awaited(root, beat, match),
+        .offer = offer,
+        .revert_after_ms = match->assignment.number != 0
+                               ? sm_app_revert_after_ms(root, &match->app, &beat->report)
+                               : 0};
+}
 
 /* -- the write -- */
 
@@ -55,6 +99,10 @@ static size_t waiter_keep(struct api_call *call, struct sm_command_heartbeat bea
     waiter->beat = beat;
     waiter->stable_number = match->app.stable_number;
     waiter->registers = match->needs_registration;
+    waiter->outlook.index = 0;
+    if (match->is_stored) { /* otherwise the write changes the state */
+        outlook_store(waiter, call->root, match);
+    }
     waiter->watched =
         (struct sm_topic_instance){.node = beat.report.node, .id = beat.report.service_id};
     call->memo = waiter;
@@ -225,64 +273,45 @@ static void write_finish(struct api_call *call, const struct sm_result *result,
 
 /* -- the wait -- */
 
-static bool is_promoted(const struct waiter *waiter, const struct sm_root *root,
-                        const struct sm_app *app)
+static const struct outlook *outlook_of(const struct api_call *call, const struct sm_root *root)
 {
-    struct sm_app_version stable;
+    struct waiter *waiter = call->memo;
+    struct sm_heartbeat_match match;
 
-    return app->stable_number != waiter->stable_number &&
-           sm_app_version_get(root, waiter->beat.report.app, app->stable_number, &stable) &&
-           rk_uuid_equal(&stable.id, &waiter->beat.report.applied);
-}
-
-/* A client that sends Check reads its documents itself, and needs to know of a promotion to judge a crash. */
-static bool is_managed(const struct waiter *waiter)
-{
-    return waiter->beat.notes.size == 0;
+    if (waiter->outlook.index == 0 || waiter->outlook.index != root->last_applied ||
+        waiter->outlook.lineage != root->lineage) {
+        sm_heartbeat_match(root, &waiter->beat, &match);
+        outlook_store(waiter, root, &match);
+    }
+    return &waiter->outlook;
 }
 
 static bool heartbeat_is_unchanged(struct api_call *call, const struct sm_root *root,
                                    const struct node_view *node)
 {
-    const struct sm_command_heartbeat *beat = &((const struct waiter *)call->memo)->beat;
-    struct sm_heartbeat_match match;
-
     (void)node;
-    sm_heartbeat_match(root, beat, &match);
-    return match.is_stored && match.app.stable_number != 0 &&
-           (is_managed(call->memo) || !is_promoted(call->memo, root, &match.app)) &&
-           sm_heartbeat_offer(root, beat, &match) == 0 &&
-           !sm_heartbeat_is_awaited(root, beat, &match);
+    return outlook_of(call, root)->may_wait;
 }
 
 static uint64_t offer_of(const struct api_call *call, const struct sm_root *root)
 {
     const struct waiter *waiter = call->memo;
-    struct sm_heartbeat_match match;
+    const uint64_t number = outlook_of(call, root)->offer;
     struct sm_app_version version;
-
-    sm_heartbeat_match(root, &waiter->beat, &match);
-    const uint64_t number = sm_heartbeat_offer(root, &waiter->beat, &match);
     /* The version or the token has changed since the registration. The next heartbeat gets the denial. */
     const bool is_withheld = waiter->registers &&
                              sm_app_version_get(root, request_key(call), number, &version) &&
                              !is_readable(call, &version.layers);
+
     return is_withheld ? 0 : number;
-}
-
-static uint64_t revert_after_ms(const struct api_call *call, const struct sm_root *root)
-{
-    const struct sm_app_report *report = &((const struct waiter *)call->memo)->beat.report;
-    struct sm_app app;
-
-    return sm_app_get(root, report->app, &app) ? sm_app_revert_after_ms(root, &app, report) : 0;
 }
 
 /* All instances that are offered the same version share a response, except for canaries. */
 static raft_index heartbeat_data_index(struct api_call *call, const struct sm_root *root)
 {
-    call->variant =
-        is_managed(call->memo) && revert_after_ms(call, root) == 0 ? offer_of(call, root) : 0;
+    const bool is_shared = is_managed(call->memo) && outlook_of(call, root)->revert_after_ms == 0;
+
+    call->variant = is_shared ? offer_of(call, root) : 0;
     return call->variant != 0 ? sm_app_document_index(root, request_key(call)) : 0;
 }
 
@@ -331,7 +360,7 @@ static void read_finish(struct api_call *call, const struct sm_root *root,
     answer_json_begin(call, response, &json);
     rk_json_object_begin(&json);
     id_render(&json, "Stable", &version.id);
-    const uint64_t revert_ms = revert_after_ms(call, root);
+    const uint64_t revert_ms = outlook_of(call, root)->revert_after_ms;
     if (revert_ms > 0) {
         rk_json_member_u64(&json, "RevertAfterMs", revert_ms);
     }

@@ -136,7 +136,7 @@ static void rejection_complete(const struct sm_root *root, const struct sm_comma
     if (!is_start(beat, &match->holder)) {
         return;
     }
-    const struct sm_app_assignment assignment = sm_app_assignment_get(root, old);
+    const struct sm_app_assignment assignment = match->assignment;
     /* A program that was already down may have died of the stable version, so its next start must get the candidate. */
     const bool awaits_cure =
         root->feature_level >= SM_EVIDENCE_LEVEL && !sm_app_was_healthy(&assignment) &&
@@ -165,6 +165,9 @@ void sm_heartbeat_match(const struct sm_root *root, const struct sm_command_hear
     ret->has_check = check_find(root, beat, &ret->check);
     ret->has_report = sm_app_report_get(root, sent->node, sent->service_id, &old) &&
                       rk_bytes_equal(old.app, sent->app);
+    if (ret->has_report) {
+        ret->assignment = sm_app_assignment_get(root, sent);
+    }
     ret->refusal = refusal_of(root, beat, ret);
     if (ret->refusal != SM_DONE) {
         return;
@@ -199,6 +202,7 @@ bool sm_heartbeat_is_awaited(const struct sm_root *root, const struct sm_command
                              const struct sm_heartbeat_match *match)
 {
     return match->has_check && beat->status != REGISTRY_CRITICAL &&
+           (!match->has_report || match->assignment.progress == SM_APP_SWITCHING) &&
            sm_app_awaits_check(root, &match->check);
 }
 
@@ -214,11 +218,11 @@ uint64_t sm_heartbeat_offer(const struct sm_root *root, const struct sm_command_
         return 0;
     }
     struct sm_app_target target =
-        sm_app_target(root, &match->app, report->node, report->service_id);
+        sm_app_target_of_report(root, &match->app, report, match->assignment.number);
     /* An instance that has failed with a candidate waits for the leader, unless it has nothing else to run. */
     if (target.number != match->app.stable_number &&
         (sm_app_version_has_id(root, report->app, target.number, &report->rejected) ||
-         sm_app_assignment_get(root, report).progress >= SM_APP_LAPSED)) {
+         match->assignment.progress >= SM_APP_LAPSED)) {
         target = (struct sm_app_target){.number = match->app.stable_number,
                                         .must_wait = sm_app_id_is_set(&report->applied)};
     }

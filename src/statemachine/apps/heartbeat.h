@@ -10,6 +10,7 @@
 #include "statemachine/apps/apps.h"
 #include "statemachine/apps/incarnation.h"
 #include "statemachine/apps/process.h"
+#include "statemachine/apps/rollout.h"
 #include "statemachine/result.h"
 
 struct sm_heartbeat_match {
@@ -21,6 +22,7 @@ struct sm_heartbeat_match {
     struct registry_item check;
     bool has_report;
     struct sm_app_report report; /* what the heartbeat stores, with a kept or inferred rejection */
+    struct sm_app_assignment assignment; /* zeros if it has none */
     bool needs_registration;
     bool is_restart; /* the results of the probes describe an earlier process */
     bool is_stored;  /* the heartbeat would change at most the output and the sequence number */

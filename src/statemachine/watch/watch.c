@@ -417,13 +417,27 @@ static struct sm_topic_state state_for_reader(const struct sm_watch_set *set, st
     return sm_topic_state(&set->root, &topic);
 }
 
+/* An instance's index is at most that of its app's document, which takes no lookups in the large tables. */
+static struct sm_topic_state state_for_newcomer(const struct sm_watch_set *set,
+                                                const struct sm_topic *topic, raft_index after)
+{
+    static const struct sm_topic_instance any;
+    struct sm_topic wider = *topic;
+    uint32_t cost = 0;
+
+    if (topic->reader != NULL) {
+        return state_for_reader(set, *topic, topic->reader, &cost);
+    }
+    wider.instance = topic->instance != NULL ? &any : NULL;
+    const struct sm_topic_state state = sm_topic_state(&set->root, &wider);
+    return state.index > after && topic->instance != NULL ? sm_topic_state(&set->root, topic)
+                                                          : state;
+}
+
 bool sm_watch_add(struct sm_watch_set *set, const struct sm_topic *topic, raft_index after,
                   struct sm_watcher *watcher)
 {
-    uint32_t cost = 0;
-    const struct sm_topic_state state = topic->reader != NULL
-                                            ? state_for_reader(set, *topic, topic->reader, &cost)
-                                            : sm_topic_state(&set->root, topic);
+    const struct sm_topic_state state = state_for_newcomer(set, topic, after);
 
     RK_ASSERT(watcher->group == NULL);
     if (state.index > after) {
