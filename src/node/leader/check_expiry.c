@@ -317,6 +317,15 @@ static bool is_due(const struct check_expiry *expiry)
     return first != NULL && first->due.at_ms <= expiry->clock.now_ms;
 }
 
+/* The timers of a new term are created gradually, and may be due at once. */
+bool check_expiry_may_be_due(struct check_expiry *expiry)
+{
+    const struct node_context *context = expiry->context;
+
+    check_clock_advance(&expiry->clock, context->now_ms);
+    return expiry->term != context->view.hard_state.term || expiry->has_more || is_due(expiry);
+}
+
 static void examine_first(struct check_expiry *expiry, const struct registry_root *root,
                           struct batch *batch)
 {

@@ -49,6 +49,9 @@ void check_expiry_close(struct check_expiry *expiry);
 bool check_expiry_renew(struct check_expiry *expiry, const struct sm_command_check *update,
                         enum sm_reason *ret_reason);
 
+/* On the leader: false if the next check_expiry_turn() of this iteration cannot expire or remove anything. */
+bool check_expiry_may_be_due(struct check_expiry *expiry);
+
 /* On the leader: appends to `kept` those of a member's report items that may be proposed (host_liveness.h). */
 void check_expiry_filter(struct check_expiry *expiry, struct rk_bytes items, struct rk_buf *kept);
 

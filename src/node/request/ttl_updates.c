@@ -68,18 +68,46 @@ static bool restart_ttl(struct ttl_updates *updates, const struct rk_buf *frame,
             (order == SM_SEQUENCE_NEW || is_awaited(context->sm, &command.check)));
 }
 
+static void restart_early(struct ttl_updates *updates, const struct queued_write *update)
+{
+    struct sm_result unused;
+
+    sm_result_init(&unused);
+    (void)restart_ttl(updates, &update->frame, &unused);
+    sm_result_done(&unused);
+}
+
+/* A TTL must not expire while its update waits for the round. Examining an update twice doubles its cost, so that is
+ * deferred until some timer is due. */
 enum rk_status ttl_updates_add(struct ttl_updates *updates, struct rk_buf *frame,
                                struct origin origin)
 {
     const enum rk_status status = confirmed_writes_add(&updates->queue, frame, origin);
-    struct sm_result unused;
 
-    if (status == RK_OK) { /* so that the TTL does not expire during the round */
-        sm_result_init(&unused);
-        (void)restart_ttl(updates, &updates->queue.last->frame, &unused);
-        sm_result_done(&unused);
+    if (status != RK_OK) {
+        return status;
     }
-    return status;
+    if (updates->queue.count > CONFIRMED_WRITES_TURN_MAX ||
+        check_expiry_may_be_due(updates->expiry)) {
+        restart_early(updates, updates->queue.last);
+    } else {
+        updates->has_deferred = true;
+    }
+    return RK_OK;
+}
+
+static void restart_deferred(struct ttl_updates *updates)
+{
+    const struct queued_write *update = updates->queue.first;
+
+    if (update != NULL && (!updates->has_deferred || !check_expiry_may_be_due(updates->expiry))) {
+        return;
+    }
+    for (uint32_t i = 0; update != NULL && i < CONFIRMED_WRITES_TURN_MAX; i++) {
+        restart_early(updates, update);
+        update = update->next;
+    }
+    updates->has_deferred = false;
 }
 
 void ttl_updates_turn(struct ttl_updates *updates)
@@ -99,4 +127,5 @@ void ttl_updates_turn(struct ttl_updates *updates)
         }
         sm_result_done(&result);
     }
+    restart_deferred(updates);
 }

@@ -16,13 +16,15 @@ struct ttl_updates {
     struct check_expiry *expiry;   /* borrowed */
     struct app_rollouts *rollouts; /* borrowed */
     struct confirmed_writes queue;
+    bool
+        has_deferred; /* some of the first CONFIRMED_WRITES_TURN_MAX have not restarted their TTL yet */
 };
 
 /* Takes over the frame. Errors: those of confirmed_writes_add(). */
 RK_MUST_USE enum rk_status ttl_updates_add(struct ttl_updates *updates, struct rk_buf *frame,
                                            struct origin origin);
 
-/* Answers or proposes the updates whose heartbeat round has completed. */
+/* Answers or proposes the updates whose heartbeat round has completed. Must precede check_expiry_turn(). */
 void ttl_updates_turn(struct ttl_updates *updates);
 
 #endif

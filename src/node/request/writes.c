@@ -34,13 +34,25 @@ void writes_wait(struct node_writes *writes, struct client_request *request)
     client_list_push(write_is_large(request) ? &writes->large.own : &writes->waiting, request);
 }
 
+static void hold_ttl_update(struct node_writes *writes, struct client_request *request)
+{
+    const uint64_t now_ms = writes->context->now_ms;
+
+    if (writes->ttl_updates.count == 0) {
+        writes->ttl_first_ms = now_ms;
+        writes->is_ttl_urgent = false;
+    }
+    writes->is_ttl_urgent |= request->wait.until_ms < now_ms + WRITES_LONG_POLL_MS;
+    client_list_push(&writes->ttl_updates, request);
+}
+
 void writes_take(struct node_writes *writes, struct client_request *request)
 {
     const uint32_t count = writes->waiting.count + writes->large.own.count;
 
     /* A backlog of other writes must not make healthy checks expire. */
     if (command_frame_renews_ttl(&request->frame)) {
-        client_list_push(&writes->ttl_updates, request);
+        hold_ttl_update(writes, request);
     } else if (count >= writes->context->options->max_pending_writes ||
                (write_is_large(request) && large_is_full(&writes->large))) {
         completions_add(writes->context->completions, request, RK_BUSY);
@@ -56,15 +68,30 @@ static void requeue(struct node_writes *writes, struct client_list *list)
     }
 }
 
+static uint64_t ttl_wait_ms(const struct node_writes *writes, uint64_t limit_ms)
+{
+    return rk_min_u64(4 * (uint64_t)writes->ttl_updates.count - 2, limit_ms);
+}
+
+/* Heartbeats that become long polls are held for as long as more keep arriving. A small fleet is hardly delayed. */
+static uint64_t ttl_release_ms(const struct node_writes *writes)
+{
+    if (writes->ttl_updates.count == 0) {
+        return UINT64_MAX;
+    }
+    return writes->is_ttl_urgent
+               ? writes->ttl_batch_until_ms
+               : writes->ttl_first_ms + ttl_wait_ms(writes, WRITES_HEARTBEAT_WAIT_MS_MAX);
+}
+
 /* Releases TTL updates in batches, because a message and a heartbeat round cost as much as dozens of them.
  * A larger batch delays the next one longer; a single client can still send 500 per second. */
 static void release_ttl_updates(struct node_writes *writes)
 {
-    const uint64_t count = writes->ttl_updates.count;
     const uint64_t now_ms = writes->context->now_ms;
 
-    if (count > 0 && now_ms >= writes->ttl_batch_until_ms) {
-        writes->ttl_batch_until_ms = now_ms + rk_min_u64(4 * count - 2, WRITES_TTL_WAIT_MS_MAX);
+    if (now_ms >= ttl_release_ms(writes)) {
+        writes->ttl_batch_until_ms = now_ms + ttl_wait_ms(writes, WRITES_TTL_WAIT_MS_MAX);
         requeue(writes, &writes->ttl_updates);
     }
 }
@@ -205,9 +232,7 @@ uint64_t writes_deadline_ms(const struct node_writes *writes)
     if (writes->batch_until_ms != 0) {
         deadline_ms = rk_min_u64(deadline_ms, writes->batch_until_ms);
     }
-    if (writes->ttl_updates.count > 0) {
-        deadline_ms = rk_min_u64(deadline_ms, writes->ttl_batch_until_ms);
-    }
+    deadline_ms = rk_min_u64(deadline_ms, ttl_release_ms(writes));
     if (writes->large.held_count > 0) {
         deadline_ms = rk_min_u64(deadline_ms, writes->large.held[0].give_up_ms);
     }

@@ -16,6 +16,9 @@ enum {
     WRITES_BATCH_WAIT_MS = 2,     /* the longest that a small batch waits to grow */
     WRITES_BATCH_BACKLOG_MIN = 9, /* with fewer uncommitted entries, no batch waits */
     WRITES_TTL_WAIT_MS_MAX = 10,  /* the longest that TTL updates are held for batching */
+    /* The same, if all of them are heartbeats that may then wait for at least WRITES_LONG_POLL_MS. */
+    WRITES_HEARTBEAT_WAIT_MS_MAX = 50,
+    WRITES_LONG_POLL_MS = 2000,
 };
 
 struct node_writes {
@@ -26,6 +29,8 @@ struct node_writes {
     uint64_t batch_until_ms;        /* 0: no batch is waiting to grow */
     struct client_list ttl_updates; /* they join `waiting` in groups */
     uint64_t ttl_batch_until_ms;
+    uint64_t ttl_first_ms; /* when the first of them arrived */
+    bool is_ttl_urgent;    /* the client of one of them expects a prompt response */
     struct large_writes large;
 
     struct write_router router; /* on the leader */

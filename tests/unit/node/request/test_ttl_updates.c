@@ -3,6 +3,8 @@
 
 #include "support/run.h"
 
+enum { TTL_MS = 10000, STEP_MS = 50 };
+
 static struct rk_buf update_of(struct rk_bytes id, enum registry_status status)
 {
     return command_frame(
@@ -32,7 +34,7 @@ static void setup(void)
     lead();
     rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
     rk_buf_init(&checks, REGISTRY_RECORD_SIZE_MAX);
-    ck_assert(registry_put_number(&writer, REGISTRY_CHECK_TTL, UINT64_C(10000000000)));
+    ck_assert(registry_put_number(&writer, REGISTRY_CHECK_TTL, TTL_MS * UINT64_C(1000000)));
     registry_check_put(&checks, REGISTRY_BYTES("c"), rk_buf_bytes(&record));
     rk_buf_reset(&record);
     writer.kind = REGISTRY_NODE;
@@ -85,6 +87,47 @@ START_TEST(larger_group_delays_the_next_one_longer)
 }
 END_TEST
 
+static void submit_heartbeats(uint32_t count, uint64_t wait_ms)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        (void)submit_waiting(passing(), context->now_ms + wait_ms);
+    }
+}
+
+START_TEST(long_polls_are_held_while_more_arrive)
+{
+    const uint64_t first_ms = context->now_ms;
+
+    submit_heartbeats(1, WRITES_LONG_POLL_MS);
+    ck_assert_uint_eq(writes_deadline_ms(writes), first_ms + 2);
+    fixture_advance(1);
+    submit_heartbeats(2, WRITES_LONG_POLL_MS);
+    ck_assert_uint_eq(writes_deadline_ms(writes), first_ms + 10);
+    submit_heartbeats(97, WRITES_LONG_POLL_MS);
+    fixture_advance(WRITES_HEARTBEAT_WAIT_MS_MAX - 2);
+    turn();
+    ck_assert_uint_eq(writes->ttl_updates.count, 100);
+    fixture_advance(1);
+    turn();
+    ck_assert_uint_eq(writes->ttl_updates.count, 0);
+}
+END_TEST
+
+START_TEST(update_with_a_short_wait_releases_the_long_polls)
+{
+    submit_heartbeats(20, WRITES_LONG_POLL_MS);
+    submit_heartbeats(1, WRITES_LONG_POLL_MS - 1);
+    submit_heartbeats(20, WRITES_LONG_POLL_MS);
+    turn();
+    ck_assert_uint_eq(writes->ttl_updates.count, 0);
+
+    fixture_advance(WRITES_TTL_WAIT_MS_MAX);
+    submit_heartbeats(20, WRITES_LONG_POLL_MS);
+    turn();
+    ck_assert_uint_eq(writes->ttl_updates.count, 20);
+}
+END_TEST
+
 START_TEST(backlog_of_other_writes_does_not_block_an_update)
 {
     fixture.options.max_pending_writes = 1;
@@ -116,17 +159,35 @@ START_TEST(update_is_acknowledged_only_after_a_later_round)
 }
 END_TEST
 
-START_TEST(ttl_restarts_on_arrival_and_again_on_acknowledgement)
+static void let_timers_run(uint64_t duration_ms)
 {
-    const uint64_t before_ms = restarted_ms();
+    for (uint64_t i = 0; i < duration_ms; i += STEP_MS) {
+        fixture_advance(STEP_MS);
+        turn();
+        check_expiry_turn(&fixture.node->check_expiry);
+        proposals_flush(writes->proposals);
+    }
+}
 
-    (void)submit(passing());
-    turn();
-    const uint64_t arrival_ms = restarted_ms();
-    ck_assert_uint_gt(arrival_ms, before_ms);
+/* The update arrives shortly before the TTL ends, and its round completes afterwards. */
+START_TEST(ttl_does_not_expire_while_an_authorized_update_waits_for_its_round)
+{
+    const bool is_allowed = _i == 1;
+
+    let_timers_run(STEP_MS);
+    ck_assert(execute(passing())->result.accepted);
+    let_timers_run(TTL_MS - 5 * STEP_MS);
+    const raft_index last = last_index();
+    const struct client_request *request = submit(guarded(passing(), is_allowed));
+    let_timers_run(10 * STEP_MS);
+    ck_assert_int_eq(status_of(request), PENDING);
+    ck_assert_uint_eq(last_index(), is_allowed ? last : last + 1);
+
+    const uint64_t before_ms = restarted_ms();
     fixture_advance(1);
     confirm_leadership();
-    ck_assert_uint_gt(restarted_ms(), arrival_ms);
+    ck_assert_int_eq(request->result.reason, is_allowed ? SM_DONE : SM_DENIED);
+    ck_assert(!is_allowed || restarted_ms() > before_ms);
 }
 END_TEST
 
@@ -260,9 +321,12 @@ TEST_SUITE(ttl_updates)
 {
     tcase_add_checked_fixture(tcase, setup, write_fixture_close);
     tcase_add_loop_test(tcase, larger_group_delays_the_next_one_longer, 1, 5);
+    tcase_add_test(tcase, long_polls_are_held_while_more_arrive);
+    tcase_add_test(tcase, update_with_a_short_wait_releases_the_long_polls);
     tcase_add_test(tcase, backlog_of_other_writes_does_not_block_an_update);
     tcase_add_test(tcase, update_is_acknowledged_only_after_a_later_round);
-    tcase_add_test(tcase, ttl_restarts_on_arrival_and_again_on_acknowledgement);
+    tcase_add_loop_test(tcase, ttl_does_not_expire_while_an_authorized_update_waits_for_its_round,
+                        0, 2);
     tcase_add_test(tcase, update_of_an_unknown_check_fails_without_an_entry);
     tcase_add_test(tcase, update_that_changes_the_check_is_logged_even_in_a_full_state);
     tcase_add_test(tcase, logged_update_is_admitted_beyond_the_limit_of_pending_writes);

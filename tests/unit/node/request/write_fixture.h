@@ -158,7 +158,7 @@ static inline struct rk_buf guarded(struct rk_buf frame, bool allows_by_default)
 }
 
 /* Takes over the frame. */
-static inline struct client_request *submit(struct rk_buf frame)
+static inline struct client_request *submit_waiting(struct rk_buf frame, uint64_t until_ms)
 {
     ck_assert_uint_lt(clients.count, CLIENTS_MAX);
     struct client_request *request = &clients.requests[clients.count];
@@ -167,10 +167,16 @@ static inline struct client_request *submit(struct rk_buf frame)
         (struct client_request){.kind = CLIENT_WRITE,
                                 .exchange = &clients.exchanges[clients.count++],
                                 .frame = frame,
+                                .wait.until_ms = until_ms,
                                 .give_up_ms = context->now_ms + context_leader_wait_ms(context)};
     sm_result_init(&request->result);
     writes_take(writes, request);
     return request;
+}
+
+static inline struct client_request *submit(struct rk_buf frame)
+{
+    return submit_waiting(frame, 0);
 }
 
 /* Submits `count` writes, and returns the first. */
