@@ -4,6 +4,7 @@
 Each fleet idles, rolls out a change to all apps, fails a canary, and rolls out another change while the
 leader and then a follower are killed. The exit status is 1 if a healthy instance becomes critical, a good
 rollout fails, the idle fleet writes to the log, or a cost grows faster than the fleet.
+With --compare, each of two builds only idles and rolls out one change.
 """
 import argparse
 import contextlib
@@ -227,6 +228,25 @@ def measure(options: argparse.Namespace, size: int) -> list[Row]:
         return rows + fleet.run(options.kill_runs)
 
 
+def measure_briefly(build: Path, size: int) -> list[Row]:
+    with running_fleet(build, size) as fleet:
+        idle_cores = fleet.idle()
+        with fleet.phase("rollout"), fleet.rollout(1):
+            pass
+        rollout = fleet.costs["rollout"]
+        return [Row("Steady state: CPU, all nodes", idle_cores, "{:.3f} cores"),
+                Row("Rollout: CPU time, all nodes", rollout.cpu_s, "{:.1f} s"),
+                Row("Rollout: duration", rollout.seconds, "{:.1f} s"),
+                Row("Rollout: log entries", rollout.entries)]
+
+
+def compare(options: argparse.Namespace, size: int) -> None:
+    pairs = zip(measure_briefly(options.compare, size), measure_briefly(options.build, size))
+    lines = [[old.name, old.form.format(old.value), new.form.format(new.value),
+              f"{new.value / old.value:.2f}"] for old, new in pairs]
+    print(*table([f"{size:,} instances", "Other build", "This build", "Ratio"], lines), "", sep="\n")
+
+
 def violations(results: dict[int, list[Row]]) -> Iterator[str]:
     smallest = min(results)
     for size, rows in results.items():
@@ -243,6 +263,7 @@ def main() -> int:
     parser.add_argument("build", type=Path)
     parser.add_argument("sizes", type=int, nargs="*", default=[1000, 10_000])
     parser.add_argument("--baseline", type=Path, help="a build of 0.3.0, for an idle fleet on its routes")
+    parser.add_argument("--compare", type=Path, help="a build of 0.4.0 or later, whose CPU time is compared")
     parser.add_argument("--kill-runs", type=int, default=1, help="rollouts with kills; the slowest is shown")
     options = parser.parse_args()
     if options.kill_runs < 1:
@@ -252,6 +273,10 @@ def main() -> int:
         parser.error(f"a size must be at least {2 * APPS}, and 4,000 below `ulimit -Hn`")
     resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors, descriptors))
     environment_prepare()
+    if options.compare:
+        for size in options.sizes:
+            compare(options, size)
+        return 0
     fill = fill_table(options.build.resolve())
     results = {size: measure(options, size) for size in options.sizes}
     lines = [[rows[0].name, *(row.form.format(row.value) for row in rows)] for rows in zip(*results.values())]
