@@ -112,6 +112,8 @@ def sample(server: Server, case: Case, number: int, place: int) -> Sample:
     prepare(server, case)
     token = string.Template(case.token).substitute(server.names) or server.tokens[place]
     request = expand(server, case.request, case.body)._replace(token=token)
+    # The node does its periodic work, such as verifying checksums, when the next request wakes it.
+    server.call("GET", "kv/mark")
     before_ns = server.idle_cpu_ns()
     status, body = server.exchange(request, case.until)
     cpu_ns = server.idle_cpu_ns() - before_ns
