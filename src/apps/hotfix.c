@@ -2,6 +2,7 @@
 
 #include "apps/compose.h"
 #include "apps/held.h"
+#include "apps/joined.h"
 #include "apps/json.h"
 #include "base/assert.h"
 #include "base/equal.h"
@@ -135,6 +136,25 @@ static bool is_uncovered(const struct selection *it, const struct app_content *b
     return is_same;
 }
 
+/* A setting that joins several layers can be hurried only through its source, and only if the other parts are unchanged. */
+static bool is_part_separate(const struct selection *it, const struct app_content *base,
+                             struct rk_bytes path, bool is_source)
+{
+    const struct sm_app_layers *layers = it->keys.layers;
+    const uint64_t changes = app_joined_changes(&it->keys, base, path, layers) |
+                             app_joined_changes(base, &it->keys, path, layers);
+    uint64_t own = 0;
+
+    for (uint32_t i = 0; changes != 0 && i < layers->count; i++) {
+        const struct rk_bytes name = layers->items[i].name;
+        if (sm_app_layer_is_folder(name) ? rk_bytes_has_prefix(it->key, name)
+                                         : rk_bytes_equal(it->key, name)) {
+            own |= UINT64_C(1) << i;
+        }
+    }
+    return is_source ? (changes & ~own) == 0 : (changes & own) == 0 || !is_property_named(it, path);
+}
+
 /* Initializes *ret with the patched settings in which `base` differs from the keys. Returns false if one of them cannot be
  * separated from another change. */
 static bool settings_select(const struct selection *it, const struct app_content *base,
@@ -148,7 +168,9 @@ static bool settings_select(const struct selection *it, const struct app_content
     for (size_t i = 0; i < different.count; i++) {
         const struct rk_bytes path = different.at[i].path;
         const enum share share = patched_share(it, &it->keys, path);
-        if (share != SHARE_NONE || patched_share(it, base, path) != SHARE_NONE) {
+        const bool is_source = share != SHARE_NONE || patched_share(it, base, path) != SHARE_NONE;
+        is_separate &= is_part_separate(it, base, path, is_source);
+        if (is_source) {
             is_separate &=
                 share == SHARE_ALL || (share == SHARE_NONE && is_uncovered(it, base, path));
             app_paths_add(ret, path, NULL, 0);
@@ -231,7 +253,8 @@ static void version_make(const struct sm_root *root, const struct sm_app *app,
     app_content_open(&version, &stable);
     if (!settings_select(it, &stable, &taken)) {
         app_merge_fail(&hotfix->merge, SM_APP_SCHEMA,
-                       "one of the settings also has a pending change from another write");
+                       "one of the settings also has a pending change from another write, or "
+                       "joins the values of several keys");
     } else if (taken.count > 0) {
         app_merge_done(&hotfix->merge);
         app_compose(&stable, &it->keys, &taken, &hotfix->merge, &layers);
