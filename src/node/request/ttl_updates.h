@@ -16,8 +16,8 @@ struct ttl_updates {
     struct check_expiry *expiry;   /* borrowed */
     struct app_rollouts *rollouts; /* borrowed */
     struct confirmed_writes queue;
-    bool
-        has_deferred; /* some of the first CONFIRMED_WRITES_TURN_MAX have not restarted their TTL yet */
+    /* Some of the first CONFIRMED_WRITES_TURN_MAX have not restarted their TTL yet. */
+    bool has_deferred;
 };
 
 /* Takes over the frame. Errors: those of confirmed_writes_add(). */
