@@ -4,8 +4,11 @@
 #include "apps/traffic_score.h"
 
 enum {
-    EXPECTED_MIN = 15, /* requests in a period */
-    LOAD_PERIODS = 8,  /* over which the load is averaged */
+    EXPECTED_MIN = 15,      /* requests in a period */
+    LOAD_PERIODS = 16,      /* over which the load is averaged */
+    SHORT_PERIODS = 4,      /* over which a shortage stops that average */
+    SHORT_PERIODS_MAX = 48, /* after which the load from before a shortage is too old */
+    STALE_MS = 10000,       /* for which a client may repeat the same counts, with room to spare */
     LOSS_DEVIATIONS = 4,
     PARTIAL_LOSS_PERIODS = 16,
     STUCK_EXCESS = 3, /* requests in progress, beyond twice the usual number */
@@ -13,19 +16,23 @@ enum {
 
 #define SHORT_SHARE  0.7 /* of the expected requests */
 #define SILENT_SHARE 0.1
-/* A smaller loss of the app's requests cannot be told from a change of the load. */
+/* A smaller loss of the app's requests cannot be told from a change of the load. The first holds a step, and the second fails it. */
 #define VISIBLE_SHARE 0.1
+#define PROVING_SHARE 0.12
+/* The drop of the total load must match the missing requests. A much larger one has another cause, which may explain all of it. */
+#define DROP_FACTOR_MIN 0.85
+#define DROP_FACTOR_MAX 1.75
 
 /* -- measuring -- */
 
-void traffic_rate_learn(struct traffic_rate *rate)
+void traffic_rate_learn(struct traffic_rate *rate, uint64_t interval_ms)
 {
-    if (rate->span_ms > 0) {
-        traffic_history_add(&rate->per_second,
-                            1000 * (double)rate->requests / (double)rate->span_ms);
-        if (rate->has_active) {
-            traffic_history_add(&rate->actives, (double)rate->active);
-        }
+    if (rate->span_ms <= interval_ms / 2 || (rate->requests == 0 && rate->span_ms < STALE_MS)) {
+        return;
+    }
+    traffic_history_add(&rate->per_second, 1000 * (double)rate->requests / (double)rate->span_ms);
+    if (rate->has_active) {
+        traffic_history_add(&rate->actives, (double)rate->active);
     }
     rate->requests = 0;
     rate->span_ms = 0;
@@ -77,79 +84,118 @@ bool traffic_rate_is_blocked(const struct traffic_rate *rate, uint64_t silence_m
            rate->active > (traffic_rate_is_busy(rate, silence_ms) ? 0 : usual_max);
 }
 
-void traffic_rates_add(struct traffic_rates *rates, const struct traffic_rate *rate,
-                       bool is_candidate)
+static void volume_add(struct traffic_volume *sum, struct traffic_volume volume)
 {
-    struct traffic_rates_sum *sum = is_candidate ? &rates->candidate : &rates->others;
-    const double seconds = (double)rate->span_ms / 1000;
+    sum->requests += volume.requests;
+    sum->usual_requests += volume.usual_requests;
+}
 
-    if (rate->span_ms == 0) {
+void traffic_flow_add(struct traffic_flow *flow, const struct traffic_rate *rate, bool is_candidate)
+{
+    const double usual = usual_per_second(rate) * (double)rate->span_ms / 1000;
+
+    if (usual <= 0) {
+        flow->extra_requests += (double)rate->requests;
         return;
     }
-    const double usual = usual_per_second(rate);
-    sum->per_second += (double)rate->requests / seconds;
-    sum->usual_per_second += usual;
+    volume_add(is_candidate ? &flow->candidate : &flow->others,
+               (struct traffic_volume){(double)rate->requests, usual});
     if (is_candidate) {
-        rates->requests += (double)rate->requests;
-        rates->usual_requests += usual * seconds;
-        rates->is_stuck |= rate->has_active && rate->active > active_max(rate);
-        rates->may_be_busy |= !rate->has_active || rate->active > 0;
+        flow->is_stuck |= rate->has_active && rate->active > active_max(rate);
+        flow->may_be_busy |= !rate->has_active || rate->active > 0;
     }
+}
+
+static double stable_load_of(const struct traffic_flow *flow)
+{
+    return flow->others.usual_requests > 0 ? flow->others.requests / flow->others.usual_requests
+                                           : flow->previous_load;
+}
+
+static double total_load_of(const struct traffic_flow *flow)
+{
+    return (flow->candidate.requests + flow->others.requests + flow->extra_requests) /
+           (flow->candidate.usual_requests + flow->others.usual_requests);
 }
 
 static double expected_of(const struct traffic_flow *flow)
 {
-    return flow->usual_requests * flow->stable_load;
+    return flow->candidate.usual_requests * stable_load_of(flow);
+}
+
+/* The requests that the candidate is short of, as a load of the whole app. */
+static double gap_of(const struct traffic_flow *flow)
+{
+    return (expected_of(flow) - flow->candidate.requests) /
+           (flow->candidate.usual_requests + flow->others.usual_requests);
 }
 
 static bool is_short(const struct traffic_flow *flow)
 {
-    return flow->requests < SHORT_SHARE * expected_of(flow);
+    return flow->candidate.requests < SHORT_SHARE * expected_of(flow);
 }
 
-/* Follows the app's load for as long as the candidate gets its share. Returns 0 once a shortage is too old to be explained
- * by the load before it. */
-static double previous_load_of(const struct traffic_series *series)
-{
-    uint32_t short_count = 0;
+/* Consecutive flows. Their counts are added up before any is divided, which evens out late and bunched reports. */
+struct run {
+    struct traffic_flow sum; /* with the means of their previous loads and gaps */
+    int32_t score;
+    uint32_t count;
+    uint32_t stuck_count;
+    uint32_t busy_count;
+};
 
-    if (series->flows_count == 0) {
-        return 1;
+static void run_add(struct run *run, const struct traffic_flow *flow)
+{
+    run->score += is_short(flow) ? 1 : -1;
+    run->count++;
+    run->stuck_count += flow->is_stuck;
+    run->busy_count += flow->may_be_busy;
+    volume_add(&run->sum.candidate, flow->candidate);
+    volume_add(&run->sum.others, flow->others);
+    run->sum.extra_requests += flow->extra_requests;
+    run->sum.previous_load += (flow->previous_load - run->sum.previous_load) / run->count;
+    run->sum.previous_gap += (flow->previous_gap - run->sum.previous_gap) / run->count;
+}
+
+static bool is_in_shortage(const struct traffic_series *series)
+{
+    struct run run = {.score = 0};
+
+    for (uint32_t i = series->flows_count; i-- > 0 && run.count < SHORT_PERIODS;) {
+        run_add(&run, &series->flows[i]);
+        if (is_short(&run.sum)) {
+            return true;
+        }
     }
-    for (uint32_t i = 0; i < series->flows_count; i++) {
-        short_count += is_short(&series->flows[i]);
-    }
+    return false;
+}
+
+/* Follows the app's load, except while a shortage is being tested. */
+static void previous_advance(struct traffic_series *series, struct traffic_flow *flow)
+{
     const struct traffic_flow *last = &series->flows[series->flows_count - 1];
-    if (short_count == TRAFFIC_FLOWS_MAX) {
-        return 0;
+
+    series->short_count = is_in_shortage(series) ? series->short_count + 1 : 0;
+    if (series->short_count == 0 || series->short_count > SHORT_PERIODS_MAX) {
+        const double gap = series->short_count > 0 ? gap_of(last) : 0;
+        flow->previous_load += (total_load_of(last) - flow->previous_load) / LOAD_PERIODS;
+        flow->previous_gap += (gap - flow->previous_gap) / LOAD_PERIODS;
     }
-    return last->previous_load +
-           (is_short(last) ? 0 : (last->total_load - last->previous_load) / LOAD_PERIODS);
 }
 
-bool traffic_flow_append(struct traffic_series *series, const struct traffic_rates *rates,
-                         uint64_t now_ms)
+bool traffic_flow_append(struct traffic_series *series, struct traffic_flow flow)
 {
-    const struct traffic_rates_sum *own = &rates->candidate;
-    const struct traffic_rates_sum *others = &rates->others;
-    const double previous_load = previous_load_of(series);
-    struct traffic_flow flow = {.end_ms = now_ms,
-                                .requests = rates->requests,
-                                .usual_requests = rates->usual_requests,
-                                .is_stuck = rates->is_stuck,
-                                .is_vacant = !rates->may_be_busy};
-
-    if (own->usual_per_second <= 0) {
+    flow.previous_load = 1;
+    if (series->flows_count > 0) {
+        flow.previous_load = series->flows[series->flows_count - 1].previous_load;
+        flow.previous_gap = series->flows[series->flows_count - 1].previous_gap;
+    }
+    if (flow.candidate.usual_requests <= 0 ||
+        (expected_of(&flow) < EXPECTED_MIN && flow.candidate.requests < EXPECTED_MIN)) {
         return false;
     }
-    flow.total_load =
-        (own->per_second + others->per_second) / (own->usual_per_second + others->usual_per_second);
-    flow.previous_load = previous_load > 0 ? previous_load : flow.total_load;
-    flow.has_others = others->usual_per_second > 0;
-    flow.stable_load =
-        flow.has_others ? others->per_second / others->usual_per_second : flow.previous_load;
-    if (expected_of(&flow) < EXPECTED_MIN && flow.requests < EXPECTED_MIN) {
-        return false;
+    if (series->flows_count > 0) {
+        previous_advance(series, &flow);
     }
     if (series->flows_count == TRAFFIC_FLOWS_MAX) {
         series->flows_count--;
@@ -161,61 +207,40 @@ bool traffic_flow_append(struct traffic_series *series, const struct traffic_rat
 
 /* -- testing -- */
 
-struct run {
-    int32_t score;
-    uint32_t count;
-    uint32_t stuck_count;
-    uint32_t vacant_count;
-    double requests;
-    double expected;
-    /* Sums over the periods in which other instances reported. */
-    double stable_load;
-    double total_load;
-    double previous_load;
-};
-
-static void run_add(struct run *run, const struct traffic_flow *flow)
-{
-    run->score += is_short(flow) ? 1 : -1;
-    run->count++;
-    run->stuck_count += flow->is_stuck;
-    run->vacant_count += flow->is_vacant;
-    run->requests += flow->requests;
-    run->expected += expected_of(flow);
-    if (flow->has_others) {
-        run->stable_load += flow->stable_load;
-        run->total_load += flow->total_load;
-        run->previous_load += flow->previous_load;
-    }
-}
-
 enum finding { NOT_LOST, MAY_BE_LOST, LOST };
 
 /* If the missing requests went to other instances, the total load has stayed the same. If they are lost, that of the
- * other instances has. */
+ * other instances has, and the total has dropped by the gap between the two. */
 static enum finding finding_of(const struct run *run, const struct sm_app_policy *policy)
 {
-    const double share = run->requests / run->expected;
-    const double gap = run->stable_load - run->total_load;
-    const double growth = run->stable_load - run->previous_load;
+    const struct traffic_flow *sum = &run->sum;
+    const double due = expected_of(sum);
+    const double requests = sum->candidate.requests;
 
-    if (share >= SHORT_SHARE || 100 * (1 - share) <= (double)policy->error_margin_percent ||
-        !traffic_exceeds_chance(run->expected, run->requests, LOSS_DEVIATIONS)) {
+    if (!is_short(sum) || 100 * (due - requests) <= due * (double)policy->error_margin_percent ||
+        !traffic_exceeds_chance(due, requests, LOSS_DEVIATIONS)) {
         return NOT_LOST;
     }
     if (2 * run->stuck_count > run->count) {
         return LOST;
     }
-    if (growth >= gap / 2) {
+    const double gap = gap_of(sum) - sum->previous_gap;
+    const double drop = sum->previous_load - total_load_of(sum);
+    if (sum->others.usual_requests <= 0 || drop <= gap / 3) {
         return NOT_LOST;
     }
-    if (share < SILENT_SHARE && 2 * run->vacant_count <= run->count) {
+    if (requests < SILENT_SHARE * due && 2 * run->busy_count >= run->count &&
+        drop > gap_of(sum) / 2) {
         return LOST;
     }
-    if (gap <= VISIBLE_SHARE * run->stable_load || -growth >= gap / 2) {
+    if (gap <= VISIBLE_SHARE * stable_load_of(sum)) {
         return NOT_LOST;
     }
-    return run->count >= PARTIAL_LOSS_PERIODS && growth < gap / 3 ? LOST : MAY_BE_LOST;
+    const bool matches = drop > DROP_FACTOR_MIN * gap && drop < DROP_FACTOR_MAX * gap;
+    return matches && run->count >= PARTIAL_LOSS_PERIODS &&
+                   drop > PROVING_SHARE * sum->previous_load
+               ? LOST
+               : MAY_BE_LOST;
 }
 
 struct traffic_loss traffic_loss_since(const struct traffic_series *series,
@@ -224,16 +249,20 @@ struct traffic_loss traffic_loss_since(const struct traffic_series *series,
     struct traffic_loss worst = {.score = 0};
     struct run run = {.score = 0};
 
+    if (series->short_count > SHORT_PERIODS_MAX) {
+        return worst;
+    }
     for (uint32_t i = series->flows_count;
          i-- > 0 && series->flows[i].end_ms > since_ms && !worst.is_proven;) {
         run_add(&run, &series->flows[i]);
         const enum finding finding = run.score > 0 ? finding_of(&run, policy) : NOT_LOST;
         const bool is_proven = finding == LOST && run.score >= TRAFFIC_FAILING_SCORE;
         if (is_proven || (finding != NOT_LOST && run.score > (int32_t)worst.score)) {
-            worst = (struct traffic_loss){.score = (uint32_t)run.score,
-                                          .is_proven = is_proven,
-                                          .requests_count = (uint64_t)run.requests,
-                                          .expected_count = (uint64_t)(run.expected + 0.5)};
+            worst =
+                (struct traffic_loss){.score = (uint32_t)run.score,
+                                      .is_proven = is_proven,
+                                      .requests_count = (uint64_t)run.sum.candidate.requests,
+                                      .expected_count = (uint64_t)(expected_of(&run.sum) + 0.5)};
         }
     }
     return worst;

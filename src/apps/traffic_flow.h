@@ -26,8 +26,8 @@ struct traffic_rate {
     struct traffic_history actives;
 };
 
-/* Adds the open period to the baseline. */
-void traffic_rate_learn(struct traffic_rate *rate);
+/* Adds the open period to the baseline, unless it may only reflect when the counts arrived. */
+void traffic_rate_learn(struct traffic_rate *rate, uint64_t interval_ms);
 /* Records the number of requests in progress, and returns how many more of them than before seem to hang. */
 uint64_t traffic_rate_note_active(struct traffic_rate *rate, uint64_t active);
 
@@ -36,24 +36,11 @@ bool traffic_rate_is_busy(const struct traffic_rate *rate, uint64_t silence_ms);
 /* Whether its requests in progress must be hanging, if it has completed none for so long. */
 bool traffic_rate_is_blocked(const struct traffic_rate *rate, uint64_t silence_ms);
 
-/* The open periods of an app's instances. Initialize with zeros. */
-struct traffic_rates {
-    struct traffic_rates_sum {
-        double per_second;
-        double usual_per_second;
-    } candidate, others;
-    /* Of the candidate. */
-    double requests;
-    double usual_requests;
-    bool is_stuck;
-    bool may_be_busy;
-};
-
-void traffic_rates_add(struct traffic_rates *rates, const struct traffic_rate *rate,
-                       bool is_candidate);
+/* Adds an instance's open period to a flow, which starts as zeros. */
+void traffic_flow_add(struct traffic_flow *flow, const struct traffic_rate *rate,
+                      bool is_candidate);
 /* Appends a flow to the series. Returns false if the period must stay open, because it is too short to show a loss. */
-bool traffic_flow_append(struct traffic_series *series, const struct traffic_rates *rates,
-                         uint64_t now_ms);
+bool traffic_flow_append(struct traffic_series *series, struct traffic_flow flow);
 
 struct traffic_loss {
     uint32_t score; /* the periods with a loss, less those without; 0 unless requests may be lost */

@@ -5,9 +5,16 @@
 enum {
     OUTLIER_DEVIATIONS = 3,
     BASELINE_INTERVALS_MIN = 6, /* a difference between hosts takes longer to show than a rate */
+    /* The past counts of an instance may include any old trouble, so they excuse only so much. */
+    PAST_OFFSET_PPM_MAX = 7 * TRAFFIC_PPM_PER_PERCENT,
+    PAST_FACTOR_MAX = 2,
+    PAST_BURSTS_PPM = TRAFFIC_PPM_PER_PERCENT, /* of errors, which a baseline would leave out */
     OUTAGE_SLOWDOWN = 10,
     OUTAGE_LATENCY_US_MIN = 100 * 1000,
 };
+
+/* They are also less exact than a baseline, so even a host that was fast gets some allowance. */
+#define PAST_FACTOR_MIN 1.15
 
 static double sorted_median(const double *values, uint32_t count)
 {
@@ -191,18 +198,70 @@ static struct baseline baseline_of(const struct traffic_group *group)
                              sorted_median(factors, count)};
 }
 
+/* Returns the median rates in the past counts of the members, or zeros if none has any. */
+static struct baseline past_of(const struct traffic_group *group)
+{
+    double errors_ppm[TRAFFIC_MEMBERS_MAX] = {0};
+    double declined_ppm[TRAFFIC_MEMBERS_MAX] = {0};
+    double latencies_us[TRAFFIC_MEMBERS_MAX] = {0};
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < group->members_count; i++) {
+        const struct traffic_counts *it = &group->members[i]->past;
+        if (it->requests > 0) {
+            traffic_sorted_insert(errors_ppm, count, ppm_of(it->errors, it));
+            traffic_sorted_insert(declined_ppm, count, ppm_of(it->declined, it));
+            traffic_sorted_insert(latencies_us, count, latency_us_of(it) + 1);
+            count++;
+        }
+    }
+    return (struct baseline){sorted_median(errors_ppm, count), sorted_median(declined_ppm, count),
+                             sorted_median(latencies_us, count)};
+}
+
+static struct baseline difference_of(struct baseline own, struct baseline other)
+{
+    return (struct baseline){own.errors_offset_ppm - other.errors_offset_ppm,
+                             own.declined_offset_ppm - other.declined_offset_ppm,
+                             other.latency_factor > 0 ? own.latency_factor / other.latency_factor
+                                                      : 0};
+}
+
+static double clamp(double value, double min, double max)
+{
+    const double capped = value < max ? value : max;
+
+    return capped > min ? capped : min;
+}
+
+static struct baseline hosts_compare(const struct traffic_group *candidate,
+                                     const struct traffic_group *stable)
+{
+    const struct baseline watched = difference_of(baseline_of(candidate), baseline_of(stable));
+
+    if (watched.latency_factor > 0) {
+        return watched;
+    }
+    const struct baseline past = difference_of(past_of(candidate), past_of(stable));
+    if (past.latency_factor <= 0) {
+        return watched;
+    }
+    return (struct baseline){
+        clamp(past.errors_offset_ppm - PAST_BURSTS_PPM, 0, PAST_OFFSET_PPM_MAX),
+        clamp(past.declined_offset_ppm, 0, PAST_OFFSET_PPM_MAX),
+        clamp(past.latency_factor, PAST_FACTOR_MIN, PAST_FACTOR_MAX)};
+}
+
 struct traffic_interval traffic_groups_compare(const struct traffic_group *candidate,
                                                const struct traffic_group *stable)
 {
-    const struct baseline own = baseline_of(candidate);
-    const struct baseline other = baseline_of(stable);
+    const struct baseline hosts = hosts_compare(candidate, stable);
 
-    return (struct traffic_interval){
-        .candidate = traffic_group_typical(candidate),
-        .stable = traffic_group_typical(stable),
-        .errors_offset_ppm = own.errors_offset_ppm - other.errors_offset_ppm,
-        .declined_offset_ppm = own.declined_offset_ppm - other.declined_offset_ppm,
-        .latency_factor = other.latency_factor > 0 ? own.latency_factor / other.latency_factor : 0};
+    return (struct traffic_interval){.candidate = traffic_group_typical(candidate),
+                                     .stable = traffic_group_typical(stable),
+                                     .errors_offset_ppm = hosts.errors_offset_ppm,
+                                     .declined_offset_ppm = hosts.declined_offset_ppm,
+                                     .latency_factor = hosts.latency_factor};
 }
 
 struct traffic_interval traffic_group_compare_usual(const struct traffic_group *candidate,

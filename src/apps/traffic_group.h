@@ -18,6 +18,7 @@ struct traffic_member {
     struct traffic_history errors_offsets_ppm;
     struct traffic_history declined_offsets_ppm;
     struct traffic_history latency_factors;
+    struct traffic_counts past; /* a substitute for the baseline, or zeros; see traffic_past.h */
 };
 
 /* Adds the open interval to the baseline. */

@@ -21,6 +21,7 @@ struct evidence {
     double score;
     struct traffic_loss loss;
     bool has_bad_unjudged;
+    bool has_open_stall; /* a step back has shown nothing, but the silence is no ordinary lull */
 
     /* The latest SM_APP_TRAFFIC_INTERVALS comparable intervals. */
     uint64_t last_ms;
@@ -145,6 +146,8 @@ static struct evidence evidence_of(const struct traffic_series *series,
     }
     intervals_review(series, step, warm_ms_of(step), &it);
     it.has_bad_unjudged = has_bad_unjudged(series, policy, traffic);
+    it.has_open_stall = series->stall.phase == TRAFFIC_STALL_CLEARED &&
+                        (series->stall.is_stuck || series->stall.has_ended);
     it.is_early = is_recent(step, warm_ms_of(step)) || is_recent(step, series->warming_ms);
     it.is_flowing = it.is_early || is_recent(step, it.last_ms);
     it.is_missing = !it.is_early && !is_recent(step, series->counted_ms);
@@ -159,7 +162,8 @@ static struct evidence evidence_of(const struct traffic_series *series,
 
 static bool is_open(const struct evidence *evidence)
 {
-    return evidence->score > 0 || evidence->loss.score > 0 || evidence->has_bad_unjudged;
+    return evidence->score > 0 || evidence->loss.score > 0 || evidence->has_bad_unjudged ||
+           evidence->has_open_stall;
 }
 
 /* Without a baseline or stable instances, no interval will be compared, so good requests must do. They do not answer an
@@ -180,7 +184,7 @@ static bool stays_suspect(const struct traffic_series *series, const struct traf
 {
     if (evidence->score >= SUSPECT_SCORE || evidence->loss.score >= SUSPECT_SCORE ||
         (evidence->score > 0 && !evidence->is_flowing) || evidence->has_bad_unjudged ||
-        evidence->has_outage) {
+        evidence->has_open_stall || evidence->has_outage) {
         return true;
     }
     return traffic->is_suspect &&

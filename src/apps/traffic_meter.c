@@ -4,6 +4,7 @@
 
 #include "apps/traffic_flow.h"
 #include "apps/traffic_group.h"
+#include "apps/traffic_past.h"
 #include "apps/traffic_stall.h"
 #include "base/assert.h"
 #include "base/heap.h"
@@ -31,6 +32,7 @@ struct instance {
         shares_load; /* it serves at the same time as others, unlike a standby; a rollout does not clear this */
     bool was_idle;     /* when it last ran the stable version */
     bool is_bystander; /* it reported another version than the candidate when a stall was tested */
+    struct traffic_past past;
     struct traffic_member member;
     struct traffic_rate rate;
 };
@@ -205,6 +207,7 @@ static void census_take(struct app *app, const struct traffic_subject *subject, 
         const enum role role = role_of(it, subject);
         const bool is_counted =
             it->is_counted && traffic_is_recent(policy, it->received_ms, subject->now_ms);
+        it->member.past = traffic_past_counts(&it->past, subject->now_ms);
         traffic_group_add(&ret->groups[role], &it->member);
         if (role == ROLE_CANDIDATE) {
             it->candidate_number = subject->rollout->number;
@@ -271,7 +274,7 @@ static bool baselines_learn(struct app *app, const struct traffic_subject *subje
     traffic_usual_add(&app->usual, &typical);
     for (struct instance *it = TAILQ_FIRST(&app->instances); it != NULL;
          it = TAILQ_NEXT(it, in_app)) {
-        traffic_rate_learn(&it->rate);
+        traffic_rate_learn(&it->rate, subject->app->definition.policy.traffic_interval_ms);
         if (is_shared && role_of(it, subject) == ROLE_STABLE) {
             traffic_member_learn(&it->member, &typical);
             it->shares_load &= !it->is_counted || it->member.counts.requests > 0;
@@ -387,13 +390,13 @@ static void flow_begin(struct app *app)
 
 static void flow_end(struct app *app, const struct traffic_subject *subject)
 {
-    struct traffic_rates rates = {.is_stuck = false};
+    struct traffic_flow flow = {.end_ms = subject->now_ms};
 
     for (const struct instance *it = TAILQ_FIRST(&app->instances); it != NULL;
          it = TAILQ_NEXT(it, in_app)) {
-        traffic_rates_add(&rates, &it->rate, role_of(it, subject) == ROLE_CANDIDATE);
+        traffic_flow_add(&flow, &it->rate, role_of(it, subject) == ROLE_CANDIDATE);
     }
-    if (traffic_flow_append(&app->series, &rates, subject->now_ms)) {
+    if (traffic_flow_append(&app->series, flow)) {
         flow_begin(app);
     }
 }
@@ -582,6 +585,7 @@ static uint64_t requests_add(struct instance *it, const struct traffic_subject *
     const uint64_t count = sample->counts.requests - it->last.counts.requests;
     struct traffic_counts growth = growth_of(it, sample);
     growth.declined = it->member.has_declined ? growth.declined : 0;
+    counts_add(&it->past.later, &growth);
     it->rate.requests += count;
     it->rate.span_ms += subject->now_ms - rk_min_u64(it->received_ms, subject->now_ms);
     if (role_of(it, subject) == ROLE_CANDIDATE) {
@@ -641,6 +645,12 @@ void traffic_meter_add(struct traffic_meter *meter, const struct traffic_subject
 
     stall_note(it, subject, last_role, count);
     const enum role role = role_of(it, subject);
+    if (sample->source != SM_TRAFFIC_SOURCE_PROBLEM) {
+        traffic_past_begin(&it->past, subject, &sample->counts, role == ROLE_CANDIDATE);
+    }
+    if (role == ROLE_CANDIDATE && last_role != ROLE_CANDIDATE) {
+        series->short_count = 0;
+    }
     if (role == ROLE_CANDIDATE && it->is_counted) {
         series->requests_count += count;
         series->counted_ms = subject->now_ms;

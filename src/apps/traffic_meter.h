@@ -1,6 +1,6 @@
 /* traffic_meter.h -- turns the cumulative request counts of instances into a series of intervals for each app.
  *
- * The meter does no I/O and reads no clock. It keeps about 9 KiB for an app and 800 bytes for an instance, and forgets those that
+ * The meter does no I/O and reads no clock. It keeps about 9 KiB for an app and 900 bytes for an instance, and forgets those that
  * have sent nothing for an hour.
  *
  * Thread: the owner's.

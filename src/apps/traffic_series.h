@@ -32,18 +32,22 @@ struct traffic_interval {
     bool is_new_outage;
 };
 
-/* The requests that the candidate's instances completed in some period, and those that they would have completed at their
- * usual rates. The other numbers are factors of the usual rates. */
-struct traffic_flow {
-    uint64_t end_ms;
+/* The requests that some instances completed in a period, and those that they would have completed at their usual rates.
+ * The ratio is their load. */
+struct traffic_volume {
     double requests;
     double usual_requests;
-    double stable_load;   /* of the other instances, or `previous_load` without any */
-    double total_load;    /* of all instances */
-    double previous_load; /* of all instances, before the candidate fell short */
-    bool has_others;
-    bool is_stuck;  /* far more requests than usual are in progress */
-    bool is_vacant; /* the candidate's instances report that none is */
+};
+
+struct traffic_flow {
+    uint64_t end_ms;
+    struct traffic_volume candidate;
+    struct traffic_volume others;
+    double extra_requests; /* of instances without a usual rate, which are in neither volume */
+    double previous_load;  /* of all instances, before the candidate fell short */
+    double previous_gap;   /* the load that the candidate was short of in earlier steps */
+    bool is_stuck;         /* far more requests than usual are in progress */
+    bool may_be_busy;      /* false if the candidate's instances report that none is */
 };
 
 /* What one instance reports about the origin of its counts. */
@@ -70,6 +74,7 @@ struct traffic_stall {
         TRAFFIC_STALL_ENDED,   /* the instances serve again with the stable version */
         TRAFFIC_STALL_CLEARED, /* they did not; this lasts until the candidate is compared again */
     } phase;
+    bool has_ended;          /* an earlier step back has ended a stall of this candidate */
     uint64_t returned_count; /* the requests that they have completed during the test */
     /* The candidate must complete so many more before a silence of the whole app counts as a lull. */
     uint64_t owed_count;
@@ -102,6 +107,8 @@ struct traffic_series {
     struct traffic_harm_run harm;
     struct traffic_source source; /* the one that most needs attention */
 
+    uint32_t
+        short_count; /* flows in which the candidate has been short since an instance switched */
     uint32_t flows_count;
     struct traffic_flow flows[TRAFFIC_FLOWS_MAX]; /* oldest first */
 

@@ -6,6 +6,7 @@
 
 #include "apps/traffic_judge.h"
 #include "apps/traffic_meter.h"
+#include "base/min.h"
 #include "base/prng.h"
 #include "support/quick.h"
 #include "support/run.h"
@@ -15,7 +16,10 @@ enum {
     LATENCIES_COUNT = 4096,
     /* In seconds; the simulation advances by one at a time. */
     HEARTBEAT = 5,
-    SWITCH_TIME = 150,
+    SWITCH_TIME = 450,
+    WATCHED_TIME = 150, /* before the switch, by a leader that is not new */
+    LATE_TIME = 60,
+    SHORT_TIME = 70,  /* a warm-up and eight intervals */
     BURST_LENGTH = 5, /* this and the next five are means of geometric distributions */
     HOST_BURST_GAP = 120,
     SHARED_BURST_GAP = 300,
@@ -26,7 +30,7 @@ enum {
 };
 
 enum change { GOOD, GOOD_BUT_AVOIDED, ERRORS, SLOW, REFUSALS, DROPS, HANGS };
-enum setting { FIRST_STEP, NEW_LEADER, LAST_STEP, ONE_INSTANCE };
+enum setting { FIRST_STEP, NEW_LEADER, LATE_LEADER, EVEN_LOAD, HALF_STEP, LAST_STEP, ONE_INSTANCE };
 
 static const char *const change_names[] = {"good",
                                            "good, but half of its requests go elsewhere",
@@ -35,8 +39,14 @@ static const char *const change_names[] = {"good",
                                            "30 points of refusals",
                                            "half of the requests dropped",
                                            "all requests hang"};
-static const char *const setting_names[] = {"first step", "new leader without baselines",
-                                            "last step", "one instance"};
+static const char *const setting_names[] = {
+    "first step",
+    "new leader at the switch",
+    "new leader a minute after the switch",
+    "three even instances with late counts and a short baseline",
+    "step to half of the instances",
+    "last step",
+    "one instance"};
 
 /* clang-format off */
 static const struct scenario {
@@ -55,23 +65,29 @@ static const struct scenario {
     {GOOD_BUT_AVOIDED, FIRST_STEP, 10, 120, 300, 3},
     {GOOD, FIRST_STEP, 10, 1800, 40, 5},
     {GOOD, FIRST_STEP, 2, 1800, 40, 10},
-    {GOOD, NEW_LEADER, 10, 120, 200, 10},
+    {GOOD, NEW_LEADER, 10, 120, 200, 1},
+    {GOOD, LATE_LEADER, 10, 120, 100, 2},
+    {GOOD_BUT_AVOIDED, EVEN_LOAD, 4, 0, 100, 6},
+    {GOOD_BUT_AVOIDED, HALF_STEP, 10, 120, 100, 3},
     {ERRORS, FIRST_STEP, 10, 120, 200, 5},
     {ERRORS, FIRST_STEP, 2, 120, 200, 10},
     {ERRORS, FIRST_STEP, 10, 0, 200, 5},
-    {ERRORS, NEW_LEADER, 10, 120, 200, 10},
+    {ERRORS, NEW_LEADER, 10, 120, 100, 10},
+    {ERRORS, LATE_LEADER, 10, 120, 100, 10},
     {ERRORS, ONE_INSTANCE, 10, 120, 200, 10},
-    {SLOW, FIRST_STEP, 10, 120, 200, 5},
+    {SLOW, FIRST_STEP, 10, 120, 400, 5},
     {SLOW, FIRST_STEP, 2, 120, 200, 10},
     {SLOW, FIRST_STEP, 10, 0, 200, 5},
-    {SLOW, NEW_LEADER, 10, 120, 200, 30},
+    {SLOW, NEW_LEADER, 10, 120, 100, 30},
     {SLOW, ONE_INSTANCE, 10, 120, 200, 15},
     {REFUSALS, FIRST_STEP, 10, 120, 100, 5},
     {REFUSALS, FIRST_STEP, 2, 120, 100, 10},
     {REFUSALS, ONE_INSTANCE, 10, 120, 100, 5},
     {HANGS, FIRST_STEP, 10, 120, 100, 5},
     {HANGS, ONE_INSTANCE, 10, 120, 100, 5},
-    {DROPS, FIRST_STEP, 10, 120, 100, 85},
+    {DROPS, FIRST_STEP, 10, 120, 100, 75},
+    {DROPS, EVEN_LOAD, 4, 0, 100, 25},
+    {DROPS, HALF_STEP, 10, 120, 100, 12},
 };
 /* clang-format on */
 
@@ -87,6 +103,8 @@ struct host {
     double coldness; /* decays from 1 after a start */
     double burst;    /* the error rate that a burst adds, or 0 */
     struct traffic_sample sample;
+    struct traffic_counts
+        scraped; /* with an even load, the counts that its next heartbeat carries */
 };
 
 static struct rk_prng prng;
@@ -122,7 +140,8 @@ static void burst_advance(double *burst, uint32_t gap)
 struct fleet {
     struct host hosts[HOSTS_MAX];
     uint32_t count;
-    double load; /* a factor of every rate, which drifts */
+    bool is_even; /* callers send at a fixed rate */
+    double load;  /* a factor of every rate, which drifts */
     double burst;
     double outage; /* like a burst, but longer and worse */
 };
@@ -136,11 +155,13 @@ static void fleet_draw(struct fleet *fleet, const struct scenario *scenario)
     fleet->load = 1;
     fleet->count =
         scenario->setting == ONE_INSTANCE ? 1 : 2 + (uint32_t)rk_prng_below(&prng, HOSTS_MAX - 1);
+    fleet->is_even = scenario->setting == EVEN_LOAD;
+    fleet->count = fleet->is_even ? 3 : fleet->count;
     for (uint32_t i = 0; i < fleet->count; i++) {
         struct host *host = &fleet->hosts[i];
         host->name = (uint8_t)i;
         host->phase = (uint32_t)rk_prng_below(&prng, HEARTBEAT);
-        host->rate = scenario->rate * lognormal(0.3);
+        host->rate = scenario->rate * lognormal(fleet->is_even ? 0 : 0.3);
         host->latency_us = 20000 * lognormal(0.3);
         host->error_rate = error_rate + (rk_prng_chance(&prng, 100) ? 0.08 * uniform() : 0);
         host->decline_rate = decline_rate * lognormal(0.1);
@@ -175,7 +196,7 @@ static void host_serve(struct host *host, const struct fleet *fleet)
     const double error_rate = host->error_rate + trouble + 0.1 * host->coldness;
     const double latency_us = host->latency_us * (1 + 5 * trouble + 5 * host->coldness);
     const double rate = host->rate * fleet->load * (1 - host->loss_rate);
-    uint32_t count = (uint32_t)(2 * rate * uniform() + 0.5);
+    uint32_t count = (uint32_t)(fleet->is_even ? rate + uniform() : 2 * rate * uniform() + 0.5);
 
     if (host->hangs) {
         host->sample.active += count;
@@ -191,26 +212,46 @@ static void host_serve(struct host *host, const struct fleet *fleet)
     }
 }
 
-/* The first host is the canary. */
+/* A busy host scrapes less often, so a heartbeat may repeat the counts of the previous one. */
+static struct traffic_sample host_report(struct host *host, const struct fleet *fleet)
+{
+    if (!fleet->is_even || rk_prng_chance(&prng, 400)) {
+        host->scraped = host->sample.counts;
+    }
+    host->sample.sequence++;
+    struct traffic_sample sample = host->sample;
+    sample.counts = host->scraped;
+    return sample;
+}
+
+/* The first hosts get the candidate. */
 static void fleet_switch(struct fleet *fleet, const struct scenario *scenario, struct rk_uuid id)
 {
-    struct host *canary = fleet->hosts;
+    const uint32_t some_count = scenario->setting == HALF_STEP ? fleet->count / 2 : 1;
+    const uint32_t count = scenario->setting == LAST_STEP ? fleet->count : some_count;
 
-    for (uint32_t i = 0; i < (scenario->setting == LAST_STEP ? fleet->count : 1); i++) {
-        fleet->hosts[i].sample.applied = id;
-        fleet->hosts[i].coldness = 1;
-    }
-    canary->error_rate += scenario->change == ERRORS ? 0.1 : 0;
-    canary->latency_us *= scenario->change == SLOW ? 3 : 1;
-    canary->decline_rate += scenario->change == REFUSALS ? 0.3 : 0;
-    canary->loss_rate = scenario->change == DROPS ? 0.5 : 0;
-    canary->hangs = scenario->change == HANGS;
-    if (scenario->change == GOOD_BUT_AVOIDED) {
-        canary->rate /= 2;
-        for (uint32_t i = 1; i < fleet->count; i++) {
-            fleet->hosts[i].rate += canary->rate / (fleet->count - 1);
+    for (struct host *host = fleet->hosts; host < fleet->hosts + count; host++) {
+        host->sample.applied = id;
+        host->coldness = 1;
+        host->error_rate += scenario->change == ERRORS ? 0.1 : 0;
+        host->latency_us *= scenario->change == SLOW ? 3 : 1;
+        host->decline_rate += scenario->change == REFUSALS ? 0.3 : 0;
+        host->loss_rate = scenario->change == DROPS ? 0.5 : 0;
+        host->hangs = scenario->change == HANGS;
+        host->rate /= scenario->change == GOOD_BUT_AVOIDED ? 2 : 1;
+        for (uint32_t i = count; scenario->change == GOOD_BUT_AVOIDED && i < fleet->count; i++) {
+            fleet->hosts[i].rate += host->rate / (fleet->count - count);
         }
     }
+}
+
+/* The time from which the leader receives counts. */
+static uint32_t leader_time(enum setting setting)
+{
+    if (setting == NEW_LEADER || setting == LATE_LEADER) {
+        return setting == NEW_LEADER ? SWITCH_TIME : SWITCH_TIME + LATE_TIME;
+    }
+    return setting == EVEN_LOAD ? SWITCH_TIME - SHORT_TIME : SWITCH_TIME - WATCHED_TIME + 1;
 }
 
 struct results {
@@ -222,11 +263,16 @@ struct results {
 static void step_run(const struct scenario *scenario, struct results *results)
 {
     const struct sm_app app = {.definition.policy = sm_app_policy_default(), .stable_number = 1};
-    struct sm_rollout rollout = {.number = 2, .id = {{2}}, .step = scenario->setting == LAST_STEP};
+    const uint32_t first_time = leader_time(scenario->setting);
+    struct sm_rollout rollout = {.number = 2,
+                                 .id = {{2}},
+                                 .step = scenario->setting == LAST_STEP ||
+                                         scenario->setting == HALF_STEP,
+                                 .began_ms = 1000ULL * SWITCH_TIME};
     struct traffic_subject subject = {.app = &app, .stable_id = {{1}}, .rollout = &rollout};
     struct traffic_step step = {.app = &app,
                                 .rollout = &rollout,
-                                .baking_since_ms = 1000ULL * SWITCH_TIME,
+                                .baking_since_ms = 1000 * rk_max_u64(SWITCH_TIME, first_time),
                                 .has_live_stable = scenario->setting < LAST_STEP,
                                 .needs_evidence = true};
     struct traffic_meter *meter = traffic_meter_new();
@@ -235,7 +281,8 @@ static void step_run(const struct scenario *scenario, struct results *results)
     bool is_over = false;
 
     fleet_draw(&fleet, scenario);
-    for (uint32_t time = scenario->setting == NEW_LEADER ? SWITCH_TIME : 1; !is_over; time++) {
+    /* Only a new leader looks at what the hosts served before it began to watch them. */
+    for (uint32_t time = first_time < SWITCH_TIME ? first_time : 1; !is_over; time++) {
         step.now_ms = subject.now_ms = 1000ULL * time;
         if (time == SWITCH_TIME) {
             rollout.state = SM_ROLLOUT_RUNNING;
@@ -244,12 +291,12 @@ static void step_run(const struct scenario *scenario, struct results *results)
         fleet_advance(&fleet);
         for (struct host *host = fleet.hosts; host < fleet.hosts + fleet.count; host++) {
             host_serve(host, &fleet);
-            if (time % HEARTBEAT == host->phase) {
-                host->sample.sequence++;
-                traffic_meter_add(meter, &subject, &host->sample);
+            const struct traffic_sample sample = host_report(host, &fleet);
+            if (time >= first_time && time % HEARTBEAT == host->phase) {
+                traffic_meter_add(meter, &subject, &sample);
             }
         }
-        if (time > SWITCH_TIME && time % HEARTBEAT == 0) {
+        if (step.now_ms > step.baking_since_ms && time % HEARTBEAT == 0) {
             struct sm_traffic verdict;
             const bool may_pass = traffic_judge(traffic_meter_series(meter, &app), &step, &verdict);
             rollout.traffic = verdict;

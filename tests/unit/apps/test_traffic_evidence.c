@@ -283,6 +283,34 @@ START_TEST(change_during_the_last_step_of_another_stays_on_one_instance)
 }
 END_TEST
 
+static const struct load sick_host = {.errors = 8, .latency_ms = 15};
+
+START_TEST(new_leader_does_not_blame_a_canary_for_its_host)
+{
+    hosts[0].extra = sick_host;
+    change_start("1,pause", COUNT, _i < 2 ? good : poor);
+    serve(_i % 2 == 0 ? 0 : 4);
+    leader_change();
+    expect_after(2 * STEP, _i < 2 ? "paused/pause 2 2111" : "failed/traffic 1 1111",
+                 _i < 2 ? SM_TRAFFIC_COMPARING : SM_TRAFFIC_ERRORS);
+}
+END_TEST
+
+/* The canary's totals show trouble that is the candidate's own, is marked by the earlier leader, or is an old incident. */
+START_TEST(past_counts_do_not_excuse_a_bad_candidate)
+{
+    const struct load bad = {.requests = 100, .errors = _i == 2 ? 15 : 8, .latency_ms = 10};
+
+    fleet.definition.policy.warm_up_ms = _i == 0 ? STEP * INTERVAL_MS : 0;
+    change_start("1,pause", COUNT, bad);
+    serve(_i == 0 ? STEP - 2 : 5 * (uint32_t)(_i == 1));
+    ck_assert_int_eq(rollout_now().traffic.is_suspect, _i == 1);
+    hosts[0].sample.counts.errors += _i == 0 ? 0 : 1000;
+    leader_change();
+    expect_after(3 * STEP, "failed/traffic 1 1111", SM_TRAFFIC_ERRORS);
+}
+END_TEST
+
 /* -- outages -- */
 
 static enum traffic_harm harm_now(void)
@@ -385,6 +413,8 @@ TEST_SUITE(traffic_evidence)
     tcase_add_loop_test(tcase, last_step_is_compared_with_the_baseline_even_by_a_new_leader, 0, 2);
     tcase_add_test(tcase, failure_of_one_change_does_not_excuse_the_next);
     tcase_add_test(tcase, change_during_the_last_step_of_another_stays_on_one_instance);
+    tcase_add_loop_test(tcase, new_leader_does_not_blame_a_canary_for_its_host, 0, 4);
+    tcase_add_loop_test(tcase, past_counts_do_not_excuse_a_bad_candidate, 0, 3);
     tcase_add_loop_test(tcase, only_a_lasting_outage_is_reported, 0, 2);
     tcase_add_loop_test(tcase, first_step_waits_until_the_metrics_can_be_read, 0, 2);
     tcase_add_loop_test(tcase, verdict_needs_the_level_only_if_it_has_new_fields, 0, 6);

@@ -34,6 +34,54 @@ static void expect_withdrawal(uint64_t stable_count)
     ck_assert(!runs_candidate());
 }
 
+/* -- irregular reports -- */
+
+/* On a busy host, two heartbeats carry the counts of the same scrape. */
+START_TEST(repeated_counts_before_the_change_do_not_hide_a_loss)
+{
+    fleet_start("1,100%", COUNT);
+    serve(STEP);
+    hosts[0].is_standby = true;
+    serve(1);
+    hosts[0].is_standby = false;
+    hosts[0].sample.counts.requests += good.requests;
+    serve(1);
+    loads[2] = idle;
+    push(V2);
+    tick();
+    expect_after(STEP, "failed/traffic 1 1111", SM_TRAFFIC_LOST);
+}
+END_TEST
+
+/* A heartbeat is so late that the next one follows it at once, just after an interval has begun. The one after that is late too. */
+static void heartbeats_bunch(uint32_t late)
+{
+    hosts[late].has_left = true;
+    serve(1);
+    replica.time_ms += INTERVAL_MS - 1 - replica.time_ms % INTERVAL_MS;
+    host_serve(late);
+    replica.time_ms += 2;
+    host_serve(late);
+    serve(2);
+    hosts[late].has_left = false;
+    hosts[late].sample.counts.requests += 2 * good.requests;
+}
+
+START_TEST(bunched_heartbeats_before_the_change_do_not_hide_a_loss)
+{
+    fleet_start("1,pause", COUNT);
+    serve(STEP);
+    for (uint32_t i = 0; i < 3; i++) {
+        heartbeats_bunch(0);
+        serve(2);
+    }
+    loads[2] = idle;
+    push(V2);
+    tick();
+    expect_after(STEP, "failed/traffic 1 1111", SM_TRAFFIC_LOST);
+}
+END_TEST
+
 /* -- hangs that the counts do not prove -- */
 
 /* The load has risen, or a load balancer has ejected the canary. */
@@ -99,6 +147,34 @@ START_TEST(hang_is_withdrawn_although_the_metrics_return_now_and_then)
         serve(1);
     }
     EXPECT("failed/harm 1 1");
+}
+END_TEST
+
+/* The first step back ends the silence, and the callers have left by the second. */
+START_TEST(lull_does_not_clear_a_hang_that_a_step_back_has_shown)
+{
+    change_start("1", 1, idle);
+    for (uint32_t i = 0; i < FOREVER && rollout_now().harm.returns_count < 2; i++) {
+        serve(1);
+    }
+    loads[1] = idle;
+    expect_after(FOREVER, "running 1 2", SM_TRAFFIC_SUSPECT);
+    leader_change();
+    expect_after(LONG, "running 1 2", SM_TRAFFIC_SUSPECT);
+    loads[2] = good;
+    expect_after(2 * STEP, "succeeded 1 2", SM_TRAFFIC_COMPARING);
+}
+END_TEST
+
+START_TEST(requests_that_hang_with_both_versions_pass_nothing)
+{
+    hosts[0].has_active = true;
+    change_start("1,100%", COUNT, idle);
+    hosts[0].sample.active = 2;
+    loads[1] = idle;
+    serve(FOREVER);
+    ck_assert_int_eq(rollout_now().traffic.state, SM_TRAFFIC_SUSPECT);
+    ck_assert_uint_eq(rollout_now().step, 0);
 }
 END_TEST
 
@@ -175,18 +251,69 @@ START_TEST(metrics_that_stay_unreadable_with_the_stable_version_are_awaited)
 }
 END_TEST
 
+/* -- partial losses -- */
+
+/* The app's load falls by a sixth with the canary's requests, and by a tenth for another reason. */
+START_TEST(falling_load_does_not_excuse_a_partial_loss)
+{
+    change_start("1,100%", 3, (struct load){.requests = 45, .latency_ms = 10});
+    loads[1].requests = 90;
+    expect_after(2 * STEP, "failed/traffic 1 111", SM_TRAFFIC_LOST);
+}
+END_TEST
+
+/* The app's load rises so much in the first step that the canary's requests seem to have moved. */
+START_TEST(partial_loss_that_passes_a_long_step_fails_the_next)
+{
+    change_start("1,pause,2,100%", COUNT, (struct load){.requests = 50, .latency_ms = 10});
+    loads[1].requests = 115;
+    expect_after(LONG, "paused/pause 2 2111", SM_TRAFFIC_COMPARING);
+    ck_assert(control(SM_APP_PROMOTE, 0));
+    expect_after(2 * STEP, "failed/traffic 3 1111", SM_TRAFFIC_LOST);
+}
+END_TEST
+
+/* Two instances have only just begun to serve, so the leader knows no usual rate for them. */
+START_TEST(instances_without_a_usual_rate_do_not_make_the_canary_look_short)
+{
+    hosts[2].is_standby = hosts[3].is_standby = true;
+    hosts[0].has_active = true;
+    change_start("1,pause", COUNT, good);
+    hosts[2].is_standby = hosts[3].is_standby = false;
+    hosts[0].sample.active = 4;
+    expect_after(2 * STEP, "paused/pause 2 2111", SM_TRAFFIC_COMPARING);
+}
+END_TEST
+
+START_TEST(requests_that_a_standby_takes_over_are_not_lost)
+{
+    hosts[3].is_standby = true;
+    change_start("1,pause", COUNT, (struct load){.requests = 10, .latency_ms = 10});
+    hosts[3].is_standby = false;
+    expect_after(2 * STEP, "paused/pause 2 2111", SM_TRAFFIC_COMPARING);
+}
+END_TEST
+
 TEST_SUITE(traffic_hangs)
 {
     tcase_add_checked_fixture(tcase, hangs_open, rollout_close);
+    tcase_add_test(tcase, repeated_counts_before_the_change_do_not_hide_a_loss);
+    tcase_add_test(tcase, bunched_heartbeats_before_the_change_do_not_hide_a_loss);
     tcase_add_loop_test(tcase, hang_is_withdrawn_although_the_others_serve_more, 0, 3);
     tcase_add_loop_test(tcase, hang_is_withdrawn_by_a_leader_without_the_usual_rates, 0, 3);
     tcase_add_loop_test(tcase, hang_that_silences_the_whole_app_is_withdrawn, 0, 4);
     tcase_add_test(tcase, requests_in_progress_show_that_a_later_silence_is_no_lull);
     tcase_add_loop_test(tcase, hang_that_includes_the_metrics_is_withdrawn, 0, 4);
     tcase_add_test(tcase, hang_is_withdrawn_although_the_metrics_return_now_and_then);
+    tcase_add_test(tcase, lull_does_not_clear_a_hang_that_a_step_back_has_shown);
+    tcase_add_test(tcase, requests_that_hang_with_both_versions_pass_nothing);
     tcase_add_test(tcase, canary_that_stays_idle_with_the_stable_version_waits);
     tcase_add_test(tcase, lull_that_begins_with_the_change_delays_it);
     tcase_add_test(tcase, requests_that_return_during_a_step_back_fail_nothing);
     tcase_add_test(tcase, quiet_app_does_not_step_back);
     tcase_add_test(tcase, metrics_that_stay_unreadable_with_the_stable_version_are_awaited);
+    tcase_add_test(tcase, instances_without_a_usual_rate_do_not_make_the_canary_look_short);
+    tcase_add_test(tcase, requests_that_a_standby_takes_over_are_not_lost);
+    tcase_add_test(tcase, falling_load_does_not_excuse_a_partial_loss);
+    tcase_add_test(tcase, partial_loss_that_passes_a_long_step_fails_the_next);
 }
