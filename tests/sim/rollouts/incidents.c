@@ -93,9 +93,19 @@ static void time_pass(uint64_t duration_ms)
     }
 }
 
+/* An instance that has fallen back to a bad version may be killed just as it is chosen. That counts against the candidate
+ * (Detection in oracles.c). */
+static bool has_failed_by_kill(uint64_t since_ms)
+{
+    return world.killed_ms > since_ms &&
+           (world.status.reason == SM_ROLLOUT_EXITED || world.status.reason == SM_ROLLOUT_SILENT);
+}
+
 static void success_expect(const char *change)
 {
-    if (run_await(has_ended, PROGRESS, "the rollout has ended") &&
+    const uint64_t began_ms = world.now_ms;
+
+    if (run_await(has_ended, PROGRESS, "the rollout has ended") && !has_failed_by_kill(began_ms) &&
         !document_has(&world.versions[world.status.stable], changed_value)) {
         violation(EVIDENCE, "%s fails as %s", change, sm_rollout_reason_text(world.status.reason));
     }
