@@ -242,8 +242,11 @@ static bool are_starts_failing(const struct inquiry *it)
 {
     const uint64_t since_ms = rk_max_u64(it->harm.since_ms, it->tally->last_ready_ms);
 
-    return (it->harm.has_failed_start || it->tally->cured_count > 0) &&
-           it->tally->groups[GROUP_DOWN] == 0 &&
+    /* Beside silent instances, new ones are expected, so a cure does not explain them. */
+    const bool has_evidence =
+        it->harm.has_failed_start || (it->tally->cured_count > 0 && !it->harm.has_silence);
+
+    return has_evidence && it->tally->groups[GROUP_DOWN] == 0 &&
            survey_clock_has_run(&it->subject->clock, since_ms, it->policy->ready_timeout_ms) &&
            unwell_count(it) > it->tally->healthy_stable_count;
 }

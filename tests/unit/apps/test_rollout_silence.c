@@ -385,6 +385,20 @@ START_TEST(replacement_that_is_stopped_during_its_trial_shows_that_starts_fail)
 }
 END_TEST
 
+START_TEST(cure_does_not_show_that_the_replacement_of_a_silent_instance_cannot_start)
+{
+    rollout_start("1,100%", 3);
+    adopt_range(0, 0);
+    update(1, REGISTRY_CRITICAL);
+    fall_silent(2);
+    wait_ms(GRACE_MS);
+    adopt_range(1, 1);
+    EXPECT("running 1 221");
+    wait_ms(TIMEOUT_MS);
+    ck_assert_uint_eq(target_of(starting_join()), 1);
+}
+END_TEST
+
 TEST_SUITE(rollout_silence)
 {
     tcase_add_checked_fixture(tcase, silence_open, rollout_close);
@@ -403,5 +417,7 @@ TEST_SUITE(rollout_silence)
     tcase_add_test(tcase, instance_that_keeps_falling_back_does_not_hold_up_a_step_back);
     tcase_add_test(tcase, instances_that_have_fallen_back_do_not_hide_failing_starts);
     tcase_add_test(tcase, first_replacement_of_a_broken_instance_gets_no_candidate);
+    tcase_add_test(tcase,
+                   cure_does_not_show_that_the_replacement_of_a_silent_instance_cannot_start);
     tcase_add_test(tcase, replacement_that_is_stopped_during_its_trial_shows_that_starts_fail);
 }
