@@ -3,6 +3,7 @@
 #include "apps/decide.h"
 #include "base/assert.h"
 #include "base/heap.h"
+#include "base/min.h"
 #include "registry/outage.h"
 #include "statemachine/apps/freeze.h"
 #include "statemachine/apps/reporters.h"
@@ -15,6 +16,9 @@ enum {
     /* The pause after a round grows with its work, which bounds the planner's share of the leader's time, and the rate at
      * which the blocking reads of a large app are examined. */
     WORK_PER_PAUSE_MS = 16,
+    /* Hundreds of apps can wait for hours, so a round that has planned nothing is followed by a longer pause. */
+    IDLE_PAUSE_MS_PER_APP = 2,
+    IDLE_PAUSE_MS_MAX = 1000,
 };
 
 struct name {
@@ -34,6 +38,8 @@ struct app_planner {
     bool keeps_bakes; /* nothing but an overload has interrupted the judging */
     uint64_t due_ms;
     uint64_t round_work;
+    uint64_t round_apps_count;
+    bool has_planned; /* in this round */
     bool has_backlog; /* a plan of this round had no room for all its moves */
 
     struct name
@@ -126,15 +132,26 @@ struct timeline_recorder *app_planner_recorder(const struct app_planner *planner
     return planner->recorder;
 }
 
+static uint64_t pause_ms(const struct app_planner *planner)
+{
+    const uint64_t busy_ms =
+        PAUSE_MS_MIN + (planner->has_backlog ? 0 : planner->round_work / WORK_PER_PAUSE_MS);
+    const uint64_t idle_ms =
+        rk_min_u64(planner->round_apps_count * IDLE_PAUSE_MS_PER_APP, IDLE_PAUSE_MS_MAX);
+
+    return planner->has_planned ? busy_ms : rk_max_u64(busy_ms, idle_ms);
+}
+
 /* Begins the survey of the next app. Returns false at the end of a round. */
 static bool app_begin(struct app_planner *planner, const struct sm_root *root)
 {
     struct rk_bytes name;
 
     if (!sm_app_next_unsettled(root, name_bytes(&planner->app), &name)) {
-        planner->due_ms = planner->clock.now_ms + PAUSE_MS_MIN +
-                          (planner->has_backlog ? 0 : planner->round_work / WORK_PER_PAUSE_MS);
+        planner->due_ms = planner->clock.now_ms + pause_ms(planner);
         planner->round_work = 0;
+        planner->round_apps_count = 0;
+        planner->has_planned = false;
         planner->has_backlog = false;
         planner->app.size = 0;
         planner->knows_occupancy = !planner->has_omission;
@@ -143,6 +160,7 @@ static bool app_begin(struct app_planner *planner, const struct sm_root *root)
         return false;
     }
     name_set(&planner->app, name);
+    planner->round_apps_count++;
     planner->is_surveying = true;
     planner->seen_index = root->last_applied;
     planner->node.size = 0;
@@ -205,6 +223,7 @@ static void app_end(struct app_planner *planner, const struct sm_root *root,
         choices_record(planner, root, subject, plan.moves);
         plan.seen_index = planner->seen_index;
         sm_plan_append(&plan, &planner->plans);
+        planner->has_planned = true;
         timeline_recorder_expect(planner->recorder, root, &plan);
     }
     planner->round_work += moves_count;
