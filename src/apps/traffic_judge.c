@@ -21,7 +21,7 @@ struct evidence {
     double score;
     struct traffic_loss loss;
     bool has_bad_unjudged;
-    bool has_open_stall; /* a step back has shown nothing, but the silence is no ordinary lull */
+    bool has_open_stall; /* the candidate's silence is known to be no ordinary lull */
 
     /* The latest SM_APP_TRAFFIC_INTERVALS comparable intervals. */
     uint64_t last_ms;
@@ -146,8 +146,8 @@ static struct evidence evidence_of(const struct traffic_series *series,
     }
     intervals_review(series, step, warm_ms_of(step), &it);
     it.has_bad_unjudged = has_bad_unjudged(series, policy, traffic);
-    it.has_open_stall = series->stall.phase == TRAFFIC_STALL_CLEARED &&
-                        (series->stall.is_stuck || series->stall.has_ended);
+    it.has_open_stall = series->stall.has_ended ||
+                        (series->stall.phase == TRAFFIC_STALL_CLEARED && series->stall.is_stuck);
     it.is_early = is_recent(step, warm_ms_of(step)) || is_recent(step, series->warming_ms);
     it.is_flowing = it.is_early || is_recent(step, it.last_ms);
     it.is_missing = !it.is_early && !is_recent(step, series->counted_ms);

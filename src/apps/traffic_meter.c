@@ -310,6 +310,7 @@ static void comparison_note(struct app *app, const struct traffic_interval *inte
     app->follows_success |= !traffic_is_harmed(&interval->candidate, &series->usual);
     app->unjudged = (struct traffic_counts){.requests = 0};
     series->unjudged = (struct sm_traffic_group){.requests_count = 0};
+    series->stall.has_ended = false;
     if (series->stall.phase == TRAFFIC_STALL_CLEARED) {
         series->stall.phase = TRAFFIC_STALL_NONE;
     }

@@ -74,7 +74,7 @@ struct traffic_stall {
         TRAFFIC_STALL_ENDED,   /* the instances serve again with the stable version */
         TRAFFIC_STALL_CLEARED, /* they did not; this lasts until the candidate is compared again */
     } phase;
-    bool has_ended;          /* an earlier step back has ended a stall of this candidate */
+    bool has_ended;          /* a step back has ended one, and no comparison has followed */
     uint64_t returned_count; /* the requests that they have completed during the test */
     /* The candidate must complete so many more before a silence of the whole app counts as a lull. */
     uint64_t owed_count;

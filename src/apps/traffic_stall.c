@@ -54,7 +54,7 @@ void traffic_stall_follow(struct traffic_series *series, const struct traffic_su
     const bool was_harm = is_harm(stall->phase);
 
     stall->phase = next_phase(series, subject);
-    stall->has_ended |= stall->phase == TRAFFIC_STALL_ENDED;
+    stall->has_ended |= was_harm && stall->phase == TRAFFIC_STALL_ENDED;
     if (stall->phase != TRAFFIC_STALL_TESTING) {
         stall->returned_count = 0;
     }

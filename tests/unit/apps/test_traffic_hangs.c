@@ -150,19 +150,44 @@ START_TEST(hang_is_withdrawn_although_the_metrics_return_now_and_then)
 }
 END_TEST
 
-/* The first step back ends the silence, and the callers have left by the second. */
-START_TEST(lull_does_not_clear_a_hang_that_a_step_back_has_shown)
+/* The first step back shows that the stable version serves. The batch is over before the second. */
+START_TEST(lull_does_not_clear_a_hang_that_a_step_back_has_ended)
 {
-    change_start("1", 1, idle);
-    for (uint32_t i = 0; i < FOREVER && rollout_now().harm.returns_count < 2; i++) {
+    change_start("1,100%", _i == 0 ? 1 : COUNT, idle);
+    for (uint32_t i = 0; i < LONG && rollout_now().harm.phase != SM_HARM_OBSERVING; i++) {
+        loads[1] = runs_candidate() ? idle : good;
         serve(1);
     }
+    loads[1] = good;
+    for (uint32_t i = 0; i < LONG && !runs_candidate(); i++) {
+        serve(1);
+    }
+    ck_assert_uint_eq(rollout_now().harm.returns_count, 1);
     loads[1] = idle;
-    expect_after(FOREVER, "running 1 2", SM_TRAFFIC_SUSPECT);
+    serve(FOREVER);
+    ck_assert_int_eq(rollout_now().state, SM_ROLLOUT_RUNNING);
+    ck_assert_uint_eq(rollout_now().step, 0);
     leader_change();
-    expect_after(LONG, "running 1 2", SM_TRAFFIC_SUSPECT);
-    loads[2] = good;
-    expect_after(2 * STEP, "succeeded 1 2", SM_TRAFFIC_COMPARING);
+    serve(LONG);
+    ck_assert_int_eq(rollout_now().traffic.state, SM_TRAFFIC_SUSPECT);
+    loads[1] = loads[2] = good;
+    serve(LONG);
+    ck_assert_int_eq(rollout_now().state, SM_ROLLOUT_SUCCEEDED);
+}
+END_TEST
+
+/* The callers give up, so the step back shows nothing. Whatever the candidate then accepts still hangs. */
+START_TEST(requests_in_progress_hold_the_step_after_a_step_back_in_a_lull)
+{
+    hosts[0].has_active = true;
+    change_start("1,100%", 1, idle);
+    loads[1] = idle;
+    for (uint32_t i = 0; i < FOREVER; i++) {
+        hosts[0].sample.active = runs_candidate() ? 2 : 0;
+        serve(1);
+    }
+    ck_assert_int_eq(rollout_now().state, SM_ROLLOUT_RUNNING);
+    ck_assert_int_eq(rollout_now().traffic.state, SM_TRAFFIC_SUSPECT);
 }
 END_TEST
 
@@ -305,7 +330,8 @@ TEST_SUITE(traffic_hangs)
     tcase_add_test(tcase, requests_in_progress_show_that_a_later_silence_is_no_lull);
     tcase_add_loop_test(tcase, hang_that_includes_the_metrics_is_withdrawn, 0, 4);
     tcase_add_test(tcase, hang_is_withdrawn_although_the_metrics_return_now_and_then);
-    tcase_add_test(tcase, lull_does_not_clear_a_hang_that_a_step_back_has_shown);
+    tcase_add_loop_test(tcase, lull_does_not_clear_a_hang_that_a_step_back_has_ended, 0, 2);
+    tcase_add_test(tcase, requests_in_progress_hold_the_step_after_a_step_back_in_a_lull);
     tcase_add_test(tcase, requests_that_hang_with_both_versions_pass_nothing);
     tcase_add_test(tcase, canary_that_stays_idle_with_the_stable_version_waits);
     tcase_add_test(tcase, lull_that_begins_with_the_change_delays_it);
