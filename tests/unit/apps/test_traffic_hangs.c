@@ -191,6 +191,33 @@ START_TEST(requests_in_progress_hold_the_step_after_a_step_back_in_a_lull)
 }
 END_TEST
 
+/* _i: the leader changes, or the candidate had completed some requests before it hung. */
+START_TEST(lull_that_begins_as_the_rollout_resumes_does_not_clear_a_hang)
+{
+    hosts[0].has_active = _i == 1;
+    change_start("1", 1, _i == 0 ? idle : good);
+    serve(3);
+    loads[2] = idle;
+    for (uint32_t i = 0; i < FOREVER && rollout_now().harm.phase != SM_HARM_OBSERVING; i++) {
+        hosts[0].sample.active = runs_candidate() ? 2 : 0;
+        serve(1);
+    }
+    hosts[0].sample.active = 0;
+    serve(2);
+    loads[1] = idle;
+    for (uint32_t i = 0; i < FOREVER && !runs_candidate(); i++) {
+        serve(1);
+    }
+    serve(2);
+    if (_i == 0) {
+        leader_change();
+    }
+    expect_after(FOREVER, "running 1 2", SM_TRAFFIC_SUSPECT);
+    loads[2] = good;
+    expect_after(2 * STEP, "succeeded 1 2", SM_TRAFFIC_COMPARING);
+}
+END_TEST
+
 START_TEST(requests_that_hang_with_both_versions_pass_nothing)
 {
     hosts[0].has_active = true;
@@ -332,6 +359,7 @@ TEST_SUITE(traffic_hangs)
     tcase_add_test(tcase, hang_is_withdrawn_although_the_metrics_return_now_and_then);
     tcase_add_loop_test(tcase, lull_does_not_clear_a_hang_that_a_step_back_has_ended, 0, 2);
     tcase_add_test(tcase, requests_in_progress_hold_the_step_after_a_step_back_in_a_lull);
+    tcase_add_loop_test(tcase, lull_that_begins_as_the_rollout_resumes_does_not_clear_a_hang, 0, 2);
     tcase_add_test(tcase, requests_that_hang_with_both_versions_pass_nothing);
     tcase_add_test(tcase, canary_that_stays_idle_with_the_stable_version_waits);
     tcase_add_test(tcase, lull_that_begins_with_the_change_delays_it);
