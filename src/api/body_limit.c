@@ -19,7 +19,8 @@ static uint32_t default_limit(const struct api_route *route)
     return route->is_of_acl ? ACL_SIZE_MAX : OBJECT_SIZE_MAX;
 }
 
-uint32_t body_limit_of_route(const struct api_route *route, const struct api_options *options)
+static uint32_t body_limit_of_route(const struct api_route *route,
+                                    const struct api_options *options)
 {
     switch (route->body_limit) {
     case 0:

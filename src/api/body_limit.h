@@ -9,10 +9,7 @@
 
 #include "api/router.h"
 
-/* Returns the limit in bytes, or 0 if the route does not use the body. */
-uint32_t body_limit_of_route(const struct api_route *route, const struct api_options *options);
-
-/* The same for the route of a request. Returns 0 if there is no such route. */
+/* Returns the limit in bytes, or 0 if the request has no route, or one that does not use the body. */
 uint32_t body_limit_of_request(const struct http_request *request,
                                const struct api_options *options);
 

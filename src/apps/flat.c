@@ -11,6 +11,7 @@
 #include "schema/pointer.h"
 #include "schema/report.h"
 #include "schema/text.h"
+#include "settings/quote.h"
 
 /* Indexes make a name up to eight times as long as the size that app_merge() limits. */
 enum { NAMES_SIZE_MAX = 8 * APP_PATHS_SIZE_MAX, EXCERPT_SIZE = 256 };
@@ -169,7 +170,7 @@ static void env_names_mark(struct listing *listing)
 static void variable_append(struct rk_buf *name, struct rk_bytes part)
 {
     while (part.size > 0) {
-        const uint32_t code = render_take_character(&part);
+        const uint32_t code = quote_take_character(&part);
         const bool is_digit = code >= '0' && code <= '9';
         rk_buf_append_text(name, is_digit && name->size == 0 ? "_" : "");
         rk_buf_append_byte(name, (uint8_t)(code >= 'a' && code <= 'z' ? code - 'a' + 'A'

@@ -3,6 +3,7 @@
 #include "apps/flat.h"
 #include "apps/json.h"
 #include "schema/text.h"
+#include "settings/quote.h"
 
 #define SPRING_VARIABLE "SPRING_APPLICATION_JSON"
 
@@ -122,7 +123,7 @@ static void spring_write(struct rk_buf *out, struct rk_bytes document)
     rk_buf_append_text(out, SPRING_VARIABLE "='");
     for (uint32_t i = 0; i < document.size; i++) {
         if (document.data[i] == '\'') {
-            render_escape(out, '\'');
+            quote_escape(out, '\'');
         } else {
             rk_buf_append_byte(out, document.data[i]);
         }

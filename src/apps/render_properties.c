@@ -1,18 +1,19 @@
 /* render_properties.c -- writes a .properties file. It is ASCII, so it means the same in ISO 8859-1 and in UTF-8. */
 #include "apps/flat.h"
+#include "settings/quote.h"
 
 static void text_write(struct rk_buf *out, struct rk_bytes text, bool is_name)
 {
     for (bool is_first = true; text.size > 0; is_first = false) {
-        const uint32_t code = render_take_character(&text);
+        const uint32_t code = quote_take_character(&text);
         const bool is_edge = is_first || text.size == 0;
         if (code > 0xffff) {
-            render_escape(out, 0xd800 + ((code - 0x10000) >> 10));
-            render_escape(out, 0xdc00 + (code & 0x3ff));
+            quote_escape(out, 0xd800 + ((code - 0x10000) >> 10));
+            quote_escape(out, 0xdc00 + (code & 0x3ff));
         } else if (code == '\n' || code == '\\') {
             rk_buf_append_text(out, code == '\n' ? "\\n" : "\\\\");
         } else if (code < ' ' || code > '~' || (code == ' ' && is_edge)) {
-            render_escape(out, code);
+            quote_escape(out, code);
         } else {
             rk_buf_append_text(out, is_name && strchr(" =:#!", (int)code) != NULL ? "\\" : "");
             rk_buf_append_byte(out, (uint8_t)code);

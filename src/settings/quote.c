@@ -34,8 +34,7 @@ void quote_json(struct rk_buf *out, struct rk_bytes text)
     rk_buf_append_byte(out, '"');
 }
 
-/* Removes the first character from `text`, and returns its code point. */
-static uint32_t character_take(struct rk_bytes *text)
+uint32_t quote_take_character(struct rk_bytes *text)
 {
     const uint32_t size = rk_utf8_size(text->data, text->size);
     uint32_t code = size > 1 ? text->data[0] & (0x7fU >> size) : text->data[0];
@@ -46,6 +45,14 @@ static uint32_t character_take(struct rk_bytes *text)
     text->data += size;
     text->size -= size;
     return code;
+}
+
+void quote_escape(struct rk_buf *out, uint32_t code)
+{
+    rk_buf_append_text(out, "\\u");
+    for (uint32_t shift = 16; shift > 0; shift -= 4) {
+        rk_buf_append_byte(out, (uint8_t) "0123456789ABCDEF"[code >> (shift - 4) & 15]);
+    }
 }
 
 static bool is_unprintable(uint32_t code)
@@ -64,14 +71,11 @@ void quote_yaml(struct rk_buf *out, struct rk_bytes text)
     rk_buf_append_byte(out, '"');
     while (text.size > 0) {
         const uint8_t *start = text.data;
-        const uint32_t code = character_take(&text);
+        const uint32_t code = quote_take_character(&text);
         if (code == '"' || code == '\\' || code == '\n') {
             rk_buf_append_text(out, code == '"' ? "\\\"" : code == '\n' ? "\\n" : "\\\\");
         } else if (is_unprintable(code)) {
-            rk_buf_append_text(out, "\\u");
-            for (uint32_t shift = 16; shift > 0; shift -= 4) {
-                rk_buf_append_byte(out, (uint8_t) "0123456789ABCDEF"[code >> (shift - 4) & 15]);
-            }
+            quote_escape(out, code);
         } else {
             rk_buf_append(out, start, (size_t)(text.data - start));
         }
@@ -97,7 +101,7 @@ void quote_yaml_number(struct rk_buf *out, struct rk_bytes text)
 bool quote_yaml_needs_escape(struct rk_bytes text, const char *allowed)
 {
     while (text.size > 0) {
-        const uint32_t code = character_take(&text);
+        const uint32_t code = quote_take_character(&text);
         if (is_unprintable(code) && !is_in(code, allowed)) {
             return true;
         }

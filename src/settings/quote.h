@@ -4,6 +4,11 @@
 
 #include "base/buf.h"
 
+/* Removes the first character from `text`, and returns its code point. */
+uint32_t quote_take_character(struct rk_bytes *text);
+/* Writes \uXXXX. `code` is at most 0xffff. */
+void quote_escape(struct rk_buf *out, uint32_t code);
+
 /* Escapes only what JSON requires. */
 void quote_json(struct rk_buf *out, struct rk_bytes text);
 /* Writes a double-quoted scalar on one line. */
