@@ -775,6 +775,7 @@ paths:
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/X-Raftkv-Message"
+        - $ref: "#/components/parameters/X-Raftkv-Sync"
         - $ref: "#/components/parameters/stale"
         - $ref: "#/components/parameters/consistent"
         - $ref: "#/components/parameters/leader"
@@ -8261,6 +8262,14 @@ components:
       schema:
         type: string
       example: Raise the pool size by 50%25
+    X-Raftkv-Sync:
+      name: X-Raftkv-Sync
+      in: header
+      description: |
+        RaftKV extension. `true` declares that the transaction copies the keys from their source, such as a git
+        repository. `raftkv kv sync --protect-hotfixes` treats the writes of any other transaction as hotfixes.
+      schema:
+        type: boolean
     key:
       name: key
       in: path
@@ -10068,6 +10077,10 @@ components:
           type: boolean
           description: |
             Present and `true` if the value is unknown, because a write that is not recorded has replaced it.
+        OutsideSync:
+          type: boolean
+          description: |
+            Present and `true` for a transaction that was sent without `X-Raftkv-Sync: true`, at feature level 11 or later.
         Flags:
           type: integer
           description: |

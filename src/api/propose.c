@@ -10,6 +10,7 @@
 #include "base/frame.h"
 #include "base/hash.h"
 #include "base/le.h"
+#include "statemachine/apps/apps.h"
 #include "statemachine/versions/versions.h"
 
 /* Of a frame beside key and value, and what a token adds to that: no more, for the log keeps it. */
@@ -142,8 +143,19 @@ static bool needs_annotation(const struct api_call *call, const struct sm_comman
             command->type == SM_COMMAND_APP_FREEZE || sm_versions_want_annotation(call->root));
 }
 
+/* A sync writes only with transactions, so no other command needs the mark. */
+static bool is_outside_sync(const struct api_call *call, const struct sm_command *command)
+{
+    if (command->type != SM_COMMAND_TXN || call->root->feature_level < SM_EVIDENCE_LEVEL) {
+        return false;
+    }
+    const char *header = http_request_header(call->request, "X-Raftkv-Sync");
+    return header == NULL || strcmp(header, "true") != 0;
+}
+
 /* Starts the frame with the outermost wrapper. An idempotent retry still matches, because the fingerprint is inside. */
-static size_t annotated_frame_begin(struct api_call *call, size_t bytes_size, size_t frame_size)
+static size_t annotated_frame_begin(struct api_call *call, const struct sm_command *command,
+                                    size_t bytes_size, size_t frame_size)
 {
     char address[RK_IP_TEXT_SIZE];
     struct sm_command outer;
@@ -154,7 +166,8 @@ static size_t annotated_frame_begin(struct api_call *call, size_t bytes_size, si
         .wall_ms = rk_wall_ms(),
         .validated_index = call->validated_index,
     };
-    const struct sm_author *author = &outer.annotated.author;
+    struct sm_author *author = &outer.annotated.author;
+    author->is_outside_sync = is_outside_sync(call, command);
     rk_buf_reserve(&call->frame, frame_size + SM_ANNOTATED_FIXED_SIZE + author->address.size +
                                      author->description.size + author->message.size);
     const size_t offset = rk_frame_begin(&call->frame, RAFT_ENTRY_COMMAND);
@@ -176,7 +189,7 @@ enum api_action propose(struct api_call *call, const struct sm_command *command,
     const size_t frame_size =
         bytes_size + FRAME_FIXED_SIZE + token_size + (is_guarded ? SM_GUARDED_FIXED_SIZE : 0);
     const size_t offset = needs_annotation(call, command)
-                              ? annotated_frame_begin(call, bytes_size, frame_size)
+                              ? annotated_frame_begin(call, command, bytes_size, frame_size)
                               : plain_frame_begin(call, frame_size);
 
     if (is_guarded) {

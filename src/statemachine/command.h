@@ -377,6 +377,7 @@ enum {
 /* The author of a write, and its message. Any part may be empty. The strings are arbitrary bytes. */
 struct sm_author {
     bool has_accessor;
+    bool is_outside_sync; /* since level 11: a transaction that did not declare itself a sync */
     struct rk_uuid accessor;
     struct rk_bytes description; /* the ACL token's description at the time of the write */
     struct rk_bytes address;     /* the client's address */

@@ -142,6 +142,9 @@ static void version_render(struct rk_json *json, const struct sm_version *versio
     rk_json_member_u64(json, "Index", version->index);
     attribution_time_render(json, version->wall_ms);
     rk_json_member_text(json, "Cause", cause_text(version->cause));
+    if (version->author.is_outside_sync) {
+        rk_json_member_bool(json, "OutsideSync", true);
+    }
     rk_json_member_bool(json, "Deleted", version->is_deleted);
     rk_json_name(json, "Value");
     rk_json_base64(json, version->value);

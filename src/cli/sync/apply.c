@@ -207,6 +207,7 @@ uint32_t apply_plan(const struct cli *cli, const struct args *args, const struct
     uint32_t applied = 0;
 
     call.is_paced = true;
+    call.request.header = "X-Raftkv-Sync: true";
     progress_begin(&progress, cli->err, "writing", "keys", plan->count);
     while (applied < plan->count) {
         const struct batch batch = batch_at(plan, applied, count_max);

@@ -42,9 +42,14 @@ static bool is_last_write_known(const struct search *search)
            (live == NULL || index == 0 || index >= live->modify_index);
 }
 
+static bool is_from_sync(const json_t *version)
+{
+    return history_has_cause(version, "transaction") && !reply_is_true(version, "OutsideSync");
+}
+
 static bool is_hotfix(const struct search *search)
 {
-    return is_last_write_known(search) && !history_has_cause(search->last, "transaction") &&
+    return is_last_write_known(search) && !is_from_sync(search->last) &&
            !history_has_cause(search->last, "expiry");
 }
 
@@ -56,7 +61,7 @@ static bool search_step(void *context, json_t *version)
     if (search->last == NULL) {
         search->last = json_incref(version);
         search->is_done = !search->is_changed || !is_hotfix(search);
-    } else if (history_has_cause(version, "transaction")) {
+    } else if (is_from_sync(version)) {
         search->synced = json_incref(version);
         search->is_done = true;
     }

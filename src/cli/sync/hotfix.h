@@ -1,7 +1,7 @@
 /* hotfix.h -- `kv sync --protect-hotfixes`: finds the keys that were last written outside a sync.
  *
- * The key history does not name the program that wrote a version. A sync writes only with transactions, so every other
- * write counts as a hotfix.
+ * A sync writes only with transactions, and declares them with a header. The key history marks the transactions that lack
+ * it. Those, and all other kinds of write, count as hotfixes.
  *
  * Thread: the main one. Memory: hotfixes_done() frees.
  */

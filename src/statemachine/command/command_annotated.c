@@ -7,6 +7,7 @@
 #include "statemachine/sm_internal.h"
 
 enum { AUTHOR_OFFSET = 20, AUTHOR_FIXED_SIZE = 6 };
+enum { HAS_ACCESSOR = 1, IS_OUTSIDE_SYNC = 2 };
 
 _Static_assert(AUTHOR_OFFSET + AUTHOR_FIXED_SIZE + RK_UUID_SIZE == SM_ANNOTATED_FIXED_SIZE,
                "the wrapper's size without its strings");
@@ -17,11 +18,13 @@ uint32_t sm_author_size(const struct sm_author *author)
            author->address.size + author->description.size + author->message.size;
 }
 
-/*    0 u8  has_accessor      2 u16 description_size      6 [accessor], address, description, message
+/*    0 u8  flags             2 u16 description_size      6 [accessor], address, description, message
  *    1 u8  address_size      4 u16 message_size */
 void sm_author_encode(const struct sm_author *author, struct rk_buf *buf)
 {
-    uint8_t fixed[AUTHOR_FIXED_SIZE] = {author->has_accessor, (uint8_t)author->address.size};
+    const int flags =
+        (author->has_accessor ? HAS_ACCESSOR : 0) | (author->is_outside_sync ? IS_OUTSIDE_SYNC : 0);
+    uint8_t fixed[AUTHOR_FIXED_SIZE] = {(uint8_t)flags, (uint8_t)author->address.size};
 
     RK_ASSERT(author->address.size <= SM_AUTHOR_ADDRESS_SIZE_MAX);
     RK_ASSERT(author->description.size <= SM_AUTHOR_DESCRIPTION_SIZE_MAX);
@@ -37,10 +40,10 @@ void sm_author_encode(const struct sm_author *author, struct rk_buf *buf)
 
 enum rk_status sm_author_decode(struct rk_bytes bytes, struct sm_author *ret)
 {
-    if (bytes.size < AUTHOR_FIXED_SIZE || bytes.data[0] > 1) {
+    if (bytes.size < AUTHOR_FIXED_SIZE || bytes.data[0] > (HAS_ACCESSOR | IS_OUTSIDE_SYNC)) {
         return RK_CORRUPT;
     }
-    const bool has_accessor = bytes.data[0] != 0;
+    const bool has_accessor = (bytes.data[0] & HAS_ACCESSOR) != 0;
     const uint32_t address_at = AUTHOR_FIXED_SIZE + (has_accessor ? (uint32_t)RK_UUID_SIZE : 0U);
     const uint32_t address_size = bytes.data[1];
     const uint32_t description_size = rk_le_u16(&bytes.data[2]);
@@ -53,6 +56,7 @@ enum rk_status sm_author_decode(struct rk_bytes bytes, struct sm_author *ret)
     }
     *ret = (struct sm_author){
         .has_accessor = has_accessor,
+        .is_outside_sync = (bytes.data[0] & IS_OUTSIDE_SYNC) != 0,
         .address = sm_command_part(bytes, address_at, address_size),
         .description = sm_command_part(bytes, address_at + address_size, description_size),
         .message = sm_command_part(bytes, message_at, message_size),

@@ -598,6 +598,25 @@ def hotfix_is_found_among_other_changes_of_its_file() -> None:
     assert live() == {"app/s.yaml": "a:\n  x: off\nb: 2\n"}
 
 
+def transaction_is_a_hotfix_unless_it_declares_a_sync() -> None:
+    write({"a": "1", "b": "1", "c": "1", "s.yaml": "x: 1\ny: 1\n"})
+    sync("--yes")
+    with open("import.json", "w") as file:
+        json.dump([{"key": "app/b", "value": "Mg=="}], file)
+    run("kv", "import", "@import.json")
+    api("PUT", "txn", json.dumps([{"KV": {"Verb": "delete", "Key": "app/c"}}]))
+    api("PUT", "txn", json.dumps([{"KV": {"Verb": "set", "Key": "app/s.yaml", "Value": "eDogMgp5OiAxCg=="}}]))
+    api("PUT", "kv/app/s.yaml", "x: 2\ny: 2\n")
+    write({"a": "3", "s.yaml": "x: 1\ny: 2\n"})
+    assert stopped_by("--yes") == ["app/b", "app/c", "app/s.yaml"]
+    write({"b": "2", "s.yaml": "x: 2\ny: 2\nz: 1\n"})
+    os.unlink("conf/c")
+    sync(*PROTECT, "--yes")
+    write({"b": "3"})
+    sync(*PROTECT, "--yes")
+    assert live() == {"app/a": "3", "app/b": "3", "app/s.yaml": "x: 2\ny: 2\nz: 1\n"}
+
+
 def hotfix_is_adopted_only_by_a_confirmed_sync() -> None:
     write({"a": "1"})
     api("PUT", "kv/app/a", "1")
@@ -714,6 +733,7 @@ CASES = (only_differences_are_written_in_one_transaction, patch_accepts_the_diff
          doubtful_files_are_named,
          rollback_is_found_behind_another_transaction, return_to_the_restored_state_is_not_kept,
          hotfix_stops_the_sync_until_git_has_it, hotfix_is_found_among_other_changes_of_its_file,
+         transaction_is_a_hotfix_unless_it_declares_a_sync,
          hotfix_is_adopted_only_by_a_confirmed_sync, hotfix_protection_hides_secrets_and_needs_the_history,
          log_shows_the_changed_lines, schema_violation_names_the_file)
 
