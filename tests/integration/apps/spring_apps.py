@@ -74,6 +74,14 @@ def test_imports_get_warnings() -> None:
     assert "must name a single" in warnings(f"{IMPORT}${{A}}\n---\n{IMPORT}['s:a,b']")
 
 
+def test_program_is_warned_that_the_variable_overrides_imports() -> None:
+    define("override", f"{IMPORT}optional:configtree:/run/secrets/")
+    for flags, is_warned in ("", True), ("--file o.env", True), ("--file o.yaml", False):
+        command = f"raftkv app run override --port {PORT} --no-restart {flags} -- true"
+        said = subprocess.run(command.split(), capture_output=True, text=True, check=True).stderr
+        same(said.count("SPRING_APPLICATION_JSON overrides"), int(is_warned), said)
+
+
 def test_joined_imports_reveal_no_secret_or_hidden_layer() -> None:
     run("secret add vault/ --yes")
     put("vault/spring/config/import", "configserver:https://me:hush@config")

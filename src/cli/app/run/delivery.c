@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "apps/json.h"
+#include "apps/spring/name.h"
 #include "base/heap.h"
 #include "cli/app/run/code_variables.h"
 #include "cli/output.h"
@@ -138,6 +140,25 @@ static bool files_deliver(struct delivery *delivery, const struct app_rendition 
     return true;
 }
 
+static void imports_warn(struct rk_bytes text, FILE *err)
+{
+    struct document *document = app_json_parse(text);
+    const uint32_t count = document != NULL ? document_root(document)->count : 0;
+
+    for (uint32_t i = 0; i < count; i++) {
+        const struct document_member *member = &document_root(document)->members[i];
+        if (spring_name_compare(member->key.text, output_text("spring.config.import")) == 0 &&
+            (member->value.kind == DOCUMENT_ARRAY || member->value.text.size > 0)) {
+            fputs("raftkv: app run: warning: SPRING_APPLICATION_JSON overrides what "
+                  "spring.config.import loads, so a default beats an imported password; use --file "
+                  "with a YAML or .properties file\n",
+                  err);
+            break;
+        }
+    }
+    document_free(document);
+}
+
 static bool deliver(struct delivery *delivery, const struct version *version, bool is_staged)
 {
     const struct app_rendition rendition = rendition_of(delivery->args, version);
@@ -152,6 +173,10 @@ static bool deliver(struct delivery *delivery, const struct version *version, bo
         /* Every version is staged first, so a restart need not repeat the warnings. */
         code_variables_filter(collection.by_name, rendition.document,
                               is_staged ? delivery->err : NULL);
+    }
+    if (is_staged && version->is_spring && delivery->format == APP_FORMAT_ENV &&
+        delivery->err != NULL) {
+        imports_warn(rendition.document, delivery->err);
     }
     is_made = is_made && collection.why.size == 0;
     failure_set(delivery, &collection.why);
