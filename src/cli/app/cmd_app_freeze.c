@@ -34,9 +34,8 @@ enum cli_exit cmd_app_freeze(struct cli *cli, const struct args *args)
     }
     const enum cli_exit result = call_require(&call);
     if (call.response.status == HTTP_STATUS_NOT_FOUND) {
-        cli_note(
-            cli,
-            "the server is too old: freezes need a version newer than 0.4.0 (nothing is frozen)");
+        cli_note(cli, "the server may be too old: freezes need a version newer than 0.4.0 (nothing "
+                      "is frozen)");
     }
     return call_end(&call, result == CLI_DONE ? call_print(&call, NULL) : result);
 }
