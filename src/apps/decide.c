@@ -572,16 +572,24 @@ static void outdated_switch(struct decision *it)
     }
 }
 
+/* Harm shrinks a percentage, so bygone holders could take all slots just when the canary must return. */
+static uint32_t slots_count_of(const struct survey_tally *tally,
+                               const struct survey_subject *subject)
+{
+    const uint32_t allowed_count =
+        amount_of(subject->app.definition.policy.max_unavailable, tally->fleet_count, ROUND_DOWN);
+
+    return (uint32_t)rk_max_u64(allowed_count, tally->bygone_holders_count + 1);
+}
+
 uint32_t decide_plan(const struct survey *survey, const struct survey_subject *subject,
                      struct rk_buf *moves, struct sm_plan *ret, struct rollout_wait *ret_wait)
 {
     const struct survey_tally *tally = &survey->tally;
-    const uint32_t unavailable_max =
-        amount_of(subject->app.definition.policy.max_unavailable, tally->fleet_count, ROUND_DOWN);
     struct decision it = {.survey = survey,
                           .subject = subject,
                           .chosen_count = tally->chosen_count + subject->rollout.lost_count,
-                          .slots_count = unavailable_max > 0 ? unavailable_max : 1,
+                          .slots_count = slots_count_of(tally, subject),
                           .moves = moves,
                           .plan = ret,
                           .wait.cause = WAIT_LEADER};

@@ -628,6 +628,16 @@ static bool awaits_replacement(const struct survey *survey, const struct survey_
            !has_timed_out(subject, joined_ms);
 }
 
+/* Only a fleet of the former size shows that a dead holder has been replaced, so a scale-in leaves its slot taken. That
+ * is the likely story if the app has since lost further instances, and has made a later version stable without them. */
+static bool is_bygone(const struct survey_subject *subject,
+                      const struct sm_app_assignment *assignment)
+{
+    return sm_rollout_has_stepped_back(&subject->rollout) &&
+           assignment->number < subject->app.stable_number &&
+           assignment->slot - 1 > subject->rollout.harm.fleet_count;
+}
+
 void survey_add_vacancy(struct survey *survey, const struct survey_subject *subject,
                         const struct sm_app_vacancy *vacancy)
 {
@@ -659,6 +669,7 @@ void survey_add_vacancy(struct survey *survey, const struct survey_subject *subj
     if (it.holds_slot) {
         tally->fleet_count++;
         tally->present_count += !it.is_overdue;
+        tally->bygone_holders_count += it.is_overdue && is_bygone(subject, assignment);
         holder_add(&it);
     }
     rollback_judge(&it, !is_awaited && vacancy->left_ms <= tally->last_joined_ms &&
