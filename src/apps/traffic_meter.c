@@ -492,6 +492,8 @@ static void series_begin(struct app *app, const struct traffic_subject *subject)
     }
     if (subject->rollout->traffic.state == SM_TRAFFIC_MISSING) {
         app->series.stall.owed_count = TRAFFIC_AMPLE_REQUESTS;
+        /* A new leader cannot know whether the step back has ended the silence, so the evidence stays open. */
+        app->series.stall.has_ended = subject->rollout->harm.returns_count > 0;
     }
     app->unjudged = (struct traffic_counts){.requests = 0};
     app->follows_success = is_inherited || app->is_stable_harmed;

@@ -176,6 +176,25 @@ START_TEST(lull_does_not_clear_a_hang_that_a_step_back_has_ended)
 }
 END_TEST
 
+START_TEST(new_leader_during_a_step_back_lets_no_lull_clear_the_hang)
+{
+    change_start("1,100%", _i == 0 ? 1 : COUNT, idle);
+    for (uint32_t i = 0; i < LONG && rollout_now().harm.phase != SM_HARM_OBSERVING; i++) {
+        loads[1] = runs_candidate() ? idle : good;
+        serve(1);
+    }
+    ck_assert_int_eq(rollout_now().harm.phase, SM_HARM_OBSERVING);
+    loads[1] = idle;
+    leader_change();
+    serve(FOREVER);
+    ck_assert_int_eq(rollout_now().state, SM_ROLLOUT_RUNNING);
+    ck_assert_uint_eq(rollout_now().step, 0);
+    loads[1] = loads[2] = good;
+    serve(LONG);
+    ck_assert_int_eq(rollout_now().state, SM_ROLLOUT_SUCCEEDED);
+}
+END_TEST
+
 /* The callers give up, so the step back shows nothing. Whatever the candidate then accepts still hangs. */
 START_TEST(requests_in_progress_hold_the_step_after_a_step_back_in_a_lull)
 {
@@ -358,6 +377,7 @@ TEST_SUITE(traffic_hangs)
     tcase_add_loop_test(tcase, hang_that_includes_the_metrics_is_withdrawn, 0, 4);
     tcase_add_test(tcase, hang_is_withdrawn_although_the_metrics_return_now_and_then);
     tcase_add_loop_test(tcase, lull_does_not_clear_a_hang_that_a_step_back_has_ended, 0, 2);
+    tcase_add_loop_test(tcase, new_leader_during_a_step_back_lets_no_lull_clear_the_hang, 0, 2);
     tcase_add_test(tcase, requests_in_progress_hold_the_step_after_a_step_back_in_a_lull);
     tcase_add_loop_test(tcase, lull_that_begins_as_the_rollout_resumes_does_not_clear_a_hang, 0, 2);
     tcase_add_test(tcase, requests_that_hang_with_both_versions_pass_nothing);
