@@ -97,7 +97,7 @@ static void time_pass(uint64_t duration_ms)
  * (Detection in oracles.c). */
 static bool has_failed_by_kill(uint64_t since_ms)
 {
-    return world.killed_ms > since_ms &&
+    return world.killed_ms > since_ms && world.chose_dead_ms > since_ms &&
            (world.status.reason == SM_ROLLOUT_EXITED || world.status.reason == SM_ROLLOUT_SILENT);
 }
 

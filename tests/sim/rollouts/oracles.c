@@ -443,10 +443,14 @@ void oracles_on_plan(const struct status *before)
 
     for (uint32_t i = 0; i < world.instances_count; i++) {
         const struct instance *instance = &world.instances[i];
-        if (instance->sick_until_ms != 0 ||
-            (!instance_is_alive(instance) && instance->may_be_listed &&
-             is_recent(instance->heartbeat_ms))) {
+        const bool has_just_died = !instance_is_alive(instance) && instance->may_be_listed &&
+                                   is_recent(instance->heartbeat_ms);
+        if (instance->sick_until_ms != 0 || has_just_died) {
             trouble_record(instance);
+        }
+        if (has_just_died && after->candidate != 0 && instance->loaded != after->candidate &&
+            catalog_offer(instance).version == after->candidate) {
+            world.chose_dead_ms = world.now_ms;
         }
     }
     if (facts.must_keep_still && after->candidate != 0 &&

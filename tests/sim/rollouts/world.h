@@ -166,6 +166,8 @@ struct world {
     bool is_traced;
     uint64_t now_ms;
     uint64_t killed_ms; /* when an instance was last killed */
+    uint64_t
+        chose_dead_ms; /* when the leader last chose an instance whose death it could not know yet */
     struct knobs knobs;
     bool has_policy;
     bool is_upgraded;    /* the cluster has SM_GUARANTEES_LEVEL */
