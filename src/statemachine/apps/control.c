@@ -183,7 +183,7 @@ static const char *postponement_override(struct sm_edit *edit, bool passes_gate)
 
 static const char *idle_conflict(const struct sm_edit *edit)
 {
-    if (edit->app.hold.is_deferred) {
+    if (edit->app.hold.is_deferred && sm_freeze_of(APPS_ROOT(edit->apps), edit->name, NULL)) {
         return "no rollout is in progress, because the app is frozen; promote without options to "
                "start it";
     }
