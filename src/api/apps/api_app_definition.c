@@ -136,7 +136,7 @@ static void draft_prepare(struct api_call *call, const struct sm_app_definition 
                         secret_reads_app_has_any(call->root, definition));
     if (call->parameters.dry_run) {
         rk_json_name(&draft->json, "Preview");
-        struct app_unreported services = {.buckets = {NULL}};
+        struct app_unreported services = {.first = NULL};
         app_preview_render(&draft->json, call->access, call->root, definition, NULL,
                            app_preview_count(call->access, call->root, definition, &services));
         app_unreported_done(&services);

@@ -163,7 +163,7 @@ static bool list_take(struct form *form, const struct rk_json_value *body, const
 static void page_render(const struct form *form)
 {
     const struct api_call *call = form->call;
-    struct app_unreported services = {.buckets = {NULL}};
+    struct app_unreported services = {.first = NULL};
     uint64_t end_ms = 0;
     uint32_t count = 0;
     struct rk_json json;

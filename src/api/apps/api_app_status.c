@@ -55,7 +55,7 @@ struct listing {
     bool has_users;
     uint32_t users_count;
     /* The apps that may use ?key and are yet to be listed, in reverse order and with repetitions. */
-    struct rk_bytes users[USERS_MAX];
+    struct rk_bytes *users;
     uint8_t key[];
 };
 
@@ -79,7 +79,10 @@ static enum api_action apps_begin(struct api_call *call, const struct node_view 
 
 static void listing_free(struct answer_list *list)
 {
-    app_unreported_done(&((struct listing *)list)->services);
+    struct listing *listing = (struct listing *)list;
+
+    app_unreported_done(&listing->services);
+    rk_heap_free(listing->users);
     rk_heap_free(list);
 }
 
@@ -235,8 +238,11 @@ static void users_find(struct listing *listing)
 {
     const struct app_key_filter *filter = &listing->filter;
 
+    if (!filter->has_key) {
+        return;
+    }
+    listing->users = rk_heap_alloc(USERS_MAX * sizeof(listing->users[0]));
     listing->has_users =
-        filter->has_key &&
         sm_apps_visit_users(&listing->root, filter->key, filter->is_prefix, user_add, listing);
     qsort(listing->users, listing->users_count, sizeof(listing->users[0]), last_first);
 }

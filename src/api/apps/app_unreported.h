@@ -8,11 +8,11 @@
 
 #include "api/apps/app_instance.h"
 
-enum { APP_UNREPORTED_BUCKETS = 1024 };
-
 /* Starts zeroed. */
 struct app_unreported {
-    struct unreported_service *buckets[APP_UNREPORTED_BUCKETS];
+    struct unreported_service *first;
+    struct unreported_service **
+        buckets; /* of the others; NULL until there is one, as most responses have a single service */
 };
 
 /* Returns the counts of the service, whose name is borrowed. If *ret_is_new, they are zero and the caller fills them in. */
