@@ -145,6 +145,9 @@ static void route_words(const struct api_route *route)
         snprintf(text, sizeof(text), "%s %s", head, i == 0 ? "If-Match" : "If-None-Match");
         words_add(&routes, text);
     }
+    if (strcmp(head, "PUT /v1/txn") == 0) {
+        words_add(&routes, "PUT /v1/txn X-Raftkv-Sync");
+    }
     if (route->takes_message) {
         snprintf(text, sizeof(text), "%s X-Raftkv-Message", head);
         words_add(&routes, text);
@@ -287,9 +290,7 @@ static void read_component_key(struct reader *reader, const char *line, size_t i
         const bool in_path = !reader->in_query && is_in_path(reader->parameter);
         const bool in_header = strcmp(reader->parameter, "Idempotency-Key") == 0 ||
                                strncmp(reader->parameter, "If-", strlen("If-")) == 0 ||
-                               strcmp(reader->parameter, "X-Raftkv-Sequence") == 0 ||
-                               strcmp(reader->parameter, "X-Raftkv-Process") == 0 ||
-                               strcmp(reader->parameter, "X-Raftkv-Message") == 0;
+                               strncmp(reader->parameter, "X-Raftkv-", strlen("X-Raftkv-")) == 0;
         if (strcmp(value, in_header ? "header" : in_path ? "path" : "query") != 0) {
             problem(line, "a parameter in the wrong place");
         }
