@@ -100,8 +100,10 @@ static uint32_t lost_count(const struct survey_tally *tally, const struct sm_har
     if (harm->has_silence) {
         return missing_count(tally, harm);
     }
-    return (uint32_t)rk_min_u64(excess(tally->silent_count, harm->down_count),
-                                missing_count(tally, harm));
+    /* If an old entry is removed just as another instance falls silent, the number of silent instances does not change. */
+    const uint64_t new_count =
+        rk_max_u64(excess(tally->silent_count, harm->down_count), tally->just_expired_count);
+    return (uint32_t)rk_min_u64(new_count, missing_count(tally, harm));
 }
 
 static bool has_losses(const struct inquiry *it)

@@ -104,7 +104,8 @@ struct survey_tally {
     /* For harm_judge.h. Instances that fail with the candidate are neither silent nor down. */
     uint32_t
         present_count; /* instances that respond and are not starting, and those that are restarting */
-    uint32_t silent_count; /* also those that are unreachable, unless their member is too */
+    uint32_t silent_count;       /* also those that are unreachable, unless their member is too */
+    uint32_t just_expired_count; /* of those, since the rollout was last written */
     uint32_t
         crashed_starts_count; /* silent instances that have never been healthy, or have no version */
     uint32_t versionless_count; /* those of down_count that have yet to apply their first version */

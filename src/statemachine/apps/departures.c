@@ -21,7 +21,9 @@ static void stops_excuse(struct sm_apps *apps, struct rk_bytes name, struct sm_r
 {
     struct sm_app app;
 
-    if (!counts_stops(apps, rollout) || !sm_app_get(APPS_ROOT(apps), name, &app)) {
+    /* The removal of a dead instance is no sign of a deployment. */
+    if ((apps->is_removing_failed && apps->has_evidence) || !counts_stops(apps, rollout) ||
+        !sm_app_get(APPS_ROOT(apps), name, &app)) {
         return;
     }
     const uint64_t timeout_ms = app.definition.policy.ready_timeout_ms;

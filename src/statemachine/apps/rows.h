@@ -192,7 +192,8 @@ struct app_checks {
     struct rk_bytes output;
     enum sm_app_health own_health;
     bool is_silent;
-    raft_index oldest_index; /* the lowest modify_index of those that can give evidence, or 0 */
+    raft_index oldest_index;  /* the lowest modify_index of those that can give evidence, or 0 */
+    raft_index expired_index; /* of the latest expiry of a TTL that has not been renewed, or 0 */
 };
 struct app_checks sm_app_checks_read(const struct registry_root *root,
                                      const struct registry_item *instance);

@@ -270,6 +270,7 @@ START_TEST(deployment_during_a_suspicion_gets_no_second_canary)
 END_TEST
 
 /* Instances 3 and 4 were silent before the rollout, and are removed just after the canary has killed 1 and 2. */
+/* _i: the old entries are removed before the leader has seen the new silence. */
 START_TEST(removal_of_instances_that_were_silent_before_hides_no_loss)
 {
     fleet_start("1,100%", COUNT);
@@ -278,8 +279,13 @@ START_TEST(removal_of_instances_that_were_silent_before_hides_no_loss)
     live(2 * INTERVAL_MS);
     is_fatal = true;
     others_follow();
-    tick();
-    lives_set(3, 4, GONE);
+    if (_i == 0) {
+        tick();
+        lives_set(3, 4, GONE);
+    }
+    for (uint32_t i = 3; _i == 1 && i <= 4; i++) {
+        member_report(id_of(i), (struct registry_report){.verb = REGISTRY_REPORT_REAP});
+    }
     live(6 * ROUND_MS);
     ck_assert_int_eq(rollout_now().state, SM_ROLLOUT_FAILED);
     ck_assert_int_eq(rollout_now().reason, SM_ROLLOUT_HARM);
@@ -413,7 +419,7 @@ TEST_SUITE(rollout_silence)
     tcase_add_test(tcase, scale_in_is_no_harm_even_beside_an_instance_that_was_silent_before);
     tcase_add_loop_test(tcase, silent_instance_that_is_replaced_or_tolerated_is_no_harm, 0, 2);
     tcase_add_test(tcase, deployment_during_a_suspicion_gets_no_second_canary);
-    tcase_add_test(tcase, removal_of_instances_that_were_silent_before_hides_no_loss);
+    tcase_add_loop_test(tcase, removal_of_instances_that_were_silent_before_hides_no_loss, 0, 2);
     tcase_add_test(tcase, instance_that_keeps_falling_back_does_not_hold_up_a_step_back);
     tcase_add_test(tcase, instances_that_have_fallen_back_do_not_hide_failing_starts);
     tcase_add_test(tcase, first_replacement_of_a_broken_instance_gets_no_candidate);
