@@ -603,7 +603,7 @@ def transaction_is_a_hotfix_unless_it_declares_a_sync() -> None:
     sync("--yes")
     with open("import.json", "w") as file:
         json.dump([{"key": "app/b", "value": "Mg=="}], file)
-    run("kv", "import", "@import.json")
+    run("kv", "import", "import.json")
     api("PUT", "txn", json.dumps([{"KV": {"Verb": "delete", "Key": "app/c"}}]))
     api("PUT", "txn", json.dumps([{"KV": {"Verb": "set", "Key": "app/s.yaml", "Value": "eDogMgp5OiAxCg=="}}]))
     api("PUT", "kv/app/s.yaml", "x: 2\ny: 2\n")
