@@ -2,6 +2,7 @@
  * any other setting has only the value of the last. The program loads them itself, so RaftKV never sees their settings. */
 #include "acl/secret_prefixes.h"
 #include "apps/spring/property.h"
+#include "base/assert.h"
 #include "base/equal.h"
 #include "schema/text.h"
 
@@ -248,6 +249,7 @@ static bool join(struct imports *it, const struct spring_value **value)
     const struct spring_value *latest = *value;
     const bool may_join = it->merger->trial->root->feature_level >= SM_EVIDENCE_LEVEL;
 
+    RK_ASSERT(latest != NULL);
     for (const struct spring_value *at = latest; at != NULL; at = at->overridden) {
         const size_t count = locations_count(it);
         if (!value_read(it, at)) {
