@@ -70,7 +70,7 @@ def define_app(cluster: SecuredCluster, name: str) -> str:
 
 
 class Fleet:
-    def __init__(self, cluster: SecuredCluster, size: int, is_baseline: bool) -> None:
+    def __init__(self, cluster: SecuredCluster, size: int) -> None:
         self.cluster, self.size = cluster, size
         self.costs: dict[str, Cost] = {}
         self.killed_cpu_s, self.killed_peak_mib = 0.0, 0.0
@@ -78,7 +78,7 @@ class Fleet:
         write_shared_layer(cluster, 0)
         tokens = [define_app(cluster, f"app-{i}") for i in range(APPS)]
         self.empty_mib = self.memory_mib("VmRSS")
-        self.instances = Instances(cluster, size, tokens, is_baseline)
+        self.instances = Instances(cluster, size, tokens)
 
     def get(self, path: str) -> Any:
         return wait_for(path, lambda: [self.cluster.call("GET", path)], every_s=0.2, ignore=OSError)[0]
@@ -212,20 +212,15 @@ class Fleet:
 
 
 @contextlib.contextmanager
-def running_fleet(build: Path, size: int, is_baseline: bool = False) -> Iterator[Fleet]:
+def running_fleet(build: Path, size: int) -> Iterator[Fleet]:
     with SecuredCluster(build.resolve()) as cluster:
         cluster.cleanup.callback(lambda: sys.stderr.writelines(node.log() for node in cluster.nodes))
-        yield Fleet(cluster, size, is_baseline)
+        yield Fleet(cluster, size)
 
 
 def measure(options: argparse.Namespace, size: int) -> list[Row]:
-    rows = []
-    if options.baseline:
-        with running_fleet(options.baseline, size, is_baseline=True) as fleet:
-            rows.append(Row("Steady state: CPU of version 0.3.0", fleet.idle(), "{:.2f} cores",
-                            is_linear=False))
     with running_fleet(options.build, size) as fleet:
-        return rows + fleet.run(options.kill_runs)
+        return fleet.run(options.kill_runs)
 
 
 def measure_briefly(build: Path, size: int) -> list[Row]:
@@ -262,7 +257,6 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path)
     parser.add_argument("sizes", type=int, nargs="*", default=[1000, 10_000])
-    parser.add_argument("--baseline", type=Path, help="a build of 0.3.0, for an idle fleet on its routes")
     parser.add_argument("--compare", type=Path, help="a build of 0.4.0 or later, whose CPU time is compared")
     parser.add_argument("--kill-runs", type=int, default=1, help="rollouts with kills; the slowest is shown")
     options = parser.parse_args()

@@ -71,7 +71,7 @@ class SecuredCluster(Cluster):
 class Instances:
     """Processes of fleet_instances.go, which end with the cluster."""
 
-    def __init__(self, cluster: SecuredCluster, size: int, tokens: list[str], is_baseline: bool) -> None:
+    def __init__(self, cluster: SecuredCluster, size: int, tokens: list[str]) -> None:
         program = go_build(cluster.directory, "fleet_instances")
         # One thread and rare garbage collections leave most of the CPU time to the nodes.
         options = {"env": os.environ | {"GOMAXPROCS": "1", "GOGC": "300"}, "text": True,
@@ -81,7 +81,7 @@ class Instances:
         # Starting over a whole number of intervals spreads the TTL updates evenly.
         start_s = UPDATE_INTERVAL_S * math.ceil(size / STARTS_PER_INTERVAL)
         config = {"Nodes": [node.client for node in cluster.nodes], "Tokens": tokens,
-                  "Port": free_port(), "Rate": size // start_s, "IsBaseline": is_baseline}
+                  "Port": free_port(), "Rate": size // start_s}
         for first, process in enumerate(self.processes):
             numbers = list(range(first, size, len(self.processes)))
             print(json.dumps(config | {"Numbers": numbers}), file=process.stdin, flush=True)

@@ -30,12 +30,11 @@ const (
 )
 
 var config struct {
-	Nodes      []string
-	Tokens     []string // one for each app
-	Port       int
-	Numbers    []int // of the instances in this process
-	Rate       int   // of all processes together, in started instances per second
-	IsBaseline bool  // idle with the requests of version 0.3.0
+	Nodes   []string
+	Tokens  []string // one for each app
+	Port    int
+	Numbers []int // of the instances in this process
+	Rate    int   // of all processes together, in started instances per second
 }
 
 var counters struct {
@@ -145,10 +144,10 @@ func (c *client) cause(r response, err error) string {
 }
 
 // try returns nil after a temporary failure, when it is time for the next attempt.
-func (c *client) try(target, header, body string) *response {
+func (c *client) try(target, body string) *response {
 	r, err := c.exchange(fmt.Sprintf(
-		"%s HTTP/1.1\r\nHost: raftkv\r\nX-Consul-Token: %s\r\n%sContent-Length: %d\r\n\r\n%s",
-		target, c.token, header, len(body), body))
+		"%s HTTP/1.1\r\nHost: raftkv\r\nX-Consul-Token: %s\r\nContent-Length: %d\r\n\r\n%s",
+		target, c.token, len(body), body))
 	if err == nil && r.StatusCode < 400 {
 		c.failures = 0
 		count(func() { counters.Requests++ })
@@ -172,9 +171,9 @@ func (c *client) try(target, header, body string) *response {
 	return nil
 }
 
-func (c *client) call(target, header, body string) (r *response) {
+func (c *client) call(target, body string) (r *response) {
 	for r == nil {
-		r = c.try(target, header, body)
+		r = c.try(target, body)
 	}
 	return
 }
@@ -216,7 +215,7 @@ func (it *instance) beat(waits bool) bool {
 	}
 	it.Sequence++
 	body, _ := json.Marshal(it)
-	r := it.try(target, "", string(body))
+	r := it.try(target, string(body))
 	if r == nil {
 		return false
 	}
@@ -238,7 +237,7 @@ func (it *instance) beat(waits bool) bool {
 
 // A real instance has no session. This one shows whether the check has ever been critical: see fleet.py.
 func (it *instance) finishStart() {
-	it.call("PUT /v1/session/create", "", fmt.Sprintf(
+	it.call("PUT /v1/session/create", fmt.Sprintf(
 		`{"Name":%q,"Node":%q,"NodeChecks":[],"ServiceChecks":[{"ID":"service:%[1]s"}]}`, it.Instance, it.Node))
 	count(func() { counters.Started++ })
 }
@@ -249,26 +248,6 @@ func (it *instance) run() {
 	it.finishStart()
 	for {
 		it.beat(true)
-	}
-}
-
-// In each interval, `raftkv app run` of version 0.3.0 waits for its app, reads its check and updates it.
-func (it *instance) idleAsBaseline() {
-	id, node := it.Instance, "?node="+it.Node
-	read, pass := "GET /v1/app/"+it.app+node+"&instance="+id, "PUT /v1/agent/check/pass/service:"+id+node
-	r := it.call("GET /v1/app/"+it.app, "", "")
-	it.call("PUT /v1/agent/service/register"+node, "", fmt.Sprintf(
-		`{"Name":%q,"ID":%q,"Address":%q,"Port":%d,"Check":{"TTL":%q,"DeregisterCriticalServiceAfter":"1m"}}`,
-		it.app, id, it.Service.Address, it.Service.Port, ttl))
-	it.call("PUT /v1/apps/report/"+it.app, "", fmt.Sprintf(
-		`{"Instance":%q,"Node":%q,"Applied":%q}`, id, it.Node, r.Header.Get("X-Raftkv-App-Version-Id")))
-	it.call(pass, "", "")
-	it.finishStart()
-	for {
-		r = it.call(fmt.Sprintf("%s&index=%s&wait=%s", read, r.Header.Get("X-Consul-Index"), interval),
-			"If-None-Match: "+r.Header.Get("Etag")+"\r\n", "")
-		it.call("GET /v1/agent/checks"+node+"&filter=ServiceID%3D%3D%60"+id+"%60", "", "")
-		it.call(pass, "", "")
 	}
 }
 
@@ -284,11 +263,7 @@ func simulate(number int) {
 			ServerName: "raftkv", ClientSessionCache: tls.NewLRUClientSessionCache(1)}}
 
 	time.Sleep(time.Duration(number) * time.Second / time.Duration(config.Rate))
-	if config.IsBaseline {
-		it.idleAsBaseline()
-	} else {
-		it.run()
-	}
+	it.run()
 }
 
 func main() {
