@@ -104,11 +104,16 @@ void advice_missing_right(struct client_response *response, const struct credent
 {
     response->is_denied = true;
     response->lacks_right = true;
-    response->advice =
-        credentials->token[0] != '\0'
-            ? "use another token, or grant the permission in one of this token's policies; `raftkv "
-              "acl token read` lists them"
-            : "no token was sent: give one with --token-file, RAFTKV_TOKEN_FILE or RAFTKV_TOKEN";
+    if (credentials->token[0] != '\0') {
+        response->advice = "use another token, or grant the permission in one of this token's "
+                           "policies; `raftkv acl token read` lists them";
+    } else if (credentials->needs_sudo) {
+        response->advice = "no token was sent: use sudo for this machine's token, or give one with "
+                           "--token-file, RAFTKV_TOKEN_FILE or RAFTKV_TOKEN";
+    } else {
+        response->advice =
+            "no token was sent: give one with --token-file, RAFTKV_TOKEN_FILE or RAFTKV_TOKEN";
+    }
 }
 
 static void refusal_advise(struct client_response *response, const struct credentials *credentials)

@@ -128,7 +128,7 @@ bool credentials_load(struct cli *cli, const struct args *args, const struct def
     const bool want_file = args->token == NULL && (args->token_file != NULL || token.value == NULL);
     struct credentials *own = &cli->credentials;
 
-    *own = (struct credentials){.ca = NULL};
+    *own = (struct credentials){.needs_sudo = wants_default_token && defaults->is_token_unreadable};
     if (!path_take(cli, ca, &own->ca) ||
         !path_take(cli, setting_find(args->cert, "--cert", "RAFTKV_CERT"), &own->cert) ||
         !path_take(cli, setting_find(args->key, "--key", "RAFTKV_KEY"), &own->key)) {

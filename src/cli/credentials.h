@@ -17,6 +17,7 @@ struct credentials {
     const char *token_file;             /* NULL: the token is from elsewhere, or there is none */
     char token[CREDENTIALS_TOKEN_SIZE]; /* valid as a header value; "" if none */
     bool is_of_login;                   /* auto_login.h supplies the token */
+    bool needs_sudo; /* the token of client.env would apply, but this user may not read it */
 };
 
 struct cli;

@@ -1,5 +1,6 @@
 #include "cli/defaults.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -57,6 +58,7 @@ bool defaults_load(const char *addr, struct defaults *ret)
     rk_buf_done(&text);
     /* The token is for root. Other users still get the addresses and the CA. */
     if (access(ret->token_file, R_OK) != 0) {
+        ret->is_token_unreadable = errno == EACCES;
         ret->token_file[0] = '\0';
     }
     return is_read || !is_named || access(named, R_OK) == 0;

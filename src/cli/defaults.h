@@ -13,7 +13,8 @@ struct defaults {
     char addr[NODES_MAX * NODES_URL_SIZE];
     char ca[PATH_MAX];
     char token_file[PATH_MAX];
-    char source[PATH_MAX]; /* the path of client.env */
+    char source[PATH_MAX];    /* the path of client.env */
+    bool is_token_unreadable; /* it names a token file that this user may not read */
 };
 
 /* Returns the directory of the installed raftkv.conf. The result is static. */

@@ -130,6 +130,17 @@ on m1 kv put k v --addr "$NET.1" || fail "no token for a listed node"
 # A script that failed to obtain its own token must not get the management token.
 RAFTKV_TOKEN='' refused 403 on m1 kv put k v
 RAFTKV_TOKEN_FILE='' refused 403 on m1 kv put k v
+# A user who may not read the default token is told to use sudo, but only where that token would apply.
+without_sudo() { # ARGUMENT...
+    local drop=()
+    [ "$(id -u)" -ne 0 ] || drop=(setpriv --inh-caps -all --bounding-set '-dac_override,-dac_read_search')
+    RAFTKV_CLIENT_ENV=$WORK/m1/client.env "${drop[@]}" "$RK_BUILD/raftkv" "$@"
+}
+chmod 000 m1/private
+refused 'no token was sent: use sudo' without_sudo kv put k v
+refused 'no token was sent: give one' without_sudo kv put k v --addr "$NET.2" --ca other/ca.pem
+RAFTKV_TOKEN='' refused 'no token was sent: give one' without_sudo kv put k v
+chmod 700 m1/private
 RAFTKV_CLIENT_ENV=/dev/null refused 403 raftkv kv put k v --addr "$NET.1" --ca m1/ca.pem
 ! grep CLIENT_ENV <(RAFTKV_CLIENT_ENV=m1/client.env raftkvd --check-config --config m1/raftkv.conf 2>&1) ||
     fail "raftkvd warns about a variable of raftkv"
