@@ -191,6 +191,19 @@ START_TEST(next_change_does_not_take_the_harm_of_the_last_for_normal)
 }
 END_TEST
 
+START_TEST(next_change_does_not_take_harm_that_began_during_a_pause_for_normal)
+{
+    change_start("1,pause,100%");
+    live(2 * TIMEOUT_MS);
+    is_well = unless_starved;
+    live_until("harm");
+    push(V3);
+    live(10 * TIMEOUT_MS);
+    ck_assert_int_eq(rollout_now().reason, SM_ROLLOUT_HARM);
+    ck_assert_uint_eq(exposed_count(), 0);
+}
+END_TEST
+
 START_TEST(next_change_goes_to_the_canary_and_not_to_an_instance_that_was_about_to_try_a_cure)
 {
     change_start("1,100%");
@@ -273,6 +286,20 @@ START_TEST(candidate_that_cures_reaches_all_that_are_down_but_passes_no_pause)
     live(2 * TIMEOUT_MS);
     EXPECT("paused/pause 2 22222");
     ck_assert_uint_eq(rollout_now().harm.returns_count, 0);
+}
+END_TEST
+
+static bool first_two_with_the_candidate(uint32_t i)
+{
+    return i < 2 && with_the_candidate(i);
+}
+
+START_TEST(one_cure_lets_only_one_more_instance_try)
+{
+    change_start("1,pause,100%");
+    is_well = first_two_with_the_candidate;
+    live_until("step-back");
+    ck_assert_uint_eq(exposed_max, 3);
 }
 END_TEST
 
@@ -617,6 +644,8 @@ TEST_SUITE(rollout_harm)
     tcase_add_loop_test(tcase, canary_that_starves_the_others_is_withdrawn, 0, 3);
     tcase_add_test(tcase, harm_that_begins_during_a_pause_must_repeat_before_it_fails_the_change);
     tcase_add_test(tcase, next_change_does_not_take_the_harm_of_the_last_for_normal);
+    tcase_add_test(tcase, next_change_does_not_take_harm_that_began_during_a_pause_for_normal);
+    tcase_add_test(tcase, one_cure_lets_only_one_more_instance_try);
     tcase_add_test(tcase, retry_does_not_take_the_harm_of_an_aborted_change_for_normal);
     tcase_add_test(tcase,
                    instances_that_have_recovered_since_the_first_switch_are_no_longer_excused);

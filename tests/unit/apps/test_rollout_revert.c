@@ -1,4 +1,5 @@
 /* A canary that has returned to the stable version by itself, and whose probe a new leader runs before its heartbeat arrives. */
+#include "statemachine/apps/revert.h"
 #include "unit/apps/rollout_fixture.h"
 
 static void probe(enum registry_status status)
@@ -52,13 +53,17 @@ static void canary_adopt(void)
     EXPECT("paused/pause 2 21");
 }
 
-/* Leaves a rollout whose canary has failed the first probe of a new leader. */
 static void revert_open(void)
 {
     rollout_open();
     (void)apply((struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
                                     .feature_level.level = SM_EVIDENCE_LEVEL});
     fleet_start("1,pause,100%", 2);
+}
+
+/* Leaves a rollout whose canary has failed the first probe of a new leader. */
+static void first_probe_fail(void)
+{
     check_own();
     check_register(0, "probe", REGISTRY_CHECK_TCP, REGISTRY_PASSING);
     push(V2);
@@ -75,6 +80,7 @@ static void revert_open(void)
 /* The heartbeat arrives during the restart, or after it. */
 START_TEST(probe_that_fails_during_a_revert_blames_nothing)
 {
+    first_probe_fail();
     if (_i == 1) {
         probe(REGISTRY_PASSING);
     }
@@ -88,9 +94,28 @@ END_TEST
 
 START_TEST(failed_probe_counts_unless_a_revert_explains_it)
 {
+    first_probe_fail();
     probe(REGISTRY_PASSING);
     wait_ms(GRACE_MS);
     EXPECT("failed/unhealthy 2 11");
+}
+END_TEST
+
+START_TEST(canary_is_told_to_revert_only_if_it_was_healthy_with_the_stable_version)
+{
+    const bool was_healthy = _i == 0;
+    const struct sm_app_report canary = {
+        .app = bytes_of("a"), .node = bytes_of(node_of(0)), .service_id = bytes_of(id_of(0))};
+
+    for (uint32_t i = 0; !was_healthy && i < fleet.count; i++) {
+        update(i, REGISTRY_CRITICAL);
+    }
+    push(V2);
+    wait_ms(2 * GRACE_MS);
+    ck_assert_uint_eq(target_of(0), 2);
+    adopt(0);
+    const struct sm_app app = app_of("a");
+    ck_assert_uint_eq(sm_app_revert_after_ms(now(), &app, &canary), was_healthy ? TIMEOUT_MS : 0);
 }
 END_TEST
 
@@ -99,4 +124,6 @@ TEST_SUITE(rollout_revert)
     tcase_add_checked_fixture(tcase, revert_open, rollout_close);
     tcase_add_loop_test(tcase, probe_that_fails_during_a_revert_blames_nothing, 0, 2);
     tcase_add_test(tcase, failed_probe_counts_unless_a_revert_explains_it);
+    tcase_add_loop_test(
+        tcase, canary_is_told_to_revert_only_if_it_was_healthy_with_the_stable_version, 0, 2);
 }

@@ -353,6 +353,25 @@ START_TEST(servers_share_the_budget_and_each_keeps_a_reserve)
 }
 END_TEST
 
+START_TEST(bodies_that_outgrow_the_reserve_leave_it_to_small_requests)
+{
+    struct http_account account = {.budget = http_budget_new(1600, 1)};
+    const struct http_demand small = {.size = 100, .is_small = true};
+    const struct http_demand large = {.size = 1200};
+    struct http_charge upload = {.size = 0};
+    struct http_charge request = {.size = 0};
+
+    for (uint32_t i = 0; i < 10; i++) {
+        ck_assert(http_account_charge(&account, &upload, small));
+        ck_assert(http_account_charge(&account, &upload, large));
+        ck_assert(http_account_charge(&account, &request, small));
+        ck_assert(http_account_charge(&account, &request, (struct http_demand){0}));
+        ck_assert(http_account_charge(&account, &upload, (struct http_demand){0}));
+    }
+    http_budget_free(account.budget);
+}
+END_TEST
+
 TEST_SUITE(http_budget)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -365,4 +384,5 @@ TEST_SUITE(http_budget)
     tcase_add_test(tcase, copies_stay_charged_after_the_body_is_dropped);
     tcase_add_loop_test(tcase, budget_holds_and_returns_to_zero_after_any_sequence, 1, 6);
     tcase_add_test(tcase, servers_share_the_budget_and_each_keeps_a_reserve);
+    tcase_add_test(tcase, bodies_that_outgrow_the_reserve_leave_it_to_small_requests);
 }

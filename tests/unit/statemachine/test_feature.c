@@ -246,6 +246,21 @@ START_TEST(only_a_registration_with_named_ports_needs_level_10)
 }
 END_TEST
 
+START_TEST(only_a_hotfix_and_a_promotion_through_a_freeze_need_level_11)
+{
+    struct sm_command command = {
+        .type = SM_COMMAND_APP_CONTROL,
+        .app_control = {.action = SM_APP_PROMOTE, .name = bytes_of("shop"), .is_hurried = true}};
+
+    ck_assert_uint_lt(level_of(&command), 11);
+    command.app_control.passes_freeze = true;
+    ck_assert_uint_eq(level_of(&command), 11);
+    command.app_control.passes_freeze = false;
+    command.app_control.action = SM_APP_HOTFIX;
+    ck_assert_uint_eq(level_of(&command), 11);
+}
+END_TEST
+
 TEST_SUITE(feature)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -262,4 +277,5 @@ TEST_SUITE(feature)
     tcase_add_test(tcase, the_level_goes_with_the_image);
     tcase_add_test(tcase, at_the_first_level_the_image_does_not_speak_of_it);
     tcase_add_loop_test(tcase, only_a_registration_with_named_ports_needs_level_10, 0, 3);
+    tcase_add_test(tcase, only_a_hotfix_and_a_promotion_through_a_freeze_need_level_11);
 }

@@ -25,10 +25,10 @@ static void merge(void)
     harness.index = last.index;
 }
 
-static void level_raise(void)
+static void level_raise_to(uint32_t level)
 {
     const struct sm_command command = {.type = SM_COMMAND_FEATURE_LEVEL,
-                                       .feature_level.level = SM_GUARANTEES_LEVEL};
+                                       .feature_level.level = level};
     const struct sm_place place = {.term = 3, .index = ++harness.index, .time_ms = harness.time_ms};
     struct sm_result result;
     struct rk_buf bytes;
@@ -38,6 +38,11 @@ static void level_raise(void)
     ck_assert(sm_apply(harness.sm, &place, rk_buf_bytes(&bytes), &result) == RK_OK);
     sm_result_done(&result);
     rk_buf_done(&bytes);
+}
+
+static void level_raise(void)
+{
+    level_raise_to(SM_GUARANTEES_LEVEL);
 }
 
 static void shop_define(void)
@@ -399,6 +404,42 @@ START_TEST(identity_cannot_move_an_instance_of_a_denied_service)
 }
 END_TEST
 
+START_TEST(freeze_is_listed_only_for_those_who_may_see_an_app_that_it_covers)
+{
+    static const struct http_field reason = {.name = "X-Raftkv-Message", .value = "the audit"};
+    static const char *const rules[] = {
+        RULE("app", "shop/prod", "read"),
+        RULE("key", "base.yaml", "read") RULE("key_prefix", "vault/", "read"),
+        RULE("app", "blog", "write"), RULE("key_prefix", "blog/", "read")};
+
+    level_raise_to(SM_EVIDENCE_LEVEL);
+    shop_define();
+    const struct uuid reader = secured_token(rules[_i]);
+    harness.headers = &reason;
+    harness.headers_count = 1;
+    secured_do("PUT apps/freeze/shop/", "");
+    harness.headers_count = 0;
+    secured_expect(reader.text, "GET apps/freezes", "", 200, _i < 2 ? "the audit" : "[]");
+}
+END_TEST
+
+START_TEST(hotfix_confirms_no_guess_about_an_unreadable_key)
+{
+    static const char *const requests[][3] = {
+        {"PUT apps/hotfix/shop/prod?key=vault/password&raw", "hunter2", "swordfish"},
+        {"PUT apps/hotfix/shop/prod?key=base.yaml", "{'pool':1}", "{'pool':2}"}};
+    const char *request = requests[_i][0];
+
+    level_raise_to(SM_EVIDENCE_LEVEL);
+    shop_define();
+    const struct uuid guesser = secured_token(RULE("app", "shop/prod", "write"));
+    secured_expect(guesser.text, request, requests[_i][1], 403, "key:read");
+    secured_expect(guesser.text, request, requests[_i][2], 403, "key:read");
+    secured_expect(ROOT_SECRET, request, requests[_i][1], 200, "true");
+    secured_expect(ROOT_SECRET, request, requests[_i][2], 409, "does not have the values");
+}
+END_TEST
+
 TEST_SUITE(secured_apps)
 {
     tcase_add_checked_fixture(tcase, secured_open, secured_close);
@@ -416,4 +457,7 @@ TEST_SUITE(secured_apps)
     tcase_add_test(tcase, dry_run_quotes_no_hidden_layer);
     tcase_add_test(tcase, preview_of_a_secret_prefix_names_the_apps_that_keep_it);
     tcase_add_test(tcase, identity_cannot_move_an_instance_of_a_denied_service);
+    tcase_add_loop_test(tcase, freeze_is_listed_only_for_those_who_may_see_an_app_that_it_covers, 0,
+                        4);
+    tcase_add_loop_test(tcase, hotfix_confirms_no_guess_about_an_unreadable_key, 0, 2);
 }

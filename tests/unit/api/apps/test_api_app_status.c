@@ -1,6 +1,9 @@
 /* The listings of apps, the reports of instances, and the control of rollouts. */
 #include <stdio.h>
 
+#include "statemachine/apps/apps.h"
+#include "support/sm_commands.h"
+#include "unit/api/apps/app_leader.h"
 #include "unit/api/apps/app_steps.h"
 
 #define REPORT "/v1/apps/report/shop/prod?node=box"
@@ -279,6 +282,53 @@ START_TEST(rollback_takes_a_number_or_an_id)
 }
 END_TEST
 
+/* There are enough services for some to share a bucket of the table that remembers their counts. */
+START_TEST(listing_counts_the_instances_of_each_service_separately)
+{
+    enum { APPS = 150, INSTANCES = 4 };
+    uint32_t random = 0;
+
+    for (uint32_t app = 0; app < APPS; app++) {
+        random = random * 1103515245U + 12345U;
+        put(quoted("/v1/apps/definition/m%u", app),
+            quoted("{`Layers`:[{`Name`:`base.yaml`}],`Service`:`s%u`}", random));
+        for (uint32_t i = 0; i < app % INSTANCES; i++) {
+            put("/v1/agent/service/register",
+                quoted("{`Name`:`s%u`,`ID`:`i%u-%u`}", random, app, i));
+        }
+    }
+    const char *list = get("/v1/apps")->body;
+    for (uint32_t app = 0; app < APPS; app++) {
+        const char *entry = strstr(list, quoted("{`Name`:`m%u`", app));
+        ck_assert_ptr_nonnull(entry);
+        ck_assert_ptr_nonnull(strstr(counts_in(entry), quoted("`Instances`:%u,", app % INSTANCES)));
+    }
+}
+END_TEST
+
+/* The stable version already has the value, so only the canary needs the hotfix. */
+START_TEST(hotfix_withdraws_a_candidate_that_would_undo_it)
+{
+    struct sm_place last = {.term = 3, .index = ++harness.index, .time_ms = harness.time_ms};
+
+    (void)sm_do_at(harness.sm, &last,
+                   &(struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
+                                        .feature_level.level = SM_EVIDENCE_LEVEL});
+    change("/v1/kv/shop/discounts", "off");
+    change(SHOP_DEFINITION, "{" SHOP_LAYERS ",`Policy`:{`Steps`:[`1`,`pause`,`100%`]}}");
+    shop_instance_add("a", "passing", 2);
+    change("/v1/kv/shop/discounts", "on");
+    get(SHOP_DOCUMENT "?instance=a&node=box");
+    has("`discounts`:`on`");
+    put("/v1/kv/shop/discounts", "off");
+    expect("PUT", "/v1/apps/hotfix/shop/prod?key=shop/discounts&raw", "off", 200, "true");
+    last = (struct sm_place){.term = 3, .index = harness.index, .time_ms = harness.time_ms};
+    app_leader_plan(harness.sm, &last); /* no merge, as during a freeze */
+    get(SHOP_DOCUMENT "?instance=a&node=box");
+    has("`discounts`:`off`");
+}
+END_TEST
+
 TEST_SUITE(api_app_status)
 {
     tcase_add_checked_fixture(tcase, shop_open, harness_close);
@@ -293,4 +343,6 @@ TEST_SUITE(api_app_status)
     tcase_add_test(tcase, revert_commands_cover_only_the_changed_layers);
     tcase_add_test(tcase, actions_steer_a_rollout);
     tcase_add_test(tcase, rollback_takes_a_number_or_an_id);
+    tcase_add_test(tcase, listing_counts_the_instances_of_each_service_separately);
+    tcase_add_test(tcase, hotfix_withdraws_a_candidate_that_would_undo_it);
 }

@@ -317,6 +317,28 @@ START_TEST(timeline_begins_before_a_clock_can_jump)
 }
 END_TEST
 
+START_TEST(idempotent_settings_from_a_member_that_is_ahead_evict_no_version)
+{
+    const struct sm_command limit = {.type = SM_COMMAND_VERSIONS_CONFIG,
+                                     .versions_config = {.fields = SM_VERSIONS_FIELD_VERSIONS,
+                                                         .max_versions = 10,
+                                                         .wall_ms = _i == 0 ? AHEAD_MS : NOW_MS}};
+    struct rk_buf inner;
+
+    history_open(SM_TIMELINE_LEVEL - 1);
+    rk_buf_init(&inner, RK_COMMAND_SIZE_MAX);
+    sm_command_encode(&limit, &inner);
+    const struct sm_command once = {.type = SM_COMMAND_ONCE,
+                                    .once = {.token = {(const uint8_t *)"t", 1},
+                                             .window_ms = HOUR_MS,
+                                             .command = rk_buf_bytes(&inner)}};
+    ck_assert_int_eq(add_command(&once), _i == 0 ? RK_BEHIND : RK_OK);
+    commit();
+    ck_assert_uint_eq(versions_count(), 3);
+    rk_buf_done(&inner);
+}
+END_TEST
+
 TEST_SUITE(wrong_clock)
 {
     tcase_add_checked_fixture(tcase, NULL, fixture_close);
@@ -330,4 +352,6 @@ TEST_SUITE(wrong_clock)
     tcase_add_test(tcase, timeline_begins_before_a_clock_can_jump);
     tcase_add_loop_test(tcase, leader_that_is_ahead_evicts_no_version, 0, 2);
     tcase_add_loop_test(tcase, settings_from_a_member_that_is_ahead_evict_no_version, 0, 2);
+    tcase_add_loop_test(tcase, idempotent_settings_from_a_member_that_is_ahead_evict_no_version, 0,
+                        2);
 }

@@ -13,6 +13,7 @@ enum {
 struct follower {
     uint8_t disk;
     bool is_recovering;
+    bool is_silent;
 };
 
 static const char *const names[2] = {"n2", "n3"};
@@ -32,7 +33,7 @@ static void respond(const char *name, struct follower follower)
     struct fixture_post *post = fixture_post_to("/raft/append", name);
     struct rk_buf body;
 
-    if (post == NULL) {
+    if (post == NULL || follower.is_silent) {
         return;
     }
     fixture_decode(post, &sent);
@@ -156,6 +157,18 @@ START_TEST(follower_reports_its_disk_once_it_is_measured)
 }
 END_TEST
 
+START_TEST(report_from_before_a_shared_disk_filled_causes_no_transfer)
+{
+    const struct follower silent = {.is_silent = true};
+
+    acknowledge("n3");
+    run(500, room, room);
+    run(300, silent, full);
+    run(2000, full, full);
+    ck_assert_uint_eq(transfers[0] + transfers[1], 0);
+}
+END_TEST
+
 TEST_SUITE(disk_handover)
 {
     tcase_add_checked_fixture(tcase, setup, fixture_close);
@@ -167,4 +180,5 @@ TEST_SUITE(disk_handover)
     tcase_add_test(tcase, failed_transfer_is_repeated_with_another_voter);
     tcase_add_loop_test(tcase, member_that_reports_nothing_is_the_last_resort, 0, 2);
     tcase_add_loop_test(tcase, follower_reports_its_disk_once_it_is_measured, 0, 3);
+    tcase_add_test(tcase, report_from_before_a_shared_disk_filled_causes_no_transfer);
 }

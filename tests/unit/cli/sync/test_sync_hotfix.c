@@ -1,0 +1,72 @@
+/* The writes that `raftkv kv sync --protect-hotfixes` refuses to overwrite, against a stub of a node. */
+#include <stdio.h>
+#include <string.h>
+
+#include "support/run.h"
+#include "support/test_dir.h"
+#include "unit/cli/cli_run.h"
+
+#define OK              "HTTP/1.1 200 OK\r\nX-Consul-Index: 5\r\nConnection: close\r\n\r\n"
+#define HISTORY(fields) OK "[{\"Key\":\"app/a\",\"Value\":\"MQ==\",\"Index\":5," fields "}]"
+
+static const struct {
+    const char *history;
+    bool is_hotfix;
+} last_writes[] = {
+    {HISTORY("\"Cause\":\"put\""), true},
+    {HISTORY("\"Cause\":\"transaction\",\"OutsideSync\":true"), true},
+    {HISTORY("\"Cause\":\"transaction\""), false},
+};
+
+struct node {
+    const char *history;
+    bool is_written;
+};
+
+static const char *respond(void *context, const char *request)
+{
+    struct node *node = context;
+
+    if (strstr(request, "PUT /v1/txn") == request) {
+        node->is_written = true;
+        return OK "{\"Results\":[]}";
+    }
+    if (strstr(request, "GET /v1/secret-prefixes") == request) {
+        return OK "{\"Prefixes\":[]}";
+    }
+    if (strstr(request, "GET /v1/kv/") != request) {
+        return OK "[]";
+    }
+    return strstr(request, "?history") != NULL ? node->history
+                                               : OK
+               "[{\"Key\":\"app/a\",\"Value\":\"MQ==\",\"ModifyIndex\":5}]";
+}
+
+START_TEST(sync_overwrites_only_the_write_of_another_sync)
+{
+    struct node node = {.history = last_writes[_i].history};
+    struct http_stub *stub = http_stub_start_with(respond, &node);
+    const bool is_hotfix = last_writes[_i].is_hotfix;
+    char directory[TEST_DIR_SIZE];
+
+    (void)snprintf(addr, sizeof(addr), "127.0.0.1:%u", http_stub_port(stub));
+    test_dir_make(directory);
+    FILE *file = fopen(test_dir_path(directory, "a"), "w");
+    ck_assert(file != NULL && fputs("2", file) >= 0 && fclose(file) == 0);
+
+    const enum cli_exit result =
+        RUN("kv", "sync", directory, "app/", "--protect-hotfixes", "--yes");
+
+    http_stub_stop(stub);
+    test_dir_remove(directory);
+    ck_assert_msg(result == (is_hotfix ? CLI_REFUSED : CLI_DONE), "%d: %s", (int)result, err_text);
+    ck_assert(node.is_written == !is_hotfix);
+    ck_assert((strstr(err_text, "made outside a sync") != NULL) == is_hotfix);
+}
+END_TEST
+
+TEST_SUITE(sync_hotfix)
+{
+    tcase_add_loop_test(tcase, sync_overwrites_only_the_write_of_another_sync, 0,
+                        sizeof(last_writes) / sizeof(last_writes[0]));
+}
