@@ -304,8 +304,9 @@ static enum wait_cause suspect(struct inquiry *it)
         it->harm.has_traffic = has_traffic_harm(it);
     }
     if (calm_follow(it, !has_down && !has_lost && !it->harm.has_traffic)) {
+        /* The step goes on in this plan, because an instance in a crash loop may be down again by the next one. */
         phase_enter(it, SM_HARM_WATCHING);
-        return WAIT_LEADER;
+        return WAIT_NONE;
     }
     if (tally->ready_count + tally->undecided_count + tally->suspect_count == 0) {
         return WAIT_NONE; /* the step must first find a canary, and cannot pass without one */
