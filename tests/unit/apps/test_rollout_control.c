@@ -1,5 +1,6 @@
 /* Policies, held-back content, the actions of operators, and the versions that a rollout needs. */
 #include "apps/guard.h"
+#include "base/equal.h"
 #include "rollout_fixture.h"
 #include "statemachine/growth.h"
 #include "statemachine/size.h"
@@ -281,6 +282,33 @@ START_TEST(only_a_policy_and_a_retry_need_room)
 }
 END_TEST
 
+/* _i: the freeze has been lifted, but the deferred change has not been merged again. */
+START_TEST(refused_abort_names_a_freeze_only_while_there_is_one)
+{
+    static const char *const texts[] = {"no rollout is in progress, because the app is frozen; "
+                                        "promote without options to start it",
+                                        "no rollout is in progress"};
+    struct sm_command freeze = {.type = SM_COMMAND_APP_FREEZE};
+    const struct sm_command abort_command = control_command(SM_APP_ABORT, 0);
+    struct sm_result result;
+
+    evidence_enable();
+    fleet_start("1", 1);
+    ck_assert_int_eq(apply(freeze), SM_DONE);
+    push(V2);
+    freeze.app_freeze.is_lifted = _i == 1;
+    ck_assert_int_eq(apply(freeze), SM_DONE);
+    ck_assert(app_of("a").hold.is_deferred);
+
+    const struct sm_place place = {.term = 1, .index = ++replica.index, .time_ms = replica.time_ms};
+    rk_buf_reset(&scratch);
+    sm_command_encode(&abort_command, &scratch);
+    ck_assert_int_eq(sm_apply(replica.sm, &place, rk_buf_bytes(&scratch), &result), RK_OK);
+    ck_assert(rk_bytes_equal(rk_buf_bytes(&result.body), bytes_of(texts[_i])));
+    sm_result_done(&result);
+}
+END_TEST
+
 TEST_SUITE(rollout_control)
 {
     tcase_add_checked_fixture(tcase, rollout_open, rollout_close);
@@ -302,4 +330,5 @@ TEST_SUITE(rollout_control)
     tcase_add_loop_test(tcase, stable_assigned_and_pending_versions_are_kept, 0, 2);
     tcase_add_test(tcase, forget_erases_a_cancelled_candidate_whose_number_is_not_reused);
     tcase_add_test(tcase, only_a_policy_and_a_retry_need_room);
+    tcase_add_loop_test(tcase, refused_abort_names_a_freeze_only_while_there_is_one, 0, 2);
 }
