@@ -330,9 +330,8 @@ START_TEST(one_broken_instance_does_not_block_a_change)
 END_TEST
 
 /* With the stable version, the last instance stays up just long enough for the harm to end. It restarts before it could try a cure. */
-START_TEST(harm_that_returns_as_soon_as_it_has_ended_does_not_block_a_change)
+START_TEST(harm_that_returns_as_soon_as_it_ends_does_not_block_a_change)
 {
-    const uint32_t last = COUNT - 1;
     uint32_t crashes_count = 0;
 
     change_start(_i == 0 ? "1,100%" : "2,3,100%");
@@ -340,15 +339,14 @@ START_TEST(harm_that_returns_as_soon_as_it_has_ended_does_not_block_a_change)
         for (uint32_t i = 0; i < COUNT; i++) {
             adopt(i);
         }
-        if (target_of(last) == 1 && rollout_now().harm.phase == SM_HARM_WATCHING) {
-            update(last, REGISTRY_CRITICAL);
+        if (target_of(COUNT - 1) == 1 && rollout_now().harm.phase == SM_HARM_WATCHING) {
+            update(COUNT - 1, REGISTRY_CRITICAL);
             crashes_count++;
         }
         tick();
     }
     EXPECT(_i == 0 ? "succeeded 2 22222" : "succeeded 3 22222");
-    ck_assert_uint_ge(crashes_count, 2);
-    ck_assert_uint_eq(rollout_now().harm.returns_count, 0);
+    ck_assert(crashes_count >= 2 && rollout_now().harm.returns_count == 0);
 }
 END_TEST
 
@@ -679,8 +677,7 @@ TEST_SUITE(rollout_harm)
     tcase_add_test(tcase, candidate_that_cures_reaches_all_that_are_down_but_passes_no_pause);
     tcase_add_test(tcase, rollout_waits_without_a_canary_until_an_unrelated_outage_ends);
     tcase_add_test(tcase, one_broken_instance_does_not_block_a_change);
-    tcase_add_loop_test(tcase, harm_that_returns_as_soon_as_it_has_ended_does_not_block_a_change, 0,
-                        2);
+    tcase_add_loop_test(tcase, harm_that_returns_as_soon_as_it_ends_does_not_block_a_change, 0, 2);
     tcase_add_loop_test(tcase, instances_that_were_down_before_or_are_tolerated_are_no_harm, 0, 2);
     tcase_add_test(tcase, step_back_takes_one_slot_at_a_time);
     tcase_add_loop_test(tcase, holder_that_died_before_a_scale_in_does_not_block_a_step_back, 0, 2);
