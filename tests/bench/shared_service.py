@@ -22,7 +22,7 @@ from page import table
 
 SIZES = (50, 500)
 ROUNDS = 7
-IDLE_S = 1
+IDLE_S = 60  # long enough to include several rounds of a planner that pauses between them
 SEARCH = "apps/settings?name=pool"
 
 
@@ -86,13 +86,13 @@ REQUESTS: dict[str, Action] = {
 }
 
 
-def costs_ms(sides: list[Tenants], action: Action, rounds: int = ROUNDS) -> list[float]:
+def costs_ms(sides: list[Tenants], action: Action) -> list[float]:
     def cost_ms(side: Tenants) -> float:
         before_ms = side.cpu_ms()
         action(side)
         return side.cpu_ms() - before_ms
 
-    samples = [[cost_ms(side) for side in sides] for _ in range(rounds)]
+    samples = [[cost_ms(side) for side in sides] for _ in range(ROUNDS)]
     return [statistics.median(each) for each in zip(*samples)]
 
 
@@ -104,7 +104,10 @@ def measure(build: Path) -> dict[str, list[float]]:
             results["A search for a setting"] = costs_ms(sides, lambda it: it.call("GET", SEARCH))
         for side in sides:
             side.start_rollouts()
-        results["A second in which all apps wait for a canary"] = costs_ms(sides, lambda _: pause(IDLE_S), 3)
+        before_ms = [side.cpu_ms() for side in sides]
+        pause(IDLE_S)
+        results["A second in which all apps wait for a canary"] = [
+            (side.cpu_ms() - before) / IDLE_S for side, before in zip(sides, before_ms)]
     return results
 
 
