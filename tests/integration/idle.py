@@ -1,19 +1,31 @@
-"""idle.py HOST:PORT COUNT -- opens so many connections, uses each once, since one that never says
-anything is closed after a few seconds, and holds them until it is killed."""
-import signal
+"""idle.py HOST:PORT COUNT -- opens COUNT connections and holds them until it is killed.
+
+Each connection sends a request at once, because a node closes one that stays silent for a few seconds.
+It sends another every 30 seconds, so that a test on a slow machine can outlast the idle timeout."""
 import socket
 import sys
 
+from harness.waiting import pause
+
 HOST, PORT = sys.argv[1].rsplit(":", 1)
-LINKS = []
 COUNT = int(sys.argv[2])
 BATCH = 200  # one round trip per connection would outlast the idle timeout on a busy machine
+
+
+def use(links):
+    for link in links:
+        link.sendall(b"HEAD /v1/status/leader HTTP/1.1\r\nHost: n\r\n\r\n")
+    if not all(link.recv(4096).startswith(b"HTTP/1.1 200") for link in links):
+        sys.exit("a connection got no response")
+
+
+batches = []
 for first in range(0, COUNT, BATCH):
-    for _ in range(min(BATCH, COUNT - first)):
-        LINKS.append(socket.create_connection((HOST, int(PORT)), timeout=60))
-        LINKS[-1].sendall(b"GET /v1/status/leader HTTP/1.1\r\nHost: n\r\n\r\n")
-    for number, link in enumerate(LINKS[first:], first):
-        if not link.recv(4096).startswith(b"HTTP/1.1 200"):
-            sys.exit(f"connection {number} got no answer")
-print(len(LINKS), "open", flush=True)
-signal.pause()
+    size = min(BATCH, COUNT - first)
+    batches.append([socket.create_connection((HOST, int(PORT)), timeout=60) for _ in range(size)])
+    use(batches[-1])
+print(COUNT, "open", flush=True)
+while True:
+    pause(30)
+    for batch in batches:
+        use(batch)
