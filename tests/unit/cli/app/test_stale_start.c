@@ -7,7 +7,7 @@
 #include "unit/cli/cli_process.h"
 
 #define READ "GET /v1/app/shop"
-#define VERSION(cluster, number)                                                        \
+#define VERSION_JSON(cluster, number)                                                   \
     "HTTP/1.1 200 OK\r\nX-Raftkv-Cluster: " cluster "\r\nX-Raftkv-App-Version: " number \
     "\r\nX-Raftkv-App-Version-Id: " cluster "-" number                                  \
     "\r\nX-Raftkv-App-Service: shop\r\nX-Raftkv-App-Stage: stable\r\n\r\n{\"v\":\"member\"}"
@@ -17,9 +17,9 @@ static const struct {
     const char *response;
     const char *output;
 } members[] = {
-    {VERSION("0a", "11"), "member\n"},
-    {VERSION("0a", "9"), "cached\n"},
-    {VERSION("0b", "11"), "cached\n"},
+    {VERSION_JSON("0a", "11"), "member\n"},
+    {VERSION_JSON("0a", "9"), "cached\n"},
+    {VERSION_JSON("0b", "11"), "cached\n"},
 };
 
 static void cache_write(const char *path)
