@@ -17,6 +17,7 @@ HERE = Path(__file__).resolve().parent
 GOOD = {"delay_ms": 20, "error_rate": 0.005}
 POLICY = ["--steps=1,100%", "--bake=500ms", "--max-unavailable=50%", "--min-requests=50",
           "--traffic-interval=300ms", "--warm-up=500ms", "--ready-timeout=5m"]
+UNFINISHED = ("running", "waiting", "paused")  # a stall of the machine pauses a rollout for a while
 CLIENTS_PER_COPY = 2
 THINK_S = 0.1
 Program = Callable[[int], list[str]]  # from a port to the flags and the command of `app run`
@@ -59,7 +60,7 @@ class Trial:
         def ended() -> Any:
             rollout = self.shop.status().get("Rollout") or {}
             is_new = rollout.get("Version") != before.get("Version")
-            return is_new and rollout["State"] != "running" and rollout
+            return is_new and rollout["State"] not in UNFINISHED and rollout
         self.shop.put(release, **GOOD | settings)
         rollout = wait_for(f"the rollout of {release}", ended, 180, 0.2)
         print(f"{release}: {rollout['State']} after {time.monotonic() - started:.0f} s.",
