@@ -218,11 +218,6 @@ def running_fleet(build: Path, size: int) -> Iterator[Fleet]:
         yield Fleet(cluster, size)
 
 
-def measure(options: argparse.Namespace, size: int) -> list[Row]:
-    with running_fleet(options.build, size) as fleet:
-        return fleet.run(options.kill_runs)
-
-
 def measure_briefly(build: Path, size: int) -> list[Row]:
     with running_fleet(build, size) as fleet:
         idle_cores = fleet.idle()
@@ -272,7 +267,10 @@ def main() -> int:
             compare(options, size)
         return 0
     fill = fill_table(options.build.resolve())
-    results = {size: measure(options, size) for size in options.sizes}
+    results = {}
+    for size in options.sizes:
+        with running_fleet(options.build, size) as fleet:
+            results[size] = fleet.run(options.kill_runs)
     lines = [[rows[0].name, *(row.form.format(row.value) for row in rows)] for rows in zip(*results.values())]
     print(*table(["Measurement", *(f"{size:,} instances" for size in results)], lines), sep="\n")
     print("", *fill, sep="\n")

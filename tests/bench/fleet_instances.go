@@ -171,13 +171,6 @@ func (c *client) try(target, body string) *response {
 	return nil
 }
 
-func (c *client) call(target, body string) (r *response) {
-	for r == nil {
-		r = c.try(target, body)
-	}
-	return
-}
-
 // The exported fields are the body of a heartbeat.
 type instance struct {
 	Instance, Node, Status, Received, Applied string
@@ -237,8 +230,10 @@ func (it *instance) beat(waits bool) bool {
 
 // A real instance has no session. This one shows whether the check has ever been critical: see fleet.py.
 func (it *instance) finishStart() {
-	it.call("PUT /v1/session/create", fmt.Sprintf(
-		`{"Name":%q,"Node":%q,"NodeChecks":[],"ServiceChecks":[{"ID":"service:%[1]s"}]}`, it.Instance, it.Node))
+	session := fmt.Sprintf(
+		`{"Name":%q,"Node":%q,"NodeChecks":[],"ServiceChecks":[{"ID":"service:%[1]s"}]}`, it.Instance, it.Node)
+	for it.try("PUT /v1/session/create", session) == nil {
+	}
 	count(func() { counters.Started++ })
 }
 
