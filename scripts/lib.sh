@@ -18,8 +18,8 @@ quietly() {
         return 0
     fi
     echo "failed: $*"
-    # Compiler errors, failed tests, and the logs that test runners quote after a bar.
-    grep -aE '^(FAIL|ERROR|not ok|  \| )|error:|undefined reference' "$log" || true
+    # Compiler errors, failed tests and seeds, and the logs that test runners quote after a bar.
+    grep -aE '^(FAIL|ERROR|not ok|seed [0-9]|  \| )|error:|undefined reference' "$log" || true
     # Each test of make check has its own log.
     sed -nE 's/^(FAIL|ERROR): ([^ ]*)$/\2.log/p' "$log" | while read -r test_log; do
         [ -f "$test_log" ] || continue
