@@ -629,14 +629,13 @@ static bool awaits_replacement(const struct survey *survey, const struct survey_
            !has_timed_out(subject, joined_ms);
 }
 
-/* Only a fleet of the former size shows that a dead holder has been replaced, so a scale-in leaves its slot taken. That
- * is the likely story if the app has since lost further instances, and has made a later version stable without them. */
+/* Only a fleet of the former size shows that a dead holder has been replaced. A scale-in thus leaves its slot taken, and so does
+ * the end of a deployment that had started extra instances. The app no longer needs it if it has since made a later version stable. */
 static bool is_bygone(const struct survey_subject *subject,
                       const struct sm_app_assignment *assignment)
 {
     return sm_rollout_has_stepped_back(&subject->rollout) &&
-           assignment->number < subject->app.stable_number &&
-           assignment->slot - 1 > subject->rollout.harm.fleet_count;
+           assignment->number < subject->app.stable_number;
 }
 
 void survey_add_vacancy(struct survey *survey, const struct survey_subject *subject,

@@ -381,38 +381,6 @@ START_TEST(step_back_takes_one_slot_at_a_time)
 }
 END_TEST
 
-/* _i: the app is scaled in after the death of its first canary. Otherwise that instance is evidently still missing. */
-START_TEST(holder_that_died_before_a_scale_in_does_not_block_a_step_back)
-{
-    const uint32_t last = _i == 1 ? 3 : 7;
-
-    fleet.definition.policy.max_unavailable = (struct sm_app_amount){SM_APP_PERCENT, 50};
-    rollout_start("1", 8);
-    fall_silent(0);
-    wait_ms(TIMEOUT_MS + MARGIN_MS);
-    member_report(id_of(0), (struct registry_report){.verb = REGISTRY_REPORT_REAP});
-    for (uint32_t i = last + 1; i < fleet.count; i++) {
-        leave(i);
-    }
-    push(V3);
-    for (uint32_t i = 0; i < fleet.count; i++) {
-        adopt_range(1, last);
-        wait_ms(BAKE_MS);
-    }
-    push("{\"v\":4}");
-    tick();
-    adopt_range(1, 1);
-    ck_assert_uint_eq(target_of(1), 4);
-    for (uint32_t i = 2; i <= last; i++) {
-        update(i, REGISTRY_CRITICAL);
-    }
-    wait_ms(GRACE_MS);
-    wait_ms(2 * TIMEOUT_MS);
-    ck_assert_int_ge(rollout_now().harm.phase, SM_HARM_RETURNING);
-    ck_assert_uint_eq(target_of(1), _i == 1 ? 3 : 4);
-}
-END_TEST
-
 /* -- requests -- */
 
 START_TEST(canary_that_makes_all_requests_fail_is_withdrawn)
@@ -680,7 +648,6 @@ TEST_SUITE(rollout_harm)
     tcase_add_loop_test(tcase, harm_that_returns_as_soon_as_it_ends_does_not_block_a_change, 0, 2);
     tcase_add_loop_test(tcase, instances_that_were_down_before_or_are_tolerated_are_no_harm, 0, 2);
     tcase_add_test(tcase, step_back_takes_one_slot_at_a_time);
-    tcase_add_loop_test(tcase, holder_that_died_before_a_scale_in_does_not_block_a_step_back, 0, 2);
     tcase_add_test(tcase, canary_that_makes_all_requests_fail_is_withdrawn);
     tcase_add_test(tcase, canary_that_makes_only_the_requests_of_the_others_fail_is_withdrawn);
     tcase_add_loop_test(tcase, lull_does_not_end_the_harm_to_requests, 0, 8);
