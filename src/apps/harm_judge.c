@@ -228,21 +228,30 @@ static bool has_lasted_since_cure(const struct inquiry *it, uint64_t duration_ms
                                 duration_ms);
 }
 
-/* Stepping back from a candidate that keeps curing instances would take them down again. */
+/* Stepping back from a candidate that keeps curing instances would take them down again. Checks decide a trial, so the time of a
+ * comparison counts only if requests are harmed. */
 static bool are_trials_over(const struct inquiry *it)
 {
+    const uint64_t round_ms = it->harm.has_traffic
+                                  ? sm_rollout_round_ms(&it->subject->rollout, it->policy)
+                                  : sm_app_round_ms(it->policy);
+
     return it->tally->uncured_count > 0 || it->subject->is_frozen ||
-           has_lasted_since_cure(it, SUSPECTING_ROUNDS *
-                                         sm_rollout_round_ms(&it->subject->rollout, it->policy)) ||
+           has_lasted_since_cure(it, SUSPECTING_ROUNDS * round_ms) ||
            has_lasted_rounds(it, OUTLASTING_ROUNDS);
 }
 
 /* Under a liveness probe, instances that cannot start are always new. Those of a deployment are too, but they succeed.
  * If a deployment has just replaced the canary too, the start of its successor shows that starts succeed. Instances that
- * have fallen back to an older version say nothing about the stable one. */
+ * have fallen back to an older version say nothing about the stable one.
+ *
+ * A probe that gives up just after the ready timeout lets single instances be cured. Once a start has failed, those cures must not
+ * keep postponing the trial of the others. */
 static bool are_starts_failing(const struct inquiry *it)
 {
-    const uint64_t since_ms = rk_max_u64(it->harm.since_ms, it->tally->last_ready_ms);
+    const bool is_proven = it->harm.has_failed_start && it->tally->cured_count > 0;
+    const uint64_t since_ms =
+        rk_max_u64(it->harm.since_ms, is_proven ? 0 : it->tally->last_ready_ms);
 
     /* Beside silent instances, new ones are expected, so a cure does not explain them. */
     const bool has_evidence =

@@ -405,6 +405,57 @@ START_TEST(cure_does_not_show_that_the_replacement_of_a_silent_instance_cannot_s
 }
 END_TEST
 
+/* A liveness probe replaces all instances but the canary and one that is cured late. _i: it has already stopped a replacement. */
+START_TEST(late_cure_does_not_postpone_the_trial_of_failing_starts)
+{
+    rollout_start("1,100%", 4);
+    adopt_range(0, 0);
+    for (uint32_t i = 1; i < 4; i++) {
+        update(i, REGISTRY_CRITICAL);
+    }
+    wait_ms(GRACE_MS);
+    EXPECT("running 1 2211");
+    leave(2);
+    leave(3);
+    wait_ms(TIMEOUT_MS / 2);
+    if (_i == 1) {
+        leave(starting_join());
+    }
+    const uint32_t first = starting_join();
+    const uint32_t second = starting_join();
+    adopt_range(1, 1);
+    ck_assert_uint_eq(target_of(first), 1);
+    wait_ms(TIMEOUT_MS / 2 + MARGIN_MS);
+    ck_assert_uint_eq(target_of(first), _i == 1 ? 2 : 1);
+    ck_assert_uint_eq(target_of(second), _i == 1 ? 2 : 1);
+}
+END_TEST
+
+/* A liveness probe stops each instance before its trial can fail. */
+START_TEST(long_step_does_not_prolong_trials_that_cure_nothing)
+{
+    uint32_t last = 1;
+
+    fleet_start("1,100%", 2);
+    fleet.definition.policy.steps.has_bake[0] = true;
+    fleet.definition.policy.steps.bakes_ms[0] = 10 * BAKE_MS;
+    ck_assert(apply(set_command(&fleet.definition)) == SM_DONE);
+    push(V2);
+    tick();
+    adopt_range(0, 0);
+    update(1, REGISTRY_CRITICAL);
+    tick();
+    for (uint32_t ms = 0; ms < 2 * ROUND_MS; ms += TIMEOUT_MS / 2) {
+        ck_assert_uint_eq(target_of(0), 2);
+        leave(last);
+        last = starting_join();
+        wait_ms(TIMEOUT_MS / 2);
+    }
+    wait_ms(MARGIN_MS);
+    ck_assert_uint_eq(target_of(0), 1);
+}
+END_TEST
+
 TEST_SUITE(rollout_silence)
 {
     tcase_add_checked_fixture(tcase, silence_open, rollout_close);
@@ -426,4 +477,6 @@ TEST_SUITE(rollout_silence)
     tcase_add_test(tcase,
                    cure_does_not_show_that_the_replacement_of_a_silent_instance_cannot_start);
     tcase_add_test(tcase, replacement_that_is_stopped_during_its_trial_shows_that_starts_fail);
+    tcase_add_loop_test(tcase, late_cure_does_not_postpone_the_trial_of_failing_starts, 0, 2);
+    tcase_add_test(tcase, long_step_does_not_prolong_trials_that_cure_nothing);
 }
