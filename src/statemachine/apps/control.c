@@ -37,8 +37,14 @@ static void stable_restore(struct sm_edit *edit, const struct sm_app_version *ta
 {
     struct app_status *status = &edit->status;
     const struct sm_app_version stable = sm_edit_version(edit, status->stable_number);
-    const struct sm_app_version current =
+    struct sm_app_version current =
         status->unpromoted_number > 0 ? sm_edit_version(edit, status->unpromoted_number) : stable;
+
+    /* Deferred writes are in no version, and may have restored values of the one that is now withdrawn. */
+    if (edit->apps->has_evidence && !sm_app_hold_is_empty(&edit->app.hold) &&
+        sm_app_versions_are_alike(&current, target)) {
+        current = stable;
+    }
     sm_edit_set_standing(edit, stable.number, SM_APP_WITHDRAWN);
     sm_edit_set_standing(edit, target->number, SM_APP_PROMOTED);
     status->stable_index =

@@ -90,6 +90,23 @@ START_TEST(rollback_withdraws_a_value_that_a_deferred_write_has_restored)
 }
 END_TEST
 
+/* The second rollback returns to the version that the first one has withdrawn. _i: whether x has been restored. */
+START_TEST(second_rollback_withdraws_a_value_that_a_deferred_write_has_restored)
+{
+    start("1", "{`x`:1,`y`:1}");
+    keys_set("{`x`:2,`y`:1}");
+    ck_assert(promote(SM_APP_PROMOTE_ALL));
+    freeze("");
+    keys_set("{`x`:2,`y`:2}");
+    ck_assert(control(SM_APP_ROLLBACK, 1));
+    keys_set(_i == 1 ? "{`x`:1,`y`:2}" : "{`x`:2,`y`:2}");
+    ck_assert(control(SM_APP_ROLLBACK, 2));
+    merge_if_due();
+    ck_assert(lift(""));
+    EXPECT_APP("{`x`:2,`y`:1}", "{`x`:2,`y`:2}", _i == 1 ? "x" : "");
+}
+END_TEST
+
 START_TEST(freezes_are_bounded_even_by_a_restore)
 {
     struct replica backup = replica_at_level(SM_EVIDENCE_LEVEL);
@@ -404,6 +421,8 @@ TEST_SUITE(interventions)
     tcase_add_test(tcase, promotion_does_not_cover_a_later_write);
     tcase_add_test(tcase, expiry_spares_a_freeze_that_was_renewed);
     tcase_add_loop_test(tcase, rollback_withdraws_a_value_that_a_deferred_write_has_restored, 0, 2);
+    tcase_add_loop_test(tcase, second_rollback_withdraws_a_value_that_a_deferred_write_has_restored,
+                        0, 2);
     tcase_add_test(tcase, freezes_are_bounded_even_by_a_restore);
     tcase_add_loop_test(tcase, pending_change_goes_on_and_its_abort_keeps_the_hotfix, 0, 2);
     tcase_add_test(tcase, hotfix_does_not_release_a_failure_that_no_merge_has_recorded);
