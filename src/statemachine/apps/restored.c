@@ -2,6 +2,19 @@
 #include "base/equal.h"
 #include "statemachine/apps/edit.h"
 
+/* The holder may have rejected the restored stable version. That it was healthy in the backup does not free its slot. */
+static void rejection_follow(struct sm_apps *apps, const struct sm_app_report *report,
+                             uint32_t slot)
+{
+    sm_apps_follow_report(apps, report, false);
+    struct sm_app_assignment assignment = sm_app_assignment_get(APPS_ROOT(apps), report);
+
+    if (apps->has_evidence && assignment.slot != slot) {
+        assignment.slot = slot;
+        sm_apps_assign(apps, report, &assignment);
+    }
+}
+
 /* The holder is assigned the restored stable version. Its slot is a vacancy if the backup lacks its report.
  * A lapsed holder may have taken its slot again beyond the limit, so it needs a new turn if it recovers by itself. */
 static void slot_keep(struct sm_apps *apps, const struct sm_app *app,
@@ -20,7 +33,7 @@ static void slot_keep(struct sm_apps *apps, const struct sm_app *app,
         rk_bytes_equal(report.app, app->definition.name)) {
         sm_apps_assign(apps, &report, &assignment);
         if (!has_lapsed) {
-            sm_apps_follow_report(apps, &report, false); /* it may have rejected that version */
+            rejection_follow(apps, &report, assignment.slot);
         }
         return;
     }

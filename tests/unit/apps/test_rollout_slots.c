@@ -453,6 +453,31 @@ START_TEST(restore_keeps_the_slot_of_a_removed_instance)
 }
 END_TEST
 
+/* In the backup, the holder is healthy and has rejected the stable version. */
+START_TEST(health_in_a_backup_does_not_free_the_slot_of_a_holder)
+{
+    struct replica backup = replica_at_level(SM_EVIDENCE_LEVEL);
+
+    evidence_enable();
+    promotion_start();
+    reject(0);
+    replica_restore(&backup, &replica);
+    push(V3);
+    ck_assert(control(SM_APP_PROMOTE, 0));
+    tick();
+    hang(0);
+    replica_restore(&replica, &backup);
+    sm_free(backup.sm);
+    merge_layers();
+    update(0, REGISTRY_CRITICAL);
+    wait_ms(GRACE_MS + MARGIN_MS);
+    ck_assert(target_of(1) == 1 && target_of(2) == 1 && target_of(3) == 1);
+    update(0, REGISTRY_PASSING);
+    tick();
+    ck_assert_uint_eq(target_of(1), 2);
+}
+END_TEST
+
 /* The first canary dies. _i: nothing else happens; a later version becomes stable; the app is also scaled in. */
 START_TEST(holder_that_is_long_gone_does_not_block_a_step_back)
 {
@@ -515,5 +540,6 @@ TEST_SUITE(rollout_slots)
     tcase_add_test(tcase, candidate_is_blamed_for_a_canary_that_was_only_starting);
     tcase_add_test(tcase, instance_that_is_always_starting_neither_fails_nor_blocks_a_step);
     tcase_add_test(tcase, restore_keeps_the_slot_of_a_removed_instance);
+    tcase_add_test(tcase, health_in_a_backup_does_not_free_the_slot_of_a_holder);
     tcase_add_loop_test(tcase, holder_that_is_long_gone_does_not_block_a_step_back, 0, 3);
 }
