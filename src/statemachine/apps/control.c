@@ -37,14 +37,8 @@ static void stable_restore(struct sm_edit *edit, const struct sm_app_version *ta
 {
     struct app_status *status = &edit->status;
     const struct sm_app_version stable = sm_edit_version(edit, status->stable_number);
-    struct sm_app_version current =
+    const struct sm_app_version current =
         status->unpromoted_number > 0 ? sm_edit_version(edit, status->unpromoted_number) : stable;
-
-    /* Deferred writes are in no version, and may have restored values of the one that is now withdrawn. */
-    if (edit->apps->has_evidence && !sm_app_hold_is_empty(&edit->app.hold) &&
-        sm_app_versions_are_alike(&current, target)) {
-        current = stable;
-    }
     sm_edit_set_standing(edit, stable.number, SM_APP_WITHDRAWN);
     sm_edit_set_standing(edit, target->number, SM_APP_PROMOTED);
     status->stable_index =
@@ -101,6 +95,23 @@ static void target_replace(struct sm_edit *edit, const struct sm_command_app_con
     sm_edit_put_version(edit, target);
 }
 
+/* Deferred writes are in no version, and may have restored values of the one that a rollback withdraws. That version must become
+ * the pending one, even if the keys seem to agree with the target. */
+static void outdated_pending_drop(struct sm_edit *edit, const struct sm_app_version *target)
+{
+    struct app_status *status = &edit->status;
+
+    if (!edit->apps->has_evidence || status->unpromoted_number == 0 ||
+        sm_app_hold_is_empty(&edit->app.hold)) {
+        return;
+    }
+    const struct sm_app_version pending = sm_edit_version(edit, status->unpromoted_number);
+    if (sm_app_versions_are_alike(&pending, target)) {
+        status->unpromoted_number = 0;
+        status->good_index = 0; /* it described the pending version */
+    }
+}
+
 static const char *roll_back(struct sm_edit *edit, const struct sm_command_app_control *control)
 {
     const uint64_t number = control->number;
@@ -129,6 +140,7 @@ static const char *roll_back(struct sm_edit *edit, const struct sm_command_app_c
     if (control->version.size > 0) {
         target_replace(edit, control, &target);
     }
+    outdated_pending_drop(edit, &target);
     stable_restore(edit, &target);
     trial_begin(edit, stable.number);
     if (!is_active) {

@@ -107,6 +107,22 @@ START_TEST(second_rollback_withdraws_a_value_that_a_deferred_write_has_restored)
 }
 END_TEST
 
+START_TEST(forget_names_the_version_that_a_second_rollback_has_withdrawn)
+{
+    fleet.definition.layers = definition_of("a", "a.json b.json").layers;
+    key_put("b.json", "{`y`:1}");
+    start("1", "{`password`:1}");
+    keys_set("{`password`:2}");
+    ck_assert(promote(SM_APP_PROMOTE_ALL));
+    freeze("");
+    key_put("b.json", "{`y`:2}");
+    merge_layers();
+    ck_assert(control(SM_APP_ROLLBACK, 1) && control(SM_APP_ROLLBACK, 2));
+    merge_if_due();
+    ck_assert_str_eq(forget("a.json", false), "a:1");
+}
+END_TEST
+
 START_TEST(freezes_are_bounded_even_by_a_restore)
 {
     struct replica backup = replica_at_level(SM_EVIDENCE_LEVEL);
@@ -423,6 +439,7 @@ TEST_SUITE(interventions)
     tcase_add_loop_test(tcase, rollback_withdraws_a_value_that_a_deferred_write_has_restored, 0, 2);
     tcase_add_loop_test(tcase, second_rollback_withdraws_a_value_that_a_deferred_write_has_restored,
                         0, 2);
+    tcase_add_test(tcase, forget_names_the_version_that_a_second_rollback_has_withdrawn);
     tcase_add_test(tcase, freezes_are_bounded_even_by_a_restore);
     tcase_add_loop_test(tcase, pending_change_goes_on_and_its_abort_keeps_the_hotfix, 0, 2);
     tcase_add_test(tcase, hotfix_does_not_release_a_failure_that_no_merge_has_recorded);
