@@ -12,13 +12,13 @@ set -eu
 build='autoconf automake make gcc libc6-dev pkgconf libsqlite3-dev libmicrohttpd-dev
     libcurl4-openssl-dev libgnutls28-dev libjansson-dev libmsgpack-dev libunistring-dev libyaml-dev zlib1g-dev check curl jq'
 check='universal-ctags mandoc shellcheck binutils openssl patch python3 python3-yaml python3-consul
-    python3-dnspython bind9-dnsutils iproute2 e2fsprogs git ca-certificates json-schema-test-suite'
+    python3-dnspython bind9-dnsutils iproute2 procps e2fsprogs git ca-certificates json-schema-test-suite'
 # scripts/check-format needs clang-format 14, which later releases do not have.
 if grep -qsx VERSION_CODENAME=bookworm /etc/os-release; then
     check="$check clang-format"
 fi
 asan='clang libclang-rt-dev'
-ci='ccache procps xz-utils zsh fish clang-tidy flake8 mypy eslint node-v8-compile-cache
+ci='ccache xz-utils zsh fish clang-tidy flake8 mypy eslint node-v8-compile-cache
     node-typescript chromium prometheus debootstrap systemd-container musl-tools golang-go python3-pip python3-setuptools
     python3-wheel'
 clients='knot-dnsutils dnsmasq-base gunicorn haproxy nginx patroni python3-jsonschema
