@@ -2,7 +2,7 @@
 # shellcheck shell=bash
 
 # step FUNCTION: runs it up to its first command that fails, and says "ok" or "FAIL", into the file RESULTS too;
-# after a failure, its last commands and their output. Not to be called in a condition, which turns `set -e` off.
+# after a failure, its failed tests, its last commands and their output. Not to be called in a condition, which turns `set -e` off.
 step() {
     local log counts since=$SECONDS result=ok
     log=$(mktemp -p "${RESULTS%/*}")
@@ -14,7 +14,7 @@ step() {
     [ $? -eq 0 ] || result=FAIL
     counts=$(grep -xE '[0-9]+ passed, [0-9]+ failed, [0-9]+ skipped' "$log" | tail -n 1)
     echo "$result $1, $((SECONDS - since)) s${counts:+ ($counts)}" | tee -a "$RESULTS"
-    [ $result = ok ] || tail -n 100 "$log" | cut -c 1-300 | sed 's/^/  | /'
+    [ $result = ok ] || { grep -a '^FAIL' "$log"; tail -n 100 "$log"; } | cut -c 1-300 | sed 's/^/  | /'
 }
 
 # `set -e` ignores a command that is negated with `!`, but not a failing function.
