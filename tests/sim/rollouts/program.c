@@ -207,6 +207,7 @@ static void reload(struct instance *it)
 static void stop(struct instance *it)
 {
     trace("%s: stops for v%u", it->name, it->wrapper.accepted);
+    oracles_on_accept(it, it->wrapper.accepted);
     it->phase = PHASE_STOPPING;
     it->due_ms = world.now_ms + world.knobs.stop_ms;
     presence_send(it);

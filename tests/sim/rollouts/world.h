@@ -315,6 +315,7 @@ void oracles_on_switch(const struct instance *instance, uint32_t version);
 void oracles_on_trouble(const struct instance *instance);
 void oracles_on_stop(const struct instance *instance, bool is_orderly);
 /* These follow the change of the instance or of world.status. */
+void oracles_on_accept(const struct instance *instance, uint32_t version);
 void oracles_on_load(const struct instance *instance);
 void oracles_on_write(const struct document *before);
 void oracles_on_merge(const struct status *before, const struct document *keys);
