@@ -169,16 +169,25 @@ static void excuses_review(struct inquiry *it)
     }
 }
 
+/* Starts are normal. But if harm returns after a step back, an instance that is still starting must not hide its extent. */
+static uint32_t struck_count(const struct inquiry *it)
+{
+    const bool has_returned =
+        it->harm.returns_count > 0 && it->tally->down_count > it->harm.excused_count;
+
+    return has_returned ? unwell_count(it) : it->tally->down_count;
+}
+
 static enum wait_cause watch(struct inquiry *it)
 {
     excuses_review(it);
     fleet_follow(it);
-    if (it->tally->down_count <= it->down_max && !has_traffic_harm(it) && !has_losses(it)) {
+    if (struck_count(it) <= it->down_max && !has_traffic_harm(it) && !has_losses(it)) {
         return WAIT_NONE;
     }
     if (!has_losses(it)) {
-        it->harm.fleet_count = (uint32_t)rk_max_u64(
-            it->harm.fleet_count, it->tally->healthy_count + it->tally->down_count);
+        it->harm.fleet_count =
+            (uint32_t)rk_max_u64(it->harm.fleet_count, it->tally->healthy_count + struck_count(it));
     }
     losses_follow(it);
     it->harm.has_traffic = has_traffic_harm(it);

@@ -456,6 +456,35 @@ START_TEST(long_step_does_not_prolong_trials_that_cure_nothing)
 }
 END_TEST
 
+/* A liveness probe has replaced instance 2 during the step back, and its successor is still starting when the rollout resumes. */
+START_TEST(starting_instance_does_not_hide_that_harm_has_returned)
+{
+    fleet.definition.policy.max_failures = (struct sm_app_amount){SM_APP_INSTANCES, 1};
+    rollout_start("1", 3);
+    adopt_range(0, 0);
+    update(1, REGISTRY_CRITICAL);
+    update(2, REGISTRY_CRITICAL);
+    wait_ms(GRACE_MS);
+    wait_ms(TIMEOUT_MS + MARGIN_MS);
+    EXPECT("running 1 111");
+    leave(2);
+    adopt_range(0, 1);
+    const uint32_t successor = starting_join();
+    wait_ms(BAKE_MS + MARGIN_MS);
+    ck_assert_uint_eq(target_of(0), 2);
+    adopt_range(0, 0);
+    update(1, REGISTRY_CRITICAL);
+    tick();
+    ck_assert_int_eq(rollout_now().harm.phase, SM_HARM_SUSPECTED);
+    /* The probe stops both, and the replacement of only one is listed. */
+    leave(1);
+    leave(successor);
+    (void)starting_join();
+    wait_ms(BAKE_MS + MARGIN_MS);
+    ck_assert_int_eq(rollout_now().state, SM_ROLLOUT_RUNNING);
+}
+END_TEST
+
 TEST_SUITE(rollout_silence)
 {
     tcase_add_checked_fixture(tcase, silence_open, rollout_close);
@@ -478,5 +507,6 @@ TEST_SUITE(rollout_silence)
                    cure_does_not_show_that_the_replacement_of_a_silent_instance_cannot_start);
     tcase_add_test(tcase, replacement_that_is_stopped_during_its_trial_shows_that_starts_fail);
     tcase_add_loop_test(tcase, late_cure_does_not_postpone_the_trial_of_failing_starts, 0, 2);
+    tcase_add_test(tcase, starting_instance_does_not_hide_that_harm_has_returned);
     tcase_add_test(tcase, long_step_does_not_prolong_trials_that_cure_nothing);
 }
