@@ -283,7 +283,7 @@ static bool step_judge(const struct traffic_series *series, const struct traffic
         }
     }
     const bool may_pass = comparison_judge(series, step, evidence, ret);
-    if (!is_open(evidence) && !ret->is_suspect && !evidence->has_outage) {
+    if (!is_open(evidence) && !ret->is_suspect) {
         return may_pass;
     }
     if (ret->state == SM_TRAFFIC_NO_STABLE || ret->state == SM_TRAFFIC_IDLE) {
