@@ -113,19 +113,26 @@ static void replacement_fail(struct sm_apps *apps, const struct sm_app_report *r
     }
 }
 
-/* An instance leaves without ever having been healthy. One that registered after it was assigned a version has merely been
- * switching, because its program deregisters itself. */
+/* An instance that registered after it was assigned a version may leave again for that switch, if its program deregisters itself. */
+static bool may_be_switching(const struct sm_apps *apps, const struct sm_app_report *report,
+                             const struct sm_app_assignment *assignment)
+{
+    struct sm_app app;
+
+    return assignment->progress != SM_APP_UNASSIGNED && report->joined_ms >= assignment->since_ms &&
+           sm_app_get(APPS_ROOT(apps), report->app, &app) &&
+           apps->time_ms < assignment->since_ms + app.definition.policy.ready_timeout_ms;
+}
+
+/* An instance leaves without ever having been healthy. */
 static void start_fail(struct sm_apps *apps, const struct sm_app_report *report,
                        const struct sm_app_assignment *assignment, struct sm_rollout *rollout)
 {
-    const bool is_assigned = assignment->progress != SM_APP_UNASSIGNED;
-
-    if (rollout->pace.former_number != 0 && !is_assigned) {
+    if (rollout->pace.former_number != 0 && assignment->progress == SM_APP_UNASSIGNED) {
         replacement_fail(apps, report);
     }
     if (sm_rollout_is_active(rollout) && rollout->harm.phase == SM_HARM_SUSPECTED &&
-        !rollout->harm.has_failed_start &&
-        (!is_assigned || report->joined_ms < assignment->since_ms)) {
+        !rollout->harm.has_failed_start && !may_be_switching(apps, report, assignment)) {
         rollout->harm.has_failed_start = true;
         sm_apps_put_rollout(apps, report->app, rollout);
     }

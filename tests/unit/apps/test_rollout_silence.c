@@ -391,6 +391,31 @@ START_TEST(replacement_that_is_stopped_during_its_trial_shows_that_starts_fail)
 }
 END_TEST
 
+/* Instance 2 was told to switch to the stable version long ago. A probe keeps restarting it under the same ID. */
+START_TEST(holder_that_is_stopped_again_shows_that_starts_fail)
+{
+    fleet.definition.policy.max_unavailable = (struct sm_app_amount){SM_APP_INSTANCES, 3};
+    rollout_start("1,pause,100%", 3);
+    ck_assert(control(SM_APP_PROMOTE_ALL, 0));
+    tick();
+    adopt_range(0, 1);
+    update(2, REGISTRY_CRITICAL);
+    wait_ms(TIMEOUT_MS + MARGIN_MS);
+    push(V3);
+    tick();
+    adopt_range(0, 0);
+    update(1, REGISTRY_CRITICAL);
+    tick();
+    ck_assert_int_eq(rollout_now().harm.phase, SM_HARM_SUSPECTED);
+    leave(2);
+    check_register(2, id_of(2), REGISTRY_CHECK_TTL, REGISTRY_CRITICAL);
+    send_report(2, 2, 0, SM_APP_REASON_NONE);
+    ck_assert(!rollout_now().harm.has_failed_start);
+    leave(2);
+    ck_assert(rollout_now().harm.has_failed_start);
+}
+END_TEST
+
 START_TEST(cure_does_not_show_that_the_replacement_of_a_silent_instance_cannot_start)
 {
     rollout_start("1,100%", 3);
@@ -508,5 +533,6 @@ TEST_SUITE(rollout_silence)
     tcase_add_test(tcase, replacement_that_is_stopped_during_its_trial_shows_that_starts_fail);
     tcase_add_loop_test(tcase, late_cure_does_not_postpone_the_trial_of_failing_starts, 0, 2);
     tcase_add_test(tcase, starting_instance_does_not_hide_that_harm_has_returned);
+    tcase_add_test(tcase, holder_that_is_stopped_again_shows_that_starts_fail);
     tcase_add_test(tcase, long_step_does_not_prolong_trials_that_cure_nothing);
 }
