@@ -205,8 +205,11 @@ static enum wait_cause step_back(struct inquiry *it)
     const bool has_lost = has_losses(it);
     const bool has_down = (has_lost ? tally->down_count : unwell_count(it)) > it->down_max;
     const bool is_prompt = harm->since_ms <= tally->last_ready_ms + detection_ms(it);
-    const bool points_by_health =
-        is_prompt && has_down && unwell_count(it) > 2 * (uint64_t)it->down_max + 1;
+    /* A frozen app steps back before the starts of a scale-out have had time to succeed. */
+    const bool may_be_scaling =
+        it->subject->is_frozen && tally->down_count == 0 && !harm->has_failed_start;
+    const bool points_by_health = is_prompt && has_down && !may_be_scaling &&
+                                  unwell_count(it) > 2 * (uint64_t)it->down_max + 1;
     const bool points_by_silence =
         is_prompt &&
         lost_count(tally, harm) > 2 * (uint64_t)tolerated_count(harm->fleet_count, it->policy) + 1;

@@ -416,6 +416,27 @@ START_TEST(holder_that_is_stopped_again_shows_that_starts_fail)
 }
 END_TEST
 
+/* A brief fault has raised a suspicion. */
+START_TEST(scale_out_of_a_frozen_app_does_not_fail_a_good_change)
+{
+    rollout_start("1,100%", 2);
+    adopt_range(0, 0);
+    update(1, REGISTRY_CRITICAL);
+    tick();
+    adopt_range(1, 1);
+    const uint32_t first = starting_join();
+    const uint32_t last = starting_join();
+    ck_assert(apply((struct sm_command){.type = SM_COMMAND_APP_FREEZE,
+                                        .app_freeze.prefix = bytes_of("")}) == SM_DONE);
+    wait_ms(GRACE_MS);
+    ck_assert_uint_eq(target_of(0), 1);
+    adopt_range(0, 0);
+    adopt_range(first, last);
+    wait_ms(ROUND_MS);
+    outcome_expect(SM_ROLLOUT_RUNNING, 1);
+}
+END_TEST
+
 START_TEST(cure_does_not_show_that_the_replacement_of_a_silent_instance_cannot_start)
 {
     rollout_start("1,100%", 3);
@@ -534,5 +555,6 @@ TEST_SUITE(rollout_silence)
     tcase_add_loop_test(tcase, late_cure_does_not_postpone_the_trial_of_failing_starts, 0, 2);
     tcase_add_test(tcase, starting_instance_does_not_hide_that_harm_has_returned);
     tcase_add_test(tcase, holder_that_is_stopped_again_shows_that_starts_fail);
+    tcase_add_test(tcase, scale_out_of_a_frozen_app_does_not_fail_a_good_change);
     tcase_add_test(tcase, long_step_does_not_prolong_trials_that_cure_nothing);
 }
