@@ -672,11 +672,8 @@ void survey_add_vacancy(struct survey *survey, const struct survey_subject *subj
         tally->bygone_holders_count += it.is_overdue && is_bygone(subject, assignment);
         holder_add(&it);
     }
-    /* A holder that was lost in an earlier attempt at the same version says nothing about this rollback. */
-    if (rollout->state != SM_ROLLOUT_ROLLED_BACK || assignment->since_ms >= rollout->step_ms) {
-        rollback_judge(&it, !is_awaited && vacancy->left_ms <= tally->last_joined_ms &&
-                                has_timed_out(subject, assignment->since_ms));
-    }
+    rollback_judge(&it, !is_awaited && vacancy->left_ms <= tally->last_joined_ms &&
+                            has_timed_out(subject, assignment->since_ms));
     if (assignment->progress == SM_APP_FAILED || it.is_overdue) {
         return;
     }

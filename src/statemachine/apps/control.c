@@ -112,6 +112,22 @@ static void outdated_pending_drop(struct sm_edit *edit, const struct sm_app_vers
     }
 }
 
+/* Holders that were lost in an earlier attempt at the version keep their slots, but say nothing about this rollback. */
+static void lost_holders_excuse(struct sm_edit *edit, uint64_t number)
+{
+    struct sm_app_vacancy next = {.left_ms = 0};
+    bool has_next = sm_app_vacancy_next(APPS_ROOT(edit->apps), edit->name, &next);
+
+    while (has_next) {
+        struct sm_app_vacancy vacancy = next;
+        has_next = sm_app_vacancy_next(APPS_ROOT(edit->apps), edit->name, &next);
+        if (vacancy.assignment.number == number) {
+            vacancy.assignment.health_before = SM_APP_CRITICAL;
+            sm_apps_put_vacancy(edit->apps, edit->name, &vacancy);
+        }
+    }
+}
+
 static const char *roll_back(struct sm_edit *edit, const struct sm_command_app_control *control)
 {
     const uint64_t number = control->number;
@@ -139,6 +155,9 @@ static const char *roll_back(struct sm_edit *edit, const struct sm_command_app_c
     const struct sm_app_version stable = sm_edit_version(edit, status->stable_number);
     if (control->version.size > 0) {
         target_replace(edit, control, &target);
+    }
+    if (edit->apps->has_evidence && target.number != stable.number) {
+        lost_holders_excuse(edit, target.number);
     }
     outdated_pending_drop(edit, &target);
     stable_restore(edit, &target);

@@ -172,8 +172,10 @@ START_TEST(failed_replacement_shows_that_a_holder_was_not_scaled_in)
 }
 END_TEST
 
+/* _i: during the second trial, nothing happens; a change is aborted; the holder returns, and is slow to start. */
 START_TEST(holder_of_an_earlier_rollback_does_not_undo_the_next)
 {
+    evidence_enable();
     fleet.definition.policy.max_unavailable = (struct sm_app_amount){SM_APP_INSTANCES, 2};
     rollback_hang(2);
     leave(0);
@@ -186,8 +188,14 @@ START_TEST(holder_of_an_earlier_rollback_does_not_undo_the_next)
     ck_assert(control(SM_APP_ROLLBACK, 1));
     tick();
     adopt_range(1, 1);
+    if (_i == 1) {
+        push(V3);
+        ck_assert(control(SM_APP_ABORT, 0));
+    } else if (_i == 2) {
+        arrive(0);
+    }
     wait_ms(2 * TIMEOUT_MS);
-    ck_assert_int_eq(rollout_now().state, SM_ROLLOUT_ROLLED_BACK);
+    ck_assert_int_ne(rollout_now().state, SM_ROLLOUT_FAILED);
     ck_assert_uint_eq(target_of(1), 1);
 }
 END_TEST
@@ -390,7 +398,7 @@ TEST_SUITE(rollout_sequences)
     tcase_add_test(tcase, crashed_instance_that_recovers_after_a_restore_waits_for_its_turn);
     tcase_add_test(tcase, health_in_a_backup_does_not_let_instances_skip_their_turn);
     tcase_add_test(tcase, failed_replacement_shows_that_a_holder_was_not_scaled_in);
-    tcase_add_test(tcase, holder_of_an_earlier_rollback_does_not_undo_the_next);
+    tcase_add_loop_test(tcase, holder_of_an_earlier_rollback_does_not_undo_the_next, 0, 3);
     tcase_add_test(tcase, holder_that_returns_during_the_step_is_still_tried);
     tcase_add_test(tcase, canary_that_deregisters_on_its_way_back_keeps_its_place);
     tcase_add_test(tcase, slots_of_a_hurried_switch_give_no_turns_after_a_restore);
