@@ -223,21 +223,26 @@ static void exposure_follow(void)
     }
 }
 
-/* The candidate may be replaced while the program stops for it. */
-void oracles_on_accept(const struct instance *instance, uint32_t version)
+static void cure_follow(const struct instance *instance, uint32_t version, uint64_t stop_ms)
 {
     struct instance_facts *it = &facts.instances[instance->index];
 
     it->tries_cure |= world.needs_evidence && it->down_ms != 0 &&
-                      world.now_ms <= it->down_ms + COMMIT_MS_MAX + STOP_MS_MAX + 2 * TICK_MS &&
+                      world.now_ms <= it->down_ms + COMMIT_MS_MAX + stop_ms + 2 * TICK_MS &&
                       facts.versions[version].has_served && version != world.status.stable;
+}
+
+/* The candidate may be replaced while the program stops for it. */
+void oracles_on_accept(const struct instance *instance, uint32_t version)
+{
+    cure_follow(instance, version, 0);
 }
 
 void oracles_on_load(const struct instance *instance)
 {
     exposure_follow();
     facts.instances[instance->index].has_legacy = !is_guaranteed();
-    oracles_on_accept(instance, instance->loaded);
+    cure_follow(instance, instance->loaded, STOP_MS_MAX);
     for (uint32_t setting = 0; setting < SETTINGS; setting++) {
         const uint32_t value = world.versions[instance->loaded].values[setting];
         uint32_t count = 0;
