@@ -169,13 +169,14 @@ static void excuses_review(struct inquiry *it)
     }
 }
 
-/* Starts are normal. But if harm returns after a step back, an instance that is still starting must not hide its extent. */
+/* Starts are normal. But if harm returns after a step back, the instances that were still starting when the rollout
+ * resumed must not hide its extent. */
 static uint32_t struck_count(const struct inquiry *it)
 {
     const bool has_returned =
         it->harm.returns_count > 0 && it->tally->down_count > it->harm.excused_count;
 
-    return has_returned ? unwell_count(it) : it->tally->down_count;
+    return it->tally->down_count + (has_returned ? it->tally->early_starting_count : 0);
 }
 
 static enum wait_cause watch(struct inquiry *it)
@@ -207,7 +208,7 @@ static enum wait_cause step_back(struct inquiry *it)
     const bool is_prompt = harm->since_ms <= tally->last_ready_ms + detection_ms(it);
     /* A frozen app steps back before the starts of a scale-out have had time to succeed. */
     const bool may_be_scaling =
-        it->subject->is_frozen && tally->down_count == 0 && !harm->has_failed_start;
+        it->subject->is_frozen && tally->down_count <= it->down_max && !harm->has_failed_start;
     const bool points_by_health = is_prompt && has_down && !may_be_scaling &&
                                   unwell_count(it) > 2 * (uint64_t)it->down_max + 1;
     const bool points_by_silence =

@@ -351,6 +351,9 @@ static void condition_add(const struct visit *it)
     if (is_down(it)) {
         tally->restarting_count += it->is_restarting;
         tally->starting_count += !it->is_restarting && it->is_starting;
+        tally->early_starting_count +=
+            !it->is_restarting && it->is_starting &&
+            instance->report.joined_ms <= it->subject->rollout.harm.since_ms;
         tally->down_count += !it->is_restarting && !it->is_starting;
         tally->versionless_count +=
             !it->is_restarting && !it->is_starting && is_versionless(instance);

@@ -112,6 +112,7 @@ struct survey_tally {
     uint32_t healthy_count;
     uint32_t healthy_stable_count; /* those that run the stable version */
     uint32_t starting_count;
+    uint32_t early_starting_count; /* those that joined before the current phase of harm */
     uint32_t restarting_count;
     uint32_t down_count;          /* the other critical ones */
     uint32_t unreturned_count;    /* they have yet to follow a step back */

@@ -416,15 +416,19 @@ START_TEST(holder_that_is_stopped_again_shows_that_starts_fail)
 }
 END_TEST
 
-/* A brief fault has raised a suspicion. */
+/* A brief fault has raised a suspicion. _i: another instance has been down since before the rollout. */
 START_TEST(scale_out_of_a_frozen_app_does_not_fail_a_good_change)
 {
-    rollout_start("1,100%", 2);
+    fleet_start("1,100%", 3);
+    update(2, _i == 1 ? REGISTRY_CRITICAL : REGISTRY_PASSING);
+    push(V2);
+    tick();
     adopt_range(0, 0);
     update(1, REGISTRY_CRITICAL);
     tick();
     adopt_range(1, 1);
     const uint32_t first = starting_join();
+    (void)starting_join();
     const uint32_t last = starting_join();
     ck_assert(apply((struct sm_command){.type = SM_COMMAND_APP_FREEZE,
                                         .app_freeze.prefix = bytes_of("")}) == SM_DONE);
@@ -502,7 +506,8 @@ START_TEST(long_step_does_not_prolong_trials_that_cure_nothing)
 }
 END_TEST
 
-/* A liveness probe has replaced instance 2 during the step back, and its successor is still starting when the rollout resumes. */
+/* A liveness probe has replaced instance 2 during the step back, and its successor is still starting when the rollout resumes.
+ * _i: the new instance joins only afterwards, as in a deployment. */
 START_TEST(starting_instance_does_not_hide_that_harm_has_returned)
 {
     fleet.definition.policy.max_failures = (struct sm_app_amount){SM_APP_INSTANCES, 1};
@@ -515,19 +520,20 @@ START_TEST(starting_instance_does_not_hide_that_harm_has_returned)
     EXPECT("running 1 111");
     leave(2);
     adopt_range(0, 1);
+    wait_ms(_i == 1 ? BAKE_MS + MARGIN_MS : 0);
     const uint32_t successor = starting_join();
-    wait_ms(BAKE_MS + MARGIN_MS);
+    wait_ms(_i == 1 ? 0 : BAKE_MS + MARGIN_MS);
     ck_assert_uint_eq(target_of(0), 2);
     adopt_range(0, 0);
     update(1, REGISTRY_CRITICAL);
     tick();
-    ck_assert_int_eq(rollout_now().harm.phase, SM_HARM_SUSPECTED);
+    ck_assert_int_eq(rollout_now().harm.phase, _i == 1 ? SM_HARM_WATCHING : SM_HARM_SUSPECTED);
     /* The probe stops both, and the replacement of only one is listed. */
     leave(1);
     leave(successor);
     (void)starting_join();
     wait_ms(BAKE_MS + MARGIN_MS);
-    ck_assert_int_eq(rollout_now().state, SM_ROLLOUT_RUNNING);
+    ck_assert_int_eq(rollout_now().state, _i == 1 ? SM_ROLLOUT_SUCCEEDED : SM_ROLLOUT_RUNNING);
 }
 END_TEST
 
@@ -553,8 +559,8 @@ TEST_SUITE(rollout_silence)
                    cure_does_not_show_that_the_replacement_of_a_silent_instance_cannot_start);
     tcase_add_test(tcase, replacement_that_is_stopped_during_its_trial_shows_that_starts_fail);
     tcase_add_loop_test(tcase, late_cure_does_not_postpone_the_trial_of_failing_starts, 0, 2);
-    tcase_add_test(tcase, starting_instance_does_not_hide_that_harm_has_returned);
+    tcase_add_loop_test(tcase, starting_instance_does_not_hide_that_harm_has_returned, 0, 2);
     tcase_add_test(tcase, holder_that_is_stopped_again_shows_that_starts_fail);
-    tcase_add_test(tcase, scale_out_of_a_frozen_app_does_not_fail_a_good_change);
+    tcase_add_loop_test(tcase, scale_out_of_a_frozen_app_does_not_fail_a_good_change, 0, 2);
     tcase_add_test(tcase, long_step_does_not_prolong_trials_that_cure_nothing);
 }
