@@ -259,10 +259,10 @@ static bool are_trials_over(const struct inquiry *it)
  * have fallen back to an older version say nothing about the stable one.
  *
  * A probe that gives up just after the ready timeout lets single instances be cured. Once a start has failed, those cures must not
- * keep postponing the trial of the others. */
+ * keep postponing the trial of the others. The first one does, because the trouble may just have ended by itself. */
 static bool are_starts_failing(const struct inquiry *it)
 {
-    const bool is_proven = it->harm.has_failed_start && it->tally->cured_count > 0;
+    const bool is_proven = it->harm.has_failed_start && it->tally->cured_count > 1;
     const uint64_t since_ms =
         rk_max_u64(it->harm.since_ms, is_proven ? 0 : it->tally->last_ready_ms);
 

@@ -455,29 +455,38 @@ START_TEST(cure_does_not_show_that_the_replacement_of_a_silent_instance_cannot_s
 }
 END_TEST
 
-/* A liveness probe replaces all instances but the canary and one that is cured late. _i: it has already stopped a replacement. */
-START_TEST(late_cure_does_not_postpone_the_trial_of_failing_starts)
+/* A liveness probe replaces instances 3 and 4, while others are cured late.
+ * _i: it has stopped a replacement, and two are cured; it has stopped none; only one is cured. */
+START_TEST(late_cures_do_not_postpone_the_trial_of_failing_starts)
 {
-    rollout_start("1,100%", 4);
+    const uint64_t expected = _i == 0 ? 2 : 1;
+
+    rollout_start("1,100%", 5);
     adopt_range(0, 0);
-    for (uint32_t i = 1; i < 4; i++) {
+    for (uint32_t i = 1; i < 5; i++) {
         update(i, REGISTRY_CRITICAL);
     }
     wait_ms(GRACE_MS);
-    EXPECT("running 1 2211");
-    leave(2);
+    EXPECT("running 1 22111");
     leave(3);
+    leave(4);
     wait_ms(TIMEOUT_MS / 2);
-    if (_i == 1) {
+    if (_i != 1) {
         leave(starting_join());
+    }
+    if (_i == 2) {
+        leave(2);
     }
     const uint32_t first = starting_join();
     const uint32_t second = starting_join();
     adopt_range(1, 1);
+    if (_i != 2) {
+        adopt_range(2, 2);
+    }
     ck_assert_uint_eq(target_of(first), 1);
     wait_ms(TIMEOUT_MS / 2 + MARGIN_MS);
-    ck_assert_uint_eq(target_of(first), _i == 1 ? 2 : 1);
-    ck_assert_uint_eq(target_of(second), _i == 1 ? 2 : 1);
+    ck_assert_uint_eq(target_of(first), expected);
+    ck_assert_uint_eq(target_of(second), expected);
 }
 END_TEST
 
@@ -558,7 +567,7 @@ TEST_SUITE(rollout_silence)
     tcase_add_test(tcase,
                    cure_does_not_show_that_the_replacement_of_a_silent_instance_cannot_start);
     tcase_add_test(tcase, replacement_that_is_stopped_during_its_trial_shows_that_starts_fail);
-    tcase_add_loop_test(tcase, late_cure_does_not_postpone_the_trial_of_failing_starts, 0, 2);
+    tcase_add_loop_test(tcase, late_cures_do_not_postpone_the_trial_of_failing_starts, 0, 3);
     tcase_add_loop_test(tcase, starting_instance_does_not_hide_that_harm_has_returned, 0, 2);
     tcase_add_test(tcase, holder_that_is_stopped_again_shows_that_starts_fail);
     tcase_add_loop_test(tcase, scale_out_of_a_frozen_app_does_not_fail_a_good_change, 0, 2);
