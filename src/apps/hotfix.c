@@ -7,12 +7,13 @@
 #include "base/assert.h"
 #include "base/equal.h"
 #include "base/limits.h"
+#include "settings/patch.h"
 #include "statemachine/apps/rollout.h"
 
 struct selection {
     struct rk_bytes key;
     bool is_spring;
-    bool is_whole; /* there is no patch: the key is one setting of a folder */
+    const struct document_node *patch; /* NULL for the whole value of a key in a folder */
     bool has_deletion;
     struct app_paths named; /* the leaves of the patch; with Spring's rules, their dotted names */
     struct app_content keys;
@@ -20,20 +21,20 @@ struct selection {
 
 /* -- the settings that a patch names -- */
 
-static void names_collect(struct selection *it, const struct document_node *patch)
+static void names_collect(struct selection *it)
 {
     struct app_paths leaves;
     struct rk_buf name;
 
     app_paths_init(&it->named);
-    if (it->is_whole) {
+    if (it->patch == NULL) {
         return;
     }
-    app_paths_compare(NULL, patch, &leaves);
+    app_paths_compare(NULL, it->patch, &leaves);
     rk_buf_init(&name, SIZE_MAX);
     for (size_t i = 0; i < leaves.count; i++) {
         const struct rk_bytes path = leaves.at[i].path;
-        const struct document_node *leaf = app_path_value(patch, path);
+        const struct document_node *leaf = app_path_value(it->patch, path);
         RK_ASSERT(leaf != NULL); /* the path comes from the patch */
         const enum document_kind kind = leaf->kind;
         rk_buf_reset(&name);
@@ -48,8 +49,41 @@ static void names_collect(struct selection *it, const struct document_node *patc
     app_paths_done(&leaves);
 }
 
-/* Spring's documents are flat, so `db` in the patch stands for `db.url` and `db[0]`. */
-static bool is_property_named(const struct selection *it, struct rk_bytes path)
+/* Returns the entry of content->sources for the setting at `path`, or NULL unless the key supplies that setting. */
+static const struct app_path *source_find(const struct selection *it,
+                                          const struct app_content *content, struct rk_bytes path)
+{
+    const struct app_path *found = app_paths_above(&content->sources, path);
+    const struct app_source *source = found != NULL ? found->item : NULL;
+
+    return source != NULL && !source->is_defined && rk_bytes_equal(source->key, it->key) ? found
+                                                                                         : NULL;
+}
+
+static bool is_in_folder(const struct app_content *content, const struct app_path *found)
+{
+    const struct app_source *source = found->item;
+
+    return sm_app_layer_is_folder(content->layers->items[source->layer].name);
+}
+
+/* Whether the property at `path` was a member of an object `outer` that the key no longer has. Otherwise its name only begins
+ * in the same way, as with the log levels of `com.shop` and `com.shop.db`. */
+static bool was_member(const struct selection *it, const struct app_content *content,
+                       struct rk_bytes path, struct rk_bytes outer)
+{
+    struct rk_buf outer_path;
+
+    rk_buf_init(&outer_path, SIZE_MAX);
+    app_path_append(&outer_path, outer);
+    const bool was_object = source_find(it, content, rk_buf_bytes(&outer_path)) == NULL;
+    rk_buf_done(&outer_path);
+    return was_object && source_find(it, &it->keys, path) == NULL;
+}
+
+/* Spring's documents are flat, so `db` in the patch stands for `db[0]`, and for a `db.url` that it has removed. */
+static bool is_property_named(const struct selection *it, const struct app_content *content,
+                              struct rk_bytes path)
 {
     struct rk_buf name;
     bool is_found = false;
@@ -57,8 +91,11 @@ static bool is_property_named(const struct selection *it, struct rk_bytes path)
     rk_buf_init(&name, SIZE_MAX);
     app_path_print(&name, path);
     for (uint32_t size = 1; !is_found && size <= name.size; size++) {
-        is_found = (size == name.size || name.data[size] == '.' || name.data[size] == '[') &&
-                   app_paths_find(&it->named, (struct rk_bytes){name.data, size}) != NULL;
+        const struct rk_bytes outer = {name.data, size};
+        const bool is_dot = size < name.size && name.data[size] == '.';
+        is_found = (size == name.size || is_dot || name.data[size] == '[') &&
+                   app_paths_find(&it->named, outer) != NULL &&
+                   (!is_dot || was_member(it, content, path, outer));
     }
     rk_buf_done(&name);
     return is_found;
@@ -68,18 +105,18 @@ static bool is_property_named(const struct selection *it, struct rk_bytes path)
 static bool is_patched(const struct selection *it, const struct app_content *content,
                        struct rk_bytes path)
 {
-    const struct app_path *found = app_paths_above(&content->sources, path);
-    const struct app_source *source = found != NULL ? found->item : NULL;
+    const struct app_path *found = source_find(it, content, path);
 
-    if (source == NULL || source->is_defined || !rk_bytes_equal(source->key, it->key)) {
+    if (found == NULL) {
         return false;
     }
-    if (sm_app_layer_is_folder(content->layers->items[source->layer].name)) {
+    if (is_in_folder(content, found)) {
         /* The key is one setting, which a schema may have turned into an object. */
         path = (struct rk_bytes){path.data + found->path.size, path.size - found->path.size};
-        return it->is_whole || path.size == 0 || app_paths_above(&it->named, path) != NULL;
+        return it->patch == NULL || path.size == 0 || app_paths_above(&it->named, path) != NULL;
     }
-    return it->is_spring ? is_property_named(it, path) : app_paths_above(&it->named, path) != NULL;
+    return it->is_spring ? is_property_named(it, content, path)
+                         : app_paths_above(&it->named, path) != NULL;
 }
 
 enum share { SHARE_NONE, SHARE_SOME, SHARE_ALL };
@@ -152,7 +189,34 @@ static bool is_part_separate(const struct selection *it, const struct app_conten
             own |= UINT64_C(1) << i;
         }
     }
-    return is_source ? (changes & ~own) == 0 : (changes & own) == 0 || !is_property_named(it, path);
+    return is_source ? (changes & ~own) == 0
+                     : (changes & own) == 0 || !is_property_named(it, base, path);
+}
+
+/* A file in a folder layer is a single string, so it can be hurried only if the patch is all that has changed in it. */
+static bool is_text_separate(const struct selection *it, const struct app_content *base,
+                             struct rk_bytes path)
+{
+    const struct app_path *found = source_find(it, &it->keys, path);
+    struct schema_budget budget = {SETTINGS_PATCH_STEPS};
+    struct schema_violation violation;
+    struct rk_buf patched;
+
+    if (it->patch == NULL || found == NULL || !is_in_folder(&it->keys, found)) {
+        return true;
+    }
+    const struct document_node *old = app_path_value(base->root, found->path);
+    const struct document_node *value = app_path_value(it->keys.root, found->path);
+    if (value == NULL || value->kind != DOCUMENT_STRING) {
+        return true;
+    }
+    rk_buf_init(&patched, (size_t)value->text.size + 1);
+    const bool is_separate =
+        old != NULL && old->kind == DOCUMENT_STRING &&
+        settings_patch(it->key, old->text, it->patch, &budget, &patched, &violation) == RK_OK &&
+        rk_bytes_equal(rk_buf_bytes(&patched), value->text);
+    rk_buf_done(&patched);
+    return is_separate;
 }
 
 /* Initializes *ret with the patched settings in which `base` differs from the keys. Returns false if one of them cannot be
@@ -169,7 +233,8 @@ static bool settings_select(const struct selection *it, const struct app_content
         const struct rk_bytes path = different.at[i].path;
         const enum share share = patched_share(it, &it->keys, path);
         const bool is_source = share != SHARE_NONE || patched_share(it, base, path) != SHARE_NONE;
-        is_separate &= is_part_separate(it, base, path, is_source);
+        is_separate &=
+            is_part_separate(it, base, path, is_source) && is_text_separate(it, base, path);
         if (is_source) {
             is_separate &=
                 share == SHARE_ALL || (share == SHARE_NONE && is_uncovered(it, base, path));
@@ -283,8 +348,7 @@ void app_hotfix_plan(const struct sm_root *root, const struct sm_app *app, struc
                      const struct document_node *patch, const struct rk_uuid *new_id,
                      struct app_hotfix *ret)
 {
-    struct selection it = {
-        .key = key, .is_spring = app->definition.is_spring, .is_whole = patch == NULL};
+    struct selection it = {.key = key, .is_spring = app->definition.is_spring, .patch = patch};
     struct sm_app_version stable;
     struct app_merge keys;
 
@@ -305,7 +369,7 @@ void app_hotfix_plan(const struct sm_root *root, const struct sm_app *app, struc
         const struct sm_app_version merged = {.layers = app->definition.layers,
                                               .document = rk_buf_bytes(&keys.document),
                                               .sources = rk_buf_bytes(&keys.sources)};
-        names_collect(&it, patch);
+        names_collect(&it);
         app_content_open(&merged, &it.keys);
         version_make(root, app, &it, stable, ret);
         app_content_close(&it.keys);

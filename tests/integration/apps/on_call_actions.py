@@ -178,6 +178,21 @@ def test_hotfix_of_a_folder_key_hurries_only_that_key():
     same((settings("flat"), status("flat")["HeldBack"]), ((1, 1, ""), ["other", "pool"]))
 
 
+def test_hotfix_of_a_file_in_a_folder_ships_no_other_change_of_that_file():
+    put("files/site.yaml", "sale: 1  # on\npool: 1\n")
+    run("app set files --layer files/ --steps 1")
+    document("files")
+    run("kv patch files/site.yaml sale=0 --now")
+    stable = {"site.yaml": "sale: 0  # on\npool: 1\n"}
+    same(document("files"), stable)
+    for key in "files/site.yaml", "files/new.yaml":
+        put(key, "sale: 0  # on\npool: 2\n")
+        run(f"kv patch {key} sale=2 --now", 3, "pending change")
+        same(document("files"), stable)
+    run("kv put files/site.yaml - --now", stdin="sale: 2\npool: 1\n")
+    same(document("files"), {"site.yaml": "sale: 2\npool: 1\n"})
+
+
 def test_hotfix_replaces_a_folder_key_that_a_schema_makes_an_object():
     put("typed/db", '{"host": "a", "port": 1}')
     schema = {"type": "object", "properties": {"db": {"type": "object"}}}
