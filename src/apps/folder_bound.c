@@ -1,6 +1,6 @@
 #include "apps/folder_bound.h"
 
-#include "base/crc32c.h"
+#include "base/hash.h"
 #include "omap/omap.h"
 
 enum {
@@ -12,16 +12,17 @@ enum {
     NESTING_EXTRA_SIZE = 4, /* a slash in a name becomes ":{" and } */
 };
 
-/* The bounds of a set of keys, each without its first `skip` bytes. */
+/* The bounds of a folder's keys at `index`, and of any earlier values that were counted before they were replaced or deleted. */
 struct memo {
-    uint32_t skip;
-    uint64_t digest;
-    raft_index index_max;
+    uint64_t folder_hash;
+    uint64_t lineage;
+    raft_index index;
     struct app_folder_bound bound;
 };
 
 struct scan {
     struct memo *memo;
+    uint32_t skip; /* the size of the folder's name */
     struct schema_budget *budget;
 };
 
@@ -57,12 +58,11 @@ static void key_add(void *context, const struct omap_item *item)
     struct omap_entry entry;
 
     omap_item_read(item, &entry);
-    const struct rk_bytes name = {entry.key.data + memo->skip, entry.key.size - memo->skip};
+    const struct rk_bytes name = {entry.key.data + scan->skip, entry.key.size - scan->skip};
     const struct bytes_count in_name = bytes_count_of(name);
     const struct bytes_count in_value = bytes_count_of(entry.value);
     const uint64_t path_size = (uint64_t)name.size + 1;
 
-    memo->digest += omap_entry_hash(&entry);
     memo->bound.document_size += PUNCTUATION_SIZE + in_name.json_size +
                                  in_name.slashes * NESTING_EXTRA_SIZE + in_value.json_size;
     memo->bound.paths_size += (in_name.slashes + 1) * path_size;
@@ -73,30 +73,23 @@ static void key_add(void *context, const struct omap_item *item)
     (void)schema_budget_spend(scan->budget, KEY_STEPS + (path_size + entry.value.size) / 4);
 }
 
-static void newer_keys_add(const struct sm_root *root, struct rk_bytes folder, struct scan *scan)
-{
-    omap_visit_newest(
-        root->kv, folder,
-        &(struct omap_newest){.after = scan->memo->index_max, .visit = key_add, .context = scan});
-}
-
-void app_folder_bound_add(const struct sm_root *root, struct rk_bytes folder,
+void app_folder_bound_add(const struct sm_root *root, struct rk_bytes folder, bool is_tight,
                           struct schema_budget *budget, struct app_folder_bound *sum)
 {
     static _Thread_local struct memo memos[MEMOS_COUNT];
-    const struct omap_total total = omap_prefix_total(root->kv, folder);
-    struct memo *memo = &memos[rk_crc32c(0, folder.data, folder.size) % MEMOS_COUNT];
-    struct scan scan = {.memo = memo, .budget = budget};
+    const uint64_t hash = rk_hash(0, folder);
+    struct memo *memo = &memos[hash % MEMOS_COUNT];
+    struct scan scan = {.memo = memo, .skip = folder.size, .budget = budget};
+    const bool is_usable = memo->folder_hash == hash && memo->lineage == root->lineage &&
+                           memo->index <= root->last_applied;
 
-    if (memo->skip == folder.size) {
-        newer_keys_add(root, folder, &scan);
+    if (!is_usable || is_tight) {
+        *memo = (struct memo){.folder_hash = hash, .lineage = root->lineage};
     }
-    /* The digest is the sum of the keys' hashes, so it differs if a key of the memo has changed or is gone. */
-    if (memo->skip != folder.size || memo->digest != total.digest) {
-        *memo = (struct memo){.skip = folder.size};
-        newer_keys_add(root, folder, &scan);
-    }
-    memo->index_max = total.index_max;
+    omap_visit_newest(
+        root->kv, folder,
+        &(struct omap_newest){.after = memo->index, .visit = key_add, .context = &scan});
+    memo->index = root->last_applied;
     sum->document_size += memo->bound.document_size;
     sum->paths_size += memo->bound.paths_size;
     sum->converted_paths_size += memo->bound.converted_paths_size;

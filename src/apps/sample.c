@@ -144,13 +144,13 @@ static bool may_conflict(struct sample *it)
 
 /* ---- limits ---- */
 
-static bool fits(struct sample *it, const struct app_merge *merge)
+static bool fits(struct sample *it, const struct app_merge *merge, bool is_tight)
 {
     struct app_folder_bound sum = {.document_size = merge->document.size,
                                    .paths_size = merge->paths_size};
 
     for (uint32_t i = 0; i < it->folders_count; i++) {
-        app_folder_bound_add(it->root, it->folders[i], &it->budget, &sum);
+        app_folder_bound_add(it->root, it->folders[i], is_tight, &it->budget, &sum);
     }
     sum.paths_size += it->definition->schema.size > 0 ? sum.converted_paths_size : 0;
     return sum.document_size <= SM_APP_DOCUMENT_SIZE_MAX && sum.paths_size <= APP_PATHS_SIZE_MAX;
@@ -243,7 +243,7 @@ static bool sample_merges(struct sample *it, struct app_trial *trial)
     app_merge_try(&part, it->definition, &merge);
     trial->compile_steps += part.compile_steps;
     const bool merges =
-        merge.fault == SM_APP_OK && fits(it, &merge) &&
+        merge.fault == SM_APP_OK && (fits(it, &merge, false) || fits(it, &merge, true)) &&
         (it->definition->schema.size == 0 || changes_are_valid(it, &merge, &part.budget)) &&
         schema_budget_spend(&part.budget, (uint64_t)(steps - it->budget.steps));
     app_merge_done(&merge);

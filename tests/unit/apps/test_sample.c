@@ -321,7 +321,7 @@ static const char *const common_schemas[] = {
     "{additionalProperties: {type: integer}}}}",
 };
 
-START_TEST(work_of_an_addition_does_not_grow_with_the_folder)
+START_TEST(work_of_a_write_does_not_grow_with_the_folder)
 {
     int64_t steps[2];
     uint32_t count = 0;
@@ -334,6 +334,9 @@ START_TEST(work_of_an_addition_does_not_grow_with_the_folder)
         }
         ck_assert_int_gt(write_try("big/z/new", "1"), 0);
         numbered_store("big/z/k", count++, "1");
+        store("big/z/k0200", i == 0 ? "2" : "3");
+        apply(&(struct app_change){.key = bytes_of(i == 0 ? "big/z/k0201" : "big/z/k0202"),
+                                   .is_deletion = true});
         steps[i] = write_try("big/z/new", "1");
     }
     ck_assert_int_gt(steps[0], 0);
@@ -387,14 +390,34 @@ START_TEST(sample_leaves_the_limits_to_the_whole_merge)
 }
 END_TEST
 
+/* A restore replaces the state machine, and its keys may be older than the remembered size. */
+START_TEST(size_of_a_folder_is_not_taken_from_another_state)
+{
+    static char value[SM_APP_DOCUMENT_SIZE_MAX / 2];
+
+    layer_add("big/");
+    fillers_store("big/0/", FILLERS);
+    ck_assert_int_gt(write_try("big/new", "1"), 0);
+    sm_free(model.sm);
+    model.sm = sm_new();
+    model.index = 0;
+    sm_continue(model.sm, FILLERS);
+    memset(value, '"', sizeof(value) - 1); /* twice as long in the document */
+    store("big/z", value);
+    fillers_store("big/0/", FILLERS);
+    ck_assert_int_eq(write_try("big/new", "1"), 0);
+}
+END_TEST
+
 TEST_SUITE(sample)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_loop_test(tcase, sample_accepts_no_write_that_breaks_the_app, 0, SEEDS);
     tcase_add_loop_test(tcase, sample_does_not_overlook_the_keys_that_it_leaves_out, 0,
                         COUNT(traps));
-    tcase_add_loop_test(tcase, work_of_an_addition_does_not_grow_with_the_folder, 0,
+    tcase_add_loop_test(tcase, work_of_a_write_does_not_grow_with_the_folder, 0,
                         COUNT(common_schemas));
     tcase_add_loop_test(tcase, sample_leaves_the_limits_to_the_whole_merge, 0,
                         2 * COUNT(expansions));
+    tcase_add_test(tcase, size_of_a_folder_is_not_taken_from_another_state);
 }
