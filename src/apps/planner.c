@@ -37,6 +37,8 @@ struct app_planner {
     bool is_only_overloaded;
     bool keeps_bakes; /* nothing but an overload has interrupted the judging */
     uint64_t due_ms;
+    raft_index round_index;          /* when this round began */
+    raft_index previous_round_index; /* 0 in the first round */
     uint64_t round_work;
     uint64_t round_apps_count;
     bool has_planned; /* in this round */
@@ -159,6 +161,10 @@ static bool app_begin(struct app_planner *planner, const struct sm_root *root)
         occupancy_end_round(planner->occupancy);
         return false;
     }
+    if (planner->round_apps_count == 0) {
+        planner->previous_round_index = planner->round_index;
+        planner->round_index = root->last_applied;
+    }
     name_set(&planner->app, name);
     planner->round_apps_count++;
     planner->is_surveying = true;
@@ -255,6 +261,11 @@ static void app_continue(struct app_planner *planner, const struct sm_root *root
         return;
     }
     subject.is_frozen = sm_app_is_frozen(root, &subject.app);
+    /* A TTL can expire between a survey and the next write of the rollout, for example while the plan is being committed. */
+    subject.known_index =
+        planner->previous_round_index == 0
+            ? subject.rollout.modify_index
+            : rk_min_u64(subject.rollout.modify_index, planner->previous_round_index);
     occupancy_consult(planner, root, &subject);
     sm_reporters_begin(&walk, root, &subject.app.definition);
     sm_reporters_seek(&walk, name_bytes(&planner->node), name_bytes(&planner->service_id));

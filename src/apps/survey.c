@@ -323,7 +323,8 @@ static void presence_add(const struct visit *it)
         tally->present_count++;
     } else if ((instance->is_silent || it->is_cut_off) && !instance->is_cut_off) {
         tally->silent_count += is_bystander(it);
-        tally->just_expired_count += is_bystander(it) && instance->has_just_expired;
+        tally->just_expired_count +=
+            is_bystander(it) && instance->expired_index > it->subject->known_index;
         tally->crashed_starts_count +=
             is_bystander(it) && (instance->report.joined_ms != 0 || is_versionless(instance));
     }

@@ -29,6 +29,7 @@ struct survey_subject {
     bool has_guarantees; /* the cluster has SM_GUARANTEES_LEVEL */
     bool needs_evidence; /* it has SM_EVIDENCE_LEVEL */
     bool is_frozen;
+    raft_index known_index; /* rollout.harm accounts for the TTLs that expired up to this index */
     /* Both are unset while no other app is unsettled. */
     const struct occupancy *occupancy;
     bool is_occupancy_unknown;
@@ -105,7 +106,7 @@ struct survey_tally {
     uint32_t
         present_count; /* instances that respond and are not starting, and those that are restarting */
     uint32_t silent_count;       /* also those that are unreachable, unless their member is too */
-    uint32_t just_expired_count; /* of those, since the rollout was last written */
+    uint32_t just_expired_count; /* of those, after the subject's known_index */
     uint32_t
         crashed_starts_count; /* silent instances that have never been healthy, or have no version */
     uint32_t versionless_count; /* those of down_count that have yet to apply their first version */

@@ -303,15 +303,14 @@ void sm_app_instance_read(const struct sm_root *root, const struct sm_app *app,
     struct sm_app_report report;
     struct sm_node member;
 
-    *ret =
-        (struct sm_app_instance){.item = *item,
-                                 .health = checks.health,
-                                 .output = checks.output,
-                                 .own_health = checks.own_health,
-                                 .is_checked = checks.oldest_index > 0,
-                                 .is_silent = checks.is_silent,
-                                 .has_just_expired = checks.expired_index > rollout->modify_index,
-                                 .target_number = app->stable_number};
+    *ret = (struct sm_app_instance){.item = *item,
+                                    .health = checks.health,
+                                    .output = checks.output,
+                                    .own_health = checks.own_health,
+                                    .is_checked = checks.oldest_index > 0,
+                                    .is_silent = checks.is_silent,
+                                    .expired_index = checks.expired_index,
+                                    .target_number = app->stable_number};
     ret->is_cut_off = ret->is_silent && registry_doubt_index(&root->registry, item->node) != 0;
     if (ret->health < SM_APP_CRITICAL && sm_node_get(root, item->node, &member) &&
         member.status == SM_CHECK_CRITICAL) {

@@ -249,10 +249,10 @@ struct sm_app_instance {
     struct rk_bytes output;    /* of the worst of those checks */
     /* What rollouts judge. A candidate is not to blame for the checks of a node. */
     enum sm_app_health own_health;
-    bool is_checked;       /* it has a TTL, HTTP, TCP or gRPC check that can give evidence */
-    bool is_silent;        /* a TTL has expired, or it is critical on an unreachable host */
-    bool is_cut_off;       /* it is silent, and its node is a member that the leader cannot reach */
-    bool has_just_expired; /* a TTL has expired since the rollout was last written */
+    bool is_checked; /* it has a TTL, HTTP, TCP or gRPC check that can give evidence */
+    bool is_silent;  /* a TTL has expired, or it is critical on an unreachable host */
+    bool is_cut_off; /* it is silent, and its node is a member that the leader cannot reach */
+    raft_index expired_index; /* of the latest expiry of a TTL that has not been renewed, or 0 */
 
     bool is_reporting;
     struct sm_app_report report; /* zeros unless it is reporting */

@@ -269,21 +269,36 @@ START_TEST(deployment_during_a_suspicion_gets_no_second_canary)
 }
 END_TEST
 
+static void empty_plan_apply(raft_index seen_index)
+{
+    struct rk_buf plans;
+
+    rk_buf_init(&plans, SIZE_MAX);
+    sm_plan_append(&(struct sm_plan){.name = bytes_of("a"), .seen_index = seen_index}, &plans);
+    (void)apply((struct sm_command){.type = SM_COMMAND_APP_PLAN, .app_plan = rk_buf_bytes(&plans)});
+    ck_assert_uint_gt(rollout_now().modify_index, seen_index);
+    rk_buf_done(&plans);
+}
+
 /* Instances 3 and 4 were silent before the rollout, and are removed just after the canary has killed 1 and 2. */
-/* _i: the old entries are removed before the leader has seen the new silence. */
+/* _i: the old entries are removed before the leader has seen the new silence. With 2, a plan that was made before
+ * the silence is also applied after it. */
 START_TEST(removal_of_instances_that_were_silent_before_hides_no_loss)
 {
     fleet_start("1,100%", COUNT);
     lives_set(3, 4, SILENT);
     push(V2);
     live(2 * INTERVAL_MS);
+    const raft_index seen_index = now()->last_applied;
     is_fatal = true;
     others_follow();
-    if (_i == 0) {
+    if (_i == 2) {
+        empty_plan_apply(seen_index);
+    } else if (_i == 0) {
         tick();
         lives_set(3, 4, GONE);
     }
-    for (uint32_t i = 3; _i == 1 && i <= 4; i++) {
+    for (uint32_t i = 3; _i > 0 && i <= 4; i++) {
         member_report(id_of(i), (struct registry_report){.verb = REGISTRY_REPORT_REAP});
     }
     live(6 * ROUND_MS);
@@ -560,7 +575,7 @@ TEST_SUITE(rollout_silence)
     tcase_add_test(tcase, scale_in_is_no_harm_even_beside_an_instance_that_was_silent_before);
     tcase_add_loop_test(tcase, silent_instance_that_is_replaced_or_tolerated_is_no_harm, 0, 2);
     tcase_add_test(tcase, deployment_during_a_suspicion_gets_no_second_canary);
-    tcase_add_loop_test(tcase, removal_of_instances_that_were_silent_before_hides_no_loss, 0, 2);
+    tcase_add_loop_test(tcase, removal_of_instances_that_were_silent_before_hides_no_loss, 0, 3);
     tcase_add_test(tcase, instance_that_keeps_falling_back_does_not_hold_up_a_step_back);
     tcase_add_test(tcase, instances_that_have_fallen_back_do_not_hide_failing_starts);
     tcase_add_test(tcase, first_replacement_of_a_broken_instance_gets_no_candidate);
