@@ -115,6 +115,19 @@ static void end_add(const struct finder *finder, const json_t *source)
 
 /* -- transitions -- */
 
+/* Returns the place in the timeline after the end of the rollout, or 0. The numbers of versions do not tell which events are
+ * later, because a rollback has the number of the version that it withdraws. */
+static size_t place_after(const json_t *events, const json_t *rollout)
+{
+    for (size_t place = json_array_size(events); place > 0; place--) {
+        const json_t *event = json_array_get(events, place - 1);
+        if (is_same(event, rollout, "Version") && is_same(event, rollout, "State")) {
+            return place;
+        }
+    }
+    return 0;
+}
+
 /* Reports what happened after the state `old`, and before the rollout `now` began. */
 static void missed_add(const struct finder *finder, const json_t *old, const json_t *now)
 {
@@ -123,7 +136,7 @@ static void missed_add(const struct finder *finder, const json_t *old, const jso
     const uint64_t now_number = reply_take_number(now, "Version");
     bool is_open = rollout_is_in_progress(old);
 
-    for (size_t i = 0; i < json_array_size(events); i++) {
+    for (size_t i = place_after(events, old); i < json_array_size(events); i++) {
         const json_t *event = json_array_get(events, i);
         const uint64_t number = reply_take_number(event, "Version");
         const char *kind = text_of(event, "Kind");

@@ -121,6 +121,21 @@ def test_each_outcome_is_reported_once() -> None:
         watch.expect("applied", 2, App="shop2", Settings=["db.pool"])
 
 
+def test_old_events_are_not_repeated_after_two_rollbacks() -> None:
+    define("twice")
+    change("twice", 1)
+    with watching("twice") as watch:
+        watch.expect("waiting", 2)
+        run("app promote twice --all")
+        watch.expect("succeeded", 2)
+        run("app rollback twice --yes")
+        watch.expect("rolled-back", 2)
+        run("app rollback twice --to 2 --yes")
+        watch.expect("rolled-back", 1)
+        change("twice", 2)
+        watch.expect("started", 3)
+
+
 def test_rollouts_between_two_reads_are_not_lost() -> None:
     define("fast", "--steps 1,100% --bake 1h")
     call("PUT", "agent/service/register", {"Name": "fast", "Check": {"TTL": "1h", "Status": "passing"}})
