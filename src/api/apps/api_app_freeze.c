@@ -5,6 +5,7 @@
 #include "api/propose.h"
 #include "api/router.h"
 #include "api/timestamp.h"
+#include "api/warning.h"
 #include "base/equal.h"
 #include "statemachine/apps/freeze.h"
 
@@ -41,6 +42,12 @@ void app_freeze_render(struct rk_json *json, const struct app_view *view)
     }
 }
 
+static bool first_covered(const struct sm_root *root, struct rk_bytes prefix, struct sm_app *ret)
+{
+    return (sm_app_get(root, prefix, ret) || sm_app_next(root, prefix, ret)) &&
+           rk_bytes_has_prefix(ret->definition.name, prefix);
+}
+
 /* Key rules can also make an app visible. The search for such an app is bounded, and its status shows the freeze anyway. */
 static bool is_shown(const struct api_access *access, const struct sm_root *root,
                      struct rk_bytes prefix)
@@ -50,7 +57,7 @@ static bool is_shown(const struct api_access *access, const struct sm_root *root
     if (access == NULL || acl_allows_some(&access->token.rights, ACL_APP, prefix, ACL_READ)) {
         return true;
     }
-    bool exists = sm_app_get(root, prefix, &app) || sm_app_next(root, prefix, &app);
+    bool exists = first_covered(root, prefix, &app);
     for (uint32_t i = 0;
          i < EXAMINED_APPS_MAX && exists && rk_bytes_has_prefix(app.definition.name, prefix); i++) {
         if (app_access_shows(access, &app.definition)) {
@@ -88,14 +95,21 @@ static enum api_action freeze_propose(struct api_call *call, struct sm_command_a
                                       struct http_response *response)
 {
     struct sm_command command = {.type = SM_COMMAND_APP_FREEZE, .app_freeze = freeze};
+    struct sm_app app;
 
     command.app_freeze.prefix = request_key(call);
     if (!sm_freeze_prefix_is_valid(command.app_freeze.prefix)) {
         return answer_text(response, 400, "Invalid prefix: the name of an app has " APP_NAME_RULE);
     }
-    if (!freeze.is_lifted && call->message.size == 0 && propose_is_authorized(call, &command)) {
+    const bool will_set = !freeze.is_lifted && propose_is_authorized(call, &command);
+    if (will_set && call->message.size == 0) {
         return answer_text(response, 400,
                            "A freeze needs a reason: send it in the header X-Raftkv-Message");
+    }
+    if (will_set && call->root != NULL &&
+        !first_covered(call->root, command.app_freeze.prefix, &app)) {
+        warning_add(call,
+                    "no app has a name that begins with this prefix, so nothing is frozen yet");
     }
     return propose(call, &command, command.app_freeze.prefix.size);
 }

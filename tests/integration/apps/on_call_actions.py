@@ -68,6 +68,15 @@ def test_freeze_defers_only_the_apps_with_its_prefix():
     same(settings("cold"), (1, 3, "revoked"))
 
 
+def test_freeze_warns_if_it_covers_no_app():
+    define("typo")
+    for prefix, warns in ("tyop", True), ("typo/", True), ("typo", False), ("ty", False):
+        done = subprocess.run(["raftkv", "app", "freeze", prefix, "-m", "why"], capture_output=True,
+                              text=True, check=True)
+        same("nothing is frozen" in done.stderr, warns, prefix)
+        run(f"app unfreeze {prefix}")
+
+
 def test_hurried_promotion_does_not_pass_over_a_waiting_change():
     define("rush", "--steps 1")
     run("app set rush2 --layer rush.yaml --steps 1 --after rush")
