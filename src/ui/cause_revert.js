@@ -78,12 +78,16 @@ export const revertCause = (cause) => confirmAndApply(cause).catch((error) => to
 
 /**
  * Finds the write that made a rollout fail. A secret that was rotated meanwhile is held back too, but is rarely the cause.
- * @param {App[]} apps @returns {Promise<Cause>}
+ * @param {App[]} apps @param {number} since @returns {Promise<Cause>}
  */
-async function findCause(apps) {
+async function findCause(apps, since) {
   /** @type {Cause[]} */
   const all = await readOptional('apps/causes') || [];
-  const causes = all.filter(({ Apps, Certain }) => Certain && apps.some(({ Name }) => Apps.includes(Name)));
+  const blamed = all.filter(({ Apps, Certain }) => Certain && apps.some(({ Name }) => Apps.includes(Name)));
+  const causes = blamed.filter(({ Index }) => since === 0 || Index > since);
+  if (causes.length === 0 && blamed.length > 0) {
+    throw new Error('The cause is an earlier write, not your change. The Overview shows it.');
+  }
   await loadSecrets();
   const cause = causes.find(({ Keys }) => !Keys.every(({ Key }) => isSecret(Key))) || causes[0];
   if (!cause || cause.Keys.length === 0) {
@@ -95,5 +99,5 @@ async function findCause(apps) {
   return cause;
 }
 
-/** @param {App[]} apps */
-export const revertFailure = (apps) => findCause(apps).then(revertCause, (error) => toast(explain(error), 'bad'));
+/** @param {App[]} apps @param {number} since only a write after this index is offered */
+export const revertFailure = (apps, since = 0) => findCause(apps, since).then(revertCause, (error) => toast(explain(error), 'bad'));

@@ -58,7 +58,7 @@ class Follower {
     /** @type {App[]} */
     this.failed = [];
     this.states = h('div', { class: 'counts', role: 'status' }, state('busy', 'Merging'));
-    this.revert = button('Revert', () => dispatchEvent(new CustomEvent('revert', { detail: this.failed })), 'danger');
+    this.revert = button('Revert', () => dispatchEvent(new CustomEvent('revert', { detail: { apps: this.failed, since } })), 'danger');
     this.revert.hidden = true;
     this.element = h('section', { 'aria-label': 'Your change' },
       span('', 'Your change to ', h('a', { class: 'mono', href: pathLink(scope.key) }, visible(scope.key) || 'all keys')), this.states,

@@ -172,7 +172,10 @@ addEventListener('secretschange', redraw);
 addEventListener('beforeunload', (event) => hasUnsaved() && event.preventDefault());
 addEventListener('outdated', reload);
 addEventListener('written', (event) => showWarning(/** @type {CustomEvent} */ (event).detail));
-addEventListener('revert', (event) => revertFailure(/** @type {CustomEvent} */ (event).detail));
+addEventListener('revert', (event) => {
+  const { apps, since } = /** @type {CustomEvent} */ (event).detail;
+  revertFailure(apps, since);
+});
 addEventListener('keydown', onKey);
 document.addEventListener('visibilitychange', pulse);
 byId('freeze').addEventListener('click', askFreeze);

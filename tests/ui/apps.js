@@ -94,6 +94,22 @@ exports['the editor names the app that a write would break, and warns before a d
   await page.sees('dialog .preview', 'Breaks 1 app');
 };
 
+exports['the bar that follows a change does not revert an earlier write'] = async ({ page, node }) => {
+  await node.put('kv/earlier/base.yaml', 'a: 1');
+  await node.put('kv/earlier/own.yaml', 'b: 1');
+  await node.put('apps/definition/earlier', { Layers: [{ Name: 'earlier/base.yaml' }, { Name: 'earlier/own.yaml' }] });
+  await node.get('app/earlier');
+  await node.fetch('/v1/kv/earlier/base.yaml', { method: 'DELETE' });
+  await node.get('app/earlier');
+  await page.open(node, 'keys?key=earlier/own.yaml');
+  await page.type('textarea', 'b: 2');
+  await page.save();
+  await page.sees('#follow', 'Broken');
+  await page.click('#follow button', 'Revert');
+  await page.sees('#toast', 'The cause is an earlier write');
+  await node.fetch('/v1/apps/definition/earlier', { method: 'DELETE' });
+};
+
 exports["a team's first page has its apps, services and keys"] = async ({ page }) => {
   const { node } = await company();
   const Rules = ['key "config/shared.yaml"', 'key_prefix "config/billing/"', 'key_prefix "secrets/billing/dev/"', 'key_prefix "secrets/billing/staging/"',
