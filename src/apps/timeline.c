@@ -106,6 +106,7 @@ void timeline_event_describe(const struct timeline_event *event, bool has_names,
     case TIMELINE_CHOSEN:
         rk_buf_append_text(out, "Chose ");
         instances_append(event, has_names, out);
+        rk_buf_append_text(out, event->is_cure ? " to try the candidate as a cure" : "");
         break;
     case TIMELINE_PASSED:
         rk_buf_printf(out, "Step %" PRIu32 " passed", event->step);

@@ -41,6 +41,7 @@ struct timeline_event {
     struct sm_app_amount amount; /* of TIMELINE_STEP */
     enum sm_rollout_state state; /* of TIMELINE_ENDED */
     enum sm_rollout_reason reason; /* of that, and of TIMELINE_FAILURE */
+    bool is_cure; /* of TIMELINE_CHOSEN: the instances were down, and are extra to the step */
     uint32_t instances_count;
     uint32_t names_count;
     uint32_t names_size;

@@ -219,7 +219,8 @@ static bool event_join(struct timeline_event *last, const struct timeline_event 
     const uint32_t count = last->instances_count + event->instances_count;
 
     if (event->instances_count == 0 || last->kind != event->kind || last->number != event->number ||
-        last->other_number != event->other_number || last->reason != event->reason) {
+        last->other_number != event->other_number || last->reason != event->reason ||
+        last->is_cure != event->is_cure) {
         return false;
     }
     for (uint32_t i = 0; i < event->names_count; i++) {
@@ -423,6 +424,8 @@ static void moves_add(const struct subject *it, const struct sm_plan *plan, enum
     if (kind == SM_MOVE_TO_STABLE) {
         event.kind = target == number || number == 0 ? TIMELINE_SWITCHED : TIMELINE_RETURNED;
         event.other_number = target;
+    } else {
+        event.is_cure = it->record->timeline.wait.cause == WAIT_CURE;
     }
     for (struct rk_bytes rest = plan->moves; sm_move_next(&rest, &move);) {
         if (move.kind == kind && assigned_number(it->root, plan->name, &move) == target) {

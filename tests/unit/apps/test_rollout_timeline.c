@@ -233,6 +233,19 @@ START_TEST(large_step_is_one_event_with_a_few_names)
 }
 END_TEST
 
+START_TEST(trial_of_a_cure_is_not_shown_as_a_second_canary)
+{
+    (void)apply((struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
+                                    .feature_level.level = SM_EVIDENCE_LEVEL});
+    rollout_start("1,100%", 3);
+    adopt(0);
+    update(1, REGISTRY_CRITICAL);
+    wait_ms(BAKE_MS / 2);
+    ck_assert_str_eq(events_from(2),
+                     "Chose c0 on h. Chose c1 on h to try the candidate as a cure.");
+}
+END_TEST
+
 START_TEST(name_that_does_not_fit_is_only_counted)
 {
     static const uint8_t long_name[TIMELINE_NAMES_SIZE - 2] = {'x'};
@@ -338,6 +351,7 @@ TEST_SUITE(rollout_timeline)
     tcase_add_test(tcase, rollback_is_on_trial_until_it_fails);
     tcase_add_test(tcase, move_that_was_skipped_is_no_event);
     tcase_add_test(tcase, large_step_is_one_event_with_a_few_names);
+    tcase_add_test(tcase, trial_of_a_cure_is_not_shown_as_a_second_canary);
     tcase_add_test(tcase, name_that_does_not_fit_is_only_counted);
     tcase_add_loop_test(tcase, new_leader_admits_what_it_has_not_seen, 0, 2);
     tcase_add_test(tcase, wait_may_be_older_than_the_pause_that_follows_an_election);
