@@ -128,8 +128,8 @@ def main():
                   f"(range {min(rates):,.0f} to {max(rates):,.0f}), {statistics.median(cpus):.0f} µs CPU each.")
         (rate, cpu), (rate_with, cpu_with) = (
             [statistics.median(column) for column in zip(*rows)] for rows in (without, with_them))
-        print(f"- The queries reduced the write rate by {100 * (1 - rate_with / rate):.1f} % and increased the "
-              f"CPU time per write by {100 * (cpu_with / cpu - 1):.1f} %.")
+        print(f"- The queries changed the write rate by {100 * (rate_with / rate - 1):+.1f} % and the "
+              f"CPU time per write by {100 * (cpu_with / cpu - 1):+.1f} %.")
 
 
 if __name__ == "__main__":
