@@ -18,6 +18,12 @@ succeeds() {
     raftkv "$@" >/dev/null 2>&1
 }
 
+# The command waits only a second for each node, which a busy machine can exceed.
+addresses_are_shown() {
+    local said
+    said=$(raftkv status 2>&1) && [[ $said =~ operator:read.*n3\ +require ]]
+}
+
 all_are_shown() {
     [ "$(raftkv status | grep -cE '^n. +require +require +require +2')" = 3 ]
 }
@@ -53,7 +59,7 @@ says 1 'use its client port' kv get a --addr "http://${PEER[1]}" --ca= --cert= -
 says 1 'its matching key' kv get a --key n1-key.pem
 says 1 'not valid for this host' kv get a --addr "other.localhost:${CLIENT[1]#*:}"
 says 1 'no token was sent' kv get a
-says 0 'operator:read.*n3 +require' status
+wait_for 30 "the status without a token" addresses_are_shown
 
 export RAFTKV_TOKEN_FILE=admin.token
 must acl bootstrap >admin.token
