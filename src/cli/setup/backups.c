@@ -9,17 +9,22 @@
 static const char service_name[] = "raftkv-backup.service";
 static const char timer_name[] = "raftkv-backup.timer";
 
+/* Keeps the value if the operator has chosen one. */
+static bool default_set(const struct site *site, const char *name, const char *value)
+{
+    struct path old;
+
+    return site_setting(site, "backup.env", name, old.text, PATH_MAX) ||
+           site_edit(site, "backup.env", SITE_SECRET,
+                     (const char *const[][2]){{name, value}, {NULL, NULL}});
+}
+
 static bool settings_write(struct site *site, const char *node_name)
 {
     const struct path client = site_path(site, "client.env");
-    const struct path directory = site_path(site, "backups");
     char secret[CREDENTIALS_TOKEN_SIZE];
     char description[128];
     struct path old;
-    /* The systemd unit has its own defaults. */
-    const bool has_directory =
-        site->uses_systemd || site_setting(site, "backup.env", "BACKUP_DIR", old.text, PATH_MAX);
-    const bool has_count = site_setting(site, "backup.env", "BACKUP_KEEP", old.text, PATH_MAX);
 
     (void)snprintf(description, sizeof(description), "Scheduled backups on %s (raftkv cluster)",
                    node_name);
@@ -40,9 +45,6 @@ static bool settings_write(struct site *site, const char *node_name)
                          {"RAFTKV_CA", NULL},
                          {"RAFTKV_CLIENT_ENV", client.text},
                          {"RAFTKV_TOKEN", secret},
-                         /* A NULL name ends the list. */
-                         {has_directory ? NULL : "BACKUP_DIR", directory.text},
-                         {has_count ? NULL : "BACKUP_KEEP", "14"},
                          {NULL, NULL},
                      });
 }
@@ -81,8 +83,9 @@ bool backups_set_up(struct site *site, const char *node_name)
         (!has_token && !settings_write(site, node_name))) {
         return false;
     }
-    if (!site->uses_systemd) {
-        return folder_backup_take(site);
+    if (!site->uses_systemd) { /* the unit has its own defaults */
+        return default_set(site, "BACKUP_DIR", site_path(site, "backups").text) &&
+               default_set(site, "BACKUP_KEEP", "14") && folder_backup_take(site);
     }
     /* Each run of the service may rotate an old backup out, so a repeated command does not start it. */
     if (!has_token || !systemctl_test("is-enabled", timer_name)) {
