@@ -108,6 +108,10 @@ static enum api_action freeze_propose(struct api_call *call, struct sm_command_a
     }
     if (will_set && call->root != NULL &&
         !first_covered(call->root, command.app_freeze.prefix, &app)) {
+        /* This node may not have applied the definition of an app. */
+        if (api_waits_for_refresh(call)) {
+            return API_READ;
+        }
         warning_add(call,
                     "no app has a name that begins with this prefix, so nothing is frozen yet");
     }

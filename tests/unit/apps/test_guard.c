@@ -381,6 +381,28 @@ START_TEST(lagging_node_catches_up_before_it_refuses)
 }
 END_TEST
 
+START_TEST(lagging_node_catches_up_before_it_calls_a_freeze_useless)
+{
+    const struct http_field reason = {.name = "X-Raftkv-Message", .value = "sale"};
+    const struct http_request request = {.method = HTTP_PUT,
+                                         .method_name = "PUT",
+                                         .target = _i == 0 ? "/v1/apps/freeze/new"
+                                                           : "/v1/apps/freeze/shop",
+                                         .headers = &reason,
+                                         .headers_count = 1};
+    const struct sm_root root = sm_publish(harness.sm);
+    struct http_response response;
+    struct api_call call;
+
+    ck_assert_int_eq(
+        api_begin_at(&call, &root, false, &harness.options, &request, &harness.node, &response),
+        _i == 0 ? API_READ : API_PROPOSE);
+    ck_assert_int_eq(call.wants_refresh, _i == 0);
+    http_response_done(&response);
+    api_end(&call);
+}
+END_TEST
+
 /* Each merge of large.env takes more than a tenth of a write's budget. The search for warnings has a separate
  * budget of the same size. */
 START_TEST(write_is_accepted_when_the_budget_runs_out_on_other_guarded_apps)
@@ -464,6 +486,7 @@ TEST_SUITE(guard)
     tcase_add_test(tcase, warning_and_denial_do_not_name_a_hidden_app);
     tcase_add_test(tcase, retry_gets_its_result_although_it_would_now_break_an_app);
     tcase_add_loop_test(tcase, lagging_node_catches_up_before_it_refuses, 0, 2);
+    tcase_add_loop_test(tcase, lagging_node_catches_up_before_it_calls_a_freeze_useless, 0, 2);
     tcase_add_loop_test(tcase, write_is_accepted_when_the_budget_runs_out_on_other_guarded_apps, 0,
                         2);
 }
