@@ -94,7 +94,8 @@ class Follower {
   show(apps) {
     const summaries = apps.map((app) => summaryOf(app, this.since)).sort(worstFirst);
     this.failed = summaries.filter(({ app, tone }) => tone === 'bad' && (app.Fault || canRevert(app))).map(({ app }) => app);
-    this.revert.hidden = this.failed.length === 0;
+    // Without an index, this change cannot be told from an earlier write that failed.
+    this.revert.hidden = this.failed.length === 0 || this.since === 0;
     fill(this.states, apps.length === 0 && 'No app uses it.', ...[...groupBy(summaries, ({ text }) => text).values()].map((alike) =>
       span('', state(alike[0].tone, `${alike[0].text}:`), ...alike.slice(0, LINKS_MAX).flatMap(({ app }, at) =>
         [at > 0 ? ', ' : ' ', h('a', { href: linkTo('apps', { app: app.Name }) }, app.Name)]),

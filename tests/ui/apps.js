@@ -107,6 +107,18 @@ exports['the bar that follows a change does not revert an earlier write'] = asyn
   await page.sees('#follow', 'Broken');
   await page.click('#follow button', 'Revert');
   await page.sees('#toast', 'The cause is an earlier write');
+
+  // Without a preview, the bar does not know which writes are earlier.
+  await page.evaluate(`{
+    const original = fetch;
+    window.fetch = (url, options) => String(url).includes('apps/preview') ? Promise.reject(new Error('cut')) : original(url, options);
+  }`);
+  await page.type('textarea', 'b: 3');
+  await page.save();
+  await page.misses('#follow button:not([hidden])', 'Revert');
+  await page.sees('#follow', 'Broken');
+  await page.misses('#follow button:not([hidden])', 'Revert');
+  await page.reload();
   await node.fetch('/v1/apps/definition/earlier', { method: 'DELETE' });
 };
 
