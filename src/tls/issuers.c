@@ -4,6 +4,7 @@
 
 #include "tls/credentials.h"
 #include "tls/pem.h"
+#include "tls/verify.h"
 
 static void name_take(gnutls_datum_t name, struct tls_ca *ret)
 {
@@ -28,27 +29,15 @@ static void describe(gnutls_x509_crt_t ca, struct tls_ca *ret)
     }
 }
 
-/* The old and the new CA of a rotation can have the same name, so the signature decides. */
-static bool has_signed(gnutls_x509_crt_t ca, gnutls_x509_crt_t cert)
-{
-    const unsigned flags = GNUTLS_VERIFY_DISABLE_TIME_CHECKS;
-    unsigned faults = 0;
-
-    return gnutls_x509_crt_check_issuer(cert, ca) &&
-           gnutls_x509_crt_verify(cert, &ca, 1, flags, &faults) == 0 &&
-           (faults & (GNUTLS_CERT_SIGNATURE_FAILURE | GNUTLS_CERT_SIGNER_NOT_FOUND)) == 0;
-}
-
 void tls_issuer_find(const struct tls_certs *chain, const struct tls_certs *cas, struct tls_ca *ret)
 {
     gnutls_datum_t name = {.data = NULL};
 
     for (unsigned link = 0; link < chain->count; link++) {
-        for (unsigned i = 0; i < cas->count; i++) {
-            if (has_signed(cas->at[i], chain->at[link])) {
-                describe(cas->at[i], ret);
-                return;
-            }
+        gnutls_x509_crt_t issuer = tls_find_issuer(chain->at[link], cas);
+        if (issuer != NULL) {
+            describe(issuer, ret);
+            return;
         }
     }
     if (chain->count > 0) {
@@ -73,4 +62,33 @@ void tls_issuers_get(struct tls_state *state, struct tls_issuers *ret)
         *ret = credentials->issuers;
         tls_credentials_drop(credentials);
     }
+}
+
+static void ca_render(struct rk_json *json, const struct tls_ca *ca)
+{
+    rk_json_object_begin(json);
+    rk_json_member_text(json, "name", ca->name);
+    rk_json_member_text(json, "fingerprint", ca->fingerprint);
+    rk_json_object_end(json);
+}
+
+static void issuer_render(struct rk_json *json, const char *name, const struct tls_ca *issuer)
+{
+    if (issuer->name[0] != '\0' || issuer->fingerprint[0] != '\0') {
+        rk_json_name(json, name);
+        ca_render(json, issuer);
+    }
+}
+
+void tls_issuers_render(struct rk_json *json, const struct tls_issuers *issuers)
+{
+    issuer_render(json, "peer_issuer", &issuers->peer);
+    issuer_render(json, "client_issuer", &issuers->client_port);
+    rk_json_name(json, "trusted_cas");
+    rk_json_array_begin(json);
+    for (uint32_t i = 0; i < issuers->trusted_count && i < TLS_LISTED_CAS_MAX; i++) {
+        ca_render(json, &issuers->trusted[i]);
+    }
+    rk_json_array_end(json);
+    rk_json_member_u64(json, "trusted_cas_count", issuers->trusted_count);
 }

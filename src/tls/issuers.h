@@ -4,6 +4,8 @@
 
 #include <stdint.h>
 
+#include "base/text/json_write.h"
+
 enum { TLS_CA_NAME_SIZE = 128, TLS_FINGERPRINT_SIZE = 65, TLS_LISTED_CAS_MAX = 16 };
 
 struct tls_ca {
@@ -30,5 +32,8 @@ void tls_trusted_list(const struct tls_certs *cas, struct tls_issuers *ret);
 
 /* Describes the credentials in use. `state` may be NULL. */
 void tls_issuers_get(struct tls_state *state, struct tls_issuers *ret);
+
+/* Adds the issuers and the trusted CAs to an open object. */
+void tls_issuers_render(struct rk_json *json, const struct tls_issuers *issuers);
 
 #endif

@@ -127,36 +127,12 @@ static void condition_render(struct rk_json *json, const struct node_view *node)
     rk_json_member_u64(json, "feature_level_max", node->feature_level_max);
 }
 
-static void ca_render(struct rk_json *json, const struct tls_ca *ca)
-{
-    rk_json_object_begin(json);
-    rk_json_member_text(json, "name", ca->name);
-    rk_json_member_text(json, "fingerprint", ca->fingerprint);
-    rk_json_object_end(json);
-}
-
-static void issuer_render(struct rk_json *json, const char *name, const struct tls_ca *issuer)
-{
-    if (issuer->name[0] != '\0' || issuer->fingerprint[0] != '\0') {
-        rk_json_name(json, name);
-        ca_render(json, issuer);
-    }
-}
-
 static void issuers_render(struct rk_json *json, struct tls_state *state)
 {
     struct tls_issuers issuers;
 
     tls_issuers_get(state, &issuers);
-    issuer_render(json, "peer_issuer", &issuers.peer);
-    issuer_render(json, "client_issuer", &issuers.client_port);
-    rk_json_name(json, "trusted_cas");
-    rk_json_array_begin(json);
-    for (uint32_t i = 0; i < issuers.trusted_count && i < TLS_LISTED_CAS_MAX; i++) {
-        ca_render(json, &issuers.trusted[i]);
-    }
-    rk_json_array_end(json);
-    rk_json_member_u64(json, "trusted_cas_count", issuers.trusted_count);
+    tls_issuers_render(json, &issuers);
 }
 
 static void tls_render(struct rk_json *json, const struct node_view *node)

@@ -113,7 +113,9 @@ static void tls_render(struct rk_json *json, const struct survey_tls *tls)
         rk_json_member_text(json, "client_certs", tls->client_certs);
         rk_json_member_text(json, "peer", tls->peer);
         rk_json_member_text(json, "expires", tls->expires);
-        issuer_fields_render(json, tls);
+        if (tls->has_issuers) {
+            tls_issuers_render(json, &tls->issuers);
+        }
         rk_json_object_end(json);
     }
 }

@@ -113,9 +113,7 @@ struct bundle {
 /* A node in --addr that has not responded has no name. */
 static const char *name_at(const struct bundle *bundle, uint32_t place)
 {
-    const struct survey_row *row = &bundle->survey->rows[place];
-
-    return row->name[0] != '\0' ? row->name : row->client_address;
+    return survey_row_name(&bundle->survey->rows[place]);
 }
 
 static void missing_add(const struct bundle *bundle, const char *member, const char *part,

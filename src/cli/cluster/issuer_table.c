@@ -71,7 +71,7 @@ void issuer_table_render(struct rk_buf *buf, const struct survey *survey)
             ca_append(texts[i][1], &row->tls.issuers.client_port, names);
             trusted_write(texts[i][2], &row->tls.issuers, names);
         }
-        cell[0] = row->name[0] != '\0' ? row->name : row->client_address;
+        cell[0] = survey_row_name(row);
         cell[1] = reason == NULL ? texts[i][0] : "unknown";
         cell[2] = reason == NULL ? texts[i][1] : "unknown";
         cell[3] = reason == NULL ? texts[i][2] : reason;
@@ -82,36 +82,4 @@ void issuer_table_render(struct rk_buf *buf, const struct survey *survey)
         rk_buf_printf(buf, "CA %s: %s\n", start, json_string_value(name));
     }
     json_decref(names);
-}
-
-static void ca_render(struct rk_json *json, const struct tls_ca *ca)
-{
-    rk_json_object_begin(json);
-    rk_json_member_text(json, "name", ca->name);
-    rk_json_member_text(json, "fingerprint", ca->fingerprint);
-    rk_json_object_end(json);
-}
-
-void issuer_fields_render(struct rk_json *json, const struct survey_tls *tls)
-{
-    const struct tls_issuers *issuers = &tls->issuers;
-
-    if (!tls->has_issuers) {
-        return;
-    }
-    if (is_present(&issuers->peer)) {
-        rk_json_name(json, "peer_issuer");
-        ca_render(json, &issuers->peer);
-    }
-    if (is_present(&issuers->client_port)) {
-        rk_json_name(json, "client_issuer");
-        ca_render(json, &issuers->client_port);
-    }
-    rk_json_name(json, "trusted_cas");
-    rk_json_array_begin(json);
-    for (uint32_t i = 0; i < issuers->trusted_count && i < TLS_LISTED_CAS_MAX; i++) {
-        ca_render(json, &issuers->trusted[i]);
-    }
-    rk_json_array_end(json);
-    rk_json_member_u64(json, "trusted_cas_count", issuers->trusted_count);
 }

@@ -4,13 +4,9 @@
 #ifndef RK_CLI_CLUSTER_ISSUER_TABLE_H
 #define RK_CLI_CLUSTER_ISSUER_TABLE_H
 
-#include "base/text/json_write.h"
 #include "cli/cluster/survey.h"
 
 /* Appends a table with a row for every member, and then the name of each CA in it. */
 void issuer_table_render(struct rk_buf *buf, const struct survey *survey);
-
-/* Adds the same fields to an open object as /v1/status/node has in `tls`. */
-void issuer_fields_render(struct rk_json *json, const struct survey_tls *tls);
 
 #endif

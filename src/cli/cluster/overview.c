@@ -10,11 +10,6 @@
 #include "cli/cluster/exposure.h"
 #include "cli/reply.h"
 
-static const char *row_name(const struct survey_row *row)
-{
-    return row->name[0] != '\0' ? row->name : row->client_address;
-}
-
 /* -- findings that nodes serve -- */
 
 static struct finding finding_take(const json_t *json)
@@ -166,7 +161,7 @@ static bool has_finding(const struct findings *findings, enum finding_kind kind,
 static void silence_check(const struct survey_row *row, const struct reports *reports,
                           struct findings *findings)
 {
-    struct finding finding = finding_of(FINDING_NO_ANSWER, row_name(row), "%s", row->why);
+    struct finding finding = finding_of(FINDING_NO_ANSWER, survey_row_name(row), "%s", row->why);
 
     if (listed_find(reports->leader_members, row->id) != NULL) {
         finding.severity = FINDING_UNKNOWN;
@@ -380,7 +375,7 @@ const char *overview_health(const struct overview *overview, const struct survey
     for (uint32_t i = 0; i < overview->findings.count; i++) {
         const struct finding *finding = &overview->findings.items[i];
         if (finding->severity > FINDING_NOTICE && finding->member[0] != '\0' &&
-            strncmp(finding->member, row_name(row), RK_NODE_NAME_SIZE_MAX) == 0) {
+            strncmp(finding->member, survey_row_name(row), RK_NODE_NAME_SIZE_MAX) == 0) {
             return finding->kind;
         }
     }

@@ -88,6 +88,12 @@ struct survey_row {
     struct survey_encryption encryption;
 };
 
+/* A node that has not responded may be known only by its address. */
+static inline const char *survey_row_name(const struct survey_row *row)
+{
+    return row->name[0] != '\0' ? row->name : row->client_address;
+}
+
 struct survey {
     struct survey_row rows[SURVEY_ROWS_MAX]; /* sorted by name */
     uint32_t rows_count;

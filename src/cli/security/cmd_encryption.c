@@ -270,7 +270,7 @@ enum cli_exit cmd_encryption_status(struct cli *cli, const struct args *args)
 
 static bool member_reencrypt(const struct cli *cli, const struct survey_row *row)
 {
-    const char *name = row->name[0] != '\0' ? row->name : row->client_address;
+    const char *name = survey_row_name(row);
     char url[SURVEY_URL_SIZE];
 
     if (row->why[0] != '\0') {
