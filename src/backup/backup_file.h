@@ -105,7 +105,6 @@ struct backup_summary {
     uint32_t feature_level;  /* level of the cluster that was saved */
     uint64_t tombstones_count;
     uint64_t records_count;
-    uint64_t cluster_time_ms;
     uint64_t restored_count;  /* number of records that a restore applies */
     uint64_t restored_digest; /* digest of those records */
 };

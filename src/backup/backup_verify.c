@@ -113,7 +113,6 @@ static void sum_up(const struct backup_reader *reader, const struct sm_image_sum
     ret->services_count = image->services_count;
     ret->has_registry = image->counts[SM_IMAGE_REGISTRY] > 0;
     ret->feature_level = image->feature_level;
-    ret->cluster_time_ms = image->time_ms;
 }
 
 static void note_restored(struct backup_summary *ret, uint8_t type, struct rk_bytes body)

@@ -19,7 +19,7 @@
 #include "cli/settings_text.h"
 #include "cli/terminal.h"
 
-enum { REPORT_SIZE_MAX = 64 * 1024, DIGITS_SIZE = 24 };
+enum { REPORT_SIZE_MAX = 64 * 1024 };
 
 static enum cli_exit cannot(const struct cli *cli, const char *what, const char *path,
                             const char *why)

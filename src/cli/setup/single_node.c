@@ -67,8 +67,9 @@ static const char *report_judge(const json_t *report)
     return NULL;
 }
 
-static const char *view_judge(const char *view, char message[MESSAGE_SIZE])
+static const char *view_judge(const char *view)
 {
+    char message[MESSAGE_SIZE];
     char *text = NULL;
     size_t size = 0;
     FILE *out = open_memstream(&text, &size);
@@ -91,7 +92,6 @@ static const char *log_judge(const struct site *site)
 {
     const char *temporary = getenv("TMPDIR");
     struct path view = path_join(temporary != NULL ? temporary : "/tmp", "raftkv-setup-XXXXXX");
-    char message[MESSAGE_SIZE];
     bool is_linked = true;
     off_t size = 0;
 
@@ -110,7 +110,7 @@ static const char *log_judge(const struct site *site)
     }
     const char *reason = !is_linked                   ? "a link or special file cannot be checked"
                          : size > UNUSED_LOG_SIZE_MAX ? "its Raft log is large"
-                                                      : view_judge(view.text, message);
+                                                      : view_judge(view.text);
     for (size_t i = 0; i < FILES_COUNT; i++) {
         (void)unlink(path_join(view.text, file_names[i]).text);
     }
