@@ -10,8 +10,9 @@
 #include "cli/output.h"
 #include "cli/reply.h"
 #include "cli/security/certificate.h"
+#include "statemachine/apps/apps.h"
 
-enum { SIZE_MAX_BYTES = 1 << 20, HEAD_SIZE = 64, APP_SIZE_MAX = 200 };
+enum { SIZE_MAX_BYTES = 1 << 20, HEAD_SIZE = 64 };
 
 #define ALPHANUMERIC "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 #define MAGIC        "raftkv-invitation "
@@ -38,14 +39,10 @@ bool invitation_is_host(const char *text)
     return certificate_is_host(text) && text[0] != '*' && !consists_of(text, "0123456789.");
 }
 
-/* The name becomes a path below apps/. */
+/* The name becomes a path below apps/, and must not name a hidden folder. */
 bool invitation_is_app(const char *text)
 {
-    const size_t size = strlen(text);
-
-    return consists_of(text, ALPHANUMERIC "._-/") && size <= APP_SIZE_MAX && text[0] != '.' &&
-           text[0] != '/' && text[size - 1] != '/' && strstr(text, "/.") == NULL &&
-           strstr(text, "//") == NULL;
+    return sm_app_name_is_valid(output_text(text)) && text[0] != '.' && strstr(text, "/.") == NULL;
 }
 
 static bool is_address(const char *text)

@@ -20,6 +20,9 @@ mkdir -m 755 m1/private
 must cluster init "n1=$NET.1" --dir m1 >/dev/null
 cmp own.env m1/backup.env.before-setup && grep -qx BACKUP_KEEP=90 m1/backup.env || fail "backup.env was not kept"
 [ "$(stat -c %a m1/private)" = 700 ] || fail "the private folder is open to other users"
+for app in ../shop shop/.hidden shop//prod "$(printf %0129d 0)"; do
+    refused 'expected the name of an app' raftkv cluster invite --app "$app" --dir m1
+done
 invite 2 >superseded 2>/dev/null || fail "invite"
 must inspect --data-dir m1/data/before-setup >/dev/null
 invite 2 >good 2>/dev/null || fail "invite"
