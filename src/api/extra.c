@@ -17,10 +17,8 @@ struct rk_bytes extra_bytes(const char *text)
 
 struct rk_bytes extra_id_generate(char text[RK_UUID_TEXT_SIZE])
 {
-    const uint64_t halves[2] = {rk_random_u64(), rk_random_u64()};
-    struct rk_uuid id;
+    const struct rk_uuid id = rk_random_uuid();
 
-    memcpy(id.bytes, halves, sizeof(id.bytes));
     rk_uuid_format(&id, text);
     return extra_bytes(text);
 }

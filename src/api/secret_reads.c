@@ -9,15 +9,20 @@
 #include "statemachine/access/subjects.h"
 #include "statemachine/txn.h"
 
+bool secret_reads_has_layer(const struct api_access *access, struct rk_bytes secrets,
+                            struct rk_bytes layer)
+{
+    const bool has_any = sm_app_layer_is_folder(layer) ? secret_prefixes_overlap(secrets, layer)
+                                                       : secret_prefixes_match(secrets, layer) > 0;
+
+    return has_any && app_access_reads_layer(access, layer);
+}
+
 static bool layers_have_any(const struct api_access *access, struct rk_bytes secrets,
                             const struct sm_app_layers *layers)
 {
     for (uint32_t i = 0; i < layers->count; i++) {
-        const struct rk_bytes name = layers->items[i].name;
-        const bool has_any = sm_app_layer_is_folder(name)
-                                 ? secret_prefixes_overlap(secrets, name)
-                                 : secret_prefixes_match(secrets, name) > 0;
-        if (has_any && app_access_reads_layer(access, name)) {
+        if (secret_reads_has_layer(access, secrets, layers->items[i].name)) {
             return true;
         }
     }

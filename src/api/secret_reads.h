@@ -19,4 +19,8 @@ void secret_reads_of_read(const struct api_call *call, const struct sm_root *roo
 void secret_reads_of_write(const struct api_call *call, const struct sm_result *result,
                            const struct sm_root *root, struct rk_buf *texts);
 
+/* Whether the layer can have a key under one of the `secrets` prefixes, and `access` may read it. NULL may read every layer. */
+bool secret_reads_has_layer(const struct api_access *access, struct rk_bytes secrets,
+                            struct rk_bytes layer);
+
 #endif

@@ -10,6 +10,7 @@
 #include "apps/sources.h"
 #include "base/equal.h"
 #include "schema/report.h"
+#include "settings/quote.h"
 
 enum { MEMBER_STEPS = 8, VALUE_STEPS = 8, CONVERSION_STEPS = 60 };
 
@@ -283,7 +284,7 @@ static bool member_write(struct writer *writer, const struct patch_entry *group,
     const size_t name_start = writer->out->size;
     size_t first = count;
 
-    app_json_string(writer->out, last->member->key.text);
+    quote_json(writer->out, last->member->key.text);
     rk_buf_append_byte(writer->out, ':');
     if (!search_continues(writer, name_start, last->patch, &last->member->key)) {
         return false;
@@ -385,7 +386,7 @@ static bool string_write(struct writer *writer, const struct patch *patch,
                     : NULL;
 
     if (converted == NULL) {
-        app_json_string(writer->out, string->text);
+        quote_json(writer->out, string->text);
         return spend(writer, string->text.size / 4);
     }
     const struct document_node *root = document_root(converted);
@@ -405,7 +406,7 @@ static bool number_write(const struct writer *writer, const struct patch *patch,
     const char *problem = app_json_number(writer->out, number->text, writer->budget);
 
     if (problem != NULL && writer->is_overridden) {
-        app_json_string(writer->out, number->text);
+        quote_json(writer->out, number->text);
         return true;
     }
     return problem == NULL || fail(writer, patch, number, problem);

@@ -6,6 +6,7 @@
 #include "apps/spring/spring.h"
 #include "base/equal.h"
 #include "base/heap.h"
+#include "settings/quote.h"
 
 static bool source_add(void *context, const struct sources_setting *setting)
 {
@@ -26,9 +27,7 @@ static bool source_add(void *context, const struct sources_setting *setting)
         source.key = arena_copy(&content->sources.arena, rk_buf_bytes(&text));
     }
     rk_buf_reset(&text);
-    for (uint32_t i = 0; i < setting->path->count; i++) {
-        app_path_append(&text, setting->path->steps[i].name);
-    }
+    app_path_append_steps(&text, setting->path);
     app_paths_add(setting->value != NULL ? &content->sources : &content->removals,
                   rk_buf_bytes(&text), &source, sizeof(source));
     rk_buf_done(&text);
@@ -227,7 +226,7 @@ static bool object_write(struct composer *it, struct app_pair pair, enum side si
         const size_t document_size = it->document->size;
         const size_t sources_size = it->sources->size;
         rk_buf_append_text(it->document, has_members ? "," : "");
-        app_json_string(it->document, steps[i].name);
+        quote_json(it->document, steps[i].name);
         rk_buf_append_byte(it->document, ':');
         app_path_append(&it->path, steps[i].name);
         if (value_write(it, &steps[i], side)) {

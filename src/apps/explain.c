@@ -129,9 +129,7 @@ static bool setting_collect(void *context, const struct sources_setting *setting
         return false;
     }
     span.end = it->objects.size;
-    for (uint32_t i = 0; i < setting->path->count; i++) {
-        app_path_append(path, setting->path->steps[i].name);
-    }
+    app_path_append_steps(path, setting->path);
     app_paths_add(&it->paths, rk_buf_bytes(path), &span, sizeof(span));
     rk_buf_reset(path);
     return true;

@@ -184,8 +184,7 @@ static bool is_part_separate(const struct selection *it, const struct app_conten
 
     for (uint32_t i = 0; changes != 0 && i < layers->count; i++) {
         const struct rk_bytes name = layers->items[i].name;
-        if (sm_app_layer_is_folder(name) ? rk_bytes_has_prefix(it->key, name)
-                                         : rk_bytes_equal(it->key, name)) {
+        if (sm_app_layer_has_key(name, it->key)) {
             own |= UINT64_C(1) << i;
         }
     }
@@ -198,9 +197,6 @@ static bool is_text_separate(const struct selection *it, const struct app_conten
                              struct rk_bytes path)
 {
     const struct app_path *found = source_find(it, &it->keys, path);
-    struct schema_budget budget = {SETTINGS_PATCH_STEPS};
-    struct schema_violation violation;
-    struct rk_buf patched;
 
     if (it->patch == NULL || found == NULL || !is_in_folder(&it->keys, found)) {
         return true;
@@ -210,13 +206,8 @@ static bool is_text_separate(const struct selection *it, const struct app_conten
     if (value == NULL || value->kind != DOCUMENT_STRING) {
         return true;
     }
-    rk_buf_init(&patched, (size_t)value->text.size + 1);
-    const bool is_separate =
-        old != NULL && old->kind == DOCUMENT_STRING &&
-        settings_patch(it->key, old->text, it->patch, &budget, &patched, &violation) == RK_OK &&
-        rk_bytes_equal(rk_buf_bytes(&patched), value->text);
-    rk_buf_done(&patched);
-    return is_separate;
+    return old != NULL && old->kind == DOCUMENT_STRING &&
+           settings_patch_gives(it->key, old->text, it->patch, value->text);
 }
 
 /* Initializes *ret with the patched settings in which `base` differs from the keys. Returns false if one of them cannot be

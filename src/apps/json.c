@@ -5,11 +5,6 @@
 #include "schema/text.h"
 #include "settings/quote.h"
 
-void app_json_string(struct rk_buf *out, struct rk_bytes text)
-{
-    quote_json(out, text);
-}
-
 static struct rk_bytes digits_take(struct rk_bytes *text)
 {
     struct rk_bytes digits = {.data = text->data};
@@ -81,7 +76,7 @@ static const char *scalar_write(struct rk_buf *out, const struct document_node *
                                 struct schema_budget *budget)
 {
     if (node->kind == DOCUMENT_STRING) {
-        app_json_string(out, node->text);
+        quote_json(out, node->text);
     } else if (budget == NULL) {
         rk_buf_append(out, node->text.data, node->text.size);
     } else if (node->kind == DOCUMENT_NUMBER) {
@@ -108,7 +103,7 @@ const char *app_json_convert(struct rk_buf *out, const struct document_node *nod
     for (uint32_t i = 0; i < node->count && fault == NULL && !out->overflowed; i++) {
         rk_buf_append_text(out, i > 0 ? "," : "");
         if (!is_array) {
-            app_json_string(out, node->members[i].key.text);
+            quote_json(out, node->members[i].key.text);
             rk_buf_append_byte(out, ':');
         }
         fault = app_json_convert(out, is_array ? &node->items[i] : &node->members[i].value, budget);

@@ -15,8 +15,6 @@ static inline int app_name_compare(struct rk_bytes a, struct rk_bytes b)
     return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
 }
 
-/* `text` is UTF-8. */
-void app_json_string(struct rk_buf *out, struct rk_bytes text);
 /* Writes a JSON or YAML number without losing a digit. Returns NULL, or why it cannot; it then writes nothing. */
 const char *app_json_number(struct rk_buf *out, struct rk_bytes text, struct schema_budget *budget);
 /* Writes a node that may have been parsed from YAML. Returns NULL, or why JSON cannot represent it. */

@@ -209,9 +209,7 @@ static bool digests_take(void *context, const struct sources_setting *setting)
     struct values *it = context;
 
     rk_buf_reset(&it->path);
-    for (uint32_t i = 0; i < setting->path->count; i++) {
-        app_path_append(&it->path, setting->path->steps[i].name);
-    }
+    app_path_append_steps(&it->path, setting->path);
     const struct rk_bytes parent = rk_buf_bytes(&it->path);
     const struct app_path *first = app_paths_below(it->paths, parent);
     for (size_t i = first != NULL ? (size_t)(first - it->paths->at) : SIZE_MAX;

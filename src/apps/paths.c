@@ -19,6 +19,13 @@ void app_path_append(struct rk_buf *path, struct rk_bytes name)
     rk_buf_append_byte(path, 0);
 }
 
+void app_path_append_steps(struct rk_buf *path, const struct schema_path *steps)
+{
+    for (uint32_t i = 0; i < steps->count; i++) {
+        app_path_append(path, steps->steps[i].name);
+    }
+}
+
 /* Appends the name at this offset, and returns the offset of the next. */
 static uint32_t name_read(struct rk_buf *out, struct rk_bytes path, uint32_t at)
 {

@@ -12,6 +12,7 @@
 #include "base/buf.h"
 #include "schema/arena.h"
 #include "schema/document.h"
+#include "schema/types.h"
 
 /* With its NUL, the last step in the path of an object's order (order.h). No name is written like this. */
 #define APP_PATH_ORDER "\1\3"
@@ -19,6 +20,7 @@
 /* Removes that step from the end of the path, and returns whether it was there. */
 bool app_path_take_order(struct rk_bytes *path);
 void app_path_append(struct rk_buf *path, struct rk_bytes name);
+void app_path_append_steps(struct rk_buf *path, const struct schema_path *steps);
 /* Appends the name that users see, such as "db.url". */
 void app_path_print(struct rk_buf *out, struct rk_bytes path);
 const struct document_node *app_path_value(const struct document_node *root, struct rk_bytes path);

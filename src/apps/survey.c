@@ -1,7 +1,7 @@
 #include "apps/survey.h"
 
-#include "base/equal.h"
 #include "base/min.h"
+#include "statemachine/apps/heartbeat.h"
 
 /* A network fault silences instances before the cluster recognizes it, and for a while after it has ended. */
 enum { SILENCE_GRACE_MS = 5000 };
@@ -210,10 +210,8 @@ static bool awaits_checks(const struct visit *it)
 /* Whether the process is busy with its first version, or has died of it. */
 static bool is_versionless(const struct sm_app_instance *instance)
 {
-    const struct rk_uuid none = {.bytes = {0}};
-
-    return rk_uuid_equal(&instance->report.applied, &none) &&
-           rk_uuid_equal(&instance->report.rejected, &none);
+    return !sm_app_id_is_set(&instance->report.applied) &&
+           !sm_app_id_is_set(&instance->report.rejected);
 }
 
 static void chosen_add(const struct visit *it)

@@ -6,6 +6,7 @@
 #include "base/equal.h"
 #include "base/net/http_status.h"
 #include "cli/output.h"
+#include "settings/quote.h"
 
 /* A 404 with another text may come from a proxy that does not forward this path. */
 static bool is_of_older_node(const struct client_response *response)
@@ -99,7 +100,7 @@ static void object_mask(const struct secrets *secrets, const struct document_nod
     for (uint32_t i = 0; i < object->count; i++) {
         const struct document_member *member = &object->members[i];
         rk_buf_append_text(out, i > 0 ? "," : "");
-        app_json_string(out, member->key.text);
+        quote_json(out, member->key.text);
         rk_buf_append_byte(out, ':');
         if (!rk_bytes_equal_text(member->key.text, "Value")) {
             node_mask(secrets, &member->value, out);

@@ -2,6 +2,7 @@
 
 #include <strings.h>
 
+#include "base/equal.h"
 #include "base/min.h"
 #include "schema/parse.h"
 #include "schema/report.h"
@@ -236,4 +237,19 @@ enum rk_status settings_patch(struct rk_bytes key, struct rk_bytes text,
     rk_buf_done(&edited);
     value_done(&value);
     return status;
+}
+
+bool settings_patch_gives(struct rk_bytes key, struct rk_bytes text,
+                          const struct document_node *patch, struct rk_bytes result)
+{
+    struct schema_budget budget = {SETTINGS_PATCH_STEPS};
+    struct schema_violation violation;
+    struct rk_buf patched;
+
+    rk_buf_init(&patched, (size_t)result.size + 1);
+    const bool is_equal =
+        settings_patch(key, text, patch, &budget, &patched, &violation) == RK_OK &&
+        rk_bytes_equal(rk_buf_bytes(&patched), result);
+    rk_buf_done(&patched);
+    return is_equal;
 }

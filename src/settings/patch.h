@@ -33,4 +33,8 @@ RK_MUST_USE enum rk_status settings_patch(struct rk_bytes key, struct rk_bytes t
                                           struct schema_budget *budget, struct rk_buf *ret,
                                           struct schema_violation *violation);
 
+/* Whether the patch turns `text` into exactly `result`. */
+bool settings_patch_gives(struct rk_bytes key, struct rk_bytes text,
+                          const struct document_node *patch, struct rk_bytes result);
+
 #endif

@@ -13,18 +13,8 @@
 #include "apps/rollback.h"
 #include "base/clock.h"
 #include "base/heap.h"
-#include "base/le.h"
 #include "base/limits.h"
 #include "statemachine/apps/freeze.h"
-
-struct rk_uuid app_version_id_new(void)
-{
-    struct rk_uuid id;
-
-    rk_le_put_u64(id.bytes, rk_random_u64());
-    rk_le_put_u64(id.bytes + sizeof(uint64_t), rk_random_u64());
-    return id;
-}
 
 /* Returns false after it has responded with an error. */
 static bool control_parse(const struct api_call *call, enum sm_app_action action,
@@ -47,7 +37,7 @@ static bool control_parse(const struct api_call *call, enum sm_app_action action
     ret->app_control.passes_freeze =
         action <= SM_APP_PROMOTE_ALL && sm_freeze_of(call->root, request_key(call), NULL);
     if (action == SM_APP_RETRY || action == SM_APP_ROLLBACK) {
-        ret->app_control.new_id = app_version_id_new();
+        ret->app_control.new_id = rk_random_uuid();
     }
     return true;
 }

@@ -7,6 +7,7 @@
 #include "api/propose.h"
 #include "api/router.h"
 #include "apps/hotfix.h"
+#include "base/clock.h"
 #include "base/equal.h"
 #include "settings/patch.h"
 
@@ -116,10 +117,7 @@ static void users_finish(struct api_call *call, const struct sm_root *root,
 /* Otherwise the hotfix would hurry the value of somebody who has written the key since. */
 static bool key_has_patch(const struct api_call *call, const struct document_node *patch)
 {
-    struct schema_budget budget = {SETTINGS_PATCH_STEPS};
-    struct schema_violation violation;
     struct sm_kv_entry entry;
-    struct rk_buf patched;
 
     if (!sm_kv_get(call->root, key_of(call), &entry)) {
         return false;
@@ -127,19 +125,14 @@ static bool key_has_patch(const struct api_call *call, const struct document_nod
     if (patch == NULL) {
         return rk_bytes_equal(call->request->body, entry.value);
     }
-    rk_buf_init(&patched, (size_t)entry.value.size + 1);
-    const bool has_patch =
-        settings_patch(entry.key, entry.value, patch, &budget, &patched, &violation) == RK_OK &&
-        rk_bytes_equal(rk_buf_bytes(&patched), entry.value);
-    rk_buf_done(&patched);
-    return has_patch;
+    return settings_patch_gives(entry.key, entry.value, patch, entry.value);
 }
 
 /* `patch` is NULL if the body is the key's whole value. */
 static enum api_action plan_propose(struct api_call *call, const struct document_node *patch,
                                     struct http_response *response)
 {
-    const struct rk_uuid id = app_version_id_new();
+    const struct rk_uuid id = rk_random_uuid();
     enum api_action action = API_RESPOND;
     struct app_hotfix plan;
     struct sm_app app;

@@ -8,6 +8,7 @@
 #include "api/extra.h"
 #include "api/router.h"
 #include "apps/json.h"
+#include "base/ascii.h"
 #include "base/heap.h"
 #include "base/net/http_status.h"
 #include "base/utf8.h"
@@ -37,17 +38,12 @@ struct match {
     size_t end;
 };
 
-static uint8_t lowered(uint8_t byte)
-{
-    return byte >= 'A' && byte <= 'Z' ? (uint8_t)(byte - 'A' + 'a') : byte;
-}
-
 static bool name_occurs(const struct search *it, struct rk_bytes path)
 {
     for (uint32_t start = 0; start + it->name_size <= path.size; start++) {
         uint32_t size = 0;
         while (size < it->name_size &&
-               lowered(path.data[start + size]) == lowered(it->name[size])) {
+               rk_ascii_lower(path.data[start + size]) == rk_ascii_lower(it->name[size])) {
             size++;
         }
         if (size == it->name_size) {
@@ -122,9 +118,7 @@ static bool setting_examine(void *context, const struct sources_setting *setting
     }
     match.end = it->objects.size;
     rk_buf_reset(&it->text);
-    for (uint32_t i = 0; i < path->count; i++) {
-        app_path_append(&it->text, path->steps[i].name);
-    }
+    app_path_append_steps(&it->text, path);
     app_paths_add(&it->matches, rk_buf_bytes(&it->text), &match, sizeof(match));
     return true;
 }

@@ -3,8 +3,8 @@
 #include "api/answer.h"
 #include "api/app_access.h"
 #include "api/app_warnings.h"
-#include "apps/json.h"
 #include "apps/sources.h"
+#include "settings/quote.h"
 
 const char *app_body_fault(const struct api_call *call, enum app_format format)
 {
@@ -49,9 +49,9 @@ static void variable_write(void *context, struct rk_bytes name, struct rk_bytes 
     struct rk_buf *body = context;
 
     rk_buf_append_text(body, body->size > strlen("{") ? "," : "");
-    app_json_string(body, name);
+    quote_json(body, name);
     rk_buf_append_byte(body, ':');
-    app_json_string(body, value);
+    quote_json(body, value);
 }
 
 static uint32_t env_layers_count(const struct sm_app_layers *layers)

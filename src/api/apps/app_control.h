@@ -5,10 +5,7 @@
 #define RK_API_APPS_APP_CONTROL_H
 
 #include "api/api.h"
-#include "base/uuid.h"
 
-/* Returns a random ID for the version that an action creates. */
-struct rk_uuid app_version_id_new(void);
 /* Whether a member is known to support less than this feature level. */
 bool app_has_member_below(const struct node_view *node, uint32_t level);
 /* The `finish_write` function for SM_COMMAND_APP_CONTROL. */

@@ -18,11 +18,7 @@ struct collector {
 /* A caller who may not read a secret could test guesses by looking at what is masked. */
 static bool may_have_secrets(const struct collector *collector, const struct sm_app_layer *layer)
 {
-    const bool overlaps = sm_app_layer_is_folder(layer->name)
-                              ? secret_prefixes_overlap(collector->prefixes, layer->name)
-                              : secret_prefixes_match(collector->prefixes, layer->name) > 0;
-
-    return overlaps && app_access_reads_layer(collector->access, layer->name);
+    return secret_reads_has_layer(collector->access, collector->prefixes, layer->name);
 }
 
 static void value_collect(struct collector *collector, const struct document_node *value)

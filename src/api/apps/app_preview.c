@@ -14,6 +14,7 @@
 #include "apps/order.h"
 #include "base/equal.h"
 #include "base/utf8.h"
+#include "settings/quote.h"
 #include "statemachine/apps/reporters.h"
 #include "statemachine/apps/rollout.h"
 
@@ -166,7 +167,7 @@ static void names_append(struct rk_buf *text, const struct document_node *object
     rk_buf_append_byte(text, '[');
     for (uint32_t i = 0; object->kind == DOCUMENT_OBJECT && i < object->count; i++) {
         rk_buf_append_text(text, i > 0 ? "," : "");
-        app_json_string(text, object->members[i].key.text);
+        quote_json(text, object->members[i].key.text);
     }
     rk_buf_append_byte(text, ']');
 }

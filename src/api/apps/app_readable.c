@@ -30,9 +30,7 @@ static bool ordinary_collect(void *context, const struct sources_setting *settin
     sources_append_key_of(&it->text, setting->layer, setting);
     if (secret_prefixes_match(it->prefixes, rk_buf_bytes(&it->text)) == 0) {
         rk_buf_reset(&it->text);
-        for (uint32_t i = 0; i < setting->path->count; i++) {
-            app_path_append(&it->text, setting->path->steps[i].name);
-        }
+        app_path_append_steps(&it->text, setting->path);
         app_paths_add(&it->paths, rk_buf_bytes(&it->text), NULL, 0);
     }
     return true;

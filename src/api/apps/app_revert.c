@@ -59,8 +59,7 @@ static bool is_ordinary_setting(const struct app_view *view, struct rk_bytes key
 
     for (uint32_t i = 0; i < layers->count; i++) {
         const struct rk_bytes layer = layers->items[i].name;
-        is_used |= sm_app_layer_is_folder(layer) ? rk_bytes_has_prefix(key, layer)
-                                                 : rk_bytes_equal(key, layer);
+        is_used |= sm_app_layer_has_key(layer, key);
     }
     return is_used && secret_prefixes_match(secrets_of(view), key) == 0;
 }

@@ -374,14 +374,6 @@ static void record_begin(struct session_record *record, const struct node_view *
     record->checks[0] = REGISTRY_BYTES(REGISTRY_HOST_CHECK);
 }
 
-/* Drawn before the write is proposed, so that every node makes the same one. */
-static void id_draw(struct rk_uuid *id)
-{
-    const uint64_t halves[2] = {rk_random_u64(), rk_random_u64()};
-
-    memcpy(id->bytes, halves, RK_UUID_SIZE);
-}
-
 static bool is_node_health(const struct session_record *record, uint32_t i)
 {
     return !session_set_has(record->of_services, i) &&
@@ -448,7 +440,7 @@ static enum api_action session_create_begin(struct api_call *call, const struct 
         struct host host;
         host_of(call, node, &host);
         command.type = ties_settle(&creation, &host);
-        id_draw(&command.session.id);
+        command.session.id = rk_random_uuid(); /* here, so that every node stores the same ID */
         action = propose(call, &command, SESSION_RECORD_SIZE_MAX);
     }
     rk_buf_done(&creation.texts);

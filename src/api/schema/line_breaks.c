@@ -5,7 +5,7 @@
 #include "api/body.h"
 #include "api/request.h"
 #include "api/router.h"
-#include "base/equal.h"
+#include "schema/text.h"
 #include "settings/settings.h"
 #include "statemachine/apps/apps.h"
 
@@ -25,30 +25,17 @@ bool line_breaks_may_be_lost(const struct api_call *call)
            !has_byte(request->body, '\n') && !has_byte(request->body, '\r');
 }
 
-static bool prefix_skip(struct rk_bytes *text, const char *prefix)
-{
-    const uint32_t size = (uint32_t)strlen(prefix);
-
-    if (!rk_bytes_has_prefix(*text,
-                             (struct rk_bytes){.data = (const uint8_t *)prefix, .size = size})) {
-        return false;
-    }
-    text->data += size;
-    text->size -= size;
-    return true;
-}
-
 static bool is_comment_with_settings(struct rk_bytes text, enum settings_format format)
 {
-    (void)prefix_skip(&text, "\xef\xbb\xbf");
-    while (prefix_skip(&text, " ") || prefix_skip(&text, "\t") ||
-           (format == SETTINGS_YAML && prefix_skip(&text, "---"))) {
+    (void)text_take(&text, "\xef\xbb\xbf");
+    while (text_take(&text, " ") || text_take(&text, "\t") ||
+           (format == SETTINGS_YAML && text_take(&text, "---"))) {
     }
     /* A property needs no separator. Elsewhere, a comment without one is a deliberately empty layer. */
     if (format == SETTINGS_PROPERTIES) {
-        return prefix_skip(&text, "#") || prefix_skip(&text, "!");
+        return text_take(&text, "#") || text_take(&text, "!");
     }
-    return prefix_skip(&text, "#") && has_byte(text, format == SETTINGS_YAML ? ':' : '=');
+    return text_take(&text, "#") && has_byte(text, format == SETTINGS_YAML ? ':' : '=');
 }
 
 struct search {
@@ -66,9 +53,7 @@ static bool app_visit(void *context, struct rk_bytes name)
 
     for (uint32_t i = 0; i < count; i++) {
         const struct sm_app_layer *layer = &app.definition.layers.items[i];
-        const bool has_key = sm_app_layer_is_folder(layer->name)
-                                 ? rk_bytes_has_prefix(search->key, layer->name)
-                                 : rk_bytes_equal(search->key, layer->name);
+        const bool has_key = sm_app_layer_has_key(layer->name, search->key);
         search->is_guarded |= has_key && layer->is_guarded;
     }
     return !search->is_guarded && ++search->apps_count < APPS_EXAMINED_MAX;

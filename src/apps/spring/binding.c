@@ -9,6 +9,7 @@
 #include "schema/names.h"
 #include "schema/report.h"
 #include "schema/text.h"
+#include "settings/quote.h"
 
 enum { VALUE_STEPS = 16 };
 
@@ -263,7 +264,7 @@ static void object_write(struct binder *it, const struct document_node *object)
         if (!fields[i].is_omitted) {
             rk_buf_append_text(&it->out, separator);
             separator = ",";
-            app_json_string(&it->out, fields[i].name);
+            quote_json(&it->out, fields[i].name);
             rk_buf_append_byte(&it->out, ':');
             it->path.steps[it->path.count++] = (struct schema_step){.name = fields[i].name};
             value_write(it, &fields[i].inner.value);

@@ -6,6 +6,7 @@
 #include "apps/spring/property.h"
 #include "base/heap.h"
 #include "schema/text.h"
+#include "settings/quote.h"
 
 /* What the sources record, besides the layer of each value. Each level includes the lower ones. */
 enum detail { DETAIL_NONE, DETAIL_KEYS, DETAIL_OVERRIDES, DETAIL_VALUES };
@@ -18,7 +19,7 @@ static bool document_write(struct merger *merger, const struct spring_setting *s
     rk_buf_append_byte(out, '{');
     for (size_t i = 0; i < count && !out->overflowed; i++) {
         rk_buf_append_text(out, i > 0 ? "," : "");
-        app_json_string(out, settings[i].name);
+        quote_json(out, settings[i].name);
         rk_buf_append_byte(out, ':');
         app_json_node(out, settings[i].node);
     }

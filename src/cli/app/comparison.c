@@ -9,6 +9,7 @@
 #include "cli/diff.h"
 #include "cli/output.h"
 #include "cli/secrets.h"
+#include "settings/quote.h"
 
 bool app_reference_parse(const struct cli *cli, const char *operand, struct app_reference *ret)
 {
@@ -106,7 +107,7 @@ static void name_append(struct rk_buf *path, struct rk_bytes name)
     if (is_plain) {
         rk_buf_append(path, name.data, name.size);
     } else {
-        app_json_string(path, name);
+        quote_json(path, name);
     }
 }
 

@@ -110,7 +110,6 @@ struct bundle {
     bool is_unreachable[SURVEY_ROWS_MAX];
 };
 
-/* A node in --addr that has not responded has no name. */
 static const char *name_at(const struct bundle *bundle, uint32_t place)
 {
     return survey_row_name(&bundle->survey->rows[place]);

@@ -3,11 +3,12 @@
 #include <jansson.h>
 #include <string.h>
 
-#include "apps/json.h"
 #include "base/text/json_check.h"
 #include "base/utf8.h"
 #include "cli/input.h"
 #include "cli/output.h"
+#include "schema/document.h"
+#include "settings/quote.h"
 
 /* The patch is collected in a tree of objects. Each leaf is a string that holds the JSON text of a value, so that numbers keep
  * their spelling. */
@@ -48,7 +49,7 @@ static json_t *leaf_make(const struct cli *cli, const char *assignment, const ch
 
     rk_buf_init(&quoted, INPUT_SIZE_MAX);
     if (rk_json_check(output_text(value), DOCUMENT_DEPTH_MAX, &json, &fault) != RK_OK) {
-        app_json_string(&quoted, output_text(value));
+        quote_json(&quoted, output_text(value));
         json = rk_buf_bytes(&quoted);
         /* A shell turns tags=["a","b"] into tags=[a,b]. */
         if (*value == '[' || *value == '{') {
@@ -99,7 +100,7 @@ static void tree_write(json_t *node, struct rk_buf *patch)
     }
     for (void *at = json_object_iter(node); at != NULL; at = json_object_iter_next(node, at)) {
         rk_buf_append_text(patch, separator);
-        app_json_string(patch, output_text(json_object_iter_key(at)));
+        quote_json(patch, output_text(json_object_iter_key(at)));
         rk_buf_append_byte(patch, ':');
         tree_write(json_object_iter_value(at), patch);
         separator = ",";

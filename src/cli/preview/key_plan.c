@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 
-#include "base/equal.h"
 #include "base/limits.h"
 #include "base/min.h"
 #include "base/net/http_status.h"
@@ -49,12 +48,6 @@ static int change_compare(const void *a, const void *b)
     return key_compare(((const struct key_change *)a)->key, ((const struct key_change *)b)->key);
 }
 
-static bool layer_has(struct rk_bytes layer, struct rk_bytes key)
-{
-    return sm_app_layer_is_folder(layer) ? rk_bytes_has_prefix(key, layer)
-                                         : rk_bytes_equal(key, layer);
-}
-
 /* Returns the position of the first change to the layer, or it->count. */
 static size_t layer_find(const struct inquiry *it, struct rk_bytes layer)
 {
@@ -68,7 +61,7 @@ static size_t layer_find(const struct inquiry *it, struct rk_bytes layer)
             high = middle;
         }
     }
-    return low < it->count && layer_has(layer, it->changes[low].key) ? low : it->count;
+    return low < it->count && sm_app_layer_has_key(layer, it->changes[low].key) ? low : it->count;
 }
 
 /* A listed app without a named layer in the scope has a hidden one there, which the plan may change. */
@@ -83,8 +76,8 @@ static bool is_affected(const struct inquiry *it, const json_t *app)
         if (layer_find(it, layer) < it->count) {
             return true;
         }
-        overlaps |=
-            layer.size > 0 && (layer_has(layer, scope) || rk_bytes_has_prefix(layer, scope));
+        overlaps |= layer.size > 0 &&
+                    (sm_app_layer_has_key(layer, scope) || rk_bytes_has_prefix(layer, scope));
     }
     return !overlaps;
 }
@@ -96,7 +89,7 @@ static void changes_select(const struct inquiry *it, const json_t *app)
     for (size_t i = 0; i < json_array_size(layers); i++) {
         const struct rk_bytes layer = reply_bytes(json_array_get(layers, i), "Name");
         for (size_t at = layer_find(it, layer);
-             at < it->count && layer_has(layer, it->changes[at].key); at++) {
+             at < it->count && sm_app_layer_has_key(layer, it->changes[at].key); at++) {
             it->changes[at].is_selected = true;
         }
     }

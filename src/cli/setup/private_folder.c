@@ -64,12 +64,10 @@ static bool file_ensure(const struct site *site, const char *name, struct rk_byt
 
 bool private_folder_create(const struct site *site)
 {
-    const uint64_t random[] = {rk_random_u64(), rk_random_u64()};
+    const struct rk_uuid id = rk_random_uuid();
     struct key_file *keys = key_file_new();
     char token[RK_UUID_TEXT_SIZE + 1] = "";
-    struct rk_uuid id;
 
-    memcpy(id.bytes, random, sizeof(id.bytes));
     rk_uuid_format(&id, token);
     token[RK_UUID_TEXT_SIZE - 1] = '\n';
     rk_buf_append_text(&keys->text, "# RaftKV encryption keys. The last one encrypts new data.\n");

@@ -210,14 +210,12 @@ static void find_work(struct merge_job *job)
 /* Returns false if the result must wait for the next batch. */
 static bool merge_app(struct merge_job *job, struct queued_app *queued, const struct sm_app *app)
 {
-    const uint64_t random[2] = {rk_random_u64(), rk_random_u64()};
-    struct rk_uuid id;
+    const struct rk_uuid id = rk_random_uuid();
     struct app_merge merge;
     struct sm_app_merged item;
     uint32_t parked_size = 0;
 
     app_merge(job->root, &app->definition, &merge);
-    memcpy(id.bytes, random, sizeof(random));
     app_result_make(job->root, app, &merge, &id, job->wall_ms, &item);
     if (item.change == SM_APP_NEW_VERSION) {
         parked_size = charge(job, app, &item);

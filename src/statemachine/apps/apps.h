@@ -57,6 +57,12 @@ static inline bool sm_app_layer_is_folder(struct rk_bytes name)
     return name.size > 0 && name.data[name.size - 1] == '/';
 }
 
+static inline bool sm_app_layer_has_key(struct rk_bytes layer, struct rk_bytes key)
+{
+    return (sm_app_layer_is_folder(layer) || key.size == layer.size) &&
+           rk_bytes_has_prefix(key, layer);
+}
+
 bool sm_app_layers_have(const struct sm_app_layers *layers, struct rk_bytes name);
 /* Whether `rights` may read every key of these layers. NULL may read everything. */
 bool sm_app_layer_is_readable(const struct acl_rights *rights, struct rk_bytes name);

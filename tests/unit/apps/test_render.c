@@ -3,9 +3,9 @@
 
 #include <stdlib.h>
 
-#include "apps/json.h"
 #include "base/equal.h"
 #include "base/prng.h"
+#include "settings/quote.h"
 #include "settings/settings.h"
 #include "unit/apps/apps_fixture.h"
 
@@ -164,7 +164,7 @@ static void random_string(struct rk_prng *prng, const char *prefix, uint32_t ski
         rk_buf_append_text(
             &text, parts[skipped_count + rk_prng_below(prng, COUNT(parts) - skipped_count)]);
     }
-    app_json_string(&fixture.text, rk_buf_bytes(&text));
+    quote_json(&fixture.text, rk_buf_bytes(&text));
     rk_buf_done(&text);
 }
 

@@ -1,5 +1,6 @@
 #include "cli/app/metrics/labels.h"
 
+#include "base/equal.h"
 #include "cli/output.h"
 
 static const char *const status_labels[] = {
@@ -27,7 +28,7 @@ static const char *const grpc_errors[] = {
 
 static bool is_among(struct rk_bytes text, const char *const *list)
 {
-    while (*list != NULL && !series_text_is(text, *list)) {
+    while (*list != NULL && !rk_bytes_equal_text(text, *list)) {
         list++;
     }
     return *list != NULL;
@@ -51,7 +52,7 @@ static bool ends_a_path(struct rk_bytes route, const struct rk_bytes *paths, uin
 /* `route` is a path, a template or the name of a view, and is not empty. */
 static enum route_kind route_classify(struct rk_bytes route, const struct own_paths *paths)
 {
-    if (series_text_is(route, "/")) {
+    if (rk_bytes_equal_text(route, "/")) {
         return ROUTE_ROOT;
     }
     const bool is_path = route.data[0] == '/';
@@ -114,7 +115,7 @@ bool labels_allow_get(const struct series *series)
     for (const char *const *name = method_labels; *name != NULL; name++) {
         const struct rk_bytes method = series_label(series, output_text(*name));
         if (method.size > 0) {
-            return series_text_is(method, "GET") || series_text_is(method, "get");
+            return rk_bytes_equal_text(method, "GET") || rk_bytes_equal_text(method, "get");
         }
     }
     return true;
@@ -157,7 +158,7 @@ bool labels_show_refusal(const struct series *series)
 
     return has_status_class(series, '4') ||
            (has_status_class(series, '3') &&
-            !series_text_is(labels_http_status(series)->value, "304")) ||
+            !rk_bytes_equal_text(labels_http_status(series)->value, "304")) ||
            (!is_among(labels_grpc_code(series), accepted) && !labels_show_server_error(series));
 }
 

@@ -1,5 +1,6 @@
 #include "cli/app/metrics/scrape.h"
 
+#include "base/equal.h"
 #include "base/min.h"
 #include "cli/app/metrics/coverage.h"
 #include "cli/output.h"
@@ -64,7 +65,7 @@ static bool has_suffix(struct rk_bytes text, const char *suffix)
 static bool is_named(struct rk_bytes name, struct rk_bytes base, const char *suffix)
 {
     return base.size > 0 && rk_bytes_has_prefix(name, base) &&
-           series_text_is(series_text_skip(name, base.size), suffix);
+           rk_bytes_equal_text(series_text_skip(name, base.size), suffix);
 }
 
 static struct rk_bytes line_take(struct rk_bytes *text)
@@ -85,7 +86,7 @@ static double unit_us(struct rk_bytes name)
         return 1;
     }
     return has_suffix(name, "_milliseconds") || has_suffix(name, "_ms") ||
-                   series_text_is(name, "http_server_duration")
+                   rk_bytes_equal_text(name, "http_server_duration")
                ? US_PER_MS
                : US_PER_SECOND;
 }
@@ -243,8 +244,8 @@ static void gauge_add(struct gauge *gauge, const struct scrape_rules *rules, str
     double value = 0;
 
     for (const char *const *it = active_gauges; *it != NULL; it++) {
-        if (series_text_is(name, *it) &&
-            (gauge->name.size == 0 || series_text_is(gauge->name, *it)) &&
+        if (rk_bytes_equal_text(name, *it) &&
+            (gauge->name.size == 0 || rk_bytes_equal_text(gauge->name, *it)) &&
             series_parse(line, &series, &value) && value >= 0 && value <= UINT32_MAX) {
             gauge->name = name;
             sum_add(&gauge->sum, selector_matches(&rules->requests, &series, true) ? value : 0);
@@ -262,7 +263,7 @@ static void families_init(struct family *families, struct rk_bytes selected)
             families[i].duration = output_text(libraries[i].duration);
             families[i].counter = output_text(libraries[i].counter);
         } else if (libraries[i].counter[0] != '\0' &&
-                   series_text_is(duration, libraries[i].duration)) {
+                   rk_bytes_equal_text(duration, libraries[i].duration)) {
             /* The selected histogram may have its statuses on the library's counter. */
             families[2].duration = duration;
             families[2].counter = output_text(libraries[i].counter);

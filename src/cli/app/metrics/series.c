@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/buf.h"
+#include "base/equal.h"
 #include "cli/output.h"
 
 enum { NUMBER_SIZE = 64 };
@@ -112,16 +113,6 @@ bool series_parse(struct rk_bytes line, struct series *ret, double *ret_value)
     return end == number + word.size;
 }
 
-static bool are_equal(struct rk_bytes a, struct rk_bytes b)
-{
-    return a.size == b.size && rk_bytes_has_prefix(a, b);
-}
-
-bool series_text_is(struct rk_bytes text, const char *other)
-{
-    return are_equal(text, output_text(other));
-}
-
 struct rk_bytes series_text_skip(struct rk_bytes text, uint32_t size)
 {
     (void)take(&text, size);
@@ -132,7 +123,8 @@ struct rk_bytes series_text_trim(struct rk_bytes text, const char *suffix)
 {
     const uint32_t size = (uint32_t)strlen(suffix);
 
-    if (text.size >= size && series_text_is(series_text_skip(text, text.size - size), suffix)) {
+    if (text.size >= size &&
+        rk_bytes_equal_text(series_text_skip(text, text.size - size), suffix)) {
         text.size -= size;
     }
     return text;
@@ -141,7 +133,7 @@ struct rk_bytes series_text_trim(struct rk_bytes text, const char *suffix)
 const struct series_label *series_label_find(const struct series *series, struct rk_bytes name)
 {
     for (uint32_t i = 0; i < series->labels_count; i++) {
-        if (are_equal(series->labels[i].name, name)) {
+        if (rk_bytes_equal(series->labels[i].name, name)) {
             return &series->labels[i];
         }
     }
@@ -211,7 +203,7 @@ bool selector_accepts(const struct selector *selector, uint32_t index, struct rk
 {
     const struct series_label *matcher = &selector->series.labels[index];
     const bool matches = matcher->is_pattern ? regexp_matches(selector->patterns[index], value)
-                                             : are_equal(matcher->value, value);
+                                             : rk_bytes_equal(matcher->value, value);
 
     return matches != matcher->is_negated;
 }

@@ -28,7 +28,6 @@ struct selector {
     struct regexp *patterns[SERIES_LABELS_MAX];
 };
 
-bool series_text_is(struct rk_bytes text, const char *other);
 /* Returns the text without its first `size` bytes, which must exist. */
 struct rk_bytes series_text_skip(struct rk_bytes text, uint32_t size);
 /* Returns the text without the suffix, if it has it. */
