@@ -6,7 +6,7 @@ import { RolloutPanel } from './app_rollout.js';
 import { runsView } from './app_runs.js';
 import { EnvironmentsTab, SettingsTab } from './app_settings.js';
 import { VersionsTab } from './app_versions.js';
-import { button, div, emptyState, fill, h, heading, notice, span, state } from './dom.js';
+import { button, div, emptyState, fill, h, heading, notice, span, state, withCode } from './dom.js';
 import { visible } from './format.js';
 import { isSecret, revealButton } from './secrets.js';
 import { linkTo, parameter, searchBox } from './url.js';
@@ -65,7 +65,7 @@ export class AppPage {
     fill(this.fault, app.Fault && notice('bad', h('strong', {}, 'The layers cannot be merged.'),
       app.Version > 0 && ` The app keeps serving version ${app.Version}.`,
       app.Partial && !app.FaultDetail ? ' The cause involves a layer that your token cannot read.' : h('pre', {}, visible(app.FaultDetail))),
-    app.Warnings && notice('warn', ...app.Warnings.map((text) => h('p', {}, visible(text)))), ...runsView(app));
+    app.Warnings && notice('warn', ...app.Warnings.map((text) => h('p', {}, ...withCode(visible(text))))), ...runsView(app));
     await Promise.all([this.rollout.load(app), tab.load(app, apps)]);
     tab.show();
   }

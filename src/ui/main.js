@@ -8,7 +8,7 @@ import { Apps } from './apps.js';
 import { revertFailure } from './cause_revert.js';
 import { Changes } from './changes.js';
 import { ask, askToken, askTokenOnce, explain } from './dialog.js';
-import { button, byId, fill, h, notice, state } from './dom.js';
+import { button, byId, fill, h, notice, span, state, withCode } from './dom.js';
 import { refreshFollower, stopFollowing } from './follow.js';
 import { askFreeze, forgetFreezes, refreshFreezes } from './freeze.js';
 import { Keys } from './keys.js';
@@ -145,7 +145,7 @@ function route(isAfresh = false) {
  * @param {string | null} text
  */
 function showWarning(text) {
-  fill(byId('warning'), text && notice('warn', h('strong', {}, 'Warning: '), text, button('Dismiss', () => showWarning(null), 'quiet')));
+  fill(byId('warning'), text && notice('warn', h('strong', {}, 'Warning: '), span('', ...withCode(text)), button('Dismiss', () => showWarning(null), 'quiet')));
 }
 
 const hasUnsaved = () => Boolean(shown.view.hasUnsaved && shown.view.hasUnsaved());

@@ -1,7 +1,7 @@
 // Shows what a write would do to the apps that use its keys.
 import { messageOf, read } from './api.js';
 import { readUsers } from './app_data.js';
-import { div, h, notice, span, state, tags } from './dom.js';
+import { div, h, notice, span, state, tags, withCode } from './dom.js';
 import { follow } from './follow.js';
 import { count, number, visible } from './format.js';
 import { groupBy } from './table.js';
@@ -65,7 +65,7 @@ function previewView(previews) {
   return [h('p', { class: 'reach' }, changed.length === 0 ? 'The settings that the apps receive stay the same.'
     : `This affects ${count(changed.length, 'app')} with ${count(instances, 'instance')}.`,
   unprotected.length > 0 && h('strong', {}, ` ${count(unprotected.length, 'app has', 'apps have')} no rollout policy.`)),
-  warnings.length > 0 && notice('warn', ...warnings.slice(0, LISTED_MAX).map((text) => h('p', {}, visible(text)))),
+  warnings.length > 0 && notice('warn', ...warnings.slice(0, LISTED_MAX).map((text) => h('p', {}, ...withCode(visible(text))))),
   h('div', { class: 'preview', tabindex: '0', role: 'group', 'aria-label': 'Affected apps' },
     ...[...groups.values()].sort((a, b) => rankOf(a) - rankOf(b)).map(groupView))];
 }
