@@ -193,8 +193,10 @@ static void rollout_append(const struct cli *cli, struct rk_buf *text, const jso
         freeze_describe(freeze, text);
     }
     if (freeze != NULL && reply_is_true(app, "Deferred")) {
-        rk_buf_append_text(
-            text, "\nDeferred:   changes wait for `raftkv app unfreeze` or `raftkv app promote`");
+        rk_buf_append_text(text, "\nDeferred:   changes wait for `raftkv app unfreeze");
+        reply_append_field(text, " ", freeze, "Prefix");
+        reply_append_field(text, "` or `raftkv app promote ", app, "Name");
+        rk_buf_append_byte(text, '`');
     } else if (reply_is_true(app, "Deferred")) {
         rk_buf_append_text(text,
                            "\nDeferred:   newer changes wait for the first step of this rollout");

@@ -63,6 +63,7 @@ def test_freeze_defers_only_the_apps_with_its_prefix():
     same(settings("cold"), (1, 2, "revoked"))
     patch("cold", "pool=3")
     same(settings("cold"), (1, 2, "revoked"))
+    assert "`raftkv app unfreeze co` or `raftkv app promote cold`" in run("app status cold")
     run("app unfreeze cold", 1, "exactly this prefix")
     run("app unfreeze co")
     same(settings("cold"), (1, 3, "revoked"))
