@@ -160,15 +160,15 @@ static bool rollback_find(const struct api_call *call, struct rollback *it)
     return true;
 }
 
-bool app_has_member_below(const struct node_view *node, uint32_t level)
+const char *app_member_below(const struct node_view *node, uint32_t level)
 {
     for (uint32_t i = 0; i < node->members_count; i++) {
         const uint32_t supported = node->members[i].feature_level;
         if (supported > 0 && supported < level) {
-            return true;
+            return node->members[i].name;
         }
     }
-    return false;
+    return NULL;
 }
 
 /* Returns false after it has responded with an error. Call app_rollback_done() in any case. */
@@ -184,7 +184,7 @@ static bool rollback_plan(struct rollback *it, const struct node_view *node,
     /* A refusal would leave clients of 0.3.0, which lack ?secrets, without a rollback. */
     it->restores_rotated = it->plan.kept.count > 0 && it->secrets == APP_SECRETS_ROTATED &&
                            it->view.root->feature_level < SM_GUARANTEES_LEVEL &&
-                           app_has_member_below(node, SM_GUARANTEES_LEVEL);
+                           app_member_below(node, SM_GUARANTEES_LEVEL) != NULL;
     if (it->restores_rotated) {
         app_rollback_done(&it->plan);
         it->plan = (struct app_rollback){.merge.fault = SM_APP_OK};

@@ -84,12 +84,14 @@ static void users_finish(struct api_call *call, const struct sm_root *root,
                          bool *ret_streams)
 {
     struct users it = {.call = call, .root = root};
+    const char *outdated = app_member_below(node, SM_EVIDENCE_LEVEL);
     struct rk_json json;
 
     (void)ret_streams;
     answer_standing_headers(response, node);
-    if (root->feature_level < SM_EVIDENCE_LEVEL && app_has_member_below(node, SM_EVIDENCE_LEVEL)) {
-        answer_text(response, 409, "a member of the cluster is too old for hotfixes");
+    if (root->feature_level < SM_EVIDENCE_LEVEL && outdated != NULL) {
+        answer_text(response, 409, "a member of the cluster is too old for hotfixes: ");
+        rk_buf_append_text(&response->body, outdated);
         return;
     }
     app_paths_init(&it.names);

@@ -113,6 +113,14 @@ def test_new_leader_drives_rollouts_with_old_followers(fleet):
     same(feature_level(fleet), OLD_LEVEL, "the feature level")
 
 
+def test_refused_hotfix_names_an_old_member(fleet):
+    if OLD_LEVEL < EVIDENCE_LEVEL:
+        first, *old_nodes = fleet.cluster.nodes
+        make_leader(fleet, first)
+        endings = tuple(f"too old for hotfixes: {node.name}".encode() for node in old_nodes)
+        wait("the refusal", lambda: first.request("GET", f"/v1/apps/hotfix?key={KEY}").body.endswith(endings))
+
+
 def test_running_rollout_survives(fleet):
     old_nodes = fleet.cluster.nodes[1:]
     before = len(fleet.starts())
