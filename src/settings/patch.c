@@ -127,6 +127,10 @@ static enum rk_status value_parse(struct rk_bytes key, struct rk_bytes text,
         format == SETTINGS_NONE ? parse_by_contents(text, budget, value, violation)
                                 : parse_as(format == SETTINGS_JSON ? DOCUMENT_JSON : DOCUMENT_YAML,
                                            text, budget, value, violation);
+    if (status == RK_INVALID && strcmp(violation->rule, "syntax") == 0) {
+        report_append_printable(violation->message, sizeof(violation->message),
+                                text_of(" (in the stored value)"));
+    }
     if (status != RK_OK) {
         report_append_printable(violation->message, sizeof(violation->message), text_of(way_out));
     }

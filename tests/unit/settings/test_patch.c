@@ -299,6 +299,8 @@ START_TEST(refusal_gives_the_reason_and_no_value)
     ck_assert_uint_eq(out.size, 0);
     ck_assert_ptr_null(strstr(violation.message, "hunter2"));
     ck_assert_ptr_nonnull(strstr(violation.message, "the whole value"));
+    ck_assert_int_eq(strstr(violation.message, "stored value") != NULL,
+                     strcmp(violation.rule, "syntax") == 0);
     (void)snprintf(actual, sizeof(actual), "%s %u:%u %s %s", violation.rule, violation.line,
                    violation.column, violation.path, violation.message);
     actual[strlen(refusals[_i].expected)] = '\0';
