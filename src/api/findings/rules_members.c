@@ -58,8 +58,8 @@ static void check_tolerance(const struct node_view *leader, struct findings *fin
         FINDING_SET(finding.remedy, "Bring the other voters back before you stop any member.");
     } else {
         FINDING_SET(finding.quorum_remedy,
-                    "Grow it to three voters with `raftkv cluster invite NAME=ADDRESS` or `raftkv "
-                    "member add NAME PEER_ADDR`.");
+                    "Grow it to three voters with `raftkv member add NAME PEER_ADDR`, or with "
+                    "`raftkv cluster invite NAME=ADDRESS` if raftkv cluster init made it.");
     }
     /* Nobody runs a single node by mistake. */
     finding.severity = votes.voters == 1 ? FINDING_NOTICE : finding.severity;

@@ -54,6 +54,12 @@ static void policies_check(const struct cli *cli, const struct survey *survey,
                                             json_is_array(apps) ? "the token may not read all apps"
                                                                 : "the apps cannot be listed");
         FINDING_SET(finding.subject, "apps");
+        if (json_is_array(apps)) {
+            FINDING_SET(finding.remedy,
+                        "Use a token that may read them. In a cluster made by raftkv cluster init, "
+                        "run `sudo raftkv doctor` on the first machine, or see \"Running it on "
+                        "another member\" in the manual.");
+        }
         findings_add(findings, finding);
     }
     call_done(&call);

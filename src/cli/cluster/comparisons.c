@@ -134,11 +134,14 @@ static void backup_check(const struct survey *survey, const struct reports *repo
         finding.severity = FINDING_NOTICE; /* the first scheduled backup is not due yet */
     } else if (certain_s <= BACKUP_AGE_MAX_S) {
         finding.severity = FINDING_UNKNOWN;
+    }
+    if (certain_s <= BACKUP_AGE_MAX_S) {
         FINDING_SET(finding.problem, "No recent backup is known");
     }
     /* The name is new, so that a backup of an empty cluster cannot replace the last good one. */
     FINDING_SET(finding.quorum_remedy,
-                "Run `raftkv snapshot save backup-%llu.rkb`, and schedule daily backups.",
+                "Run `raftkv snapshot save backup-%llu.rkb`, and make sure that daily backups are "
+                "scheduled.",
                 (unsigned long long)now_s);
     findings_add(findings, finding);
 }

@@ -263,18 +263,20 @@ static void checks_aggregate(const struct reports *reports, struct findings *fin
 {
     const json_t *critical = reports->critical;
     char example[256] = "";
+    char node[256] = "";
     uint32_t count = 0;
 
     for (size_t i = 0; i < json_array_size(critical); i++) {
         if (is_failing(json_array_get(critical, i)) && count++ == 0) {
             reply_take_text(json_array_get(critical, i), "CheckID", example, sizeof(example));
+            reply_take_text(json_array_get(critical, i), "Node", node, sizeof(node));
         }
     }
     if (count > 0) {
         findings_add(findings,
-                     finding_of(FINDING_CHECKS_FAILING, "", "%u %s %s", count,
+                     finding_of(FINDING_CHECKS_FAILING, "", "%u %s %s on %s", count,
                                 count == 1 ? "is critical, namely" : "are critical, such as",
-                                example));
+                                example, node));
     }
     if (critical == NULL) {
         add_unchecked(findings, "checks", "the health checks cannot be read", "");

@@ -136,6 +136,7 @@ def test_lost_quorum_gets_only_advice_that_works_without_one(cluster):
     n1, n2, n3 = cluster.settle()
     n2.kill()
     cluster.all_commands_show(cluster.finds("unreachable", "critical", "n2", "nobody listens there"))
+    check("systemctl start raftkvd" in cluster.finds("unreachable", "critical", "n2")["remedy"], "no command")
     cluster.finds("no-tolerance", "warning", evidence="2 of 3 voters")
     n3.kill()
     finding = cluster.finds("no-leader", "critical", evidence="no node that answers knows one")

@@ -53,7 +53,8 @@ START_TEST(worst_comes_first_and_maintenance_is_no_problem)
         {"/v1/status/node", ANSWER("200") "{\"node\":\"n1\",\"leader\":\"n1\",\"disk_nearly_full\":"
                                           "true,\"tls\":{\"expires\":\"2001-02-03T04:05:06Z\"}}"},
         {"/v1/health/state/critical?stale",
-         ANSWER("200") "[{\"CheckID\":\"_service_maintenance:a\"},{\"CheckID\":\"web\"}]"},
+         ANSWER("200") "[{\"CheckID\":\"_service_maintenance:a\"},{\"CheckID\":\"web\",\"Node\":"
+                       "\"m4\"}]"},
         {NULL, ANSWER("403") "ACL not found"}};
     struct http_stub *node = http_stub_start(answers, 3);
 
@@ -62,7 +63,7 @@ START_TEST(worst_comes_first_and_maintenance_is_no_problem)
     ck_assert_begins(out_text, "FAIL  n1 has a certificate that has expired: ");
     ck_assert_contains(out_text, "\nFAIL  n1 has a disk that is nearly full: ");
     ck_assert_contains(out_text,
-                       "\nWARN  Health checks are failing: 1 is critical, namely web.\n"
+                       "\nWARN  Health checks are failing: 1 is critical, namely web on m4.\n"
                        "WARN  The cluster was not fully checked: Only the nodes of --addr");
     ck_assert_ptr_null(strchr(out_text, '\033'));
     http_stub_stop(node);
