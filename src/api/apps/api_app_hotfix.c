@@ -89,15 +89,13 @@ static void users_finish(struct api_call *call, const struct sm_root *root,
 
     (void)ret_streams;
     answer_standing_headers(response, node);
-    if (root->feature_level < SM_EVIDENCE_LEVEL && outdated != NULL) {
-        answer_text(response, 409, "a member of the cluster is too old for hotfixes: ");
-        rk_buf_append_text(&response->body, outdated);
-        return;
-    }
     app_paths_init(&it.names);
     const bool is_allowed =
         key_is_readable(call) && sm_apps_visit_users(root, key_of(call), false, user_add, &it);
-    if (is_allowed && it.is_file && call->parameters.raw) {
+    if (is_allowed && root->feature_level < SM_EVIDENCE_LEVEL && outdated != NULL) {
+        answer_text(response, 409, "a member of the cluster is too old for hotfixes: ");
+        rk_buf_append_text(&response->body, outdated);
+    } else if (is_allowed && it.is_file && call->parameters.raw) {
         file_refuse(response);
     } else if (is_allowed) {
         const struct app_path *names = it.names.at;
