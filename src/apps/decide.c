@@ -197,6 +197,9 @@ static bool choose(struct decision *it, uint32_t count)
     }
     for (uint32_t i = 0; i < GROUPS_ELIGIBLE_COUNT; i++) {
         const enum survey_group group = order[i];
+        if (is_first && group == GROUP_OLD_CANARY) {
+            places_count = excess(places_count, it->survey->tally.awaited_canaries_count);
+        }
         if (is_first &&
             group == GROUP_RESTARTING) { /* every earlier canary occupies a place, chosen or not */
             places_count = excess(count, it->survey->tally.canaries_count);

@@ -276,21 +276,21 @@ static bool has_replaced_candidate(const struct visit *it)
            it->instance->assignment.number >= it->subject->rollout.first_number;
 }
 
-/* A canary whose host has died is critical before it is silent, and would fail the next candidate too. One that lives reports
- * that it has left its version. */
+/* A canary that has died keeps its last health until its TTL expires, and would fail the next candidate too. One that lives reports
+ * that it has left its version, or is still healthy after the ready timeout. */
 static bool may_be_dead(const struct visit *it)
 {
     const struct sm_app_instance *instance = it->instance;
     const uint64_t stable_number = it->subject->app.stable_number;
 
     if (!it->subject->needs_evidence || !instance->is_canary ||
-        instance->own_health != SM_APP_CRITICAL) {
+        (it->is_healthy && it->is_overdue)) {
         return false;
     }
     return instance->assignment.number == stable_number
                ? instance->applied_number != stable_number &&
                      instance->rejected_number != stable_number
-               : is_failed_check(instance->assignment.reason);
+               : !it->is_healthy && is_failed_check(instance->assignment.reason);
 }
 
 /* An instance that is down because another app's candidate has crashed its process says nothing about this app. */
@@ -451,6 +451,22 @@ static enum survey_group eligible_group(const struct visit *it)
     return it->is_starting ? GROUP_STARTING : GROUP_UNHEALTHY;
 }
 
+/* The other instances may be down for an unrelated reason, so a newcomer gets a moment to succeed with the stable version. Programs
+ * that never live that long must try the candidate at least a ready timeout before the trials end (harm_judge.c). */
+static bool is_too_new_for_cure(const struct visit *it)
+{
+    const struct survey_subject *subject = it->subject;
+    const struct sm_app_policy *policy = &subject->app.definition.policy;
+    const uint64_t patience_ms =
+        policy->ready_timeout_ms + 2 * rk_min_u64(policy->bake_ms, policy->ready_timeout_ms);
+    const bool is_last_chance =
+        subject->rollout.harm.has_failed_start &&
+        subject->clock.now_ms >= subject->rollout.harm.since_ms + patience_ms;
+
+    return it->is_starting && !is_last_chance &&
+           subject->clock.now_ms < it->instance->report.joined_ms + survey_grace_ms(subject);
+}
+
 /* An instance that is only starting or restarting is expected to become healthy, so the candidate is blamed if it does not. */
 static void eligible_add(const struct visit *it)
 {
@@ -463,7 +479,8 @@ static void eligible_add(const struct visit *it)
         move.health_before = SM_APP_WARNING;
     }
     group_add(it, eligible_group(it), move);
-    if (is_down(it) && !it->is_restarting && !is_versionless(it->instance)) {
+    if (is_down(it) && !it->is_restarting && !is_versionless(it->instance) &&
+        !is_too_new_for_cure(it)) {
         move.health_before = SM_APP_CRITICAL;
         group_add(it, it->is_starting ? GROUP_NEVER_UP : GROUP_DOWN, move);
     }
@@ -530,6 +547,9 @@ static void other_add(const struct visit *it)
         (is_eligible || !it->is_overdue || (is_leaving && instance->is_chosen));
     if (is_eligible) {
         eligible_add(it);
+    } else if (it->is_healthy && !is_leaving && may_be_dead(it)) {
+        (void)canary_rank(it, false); /* it keeps its place ahead of older canaries */
+        it->survey->tally.awaited_canaries_count++;
     }
     rollback_judge(it, it->is_overdue);
     if ((instance->target_number == it->subject->app.stable_number && !instance->must_wait) ||

@@ -86,8 +86,9 @@ struct survey_tally {
     uint32_t bygone_holders_count; /* during a step back: those that the app no longer needs */
     uint32_t
         canaries_count; /* not chosen, but perhaps running a change that has not passed its first step */
-    uint64_t canary_number; /* the latest candidate among the eligible canaries */
-    uint32_t tried_count;   /* uncured instances that this step has returned */
+    uint64_t canary_number;          /* the latest candidate among the eligible and awaited canaries */
+    uint32_t awaited_canaries_count; /* healthy, but not eligible until they report */
+    uint32_t tried_count;            /* uncured instances that this step has returned */
 
     uint32_t
         switched_count; /* healthy instances that were told to switch to the target of a rollback */

@@ -30,6 +30,50 @@ START_TEST(retry_does_not_choose_a_canary_that_has_not_answered_since_it_failed)
 }
 END_TEST
 
+/* The canary is still passing when its change is withdrawn. It has died, returns, or lives without switching. */
+START_TEST(next_change_waits_for_a_sign_of_life_from_a_returning_canary)
+{
+    fleet.definition.policy.max_unavailable = (struct sm_app_amount){SM_APP_INSTANCES, 2};
+    rollout_start("1,100%", COUNT);
+    adopt_range(0, 0);
+    ck_assert(control(SM_APP_ABORT, 0));
+    tick();
+    push(V3);
+    tick();
+    EXPECT("running 1 11111");
+    if (_i == 0) {
+        fall_silent(0);
+    }
+    if (_i == 1) {
+        adopt_range(0, 0);
+    } else {
+        wait_ms(TIMEOUT_MS);
+    }
+    EXPECT(_i == 0 ? "running 1 13111" : "running 1 31111");
+}
+END_TEST
+
+/* Instance 1 rejects the stable version and keeps version 2, so only instance 0 has run version 3. */
+START_TEST(returning_canary_keeps_its_place_ahead_of_an_older_one)
+{
+    fleet.definition.policy.max_unavailable = (struct sm_app_amount){SM_APP_INSTANCES, 3};
+    rollout_start("2,100%", COUNT);
+    adopt_range(0, 1);
+    steps_set("1,100%");
+    push(V3);
+    tick();
+    adopt_range(0, 0);
+    EXPECT("running 1 32111");
+    ck_assert(control(SM_APP_ABORT, 0));
+    tick();
+    send_report(1, 2, 1, SM_APP_REASON_INVALID);
+    ck_assert(control(SM_APP_RETRY, 0));
+    merge_layers();
+    wait_ms(MARGIN_MS);
+    EXPECT("running 1 11111");
+}
+END_TEST
+
 /* Instance 0 hangs with version 2, and rejects the versions 1 and 3. */
 START_TEST(next_change_goes_to_the_canary_that_still_runs_a_candidate)
 {
@@ -196,6 +240,8 @@ TEST_SUITE(rollout_blame)
     tcase_add_checked_fixture(tcase, blame_open, rollout_close);
     tcase_add_loop_test(tcase, retry_does_not_choose_a_canary_that_has_not_answered_since_it_failed,
                         0, 2);
+    tcase_add_loop_test(tcase, next_change_waits_for_a_sign_of_life_from_a_returning_canary, 0, 3);
+    tcase_add_test(tcase, returning_canary_keeps_its_place_ahead_of_an_older_one);
     tcase_add_test(tcase, next_change_goes_to_the_canary_that_still_runs_a_candidate);
     tcase_add_loop_test(tcase, apps_in_one_process_choose_different_canaries, 0, 3);
     tcase_add_test(tcase, only_process_tries_one_candidate_after_the_other);

@@ -390,7 +390,7 @@ START_TEST(first_replacement_of_a_broken_instance_gets_no_candidate)
 END_TEST
 
 /* The probe stops a replacement just after its ready timeout, when it has only just been chosen. */
-START_TEST(replacement_that_is_stopped_during_its_trial_shows_that_starts_fail)
+static void replacement_stop_during_trial(void)
 {
     rollout_start("1,100%", 2);
     adopt_range(0, 0);
@@ -402,7 +402,41 @@ START_TEST(replacement_that_is_stopped_during_its_trial_shows_that_starts_fail)
     ck_assert_uint_eq(target_of(first), 2);
     send_report(first, 2, 0, SM_APP_REASON_NONE);
     leave(first);
-    ck_assert_uint_eq(target_of(starting_join()), 2);
+}
+
+START_TEST(replacement_that_is_stopped_during_its_trial_shows_that_starts_fail)
+{
+    replacement_stop_during_trial();
+    const uint32_t next = starting_join();
+    wait_ms(GRACE_MS);
+    ck_assert_uint_eq(target_of(next), 2);
+}
+END_TEST
+
+START_TEST(replacement_that_starts_promptly_after_a_failed_start_keeps_the_stable_version)
+{
+    replacement_stop_during_trial();
+    const uint32_t next = starting_join();
+    wait_ms(TICK_MS);
+    adopt(next);
+    wait_ms(GRACE_MS);
+    ck_assert_uint_eq(target_of(next), 1);
+}
+END_TEST
+
+START_TEST(replacements_that_live_only_briefly_still_try_the_candidate)
+{
+    fleet.definition.policy.bake_ms = _i == 0 ? BAKE_MS : 100 * BAKE_MS;
+    replacement_stop_during_trial();
+    uint32_t next = starting_join();
+    while (target_of(next) == 1 && target_of(0) == 2 && next < 90) {
+        leave(next);
+        next = starting_join();
+        wait_ms(TICK_MS);
+    }
+    wait_ms(TIMEOUT_MS - 2 * GRACE_MS);
+    ck_assert_uint_eq(target_of(next), 2);
+    ck_assert_uint_eq(target_of(0), 2);
 }
 END_TEST
 
@@ -582,6 +616,9 @@ TEST_SUITE(rollout_silence)
     tcase_add_test(tcase,
                    cure_does_not_show_that_the_replacement_of_a_silent_instance_cannot_start);
     tcase_add_test(tcase, replacement_that_is_stopped_during_its_trial_shows_that_starts_fail);
+    tcase_add_test(tcase,
+                   replacement_that_starts_promptly_after_a_failed_start_keeps_the_stable_version);
+    tcase_add_loop_test(tcase, replacements_that_live_only_briefly_still_try_the_candidate, 0, 2);
     tcase_add_loop_test(tcase, late_cures_do_not_postpone_the_trial_of_failing_starts, 0, 3);
     tcase_add_loop_test(tcase, starting_instance_does_not_hide_that_harm_has_returned, 0, 2);
     tcase_add_test(tcase, holder_that_is_stopped_again_shows_that_starts_fail);
