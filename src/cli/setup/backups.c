@@ -52,11 +52,14 @@ static bool settings_write(struct site *site, const char *node_name)
 /* Names the file as deploy/raftkv-backup does, so that the script rotates it. */
 static bool folder_backup_take(const struct site *site)
 {
-    const struct path directory = site_path(site, "backups");
+    struct path directory;
     const time_t now = time(NULL);
     struct tm parts;
     char name[64];
 
+    if (!site_setting(site, "backup.env", "BACKUP_DIR", directory.text, PATH_MAX)) {
+        return site_fail(site, site_path(site, "backup.env").text);
+    }
     (void)strftime(name, sizeof(name), "raftkv-%Y%m%dT%H%M%SZ.rkb", gmtime_r(&now, &parts));
     const struct path file = path_join(directory.text, name);
     struct args *args = rk_heap_zalloc(1, sizeof(*args));

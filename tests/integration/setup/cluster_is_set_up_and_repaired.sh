@@ -13,7 +13,8 @@ grep -q "Keep a copy of .*/m1/private" init.out || fail "no advice to copy the p
 cp -a m1/private copy
 export CURL_CA_BUNDLE=$WORK/copy/ca.pem
 admin=$(<copy/management.token)
-must snapshot verify m1/backups/raftkv-*.rkb --encryption-key-file copy/encryption.keys >/dev/null
+must snapshot verify elsewhere/raftkv-*.rkb --encryption-key-file copy/encryption.keys >/dev/null
+rm elsewhere/*.rkb
 sh -ac '. ./m1/backup.env && "$0"' "$TESTS_DIR/../deploy/raftkv-backup" >/dev/null || fail "backup.env does not work"
 compgen -G 'elsewhere/*.rkb' >/dev/null || fail "the operator's BACKUP_DIR was replaced"
 
