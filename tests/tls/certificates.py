@@ -1,6 +1,7 @@
 """Certificate chains, CA bundles, and the credentials of the client port, checks and the command."""
 import calendar
 import contextlib
+import hashlib
 import http.server
 import json
 import os
@@ -63,6 +64,9 @@ def expiry_is_the_earliest_in_the_chain():
                                (10, {"check_tls_cert": "checks.pem", "check_tls_key": "checks-key.pem"})):
             same(node.reload(None, **settings)[0], 200)
             same(days_left(node), days)
+        same(node.reload(None, peer_tls="accept", tls_ca="two.pem")[0], 200)
+        renewed = hashlib.sha256(ssl.PEM_cert_to_DER_cert(Path("renewed.pem").read_text()))
+        same(node.status(None)["tls"]["peer_issuer"]["fingerprint"], renewed.hexdigest())
 
 
 def credentials_that_fail_a_handshake_are_refused():
