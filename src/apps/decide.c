@@ -363,6 +363,15 @@ static enum sm_plan_verdict evidence_judge(struct decision *it)
     return traffic != WAIT_NONE ? step_waits(it, traffic) : SM_PLAN_PASS;
 }
 
+/* A liveness probe may have stopped a canary that held no slot. Its successor must get the same candidate, or constant changes
+ * would postpone the verdict forever. must_yield() limits the wait. */
+static bool awaits_successor(const struct decision *it)
+{
+    const struct sm_rollout *rollout = &it->subject->rollout;
+
+    return it->subject->needs_evidence && rollout->defers_changes && rollout->filled_ms > 0;
+}
+
 static enum sm_plan_verdict step_judge(struct decision *it)
 {
     const struct survey_tally *tally = &it->survey->tally;
@@ -379,8 +388,9 @@ static enum sm_plan_verdict step_judge(struct decision *it)
     }
     /* Waiting stops deferring changes, so it must not begin while the only instance is expected back. */
     if (!has_hope(it) && it->eligible_count == 0) {
-        return expects_recovery(it) ? step_waits(it, WAIT_RETURNING_INSTANCE)
-                                    : waits(it, WAIT_NO_INSTANCES, SM_PLAN_WAIT);
+        return expects_recovery(it) || awaits_successor(it)
+                   ? step_waits(it, WAIT_RETURNING_INSTANCE)
+                   : waits(it, WAIT_NO_INSTANCES, SM_PLAN_WAIT);
     }
     if (uncured_return(it)) {
         return step_waits(it, it->lacks_slot ? WAIT_SLOT : WAIT_LEADER);

@@ -74,6 +74,28 @@ START_TEST(restart_of_the_only_instance_does_not_end_the_deferral)
 }
 END_TEST
 
+/* The canary was already down, so it leaves no slot behind. _i: its successor arrives, or the app was scaled to zero. */
+START_TEST(deferral_waits_for_the_successor_of_the_only_canary)
+{
+    evidence_enable();
+    fleet_start("1", 1);
+    update(0, REGISTRY_CRITICAL);
+    push(V2);
+    tick();
+    replica.time_ms += TIMEOUT_MS + BAKE_MS;
+    push(V3);
+    wait_ms(TICK_MS);
+    ck_assert_uint_eq(target_of(0), 3);
+    send_report(0, 3, 0, SM_APP_REASON_NONE);
+    leave(0);
+    wait_ms(_i == 0 ? 2 * GRACE_MS : 2 * (TIMEOUT_MS + BAKE_MS));
+    push("{\"v\":4}");
+    arrive(1);
+    tick();
+    ck_assert_uint_eq(target_of(1), _i == 0 ? 3 : 4);
+}
+END_TEST
+
 START_TEST(rollback_is_undone_if_the_replacement_of_its_first_instance_hangs)
 {
     rollback_hang(1);
@@ -391,6 +413,7 @@ TEST_SUITE(rollout_sequences)
     tcase_add_test(tcase, written_off_instance_still_counts_against_a_rollback);
     tcase_add_test(tcase, newcomer_does_not_replace_a_canary_that_deregisters_itself);
     tcase_add_test(tcase, unhealthy_canary_that_deregisters_itself_keeps_its_place);
+    tcase_add_loop_test(tcase, deferral_waits_for_the_successor_of_the_only_canary, 0, 2);
     tcase_add_test(tcase, restart_of_the_only_instance_does_not_end_the_deferral);
     tcase_add_test(tcase, rollback_is_undone_if_the_replacement_of_its_first_instance_hangs);
     tcase_add_test(tcase, fix_is_not_blamed_for_liveness_kills_that_were_already_due);
