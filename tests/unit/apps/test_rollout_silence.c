@@ -434,8 +434,8 @@ START_TEST(replacements_that_live_only_briefly_still_try_the_candidate)
         next = starting_join();
         wait_ms(TICK_MS);
     }
-    wait_ms(TIMEOUT_MS - 2 * GRACE_MS);
     ck_assert_uint_eq(target_of(next), 2);
+    wait_ms(TIMEOUT_MS - 2 * GRACE_MS);
     ck_assert_uint_eq(target_of(0), 2);
 }
 END_TEST
