@@ -125,3 +125,19 @@ enum occupation occupancy_find(const struct occupancy *occupancy, uint64_t app,
     }
     return found;
 }
+
+enum occupation occupation_of(const struct sm_rollout *rollout, const struct sm_app_policy *policy,
+                              const struct sm_app_instance *instance, uint64_t now_ms)
+{
+    if (!sm_rollout_is_active(rollout) || !(instance->is_chosen || instance->is_canary)) {
+        return OCCUPATION_NONE;
+    }
+    /* A running first step may need longer than its bake time for the verdict on its traffic. */
+    const bool is_baking =
+        instance->is_chosen && instance->assignment.progress == SM_APP_READY &&
+        (!sm_rollout_is_in_first_step(rollout) || rollout->reason == SM_ROLLOUT_PAUSE_STEP);
+    const uint64_t duration_ms =
+        is_baking ? sm_rollout_bake_ms(rollout, policy) : sm_rollout_round_ms(rollout, policy);
+    return now_ms < instance->assignment.since_ms + duration_ms ? OCCUPATION_TRYING
+                                                                : OCCUPATION_BAKED;
+}

@@ -18,6 +18,10 @@ enum occupation {
     OCCUPATION_TRYING, /* it has not had that time yet */
 };
 
+/* How the rollout uses the process of one of its app's instances. */
+enum occupation occupation_of(const struct sm_rollout *rollout, const struct sm_app_policy *policy,
+                              const struct sm_app_instance *instance, uint64_t now_ms);
+
 struct occupancy;
 
 struct occupancy *occupancy_new(void);

@@ -276,7 +276,8 @@ static void app_continue(struct app_planner *planner, const struct sm_root *root
                        outage_is_silent(&root->registry, &item));
         if (subject.occupancy != NULL) {
             occupancy_add(planner->occupancy, subject.app.create_index, &item,
-                          survey_occupation(&subject, &instance));
+                          occupation_of(&subject.rollout, &subject.app.definition.policy, &instance,
+                                        subject.clock.now_ms));
         }
         if (++planner->round_work >= work_limit) {
             name_set(&planner->node, item.node);

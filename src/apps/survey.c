@@ -565,25 +565,6 @@ static void other_add(const struct visit *it)
     }
 }
 
-enum occupation survey_occupation(const struct survey_subject *subject,
-                                  const struct sm_app_instance *instance)
-{
-    const struct sm_rollout *rollout = &subject->rollout;
-    const struct sm_app_policy *policy = &subject->app.definition.policy;
-
-    if (!sm_rollout_is_active(rollout) || !(instance->is_chosen || instance->is_canary)) {
-        return OCCUPATION_NONE;
-    }
-    /* A running first step may need longer than its bake time for the verdict on its traffic. */
-    const bool is_baking =
-        instance->is_chosen && instance->assignment.progress == SM_APP_READY &&
-        (!sm_rollout_is_in_first_step(rollout) || rollout->reason == SM_ROLLOUT_PAUSE_STEP);
-    const uint64_t duration_ms =
-        is_baking ? sm_rollout_bake_ms(rollout, policy) : sm_rollout_round_ms(rollout, policy);
-    return subject->clock.now_ms < instance->assignment.since_ms + duration_ms ? OCCUPATION_TRYING
-                                                                               : OCCUPATION_BAKED;
-}
-
 void survey_add(struct survey *survey, const struct survey_subject *subject,
                 const struct sm_app_instance *instance, bool is_unreachable)
 {

@@ -37,9 +37,6 @@ struct survey_subject {
 
 /* How long the planner waits before it believes that an instance is silent, gone or down. */
 uint64_t survey_grace_ms(const struct survey_subject *subject);
-/* How the app uses the process of the instance. */
-enum occupation survey_occupation(const struct survey_subject *subject,
-                                  const struct sm_app_instance *instance);
 
 /* Whether the catalog may still show the health and the versions that the instances had in a restored backup. */
 bool survey_must_wait(const struct survey_subject *subject);
@@ -86,7 +83,7 @@ struct survey_tally {
     uint32_t bygone_holders_count; /* during a step back: those that the app no longer needs */
     uint32_t
         canaries_count; /* not chosen, but perhaps running a change that has not passed its first step */
-    uint64_t canary_number;          /* the latest candidate among the eligible and awaited canaries */
+    uint64_t canary_number; /* the latest candidate among the eligible and awaited canaries */
     uint32_t awaited_canaries_count; /* healthy, but not eligible until they report */
     uint32_t tried_count;            /* uncured instances that this step has returned */
 
