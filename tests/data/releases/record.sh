@@ -19,6 +19,7 @@ ARCHIVE=$HERE/$1${2:+-encrypted}.tar.gz OUT=$WORK/out
 
 TOKEN=11ba8095-5c03-5bf5-b00a-d0512eeaaeb7
 RAFTKVD=$OLD_RAFTKVD TEST_FLAGS=() KEYS=() PATHS=('kv/?recurse' session/list)
+SERVICE_PORT=8000 # services with one port count as one process, which tries one candidate at a time
 export RAFTKV_TOKEN=$TOKEN
 
 send() { # PATH [BODY]
@@ -52,7 +53,7 @@ populate() { # NAME
     send "kv/$1/lock?acquire=$(jq -r .ID <<<"$BODY")" holder
 
     [ "$OLD_LEVEL" -ge 4 ] || return 0
-    send agent/service/register "{\"Name\": \"$1\", \"Port\": 80, \"Tags\": [\"v1\"], \"Meta\": {\"zone\": \"a\"},
+    send agent/service/register "{\"Name\": \"$1\", \"Port\": $((SERVICE_PORT++)), \"Tags\": [\"v1\"], \"Meta\": {\"zone\": \"a\"},
         \"Check\": {\"TTL\": \"24h\", \"Status\": \"passing\"}}"
     send acl/policy "{\"Name\": \"$1\", \"Rules\": \"key_prefix \\\"$1/\\\" { policy = \\\"read\\\" }\"}"
     send acl/token "{\"Description\": \"$1\", \"Policies\": [{\"Name\": \"$1\"}]}"
@@ -80,6 +81,15 @@ populate() { # NAME
     send "apps/definition/$1-spring" "{\"Layers\": [{\"Name\": \"$1.yaml\"}], \"Merge\": \"spring\", \"After\": \"$1\"}"
     as "$TOKEN" 200 GET 1 "app/$1-spring"
     PATHS+=("catalog/service/$1-ports" "apps/definition/$1-spring")
+
+    [ "$OLD_LEVEL" -ge 11 ] || return 0
+    send "kv/$1-frozen.yaml" '{pool: 1, discounts: true}'
+    cli app set "$1-frozen" --layer "$1-frozen.yaml" --steps 1,100% --decline-margin 15%
+    as "$TOKEN" 200 GET 1 "app/$1-frozen"
+    cli app freeze "$1-frozen" -m 'Stocktaking'
+    cli kv patch "$1-frozen.yaml" pool=2
+    cli kv patch "$1-frozen.yaml" discounts=false --now
+    PATHS+=(apps/freezes "app/$1-frozen" "apps/definition/$1-frozen" "apps/versions/$1-frozen")
 }
 
 has_snapshot() {
