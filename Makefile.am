@@ -58,7 +58,7 @@ include scripts/module.am
 
 # Removes the files that tests write next to their logs (see scripts/module.am).
 mostlyclean-local:
-	-rm -f scripts/*.log.tap tests/*/*.log.tap tests/*/*.trs tests/integration/faults/*.trs
+	-rm -f scripts/*.log.tap tests/*/*.log.tap tests/*/*/*.log.tap tests/*/*.trs tests/integration/faults/*.trs
 	-rm -rf kubernetes.log portable-client
 	-rm -rf tests/integration/faults/rounds tests/integration/releases tests/clients/npm tests/openapi/npm tests/ui/npm
 	-rm -rf tests/libraries/venv
