@@ -1,5 +1,5 @@
 # One Makefile for the whole tree: each folder's module.am says what is built there.
-AM_CPPFLAGS = -I$(top_srcdir)/src -I$(top_builddir) -include config.h
+AM_CPPFLAGS = -I$(top_srcdir)/src -I$(top_builddir) -include config.h -MD -MP
 AM_CFLAGS = -std=gnu11 $(WARN_CFLAGS) $(SAN_CFLAGS) $(HARDEN_CFLAGS) $(SPEED_CFLAGS) $(LTO_CFLAGS)
 AM_LDFLAGS = $(SAN_CFLAGS) $(HARDEN_LDFLAGS) $(NO_LTO_LDFLAGS)
 ARFLAGS = cr
@@ -56,8 +56,17 @@ include scripts/module.am
 
 .PHONY: $(PHONY_TARGETS)
 
+# The compiler lists the headers of NAME.o in NAME.d. Automake's own tracking would first create an empty list for each
+# of 2,000 objects, which takes three times as long as the rest of configure.
+compiled_files := $(wildcard *.[od]) $(shell find deploy src tests -name '*.[od]' -type f 2>/dev/null)
+header_lists := $(filter %.d,$(compiled_files))
+-include $(header_lists)
+$(header_lists): ;
+$(filter %.o,$(compiled_files)): config.h
+
 # Removes the files that tests write next to their logs (see scripts/module.am).
 mostlyclean-local:
+	-@rm -f $(header_lists)
 	-rm -f scripts/*.log.tap tests/*/*.log.tap tests/*/*/*.log.tap tests/*/*.trs tests/integration/faults/*.trs
 	-rm -rf kubernetes.log portable-client
 	-rm -rf tests/integration/faults/rounds tests/integration/releases tests/clients/npm tests/openapi/npm tests/ui/npm

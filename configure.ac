@@ -3,8 +3,12 @@ AC_INIT([raftkv], [0.5.0])
 AC_CONFIG_SRCDIR([src/raft/types.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_HEADERS([config.h])
-AM_INIT_AUTOMAKE([1.16 foreign subdir-objects dist-xz no-dist-gzip parallel-tests tar-ustar -Wall -Werror])
+dnl The Makefile needs GNU make, and tracks dependencies by itself.
+AM_INIT_AUTOMAKE([1.16 foreign subdir-objects no-dependencies dist-xz no-dist-gzip parallel-tests tar-ustar
+  -Wall -Wno-portability -Werror])
 AM_SILENT_RULES([yes])
+dnl -g1 gives backtraces with line numbers, and compiles and links faster than Autoconf's default, -g.
+: ${CFLAGS="-g1 -O2"}
 AC_USE_SYSTEM_EXTENSIONS
 AC_PROG_CC
 AM_PROG_AR
@@ -55,7 +59,7 @@ AC_ARG_ENABLE([test-hooks],
   [AS_HELP_STRING([--enable-test-hooks], [signals put faults into a node: for tests, never for use])])
 AM_CONDITIONAL([ENABLE_TEST_HOOKS], [test "$enable_test_hooks" = yes])
 AC_ARG_ENABLE([lto],
-  [AS_HELP_STRING([--disable-lto], [link raftkvd without link-time optimization: a faster build, slower writes])])
+  [AS_HELP_STRING([--enable-lto], [link raftkvd with link-time optimization: faster writes, a slower build])])
 AC_ARG_ENABLE([coverage], [AS_HELP_STRING([--enable-coverage], [gcov instrumentation])])
 AC_ARG_ENABLE([fuzz], [AS_HELP_STRING([--enable-fuzz], [libFuzzer targets (clang)])])
 AM_CONDITIONAL([ENABLE_FUZZ], [test "$enable_fuzz" = yes])
@@ -85,15 +89,19 @@ AS_IF([test -z "$SAN_CFLAGS"], [
   RK_TRY_FLAGS([HARDEN_LDFLAGS], [-pie -Wl,-z,relro -Wl,-z,now])
   AS_CASE([$CFLAGS], [*-O0*], [HARDEN_CFLAGS=`AS_ECHO(["$HARDEN_CFLAGS"]) | sed 's/-D_FORTIFY_SOURCE=2//'`])])
 
-dnl Optimizations for the default build. Each node handles only a few requests between context switches, so it
-dnl gains noticeably from compact code with direct calls. The objects also contain ordinary machine code, which lets
-dnl all other programs link quickly. The LTO flags are tested together, because Clang accepts only some of them.
+dnl Each node handles only a few requests between context switches, so it gains noticeably from compact code with
+dnl direct calls. With LTO, the objects also contain ordinary machine code, which lets all programs other than raftkvd
+dnl link quickly. The LTO flags are tested together, because Clang accepts only some of them.
 AS_IF([test -z "$SAN_CFLAGS"], [
   RK_TRY_FLAGS([SPEED_CFLAGS], [-fno-plt])
   AS_CASE([$CFLAGS], [*-O0*], [enable_lto=no])
-  AS_IF([test "$enable_lto" != no],
+  AS_IF([test "$enable_lto" = yes],
     [RK_TRY_FLAGS([LTO_CFLAGS], ["-flto=auto -ffat-lto-objects -fuse-linker-plugin"])])])
 AS_IF([test -n "$LTO_CFLAGS"], [NO_LTO_LDFLAGS=-fno-lto enable_lto=yes], [enable_lto=no])
+
+dnl Every object depends on config.h, so configuring a directory with other flags rebuilds it.
+AC_DEFINE_UNQUOTED([RK_BUILD_FLAGS_CHECKSUM], ["`AS_ECHO(["$CC $CFLAGS $SAN_CFLAGS $LTO_CFLAGS"]) | cksum`"],
+  [Changes with the compiler and its flags.])
 
 AC_SUBST([WARN_CFLAGS])
 AC_SUBST([SAN_CFLAGS])

@@ -17,7 +17,7 @@ ARG CFLAGS=-O2
 RUN autoreconf -fi \
     && mkdir /build \
     && cd /build \
-    && /source/configure --prefix=/usr --sysconfdir=/etc --without-tests \
+    && /source/configure --prefix=/usr --sysconfdir=/etc --without-tests --enable-lto \
     && make -j"$(nproc)" \
     && make install-strip DESTDIR=/image \
     && /source/deploy/portable/bundle.sh raftkv /image/opt/raftkv

@@ -2,7 +2,7 @@
 # package.sh [--build DIR] [--output DIR] [--suffix TEXT] -- makes raftkv_VERSION_ARCH.deb on Debian 12 or 13,
 # from a clone or the tarball. Any user may run it; it installs nothing, and says what is missing.
 #
-#   --build DIR     packs what is built in DIR; without it, all is built anew with Debian's flags
+#   --build DIR     packs what is built in DIR; without it, all is built anew with Debian's flags and --enable-lto
 #   --output DIR    where the package goes; the default is the current directory
 #   --suffix TEXT   appended to the version of configure.ac: +site1, ~rc1
 #

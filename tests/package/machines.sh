@@ -146,7 +146,6 @@ tarball_passes_distcheck() {
     find builder/tmp/{prefix,staged} -type f | not grep .
     builder_make dist XZ_OPT=-0
     rm builder/source/build/{raftkv-*.tar.xz,build.log,.configure-flags} # the last two are from tree_build
-    find builder/source/build -type f -name '*.d' -delete                # from CPPFLAGS=-MD, for ccache
     builder_make distcleancheck
 }
 
