@@ -2,10 +2,10 @@
 """Runs a slow linter on the files that it has not yet passed with the same inputs.
 
 usage: lint_cache.py CACHE clang-tidy BUILD [OPTION...] <FILES
-       lint_cache.py CACHE shellcheck <FILES
+       lint_cache.py CACHE shellcheck [OPTION...] <FILES
 
 Run it from the top of the source tree. BUILD is the directory that has config.h, and each OPTION is passed
-to clang-tidy. A pass is recorded as an empty file in CACHE, named after a digest of everything that the
+to the linter. A pass is recorded as an empty file in CACHE, named after a digest of everything that the
 linter read. Failures are never recorded.
 """
 import contextlib
@@ -68,12 +68,13 @@ class ClangTidy(Linter):
 
 
 class ShellCheck(Linter):
-    def __init__(self) -> None:
+    def __init__(self, options: list[str]) -> None:
         super().__init__("shellcheck")
-        self.identity.append(os.environ.get("SHELLCHECK_OPTS", ""))
+        self.identity += [os.environ.get("SHELLCHECK_OPTS", ""), options]
+        self.options = options
 
     def command(self, file: Path) -> list[str]:
-        return [str(self.program), "--norc", "-x", "--source-path=SCRIPTDIR", str(file)]
+        return [str(self.program), "--norc", *self.options, "--source-path=SCRIPTDIR", str(file)]
 
     def inputs(self, file: Path) -> list[Path]:
         # ShellCheck cannot list the files that it follows. Take every word that names a file on each line
@@ -126,8 +127,8 @@ def main() -> int:
     linter: Linter
     if len(sys.argv) >= 4 and sys.argv[2] == "clang-tidy":
         linter = ClangTidy(sys.argv[3], sys.argv[4:])
-    elif sys.argv[2:] == ["shellcheck"]:
-        linter = ShellCheck()
+    elif sys.argv[2:3] == ["shellcheck"]:
+        linter = ShellCheck(sys.argv[3:])
     else:
         sys.exit(__doc__)
     cache = Path(sys.argv[1])

@@ -111,5 +111,5 @@ for i in 1 2 3; do
 done
 [ $loaded -eq 0 ] || fail "a write was lost or went wrong: $(head -n 3 "$WORK/soak.load")"
 [ "${checked:-0}" -ge $((clients * 500)) ] || fail "not every key could be read at the end"
-[ $SLOW -gt 1 ] || [ $verdict -eq 0 ] || fail "memory or disk is not flat"
+[ "$SLOW" -gt 1 ] || [ $verdict -eq 0 ] || fail "memory or disk is not flat"
 finish

@@ -144,7 +144,7 @@ watchdog_restarts_a_node_that_hangs() {
 
 credentials_give_the_node_tls() {
     mkdir -m 700 /etc/raftkv/tls
-    cd /etc/raftkv/tls
+    cd /etc/raftkv/tls || exit
     raftkv tls init
     raftkv tls cert node
     cp $EXAMPLES/raftkvd-tls.conf $DROP_INS/
@@ -207,7 +207,7 @@ guide_block() { # LANGUAGE NUMBER
 
 # The packaged service is n1. The app's program is a development node, because that serves /healthz.
 deployment_guide_leads_to_an_app_that_survives_a_bad_change() {
-    cd "$(mktemp -d)"
+    cd "$(mktemp -d)" || exit
     eval "$(guide_block sh 1)"
     guide_block ini 1 >raftkv.conf
     eval "$(guide_block sh 2)"

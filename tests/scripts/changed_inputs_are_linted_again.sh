@@ -32,7 +32,7 @@ fails_with() {
     expect 0 2
 }
 
-linter=(shellcheck) files=(src/main.sh src/other.sh)
+linter=(shellcheck -x) files=(src/main.sh src/other.sh)
 printf '%s\n' '#!/bin/sh' '. "$(dirname "$0")/deep/lib.sh"' 'echo "$first $second"' >src/main.sh
 printf '%s\n' '#!/bin/sh' true >src/other.sh
 printf '%s\n' first=1 '# shellcheck source=system/inner.sh' '. "$1"' >src/deep/lib.sh
@@ -43,6 +43,9 @@ fails_with src/other.sh '#!/bin/sh\necho $1' 1
 fails_with src/deep/lib.sh second=2 1
 fails_with system/inner.sh true 1
 cache=/dev/null/unwritable expect 0 0
+linter=(shellcheck) # a pass counts only for the same options
+expect 1 0
+linter=(shellcheck -x)
 
 # Another program of the same version starts afresh. This one also edits an input while it runs.
 printf '#!/bin/sh\ncase $* in *main.sh) echo second=2 >system/inner.sh ;; esac\nexec %s "$@"\n' \

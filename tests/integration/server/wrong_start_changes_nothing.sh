@@ -65,7 +65,7 @@ refuses_without_threads() {
     under=()
 }
 
-if [ $SLOW -eq 1 ]; then # sanitizers need terabytes of addresses, and threads of their own
+if [ "$SLOW" -eq 1 ]; then # sanitizers need terabytes of addresses, and threads of their own
     refuses_without_memory
     refuses_without_threads
 fi
