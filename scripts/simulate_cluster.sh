@@ -1,12 +1,15 @@
 #!/bin/bash
-# simulate_cluster.sh [--keep] [--tls] -- from a bare Debian 12 or 13 to a three-node cluster that takes writes,
-# loses its leader to kill -9 under load, and goes on with every acknowledged write; then proves it
-# by reading everything back from every node. A service that was registered at the killed leader is found
-# at the others. Finally, two bad settings for 12 copies of a service each reach one copy and are rolled back:
-# one crashes it, and the other only makes requests fail.
-# Exit 0: all of it held. Leaves nothing behind but build/ and ccache's files; with --keep the cluster stays
-# up, and how to reach and to stop it is printed.
-# With --tls clients and peers speak TLS only, under a CA that is made for this run.
+# simulate_cluster.sh [--keep] [--tls] -- builds RaftKV, starting from a bare Debian 12 or 13, and demonstrates it on
+# three local nodes:
+#
+# 1. It sends the README's requests, and prints their responses.
+# 2. It kills the leader under load, and verifies that every node has each acknowledged write and a registered service.
+# 3. It pushes two bad settings to 12 copies of a service. Each must reach only one copy and be rolled back.
+#
+# The exit status is 0 if every step gave the expected result.
+#
+#   --keep   leaves the cluster running, and prints how to reach and stop it
+#   --tls    requires TLS from clients and peers, with a CA that is created for this run
 set -eu
 cd "$(dirname "$0")/.."
 # shellcheck source-path=SCRIPTDIR source=lib.sh
@@ -67,6 +70,22 @@ command_show() {
     "$RK_BUILD/raftkv" "$@" 2>&1 | sed 's/^/   /'
 }
 
+# request_show PATTERN PATH [CURL ARGUMENT...]: prints a request to the first node and its response, which must match
+# the pattern.
+request_show() {
+    local arguments=("${@:3}" "$(url 1)$2") shown='' word response
+    for word in "${arguments[@]}"; do
+        [[ $word =~ ^[[:alnum:]:/.-]+$ ]] || word="'$word'"
+        shown+=" $word"
+    done
+    echo "   \$ curl$shown"
+    # A busy machine can cause an election. Each of these requests is safe to repeat.
+    response=$(curl -sSf --noproxy '*' -m 60 --retry 5 "${arguments[@]}") || fail "the request failed"
+    [ -z "$response" ] || echo "   $response"
+    # shellcheck disable=SC2053 # a pattern
+    [[ $response == $1 ]] || fail "the response does not match $1"
+}
+
 all_copies_are_healthy() {
     [ "$(fetch 1 /v1/apps/status/shop/prod |
         jq '[.Instances[] | select(.Health == "passing" and .Applied == 1)] | length' 2>/dev/null)" = $copies ]
@@ -94,6 +113,25 @@ started=$(now_ms)
 cluster_start
 first=$LEADER
 echo "   n$first leads after $(since "$started"); every node is ready"
+
+say "writing, reading and deleting a key"
+request_show true /v1/kv/app/color -X PUT -d blue
+request_show '*"Value":"Ymx1ZQ=="*' /v1/kv/app/color
+request_show blue '/v1/kv/app/color?raw'
+request_show true /v1/kv/app/color -X DELETE
+
+say "changing and reading one setting of a JSON file"
+request_show true /v1/kv/app/db.json -X PUT -d '{"host": "db1", "pool": 20}'
+request_show true /v1/kv/app/db.json -X PATCH -d '{"pool": 30}'
+request_show 30 '/v1/kv/app/db.json?pointer=/pool'
+
+say "registering a service, looking it up, and probing the node"
+request_show '' /v1/agent/service/register -X PUT -d '{"Name":"web","Port":8080}'
+request_show '*"ID":"web"*"Port":8080*' '/v1/health/service/web?passing'
+request_show '' /v1/agent/service/deregister/web -X PUT
+request_show ok /healthz
+
+say "the state of the cluster"
 status_show 1
 
 # -- data --
@@ -169,7 +207,7 @@ command_show app set shop/prod --layer shop.yaml --service shop --steps 1,25%,10
 ports_choose $copies
 wrappers=()
 for ((port = PORT; port < PORT + copies; port++)); do
-    env -C "$WORK" "$RK_BUILD/raftkv" app run shop/prod --port $port --check http:/ --interval 1s \
+    env -C "$WORK" "$RK_BUILD/raftkv" app run shop/prod --port $port --check http:/healthz --interval 1s \
         --metrics http:/metrics --ttl 3s -- \
         "$RK_BUILD/tests/integration/apps/sample_service" $port >>"$WORK/shop.log" 2>&1 &
     wrappers+=($!)
@@ -208,4 +246,5 @@ for i in 1 2 3; do
     node_stop $i
 done
 [ -z "$(reports)" ] || fail "a node reported a fault"
-say "it held; $(since "$began") without the build, and nothing is left behind"
+say "success: no acknowledged write was lost, and each bad setting reached only one copy"
+echo "   the demonstration took $(since "$began"); its nodes and services have stopped"

@@ -88,17 +88,17 @@ static void respond(int client, const char *request, bool is_healthy)
     static unsigned orders_count;
     static unsigned failures_count;
     const char *body = setting("RELEASE");
-    char metrics[128];
+    char metrics[256];
 
     if (strstr(request, " /order") != NULL) {
         orders_count++;
         is_healthy = is_healthy && !(fault_is("orders") && orders_count % 3 == 0);
         failures_count += !is_healthy;
     } else if (strstr(request, " /metrics ") != NULL) {
-        (void)snprintf(
-            metrics, sizeof(metrics),
-            "http_requests_total{code=\"200\"} %u\nhttp_requests_total{code=\"503\"} %u\n",
-            orders_count - failures_count, failures_count);
+        (void)snprintf(metrics, sizeof(metrics),
+                       "http_requests_total{route=\"/order\",code=\"200\"} %u\n"
+                       "http_requests_total{route=\"/order\",code=\"503\"} %u\n",
+                       orders_count - failures_count, failures_count);
         body = metrics;
     }
     (void)dprintf(client, "HTTP/1.1 %s\r\nConnection: close\r\nContent-Length: %zu\r\n\r\n%s",
