@@ -92,10 +92,15 @@ def lists(site):
     for path in ("session/list", f"session/node/{site.name}"):
         answer = site.ask("GET", path)
         check(answer.index >= 1 and session in [shown["ID"] for shown in answer.json()], path)
-    watch = site.watch(f"session/list?index={site.ask('GET', 'session/list').index}&wait=10m")
+    before = site.ask("GET", "session/list")
+    watch = site.watch(f"session/list?index={before.index}&wait=10m")
     watch.sleeps_for(0.05)
     site.ask("PUT", f"session/destroy/{session}").is_true()
-    check(session not in [shown["ID"] for shown in watch.result().json()], "a session that is destroyed")
+    after = watch.result()
+    if session in [shown["ID"] for shown in after.json()]:  # another case's session may have expired first
+        check(after.json() != before.json(), "a response without a change")
+        after = site.watch(f"session/list?index={after.index}&wait=10m").result()
+    check(session not in [shown["ID"] for shown in after.json()], "a session that is destroyed")
 
 
 @case(41, "acquire by nobody's session is 500, its text first, from every node alike")
