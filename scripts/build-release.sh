@@ -1,8 +1,9 @@
 #!/bin/sh
 # build-release.sh COMMIT DIR -- builds raftkvd and raftkv of an earlier commit, without optimization, and puts them
 # into the new directory DIR, which appears only when it is complete. The commit's Python client, if any, becomes
-# DIR/python (the library) or DIR/app_client.py (version 0.3.0). Exits with 77 if the history lacks the commit, as in a
-# tarball or a shallow clone. RK_GIT_DIR names the repository if this tree was exported from one.
+# DIR/python (the library) or DIR/app_client.py (version 0.3.0). DIR/source has its libraries with their test programs.
+# Exits with 77 if the history lacks the commit, as in a tarball or a shallow clone. RK_GIT_DIR names the repository
+# if this tree was exported from one.
 set -eu
 top=$(cd "$(dirname "$0")/.." && pwd)
 # shellcheck source-path=SCRIPTDIR source=lib.sh
@@ -30,11 +31,14 @@ tar -xf source.tar
 mkdir build programs
 cd build
 unset MAKEFLAGS srcdir # they belong to the build that runs the test
-ccache_enable
 quietly autoreconf.log autoreconf -fi ..
-quietly configure.log ../configure --without-tests --disable-dependency-tracking CPPFLAGS=-MD CFLAGS=-O0
+quietly configure.log ../configure --without-tests --disable-dependency-tracking CFLAGS='-O0 -pipe'
 quietly build.log make -s -j"$(cores)" raftkvd raftkv
 mv raftkvd raftkv ../programs
 [ ! -f ../docs/guides/app_client.py ] || mv ../docs/guides/app_client.py ../programs
-[ ! -d ../clients/python ] || mv ../clients/python ../programs
+if [ -d ../clients/python ]; then
+    mkdir ../programs/source
+    tar -C ../programs/source -xf ../source.tar clients tests/libraries
+    ln -s source/clients/python ../programs
+fi
 mv -T ../programs "$output"

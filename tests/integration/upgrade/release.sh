@@ -12,7 +12,16 @@ case ${OLD_VERSION:=0.5.0} in
 0.1.0) OLD_COMMIT=ba994c3cf3406276c368b829cb3d79d292cc5cad OLD_LEVEL=2 ;;
 *) fail "unknown release: $OLD_VERSION" ;;
 esac
-OLD_RELEASE=$(realpath "$RK_BUILD")/tests/integration/releases/$OLD_COMMIT
+
+# The programs are cached for as long as the recipe and the system, whose libraries they load, stay the same.
+release_directory() (
+    # shellcheck source-path=SCRIPTDIR source=../../../scripts/lib.sh
+    . "$TESTS_DIR/../scripts/lib.sh"
+    releases=$(cache_directory)/releases
+    { mkdir -p "$releases" && [ -w "$releases" ]; } 2>/dev/null || releases=$(realpath "$RK_BUILD")/tests/integration/releases
+    echo "$releases/$OLD_COMMIT-$HOSTTYPE-$(cat "$TESTS_DIR/../scripts/build-release.sh" /etc/os-release | sha256sum | cut -c -8)"
+)
+OLD_RELEASE=$(release_directory)
 OLD_RAFTKVD=$OLD_RELEASE/raftkvd
 
 mkdir -p "${OLD_RELEASE%/*}"
