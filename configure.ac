@@ -100,7 +100,8 @@ AS_IF([test -z "$SAN_CFLAGS"], [
 AS_IF([test -n "$LTO_CFLAGS"], [NO_LTO_LDFLAGS=-fno-lto enable_lto=yes], [enable_lto=no])
 
 dnl Every object depends on config.h, so configuring a directory with other flags rebuilds it.
-AC_DEFINE_UNQUOTED([RK_BUILD_FLAGS_CHECKSUM], ["`AS_ECHO(["$CC $CFLAGS $SAN_CFLAGS $LTO_CFLAGS"]) | cksum`"],
+rk_flags="$CC $CPPFLAGS $CFLAGS $LDFLAGS $WARN_CFLAGS $SAN_CFLAGS $LTO_CFLAGS"
+AC_DEFINE_UNQUOTED([RK_BUILD_FLAGS_CHECKSUM], ["`AS_ECHO(["$rk_flags"]) | cksum`"],
   [Changes with the compiler and its flags.])
 
 AC_SUBST([WARN_CFLAGS])
