@@ -9300,6 +9300,12 @@ components:
         value is `unknown` if the file became invalid during the reload.
       schema:
         type: string
+    X-Raftkv-Hint:
+      description: |
+        Advice for people, whose wording may change. It suggests `keys` and `recurse` if the name of a missing key is
+        that of a folder, unless the request has `raw` or `at`.
+      schema:
+        type: string
     X-Raftkv-Outcome:
       description: The [outcome of a failed write](#consistency-and-failed-writes).
       schema:
@@ -9491,13 +9497,15 @@ components:
         The key does not exist, or no key has the given prefix. As an exception, a `keys` listing with an empty
         prefix returns status 200 and `[]`. The response has the usual read headers. The
         `X-Consul-Index` header contains the index of the whole store or of the prefix. Do not use this index as a
-        `cas` value. The body is empty, unless the name is that of a folder and the request lacks `raw`, or `pointer` names a setting that the value
-        lacks. In the second case, the index is that of the key.
+        `cas` value. The body is empty, unless `pointer` names a setting that the value
+        lacks. In that case, the index is that of the key.
       content:
         text/plain; charset=utf-8:
           schema:
             type: string
       headers:
+        X-Raftkv-Hint:
+          $ref: "#/components/headers/X-Raftkv-Hint"
         X-Consul-Index:
           $ref: "#/components/headers/X-Consul-Index"
         X-Consul-Knownleader:

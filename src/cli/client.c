@@ -94,6 +94,13 @@ static bool begins_with(struct rk_bytes text, const char *beginning)
     return text.size >= size && memcmp(text.data, beginning, size) == 0;
 }
 
+bool client_is_key_missing(const struct client_response *response)
+{
+    return response->status == 404 && response->index != 0 &&
+           (response->body.size == 0 ||
+            begins_with(rk_buf_bytes(&response->body), "This is a folder")); /* 0.5.0 */
+}
+
 bool client_has_no_leader(const struct client_response *response)
 {
     return response->status == STATUS_FAILED &&

@@ -134,6 +134,9 @@ bool client_may_pass(const struct client_response *response);
 bool client_is_turned_away(const struct client_response *response);
 bool client_has_no_leader(const struct client_response *response);
 
+/* Whether a node reports that the key, or every key with the prefix, is missing. False for any other 404. */
+bool client_is_key_missing(const struct client_response *response);
+
 /* Whether the response comes from a cluster other than `cluster`. False if either ID is unknown. */
 bool client_is_other_cluster(const struct client_response *response, const char *cluster);
 

@@ -363,8 +363,8 @@ static void entry_finish(const struct api_call *call, const struct sm_root *root
     }
 }
 
-/* As in Consul, the 404 for a missing key is empty, unless the caller probably meant to list a folder. With ?raw,
- * a script would take the text for the value. */
+/* As in Consul, the 404 for a missing key is empty, and clients rely on that. The hint is not an X-Raftkv-Warning,
+ * which the CLI would print for a correct request such as that of `raftkv lock`. */
 static void missing_key_finish(const struct api_call *call, const struct sm_root *root,
                                struct http_response *response)
 {
@@ -380,9 +380,10 @@ static void missing_key_finish(const struct api_call *call, const struct sm_root
     response->status = HTTP_STATUS_NOT_FOUND;
     if (call->parameters.at == NULL && !call->parameters.raw &&
         access_next_key(call->access, &cursor, &first)) {
-        answer_text(response, HTTP_STATUS_NOT_FOUND,
-                    "This is a folder, not a key. Add ?keys to list its keys, or ?recurse to read "
-                    "them with their values");
+        http_response_header_static(
+            response, "X-Raftkv-Hint",
+            "This is a folder, not a key. Add ?keys to list its keys, or ?recurse to read "
+            "them with their values");
     }
     rk_buf_done(&folder);
 }

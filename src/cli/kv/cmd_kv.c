@@ -19,7 +19,7 @@
 #include "cli/sync/dry_run.h"
 #include "cli/terminal.h"
 
-enum { STATUS_OK = 200, STATUS_NOT_FOUND = 404 };
+enum { STATUS_OK = 200 };
 
 /* `echo x | raftkv kv put k` stores nothing of it, so that a loop which reads its keys from there goes
  * on; whoever meant the value is told. */
@@ -77,7 +77,7 @@ static long long keys_count(const struct cli *cli, const char *prefix)
 
     url_query(&call.url, "keys");
     if (!call_send(&call)) {
-        count = call.response.status == STATUS_NOT_FOUND ? 0 : -1;
+        count = client_is_key_missing(&call.response) ? 0 : -1;
     } else if (rk_json_read(rk_buf_bytes(&call.response.body), &list, &fault) == RK_OK &&
                list.kind == RK_JSON_ARRAY) {
         struct rk_json_walk walk;
@@ -126,7 +126,7 @@ static bool neighbors_warn(const struct cli *cli, const char *typed)
         neighbors_print(cli, prefix, call_json(&call), call.response.has_more);
     } else if (call.response.status == 0) {
         (void)call_refused(&call);
-    } else if (call.response.status != STATUS_NOT_FOUND) {
+    } else if (!client_is_key_missing(&call.response)) {
         fputs("raftkv: kv delete: warning: cannot list what else starts with the prefix; to delete "
               "only a folder, end the prefix with a slash\n",
               cli->err);
@@ -228,7 +228,7 @@ static enum cli_exit list_answer(const struct cli *cli, const struct args *args,
     if (args_has(args, ARGS_AT) && !history_support_honors_at(cli, response)) {
         return CLI_REFUSED;
     }
-    if (response->status == STATUS_NOT_FOUND && response->body.size == 0) {
+    if (client_is_key_missing(response)) {
         fputs(args->json ? "[]\n" : "", cli->out);
         return CLI_DONE;
     }

@@ -78,7 +78,7 @@ static enum cli_exit get_answer(const struct cli *cli, const struct args *args,
         return cli_fail(cli, CLI_REFUSED, "%s: --pointer needs a server newer than 0.4.0",
                         response->node);
     }
-    if (response->status == HTTP_STATUS_NOT_FOUND && response->body.size == 0) {
+    if (client_is_key_missing(response)) {
         if (args_has(args, ARGS_RECURSE)) {
             fputs(args->json ? "[]\n" : "", cli->out); /* an empty prefix is not an error */
             return CLI_DONE;

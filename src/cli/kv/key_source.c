@@ -77,8 +77,7 @@ static enum cli_exit listing_check(const struct reading *reading, struct client_
         return CLI_REFUSED;
     }
     (void)readable_require(cli, source->prefix, response);
-    if (response->status != HTTP_STATUS_OK &&
-        (response->status != HTTP_STATUS_NOT_FOUND || response->body.size > 0)) {
+    if (response->status != HTTP_STATUS_OK && !client_is_key_missing(response)) {
         return cli_refused(cli, cli->what, response);
     }
     if (response->status == HTTP_STATUS_OK && !reading->split.is_closed) {

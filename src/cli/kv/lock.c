@@ -114,7 +114,7 @@ static enum lock_answer content_read(struct lock *lock, struct content *ret)
 
     call_next(&lock->call, "GET", "/v1/kv/", lock->name);
     request_send(lock, (struct client_request){0});
-    if (answer->status == HTTP_STATUS_NOT_FOUND && answer->body.size == 0) {
+    if (client_is_key_missing(answer)) {
         return LOCK_YES;
     }
     const json_t *entries = call_json(&lock->call);
@@ -252,7 +252,7 @@ enum lock_answer lock_look(struct lock *lock, uint64_t wait_ms)
     rk_buf_append_text(&lock->call.url, "ms");
     request_send(lock,
                  (struct client_request){.timeout_ms = (uint32_t)wait_ms, .is_blocking = true});
-    if (lock->call.response.status == HTTP_STATUS_NOT_FOUND && lock->call.response.body.size == 0) {
+    if (client_is_key_missing(&lock->call.response)) {
         lock->index = 0;
         lock->is_free = true;
         return LOCK_NO;

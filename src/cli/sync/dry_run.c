@@ -236,8 +236,7 @@ static bool key_fetch(struct call *call)
 {
     const struct client_response *response = &call->response;
 
-    if (call_send(call) ||
-        (response->status == HTTP_STATUS_NOT_FOUND && response->body.size == 0)) {
+    if (call_send(call) || client_is_key_missing(response)) {
         return true;
     }
     (void)call_refused(call);

@@ -23,7 +23,7 @@ END_TEST
 
 START_TEST(get_of_a_missing_key_says_no)
 {
-    struct http_stub *node = node_start("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n");
+    struct http_stub *node = node_start("HTTP/1.1 404 Not Found\r\nX-Consul-Index: 1\r\n\r\n");
 
     ck_assert_int_eq(RUN("kv", "get", "a"), CLI_REFUSED);
 
@@ -176,7 +176,7 @@ END_TEST
 
 START_TEST(list_of_nothing_is_empty_and_done)
 {
-    struct http_stub *node = node_start("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n");
+    struct http_stub *node = node_start("HTTP/1.1 404 Not Found\r\nX-Consul-Index: 1\r\n\r\n");
 
     ck_assert_int_eq(RUN("kv", "list"), CLI_DONE);
     ck_assert_str_eq(out_text, "");

@@ -64,15 +64,20 @@ START_TEST(pointer_needs_json_or_yaml)
 }
 END_TEST
 
-START_TEST(missing_folder_mentions_listing)
+START_TEST(folder_gets_an_empty_404_with_a_hint)
 {
     put_all((const char *const[]){"app/a", "apple", "b-c", NULL});
-    expect_containing("GET", "/v1/kv/app", "", 404, "?keys");
-    expect_containing("GET", "/v1/kv/app/", "", 404, "?keys");
+    expect("GET", "/v1/kv/app", "", 404, "");
+    ck_assert_ptr_nonnull(strstr(header("X-Raftkv-Hint"), "?keys"));
+    expect("GET", "/v1/kv/app/", "", 404, "");
+    ck_assert_ptr_nonnull(strstr(header("X-Raftkv-Hint"), "?keys"));
     expect("GET", "/v1/kv/app?raw", "", 404, "");
     expect("GET", "/v1/kv/ap", "", 404, "");
+    ck_assert_ptr_null(header("X-Raftkv-Hint"));
     expect("GET", "/v1/kv/b", "", 404, "");
+    ck_assert_ptr_null(header("X-Raftkv-Hint"));
     expect("GET", "/v1/kv/apple/", "", 404, "");
+    ck_assert_ptr_null(header("X-Raftkv-Hint"));
 }
 END_TEST
 
@@ -186,7 +191,7 @@ TEST_SUITE(api_kv_patch)
     tcase_add_loop_test(tcase, pointer_selects_one_setting, 0,
                         sizeof(pointers) / sizeof(pointers[0]));
     tcase_add_test(tcase, pointer_needs_json_or_yaml);
-    tcase_add_test(tcase, missing_folder_mentions_listing);
+    tcase_add_test(tcase, folder_gets_an_empty_404_with_a_hint);
     tcase_add_loop_test(tcase, patch_changes_only_the_named_setting, 0, 3);
     tcase_add_loop_test(tcase, refused_patch_changes_nothing, 0,
                         sizeof(refusals) / sizeof(refusals[0]));

@@ -112,7 +112,7 @@ END_TEST
 
 START_TEST(export_of_nothing_is_an_empty_list)
 {
-    struct http_stub *node = node_start("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n");
+    struct http_stub *node = node_start("HTTP/1.1 404 Not Found\r\nX-Consul-Index: 1\r\n\r\n");
 
     ck_assert_int_eq(RUN("kv", "export"), CLI_DONE);
 

@@ -26,7 +26,7 @@
     "{\"Results\":null,\"Errors\":[{\"OpIndex\":" op ",\"What\":\"no\"}]}"
 #define HELD   CONFLICT("1")
 #define GONE   "HTTP/1.1 404 Not Found\r\nConnection: close\r\n\r\nSession id not found"
-#define NO_KEY "HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n"
+#define NO_KEY "HTTP/1.1 404 Not Found\r\nX-Consul-Index: 1\r\n\r\n"
 #define UNKNOWN                                                                 \
     "HTTP/1.1 500 Failed\r\nConnection: close\r\nX-Raftkv-Outcome: unknown\r\n" \
     "\r\noutcome unknown: leadership was lost in flight"

@@ -117,7 +117,8 @@ START_TEST(maintenance_of_a_host_with_nothing_is_refused)
 }
 END_TEST
 
-#define DENYING(status) "HTTP/1.1 " status " X\r\nX-Consul-Default-Acl-Policy: deny\r\n\r\n"
+#define DENYING(status) \
+    "HTTP/1.1 " status " X\r\nX-Consul-Index: 1\r\nX-Consul-Default-Acl-Policy: deny\r\n\r\n"
 
 static const struct line listings[] = {
     {{SERVICE, "list"}, DENYING("200") "{}"},
