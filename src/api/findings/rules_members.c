@@ -3,6 +3,7 @@
 
 #include "api/findings/rules.h"
 #include "base/min.h"
+#include "base/net/peer_refusal.h"
 #include "encryption/keyring.h"
 
 enum {
@@ -79,7 +80,7 @@ static void add_unreachable(const struct node_view_member *member, struct findin
                                           member->is_seen ? "no response" : "it has never come up",
                                           member->peer_address, separator, member->failure);
 
-    if (strstr(member->failure, "election-timeout differs") != NULL) {
+    if (peer_refusal_of(member->failure) == PEER_REFUSAL_TIMEOUT_DIFFERS) {
         FINDING_SET(finding.remedy, "Restart it with the election-timeout of the other members.");
     } else if (member->is_seen) {
         FINDING_SET(finding.quorum_remedy,

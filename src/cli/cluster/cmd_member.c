@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/limits.h"
+#include "base/net/peer_refusal.h"
 #include "base/text/json_write.h"
 #include "cli/call.h"
 #include "cli/cluster/exposure.h"
@@ -213,13 +214,14 @@ static void newcomer_describe(const struct watch *watch, const json_t *member, c
     char failure[NOTE_SIZE / 2];
 
     reply_take_text(member, "failure", failure, sizeof(failure));
-    if (strstr(failure, "another cluster") != NULL) {
+    const enum peer_refusal refusal = peer_refusal_of(failure);
+    if (refusal == PEER_REFUSAL_OTHER_CLUSTER) {
         snprintf(ret, NOTE_SIZE,
                  "%s is running, but belongs to another cluster; restart it with a new data-dir, "
                  "and with join in "
                  "place of initial-cluster",
                  watch->name);
-    } else if (strstr(failure, "refuses") != NULL && strstr(failure, "not a member") == NULL) {
+    } else if (refusal != PEER_REFUSAL_NONE && refusal != PEER_REFUSAL_NOT_MEMBER) {
         snprintf(ret, NOTE_SIZE, "%s is running, but %s", watch->name, failure);
     } else {
         snprintf(ret, NOTE_SIZE, "waiting for %s to come up", watch->name);

@@ -5,6 +5,7 @@
 
 #include "base/crc32c.h"
 #include "base/log.h"
+#include "base/net/peer_refusal.h"
 
 enum {
     BACKOFF_MS_MIN = 20,
@@ -88,8 +89,8 @@ void peer_refused(struct peer *peer, struct rk_bytes reason)
     if (size > 0) {
         memcpy(text, reason.data, size);
     }
-    (void)snprintf(peer->failure, sizeof(peer->failure), "it refuses: %.*s",
-                   (int)(sizeof(peer->failure) - sizeof("it refuses: ")), text);
+    (void)snprintf(peer->failure, sizeof(peer->failure), PEER_PHRASE_REFUSES "%.*s",
+                   (int)(sizeof(peer->failure) - sizeof(PEER_PHRASE_REFUSES)), text);
     if (peer_refusal_is_new(peer, text)) {
         rk_log(RK_LOG_WARN, "peer", "refused_by_peer", RK_TEXT("peer", peer->name),
                RK_TEXT("reason", text), RK_END);

@@ -1,5 +1,7 @@
 #include "node/peer/peer_trust.h"
 
+#include "base/net/peer_refusal.h"
+
 static struct cluster_id cluster_of(const struct wire_envelope *envelope)
 {
     return (struct cluster_id){.high = envelope->cluster_high, .low = envelope->cluster_low};
@@ -22,7 +24,7 @@ static const char *member_refusal(const struct node_context *context,
 
     return is_of_own_cluster(context, envelope) || may_differ
                ? NULL
-               : "the sender belongs to another cluster";
+               : "the sender belongs to " PEER_PHRASE_OTHER_CLUSTER;
 }
 
 static const char *cluster_refusal(const struct node_context *context,
@@ -37,11 +39,11 @@ static const char *cluster_refusal(const struct node_context *context,
     case STANDING_CLAIMING:
         return cluster_id_equal(cluster_of(envelope), sender->expected)
                    ? NULL
-                   : "the sender belongs to another cluster, or to none yet";
+                   : "the sender belongs to " PEER_PHRASE_OTHER_CLUSTER ", or to none yet";
     case STANDING_ASKING:
     case STANDING_REFUSED:
     case STANDING_REMOVED:
-        return "this node is not a member of the cluster (yet)";
+        return "this node is " PEER_PHRASE_NOT_MEMBER " of the cluster (yet)";
     }
     return NULL;
 }
@@ -88,7 +90,7 @@ const char *peer_trust_refusal(const struct node_context *context, const struct 
         return "the message is for another node";
     }
     if (envelope->election_timeout_ms != context->options->election_timeout_ms) {
-        return "election-timeout differs from the sender's: it must be the same on all nodes";
+        return PEER_PHRASE_TIMEOUT_DIFFERS " from the sender's: it must be the same on all nodes";
     }
     return incarnation_refusal(context, sender, envelope, may_be_unrecorded);
 }
