@@ -40,6 +40,12 @@ info:
 
     Every response has the headers `X-Consul-Default-Acl-Policy` (`allow` or `deny`) and `Vary: Accept-Encoding`.
 
+    ## Error codes
+
+    A response with a status of 400 or above has a stable [error code](docs/reference/errors.md) in the header
+    `X-Raftkv-Error`. With `Accept: application/problem+json`, its body is a `Problem` (RFC 9457) instead of the body
+    that the operation describes.
+
     ## Consistency and failed writes
 
     Reads are linearizable on every node unless the request has the `stale`, `max_stale` or `cached` parameter.
@@ -9300,6 +9306,10 @@ components:
         value is `unknown` if the file became invalid during the reload.
       schema:
         type: string
+    X-Raftkv-Error:
+      description: The [code](docs/reference/errors.md) of an error. Every error response has it.
+      schema:
+        $ref: "#/components/schemas/ErrorCode"
     X-Raftkv-Hint:
       description: |
         Advice for people, whose wording may change. It suggests `keys` and `recurse` if the name of a missing key is
@@ -9503,7 +9513,12 @@ components:
         text/plain; charset=utf-8:
           schema:
             type: string
+        application/problem+json:
+          schema:
+            $ref: "#/components/schemas/Problem"
       headers:
+        X-Raftkv-Error:
+          $ref: "#/components/headers/X-Raftkv-Error"
         X-Raftkv-Hint:
           $ref: "#/components/headers/X-Raftkv-Hint"
         X-Consul-Index:
@@ -9775,6 +9790,61 @@ components:
             type: string
 
   schemas:
+    ErrorCode:
+      description: An [error code](docs/reference/errors.md). Later releases may add codes.
+      type: string
+      enum:
+        - tls-required
+        - acl-disabled
+        - token-not-found
+        - auth-method-not-found
+        - permission-denied
+        - app-not-readable
+        - acl-already-bootstrapped
+        - key-not-found
+        - unknown-path
+        - member-change-in-flight
+        - member-name-in-use
+        - member-still-running
+        - transaction-too-large
+        - backup-too-large
+        - backup-key-missing
+        - no-leader
+        - node-unavailable
+        - feature-level-too-low
+        - bad-request
+        - forbidden
+        - not-found
+        - method-not-allowed
+        - conflict
+        - gone
+        - precondition-failed
+        - too-large
+        - unprocessable
+        - too-many-requests
+        - server-error
+        - unavailable
+    Problem:
+      description: Any error, if the request accepts `application/problem+json` (RFC 9457).
+      type: object
+      required: [type, title, status, code]
+      properties:
+        type:
+          description: Always `about:blank`.
+          type: string
+        title:
+          description: The name of the HTTP status.
+          type: string
+        status:
+          description: The HTTP status.
+          type: integer
+        code:
+          $ref: "#/components/schemas/ErrorCode"
+        detail:
+          description: The usual body, if it is text and not empty.
+          type: string
+        data:
+          description: The usual body, if it is JSON.
     Violation:
       type: object
       description: The first problem that was found in a value or in a new schema.

@@ -132,8 +132,9 @@ void access_follow(struct api_access *access, const struct sm_root *root)
 
 /* --- route permissions --- */
 
-static bool refuse(struct api_access *access, const char *why)
+static bool refuse(struct api_access *access, enum error_code code, const char *why)
 {
+    access->code = code;
     rk_buf_append_text(&access->why, why);
     return false;
 }
@@ -148,7 +149,7 @@ static bool demand(struct api_access *access, enum acl_resource resource, struct
 static bool token_is_alive(struct api_access *access)
 {
     return (access->token.exists && !has_expired(&access->token.rights)) ||
-           refuse(access, ACL_NOT_FOUND);
+           refuse(access, ERROR_TOKEN_NOT_FOUND, ACL_NOT_FOUND);
 }
 
 static bool route_allows(struct api_call *call, const struct node_view *node)
@@ -167,7 +168,8 @@ static bool route_allows(struct api_call *call, const struct node_view *node)
     if (needs->scope == API_SCOPE_REST && !call->parameters.keys && !call->parameters.recurse) {
         return demand(call->access, needs->resource, request_key(call), needs->level);
     }
-    return needs->scope != API_SCOPE_UNSET || refuse(call->access, "Permission denied");
+    return needs->scope != API_SCOPE_UNSET ||
+           refuse(call->access, ERROR_FORBIDDEN, "Permission denied");
 }
 
 bool access_begin(struct api_call *call, const struct node_view *node)
@@ -208,7 +210,7 @@ void access_conclude(const struct api_access *access, struct http_response *resp
     if (access->why.size > 0) {
         http_response_done(response);
         http_response_init(response, ANSWER_BODY_SIZE_MAX);
-        answer_text_begin(response, 403);
+        answer_error(response, 403, access->code, "");
         rk_buf_append(&response->body, access->why.data, access->why.size);
     } else if (access->is_filtered && access->secret != NULL) {
         http_response_header_static(response, "X-Consul-Results-Filtered-By-Acls", "true");

@@ -48,10 +48,11 @@ struct api_access {
     const struct sm_root *root;         /* held until api_begin_as() returns */
     const struct jwks_fetches *fetches; /* NULL unless a login was restarted after a fetch */
 
-    const char *secret; /* borrowed from the request; NULL if anonymous */
-    bool is_filtered;   /* the rules may hide a part of what was requested */
-    struct rk_buf why;  /* the reason for a denial; if set, overrides the response */
-    void *prepared;     /* owned; the handler's data for its response, or NULL */
+    const char *secret;   /* borrowed from the request; NULL if anonymous */
+    bool is_filtered;     /* the rules may hide a part of what was requested */
+    struct rk_buf why;    /* the reason for a denial; if set, overrides the response */
+    enum error_code code; /* of the denial */
+    void *prepared;       /* owned; the handler's data for its response, or NULL */
     /* The document (auth/source.h) that a login needs, or empty. If it is set, `wants_refresh` makes the server fetch it. */
     struct rk_buf jwks_source;
     /* The subject of the JWT that the caller logs in with, or obtained its token with. Otherwise empty. */

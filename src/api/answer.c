@@ -18,6 +18,13 @@ enum api_action answer_text(struct http_response *response, uint32_t status, con
     return API_RESPOND;
 }
 
+enum api_action answer_error(struct http_response *response, uint32_t status, enum error_code code,
+                             const char *text)
+{
+    http_response_error(response, status, code, text);
+    return API_RESPOND;
+}
+
 void answer_text_begin(struct http_response *response, uint32_t status)
 {
     http_response_text(response, status, "");
@@ -150,6 +157,7 @@ void answer_copy_head(struct http_response *response, const struct http_response
                       const struct node_view *node)
 {
     response->status = from->status;
+    response->code = from->code;
     for (uint32_t i = 0; i < from->headers_count; i++) {
         if (from->headers[i].name == known_leader) {
             answer_standing_headers(response, node);

@@ -18,6 +18,10 @@ enum api_action answer_text(struct http_response *response, uint32_t status, con
 enum api_action answer_fault(const struct api_call *call, enum request_fault fault,
                              struct http_response *response);
 
+/* Like answer_text(), for an error that clients must tell apart from others with the same status. */
+enum api_action answer_error(struct http_response *response, uint32_t status, enum error_code code,
+                             const char *text);
+
 /* Starts a text response. The caller appends the text to response->body. */
 void answer_text_begin(struct http_response *response, uint32_t status);
 

@@ -157,7 +157,7 @@ static bool is_admitted(struct api_call *call, const struct node_view *node,
                !(route->is_of_acl && route->finish_write != NULL && api_waits_for_refresh(call));
     }
     if (route->is_of_acl) {
-        answer_text(response, 401, "ACL support disabled");
+        answer_error(response, 401, ERROR_ACL_DISABLED, "ACL support disabled");
     }
     return !route->is_of_acl;
 }
@@ -330,6 +330,7 @@ static void access_init(struct api_access *access)
 {
     access->secret = NULL;
     access->is_filtered = false;
+    access->code = ERROR_PERMISSION_DENIED;
     access->prepared = NULL;
     access->token.exists = false;
     access->subject[0] = '\0';
@@ -401,10 +402,10 @@ enum api_action api_begin_as(struct api_call *call, struct api_access *access, b
     return call->action;
 }
 
-static void fail(const struct api_call *call, enum rk_status status, const char *text,
-                 struct http_response *response)
+static void fail(const struct api_call *call, enum rk_status status, enum error_code code,
+                 const char *text, struct http_response *response)
 {
-    answer_text(response, error_http_status(status), text);
+    answer_error(response, error_http_status(status), code, text);
     if (status == RK_BUSY || status == RK_RESTORING) {
         http_response_header_static(response, "Retry-After", "1");
     }
@@ -415,7 +416,9 @@ static void fail(const struct api_call *call, enum rk_status status, const char 
 static bool common_fault(const struct sm_result *result, struct http_response *response)
 {
     if (result->reason == SM_DENIED) {
-        answer_text_begin(response, 403);
+        const bool is_gone =
+            error_code_of_text(403, rk_buf_bytes(&result->body)) == ERROR_TOKEN_NOT_FOUND;
+        answer_error(response, 403, is_gone ? ERROR_TOKEN_NOT_FOUND : ERROR_PERMISSION_DENIED, "");
         rk_buf_append(&response->body, result->body.data, result->body.size);
         return true;
     }
@@ -471,7 +474,12 @@ void api_finish_write(struct api_call *call, enum rk_status status, const struct
     if (status != RK_OK) {
         char text[WRITE_TEXT_SIZE];
         http_response_header_static(response, "X-Raftkv-Outcome", error_outcome(status));
-        fail(call, status, write_text(status, result, text), response);
+        /* The leader also forwards other refusals as RK_BEHIND, such as that of a full state. */
+        const enum error_code code =
+            status == RK_BEHIND && result->body.size > 0
+                ? error_code_of_text(error_http_status(status), rk_buf_bytes(&result->body))
+                : error_write_code(status);
+        fail(call, status, code, write_text(status, result, text), response);
         return;
     }
     if (!common_fault(result, response)) {
@@ -512,7 +520,8 @@ void api_finish_read(struct api_call *call, const struct sm_root *root,
         call->route->finish_read(call, root, node, response, ret_streams);
         cached_headers(call, node, response);
     } else {
-        answer_text(response, error_http_status(RK_NO_LEADER), error_read_text(RK_NO_LEADER));
+        answer_error(response, error_http_status(RK_NO_LEADER), ERROR_NO_LEADER,
+                     error_read_text(RK_NO_LEADER));
     }
     if (call->access != NULL) {
         access_note_route(call);
@@ -545,7 +554,7 @@ void api_fail_read(struct api_call *call, enum rk_status status, const struct no
     RK_ASSERT(call->action == API_READ);
     RK_ASSERT(status != RK_OK);
     (void)node;
-    fail(call, status, error_read_text(status), response);
+    fail(call, status, error_read_code(status), error_read_text(status), response);
 }
 
 void api_seal_refusal(enum http_method method, struct http_response *response)
@@ -559,7 +568,8 @@ void api_finish_admin(struct api_call *call, const struct admin_outcome *outcome
     RK_ASSERT(call->action == API_ADMIN);
     if (outcome->status != RK_OK) {
         http_response_header_static(response, "X-Raftkv-Outcome", error_outcome(outcome->status));
-        fail(call, outcome->status, error_write_text(outcome->status), response);
+        fail(call, outcome->status, error_write_code(outcome->status),
+             error_write_text(outcome->status), response);
         return;
     }
     call->route->finish_admin(call, outcome, node, response);
@@ -578,7 +588,8 @@ void api_finish_relayed(struct api_call *call, const struct api_relayed *relayed
                         struct http_response *response)
 {
     RK_ASSERT(call->action == API_ADMIN);
-    answer_text_begin(response, relayed->http_status);
+    answer_error(response, relayed->http_status,
+                 error_code_of_text(relayed->http_status, relayed->body), "");
     if (relayed->is_json) {
         response->headers_count = 0;
         http_response_header_static(response, "Content-Type", "application/json");

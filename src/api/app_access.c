@@ -64,6 +64,7 @@ bool app_access_shows(const struct api_access *access, const struct sm_app_defin
 void app_access_deny(struct api_access *access, struct rk_bytes name)
 {
     rk_buf_reset(&access->why);
+    access->code = ERROR_APP_NOT_READABLE;
     (void)acl_refuse(&access->token.rights, ACL_APP, name, ACL_READ, &access->why);
     rk_buf_append_text(
         &access->why,
@@ -80,6 +81,7 @@ void app_access_name_service(struct api_access *access, const struct sm_root *ro
         return;
     }
     rk_buf_reset(&access->why);
+    access->code = ERROR_PERMISSION_DENIED;
     (void)acl_refuse(rights, ACL_SERVICE, app->service, ACL_WRITE, &access->why);
     sm_app_identity_explain(root, rights, app->service, &access->why);
 }

@@ -12,6 +12,22 @@ uint32_t error_http_status(enum rk_status status)
     return http_status[status];
 }
 
+enum error_code error_write_code(enum rk_status status)
+{
+    if (status == RK_NOT_LEADER || status == RK_NO_LEADER) {
+        return ERROR_NO_LEADER;
+    }
+    if (status == RK_DIFFERS || status == RK_LAGGING) {
+        return ERROR_NODE_UNAVAILABLE;
+    }
+    return status == RK_BEHIND ? ERROR_FEATURE_LEVEL_TOO_LOW : ERROR_NONE;
+}
+
+enum error_code error_read_code(enum rk_status status)
+{
+    return status == RK_UNKNOWN ? ERROR_NO_LEADER : error_write_code(status);
+}
+
 const char *error_write_text(enum rk_status status)
 {
     if (status == RK_NOT_LEADER) {

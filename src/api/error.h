@@ -7,10 +7,15 @@
 
 #include <stdint.h>
 
+#include "base/net/error_code.h"
 #include "base/status.h"
 
 /* Returns the HTTP status code listed in base/status.h. */
 uint32_t error_http_status(enum rk_status status);
+
+/* The code for a failed write or read, or ERROR_NONE if it has no specific one. */
+enum error_code error_write_code(enum rk_status status);
+enum error_code error_read_code(enum rk_status status);
 
 /* The text for a failed write, the same from every node. */
 const char *error_write_text(enum rk_status status);

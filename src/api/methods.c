@@ -118,11 +118,12 @@ enum api_action methods_respond_unknown(const struct api_call *call,
         return API_RESPOND;
     }
     const struct api_route *trimmed = route_without_slash(call, target->path);
-    answer_text(response, HTTP_STATUS_NOT_FOUND,
-                has_v1(target->path) || trimmed != NULL
-                    ? "Invalid URL path: not a recognized HTTP API endpoint\n"
-                    : "Invalid URL path: if attempting to use the HTTP API, ensure the path starts "
-                      "with '/v1/'\n");
+    answer_error(
+        response, HTTP_STATUS_NOT_FOUND, ERROR_UNKNOWN_PATH,
+        has_v1(target->path) || trimmed != NULL
+            ? "Invalid URL path: not a recognized HTTP API endpoint\n"
+            : "Invalid URL path: if attempting to use the HTTP API, ensure the path starts "
+              "with '/v1/'\n");
     if (trimmed != NULL) {
         rk_buf_printf(&response->body, "Use %s %s, without the trailing slash\n",
                       route_method_name(trimmed->method), trimmed->path);

@@ -43,6 +43,7 @@ uint32_t http_admit_head(struct http_exchange *exchange, bool has_body, const ch
     }
     tls_report_refusal(options->tls_port, connection->peer, cause);
     *ret_text = cause;
+    exchange->refusal_code = connection->secure == NULL ? ERROR_TLS_REQUIRED : ERROR_NONE;
     return options->tls_port == TLS_PEER_PORT ? TLS_PEER_REFUSED_STATUS
            : connection->secure != NULL       ? 403
                                               : 400;

@@ -66,6 +66,7 @@ void http_exchange_put_back(struct http_exchange_pool *pool, struct http_exchang
     exchange->connection = NULL;
     exchange->state = EXCHANGE_HEAD;
     exchange->was_handed = false;
+    exchange->refusal_code = ERROR_NONE;
     exchange->is_stream = false;
     exchange->has_long_wait = false;
     exchange->was_deferred = false;

@@ -68,8 +68,9 @@ struct http_exchange {
     struct http_connection *connection;
     struct http_exchange *next_spare;
     enum http_exchange_state state;
-    bool was_handed;    /* on_request has run, so on_end must run too */
-    bool is_resuming;   /* in on_complete; still suspended in libmicrohttpd */
+    enum error_code refusal_code; /* for the response of refusal.c; usually ERROR_NONE */
+    bool was_handed;              /* on_request has run, so on_end must run too */
+    bool is_resuming;             /* in on_complete; still suspended in libmicrohttpd */
     bool is_held;       /* SUSPENDED, but not in libmicrohttpd, which polls it on every run */
     bool is_stream;     /* SENDING a streamed response */
     bool is_chunked;    /* the request body uses chunked encoding */

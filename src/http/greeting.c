@@ -8,6 +8,7 @@
 #include "base/heap.h"
 #include "http/answer.h"
 #include "http/caller.h"
+#include "http/error_response.h"
 #include "http/handshake_queue.h"
 #include "http/server_internal.h"
 #include "tls/first_bytes.h"
@@ -39,6 +40,7 @@ static void send_bad_request(int socket, const char *text)
 
     http_response_init(&response, REFUSAL_SIZE_MAX);
     http_response_text(&response, 400, text);
+    http_error_response_finish(NULL, &response);
     rk_buf_init(&bytes, REFUSAL_SIZE_MAX);
     http_answer_write(&response, &bytes);
     const ssize_t sent = send(socket, bytes.data, bytes.size, MSG_NOSIGNAL | MSG_DONTWAIT);

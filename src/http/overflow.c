@@ -11,6 +11,7 @@
 #include "base/heap.h"
 #include "http/answer.h"
 #include "http/caller.h"
+#include "http/error_response.h"
 #include "http/overflow_tls.h"
 #include "tls/first_bytes.h"
 
@@ -84,10 +85,11 @@ void http_overflow_free(struct http_overflow *overflow)
 /* ---- responses ---- */
 
 /* The response is small and the first on its connection, so send() takes all of it unless the peer has gone. */
-static void say(struct guest *guest, const struct http_response *response)
+static void say(struct guest *guest, struct http_response *response)
 {
     struct rk_buf bytes;
 
+    http_error_response_finish(NULL, response);
     rk_buf_init(&bytes, ANSWER_SIZE_MAX);
     http_answer_write(response, &bytes);
     const size_t size = guest->is_head ? bytes.size - response->body.size : bytes.size;

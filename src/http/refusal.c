@@ -3,6 +3,7 @@
 #include <sys/socket.h>
 
 #include "http/answer.h"
+#include "http/error_response.h"
 #include "http/fields.h"
 #include "http/server_internal.h"
 
@@ -18,13 +19,14 @@ static void refusal_init(struct http_exchange *exchange, uint32_t status, const 
         http_exchange_drop_body(exchange);
     }
     http_response_init(response, 256);
-    http_response_text(response, status, text);
+    http_response_error(response, status, exchange->refusal_code, text);
     if (status == 429) {
         http_response_header_static(response, "Retry-After", "1");
     }
     if (server->options.on_refusal != NULL) {
         server->options.on_refusal(exchange->request.method, response);
     }
+    http_error_response_finish(&exchange->request, response);
     server->counts.refused++;
 }
 

@@ -14,6 +14,7 @@
 #include "http/answer.h"
 #include "http/caller.h"
 #include "http/compat.h"
+#include "http/error_response.h"
 #include "http/exchange.h"
 #include "http/fields.h"
 #include "http/handshake_queue.h"
@@ -80,6 +81,7 @@ void http_exchange_respond(struct http_exchange *exchange, struct http_response 
     const bool closes = response->close_connection || server->is_draining;
 
     server->other_responses_count += !exchange->has_long_wait;
+    http_error_response_finish(&exchange->request, response);
     answer_set(exchange, http_answer_pool_make(&server->answers, response, closes));
     if (exchange->request.method == HTTP_HEAD) {
         http_answer_for_head(exchange->answer);
@@ -186,6 +188,7 @@ static enum MHD_Result on_sink_part(struct http_exchange *exchange, const char *
     if (sink->write(sink, (const uint8_t *)data, size)) {
         return MHD_YES;
     }
+    exchange->refusal_code = sink->fault_code;
     return http_cut_off(exchange, sink->fault_status, sink->fault_text);
 }
 

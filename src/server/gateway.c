@@ -99,12 +99,12 @@ static bool may_read(struct call *call)
             cached_fall_back(&call->api, &call->loop->view));
 }
 
-static void refuse(struct call *call, uint32_t status, const char *text)
+static void refuse(struct call *call, uint32_t status, enum error_code code, const char *text)
 {
     struct http_response response;
 
     http_response_init(&response, 128);
-    http_response_text(&response, status, text);
+    http_response_error(&response, status, code, text);
     if (status == 429) {
         http_response_header_static(&response, "Retry-After", "1");
     }
@@ -124,7 +124,8 @@ static void answer(struct call *call)
         return;
     }
     if (call->request.status == RK_LAGGING && call->request.wait.unmerged_index != 0) {
-        refuse(call, 500, "the app's latest change is not merged yet; retry, or read with ?stale");
+        refuse(call, 500, ERROR_SERVER_ERROR,
+               "the app's latest change is not merged yet; retry, or read with ?stale");
         return;
     }
     http_response_init(&response, RK_REQUEST_SIZE_MAX);
@@ -300,7 +301,8 @@ static void restore(struct call *call, struct http_exchange *exchange)
     if (gateway_restore_begin(call, http_exchange_request(exchange)->sink)) {
         submit(call, exchange, CLIENT_RESTORE);
     } else {
-        refuse(call, 429, "This node has only just learned of the token; retry");
+        refuse(call, 429, ERROR_TOO_MANY_REQUESTS,
+               "This node has only just learned of the token; retry");
     }
 }
 
@@ -351,7 +353,7 @@ static void begin(struct call *call, struct http_exchange *exchange,
     }
     if (call->api.is_monitor && !gateway_monitor_open(call, &response)) {
         http_response_done(&response);
-        refuse(call, 429, "Too many log monitors: at most 16 per node");
+        refuse(call, 429, ERROR_TOO_MANY_REQUESTS, "Too many log monitors: at most 16 per node");
         return;
     }
     if (action == API_RESPOND) {
@@ -360,7 +362,7 @@ static void begin(struct call *call, struct http_exchange *exchange,
     }
     http_response_done(&response);
     if (!gateway_body_keep(call)) {
-        refuse(call, 429, HTTP_OVER_BUDGET_TEXT);
+        refuse(call, 429, ERROR_TOO_MANY_REQUESTS, HTTP_OVER_BUDGET_TEXT);
         return;
     }
     if (action == API_READ && call->api.topic.kind == SM_TOPIC_NONE && gateway_read_at_once(call)) {
@@ -368,7 +370,7 @@ static void begin(struct call *call, struct http_exchange *exchange,
         return;
     }
     if (http_server_is_draining(call->request.server)) {
-        refuse(call, 500, "this node is stopping; ask another one");
+        refuse(call, 500, ERROR_NODE_UNAVAILABLE, "this node is stopping; ask another one");
         return;
     }
     begin_to_wait(call, exchange, action);

@@ -82,10 +82,12 @@ static void send_entry(struct call *call, bool is_compressed)
 
 /* --- compression --- */
 
-/* ACL objects contain secrets, which the compressed size could reveal (BREACH). */
+/* ACL objects contain secrets, which the compressed size could reveal (BREACH). The body of an error may still be
+ * converted (http/error_response.h). */
 static bool wants_gzip(const struct call *call)
 {
     return call->read.entry->body.size >= GZIP_SIZE_MIN && !call->api.route->is_of_acl &&
+           call->read.entry->head.status < HTTP_STATUS_BAD_REQUEST &&
            accept_encoding_has_gzip(call->api.request);
 }
 

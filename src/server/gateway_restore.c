@@ -30,6 +30,7 @@ static bool fail(struct restore_sink *restore, uint32_t status, const char *text
 {
     restore->sink.fault_status = status;
     restore->sink.fault_text = text;
+    restore->sink.fault_code = status == 403 ? ERROR_PERMISSION_DENIED : ERROR_NONE;
     return false;
 }
 

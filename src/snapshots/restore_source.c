@@ -35,7 +35,7 @@ enum rk_status restore_source_check(struct restore_source *source)
     const enum rk_status status = backup_verify(spool_read, source->spool, source->unpacked_max,
                                                 &source->summary, &source->why);
 
-    return status == RK_CONFLICT ? RK_INVALID : status; /* a missing key is the request's fault */
+    return status == RK_CONFLICT ? RK_NOT_FOUND : status; /* the encryption key is missing */
 }
 
 static void append(struct rk_buf *records, uint8_t type, struct rk_bytes body)

@@ -24,8 +24,8 @@ struct restore_source {
 struct restore_source *restore_source_new(struct spool *spool, uint64_t unpacked_max);
 void restore_source_free(struct restore_source *source); /* NULL is allowed */
 
-/* Validates the whole backup before any of it enters the Raft log. Errors: RK_INVALID, RK_CORRUPT,
- * RK_TOO_LARGE (see source->why), RK_IO. */
+/* Validates the whole backup before any of it enters the Raft log. Errors: RK_NOT_FOUND (its encryption key),
+ * RK_INVALID, RK_CORRUPT, RK_TOO_LARGE (see source->why), RK_IO. */
 RK_MUST_USE enum rk_status restore_source_check(struct restore_source *source);
 
 enum { RESTORE_PIECE_SIZE = 512 * 1024, RESTORE_PIECE_SIZE_MAX = 2 << 20 };

@@ -85,7 +85,7 @@ bool login_request_take(struct login *login, const char *type)
     const struct rk_json_value name = record_pick(&form->body, "AuthMethod", NULL);
     if (!acl_find(form->call->access->root->registry.rows, ACL_METHODS,
                   extra_bytes(acl_word_of(&name, word)), &login->method)) {
-        answer_text(form->response, 403, no_method);
+        answer_error(form->response, 403, ERROR_AUTH_METHOD_NOT_FOUND, no_method);
         return false;
     }
     if (!acl_method_has_type(&login->method, type)) {
@@ -273,7 +273,7 @@ void acl_login_finish(struct api_call *call, const struct sm_result *result,
                       struct http_response *response)
 {
     if (result->reason == SM_KEY_MISSING) {
-        answer_text(response, 403, no_method);
+        answer_error(response, 403, ERROR_AUTH_METHOD_NOT_FOUND, no_method);
     } else if (result->reason == SM_KEY_EXISTS) {
         answer_text(response, 403, "Permission denied: this login has already been completed");
     } else {

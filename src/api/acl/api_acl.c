@@ -317,7 +317,7 @@ static void respond_refused(const struct api_call *call, const struct sm_result 
     const struct prepared *prepared = call->access->prepared;
 
     if (result->reason == SM_STALE_INDEX) {
-        answer_text_begin(response, 403);
+        answer_error(response, 403, ERROR_ACL_ALREADY_BOOTSTRAPPED, "");
         rk_buf_append_text(&response->body,
                            "Permission denied: ACL bootstrap no longer allowed (reset index: ");
         rk_buf_append_u64(&response->body, result->modify_index);
@@ -396,7 +396,7 @@ static enum api_action logout_begin(struct api_call *call, const struct node_vie
     (void)node;
     if (access->secret == NULL ||
         !acl_get(access->root->registry.rows, ACL_TOKENS, access->token.rights.accessor, &token)) {
-        return answer_text(response, 403, ACL_NOT_FOUND);
+        return answer_error(response, 403, ERROR_TOKEN_NOT_FOUND, ACL_NOT_FOUND);
     }
     if (token.fields[ACL_TOKEN_METHOD].size == 0) {
         return answer_text(response, 403, "Permission denied: token wasn't created via login");

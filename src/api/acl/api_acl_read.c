@@ -214,7 +214,7 @@ static void self_finish(struct api_call *call, const struct sm_root *root,
     if (acl_get(root->registry.rows, ACL_TOKENS, call->access->token.rights.accessor, &item)) {
         item_answer(call, root, node, &item, response);
     } else {
-        answer_text(response, 403, ACL_NOT_FOUND);
+        answer_error(response, 403, ERROR_TOKEN_NOT_FOUND, ACL_NOT_FOUND);
     }
 }
 

@@ -81,7 +81,8 @@ static bool patch_apply(struct form *form, struct app_change *change)
         document_root(patch)->kind != DOCUMENT_OBJECT) {
         (void)record_fault(form->response, "Patch", "must be a JSON object, in base64");
     } else if (!sm_kv_get(form->root, change->key, &entry)) {
-        answer_text(form->response, HTTP_STATUS_NOT_FOUND, "The key to patch does not exist");
+        answer_error(form->response, HTTP_STATUS_NOT_FOUND, ERROR_KEY_NOT_FOUND,
+                     "The key to patch does not exist");
     } else {
         is_applied = kv_derived_value_patch(form->call, &entry, document_root(patch),
                                             &form->patched, form->response);

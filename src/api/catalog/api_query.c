@@ -235,7 +235,7 @@ static void failure_respond(const struct query *query, enum query_outcome outcom
     if (outcome == QUERY_FAILED) {
         answer_text(response, 500, query->error);
     } else if (outcome == QUERY_TOKEN_INVALID) {
-        answer_text(response, 403, ACL_NOT_FOUND);
+        answer_error(response, 403, ERROR_TOKEN_NOT_FOUND, ACL_NOT_FOUND);
     } else {
         answer_text(response, 404, "Query not found");
     }

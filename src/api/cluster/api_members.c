@@ -429,10 +429,19 @@ static void append_refusal(const struct admin_outcome *outcome, struct rk_buf *t
     RK_ASSERT(outcome->refusal != ADMIN_ALLOWED);
 }
 
+/* A follower that relays these refusals recognizes their texts (error_code_of_text()). */
+static enum error_code refusal_code(enum admin_refusal refusal)
+{
+    return refusal == ADMIN_IN_FLIGHT       ? ERROR_MEMBER_CHANGE_IN_FLIGHT
+           : refusal == ADMIN_NAME_TAKEN    ? ERROR_MEMBER_NAME_IN_USE
+           : refusal == ADMIN_STILL_ANSWERS ? ERROR_MEMBER_STILL_RUNNING
+                                            : ERROR_NONE;
+}
+
 void admin_refuse(const struct admin_outcome *outcome, uint32_t http_status,
                   struct http_response *response)
 {
-    answer_text_begin(response, http_status);
+    answer_error(response, http_status, refusal_code(outcome->refusal), "");
     append_refusal(outcome, &response->body);
 }
 

@@ -58,8 +58,11 @@ static enum api_action snapshot_put_begin(struct api_call *call, const struct no
 static void refuse(enum rk_status status, const char *why, struct http_response *response)
 {
     if (why != NULL) { /* the contract knows one status for an archive that is none */
-        answer_text_begin(response, status == RK_TOO_LARGE ? 413 : 500);
-        rk_buf_append_text(&response->body, "The backup was not restored: ");
+        const enum error_code code = status == RK_TOO_LARGE   ? ERROR_BACKUP_TOO_LARGE
+                                     : status == RK_NOT_FOUND ? ERROR_BACKUP_KEY_MISSING
+                                                              : ERROR_NONE;
+        answer_error(response, status == RK_TOO_LARGE ? 413 : 500, code,
+                     "The backup was not restored: ");
         rk_buf_append_text(&response->body, why);
         return;
     }
@@ -72,7 +75,8 @@ static void refuse(enum rk_status status, const char *why, struct http_response 
             response, 500,
             "The backup could not be stored on this node's disk or read back: nothing was changed");
     } else {
-        answer_text(response, error_http_status(status), error_write_text(status));
+        answer_error(response, error_http_status(status), error_write_code(status),
+                     error_write_text(status));
     }
     if (status == RK_BUSY || status == RK_RESTORING) {
         http_response_header_static(response, "Retry-After", "1");

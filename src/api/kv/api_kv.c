@@ -378,6 +378,7 @@ static void missing_key_finish(const struct api_call *call, const struct sm_root
     rk_buf_append_text(&folder, key.data[key.size - 1] == '/' ? "" : "/");
     sm_kv_cursor_init(&cursor, root, rk_buf_bytes(&folder));
     response->status = HTTP_STATUS_NOT_FOUND;
+    response->code = ERROR_KEY_NOT_FOUND;
     if (call->parameters.at == NULL && !call->parameters.raw &&
         access_next_key(call->access, &cursor, &first)) {
         http_response_header_static(
@@ -404,6 +405,7 @@ static raft_index keys_finish(struct api_call *call, const struct sm_root *root,
     if (lists(call)) {
         if (!kv_list_finish(call, root, at, response, ret_streams)) {
             response->status = 404;
+            response->code = ERROR_KEY_NOT_FOUND;
         }
     } else if (at == 0 ? sm_kv_get(root, request_key(call), &entry)
                        : sm_versions_get(root, request_key(call), at, &entry)) {

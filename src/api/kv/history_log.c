@@ -194,6 +194,7 @@ static void page_render(const struct api_call *call, const struct sm_root *root,
 
     if (found == 0 && given->since == NULL && given->start_after == NULL) {
         response->status = 404;
+        response->code = ERROR_KEY_NOT_FOUND;
     }
     if (response->status == 404 ||
         (found > limit && !continuation_add(call, &page->versions[limit - 1], response))) {

@@ -184,8 +184,8 @@ enum api_action kv_derived_patch(struct api_call *call, const struct node_view *
     struct rk_buf value;
 
     if (entry.modify_index == 0) {
-        answer_text(response, HTTP_STATUS_NOT_FOUND,
-                    "The key does not exist. Create it with PUT before you patch it");
+        answer_error(response, HTTP_STATUS_NOT_FOUND, ERROR_KEY_NOT_FOUND,
+                     "The key does not exist. Create it with PUT before you patch it");
         return refuse(call);
     }
     if (!headers_hold(call, node, &entry, response) || !cas_holds(call, &entry, response)) {

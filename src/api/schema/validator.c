@@ -145,13 +145,15 @@ static bool value_visit(void *context, const struct sm_schema_value *value)
     return is_valid;
 }
 
-/* `raftkv kv import` and `kv sync --batches` recognize the first word, and retry with a smaller batch. */
+/* Up to 0.5.0, the CLI recognizes the word "Transaction" instead of the code. */
 static void too_large_respond(const struct sm_command *command, struct http_response *response)
 {
-    answer_text(response, 413,
-                command->type == SM_COMMAND_KV_REVERT || command->type == SM_COMMAND_KV_REVERT_BATCH
-                    ? "The revert is too large to validate. Revert a smaller prefix"
-                    : "Transaction is too large to validate. Use smaller transactions");
+    if (command->type == SM_COMMAND_KV_REVERT || command->type == SM_COMMAND_KV_REVERT_BATCH) {
+        answer_text(response, 413, "The revert is too large to validate. Revert a smaller prefix");
+    } else {
+        answer_error(response, 413, ERROR_TRANSACTION_TOO_LARGE,
+                     "Transaction is too large to validate. Use smaller transactions");
+    }
 }
 
 /* ---- lost line breaks ---- */

@@ -42,7 +42,7 @@ struct txn_reading {
 static enum api_action too_many(struct http_response *response, const char *what, uint64_t count,
                                 uint64_t count_max)
 {
-    answer_text_begin(response, 413);
+    answer_error(response, 413, ERROR_TRANSACTION_TOO_LARGE, "");
     rk_buf_append_text(&response->body, "Transaction contains too many ");
     rk_buf_append_text(&response->body, what);
     rk_buf_append_text(&response->body, " (");
@@ -55,7 +55,7 @@ static enum api_action too_many(struct http_response *response, const char *what
 
 static enum api_action too_large(struct http_response *response, uint64_t size)
 {
-    answer_text_begin(response, 413);
+    answer_error(response, 413, ERROR_TRANSACTION_TOO_LARGE, "");
     rk_buf_append_text(&response->body, "Transaction is too large (");
     rk_buf_append_u64(&response->body, size);
     rk_buf_append_text(&response->body, " > ");

@@ -39,6 +39,7 @@ bool http_request_is_from_browser(const struct http_request *request)
 void http_response_init(struct http_response *response, size_t body_size_max)
 {
     response->status = 200;
+    response->code = ERROR_NONE;
     response->headers_count = 0;
     response->arena_size = 0;
     response->body_owner = NULL;
@@ -57,15 +58,20 @@ static void close_stream(struct http_response *response)
     }
 }
 
-void http_response_done(struct http_response *response)
+static void release_body(struct http_response *response)
 {
-    close_stream(response);
-    rk_buf_done(&response->long_value);
     rk_buf_done(&response->body);
     if (response->body_owner != NULL) {
         response->body_owner->release(response->body_owner);
         response->body_owner = NULL;
     }
+}
+
+void http_response_done(struct http_response *response)
+{
+    close_stream(response);
+    rk_buf_done(&response->long_value);
+    release_body(response);
 }
 
 void http_response_share_body(struct http_response *response, const struct rk_buf *body,
@@ -142,10 +148,25 @@ static void set_content_type(struct http_response *response, const char *value)
     http_response_header_static(response, content_type, value);
 }
 
+void http_response_replace_body(struct http_response *response, const char *type,
+                                struct rk_buf body)
+{
+    release_body(response);
+    response->body = body;
+    set_content_type(response, type);
+}
+
 void http_response_text(struct http_response *response, uint32_t status, const char *text)
+{
+    http_response_error(response, status, ERROR_NONE, text);
+}
+
+void http_response_error(struct http_response *response, uint32_t status, enum error_code code,
+                         const char *text)
 {
     close_stream(response);
     response->status = status;
+    response->code = code;
     set_content_type(response, "text/plain; charset=utf-8");
     rk_buf_reset(&response->body);
     rk_buf_append_text(&response->body, text);

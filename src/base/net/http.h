@@ -11,6 +11,7 @@
 
 #include "base/buf.h"
 #include "base/bytes.h"
+#include "base/net/error_code.h"
 
 enum http_method {
     HTTP_GET,
@@ -35,6 +36,7 @@ struct http_sink {
      * false. The server sends that response and closes the connection. */
     bool (*write)(struct http_sink *sink, const uint8_t *data, size_t size);
     uint32_t fault_status;
+    enum error_code fault_code; /* optional */
     const char *fault_text;
     /* Called exactly once when the exchange ends, even if the body is incomplete. */
     void (*close)(struct http_sink *sink);
@@ -79,10 +81,11 @@ struct http_body_owner {
     void (*release)(struct http_body_owner *owner);
 };
 
-enum { HTTP_RESPONSE_HEADERS_MAX = 24, HTTP_RESPONSE_ARENA_SIZE = 1024 };
+enum { HTTP_RESPONSE_HEADERS_MAX = 26, HTTP_RESPONSE_ARENA_SIZE = 1024 };
 
 struct http_response {
     uint32_t status;
+    enum error_code code; /* of an error; ERROR_NONE stands for the general code of the status */
     struct http_field headers[HTTP_RESPONSE_HEADERS_MAX]; /* names are static strings */
     uint32_t headers_count;
     char arena[HTTP_RESPONSE_ARENA_SIZE]; /* storage for copied header values */
@@ -115,7 +118,13 @@ void http_response_header_copy(struct http_response *response, const struct http
  * the response no longer needs the bytes. The body must not be changed afterwards. */
 void http_response_share_body(struct http_response *response, const struct rk_buf *body,
                               struct http_body_owner *owner);
+/* Releases the body, even a shared one, and takes ownership of `body` instead. `type` is its static Content-Type. */
+void http_response_replace_body(struct http_response *response, const char *type,
+                                struct rk_buf body);
 /* Sets the status and a text/plain body. */
 void http_response_text(struct http_response *response, uint32_t status, const char *text);
+/* The same for an error with a specific code. */
+void http_response_error(struct http_response *response, uint32_t status, enum error_code code,
+                         const char *text);
 
 #endif

@@ -67,7 +67,9 @@ static void finish(struct node_restore *restore, enum rk_status status)
 
     RK_ASSERT(progress->parts_pending == 0 && !progress->is_job_running);
     if (status != RK_OK) {
-        rk_log(RK_LOG_WARN, "restore", "failed", RK_TEXT("why", rk_status_text(status)), RK_END);
+        const char *why = progress->source->why;
+        rk_log(RK_LOG_WARN, "restore", "failed",
+               RK_TEXT("why", why != NULL ? why : rk_status_text(status)), RK_END);
     }
     if (progress->source->why != NULL) {
         (void)snprintf(request->restore->why, sizeof(request->restore->why), "%s",

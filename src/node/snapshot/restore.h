@@ -33,8 +33,9 @@ struct node_restore {
 };
 
 /* Takes over the request's backup. The request completes with RK_OK when the backup is in force.
- * Errors: RK_RESTORING (another restore is in progress), RK_IO; RK_INVALID, RK_CORRUPT, RK_TOO_LARGE (a bad
- * backup); RK_CONFLICT (another entry interrupted it); RK_UNKNOWN (it may be in force); those of a write. */
+ * Errors: RK_RESTORING (another restore is in progress), RK_IO, RK_NOT_FOUND (the backup's encryption key);
+ * RK_INVALID, RK_CORRUPT, RK_TOO_LARGE (a bad backup); RK_CONFLICT (another entry interrupted it);
+ * RK_UNKNOWN (it may be in force); those of a write. */
 void restore_begin(struct node_restore *restore, struct client_request *request);
 
 /* Take the results of SNAP_CHECK and SNAP_RECORDS. */

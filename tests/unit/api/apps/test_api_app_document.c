@@ -80,8 +80,8 @@ START_TEST(response_has_room_for_all_its_headers)
         target = quoted("%s&x%u", target, i);
     }
     ck_assert_uint_eq(get(target)->status, 200);
-    /* A rollout adds two headers, and the server may add Cache-Control and Content-Encoding. */
-    ck_assert_uint_le(harness.answer.response.headers_count + 4, HTTP_RESPONSE_HEADERS_MAX);
+    /* A rollout and an error each add two headers, and the server may add Cache-Control and Content-Encoding. */
+    ck_assert_uint_le(harness.answer.response.headers_count + 6, HTTP_RESPONSE_HEADERS_MAX);
 }
 END_TEST
 
