@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/net/http_status.h"
+#include "cli/classify.h"
 
 enum {
     SECRET_SIZE_MIN = 8, /* shorter tokens are not masked: they would match ordinary text */
@@ -74,26 +75,20 @@ static uint8_t *body_find(const struct client_response *response, size_t from, c
                              : NULL;
 }
 
-static bool body_contains(const struct client_response *response, const char *words)
+static const char *forbidden_advice(enum error_code code, const struct credentials *credentials)
 {
-    return body_find(response, 0, words) != NULL;
-}
-
-static const char *forbidden_advice(const struct client_response *response,
-                                    const struct credentials *credentials)
-{
-    if (body_contains(response, "reset index")) {
+    if (code == ERROR_ACL_ALREADY_BOOTSTRAPPED) {
         return "use the token of the first bootstrap; if that is lost, write the reset index into "
                "acl-bootstrap-reset in the leader's data directory and bootstrap again";
     }
-    if (body_contains(response, "ACL not found: the auth method")) {
+    if (code == ERROR_AUTH_METHOD_NOT_FOUND) {
         return "check the name; `raftkv acl auth-method list` shows the auth methods";
     }
-    if (body_contains(response, "ACL not found") && credentials_token_names_file(credentials)) {
+    if (code == ERROR_TOKEN_NOT_FOUND && credentials_token_names_file(credentials)) {
         return "the token value is a file name: pass the file with --token-file or "
                "RAFTKV_TOKEN_FILE";
     }
-    if (body_contains(response, "ACL not found")) {
+    if (code == ERROR_TOKEN_NOT_FOUND) {
         return "the token is unknown, deleted or expired: --token, --token-file, RAFTKV_TOKEN and "
                "RAFTKV_TOKEN_FILE take a SecretID, not an AccessorID";
     }
@@ -118,26 +113,24 @@ void advice_missing_right(struct client_response *response, const struct credent
 
 static void refusal_advise(struct client_response *response, const struct credentials *credentials)
 {
-    if (response->status == HTTP_STATUS_FORBIDDEN && body_contains(response, "lacks permission")) {
+    const enum error_code code = classify_error(response);
+
+    if (code == ERROR_PERMISSION_DENIED || code == ERROR_APP_NOT_READABLE) {
         advice_missing_right(response, credentials);
-        if (credentials->token[0] != '\0' &&
-            body_contains(response, "the app does not exist, or")) {
+        if (credentials->token[0] != '\0' && code == ERROR_APP_NOT_READABLE) {
             response->advice =
                 "check the app's name, and list the token's policies with `raftkv acl token read`; "
                 "a token from `raftkv acl token create --app NAME` can run that "
                 "app, but not inspect or change it";
         }
     } else if (response->status == HTTP_STATUS_FORBIDDEN) {
-        response->advice = forbidden_advice(response, credentials);
-    } else if (response->status == HTTP_STATUS_UNAUTHORIZED &&
-               body_contains(response, "ACL support disabled")) {
+        response->advice = forbidden_advice(code, credentials);
+    } else if (code == ERROR_ACL_DISABLED) {
         response->advice = "ACLs are disabled: start every node with acl = on";
-    } else if (response->status == HTTP_STATUS_BAD_REQUEST &&
-               body_contains(response, "HTTPS server")) {
+    } else if (response->status == HTTP_STATUS_BAD_REQUEST && code == ERROR_TLS_REQUIRED) {
         response->advice =
             "the node requires TLS: give --ca or RAFTKV_CA, and an address without http://";
-    } else if (response->status == HTTP_STATUS_UPGRADE_REQUIRED &&
-               body_contains(response, "peer-tls")) {
+    } else if (response->status == HTTP_STATUS_UPGRADE_REQUIRED && code == ERROR_TLS_REQUIRED) {
         response->advice = "this is the node's peer port: use its client port, 8500 by default";
     }
     response->is_denied = response->status == HTTP_STATUS_FORBIDDEN || response->advice != NULL;

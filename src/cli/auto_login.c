@@ -4,11 +4,11 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base/equal.h"
 #include "base/net/http_status.h"
 #include "base/text/json_write.h"
 #include "base/text/rfc3339.h"
 #include "cli/backoff.h"
+#include "cli/classify.h"
 #include "cli/input.h"
 #include "cli/output.h"
 #include "cli/reply.h"
@@ -272,8 +272,7 @@ void auto_login_prepare(const struct client_request *request)
 
 static bool rejects_token(const struct client_response *response)
 {
-    return transfer_credentials()->is_of_login && response->status == HTTP_STATUS_FORBIDDEN &&
-           rk_bytes_equal_text(rk_buf_bytes(&response->body), "ACL not found");
+    return transfer_credentials()->is_of_login && classify_error(response) == ERROR_TOKEN_NOT_FOUND;
 }
 
 void auto_login_observe(const struct client_response *response)

@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/text/parse.h"
 #include "cli/auto_login.h"
+#include "cli/classify.h"
 #include "cli/lookup.h"
 #include "cli/transfer.h"
 
@@ -87,31 +88,19 @@ void client_call_paced(const struct client_request *request, struct client_respo
     }
 }
 
-static bool begins_with(struct rk_bytes text, const char *beginning)
-{
-    const size_t size = strlen(beginning);
-
-    return text.size >= size && memcmp(text.data, beginning, size) == 0;
-}
-
 bool client_is_key_missing(const struct client_response *response)
 {
-    return response->status == 404 && response->index != 0 &&
-           (response->body.size == 0 ||
-            begins_with(rk_buf_bytes(&response->body), "This is a folder")); /* 0.5.0 */
+    return classify_error(response) == ERROR_KEY_NOT_FOUND;
 }
 
 bool client_has_no_leader(const struct client_response *response)
 {
-    return response->status == STATUS_FAILED &&
-           begins_with(rk_buf_bytes(&response->body), rk_status_text(RK_NO_LEADER));
+    return classify_error(response) == ERROR_NO_LEADER;
 }
 
 bool client_is_turned_away(const struct client_response *response)
 {
-    return client_has_no_leader(response) ||
-           (response->status == STATUS_FAILED &&
-            begins_with(rk_buf_bytes(&response->body), "this node"));
+    return client_has_no_leader(response) || classify_error(response) == ERROR_NODE_UNAVAILABLE;
 }
 
 bool client_is_other_cluster(const struct client_response *response, const char *cluster)

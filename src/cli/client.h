@@ -14,6 +14,7 @@
 
 #include "base/buf.h"
 #include "base/bytes.h"
+#include "base/net/error_code.h"
 #include "base/net/network.h"
 #include "base/status.h"
 #include "cli/credentials.h"
@@ -71,7 +72,8 @@ struct client_response {
     uint32_t status; /* HTTP status, or 0 if there was no response */
     struct rk_buf body;
     enum client_outcome outcome;
-    bool has_more; /* the listing has a further page */
+    enum error_code stated_code; /* X-Raftkv-Error; read it through classify_error() */
+    bool has_more;               /* the listing has a further page */
     /* Set by a caller that wants X-Raftkv-Continue-After, which is stored as it was sent. Borrowed. */
     struct rk_buf *cursor;
     /* Set by a caller that uses client_header(). Borrowed. */

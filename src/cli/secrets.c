@@ -4,15 +4,14 @@
 
 #include "apps/json.h"
 #include "base/equal.h"
-#include "base/net/http_status.h"
+#include "cli/classify.h"
 #include "cli/output.h"
 #include "settings/quote.h"
 
-/* A 404 with another text may come from a proxy that does not forward this path. */
+/* Any other 404 may come from a proxy that does not forward this path. */
 static bool is_of_older_node(const struct client_response *response)
 {
-    return response->status == HTTP_STATUS_NOT_FOUND &&
-           rk_bytes_has_prefix(rk_buf_bytes(&response->body), output_text("Invalid URL path"));
+    return classify_error(response) == ERROR_UNKNOWN_PATH;
 }
 
 struct secrets secrets_fetch(const struct cli *cli, const struct args *args, const char *folder)

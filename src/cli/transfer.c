@@ -558,10 +558,11 @@ static void other_failures_append(struct client_response *response, uint32_t ask
 
 /* A summary of the failed attempts so far. */
 struct attempts {
-    const char *node;   /* a node that responded but could not serve, or NULL */
-    char text[256];     /* its error message */
-    const char *advice; /* from any attempt */
-    bool may_pass;      /* at least one failure was temporary */
+    const char *node;     /* a node that responded but could not serve, or NULL */
+    char text[256];       /* its error message */
+    enum error_code code; /* and its X-Raftkv-Error */
+    const char *advice;   /* from any attempt */
+    bool may_pass;        /* at least one failure was temporary */
 };
 
 static void attempts_record(struct attempts *attempts, const struct client_response *response)
@@ -570,6 +571,7 @@ static void attempts_record(struct attempts *attempts, const struct client_respo
     attempts->may_pass = attempts->may_pass || !response->is_denied;
     if (client_is_turned_away(response)) {
         attempts->node = response->node;
+        attempts->code = response->stated_code;
         (void)snprintf(attempts->text, sizeof(attempts->text), "%.*s", (int)response->body.size,
                        (const char *)response->body.data);
     }
@@ -586,6 +588,7 @@ static void attempts_report(const struct attempts *attempts, const struct transf
         response->advice = NULL;
         response->is_denied = false;
         response->node = attempts->node;
+        response->stated_code = attempts->code;
         response->error[0] = '\0';
         rk_buf_append_text(&response->body, attempts->text);
     } else if (response->status == STATUS_NO_ANSWER && asked > 1 && addresses_count() > 1) {

@@ -104,6 +104,18 @@ static void cluster_take(const char *data, size_t size, struct client_response *
     }
 }
 
+static void code_take(const char *data, size_t size, struct client_response *response)
+{
+    char line[128];
+
+    (void)snprintf(line, sizeof(line), "%.*s", (int)size, data);
+    const char *value = header_value(line, strlen(line), ERROR_CODE_HEADER ":");
+    if (value != NULL) {
+        response->stated_code = error_code_of_name(
+            (struct rk_bytes){(const uint8_t *)value, (uint32_t)strcspn(value, " \t\r\n")});
+    }
+}
+
 static void position_take(const char *data, size_t size, struct client_response *response)
 {
     const char *cursor = header_value(data, size, "X-Raftkv-Continue-After:");
@@ -146,6 +158,7 @@ size_t transfer_header_take(char *data, size_t size, size_t count, void *context
     readable_take(data, header_size, &response->readable);
     source_take(data, header_size, response);
     cluster_take(data, header_size, response);
+    code_take(data, header_size, response);
     position_take(data, header_size, response);
     return header_size;
 }

@@ -7,13 +7,13 @@
 #include "base/heap.h"
 #include "base/net/http_status.h"
 #include "cli/call.h"
+#include "cli/classify.h"
 #include "cli/cluster/survey.h"
 #include "cli/output.h"
 #include "cli/progress.h"
 
-#define PREFIX       "raftkv: snapshot restore: "
-#define WARNING      PREFIX "warning: "
-#define NOT_RESTORED "The backup was not restored: "
+#define PREFIX  "raftkv: snapshot restore: "
+#define WARNING PREFIX "warning: "
 
 struct upload {
     const struct cli *cli;
@@ -69,16 +69,13 @@ static void upload_send(struct upload *upload, snap_read *read, void *context, u
 /* Version 0.1.0 treats the body as that of any unknown path, for which it may be too large. */
 static bool node_may_lack_path(const struct client_response *response)
 {
-    return response->status == HTTP_STATUS_NOT_FOUND ||
-           (response->status == HTTP_STATUS_CONTENT_TOO_LARGE &&
-            !rk_bytes_has_prefix(rk_buf_bytes(&response->body), output_text(NOT_RESTORED)));
+    return response->status == HTTP_STATUS_NOT_FOUND || classify_error(response) == ERROR_TOO_LARGE;
 }
 
 static bool node_lacks_key(const struct client_response *response)
 {
     return response->outcome == CLIENT_OUTCOME_NOT_DONE &&
-           rk_bytes_has_prefix(rk_buf_bytes(&response->body),
-                               output_text(NOT_RESTORED "the backup is encrypted"));
+           classify_error(response) == ERROR_BACKUP_KEY_MISSING;
 }
 
 static void decrypted_send(struct upload *upload, struct backup_disk *disk, uint64_t size)

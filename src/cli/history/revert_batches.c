@@ -6,6 +6,7 @@
 #include "base/min.h"
 #include "base/net/http_status.h"
 #include "base/text/typed.h"
+#include "cli/classify.h"
 #include "cli/output.h"
 #include "cli/reply.h"
 #include "cli/signals.h"
@@ -121,10 +122,8 @@ static bool is_stopped(struct batches *batches)
 /* Whether the request was refused because a member is too old for it, or has not confirmed its version. */
 static bool lacks_feature_level(const struct client_response *response)
 {
-    static const char text[] = "feature level";
-
-    return response->outcome == CLIENT_OUTCOME_NOT_DONE && response->body.size > 0 &&
-           memmem(response->body.data, response->body.size, text, sizeof(text) - 1) != NULL;
+    return response->outcome == CLIENT_OUTCOME_NOT_DONE &&
+           classify_error(response) == ERROR_FEATURE_LEVEL_TOO_LOW;
 }
 
 static bool may_have_written(const struct client_response *response)

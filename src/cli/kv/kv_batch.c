@@ -4,8 +4,8 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
-#include "base/net/http_status.h"
 #include "base/text/parse.h"
+#include "cli/classify.h"
 
 enum {
     BATCH_SIZE_MAX = 768 * 1024, /* key and value bytes; a Raft command is limited to 1 MiB */
@@ -76,9 +76,5 @@ struct rk_bytes kv_batch_finish(struct kv_batch *batch)
 /* A value above the server's max-value-size also gets 413, but a smaller batch does not help then. */
 bool kv_batch_was_too_large(const struct client_response *response)
 {
-    static const char start[] = "Transaction";
-
-    return response->status == HTTP_STATUS_CONTENT_TOO_LARGE &&
-           response->body.size >= strlen(start) &&
-           memcmp(response->body.data, start, strlen(start)) == 0;
+    return classify_error(response) == ERROR_TRANSACTION_TOO_LARGE;
 }

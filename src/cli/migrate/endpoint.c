@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/net/http_status.h"
 #include "base/text/parse.h"
+#include "cli/classify.h"
 #include "cli/output.h"
 #include "cli/reply.h"
 #include "cli/violation.h"
@@ -34,30 +35,15 @@ const char *endpoint_name(const struct endpoint *endpoint)
     return endpoint->is_source ? "source" : "target";
 }
 
-static bool body_contains(const struct client_response *response, const char *text)
-{
-    return response->body.size > 0 &&
-           memmem(response->body.data, response->body.size, text, strlen(text)) != NULL;
-}
-
 bool endpoint_is_busy(const struct endpoint *endpoint)
 {
-    /* A Consul agent that forwards a request puts text before the server's error, and may change its status. */
-    static const char *const causes[] = {
-        "No cluster leader", "No known Consul servers", "node is not the leader",
-        "Not ready to serve consistent reads", "rate limit exceeded"};
     const struct client_response *response = &endpoint->response;
-    bool is_busy =
-        response->status == HTTP_STATUS_TOO_MANY_REQUESTS || client_is_turned_away(response);
+    const enum consul_error error = classify_consul_error(response);
+    /* The source only gets reads, which may be repeated whatever their outcome. */
+    const bool is_busy = response->status == HTTP_STATUS_TOO_MANY_REQUESTS ||
+                         client_is_turned_away(response) || error == CONSUL_ERROR_BUSY ||
+                         (endpoint->is_source && error == CONSUL_ERROR_LEADERSHIP_LOST);
 
-    for (size_t i = 0; i < sizeof(causes) / sizeof(causes[0]); i++) {
-        is_busy = is_busy || (response->status >= HTTP_STATUS_INTERNAL_SERVER_ERROR &&
-                              body_contains(response, causes[i]));
-    }
-    /* "leadership lost" leaves a write's outcome unknown, but the source only gets reads, so retry. */
-    is_busy =
-        is_busy || (endpoint->is_source && response->status == HTTP_STATUS_INTERNAL_SERVER_ERROR &&
-                    body_contains(response, "leadership lost"));
     return is_busy && response->outcome != CLIENT_OUTCOME_UNKNOWN;
 }
 
@@ -138,7 +124,7 @@ bool endpoint_is_absent(const struct endpoint *endpoint)
     const struct client_response *response = &endpoint->response;
 
     return response->status == HTTP_STATUS_NOT_FOUND ||
-           (response->status == HTTP_STATUS_FORBIDDEN && body_contains(response, "ACL not found"));
+           classify_error(response) == ERROR_TOKEN_NOT_FOUND;
 }
 
 bool endpoint_lacks_feature(const struct endpoint *endpoint)
@@ -148,15 +134,12 @@ bool endpoint_lacks_feature(const struct endpoint *endpoint)
     return response->status == HTTP_STATUS_BAD_REQUEST ||
            response->status == HTTP_STATUS_NOT_FOUND ||
            response->status == HTTP_STATUS_NOT_IMPLEMENTED ||
-           (response->status >= HTTP_STATUS_BAD_REQUEST &&
-            (body_contains(response, "must be enabled") || body_contains(response, "unlicensed") ||
-             body_contains(response, "invalid config entry kind")));
+           classify_consul_error(response) == CONSUL_ERROR_NO_FEATURE;
 }
 
 bool endpoint_has_acls_disabled(const struct endpoint *endpoint)
 {
-    return endpoint->response.status == HTTP_STATUS_UNAUTHORIZED &&
-           body_contains(&endpoint->response, "ACL support disabled");
+    return classify_error(&endpoint->response) == ERROR_ACL_DISABLED;
 }
 
 /* Returns false if the response is not a schema violation. */

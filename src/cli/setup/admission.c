@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/equal.h"
 #include "base/net/http_status.h"
+#include "cli/classify.h"
 #include "cli/output.h"
 #include "cli/setup/member_files.h"
 #include "cli/setup/node_process.h"
@@ -101,14 +102,14 @@ bool admission_check(struct site *site, const struct invitation *invitation)
 static enum step failure_judge(struct admission *admission, const struct call *call)
 {
     const struct client_response *response = &call->response;
+    const enum error_code code = classify_error(response);
     char detail[DETAIL_SIZE];
 
     requests_describe(call, detail, sizeof(detail));
     (void)snprintf(admission->reason, REASON_SIZE, "the cluster: %s: %s", response->node, detail);
     if (client_may_pass(response) || response->status == HTTP_STATUS_NOT_FOUND ||
-        (response->status == HTTP_STATUS_CONFLICT &&
-         (strstr(detail, "in flight") != NULL || strstr(detail, "still answers") != NULL ||
-          strstr(detail, "name already in use") != NULL))) {
+        code == ERROR_MEMBER_CHANGE_IN_FLIGHT || code == ERROR_MEMBER_STILL_RUNNING ||
+        code == ERROR_MEMBER_NAME_IN_USE) {
         return STEP_WAIT;
     }
     if (response->status == HTTP_STATUS_FORBIDDEN) {

@@ -6,6 +6,7 @@
 #include "base/net/http_status.h"
 #include "base/text/json_write.h"
 #include "cli/call.h"
+#include "cli/classify.h"
 #include "cli/kv/kv_batch.h"
 #include "cli/output.h"
 #include "cli/progress.h"
@@ -132,7 +133,7 @@ static void conflicts_report(const struct cli *cli, struct batch batch, const js
         const char *reason = json_string_value(json_object_get(error, "What"));
         if (position < batch.count && reason != NULL) {
             key_report(cli, batch.changes[position].key,
-                       strstr(reason, "index is stale") != NULL
+                       classify_is_stale_index(reason)
                            ? "another client wrote the key after the diff was made"
                            : reason);
         }
