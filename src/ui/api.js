@@ -23,6 +23,7 @@ export class ApiError extends Error {
   constructor(status, message, mayBeDone) {
     super(mayBeDone ? `${message} (The change may or may not have been made.)` : message);
     this.status = status;
+    this.code = '';
     /** @type {Violation | null} */
     this.violation = null;
   }
@@ -30,6 +31,16 @@ export class ApiError extends Error {
 
 /** @param {unknown} error @param {number} status */
 export const hasStatus = (error, status) => error instanceof ApiError && error.status === status;
+
+/** @param {unknown} error @param {string} code */
+export const hasCode = (error, code) => error instanceof ApiError && error.code === code;
+
+/**
+ * Returns the code of an error. Behind a load balancer, an older node that sends only a text may respond.
+ * @param {Response} response @param {string} text
+ */
+export const codeOf = (response, text) => response.headers.get('X-Raftkv-Error')
+  || (text.startsWith('Invalid URL path') ? 'unknown-path' : text === 'ACL not found' ? 'token-not-found' : '');
 
 /** @param {unknown} error */
 export const isDenied = (error) => hasStatus(error, 403);
@@ -72,7 +83,8 @@ export async function request(path, options = {}) {
     throw Object.assign(new ApiError(422, describe(violation), false), { violation });
   }
   const text = (await response.text()).trim() || `Status ${response.status}`;
-  throw new ApiError(response.status, text, response.headers.get('X-Raftkv-Outcome') === 'unknown');
+  const mayBeDone = response.headers.get('X-Raftkv-Outcome') === 'unknown';
+  throw Object.assign(new ApiError(response.status, text, mayBeDone), { code: codeOf(response, text) });
 }
 
 /** @param {string} path @param {RequestInit} [options] */

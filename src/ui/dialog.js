@@ -1,5 +1,5 @@
 // Modal dialogs and toast notifications.
-import { isDenied, messageOf, request, token } from './api.js';
+import { hasCode, isDenied, messageOf, request, token } from './api.js';
 import { button, byId, div, fill, h, notice } from './dom.js';
 import { beginLogin, isSignedIn, listMethods } from './sso.js';
 
@@ -131,7 +131,7 @@ export function askTokenOnce(reason) {
 export function explain(error) {
   if (isDenied(error) && !token.get()) {
     askTokenOnce('This action needs a token.');
-  } else if (isDenied(error) && messageOf(error).includes('ACL not found')) {
+  } else if (hasCode(error, 'token-not-found')) {
     askTokenOnce('The cluster does not know this token: enter another.');
   }
   return messageOf(error);
