@@ -105,16 +105,21 @@ void gateway_acl_say_default(const struct gateway_loop *loop, struct http_respon
     }
 }
 
-bool gateway_acl_refuses(struct gateway_loop *loop, const struct http_request *request)
+enum error_code gateway_acl_refusal(struct gateway_loop *loop, const struct http_request *request)
 {
     struct call call = {.loop = loop, .is_fresh = true};
     struct http_response response;
 
     (void)gateway_acl_begin(&call, request, &loop->view, &response);
     const struct api_access *access = call.api.access;
-    const bool refuses = access != NULL && (access->why.size > 0 || !access->token.exists);
+    enum error_code code = ERROR_NONE;
+    if (access != NULL && access->why.size > 0) {
+        code = access->code;
+    } else if (access != NULL && !access->token.exists) {
+        code = ERROR_FORBIDDEN; /* the request failed before its token was looked up */
+    }
     http_response_done(&response);
     api_end(&call.api);
     rk_heap_free(call.access);
-    return refuses;
+    return code;
 }

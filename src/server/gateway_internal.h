@@ -230,8 +230,8 @@ enum api_action gateway_acl_begin(struct call *call, const struct http_request *
 bool gateway_acl_adopt(struct call *call, const struct sm_root *root);
 /* Sets X-Consul-Default-Acl-Policy in a finished response. */
 void gateway_acl_say_default(const struct gateway_loop *loop, struct http_response *response);
-/* Whether ACLs at the current root deny a request, based on its headers alone. */
-bool gateway_acl_refuses(struct gateway_loop *loop, const struct http_request *request);
+/* Returns why ACLs at the current root deny a request, based on its headers alone, or ERROR_NONE. */
+enum error_code gateway_acl_refusal(struct gateway_loop *loop, const struct http_request *request);
 
 /* gateway_held.c */
 /* Returns a free root slot. A read with a turn never gets slot 0, which is only for temporary use. */

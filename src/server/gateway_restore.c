@@ -30,7 +30,6 @@ static bool fail(struct restore_sink *restore, uint32_t status, const char *text
 {
     restore->sink.fault_status = status;
     restore->sink.fault_text = text;
-    restore->sink.fault_code = status == 403 ? ERROR_PERMISSION_DENIED : ERROR_NONE;
     return false;
 }
 
@@ -87,7 +86,8 @@ struct http_sink *gateway_restore_sink(void *context, const struct http_request 
     restore->sink = (struct http_sink){
         .size_max = options->max_restore_size, .write = sink_write, .close = sink_close};
     restore->loop = loop;
-    restore->is_refused = gateway_acl_refuses(loop, request);
+    restore->sink.fault_code = gateway_acl_refusal(loop, request);
+    restore->is_refused = restore->sink.fault_code != ERROR_NONE;
     if (restore->is_refused) {
         restore->sink.write = sink_drop;
         return &restore->sink;

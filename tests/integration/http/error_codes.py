@@ -129,6 +129,14 @@ def test_denials():
                {"AuthMethod": "none", "BearerToken": "a.b.c"})
 
 
+def test_denied_restore_has_the_same_code_at_any_size():
+    with single("--acl", "on", "--max-request-size", "1024", "--max-value-size", "1024") as node:
+        must(node, "PUT", "/v1/acl/bootstrap?insecure-peers")
+        for backup in ("x", "x" * 2000):
+            expect(node, 403, "permission-denied", "PUT", "/v1/snapshot", backup)
+            expect(node, 403, "token-not-found", "PUT", "/v1/snapshot", backup, token="unknown")
+
+
 def test_followers_relay_the_codes_of_the_leader():
     with Cluster(RAFTKVD, 3, ["--feature-level-max", "2", "--max-state-size", "65536"]) as cluster:
         def everywhere(*case):

@@ -149,7 +149,8 @@ START_TEST(enforcement_follows_the_setting_and_the_known_tokens)
     call.is_fresh = true;
     ck_assert_int_eq(begin(HTTP_PUT, "/v1/kv/a"), is_refused ? API_RESPOND : API_PROPOSE);
     call_end();
-    ck_assert(gateway_acl_refuses(&loop, request_of(HTTP_PUT, "/v1/snapshot")) == is_refused);
+    ck_assert_int_eq(gateway_acl_refusal(&loop, request_of(HTTP_PUT, "/v1/snapshot")),
+                     is_refused ? ERROR_PERMISSION_DENIED : ERROR_NONE);
 }
 END_TEST
 
@@ -190,10 +191,15 @@ END_TEST
 START_TEST(upload_is_accepted_only_with_a_valid_token)
 {
     start(OPTIONS_ACL_ON, true);
-    ck_assert(!gateway_acl_refuses(&loop, request_of(HTTP_PUT, "/v1/snapshot?token=" ROOT_SECRET)));
-    ck_assert(gateway_acl_refuses(&loop, request_of(HTTP_PUT, "/v1/snapshot?token=x")));
+    ck_assert_int_eq(
+        gateway_acl_refusal(&loop, request_of(HTTP_PUT, "/v1/snapshot?token=" ROOT_SECRET)),
+        ERROR_NONE);
+    ck_assert_int_eq(gateway_acl_refusal(&loop, request_of(HTTP_PUT, "/v1/snapshot?token=x")),
+                     ERROR_TOKEN_NOT_FOUND);
     /* This request fails before its token is looked up. */
-    ck_assert(gateway_acl_refuses(&loop, request_of(HTTP_PUT, "/v1/none?token=" ROOT_SECRET)));
+    ck_assert_int_eq(
+        gateway_acl_refusal(&loop, request_of(HTTP_PUT, "/v1/none?token=" ROOT_SECRET)),
+        ERROR_FORBIDDEN);
 }
 END_TEST
 
