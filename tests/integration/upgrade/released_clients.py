@@ -1,0 +1,217 @@
+"""released_clients.py RAFTKVD RAFTKV [SOURCE] -- runs everyday commands against a server of another version.
+
+The store has nested keys, and the commands get names that are keys, folders, both or neither. SOURCE has the
+libraries of a release, and the programs that its own tests used to drive them.
+"""
+import contextlib
+import itertools
+import json
+import os
+import shutil
+import subprocess
+import sys
+import unittest
+from pathlib import Path
+
+from harness.cases import cases_in, check, run_cases, same
+from harness.cluster import Cluster
+from harness.processes import free_port
+from harness.waiting import DEADLINE_FACTOR, wait_for, wait_for_value
+
+RAFTKVD, RAFTKV, *SOURCE = map(os.path.abspath, sys.argv[1:])
+TOKEN = "5c1f0a52-7d0e-4c55-9a57-2f6c1de0b7a4"
+TIMEOUT_S = 30 * DEADLINE_FACTOR
+TREE = {"both": "1", "both/child": "2", "folder/db/host": "3", "folder/db/port": "4", "key": "5"}
+NOT_KEYS = ("folder", "folder/db", "missing")
+ROLLOUT_FAILED, LOCK_HELD = 3, 75
+
+
+def raftkv(*arguments, status=0, input=""):
+    result = subprocess.run([RAFTKV, *arguments], input=input, capture_output=True, text=True,
+                            timeout=TIMEOUT_S)
+    same(result.returncode, status, f"the exit status of {arguments}, which printed {result.stderr!r}")
+    return result.stdout
+
+
+def tree_store(prefix):
+    for name, value in TREE.items():
+        raftkv("kv", "put", f"{prefix}/{name}", value)
+
+
+def tree_of(node, prefix):
+    """Reads the keys without the client under test."""
+    return {key[len(prefix) + 1:]: node.request("GET", f"/v1/kv/{key}?raw", token=TOKEN).body.decode()
+            for key in node.json(f"/v1/kv/{prefix}/?keys", token=TOKEN) or []}
+
+
+@contextlib.contextmanager
+def running(name, command, **environment):
+    """Yields a function that returns the words that the command has printed."""
+    os.mkdir(name)
+    output = Path(name, "output")
+    with output.open("w") as file:
+        process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *command], cwd=name, stdout=file,
+                                   stdin=subprocess.PIPE, env=os.environ | environment)
+    try:
+        yield lambda: output.read_text().split()
+    finally:
+        if command[0] == RAFTKV:  # the drivers stop at the end of their input
+            process.terminate()
+        process.communicate(timeout=TIMEOUT_S)
+
+
+def test_keys_are_read(node):
+    tree_store("read")
+    for name, value in TREE.items():
+        same(raftkv("kv", "get", f"read/{name}").strip(), value, name)
+    for name in NOT_KEYS:
+        same(raftkv("kv", "get", f"read/{name}", status=1), "", name)
+    same(raftkv("kv", "list", "read/folder/db/").split(), ["read/folder/db/host", "read/folder/db/port"])
+    same(raftkv("kv", "grep", "3", "read/").count("read/folder/db/host"), 1)
+    same(raftkv("env", "read/folder/db/", "--once", "--", "sh", "-c", "echo $host $port"), "3 4\n")
+
+
+def test_keys_are_written(node):
+    tree_store("write")
+    raftkv("kv", "put", "write/both", "new", "--cas", "0", status=1)
+    for name in NOT_KEYS:
+        raftkv("kv", "delete", f"write/{name}")
+        raftkv("kv", "put", f"write/{name}", "new", "--cas", "0")
+    same(tree_of(node, "write"), TREE | dict.fromkeys(NOT_KEYS, "new"))
+    raftkv("kv", "delete", "write/folder", "--recurse", "--yes")
+    raftkv("txn", "-", input=json.dumps([{"KV": {"Verb": "delete", "Key": f"write/{name}"}}
+                                         for name in ("both", "missing")]))
+    raftkv("kv", "rename", "write/key", "write/both")
+    same(tree_of(node, "write"), {"both": "5", "both/child": "2"})
+
+
+def test_writes_are_previewed(node):
+    if "--dry-run" not in raftkv("help", "kv", "put"):
+        raise unittest.SkipTest("this CLI has no previews")
+    tree_store("preview")
+    for name in ("key", "both", *NOT_KEYS):
+        check(name in raftkv("kv", "put", f"preview/{name}", "new", "--dry-run"), f"no preview of {name}")
+        raftkv("kv", "delete", f"preview/{name}", "--dry-run")
+    same(tree_of(node, "preview"), TREE)
+
+
+def test_locks_exclude_each_other(node):
+    tree_store("lock")
+    for name in (f"lock/{name}" for name in NOT_KEYS):
+        same(raftkv("lock", name, "--", "echo", "ran"), "ran\n", name)
+        same(raftkv("lock", name, "--", RAFTKV, "lock", name, "--try", "--", "echo", "ran", status=LOCK_HELD),
+             "", name)
+    check(TREE.items() <= tree_of(node, "lock").items(), "a lock changed other keys")
+
+
+def test_keys_are_exported_and_synced(node):
+    tree_store("export")
+    export = raftkv("kv", "export", "export/")
+    raftkv("kv", "import", "-", input=export.replace("export/", "import/"))
+    same(tree_of(node, "import"), TREE)
+    raftkv("kv", "export", "export/folder/", "--dir", "exported")
+    for prefix in ("import", "unused"):
+        raftkv("kv", "sync", "exported", f"{prefix}/", "--delete", "--yes")
+        same(tree_of(node, prefix), {"db/host": "3", "db/port": "4"})
+
+
+def test_changes_are_watched_and_reverted(node):
+    tree_store("history")
+    index = str(node.json("/v1/kv/history/key", token=TOKEN)[0]["ModifyIndex"])
+    with running("watch", [RAFTKV, "kv", "watch", "history/"]) as printed:
+        def write_is_seen():  # the command does not say when it has begun to watch
+            raftkv("kv", "put", "history/folder/new", f"added {next(numbers)}", "-m", "the reason")
+            return "history/folder/new" in str(printed())
+        numbers = itertools.count()
+        wait_for("the new key", write_is_seen, every_s=0.5)
+    check("the reason" in raftkv("kv", "log", "history/folder/new"), "the log lacks the message")
+    check("added" in raftkv("kv", "diff", "history/", "--recurse", "--from", index), "the diff lacks the key")
+    raftkv("kv", "revert", "history/", "--recurse", "--to", index, "--yes")
+    same(tree_of(node, "history"), TREE)
+
+
+def test_schemas_and_tokens_refuse_writes(node):
+    tree_store("guarded")
+    raftkv("schema", "set", "guarded/", "-", input='{"type": "integer"}')
+    raftkv("kv", "put", "guarded/key", "[]", status=1)
+    raftkv("acl", "policy", "create", "reader", "-", input='key_prefix "guarded/" { policy = "read" }')
+    reader = raftkv("acl", "token", "create", "--policy", "reader")
+    Path("reader").write_text(reader)
+    same(raftkv("kv", "get", "guarded/key", "--token-file", "reader").strip(), "5")
+    raftkv("kv", "put", "guarded/key", "6", "--token-file", "reader", status=1)
+    same(tree_of(node, "guarded"), TREE)
+
+
+def test_services_are_registered(node):
+    raftkv("service", "register", "web", "--id", "web-1", "--port", "8080")
+    check("web" in raftkv("service", "list"), "the service is not listed")
+    check(":8080" in raftkv("service", "instances", "web", "--passing"), "the instance is not found")
+    raftkv("service", "deregister", "web-1")
+    same(node.json("/v1/health/service/web", token=TOKEN), [])
+
+
+def test_cluster_is_inspected_and_saved(node):
+    check("leader" in raftkv("status"), "the status names no leader")
+    check(node.peer in raftkv("member", "list"), "the member is not listed")
+    raftkv("snapshot", "save", "backup")
+    raftkv("snapshot", "verify", "backup")
+
+
+def rollouts_reach(node, name, command, **environment):
+    """The program prints the setting `v` of each version that it accepts, and rejects the value "bad"."""
+    app, layer = f"{name}/prod", f"apps/{name}/prod/settings.yaml"
+    raftkv("kv", "put", layer, "v: first")
+    raftkv("app", "set", app, "--layer", layer, "--service", name, "--steps", "100%", "--bake", "1s")
+
+    def instances(query=""):
+        return len(node.json(f"/v1/health/service/{name}{query}", token=TOKEN))
+
+    with running(name, command, **environment) as printed:
+        Path(name, "refuse-bad").touch()
+        wait_for_value("the first version", printed, ["first"])
+        wait_for_value("a healthy instance", lambda: instances("?passing"), 1)
+        raftkv("kv", "put", layer, "v: second")
+        raftkv("app", "status", app, "--wait")
+        wait_for_value("the second version", printed, ["first", "second"])
+        raftkv("kv", "put", layer, "v: bad")
+        raftkv("app", "status", app, "--wait", status=ROLLOUT_FAILED)
+        same(json.loads(raftkv("app", "get", app, "--format", "json")), {"v": "second"})
+    wait_for_value("the instance to leave", instances, 0)
+
+
+def test_app_run_follows_rollouts(node):
+    rollouts_reach(node, "run", [RAFTKV, "app", "run", "run/prod", "--port", str(free_port()),
+                                 "--validate", 'test "$V" != bad', "--",
+                                 "sh", "-c", "echo $V; exec tail -f /dev/null"])
+
+
+def python_library_follows_rollouts(node):
+    driver = [sys.executable, f"{SOURCE[0]}/tests/libraries/driver.py"]
+    rollouts_reach(node, "python", [*driver, "python/prod", str(free_port()), "30"],
+                   PYTHONPATH=f"{SOURCE[0]}/clients/python")
+
+
+def go_library_follows_rollouts(node):
+    if not shutil.which("go"):
+        raise unittest.SkipTest("needs Go")
+    driver = os.path.abspath("go-driver")
+    subprocess.run(["go", "build", "-buildvcs=false", "-o", driver], cwd=f"{SOURCE[0]}/tests/libraries/go",
+                   env=os.environ | {"GOPROXY": "off", "GOTOOLCHAIN": "local"}, check=True)
+    rollouts_reach(node, "go", [driver, "go/prod", str(free_port()), "30"])
+
+
+def main():
+    for name in [name for name in os.environ if name.startswith(("RAFTKV_", "CONSUL_"))]:
+        del os.environ[name]  # they would direct the commands to the user's cluster
+    flags = ["--acl", "on", "--election-timeout", "2s", "--busy-poll", "off"]
+    with Cluster(RAFTKVD, count=1, flags=flags) as cluster:
+        node = cluster.wait_for_leader()
+        response = node.request("PUT", "/v1/acl/bootstrap?insecure-peers", {"BootstrapSecret": TOKEN})
+        same(response.status, 200, response.body)
+        os.chdir(cluster.directory)
+        os.environ.update(RAFTKV_ADDR=f"http://{node.client}", RAFTKV_TOKEN=TOKEN, no_proxy="*")
+        libraries = [python_library_follows_rollouts, go_library_follows_rollouts] if SOURCE else []
+        run_cases(cases_in(globals()) + libraries, node)
+
+
+main()
