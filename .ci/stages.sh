@@ -7,8 +7,19 @@
 declare commit stage tmp source counts times
 jobs=$(cores)
 sanitized_jobs=6 # integration tests at a time under a sanitizer
-configure_flags=(--enable-werror --disable-dependency-tracking CPPFLAGS=-MD) # only ccache needs the dependencies
-gcc_flags=CFLAGS=-O2 # generates the same code as the default, -g -O2, in less time
+configure_flags=(--enable-werror)
+
+# Slow integration tests that run without a sanitizer only in `.ci/run full`. Those in the last line run under
+# AddressSanitizer for every change.
+slow_runs=(
+    doctor_admits_old_members level_10_cluster_is_upgraded level_9_cluster_is_upgraded level_8_cluster_is_upgraded
+    rollouts_outlive_killed_leaders recipes_protect_real_programs programs_are_supervised
+    doctor_checks_a_secured_cluster tls_comes_without_a_failed_write
+    traffic_reveals_bad_changes consul_is_migrated data_of_every_release_opens
+)
+
+# The tests of `make check` that belong to the stage `lint`.
+linters=(scripts/check-format scripts/check-shell)
 
 # ---- What runs under the sanitizers ----
 
@@ -41,6 +52,7 @@ asan_malformed_runs=(
     traffic_reveals_bad_changes damaged_snapshot_is_not_served schemas_are_enforced responses_match_consul
     people_sign_on parser_seam_holds hostile_peer_bodies_do_no_harm ignored_input_is_reported tls_faults_are_named
     definition_files_are_registered backups_in_consuls_archive directory_is_inspected wrong_start_changes_nothing
+    errors_have_codes
 )
 
 # Integration tests that even `.ci/run full` does not repeat under AddressSanitizer, because their code already runs
@@ -96,7 +108,7 @@ build() { # MAKE_ARGUMENT...
 }
 
 gcc_build() { # TARGET...
-    configure_in "$source/build" "$gcc_flags" && build "$@"
+    configure_in "$source/build" && build "$@"
 }
 
 asan_build() { # MAKE_ARGUMENT...
@@ -138,16 +150,28 @@ make_reporting() {
     counts_in "$1.log" | tail -n 1 | counts_report $status | counts_in >>"$counts"
 }
 
+# integration_except NAME...: prints a make expression for the names of all other integration tests.
+integration_except() {
+    echo "\$(filter-out $*,\$(basename \$(notdir \$(INTEGRATION_RUNS))))"
+}
+
 # ---- Stages that every change must pass ----
 
 stage_check() {
     local status=0
-    CONFIGURE_FLAGS="${configure_flags[*]} $gcc_flags" \
-        scripts/check.sh >"$tmp/check.log" 2>&1 || status=1
-    sed 's/^/  /' "$tmp/check.log"
+    CONFIGURE_FLAGS="${configure_flags[*]}" scripts/check.sh >"$tmp/check.log" 2>&1 || status=1
+    grep -vE '^   (PASS:|[0-9]+ files compiled)' "$tmp/check.log" | sed 's/^/  /'
     counts_in "$tmp/check.log" | tail -n 1 >>"$counts"
-    { tests_times build && times_in <build/integration.log; } >>"$times"
+    { tests_times build && times_in <build/check-quick.log; } >>"$times"
     return $status
+}
+
+# The tests of `make check` and the integration tests that the stage `check` leaves out.
+stage_check-rest() {
+    gcc_build check TESTS= || return 1
+    make_tests check -j$((2 * jobs)) \
+        TESTS="\$(filter-out \$(QUICK_TESTS) ${linters[*]},\$(check_PROGRAMS) \$(dist_check_SCRIPTS))"
+    make_tests check-integration ONLY="$(integration_except "\$(FEATURE_RUNS)" "${slow_runs[@]}")"
 }
 
 # Adds a program that Debian lacks to the stage's PATH, if it can be installed from conda-forge.
@@ -179,8 +203,20 @@ changed_files_are_analyzed() {
     [ ${#files[@]} -eq 0 ] || "$source/scripts/check-lint" "${files[@]}"
 }
 
+format_lint() {
+    if command -v clang-format-14 >/dev/null; then
+        as_one_test scripts/check-format
+    else
+        echo "SKIP: checking the format needs clang-format 14"
+        echo "0 0 1" >>"$counts"
+    fi
+}
+
 stage_lint() {
+    cd "$source" || return 1
     workflows_lint
+    format_lint
+    as_one_test scripts/check-shell --no-follow
     configure_in "$tmp/lint" || return 1
     as_one_test "$source/scripts/check-lint" --no-analyzer
     as_one_test changed_files_are_analyzed
@@ -222,7 +258,7 @@ stage_clang() {
 stage_asan-unit() {
     asan_build check TESTS= || return 1
     make_tests check -j$((2 * jobs)) \
-        TESTS="\$(filter-out ${simulators[*]},\$(check_PROGRAMS)) \$(filter tests/%,\$(dist_check_SCRIPTS))"
+        TESTS="\$(filter-out ${simulators[*]} tests/sim/short_runs.sh scripts/%,\$(check_PROGRAMS) \$(dist_check_SCRIPTS))"
 }
 
 stage_asan() {
@@ -263,7 +299,17 @@ stage_tarball() {
 
 # ---- Stages that `.ci/run full` adds ----
 
+stage_slow() {
+    gcc_build all && make_tests check-integration ONLY="${slow_runs[*]}"
+}
+
+# The packages and the image are built this way.
+stage_lto() {
+    configure_in "$tmp/lto" --enable-lto && build all && make_tests check-features
+}
+
 stage_analyzer() {
+    as_one_test scripts/check-shell
     configure_in "$tmp/analyzer" && as_one_test "$source/scripts/check-lint"
 }
 
@@ -276,8 +322,7 @@ stage_asan-rest() {
     local left_out="${asan_runs[*]} ${asan_malformed_runs[*]} ${asan_omitted_runs[*]}"
     asan_build all "${simulators[@]}" || return 1
     RK_WORLDS=1 make_tests check-programs -j"$jobs" ONLY="${simulators[*]}"
-    make_tests check-integration JOBS=$sanitized_jobs \
-        ONLY="\$(filter-out $left_out,\$(basename \$(notdir \$(INTEGRATION_RUNS))))"
+    make_tests check-integration JOBS=$sanitized_jobs ONLY="$(integration_except "$left_out")"
     # Only a real old server makes `app run` take all paths of its older protocol.
     REAL_RELEASES=1 make_tests check-integration ONLY=wrapper_follows_the_upgrade_from_0_3
 }
@@ -312,6 +357,6 @@ stage_releases() {
 stage_quick() {
     stage_tarball && configure_in "$tmp/quick" CFLAGS=-O0 || return 1
     make_tests check -j"$jobs" check_PROGRAMS= \
-        TESTS="\$(filter scripts/%,\$(dist_check_SCRIPTS)) tests/mutants/check tests/unit/check-listed"
+        TESTS="\$(filter-out ${linters[*]},\$(filter scripts/%,\$(dist_check_SCRIPTS))) tests/mutants/check tests/unit/check-listed"
     stage_lint
 }

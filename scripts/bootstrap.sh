@@ -1,7 +1,8 @@
 #!/bin/sh
-# bootstrap.sh [build|asan|clients|bench|ci] -- installs the packages needed to build and test on Debian 12 or 13.
+# bootstrap.sh [build|test|asan|clients|bench|ci] -- installs the packages needed to build and test on Debian 12 or 13.
 # Returns at once if none is missing. Servers that it installs are not started, now or at the next boot.
 #   build     only what the build and scripts/simulate_cluster.sh need
+#   test      only what scripts/check.sh needs without --all
 #   asan      also clang and its sanitizers, for scripts/asan.sh
 #   clients   also the third-party programs that make check-clients and make check-openapi run
 #   bench     also etcd, unbound, valgrind and the load generators
@@ -11,8 +12,8 @@ set -eu
 
 build='autoconf automake make gcc libc6-dev pkgconf libsqlite3-dev libmicrohttpd-dev
     libcurl4-openssl-dev libgnutls28-dev libjansson-dev libmsgpack-dev libunistring-dev libyaml-dev zlib1g-dev check curl jq'
-check='universal-ctags mandoc shellcheck binutils openssl patch python3 python3-yaml python3-consul
-    python3-dnspython bind9-dnsutils iproute2 procps e2fsprogs git ca-certificates json-schema-test-suite'
+test='openssl python3 python3-yaml python3-dnspython bind9-dnsutils iproute2 procps ca-certificates json-schema-test-suite'
+check="$test universal-ctags mandoc shellcheck binutils patch python3-consul e2fsprogs git"
 # scripts/check-format needs clang-format 14, which later releases do not have.
 if grep -qsx VERSION_CODENAME=bookworm /etc/os-release; then
     check="$check clang-format"
@@ -21,7 +22,7 @@ asan='clang libclang-rt-dev'
 ci='ccache xz-utils zsh fish clang-tidy flake8 mypy eslint node-v8-compile-cache
     node-typescript chromium prometheus debootstrap systemd-container musl-tools golang-go python3-pip python3-setuptools
     python3-wheel'
-clients='knot-dnsutils dnsmasq-base gunicorn haproxy nginx patroni python3-jsonschema
+clients='knot-dnsutils dnsmasq-base gunicorn haproxy nginx patroni python3-gevent python3-jsonschema
     python3-prometheus-client python3-venv redis-server uwsgi-core uwsgi-plugin-python3'
 bench='etcd-server golang-go golang-etcd-server-dev unbound dnsperf wrk valgrind'
 # The client tests need npm. Use an existing installation if there is one.
@@ -35,11 +36,12 @@ command -v dpkg-query >/dev/null || {
 case ${1:-} in
 '') missing=$(packages_missing $build $check) ;;
 build) missing=$(packages_missing $build) ;;
+test) missing=$(packages_missing $build $test) ;;
 asan) missing=$(packages_missing $build $check $asan) ;;
 clients) missing=$(packages_missing $build $check $clients) ;;
 bench) missing=$(packages_missing $build $check $bench) ;;
 ci) missing=$(packages_missing $build $check $asan $clients $ci) ;;
-*) die "usage: bootstrap.sh [build|asan|clients|bench|ci]" ;;
+*) die "usage: bootstrap.sh [build|test|asan|clients|bench|ci]" ;;
 esac
 [ -n "$missing" ] || exit 0
 
@@ -78,10 +80,12 @@ for package in $missing; do
 done
 [ -z "$servers" ] || servers_hold_back
 
+apt_log=$(mktemp "${TMPDIR:-/tmp}/raftkv-packages-XXXXXX.log")
 say "installing $missing"
-$sudo apt-get update -q
+echo "   the output of apt-get is in $apt_log"
+quietly "$apt_log" $sudo apt-get update -q
 # shellcheck disable=SC2086
-$sudo env DEBIAN_FRONTEND=noninteractive \
+quietly "$apt_log" $sudo env DEBIAN_FRONTEND=noninteractive \
     apt-get -o DPkg::Lock::Timeout=300 install -q -y --no-install-recommends $missing
 for server in $servers; do
     server_disable "$server" || say "$server could not be disabled: it may start at the next boot"

@@ -14,9 +14,34 @@ die() {
 quietly() {
     log=$1
     shift
-    if "$@" >"$log" 2>&1; then
-        return 0
-    fi
+    "$@" >"$log" 2>&1 || failure_show "$log" "$@"
+}
+
+# with_progress LOG COMMAND...: like quietly, but counts the files that make compiles, and prints the result of each test.
+with_progress() {
+    log=$1
+    shift
+    # A POSIX shell reports only the status of a pipeline's last command, so success is passed along as the last line.
+    { "$@" 2>&1 && printf '\nsucceeded\n'; } | tee "$log" | (
+        compiled=0 last=''
+        while IFS= read -r line; do
+            last=$line
+            case $line in
+            '  CC '*)
+                compiled=$((compiled + 1))
+                [ $((compiled % 100)) -ne 0 ] || echo "   $compiled files compiled"
+                ;;
+            PASS:* | FAIL:* | ERROR:* | SKIP*) printf '   %s\n' "$line" ;;
+            esac
+        done
+        [ "$last" = succeeded ]
+    ) || failure_show "$log" "$@"
+}
+
+# failure_show LOG COMMAND...: prints the relevant parts of a failed command's log, and returns 1.
+failure_show() {
+    log=$1
+    shift
     echo "failed: $*"
     # Compiler errors, failed tests and seeds, and the logs that test runners quote after a bar.
     grep -aE '^(FAIL|ERROR|not ok|seed [0-9]|  \| )|error:|undefined reference' "$log" || true
@@ -64,11 +89,11 @@ ccache_enable() {
 # been done. Call it from the top directory.
 tree_configure() {
     ccache_enable
+    mkdir -p "$1"
     if [ ! -x configure ] || [ ! -f Makefile.in ] || [ -n "$(find configure.ac -newer configure)" ]; then
         say "autoreconf"
-        autoreconf -fi
+        quietly "$1/autoreconf.log" autoreconf -fi || return 1
     fi
-    mkdir -p "$1"
     (
         cd "$1" || exit 1
         shift
@@ -94,7 +119,7 @@ asan_configure() {
 tree_build() {
     tree_configure "$1"
     say "build"
-    (cd "$1" && quietly build.log make -s -j"$(cores)" all)
+    (cd "$1" && with_progress build.log make -s -j"$(cores)" all)
 }
 
 # Prints "PASSED FAILED SKIPPED" from the results of `make check`. A test with a NAME.log.tap file counts once per

@@ -27,7 +27,7 @@ jobs:
       fail-fast: false
       matrix:
         # quick includes lint and tarball. asan-unit and tsan include the builds of the clang stage.
-        stage: [quick, check, faults, fleet, programs, asan-unit, asan, tsan, sim, debian12]
+        stage: [quick, check, check-rest, faults, fleet, programs, asan-unit, asan, tsan, sim, debian12]
     container:
       # Debian 12 with git, without which the checkout would have no history.
       image: buildpack-deps:bookworm-scm

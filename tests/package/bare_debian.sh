@@ -1,5 +1,5 @@
 #!/bin/bash
-# bare_debian.sh [--release 12|13] [--http|--check|--arm64|--tarball FILE] [--folder DIR] -- tests this tree on a
+# bare_debian.sh [--release 12|13] [--http|--check[-all]|--arm64|--tarball FILE] [--folder DIR] -- tests this tree on a
 # minimal Debian system, which debootstrap installs from the host's mirror. Ends with "N passed, N failed, N skipped".
 #
 # One copy of the system, "builder", runs scripts/simulate_cluster.sh, plain and with TLS, and builds the package.
@@ -9,6 +9,7 @@
 #   --release N     the Debian release, independent of the host's; the default is 12
 #   --http          also runs the HTTP, TLS and contract tests (make check-http)
 #   --check         also runs scripts/check.sh
+#   --check-all     also runs scripts/check.sh --all
 #   --arm64         instead cross-compiles for arm64 and runs the unit tests under qemu-user
 #   --tarball FILE  builds FILE instead of this tree, and applies the checks of `make distcheck` to that build
 #   --folder DIR    keeps the systems in DIR/CODENAME and reuses them; by default they take about 2.5 GB of memory
@@ -20,7 +21,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source-path=SCRIPTDIR source=../../scripts/lib.sh
 . "$here/../../scripts/lib.sh"
 
-usage="usage: bare_debian.sh [--release 12|13] [--http|--check|--arm64|--tarball FILE] [--folder DIR]"
+usage="usage: bare_debian.sh [--release 12|13] [--http|--check[-all]|--arm64|--tarball FILE] [--folder DIR]"
 export CODENAME=bookworm CACHE='' MODE='' TARBALL='' FOLDER='' MIRROR='' CGROUP='' WORK=''
 while [ $# -gt 0 ]; do
     case $1 in
@@ -32,7 +33,7 @@ while [ $# -gt 0 ]; do
         *) die "--release must be 12 or 13" ;;
         esac
         ;;
-    --http | --check | --arm64)
+    --http | --check | --check-all | --arm64)
         [ -z "$MODE" ] || die "$usage"
         MODE=${1#--}
         ;;

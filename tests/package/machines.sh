@@ -112,8 +112,12 @@ arm64_unit_tests_pass() {
     inside --offline builder /source/tests/portability/arm64.sh
 }
 
-all_tests_pass() {
+readme_tests_pass() {
     inside builder /source/scripts/check.sh
+}
+
+all_tests_pass() {
+    inside builder /source/scripts/check.sh --all
 }
 
 package_is_built() { # NAME [FLAG...]
@@ -207,7 +211,8 @@ needed cluster_is_simulated
 step cluster_is_simulated_with_tls
 case $MODE in
 http) step http_tests_pass ;;
-check) step all_tests_pass ;;
+check) step readme_tests_pass ;;
+check-all) step all_tests_pass ;;
 esac
 needed packages_are_built
 [ -z "$TARBALL" ] || step tarball_passes_distcheck
