@@ -1,4 +1,6 @@
 """The program's side: the callback, the snapshot and the request counts."""
+import _thread
+import contextlib
 import json
 import logging
 import math
@@ -6,6 +8,7 @@ import os
 import queue
 import sys
 import threading
+import time
 import traceback
 from collections.abc import Callable
 from typing import NamedTuple
@@ -22,6 +25,8 @@ from ._types import (HEALTHS, Error, Health, Notice, Offer, RestartRequired, Set
                      Version, clip, log)
 from ._wire import UNANNOUNCED, address_of
 from ._workers import Worker
+
+CHILD_DELAY_S = 0.5  # lets a forked child exit, exec or close its descriptors before the library opens any
 
 
 class Role(NamedTuple):
@@ -44,6 +49,7 @@ class Instance:
         self._version: Version | None = None
         self._pid = 0  # the process that has a source
         self._ready_pid = 0  # the process whose snapshot is current
+        self._child_pid = 0  # the forked child that may continue with the inherited snapshot
         self._master_pid = 0  # the process that preloaded the instance, until a worker joins
         self._is_closed = False
         self._locks: dict[tuple[int, str], threading.RLock] = {}
@@ -156,8 +162,8 @@ class Instance:
         last = self._worker
         self._worker = Worker(self._offers.put, "", last.health, last.output, last.traffic and Traffic(),
                               is_forked)
-        self._pid = os.getpid()
         self._source.join(self._worker, running)
+        self._pid = os.getpid()
 
     def _join(self, is_forked: bool, follows: bool = True) -> None:
         """Waits for the version that the instance runs."""
@@ -191,14 +197,15 @@ class Instance:
         return offer
 
     def _follow(self) -> None:
-        threading.Thread(target=self._run, name="raftkv-apply", daemon=True).start()
+        self._applier = threading.Thread(target=self._run, name="raftkv-apply", daemon=True)
+        self._applier.start()
         if self._role.handles_sigterm and not self._worker.is_forked:
             _process.handle_sigterm()
             if not (_process.uwsgi() or _process.is_gunicorn()):
                 _stop_request.watch_signals()
 
     def _ensure_joined(self) -> None:
-        """Catches a fork that ran no handler."""
+        """Connects a forked child, even if the fork ran no handler."""
         pid = os.getpid()
         if self._ready_pid == pid or self._is_closed or self._local:
             return
@@ -206,24 +213,38 @@ class Instance:
         is_master = self._master_pid == pid and (not _process.uwsgi() or _process.is_preloading())
         if not is_master and self._callback.caller != threading.get_ident():
             with self._lock("apply"):
-                if self._pid != pid:
+                if self._pid == pid:
+                    return
+                if self._child_pid == pid:
+                    self._connect(is_forked=True, running=self._version)
+                    self._follow()
+                    self._ready_pid = pid
+                else:
                     self._join(is_forked=not self._master_pid)
                     self._master_pid = 0
+                if self._is_closed:  # by another thread, which found no source to stop
+                    self._source.stop()
 
-    def _continue_in_child(self) -> None:
-        """Runs inside fork(), so it must not wait."""
-        if self._pid and self._pid == self._ready_pid and not (self._is_closed or self._local):
+    def _inherit(self, will_exec: bool) -> None:
+        """Runs inside fork(), so it must not wait, as Thread.start() would."""
+        if self._ready_pid and not (self._is_closed or self._local):
             callback = self._callback
             # The event loop stays in the parent, and a callback that forks would fork again in the child.
             if callback.loop or callback.caller == threading.get_ident():
                 self._callback = Callback(None, callback.timeout_s)
-            callback.caller = 0
+            callback.caller, self._child_pid = 0, os.getpid()
+            if not will_exec:
+                _thread.start_new_thread(self._join_later, ())
+
+    def _join_later(self) -> None:
+        """A child that relies on the callback may never use the instance."""
+        time.sleep(CHILD_DELAY_S)
+        with contextlib.suppress(RuntimeError):  # an exiting interpreter starts no thread
             try:
-                self._connect(is_forked=True, running=self._version)
+                self._ensure_joined()
             except Error as error:
                 return log.error("%s", error)
-            self._ready_pid = os.getpid()
-            self._follow()
+            self._applier.join()  # if gevent was loaded after the fork, the greenlets need this thread
 
     def _stop(self, failure: str) -> None:
         """Does not wait, so a signal handler may call it."""

@@ -18,6 +18,7 @@ if TYPE_CHECKING:
 instances: list["Instance"] = []  # those that have not been closed
 has_middleware = False
 gunicorn_master = 0  # set by the hooks
+_forking: set[int] = set()  # the threads in which before_fork() has blocked SIGTERM
 
 
 def uwsgi() -> Any:
@@ -122,13 +123,32 @@ def restore_sigterm() -> None:
             signal.signal(signal.SIGTERM, handler.previous)
 
 
+def before_fork() -> None:
+    """Python discards a signal that a new child catches, so SIGTERM must wait until the handler is gone."""
+    handler = signal.getsignal(signal.SIGTERM)
+    if isinstance(handler, Termination) and handler.previous == signal.SIG_DFL:
+        if signal.SIGTERM not in signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM]):
+            _forking.add(threading.get_ident())
+
+
+def unblock_sigterm() -> None:
+    if threading.get_ident() in _forking:
+        _forking.remove(threading.get_ident())
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, [signal.SIGTERM])
+
+
 def after_fork() -> None:
-    _stop_request.forget_in_child()
-    _wire.close_inherited()
+    """Must not wait: gevent would run the parent's greenlets, and Python ignores a handler's exit in here."""
     if isinstance(handler := signal.getsignal(signal.SIGTERM), Termination):
         signal.signal(signal.SIGTERM, handler.previous)
+    unblock_sigterm()
+    _forking.clear()
+    _stop_request.forget_in_child()
+    _wire.close_inherited()
+    # The subprocess modules of Python and gevent both fork in a function of this name.
+    will_exec = any(it.f_code.co_name == "_execute_child" for it, _ in traceback.walk_stack(sys._getframe()))
     for instance in list(instances):
-        instance._continue_in_child()
+        instance._inherit(will_exec)
 
 
 def ends_on_request() -> bool:
@@ -145,4 +165,4 @@ def at_exit() -> None:
 
 atexit.register(at_exit)
 if hasattr(os, "register_at_fork"):
-    os.register_at_fork(after_in_child=after_fork)
+    os.register_at_fork(before=before_fork, after_in_parent=unblock_sigterm, after_in_child=after_fork)
