@@ -16,6 +16,7 @@ from datetime import datetime
 from typing import Any, NamedTuple
 from urllib.parse import urlsplit
 
+from ._fork import halt_outside, private_sockets
 from ._types import Error, check_type, log
 
 BODY_SIZE_MAX = 4 << 20
@@ -139,7 +140,7 @@ class Connection:
     """A persistent connection to one address at a time. Other threads may call only interrupt()."""
 
     def __init__(self, cluster: Cluster) -> None:
-        self._cluster = cluster
+        self._cluster, self._pid = cluster, os.getpid()
         scheme = "https" if cluster.ca or cluster.cert else "http"
         self.nodes = [parse_address(it.strip(), scheme) for it in (cluster.addr or "127.0.0.1").split(",")]
         random.SystemRandom().shuffle(self.nodes)  # spreads a fleet over the nodes
@@ -285,6 +286,8 @@ class Connection:
                                                                              server_hostname=host)
                 except ssl.SSLCertVerificationError as error:
                     raise Error(f"{error}; check RAFTKV_CA and RAFTKV_ADDR") from None
+        halt_outside(self._pid)
+        private_sockets.add(self._http.sock)
         self._http.sock.settimeout(timeout_s)
         return self._http
 
@@ -309,6 +312,7 @@ class Connection:
             is_reusable = True
             return Response(response.status, response.headers, content)
         except FAILURES:
+            halt_outside(self._pid)
             if self._waiting and self.is_interrupted:
                 raise Interrupted from None
             raise

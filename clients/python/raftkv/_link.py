@@ -12,10 +12,11 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from ._fork import halt_outside, private_sockets
 from ._reporter import report_in_thread
 from ._session import CLOSE_S, Options
 from ._types import Error, Health, Notice, Traffic, Version, log
-from ._wire import POLL_S, Manner, credentials, hang_up, private_sockets, receive, send
+from ._wire import POLL_S, Manner, credentials, hang_up, receive, send
 from ._workers import Worker
 
 PROGRAM = """import sys
@@ -102,6 +103,7 @@ class Link:
         self._peer: socket.socket | None = None
         self._applying: Version | None = None
         self._counted = Traffic()  # by earlier reporting processes
+        self._pid = os.getpid()
         self._is_closed = False
         self._farewell: tuple[str, str, Manner] | None = None
         self._is_dismissed = False  # the reporting process knows that this worker has left
@@ -143,6 +145,7 @@ class Link:
                 message = self._outbox.get(timeout=POLL_S)
             except queue.Empty:
                 message = ()
+            halt_outside(self._pid)
             with self._sending:
                 is_due = time.monotonic() > sent_at + self._options.ttl_s / 3
                 if self._peer and (is_due or self._state() != sent):
@@ -203,6 +206,7 @@ class Link:
 
     def _converse(self) -> bool:
         """Returns whether the reporting process had accepted this worker."""
+        halt_outside(self._pid)
         with socket.socket(socket.AF_UNIX) as peer:
             private_sockets.add(peer)
             try:

@@ -9,7 +9,7 @@ from collections.abc import Callable
 from types import FrameType
 from typing import TYPE_CHECKING, Any
 
-from . import _link, _stop_request, _wire
+from . import _fork, _link, _stop_request
 from ._types import Error
 
 if TYPE_CHECKING:
@@ -144,7 +144,7 @@ def after_fork() -> None:
     unblock_sigterm()
     _forking.clear()
     _stop_request.forget_in_child()
-    _wire.close_inherited()
+    _fork.close_inherited()
     # The subprocess modules of Python and gevent both fork in a function of this name.
     will_exec = any(it.f_code.co_name == "_execute_child" for it, _ in traceback.walk_stack(sys._getframe()))
     for instance in list(instances):

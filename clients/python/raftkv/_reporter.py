@@ -20,10 +20,11 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ._cluster import Cluster
+from ._fork import halt_outside, private_sockets
 from ._heartbeats import Heartbeats
 from ._session import Options
 from ._types import Error, Notice, Offer, Traffic, Version, log
-from ._wire import POLL_S, UNANNOUNCED, Manner, credentials, hang_up, is_gone, private_sockets, receive, send
+from ._wire import POLL_S, UNANNOUNCED, Manner, credentials, hang_up, is_gone, receive, send
 from ._workers import Worker
 
 STOP = b"stop"  # from a supervisor; a datagram with a socket has the ID of the sender's user instead
@@ -249,6 +250,7 @@ class Reporter(logging.Handler):
         self._groups.append(Group(listener, uid, self._supervisor))
 
     def run(self) -> None:
+        pid = os.getpid()
         while self._supervisor or self._groups:
             with selectors.PollSelector() as selector:  # select() fails in a worker with many open files
                 if self._entrance:
@@ -259,6 +261,7 @@ class Reporter(logging.Handler):
                 for ready, _ in selector.select(POLL_S):
                     with contextlib.suppress(OSError):
                         ready.data()
+            halt_outside(pid)
             if self._supervisor and os.getppid() != self._supervisor:
                 self._release("gunicorn's master died")
             for group in self._groups:

@@ -10,11 +10,11 @@ import socket
 import struct
 import sys
 import tempfile
-import weakref
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, Literal
 
+from ._fork import halt_outside
 from ._session import Options
 from ._types import Error
 
@@ -25,15 +25,6 @@ UNANNOUNCED = "the process ended without an orderly stop"
 
 # How a worker leaves: with a known outcome, with an unknown exit status, or as a master before it forks.
 Manner = Literal["close", "exit", "preload"]
-
-# A forked child that kept these sockets would hide the death of its parent, or of the reporting process.
-private_sockets: weakref.WeakSet[socket.socket] = weakref.WeakSet()
-
-
-def close_inherited() -> None:
-    for it in list(private_sockets):
-        it.close()
-    private_sockets.clear()
 
 
 def address_of(options: Options) -> str:
@@ -71,11 +62,12 @@ def send(peer: socket.socket, *message: object) -> None:
 
 def receive(peer: socket.socket) -> Iterator[list[Any]]:
     """Uses no buffered file, whose lock a forked child would inherit."""
-    rest = b""
+    rest, pid = b"", os.getpid()
     with contextlib.suppress(OSError, ValueError, RecursionError):
         while len(rest) < LINE_SIZE_MAX and (data := peer.recv(1 << 16)):
             *lines, rest = (rest + data).split(b"\n")
             yield from map(json.loads, lines)
+    halt_outside(pid)
 
 
 def is_gone(pid: int) -> bool:
