@@ -101,8 +101,9 @@ def test_later_handler_can_call_its_predecessor_and_still_drain(world: World) ->
     shop.process.terminate()
     shop.expect(lambda: shop.text("events").split(), ["ready", "draining"])
     shop.expect(shop.state, "")
-    shop.process.terminate()
-    shop.expect_exit(-signal.SIGTERM)
+    assert shop.process.stdin
+    shop.process.stdin.close()
+    shop.expect_exit(0)
 
 
 def test_stop_survives_the_death_of_the_reporter(world: World) -> None:

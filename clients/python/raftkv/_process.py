@@ -1,5 +1,6 @@
 """Connects the instances of this process to its life cycle: fork, SIGTERM and exit."""
 import atexit
+import contextlib
 import os
 import signal
 import sys
@@ -83,7 +84,7 @@ class Termination:
     """Reports the stop, and then does what SIGTERM did before."""
 
     def __init__(self, previous: Callable[[int, FrameType | None], object] | int) -> None:
-        self.previous, self._has_run = previous, False
+        self.previous = previous
 
     def __call__(self, number: int, frame: FrameType | None) -> None:
         stopping = [it for it in instances if it._role.handles_sigterm]
@@ -94,13 +95,28 @@ class Termination:
             return
         # A later handler that calls its predecessor would not have called SIG_DFL, and may want to drain.
         installed: object = signal.getsignal(number)
-        if installed is not self and not self._has_run:
-            self._has_run = True
+        if installed is not self:
             return
+        if (hub := sys.modules.get("gevent.hub")) and isinstance(hub.getcurrent(), hub.Hub):
+            hub.spawn_raw(terminate, stopping)  # the event loop itself cannot wait
+        else:
+            terminate(stopping)
+
+
+def terminate(stopping: list["Instance"]) -> None:
+    try:
         for instance in stopping:
             instance.close()
-        signal.signal(number, signal.SIG_DFL)
-        os.kill(os.getpid(), number)
+    finally:
+        signal.signal(signal.SIGTERM, signal.SIG_DFL)
+        os.kill(os.getpid(), signal.SIGTERM)
+
+
+def is_sigterm_caught() -> bool:
+    """getsignal() does not know the handlers that C code installs, as gevent.signal_handler() does."""
+    with contextlib.suppress(OSError, IndexError), open("/proc/self/status", "rb") as status:
+        return bool(int(status.read().split(b"SigCgt:")[1].split()[0], 16) >> (signal.SIGTERM - 1) & 1)
+    return False
 
 
 def handle_sigterm() -> None:
@@ -108,6 +124,8 @@ def handle_sigterm() -> None:
     if threading.current_thread() is not threading.main_thread() or uwsgi():
         return
     previous = signal.getsignal(signal.SIGTERM)
+    if previous == signal.SIG_DFL and is_sigterm_caught():
+        return
     if previous is not None and previous != signal.SIG_IGN and not isinstance(previous, Termination):
         signal.signal(signal.SIGTERM, Termination(previous))
         if is_gunicorn():  # its workers do not let the signal disturb a request
