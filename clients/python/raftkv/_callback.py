@@ -9,6 +9,7 @@ import traceback
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 
+from ._fork import Timer
 from ._types import Error, Settings
 
 
@@ -83,7 +84,7 @@ class Callback:
                 raise Overdue(self.timeout_s)
 
         is_armed = True
-        timer = threading.Timer(self.timeout_s, signal.pthread_kill, (threading.get_ident(), signal.SIGURG))
+        timer = Timer(self.timeout_s, signal.pthread_kill, (threading.get_ident(), signal.SIGURG))
         timer.daemon = True
         previous = signal.signal(signal.SIGURG, interrupt)
         try:

@@ -13,7 +13,7 @@ import traceback
 from collections.abc import Callable
 from typing import NamedTuple
 
-from . import _link, _process, _stop_request
+from . import _fork, _link, _process, _stop_request
 from ._callback import Callback, Overdue
 from ._heartbeats import Heartbeats
 from ._link import Link, Rendezvous
@@ -26,7 +26,7 @@ from ._types import (HEALTHS, Error, Health, Notice, Offer, RestartRequired, Set
 from ._wire import UNANNOUNCED, address_of
 from ._workers import Worker
 
-CHILD_DELAY_S = 0.5  # lets a forked child exit, exec or close its descriptors before the library opens any
+CHILD_DELAY_S = 0.05  # lets a forked child exit, exec or close its descriptors before the library opens any
 
 
 class Role(NamedTuple):
@@ -203,6 +203,7 @@ class Instance:
             _process.handle_sigterm()
             if not (_process.uwsgi() or _process.is_gunicorn()):
                 _stop_request.watch_signals()
+        time.sleep(0)  # gevent 22 prints a traceback if a fork directly follows the start of a thread
 
     def _ensure_joined(self) -> None:
         """Connects a forked child, even if the fork ran no handler."""
@@ -239,6 +240,8 @@ class Instance:
     def _join_later(self) -> None:
         """A child that relies on the callback may never use the instance."""
         time.sleep(CHILD_DELAY_S)
+        while _fork.is_being_patched():
+            time.sleep(CHILD_DELAY_S)
         with contextlib.suppress(RuntimeError):  # an exiting interpreter starts no thread
             try:
                 self._ensure_joined()

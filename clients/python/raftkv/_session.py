@@ -13,6 +13,7 @@ from typing import Any, NamedTuple
 
 from . import _cache
 from ._cluster import FAILURES, Cluster, Connection, Interrupted, Response
+from ._fork import Timer
 from ._types import Error, Health, Version, log, parse_version
 from ._workers import Worker, Workers
 
@@ -77,7 +78,7 @@ class Session(abc.ABC):
         self._problem = ""
         self._began = time.monotonic()
         self._thread = threading.Thread(target=self._run, name="raftkv-session", daemon=True)
-        self._deadline = threading.Timer(options.timeout_s, self._give_up)
+        self._deadline = Timer(options.timeout_s, self._give_up)
         self._deadline.daemon = True
 
     def join(self, worker: Worker, running: Version | None = None, started_id: str = "") -> None:

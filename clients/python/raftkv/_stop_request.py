@@ -5,10 +5,13 @@ and it leaves SIGINT's default handler in place, which asyncio.run() checks for.
 """
 import contextlib
 import math
+import os
 import signal
 import socket
 import threading
 import time
+
+from ._fork import halt_outside
 
 VALID_S = 60  # a program may survive Ctrl-C, and its later exit is then not the result of that request
 END = 0  # no signal has this number
@@ -74,7 +77,9 @@ def _replace(expected: int, descriptor: int) -> bool:
 
 
 def _read(reader: socket.socket) -> None:
+    pid = os.getpid()
     with contextlib.suppress(OSError):
         while (data := reader.recv(1)) and data[0] != END:
             if data[0] in (signal.SIGINT, signal.SIGTERM):
                 record()
+    halt_outside(pid)
