@@ -17,12 +17,13 @@ import python_embedding
 import python_local
 import python_processes
 import python_stops
+import python_transparency
 import under_gunicorn
 from harness.cases import cases_in, run_cases
 from world import HERE, run, run_alone
 
 MODULES = (installing, conformance, conformance_calls, under_gunicorn, python_processes, python_api,
-           python_embedding, python_local, python_stops, failover, frameworks)
+           python_embedding, python_local, python_stops, python_transparency, failover, frameworks)
 JOBS = 6  # the cases mostly wait
 
 
