@@ -203,8 +203,9 @@ def test_workers_need_no_hooks(world: World) -> None:
         server.put(value := f"v{number}")
         server.expect(server.state, f"passing {number + 1}")
         if flag == "--preload":  # a worker that was forked a moment ago may still have to catch up
-            server.settle(value[-1], f"passing {number + 1}")
-        same({server.get()[1] for _ in range(4)}, {value})
+            server.expect(lambda: {server.get()[1] for _ in range(9)}, {value})
+        else:
+            same({server.get()[1] for _ in range(4)}, {value})
         server.process.terminate()
         server.expect_exit(0)
         server.expect(server.state, "")
