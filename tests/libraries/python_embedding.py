@@ -10,8 +10,8 @@ import unittest
 from pathlib import Path
 
 from harness.cases import check, same
-from harness.waiting import DEADLINE_FACTOR
-from world import Program, World, reporter_of
+from harness.waiting import DEADLINE_FACTOR, wait_for
+from world import Program, World, reporter_of, run
 
 import raftkv
 from raftkv._reporter import STRANGERS_MAX
@@ -41,6 +41,14 @@ def drain(*arguments):
 raftkv.start("shop")
 previous = signal.signal(signal.SIGTERM, drain)
 print("ready", flush=True)
+sys.stdin.read()
+"""
+UNPRIVILEGED = f"""
+import os, sys, raftkv
+raftkv.follow("shop", apply=lambda it: os.getuid() and print(it["v"]))
+if not os.fork():
+    os.setuid({NOBODY})
+    print("forked")
 sys.stdin.read()
 """
 
@@ -113,6 +121,28 @@ def test_stop_survives_the_death_of_the_reporter(world: World) -> None:
     instance.close()
     os.kill(reporter, signal.SIGKILL)
     shop.expect(shop.state, "")
+
+
+def test_child_of_another_user_follows_with_the_credentials_of_its_parent(world: World) -> None:
+    if os.geteuid() != 0:
+        raise unittest.SkipTest("needs root")
+    for words in ["init"], ["cert", "n1"]:
+        run("raftkv", "tls", *words)
+    world.start("--acl", "on")
+    shop = Program(world, "shop")
+    world.node.kill()
+    world.node.flags += ["--tls-ca=ca.pem", "--tls-cert=n1.pem", "--tls-key=n1-key.pem",
+                         "--client-tls=require", "--client-certs=require"]
+    world.node.start()
+    flags = ["--ca=ca.pem", "--cert=n1.pem", "--key=n1-key.pem"]
+    wait_for("the node", lambda: world.cli("app", "list", *flags), ignore=AssertionError)
+    Path("token").write_text(world.token)  # only root may enter this directory
+    shop.environment.update(RAFTKV_CA="../ca.pem", RAFTKV_CERT="../n1.pem", RAFTKV_KEY="../n1-key.pem",
+                            RAFTKV_TOKEN_FILE="../token")
+    shop.spawn(sys.executable, "-BSuc", UNPRIVILEGED)
+    shop.expect(lambda: shop.text("events").split(), ["forked"])
+    world.cli("kv", "put", "shop.json", '{"v": "b"}', *flags)
+    shop.expect(lambda: shop.text("events").split(), ["forked", "b"])
 
 
 def connect_as_nobody(address: str) -> socket.socket:

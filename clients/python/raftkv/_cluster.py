@@ -10,10 +10,10 @@ import socket
 import ssl
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from datetime import datetime
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, TypeVar
 from urllib.parse import urlsplit
 
 from ._fork import halt_outside, private_sockets
@@ -25,6 +25,7 @@ STALE_READ_S = 2
 LOGIN_S = 10  # a node may need 5 s to fetch the issuer's keys
 PATHS = ("ca", "cert", "key", "token_file", "login_file")  # fields of Cluster
 FAILURES = (Error, OSError, ValueError, http.client.HTTPException)
+T = TypeVar("T")
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -87,6 +88,22 @@ def check_secret(text: str, source: str) -> str:
     return text.strip()
 
 
+def inheritable(read: Callable[..., T]) -> Callable[..., T]:
+    """A forked child that cannot read the files, as after a change of user, gets its parent's result."""
+    results: dict[object, tuple[int, T]] = {}  # the first process that read them, and the last result
+
+    def read_or_inherit(*arguments: object) -> T:
+        pid = results[arguments][0] if arguments in results else os.getpid()
+        try:
+            results[arguments] = pid, read(*arguments)
+        except Error:
+            if pid == os.getpid():
+                raise
+        return results[arguments][1]
+    return read_or_inherit
+
+
+@inheritable
 def read_secret(path: str, source: str) -> str:
     """Errors omit the path, which may be a misplaced secret."""
     if not os.path.isfile(path):
@@ -116,13 +133,14 @@ def parse_address(address: str, scheme: str) -> Node:
     raise Error(f"RAFTKV_ADDR: expected HOST, HOST:PORT or http[s]://HOST:PORT[/PREFIX], not {address!r}")
 
 
-def tls_context(cluster: Cluster) -> ssl.SSLContext:
+@inheritable
+def tls_context(ca: str, cert: str, key: str) -> ssl.SSLContext:
     source = "RAFTKV_CA"
     try:
-        context = ssl.create_default_context(cafile=cluster.ca or None)
+        context = ssl.create_default_context(cafile=ca or None)
         source = "RAFTKV_CERT or RAFTKV_KEY"
-        if cluster.cert:
-            context.load_cert_chain(cluster.cert, cluster.key or None, password="")  # never prompt
+        if cert:
+            context.load_cert_chain(cert, key or None, password="")  # never prompt
     except OSError as error:
         raise Error(f"{source}: {error}") from None
     return context
@@ -157,7 +175,7 @@ class Connection:
         if cluster.key and not cluster.cert:
             raise Error("RAFTKV_KEY needs its certificate in RAFTKV_CERT")
         if scheme == "https":
-            tls_context(cluster)
+            tls_context(cluster.ca, cluster.cert, cluster.key)
         if cluster.token:
             self._token = check_secret(cluster.token, "RAFTKV_TOKEN")
         elif cluster.token_file:
@@ -281,9 +299,9 @@ class Connection:
             self._http.sock = self._open_socket(timeout_s)
             if scheme == "https":  # a new context picks up renewed certificates
                 self._http.default_port = http.client.HTTPS_PORT
+                context = tls_context(self._cluster.ca, self._cluster.cert, self._cluster.key)
                 try:
-                    self._http.sock = tls_context(self._cluster).wrap_socket(self._http.sock,
-                                                                             server_hostname=host)
+                    self._http.sock = context.wrap_socket(self._http.sock, server_hostname=host)
                 except ssl.SSLCertVerificationError as error:
                     raise Error(f"{error}; check RAFTKV_CA and RAFTKV_ADDR") from None
         halt_outside(self._pid)
