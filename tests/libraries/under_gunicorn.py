@@ -197,15 +197,15 @@ def test_workers_of_another_user_need_no_access_to_the_token(world: World) -> No
 
 def test_workers_need_no_hooks(world: World) -> None:
     server = Server(world)
-    for number, flag in enumerate(["--max-requests=1", "--preload"], 1):
-        server.launch(flag)
+    for number, flags in enumerate([["--threads=1"], ["--preload"]], 1):
+        server.launch("--max-requests=1", *flags)
         server.expect(server.state, f"passing {number}")
+        if "--preload" in flags:  # the master alone makes the instance pass
+            wait_for("three connected workers", lambda: len(list(map(reporter_of, server.children()))) == 3,
+                     ignore=(AssertionError, OSError))
         server.put(value := f"v{number}")
         server.expect(server.state, f"passing {number + 1}")
-        if flag == "--preload":  # a worker that was forked a moment ago may still have to catch up
-            server.expect(lambda: {server.get()[1] for _ in range(9)}, {value})
-        else:
-            same({server.get()[1] for _ in range(4)}, {value})
+        same({server.get()[1] for _ in range(4)}, {value})
         server.process.terminate()
         server.expect_exit(0)
         server.expect(server.state, "")
