@@ -25,7 +25,7 @@ def python_with_gevent() -> str:
 
 class Subject(Program):
     def __init__(self, world: World, threads: str = "native") -> None:
-        python = python_with_gevent() if threads == "gevent" else sys.executable
+        python = sys.executable if threads == "native" else python_with_gevent()
         world.start()
         super().__init__(world, "shop")
         # Python 3.12 warns about every fork in a process that has threads.
@@ -81,9 +81,9 @@ def test_gevent_keeps_its_own_handler(world: World) -> None:
     Subject(world, "gevent").compare("gevent", "sigterm", "sigterm")
 
 
-def follow_in_a_child(shop: Subject, call: str) -> None:
-    """The child has only the callback, and never uses the instance."""
-    steps = "yield_in_child", "await_b", "command", "await_c_in_child", "command", "idle"
+def follow_in_a_child(shop: Subject, call: str, step: str = "await_c_in_child") -> None:
+    """By default, the child has only the callback, and never uses the instance."""
+    steps = "yield_in_child", "await_b", "command", step, "command", "idle"
     shop.spawn(*shop.command, call, "default", *steps)
     if call == "start":
         shop.expect(shop.state, "passing 1")
@@ -111,3 +111,11 @@ def test_gevent_child_gets_callbacks_and_fails_no_rollout(world: World) -> None:
 
 def test_gevent_child_leaves_the_responses_to_its_parent(world: World) -> None:
     follow_in_a_child(Subject(world, "gevent"), "follow")
+
+
+def test_child_may_patch_itself_with_gevent(world: World) -> None:
+    follow_in_a_child(Subject(world, "late"), "start", "await_c_in_patching_child")
+
+
+def test_handler_may_use_the_instance_while_a_child_connects(world: World) -> None:
+    follow_in_a_child(Subject(world), "start", "await_c_in_interrupted_child")

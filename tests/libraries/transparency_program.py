@@ -1,7 +1,8 @@
 """transparency_program.py THREADS CALL HANDLER STEP... -- the subject of python_transparency.py.
 
-THREADS is native or gevent. CALL is start, follow, or none to run without the library. HANDLER says how
-the program handles SIGTERM. Each STEP names a function, whose result is printed.
+THREADS is native, gevent, or late if a step loads gevent. CALL is start, follow, or none to run without the
+library. HANDLER says how the program handles SIGTERM. Each STEP names a function, whose result
+is printed.
 """
 import sys
 
@@ -21,6 +22,7 @@ import threading
 from collections.abc import Callable
 from pathlib import Path
 from signal import SIGTERM
+from types import FrameType
 
 FORK = multiprocessing.get_context("fork")
 applied: list[str] = []
@@ -133,13 +135,38 @@ def await_b() -> None:
     wait_until(lambda: "b" in applied)
 
 
-def await_c_in_child() -> object:
+def await_c_in_child(prepare: Callable[[], object] = bool) -> object:
     def work() -> None:
+        prepare()
         Path("forked").touch()
         wait_until(lambda: "c" in applied)
     status = status_of(fork(work))
     wait_until(lambda: "c" in applied)
     return status
+
+
+def await_c_in_patching_child() -> object:
+    def patch_slowly() -> None:
+        monkey.patch_thread()
+        select.select([], [], [], 0.3)
+        monkey.patch_all(thread=False, ssl=False)
+    monkey = __import__("gevent", fromlist=["monkey", "events", "threading"]).monkey  # imports are slow
+    return await_c_in_child(patch_slowly)
+
+
+def await_c_in_interrupted_child() -> object:
+    """A signal handler uses the instance while the child is connecting."""
+    def interrupt(frame: FrameType, event: str, _: object) -> None:
+        if frame.f_code is threading.Thread.start.__code__:
+            sys.setprofile(None)
+            signal.raise_signal(signal.SIGUSR1)
+
+    def connect() -> None:
+        signal.signal(signal.SIGUSR1, lambda *_: instance.settings)
+        sys.setprofile(interrupt)
+        instance.settings
+        assert [it.name for it in threading.enumerate()].count("raftkv-apply") <= 1, "connected twice"
+    return await_c_in_child(connect)
 
 
 def idle() -> None:
@@ -162,7 +189,8 @@ with contextlib.ExitStack() as stack:
         sys.modules["gevent"].signal_handler(SIGTERM, handle)
     if call != "none":
         import raftkv
-        stack.enter_context(getattr(raftkv, call)("shop", apply=lambda it: applied.append(it["v"])))
+        instance = getattr(raftkv, call)("shop", apply=lambda it: applied.append(it["v"]))
+        stack.enter_context(instance)
     if handler == "after":
         previous = signal.signal(SIGTERM, handle)
     for step in steps:

@@ -3,8 +3,11 @@ import os
 import socket
 import sys
 import threading
-import traceback
+import time
 import weakref
+
+CHILD_DELAY_S = 0.05  # lets a forked child exit, exec or close its descriptors before the library opens any
+PATCH_DELAY_S = 1  # a child that has imported gevent may be about to patch itself
 
 # A forked child that kept these sockets would hide the death of its parent, or of the reporting process.
 private_sockets: weakref.WeakSet[socket.socket] = weakref.WeakSet()
@@ -22,10 +25,16 @@ def halt_outside(pid: int) -> None:
         threading.Event().wait()
 
 
-def is_being_patched() -> bool:
-    """A worker may load gevent after the fork. Greenlets deadlock on sockets that are not patched yet."""
-    return any(str(it.f_globals.get("__name__")).startswith("gevent.monkey") and "patch" in it.f_code.co_name
-               for top in sys._current_frames().values() for it, _ in traceback.walk_stack(top))
+def let_child_settle() -> None:
+    """Also waits for monkey-patching, because greenlets deadlock on a queue that is not patched yet."""
+    def is_patched(module: str) -> bool:
+        return getattr(sys.modules.get("gevent.monkey"), "is_module_patched", lambda _: False)(module)
+
+    deadline = time.monotonic() + PATCH_DELAY_S
+    time.sleep(CHILD_DELAY_S)
+    while "gevent" in sys.modules and not is_patched("queue") and \
+            (is_patched("_thread") or time.monotonic() < deadline):
+        time.sleep(CHILD_DELAY_S)
 
 
 class Timer(threading.Timer):

@@ -26,8 +26,6 @@ from ._types import (HEALTHS, Error, Health, Notice, Offer, RestartRequired, Set
 from ._wire import UNANNOUNCED, address_of
 from ._workers import Worker
 
-CHILD_DELAY_S = 0.05  # lets a forked child exit, exec or close its descriptors before the library opens any
-
 
 class Role(NamedTuple):
     """How a process takes part in an app."""
@@ -162,8 +160,8 @@ class Instance:
         last = self._worker
         self._worker = Worker(self._offers.put, "", last.health, last.output, last.traffic and Traffic(),
                               is_forked)
-        self._source.join(self._worker, running)
         self._pid = os.getpid()
+        self._source.join(self._worker, running)
 
     def _join(self, is_forked: bool, follows: bool = True) -> None:
         """Waits for the version that the instance runs."""
@@ -239,9 +237,7 @@ class Instance:
 
     def _join_later(self) -> None:
         """A child that relies on the callback may never use the instance."""
-        time.sleep(CHILD_DELAY_S)
-        while _fork.is_being_patched():
-            time.sleep(CHILD_DELAY_S)
+        _fork.let_child_settle()
         with contextlib.suppress(RuntimeError):  # an exiting interpreter starts no thread
             try:
                 self._ensure_joined()

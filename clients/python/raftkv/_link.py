@@ -132,7 +132,8 @@ class Link:
         self._outbox.put(self._farewell)
 
     def wait(self) -> None:
-        self._threads[0].join(CLOSE_S + 1)
+        if self._threads[0].is_alive():  # a child may close while it is connecting
+            self._threads[0].join(CLOSE_S + 1)
 
     def _state(self) -> list[object]:
         worker = self._worker

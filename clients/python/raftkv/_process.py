@@ -157,11 +157,11 @@ def unblock_sigterm() -> None:
 
 def after_fork() -> None:
     """Must not wait: gevent would run the parent's greenlets, and Python ignores a handler's exit in here."""
+    _stop_request.forget_in_child()
     if isinstance(handler := signal.getsignal(signal.SIGTERM), Termination):
         signal.signal(signal.SIGTERM, handler.previous)
     unblock_sigterm()
     _forking.clear()
-    _stop_request.forget_in_child()
     _fork.close_inherited()
     # The subprocess modules of Python and gevent both fork in a function of this name.
     will_exec = any(it.f_code.co_name == "_execute_child" for it, _ in traceback.walk_stack(sys._getframe()))

@@ -145,7 +145,7 @@ class Session(abc.ABC):
         self._deadline.cancel()
 
     def wait(self) -> None:
-        if self._thread.ident:
+        if self._thread.is_alive():
             self._thread.join(CLOSE_S)
 
     @abc.abstractmethod
