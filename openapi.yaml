@@ -9809,6 +9809,7 @@ components:
         - transaction-too-large
         - backup-too-large
         - backup-key-missing
+        - invalid-session
         - no-leader
         - node-unavailable
         - feature-level-too-low

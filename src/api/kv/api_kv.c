@@ -223,8 +223,7 @@ static bool lock_fault(const struct api_call *call, const struct sm_result *resu
                        struct http_response *response)
 {
     if (result->reason == SM_SESSION_UNKNOWN) {
-        answer_text_begin(response, 500);
-        rk_buf_append_text(&response->body, "invalid session ");
+        answer_error(response, 500, ERROR_INVALID_SESSION, "invalid session ");
         answer_append_quoted(&response->body, call->parameters.acquire);
         return true;
     }

@@ -39,6 +39,7 @@ static const struct {
     {413, ERROR_BACKUP_TOO_LARGE, "The backup was not restored: ", ""},
     {426, ERROR_TLS_REQUIRED, "", "peer-tls"},
     {500, ERROR_BACKUP_KEY_MISSING, "The backup was not restored: the backup is encrypted", ""},
+    {500, ERROR_INVALID_SESSION, "invalid session ", ""},
     {500, ERROR_NO_LEADER, "No cluster leader", ""},
     {500, ERROR_NODE_UNAVAILABLE, "this node", ""},
     {500, ERROR_MEMBER_CHANGE_IN_FLIGHT, "a change is already in flight", ""},

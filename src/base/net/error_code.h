@@ -39,6 +39,7 @@
     X(ERROR_TRANSACTION_TOO_LARGE, "transaction-too-large", 0)       \
     X(ERROR_BACKUP_TOO_LARGE, "backup-too-large", 0)                 \
     X(ERROR_BACKUP_KEY_MISSING, "backup-key-missing", 0)             \
+    X(ERROR_INVALID_SESSION, "invalid-session", 0)                   \
     X(ERROR_NO_LEADER, "no-leader", 0)                               \
     X(ERROR_NODE_UNAVAILABLE, "node-unavailable", 0)                 \
     X(ERROR_FEATURE_LEVEL_TOO_LOW, "feature-level-too-low", 0)

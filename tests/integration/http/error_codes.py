@@ -65,6 +65,13 @@ def single(*flags):
         yield cluster.nodes[0]
 
 
+def test_lock_with_a_lost_session():
+    with single() as node:
+        session = json.loads(must(node, "PUT", "/v1/session/create", {"NodeChecks": []}).body)["ID"]
+        must(node, "PUT", f"/v1/session/destroy/{session}")
+        expect(node, 500, "invalid-session", "PUT", f"/v1/kv/lock?acquire={session}")
+
+
 def test_missing_key_has_an_empty_body():
     with single() as node:
         must(node, "PUT", "/v1/kv/billing/db", "{}")
