@@ -1,4 +1,4 @@
-/* quick.h -- a cheap assertion for inner loops. Check's assertions write to a file on every call. */
+/* quick.h -- an assertion that records nothing when it passes, even in a file that does not include run.h. */
 #ifndef RK_TESTS_SUPPORT_QUICK_H
 #define RK_TESTS_SUPPORT_QUICK_H
 
