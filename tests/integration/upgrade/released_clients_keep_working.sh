@@ -8,7 +8,7 @@ command -v go >/dev/null || note "the Go library is not tested, because Go is no
 for OLD_VERSION in 0.5.0 0.4.0; do
     # shellcheck source-path=SCRIPTDIR source=release.sh
     . "$HERE/release.sh"
-    python3 "$HERE/released_clients.py" "$RAFTKVD" "$OLD_RELEASE/raftkv" "$OLD_RELEASE/source" ||
+    CLI_LEVEL=$OLD_LEVEL python3 "$HERE/released_clients.py" "$RAFTKVD" "$OLD_RELEASE/raftkv" "$OLD_RELEASE/source" ||
         fail "the clients of $OLD_VERSION with today's server"
     python3 "$HERE/released_clients.py" "$OLD_RAFTKVD" "$RK_BUILD/raftkv" ||
         fail "today's CLI with the server of $OLD_VERSION"
