@@ -136,7 +136,7 @@ make_tests() {
     local status=0
     tests_forget .
     quietly "$1.log" make -s -k "$@" || status=1
-    grep '^SKIP' "$1.log"
+    grep -a '^SKIP' "$1.log"
     { tests_times . && times_in <"$1.log"; } >>"$times"
     tests_count . | counts_report $status | counts_in >>"$counts"
 }
