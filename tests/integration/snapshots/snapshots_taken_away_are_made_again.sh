@@ -32,6 +32,11 @@ made_again() {
 removed_after_a_write() {
     put 1 second "$RANDOM" && rm "$at"/snap-*
 }
+# `rm -r` alone fails if the node writes the new snapshot between the removal of the file and of the directory.
+# shellcheck disable=SC2317
+directory_removed() {
+    mv "$at" "$WORK/removed" && rm -r "$WORK/removed"
+}
 # shellcheck disable=SC2317
 cut_short() {
     truncate -s 100 "$at"/snap-*
@@ -39,7 +44,7 @@ cut_short() {
 
 kill -USR1 "${PID[1]}"
 wait_for 10 "a snapshot in the place of the log" start_finds_snapshot
-made_again rm -r "$at" # the same is made again: nothing was written since
+made_again directory_removed # the same is made again: nothing was written since
 made_again removed_after_a_write
 made_again mv "$at" "$WORK/elsewhere"
 made_again cut_short
