@@ -160,7 +160,7 @@ integration_except() {
 stage_check() {
     local status=0
     CONFIGURE_FLAGS="${configure_flags[*]}" scripts/check.sh >"$tmp/check.log" 2>&1 || status=1
-    grep -vE '^   (PASS:|[0-9]+ files compiled)' "$tmp/check.log" | sed 's/^/  /'
+    grep -avE '^   (PASS:|[0-9]+ files compiled)' "$tmp/check.log" | sed 's/^/  /'
     counts_in "$tmp/check.log" | tail -n 1 >>"$counts"
     { tests_times build && times_in <build/check-quick.log; } >>"$times"
     return $status
