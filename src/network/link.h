@@ -79,6 +79,9 @@ RK_MUST_USE enum rk_status link_post(struct link *link, enum link_class class, c
                                      const char *path, struct rk_buf *body, uint32_t timeout_ms,
                                      uint64_t cookie);
 
+/* Makes the request with this cookie time out at `at_ms` at the latest. Its result comes from link_run(). */
+void link_expire(struct link *link, uint64_t cookie, uint64_t at_ms);
+
 int link_fd(const struct link *link);
 uint64_t link_deadline_ms(const struct link *link); /* rk_monotonic_ms() time; UINT64_MAX: none */
 void link_run(struct link *link, uint64_t now_ms);

@@ -150,7 +150,8 @@ static int before_sending(void *context, char *remote_address, char *local_addre
     if (link_outcome_has_sent(request->easy)) {
         return CURL_PREREQFUNC_ABORT;
     }
-    request->expires_at_ms = rk_monotonic_ms() + request->timeout_ms;
+    request->expires_at_ms =
+        earlier(request->expires_at_ms, rk_monotonic_ms() + request->timeout_ms);
     request->link->expire_at_ms = earlier(request->link->expire_at_ms, request->expires_at_ms);
     return CURL_PREREQFUNC_OK;
 }
@@ -363,6 +364,16 @@ enum rk_status link_post(struct link *link, enum link_class class, const char *a
         link->unresolved_at_ms = 0; /* results come only from link_run() */
     }
     return RK_OK;
+}
+
+void link_expire(struct link *link, uint64_t cookie, uint64_t at_ms)
+{
+    for (struct request *request = link->under_way; request != NULL; request = request->next) {
+        if (request->cookie == cookie) {
+            request->expires_at_ms = earlier(request->expires_at_ms, at_ms);
+            link->expire_at_ms = earlier(link->expire_at_ms, at_ms);
+        }
+    }
 }
 
 /* ---- Results ---- */

@@ -84,6 +84,7 @@ struct client_request {
     struct sm_result result;
 
     /* Private to the node. */
+    bool is_repeated; /* an earlier attempt at this write may have been applied */
     uint64_t give_up_ms;
     struct client_request *next;
 

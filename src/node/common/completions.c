@@ -45,10 +45,19 @@ static void flush_batch(struct rk_meter *meter, struct completion_batch *batch)
     }
 }
 
+/* Whether the result is the one that the cluster remembers under the write's idempotency key. Any other says nothing about an
+ * earlier attempt. */
+static bool is_remembered(const struct sm_result *result, enum rk_status status)
+{
+    return status == RK_OK && result->reason != SM_DENIED && result->reason != SM_TOO_MANY_TOKENS &&
+           result->reason != SM_VALIDATION_OUTDATED;
+}
+
 void completions_add(struct completions *completions, struct client_request *request,
                      enum rk_status status)
 {
-    request->status = status;
+    request->status =
+        request->is_repeated && !is_remembered(&request->result, status) ? RK_UNKNOWN : status;
     if (request->completed != NULL) {
         client_list_push(&completions->callbacks, request);
         return;

@@ -270,6 +270,21 @@ static void log_role(const struct node_context *context)
            RK_U64("commit_index", view->commit_index), RK_END);
 }
 
+/* A leader that fell silent or exited is not waited for. One that has just handed over is about to respond, and within an
+ * election timeout at the latest (outcomes_await()). Giving up on it would make the outcome of its last writes unknown. */
+static void leave_former_leader(struct consensus *consensus, const struct raft_view *before)
+{
+    const struct node_context *context = consensus->context;
+    const uint64_t timeout_ms = context->options->election_timeout_ms;
+    /* The voters that elected the new leader may have missed one heartbeat more than this node. */
+    const uint64_t silence_ms = timeout_ms - context->options->heartbeat_interval_ms;
+    const bool is_gone =
+        before->is_leader_lost || context->now_ms >= before->leader_contact_ms + silence_ms;
+
+    transport_leave_former_leaders(consensus->transport,
+                                   context->now_ms + (is_gone ? 0 : 2 * timeout_ms));
+}
+
 static void report_role(struct consensus *consensus, const struct raft_view *before)
 {
     struct node_context *context = consensus->context;
@@ -287,6 +302,9 @@ static void report_role(struct consensus *consensus, const struct raft_view *bef
     }
     if (is_new_role || (view->leader != 0 && is_new_term)) {
         log_role(context);
+    }
+    if (view->leader != 0 && view->leader != before->leader) {
+        leave_former_leader(consensus, before);
     }
     if (view->role == RAFT_LEADER && before->role != RAFT_LEADER) {
         context->led_since_ms = context->now_ms;

@@ -46,6 +46,7 @@ static enum rk_status post(struct transport *transport, struct outgoing *request
     struct outgoing *outgoing = rk_heap_alloc(sizeof(*outgoing));
 
     *outgoing = *request;
+    outgoing->posted_ms = transport->context->now_ms;
     outgoing->previous = NULL;
     outgoing->next = transport->outgoings;
     if (outgoing->next != NULL) {
@@ -109,7 +110,6 @@ enum rk_status transport_post_message(struct transport *transport, raft_node_id 
         .term = message->term,
         .bytes = body->size,
         .sent_us = is_append ? rk_monotonic_us() : 0,
-        .posted_ms = transport->context->now_ms,
     };
     const uint32_t timeout_ms = is_append
                                     ? transport_append_timeout_ms(transport->context, body->size)
@@ -117,6 +117,17 @@ enum rk_status transport_post_message(struct transport *transport, raft_node_id 
 
     return transport_post(transport, &request, is_append ? LINK_BULK : LINK_CONTROL,
                           wire_path(message->type), body, timeout_ms);
+}
+
+void transport_leave_former_leaders(struct transport *transport, uint64_t at_ms)
+{
+    for (struct outgoing *sent = transport->outgoings; sent != NULL; sent = sent->next) {
+        const bool is_for_leader = sent->type == OUTGOING_FORWARD || sent->type == OUTGOING_ADMIN ||
+                                   sent->type == OUTGOING_READ_INDEX;
+        if (is_for_leader && sent->peer != transport->context->view.leader) {
+            link_expire(transport->link, (uint64_t)(uintptr_t)sent, at_ms);
+        }
+    }
 }
 
 void transport_finish(struct transport *transport, struct outgoing *outgoing)

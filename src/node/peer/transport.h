@@ -87,6 +87,9 @@ uint32_t transport_append_timeout_ms(const struct node_context *context, uint64_
  * but at least `min_ms`. */
 uint32_t transport_timeout_ms(const struct node_context *context, uint64_t bytes, uint32_t min_ms);
 
+/* Makes the requests that were made for clients time out at `at_ms`, except those to the current leader. */
+void transport_leave_former_leaders(struct transport *transport, uint64_t at_ms);
+
 /* Frees a request whose response has been handled. */
 void transport_finish(struct transport *transport, struct outgoing *outgoing);
 

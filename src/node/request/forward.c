@@ -2,6 +2,7 @@
 
 #include "base/frame.h"
 #include "base/heap.h"
+#include "node/common/command_frame.h"
 #include "node/common/completions.h"
 #include "node/propose/forward_response.h"
 
@@ -120,6 +121,18 @@ static bool is_certainly_not_appended(const struct link_result *result)
            (result->status == RK_OK && result->http_status != 200);
 }
 
+/* The cluster must still remember the first attempt when the last one arrives. */
+static bool may_repeat(const struct node_context *context, const struct client_request *request)
+{
+    const uint64_t attempts_ms =
+        2 * context_leader_wait_ms(context) +
+        transport_timeout_ms(context, request->frame.size, NODE_FORWARD_TIMEOUT_MS);
+
+    return command_frame_type(&request->frame) == SM_COMMAND_ONCE &&
+           context->now_ms < request->give_up_ms &&
+           context->options->idempotency_window_ms > attempts_ms;
+}
+
 void forwards_answered(struct forwards *forwards, struct outgoing *outgoing,
                        const struct link_result *result)
 {
@@ -141,6 +154,9 @@ void forwards_answered(struct forwards *forwards, struct outgoing *outgoing,
         const enum rk_status status =
             is_valid ? take_result(request, &response->items[i]) : RK_UNKNOWN;
         if (status == RK_NOT_LEADER) {
+            client_list_push(&retries, request);
+        } else if (status == RK_UNKNOWN && may_repeat(context, request)) {
+            request->is_repeated = true;
             client_list_push(&retries, request);
         } else {
             completions_add(context->completions, request, status);

@@ -1,7 +1,8 @@
 /* forward.h -- write forwarding (/raft/forward). A follower sends its clients' writes to the leader in
  * batches. The leader handles each like a write of a local client, and responds with one result per write.
  *
- * A write is sent again only if it certainly was not appended. Thread: the node thread. */
+ * A write is sent again only if it certainly was not appended, or if it has an idempotency key.
+ * Thread: the node thread. */
 #ifndef RK_NODE_REQUEST_FORWARD_H
 #define RK_NODE_REQUEST_FORWARD_H
 

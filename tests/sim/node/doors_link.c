@@ -24,6 +24,7 @@ struct link {
     uint32_t ready_first;
     uint32_t ready_count;
     uint32_t ready_capacity;
+    struct rpc **posted; /* the requests in flight; their pending events keep them alive */
     uint32_t in_flight;
 };
 
@@ -32,6 +33,7 @@ struct link *link_new(const struct link_options *options)
     struct link *link = rk_heap_zalloc(1, sizeof(*link));
 
     link->options = *options;
+    link->posted = rk_heap_alloc(options->requests_max * sizeof(link->posted[0]));
     link->host = sim_world->current;
     link->host->link = link;
     return link;
@@ -47,6 +49,7 @@ void link_free(struct link *link)
         rpc_release(link->ready[i].rpc);
     }
     link->host->link = NULL;
+    rk_heap_free(link->posted);
     rk_heap_free(link->ready);
     rk_heap_free(link);
 }
@@ -59,6 +62,17 @@ uint64_t link_deadline_ms(const struct link *link)
 static bool is_monitor(const struct rpc *rpc)
 {
     return strcmp(rpc->path, "/raft/monitor") == 0;
+}
+
+static uint32_t position_of(const struct link *link, uint64_t cookie)
+{
+    uint32_t i = 0;
+
+    while (i < link->in_flight && link->posted[i]->cookie != cookie) {
+        i++;
+    }
+    RK_ASSERT(i < link->in_flight);
+    return i;
 }
 
 void link_run(struct link *link, uint64_t now_ms)
@@ -80,7 +94,8 @@ void link_run(struct link *link, uint64_t now_ms)
             (link->host->refused_by == NULL || link->host->refused_by->options.lease_reads)) {
             link->host->refused_by = ready.rpc->to;
         }
-        link->in_flight--;
+        const uint32_t position = position_of(link, result.cookie);
+        link->posted[position] = link->posted[--link->in_flight];
         link->options.on_result(link->options.context, &result);
         rk_buf_done(&ready.body);
         rpc_release(ready.rpc);
@@ -186,6 +201,14 @@ static void fail_after(struct rpc *rpc, uint64_t delay_us, enum rk_status status
 {
     rpc->references++;
     world_at(sim_world, sim_world->now_us + delay_us, on_failure, NULL, rpc, status);
+}
+
+void link_expire(struct link *link, uint64_t cookie, uint64_t at_ms)
+{
+    const uint64_t now_ms = host_clock_us(link->host) / MS;
+
+    fail_after(link->posted[position_of(link, cookie)], at_ms > now_ms ? (at_ms - now_ms) * MS : 0,
+               RK_UNKNOWN);
 }
 
 /* -- the way -- */
@@ -347,7 +370,7 @@ enum rk_status link_post(struct link *link, enum link_class class, const char *a
     rk_buf_append(&rpc->body, body->data, body->size);
     (void)sim_heap_use(before);
     rk_buf_done(body);
-    link->in_flight++;
+    link->posted[link->in_flight++] = rpc;
     memcpy(rpc->path, path, strlen(path) + 1);
     rpc->from = link->host;
     rpc->from_life = link->host->life;

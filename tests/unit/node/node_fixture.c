@@ -120,6 +120,16 @@ enum rk_status link_post(struct link *link, enum link_class class, const char *a
     return RK_OK;
 }
 
+void link_expire(struct link *link, uint64_t cookie, uint64_t at_ms)
+{
+    (void)link;
+    for (uint32_t i = 0; i < fixture.posts_count; i++) {
+        if (!fixture.posts[i].is_answered && fixture.posts[i].cookie == cookie) {
+            fixture.posts[i].expires_ms = at_ms;
+        }
+    }
+}
+
 void disk_submit(struct disk_thread *disk, struct disk_job *job)
 {
     (void)disk;

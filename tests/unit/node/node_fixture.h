@@ -28,6 +28,7 @@ struct fixture_post {
     struct rk_buf body;
     enum link_class class;
     uint32_t timeout_ms;
+    uint64_t expires_ms; /* from link_expire(); 0: none */
     uint64_t cookie;
     bool is_answered;
 };
