@@ -150,7 +150,7 @@ void answer_standing_headers(struct http_response *response, const struct node_v
 
 void answer_age_header(struct http_response *response, const struct node_view *node)
 {
-    http_response_header_u64(response, age, contact_clamp(node->leader_contact_age_ms) / 1000);
+    http_response_header_u64(response, age, contact_clamp(node->data_age_ms) / 1000);
 }
 
 void answer_copy_head(struct http_response *response, const struct http_response *from,

@@ -50,7 +50,7 @@ void answer_read_headers(struct http_response *response, const struct node_view 
 /* Adds only Knownleader and Lastcontact, for a response without an index. */
 void answer_standing_headers(struct http_response *response, const struct node_view *node);
 
-/* Adds Age: the seconds since the node last heard from a leader. */
+/* Adds Age: the seconds since the node's data was last known to be current. */
 void answer_age_header(struct http_response *response, const struct node_view *node);
 
 /* Copies the status and the headers of an earlier response, and brings those about the leader up to date. */

@@ -59,7 +59,7 @@ static bool parse_age_max(const char *header, uint64_t *ret_ms)
 
 static bool allows_age(const struct api_call *call, const struct node_view *node)
 {
-    return call->cached_age_max_ms > 0 && node->leader_contact_age_ms <= call->cached_age_max_ms;
+    return call->cached_age_max_ms > 0 && node->data_age_ms <= call->cached_age_max_ms;
 }
 
 /* Also checks the last contact: a learner never campaigns, so has_leader stays set without a leader. */

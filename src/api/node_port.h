@@ -86,8 +86,10 @@ struct node_view {
     raft_index last_applied;
     raft_index last_index;
     raft_index durable_index;
-    uint64_t leader_contact_age_ms;          /* 0 on the leader; UINT64_MAX: no contact yet */
-    bool is_ready;                           /* would serve a linearizable read now */
+    uint64_t leader_contact_age_ms; /* 0 on the leader; UINT64_MAX: no contact yet */
+    uint64_t
+        data_age_ms; /* only writes more recent than this can be missing; UINT64_MAX: unknown */
+    bool is_ready;   /* would serve a linearizable read now */
     char not_ready_reason[NODE_REASON_SIZE]; /* "" when ready */
     bool is_alive;                           /* no event loop is stalled */
     char not_alive_reason[96];

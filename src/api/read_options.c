@@ -27,7 +27,7 @@ static enum api_consistency consistency_of(const struct api_parameters *given,
     if (given->consistent) {
         return API_CONSISTENT;
     }
-    return (given->stale || given->max_stale_ns > 0) && node->leader_contact_age_ms <= max_stale_ms
+    return (given->stale || given->max_stale_ns > 0) && node->data_age_ms <= max_stale_ms
                ? API_STALE
                : API_DEFAULT;
 }

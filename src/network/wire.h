@@ -123,6 +123,7 @@ RK_MUST_USE enum rk_status wire_decode_identity(struct rk_bytes body, struct wir
 struct wire_read_index {
     struct wire_envelope envelope;
     raft_term term;
+    bool is_probe;         /* request: no client waits for it */
     enum rk_status status; /* response: RK_OK, RK_NOT_LEADER, RK_BUSY, ... */
     raft_index read_index; /* response, with RK_OK */
 };

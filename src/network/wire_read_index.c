@@ -9,6 +9,9 @@ void wire_encode_read_index(const struct wire_read_index *read_index, struct rk_
     wire_put_number(&json, "term", read_index->term);
     wire_put_number(&json, "status", wire_status_code(read_index->status));
     wire_put_number(&json, "read_index", read_index->read_index);
+    if (read_index->is_probe) {
+        wire_put_number(&json, "probe", 1);
+    }
     wire_line_end(&json);
 }
 
@@ -22,6 +25,7 @@ enum rk_status wire_decode_read_index(struct rk_bytes body, struct wire_read_ind
     ret->term = WIRE_NUMBER(&line, "term");
     const uint64_t code = WIRE_NUMBER(&line, "status");
     ret->read_index = WIRE_NUMBER(&line, "read_index");
+    ret->is_probe = WIRE_OPTIONAL(&line, "probe", 1) == 1;
     if (!wire_status_of(code, &ret->status)) {
         wire_line_refuse(&line, "unknown status");
     }

@@ -94,7 +94,7 @@ void node_link_result(void *context, const struct link_result *result)
         copy_check_response(&node->bootstrap, outgoing, result);
         break;
     case OUTGOING_READ_INDEX:
-        reads_answered(&node->reads, &outgoing->items, result);
+        reads_answered(&node->reads, outgoing, result);
         break;
     case OUTGOING_ADMIN:
         admin_forward_response(&node->members.forward, &outgoing->items, result);

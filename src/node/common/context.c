@@ -69,13 +69,6 @@ bool context_may_propose(const struct node_context *context, struct raft_entry_i
            !context->is_handing_over && !context_is_in_flight(context, before);
 }
 
-void context_note_leader_commit(struct node_context *context, raft_index commit_index)
-{
-    if (commit_index > context->leader_commit) {
-        context->leader_commit = commit_index;
-    }
-}
-
 void context_retry_later(struct node_context *context)
 {
     context->retry_at_ms = context->now_ms + NODE_RETRY_MS;

@@ -71,6 +71,10 @@ struct node_context {
     uint64_t applied_chain;
     raft_index published_index; /* other threads see the state up to this entry */
 
+    /* Written by reads.h. */
+    uint64_t
+        current_as_of_ms; /* the state has all writes that were acknowledged by then; 0: unknown */
+
     /* Written by quota.h. */
     uint64_t state_size;  /* the size that counts against max-state-size */
     uint64_t data_size;   /* state_size without the key history, which shrinks to make room */
@@ -78,7 +82,6 @@ struct node_context {
     raft_node_id state_limit_member; /* the voter that has this limit */
 
     /* Any module may set or increase these. */
-    raft_index leader_commit;  /* the highest commit index that a leader has reported */
     uint64_t retry_at_ms;      /* see context_retry_later() */
     bool awaits_initial_token; /* acl-initial-token-file is set, and ACLs are not bootstrapped */
     bool is_new_cluster;       /* the cluster has yet to enable key history; see history_upkeep.h */
@@ -115,8 +118,6 @@ bool context_is_in_flight(const struct node_context *context, struct raft_entry_
 
 /* Whether this node is a leader that may propose an entry of its own after the entry `before`. */
 bool context_may_propose(const struct node_context *context, struct raft_entry_id before);
-
-void context_note_leader_commit(struct node_context *context, raft_index commit_index);
 
 /* Call this when a leader, local or remote, could not accept a request. Requests are then held back
  * for NODE_RETRY_MS, so that retries do not spin. */

@@ -83,7 +83,6 @@ static void step_request(struct receiver *receiver, struct http_exchange *exchan
         if (message->append_request.previous.index <= context->view.last.index) {
             receiver->matched_term = message->term;
         }
-        context_note_leader_commit(context, message->append_request.leader_commit);
     } else if (message->type == RAFT_HEARTBEAT_REQUEST) {
         learn_quota(transport->peers, &envelope->quota);
         replica_check_on_request(transport->check, context, envelope);

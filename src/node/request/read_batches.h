@@ -14,7 +14,8 @@ struct remote_read {
 };
 
 struct read_batch {
-    uint64_t number; /* identifies it to the core; 0: the read index came from another node */
+    uint64_t number;   /* identifies it to the core; 0: the read index came from another node */
+    uint64_t asked_ms; /* when the read index was requested */
     bool is_confirmed;
     raft_index read_index;
     struct client_list clients;

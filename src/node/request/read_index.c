@@ -15,6 +15,7 @@ enum rk_status read_index_request(struct transport *transport, struct client_lis
     const struct wire_read_index request = {
         .envelope = transport_envelope(transport, leader),
         .term = context->view.hard_state.term,
+        .is_probe = reads->count == 0,
     };
     struct outgoing sent = {.type = OUTGOING_READ_INDEX, .peer = leader};
     struct rk_buf body;
@@ -60,7 +61,7 @@ struct remote_read *read_index_accept(struct transport *transport, struct http_e
         return NULL;
     }
     struct peer *peer = peers_find(transport->peers, request.envelope.from);
-    if (peer != NULL) {
+    if (peer != NULL && !request.is_probe) {
         standby_on_read(&peer->standby, transport->context->now_ms);
     }
     struct remote_read *remote = rk_heap_zalloc(1, sizeof(*remote));

@@ -57,15 +57,24 @@ static void answer_remotes(const struct node_reads *reads, struct remote_read **
 
 /* -- a read index is asked for -- */
 
+static void measure_round(const struct node_reads *reads)
+{
+    if (reads->waiting.count > 0) {
+        rk_meter_add(reads->consensus->context->meter, RK_MEASURE_ROUND_READS, reads->waiting.count,
+                     1);
+    }
+}
+
 /* Leader: all that waits becomes one read of the core's. If it does not take it, all wait again. */
 static void ask_core(struct node_reads *reads)
 {
     /* The pending reads_retry() would drop a batch that the core of the new term is going to confirm. */
     RK_ASSERT(!reads->consensus->results.has_lost_leadership);
     struct read_batch *batch = read_batches_add(&reads->batches);
-    rk_meter_add(reads->consensus->context->meter, RK_MEASURE_ROUND_READS, reads->waiting.count, 1);
+    measure_round(reads);
     reads->number++;
     batch->number = reads->number;
+    batch->asked_ms = reads->consensus->context->now_ms;
     client_list_move(&batch->clients, &reads->waiting);
     batch->remotes = reads->remotes;
     reads->remotes = NULL;
@@ -92,24 +101,28 @@ static void ask_leader(struct node_reads *reads)
     if (reads->in_flight >= NODE_READ_INDEX_MAX || !context_may_retry(context)) {
         return;
     }
-    rk_meter_add(context->meter, RK_MEASURE_ROUND_READS, reads->waiting.count, 1);
+    const uint32_t count = reads->waiting.count;
+    measure_round(reads);
     if (read_index_request(reads->consensus->transport, &reads->waiting) == RK_OK) {
         reads->in_flight++;
+        reads->clients_in_flight += count;
     }
 }
 
-void reads_answered(struct node_reads *reads, struct client_list *clients,
+void reads_answered(struct node_reads *reads, struct outgoing *sent,
                     const struct link_result *result)
 {
     struct node_context *context = reads->consensus->context;
+    struct client_list *clients = &sent->items;
     raft_index read_index = 0;
 
     reads->in_flight--;
+    reads->clients_in_flight -= clients->count;
     if (read_index_decode_response(reads->consensus->transport, result, &read_index)) {
         struct read_batch *batch = read_batches_add(&reads->batches);
         batch->is_confirmed = true;
         batch->read_index = read_index;
-        context_note_leader_commit(context, read_index);
+        batch->asked_ms = sent->posted_ms;
         client_list_move(&batch->clients, clients);
         return;
     }
@@ -172,6 +185,21 @@ static void serve_by_lease(struct node_reads *reads)
     reads->waiting = strict;
 }
 
+/* Heartbeats wake the event loop often enough, so probes need no deadline. */
+static bool start_probe(struct node_reads *reads)
+{
+    const struct node_context *context = reads->consensus->context;
+
+    if (context->now_ms < context->current_as_of_ms + context->options->election_timeout_ms ||
+        context->now_ms < reads->probed_ms + context->options->heartbeat_interval_ms ||
+        reads->in_flight > 0 || reads->batches.first != NULL ||
+        context->standing != STANDING_MEMBER || context_is_excluded(context)) {
+        return false;
+    }
+    reads->probed_ms = context->now_ms;
+    return true;
+}
+
 void reads_turn(struct node_reads *reads)
 {
     const struct node_context *context = reads->consensus->context;
@@ -187,12 +215,13 @@ void reads_turn(struct node_reads *reads)
     }
     if (context_is_leader(context)) {
         serve_by_lease(reads);
-        if (reads->waiting.count > 0 || reads->remotes != NULL || reads->wants_round) {
+        if (reads->waiting.count > 0 || reads->remotes != NULL || reads->wants_round ||
+            start_probe(reads)) {
             ask_core(reads);
         }
     } else {
         answer_remotes(reads, &reads->remotes, RK_NOT_LEADER, 0);
-        if (reads->waiting.count > 0 && context_has_leader(context)) {
+        if (context_has_leader(context) && (reads->waiting.count > 0 || start_probe(reads))) {
             ask_leader(reads);
         }
     }
@@ -210,7 +239,7 @@ void reads_confirmed(struct node_reads *reads, const struct confirmed_read *conf
 
 void reads_applied(struct node_reads *reads)
 {
-    const struct node_context *context = reads->consensus->context;
+    struct node_context *context = reads->consensus->context;
     struct read_batches *batches = &reads->batches;
 
     for (struct read_batch *batch = read_batches_due(batches, context->last_applied); batch != NULL;
@@ -222,6 +251,7 @@ void reads_applied(struct node_reads *reads)
         if (batch->number > reads->number_over) {
             reads->number_over = batch->number;
         }
+        context->current_as_of_ms = rk_max_u64(context->current_as_of_ms, batch->asked_ms);
         read_batches_drop_first(batches);
     }
 }
@@ -255,7 +285,13 @@ uint64_t reads_deadline_ms(const struct node_reads *reads)
 
 bool reads_are_idle(const struct node_reads *reads)
 {
-    return reads->waiting.count == 0 && reads->batches.first == NULL && reads->in_flight == 0;
+    for (const struct read_batch *batch = reads->batches.first; batch != NULL;
+         batch = batch->next) {
+        if (batch->clients.count > 0 || batch->remotes != NULL) {
+            return false;
+        }
+    }
+    return reads->waiting.count == 0 && reads->clients_in_flight == 0;
 }
 
 void reads_stop(struct node_reads *reads)

@@ -1,5 +1,9 @@
 /* reads.h -- linearizable reads by ReadIndex (dissertation 6.4). A read waits here until this node has
  * applied its read index, and then goes to blocking_queries.h, which completes it.
+ *
+ * A node without readers requests a read index once per election timeout anyway. That probe keeps
+ * context->current_as_of_ms recent, on which readiness and ?max_stale depend.
+ *
  * Thread: the node thread. */
 #ifndef RK_NODE_REQUEST_READS_H
 #define RK_NODE_REQUEST_READS_H
@@ -10,6 +14,7 @@
 #include "node/request/read_batches.h"
 
 struct blocking_queries;
+struct outgoing;
 
 enum {
     NODE_READ_INDEX_MAX = 2, /* read-index requests in flight */
@@ -27,8 +32,10 @@ struct node_reads {
     uint64_t expire_ms;   /* when the batches are next searched for timed-out reads */
     uint64_t
         give_up_ms;     /* of the oldest read that the last search left waiting; UINT64_MAX: none */
-    uint32_t in_flight; /* read-index requests to the leader */
-    bool wants_round;   /* start a heartbeat round even if no read waits */
+    uint64_t probed_ms; /* when the latest probe began */
+    uint32_t clients_in_flight; /* reads that wait for a response of the leader */
+    uint32_t in_flight;         /* read-index requests to the leader */
+    bool wants_round;           /* start a heartbeat round even if no read waits */
 };
 
 /* `reads` must be zeroed. */
@@ -40,8 +47,8 @@ void reads_open(struct node_reads *reads, struct consensus *consensus,
 void reads_ask(struct node_reads *reads, struct client_request *request);
 /* Takes a follower's read-index request. */
 void reads_received(struct node_reads *reads, struct http_exchange *exchange);
-/* Takes the result of the read-index request that was sent for `clients`, and empties that list. */
-void reads_answered(struct node_reads *reads, struct client_list *clients,
+/* Takes the result of the read-index request `sent`, and empties its list of reads. */
+void reads_answered(struct node_reads *reads, struct outgoing *sent,
                     const struct link_result *result);
 
 /* Asks for a heartbeat round that starts after this call and confirms this node's leadership. Returns
@@ -61,6 +68,7 @@ void reads_applied(struct node_reads *reads);
 void reads_retry(struct node_reads *reads);
 
 uint64_t reads_deadline_ms(const struct node_reads *reads);
+/* Whether no client waits. */
 bool reads_are_idle(const struct node_reads *reads);
 /* Fails all waiting reads with RK_NO_LEADER. */
 void reads_stop(struct node_reads *reads);

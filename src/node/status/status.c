@@ -250,7 +250,7 @@ static const char *not_ready_reason(const struct node_context *context, const ch
     case STANDING_MEMBER:
         break;
     }
-    return context->view.leader == 0 ? "no leader is known" : "";
+    return "";
 }
 
 static void copy_reason(const struct transport *transport, struct node_view *view)
@@ -299,14 +299,13 @@ static void copy_view(const struct node_status *status, struct node_view *view)
     copy_reason(status->transport, view);
     /* view_copy() adds the conditions that depend on the time of the query. */
     view->is_ready = context->view.role != RAFT_LEADER ||
-                     (context->view.is_term_committed && !context->awaits_initial_token &&
-                      !context->awaits_history);
+                     (!context->awaits_initial_token && !context->awaits_history);
     for (uint32_t i = 0; i < view->members_count; i++) {
         copy_member(status, &context->membership.members[i], &view->members[i]);
     }
 }
 
-/* -- apply lag -- */
+/* -- catching up -- */
 
 /* A leader's first heartbeat reports only the commit index that it knows this node to have. This node
  * may have applied its whole log before it restarted, so serving an older state, even a complete
@@ -323,17 +322,17 @@ static bool is_caught_up(const struct node_status *status, const struct node_con
 
 /* The leader adds a new member to the catalog as soon as it hears from it, unless another member is too
  * old to read that entry. The wait is therefore bounded. */
-static bool is_listed(struct node_lag *lag, const struct node_context *context)
+static bool is_listed(struct node_status *status, const struct node_context *context)
 {
     const struct sm_root root = sm_view(context->sm);
     const char *name = context->options->node_id;
     struct sm_node found;
 
-    if (lag->listed_by_ms == 0) {
-        lag->listed_by_ms =
+    if (status->listed_by_ms == 0) {
+        status->listed_by_ms =
             context->now_ms + (uint64_t)CATALOG_TIMEOUTS * context->options->election_timeout_ms;
     }
-    return context->now_ms >= lag->listed_by_ms ||
+    return context->now_ms >= status->listed_by_ms ||
            sm_node_get(
                &root,
                (struct rk_bytes){.data = (const uint8_t *)name, .size = (uint32_t)strlen(name)},
@@ -354,24 +353,8 @@ static void track_catch_up(struct node_status *status, const struct node_context
         atomic_store(&numbers->has_caught_up, true);
     }
     if (!atomic_load(&numbers->is_listed) && atomic_load(&numbers->has_caught_up)) {
-        atomic_store(&numbers->is_listed, is_listed(&status->lag, context));
+        atomic_store(&numbers->is_listed, is_listed(status, context));
     }
-}
-
-/* A read waits until this node has applied what the leader had committed when the read arrived. The lag
- * is the age of an imaginary read that arrives whenever the previous one is served. Heartbeats cap the
- * commit index at this node's log, so the leader's own comes from appends and read indexes. */
-static void measure_lag(struct node_status *status, const struct node_context *context)
-{
-    struct node_lag *lag = &status->lag;
-    const raft_index own = context->view.commit_index;
-    const raft_index committed = context->leader_commit > own ? context->leader_commit : own;
-
-    if (context->last_applied >= lag->awaited) {
-        lag->awaited = committed;
-        lag->since_ms = committed > context->last_applied ? context->now_ms : UINT64_MAX;
-    }
-    atomic_store(&status->numbers.behind_since_ms, lag->since_ms);
 }
 
 /* -- the event loop -- */
@@ -399,6 +382,7 @@ static void store_numbers(struct node_status *status, const struct node_context 
     atomic_store(&numbers->last_index, context->view.last.index);
     atomic_store(&numbers->durable_index, context->view.durable_index);
     atomic_store(&numbers->leader_contact_ms, leader_contact_ms(status, context));
+    atomic_store(&numbers->current_as_of_ms, context->current_as_of_ms);
     atomic_store(&numbers->turned_at_ms, context->now_ms);
     atomic_store(&numbers->state_bytes, sm_memory(context->sm));
     atomic_store(&numbers->state_size, context->state_size);
@@ -431,7 +415,6 @@ void status_turn(struct node_status *status)
 
     store_numbers(status, context);
     track_catch_up(status, context);
-    measure_lag(status, context);
     context->is_status_stale |= status->view.feature_level != sm_feature_level(context->sm);
     if (!context->is_status_stale && !is_progress_due && !is_sample_due) {
         return;

@@ -26,18 +26,11 @@ struct node_numbers {
     _Atomic uint64_t turned_at_ms;
     _Atomic uint64_t state_bytes;
     _Atomic uint64_t state_size;
-    _Atomic uint64_t behind_since_ms; /* node_lag.since_ms */
-    _Atomic bool is_listed;           /* this node has appeared in the catalog, or timed out */
-    _Atomic bool has_caught_up;       /* since startup; false if diverged or removed */
+    _Atomic uint64_t current_as_of_ms;
+    _Atomic bool is_listed;     /* this node has appeared in the catalog, or timed out */
+    _Atomic bool has_caught_up; /* since startup; false if diverged or removed */
     _Atomic bool has_applied_committed;
     _Atomic uint64_t version; /* version of the view */
-};
-
-/* The apply lag: how long a read would have to wait for committed entries. */
-struct node_lag {
-    raft_index awaited;    /* a read that arrived at since_ms would wait for this entry */
-    uint64_t since_ms;     /* UINT64_MAX: a read would not wait */
-    uint64_t listed_by_ms; /* end of the wait for the catalog entry; 0: not caught up yet */
 };
 
 struct node_status {
@@ -46,7 +39,7 @@ struct node_status {
     struct rk_meters *meters;           /* any thread */
     struct api_options api_options;     /* any thread; constant */
     struct node_numbers numbers;        /* any thread */
-    struct node_lag lag;
+    uint64_t listed_by_ms;       /* end of the wait for the catalog entry; 0: not caught up yet */
     raft_index log_end_at_start; /* the last index on disk at startup */
     bool started_with_tokens;    /* any thread; constant after startup */
     uint64_t started_wall_ms;    /* Unix time, for display only */

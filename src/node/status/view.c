@@ -10,7 +10,9 @@
 
 enum {
     LOOP_STUCK_MS = 5000,
-    LATE_TIMEOUTS = 2, /* election timeouts without contact, or of lag, that make a node unready */
+    /* A node is unready if its data is older than this many election timeouts. That covers the interval between probes
+     * and an election with one split vote, and is less than the time for which a request waits for a leader. */
+    READY_TIMEOUTS = 5,
 };
 
 static bool is_leader(const struct node_view *view)
@@ -18,14 +20,14 @@ static bool is_leader(const struct node_view *view)
     return view->has_leader && view->leader == view->node_id;
 }
 
-static uint64_t contact_age_ms(const struct node_status *status, uint64_t now_ms)
+static uint64_t age_ms(const _Atomic uint64_t *time_ms, uint64_t now_ms)
 {
-    const uint64_t contact_ms = atomic_load(&status->numbers.leader_contact_ms);
+    const uint64_t then_ms = atomic_load(time_ms);
 
-    if (contact_ms == 0) {
+    if (then_ms == 0) {
         return UINT64_MAX;
     }
-    return now_ms > contact_ms ? now_ms - contact_ms : 0;
+    return now_ms > then_ms ? now_ms - then_ms : 0;
 }
 
 static void copy_numbers(const struct node_status *status, struct node_view *view, uint64_t now_ms)
@@ -35,7 +37,9 @@ static void copy_numbers(const struct node_status *status, struct node_view *vie
     view->last_index = atomic_load(&status->numbers.last_index);
     view->durable_index = atomic_load(&status->numbers.durable_index);
     view->state_size = atomic_load(&status->numbers.state_size);
-    view->leader_contact_age_ms = is_leader(view) ? 0 : contact_age_ms(status, now_ms);
+    view->leader_contact_age_ms =
+        is_leader(view) ? 0 : age_ms(&status->numbers.leader_contact_ms, now_ms);
+    view->data_age_ms = age_ms(&status->numbers.current_as_of_ms, now_ms);
 }
 
 static void copy_shared(struct node_status *status, struct node_view *view)
@@ -58,12 +62,35 @@ void view_refresh(struct node_status *status, struct node_view *view, uint64_t *
 
 /* -- readiness and liveness -- */
 
+/* Names the likely cause when no read has completed recently. */
+static void explain_old_data(const struct node_status *status, struct node_view *view,
+                             uint64_t now_ms)
+{
+    const uint64_t silence_ms = age_ms(&status->numbers.leader_contact_ms, now_ms);
+    char *reason = view->not_ready_reason;
+    const size_t size = sizeof(view->not_ready_reason);
+
+    if (view->leader == 0) {
+        (void)snprintf(reason, size, "no leader is known");
+    } else if (silence_ms != UINT64_MAX && silence_ms > status->api_options.election_timeout_ms) {
+        (void)snprintf(reason, size,
+                       is_leader(view) ? "no quorum has answered for %llu ms"
+                                       : "the leader was last heard %llu ms ago",
+                       (unsigned long long)silence_ms);
+    } else if (view->data_age_ms == UINT64_MAX || !atomic_load(&status->numbers.has_caught_up)) {
+        (void)snprintf(reason, size, "it has not applied yet what is committed");
+    } else {
+        (void)snprintf(
+            reason, size,
+            "it lags or cannot reach the leader: its data was last confirmed %llu ms ago",
+            (unsigned long long)view->data_age_ms);
+    }
+}
+
 static void check_ready(const struct node_status *status, struct node_view *view, uint64_t now_ms)
 {
     const struct node_numbers *numbers = &status->numbers;
-    const uint64_t late_ms = (uint64_t)LATE_TIMEOUTS * status->api_options.election_timeout_ms;
-    const uint64_t age_ms = contact_age_ms(status, now_ms);
-    const uint64_t behind_since_ms = atomic_load(&numbers->behind_since_ms);
+    const uint64_t age_max_ms = (uint64_t)READY_TIMEOUTS * status->api_options.election_timeout_ms;
     char *reason = view->not_ready_reason;
     const size_t size = sizeof(view->not_ready_reason);
 
@@ -73,16 +100,8 @@ static void check_ready(const struct node_status *status, struct node_view *view
         /* The reason that the node thread has published takes precedence. */
     } else if (!view->is_ready) {
         (void)snprintf(reason, size, "no entry of this leader's term is committed yet");
-    } else if (age_ms > late_ms) {
-        (void)snprintf(reason, size,
-                       is_leader(view) ? "no quorum has answered for %llu ms"
-                                       : "the leader was last heard %llu ms ago",
-                       (unsigned long long)age_ms);
-    } else if (!atomic_load(&numbers->has_caught_up)) {
-        (void)snprintf(reason, size, "it has not applied yet what is committed");
-    } else if (behind_since_ms != UINT64_MAX && now_ms > behind_since_ms + late_ms) {
-        (void)snprintf(reason, size, "it lags: what was committed %llu ms ago is not applied yet",
-                       (unsigned long long)(now_ms - behind_since_ms));
+    } else if (view->data_age_ms > age_max_ms || !atomic_load(&numbers->has_caught_up)) {
+        explain_old_data(status, view, now_ms);
     } else if (!atomic_load(&numbers->is_listed)) {
         (void)snprintf(reason, size, "the catalog does not have this node yet");
     }

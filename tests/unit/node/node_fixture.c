@@ -229,6 +229,7 @@ void fixture_open(void)
     tail_init(&node->log.tail, (struct raft_entry_id){0}, 0);
     ck_assert_int_eq(bootstrap_start(&node->bootstrap, &reason), RK_OK);
     node->bootstrap.copy_check_due_ms = UINT64_MAX; /* only its own tests want these requests */
+    node->reads.probed_ms = UINT64_MAX / 2;         /* likewise */
     consensus_start(&node->consensus, &nothing);
 }
 

@@ -200,7 +200,6 @@ START_TEST(follower_sends_one_request_for_all_waiting_reads)
     turn();
     leader_responds(6);
     ck_assert_ptr_null(request_to_leader());
-    ck_assert_uint_eq(fixture.node->context.leader_commit, 6);
     serve_at(5);
     ck_assert_int_eq(outcomes[0], PENDING);
     serve_at(6);

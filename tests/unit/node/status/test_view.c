@@ -5,7 +5,7 @@
 #include "support/sm_commands.h"
 #include "unit/node/node_fixture.h"
 
-enum { TIMEOUT_MS = 400, LATE_MS = 2 * TIMEOUT_MS, CATALOG_MS = 10 * TIMEOUT_MS, STUCK_MS = 5000 };
+enum { TIMEOUT_MS = 400, LATE_MS = 5 * TIMEOUT_MS, CATALOG_MS = 10 * TIMEOUT_MS, STUCK_MS = 5000 };
 
 static struct node_context *context;
 static struct node_status *status;
@@ -26,6 +26,7 @@ static void turn_after(uint64_t ms)
 {
     fixture_advance(ms);
     context->view.leader_contact_ms = fixture.now_ms;
+    context->current_as_of_ms = fixture.now_ms;
     context->is_status_stale = true;
     status_turn(status);
 }
@@ -90,7 +91,7 @@ START_TEST(follower_without_contact_becomes_unready_even_if_its_thread_is_stuck)
     fixture.now_ms += LATE_MS;
     check_reason("");
     fixture.now_ms++;
-    check_reason("the leader was last heard 801 ms ago");
+    check_reason("the leader was last heard 2001 ms ago");
 }
 END_TEST
 
@@ -98,6 +99,7 @@ START_TEST(follower_that_never_had_contact_is_not_ready)
 {
     follow();
     status->numbers.leader_contact_ms = 0;
+    status->numbers.current_as_of_ms = 0;
     view_copy(status, &view);
     ck_assert(!view.is_ready);
     ck_assert_uint_eq(view.leader_contact_age_ms, UINT64_MAX);
@@ -107,14 +109,14 @@ END_TEST
 START_TEST(leader_without_a_quorum_is_not_ready)
 {
     fixture.now_ms += LATE_MS + 1;
-    check_reason("no quorum has answered for 801 ms");
+    check_reason("no quorum has answered for 2001 ms");
     ck_assert_uint_eq(view.leader_contact_age_ms, 0);
 }
 END_TEST
 
-START_TEST(leader_is_not_ready_before_an_entry_of_its_term_is_committed)
+START_TEST(leader_is_not_ready_before_it_accepts_writes)
 {
-    context->view.is_term_committed = false;
+    context->awaits_history = true;
     turn_after(0);
     check_reason("no entry of this leader's term is committed yet");
 }
@@ -144,26 +146,24 @@ START_TEST(node_is_not_ready_before_it_has_caught_up)
 }
 END_TEST
 
-START_TEST(node_that_lags_longer_than_a_read_may_take_is_not_ready)
+START_TEST(follower_that_hears_the_leader_but_completes_no_read_is_not_ready)
 {
-    context_note_leader_commit(context, context->last_applied + 1);
-    turn_after(0);
-    turn_after(LATE_MS);
-    check_reason("");
-    fixture.now_ms++;
-    check_reason("it lags: what was committed 801 ms ago is not applied yet");
+    follow();
+    fixture.now_ms += LATE_MS + 1;
+    status->numbers.leader_contact_ms = fixture.now_ms;
+    check_reason("it lags or cannot reach the leader: its data was last confirmed 2001 ms ago");
 }
 END_TEST
 
-/* A follower under load never catches up completely. */
-START_TEST(node_that_is_always_slightly_behind_is_ready)
+START_TEST(node_stays_ready_during_a_short_election)
 {
-    for (int i = 0; i < 20; i++) {
-        context_note_leader_commit(context, context->last_applied + 2);
-        turn_after(TIMEOUT_MS);
-        check_reason("");
-        context->last_applied++;
-    }
+    follow();
+    context->view.leader = 0;
+    turn_after(0);
+    fixture.now_ms += LATE_MS;
+    check_reason("");
+    fixture.now_ms++;
+    check_reason("no leader is known");
 }
 END_TEST
 
@@ -220,11 +220,11 @@ TEST_SUITE(view)
     tcase_add_test(tcase, follower_without_contact_becomes_unready_even_if_its_thread_is_stuck);
     tcase_add_test(tcase, follower_that_never_had_contact_is_not_ready);
     tcase_add_test(tcase, leader_without_a_quorum_is_not_ready);
-    tcase_add_test(tcase, leader_is_not_ready_before_an_entry_of_its_term_is_committed);
+    tcase_add_test(tcase, leader_is_not_ready_before_it_accepts_writes);
     tcase_add_test(tcase, stopping_precedes_the_published_reason_which_precedes_lost_contact);
     tcase_add_test(tcase, node_is_not_ready_before_it_has_caught_up);
-    tcase_add_test(tcase, node_that_lags_longer_than_a_read_may_take_is_not_ready);
-    tcase_add_test(tcase, node_that_is_always_slightly_behind_is_ready);
+    tcase_add_test(tcase, follower_that_hears_the_leader_but_completes_no_read_is_not_ready);
+    tcase_add_test(tcase, node_stays_ready_during_a_short_election);
     tcase_add_test(tcase, node_is_not_ready_before_it_is_in_the_catalog);
     tcase_add_test(tcase, wait_for_the_catalog_times_out);
     tcase_add_test(tcase, node_with_a_stuck_event_loop_is_not_alive);
