@@ -37,6 +37,9 @@ struct wire_quota {
 /* The free space on a member's disk. */
 enum wire_disk { WIRE_DISK_UNKNOWN = 0, WIRE_DISK_HAS_ROOM = 1, WIRE_DISK_NEARLY_FULL = 2 };
 
+/* What a follower has been waiting for, if that takes far too long. */
+enum wire_stall { WIRE_STALL_NONE = 0, WIRE_STALL_DISK = 1, WIRE_STALL_LEADER = 2 };
+
 /* Part of every request and response. A zero cluster ID means that the sender has no cluster yet. */
 struct wire_envelope {
     uint64_t cluster_high;
@@ -55,6 +58,7 @@ struct wire_envelope {
     uint8_t disk;       /* likewise, its enum wire_disk */
     uint64_t delay_ms;  /* likewise, how long requests wait in its queues */
     uint64_t findings;  /* likewise, its own problems; see findings_summary() */
+    uint8_t stall;      /* likewise, its enum wire_stall */
 };
 
 /* The log's chain hash at the `previous` entry of an append request. */

@@ -152,6 +152,9 @@ static void put_body(struct rk_json *json, const struct raft_message *message,
         if (envelope->wall_ms > 0) {
             wire_put_number(json, "wall_ms", envelope->wall_ms);
         }
+        if (envelope->stall != WIRE_STALL_NONE) {
+            wire_put_number(json, "stall", envelope->stall);
+        }
         if (envelope->delay_ms > 0) {
             wire_put_number(json, "delay_ms", envelope->delay_ms);
         }
@@ -343,6 +346,7 @@ static void get_body(struct wire_line *line, struct wire_message *ret)
         get_check(line, &ret->envelope.check, true);
         get_quota(line, &ret->envelope.quota);
         ret->envelope.wall_ms = WIRE_OPTIONAL(line, "wall_ms", WIRE_NUMBER_MAX);
+        ret->envelope.stall = (uint8_t)WIRE_OPTIONAL(line, "stall", UINT8_MAX);
         ret->envelope.delay_ms = WIRE_OPTIONAL(line, "delay_ms", WIRE_NUMBER_MAX);
         ret->envelope.encryption = (uint8_t)WIRE_OPTIONAL(line, "encryption", UINT8_MAX);
         ret->envelope.disk = (uint8_t)WIRE_OPTIONAL(line, "disk", UINT8_MAX);

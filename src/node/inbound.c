@@ -94,12 +94,14 @@ void node_link_result(void *context, const struct link_result *result)
         copy_check_response(&node->bootstrap, outgoing, result);
         break;
     case OUTGOING_READ_INDEX:
+        give_way_note_result(&node->give_way, outgoing, result);
         reads_answered(&node->reads, outgoing, result);
         break;
     case OUTGOING_ADMIN:
         admin_forward_response(&node->members.forward, &outgoing->items, result);
         break;
     case OUTGOING_FORWARD:
+        give_way_note_result(&node->give_way, outgoing, result);
         forwards_answered(&node->writes.forwards, outgoing, result);
         break;
     case OUTGOING_MONITOR:

@@ -17,6 +17,7 @@
 #include "node/common/identity.h"
 #include "node/consensus/apply.h"
 #include "node/consensus/consensus.h"
+#include "node/consensus/give_way.h"
 #include "node/consensus/monitor.h"
 #include "node/consensus/receiver.h"
 #include "node/delay.h"
@@ -58,6 +59,7 @@ struct node {
     struct consensus consensus;
     struct receiver receiver;
     struct leader_monitor monitor;
+    struct give_way give_way;
     struct node_applier applier;
 
     struct node_status status; /* read by other threads */

@@ -102,6 +102,7 @@ static void start_work(struct node *node)
     consensus_turn(&node->consensus);
     receiver_turn(&node->receiver);
     monitor_turn(&node->monitor);
+    give_way_turn(&node->give_way);
     handshake_turn(&node->bootstrap);
     copy_check_turn(&node->bootstrap);
     node_deliver_results(node);

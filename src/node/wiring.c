@@ -29,6 +29,7 @@ struct node *node_new(const struct node_start_options *start)
     consensus_open(&node->consensus, &node->transport, &node->prng);
     receiver_open(&node->receiver, &node->consensus);
     node->monitor.consensus = &node->consensus;
+    node->give_way.consensus = &node->consensus;
     node->applier = (struct node_applier){.consensus = &node->consensus, .board = start->board};
     proposals_open(&node->proposals, &node->consensus);
     node->expiry = (struct node_expiry){.proposals = &node->proposals, .time = &node->log.time};

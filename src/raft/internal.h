@@ -81,6 +81,9 @@ struct raft {
     uint64_t heartbeat_deadline_ms;
     /* CheckQuorum counts from here at the earliest: the election or a process pause. */
     uint64_t quorum_floor_ms;
+    raft_index timed_index; /* the leader times the commit of one entry after another */
+    uint64_t timed_since_ms;
+    uint64_t slow_until_ms; /* until then, the followers count as slow */
     /* Index of the term's no-op; reads and configuration changes wait for its commit. */
     raft_index term_start;
     struct raft_entry noop; /* outputs.write points to it */
@@ -162,7 +165,9 @@ void raft_append_request(struct raft *raft, const struct raft_message *message);
 void raft_append_heartbeat(struct raft *raft, const struct raft_message *message);
 
 /* replicate.c */
-void raft_replicate_begin(struct raft *raft); /* after winning an election */
+void raft_replicate_begin(struct raft *raft);
+RK_MUST_USE enum rk_status
+raft_replicate_step_down(struct raft *raft); /* after winning an election */
 void raft_replicate_deadline(struct raft *raft);
 void raft_replicate_heartbeat(struct raft *raft); /* starts a new round */
 enum rk_status raft_replicate_propose(struct raft *raft, struct raft_entry *entries,

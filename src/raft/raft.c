@@ -365,6 +365,8 @@ static enum rk_status dispatch(struct raft *raft, const struct raft_event *event
     case RAFT_EVENT_INSTALL_FAILED:
         raft_snapshot_install_failed(raft, event->snapshot);
         break;
+    case RAFT_EVENT_STEP_DOWN:
+        return raft_replicate_step_down(raft);
     case RAFT_EVENT_LEADER_LOST:
         raft_loss_hint_take(raft, event->peer);
         break;

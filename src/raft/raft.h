@@ -91,6 +91,7 @@ enum raft_event_type {
     RAFT_EVENT_INSTALL_FAILED, /* `snapshot` could not be received or loaded */
     RAFT_EVENT_LEADER_LOST,    /* this node has observed that the process of its leader `peer` is
                                gone. Only a hint: it may be false (loss_hint.c) */
+    RAFT_EVENT_STEP_DOWN,      /* a leader resigns, and leaves the next election to the others */
 };
 
 struct raft_event {

@@ -2,6 +2,12 @@
 #include "raft/internal.h"
 #include "raft/quorum.h"
 
+/* In election timeouts. */
+enum {
+    HUNG_TIMEOUTS = 12,   /* a disk that takes this long is not merely slow */
+    ABSTAIN_TIMEOUTS = 5, /* enough for an election with one split vote */
+};
+
 /* ---- appends ---- */
 
 /* Unanswered for this long, an append is taken for lost. Long enough for a slow fsync: a
@@ -97,6 +103,7 @@ void raft_replicate_begin(struct raft *raft)
     raft->is_transfer = false;
     raft->quorum_floor_ms = raft->now_ms;
     raft->is_lease_given_up = false;
+    raft->timed_index = 0;
     raft->term_start = raft->trail.last_index + 1;
     for (uint32_t i = 0; i < raft->peers_count; i++) {
         progress_reset(&raft->peers[i], raft->term_start, raft->now_ms);
@@ -133,10 +140,42 @@ static bool has_lost_quorum(const struct raft *raft)
     return raft->now_ms - since_ms >= raft->options.election_timeout_ms;
 }
 
-/* A leader whose disk hangs must not keep the others quiet with its heartbeats (F9). */
+static void time_commits(struct raft *raft)
+{
+    const uint64_t timeout_ms = raft->options.election_timeout_ms;
+
+    if (raft->commit_index >= raft->timed_index) {
+        raft->timed_index = raft->trail.last_index;
+        raft->timed_since_ms = raft->now_ms;
+    } else if (raft->now_ms - raft->timed_since_ms >= timeout_ms) {
+        raft->slow_until_ms = raft->now_ms + 2 * timeout_ms;
+    }
+}
+
+/* A leader whose disk hangs must not keep the others quiet with its heartbeats (F9). They can commit without its disk, so
+ * slow commits mean that they would do no better. */
+static bool should_leave_to_better_disks(const struct raft *raft)
+{
+    return (raft_is_storage_stalled(raft) && raft->now_ms >= raft->slow_until_ms) ||
+           writes_age_ms(&raft->writes, raft->now_ms) >
+               (uint64_t)HUNG_TIMEOUTS * raft->options.election_timeout_ms;
+}
+
+/* This node has the longest log, so it would win again if it campaigned. */
+enum rk_status raft_replicate_step_down(struct raft *raft)
+{
+    if (raft->role != RAFT_LEADER) {
+        return RK_NOT_LEADER;
+    }
+    raft_become_follower(raft, raft->hard_state.term, 0);
+    raft->election_deadline_ms += (uint64_t)ABSTAIN_TIMEOUTS * raft->options.election_timeout_ms;
+    return RK_OK;
+}
+
 void raft_replicate_deadline(struct raft *raft)
 {
-    if (has_lost_quorum(raft) || raft_is_storage_stalled(raft)) {
+    time_commits(raft);
+    if (has_lost_quorum(raft) || should_leave_to_better_disks(raft)) {
         raft_become_follower(raft, raft->hard_state.term, 0);
         return;
     }

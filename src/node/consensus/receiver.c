@@ -209,6 +209,7 @@ static bool step_response(struct receiver *receiver, struct peer *peer,
     transport_note_sender(transport, &decoded->envelope);
     if (decoded->message.type == RAFT_HEARTBEAT_RESPONSE) {
         replica_check_on_response(peer, &decoded->envelope.check, context);
+        peer->service.stall = decoded->envelope.stall;
         peer->max_state_size = decoded->envelope.quota.limit;
         member_clocks_on_response(transport->peers, context, peer, outgoing->posted_ms,
                                   decoded->envelope.wall_ms);

@@ -45,6 +45,7 @@ static void send_response(struct transport *transport, const struct raft_message
         envelope.quota =
             (struct wire_quota){.limit = context->options->max_state_size, .member = context->id};
         envelope.wall_ms = rk_wall_ms();
+        envelope.stall = transport->peers->own_stall;
         envelope.delay_ms = context->delay_ms;
         envelope.encryption = (uint8_t)keyring_state();
         envelope.disk = (uint8_t)disk_state(transport->log);

@@ -47,6 +47,15 @@ struct catch_up {
     uint32_t rounds; /* consecutive rounds that took longer than that */
 };
 
+/* How well this leader serves a member (consensus/give_way.h). */
+struct peer_service {
+    uint8_t stall; /* the enum wire_stall in its last heartbeat response */
+    uint64_t position;
+    uint64_t moved_ms; /* when replication last advanced, or had no reason to */
+    bool is_served;
+    bool could_elect; /* it could help to elect another leader, and commit its entries */
+};
+
 struct peer {
     raft_node_id id;
     uint64_t incarnation; /* 0: not recorded yet */
@@ -57,6 +66,7 @@ struct peer {
     struct appends appends;
     struct standby standby;
     struct occupant occupant;
+    struct peer_service service;
     uint32_t
         refusals_reported;  /* a hash bit for each reason logged since the last valid response */
     bool is_foreign;        /* it reported another cluster ID in this handshake round */
@@ -95,6 +105,7 @@ struct node_peers {
     raft_node_id claimed_leader;         /* the peer that last claimed to be the leader; 0: none */
     struct clock_reading majority_clock; /* the time on which a majority of the voters agree */
     uint64_t own_findings; /* this node's findings_summary(), for its heartbeat responses */
+    uint8_t own_stall;     /* likewise, its enum wire_stall */
 };
 
 /* Placeholder IDs for the address to join and for a leader's address that another node reported. */
