@@ -24,7 +24,7 @@ enum {
     OPEN_QUIET_MS = 250, /* ... the port is closed: those who sent some know by now */
     KEPT_QUIET_MS = 500, /* ... connections that are kept for another request are closed */
     NEW_QUIET_MS = 1000, /* ... those that never saw one, too */
-    OPEN_MS_MAX = 800,   /* a stop lets new ones in for no longer, quiet or not */
+    OPEN_MS_MAX = 500,   /* a stop lets new ones in for no longer, quiet or not */
     HANDSHAKE_MS = 20,   /* those under way then may still end */
     ACCEPTS_PER_TURN_MAX = 64,
 };
@@ -42,7 +42,8 @@ struct loop {
     int epoll;
     pthread_t thread;
     bool is_running;
-    uint64_t stop_at_ms;         /* 0: it does not stop */
+    _Atomic bool is_closed; /* it knows that the listener is closed */
+    _Atomic bool is_drained;
     uint32_t assigned_count;     /* sockets ever given to it; the accepting loop's own count */
     _Atomic uint32_t gone_count; /* of these, how many are closed */
     uint32_t taken_count;
@@ -202,7 +203,7 @@ static int wait_ms(struct loop *loop, uint64_t now_ms)
         is_first(loop) ? http_overflow_deadline_ms(loop->loops->overflow) : UINT64_MAX;
 
     until_ms = overflow_ms < until_ms ? overflow_ms : until_ms;
-    if (loop->stop_at_ms != 0 && now_ms + STOP_WAIT_MS_MAX < until_ms) {
+    if (atomic_load(&loop->loops->phase) != LOOPS_SERVE && now_ms + STOP_WAIT_MS_MAX < until_ms) {
         until_ms = now_ms + STOP_WAIT_MS_MAX;
     }
     if (until_ms <= now_ms) {
@@ -289,27 +290,36 @@ static bool is_empty(const struct loop *loop)
            (!is_first(loop) || http_overflow_count(loop->loops->overflow) == 0);
 }
 
-/* Until nobody asks any more, whoever comes is answered. Whether all is over. */
-static bool loop_stop(struct loop *loop)
+/* Until nobody asks any more, whoever comes is answered. */
+static void loop_drain(struct loop *loop, uint64_t now_ms)
 {
-    const uint64_t now_ms = rk_monotonic_ms();
-
-    loop->stop_at_ms = atomic_load(&loop->loops->stop_at_ms);
     if (is_accepting(loop) && (is_quiet_for(loop, now_ms, OPEN_QUIET_MS) ||
                                now_ms >= atomic_load(&loop->loops->open_until_ms))) {
         close_listener(loop->loops, now_ms);
     }
-    const bool is_closed = atomic_load(&loop->loops->is_closed);
-    if (is_closed && is_quiet_for(loop, now_ms, KEPT_QUIET_MS)) {
+    if (!atomic_load(&loop->loops->is_closed)) {
+        return;
+    }
+    http_server_set_closed(loop->server);
+    atomic_store(&loop->is_closed, true);
+    if (is_quiet_for(loop, now_ms, KEPT_QUIET_MS)) {
         http_server_close_idle(loop->server, is_quiet_for(loop, now_ms, NEW_QUIET_MS));
     }
-    return (is_closed && is_empty(loop)) || now_ms >= loop->stop_at_ms;
+    atomic_store(&loop->is_drained, is_empty(loop));
 }
 
 /* Whether the thread is to end. */
 static bool loop_obey(struct loop *loop)
 {
-    return phase_follow(loop) == LOOPS_STOP && loop_stop(loop);
+    const int phase = phase_follow(loop);
+
+    if (phase == LOOPS_SERVE) {
+        return false;
+    }
+    const uint64_t now_ms = rk_monotonic_ms();
+    loop_drain(loop, now_ms);
+    return phase == LOOPS_STOP &&
+           (atomic_load(&loop->is_drained) || now_ms >= atomic_load(&loop->loops->stop_at_ms));
 }
 
 static void *loop_main(void *context)
@@ -421,7 +431,28 @@ static void set_phase(struct http_loops *loops, enum loops_phase phase)
 
 void http_loops_drain(struct http_loops *loops)
 {
+    atomic_store(&loops->open_until_ms, rk_monotonic_ms() + OPEN_MS_MAX);
     set_phase(loops, LOOPS_DRAIN);
+}
+
+bool http_loops_are_closed(const struct http_loops *loops)
+{
+    for (uint32_t i = 0; i < loops->count; i++) {
+        if (loops->loops[i].is_running && !atomic_load(&loops->loops[i].is_closed)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool http_loops_are_drained(const struct http_loops *loops)
+{
+    for (uint32_t i = 0; i < loops->count; i++) {
+        if (loops->loops[i].is_running && !atomic_load(&loops->loops[i].is_drained)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 enum rk_status http_loops_stop(struct http_loops *loops, uint32_t timeout_ms)

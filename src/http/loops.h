@@ -43,13 +43,16 @@ struct http_loops *http_loops_new(const struct http_loops_options *options,
 /* Starts the threads. Errors: RK_BUSY (cannot create a thread); none is then left running. */
 RK_MUST_USE enum rk_status http_loops_start(struct http_loops *loops);
 
-/* Makes every later response close its connection. New clients are still served. Does not block. */
+/* Makes every later response close its connection. Closes the listener once requests pause, or after half a second, and
+ * later the idle connections. Does not block. */
 void http_loops_drain(struct http_loops *loops);
 
-/* Stops gracefully. Drains, then closes the listener once requests pause, at the latest after half of
- * `timeout_ms` or 0.8 s, whichever is shorter. Then closes idle connections, waits for the rest and joins the
- * threads. Requests still suspended at the timeout are aborted (on_end runs), so no thread may complete them
- * after that. Errors: RK_BUSY (requests were aborted). */
+/* The progress of a drain: the port refuses connections, and then all clients have left. */
+bool http_loops_are_closed(const struct http_loops *loops);
+bool http_loops_are_drained(const struct http_loops *loops);
+
+/* Drains, waits for the remaining clients and joins the threads. Requests still suspended at the timeout are aborted (on_end
+ * runs), so no thread may complete them after that. Errors: RK_BUSY (requests were aborted). */
 RK_MUST_USE enum rk_status http_loops_stop(struct http_loops *loops, uint32_t timeout_ms);
 
 void http_loops_free(struct http_loops *loops); /* must not be running; NULL is allowed */

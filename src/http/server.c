@@ -622,7 +622,12 @@ void http_server_close_idle(struct http_server *server, bool new_ones_too)
     }
 }
 
-bool http_server_is_draining(const struct http_server *server)
+void http_server_set_closed(struct http_server *server)
 {
-    return server->is_draining;
+    server->is_closed = true;
+}
+
+bool http_server_is_closed(const struct http_server *server)
+{
+    return server->is_closed;
 }

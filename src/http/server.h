@@ -87,7 +87,9 @@ void http_server_drain(struct http_server *server);
  * closed only if `new_ones_too` is set. */
 void http_server_close_idle(struct http_server *server, bool new_ones_too);
 
-bool http_server_is_draining(const struct http_server *server);
+/* Once the port refuses connections, requests must stop waiting for changes. Earlier, their clients would come straight back. */
+void http_server_set_closed(struct http_server *server);
+bool http_server_is_closed(const struct http_server *server);
 
 /* Closes the connections of all suspended exchanges (on_end runs). Call it at shutdown, when no thread can
  * complete them any more. */

@@ -29,6 +29,7 @@ struct http_server {
     uint64_t hold_due_ms; /* next check of held exchanges; UINT64_MAX if there are none */
     struct http_connection *starting; /* the list of connections with is_starting */
     bool is_draining;
+    bool is_closed;
     struct http_server_counts counts;
     struct http_handshakes handshakes;
 };

@@ -43,6 +43,9 @@
 #include "node/sockets.h"
 #include "node/status/status.h"
 
+/* What the main thread knows about the clients of a stopping node. */
+enum stop_clients { STOP_CLIENTS_GONE, STOP_CLIENTS_LEAVING, STOP_CLIENTS_ARRIVING };
+
 /* From the lowest layer to the highest. */
 struct node {
     struct node_context context;
@@ -94,7 +97,10 @@ struct node {
     uint64_t turned_us;          /* when this iteration began; 0: none has run */
     uint64_t acl_warning_ms;     /* when the next warning about unenforced ACLs is due */
     _Atomic uint64_t stop_by_ms; /* 0: running */
-    _Atomic bool is_closed;      /* requests of clients and peers are refused */
+    _Atomic enum stop_clients stop_clients;
+    uint64_t hand_over_ms; /* the earliest time of the next attempt */
+    uint64_t linger_until_ms;
+    _Atomic bool is_closed; /* requests of clients and peers are refused */
 
 #ifdef RK_TEST_HOOKS
     _Atomic int hook_signal;

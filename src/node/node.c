@@ -105,9 +105,20 @@ enum rk_status node_start(const struct node_start_options *start, struct node **
     return RK_OK;
 }
 
-void node_stop(struct node *node, uint32_t timeout_ms)
+void node_begin_stop(struct node *node, uint32_t timeout_ms)
 {
+    atomic_store(&node->stop_clients, STOP_CLIENTS_ARRIVING);
     atomic_store(&node->stop_by_ms, rk_monotonic_ms() + timeout_ms);
+}
+
+void node_end_waits(struct node *node)
+{
+    atomic_store(&node->stop_clients, STOP_CLIENTS_LEAVING);
+}
+
+void node_stop(struct node *node)
+{
+    atomic_store(&node->stop_clients, STOP_CLIENTS_GONE);
     const int failed = pthread_join(node->thread, NULL);
     RK_ASSERT(failed == 0);
     (void)close(node->epoll);

@@ -40,10 +40,13 @@ struct node_start_options {
 RK_MUST_USE enum rk_status node_start(const struct node_start_options *start, struct node **ret,
                                       char *message, size_t message_size);
 
-/* Transfers leadership, finishes pending requests and joins the thread, within `timeout_ms`. A write
- * that remains then fails with an unknown outcome, or as not applied if it never left this node.
- * Afterwards node_submit() rejects all requests. */
-void node_stop(struct node *node, uint32_t timeout_ms);
+/* A node stops in three steps. First it turns unready and transfers its leadership, but keeps serving. */
+void node_begin_stop(struct node *node, uint32_t timeout_ms);
+/* From then on, blocking queries return with the current state. This step is optional. */
+void node_end_waits(struct node *node);
+/* Finishes pending requests and joins the thread. A write that remains `timeout_ms` after the first step fails with an
+ * unknown outcome, or as not applied if it never left this node. Afterwards node_submit() rejects all requests. */
+void node_stop(struct node *node);
 void node_free(struct node *node); /* after node_stop() and after the HTTP loops have stopped */
 
 /* Requests a snapshot, followed by compaction, regardless of the length of the log. Does nothing if no

@@ -3,6 +3,10 @@
 #include "base/log.h"
 #include "node/internal.h"
 
+/* Until the others have heard of the new leader, they forward writes here. A refusal lets them try again, whereas a
+ * closed connection leaves the outcome unknown. */
+enum { LINGER_MS = 200 };
+
 static bool has_nothing_left(const struct node *node)
 {
     return writes_are_idle(&node->writes) && reads_are_idle(&node->reads) &&
@@ -19,19 +23,22 @@ static void answer_the_rest(struct node *node)
     writes_stop(&node->writes);
     node_deliver_results(node);
     reads_stop(&node->reads);
+    blocking_queries_stop(&node->blocking_queries);
     restore_stop(&node->snaps.restore);
     members_stop(&node->members);
     completions_flush(&node->completions);
 }
 
+/* A transfer blocks writes for up to an election timeout. If it fails, they get as long before the next attempt. */
 static void hand_over(struct node *node)
 {
-    if (!context_is_leader(&node->context) || node->context.is_handing_over) {
-        return;
-    }
-    node->context.is_handing_over = true;
+    struct node_context *context = &node->context;
     const struct raft_event event = {.type = RAFT_EVENT_TRANSFER};
-    if (consensus_step(&node->consensus, &event) == RK_OK) {
+
+    if (context->now_ms >= node->hand_over_ms &&
+        consensus_step(&node->consensus, &event) == RK_OK) {
+        context->is_handing_over = true;
+        node->hand_over_ms = context->now_ms + 2 * (uint64_t)context->options->election_timeout_ms;
         rk_log(RK_LOG_INFO, "raft", "handing_over", RK_END);
     }
 }
@@ -43,11 +50,19 @@ bool node_stop_turn(struct node *node)
     if (stop_by_ms == 0) {
         return false;
     }
-    blocking_queries_stop(&node->blocking_queries);
-    hand_over(node);
+    const enum stop_clients clients = atomic_load(&node->stop_clients);
+    const uint64_t now_ms = node->context.now_ms;
+    if (clients != STOP_CLIENTS_ARRIVING) {
+        blocking_queries_end_waits(&node->blocking_queries);
+    }
+    if (context_is_leader(&node->context) && node->peers.count > 0) {
+        node->linger_until_ms = now_ms + LINGER_MS;
+        hand_over(node);
+    }
     node_deliver_results(node);
-    const bool leads_others = context_is_leader(&node->context) && node->peers.count > 0;
-    if ((has_nothing_left(node) && !leads_others) || node->context.now_ms >= stop_by_ms) {
+    if ((clients == STOP_CLIENTS_GONE && has_nothing_left(node) &&
+         now_ms >= node->linger_until_ms) ||
+        now_ms >= stop_by_ms) {
         answer_the_rest(node);
         http_server_run(node->transport.server,
                         node->context.now_ms); /* other nodes hear the truth, too */

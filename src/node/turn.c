@@ -11,6 +11,7 @@
 
 enum {
     RESULTS_TURN_MAX = 256,
+    STOP_POLL_MS = 10, /* the main thread does not wake a stopping node */
 };
 
 static void space_measured(struct node *node, const struct disk_job *job)
@@ -219,7 +220,7 @@ uint64_t node_deadline_ms(struct node *node)
         copy_check_deadline_ms(&node->bootstrap),
         members_deadline_ms(&node->members),
     };
-    uint64_t deadline_ms = UINT64_MAX;
+    uint64_t deadline_ms = atomic_load(&node->stop_by_ms) != 0 ? now_ms + STOP_POLL_MS : UINT64_MAX;
     for (size_t i = 0; i < sizeof(deadlines_ms) / sizeof(deadlines_ms[0]); i++) {
         deadline_ms = rk_min_u64(deadline_ms, deadlines_ms[i]);
     }

@@ -252,7 +252,7 @@ static bool may_wait_again(const struct call *call)
 
     return request->wait.topic.kind != SM_TOPIC_NONE && api_waits_by_content(&call->api) &&
            request->status == RK_OK && call->give_up == NULL &&
-           rk_monotonic_ms() < request->wait.until_ms && !http_server_is_draining(request->server);
+           rk_monotonic_ms() < request->wait.until_ms && !http_server_is_closed(request->server);
 }
 
 /* False: there is something new to answer. */
@@ -367,10 +367,6 @@ static void begin(struct call *call, struct http_exchange *exchange,
     }
     if (action == API_READ && call->api.topic.kind == SM_TOPIC_NONE && gateway_read_at_once(call)) {
         loop->local_count++;
-        return;
-    }
-    if (http_server_is_draining(call->request.server)) {
-        refuse(call, 500, ERROR_NODE_UNAVAILABLE, "this node is stopping; ask another one");
         return;
     }
     begin_to_wait(call, exchange, action);
@@ -490,8 +486,7 @@ static void on_complete(void *context, struct http_exchange *exchange, void *com
     }
     if (call->api.wants_refresh && call->request.status == RK_OK) {
         begin_again(call, exchange);
-    } else if (call->request.kind == CLIENT_RESTORE && call->request.status == RK_OK &&
-               !http_server_is_draining(call->request.server)) {
+    } else if (call->request.kind == CLIENT_RESTORE && call->request.status == RK_OK) {
         await_restored_state(call, exchange);
     } else if (must_validate_again(call)) {
         validate_again(call, exchange);

@@ -123,7 +123,7 @@ static void go_on(struct event_stream *events)
     const bool has_more = render(events);
     if (events->chunk.size > 0) {
         call->has_waited = false;
-    } else if (http_server_is_draining(call->request.server)) {
+    } else if (http_server_is_closed(call->request.server)) {
         finish(events, "the node is shutting down");
     } else if (has_more) {
         yield(call);

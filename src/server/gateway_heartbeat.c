@@ -111,15 +111,13 @@ bool gateway_heartbeat_wait(struct call *call)
     if (http_exchange_is_orphan(request->exchange)) {
         return false;
     }
-    const bool is_draining = http_server_is_draining(request->server);
-    if (is_draining || call->give_up != NULL) {
+    if (http_server_is_closed(request->server) || call->give_up != NULL) {
         call->until_ms = 0;
     }
     const bool waits =
         wait_choose(call, root_acquire(loop->gateway->board, loop->slots_first), &wait);
     root_release(loop->gateway->board, loop->slots_first);
-    if (!waits || is_draining) {
-        request->status = waits ? RK_LAGGING : RK_OK;
+    if (!waits) {
         return false;
     }
     request->wait = wait;

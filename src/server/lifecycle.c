@@ -45,7 +45,7 @@
 
 enum {
     STOP_MS = 4500, /* with the last lines of the log it may take 5 s */
-    NODE_STOP_MS = 3000,
+    NODE_STOP_MS = 3500,
     TRIMMED_SIZE_MAX = 256 << 20, /* resident */
     MESSAGE_SIZE = 1024,
 };
@@ -287,6 +287,29 @@ static enum rk_status start_all(struct lifecycle *life)
     return status;
 }
 
+static void await_loops(const struct http_loops *loops, bool (*is_done)(const struct http_loops *),
+                        uint64_t until_ms)
+{
+    const struct timespec pause = {.tv_nsec = 2000000};
+
+    while (!is_done(loops) && rk_monotonic_ms() < until_ms) {
+        (void)nanosleep(&pause, NULL);
+    }
+}
+
+/* The node keeps serving, as a follower if it can hand over, until the last client has its response. */
+static void let_clients_leave(const struct lifecycle *life)
+{
+    const uint64_t until_ms = rk_monotonic_ms() + NODE_STOP_MS;
+
+    http_loops_drain(life->loops);
+    await_loops(life->loops, http_loops_are_closed, until_ms);
+    node_end_waits(life->node);
+    log_taps_stop();
+    await_loops(life->loops, http_loops_are_drained, until_ms);
+    gateway_stop_logins(life->gateway);
+}
+
 static void stop_all(struct lifecycle *life)
 {
     const uint64_t stop_by_ms = rk_monotonic_ms() + STOP_MS;
@@ -294,14 +317,13 @@ static void stop_all(struct lifecycle *life)
     keyring_stop_checking();
     checking_stop(life->checking);
     dns_server_stop(life->dns);
-    if (life->loops != NULL) {
-        http_loops_drain(life->loops);
-        gateway_stop_logins(life->gateway);
-    }
     if (life->node != NULL) {
-        node_stop(life->node, NODE_STOP_MS);
+        node_begin_stop(life->node, NODE_STOP_MS);
+        if (life->loops != NULL) {
+            let_clients_leave(life);
+        }
+        node_stop(life->node);
     }
-    log_taps_stop();
     const uint64_t now_ms = rk_monotonic_ms();
     const uint32_t left_ms = now_ms < stop_by_ms ? (uint32_t)(stop_by_ms - now_ms) : 0;
     if (life->loops != NULL && http_loops_stop(life->loops, left_ms) != RK_OK) {

@@ -341,6 +341,25 @@ uint64_t blocking_queries_deadline_ms(const struct blocking_queries *queries)
     return rk_min_u64(first == NULL ? UINT64_MAX : first->at_ms, leader_deadline_ms(queries));
 }
 
+void blocking_queries_end_waits(struct blocking_queries *queries)
+{
+    struct client_list unmerged = {0};
+
+    while (queries->deadlines.count > 0) {
+        struct client_request *request = request_of_deadline(deadlines_first(&queries->deadlines));
+        if (request->wait.unmerged_index != 0) {
+            unregister(queries, request);
+            client_list_push(&unmerged, request);
+        } else {
+            complete(queries, request, RK_OK);
+        }
+    }
+    while (unmerged.first != NULL) {
+        blocking_queries_add(queries, client_list_pop(&unmerged));
+    }
+    completions_flush(queries->context->completions);
+}
+
 void blocking_queries_stop(struct blocking_queries *queries)
 {
     struct deadline *deadline = deadlines_first(&queries->deadlines);

@@ -62,6 +62,8 @@ struct client_request *blocking_queries_probe(struct blocking_queries *queries);
 /* Completes a bounded number of the queries that are due. Returns true if more may be due. */
 RK_MUST_USE bool blocking_queries_turn(struct blocking_queries *queries);
 uint64_t blocking_queries_deadline_ms(const struct blocking_queries *queries);
+/* Completes the queries with the current state, except those that wait for a merge and would fail. */
+void blocking_queries_end_waits(struct blocking_queries *queries);
 /* Completes all queries with the current state. */
 void blocking_queries_stop(struct blocking_queries *queries);
 

@@ -498,7 +498,7 @@ uint32_t http_exchange_stalled_ms(const struct http_exchange *exchange)
     return UINT32_MAX;
 }
 
-bool http_server_is_draining(const struct http_server *server)
+bool http_server_is_closed(const struct http_server *server)
 {
     return server->host->world->is_over;
 }
