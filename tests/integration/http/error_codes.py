@@ -3,7 +3,7 @@ import contextlib
 import http.client
 import json
 import re
-import socket
+import signal
 import subprocess
 import sys
 import tempfile
@@ -171,24 +171,23 @@ def test_node_without_a_leader():
         record(node.request("PUT", "/v1/kv/a"), 500, "no-leader")
 
 
-def test_stopping_node():
-    def write_while_stopping():
-        with single() as node, socket.create_connection((node.host, node.port), TIMEOUT_S) as link:
-            link.sendall(b"PUT /v1/kv/a HTTP/1.1\r\nHost: localhost\r\n"
-                         b"Content-Length: 1\r\nExpect: 100-continue\r\n\r\n")
-            link.recv(1, socket.MSG_PEEK)
-            node.process.terminate()
-            wait_for("the node to drain", lambda: not node.is_ready(timeout=0.2))
-            try:
-                link.sendall(b"x")
-                response = http.client.HTTPResponse(link)
-                response.begin()
-            finally:
-                node.kill()
-            return response.status != 200 and response
+def test_node_that_waits_for_a_snapshot():
+    with Cluster(RAFTKVD, 3, ["--trailing-entries", "0", "--snapshot-rate", "64KiB"]) as cluster:
+        late, *others = cluster.nodes
+        late.stop()
+        for number in range(12):
+            wait_for("a write", lambda: others[0].request("PUT", f"/v1/kv/{number}", "x" * 500_000)[0] == 200)
+        for node in others:
+            node.process.send_signal(signal.SIGUSR1)
+            wait_for("a snapshot", lambda: "event=taken" in node.log())
+        late.start()
 
-    # On a busy machine, the write may arrive too early or too late.
-    record(wait_for("a refused write", write_while_stopping, 90, ignore=(OSError,)), 500, "node-unavailable")
+        def refusal():
+            check(not late.is_ready(), "the node is ready without its data")
+            response = late.request("GET", "/v1/kv/0?max_stale=1h")
+            return response.status != 0 and response.headers[HEADER] != "no-leader" and response
+
+        record(wait_for("a response", refusal), 500, "node-unavailable")
 
 
 def test_too_many_connections():

@@ -20,6 +20,7 @@ static void lose_leader(uint64_t age_ms)
 {
     harness.node.has_leader = false;
     harness.node.leader_contact_age_ms = age_ms;
+    harness.node.data_age_ms = age_ms;
 }
 
 static void send_cache_control(const char *value)

@@ -452,6 +452,24 @@ START_TEST(each_request_expires_at_its_own_time)
 }
 END_TEST
 
+START_TEST(request_can_be_made_to_expire_sooner)
+{
+    hold_time();
+    for (uint64_t cookie = 0; cookie < 3; cookie++) {
+        ck_assert_int_eq(link_post(link_, LINK_BULK, link_server_address(server), "/hold", NULL,
+                                   3 * SHORT_MS, cookie),
+                         RK_OK);
+    }
+    link_expire(link_, (uint64_t)_i, rk_monotonic_ms() + SHORT_MS);
+    run_until_server(link_server_requests, 3);
+    advance_time(SHORT_MS);
+    run_until(1);
+    atomic_store(&held_ns, 0);
+    ck_assert_uint_eq(results[0].is.cookie, (uint64_t)_i);
+    ck_assert_int_eq(results[0].is.status, RK_UNKNOWN);
+}
+END_TEST
+
 TEST_SUITE(link)
 {
     tcase_add_checked_fixture(tcase, open_all, close_all);
@@ -470,4 +488,5 @@ TEST_SUITE(link)
     add_faults(tcase);
     tcase_add_test(tcase, connecting_does_not_count_against_the_timeout);
     tcase_add_loop_test(tcase, each_request_expires_at_its_own_time, 0, 3);
+    tcase_add_loop_test(tcase, request_can_be_made_to_expire_sooner, 0, 3);
 }

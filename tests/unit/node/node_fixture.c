@@ -426,6 +426,7 @@ void fixture_reply(const char *path, const char *name, const struct raft_message
     struct raft_message addressed = *message;
     struct rk_buf body;
 
+    envelope.stall = fixture.others_stall;
     envelope.delay_ms = fixture.others_delay_ms;
     addressed.from = peer->id;
     addressed.to = fixture.node->context.id;

@@ -43,6 +43,7 @@ struct fixture {
     struct wire_check others_check; /* state check in the peers' heartbeats */
     uint32_t others_level;          /* feature level that the peers advertise */
     uint64_t others_delay_ms;       /* delay that the peers report */
+    uint8_t others_stall;           /* likewise, their enum wire_stall */
     struct root_board *board;
     struct fixture_post posts[FIXTURE_POSTS_MAX];
     uint32_t posts_count;

@@ -122,12 +122,19 @@ START_TEST(pitfall_36_no_campaign_with_an_unpersisted_suffix)
 END_TEST
 
 /* Pitfall 56 (F9): a leader whose disk hangs steps down though everybody answers, and does not
- * stand until the disk has caught up. */
+ * stand until the disk has caught up. It stays much longer if the others are slow too. */
 START_TEST(pitfall_56_a_leader_with_a_stalled_disk_steps_down)
 {
-    puppet_lead();
+    const bool are_others_faster = _i == 0;
+
+    puppet_lead_settled();
     ck_assert_int_eq(cluster_propose(cluster, 1, 5), RK_OK);
-    for (uint32_t i = 0; i < 20; i++) {
+    if (are_others_faster) {
+        accept(2, view().last.index);
+        accept(3, view().last.index);
+    }
+    for (int i = 0; i < (are_others_faster ? 20 : 120); i++) {
+        clear_flight();
         await_deadline();
         ck_assert_int_eq(view().role, RAFT_LEADER);
         confirm(2);
@@ -157,5 +164,5 @@ TEST_SUITE(raft_standing)
     tcase_add_test(tcase, pitfall_17_a_node_that_is_member_of_nothing_neither_stands_nor_votes);
     tcase_add_test(tcase, pitfall_18_a_learner_votes_when_it_is_asked);
     tcase_add_test(tcase, pitfall_36_no_campaign_with_an_unpersisted_suffix);
-    tcase_add_test(tcase, pitfall_56_a_leader_with_a_stalled_disk_steps_down);
+    tcase_add_loop_test(tcase, pitfall_56_a_leader_with_a_stalled_disk_steps_down, 0, 2);
 }

@@ -364,14 +364,15 @@ START_TEST(consistency_follows_the_parameters)
 }
 END_TEST
 
-START_TEST(max_stale_is_a_bound_on_the_age_of_the_last_contact)
+START_TEST(max_stale_is_a_bound_on_the_age_of_the_data)
 {
-    harness.node.leader_contact_age_ms = 1500;
+    harness.node.leader_contact_age_ms = 20;
+    harness.node.data_age_ms = 1500;
     ck_assert_int_eq(get("/v1/kv/k?stale&max_stale=1s")->consistency, API_DEFAULT);
     ck_assert_int_eq(get("/v1/kv/k?stale&max_stale=2s")->consistency, API_STALE);
     ck_assert_int_eq(get("/v1/kv/k?stale&max_stale=0s")->consistency, API_STALE);
     ck_assert_int_eq(get("/v1/kv/k?stale")->consistency, API_STALE);
-    ck_assert_str_eq(header("X-Consul-Lastcontact"), "1500");
+    ck_assert_str_eq(header("X-Consul-Lastcontact"), "20");
 }
 END_TEST
 
@@ -536,7 +537,7 @@ TEST_SUITE(api_kv)
     tcase_add_test(tcase, the_greatest_key_and_value_together_come_back);
     tcase_add_test(tcase, a_read_that_need_not_wait_is_answered);
     tcase_add_test(tcase, consistency_follows_the_parameters);
-    tcase_add_test(tcase, max_stale_is_a_bound_on_the_age_of_the_last_contact);
+    tcase_add_test(tcase, max_stale_is_a_bound_on_the_age_of_the_data);
     tcase_add_test(tcase, a_node_that_never_heard_of_a_leader_says_so_within_int64);
     tcase_add_test(tcase, another_datacenter_or_namespace_is_refused);
     tcase_add_test(tcase, parameters_are_lenient_as_the_contract_says);

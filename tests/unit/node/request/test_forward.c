@@ -387,6 +387,70 @@ START_TEST(timeout_grows_with_the_election_timeout)
 }
 END_TEST
 
+/* -- a change of leader -- */
+
+START_TEST(former_leader_is_awaited_only_if_it_was_heard_recently)
+{
+    const bool is_silent = _i == 1;
+
+    (void)forward_writes(1, SMALL);
+    fixture_advance(is_silent ? 400 : 50);
+    fixture_follow("n3", 3);
+    ck_assert_uint_eq(fixture_post_to("/raft/forward", "n2")->expires_ms,
+                      fixture.now_ms + (is_silent ? 0 : 800));
+}
+END_TEST
+
+/* Forwards a plain write and two with idempotency keys, and loses the response. Returns the first of those two. */
+static const struct client_request *lose_writes_with_keys(uint32_t window_ms)
+{
+    fixture.options.idempotency_window_ms = window_ms;
+    follow();
+    const struct client_request *plain = put(1, SMALL);
+    for (uint32_t size = 1; size <= 2; size++) {
+        struct rk_buf frame = put_frame(SMALL);
+        const struct sm_command once = {.type = SM_COMMAND_ONCE,
+                                        .once = {.token = {(const uint8_t *)"ab", size},
+                                                 .window_ms = window_ms,
+                                                 .command = rk_frame_body(rk_buf_bytes(&frame))}};
+        command_frame_replace(&frame, &once);
+        (void)submit(frame);
+    }
+    turn();
+    respond_with_garbage(RK_UNKNOWN, 0);
+    ck_assert_int_eq(status_of(plain), RK_UNKNOWN);
+    return plain + 1;
+}
+
+START_TEST(write_with_a_key_is_repeated_and_a_refusal_leaves_it_unknown)
+{
+    const struct client_request *requests = lose_writes_with_keys(60000);
+
+    fixture_advance(NODE_RETRY_MS);
+    turn();
+    respond(RK_BUSY);
+    ck_assert_int_eq(status_of(&requests[0]), RK_OK);
+    ck_assert_int_eq(status_of(&requests[1]), RK_UNKNOWN);
+}
+END_TEST
+
+START_TEST(repeated_write_that_times_out_is_unknown)
+{
+    const struct client_request *request = lose_writes_with_keys(60000);
+
+    ck_assert_int_eq(status_of(request), PENDING);
+    fixture_advance(context_leader_wait_ms(context));
+    turn();
+    ck_assert_int_eq(status_of(request), RK_UNKNOWN);
+}
+END_TEST
+
+START_TEST(write_is_not_repeated_if_its_key_could_be_forgotten)
+{
+    ck_assert_int_eq(status_of(lose_writes_with_keys(2000)), RK_UNKNOWN);
+}
+END_TEST
+
 TEST_SUITE(forward)
 {
     tcase_add_checked_fixture(tcase, write_fixture_open, write_fixture_close);
@@ -409,4 +473,8 @@ TEST_SUITE(forward)
     tcase_add_test(tcase, batch_from_another_cluster_is_refused);
     tcase_add_test(tcase, malformed_batch_is_refused);
     tcase_add_test(tcase, timeout_grows_with_the_election_timeout);
+    tcase_add_loop_test(tcase, former_leader_is_awaited_only_if_it_was_heard_recently, 0, 2);
+    tcase_add_test(tcase, write_with_a_key_is_repeated_and_a_refusal_leaves_it_unknown);
+    tcase_add_test(tcase, repeated_write_that_times_out_is_unknown);
+    tcase_add_test(tcase, write_is_not_repeated_if_its_key_could_be_forgotten);
 }

@@ -198,11 +198,15 @@ START_TEST(follower_sends_one_request_for_all_waiting_reads)
     add_read(0);
     add_read(1);
     turn();
+    const uint64_t asked_ms = fixture.now_ms;
+    fixture_advance(30);
     leader_responds(6);
     ck_assert_ptr_null(request_to_leader());
     serve_at(5);
     ck_assert_int_eq(outcomes[0], PENDING);
+    ck_assert_uint_eq(fixture.node->context.current_as_of_ms, 0);
     serve_at(6);
+    ck_assert_uint_eq(fixture.node->context.current_as_of_ms, asked_ms);
     ck_assert_int_eq(outcomes[0], RK_OK);
     ck_assert_int_eq(outcomes[1], RK_OK);
 }

@@ -149,7 +149,7 @@ START_TEST(member_shows_its_raft_role)
     context->view.role = RAFT_FOLLOWER;
     check_shown(STANDING_MEMBER, "follower", "");
     context->view = (struct raft_view){.role = RAFT_CANDIDATE, .leader = 0};
-    check_shown(STANDING_MEMBER, "candidate", "no leader is known");
+    check_shown(STANDING_MEMBER, "candidate", "");
 }
 END_TEST
 
