@@ -9069,8 +9069,8 @@ components:
       name: max_stale
       in: query
       description: |
-        Allows a stale read if the node has had contact with the leader within this duration. If the last contact is
-        older, the read is linearizable. The value 0 allows a stale read of any age.
+        Allows a stale read if the node is known to have every write that is older than this duration.
+        Otherwise, the read is linearizable. The value 0 allows a stale read of any age.
       schema:
         $ref: "#/components/schemas/Duration"
       example: 2s
@@ -9287,7 +9287,7 @@ components:
         type: string
         enum: [HIT, MISS]
     Age:
-      description: The seconds since the node last heard from a leader. This header is sent only with `X-Cache` `HIT`.
+      description: The seconds since the data was last known to be current. This header is sent only with `X-Cache` `HIT`.
       schema:
         type: integer
     X-Content-Type-Options:

@@ -6,8 +6,8 @@
 
 #include "api/api.h"
 
-/* Sets call->consistency from the parameters. With ?max_stale, it depends on the node's last leader
- * contact. */
+/* Sets call->consistency from the parameters. With ?max_stale, it depends on the age of the
+ * node's data. */
 void read_options_take(struct api_call *call, const struct node_view *node);
 
 /* Makes a read with ?index block until the topic's index exceeds that value. The wait defaults to 5
