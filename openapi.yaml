@@ -11821,6 +11821,39 @@ components:
           type: array
           items:
             $ref: "#/components/schemas/ClientLoad"
+        shortages:
+          type: array
+          description: The resources that have recently [run short](docs/reference/limits.md#when-a-resource-runs-short).
+          items:
+            $ref: "#/components/schemas/Shortage"
+    Shortage:
+      type: object
+      required: [resource, address, token, accessor_id, token_name, held, used, capacity]
+      properties:
+        resource:
+          type: string
+          enum: [connections, silent-connections, body-bytes, watch-bytes]
+        address:
+          type: string
+          description: The IP address of the client that held the most. For a token, it is one of its addresses.
+        token:
+          type: string
+          enum: [valid, none]
+          description: "`none` means that the client is identified by its address."
+        accessor_id:
+          type: string
+          description: Empty unless the token is valid.
+        token_name:
+          type: string
+          description: The first 256 bytes of the token's description.
+        held:
+          type: integer
+          description: The amount that this client held at the latest refusal.
+        used:
+          type: integer
+          description: The amount that all clients held then.
+        capacity:
+          type: integer
     ClientLoad:
       type: object
       required: [address, token, accessor_id, token_name, method, route, requests, received_bytes, sent_bytes, render_us, share_per_mille]

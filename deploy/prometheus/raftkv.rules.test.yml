@@ -401,7 +401,7 @@ tests:
     interval: 1m
     input_series:
       - series: raftkv_http_connections{job="raftkv",instance="a"}
-        values: 89x9 91x19 89x30
+        values: 79x9 81x19 79x30
       - series: raftkv_http_max_connections{job="raftkv",instance="a"}
         values: 100x60
     alert_rule_test:
@@ -411,7 +411,7 @@ tests:
         exp_alerts:
           - exp_labels: {job: raftkv, instance: a, severity: warning}
             exp_annotations:
-              summary: Client connections to a exceed 90% of max-connections
+              summary: Client connections to a exceed 80% of max-connections
               runbook: docs/operations/logging.md#warning-events
       - {eval_time: 60m, alertname: RaftKVConnectionsNearLimit}
 

@@ -187,11 +187,11 @@ groups:
           runbook: docs/operations/monitoring.md#readiness-failures
 
       - alert: RaftKVConnectionsNearLimit
-        expr: raftkv_http_connections > 0.9 * raftkv_http_max_connections
+        expr: raftkv_http_connections > 0.8 * raftkv_http_max_connections
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Client connections to {{ $labels.instance }} exceed 90% of max-connections"
+          summary: "Client connections to {{ $labels.instance }} exceed 80% of max-connections"
           runbook: docs/operations/logging.md#warning-events
 
       - alert: RaftKVLogLinesLost

@@ -11,6 +11,7 @@
 #include "api/duration_hints.h"
 #include "api/error.h"
 #include "api/guards.h"
+#include "api/head.h"
 #include "api/methods.h"
 #include "api/read_options.h"
 #include "api/request.h"
@@ -247,6 +248,16 @@ static bool get_may_write(const struct api_call *call, struct rk_bytes path,
     return true;
 }
 
+static enum request_fault target_decode(struct api_call *call, struct rk_bytes rest,
+                                        struct rk_bytes query)
+{
+    const struct api_route *route = call->route;
+    const bool has_key = route->rest != NULL && (route->rest_is_key || route->rest_is_name);
+    const enum request_fault fault = has_key ? request_decode_key(call, rest) : REQUEST_OK;
+
+    return fault == REQUEST_OK ? request_parse_query(call, query) : fault;
+}
+
 static enum api_action begin(struct api_call *call, const struct node_view *node,
                              struct http_response *response)
 {
@@ -277,12 +288,7 @@ static enum api_action begin(struct api_call *call, const struct node_view *node
         !get_may_write(call, target.path, response)) {
         return API_RESPOND;
     }
-    if (route->rest != NULL && (route->rest_is_key || route->rest_is_name)) {
-        fault = request_decode_key(call, rest);
-    }
-    if (fault == REQUEST_OK) {
-        fault = request_parse_query(call, target.query);
-    }
+    fault = target_decode(call, rest, target.query);
     if (fault != REQUEST_OK) {
         return answer_fault(call, fault, response);
     }
@@ -336,6 +342,33 @@ static void access_init(struct api_access *access)
     access->subject[0] = '\0';
     rk_buf_init(&access->why, 2 * RK_TARGET_SIZE_MAX);
     rk_buf_init(&access->jwks_source, JWKS_SOURCE_SIZE_MAX);
+}
+
+void api_begin_head(struct api_call *call, struct api_access *access,
+                    const struct api_options *options, const struct http_request *request,
+                    const struct node_view *node)
+{
+    struct request_target target;
+    const struct api_route *route = NULL;
+    struct rk_bytes rest = {.data = NULL, .size = 0};
+    /* Some load balancers probe with OPTIONS. */
+    const enum http_method method = request->method == HTTP_OPTIONS ? HTTP_GET : request->method;
+
+    call_init(call, options, request);
+    call->access = NULL;
+    if (request_split(request->target, &target) != REQUEST_OK ||
+        route_find(target.path, method, &route, &rest) != ROUTE_FOUND) {
+        return;
+    }
+    call->route = route;
+    if (target_decode(call, rest, target.query) != REQUEST_OK) {
+        call->route = NULL;
+    } else if (access != NULL) {
+        call->access = access;
+        access_init(access);
+        parameters_take(call);
+        (void)access_begin(call, node);
+    }
 }
 
 void api_refresh_before_forwarding(struct api_call *call)

@@ -17,14 +17,18 @@ static uint64_t known_size(const struct http_body *body)
 
 static bool charge(struct http_exchange *exchange, size_t size, bool is_arriving)
 {
-    const struct http_demand demand = {
+    struct http_account *account = &exchange->connection->server->account;
+    struct http_demand demand = {
         .size = size,
         .is_small = size <= SMALL_CHARGE_MAX && known_size(&exchange->body) <= HTTP_SMALL_BODY_SIZE,
         .is_arriving = is_arriving,
     };
 
-    return http_account_charge(&exchange->connection->server->account, &exchange->body.charge,
-                               demand);
+    if (http_account_charge(account, &exchange->body.charge, demand)) {
+        return true;
+    }
+    demand.client = &http_sharing_sender(exchange)->client;
+    return http_account_charge(account, &exchange->body.charge, demand);
 }
 
 static void charge_lower(struct http_exchange *exchange, size_t size)
@@ -46,8 +50,34 @@ bool http_body_begin(struct http_exchange *exchange)
     body->is_ignored = limit == 0;
     body->limit =
         rk_min_u64(body->is_ignored ? HTTP_SMALL_BODY_SIZE : limit, options->body_size_max);
+    body->is_denied = !is_small && !body->is_ignored && http_sharing_sender(exchange)->is_denied;
     return body->announced <= HTTP_SMALL_BODY_SIZE || body->announced > body->limit ||
-           http_budget_has_room(options->budget, body->announced);
+           body->is_denied ||
+           http_budget_has_room(options->budget, &http_sharing_sender(exchange)->client,
+                                body->announced);
+}
+
+static void denied_size_set(struct http_exchange *exchange, size_t size)
+{
+    struct http_server *server = exchange->connection->server;
+
+    server->denied_bodies_size = server->denied_bodies_size - exchange->body.denied_size + size;
+    exchange->body.denied_size = size;
+}
+
+/* A follower may not know a new token yet. Keeping a few denied bodies lets that token's first request succeed. */
+static bool denied_body_fits(struct http_exchange *exchange, size_t capacity)
+{
+    struct http_body *body = &exchange->body;
+
+    if (known_size(body) > HTTP_SMALL_BODY_SIZE && !body->is_discarded) {
+        denied_size_set(exchange, rk_max_u64(body->announced, capacity));
+        if (exchange->connection->server->denied_bodies_size > HTTP_DENIED_BODIES_SIZE) {
+            denied_size_set(exchange, 0);
+            body->is_discarded = true;
+        }
+    }
+    return !body->is_discarded;
 }
 
 bool http_body_append(struct http_exchange *exchange, const char *data, size_t size)
@@ -56,13 +86,14 @@ bool http_body_append(struct http_exchange *exchange, const char *data, size_t s
     struct rk_buf *buf = &body->buf;
     size_t capacity = buf->capacity;
 
-    if (known_size(body) > body->limit) {
-        http_exchange_drop_body(exchange);
-        return true;
-    }
     if (body->received > capacity) {
         capacity = rk_min_u64(rk_max_u64(body->received, 2 * capacity),
                               exchange->is_chunked ? body->limit : body->announced);
+    }
+    if (known_size(body) > body->limit ||
+        (body->is_denied && !denied_body_fits(exchange, capacity))) {
+        http_exchange_drop_body(exchange);
+        return true;
     }
     if (!charge(exchange, capacity, body->received != body->announced)) {
         return false;
@@ -118,6 +149,11 @@ void http_body_end(struct http_exchange *exchange)
 
     if (body->charge.size > 0) {
         charge_lower(exchange, 0);
+    }
+    if (body->is_denied) {
+        denied_size_set(exchange, 0);
+        body->is_denied = false;
+        body->is_discarded = false;
     }
     if (body->buf.capacity > SPARE_SIZE_MAX) {
         rk_buf_done(&body->buf);

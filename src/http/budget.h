@@ -4,8 +4,8 @@
  * operation and large uploads cannot starve them. All servers share the rest. A small request uses the shared part when
  * the reserve is full.
  *
- * A body that is still arriving may fill only three quarters of either part. Slow senders therefore leave room for the
- * requests that are complete.
+ * Clients divide the shared part by the rule of base/share.h. The reserve does not know clients, so bodies that are still
+ * arriving may fill only three quarters of it. Slow senders therefore leave room for the requests that are complete.
  *
  * Thread: any for a budget; the server's event loop for its account. */
 #ifndef RK_HTTP_BUDGET_H
@@ -15,6 +15,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/net/ledger.h"
 #include "base/status.h"
 
 struct http_budget;
@@ -29,21 +30,25 @@ struct http_account {
 /* The memory that one request has taken. Zero-initialize it. */
 struct http_charge {
     size_t size;
-    bool is_shared;
+    struct ledger_hold shared; /* empty if the memory is from the reserve */
 };
 
 struct http_demand {
     size_t size;
-    bool is_small;    /* it may use the reserve */
-    bool is_arriving; /* the body is incomplete */
+    bool is_small;                      /* it may use the reserve */
+    bool is_arriving;                   /* the body is incomplete */
+    const struct ledger_client *client; /* NULL: it may not take more of the shared part */
 };
 
-/* Returns NULL, which means no limit, if `size` is 0. */
 struct http_budget *http_budget_new(size_t size, uint32_t servers_count);
-void http_budget_free(struct http_budget *budget); /* nothing may be charged; NULL is allowed */
+void http_budget_free(struct http_budget *budget); /* nothing may be charged */
+
+size_t http_budget_size(const struct http_budget *budget);           /* 0 for NULL */
+struct ledger *http_budget_ledger(const struct http_budget *budget); /* of the shared part */
 
 /* Whether a large body of `size` bytes could arrive now. Reserves nothing. */
-bool http_budget_has_room(const struct http_budget *budget, size_t size);
+bool http_budget_has_room(const struct http_budget *budget, const struct ledger_client *client,
+                          size_t size);
 
 /* Changes *charge to demand.size. Returns false and changes nothing if that does not fit. A decrease always fits. */
 RK_MUST_USE bool http_account_charge(struct http_account *account, struct http_charge *charge,

@@ -70,6 +70,7 @@ void http_exchange_put_back(struct http_exchange_pool *pool, struct http_exchang
     exchange->is_stream = false;
     exchange->has_long_wait = false;
     exchange->was_deferred = false;
+    exchange->has_sender = false;
     exchange->user = NULL;
     exchange->next_spare = pool->spares;
     pool->spares = exchange;

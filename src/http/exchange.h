@@ -8,6 +8,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 #include "base/buf.h"
 #include "base/limits.h"
@@ -16,6 +17,7 @@
 #include "http/compat.h"
 #include "http/quotas.h"
 #include "http/reaper.h"
+#include "http/server.h"
 
 struct http_server;
 struct http_shard;
@@ -44,6 +46,11 @@ struct http_connection {
     uint8_t peer[HTTP_PEER_SIZE]; /* see http_request */
     struct http_secure *secure;   /* TLS state; NULL if plaintext or closed */
     struct http_claim claim;
+    struct ledger_hold hold; /* see sharing.h; empty after an eviction */
+    TAILQ_ENTRY(http_connection) in_sharing;
+    bool is_admitted;
+    bool is_surplus;    /* it was not admitted, so its response closes it */
+    bool skips_linger;  /* it is surplus, and no body can follow */
     uint64_t socket_id; /* see http_socket_id() */
     struct http_connection *next_starting;
     bool is_starting; /* added to a daemon, which has not reported it yet: it has no `mhd` */
@@ -61,6 +68,9 @@ struct http_body {
     uint64_t received;         /* bytes, including discarded ones */
     size_t limit;              /* a larger body is discarded */
     bool is_ignored;           /* the handler gets the request even if the body was discarded */
+    bool is_denied;            /* see http_sender */
+    bool is_discarded;         /* for that reason */
+    size_t denied_size;        /* its part of the server's denied_bodies_size */
     struct http_charge charge; /* for `buf` and the handler's copies */
 };
 
@@ -77,6 +87,8 @@ struct http_exchange {
     bool has_long_wait; /* it has paused or watched for a hangup; see completions.c */
     bool was_deferred;  /* see http_suspend_defer() */
     bool target_too_long;
+    bool has_sender;
+    struct http_sender sender; /* see http_sharing_sender() */
     struct http_compat_target target_position;
     size_t room; /* bytes of connection memory left for the response head */
     void *user;

@@ -216,6 +216,7 @@ void http_greeting_begin(struct http_server *server, int socket)
     http_watch_init(&connection->watch, socket);
     http_reaper_enter(&server->reaper, &connection->watch, HTTP_PHASE_HEADERS, server->now_ms);
     server->counts.connections++;
+    http_sharing_enter(connection);
     /* On a busy node the request has usually arrived already, and watching the socket can be skipped. */
     if (!connection->awaits_proxy_header && server->options.quotas == NULL &&
         tls_first_bytes_peek(socket) == TLS_FIRST_PLAIN) {

@@ -49,6 +49,9 @@ bool http_linger_begin(struct http_connection *connection)
         server->is_draining) {
         return false;
     }
+    if (connection->skips_linger) {
+        return false;
+    }
     const int kept = fcntl(connection->watch.socket, F_DUPFD_CLOEXEC, 0);
     if (kept < 0) {
         return false; /* no descriptors are left */

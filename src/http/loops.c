@@ -381,7 +381,6 @@ struct http_loops *http_loops_new(const struct http_loops_options *options,
     loops->options = *options;
     loops->options.server.quotas =
         http_quotas_new(options->client_connections_max, options->client_requests_max);
-    loops->options.server.budget = http_budget_new(options->budget_size, count);
     loops->listener = *listener;
     *listener = NULL;
     loops->port = http_listener_port(loops->listener);
@@ -502,7 +501,6 @@ void http_loops_free(struct http_loops *loops)
     }
     http_listener_close(loops->listener);
     http_overflow_free(loops->overflow);
-    http_budget_free(loops->options.server.budget);
     http_quotas_free(loops->options.server.quotas);
     rk_heap_free(loops);
 }
@@ -531,9 +529,9 @@ uint64_t http_loops_turned_at_ms(const struct http_loops *loops, uint32_t loop)
 
 struct http_server_counts http_loops_counts(const struct http_loops *loops)
 {
-    struct http_server_counts sum = {.refused = atomic_load(&loops->turned_away) +
-                                                http_overflow_refused_count(loops->overflow),
-                                     .body_bytes_max = loops->options.budget_size};
+    struct http_server_counts sum = {
+        .refused = atomic_load(&loops->turned_away) + http_overflow_refused_count(loops->overflow),
+        .body_bytes_max = http_budget_size(loops->options.server.budget)};
 
     for (uint32_t i = 0; i < loops->count; i++) {
         const struct loop *loop = &loops->loops[i];

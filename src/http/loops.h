@@ -31,7 +31,6 @@ struct http_loops_options {
     http_overflow_answer on_health;
     uint32_t client_connections_max; /* per client address; 0: no limit */
     uint32_t client_requests_max;    /* per second and client address; 0: no limit */
-    size_t budget_size;              /* for the bodies of all loops (budget.h); 0: no limit */
     uint32_t loops_count;            /* 1 .. HTTP_LOOPS_MAX */
     struct rk_meters *meters;        /* receives the loops' metrics; may be NULL */
 };

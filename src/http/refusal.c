@@ -39,6 +39,7 @@ enum MHD_Result http_refuse(struct http_exchange *exchange, uint32_t status, con
     if (exchange->room < HTTP_ANSWER_HEAD_SIZE) {
         return http_cut_off(exchange, status, text);
     }
+    closes |= exchange->connection->is_surplus;
     refusal_init(exchange, status, text, &response);
     exchange->connection->is_cut_short = closes;
     exchange->answer = http_answer_new(&response, closes || server->is_draining);

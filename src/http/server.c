@@ -78,7 +78,8 @@ static void answer_set(struct http_exchange *exchange, struct http_answer *answe
 void http_exchange_respond(struct http_exchange *exchange, struct http_response *response)
 {
     struct http_server *server = exchange->connection->server;
-    const bool closes = response->close_connection || server->is_draining;
+    const bool closes =
+        response->close_connection || exchange->connection->is_surplus || server->is_draining;
 
     server->other_responses_count += !exchange->has_long_wait;
     http_error_response_finish(&exchange->request, response);
@@ -154,6 +155,12 @@ static enum MHD_Result on_head(struct http_exchange *exchange, const char *metho
     const uint32_t refusal = http_admit_head(exchange, verdict.has_body, &text);
     if (refusal != 0) {
         return http_refuse(exchange, refusal, text, true);
+    }
+    if (!http_sharing_admit(exchange, verdict.has_body)) {
+        return http_refuse(exchange, 429,
+                           "too many connections are open, and this client holds its share of them "
+                           "(max-connections); close unused watches, or retry with backoff",
+                           true);
     }
     if (verdict.has_body && server->options.on_head != NULL) {
         exchange->request.sink =
@@ -232,7 +239,11 @@ static enum MHD_Result on_whole(struct http_exchange *exchange)
     exchange->state = EXCHANGE_HANDED;
     exchange->was_handed = true;
     server->counts.requests++;
-    server->options.on_request(server->options.context, exchange, &exchange->request);
+    if (exchange->body.is_discarded) {
+        server->options.on_discarded(server->options.context, exchange, &exchange->request);
+    } else {
+        server->options.on_request(server->options.context, exchange, &exchange->request);
+    }
     if (exchange->state == EXCHANGE_SUSPENDED) {
         return MHD_YES;
     }
@@ -365,6 +376,7 @@ void http_server_end_connection(struct http_connection *connection)
 
     http_reaper_enter(&server->reaper, &connection->watch, HTTP_PHASE_NONE, server->now_ms);
     http_quotas_leave(server->options.quotas, &connection->claim);
+    http_sharing_leave(connection);
     rk_heap_free(connection);
     server->counts.connections--;
 }
@@ -470,6 +482,8 @@ struct http_server *http_server_new(const struct http_server_options *options)
     server->completions =
         rk_queue_new(2 * options->connections_max, sizeof(struct http_completion));
     TAILQ_INIT(&server->backlog);
+    TAILQ_INIT(&server->pending);
+    TAILQ_INIT(&server->admitted);
     server->account.budget = options->budget;
     http_answer_pool_init(&server->answers, http_compat_is_legacy());
     http_reaper_init(&server->reaper, &timeouts);
@@ -583,6 +597,7 @@ void http_server_run(struct http_server *server, uint64_t now_ms)
     http_suspend_wake_overdue(server);
     http_server_run_shards(server);
     http_suspend_next_due(server);
+    http_sharing_make_room(server);
 }
 
 /* ---- the end ---- */

@@ -18,19 +18,28 @@
 #include <stdint.h>
 
 #include "base/net/http.h"
+#include "base/net/ledger.h"
 #include "base/net/network.h"
 #include "base/status.h"
 #include "tls/state.h"
 
-enum { HTTP_SMALL_BODY_SIZE = 8192 };
+enum { HTTP_SMALL_BODY_SIZE = 8192, HTTP_DENIED_BODIES_SIZE = 1 << 20 };
 
 /* The text of the 429 for a request that does not fit in the budget. */
-#define HTTP_OVER_BUDGET_TEXT \
-    "Other request bodies are using this node's memory; retry with backoff"
+#define HTTP_OVER_BUDGET_TEXT                                                 \
+    "Other request bodies are using this node's memory; retry with backoff. " \
+    "The client that holds the most is refused first"
 
 struct http_budget; /* budget.h */
 struct http_server;
 struct http_exchange; /* a request and its response */
+
+struct http_sender {
+    struct ledger_client client;
+    /* The handler will probably reject the request whatever its body is. A server buffers at most HTTP_DENIED_BODIES_SIZE
+     * for all such bodies that are not small, and discards the others. */
+    bool is_denied;
+};
 
 struct http_server_options {
     /* Called with a complete request. It must either respond or suspend the exchange (asserted). */
@@ -43,6 +52,12 @@ struct http_server_options {
      * that applies besides body_size_max, or 0 if the handler does not use the body. Unless it is small, such a body is
      * discarded as it arrives, and the handler sees a short placeholder that is not JSON. */
     size_t (*body_limit)(void *context, const struct http_request *request);
+    /* Optional. Refines *sender, which has the connection's address, from the head of a request. Called at most once for a
+     * request, and only if needed, which may be in http_exchange_charge_copies() or http_exchange_watch_hangup(). */
+    void (*identify)(void *context, const struct http_request *request, struct http_sender *sender);
+    /* Replaces on_request if the body was discarded because of is_denied. */
+    void (*on_discarded)(void *context, struct http_exchange *exchange,
+                         const struct http_request *request);
     /* Called after http_server_complete(). It must respond, or suspend the exchange again, which requires
      * another http_server_complete(). */
     void (*on_complete)(void *context, struct http_exchange *exchange, void *completion);
@@ -72,8 +87,9 @@ struct http_server_options {
      * header_timeout_ms for its first record, and again for the remaining handshake and first headers. */
     struct tls_state *tls;
     enum tls_port tls_port;
-    struct http_quotas *quotas; /* per-client limits; borrowed, may be NULL */
-    struct http_budget *budget; /* for buffered bodies; borrowed, may be NULL */
+    struct http_quotas *quotas;         /* per-client limits; borrowed, may be NULL */
+    struct http_budget *budget;         /* for buffered bodies; borrowed, may be NULL */
+    const struct http_sharing *sharing; /* of connections; borrowed, may be NULL */
 };
 
 /* The options are copied. NULL: the process has no descriptors left. */

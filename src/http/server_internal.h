@@ -24,6 +24,11 @@ struct http_server {
     struct http_hangups hangups;
     struct http_exchange_pool exchanges;
     struct http_account account;
+    size_t denied_bodies_size;
+    TAILQ_HEAD(, http_connection) pending; /* oldest first; see sharing.h */
+    TAILQ_HEAD(, http_connection) admitted;
+    uint32_t pending_count;
+    bool is_crowded; /* so many connections are open that a client might be refused */
     struct http_answer_pool answers;
     uint64_t now_ms;
     uint64_t hold_due_ms; /* next check of held exchanges; UINT64_MAX if there are none */
@@ -95,6 +100,16 @@ bool http_admit_connection(struct http_connection *connection);
 /* Returns 0 to accept the request, or an error status with a static message in *ret_text. */
 uint32_t http_admit_head(struct http_exchange *exchange, bool has_body, const char **ret_text);
 bool http_admit_request(const struct http_exchange *exchange); /* false if rate-limited */
+
+/* sharing.c */
+const struct http_sender *http_sharing_sender(struct http_exchange *exchange);
+void http_sharing_enter(struct http_connection *connection);
+void http_sharing_leave(struct http_connection *connection);
+/* Returns false if the request must be refused. Requests on an admitted connection are examined only in a shortage. */
+bool http_sharing_admit(struct http_exchange *exchange, bool has_body);
+/* Charges the connection to this request's client, before a long wait. A proxy may have opened it for another. */
+void http_sharing_reassign(struct http_exchange *exchange);
+void http_sharing_make_room(struct http_server *server); /* call it after running the shards */
 
 /* completions.c: processes a bounded number of queued completions, and returns how many. */
 uint32_t http_completions_run(struct http_server *server);

@@ -140,6 +140,7 @@ void http_exchange_watch_hangup(struct http_exchange *exchange)
     RK_ASSERT(exchange->state == EXCHANGE_SUSPENDED || exchange->state == EXCHANGE_PAUSED);
     RK_ASSERT(!exchange->is_held && connection->mhd != NULL);
     RK_ASSERT(!connection->is_blocking && connection->server->options.on_hangup != NULL);
+    http_sharing_reassign(exchange);
     connection->is_blocking = true;
     exchange->has_long_wait = true;
     /* The socket stays registered between waits, which saves two system calls for each. If the registration fails, a

@@ -1,6 +1,8 @@
 /* sockets.c -- kept in a file of its own so that tests can run the event loop without sockets. */
 #include "node/sockets.h"
 
+#include <string.h>
+
 #include "base/min.h"
 #include "http/listener.h"
 #include "node/internal.h"
@@ -22,11 +24,30 @@ static const char *peer_address(void *context, uint32_t index)
     return index < node->peers.count ? node->peers.items[index].address : NULL;
 }
 
+/* Other requests are small, or are rejected whatever their body is. The server has already checked the certificate. */
+static size_t body_limit(void *context, const struct http_request *request)
+{
+    static const char *const paths[] = {"/raft/append", "/raft/forward", "/raft/snapshot",
+                                        "/raft/admin", "/raft/identity"};
+
+    (void)context;
+    if (request->method != HTTP_POST || http_request_is_from_browser(request)) {
+        return 0;
+    }
+    for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
+        if (strcmp(request->target, paths[i]) == 0) {
+            return RK_PEER_BODY_SIZE_MAX;
+        }
+    }
+    return 0;
+}
+
 void node_sockets_open(struct node *node, uint32_t connections_max)
 {
     const uint32_t connections = connections_max > 0 ? connections_max : PEER_CONNECTIONS_MAX;
     const struct http_server_options server = {
         .on_request = node_peer_request,
+        .body_limit = body_limit,
         .on_complete = transport_complete,
         .on_end = node_peer_end,
         .context = node,

@@ -337,8 +337,9 @@ static const struct options_row rows[] = {
      .value = "16384",
      RANGE(8, 1 << 20),
      AT(max_connections),
-     .help = "Maximum number of open client connections. Further connections receive HTTP 429 "
-             "and are closed, although `/healthz` and `/readyz` are still served. Each "
+     .help = "Maximum number of open client connections. Near the limit, the client that holds the "
+             "most receives HTTP 429, although probes, session renewals and TTL updates are "
+             "still served. Each "
              "connection, including one that waits in a blocking query, needs a file descriptor. "
              "If `ulimit -n` is too low, the node lowers this limit and logs the new value."},
     {.key = "max-connections-per-client",

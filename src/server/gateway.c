@@ -344,7 +344,10 @@ static void begin(struct call *call, struct http_exchange *exchange,
 
     call->request.exchange = exchange;
     call->request.server = http_exchange_server(exchange);
-    const enum api_action action = gateway_acl_begin(call, request, view, &response);
+    enum api_action action = gateway_acl_begin(call, request, view, &response);
+    if (call->lacks_body) {
+        action = gateway_body_deny(call, &response);
+    }
     if (loop->gateway->is_audited) {
         gateway_audit_begin(call);
     }
@@ -379,6 +382,17 @@ static void on_request(void *context, struct http_exchange *exchange,
 
     *http_exchange_user(exchange) = call;
     call->received_bytes = request->body.size;
+    begin(call, exchange, request);
+}
+
+static void on_discarded(void *context, struct http_exchange *exchange,
+                         const struct http_request *request)
+{
+    struct call *call = gateway_call_new(context);
+
+    *http_exchange_user(exchange) = call;
+    call->received_bytes = 0;
+    call->lacks_body = true;
     begin(call, exchange, request);
 }
 
@@ -545,6 +559,7 @@ struct gateway *gateway_new(const struct options *options, struct node *node,
     gateway->api_options.settings = options;
     gateway->api_options.settings_render = shown_settings_render;
     gateway->memory_share = gateway_held_memory_share(options);
+    gateway_shares_init(gateway);
     gateway->jwks = jwks_cache_new(&jwks_default_timing);
     gateway->loops_count = options->http_threads;
     gateway->loops = rk_heap_zalloc(gateway->loops_count, sizeof(*gateway->loops));
@@ -580,6 +595,7 @@ void gateway_free(struct gateway *gateway)
     rk_log_file_close(gateway->audit_file);
     jwks_cache_free(gateway->jwks);
     client_loads_free(gateway->api_options.client_loads);
+    gateway_shares_done(gateway);
     rk_heap_free(gateway->loops);
     rk_heap_free(gateway);
 }
@@ -606,6 +622,10 @@ enum rk_status gateway_open(struct gateway *gateway, struct http_loops **ret, ch
                 .tls = gateway->options->tls,
                 .on_head = gateway_restore_sink,
                 .body_limit = gateway_body_limit,
+                .sharing = &gateway->sharing,
+                .budget = gateway->budget,
+                .identify = gateway_acl_identify,
+                .on_discarded = on_discarded,
                 .on_request = on_request,
                 .on_complete = on_complete,
                 .on_hangup = on_hangup,
@@ -621,7 +641,6 @@ enum rk_status gateway_open(struct gateway *gateway, struct http_loops **ret, ch
         .on_health = on_health,
         .client_connections_max = gateway->options->max_connections_per_client,
         .client_requests_max = gateway->options->max_requests_per_client,
-        .budget_size = gateway_body_budget(gateway),
         .meters = node_meters(gateway->node),
         .loops_count = gateway->loops_count,
     };

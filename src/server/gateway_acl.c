@@ -2,6 +2,7 @@
 #include <gnutls/crypto.h>
 
 #include "api/access.h"
+#include "api/head.h"
 #include "api/router.h"
 #include "base/assert.h"
 #include "base/heap.h"
@@ -80,6 +81,26 @@ enum api_action gateway_acl_begin(struct call *call, const struct http_request *
         api_refresh_before_forwarding(&call->api);
     }
     return call->api.action;
+}
+
+void gateway_acl_identify(void *context, const struct http_request *request,
+                          struct http_sender *sender)
+{
+    struct gateway_loop *loop = context;
+    const struct gateway *gateway = loop->gateway;
+    const bool has_caught_up = node_has_caught_up(gateway->node);
+    struct api_access access;
+    struct api_call call;
+
+    access.guard = loop->guard;
+    access.root = root_acquire(gateway->board, loop->slots_first);
+    const bool is_enforced = loop->guard != NULL && enforces(gateway, has_caught_up, access.root);
+    api_begin_head(&call, is_enforced ? &access : NULL, &gateway->api_options, request,
+                   &loop->view);
+    *sender =
+        (struct http_sender){.client = head_client(&call), .is_denied = head_is_denied(&call)};
+    root_release(gateway->board, loop->slots_first);
+    api_end(&call);
 }
 
 bool gateway_acl_adopt(struct call *call, const struct sm_root *root)

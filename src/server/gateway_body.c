@@ -1,24 +1,43 @@
 /* gateway_body.c -- limits the memory that requests take for their bodies. See also http/budget.h. */
 #include "api/body_limit.h"
 #include "base/assert.h"
-#include "base/min.h"
+#include "base/net/http_status.h"
 #include "server/gateway_internal.h"
-
-enum { BUDGET_SIZE_MIN = 16 << 20 };
-
-_Static_assert(RK_REQUEST_SIZE_MAX <= BUDGET_SIZE_MIN / 16 * 9,
-               "the largest body fits while it arrives");
-
-size_t gateway_body_budget(const struct gateway *gateway)
-{
-    return (size_t)rk_min_u64(rk_max_u64(gateway->memory_share / 4, BUDGET_SIZE_MIN), SIZE_MAX / 4);
-}
 
 size_t gateway_body_limit(void *context, const struct http_request *request)
 {
     const struct gateway_loop *loop = context;
 
     return body_limit_of_request(request, &loop->gateway->api_options);
+}
+
+enum api_action gateway_body_deny(struct call *call, struct http_response *response)
+{
+    struct api_call *api = &call->api;
+    struct http_sender sender;
+
+    if (!call->is_fresh) {
+        api_validate_again(api);
+        return api->action;
+    }
+    gateway_acl_identify(call->loop, api->request, &sender);
+    if (sender.is_denied && api->action == API_RESPOND &&
+        response->status == HTTP_STATUS_FORBIDDEN) {
+        return API_RESPOND;
+    }
+    http_response_done(response);
+    http_response_init(response, 128);
+    if (sender.is_denied) {
+        http_response_error(response, HTTP_STATUS_FORBIDDEN, ERROR_PERMISSION_DENIED,
+                            "Permission denied: the token may not make this request");
+    } else {
+        http_response_text(response, HTTP_STATUS_TOO_MANY_REQUESTS,
+                           "This node has only just learned of the token; retry");
+        http_response_header_static(response, "Retry-After", "1");
+    }
+    api_seal_refusal(api->request->method, response);
+    api->action = API_RESPOND;
+    return API_RESPOND;
 }
 
 bool gateway_body_keep(struct call *call)

@@ -7,12 +7,13 @@
  *
  * A reader of a service has a map of its instances instead of a place; all these maps share one budget. */
 #include "api/error.h"
+#include "api/head.h"
 #include "api/kv/api_watch.h"
 #include "base/clock.h"
 #include "base/heap.h"
 #include "server/gateway_internal.h"
 
-enum { KEEP_ALIVE_MS = 15000, STREAMS_MEMORY_MAX = 256 << 20 };
+enum { KEEP_ALIVE_MS = 15000 };
 
 struct event_stream {
     struct http_stream stream; /* first */
@@ -21,8 +22,8 @@ struct event_stream {
     size_t chunk_sent;
     raft_index secrets_index; /* see gateway_audit_stream() */
     struct gateway *gateway;
-    size_t memory; /* its part of the gateway's streams_memory */
-    bool is_over;  /* the chunk is the last */
+    struct ledger_hold memory; /* its part of the gateway's streams_memory */
+    bool is_over;              /* the chunk is the last */
 };
 
 static void finish(struct event_stream *events, const char *reason)
@@ -31,19 +32,21 @@ static void finish(struct event_stream *events, const char *reason)
     events->is_over = true;
 }
 
-/* False: it has grown, and all streams together are past their budget. */
+/* False: it has grown, and its client may not hold more. */
 static bool memory_note(struct event_stream *events, size_t memory)
 {
-    _Atomic size_t *total = &events->gateway->streams_memory;
-    const size_t before = events->memory;
+    struct ledger *ledger = events->gateway->streams_memory;
 
-    events->memory = memory;
-    if (memory < before) {
-        *total -= before - memory;
-    } else if (memory > before) {
-        *total += memory - before;
+    if (memory <= events->memory.amount) {
+        ledger_lower(ledger, &events->memory, memory);
+        return true;
     }
-    return memory <= before || *total <= STREAMS_MEMORY_MAX;
+    const struct ledger_client client = head_client(&events->call->api);
+    if (ledger_raise(ledger, &events->memory, &client, memory)) {
+        return true;
+    }
+    ledger_force(ledger, &events->memory, &client, memory); /* until the stream is closed */
+    return false;
 }
 
 static const char *why_not_allowed(struct call *call, const struct sm_root *root)

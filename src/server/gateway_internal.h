@@ -6,6 +6,7 @@
 #include "api/cluster/client_load.h"
 #include "auth/jwks_cache.h"
 #include "base/prng.h"
+#include "http/sharing.h"
 #include "node/common/client_request.h"
 #include "server/gateway.h"
 #include "server/response_cache.h"
@@ -51,6 +52,7 @@ struct call {
     struct rk_buf secrets;          /* the same for the secrets in its response */
     uint32_t received_bytes;        /* of the body, which may be dropped before the response */
     bool is_fresh;                  /* restarted after api.wants_refresh */
+    bool lacks_body;                /* see gateway_body_deny() */
     uint32_t revalidations_count;   /* see validate_again() */
     uint32_t races_count;           /* see race_again() */
     struct jwks_fetches *fetches;   /* owned, or NULL; see gateway_jwks_fetch() */
@@ -113,9 +115,11 @@ struct gateway {
     const struct options *options;
     struct node *node;
     struct root_board *board;
-    struct api_options api_options;  /* owns client_loads */
-    _Atomic uint32_t uploads_count;  /* backup uploads; each also needs a file */
-    _Atomic size_t streams_memory;   /* bytes that event streams hold between slices */
+    struct api_options api_options; /* owns client_loads */
+    _Atomic uint32_t uploads_count; /* backup uploads; each also needs a file */
+    struct http_sharing sharing;
+    struct http_budget *budget;      /* owned */
+    struct ledger *streams_memory;   /* owned; bytes that event streams hold between slices */
     _Atomic uint64_t backup_sent_ms; /* see gateway_backup_sent_ms() */
     uint64_t memory_share;           /* bytes; see gateway_held_memory_share() */
     struct jwks_cache *jwks;         /* owned */
@@ -142,7 +146,9 @@ void gateway_call_free(struct call *call);
 void gateway_pool_free(struct gateway_loop *loop);
 
 /* gateway_body.c */
-size_t gateway_body_budget(const struct gateway *gateway);
+/* Overrides the action and the response of a call that has begun without its body, which was discarded because ACLs denied
+ * its head. The call is refreshed and then rejected; it never has an effect. */
+enum api_action gateway_body_deny(struct call *call, struct http_response *response);
 /* The server's body_limit callback. `context` is the loop. */
 size_t gateway_body_limit(void *context, const struct http_request *request);
 /* Call it before a request first waits. Drops a body that is no longer needed, and charges the budget for the log entry
@@ -150,6 +156,10 @@ size_t gateway_body_limit(void *context, const struct http_request *request);
 bool gateway_body_keep(struct call *call);
 /* Drops the body of a write whose log entry has been freed, and returns its charge. */
 void gateway_body_release(struct call *call);
+
+/* gateway_shares.c */
+void gateway_shares_init(struct gateway *gateway);
+void gateway_shares_done(struct gateway *gateway);
 
 /* gateway_heartbeat.c, for calls with api.waits_after_write */
 /* Call it before the write. Returns false if it has told a newcomer to come back later. */
@@ -225,6 +235,9 @@ void gateway_jwks_fetch(struct call *call);
 /* api_begin_as() at the current root, or api_begin() if ACLs are not enforced. */
 enum api_action gateway_acl_begin(struct call *call, const struct http_request *request,
                                   const struct node_view *view, struct http_response *response);
+/* The server's identify callback. `context` is the loop. It uses root slot 0. */
+void gateway_acl_identify(void *context, const struct http_request *request,
+                          struct http_sender *sender);
 /* With acl = auto, authorizes a read that began before this node knew of tokens, if `root` has some. Returns
  * whether it did. */
 bool gateway_acl_adopt(struct call *call, const struct sm_root *root);

@@ -24,6 +24,7 @@ struct call *gateway_call_new(struct gateway_loop *loop)
     call->monitor = NULL;
     call->has_waited = false;
     call->is_fresh = false;
+    call->lacks_body = false;
     call->fetches = NULL;
     call->revalidations_count = 0;
     call->races_count = 0;

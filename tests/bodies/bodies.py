@@ -123,7 +123,7 @@ def test_every_route_has_a_limit_that_suits_it():
         named = re.match(rb"Request body\(3145728 bytes\) too large, max size: (\d+) bytes", text)
         same(named and int(named[1]), limit, f"the limit of {upload.name}")
         size = limit or MIB
-        with Upload(method, example(path, rest), size, True):
+        with Upload(method, example(path, rest), size, True, ROOT):
             wait_for(f"{upload.name} to be buffered", lambda: metric("http_body_bytes") >= size - 1, 10)
         wait_for_empty_budget()
         check(call(method, example(path, rest), padded(size)).status != 413, f"{upload.name}: 413")
@@ -164,16 +164,45 @@ def test_stalled_uploads_to_every_route_leave_room_for_small_requests():
 def test_upload_over_the_budget_gets_429():
     if metric("http_max_body_bytes") > 16 * MIB:
         raise unittest.SkipTest("the node's memory is not limited")
+    token = {"Policies": [{"Name": "global-management"}]}
+    careless = json.loads(call("PUT", "/v1/acl/token", token).body)["SecretID"]
     with contextlib.ExitStack() as stack:
-        uploads = [stack.enter_context(Upload("PUT", "/v1/txn", 3 * MIB, i % 2 == 1)) for i in range(80)]
+        uploads = [stack.enter_context(Upload("PUT", "/v1/txn", 3 * MIB, i % 2 == 1, careless))
+                   for i in range(80)]
         wait_for("the refusals", lambda: sum(map(Upload.has_response, uploads)) >= 77)
         check(metric("http_body_bytes") >= 3 * MIB, "no upload is left")
+        same(call("PUT", "/v1/kv/large", padded(100 * KIB)).body, b"true")
+        shortages = json.loads(call("GET", "/v1/status/clients").body)["shortages"]
+        same([it["resource"] for it in shortages], ["body-bytes"])
         check_small_requests()
         for upload in filter(Upload.has_response, uploads):
             status, _, headers = upload.response()
             same((status, headers["Retry-After"], headers["X-Raftkv-Outcome"]), (429, "1", "not-done"))
     wait_for_empty_budget()
     same(call("PUT", "/v1/kv/large", padded(512 * KIB)).body, b"true")
+
+
+def test_denied_uploads_are_not_buffered():
+    threads = int(json.loads(call("GET", "/v1/status/settings").body)["http-threads"])
+    targets = ("/v1/txn", 3 * MIB), ("/v1/kv/denied", 500 * KIB)
+    for token, is_chunked in itertools.product(("", ROOT.replace("1", "2")), (False, True)):
+        with contextlib.ExitStack() as stack:
+            uploads = [stack.enter_context(Upload("PUT", target, size, is_chunked, token))
+                       for target, size in targets * 6]
+            check(metric("http_body_bytes") <= threads * MIB + 12 * 16 * KIB, "the bodies are buffered")
+            same({upload.finish().response()[0] for upload in uploads}, {403})
+    wait_for_empty_budget()
+
+
+def test_discarded_upload_has_no_effect_if_its_token_appears():
+    secret = ROOT.replace("1", "3")
+    operations = json.dumps([{"KV": {"Verb": "set", "Key": "late", "Value": "AAAA"}}]).encode()
+    with Upload("PUT", "/v1/txn", 8 * MIB, False, secret, operations) as upload:
+        token = {"SecretID": secret, "Policies": [{"Name": "global-management"}]}
+        same(call("PUT", "/v1/acl/token", token).status, 200)
+        outcome = upload.finish().response()[0], call("GET", "/v1/kv/late").status
+    # With large socket buffers, a busy node may read the head only after it has learned of the token.
+    check(outcome in ((429, 404), (200, 200)), str(outcome))
 
 
 def test_concurrent_large_writes_succeed_or_get_429():

@@ -135,8 +135,13 @@ def health_is_answered_past_the_maximum():
     with Node(client_tls="require", max_connections=8, **FILES) as node:
         held = [connect(node.port) for _ in range(8)]
         same([ask(link, "/healthz")[0] for link in held], [200] * 8)
+
+        def is_full():
+            """The node keeps only some of those. Silent ones fill the rest."""
+            held.append(connect(node.port))
+            return status_of(node, "/v1/status/leader") == 429
+        wait_for("a refusal", is_full)
         wait_for("health", lambda: status_of(node, "/healthz") == 200)
-        wait_for("a refusal", lambda: status_of(node, "/v1/status/leader") == 429)
         held.clear()
 
 

@@ -57,6 +57,26 @@ static void client_render(struct rk_json *json, const struct sm_root *root,
     rk_json_object_end(json);
 }
 
+static void shortage_render(struct rk_json *json, const struct sm_root *root,
+                            const struct ledger_shortage *shortage)
+{
+    const struct client_identity identity = {
+        .accessor = shortage->client.accessor,
+        .token = shortage->client.has_token ? CLIENT_TOKEN_VALID : CLIENT_TOKEN_UNCHECKED,
+    };
+    char address[RK_IP_TEXT_SIZE];
+
+    rk_ip_write(shortage->client.address, address);
+    rk_json_object_begin(json);
+    rk_json_member_text(json, "resource", shortage->resource);
+    rk_json_member_text(json, "address", address);
+    token_render(json, root, &identity);
+    rk_json_member_u64(json, "held", shortage->share.held);
+    rk_json_member_u64(json, "used", shortage->share.used);
+    rk_json_member_u64(json, "capacity", shortage->share.capacity);
+    rk_json_object_end(json);
+}
+
 static enum api_action clients_begin(struct api_call *call, const struct node_view *node,
                                      struct http_response *response)
 {
@@ -75,6 +95,12 @@ static enum api_action clients_begin(struct api_call *call, const struct node_vi
     rk_json_array_begin(&json);
     for (uint32_t i = 0; i < report.count; i++) {
         client_render(&json, call->root, &report.clients[i], client_usage_cost(&report.total));
+    }
+    rk_json_array_end(&json);
+    rk_json_name(&json, "shortages");
+    rk_json_array_begin(&json);
+    for (uint32_t i = 0; i < report.shortages_count; i++) {
+        shortage_render(&json, call->root, &report.shortages[i]);
     }
     rk_json_array_end(&json);
     rk_json_object_end(&json);

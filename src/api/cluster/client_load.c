@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/hash.h"
 #include "base/heap.h"
 
@@ -39,6 +40,8 @@ struct table {
 };
 
 struct client_loads {
+    struct ledger *ledgers[CLIENT_LOAD_LEDGERS_MAX];
+    uint32_t ledgers_count;
     uint64_t seed;
     uint64_t started_us;
     uint32_t tables_count;
@@ -63,6 +66,12 @@ struct client_loads *client_loads_new(uint32_t loops_count, uint64_t seed, uint6
         (void)pthread_mutex_init(&loads->tables[i].lock, NULL);
     }
     return loads;
+}
+
+void client_loads_add_ledger(struct client_loads *loads, struct ledger *ledger)
+{
+    RK_ASSERT(loads->ledgers_count < CLIENT_LOAD_LEDGERS_MAX);
+    loads->ledgers[loads->ledgers_count++] = ledger;
 }
 
 void client_loads_free(struct client_loads *loads)
@@ -223,6 +232,10 @@ void client_loads_report(struct client_loads *loads, uint64_t now_us,
     }
     count = entries_merge(entries, count);
     qsort(entries, count, sizeof(*entries), costs_compare);
+    for (uint32_t i = 0; i < loads->ledgers_count; i++) {
+        ret->shortages_count += ledger_shortage(loads->ledgers[i], now_us / 1000,
+                                                &ret->shortages[ret->shortages_count]);
+    }
     for (; ret->count < count && ret->count < CLIENT_LOAD_REPORTED_MAX; ret->count++) {
         ret->clients[ret->count] = entries[ret->count].load;
     }

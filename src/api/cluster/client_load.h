@@ -9,6 +9,7 @@
 #ifndef RK_API_CLUSTER_CLIENT_LOAD_H
 #define RK_API_CLUSTER_CLIENT_LOAD_H
 
+#include "base/net/ledger.h"
 #include "base/net/network.h"
 #include "base/uuid.h"
 
@@ -16,6 +17,7 @@ enum {
     CLIENT_LOAD_WINDOW_US = 10000000, /* a report covers the current window and the previous one */
     CLIENT_LOAD_PUBLISH_US = 100000,
     CLIENT_LOAD_REPORTED_MAX = 20,
+    CLIENT_LOAD_LEDGERS_MAX = 4,
 };
 
 enum client_token { CLIENT_TOKEN_UNCHECKED, CLIENT_TOKEN_INVALID, CLIENT_TOKEN_VALID };
@@ -48,6 +50,8 @@ struct client_load_report {
     struct client_usage total; /* of all clients, including those that are not listed */
     uint32_t count;
     struct client_load clients[CLIENT_LOAD_REPORTED_MAX]; /* heaviest first */
+    uint32_t shortages_count;
+    struct ledger_shortage shortages[CLIENT_LOAD_LEDGERS_MAX];
 };
 
 struct client_loads;
@@ -55,6 +59,8 @@ struct client_loads;
 /* Times are monotonic. `seed` should be random, so that clients cannot choose their set. */
 struct client_loads *client_loads_new(uint32_t loops_count, uint64_t seed, uint64_t now_us);
 void client_loads_free(struct client_loads *loads); /* NULL is allowed */
+/* Includes the shortage of a borrowed ledger in the reports. Call it before the loops start. */
+void client_loads_add_ledger(struct client_loads *loads, struct ledger *ledger);
 
 void client_loads_add(struct client_loads *loads, uint32_t loop, const struct client_load *load,
                       uint64_t now_us);

@@ -80,7 +80,10 @@
     X(STRANGER, "stranger", CRITICAL, CLUSTER, "Nodes that clients use do not share their data", \
       "Keep all data directories, and see \"Cloned machines\" and \"An empty cluster has formed\" in the manual.") \
     X(KEYS_DIFFER, "keys-differ", WARNING, CLUSTER, "The members encrypt with different keys", \
-      "Append the newest key to every member's key file, keep the older ones, and run `raftkv reload --all`.")
+      "Append the newest key to every member's key file, keep the older ones, and run `raftkv reload --all`.") \
+    X(SHORTAGE, "shortage", WARNING, MEMBER, "is short of a resource that clients share", \
+      "Repair or restart that client. If it needs so much, raise max-connections or add memory; " \
+      "see \"When a resource runs short\" in the manual.")
 /* clang-format on */
 
 #endif

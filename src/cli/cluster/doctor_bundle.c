@@ -26,15 +26,20 @@ static json_t *document_read(struct rk_bytes body)
     return document != NULL ? document : json_loadb(text, body.size, JSON_DECODE_INT_AS_REAL, NULL);
 }
 
-static json_t *clients_read(struct rk_bytes body)
+static void tokens_redact(const json_t *clients)
 {
-    json_t *object = document_read(body);
-    const json_t *clients = json_object_get(object, "clients");
-
     for (size_t i = 0; i < json_array_size(clients); i++) {
         (void)json_object_del(json_array_get(clients, i), "accessor_id");
         (void)json_object_del(json_array_get(clients, i), "token_name");
     }
+}
+
+static json_t *clients_read(struct rk_bytes body)
+{
+    json_t *object = document_read(body);
+
+    tokens_redact(json_object_get(object, "clients"));
+    tokens_redact(json_object_get(object, "shortages"));
     return object;
 }
 
@@ -190,7 +195,7 @@ static void findings_redact(const json_t *report)
     for (size_t i = 0; i < json_array_size(findings); i++) {
         json_t *finding = json_array_get(findings, i);
         reply_take_text(finding, "kind", taken.kind, sizeof(taken.kind));
-        if (finding_is(&taken, FINDING_HEAVY_CLIENT) ||
+        if (finding_is(&taken, FINDING_HEAVY_CLIENT) || finding_is(&taken, FINDING_SHORTAGE) ||
             finding_is(&taken, FINDING_CHECKS_FAILING)) {
             (void)json_object_set_new(finding, "subject", json_string(""));
             (void)json_object_set_new(finding, "evidence", json_string("(omitted)"));

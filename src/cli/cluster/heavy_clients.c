@@ -68,6 +68,26 @@ static void client_check(const struct heavy_client *client, struct findings *fin
     }
 }
 
+static void shortages_check(const char *member, const json_t *report, struct findings *findings)
+{
+    const json_t *shortages = json_object_get(report, "shortages");
+    char resource[32];
+
+    for (size_t i = 0; i < json_array_size(shortages); i++) {
+        const json_t *shortage = json_array_get(shortages, i);
+        const struct heavy_client client = client_take(member, report, shortage);
+        reply_take_text(shortage, "resource", resource, sizeof(resource));
+        struct finding finding = finding_of(
+            FINDING_SHORTAGE, member,
+            "%s (token: %.256s) held %llu of %llu %s, and all clients together %llu",
+            client.address, client.token, (unsigned long long)reply_take_number(shortage, "held"),
+            (unsigned long long)reply_take_number(shortage, "capacity"), resource,
+            (unsigned long long)reply_take_number(shortage, "used"));
+        FINDING_SET(finding.subject, "%s", resource);
+        findings_add(findings, finding);
+    }
+}
+
 static void client_insert(struct heavy_clients *clients, const struct heavy_client *client)
 {
     uint32_t place = clients->count;
@@ -90,6 +110,7 @@ void heavy_clients_rank(const struct survey *survey, const struct reports *repor
     for (uint32_t i = 0; i < survey->rows_count; i++) {
         const json_t *report = reports->members[i].clients;
         const json_t *clients = json_object_get(report, "clients");
+        shortages_check(survey->rows[i].name, report, findings);
         for (size_t j = 0; j < json_array_size(clients); j++) {
             const struct heavy_client client =
                 client_take(survey->rows[i].name, report, json_array_get(clients, j));

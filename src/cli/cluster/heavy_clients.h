@@ -25,7 +25,7 @@ struct heavy_clients {
     } items[HEAVY_CLIENTS_MAX];
 };
 
-/* Also adds a finding for each client that is heavy in absolute terms. */
+/* Also adds a finding for each client that is heavy in absolute terms, and for each shortage. */
 void heavy_clients_rank(const struct survey *survey, const struct reports *reports,
                         struct heavy_clients *ret, struct findings *findings);
 

@@ -4,7 +4,7 @@
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
-cluster_new 3 --snapshot-entries 100 --trailing-entries 10
+cluster_new 3 --snapshot-entries 100 --trailing-entries 10 --trusted-proxies 127.0.0.0/8
 cat >"$WORK/few" <<'END'
 #!/bin/bash
 ulimit -n 256
@@ -36,15 +36,16 @@ for fd in "${uploads[@]}"; do
     exec {fd}>&-
 done
 
-python3 "$HERE/../idle.py" "${CLIENT[$LEADER]}" $((limit - 1)) >"$WORK/idle" 2>&1 &
-CHILDREN+=("$!")
-wait_for 20 "$((limit - 1)) connections are held" grep -qs open "$WORK/idle"
-exec {last}<>"/dev/tcp/${CLIENT[$LEADER]%:*}/${CLIENT[$LEADER]#*:}"
-printf 'GET /v1/status/leader HTTP/1.1\r\nHost: n\r\n\r\n' >&"$last"
-read -r -t 60 line <&"$last"
-[[ $line = *200* ]] || fail "the last connection: $line"
-http GET "$(url "$LEADER")/v1/status/leader"
-expect_status 429
+# Each watch names another client, because one client cannot take all connections.
+watches=()
+line=
+while [[ $line != *429* ]]; do
+    [ ${#watches[@]} -le "$limit" ] || fail "no connection was refused: $line"
+    exec {fd}<>"/dev/tcp/${CLIENT[$LEADER]%:*}/${CLIENT[$LEADER]#*:}"
+    watches+=("$fd")
+    printf 'GET /v1/watch/quiet/?stale HTTP/1.1\r\nHost: n\r\nX-Forwarded-For: 192.0.2.%d\r\n\r\n' ${#watches[@]} >&"$fd"
+    read -r -t 60 line <&"$fd"
+done
 fetch "$LEADER" '/healthz?[1-100]' -f --fail-early -H 'Connection: close' >/dev/null || fail "a probe was refused"
 http GET "$(url "$LEADER")/readyz"
 expect_status 200
@@ -54,5 +55,7 @@ curl -sf --noproxy '*' -o /dev/null -X PUT -d x "$(url "$FOLLOWER")/v1/kv/key-[1
 wait_for 10 "a snapshot of node $LEADER" log_says "$LEADER" 'sub=snapshot event=taken'
 http GET "$(url "$LEADER")/healthz"
 expect_status 200
-exec {last}>&-
+for fd in "${watches[@]}"; do
+    exec {fd}>&-
+done
 finish

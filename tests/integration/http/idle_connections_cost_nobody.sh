@@ -7,7 +7,8 @@
 ulimit -n "$(ulimit -Hn)" 2>/dev/null
 limit=$(ulimit -n)
 count=10000
-[ "$limit" = unlimited ] || [ "$limit" -ge $((count + 500)) ] || count=$((limit - 500))
+# One client can hold at most eight ninths of the connections.
+[ "$limit" = unlimited ] || [ "$limit" -ge $((count * 5 / 4 + 500)) ] || count=$(((limit - 500) * 4 / 5))
 [ $count -gt 0 ] || skip "only $limit open files are allowed"
 [ $count -eq 10000 ] || note "only $limit open files are allowed: $count connections"
 

@@ -9,14 +9,15 @@
 #include "unit/http/http_session.h"
 
 enum {
-    BUDGET_SIZE = 128 << 10,
-    ARRIVING_MAX = BUDGET_SIZE / 16 * 9,
+    BUDGET_SIZE = 120 << 10,
+    SHARED_SIZE = BUDGET_SIZE / 4 * 3,
     BODY_SIZE_MAX = 64 << 10,
     LIMITED_SIZE = 20000,
     SENDERS_COUNT = 12,
     WAITING_MAX = 64,
 };
 
+static const struct ledger_client anybody;
 static struct rk_prng prng;
 static struct http_exchange *waiting[WAITING_MAX];
 static uint32_t waiting_count;
@@ -31,11 +32,19 @@ static size_t body_limit(void *context, const struct http_request *request)
     return strcmp(request->target, "/limited") == 0 ? LIMITED_SIZE : BODY_SIZE_MAX;
 }
 
+/* The first letter of the path names the client. */
+static void identify(void *context, const struct http_request *request, struct http_sender *sender)
+{
+    (void)context;
+    sender->client.address[0] = (uint8_t)request->target[1];
+}
+
 static void setup(void)
 {
     session_init();
     fixture.options.budget = http_budget_new(BUDGET_SIZE, 1);
     fixture.options.body_limit = body_limit;
+    fixture.options.identify = identify;
     fixture.options.body_size_max = BODY_SIZE_MAX;
     fixture.options.body_size_swallowed = BODY_SIZE_MAX;
     waiting_count = 0;
@@ -44,7 +53,7 @@ static void setup(void)
 static void teardown(void)
 {
     session_end();
-    ck_assert(http_budget_has_room(fixture.options.budget, ARRIVING_MAX));
+    ck_assert(http_budget_has_room(fixture.options.budget, &anybody, SHARED_SIZE));
     http_budget_free(fixture.options.budget);
 }
 
@@ -117,6 +126,40 @@ START_TEST(large_body_over_the_budget_gets_429_and_a_small_one_is_served)
     await_charged(0);
     raw_close(large);
     raw_close(small);
+}
+END_TEST
+
+static struct raw_client *uploader;
+
+static bool is_charged_or_refused(struct fixture *unused)
+{
+    (void)unused;
+    return charged() >= awaited_bytes || raw_has(uploader, HTTP_OVER_BUDGET_TEXT);
+}
+
+/* A chunked body announces no length, and must not be taken for a small one. */
+START_TEST(uploads_of_one_client_leave_room_for_small_requests_and_other_clients)
+{
+    enum { UPLOAD_SIZE = 9000, UPLOADS_COUNT = BUDGET_SIZE / UPLOAD_SIZE + 1 };
+    struct raw_client *uploads[UPLOADS_COUNT];
+
+    open_all();
+    for (size_t i = 0; i < UPLOADS_COUNT; i++) {
+        uploader = uploads[i] = raw_open(&fixture);
+        awaited_bytes = charged() + UPLOAD_SIZE;
+        head_send(uploader, "/a", UPLOAD_SIZE + 1, _i);
+        bytes_send(uploader, UPLOAD_SIZE);
+        await_true(&fixture, is_charged_or_refused);
+    }
+    await_text(&fixture, uploader, HTTP_OVER_BUDGET_TEXT);
+    ck_assert_uint_le(charged(), SHARED_SIZE);
+    request_send(client, "/a", HTTP_SMALL_BODY_SIZE, _i);
+    await_text(&fixture, client, "PUT /a 8192 bbb");
+    request_send(client, "/b", HTTP_SMALL_BODY_SIZE + 1, false);
+    await_text(&fixture, client, "PUT /b 8193 bbb");
+    for (size_t i = 0; i < UPLOADS_COUNT; i++) {
+        raw_close(uploads[i]);
+    }
 }
 END_TEST
 
@@ -331,7 +374,8 @@ START_TEST(servers_share_the_budget_and_each_keeps_a_reserve)
     struct http_budget *budget = http_budget_new(1600, 2);
     struct http_account accounts[2] = {{.budget = budget}, {.budget = budget}};
     struct http_charge charges[200] = {{.size = 0}};
-    const struct http_demand arriving = {.size = 10, .is_small = true, .is_arriving = true};
+    const struct http_demand arriving = {
+        .size = 10, .is_small = true, .is_arriving = true, .client = &anybody};
     const struct http_demand complete = {.size = 50, .is_small = true};
     size_t count = 0;
 
@@ -339,16 +383,17 @@ START_TEST(servers_share_the_budget_and_each_keeps_a_reserve)
     while (http_account_charge(&accounts[count % 2], &charges[count], arriving)) {
         count++;
     }
-    ck_assert_uint_eq(accounts[0].used + accounts[1].used, 1200);
+    ck_assert_uint_eq(accounts[0].used + accounts[1].used, 2 * 150 + 1060);
     while (http_account_charge(&accounts[count % 2], &charges[count], complete)) {
         count++;
     }
-    ck_assert_uint_eq(accounts[0].used + accounts[1].used, 1600);
+    ck_assert_uint_eq(accounts[0].used + accounts[1].used, 2 * 200 + 1060);
     for (size_t i = 0; i < count; i++) {
         ck_assert(http_account_charge(&accounts[i % 2], &charges[i], (struct http_demand){0}));
     }
     ck_assert_uint_eq(accounts[0].reserve_used + accounts[1].reserve_used, 0);
-    ck_assert(http_budget_has_room(budget, 900) && !http_budget_has_room(budget, 901));
+    ck_assert(http_budget_has_room(budget, &anybody, 1200) &&
+              !http_budget_has_room(budget, &anybody, 1201));
     http_budget_free(budget);
 }
 END_TEST
@@ -357,7 +402,7 @@ START_TEST(bodies_that_outgrow_the_reserve_leave_it_to_small_requests)
 {
     struct http_account account = {.budget = http_budget_new(1600, 1)};
     const struct http_demand small = {.size = 100, .is_small = true};
-    const struct http_demand large = {.size = 1200};
+    const struct http_demand large = {.size = 1200, .client = &anybody};
     struct http_charge upload = {.size = 0};
     struct http_charge request = {.size = 0};
 
@@ -376,6 +421,8 @@ TEST_SUITE(http_budget)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_loop_test(tcase, large_body_over_the_budget_gets_429_and_a_small_one_is_served, 0, 2);
+    tcase_add_loop_test(
+        tcase, uploads_of_one_client_leave_room_for_small_requests_and_other_clients, 0, 2);
     tcase_add_test(tcase, announced_length_takes_no_memory);
     tcase_add_loop_test(tcase, ignored_body_is_discarded_even_if_the_budget_is_full, 0, 2);
     tcase_add_loop_test(tcase, body_over_the_handlers_limit_gets_413_with_both_sizes, 0, 2);
