@@ -92,8 +92,8 @@ static void too_large_text(const struct http_exchange *exchange, char *text, siz
 {
     const struct http_sink *sink = exchange->request.sink;
     const struct http_body *body = &exchange->body;
-    const uint64_t limit =
-        sink != NULL ? sink->size_max : exchange->connection->server->options.body_size_max;
+    const struct http_server_options *options = &exchange->connection->server->options;
+    uint64_t limit = sink != NULL ? sink->size_max : options->body_size_max;
 
     /* Only the limit from body_limit() was exceeded. This is Consul's text for a value that is too large. */
     if (body->received > 0 && body->received <= limit) {
@@ -102,6 +102,10 @@ static void too_large_text(const struct http_exchange *exchange, char *text, siz
             "Request body(%llu bytes) too large, max size: %zu bytes. Value exceeds %zu byte limit",
             (unsigned long long)body->received, body->limit, body->limit);
         return;
+    }
+    if (sink == NULL && options->body_limit != NULL) {
+        const size_t own = options->body_limit(options->context, &exchange->request);
+        limit = own > 0 && own < limit ? own : limit;
     }
     (void)snprintf(text, size,
                    "Request body too large, max size: %llu bytes. Value exceeds %llu byte limit",

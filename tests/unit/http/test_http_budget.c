@@ -209,6 +209,9 @@ START_TEST(body_over_the_handlers_limit_gets_413_with_both_sizes)
     ck_assert_uint_eq(fixture.requests_count, 0);
     request_send(client, "/limited", LIMITED_SIZE, _i);
     await_text(&fixture, client, "PUT /limited 20000 bbb");
+    request_send(client, "/limited", BODY_SIZE_MAX + 1, _i);
+    await_text(&fixture, client,
+               "Request body too large, max size: 20000 bytes. Value exceeds 20000 byte limit");
 }
 END_TEST
 
