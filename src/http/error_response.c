@@ -1,13 +1,13 @@
 #include "http/error_response.h"
 
 #include <microhttpd.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "base/assert.h"
 #include "base/net/http_status.h"
 #include "base/text/json_write.h"
+#include "http/weight.h"
 
 enum { ESCAPE_SIZE_MAX = 6, ENVELOPE_SIZE_MAX = 256 };
 
@@ -21,36 +21,6 @@ static bool types_are_equal(const char *a, const char *b)
     return size == strcspn(b, ",; \t") && strncasecmp(a, b, size) == 0;
 }
 
-/* Returns the next comma or semicolon outside a quoted string, or the end. */
-static const char *delimiter_find(const char *text)
-{
-    bool is_quoted = false;
-
-    for (; *text != '\0' && (is_quoted || (*text != ',' && *text != ';')); text++) {
-        if (is_quoted && *text == '\\' && text[1] != '\0') {
-            text++;
-        } else if (*text == '"') {
-            is_quoted = !is_quoted;
-        }
-    }
-    return text;
-}
-
-/* Moves *text past one element of an Accept header, and returns its weight. */
-static double element_take(const char **text)
-{
-    double weight = 1;
-
-    for (*text = delimiter_find(*text); **text == ';'; *text = delimiter_find(*text)) {
-        *text += strspn(*text, "; \t");
-        if (strncasecmp(*text, "q=", 2) == 0) {
-            weight = strtod(*text + 2, NULL);
-        }
-    }
-    *text += strspn(*text, ", \t");
-    return weight;
-}
-
 /* Returns 0 unless the request names `type`. Wildcards do not count, because clients that expect texts send them. */
 static double accepted_weight(const struct http_request *request, const char *type)
 {
@@ -59,7 +29,7 @@ static double accepted_weight(const struct http_request *request, const char *ty
         const char *text = strcasecmp(header->name, "Accept") == 0 ? header->value : "";
         while (*text != '\0') {
             const bool matches = types_are_equal(text, type);
-            const double weight = element_take(&text);
+            const double weight = http_weight_take(&text);
             if (matches) {
                 return weight;
             }

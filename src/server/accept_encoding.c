@@ -3,33 +3,15 @@
 #include <string.h>
 #include <strings.h>
 
-enum { WEIGHT_MAX = 1000, NOT_LISTED = -1 };
+#include "http/weight.h"
+
+enum { NOT_LISTED = -1 };
 
 struct weights {
-    int gzip;
-    int identity;
-    int others;
+    double gzip;
+    double identity;
+    double others;
 };
-
-/* Returns the weight in thousandths. A malformed weight counts as 0, which is safe for gzip. */
-static int weight_parse(const char *text)
-{
-    text += strspn(text, " \t");
-    if (*text == ',' || *text == '\0') {
-        return WEIGHT_MAX;
-    }
-    text += strspn(text, "; \t");
-    if (strncasecmp(text, "q=0", 3) != 0 && strncasecmp(text, "q=1", 3) != 0) {
-        return 0;
-    }
-    int weight = text[2] == '1' ? WEIGHT_MAX : 0;
-    text += text[3] == '.' ? 4 : 3;
-    for (int unit = WEIGHT_MAX / 10; unit > 0 && *text >= '0' && *text <= '9'; unit /= 10) {
-        weight += unit * (*text++ - '0');
-    }
-    text += strspn(text, " \t");
-    return (*text == ',' || *text == '\0') && weight <= WEIGHT_MAX ? weight : 0;
-}
 
 static bool is_coding(const char *text, size_t size, const char *coding)
 {
@@ -38,15 +20,15 @@ static bool is_coding(const char *text, size_t size, const char *coding)
 
 static void weights_parse(const char *text, struct weights *weights)
 {
-    for (; *text != '\0'; text += strcspn(text, ",")) {
-        text += strspn(text, ", \t");
+    for (const char *next = text; *text != '\0'; text = next) {
         const size_t size = strcspn(text, ",; \t");
+        const double weight = http_weight_take(&next);
         if (is_coding(text, size, "gzip") || is_coding(text, size, "x-gzip")) {
-            weights->gzip = weight_parse(text + size);
+            weights->gzip = weight;
         } else if (is_coding(text, size, "identity")) {
-            weights->identity = weight_parse(text + size);
+            weights->identity = weight;
         } else if (is_coding(text, size, "*")) {
-            weights->others = weight_parse(text + size);
+            weights->others = weight;
         }
     }
 }
@@ -60,7 +42,7 @@ bool accept_encoding_has_gzip(const struct http_request *request)
             weights_parse(request->headers[i].value, &weights);
         }
     }
-    const int gzip = weights.gzip != NOT_LISTED ? weights.gzip : weights.others;
-    const int identity = weights.identity != NOT_LISTED ? weights.identity : weights.others;
+    const double gzip = weights.gzip >= 0 ? weights.gzip : weights.others;
+    const double identity = weights.identity >= 0 ? weights.identity : weights.others;
     return gzip > 0 && gzip >= identity;
 }

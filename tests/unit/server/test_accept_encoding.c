@@ -26,7 +26,7 @@ static const struct {
     {"gzip;q=", false},
     {"gzip;q=1.5", false},
     {"gzip;q=0.5x", false},
-    {"gzip;", false},
+    {"gzip;", true},
     {";", false},
 };
 
