@@ -137,21 +137,46 @@ static bool is_charged_or_refused(struct fixture *unused)
     return charged() >= awaited_bytes || raw_has(uploader, HTTP_OVER_BUDGET_TEXT);
 }
 
+/* Opens unfinished uploads of one client, of which the last must be refused. */
+static void budget_fill(struct raw_client **uploads, size_t count, size_t size, bool is_chunked)
+{
+    for (size_t i = 0; i < count; i++) {
+        uploader = uploads[i] = raw_open(&fixture);
+        awaited_bytes = charged() + size;
+        head_send(uploader, "/a", size + 1, is_chunked);
+        bytes_send(uploader, size);
+        await_true(&fixture, is_charged_or_refused);
+    }
+    await_text(&fixture, uploader, HTTP_OVER_BUDGET_TEXT);
+}
+
+START_TEST(small_unfinished_uploads_leave_room_for_a_complete_request)
+{
+    enum { UPLOAD_SIZE = 4000, UPLOADS_COUNT = BUDGET_SIZE / UPLOAD_SIZE + 1 };
+    struct raw_client *uploads[UPLOADS_COUNT];
+
+    fixture.options.header_timeout_ms = 600000;
+    fixture.options.body_timeout_ms = 600000;
+    open_all();
+    budget_fill(uploads, UPLOADS_COUNT, UPLOAD_SIZE, _i);
+    request_send(client, "/a", UPLOAD_SIZE, false);
+    await_text(&fixture, client, "PUT /a 4000 bbb");
+    for (size_t i = 0; i < UPLOADS_COUNT; i++) {
+        raw_close(uploads[i]);
+    }
+}
+END_TEST
+
 /* A chunked body announces no length, and must not be taken for a small one. */
 START_TEST(uploads_of_one_client_leave_room_for_small_requests_and_other_clients)
 {
     enum { UPLOAD_SIZE = 9000, UPLOADS_COUNT = BUDGET_SIZE / UPLOAD_SIZE + 1 };
     struct raw_client *uploads[UPLOADS_COUNT];
 
+    fixture.options.header_timeout_ms = 600000;
+    fixture.options.body_timeout_ms = 600000;
     open_all();
-    for (size_t i = 0; i < UPLOADS_COUNT; i++) {
-        uploader = uploads[i] = raw_open(&fixture);
-        awaited_bytes = charged() + UPLOAD_SIZE;
-        head_send(uploader, "/a", UPLOAD_SIZE + 1, _i);
-        bytes_send(uploader, UPLOAD_SIZE);
-        await_true(&fixture, is_charged_or_refused);
-    }
-    await_text(&fixture, uploader, HTTP_OVER_BUDGET_TEXT);
+    budget_fill(uploads, UPLOADS_COUNT, UPLOAD_SIZE, _i);
     ck_assert_uint_le(charged(), SHARED_SIZE);
     request_send(client, "/a", HTTP_SMALL_BODY_SIZE, _i);
     await_text(&fixture, client, "PUT /a 8192 bbb");
@@ -426,6 +451,7 @@ TEST_SUITE(http_budget)
     tcase_add_loop_test(tcase, large_body_over_the_budget_gets_429_and_a_small_one_is_served, 0, 2);
     tcase_add_loop_test(
         tcase, uploads_of_one_client_leave_room_for_small_requests_and_other_clients, 0, 2);
+    tcase_add_loop_test(tcase, small_unfinished_uploads_leave_room_for_a_complete_request, 0, 2);
     tcase_add_test(tcase, announced_length_takes_no_memory);
     tcase_add_loop_test(tcase, ignored_body_is_discarded_even_if_the_budget_is_full, 0, 2);
     tcase_add_loop_test(tcase, body_over_the_handlers_limit_gets_413_with_both_sizes, 0, 2);
