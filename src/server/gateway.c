@@ -199,6 +199,8 @@ static void submit(struct call *call, struct http_exchange *exchange, enum clien
     }
     if (kind == CLIENT_WRITE) {
         request->frame = call->api.frame;
+        request->sender =
+            request->frame.size > HTTP_SMALL_BODY_SIZE ? gateway_body_sender(call) : 0;
         rk_buf_init(&call->api.frame, call->api.frame.size_max);
     }
     if (kind == CLIENT_ADMIN) {

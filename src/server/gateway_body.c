@@ -1,6 +1,8 @@
 /* gateway_body.c -- limits the memory that requests take for their bodies. See also http/budget.h. */
 #include "api/body_limit.h"
+#include "api/head.h"
 #include "base/assert.h"
+#include "base/hash.h"
 #include "base/net/http_status.h"
 #include "server/gateway_internal.h"
 
@@ -38,6 +40,15 @@ enum api_action gateway_body_deny(struct call *call, struct http_response *respo
     api_seal_refusal(api->request->method, response);
     api->action = API_RESPOND;
     return API_RESPOND;
+}
+
+uint64_t gateway_body_sender(const struct call *call)
+{
+    const struct ledger_client client = head_client(&call->api);
+
+    return rk_hash(0, client.has_token
+                          ? (struct rk_bytes){client.accessor.bytes, sizeof(client.accessor.bytes)}
+                          : (struct rk_bytes){client.address, sizeof(client.address)});
 }
 
 bool gateway_body_keep(struct call *call)

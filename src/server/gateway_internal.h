@@ -156,6 +156,8 @@ size_t gateway_body_limit(void *context, const struct http_request *request);
 bool gateway_body_keep(struct call *call);
 /* Drops the body of a write whose log entry has been freed, and returns its charge. */
 void gateway_body_release(struct call *call);
+/* For client_request.sender. */
+uint64_t gateway_body_sender(const struct call *call);
 
 /* gateway_shares.c */
 void gateway_shares_init(struct gateway *gateway);

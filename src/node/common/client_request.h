@@ -76,6 +76,7 @@ struct client_request {
     struct client_request *given_up; /* CLIENT_GIVE_UP: the blocking query to cancel */
     struct client_wait wait;         /* CLIENT_READ */
     bool is_strict;                  /* CLIENT_READ: needs a heartbeat round even under a lease */
+    uint64_t sender;     /* CLIENT_WRITE with a body that is not small: a hash of the client */
     struct rk_buf frame; /* CLIENT_WRITE: one unsealed frame; the node takes ownership */
 
     /* The result. For a write, RK_OK means that `result` is valid; api/error.h lists the errors that

@@ -68,4 +68,11 @@ static inline uint8_t command_inner_type(struct rk_bytes command)
     return *inner.data;
 }
 
+/* Whether a refusal could make a check or a session expire. */
+static inline bool command_frame_is_renewal(const struct rk_buf *frame)
+{
+    return command_frame_renews_ttl(frame) ||
+           command_inner_type(rk_frame_body(rk_buf_bytes(frame))) == SM_COMMAND_SESSION_RENEW;
+}
+
 #endif

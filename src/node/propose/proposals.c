@@ -218,7 +218,7 @@ static enum rk_status admit_time(struct proposals *proposals, const struct rk_bu
     return RK_BEHIND;
 }
 
-/* TTL updates have a reserve, because after an election every instance of a fleet needs an entry. */
+/* Renewals have a reserve. It is large, because after an election every instance of a fleet needs an entry. */
 static bool is_backlog_full(const struct proposals *proposals, const struct rk_buf *frame)
 {
     enum { TTL_UPDATES_FACTOR = 4 };
@@ -226,7 +226,7 @@ static bool is_backlog_full(const struct proposals *proposals, const struct rk_b
     const uint32_t limit = proposals->context->options->max_pending_writes;
 
     return count >= limit &&
-           (count >= limit * TTL_UPDATES_FACTOR || !command_frame_renews_ttl(frame));
+           (count >= limit * TTL_UPDATES_FACTOR || !command_frame_is_renewal(frame));
 }
 
 enum rk_status proposals_add(struct proposals *proposals, struct rk_buf *frame,

@@ -1,6 +1,7 @@
 #include "node/request/large_writes.h"
 
 #include "base/assert.h"
+#include "base/share.h"
 
 /* An entry may occupy twice its size in memory, and the last entry proposed may exceed the limit. */
 _Static_assert(2 * (LARGE_BYTES_MAX + RK_FRAME_SIZE_MAX) <= TAIL_BYTES_KEPT,
@@ -50,15 +51,16 @@ bool write_is_large(const struct client_request *request)
     return request->frame.size >= LARGE_SIZE && !request->is_restore_part;
 }
 
-bool large_is_full(const struct large_writes *large)
+bool large_is_full(const struct large_writes *large, uint64_t sender)
 {
-    uint64_t bytes = 0;
+    struct share share = {.capacity = LARGE_WAITING_MAX + LARGE_WAITING_MAX / SHARE_FACTOR};
 
     for (const struct client_request *request = large->own.first; request != NULL;
          request = request->next) {
-        bytes += request->frame.size;
+        share.used += request->frame.size;
+        share.held += request->sender == sender ? request->frame.size : 0;
     }
-    return bytes >= LARGE_WAITING_MAX;
+    return share.held > 0 && !share_admits(share, 1);
 }
 
 /* -- forwarded batches -- */

@@ -15,7 +15,7 @@ enum {
     LARGE_SIZE = 64 << 10,        /* the size from which a write is large */
     LARGE_BYTES_MAX = 8 << 20,    /* bytes in flight at which large writes begin to wait */
     LARGE_TURN_BYTES = 1 << 20,   /* proposed in one iteration of the event loop */
-    LARGE_WAITING_MAX = 16 << 20, /* bytes of local clients' writes that may wait */
+    LARGE_WAITING_MAX = 16 << 20, /* bytes of one local client's writes that may wait */
     LARGE_HELD_MAX = 16,          /* forwarded batches that may wait */
 };
 
@@ -44,8 +44,8 @@ struct large_next {
 /* The parts of a restore never count as large, because a restore submits them one at a time. */
 bool write_is_large(const struct client_request *request);
 
-/* Whether `own` has reached LARGE_WAITING_MAX. */
-bool large_is_full(const struct large_writes *large);
+/* Whether `own` has no room for this client. Its first write always fits; the budget for bodies bounds those. */
+bool large_is_full(const struct large_writes *large, uint64_t sender);
 
 /* Whether this node is the leader and must hold a forwarded batch that contains a large write. */
 bool large_must_wait(const struct large_writes *large);

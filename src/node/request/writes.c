@@ -50,11 +50,12 @@ void writes_take(struct node_writes *writes, struct client_request *request)
 {
     const uint32_t count = writes->waiting.count + writes->large.own.count;
 
-    /* A backlog of other writes must not make healthy checks expire. */
+    /* A backlog of other writes must not make healthy checks or sessions expire. */
     if (command_frame_renews_ttl(&request->frame)) {
         hold_ttl_update(writes, request);
-    } else if (count >= writes->context->options->max_pending_writes ||
-               (write_is_large(request) && large_is_full(&writes->large))) {
+    } else if ((count >= writes->context->options->max_pending_writes &&
+                !command_frame_is_renewal(&request->frame)) ||
+               (write_is_large(request) && large_is_full(&writes->large, request->sender))) {
         completions_add(writes->context->completions, request, RK_BUSY);
     } else {
         writes_wait(writes, request);

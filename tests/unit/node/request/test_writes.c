@@ -48,15 +48,19 @@ START_TEST(small_and_large_writes_count_against_max_pending_writes)
     (void)put(2, SMALL);
     ck_assert_int_eq(status_of(put(2, LARGE_SIZE) + 1), PENDING);
     ck_assert_int_eq(status_of(put(1, SMALL)), RK_BUSY);
+    const struct sm_command renewal = {.type = SM_COMMAND_SESSION_RENEW};
+    ck_assert_int_eq(status_of(submit(command_frame(&renewal))), PENDING);
 }
 END_TEST
 
-START_TEST(full_queue_of_large_writes_still_accepts_small_ones)
+START_TEST(full_queue_of_large_writes_still_accepts_small_ones_and_other_clients)
 {
     (void)put(LARGE_WAITING_MAX / HALF_MIB - 1, HALF_MIB);
     ck_assert_int_eq(status_of(put(1, HALF_MIB)), PENDING);
     ck_assert_int_eq(status_of(put(1, HALF_MIB)), RK_BUSY);
     ck_assert_int_eq(status_of(put(1, SMALL)), PENDING);
+    clients.sender = 7;
+    ck_assert_int_eq(status_of(put(3, HALF_MIB) + 2), PENDING);
 }
 END_TEST
 
@@ -250,7 +254,7 @@ TEST_SUITE(writes)
     tcase_add_test(tcase, leader_proposes_nothing_before_its_term_is_committed);
     tcase_add_test(tcase, follower_forwards_once_it_knows_a_leader);
     tcase_add_test(tcase, small_and_large_writes_count_against_max_pending_writes);
-    tcase_add_test(tcase, full_queue_of_large_writes_still_accepts_small_ones);
+    tcase_add_test(tcase, full_queue_of_large_writes_still_accepts_small_ones_and_other_clients);
     tcase_add_test(tcase, large_writes_per_iteration_are_limited);
     tcase_add_test(tcase, write_that_is_not_admitted_yet_is_retried_after_a_delay);
     tcase_add_test(tcase, rejected_write_gets_the_status_and_the_reason);

@@ -27,6 +27,7 @@ static struct {
     struct client_request requests[CLIENTS_MAX];
     struct http_exchange exchanges[CLIENTS_MAX];
     uint32_t count;
+    uint64_t sender; /* of the next writes */
     struct batch batches[BATCHES_MAX];
     uint32_t batches_count;
 } clients;
@@ -167,6 +168,7 @@ static inline struct client_request *submit_waiting(struct rk_buf frame, uint64_
         (struct client_request){.kind = CLIENT_WRITE,
                                 .exchange = &clients.exchanges[clients.count++],
                                 .frame = frame,
+                                .sender = clients.sender,
                                 .wait.until_ms = until_ms,
                                 .give_up_ms = context->now_ms + context_leader_wait_ms(context)};
     sm_result_init(&request->result);
