@@ -119,12 +119,11 @@ bool access_renew(struct api_call *call, const struct sm_root *root, const struc
 void access_note_route(const struct api_call *call);
 /* Replaces the response with a 403 if the request was denied. Otherwise adds the header for is_filtered. */
 void access_conclude(const struct api_access *access, struct http_response *response);
-/* Returns true if the caller has a token and this node has been without a leader too long to trust it. */
+/* Returns true if the caller has a token and this node's data is too old to trust it. */
 static inline bool access_is_out_of_date(const struct api_access *access,
                                          const struct node_view *node)
 {
-    return access != NULL && access->secret != NULL &&
-           node->leader_contact_age_ms > API_STALE_MS_MAX;
+    return access != NULL && access->secret != NULL && node->data_age_ms > API_STALE_MS_MAX;
 }
 /* The same, for a ?stale read. A backup is exempt: it is how the data of a cluster without a quorum is saved. */
 bool access_is_too_stale(const struct api_call *call, const struct node_view *node);

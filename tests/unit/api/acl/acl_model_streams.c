@@ -151,9 +151,9 @@ static bool stream_ends(struct stream *stream, const struct sm_root *root)
                           stream->token_changes != model.token_changes[stream->token] ||
                           (is_cut_off && stream->token != ANONYMOUS);
 
-    model.node.leader_contact_age_ms = is_cut_off ? 30001 : 30000;
+    model.node.data_age_ms = is_cut_off ? 30001 : 30000;
     const char *reason = access_stream_refusal(&stream->exchange.call, root, &model.node);
-    model.node.leader_contact_age_ms = 0;
+    model.node.data_age_ms = 0;
     require((reason != NULL) == must_end, "the stream of token %u %s", stream->token,
             reason != NULL ? reason : "does not end");
     return must_end;

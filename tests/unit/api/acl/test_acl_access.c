@@ -102,10 +102,10 @@ START_TEST(stale_with_a_token_ends_30_s_after_the_last_word_of_a_leader)
 {
     bool streams = false;
 
-    node.leader_contact_age_ms = 30000;
+    node.data_age_ms = 30000;
     ck_assert_int_eq(begin(HTTP_GET, "/v1/kv/a?stale&index=9&token=" SECRET, false), API_READ);
     ck_assert_int_eq(call.consistency, API_STALE);
-    node.leader_contact_age_ms++;
+    node.data_age_ms++;
     api_finish_read(&call, &root, &node, &response, &streams);
     ck_assert_uint_eq(response.status, 500);
     ck_assert_int_eq(begin(HTTP_GET, "/v1/kv/a?stale&token=" SECRET, false), API_READ);
@@ -117,7 +117,7 @@ START_TEST(stale_backup_needs_a_management_token_but_no_leader)
 {
     bool streams = false;
 
-    node.leader_contact_age_ms = 3600000;
+    node.data_age_ms = 3600000;
     ck_assert_int_eq(begin(HTTP_GET, "/v1/snapshot?stale&token=" SECRET, false), API_READ);
     ck_assert_int_eq(call.consistency, API_STALE);
     api_finish_read(&call, &root, &node, &response, &streams);
