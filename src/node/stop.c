@@ -1,11 +1,15 @@
 /* stop.c -- a node on its way out: leadership handed over, every request answered with the
  * truth, nothing taken any more. */
 #include "base/log.h"
+#include "base/min.h"
 #include "node/internal.h"
 
 /* Until the others have heard of the new leader, they forward writes here. A refusal lets them try again, whereas a
  * closed connection leaves the outcome unknown. */
-enum { LINGER_MS = 200 };
+static uint64_t linger_ms(const struct node_context *context)
+{
+    return rk_min_u64(context->options->election_timeout_ms / 2, 1000);
+}
 
 static bool has_nothing_left(const struct node *node)
 {
@@ -56,7 +60,7 @@ bool node_stop_turn(struct node *node)
         blocking_queries_end_waits(&node->blocking_queries);
     }
     if (context_is_leader(&node->context) && node->peers.count > 0) {
-        node->linger_until_ms = now_ms + LINGER_MS;
+        node->linger_until_ms = now_ms + linger_ms(&node->context);
         hand_over(node);
     }
     node_deliver_results(node);

@@ -165,9 +165,8 @@ void raft_append_request(struct raft *raft, const struct raft_message *message);
 void raft_append_heartbeat(struct raft *raft, const struct raft_message *message);
 
 /* replicate.c */
-void raft_replicate_begin(struct raft *raft);
-RK_MUST_USE enum rk_status
-raft_replicate_step_down(struct raft *raft); /* after winning an election */
+void raft_replicate_begin(struct raft *raft); /* after winning an election */
+RK_MUST_USE enum rk_status raft_replicate_step_down(struct raft *raft);
 void raft_replicate_deadline(struct raft *raft);
 void raft_replicate_heartbeat(struct raft *raft); /* starts a new round */
 enum rk_status raft_replicate_propose(struct raft *raft, struct raft_entry *entries,

@@ -107,7 +107,11 @@ static void assess(const struct consensus *consensus, struct peer *peer)
         service->position = position;
         service->moved_ms = context->now_ms;
     }
-    service->is_served = responds && service->stall == WIRE_STALL_NONE &&
+    /* Requests that wait in this node's own queues have arrived, and would wait at another leader too. */
+    const bool is_overloaded = context->delay_ms >= context->options->election_timeout_ms;
+    const bool is_stalled = service->stall == WIRE_STALL_DISK ||
+                            (service->stall == WIRE_STALL_LEADER && !is_overloaded);
+    service->is_served = responds && !is_stalled &&
                          context->now_ms - rk_max_u64(service->moved_ms, context->led_since_ms) <
                              patience_ms(consensus, progress.match_index);
 }

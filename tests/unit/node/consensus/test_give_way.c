@@ -74,6 +74,14 @@ START_TEST(leader_gives_way_only_to_a_majority_that_it_does_not_serve)
 }
 END_TEST
 
+START_TEST(overloaded_leader_stays_while_it_replicates)
+{
+    lead();
+    context->delay_ms = TIMEOUT_MS;
+    ck_assert_uint_eq(lead_with(CANNOT_CONNECT, CANNOT_CONNECT, SMALL), NEVER_MS);
+}
+END_TEST
+
 START_TEST(large_entry_may_take_longer)
 {
     lead();
@@ -139,6 +147,7 @@ TEST_SUITE(give_way)
     tcase_add_checked_fixture(tcase, write_fixture_open, write_fixture_close);
     tcase_add_loop_test(tcase, leader_gives_way_only_to_a_majority_that_it_does_not_serve, 0,
                         2 * (sizeof(cases) / sizeof(cases[0])));
+    tcase_add_test(tcase, overloaded_leader_stays_while_it_replicates);
     tcase_add_test(tcase, large_entry_may_take_longer);
     tcase_add_test(tcase, node_that_gave_way_recently_waits_longer);
     tcase_add_test(tcase, follower_without_clients_reports_that_it_cannot_connect);
