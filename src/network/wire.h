@@ -35,7 +35,14 @@ struct wire_quota {
 };
 
 /* The free space on a member's disk. */
-enum wire_disk { WIRE_DISK_UNKNOWN = 0, WIRE_DISK_HAS_ROOM = 1, WIRE_DISK_NEARLY_FULL = 2 };
+enum wire_disk {
+    WIRE_DISK_UNKNOWN = 0,
+    WIRE_DISK_HAS_ROOM = 1,
+    WIRE_DISK_NEARLY_FULL = 2,
+    /* Nearly full too, but with a reserve for some commands (node/propose/disk_room.h). */
+    WIRE_DISK_TAKES_DELETIONS = 3,
+    WIRE_DISK_TAKES_UPKEEP = 4,
+};
 
 /* What a follower has been waiting for, if that takes far too long. */
 enum wire_stall { WIRE_STALL_NONE = 0, WIRE_STALL_DISK = 1, WIRE_STALL_LEADER = 2 };

@@ -139,6 +139,9 @@ static void put_body(struct rk_json *json, const struct raft_message *message,
         break;
     case RAFT_APPEND_RESPONSE:
         put_append_response(json, &message->append_response);
+        if (envelope->disk >= WIRE_DISK_NEARLY_FULL) {
+            wire_put_number(json, "disk", envelope->disk);
+        }
         break;
     case RAFT_HEARTBEAT_REQUEST:
         put_heartbeat_request(json, &message->heartbeat_request);
@@ -335,6 +338,7 @@ static void get_body(struct wire_line *line, struct wire_message *ret)
         break;
     case RAFT_APPEND_RESPONSE:
         get_append_response(line, &ret->message);
+        ret->envelope.disk = (uint8_t)WIRE_OPTIONAL(line, "disk", UINT8_MAX);
         break;
     case RAFT_HEARTBEAT_REQUEST:
         get_heartbeat_request(line, &ret->message);

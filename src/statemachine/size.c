@@ -1,5 +1,6 @@
 #include "statemachine/size.h"
 
+#include "statemachine/sm_internal.h"
 #include "statemachine/tables.h"
 
 enum {
@@ -7,6 +8,7 @@ enum {
     INDEXED = 2,
     /* A registered instance is in several indexes. */
     REGISTERED = 3,
+    IMAGE_ITEM_OVERHEAD = 40, /* see image/image.c */
 };
 
 uint64_t sm_size_weight(uint32_t type)
@@ -50,6 +52,20 @@ uint64_t sm_size_of_image(const struct omap_total *totals)
 
     for (uint32_t type = 0; type <= SM_IMAGE_TABLE_TYPE_MAX; type++) {
         size += sm_size_weight(type) * totals[type].size;
+    }
+    return size;
+}
+
+uint64_t sm_size_on_disk(const struct sm *sm)
+{
+    const struct sm_root root = sm_view(sm);
+    struct omap_total totals[SM_IMAGE_TABLE_TYPE_MAX + 1];
+    uint64_t size = sm->history.size;
+
+    sm_table_totals(&root, totals);
+    for (uint32_t type = 0; type <= SM_IMAGE_TABLE_TYPE_MAX; type++) {
+        size +=
+            totals[type].size - (totals[type].count * (OMAP_ITEM_OVERHEAD - IMAGE_ITEM_OVERHEAD));
     }
     return size;
 }

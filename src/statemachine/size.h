@@ -24,6 +24,10 @@ uint64_t sm_size(const struct sm_root *root);
 /* Returns the size after a restore of an image. `totals` is indexed by enum sm_image_type. */
 uint64_t sm_size_of_image(const struct omap_total *totals);
 
+/* About the size of a snapshot of the current state. Thread: the one that owns `sm`. */
+struct sm;
+uint64_t sm_size_on_disk(const struct sm *sm);
+
 /* The part of sm_size() that sessions, locks and lock delays take, without the locked keys. */
 uint64_t sm_size_of_locks(const struct sm_root *root);
 

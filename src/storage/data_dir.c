@@ -217,7 +217,8 @@ static void make_ballast(const struct data_dir *dir)
     (void)close(fd);
 }
 
-enum rk_status data_dir_space(struct data_dir *dir, struct data_dir_space *ret)
+enum rk_status data_dir_space(struct data_dir *dir, uint64_t reserved_bytes,
+                              struct data_dir_space *ret)
 {
     struct data_dir_space space;
 
@@ -227,7 +228,8 @@ enum rk_status data_dir_space(struct data_dir *dir, struct data_dir_space *ret)
     }
     const uint64_t limit = space.soft_limit_bytes;
     const uint64_t enough = dir->is_nearly_full ? limit + limit / 4 : limit;
-    dir->is_nearly_full = space.free_bytes < enough;
+    dir->is_nearly_full = space.free_bytes < reserved_bytes + enough;
+    space.is_tight = space.free_bytes < reserved_bytes + (2 * limit);
     space.is_nearly_full = dir->is_nearly_full;
     *ret = space;
     return RK_OK;

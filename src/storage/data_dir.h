@@ -40,15 +40,17 @@ const char *data_dir_path(struct data_dir *dir, const char *name);
 bool data_dir_is_new(const struct data_dir *dir);             /* had no raft.db when opened */
 enum data_access data_dir_access(const struct data_dir *dir); /* as determined at open */
 
-/* Free disk space. Writes are rejected while free_bytes < soft_limit_bytes, which leaves room for
- * compaction and elections. */
+/* Free disk space. Writes are rejected while free_bytes < soft_limit_bytes + reserved_bytes, which leaves
+ * room for a snapshot, compaction and elections. */
 struct data_dir_space {
     uint64_t free_bytes;       /* available to this user, excluding the ballast */
     uint64_t soft_limit_bytes; /* scaled to the file system: min(64 MiB, 1/16 of it) */
+    bool is_tight;             /* within another soft limit of being nearly full */
     bool is_nearly_full;       /* with hysteresis: false again only at 1.25 x the limit */
 };
 /* Errors: RK_IO; *ret is then untouched. */
-RK_MUST_USE enum rk_status data_dir_space(struct data_dir *dir, struct data_dir_space *ret);
+RK_MUST_USE enum rk_status data_dir_space(struct data_dir *dir, uint64_t reserved_bytes,
+                                          struct data_dir_space *ret);
 
 /* Frees the ballast's space when the disk is full at startup. A later open recreates it if possible. */
 void data_dir_drop_ballast(struct data_dir *dir);

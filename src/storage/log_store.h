@@ -91,6 +91,7 @@ struct log_store {
     /* The caller sets this to the cluster's feature level. The store's format stays readable for every version of
      * RaftKV that could still join the cluster. */
     uint32_t feature_level;
+    bool should_shrink; /* set by the caller: log_store_maintain() keeps no freed space for reuse */
 };
 
 /* Applies `writes` in order, in one transaction with one fsync. After RK_OK they survive any crash. Entry

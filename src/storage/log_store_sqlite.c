@@ -284,13 +284,28 @@ static int on_commit(void *context, sqlite3 *db, const char *name, int wal_pages
     return SQLITE_OK;
 }
 
+/* The steps are small because they pass through the WAL, and the file shrinks only at a checkpoint. */
+static int shrink_urgently(struct log_store_sqlite *self)
+{
+    uint64_t unused = 0;
+    int code = query_number(self->statements[STATEMENT_FREE_PAGES], &unused);
+
+    if (code != SQLITE_OK || unused < 64) {
+        return code;
+    }
+    code = sqlite3_exec(self->db, "PRAGMA incremental_vacuum(64); PRAGMA wal_checkpoint(TRUNCATE)",
+                        NULL, NULL, NULL);
+    self->wal_bytes = 0;
+    return code;
+}
+
 static enum rk_status sqlite_maintain(struct log_store *store)
 {
     struct log_store_sqlite *self = sqlite_of(store);
     int in_wal = 0;
     int folded_in = 0;
 
-    const int shrink_code = shrink(self);
+    const int shrink_code = store->should_shrink ? shrink_urgently(self) : shrink(self);
     if (shrink_code != SQLITE_OK) {
         return log_db_status(shrink_code);
     }

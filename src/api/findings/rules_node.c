@@ -51,7 +51,7 @@ static void check_disk_space(const struct node_view *node, struct findings *find
                                           "its free space is below the soft limit"));
     } else if (node->is_disk_nearly_full) {
         findings_add(findings, finding_of(FINDING_DISK_FULL, node->node_name,
-                                          "%s is free, and the soft limit is %s",
+                                          "%s is free, and the soft limit is %s plus a snapshot",
                                           rk_size_text(vitals->disk_free, sizes[0]),
                                           rk_size_text(vitals->disk_limit, sizes[1])));
     } else if (vitals->disk_limit > 0 && vitals->disk_free < wanted) {

@@ -219,6 +219,8 @@ static bool step_response(struct receiver *receiver, struct peer *peer,
         peer->findings = decoded->envelope.findings;
         peer->delay_faded_at_ms =
             context->now_ms + rk_min_u64(decoded->envelope.delay_ms, NODE_DELAY_MS_MAX);
+    } else if (decoded->envelope.disk != WIRE_DISK_UNKNOWN) {
+        peer->disk = decoded->envelope.disk; /* the reserve may not last until the next heartbeat */
     }
     standby_on_response(&peer->standby, &decoded->message);
     standby_choose(transport->peers, context);

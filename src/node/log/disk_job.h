@@ -47,6 +47,7 @@ struct disk_job {
     raft_index read_last;
 
     /* DISK_SPACE: returns the free space, and the recorded snapshots whose file is missing. */
+    uint64_t reserved_bytes; /* the argument of data_dir_space() */
     struct data_dir_space space;
     raft_index missing[LOG_SNAPSHOTS_MAX];
     uint32_t missing_count;

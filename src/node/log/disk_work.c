@@ -9,6 +9,8 @@
 #include "base/limits.h"
 #include "storage/snap_file.h"
 
+enum { SHRINK_ROOM_MIN = 1 << 20 }; /* shrinking the database writes to it first */
+
 /* After the store, so that the mark never promises more than the log holds; before the jobs are
  * reported, so that a vote is in both when its answer leaves. A log that has lost its end leaves the
  * mark where it was until it is refilled: the next start must know of the loss, too (pitfall 49). */
@@ -113,7 +115,9 @@ static enum rk_status run_space(struct disk_work *work, struct disk_job *job)
         return RK_IO;
     }
     look_at_snapshots(work, job);
-    return data_dir_space(work->dir, &job->space);
+    const enum rk_status status = data_dir_space(work->dir, job->reserved_bytes, &job->space);
+    work->store->should_shrink = job->space.is_tight && job->space.free_bytes >= SHRINK_ROOM_MIN;
+    return status;
 }
 
 static enum rk_status forget(struct disk_work *work, const struct disk_job *job, bool is_above)

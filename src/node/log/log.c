@@ -1,9 +1,11 @@
 #include "node/log/log.h"
 
 #include "base/clock.h"
+#include "base/min.h"
 #include "node/common/fatal.h"
+#include "statemachine/size.h"
 
-enum { MEASURE_INTERVAL_MS = 200 };
+enum { MEASURE_INTERVAL_MS = 200, UNMEASURED_UNIT_BYTES = 64 << 20 };
 
 void node_log_submit(struct node_log *log, struct disk_job *job)
 {
@@ -19,12 +21,49 @@ void node_log_finish(struct node_log *log, struct disk_job *job)
     disk_job_free(job);
 }
 
-enum rk_status node_log_admit(const struct node_log *log)
+void node_log_applied(struct node_log *log, uint64_t size)
 {
-    if (log->is_nearly_full) {
-        return RK_FULL;
+    uint64_t mark = log->applied_bytes / LOG_MARK_BYTES;
+
+    log->applied_bytes += size;
+    while (++mark <= log->applied_bytes / LOG_MARK_BYTES) {
+        log->marks[mark % LOG_MARKS_MAX] = log->context->last_applied;
+        log->measure_due_ms = 0; /* large writes can use up the reserve within one interval */
     }
-    return log->jobs_count < NODE_DISK_JOBS_MAX ? RK_OK : RK_BUSY;
+}
+
+raft_index node_log_index_before(const struct node_log *log, uint64_t bytes)
+{
+    if (bytes > log->applied_bytes || bytes / LOG_MARK_BYTES >= LOG_MARKS_MAX - 1) {
+        return 0;
+    }
+    return log->marks[((log->applied_bytes - bytes) / LOG_MARK_BYTES) % LOG_MARKS_MAX];
+}
+
+uint64_t node_log_unit_bytes(const struct node_log *log)
+{
+    const uint64_t limit = log->space.soft_limit_bytes;
+
+    return limit == 0 ? UNMEASURED_UNIT_BYTES : rk_max_u64(limit, LOG_MARK_BYTES);
+}
+
+raft_index node_log_trailing_floor(const struct node_log *log)
+{
+    return log->space.is_tight ? UINT64_MAX : node_log_index_before(log, node_log_unit_bytes(log));
+}
+
+enum wire_disk node_log_disk(const struct node_log *log)
+{
+    const struct data_dir_space *space = &log->space;
+
+    if (!log->is_nearly_full) {
+        return log->is_space_known ? WIRE_DISK_HAS_ROOM : WIRE_DISK_UNKNOWN;
+    }
+    if (space->free_bytes > space->soft_limit_bytes / 2) {
+        return WIRE_DISK_TAKES_UPKEEP;
+    }
+    return space->free_bytes > space->soft_limit_bytes / 8 ? WIRE_DISK_TAKES_DELETIONS
+                                                           : WIRE_DISK_NEARLY_FULL;
 }
 
 void node_log_turn(struct node_log *log)
@@ -32,7 +71,11 @@ void node_log_turn(struct node_log *log)
     if (log->context->now_ms >= node_log_deadline_ms(log)) {
         log->is_measuring_space = true;
         log->measure_due_ms = log->context->now_ms + MEASURE_INTERVAL_MS;
-        node_log_submit(log, disk_job_new(DISK_SPACE));
+        struct disk_job *job = disk_job_new(DISK_SPACE);
+        if (log->applied_bytes >= log->unreserved_until_bytes) {
+            job->reserved_bytes = sm_size_on_disk(log->context->sm);
+        }
+        node_log_submit(log, job);
     }
 }
 
@@ -43,6 +86,10 @@ void node_log_space_measured(struct node_log *log, const struct disk_job *job)
     if (job->status != RK_OK) { /* this is how an idle node learns of a failed checkpoint */
         node_fatal(log->context, job->status, "storage_failed", log->context->view.last.index);
     }
+    if (job->space.is_tight && job->space.free_bytes > log->space.free_bytes) {
+        log->measure_due_ms = 0; /* the database shrinks by one step after each job */
+    }
+    log->space = job->space;
     if (job->space.is_nearly_full != log->is_nearly_full) {
         log->is_nearly_full = job->space.is_nearly_full;
         log->context->is_status_stale = true;

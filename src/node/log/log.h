@@ -3,6 +3,7 @@
 #ifndef RK_NODE_LOG_LOG_H
 #define RK_NODE_LOG_LOG_H
 
+#include "network/wire.h"
 #include "node/common/context.h"
 #include "node/log/disk_job.h"
 #include "node/log/disk_thread.h"
@@ -17,6 +18,8 @@ struct log_base {
     uint64_t chain;
 };
 
+enum { LOG_MARK_BYTES = 512 << 10, LOG_MARKS_MAX = 4096 };
+
 struct node_log {
     struct node_context *context;
     struct disk_thread *disk;
@@ -29,6 +32,12 @@ struct node_log {
     bool is_nearly_full;
     bool is_measuring_space;
     uint64_t measure_due_ms;
+    struct data_dir_space space; /* the latest measurement */
+    /* While a snapshot is being written, its room is not reserved a second time until applied_bytes reaches this. */
+    uint64_t unreserved_until_bytes;
+
+    uint64_t applied_bytes;          /* the size of the entries applied since the start */
+    raft_index marks[LOG_MARKS_MAX]; /* a ring: the entry at each multiple of LOG_MARK_BYTES */
 };
 
 enum { NODE_DISK_JOBS_MAX = DISK_JOBS_MAX / 4 }; /* from this backlog on, nothing is proposed */
@@ -37,8 +46,16 @@ enum { NODE_DISK_JOBS_MAX = DISK_JOBS_MAX / 4 }; /* from this backlog on, nothin
 void node_log_submit(struct node_log *log, struct disk_job *job);
 void node_log_finish(struct node_log *log, struct disk_job *job); /* frees the job */
 
-/* Whether new entries may be proposed. Errors: RK_FULL; RK_BUSY, the disk is not keeping up. */
-RK_MUST_USE enum rk_status node_log_admit(const struct node_log *log);
+/* Counts the size of the entry that was just applied. */
+void node_log_applied(struct node_log *log, uint64_t size);
+/* Returns an index that about `bytes` of applied entries follow, or 0 if fewer are known. */
+raft_index node_log_index_before(const struct node_log *log, uint64_t bytes);
+/* The unit of the limits on the log's size. It is the soft limit, and therefore smaller on a small disk. */
+uint64_t node_log_unit_bytes(const struct node_log *log);
+/* The index up to which entries take too much space to be kept as trailing entries. */
+raft_index node_log_trailing_floor(const struct node_log *log);
+
+enum wire_disk node_log_disk(const struct node_log *log);
 
 /* Periodically submits a DISK_SPACE job, whose result goes to node_log_space_measured(). */
 void node_log_turn(struct node_log *log);

@@ -1,6 +1,6 @@
 /* disk_handover.h -- a leader whose disk is nearly full transfers its leadership to a voter that has room.
  *
- * Such a leader proposes nothing, so it would stop writes, session renewals and expiry in the whole cluster. The target
+ * Such a leader proposes little (node/propose/disk_room.h), so it would stop writes in the whole cluster. The target
  * must have the whole log and must have reported room recently, or be too old to report anything. Leadership
  * therefore stays where it is if all other disks are known to be full.
  *

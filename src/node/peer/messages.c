@@ -26,20 +26,13 @@ static struct rk_buf encode_control(const struct wire_envelope *envelope,
     return body;
 }
 
-static enum wire_disk disk_state(const struct node_log *log)
-{
-    if (!log->is_space_known) {
-        return WIRE_DISK_UNKNOWN;
-    }
-    return log->is_nearly_full ? WIRE_DISK_NEARLY_FULL : WIRE_DISK_HAS_ROOM;
-}
-
 /* The core copies `request`, which holds the exchange, from a request into its response. */
 static void send_response(struct transport *transport, const struct raft_message *message)
 {
     const struct node_context *context = transport->context;
     struct wire_envelope envelope = transport_envelope(transport, message->to);
 
+    envelope.disk = (uint8_t)node_log_disk(transport->log);
     if (message->type == RAFT_HEARTBEAT_RESPONSE) {
         replica_check_answer(transport->check, transport->check->requested, &envelope.check);
         envelope.quota =
@@ -48,7 +41,6 @@ static void send_response(struct transport *transport, const struct raft_message
         envelope.stall = transport->peers->own_stall;
         envelope.delay_ms = context->delay_ms;
         envelope.encryption = (uint8_t)keyring_state();
-        envelope.disk = (uint8_t)disk_state(transport->log);
         envelope.findings = transport->peers->own_findings;
     }
     struct rk_buf body = encode_control(&envelope, message);

@@ -7,6 +7,7 @@
 #include "node/log/log.h"
 #include "node/peer/transport.h"
 #include "node/propose/clock_guard.h"
+#include "node/propose/disk_room.h"
 #include "statemachine/feature.h"
 
 enum { SHARED_BLOCK_SIZE = 32 << 10, SHARED_FRAME_SIZE_MAX = 2 << 10 };
@@ -122,11 +123,23 @@ static struct block *take_frame(struct proposals *proposals, struct rk_buf *fram
     return block_ref(shared);
 }
 
+static enum rk_status admit_to_disks(const struct proposals *proposals, const struct rk_buf *frame)
+{
+    const struct node_log *log = proposals->consensus->log;
+    const enum disk_room room = disk_room_available(log, proposals->peers);
+
+    if (room != DISK_ROOM_ALL &&
+        room < disk_room_needed(proposals->context->sm, rk_frame_body(rk_buf_bytes(frame)))) {
+        return RK_FULL;
+    }
+    return log->jobs_count < NODE_DISK_JOBS_MAX ? RK_OK : RK_BUSY;
+}
+
 /* The restore gate comes last, because it assumes that what it admits is appended. */
 static enum rk_status enqueue(struct proposals *proposals, struct rk_buf *frame,
                               struct origin origin)
 {
-    enum rk_status status = node_log_admit(proposals->consensus->log);
+    enum rk_status status = admit_to_disks(proposals, frame);
 
     if (status == RK_OK) {
         status = restore_gate_admit(&proposals->restore_gate, proposals->context,
@@ -276,7 +289,7 @@ struct raft_entry_id proposals_add_own(struct proposals *proposals,
 
 bool proposals_are_blocked(const struct proposals *proposals)
 {
-    return node_log_admit(proposals->consensus->log) == RK_FULL ||
+    return disk_room_available(proposals->consensus->log, proposals->peers) != DISK_ROOM_ALL ||
            restore_gate_is_closed(&proposals->restore_gate, proposals->context);
 }
 

@@ -58,7 +58,7 @@ void proposals_flush(struct proposals *proposals);
 struct raft_entry_id proposals_add_own(struct proposals *proposals,
                                        const struct sm_command *command);
 
-/* Whether a full disk or a restore keeps all commands out of the log. */
+/* Whether full disks or a restore keep ordinary commands out of the log. */
 bool proposals_are_blocked(const struct proposals *proposals);
 
 /* Proposes a configuration at once. Errors: RK_RESTORING, and those of raft_step(). */

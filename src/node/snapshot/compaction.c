@@ -18,12 +18,16 @@ enum {
     URGENT_SLICES_PER_TIMEOUT = 10, /* an urgent slice takes 1/10 of the election timeout */
 };
 
-uint64_t compaction_lag_max(const struct node_context *context)
+uint64_t compaction_lag_max(const struct snapshot_env *env)
 {
+    const struct node_context *context = env->context;
+    const raft_index floor =
+        node_log_index_before(env->log, 2 * snapshot_create_interval_bytes(env));
     const uint64_t max = (uint64_t)LAG_FACTOR * snapshot_create_interval(context->options).min +
                          context->options->trailing_entries;
 
-    return max > LAG_ENTRIES_MIN ? max : LAG_ENTRIES_MIN;
+    return rk_min_u64(rk_max_u64(max, LAG_ENTRIES_MIN),
+                      floor > 0 ? context->view.last.index - floor : UINT64_MAX);
 }
 
 void compaction_open(struct compaction *compaction, const struct log_bounds *bounds)
@@ -39,11 +43,13 @@ static void notify_core(struct compaction *compaction)
 {
     const struct snapshot_env *env = compaction->env;
     const struct snap_info *newest = snapshot_list_newest(env->list);
-    const uint64_t lag_max =
-        compaction->urgency == COMPACTION_OVERDUE ? 0 : compaction_lag_max(env->context);
+    const uint64_t lag_max = compaction->urgency == COMPACTION_OVERDUE || env->log->is_nearly_full
+                                 ? 0
+                                 : compaction_lag_max(env);
     struct raft_snapshot snapshot;
 
     RK_ASSERT(newest != NULL);
+    compaction->wanted = rk_min_u64(compaction->wanted, newest->ref.id.index);
     snapshot_list_to_raft(newest, &snapshot);
     snapshot_notify(env, (struct raft_event){
                              .type = RAFT_EVENT_COMPACTED,
@@ -59,7 +65,8 @@ void compaction_begin(struct compaction *compaction)
     const raft_index index = snapshot_list_newest_index(compaction->env->list);
     const uint64_t trailing = compaction->env->context->options->trailing_entries;
 
-    compaction->wanted = index > trailing ? index - trailing : 0;
+    compaction->wanted = rk_max_u64(index > trailing ? index - trailing : 0,
+                                    node_log_trailing_floor(compaction->env->log));
     notify_core(compaction);
 }
 
@@ -103,6 +110,10 @@ void compaction_turn(struct compaction *compaction)
 {
     const struct snapshot_env *env = compaction->env;
 
+    /* Deleting entries needs a little room itself. */
+    if (env->log->space.is_tight && node_log_disk(env->log) != WIRE_DISK_NEARLY_FULL) {
+        compaction->wanted = snapshot_list_newest_index(env->list);
+    }
     if (should_notify(compaction)) {
         notify_core(compaction);
     }

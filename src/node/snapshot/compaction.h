@@ -46,6 +46,6 @@ void compaction_turn(struct compaction *compaction);
 uint64_t compaction_deadline_ms(const struct compaction *compaction);
 
 /* How many entries are kept for a peer that lags or is receiving a snapshot. */
-uint64_t compaction_lag_max(const struct node_context *context);
+uint64_t compaction_lag_max(const struct snapshot_env *env);
 
 #endif

@@ -1,10 +1,12 @@
 #include "node/snapshot/create.h"
 
 #include "base/log.h"
+#include "base/min.h"
 #include "node/common/fatal.h"
 #include "node/common/identity.h"
 #include "node/peer/replica_check.h"
 #include "statemachine/image/restore.h"
+#include "statemachine/size.h"
 
 void snapshot_create_request(struct snapshot_create *create)
 {
@@ -33,6 +35,24 @@ static bool has_enough_entries(const struct snapshot_create *create, uint64_t en
     return entries_count >= (is_log_large ? interval.min : interval.max);
 }
 
+uint64_t snapshot_create_interval_bytes(const struct snapshot_env *env)
+{
+    const struct snap_info *newest = snapshot_list_newest(env->list);
+
+    return rk_max_u64(4 * node_log_unit_bytes(env->log), newest == NULL ? 0 : newest->ref.size);
+}
+
+/* A snapshot replaces the previous one and the entries since. While writes are accepted, a large one must gain more. */
+static bool frees_space(const struct snapshot_create *create, uint64_t newest_size)
+{
+    const struct node_log *log = create->env->log;
+    const uint64_t size = sm_size_on_disk(log->context->sm);
+    const uint64_t gain =
+        rk_max_u64(node_log_unit_bytes(log) / 4, size / (log->is_nearly_full ? 256 : 8));
+
+    return create->applied_bytes + newest_size >= size + gain;
+}
+
 static bool is_due(const struct snapshot_create *create)
 {
     const struct node_context *context = create->env->context;
@@ -45,7 +65,8 @@ static bool is_due(const struct snapshot_create *create)
     }
     return atomic_load(&create->is_requested) ||
            has_enough_entries(create, context->last_applied - newest_index, newest_size) ||
-           (create->applied_bytes >= SNAPSHOT_CREATE_BYTES && create->applied_bytes >= newest_size);
+           create->applied_bytes >= snapshot_create_interval_bytes(create->env) ||
+           (create->env->log->space.is_tight && frees_space(create, newest_size));
 }
 
 static bool may_start(const struct snapshot_create *create)
@@ -59,6 +80,30 @@ static bool may_start(const struct snapshot_create *create)
            context->last_applied == context->published_index;
 }
 
+/* A snapshot that filled the disk would make the next write to the log fail, which ends the process. */
+static bool claim_room(struct snapshot_create *create)
+{
+    struct node_log *log = create->env->log;
+    const struct node_context *context = log->context;
+    const struct data_dir_space *space = &log->space;
+    const uint64_t spare =
+        space->free_bytes - rk_min_u64(space->free_bytes, sm_size_on_disk(context->sm));
+
+    if (spare < space->soft_limit_bytes / 8) {
+        if (context->now_ms >= create->warn_ms) {
+            create->warn_ms = context->now_ms + SNAPSHOT_CREATE_RETRY_MS;
+            rk_log(RK_LOG_WARN, "snapshot", "no_room", RK_U64("index", context->last_applied),
+                   RK_END);
+        }
+        return false;
+    }
+    if (!log->is_nearly_full && spare > space->soft_limit_bytes) {
+        /* An entry takes space in the log and in the next snapshot. */
+        log->unreserved_until_bytes = log->applied_bytes + ((spare - space->soft_limit_bytes) / 2);
+    }
+    return true;
+}
+
 void snapshot_create_turn(struct snapshot_create *create)
 {
     const struct node_context *context = create->env->context;
@@ -66,7 +111,10 @@ void snapshot_create_turn(struct snapshot_create *create)
     const struct membership *membership =
         identity_applied_configuration(create->env->transport->identity, context, &config_index);
 
-    if (membership == NULL || !is_due(create) || !may_start(create)) {
+    if (!create->is_busy && !create->env->list->is_recording) {
+        create->env->log->unreserved_until_bytes = 0;
+    }
+    if (membership == NULL || !is_due(create) || !may_start(create) || !claim_room(create)) {
         return;
     }
     struct snap_job *job = snap_job_new(SNAP_TAKE);

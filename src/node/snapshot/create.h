@@ -8,7 +8,6 @@
 #include "node/snapshot/env.h"
 
 enum {
-    SNAPSHOT_CREATE_BYTES = 256 << 20,    /* applying this much makes a snapshot due */
     SNAPSHOT_CREATE_RETRY_MS = 30 * 1000, /* after the disk was full */
 
     /* The interval if `snapshot-entries` is not set. Between the two limits, a snapshot is due when the entries are
@@ -25,6 +24,7 @@ struct snapshot_create {
     struct raft_entry_id id; /* its last entry */
     uint64_t root_version;   /* the version of its pinned root */
     uint64_t retry_ms;       /* the earliest time for the next snapshot */
+    uint64_t warn_ms;        /* the earliest time at which a lack of room is logged again */
     uint64_t applied_bytes;  /* the size of the entries applied since the last snapshot */
 };
 
@@ -35,6 +35,9 @@ struct snapshot_interval {
 };
 
 struct snapshot_interval snapshot_create_interval(const struct options *options);
+
+/* The size of the applied entries that makes a snapshot due. */
+uint64_t snapshot_create_interval_bytes(const struct snapshot_env *env);
 
 /* Requests a snapshot, which is taken as soon as the newest one is out of date. Thread: any. */
 void snapshot_create_request(struct snapshot_create *create);

@@ -93,7 +93,8 @@ static bool is_retained(const struct snapshot_list *list, uint32_t at, raft_inde
     if (id.index >= newest || list->keeps_only_newest) {
         return false;
     }
-    const bool is_previous = at + 1 == list->count;
+    const bool is_previous =
+        at + 1 == list->count && id.index >= node_log_trailing_floor(list->log);
     return (is_previous && newest - id.index <= list->log->context->options->trailing_entries) ||
            is_being_sent(list->peers, id);
 }

@@ -191,7 +191,7 @@ static void take_progress(const struct snapshot_env *env, struct peer *peer, uin
     struct node_sending *sending = &peer->sending;
     /* The entries after the snapshot are kept for the peer, but not without bound. */
     const bool is_too_slow =
-        context->view.last.index - sending->ref.id.index > compaction_lag_max(context);
+        context->view.last.index - sending->ref.id.index > compaction_lag_max(env);
 
     if (offset > sending->ref.size || is_too_slow) {
         fail(sending);

@@ -111,6 +111,7 @@ void snapshots_applied(struct node_snapshots *snaps, const struct rk_frame *fram
         rk_log(RK_LOG_WARN, "restore", "restored", RK_U64("index", context->last_applied), RK_END);
     }
     snaps->create.applied_bytes += RK_FRAME_HEADER_SIZE + frame->payload.size;
+    node_log_applied(snaps->env.log, RK_FRAME_HEADER_SIZE + frame->payload.size);
     erasure_applied(&snaps->erasure, frame);
 }
 

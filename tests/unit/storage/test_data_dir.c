@@ -339,7 +339,7 @@ START_TEST(ballast_takes_real_blocks_and_comes_back_after_a_drop)
     struct stat status;
     struct data_dir_space space;
     ck_assert_int_eq(open_path(path), RK_OK);
-    ck_assert_int_eq(data_dir_space(dir, &space), RK_OK);
+    ck_assert_int_eq(data_dir_space(dir, 0, &space), RK_OK);
     ck_assert_int_eq(stat(data_dir_path(dir, "ballast"), &status), 0);
     if (space.free_bytes > 3 * space.soft_limit_bytes) {
         ck_assert_uint_ge((uint64_t)status.st_blocks * 512, space.soft_limit_bytes);
@@ -359,7 +359,7 @@ START_TEST(space_is_that_of_the_file_system)
 {
     struct data_dir_space space;
     ck_assert_int_eq(open_path(path), RK_OK);
-    ck_assert_int_eq(data_dir_space(dir, &space), RK_OK);
+    ck_assert_int_eq(data_dir_space(dir, 0, &space), RK_OK);
     ck_assert_uint_gt(space.soft_limit_bytes, 0);
     ck_assert_uint_le(space.soft_limit_bytes, 64 << 20);
     ck_assert_int_eq(space.is_nearly_full, space.free_bytes < space.soft_limit_bytes);
@@ -370,7 +370,7 @@ static bool nearly_full_at(int64_t free_mib)
 {
     struct data_dir_space space;
     fake_free_mib = free_mib;
-    ck_assert_int_eq(data_dir_space(dir, &space), RK_OK);
+    ck_assert_int_eq(data_dir_space(dir, 0, &space), RK_OK);
     ck_assert_uint_eq(space.soft_limit_bytes, 64 << 20);
     ck_assert_uint_eq(space.free_bytes, (uint64_t)free_mib << 20);
     return space.is_nearly_full;

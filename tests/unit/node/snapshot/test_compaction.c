@@ -137,9 +137,9 @@ END_TEST
 
 START_TEST(peer_may_lag_by_eight_snapshot_intervals)
 {
-    ck_assert_uint_ge(compaction_lag_max(context), 200000);
+    ck_assert_uint_ge(compaction_lag_max(&snaps->env), 200000);
     fixture.options.snapshot_entries = 1000000;
-    ck_assert_uint_eq(compaction_lag_max(context), 8000000 + TRAILING);
+    ck_assert_uint_eq(compaction_lag_max(&snaps->env), 8000000 + TRAILING);
 }
 END_TEST
 

@@ -247,10 +247,10 @@ END_TEST
 
 START_TEST(pitfall_71_transfer_that_holds_back_too_much_of_the_log_fails)
 {
-    context->view.last.index = 1 + compaction_lag_max(context);
+    context->view.last.index = 1 + compaction_lag_max(&snaps->env);
     report_progress(FILE_SIZE);
     ck_assert(peer->sending.is_active);
-    context->view.last.index = 2 + compaction_lag_max(context);
+    context->view.last.index = 2 + compaction_lag_max(&snaps->env);
     report_progress(FILE_SIZE);
     expect_failure();
 }

@@ -58,17 +58,17 @@ START_TEST(default_interval_grows_with_the_snapshot)
 }
 END_TEST
 
-/* The threshold is SNAPSHOT_CREATE_BYTES, or the size of the newest snapshot if that is larger. */
+/* The threshold is 256 MiB, or the size of the newest snapshot if that is larger. */
 START_TEST(snapshot_is_due_after_many_bytes)
 {
     const uint64_t before = snaps->create.applied_bytes;
 
     fixture.options.snapshot_entries = 100;
     hold_snapshot(1);
-    snaps->list.items[0].ref.size = _i == 0 ? 1 : SNAPSHOT_CREATE_BYTES + 1;
+    snaps->list.items[0].ref.size = _i == 0 ? 1 : (256 << 20) + 1;
     apply_entries(1);
     ck_assert_uint_gt(snaps->create.applied_bytes, before);
-    snaps->create.applied_bytes = SNAPSHOT_CREATE_BYTES + (uint64_t)_i - 1;
+    snaps->create.applied_bytes = (256 << 20) + (uint64_t)_i - 1;
     ck_assert(!starts_snapshot());
     snaps->create.applied_bytes++;
     ck_assert(starts_snapshot());
