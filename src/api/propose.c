@@ -4,6 +4,7 @@
 
 #include "api/access.h"
 #include "api/attribution.h"
+#include "api/caller.h"
 #include "api/conditions.h"
 #include "base/assert.h"
 #include "base/clock.h"
@@ -11,10 +12,11 @@
 #include "base/hash.h"
 #include "base/le.h"
 #include "statemachine/apps/apps.h"
+#include "statemachine/once.h"
 #include "statemachine/versions/versions.h"
 
 /* Of a frame beside key and value, and what a token adds to that: no more, for the log keeps it. */
-enum { FRAME_FIXED_SIZE = 88, ONCE_FIXED_SIZE = 32 };
+enum { FRAME_FIXED_SIZE = 88, ONCE_FIXED_SIZE = 32 + SM_ONCE_CLIENT_SIZE };
 
 /* It is to tell one request of a client from another, and to hold off nobody: no cryptographic
  * hash. */
@@ -89,17 +91,33 @@ static struct sm_command_once once_of(const struct api_call *call, uint8_t key[1
     return once;
 }
 
+static struct rk_bytes once_client(const struct api_call *call, uint8_t client[SM_ONCE_CLIENT_SIZE])
+{
+    if (call->access != NULL && call->access->secret != NULL) {
+        client[0] = SM_ONCE_CLIENT_TOKEN;
+        memcpy(client + 1, call->access->token.rights.accessor.bytes, RK_UUID_SIZE);
+    } else {
+        client[0] = SM_ONCE_CLIENT_ADDRESS;
+        caller_address(call, client + 1);
+    }
+    return (struct rk_bytes){.data = client, .size = SM_ONCE_CLIENT_SIZE};
+}
+
 /* The command inside another one that makes it happen once. */
 static void once_encode(const struct api_call *call, const struct sm_command *command,
                         struct rk_buf *buf)
 {
     struct sm_command outer = {.type = SM_COMMAND_ONCE};
     uint8_t key[1 + ACL_DIGEST_SIZE];
+    uint8_t client[SM_ONCE_CLIENT_SIZE];
     struct rk_buf inner;
 
     rk_buf_init(&inner, RK_COMMAND_SIZE_MAX);
     sm_command_encode(command, &inner);
     outer.once = once_of(call, key);
+    if (call->root->feature_level >= SM_ONCE_CLIENT_LEVEL) {
+        outer.once.client = once_client(call, client);
+    }
     outer.once.command = rk_buf_bytes(&inner);
     sm_command_encode(&outer, buf);
     rk_buf_done(&inner);

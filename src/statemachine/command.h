@@ -213,6 +213,7 @@ bool sm_kv_op_next(struct rk_bytes *rest, struct sm_kv_op *ret);
 enum { SM_TOKEN_SIZE_MAX = 128 };
 #define SM_ONCE_WINDOW_MS_MAX UINT64_C(86400000)
 struct sm_command_once {
+    struct rk_bytes client;  /* whose share the key counts towards (once.h); may be empty */
     struct rk_bytes token;   /* 1 .. SM_TOKEN_SIZE_MAX bytes */
     uint8_t fingerprint[16]; /* request hash; detects reuse of the key for another request */
     uint64_t window_ms;      /* how long the result is kept, 1 .. SM_ONCE_WINDOW_MS_MAX */

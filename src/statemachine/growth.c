@@ -285,7 +285,8 @@ static void measure(struct sm_growth *growth, struct rk_bytes bytes)
         measure(growth, command.once.command);
         if (growth->added + growth->read > 0) {
             growth->added += sm_size_weight(SM_IMAGE_TOKENS) *
-                             (omap_size_of(command.once.token.size, ONCE_RECORD_SIZE) +
+                             (omap_size_of(command.once.token.size,
+                                           ONCE_RECORD_SIZE + command.once.client.size) +
                               rk_min_u64(growth->read, SM_ONCE_BODY_SIZE_MAX));
         }
     }

@@ -66,6 +66,8 @@ struct sm_root {
     const struct omap_node *sessions;
     const struct omap_node *placed;
     const struct omap_node *tokens;
+    const struct omap_node *token_clients;
+    uint64_t tokens_bytes;
     const struct omap_node *ttls;
     const struct omap_node *catalog;        /* see catalog.c */
     const struct omap_node *schemas;        /* see schemas.h */

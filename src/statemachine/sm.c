@@ -43,6 +43,7 @@ struct omap *sm_map(struct sm *sm, uint32_t i)
         &sm->versions.notes,
         &sm->apps.rows,
         &sm->apps.orders,
+        &sm->token_clients,
     };
     return maps[i];
 }
@@ -240,6 +241,8 @@ struct sm_root sm_view(const struct sm *sm)
         .sessions = sm->sessions.root,
         .placed = sm->placed.root,
         .tokens = sm->tokens.root,
+        .token_clients = sm->token_clients.root,
+        .tokens_bytes = sm->tokens_bytes,
         .ttls = sm->ttls.root,
         .catalog = sm->catalog.root,
         .schemas = sm->schemas.root,

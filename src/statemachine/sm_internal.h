@@ -18,7 +18,7 @@
  *    locks     key -> session ID; create_index: the acquisition; no expiry
  *    delays    key -> nothing; the lock cannot be acquired until the expiry
  *    sessions  ID -> record; create_index, modify_index: the creation; lock_index: the last renewal
- *    tokens    idempotency key -> fingerprint and result
+ *    tokens    idempotency key -> fingerprint, result and client; lock_index: the size of the client
  *    ttls      key -> nothing; create_index, modify_index: the write that set the TTL; lock_index: TTL in ms */
 struct sm {
     struct omap_heap heap;
@@ -54,13 +54,15 @@ struct sm {
     struct sm_paused *paused;        /* the entry that sm_apply_slice() has begun; NULL: none */
     uint8_t cause;                   /* the enum sm_cause of the current entry's events */
 
-    /* Secondary indexes, which are not part of images. Only `held` is published in roots. A prefix deletion may
-     * leave stale keys in `held` and `deadlines`; `locks` and `ttls` are authoritative. */
+    /* Secondary indexes, which are not part of images. Roots have `held` and `token_clients`. A prefix deletion
+     * may leave stale keys in `held` and `deadlines`; `locks` and `ttls` are authoritative. */
     struct omap held;      /* key: session ID, locked key */
     struct omap checked;   /* key: member name, 0, ID of a session tied to its serfHealth */
     struct omap ties;      /* the same for registry checks: sm_ties.c */
     struct omap placed;    /* key: u8 size and name of a node, ID of one of its sessions */
     uint64_t tokens_bytes; /* total size of the values in `tokens` */
+    /* key: client; flags: its keys; lock_index: their bytes; modify_index: the larger of the two shares */
+    struct omap token_clients;
     struct omap deadlines; /* key: kind, big-endian u64 cluster time, name of the item */
     struct sm_ttl_hand {   /* position of the scan for stale key deadlines */
         uint64_t time_ms;
@@ -70,7 +72,7 @@ struct sm {
 };
 
 /* sm.c: access to every map by number. */
-enum { SM_MAPS_COUNT = 21 };
+enum { SM_MAPS_COUNT = 22 };
 struct omap *sm_map(struct sm *sm, uint32_t i);
 
 /* sm_kv.c: keys. */
@@ -204,6 +206,8 @@ void sm_restore_follow(struct sm *sm, uint8_t type, const struct omap_entry *ent
 /* Removes a bounded number of the idempotency keys that have expired by `time_ms`. */
 void sm_once_sweep(struct sm *sm, uint64_t time_ms);
 void sm_once_rebuild(struct sm *sm);
+/* Counts a row that was added to `tokens`. */
+void sm_once_follow(struct sm *sm, const struct omap_entry *entry);
 
 /* sm.c: dispatches a decoded command. */
 void sm_apply_command(struct sm *sm, const struct sm_place *place, const struct sm_command *command,

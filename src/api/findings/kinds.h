@@ -83,7 +83,9 @@
       "Append the newest key to every member's key file, keep the older ones, and run `raftkv reload --all`.") \
     X(SHORTAGE, "shortage", WARNING, MEMBER, "is short of a resource that clients share", \
       "Repair or restart that client. If it needs so much, raise max-connections or add memory; " \
-      "see \"When a resource runs short\" in the manual.")
+      "see \"When a resource runs short\" in the manual.") \
+    X(IDEMPOTENCY_KEYS, "idempotency-keys", WARNING, CLUSTER, "Idempotency keys are running short", \
+      "Make that client send fewer keys, for example in transactions, or shorten idempotency-window.")
 /* clang-format on */
 
 #endif

@@ -9,6 +9,7 @@
 #include "statemachine/apps/apps.h"
 #include "statemachine/command/displace.h"
 #include "statemachine/feature.h"
+#include "statemachine/once.h"
 
 enum {
     RESPONSE_TIMEOUTS = 2
@@ -135,6 +136,15 @@ static bool displaces_live_instance(const struct sm *sm, struct rk_bytes command
            sm_displace_hits_live(sm, command);
 }
 
+/* Until half of the idempotency keys are in use, it matters more that the cluster can be downgraded. */
+static bool should_share_idempotency_keys(const struct node_context *context,
+                                          const struct node_peers *peers)
+{
+    return sm_feature_level(context->sm) < SM_ONCE_CLIENT_LEVEL &&
+           sm_once_used_percent(context->sm) >= 50 &&
+           feature_support(context, peers, SM_ONCE_CLIENT_LEVEL) == FEATURE_SUPPORTED;
+}
+
 /* Returns the level that the command needs, or a higher one that improves its effect and that all members support. */
 static uint32_t wanted_level(const struct node_context *context, const struct node_peers *peers,
                              struct rk_bytes command)
@@ -143,6 +153,9 @@ static uint32_t wanted_level(const struct node_context *context, const struct no
         return best_versions_level(context, peers);
     }
     const uint32_t level = feature_level_of_command(command);
+    if (level < SM_ONCE_CLIENT_LEVEL && should_share_idempotency_keys(context, peers)) {
+        return SM_ONCE_CLIENT_LEVEL;
+    }
     if (level <= SM_GUARANTEES_LEVEL && level >= SM_APPS_LEVEL && changes_app(command) &&
         feature_support(context, peers, SM_EVIDENCE_LEVEL) == FEATURE_SUPPORTED) {
         return SM_EVIDENCE_LEVEL;

@@ -3,6 +3,7 @@
 #include "base/le.h"
 #include "statemachine/catalog.h"
 #include "statemachine/feature.h"
+#include "statemachine/once.h"
 #include "statemachine/schemas.h"
 #include "statemachine/versions/rows.h"
 
@@ -39,20 +40,22 @@ static bool session_is_legal(const struct omap_entry *entry)
            ((record.ttl_ms > 0) == (entry->flags > 0) || entry->flags == SM_SESSION_OVERDUE);
 }
 
-/* The value is a request fingerprint followed by an encoded result. */
+/* The value is a request fingerprint followed by an encoded result and, optionally, the client. */
 static bool token_is_legal(const struct omap_entry *entry)
 {
     enum { FINGERPRINT_SIZE = 16 };
     struct sm_result result;
 
     if (entry->key.size == 0 || entry->key.size > SM_TOKEN_SIZE_MAX || entry->flags == 0 ||
-        entry->lock_index != 0 || entry->value.size < FINGERPRINT_SIZE) {
+        (entry->lock_index != 0 && entry->lock_index != SM_ONCE_CLIENT_SIZE) ||
+        entry->value.size < FINGERPRINT_SIZE + entry->lock_index) {
         return false;
     }
     sm_result_init(&result);
     const bool is_result =
         sm_result_decode((struct rk_bytes){.data = entry->value.data + FINGERPRINT_SIZE,
-                                           .size = entry->value.size - FINGERPRINT_SIZE},
+                                           .size = entry->value.size - FINGERPRINT_SIZE -
+                                                   (uint32_t)entry->lock_index},
                          &result) == RK_OK;
     sm_result_done(&result);
     return is_result;

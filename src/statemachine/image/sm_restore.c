@@ -283,7 +283,7 @@ void sm_restore_follow(struct sm *sm, uint8_t type, const struct omap_entry *ent
         sm_deadline_follow(sm, SM_DEADLINE_DELAY, entry);
         break;
     case SM_IMAGE_TOKENS:
-        sm->tokens_bytes += entry->value.size;
+        sm_once_follow(sm, entry);
         sm_deadline_follow(sm, SM_DEADLINE_TOKEN, entry);
         break;
     case SM_IMAGE_TTLS:

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Data directories whose logs have every command of feature levels 5 to 11 still open, and replay to the same state.
+# Data directories whose logs have every command of feature levels 5 to 12 still open, and replay to the same state.
 # So does one in database format 3.
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
@@ -196,6 +196,14 @@ for name in level-11-apps level-11-apps-snapshot; do
     wait_for 20 "the trial of the candidate as a cure" has_field apps/timeline/harmed .Wait.Cause '"cure"'
     node_stop 1
 done
+
+# These idempotency keys are stored with their clients. Without the keys, the writes would return false.
+directory_open level-12
+for name in in-snapshot in-log; do
+    as "$TOKEN" 200 PUT 1 "kv/token-$name?cas=0" -d 1 -H "Idempotency-Key: $name"
+    [ "$BODY" = true ] || fail "the idempotency key $name is forgotten"
+done
+node_stop 1
 
 # Each row of this log has several entries, and the base of the log is in the middle of a row.
 directory_open database-3

@@ -246,8 +246,9 @@ static enum sm_command_type random_type(void)
         type <= SM_COMMAND_EXPIRE_KEYS ? type : others[type - SM_COMMAND_EXPIRE_KEYS - 1]);
 }
 
-/* So that none can be left out of the image. test_apps_model.c fills the two maps of apps. */
-_Static_assert(SM_MAPS_COUNT == 21, "a new table needs a command here that fills it");
+/* So that none can be left out of the image. test_apps_model.c fills the two maps of apps, and
+ * test_sm_once.c the clients of idempotency keys. */
+_Static_assert(SM_MAPS_COUNT == 22, "a new table needs a command here that fills it");
 
 static const struct sm_command_versions_config small_history = {.fields = SM_VERSIONS_FIELDS_ALL,
                                                                 .is_enabled = true,
