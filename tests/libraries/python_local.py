@@ -19,6 +19,7 @@ from harness.cases import check, same
 from world import World
 
 import raftkv
+from raftkv import _fork
 
 raises = unittest.TestCase().assertRaisesRegex
 
@@ -176,3 +177,13 @@ def test_asgi_middleware_counts_each_request_once(world: World) -> None:
         middleware = raftkv.ASGIMiddleware(app, instance)
         asyncio.run(main())
     same(instance._worker.traffic, (5, 1, mock.ANY, 2, 0))
+
+
+def test_child_settles_if_gevent_never_patches_queue(world: World) -> None:
+    monkey = mock.Mock(is_module_patched=lambda module: module == "_thread")
+    modules = {"gevent": monkey, "gevent.monkey": monkey}
+    clock = mock.Mock(sleep=mock.Mock(side_effect=[None] * 1000))  # one more call raises an error
+    clock.monotonic = lambda: clock.sleep.call_count * _fork.CHILD_DELAY_S
+    with mock.patch.multiple(_fork, time=clock, sys=mock.Mock(modules=modules)):
+        _fork.let_child_settle()
+    check(clock.monotonic() > 2 * _fork.PATCH_DELAY_S, "a slow patch was not awaited")

@@ -8,6 +8,7 @@ import weakref
 
 CHILD_DELAY_S = 0.05  # lets a forked child exit, exec or close its descriptors before the library opens any
 PATCH_DELAY_S = 1  # a child that has imported gevent may be about to patch itself
+PATCH_LIMIT_S = 10  # once it has begun; a program may leave `queue` unpatched
 
 # A forked child that kept these sockets would hide the death of its parent, or of the reporting process.
 private_sockets: weakref.WeakSet[socket.socket] = weakref.WeakSet()
@@ -30,10 +31,10 @@ def let_child_settle() -> None:
     def is_patched(module: str) -> bool:
         return getattr(sys.modules.get("gevent.monkey"), "is_module_patched", lambda _: False)(module)
 
-    deadline = time.monotonic() + PATCH_DELAY_S
+    began = time.monotonic()
     time.sleep(CHILD_DELAY_S)
     while "gevent" in sys.modules and not is_patched("queue") and \
-            (is_patched("_thread") or time.monotonic() < deadline):
+            time.monotonic() - began < (PATCH_LIMIT_S if is_patched("_thread") else PATCH_DELAY_S):
         time.sleep(CHILD_DELAY_S)
 
 
