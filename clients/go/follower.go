@@ -229,7 +229,8 @@ func (f *follower) handleFailure(ctx context.Context, err error) time.Duration {
 	errors.As(err, &refusal)
 	f.logFailure(err, refusal)
 	seconds, _ := strconv.ParseUint(refusal.header.Get("Retry-After"), 10, 9)
-	if refusal.Status == http.StatusTooManyRequests && seconds > 0 && !f.hasOffer {
+	// A full node asks for one second, and another node may have room. A longer time defers a newcomer.
+	if refusal.Status == http.StatusTooManyRequests && seconds > 1 && !f.hasOffer {
 		return time.Duration(seconds)*time.Second + f.cluster.jitter(time.Second)
 	}
 	f.failures++

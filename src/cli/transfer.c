@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/min.h"
 #include "base/net/http_status.h"
+#include "base/text/parse.h"
 #include "cli/advice.h"
 #include "cli/backoff.h"
 #include "cli/connections.h"
@@ -443,12 +444,30 @@ void transfers_results(CURLM *multi, const struct transfer *transfers, uint32_t 
     }
 }
 
+/* Whether the node had no room for a request that another may take. A longer Retry-After defers a newcomer, whose
+ * further connections would add to an overload. A proxy's 429 does not prove that a write was not applied. */
+static bool is_node_full(const struct transfer *transfer)
+{
+    const struct client_response *response = transfer->response;
+    char text[16] = "";
+    uint64_t seconds = 0;
+
+    if (response->status != HTTP_STATUS_TOO_MANY_REQUESTS || addresses_count() == 1) {
+        return false;
+    }
+    if (response->headers != NULL) {
+        client_header(response, "Retry-After:", text, sizeof(text));
+    }
+    return (rk_parse_u64(text, &seconds) != RK_OK || seconds <= 1) &&
+           (is_repeatable(transfer) || response->outcome == CLIENT_OUTCOME_NOT_DONE);
+}
+
 /* Whether to try the next node, or to start another round in case a node is just starting. */
 static bool goes_on(const struct transfer *transfer, struct round *round, uint64_t until_ms)
 {
     const struct client_response *response = transfer->response;
-    const bool is_answered =
-        response->status != STATUS_NO_ANSWER && !client_is_turned_away(response);
+    const bool is_answered = response->status != STATUS_NO_ANSWER &&
+                             !client_is_turned_away(response) && !is_node_full(transfer);
 
     if (*transfer->request->url != '/' || transfer->is_interrupted || transfer->own_fault != NULL ||
         is_answered) {
@@ -559,17 +578,21 @@ static void other_failures_append(struct client_response *response, uint32_t ask
 /* A summary of the failed attempts so far. */
 struct attempts {
     const char *node;     /* a node that responded but could not serve, or NULL */
+    uint32_t status;      /* its HTTP status */
     char text[256];       /* its error message */
     enum error_code code; /* and its X-Raftkv-Error */
     const char *advice;   /* from any attempt */
     bool may_pass;        /* at least one failure was temporary */
 };
 
-static void attempts_record(struct attempts *attempts, const struct client_response *response)
+static void attempts_record(struct attempts *attempts, const struct transfer *transfer)
 {
+    const struct client_response *response = transfer->response;
+
     attempts->advice = response->advice != NULL ? response->advice : attempts->advice;
     attempts->may_pass = attempts->may_pass || !response->is_denied;
-    if (client_is_turned_away(response)) {
+    if (client_is_turned_away(response) || is_node_full(transfer)) {
+        attempts->status = response->status;
         attempts->node = response->node;
         attempts->code = response->stated_code;
         (void)snprintf(attempts->text, sizeof(attempts->text), "%.*s", (int)response->body.size,
@@ -584,7 +607,7 @@ static void attempts_report(const struct attempts *attempts, const struct transf
     struct client_response *response = transfer->response;
 
     if (response->status == STATUS_NO_ANSWER && transfer->is_unsent && attempts->node != NULL) {
-        response->status = HTTP_STATUS_INTERNAL_SERVER_ERROR;
+        response->status = attempts->status;
         response->advice = NULL;
         response->is_denied = false;
         response->node = attempts->node;
@@ -638,7 +661,7 @@ void transfer_do(const struct client_request *request, const struct transfer_kin
         }
         run(&transfer, &round);
         outcome_take(response, &is_open);
-        attempts_record(&attempts, response);
+        attempts_record(&attempts, &transfer);
         is_rotated = !is_rotated && has_token_rotated(&transfer);
         asked += is_rotated ? 0 : 1;
     } while (is_rotated || goes_on(&transfer, &round, until_ms));

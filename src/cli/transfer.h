@@ -1,6 +1,6 @@
 /* transfer.h -- sends one request with libcurl and fails over between nodes. Used by client.c and auto_login.c.
  *
- * A URL that is only a path can go to any chosen node. The next node is tried if one is unreachable or
+ * A URL that is only a path can go to any chosen node. The next node is tried if one is unreachable, is full or
  * reports that it cannot serve. If a node received the request but does not respond, only reads and
  * idempotent writes (Idempotency-Key or is_repeatable) fail over. If all nodes refuse the connection, they
  * are retried for one second, in case one is just starting. Each address of a host name counts as a node.

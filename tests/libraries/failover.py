@@ -18,11 +18,13 @@ from world import World, run
 
 HOSTS = ["127.0.0.1", "127.0.0.2", "127.0.0.3"]
 LEADERLESS = Response(500, b"No cluster leader", {"X-Raftkv-Outcome": "not-done"})
+FULL = Response(429, b"no room", {"Retry-After": "1", "X-Raftkv-Outcome": "not-done"})
+REFUSALS = {"full": FULL, "throttled": Response(429, b"from a proxy", {})}
 NOT_FOUND = Response(404, b"<html><h1>404 Not Found</h1></html>", {"Content-Type": "text/html"})
 
 
 class Front(ThreadingHTTPServer):
-    """One address in front of the node. A fault is "hung" or "leaderless"."""
+    """One address in front of the node. A fault is "hung", "leaderless" or one of REFUSALS."""
 
     def __init__(self, world: World, host: str = HOSTS[0], port: int = 0, prefix: str = "") -> None:
         super().__init__((host, port), Connection)
@@ -55,7 +57,7 @@ class Connection(BaseHTTPRequestHandler):
             response = try_request(self.server.target, self.command,
                                    self.path.removeprefix(self.server.prefix), body, dict(self.headers))
         if fault := self.fault or self.server.fault:  # it may have begun while the request waited
-            response = LEADERLESS
+            response = REFUSALS.get(fault, LEADERLESS)
         if fault == "hung":
             self.rfile.read()
             self.close_connection = True
@@ -126,6 +128,45 @@ def test_command_tries_each_address_of_a_name_once(world: World) -> None:
     same((done.returncode != 0, counts), (True, [1] * 4), done.stderr)
     done, counts = command(["hung", "", "", "leaderless"], "kv", "get", "key")
     same((done.stdout.strip(), counts[0]), ("3", 1), done.stderr)
+
+
+def test_instances_leave_full_nodes(world: World) -> None:
+    def fill_first_choice(pair: list[Front]) -> bool:
+        asked = [front for front in pair if front.paths]
+        for front in pair:
+            front.fault = "" if asked and front is not asked[0] else "full"
+        return bool(asked)
+
+    subjects = prepare(world)
+    pairs = [[Front(world), Front(world)] for _ in subjects]
+    for it, pair in zip(subjects, pairs):
+        it.environment["RAFTKV_ADDR"] = ",".join(front.address for front in pair)
+        fill_first_choice(pair)
+        it.start()
+        wait_for(f"a request of {it.name}", lambda: fill_first_choice(pair))
+    expect(subjects, "a", "passing 1")
+    for first, second in pairs:
+        first.fault, second.fault = second.fault, first.fault
+    change(subjects, "b", "a b", "passing 2")
+
+
+def test_command_leaves_full_nodes(world: World) -> None:
+    def command(fault: str, other: str, *words: str) -> "subprocess.CompletedProcess[str]":
+        first.fault, second.paths = fault, []
+        return subprocess.run(["raftkv", *words, f"--addr={first.address},{other}"],
+                              capture_output=True, text=True, timeout=120)
+
+    world.start()
+    first, second = Front(world), Front(world)
+    same(command("full", second.address, "kv", "put", "key", "value").returncode, 0)
+    same(len(second.paths), 1, "the writes")
+    same(command("throttled", second.address, "kv", "get", "key").stdout.strip(), "value")
+    done = command("full", f"{HOSTS[0]}:{free_port()}", "kv", "get", "key")
+    check("no room" in done.stderr, f"a node that is down hides the cause: {done.stderr}")
+    # This write has no idempotency key, so it moves on only after "not-done".
+    for fault, count in ("throttled", 0), ("full", 1):
+        command(fault, second.address, "acl", "bootstrap")
+        same(sum("bootstrap" in path for path in second.paths), count, fault)
 
 
 def test_balancer_gets_a_new_connection(world: World) -> None:

@@ -215,9 +215,10 @@ class Session(abc.ABC):
 
     def _handle_error(self, response: Response) -> float:
         seconds = response.headers.get("Retry-After", "")
-        if response.status == 429 and seconds.isdecimal() and not self._workers.applied:
+        # A full node asks for one second, and another node may have room. A longer time defers a newcomer.
+        if response.status == 429 and seconds.isdecimal() and int(seconds) > 1 and not self._workers.applied:
             self._warn("the cluster is overloaded")
-            return min(max(int(seconds), 1), RETRY_AFTER_MAX_S)
+            return min(int(seconds), RETRY_AFTER_MAX_S)
         is_from_node = any(name.lower().startswith(("x-raftkv-", "x-consul-")) for name in response.headers)
         if response.status in (404, 405) and not is_from_node:
             is_page = response.headers.get_content_type() == "text/html"
