@@ -59,6 +59,29 @@ START_TEST(log_shorter_than_the_trailing_entries_is_kept)
 }
 END_TEST
 
+/* Each entry has a quarter of the 64 MiB that trailing entries may take. */
+START_TEST(retained_entries_are_limited_in_bytes)
+{
+    for (raft_index index = 1; index <= LAST; index++) {
+        context->last_applied = index;
+        node_log_applied(&fixture.node->log, 16 << 20);
+    }
+    begin();
+    ck_assert_uint_eq(context->view.base.index, LAST - 4);
+    ck_assert_uint_eq(compaction_lag_max(&snaps->env), 32);
+}
+END_TEST
+
+START_TEST(tight_disk_keeps_no_trailing_entries)
+{
+    begin();
+    fixture.node->log.space.is_tight = true;
+    fixture_advance(COMPACTION_NOTIFY_MS);
+    turn();
+    ck_assert_uint_eq(context->view.base.index, LAST);
+}
+END_TEST
+
 START_TEST(pause_is_twice_as_long_as_the_slice)
 {
     begin();
@@ -169,6 +192,8 @@ TEST_SUITE(compaction)
     tcase_add_checked_fixture(tcase, setup, fixture_close);
     tcase_add_test(tcase, log_is_compacted_only_after_the_snapshot_is_recorded);
     tcase_add_test(tcase, log_shorter_than_the_trailing_entries_is_kept);
+    tcase_add_test(tcase, retained_entries_are_limited_in_bytes);
+    tcase_add_test(tcase, tight_disk_keeps_no_trailing_entries);
     tcase_add_test(tcase, pause_is_twice_as_long_as_the_slice);
     tcase_add_test(tcase, slice_size_adapts_to_the_disk);
     tcase_add_test(tcase, compaction_resumes_when_a_lagging_peer_has_caught_up);
