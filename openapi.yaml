@@ -66,8 +66,10 @@ info:
     header among its parameters. All other writes reject the header with status 400.
 
     The cluster remembers an idempotency key for the duration of `idempotency-window` (10 minutes by default). The
-    cluster stores at most 65,536 idempotency keys. At that limit, it rejects writes that have a new idempotency key
-    with status 429. Reusing an idempotency key for a different request fails with status 422.
+    cluster stores at most 65,536 idempotency keys. Near that limit, it rejects new keys with status 429, but only
+    those of a client that holds more than eight times as many as remain free. A client is its ACL token, or else its
+    address. Below feature level 12, all new keys are rejected at the limit. No key is forgotten early, and a retry
+    still receives its response. Reusing an idempotency key for a different request fails with status 422.
 
     ## Query parameters
 

@@ -553,6 +553,7 @@ static const struct options_row rows[] = {
              "the node waits until the new entries are four times as large as the previous "
              "snapshot, but for at least 100,000 and at most 400,000 entries. With any setting, "
              "the node also takes a snapshot when the new entries are larger than both 256 MiB "
+             "(at most a quarter of the file system) "
              "and the previous snapshot. A lower value shortens a restart, which replays the "
              "entries since the last snapshot, but makes the node write its whole state more "
              "often."},
@@ -561,10 +562,12 @@ static const struct options_row rows[] = {
      .value = "10000",
      RANGE(0, 1U << 31),
      AT(trailing_entries),
-     .help = "Number of Raft log entries to keep when the log is compacted after a snapshot. These "
-             "entries let a slow follower catch up without a snapshot transfer. If the newest "
-             "snapshot is corrupt, the node can start from the previous snapshot, provided that "
-             "the log still holds all later entries."},
+     .help =
+         "Number of Raft log entries to keep when the log is compacted after a snapshot. These "
+         "entries let a slow follower catch up without a snapshot transfer. If the newest "
+         "snapshot is corrupt, the node can start from the previous snapshot, provided that "
+         "the log still holds all later entries. The node keeps at most 64 MiB of them (or 1/16 "
+         "of a file system below 1 GiB), and none while it is short of disk space."},
     {.key = "snapshot-rate",
      .kind = OPTIONS_SIZE,
      .value = "64MiB",
