@@ -13,6 +13,8 @@
 #include "sim/node/world.h"
 #include "unit/storage/storage_vfs.h"
 
+enum { STUCK_POLL_US = 100 * MS };
+
 struct disk_thread {
     struct disk_work work;
     struct host *host;
@@ -180,10 +182,12 @@ static void begin(struct disk_thread *disk);
 static void on_done(struct world *world, struct host *host, void *context, uint64_t number)
 {
     struct disk_thread *disk = context;
-    const struct place before = host_enter(host);
 
-    (void)world;
-    (void)number;
+    if (host->is_disk_stuck) {
+        world_at(world, world->now_us + STUCK_POLL_US, on_done, host, disk, number);
+        return;
+    }
+    const struct place before = host_enter(host);
     run_jobs(disk);
     disk_work_maintain(&disk->work);
     disk_work_flush(&disk->work, false);

@@ -230,6 +230,22 @@ static bool is_lost(struct world *world, const struct host *from, const struct h
            (!world->is_healing && tape_chance(&world->tape, TAPE_NETWORK, world->knobs.loss));
 }
 
+/* Simulated values are short, so "large" is scaled down: about half of the writes exceed it, counting the
+ * bytes after a message's header line. */
+static bool is_filtered(const struct rpc *rpc)
+{
+    enum { LARGE_PAYLOAD_SIZE = 128 };
+
+    if (rpc->to->drops_requests) {
+        return true;
+    }
+    if ((!rpc->from->loses_large && !rpc->to->loses_large) || rpc->body.size == 0) {
+        return false;
+    }
+    const uint8_t *payload = memchr(rpc->body.data, '\n', rpc->body.size);
+    return payload != NULL && rpc->body.data + rpc->body.size - payload > LARGE_PAYLOAD_SIZE;
+}
+
 void rpc_answer(struct rpc *rpc, uint32_t http_status, struct rk_bytes body)
 {
     struct world *world = sim_world;
@@ -338,7 +354,7 @@ static void send(struct world *world, struct rpc *rpc, enum link_class class, ui
         rpc->references++;
         world_at(world, world->now_us + FIREWALL_LOOK_US, on_firewall_look, NULL, rpc, 0);
     }
-    if (is_lost(world, rpc->from, rpc->to)) {
+    if (is_filtered(rpc) || is_lost(world, rpc->from, rpc->to)) {
         world->counts->requests_lost++;
         const bool is_connecting = !rpc->is_sent && rpc->connect_timeout_us < timeout_us;
         fail_after(rpc, is_connecting ? rpc->connect_timeout_us : timeout_us,

@@ -432,6 +432,9 @@ void faults_heal(struct world *world)
             world->knobs.piece_size = HEALED_PIECE_SIZE;
         }
         host->paused_until_us = 0;
+        host->drops_requests = false;
+        host->loses_large = false;
+        host->is_disk_stuck = false;
         if (host->is_frozen && host->is_running) {
             host_crash(host, "for ever");
         }

@@ -29,6 +29,8 @@
     X(majorities_wiped)         \
     X(pauses)                   \
     X(partitions)               \
+    X(lasting_leader_faults)    \
+    X(lasting_follower_faults)  \
     X(true_hints)               \
     X(false_hints)              \
     X(full_disks)               \

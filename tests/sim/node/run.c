@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "node/snapshot/sending.h"
 #include "sim/node/apps/apps.h"
+#include "sim/node/liveness.h"
 #include "sim/node/oracles.h"
 #include "unit/storage/storage_vfs.h"
 
@@ -567,6 +568,11 @@ static bool heal(struct world *world)
     }
     await(world, history_has_settled, HEAL_TIMEOUTS * timeout_us, "key history is not enabled");
     await(world, is_at_rest, quiet_us(world), "the work does not end");
+    if (world->apps == NULL) {
+        liveness_play(world);
+        faults_heal(world);
+        await(world, is_at_rest, quiet_us(world), "the faulty minority does not catch up");
+    }
     return true;
 }
 

@@ -133,6 +133,11 @@ struct host {
     bool has_heard;             /* has heard from a leader, or led, since it started */
     bool is_gone;               /* cannot restart: removed, or data directory rejected */
 
+    /* Faults of the liveness phase. */
+    bool drops_requests; /* of peers; its own requests still get responses */
+    bool loses_large;    /* large requests from it and to it */
+    bool is_disk_stuck;
+
     /* Its clock. */
     int64_t drift_ppm;
     uint64_t offset_us;
