@@ -239,7 +239,7 @@ static bool committed_operation(struct world *world, raft_index index, uint32_t 
     if (op == NULL) {
         return true;
     }
-    if (op->log_index != 0 && op->has_token && op->is_retried) {
+    if (op->log_index != 0 && op->has_token) { /* a client or a follower has repeated it */
         world->counts->repeated_and_done_once++;
         return false;
     }
