@@ -178,9 +178,16 @@ const struct answer *send_bytes(const char *method, const char *target, struct r
 
     memcpy(request.peer, harness.peer, sizeof(request.peer));
     answer_drop();
-    const struct sm_root root = sm_publish(harness.sm);
+    const bool is_fresh = harness.lagging_root == NULL;
+    const struct sm_root root = is_fresh ? sm_publish(harness.sm) : *harness.lagging_root;
+    harness.lagging_root = NULL;
     harness.answer.action =
-        api_begin_at(&call, &root, true, &harness.options, &request, &harness.node, response);
+        api_begin_at(&call, &root, is_fresh, &harness.options, &request, &harness.node, response);
+    if (!is_fresh && call.wants_refresh) {
+        api_end(&call);
+        http_response_done(response);
+        return send_bytes(method, target, body);
+    }
     if (harness.answer.action == API_PROPOSE) {
         if (harness.meanwhile != NULL) {
             meanwhile_run();

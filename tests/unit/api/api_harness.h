@@ -38,6 +38,8 @@ struct harness {
     uint32_t headers_count;
     /* Called once, between the evaluation of the next write and its log entry. It may send requests. */
     void (*meanwhile)(void);
+    /* The next request begins on this outdated root, as on a lagging follower. May be NULL. */
+    const struct sm_root *lagging_root;
     size_t stream_step; /* bytes asked for at a time */
     struct answer answer;
 };

@@ -263,6 +263,29 @@ START_TEST(lease_serves_reads_but_strict_ones)
 }
 END_TEST
 
+/* The original commits writes in the same term, which the clone of a leader never sees. */
+START_TEST(clone_serves_no_read_under_its_lease)
+{
+    struct node_context *context = &fixture.node->context;
+
+    fixture.options.lease_reads = true;
+    consensus_start(&fixture.node->consensus, &(struct raft_restored){.base = {0}});
+    fixture_lead();
+    confirm_round(fixture_heartbeat_round("n2"));
+    turn();
+    ck_assert(node_lease_holds(fixture.node, context->view.commit_index));
+
+    context->is_copy = true;
+    fixture.now_ms += fixture.options.heartbeat_interval_ms;
+    node_turn(fixture.node);
+    ck_assert_uint_gt(context->view.lease_end_ms, fixture.now_ms);
+    ck_assert(!node_lease_holds(fixture.node, context->view.commit_index));
+    const struct client_request *request = read_begin(0, 1000);
+    turn();
+    ck_assert(exchanges[0].answers == 0 || request->status != RK_OK);
+}
+END_TEST
+
 /* -- a whole turn, in which nothing comes of the disk or the sockets -- */
 
 START_TEST(round_reaches_a_follower_that_stands_by_after_its_pause)
@@ -301,5 +324,6 @@ TEST_SUITE(node_reads)
     tcase_add_test(tcase, stop_ends_every_read);
     tcase_add_test(tcase, lease_is_published_when_it_is_asked_for);
     tcase_add_test(tcase, lease_serves_reads_but_strict_ones);
+    tcase_add_test(tcase, clone_serves_no_read_under_its_lease);
     tcase_add_test(tcase, round_reaches_a_follower_that_stands_by_after_its_pause);
 }

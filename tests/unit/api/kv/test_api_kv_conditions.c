@@ -202,6 +202,45 @@ START_TEST(weak_tag_never_allows_a_write)
 }
 END_TEST
 
+enum { MISSING, OLD, NEW, VERSIONS, UNSENT = VERSIONS };
+
+static const struct {
+    int applied; /* the version that the follower has; the leader has NEW */
+    int if_match;
+    int cas;
+    uint32_t status;
+    bool deletes;
+} lagging_deletes[] = {
+    {OLD, NEW, UNSENT, 200, true},      {MISSING, NEW, UNSENT, 200, true},
+    {OLD, OLD, UNSENT, 412, false},     {OLD, UNSENT, NEW, 200, true},
+    {MISSING, UNSENT, NEW, 200, true},  {OLD, UNSENT, OLD, 200, false},
+    {MISSING, UNSENT, OLD, 200, false}, {OLD, NEW, NEW, 200, true},
+    {OLD, NEW, OLD, 200, false},        {OLD, OLD, NEW, 412, false},
+};
+
+START_TEST(delete_on_a_lagging_follower_is_decided_by_the_latest_version)
+{
+    struct sm_root roots[VERSIONS] = {[MISSING] = sm_publish(harness.sm)};
+    char tags[VERSIONS][TAG_SIZE];
+    char targets[VERSIONS + 1][TAG_SIZE] = {[UNSENT] = KEY};
+    const bool deletes = lagging_deletes[_i].deletes;
+
+    for (int version = OLD; version <= NEW; version++) {
+        store(version == OLD ? "old" : "new", tags[version]);
+        (void)snprintf(targets[version], TAG_SIZE, KEY "?cas=%u", (unsigned)harness.index);
+        roots[version] = sm_publish(harness.sm);
+    }
+    if (lagging_deletes[_i].if_match != UNSENT) {
+        send_with("If-Match", tags[lagging_deletes[_i].if_match]);
+    }
+    harness.lagging_root = &roots[lagging_deletes[_i].applied];
+    const struct answer *answer = send_text("DELETE", targets[lagging_deletes[_i].cas], "");
+    ck_assert_uint_eq(answer->status, lagging_deletes[_i].status);
+    ck_assert_int_eq(strcmp(answer->body, "true") == 0, deletes);
+    assert_value(deletes ? NULL : "new");
+}
+END_TEST
+
 START_TEST(every_other_write_refuses_a_condition)
 {
     const struct api_route *route = NULL;
@@ -328,6 +367,8 @@ TEST_SUITE(api_kv_conditions)
     tcase_add_test(tcase, static_file_evaluates_conditions_and_a_probe_ignores_them);
     tcase_add_test(tcase, encoded_value_is_stored_with_a_warning);
     tcase_add_test(tcase, weak_tag_never_allows_a_write);
+    tcase_add_loop_test(tcase, delete_on_a_lagging_follower_is_decided_by_the_latest_version, 0,
+                        sizeof(lagging_deletes) / sizeof(lagging_deletes[0]));
     tcase_add_loop_test(tcase, every_other_write_refuses_a_condition, 0, 2);
     tcase_add_loop_test(tcase, write_succeeds_only_if_its_condition_holds_when_it_is_applied, 1, 5);
     tcase_add_test(tcase, idempotency_key_belongs_to_one_condition);
