@@ -14,6 +14,7 @@ import signal
 import subprocess
 import sys
 import time
+from pathlib import Path
 
 import availability_careless as careless
 from availability_load import KINDS, TTL_S, Holder, Load
@@ -172,7 +173,10 @@ def main():
 
     gc.disable()  # its pauses would count as gaps
     resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
-    print(json.dumps(measure(Servers(directory, program, None, 3, 0, [f"--session-ttl-min={TTL_S}s"]), event)))
+    # connect() becomes slow once half of the range is in use.
+    Path("/proc/sys/net/ipv4/ip_local_port_range").write_text("10000 65000")
+    servers = Servers(directory, program, None, 3, 0, [f"--session-ttl-min={TTL_S}s"])
+    print(json.dumps(measure(servers, event)))
 
 
 if __name__ == "__main__":

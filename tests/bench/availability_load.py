@@ -69,7 +69,7 @@ class Load(threading.Thread):
                 self.advance(self.by_descriptor[descriptor])
             while recent and (recent[0].ended_s or now_s > recent[0].due_s + TIMEOUT_S):
                 if not (oldest := recent.popleft()).ended_s:
-                    self.end(oldest, "timeout")
+                    self.end(oldest, "not sent in time" if oldest.unsent else "no response in time")
 
     def target(self, request):
         return self.nodes[(self.nodes.index(request.node) + request.refusals) % len(self.nodes)]
