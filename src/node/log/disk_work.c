@@ -143,7 +143,7 @@ static enum rk_status make_place(struct disk_work *work, const struct disk_job *
     return log_store_remove_snapshot(work->store, job->forgotten[0]);
 }
 
-/* Its file was missing, and was made again of the same state. */
+/* Its file was missing and was made again of the same state, or the job only removes older snapshots. */
 static bool is_noted(const struct log_store *store, const struct log_snapshot *noted)
 {
     for (uint32_t i = 0; i < store->snapshots_count; i++) {

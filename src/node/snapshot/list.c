@@ -138,6 +138,20 @@ void snapshot_list_add(struct snapshot_list *list, const struct snap_info *info)
     node_log_submit(list->log, job);
 }
 
+void snapshot_list_prune(struct snapshot_list *list)
+{
+    /* Only a new snapshot removes all lost records. A received one may not have been installed. */
+    if (list->lost_count > 0 ||
+        snapshot_list_newest_index(list) > list->log->context->last_applied) {
+        return;
+    }
+    for (uint32_t i = 0; i + 1 < list->count && !list->is_recording; i++) {
+        if (!is_being_sent(list->peers, list->items[i].ref.id)) {
+            snapshot_list_add(list, &list->items[list->count - 1]);
+        }
+    }
+}
+
 static bool is_forgotten(const struct disk_job *job, raft_index index)
 {
     for (uint32_t i = 0; i < job->forgotten_count; i++) {

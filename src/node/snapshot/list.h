@@ -47,6 +47,9 @@ bool snapshot_list_has_slot(const struct snapshot_list *list, raft_index newest)
 void snapshot_list_add(struct snapshot_list *list, const struct snap_info *info);
 void snapshot_list_added(struct snapshot_list *list, const struct disk_job *job);
 
+/* Removes the snapshots that are neither the newest nor being sent, if any, by adding the newest again. */
+void snapshot_list_prune(struct snapshot_list *list);
+
 /* Drops the snapshots whose files a DISK_SPACE found missing. Returns whether it dropped any. */
 RK_MUST_USE bool snapshot_list_drop_missing(struct snapshot_list *list, const struct disk_job *job);
 

@@ -64,6 +64,11 @@ void snapshots_files_checked(struct node_snapshots *snaps, const struct disk_job
     if (snapshot_list_drop_missing(&snaps->list, job)) {
         snapshot_create_request(&snaps->create);
     }
+    /* An old snapshot may take the room of the next one. Removing its record needs a little room too. */
+    if (job->space.is_tight && !snaps->create.is_busy &&
+        node_log_disk(snaps->env.log) != WIRE_DISK_NEARLY_FULL) {
+        snapshot_list_prune(&snaps->list);
+    }
 }
 
 static void record_created(struct node_snapshots *snaps, const struct snap_job *job)

@@ -159,6 +159,33 @@ START_TEST(records_that_were_unreadable_at_startup_are_removed_by_the_next_add)
 }
 END_TEST
 
+static bool prunes(bool is_tight)
+{
+    snapshots_files_checked(snaps, &(struct disk_job){.space.is_tight = is_tight});
+    if (last_disk_job(DISK_SNAPSHOT) == NULL) {
+        return false;
+    }
+    finish_add();
+    return true;
+}
+
+START_TEST(tight_disk_keeps_only_the_newest_snapshot_and_those_being_sent)
+{
+    hold_snapshot(10);
+    hold_snapshot(50);
+    hold_snapshot(60);
+    start_sending(10);
+    ck_assert(!prunes(true)); /* the newest is not installed */
+    context->last_applied = 60;
+    ck_assert(!prunes(false));
+    ck_assert(prunes(true) && has(10) && !has(50) && has(60));
+    ck_assert(!prunes(true));
+    fixture_peer("n2")->sending.is_active = false;
+    ck_assert(prunes(true) && !has(10) && has(60));
+    ck_assert(!prunes(true));
+}
+END_TEST
+
 TEST_SUITE(snapshot_list)
 {
     tcase_add_checked_fixture(tcase, setup, fixture_close);
@@ -168,6 +195,7 @@ TEST_SUITE(snapshot_list)
     tcase_add_test(tcase, older_snapshots_within_the_trailing_entries_are_removed);
     tcase_add_test(tcase, snapshot_that_is_being_sent_is_retained);
     tcase_add_test(tcase, snapshots_after_the_added_one_are_removed);
+    tcase_add_test(tcase, tight_disk_keeps_only_the_newest_snapshot_and_those_being_sent);
     tcase_add_test(tcase, slot_is_free_unless_all_snapshots_are_retained);
     tcase_add_test(tcase, missing_snapshot_is_dropped_and_its_record_is_removed_by_the_next_add);
     tcase_add_test(tcase, records_that_were_unreadable_at_startup_are_removed_by_the_next_add);
