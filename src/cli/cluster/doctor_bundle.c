@@ -186,7 +186,7 @@ static void part_collect(struct bundle *bundle, const struct part *part)
     }
 }
 
-/* These findings quote the description of a token and the ID of a check, which are free text. */
+/* These findings identify a token, or quote the ID of a check, which is free text. */
 static void findings_redact(const json_t *report)
 {
     const json_t *findings = json_object_get(report, "findings");
@@ -196,7 +196,8 @@ static void findings_redact(const json_t *report)
         json_t *finding = json_array_get(findings, i);
         reply_take_text(finding, "kind", taken.kind, sizeof(taken.kind));
         if (finding_is(&taken, FINDING_HEAVY_CLIENT) || finding_is(&taken, FINDING_SHORTAGE) ||
-            finding_is(&taken, FINDING_CHECKS_FAILING)) {
+            finding_is(&taken, FINDING_CHECKS_FAILING) ||
+            finding_is(&taken, FINDING_IDEMPOTENCY_KEYS)) {
             (void)json_object_set_new(finding, "subject", json_string(""));
             (void)json_object_set_new(finding, "evidence", json_string("(omitted)"));
         }

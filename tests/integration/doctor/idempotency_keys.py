@@ -29,6 +29,11 @@ def exhaust(nodes, token=""):
     same(next((status for status in statuses if status != 200), 200), 429)
 
 
+def bundle_with_finding(cluster):
+    bundle = cluster.run("doctor --bundle -").stdout
+    return "Idempotency keys are running short" in bundle and bundle
+
+
 def test_address_is_refused_by_every_node_and_leader():
     def only_greedy_is_refused(step):
         for node in cluster.running():
@@ -58,6 +63,8 @@ def test_token_is_refused_in_an_upgraded_cluster():
              [429, 200])
         cluster.finds("idempotency-keys", "warning", evidence=root["AccessorID"])
         check(ROOT not in json.dumps(cluster.examine()), "doctor shows the secret")
+        bundle = wait_for("a bundle with the finding", lambda: bundle_with_finding(cluster), 60)
+        check(root["AccessorID"] not in bundle, "the bundle names the token")
 
 
 run_cases(cases_in(globals()))
