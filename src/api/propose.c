@@ -16,7 +16,7 @@
 #include "statemachine/versions/versions.h"
 
 /* Of a frame beside key and value, and what a token adds to that: no more, for the log keeps it. */
-enum { FRAME_FIXED_SIZE = 88, ONCE_FIXED_SIZE = 32 + SM_ONCE_CLIENT_SIZE };
+enum { FRAME_FIXED_SIZE = 88, ONCE_FIXED_SIZE = SM_ONCE_FIXED_SIZE + SM_ONCE_CLIENT_SIZE };
 
 /* It is to tell one request of a client from another, and to hold off nobody: no cryptographic
  * hash. */

@@ -14,6 +14,7 @@ enum { SM_ONCE_CLIENT_LEVEL = 12 };
 /* A client is one of these bytes, followed by an IPv6 address or the accessor ID of an ACL token. */
 enum { SM_ONCE_CLIENT_ADDRESS = 1, SM_ONCE_CLIENT_TOKEN = 2 };
 enum { SM_ONCE_CLIENT_SIZE = 17 };
+enum { SM_ONCE_FIXED_SIZE = 32 }; /* of the command, without the key and the client */
 
 /* How full the table is, by keys or by bytes, whichever is more. Thread: the one that owns `sm`. */
 struct sm;

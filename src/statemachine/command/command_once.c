@@ -13,7 +13,12 @@
 #include "statemachine/sm_internal.h"
 #include "statemachine/txn.h"
 
-enum { FIXED_SIZE = 32, FINGERPRINT_SIZE = 16, SWEEP_MAX = 256, OPTION_HAS_CLIENT = 2 };
+enum {
+    FIXED_SIZE = SM_ONCE_FIXED_SIZE,
+    FINGERPRINT_SIZE = 16,
+    SWEEP_MAX = 256,
+    OPTION_HAS_CLIENT = 2
+};
 
 _Static_assert(SHARE_FACTOR == 8,
                "the log is replayed with this rule, so a change needs a feature level");

@@ -12,8 +12,14 @@
 #include "statemachine/command_kind.h"
 #include "statemachine/growth.h"
 #include "statemachine/key_visitor.h"
+#include "statemachine/once.h"
 
 enum { FIXED_SIZE = 8 };
+
+_Static_assert(SM_ANNOTATED_FIXED_SIZE + SM_GUARDED_FIXED_SIZE + SM_ONCE_FIXED_SIZE +
+                       SM_TOKEN_SIZE_MAX + SM_ONCE_CLIENT_SIZE + FIXED_SIZE + SM_TXN_SIZE_MAX <=
+                   RK_COMMAND_SIZE_MAX,
+               "the largest transaction fits in a command with all wrappers");
 
 static void encode(const struct sm_command *command, struct rk_buf *buf)
 {
