@@ -1,6 +1,7 @@
 /* Every type of command has a complete description. */
 #include "statemachine/command_kind.h"
 
+#include "statemachine/apps/apps.h"
 #include "support/run.h"
 
 #define TYPE(type, value, kind) type,
@@ -31,6 +32,8 @@ START_TEST(no_member_is_missing)
             EXPECT_SET(cause, true);
         }
         ck_assert_uint_le(kind->feature_level, RK_FEATURE_LEVEL_MAX);
+        /* feature_fall_back() relies on this. */
+        ck_assert(kind->fallback == 0 || kind->feature_level <= SM_EVIDENCE_LEVEL);
     }
 }
 END_TEST
