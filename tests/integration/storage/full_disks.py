@@ -2,6 +2,7 @@
 import json
 import os
 import shutil
+import signal
 import sys
 from pathlib import Path
 
@@ -39,17 +40,41 @@ def leave_free(disk, size):
         filler.write(bytes(max(shutil.disk_usage(disk).free - size, 0)))
 
 
+def snapshot_files(disk, pattern="snap-*"):
+    return list((disk / "data" / "snapshots").glob(pattern))
+
+
+def test_tight_disk_loses_its_older_snapshot(cluster):
+    node = cluster.nodes[0]
+
+    def has_two_snapshots():
+        before = set(snapshot_files(DISKS[0]))
+        node.process.send_signal(signal.SIGUSR1)
+        send(cluster, "PUT", "kv/small", "1")
+        wait_for("a snapshot", lambda: set(snapshot_files(DISKS[0])) - before, 60)
+        return before
+
+    wait_for("two snapshots", has_two_snapshots, 60)
+    leave_free(DISKS[0], 12 << 20)
+    wait_for("the removal", lambda: len(snapshot_files(DISKS[0])) == 1, 60)
+
+
 def test_leader_with_room_stops_for_two_full_followers(cluster):
+    def is_short():
+        """A node can end the shortage by shrinking its database, so take what it has freed."""
+        roomy = [disk for node, disk in zip(cluster.nodes, DISKS)
+                 if not node.json("/v1/status/node")["disk_nearly_full"]]
+        for disk in roomy:
+            leave_free(disk, 7 << 20)
+        return not roomy and cluster.nodes[2].is_leader()
+
+    def refusal(size):
+        response = is_short() and send(cluster, "PUT", "kv/large", bytes(size), may_be_full=True)
+        return response and is_full(response) and response
+
     session = json.loads(send(cluster, "PUT", "session/create", {"TTL": "1h", "Checks": []}).body)["ID"]
-    for disk in DISKS:
-        leave_free(disk, 7 << 20)
-    for node in cluster.nodes[:2]:
-        wait_for("a full disk", lambda: node.json("/v1/status/node")["disk_nearly_full"])
-    wait_for("the hand-over", cluster.nodes[2].is_leader, 60)
-    wait_for("a refusal", lambda: is_full(send(cluster, "PUT", "kv/small", "1", may_be_full=True)))
-    for _ in range(40):
-        response = write(cluster, "large", may_be_full=True)
-    same((response.status, response.headers["X-Raftkv-Outcome"]), (500, "not-done"))
+    for size in [1] + 40 * [VALUE_SIZE]:
+        same(wait_for("a refusal", lambda: refusal(size), 60).headers["X-Raftkv-Outcome"], "not-done")
     send(cluster, "PUT", f"session/renew/{session}")
     same(send(cluster, "PUT", f"kv/lock?acquire={session}").body.strip(), b"true")
     for disk in DISKS:  # one more member with room makes a majority
@@ -67,12 +92,15 @@ def test_overwrites_do_not_fill_the_disks(cluster):
 def test_deletion_ends_the_shortage(cluster):
     def is_stuck():
         """A refusal passes as long as a snapshot can free some of the log."""
-        nonlocal count, refusals
+        nonlocal count, refusals, free
         is_refused = is_full(write(cluster, f"data/{count}", may_be_full=True))
-        count, refusals = count + (not is_refused), refusals + 1 if is_refused else 0
+        before, free = free, [shutil.disk_usage(disk).free for disk in DISKS]
+        is_idle = free == before and not any(snapshot_files(disk, "*.tmp") for disk in DISKS)
+        count, refusals = count + (not is_refused), refusals + 1 if is_refused and is_idle else 0
         return refusals >= 30 and count >= 30
 
     count = refusals = 0
+    free = None
     wait_for("the data to fill the disks", is_stuck, 120, 0.01)
     check(count * VALUE_SIZE < 48 << 20, f"{count} values were accepted")
     send(cluster, "DELETE", "kv/data/?recurse")
