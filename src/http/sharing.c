@@ -8,6 +8,7 @@
 
 enum {
     RESERVED_MAX = 64,
+    MARGIN_DIVISOR = 32,
     EXAMINED_PER_RUN_MAX = 128, /* more than a run accepts */
     NEWEST_SPARED_COUNT = 8,    /* pending connections whose request is probably on its way */
 };
@@ -178,16 +179,21 @@ static bool is_waiting(const struct http_connection *connection)
                                        !http_watch_has_input(&connection->watch));
 }
 
-/* The reserve counts as free here. A client is therefore refused well before it loses anything, and small ones never do. */
+/* A margin counts as free here. A client is therefore refused well before it loses anything, and small ones never do. The
+ * whole reserve of a small node would be too wide a margin: no client could hold enough to lose a connection. */
 static void evict_admitted(struct http_server *server)
 {
     struct ledger *ledger = server->options.sharing->admitted;
+    const uint64_t reserved = server->options.sharing->reserved_count;
+    const uint64_t margin =
+        rk_min_u64(reserved, 1 + server->options.connections_max / MARGIN_DIVISOR);
 
     for (uint32_t i = 0; i < EXAMINED_PER_RUN_MAX && !TAILQ_EMPTY(&server->admitted); i++) {
         struct http_connection *connection = TAILQ_FIRST(&server->admitted);
         TAILQ_REMOVE(&server->admitted, connection, in_sharing);
         TAILQ_INSERT_TAIL(&server->admitted, connection, in_sharing);
-        if (owner_holds_too_much(connection, ledger_used(ledger)) && is_waiting(connection)) {
+        if (owner_holds_too_much(connection, ledger_used(ledger) + reserved - margin) &&
+            is_waiting(connection)) {
             ledger_record_shortage(ledger);
             evict(connection);
         }

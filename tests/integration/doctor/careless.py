@@ -122,10 +122,8 @@ def test_silent_connections_make_room():
 
 
 def test_largest_holder_gives_way_to_a_growing_client():
-    """Only a client with more than eight times the reserve does, which takes a higher limit."""
     with Stage() as stage:
-        stage.cluster.restart(stage.node, "--max-connections", "800")
-        left = 800 - 64 - stage.leak(lambda: stage.ask(STREAM))
+        left = ADMITTED - stage.leak(lambda: stage.ask(STREAM))
 
         def watch():
             response = stage.ask(STREAM, source=OTHER)
