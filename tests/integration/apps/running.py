@@ -137,6 +137,7 @@ def test_restore_restarts_one_program_at_a_time(shop):
         shop.port = free_port()
         shop.run()
     expect(states, ["passing 1"] * 3)
+    expect_text("events", "start a", 3)  # a program that is stopped earlier records nothing
     cli("snapshot", "save", "backup")
     shop.put("b")
     expect(shop.rollout, "succeeded")
