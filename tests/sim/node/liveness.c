@@ -76,7 +76,7 @@ static uint32_t draw(struct phase *phase, uint32_t bound)
 
 /* -- faults -- */
 
-/* Returns how many of the running voters a majority can do without. */
+/* Returns how many of the running voters a majority can do without. One that was told to stop is about to leave. */
 static uint32_t find_members(struct phase *phase)
 {
     struct world *world = phase->world;
@@ -88,7 +88,7 @@ static uint32_t find_members(struct phase *phase)
         const struct host *host = &world->hosts[i];
         const struct member *member =
             membership_by_name(&leader->membership, host->options.node_id);
-        if (member != NULL && host->is_running) {
+        if (member != NULL && host->is_running && atomic_load(&host->node->stop_by_ms) == 0) {
             phase->subjects[i] =
                 (struct subject){.is_member = true, .is_voter = !member->is_learner};
             voters += !member->is_learner;
