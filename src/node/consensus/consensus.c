@@ -270,16 +270,17 @@ static void log_role(const struct node_context *context)
            RK_U64("commit_index", view->commit_index), RK_END);
 }
 
-/* A leader that fell silent or exited is not waited for. One that has just handed over is about to respond, and within an
- * election timeout at the latest (outcomes_await()). Giving up on it would make the outcome of its last writes unknown. */
+/* A leader that fell silent, exited or was voted out is not waited for. One that has just handed over is about to respond, and
+ * within an election timeout at the latest (outcomes_await()). Giving up on it would make the outcome of its last writes unknown. */
 static void leave_former_leader(struct consensus *consensus, const struct raft_view *before)
 {
     const struct node_context *context = consensus->context;
     const uint64_t timeout_ms = context->options->election_timeout_ms;
     /* The voters that elected the new leader may have missed one heartbeat more than this node. */
     const uint64_t silence_ms = timeout_ms - context->options->heartbeat_interval_ms;
-    const bool is_gone =
-        before->is_leader_lost || context->now_ms >= before->leader_contact_ms + silence_ms;
+    const bool is_gone = before->is_leader_lost ||
+                         context->now_ms < consensus->contested_until_ms ||
+                         context->now_ms >= before->leader_contact_ms + silence_ms;
 
     transport_leave_former_leaders(consensus->transport,
                                    context->now_ms + (is_gone ? 0 : 2 * timeout_ms));
@@ -357,6 +358,14 @@ void consensus_receive(struct consensus *consensus, const struct wire_message *d
                        struct block *block)
 {
     const struct raft_event event = {.type = RAFT_EVENT_RECEIVED, .message = &decoded->message};
+    const struct node_context *context = consensus->context;
+
+    if (decoded->message.type == RAFT_VOTE_REQUEST && !decoded->message.vote_request.transfer) {
+        consensus->contested_until_ms = context->now_ms + context->options->election_timeout_ms;
+    } else if (decoded->message.type == RAFT_VOTE_REQUEST ||
+               decoded->message.type == RAFT_TIMEOUT_NOW) {
+        consensus->contested_until_ms = 0;
+    }
     const enum rk_status status =
         step(consensus, event, &(struct attachments){.received = decoded, .received_block = block});
 

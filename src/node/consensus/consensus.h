@@ -66,6 +66,7 @@ struct consensus {
     uint64_t durable_write;          /* all writes up to this number are durable */
     struct outbox outbox;            /* messages that wait for a write to become durable */
     struct lease lease;              /* read by other threads */
+    uint64_t contested_until_ms; /* until then, a new leader counts as elected without a transfer */
     struct consensus_results results;
 };
 
