@@ -30,6 +30,7 @@ class Front(ThreadingHTTPServer):
         super().__init__((host, port), Connection)
         self.target, self.prefix, self.address = world.address, prefix, f"{host}:{self.server_port}"
         self.fault = ""
+        self.next_faults: list[str] = []  # a new connection gives this address one of them
         self.connections: list[Connection] = []
         self.paths: list[str] = []
         threading.Thread(target=self.serve_forever, daemon=True).start()
@@ -46,6 +47,8 @@ class Connection(BaseHTTPRequestHandler):
 
     def handle(self) -> None:
         self.server.connections.append(self)
+        with contextlib.suppress(IndexError):
+            self.server.fault = self.server.next_faults.pop()
         with contextlib.suppress(ConnectionError):  # the client abandoned the request
             super().handle()
 
@@ -131,19 +134,12 @@ def test_command_tries_each_address_of_a_name_once(world: World) -> None:
 
 
 def test_instances_leave_full_nodes(world: World) -> None:
-    def fill_first_choice(pair: list[Front]) -> bool:
-        asked = [front for front in pair if front.paths]
-        for front in pair:
-            front.fault = "" if asked and front is not asked[0] else "full"
-        return bool(asked)
-
     subjects = prepare(world)
     pairs = [[Front(world), Front(world)] for _ in subjects]
     for it, pair in zip(subjects, pairs):
         it.environment["RAFTKV_ADDR"] = ",".join(front.address for front in pair)
-        fill_first_choice(pair)
+        pair[0].next_faults = pair[1].next_faults = ["full"]  # whichever the instance tries first
         it.start()
-        wait_for(f"a request of {it.name}", lambda: fill_first_choice(pair))
     expect(subjects, "a", "passing 1")
     for first, second in pairs:
         first.fault, second.fault = second.fault, first.fault
