@@ -85,13 +85,25 @@ class Upload(socket.socket):
 def check_small_requests():
     same(call("PUT", "/v1/kv/small", "x" * 4000).body, b"true")
     same(call("GET", "/healthz").status, 200)
-    same(call("PUT", "/v1/apps/heartbeat/shop?wait=0s", heartbeat("small")).status, 200)
+    first_heartbeat("small")
     check(metric("http_body_bytes") <= metric("http_max_body_bytes"), "the budget is exceeded")
 
 
 def heartbeat(instance):
     return {"Instance": instance, "Node": "box", "Incarnation": 1, "Sequence": next(SEQUENCES),
             "Status": "passing", "TTL": "1h"}
+
+
+def first_heartbeat(instance):
+    """On a busy machine, the node defers new instances."""
+    def attempt():
+        response = call("PUT", "/v1/apps/heartbeat/shop?wait=0s", heartbeat(instance))
+        is_deferred = response.status == 429 and int(response.headers["Retry-After"]) > 1
+        return not is_deferred and response
+
+    response = wait_for(f"the admission of {instance}", attempt, 90)
+    same(response.status, 200, response.body)
+    return json.loads(response.body)
 
 
 def documented_bodies():
@@ -241,7 +253,7 @@ def test_waiting_heartbeats_keep_no_body():
 
     with contextlib.ExitStack() as stack:
         for i in range(8):
-            offer = json.loads(call("PUT", "/v1/apps/heartbeat/shop", heartbeat(f"i{i}")).body)["Stable"]
+            offer = first_heartbeat(f"i{i}")["Stable"]
             body = json.dumps(heartbeat(f"i{i}") | {"Received": offer, "Applied": offer}).encode()
             size = 6 * MIB if i < 4 else KIB
             upload = stack.enter_context(Upload("PUT", "/v1/apps/heartbeat/shop", size, False, ROOT, body))
