@@ -110,7 +110,8 @@ void snap_thread_stop(struct snap_thread *snaps)
     snap_submit(snaps, job);
     const int failed = pthread_join(snaps->thread, NULL);
     RK_ASSERT(failed == 0);
-    while (rk_queue_pop(snaps->results, &job, 1) == 1) {
+    /* A thread that was awake may have ended before that job arrived. */
+    while (rk_queue_pop(snaps->results, &job, 1) == 1 || rk_queue_pop(snaps->jobs, &job, 1) == 1) {
         snap_job_free(job);
     }
     job = snap_work_stop(&snaps->work);

@@ -101,8 +101,9 @@ void disk_thread_stop(struct disk_thread *disk)
     const int failed = pthread_join(disk->thread, NULL);
     RK_ASSERT(failed == 0);
 
+    /* A thread that was awake may have ended before that job arrived. */
     struct disk_job *job = NULL;
-    while (rk_queue_pop(disk->results, &job, 1) == 1) {
+    while (rk_queue_pop(disk->results, &job, 1) == 1 || rk_queue_pop(disk->jobs, &job, 1) == 1) {
         disk_job_free(job);
     }
     rk_queue_free(disk->jobs);
