@@ -59,31 +59,6 @@ static bool is_same_origin(const struct http_request *request)
 
 /* --- DNS rebinding --- */
 
-/* Browsers resolve these names themselves (RFC 6761). */
-static bool is_localhost(struct rk_bytes host)
-{
-    const struct rk_bytes suffix = extra_bytes(".localhost");
-
-    if (host.size <= suffix.size) {
-        return rk_host_equal(host, extra_bytes("localhost"));
-    }
-    return rk_host_equal(
-        (struct rk_bytes){.data = host.data + host.size - suffix.size, .size = suffix.size},
-        suffix);
-}
-
-static bool is_loopback(struct rk_bytes host)
-{
-    static const struct rk_networks loopback = {
-        .count = 2,
-        .network = {{.address = {[10] = 0xff, [11] = 0xff, [12] = 127}, .bits = 104},
-                    {.address = {[15] = 1}, .bits = 128}}};
-    uint8_t address[RK_IP_SIZE];
-
-    return is_localhost(host) || (rk_ip_parse((const char *)host.data, host.size, address) &&
-                                  rk_networks_have(&loopback, address));
-}
-
 /* An IP address is never foreign: no DNS record can redirect it to this node. */
 static bool is_own_host(const struct api_options *options, struct rk_bytes host)
 {
@@ -97,7 +72,7 @@ static bool is_own_host(const struct api_options *options, struct rk_bytes host)
             return true;
         }
     }
-    return is_localhost(host) || rk_ip_parse((const char *)host.data, host.size, address) ||
+    return rk_host_is_loopback(host) || rk_ip_parse((const char *)host.data, host.size, address) ||
            (rk_authority_parse(extra_bytes(options->client_advertise), &advertised) &&
             rk_host_equal(advertised.host, host));
 }
@@ -123,7 +98,7 @@ static bool has_foreign_host(const struct api_options *options, const struct htt
     struct rk_authority host;
 
     if (!rk_authority_parse(extra_bytes(options->client_listen), &listener) ||
-        !is_loopback(listener.host)) {
+        !rk_host_is_loopback(listener.host)) {
         return false;
     }
     if (!rk_authority_parse(header_of(request, "Host"), &host)) {

@@ -1,6 +1,7 @@
 #include "base/net/origin.h"
 
 #include "base/ascii.h"
+#include "base/net/network.h"
 
 #define TEXT(text) ((struct rk_bytes){.data = (const uint8_t *)(text), .size = sizeof(text) - 1})
 
@@ -80,6 +81,31 @@ bool rk_host_equal(struct rk_bytes a, struct rk_bytes b)
         i++;
     }
     return a.size == b.size && i == a.size;
+}
+
+/* Browsers resolve these names themselves (RFC 6761). */
+static bool is_localhost(struct rk_bytes host)
+{
+    const struct rk_bytes suffix = TEXT(".localhost");
+
+    if (host.size <= suffix.size) {
+        return rk_host_equal(host, TEXT("localhost"));
+    }
+    return rk_host_equal(
+        (struct rk_bytes){.data = host.data + host.size - suffix.size, .size = suffix.size},
+        suffix);
+}
+
+bool rk_host_is_loopback(struct rk_bytes host)
+{
+    static const struct rk_networks loopback = {
+        .count = 2,
+        .network = {{.address = {[10] = 0xff, [11] = 0xff, [12] = 127}, .bits = 104},
+                    {.address = {[15] = 1}, .bits = 128}}};
+    uint8_t address[RK_IP_SIZE];
+
+    return is_localhost(host) || (rk_ip_parse((const char *)host.data, host.size, address) &&
+                                  rk_networks_have(&loopback, address));
 }
 
 bool rk_origin_equal(const struct rk_origin *a, const struct rk_origin *b)

@@ -27,6 +27,8 @@ bool rk_origin_parse(struct rk_bytes text, struct rk_origin *ret);
 /* Schemes and hosts are compared without regard to case. */
 bool rk_host_equal(struct rk_bytes a, struct rk_bytes b);
 bool rk_origin_equal(const struct rk_origin *a, const struct rk_origin *b);
+/* Whether the host is a loopback address, localhost, or a name under localhost. */
+bool rk_host_is_loopback(struct rk_bytes host);
 /* Returns the port that the origin's scheme implies, or 0. */
 uint16_t rk_origin_default_port(const struct rk_origin *origin);
 
