@@ -5854,7 +5854,7 @@ paths:
             application/json:
               schema:
                 $ref: "#/components/schemas/Node"
-              example: {"node": "node1", "id": 5274108137266081, "cluster_id": "00112233445566778899aabbccddeeff", "datacenter": "dc1", "version": "0.5.0", "role": "follower", "term": 3, "tls": {"client": "off", "peer": "off", "client_certs": "off", "expires": ""}, "acl": {"enabled": true, "default_policy": "deny"}, "leader": "node2", "leader_id": 812236071938574, "leader_peer_address": "127.0.0.2:8300", "leader_contact_age_ms": 12, "commit_index": 41, "last_applied": 41, "last_index": 43, "durable_index": 43, "ready": true, "not_ready_reason": "", "alive": true, "not_alive_reason": "", "disk_nearly_full": false, "state_size": 4096, "max_state_size": 335544320, "max_state_size_member": "node3", "differs_at": 0, "feature_level": 1, "feature_level_max": 2}
+              example: {"node": "node1", "id": 5274108137266081, "cluster_id": "00112233445566778899aabbccddeeff", "datacenter": "dc1", "version": "0.5.0", "role": "follower", "term": 3, "tls": {"client": "off", "peer": "off", "client_certs": "off", "expires": ""}, "acl": {"enabled": true, "default_policy": "deny"}, "leader": "node2", "leader_id": 812236071938574, "leader_peer_address": "127.0.0.2:8300", "leader_contact_age_ms": 12, "commit_index": 41, "last_applied": 41, "last_index": 43, "durable_index": 43, "ready": true, "not_ready_reason": "", "alive": true, "not_alive_reason": "", "disk_nearly_full": false, "state_size": 4096, "max_state_size": 335544320, "max_state_size_member": "node3", "differs_at": 0, "feature_level": 1, "feature_level_max": 2, "client_addresses": ["127.0.0.1:8500"]}
         "400":
           $ref: "#/components/responses/BadRead"
         "500":
@@ -11710,6 +11710,11 @@ components:
           $ref: "#/components/schemas/Unsigned"
         feature_level_max:
           $ref: "#/components/schemas/Unsigned"
+        client_addresses:
+          type: array
+          description: The `client-advertise` addresses of the members, from which `raftkv proxy` learns them. Since 0.6.0.
+          items:
+            type: string
         encryption:
           type: object
           description: Present if the node has an `encryption-key-file`. Key 0 stands for plaintext.

@@ -163,6 +163,19 @@ static void acl_render(struct rk_json *json, const struct api_access *access)
     rk_json_object_end(json);
 }
 
+/* For proxies, which have no token. /v1/status/peers shows the same machines to everyone. */
+static void client_addresses_render(struct rk_json *json, const struct node_view *node)
+{
+    rk_json_name(json, "client_addresses");
+    rk_json_array_begin(json);
+    for (uint32_t i = 0; i < node->members_count; i++) {
+        if (node->members[i].client_address[0] != '\0') {
+            rk_json_text(json, node->members[i].client_address);
+        }
+    }
+    rk_json_array_end(json);
+}
+
 static enum api_action status_node_begin(struct api_call *call, const struct node_view *node,
                                          struct http_response *response)
 {
@@ -182,6 +195,7 @@ static enum api_action status_node_begin(struct api_call *call, const struct nod
     leader_render(&json, node);
     progress_render(&json, node);
     condition_render(&json, node);
+    client_addresses_render(&json, node);
     rk_json_object_end(&json);
     return API_RESPOND;
 }
