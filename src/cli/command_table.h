@@ -338,6 +338,11 @@
                 ARGS_ALLOW_WEAKER_ACLS),                                                           \
       cmd_migrate_consul, "--from {URL | FILE} [--dry-run | --follow] [--overwrite]",              \
       "Copy keys, ACLs, prepared queries and external services from Consul.")                      \
+    X("proxy", NULL, 0, 0,                                                                         \
+      ARGS_LIST(ARGS_NO_TOKEN, ARGS_LISTEN, ARGS_DEFAULT_TOKEN_FILE, ARGS_MEMBERS_FILE),           \
+      cmd_proxy, "[--listen ADDRESS] [--default-token-file FILE] [--members-file FILE]",           \
+      "Serve the API on this machine, with failover between nodes and lookups that outlast an "    \
+      "outage.")                                                                                   \
     X("recover", NULL, 0, 0,                                                                       \
       ARGS_LIST(ARGS_ENCRYPTION_KEY_FILE, ARGS_DATA_DIR, ARGS_CLUSTER_ID, ARGS_OFFLINE),           \
       cmd_recover, "--data-dir DIR --cluster-id ID",                                               \

@@ -164,6 +164,11 @@ bool credentials_load_source(const struct cli *cli, const struct args *args,
     return token_load(cli, token, file, args->from_token_file != NULL || token.value == NULL, ret);
 }
 
+bool credentials_load_token(struct cli *cli, const char *flag, const char *path)
+{
+    return token_read(cli, (struct setting){.value = path, .source = flag}, &cli->credentials);
+}
+
 void credentials_set_token(struct credentials *credentials, const char *token)
 {
     credentials->token_file = NULL;

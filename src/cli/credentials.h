@@ -33,6 +33,9 @@ bool credentials_load(struct cli *cli, const struct args *args, const struct def
 bool credentials_load_source(const struct cli *cli, const struct args *args,
                              struct credentials *ret);
 
+/* Takes the token of cli->credentials from the file that `flag` names. Fails as credentials_load() does. */
+bool credentials_load_token(struct cli *cli, const char *flag, const char *path);
+
 /* Whether the text is not empty and has only visible ASCII characters. A token must also fit struct credentials. */
 bool credentials_is_word(struct rk_bytes text);
 bool credentials_is_token(struct rk_bytes text);

@@ -130,6 +130,8 @@
     VALUE(DECLINE_MARGIN, "decline-margin", "PERCENT", NAME, decline_margin,                       \
           "Percentage points by which a candidate's share of redirects and client errors may be "  \
           "higher (default: 10%). With 100%, they never fail a change.")                           \
+    VALUE(DEFAULT_TOKEN_FILE, "default-token-file", "FILE", FILE_NAME, default_token_file,         \
+          "File with the token for requests that have none. All local users get its rights.")      \
     SWITCH(DELETE, "delete", "Also delete the keys under PREFIX that have no file.")               \
     VALUE(DESCRIPTION, "description", "TEXT", UTF8, description,                                   \
           "Free-form description of the ACL object.")                                              \
@@ -248,6 +250,8 @@
           "Key that holds a settings file, or a folder that ends with a slash. May be repeated; "  \
           "later layers override earlier ones, and the list replaces the previous one.")           \
     SWITCH(LEARNER, "learner", "Add the node as a non-voting member and return immediately.")      \
+    VALUE(LISTEN, "listen", "ADDRESS", NAME, listen, "Loopback address and port to listen on.",    \
+          .default_value = "127.0.0.1:8500")                                                       \
     VALUE(                                                                                         \
         LIMIT, "limit", "N", NUMBER, limit, NULL,                                                  \
         USES(IN("kv list", "List at most N keys."),                                                \
@@ -267,6 +271,8 @@
           "at least 1).")                                                                          \
     VALUE(MAX_VERSIONS, "max-versions", "N", NUMBER, max_versions,                                 \
           "Versions to keep of each key. With 0, there is no limit.")                              \
+    VALUE(MEMBERS_FILE, "members-file", "FILE", FILE_NAME, members_file,                           \
+          "File in which the proxy keeps the members that it has learned, for its next start.")    \
     VALUE(MERGE, "merge", "RULES", NAME, merge,                                                    \
           "Merge the layers by these rules: `patch` (the default) or `spring`.")                   \
     VALUE(MESSAGE, "message", "TEXT", MESSAGE, message,                                            \

@@ -64,19 +64,22 @@ static void problem_render(struct http_response *response, bool is_json)
     http_response_header_static(response, "Vary", "Accept");
 }
 
-static const char *content_type_of(const struct http_response *response)
+static const char *header_or(const struct http_response *response, const char *name,
+                             const char *otherwise)
 {
     for (uint32_t i = 0; i < response->headers_count; i++) {
-        if (strcasecmp(response->headers[i].name, "Content-Type") == 0) {
+        if (strcasecmp(response->headers[i].name, name) == 0) {
             return response->headers[i].value;
         }
     }
-    return "text/plain";
+    return otherwise;
 }
 
 void http_error_response_finish(const struct http_request *request, struct http_response *response)
 {
-    if (response->status < HTTP_STATUS_BAD_REQUEST) {
+    /* An error that the proxy passes on is already complete. */
+    if (response->status < HTTP_STATUS_BAD_REQUEST ||
+        header_or(response, ERROR_CODE_HEADER, NULL) != NULL) {
         return;
     }
     if (response->code == ERROR_NONE) {
@@ -86,7 +89,7 @@ void http_error_response_finish(const struct http_request *request, struct http_
     if (request == NULL || response->stream != NULL) {
         return;
     }
-    const char *type = content_type_of(response);
+    const char *type = header_or(response, "Content-Type", "text/plain");
     const double weight = accepted_weight(request, problem_type);
     if (weight > 0 && weight >= accepted_weight(request, type)) {
         problem_render(response, types_are_equal(type, "application/json"));

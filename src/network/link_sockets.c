@@ -44,7 +44,7 @@ static struct watched *watched_at(struct link_sockets *sockets, curl_socket_t so
     return &sockets->watched[at];
 }
 
-static void unwatch(struct link_sockets *sockets, curl_socket_t socket)
+void link_sockets_unwatch(struct link_sockets *sockets, curl_socket_t socket)
 {
     struct watched *watched = watched_at(sockets, socket);
 
@@ -69,7 +69,7 @@ curl_socket_t link_sockets_open(void *context, curlsocktype purpose, struct curl
 
 int link_sockets_close(void *context, curl_socket_t socket)
 {
-    unwatch(context, socket);
+    link_sockets_unwatch(context, socket);
     *watched_at(context, socket) = (struct watched){0};
     return close(socket);
 }
@@ -86,7 +86,7 @@ int link_sockets_watch(struct link_sockets *sockets, curl_socket_t socket, int w
     watched->is_idle = what == CURL_POLL_REMOVE;
     if (watched->is_idle) {
         if (!watched->is_connection || watched->events != EPOLLIN) {
-            unwatch(sockets, socket);
+            link_sockets_unwatch(sockets, socket);
         }
         return 0;
     }
@@ -108,6 +108,6 @@ bool link_sockets_drop_idle(struct link_sockets *sockets, curl_socket_t socket)
     if (watched->is_connection) {
         link_tls_end_idle(socket);
     }
-    unwatch(sockets, socket);
+    link_sockets_unwatch(sockets, socket);
     return true;
 }

@@ -29,6 +29,9 @@ int link_sockets_close(void *context, curl_socket_t socket);
  * Returns 0, or -1 if epoll refuses. */
 int link_sockets_watch(struct link_sockets *sockets, curl_socket_t socket, int what, uint32_t tag);
 
+/* Removes a socket from the set until the next link_sockets_watch(). */
+void link_sockets_unwatch(struct link_sockets *sockets, curl_socket_t socket);
+
 /* For a socket with an event: if no request uses it, removes it from the set and returns true. */
 bool link_sockets_drop_idle(struct link_sockets *sockets, curl_socket_t socket);
 

@@ -1,0 +1,185 @@
+/* cmd_proxy.c -- `raftkv proxy`: its arguments, and the event loop that serves clients and members in one thread. */
+#include <errno.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/resource.h>
+
+#include "base/assert.h"
+#include "base/clock.h"
+#include "base/heap.h"
+#include "base/min.h"
+#include "base/net/origin.h"
+#include "cli/output.h"
+#include "cli/proxy/relay.h"
+#include "cli/signals.h"
+#include "http/budget.h"
+#include "http/listener.h"
+
+enum {
+    TICK_MS = 50,
+    STOP_MS = 5000,
+    ACCEPTS_PER_TURN_MAX = 64,
+    CONNECTIONS_MAX = 2048,
+    DESCRIPTORS_PER_CONNECTION = 4, /* the client's, a member's, and idle ones to other members */
+    BODY_SIZE_MAX = 8 << 20,        /* the most that a node accepts, except for a backup */
+    BODIES_SIZE_MAX = 32 << 20,
+};
+
+struct loop {
+    struct proxy proxy;
+    struct signals signals;
+    struct http_listener *listener; /* NULL once the proxy is stopping */
+    struct http_server *server;
+    uint64_t tick_ms;
+    uint64_t exit_ms;
+};
+
+static void connections_accept(const struct loop *loop)
+{
+    int socket = -1;
+
+    for (uint32_t i = 0;
+         i < ACCEPTS_PER_TURN_MAX && http_listener_accept(loop->listener, &socket) == RK_OK; i++) {
+        const enum rk_status added = http_server_add(loop->server, socket);
+        RK_MAYBE(added == RK_BUSY);
+    }
+}
+
+/* SIGHUP is ignored, because the files are reread anyway, and a restart would lose the stored lookups. */
+static void signal_handle(struct loop *loop)
+{
+    bool is_typed = false;
+    const int number = signals_next(&loop->signals, &is_typed);
+
+    if (number != 0 && number != SIGHUP && !loop->proxy.is_stopping) {
+        http_listener_close(loop->listener);
+        http_server_drain(loop->server);
+        loop->listener = NULL;
+        loop->proxy.is_stopping = true;
+        loop->exit_ms = rk_monotonic_ms() + STOP_MS;
+    }
+}
+
+static void loop_turn(struct loop *loop)
+{
+    struct proxy *proxy = &loop->proxy;
+    struct pollfd watched[] = {
+        {.fd = loop->listener != NULL ? http_listener_fd(loop->listener) : -1, .events = POLLIN},
+        {.fd = loop->signals.fd, .events = POLLIN},
+        {.fd = http_server_fd(loop->server), .events = POLLIN},
+        {.fd = proxy->fetcher.sockets.epoll_fd, .events = POLLIN},
+    };
+    uint64_t now_ms = rk_monotonic_ms();
+    const uint64_t due_ms = rk_min_u64(rk_min_u64(loop->tick_ms, proxy->fetcher.deadline_ms),
+                                       http_server_deadline_ms(loop->server, now_ms));
+
+    (void)poll(watched, sizeof(watched) / sizeof(watched[0]),
+               due_ms > now_ms ? (int)(due_ms - now_ms) : 0);
+    if (watched[0].revents != 0) {
+        connections_accept(loop);
+    }
+    if (watched[1].revents != 0) {
+        signal_handle(loop);
+    }
+    /* Responses are read first, so that a delay of the proxy is not blamed on the members. */
+    proxy_fetcher_run(&proxy->fetcher);
+    now_ms = rk_monotonic_ms();
+    if (now_ms >= loop->tick_ms) {
+        loop->tick_ms = now_ms + TICK_MS;
+        proxy_members_tick(&proxy->members, now_ms);
+        proxy_relays_tick(proxy, now_ms);
+    }
+    http_server_run(loop->server, now_ms);
+}
+
+static uint32_t connections_max(void)
+{
+    struct rlimit limit = {.rlim_cur = 0};
+
+    (void)getrlimit(RLIMIT_NOFILE, &limit);
+    if (setrlimit(RLIMIT_NOFILE, &(struct rlimit){limit.rlim_max, limit.rlim_max}) == 0) {
+        limit.rlim_cur = limit.rlim_max;
+    }
+    return (uint32_t)rk_min_u64(CONNECTIONS_MAX, limit.rlim_cur / DESCRIPTORS_PER_CONNECTION);
+}
+
+static enum cli_exit serve(struct loop *loop, struct cli *cli, const struct args *args)
+{
+    struct proxy *proxy = &loop->proxy;
+    struct http_server_options options = proxy_server_options(proxy);
+
+    options.connections_max = connections_max();
+    options.body_size_max = BODY_SIZE_MAX;
+    options.body_size_swallowed = (size_t)2 * BODY_SIZE_MAX;
+    options.budget = http_budget_new(BODIES_SIZE_MAX, 1);
+    loop->server = http_server_new(&options);
+    if (loop->server == NULL) {
+        http_budget_free(options.budget);
+        return cli_fail(cli, CLI_REFUSED, "too many open files");
+    }
+    proxy->cli = cli;
+    proxy->waits_max = options.connections_max / 2; /* leaked watches leave room for lookups */
+    proxy_fetcher_init(&proxy->fetcher, &cli->credentials);
+    proxy_members_init(&proxy->members, cli, &proxy->fetcher, args->members_file);
+    proxy_lookups_init(&proxy->lookups);
+    cli_note(cli, "listening on %s", args->listen);
+    while (!proxy->is_stopping ||
+           (!LIST_EMPTY(&proxy->relays) && rk_monotonic_ms() < loop->exit_ms)) {
+        loop_turn(loop);
+    }
+    http_server_abandon(loop->server);
+    http_server_free(loop->server);
+    http_budget_free(options.budget);
+    proxy_lookups_done(&proxy->lookups);
+    proxy_members_done(&proxy->members);
+    proxy_fetcher_done(&proxy->fetcher);
+    return CLI_DONE;
+}
+
+static enum cli_exit arguments_take(struct cli *cli, const struct args *args)
+{
+    struct rk_authority listen;
+
+    if (!rk_authority_parse(output_text(args->listen), &listen) || listen.port == 0 ||
+        !rk_host_is_loopback(listen.host)) {
+        return cli_fail(
+            cli, CLI_USAGE,
+            "--listen: expected a loopback address with a port, such as 127.0.0.1:8500. "
+            "Each machine needs its own proxy");
+    }
+    if (cli->uses_default_addr) {
+        return cli_fail(cli, CLI_USAGE, "name the cluster's nodes with --addr or RAFTKV_ADDR");
+    }
+    if (args_has(args, ARGS_TOKEN, ARGS_TOKEN_FILE)) {
+        return cli_fail(cli, CLI_USAGE,
+                        "the proxy needs no token. To give one to all local users, use "
+                        "--default-token-file");
+    }
+    return args->default_token_file == NULL ||
+                   credentials_load_token(cli, "--default-token-file", args->default_token_file)
+               ? CLI_DONE
+               : CLI_USAGE;
+}
+
+enum cli_exit cmd_proxy(struct cli *cli, const struct args *args)
+{
+    char error[HTTP_LISTENER_ERROR_SIZE];
+    enum cli_exit result = arguments_take(cli, args);
+
+    if (result != CLI_DONE) {
+        return result;
+    }
+    struct loop *loop = rk_heap_zalloc(1, sizeof(*loop));
+    (void)sigaction(SIGPIPE, &(struct sigaction){.sa_handler = SIG_IGN}, NULL);
+    if (http_listener_open(args->listen, &loop->listener, error) != RK_OK) {
+        result = cli_fail(cli, CLI_REFUSED, "%s", error);
+    } else if (signals_take(&loop->signals) != RK_OK) {
+        result = cli_fail(cli, CLI_REFUSED, "cannot receive signals: %s", strerror(errno));
+    } else {
+        result = serve(loop, cli, args);
+        signals_give_back(&loop->signals);
+    }
+    http_listener_close(loop->listener);
+    rk_heap_free(loop);
+    return result;
+}

@@ -1,0 +1,53 @@
+/* fetch.h -- sends requests to members without blocking, over connections that it keeps.
+ *
+ * Thread: the main one. */
+#ifndef RK_CLI_PROXY_FETCH_H
+#define RK_CLI_PROXY_FETCH_H
+
+#include "cli/nodes.h"
+#include "cli/proxy/answer.h"
+#include "cli/proxy/request.h"
+#include "network/link_sockets.h"
+
+struct proxy_fetcher {
+    CURLM *multi;
+    const struct credentials *credentials;
+    /* Call proxy_fetcher_run() when sockets.epoll_fd is readable, and at the deadline. */
+    struct link_sockets sockets;
+    uint64_t deadline_ms;
+};
+
+/* One request to one member. Zero-initialize it, and set the first three fields. */
+struct proxy_fetch {
+    /* Called from proxy_fetcher_run(). It may end and start fetches. */
+    void (*on_done)(void *context, CURLcode code);
+    /* Optional. Called when the head or a part of the body has arrived, or has found no room. It must not end a fetch. */
+    void (*on_progress)(void *context);
+    void *context;
+
+    struct proxy_answer *answer;
+    bool is_sent;     /* the member may have received the request */
+    bool is_paused;   /* the answer is full, and waits for proxy_fetch_resume() */
+    bool is_streamed; /* set by the owner, so that only one part of the body is held at a time */
+    char error[CURL_ERROR_SIZE];
+
+    bool is_write;
+    CURL *easy; /* NULL unless it is running */
+    struct curl_slist *headers;
+    struct curl_slist *resolve;
+};
+
+void proxy_fetcher_init(struct proxy_fetcher *fetcher, const struct credentials *credentials);
+void proxy_fetcher_done(struct proxy_fetcher *fetcher); /* no fetch may be running */
+void proxy_fetcher_run(struct proxy_fetcher *fetcher);
+
+/* Sends `request`, or a plain GET if that is NULL, to `target` at `node`. `position` is as in lookup.h. Returns false, with
+ * fetch->error set, if the node's name has no known address. */
+bool proxy_fetch_start(struct proxy_fetcher *fetcher, struct proxy_fetch *fetch, const char *node,
+                       struct nodes_addresses *position, const char *target,
+                       const struct proxy_request *request);
+void proxy_fetch_resume(struct proxy_fetch *fetch);
+/* Cancels the fetch if it is running, and releases its answer. */
+void proxy_fetch_end(struct proxy_fetcher *fetcher, struct proxy_fetch *fetch);
+
+#endif

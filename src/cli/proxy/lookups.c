@@ -1,0 +1,175 @@
+#include "cli/proxy/lookups.h"
+
+#include <gnutls/gnutls.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/equal.h"
+#include "base/heap.h"
+#include "base/min.h"
+#include "base/net/http_status.h"
+
+enum {
+    CACHE_SIZE_MAX = 32 << 20,
+    ENTRY_SIZE_MIN = CACHE_SIZE_MAX / 4096, /* limits the length of the list */
+};
+
+struct proxy_lookup {
+    TAILQ_ENTRY(proxy_lookup) link;
+    struct proxy_answer *answer;
+    char *token;
+    uint64_t stored_ms;     /* on a clock that runs while the machine sleeps */
+    uint64_t stored_age_ms; /* the age that the answer already had */
+    size_t size;
+    uint32_t key_size;
+    uint8_t key[];
+};
+
+static void entry_remove(struct proxy_lookups *lookups, struct proxy_lookup *entry)
+{
+    TAILQ_REMOVE(&lookups->entries, entry, link);
+    lookups->size -= entry->size;
+    proxy_answer_release(entry->answer);
+    rk_heap_free(entry->token);
+    rk_heap_free(entry);
+}
+
+static void shrink(struct proxy_lookups *lookups, size_t size)
+{
+    struct proxy_lookup *entry = TAILQ_LAST(&lookups->entries, proxy_lookup_list);
+
+    while (lookups->size > size) {
+        struct proxy_lookup *previous = TAILQ_PREV(entry, proxy_lookup_list, link);
+        entry_remove(lookups, entry);
+        entry = previous;
+    }
+}
+
+void proxy_lookups_init(struct proxy_lookups *lookups)
+{
+    TAILQ_INIT(&lookups->entries);
+    lookups->size = 0;
+}
+
+void proxy_lookups_done(struct proxy_lookups *lookups)
+{
+    shrink(lookups, 0);
+}
+
+/* Takes the same time wherever the tokens differ. */
+static bool belongs_to(const struct proxy_lookup *entry, const char *token)
+{
+    const size_t size = strlen(token);
+
+    return strlen(entry->token) == size && gnutls_memcmp(entry->token, token, size) == 0;
+}
+
+static struct proxy_lookup *entry_find(struct proxy_lookups *lookups,
+                                       const struct proxy_request *request)
+{
+    const struct rk_bytes key = rk_buf_bytes(&request->key);
+    struct proxy_lookup *entry = request->is_lookup ? TAILQ_FIRST(&lookups->entries) : NULL;
+
+    while (entry != NULL && !(rk_bytes_equal((struct rk_bytes){entry->key, entry->key_size}, key) &&
+                              belongs_to(entry, request->token))) {
+        entry = TAILQ_NEXT(entry, link);
+    }
+    return entry;
+}
+
+static uint64_t age_ms(const struct proxy_lookup *entry)
+{
+    return entry->stored_age_ms + (rk_boottime_ms() - entry->stored_ms);
+}
+
+static uint64_t answer_age_ms(const struct proxy_answer *answer)
+{
+    return rk_max_u64(proxy_answer_number(answer, "Age") * 1000,
+                      proxy_answer_number(answer, "X-Consul-Lastcontact"));
+}
+
+static void entry_add(struct proxy_lookups *lookups, const struct proxy_request *request,
+                      struct proxy_answer *answer)
+{
+    const struct rk_bytes key = rk_buf_bytes(&request->key);
+    struct proxy_lookup *entry = rk_heap_alloc(sizeof(*entry) + key.size);
+
+    *entry = (struct proxy_lookup){
+        .answer = proxy_answer_retain(answer),
+        .token = rk_heap_text(request->token),
+        .stored_ms = rk_boottime_ms(),
+        .stored_age_ms = answer_age_ms(answer),
+        .size = rk_max_u64(ENTRY_SIZE_MIN, key.size + strlen(request->token) +
+                                               answer->head.capacity + answer->body.capacity),
+        .key_size = key.size,
+    };
+    rk_bytes_copy(entry->key, key);
+    TAILQ_INSERT_HEAD(&lookups->entries, entry, link);
+    lookups->size += entry->size;
+}
+
+static void token_forget(struct proxy_lookups *lookups, const char *token)
+{
+    struct proxy_lookup *next = NULL;
+
+    for (struct proxy_lookup *entry = TAILQ_FIRST(&lookups->entries); entry != NULL; entry = next) {
+        next = TAILQ_NEXT(entry, link);
+        if (belongs_to(entry, token)) {
+            entry_remove(lookups, entry);
+        }
+    }
+}
+
+bool proxy_lookups_update(struct proxy_lookups *lookups, const struct proxy_request *request,
+                          struct proxy_answer *answer)
+{
+    /* A missing right for a key says nothing about services, but an unknown token has lost all its rights. */
+    if (proxy_answer_code(answer) == ERROR_TOKEN_NOT_FOUND) {
+        token_forget(lookups, request->token);
+        return true;
+    }
+    struct proxy_lookup *old = entry_find(lookups, request);
+    const bool is_good = request->is_lookup && answer->status == HTTP_STATUS_OK;
+    /* The index alone does not decide, because a cluster that was rebuilt from a backup has lower ones. */
+    if (is_good && old != NULL && answer_age_ms(answer) > age_ms(old) &&
+        proxy_answer_number(answer, "X-Consul-Index") < proxy_lookup_index(old)) {
+        return false;
+    }
+    if (is_good) {
+        entry_add(lookups, request, answer);
+    }
+    if (old != NULL && (is_good || answer->status == HTTP_STATUS_FORBIDDEN ||
+                        answer->status == HTTP_STATUS_NOT_FOUND)) {
+        entry_remove(lookups, old);
+    }
+    shrink(lookups, CACHE_SIZE_MAX);
+    return true;
+}
+
+const struct proxy_lookup *proxy_lookups_find(struct proxy_lookups *lookups,
+                                              const struct proxy_request *request)
+{
+    struct proxy_lookup *entry = entry_find(lookups, request);
+
+    if (entry == NULL || age_ms(entry) >= request->age_max_ms) {
+        return NULL;
+    }
+    TAILQ_REMOVE(&lookups->entries, entry, link);
+    TAILQ_INSERT_HEAD(&lookups->entries, entry, link);
+    return entry;
+}
+
+uint64_t proxy_lookup_index(const struct proxy_lookup *lookup)
+{
+    return proxy_answer_number(lookup->answer, "X-Consul-Index");
+}
+
+void proxy_lookup_render(const struct proxy_lookup *lookup, struct http_response *response)
+{
+    http_response_header_static(response, "X-Cache", "HIT");
+    http_response_header_u64(response, "Age", age_ms(lookup) / 1000);
+    http_response_header_u64(response, "X-Consul-Lastcontact", age_ms(lookup));
+    http_response_header_static(response, "X-Consul-Knownleader", "false");
+    http_response_header_static(response, "X-Consul-Effective-Consistency", "stale");
+    proxy_answer_render(lookup->answer, response);
+}

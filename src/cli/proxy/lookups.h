@@ -1,0 +1,34 @@
+/* lookups.h -- the last good answer to each lookup of each token, for use while no member can answer.
+ *
+ * When the cache is full, the answer that was least recently used is dropped. Thread: the main one. */
+#ifndef RK_CLI_PROXY_LOOKUPS_H
+#define RK_CLI_PROXY_LOOKUPS_H
+
+#include <sys/queue.h>
+
+#include "cli/proxy/answer.h"
+#include "cli/proxy/request.h"
+
+struct proxy_lookup;
+
+struct proxy_lookups {
+    TAILQ_HEAD(proxy_lookup_list, proxy_lookup) entries; /* the most recently used is first */
+    size_t size;
+};
+
+void proxy_lookups_init(struct proxy_lookups *lookups);
+void proxy_lookups_done(struct proxy_lookups *lookups);
+
+/* Learns from a member's complete answer to any request: stores a good lookup, or removes what a refusal covers.
+ * Returns false if the answer is a stale one, and the stored answer is newer. */
+bool proxy_lookups_update(struct proxy_lookups *lookups, const struct proxy_request *request,
+                          struct proxy_answer *answer);
+
+/* Returns the stored answer if the request accepts its age, and otherwise NULL. It is valid until the next update. */
+const struct proxy_lookup *proxy_lookups_find(struct proxy_lookups *lookups,
+                                              const struct proxy_request *request);
+uint64_t proxy_lookup_index(const struct proxy_lookup *lookup);
+/* Fills in the answer, marked as stale and with its age. */
+void proxy_lookup_render(const struct proxy_lookup *lookup, struct http_response *response);
+
+#endif

@@ -1,0 +1,502 @@
+#include "cli/proxy/relay.h"
+
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/heap.h"
+#include "base/min.h"
+#include "base/net/http_status.h"
+
+enum {
+    PATIENCE_MS = 2400,       /* without a usable member; as long as a node waits for a leader */
+    ROUND_PAUSE_MS = 400,     /* after every member has failed the request */
+    SILENCE_MS = 3000,        /* of a member, for a request that cannot move */
+    STREAM_SILENCE_MS = 1000, /* the same for a stream that could resume at a ready member */
+    STALE_ANSWER_MS = 500,    /* for a member without a leader, before the cache answers instead */
+    SETTLED_MS = 1000,        /* a blocking query that has lasted this long was accepted */
+    TEXT_SIZE_MAX = 4096,
+    STATUS_UNAVAILABLE = 503,
+};
+
+static const char outcome_header[] = "X-Raftkv-Outcome";
+
+struct relay {
+    struct http_stream stream; /* first, so that its functions can find the relay */
+    LIST_ENTRY(relay) link;
+    struct proxy *proxy;
+    struct http_exchange *exchange;
+    struct proxy_request request;
+    uint64_t began_ms;
+    uint64_t served_ms; /* when a member last had it waiting in good order, or began_ms */
+
+    /* The running attempt. */
+    struct proxy_member *member; /* NULL: there is none */
+    struct proxy_fetch fetch;
+    uint64_t active_ms; /* its start, or its latest data */
+
+    /* The earlier attempts. */
+    uint64_t failed_members;
+    uint64_t next_round_ms;       /* 0 unless all members have failed */
+    struct proxy_answer *refusal; /* the last error that a member sent, or NULL */
+    bool may_be_applied;
+    bool is_degraded; /* the lookup now accepts a member's stale answer */
+
+    /* The client's side. */
+    struct http_response response;
+    bool is_answered;  /* `response` is final */
+    bool is_sending;   /* the server has taken it */
+    bool is_suspended; /* the exchange waits for http_server_complete() */
+    bool is_whole;     /* the member has sent all of a stream */
+    size_t stream_offset;
+    uint32_t references; /* the exchange and the stream, which end in either order */
+};
+
+static enum proxy_health best_health(const struct relay *relay)
+{
+    return relay->proxy->members.current->health;
+}
+
+static void member_leave(struct relay *relay)
+{
+    if (relay->member != NULL) {
+        relay->member->requests_count--;
+        relay->member = NULL;
+    }
+}
+
+static void attempt_cancel(struct relay *relay)
+{
+    relay->may_be_applied |= relay->member != NULL && relay->fetch.is_sent;
+    member_leave(relay);
+    proxy_fetch_end(&relay->proxy->fetcher, &relay->fetch);
+}
+
+static void refusal_set(struct relay *relay, struct proxy_answer *answer)
+{
+    proxy_answer_release(relay->refusal);
+    relay->refusal = answer != NULL ? proxy_answer_retain(answer) : NULL;
+}
+
+static void relay_release(struct relay *relay)
+{
+    if (--relay->references == 0) {
+        rk_heap_free(relay);
+    }
+}
+
+/* --- answering --- */
+
+static void client_wake(struct relay *relay)
+{
+    if (relay->is_suspended) {
+        relay->is_suspended = false;
+        http_server_complete(http_exchange_server(relay->exchange), relay->exchange, relay);
+    }
+}
+
+/* Sends relay->response, or breaks off the stream if one has begun. */
+static void finish(struct relay *relay)
+{
+    attempt_cancel(relay);
+    relay->is_answered = true;
+    client_wake(relay);
+}
+
+static void answer_render(struct relay *relay, struct proxy_answer *answer)
+{
+    /* A member's not-done covers only its own attempt. */
+    if (relay->may_be_applied && *proxy_answer_header(answer, outcome_header) != '\0') {
+        http_response_header_static(&relay->response, outcome_header, "unknown");
+    }
+    proxy_answer_render(answer, &relay->response);
+}
+
+static void fail(struct relay *relay, uint32_t status, enum error_code code, const char *text)
+{
+    attempt_cancel(relay);
+    if (!relay->is_answered) {
+        http_response_error(&relay->response, status, code, text);
+        if (relay->request.is_write) {
+            http_response_header_static(&relay->response, outcome_header,
+                                        relay->may_be_applied ? "unknown" : "not-done");
+        }
+    }
+    finish(relay);
+}
+
+/* The texts begin as a node's do, because released clients and Consul's recognize them. */
+static void give_up(struct relay *relay)
+{
+    const bool is_unknown = relay->request.is_write && relay->may_be_applied;
+    char text[TEXT_SIZE_MAX];
+
+    if (relay->refusal != NULL && !is_unknown) {
+        answer_render(relay, relay->refusal);
+        finish(relay);
+        return;
+    }
+    (void)snprintf(text, sizeof(text), "%s (%s)",
+                   is_unknown ? "outcome unknown: the proxy lost its node"
+                              : "No cluster leader: the proxy reaches no node",
+                   relay->proxy->members.failure);
+    fail(relay, HTTP_STATUS_INTERNAL_SERVER_ERROR, is_unknown ? ERROR_NONE : ERROR_NO_LEADER, text);
+}
+
+/* Answers with the stored lookup if it is due at `now_ms`. For a blocking query that already has this answer, that is at
+ * the end of its wait. Returns whether there is a stored lookup. */
+static bool fall_back(struct relay *relay, uint64_t now_ms)
+{
+    const struct proxy_request *request = &relay->request;
+    const struct proxy_lookup *lookup = proxy_lookups_find(&relay->proxy->lookups, request);
+
+    if (lookup != NULL && (proxy_lookup_index(lookup) > request->index ||
+                           now_ms >= relay->began_ms + request->wait_ms)) {
+        proxy_lookup_render(lookup, &relay->response);
+        finish(relay);
+    }
+    return lookup != NULL;
+}
+
+/* --- streams --- */
+
+static size_t stream_read(struct http_stream *stream, uint8_t *data, size_t size)
+{
+    struct relay *relay = (struct relay *)stream;
+    struct proxy_answer *answer = relay->fetch.answer;
+
+    if (answer == NULL) {
+        return HTTP_STREAM_BROKEN;
+    }
+    if (relay->stream_offset == answer->body.size) {
+        relay->stream_offset = 0;
+        proxy_answer_clear_body(answer);
+        proxy_fetch_resume(&relay->fetch);
+    }
+    if (answer->body.size > 0) {
+        return rk_buf_read(&answer->body, &relay->stream_offset, data, size);
+    }
+    if (relay->member == NULL) {
+        return relay->is_whole ? 0 : HTTP_STREAM_BROKEN;
+    }
+    relay->is_suspended = true;
+    http_exchange_pause(relay->exchange);
+    http_exchange_watch_hangup(relay->exchange);
+    return HTTP_STREAM_WAIT;
+}
+
+static void stream_close(struct http_stream *stream)
+{
+    relay_release((struct relay *)stream);
+}
+
+static void on_progress(void *context)
+{
+    struct relay *relay = context;
+    struct proxy_fetch *fetch = &relay->fetch;
+    const bool is_endless = relay->request.is_stream && fetch->answer->status == HTTP_STATUS_OK;
+
+    relay->active_ms = relay->member->heard_ms = rk_monotonic_ms();
+    if (!fetch->is_streamed && (is_endless || fetch->is_paused)) {
+        fetch->is_streamed = relay->is_answered = true;
+        relay->references++;
+        relay->stream = (struct http_stream){
+            .read = stream_read, .close = stream_close, .is_mostly_idle = is_endless};
+        relay->response.stream = &relay->stream;
+        answer_render(relay, fetch->answer);
+    }
+    if (fetch->is_streamed) {
+        client_wake(relay);
+    }
+}
+
+/* --- attempts --- */
+
+static void attempt_start(struct relay *relay, struct proxy_member *member, uint64_t now_ms)
+{
+    const struct proxy_request *request = &relay->request;
+
+    /* Unlike ?stale, ?cached makes the node state the age of its answer, and obey the request's limits for it. */
+    relay->is_degraded |= request->is_lookup && member->health != PROXY_READY;
+    char *target = proxy_request_target(request, now_ms - relay->began_ms,
+                                        relay->is_degraded && !request->allows_stale);
+    if (proxy_fetch_start(&relay->proxy->fetcher, &relay->fetch, member->url, &member->position,
+                          target, request)) {
+        relay->member = member;
+        relay->active_ms = now_ms;
+        member->requests_count++;
+    } else {
+        relay->failed_members |= member->bit;
+    }
+    rk_heap_free(target);
+}
+
+/* Starts the next attempt, answers, or leaves the request for a later tick. */
+static void advance(struct relay *relay, uint64_t now_ms)
+{
+    const struct proxy_request *request = &relay->request;
+    /* Of a node's errors, only a missing leader and the like are worth waiting for. */
+    const bool is_patient =
+        now_ms < relay->served_ms + PATIENCE_MS &&
+        (relay->refusal == NULL || relay->refusal->status == HTTP_STATUS_INTERNAL_SERVER_ERROR);
+
+    if (relay->may_be_applied && !request->is_repeatable) {
+        give_up(relay);
+        return;
+    }
+    if (relay->next_round_ms != 0 && now_ms >= relay->next_round_ms) {
+        relay->next_round_ms = relay->failed_members = 0;
+    }
+    struct proxy_member *member =
+        proxy_members_choose(&relay->proxy->members, relay->failed_members);
+    const enum proxy_health needed =
+        is_patient || request->is_lookup || request->allows_stale ? PROXY_UNREADY : PROXY_READY;
+    if (member != NULL && member->health >= needed) {
+        relay->next_round_ms = 0;
+        attempt_start(relay, member, now_ms);
+    } else if (!fall_back(relay, now_ms) && !is_patient) {
+        give_up(relay);
+    } else if (relay->next_round_ms == 0) {
+        relay->next_round_ms = now_ms + ROUND_PAUSE_MS;
+    }
+}
+
+/* Whether another member might answer better. As in transfer.c, a long Retry-After reports an overload, to which further
+ * attempts would add. /v1/agent/health reports the state of a check with 429 and 503, but without that header. */
+static bool is_member_failure(const struct relay *relay, const struct proxy_answer *answer)
+{
+    const enum error_code code = proxy_answer_code(answer);
+    const char *outcome = proxy_answer_header(answer, outcome_header);
+
+    if (!relay->request.is_repeatable && strcmp(outcome, "not-done") != 0) {
+        return false;
+    }
+    return code == ERROR_NO_LEADER || code == ERROR_NODE_UNAVAILABLE ||
+           strcmp(outcome, "unknown") == 0 ||
+           (answer->status == HTTP_STATUS_TOO_MANY_REQUESTS &&
+            proxy_answer_number(answer, "Retry-After") == 1);
+}
+
+static void answer_deliver(struct relay *relay, struct proxy_answer *answer)
+{
+    const bool is_usable = proxy_lookups_update(&relay->proxy->lookups, &relay->request, answer) &&
+                           answer->status < HTTP_STATUS_INTERNAL_SERVER_ERROR &&
+                           answer->status != HTTP_STATUS_TOO_MANY_REQUESTS;
+
+    if (is_usable || !fall_back(relay, rk_monotonic_ms())) {
+        answer_render(relay, answer);
+        finish(relay);
+    }
+}
+
+static void on_done(void *context, CURLcode code)
+{
+    struct relay *relay = context;
+    struct proxy_member *member = relay->member;
+    struct proxy_answer *answer = relay->fetch.answer;
+
+    member_leave(relay);
+    if (relay->fetch.is_streamed) {
+        relay->is_whole = code == CURLE_OK;
+        client_wake(relay);
+        return;
+    }
+    relay->failed_members |= member->bit;
+    if (code != CURLE_OK) {
+        relay->may_be_applied |= relay->fetch.is_sent;
+        proxy_member_suspect(member, relay->fetch.error);
+    } else if (is_member_failure(relay, answer)) {
+        relay->may_be_applied |=
+            strcmp(proxy_answer_header(answer, outcome_header), "unknown") == 0;
+        refusal_set(relay, answer);
+        proxy_member_suspect(member, "it cannot serve the request");
+        if (relay->request.is_lookup && !relay->is_degraded && member->health != PROXY_READY) {
+            relay->is_degraded = true;
+            relay->failed_members = 0;
+        }
+    } else {
+        answer_deliver(relay, answer);
+    }
+    if (!relay->is_answered) {
+        attempt_cancel(relay);
+        advance(relay, rk_monotonic_ms());
+    }
+}
+
+static bool should_leave(const struct relay *relay, uint64_t now_ms)
+{
+    const struct proxy_request *request = &relay->request;
+    const struct proxy_member *member = relay->member;
+
+    if (member->health == PROXY_READY || relay->fetch.is_paused) {
+        return false;
+    }
+    const struct proxy_member *other =
+        proxy_members_choose(&relay->proxy->members, relay->failed_members);
+    const bool has_better =
+        other != NULL && other->health > member->health && other->health >= PROXY_UNREADY;
+    if (has_better && !relay->is_answered && (request->is_repeatable || !relay->fetch.is_sent)) {
+        return true;
+    }
+    if (member->health == PROXY_UNREADY) { /* a lookup need not wait for a leader */
+        return request->is_lookup && !request->is_blocking && !relay->is_degraded &&
+               !relay->is_answered;
+    }
+    /* A node that is stopping refuses probes, but still finishes its requests. */
+    return now_ms >= rk_max_u64(member->heard_ms, relay->active_ms) +
+                         (request->is_stream && has_better ? STREAM_SILENCE_MS : SILENCE_MS);
+}
+
+/* A blocking query can outlast many failures, so each gets the full patience and all members. */
+static void failures_forget(struct relay *relay, uint64_t now_ms)
+{
+    const bool is_stale = relay->request.allows_stale || relay->is_degraded;
+
+    if (relay->member->health >= (is_stale ? PROXY_UNREADY : PROXY_READY) &&
+        now_ms >= relay->active_ms + (is_stale ? SILENCE_MS : SETTLED_MS) &&
+        now_ms < relay->began_ms + relay->request.wait_ms) {
+        relay->served_ms = now_ms;
+        relay->failed_members = 0;
+        refusal_set(relay, NULL);
+    }
+}
+
+static void relay_tick(struct relay *relay, uint64_t now_ms)
+{
+    if (relay->proxy->is_stopping && relay->request.is_open_ended) {
+        fail(relay, HTTP_STATUS_INTERNAL_SERVER_ERROR, ERROR_NONE, "The proxy is stopping");
+    }
+    if (relay->member != NULL && should_leave(relay, now_ms)) {
+        proxy_member_suspect(relay->member, "it does not respond");
+        attempt_cancel(relay);
+        if (relay->is_answered) {
+            finish(relay);
+        }
+    }
+    if (relay->is_answered) {
+        return;
+    }
+    if (relay->member == NULL) {
+        advance(relay, now_ms);
+        return;
+    }
+    failures_forget(relay, now_ms);
+    if (best_health(relay) != PROXY_READY && now_ms >= relay->active_ms + STALE_ANSWER_MS) {
+        (void)fall_back(relay, now_ms - STALE_ANSWER_MS);
+    }
+}
+
+void proxy_relays_tick(struct proxy *proxy, uint64_t now_ms)
+{
+    for (struct relay *at = LIST_FIRST(&proxy->relays); at != NULL; at = LIST_NEXT(at, link)) {
+        relay_tick(at, now_ms);
+    }
+}
+
+/* --- the server's callbacks --- */
+
+static void relay_begin(struct relay *relay)
+{
+    const struct proxy *proxy = relay->proxy;
+    const struct proxy_request *request = &relay->request;
+    const char *refusal = proxy_request_refusal(request, &proxy->cli->credentials);
+
+    if (!request->is_write && proxy_request_has_path(request, "/healthz")) {
+        http_response_header_static(&relay->response, "Cache-Control", "no-store");
+        http_response_text(&relay->response, HTTP_STATUS_OK, "ok");
+        finish(relay);
+    } else if (refusal != NULL) {
+        fail(relay, HTTP_STATUS_FORBIDDEN, ERROR_NONE, refusal);
+    } else if (proxy_request_has_path(request, "/readyz") && best_health(relay) < PROXY_UNREADY) {
+        fail(relay, STATUS_UNAVAILABLE, ERROR_NONE, proxy->members.failure);
+    } else if (relay->request.is_open_ended && proxy->waits_count > proxy->waits_max) {
+        http_response_header_static(&relay->response, "Retry-After", "1");
+        fail(relay, HTTP_STATUS_TOO_MANY_REQUESTS, ERROR_NONE,
+             "The proxy has too many blocking queries and streams; retry with backoff");
+    } else {
+        advance(relay, relay->began_ms);
+    }
+}
+
+static void on_complete(void *context, struct http_exchange *exchange, void *completion)
+{
+    struct relay *relay = completion;
+
+    (void)context;
+    if (!relay->is_sending) {
+        relay->is_sending = true;
+        http_exchange_respond(exchange, &relay->response);
+    }
+}
+
+static void on_request(void *context, struct http_exchange *exchange,
+                       const struct http_request *request)
+{
+    struct proxy *proxy = context;
+    struct relay *relay = rk_heap_alloc(sizeof(*relay));
+    const uint64_t now_ms = rk_monotonic_ms();
+
+    *relay = (struct relay){
+        .proxy = proxy,
+        .exchange = exchange,
+        .began_ms = now_ms,
+        .served_ms = now_ms,
+        .fetch = {.on_done = on_done, .on_progress = on_progress, .context = relay},
+        .references = 1,
+    };
+    proxy_request_init(&relay->request, request, &proxy->cli->credentials);
+    http_response_init(&relay->response, TEXT_SIZE_MAX);
+    LIST_INSERT_HEAD(&proxy->relays, relay, link);
+    proxy->waits_count += relay->request.is_open_ended;
+    *http_exchange_user(exchange) = relay;
+    relay_begin(relay);
+    if (relay->is_answered) {
+        on_complete(proxy, exchange, relay);
+        return;
+    }
+    relay->is_suspended = true;
+    http_exchange_suspend(exchange);
+    if (relay->request.is_open_ended) {
+        http_exchange_watch_hangup(exchange);
+    }
+}
+
+static void on_hangup(void *context, struct http_exchange *exchange)
+{
+    (void)context;
+    fail(*http_exchange_user(exchange), HTTP_STATUS_CLIENT_CLOSED_REQUEST, ERROR_NONE, "");
+}
+
+static void on_end(void *context, struct http_exchange *exchange)
+{
+    struct proxy *proxy = context;
+    struct relay *relay = *http_exchange_user(exchange);
+
+    attempt_cancel(relay);
+    refusal_set(relay, NULL);
+    LIST_REMOVE(relay, link);
+    proxy->waits_count -= relay->request.is_open_ended;
+    proxy_request_done(&relay->request);
+    if (!relay->is_sending) {
+        http_response_done(&relay->response);
+    }
+    relay_release(relay);
+}
+
+static void on_refusal(enum http_method method, struct http_response *response)
+{
+    if (method != HTTP_GET && method != HTTP_HEAD && method != HTTP_OPTIONS) {
+        http_response_header_static(response, outcome_header, "not-done");
+    }
+}
+
+struct http_server_options proxy_server_options(struct proxy *proxy)
+{
+    return (struct http_server_options){
+        .on_request = on_request,
+        .on_complete = on_complete,
+        .on_hangup = on_hangup,
+        .on_end = on_end,
+        .on_refusal = on_refusal,
+        .context = proxy,
+    };
+}

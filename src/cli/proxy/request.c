@@ -1,0 +1,313 @@
+#include "cli/proxy/request.h"
+
+#include <inttypes.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/assert.h"
+#include "base/heap.h"
+#include "base/min.h"
+#include "base/net/cache_control.h"
+#include "base/net/origin.h"
+#include "base/text/parse.h"
+#include "cli/output.h"
+
+enum {
+    TEXT_SIZE_MAX = 1 << 20, /* far above the largest head that the server accepts */
+    NS_PER_MS = 1000000,
+    /* As at a node. */
+    WAIT_DEFAULT_MS = 5 * 60 * 1000,
+    WAIT_MAX_MS = 10 * 60 * 1000,
+};
+
+static bool starts_with(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+/* Terminates the text. It still belongs to `buf`. */
+static char *text_end(struct rk_buf *buf)
+{
+    rk_buf_append_byte(buf, '\0');
+    RK_ASSERT(rk_buf_status(buf) == RK_OK);
+    return (char *)buf->data;
+}
+
+static const char *header_of(const struct http_request *http, const char *name)
+{
+    const char *value = http_request_header(http, name);
+
+    return value != NULL ? value : "";
+}
+
+/* --- the query --- */
+
+/* An iterator over the parameters. It must be run to its end, which frees it. */
+struct query {
+    const char *rest;
+    struct rk_bytes raw; /* "name=value" as it was sent */
+    struct rk_buf text;  /* the same, decoded */
+    const char *value;
+};
+
+static struct query query_begin(const char *target)
+{
+    struct query query = {.rest = target + strcspn(target, "?")};
+
+    rk_buf_init(&query.text, TEXT_SIZE_MAX);
+    return query;
+}
+
+static bool query_next(struct query *query)
+{
+    if (*query->rest == '\0') {
+        rk_buf_done(&query->text);
+        return false;
+    }
+    query->rest++;
+    query->raw =
+        (struct rk_bytes){(const uint8_t *)query->rest, (uint32_t)strcspn(query->rest, "&")};
+    query->rest += query->raw.size;
+    rk_buf_reset(&query->text);
+    if (rk_percent_decode(query->raw, true, &query->text) != RK_OK) {
+        rk_buf_reset(&query->text); /* the node will refuse the request */
+    }
+    char *equals = strchr(text_end(&query->text), '=');
+    query->value = "";
+    if (equals != NULL && memchr(query->raw.data, '=', query->raw.size) != NULL) {
+        *equals = '\0';
+        query->value = equals + 1;
+    }
+    return true;
+}
+
+static bool query_is(const struct query *query, const char *name)
+{
+    return strcmp((const char *)query->text.data, name) == 0;
+}
+
+static uint64_t duration_ms(const char *text, uint64_t default_ms)
+{
+    int64_t ns = 0;
+
+    return rk_parse_duration(text, &ns) == RK_OK && ns > 0 ? (uint64_t)ns / NS_PER_MS : default_ms;
+}
+
+static void query_read(struct proxy_request *request)
+{
+    for (struct query query = query_begin(request->target); query_next(&query);) {
+        if (query_is(&query, "token") && request->token == NULL) {
+            request->token = rk_heap_text(query.value);
+        }
+        if (query_is(&query, "index")) {
+            request->is_blocking |=
+                rk_parse_u64(query.value, &request->index) == RK_OK && request->index > 0;
+        } else if (query_is(&query, "hash")) {
+            request->is_blocking |= *query.value != '\0';
+        } else if (query_is(&query, "wait")) {
+            request->wait_ms = rk_min_u64(duration_ms(query.value, WAIT_DEFAULT_MS), WAIT_MAX_MS);
+        } else if (query_is(&query, "max_stale")) {
+            request->age_max_ms = rk_min_u64(request->age_max_ms, duration_ms(query.value, 0));
+        } else if (query_is(&query, "consistent") || query_is(&query, "leader")) {
+            request->is_lookup = false;
+        } else if (query_is(&query, "stale") || query_is(&query, "cached")) {
+            request->allows_stale = true;
+        } else if (request->is_lookup && query.raw.size > 0) {
+            rk_buf_printf(&request->key, "&%.*s", (int)query.raw.size,
+                          (const char *)query.raw.data);
+        }
+    }
+}
+
+/* --- reading a request --- */
+
+/* A target can be a whole URL. It must not be able to change the host to which it is appended. */
+static const char *without_authority(const char *target)
+{
+    const char *authority = *target != '/' ? strstr(target, "://") : NULL;
+    const char *path = authority != NULL ? authority + 3 + strcspn(authority + 3, "/?") : target;
+
+    return *path == '/' ? path : "/";
+}
+
+static bool is_lookup_path(const char *target)
+{
+    static const char execute[] = "/execute";
+    const char *end = target + strcspn(target, "?");
+
+    return starts_with(target, "/v1/health/") || starts_with(target, "/v1/catalog/") ||
+           (starts_with(target, "/v1/query/") && starts_with(end - strlen(execute), execute));
+}
+
+/* The order is that of a node. A web page is not a local user, so it never gets the default token. */
+static void token_choose(struct proxy_request *request, struct credentials *credentials)
+{
+    static const char bearer[] = "Bearer ";
+    const char *token = header_of(request->http, "X-Consul-Token");
+    const char *authorization = header_of(request->http, "Authorization");
+
+    if (request->token != NULL && *request->token != '\0') {
+        return;
+    }
+    if (*token == '\0' && strncasecmp(authorization, bearer, strlen(bearer)) == 0) {
+        token = authorization + strlen(bearer);
+        token += strspn(token, " ");
+    }
+    if (*token == '\0' && !http_request_is_from_browser(request->http)) {
+        (void)credentials_reload(credentials);
+        token = credentials->token;
+        request->has_default_token = *token != '\0';
+    }
+    rk_heap_free(request->token);
+    request->token = rk_heap_text(token);
+}
+
+void proxy_request_init(struct proxy_request *request, const struct http_request *http,
+                        struct credentials *credentials)
+{
+    const char *target = without_authority(http->target);
+    const bool is_get = http->method == HTTP_GET || http->method == HTTP_HEAD;
+
+    *request = (struct proxy_request){
+        .http = http,
+        .target = target,
+        .is_write = !is_get && http->method != HTTP_OPTIONS,
+        .is_stream = starts_with(target, "/v1/watch") || starts_with(target, "/v1/agent/monitor"),
+        .wait_ms = WAIT_DEFAULT_MS,
+    };
+    request->is_repeatable = !request->is_write || *header_of(http, "Idempotency-Key") != '\0' ||
+                             starts_with(target, "/v1/session/renew/");
+    request->is_lookup =
+        is_get && is_lookup_path(target) &&
+        cache_control_age_max(header_of(http, "Cache-Control"), &request->age_max_ms);
+    rk_buf_init(&request->key, TEXT_SIZE_MAX);
+    if (request->is_lookup) {
+        rk_buf_printf(&request->key, "%.*s\n%s\n%s\n", (int)strcspn(target, "?"), target,
+                      header_of(http, "Accept-Encoding"), header_of(http, "Origin"));
+    }
+    query_read(request);
+    request->is_blocking &= is_get && !request->is_stream;
+    request->wait_ms = request->is_blocking ? request->wait_ms : 0;
+    request->is_open_ended =
+        request->is_blocking || request->is_stream || starts_with(target, "/v1/apps/heartbeat/");
+    token_choose(request, credentials);
+}
+
+void proxy_request_done(struct proxy_request *request)
+{
+    rk_heap_free(request->token);
+    rk_buf_done(&request->key);
+}
+
+bool proxy_request_has_path(const struct proxy_request *request, const char *path)
+{
+    return strcspn(request->target, "?") == strlen(path) && starts_with(request->target, path);
+}
+
+/* The node judges a page's origin, but only the proxy can see that the page's name was rebound to 127.0.0.1. The reads of
+ * such a page look like those of any program, so a foreign Host never gets the proxy's own credentials. */
+const char *proxy_request_refusal(const struct proxy_request *request,
+                                  const struct credentials *credentials)
+{
+    const struct http_request *http = request->http;
+    const char *name = http_request_header(http, "Host");
+    struct rk_authority host;
+
+    if (http_request_header(http, PROXY_HEADER) != NULL) {
+        return "This address belongs to a proxy, not to a node";
+    }
+    const bool is_local = name == NULL || (rk_authority_parse(output_text(name), &host) &&
+                                           rk_host_is_loopback(host.host));
+    if (!is_local && (request->has_default_token || credentials->cert != NULL ||
+                      http_request_is_from_browser(http))) {
+        return "The Host is not local: address the proxy as localhost or 127.0.0.1";
+    }
+    return NULL;
+}
+
+/* --- passing it on --- */
+
+/* libcurl would take '#' for the start of a fragment, and so address another key. */
+static void target_append(struct rk_buf *target, struct rk_bytes text)
+{
+    rk_percent_encode(text, "!\"$%&'()*+,/:;<=>?@[\\]^`{|}", target);
+}
+
+char *proxy_request_target(const struct proxy_request *request, uint64_t elapsed_ms,
+                           bool adds_cached)
+{
+    const char *original = request->target;
+    const bool shortens_wait = request->is_blocking && elapsed_ms > 0;
+    char separator = '?';
+    struct rk_buf target;
+
+    rk_buf_init(&target, TEXT_SIZE_MAX);
+    target_append(&target,
+                  (struct rk_bytes){(const uint8_t *)original, (uint32_t)strcspn(original, "?")});
+    for (struct query query = query_begin(original); query_next(&query);) {
+        if (!shortens_wait || !query_is(&query, "wait")) {
+            rk_buf_append_byte(&target, (uint8_t)separator);
+            target_append(&target, query.raw);
+            separator = '&';
+        }
+    }
+    if (shortens_wait) { /* wait=0 would select the default */
+        rk_buf_printf(&target, "&wait=%" PRIu64 "ms",
+                      request->wait_ms > elapsed_ms ? request->wait_ms - elapsed_ms : 1);
+    }
+    if (adds_cached) {
+        rk_buf_printf(&target, "%ccached", separator);
+    }
+    return text_end(&target);
+}
+
+bool proxy_is_hop_header(const char *name)
+{
+    /* Without the headers of other proxies, a node attributes every request to this machine. */
+    static const char *const names[] = {
+        "Connection",      "Content-Length",   "Date", "Expect",  "Forwarded",         "Host",
+        "HTTP2-Settings",  "Keep-Alive",       "TE",   "Trailer", "Transfer-Encoding", "Upgrade",
+        "X-Forwarded-For", "X-Forwarded-Host",
+    };
+
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        if (strcasecmp(name, names[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void header_add(struct curl_slist **headers, const char *name, const char *value)
+{
+    struct rk_buf line;
+
+    rk_buf_init(&line, TEXT_SIZE_MAX);
+    rk_buf_printf(&line, "%s%s%s", name, *value != '\0' ? ": " : ";", value);
+    *headers = curl_slist_append(*headers, text_end(&line));
+    rk_buf_done(&line);
+}
+
+struct curl_slist *proxy_request_headers(const struct proxy_request *request)
+{
+    const struct http_request *http = request->http;
+    struct curl_slist *headers = NULL;
+
+    for (uint32_t i = 0; i < http->headers_count; i++) {
+        const char *name = http->headers[i].name;
+        if (!proxy_is_hop_header(name) &&
+            !(request->has_default_token && strcasecmp(name, "X-Consul-Token") == 0)) {
+            header_add(&headers, name, http->headers[i].value);
+        }
+    }
+    if (request->has_default_token) {
+        header_add(&headers, "X-Consul-Token", request->token);
+    }
+    if (http_request_is_from_browser(http)) { /* the node compares it with Origin */
+        header_add(&headers, "X-Forwarded-Host", header_of(http, "Host"));
+    }
+    /* These turn off libcurl's own headers. */
+    headers = curl_slist_append(headers, "Accept:");
+    headers = curl_slist_append(headers, "Content-Type:");
+    return curl_slist_append(headers, "Expect:");
+}
