@@ -16,7 +16,6 @@
 #include "http/listener.h"
 
 enum {
-    TICK_MS = 50,
     STOP_MS = 5000,
     ACCEPTS_PER_TURN_MAX = 64,
     CONNECTIONS_MAX = 2048,
@@ -30,7 +29,6 @@ struct loop {
     struct signals signals;
     struct http_listener *listener; /* NULL once the proxy is stopping */
     struct http_server *server;
-    uint64_t tick_ms;
     uint64_t exit_ms;
 };
 
@@ -70,7 +68,7 @@ static void loop_turn(struct loop *loop)
         {.fd = proxy->fetcher.sockets.epoll_fd, .events = POLLIN},
     };
     uint64_t now_ms = rk_monotonic_ms();
-    const uint64_t due_ms = rk_min_u64(rk_min_u64(loop->tick_ms, proxy->fetcher.deadline_ms),
+    const uint64_t due_ms = rk_min_u64(rk_min_u64(proxy->tick_ms, proxy->fetcher.deadline_ms),
                                        http_server_deadline_ms(loop->server, now_ms));
 
     (void)poll(watched, sizeof(watched) / sizeof(watched[0]),
@@ -84,8 +82,7 @@ static void loop_turn(struct loop *loop)
     /* Responses are read first, so that a delay of the proxy is not blamed on the members. */
     proxy_fetcher_run(&proxy->fetcher);
     now_ms = rk_monotonic_ms();
-    if (now_ms >= loop->tick_ms) {
-        loop->tick_ms = now_ms + TICK_MS;
+    if (now_ms >= proxy->tick_ms) {
         proxy_members_tick(&proxy->members, now_ms);
         proxy_relays_tick(proxy, now_ms);
     }

@@ -14,6 +14,9 @@ enum {
     STREAM_SILENCE_MS = 1000, /* the same for a stream that could resume at a ready member */
     STALE_ANSWER_MS = 500,    /* for a member without a leader, before the cache answers instead */
     SETTLED_MS = 1000,        /* a blocking query that has lasted this long was accepted */
+    TICK_MS = 50,
+    RECONNECT_TICK_MS = 2,
+    RECONNECTS_MAX = 8,
     TEXT_SIZE_MAX = 4096,
     STATUS_UNAVAILABLE = 503,
 };
@@ -318,7 +321,7 @@ static void on_done(void *context, CURLcode code)
     }
     if (!relay->is_answered) {
         attempt_cancel(relay);
-        advance(relay, rk_monotonic_ms());
+        relay->proxy->tick_ms = 0;
     }
 }
 
@@ -372,11 +375,7 @@ static void relay_tick(struct relay *relay, uint64_t now_ms)
             finish(relay);
         }
     }
-    if (relay->is_answered) {
-        return;
-    }
-    if (relay->member == NULL) {
-        advance(relay, now_ms);
+    if (relay->is_answered || relay->member == NULL) {
         return;
     }
     failures_forget(relay, now_ms);
@@ -385,10 +384,32 @@ static void relay_tick(struct relay *relay, uint64_t now_ms)
     }
 }
 
+static bool is_connecting(const struct relay *relay)
+{
+    return relay->member != NULL && !relay->fetch.is_sent;
+}
+
+/* The blocking queries of a lost member move a few at a time. Otherwise their handshakes would delay other requests, and the
+ * probes, so that the next member would seem lost too. */
 void proxy_relays_tick(struct proxy *proxy, uint64_t now_ms)
 {
+    uint32_t connecting_count = 0;
+
+    proxy->tick_ms = now_ms + TICK_MS;
     for (struct relay *at = LIST_FIRST(&proxy->relays); at != NULL; at = LIST_NEXT(at, link)) {
         relay_tick(at, now_ms);
+        connecting_count += is_connecting(at) && at->member->health >= PROXY_UNREADY;
+    }
+    for (struct relay *at = LIST_FIRST(&proxy->relays); at != NULL; at = LIST_NEXT(at, link)) {
+        if (at->is_answered || at->member != NULL) {
+            continue;
+        }
+        if (at->request.is_blocking && connecting_count >= RECONNECTS_MAX) {
+            proxy->tick_ms = now_ms + RECONNECT_TICK_MS;
+        } else {
+            advance(at, now_ms);
+            connecting_count += is_connecting(at);
+        }
     }
 }
 

@@ -17,6 +17,7 @@ struct proxy {
     struct proxy_members members;
     struct proxy_lookups lookups;
     LIST_HEAD(, relay) relays;
+    uint64_t tick_ms;     /* when proxy_relays_tick() is due */
     uint32_t waits_count; /* blocking queries and streams */
     uint32_t waits_max;
     bool is_stopping; /* ends those */
