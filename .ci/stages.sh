@@ -30,6 +30,7 @@ asan_runs=(
     replica_that_differs_is_repaired node_away_too_long_gets_a_snapshot # snapshots
     heartbeats_drive_instances settings_are_written_to_files            # apps
     command_line_keeps_its_word directories_are_synced                  # cli
+    proxy_outlasts_its_nodes proxy_keeps_its_rules                      # proxy
     services_are_found_by_dns                                           # dns
     files_are_encrypted                                                 # storage
     backup_comes_back                                                   # backup
@@ -236,6 +237,7 @@ stage_fleet() {
 stage_programs() {
     gcc_build all || return 1
     make_reporting check-clients-discovery
+    make_reporting check-calling-quick
     make_reporting check-libraries
     make_reporting check-metrics
     make_reporting check-openapi

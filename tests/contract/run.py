@@ -1,8 +1,9 @@
 #!/usr/bin/env python3
-"""run.py [--only NUMBER_OR_KIND,...] RAFTKVD DIRECTORY [FLAG...]
+"""run.py [--only NUMBER_OR_KIND,...] [--proxy RAFTKV] RAFTKVD DIRECTORY [FLAG...]
 
 Runs the contract's cases on a single node and on a cluster of three, which get the flags and keep their files in
-DIRECTORY. Prints a TAP line for each case and node. Cases of the kind "kill" need three nodes."""
+DIRECTORY. Prints a TAP line for each case and node. Cases of the kind "kill" need three nodes.
+With --proxy, each node is reached through a `raftkv proxy` of its own."""
 import argparse
 import concurrent.futures
 import shutil
@@ -24,11 +25,35 @@ import txn  # noqa: F401
 import wire
 from harness.cases import Failure
 from harness.cluster import Cluster
+from harness.processes import free_port
+from harness.proxy import Proxy
 from registry import CASES
 
 
+class ProxiedSite(wire.Site):
+    """The cases expect a particular node to answer, so the members advertise ports on which nothing listens."""
+
+    def __init__(self, raftkv, program, directory, number, flags):
+        super().__init__(program, directory, number, [*flags, f"--client-advertise=127.0.0.1:{free_port()}"])
+        self.proxy = Proxy(raftkv, directory, [self.client])
+        self.port = self.proxy.port
+
+    def is_ready(self):
+        return self.proxy.is_ready()
+
+    def checked(self, method, answer):
+        """The proxy itself refuses a NUL in the target, without the headers that describe a node."""
+        return answer if "%00" in answer.asked else super().checked(method, answer)
+
+
 class Sites(Cluster):
+    raftkv = None
+
     def make_node(self, number):
+        if self.raftkv:
+            site = ProxiedSite(self.raftkv, self.program, self.directory, number, self.flags)
+            self.cleanup.enter_context(site.proxy)
+            return site
         return wire.Site(self.program, self.directory, number, self.flags)
 
     def start(self):
@@ -96,10 +121,12 @@ def run_all(tap, cluster, wanted):
 def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--only", default="")
+    parser.add_argument("--proxy")
     parser.add_argument("program")
     parser.add_argument("directory")
     parser.add_argument("flags", nargs=argparse.REMAINDER)
     options = parser.parse_args()
+    Sites.raftkv = options.proxy
     tap, wanted = Tap(), set(filter(None, options.only.split(",")))
     with Sites(options.program, 1, options.flags, options.directory) as cluster:
         run_all(tap, cluster, wanted)

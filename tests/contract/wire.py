@@ -129,8 +129,10 @@ class Site(Node):
             self.local.connection = None
             raise
         record_response(method, target, answer.status, answer.headers, taken)
-        return always_holds(method, Answer(f"{method} {target}", answer.status, answer.getheaders(), taken,
+        return self.checked(method, Answer(f"{method} {target}", answer.status, answer.getheaders(), taken,
                                            time.monotonic() - began))
+
+    checked = staticmethod(always_holds)
 
     def raw(self, request):
         """The bytes as they are; the status line's number and all of the answer until the connection ends."""

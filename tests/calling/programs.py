@@ -1,0 +1,48 @@
+"""Builds the programs of docs/guides/calling-services.md. Each function returns the program's command."""
+import re
+import shutil
+import subprocess
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+GUIDE = (HERE / "../../docs/guides/calling-services.md").read_text()
+SPRING_PACKAGES = """beans.factory.annotation boot boot.autoconfigure cloud.client.loadbalancer
+    cloud.consul.serviceregistry context.event web.bind.annotation web.client""".split()
+
+
+def save(path, language, head=""):
+    path.write_text(head + re.search(rf"```{language}\n(.*?)```", GUIDE, re.S)[1])
+    return str(path)
+
+
+def run(folder, *words):
+    subprocess.run(words, cwd=folder, check=True)
+
+
+def python(folder):
+    return ["/usr/bin/python3", save(folder / "service.py", "python")]
+
+
+def node(folder):
+    run(folder, HERE / "../clients/install.sh", folder)
+    return ["node", save(folder / "service.mjs", "javascript")]
+
+
+def go(folder):
+    save(folder / "main.go", "go")
+    (folder / "go.mod").write_text("module service\nrequire github.com/hashicorp/consul/api v1.31.0\n")
+    run(folder, "go", "build", "-mod=mod", "-buildvcs=false")
+    return [str(folder / "service")]
+
+
+def spring(folder):
+    imports = "".join(f"import org.springframework.{name}.*;\n" for name in SPRING_PACKAGES)
+    save(folder / "application.yml", "yaml")
+    save(folder / "Service.java", "java", "package guide;\n" + imports)
+    shutil.copyfile(HERE / "pom.xml", folder / "pom.xml")
+    run(folder, "mvn", "-q", "-B", "dependency:copy-dependencies", "-DoutputDirectory=lib")
+    run(folder, "javac", "-cp", "lib/*", "-d", ".", "Service.java")
+    return ["java", "-XX:TieredStopAtLevel=1", "-cp", f"{folder}:{folder}/lib/*", "guide.Service"]
+
+
+BUILDERS = {builder.__name__: builder for builder in (python, node, go, spring)}
