@@ -4,8 +4,8 @@
 
 #include "api/access.h"
 #include "api/attribution.h"
-#include "api/caller.h"
 #include "api/conditions.h"
+#include "api/head.h"
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/frame.h"
@@ -93,13 +93,11 @@ static struct sm_command_once once_of(const struct api_call *call, uint8_t key[1
 
 static struct rk_bytes once_client(const struct api_call *call, uint8_t client[SM_ONCE_CLIENT_SIZE])
 {
-    if (call->access != NULL && call->access->secret != NULL) {
-        client[0] = SM_ONCE_CLIENT_TOKEN;
-        memcpy(client + 1, call->access->token.rights.accessor.bytes, RK_UUID_SIZE);
-    } else {
-        client[0] = SM_ONCE_CLIENT_ADDRESS;
-        caller_address(call, client + 1);
-    }
+    const struct ledger_client sender = head_client(call);
+
+    client[0] = sender.has_token ? SM_ONCE_CLIENT_TOKEN : SM_ONCE_CLIENT_ADDRESS;
+    memcpy(client + 1, sender.has_token ? sender.accessor.bytes : sender.address,
+           SM_ONCE_CLIENT_SIZE - 1);
     return (struct rk_bytes){.data = client, .size = SM_ONCE_CLIENT_SIZE};
 }
 
