@@ -74,6 +74,8 @@ name_runs() {
 scripts/bootstrap.sh asan
 asan_configure
 cd build-asan
+# Otherwise the messages of a regeneration would appear in the output of expand().
+quietly build.log make -s Makefile
 
 # A misspelled name is reported before the build, which can take minutes.
 for name; do
