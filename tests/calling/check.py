@@ -113,7 +113,8 @@ class World:
         """Lets each service make as many calls as fit into the time, and at least ten."""
         wanted = [(service, service.calls + max(10, 20 * seconds)) for service in self.services]
         wait_for(f"calls during {what}",
-                 lambda: all(each.calls >= count or each.failures for each, count in wanted), 60 + 20 * seconds)
+                 lambda: all(each.calls >= count or each.failures for each, count in wanted),
+                 60 + 20 * seconds)
         print(f"{what}: {sum(each.calls for each in self.services)} calls so far,",
               f"the slowest now {max(each.slowest for each in self.services):.2f} s", flush=True)
         for service in self.services:
