@@ -172,6 +172,12 @@ static bool route_allows(struct api_call *call, const struct node_view *node)
            refuse(call->access, ERROR_FORBIDDEN, "Permission denied");
 }
 
+static bool is_of_catalog(const struct api_route *route)
+{
+    return rk_bytes_has_prefix(extra_bytes(route->path), extra_bytes("/v1/catalog/")) ||
+           rk_bytes_has_prefix(extra_bytes(route->path), extra_bytes("/v1/health/"));
+}
+
 bool access_begin(struct api_call *call, const struct node_view *node)
 {
     struct api_access *access = call->access;
@@ -182,6 +188,10 @@ bool access_begin(struct api_call *call, const struct node_view *node)
     /* Copied, because the audit record is written after the root has been released. */
     if (access->token.is_of_login) {
         login_subject_of_description(access->token.description, access->subject);
+    }
+    /* An expiry needs no confirmation by a leader. After a 500, a cache would go on serving the token. */
+    if (has_expired(&access->token.rights) && is_of_catalog(call->route)) {
+        call->is_fresh = true;
     }
     return is_open || (token_is_alive(access) && route_allows(call, node));
 }
@@ -200,9 +210,11 @@ bool access_renew(struct api_call *call, const struct sm_root *root, const struc
     return token_is_alive(access) && route_allows(call, node);
 }
 
+/* Data of unknown age may precede a revocation that the node had applied before its restart. */
 bool access_is_too_stale(const struct api_call *call, const struct node_view *node)
 {
-    return access_is_out_of_date(call->access, node) && !call->route->is_rescue;
+    return access_is_out_of_date(call->access, node) && !call->route->is_rescue &&
+           (!is_of_catalog(call->route) || node->data_age_ms == UINT64_MAX);
 }
 
 void access_conclude(const struct api_access *access, struct http_response *response)

@@ -125,7 +125,8 @@ static inline bool access_is_out_of_date(const struct api_access *access,
 {
     return access != NULL && access->secret != NULL && node->data_age_ms > API_STALE_MS_MAX;
 }
-/* The same, for a ?stale read. A backup is exempt: it is how the data of a cluster without a quorum is saved. */
+/* The same, for a ?stale read. A backup is exempt: it is how the data of a cluster without a quorum is saved.
+ * So is the catalog, because services must keep finding each other. */
 bool access_is_too_stale(const struct api_call *call, const struct node_view *node);
 /* Appends the caller's permissions to a response cache key, which is valid within one state lineage. */
 void access_append_identity(const struct api_access *access, struct rk_buf *buf);

@@ -113,6 +113,29 @@ START_TEST(stale_with_a_token_ends_30_s_after_the_last_word_of_a_leader)
 }
 END_TEST
 
+START_TEST(stale_catalog_needs_a_live_token_but_no_leader)
+{
+    static const char *const targets[] = {"/v1/health/service/web?stale&token=" SECRET,
+                                          "/v1/health/state/any?cached&token=" SECRET,
+                                          "/v1/catalog/services?stale&token=" SECRET};
+
+    node.data_age_ms = UINT64_MAX;
+    ck_assert_int_eq(begin(HTTP_GET, targets[_i], false), API_READ);
+    ck_assert_int_eq(call.consistency, API_DEFAULT);
+
+    node.data_age_ms = 3600000;
+    ck_assert_int_eq(begin(HTTP_GET, targets[_i], false), API_READ);
+    ck_assert_int_eq(call.consistency, API_STALE);
+    ck_assert(api_is_still_allowed(&call, &root, &node));
+
+    for (uint32_t i = 0; i < API_KNOWN_TOKENS_COUNT; i++) {
+        guard.known[i].token.rights.expires_ms = 1;
+    }
+    ck_assert_int_eq(begin(HTTP_GET, targets[_i], false), API_RESPOND);
+    ck_assert_uint_eq(response.status, 403);
+}
+END_TEST
+
 START_TEST(stale_backup_needs_a_management_token_but_no_leader)
 {
     bool streams = false;
@@ -148,6 +171,7 @@ TEST_SUITE(acl_access)
     tcase_add_loop_test(tcase, node_that_knows_no_tokens_yet_forwards_nothing, 0, 3);
     tcase_add_test(tcase, only_a_fresh_root_lets_members_be_changed);
     tcase_add_test(tcase, stale_with_a_token_ends_30_s_after_the_last_word_of_a_leader);
+    tcase_add_loop_test(tcase, stale_catalog_needs_a_live_token_but_no_leader, 0, 3);
     tcase_add_test(tcase, stale_backup_needs_a_management_token_but_no_leader);
     tcase_add_test(tcase, rights_are_looked_up_again_in_a_state_that_took_over);
 }
