@@ -385,7 +385,7 @@
       "NAME [--port N] [--tag TAG]... [--check CHECK]... | --file PATH [--dry-run]",               \
       "Register a service instance, or those in Consul definition files.")                         \
     X("service", "run", 2, ARGS_WORDS_MAX,                                                         \
-      ARGS_LIST(ARGS_OF_INSTANCE, ARGS_TTL, ARGS_KILL_TIMEOUT), cmd_service_run,                   \
+      ARGS_LIST(ARGS_OF_INSTANCE, ARGS_TTL, ARGS_DRAIN, ARGS_KILL_TIMEOUT), cmd_service_run,       \
       "NAME --port N [--tag TAG]... [--check CHECK]... -- COMMAND [ARGUMENT]...",                  \
       "Run a command and keep it registered as a service instance until it exits.")                \
     X("service", "watch", 1, ARGS_WORDS_MAX,                                                       \

@@ -147,7 +147,10 @@
            "Serve DNS on port 8600 of this and all later members, and create its token.")          \
     VALUE(DRAIN, "drain", "TIME", TIME, drain_ms,                                                  \
           "Time for which the command keeps running after the instance has left discovery.",       \
-          .default_value = "250ms", .minimum = "0s")                                               \
+          .default_value = "250ms", .minimum = "0s",                                               \
+          USES(IN("service run",                                                                   \
+                  "Time for which the command keeps running after the instance is deregistered.",  \
+                  .default_value = "0s")))                                                         \
     SWITCH(DRY_RUN, "dry-run", "Report what would be done, and write nothing.",                    \
            .conflicts = ARGS_LIST(ARGS_FOLLOW))                                                    \
     VALUE(ENCRYPTION_KEY_FILE, "encryption-key-file", "FILE", FILE_NAME, encryption_key_file,      \

@@ -48,6 +48,10 @@ bool child_signal_take(struct child *child);
 void child_signal_pass(struct child *child);
 /* Dequeues and forwards all pending signals. */
 void child_signals_pass(struct child *child);
+/* Forwards pending signals, except for a stop signal. Returns false once one has arrived. */
+bool child_continues(struct child *child);
+/* Forwards that stop signal, after the time of --drain if the flag is given. */
+void child_stop(struct child *child, const struct args *args);
 /* Returns 128 plus stop_signal, or plus the last signal if there was no stop signal. */
 int child_signal_status(const struct child *child);
 

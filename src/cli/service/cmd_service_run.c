@@ -20,7 +20,7 @@ static int command_run(struct heartbeat *heartbeat, struct child *child)
     }
     if (child->stop_signal != 0) { /* deregister first, to stop new traffic */
         (void)instance_deregister(&heartbeat->instance);
-        child_signal_pass(child);
+        child_stop(child, heartbeat->instance.args);
     }
     return child_wait(child);
 }

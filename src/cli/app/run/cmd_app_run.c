@@ -13,17 +13,6 @@ enum { VALIDATOR_POLL_MS = 20 };
 
 static const char predecessor_exited[] = "the instance's previous process exited";
 
-/* Forwards pending signals, except for a stop signal. Returns whether the wrapper continues. */
-static bool signals_handle(struct child *child)
-{
-    while (child->stop_signal == 0 && child_signal_take(child)) {
-        if (child->stop_signal == 0 && child_is_started(child)) {
-            child_signal_pass(child);
-        }
-    }
-    return child->stop_signal == 0;
-}
-
 static void turn(struct wrapper *wrapper)
 {
     struct presence *presence = &wrapper->presence;
@@ -56,24 +45,6 @@ static void turn(struct wrapper *wrapper)
     }
 }
 
-/* A second stop signal ends the wait. The first one stays in child->signal otherwise. */
-static void shutdown_drain(struct child *child, uint64_t until_ms)
-{
-    const int first = child->stop_signal;
-
-    child->stop_signal = 0;
-    for (uint64_t now_ms = rk_boottime_ms();
-         now_ms < until_ms && signals_handle(child) && !child_has_ended(child);
-         now_ms = rk_boottime_ms()) {
-        (void)client_rest(child->interrupts, until_ms - now_ms);
-    }
-    if (child->stop_signal == 0) {
-        child->stop_signal = first;
-        child->signal = first;
-        child->is_typed = false;
-    }
-}
-
 /* Deregisters first, to stop new traffic. The instance never turns critical, so a rollout does not count a failure. */
 static int shut_down(struct wrapper *wrapper)
 {
@@ -87,10 +58,7 @@ static int shut_down(struct wrapper *wrapper)
     worker_release(&wrapper->worker); /* a successor may start before the program has exited */
     if (child_is_started(child)) {
         (void)instance_deregister(&wrapper->presence.heartbeat.instance);
-        if (args_has(wrapper->args, ARGS_DRAIN) && !child->is_typed) {
-            shutdown_drain(child, rk_boottime_ms() + wrapper->args->drain_ms);
-        }
-        child_signal_pass(child);
+        child_stop(child, wrapper->args);
         status = child_wait(child);
     }
     heartbeat_end(&wrapper->presence.heartbeat);
@@ -117,7 +85,7 @@ static int supervise(struct wrapper *wrapper)
 
     predecessor_judge(wrapper);
     presence_begin(&wrapper->presence);
-    while (signals_handle(&wrapper->child)) {
+    while (child_continues(&wrapper->child)) {
         program_reap(wrapper);
         if (wrapper->child.stop_signal != 0) {
             break;
