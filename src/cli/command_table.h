@@ -183,15 +183,16 @@
       "Make this machine the first member of a new cluster, with TLS, ACLs, encryption, an audit " \
       "log and backups.")                                                                          \
     X("cluster", "invite", 0, 1,                                                                   \
-      ARGS_LIST(ARGS_OFFLINE, ARGS_DIR, ARGS_PRIVATE, ARGS_APP, ARGS_RENEW, ARGS_DAYS,             \
-                ARGS_TIMEOUT),                                                                     \
+      ARGS_LIST(ARGS_OFFLINE, ARGS_DIR, ARGS_PRIVATE, ARGS_APP, ARGS_SERVICE, ARGS_POLICY,         \
+                ARGS_RENEW, ARGS_DAYS, ARGS_TIMEOUT),                                              \
       cmd_cluster_invite,                                                                          \
-      "{NAME=HOST[,HOST]... [--renew] | --app NAME} [--private DIR] [--dir DIR]",                  \
+      "{NAME=HOST[,HOST]... [--renew] | --app NAME | --service NAME...} [--policy NAME]... "       \
+      "[--private DIR] [--dir DIR]",                                                               \
       "Write an invitation that adds a member, replaces a dead one, renews a certificate, or "     \
-      "lets a machine run an app.")                                                                \
-    X("cluster", "join", 0, 0, ARGS_LIST(ARGS_OFFLINE, ARGS_DIR, ARGS_TIMEOUT), cmd_cluster_join,  \
-      "[--dir DIR] [--timeout TIME]",                                                              \
-      "Set this machine up from the invitation on standard input, and wait until it is a voter.")  \
+      "lets a machine run an app or services.")                                                    \
+    X("cluster", "join", 0, 0, ARGS_LIST(ARGS_OFFLINE, ARGS_DIR, ARGS_PORT, ARGS_TIMEOUT),         \
+      cmd_cluster_join, "[--dir DIR] [--port N] [--timeout TIME]",                                 \
+      "Set this machine up from the invitation on standard input, and wait until it is ready.")    \
     X("completion", NULL, 1, 1, ARGS_LIST(ARGS_OFFLINE), cmd_completion, "bash | zsh | fish",      \
       "Print a shell completion script for raftkv.")                                               \
     X("doctor", NULL, 0, 0, ARGS_LIST(ARGS_BUNDLE), cmd_doctor, "[--bundle FILE]",                 \

@@ -46,7 +46,7 @@
     X(PORT, uint64_t, port_store, "a port, from 0 to 65535")                                     \
     X(PREFIXES, struct args_list, name_list_store,                                               \
       "one of up to 64 non-empty prefixes or patterns in UTF-8")                                 \
-    X(PROFILES, struct args_list, name_list_store, "non-empty text in UTF-8")                    \
+    X(NAMES, struct args_list, name_list_store, "non-empty text in UTF-8")                       \
     X(ROLES, struct args_list, name_list_store, "the name or id of one of up to 64 roles")       \
     X(SEPARATOR, const char *, separator_store, "1 to 4 underscores")                            \
     X(SHELL_COMMAND, const char *, name_store, "a shell command")                                \
@@ -331,15 +331,17 @@
     VALUE(POLICY, "policy", "NAME", POLICIES, policies,                                            \
           "Name or ID of an ACL policy to attach. May be repeated.",                               \
           .conflicts = ARGS_LIST(ARGS_NO_POLICIES))                                                \
-    VALUE(PORT, "port", "N", PORT, port, "Port on which the service instance listens.",            \
-          USES(IN("login", "Local port to which the browser returns.", .default_value = "8550",    \
-                  .ignores_zero = true)))                                                          \
+    VALUE(                                                                                         \
+        PORT, "port", "N", PORT, port, "Port on which the service instance listens.",              \
+        USES(IN("cluster join", "Port of the local proxy (default: its previous port, or 8500)."), \
+             IN("login", "Local port to which the browser returns.", .default_value = "8550",      \
+                .ignores_zero = true)))                                                            \
     SWITCH(PRISTINE, "pristine", "Do not pass the existing environment variables to the command.") \
     VALUE(PRIVATE, "private", "DIR", DIRECTORY, private_folder,                                    \
           "Copy of the cluster's private folder (default: this machine's own).")                   \
     VALUE(PROBE_LISTEN, "probe-listen", "ADDRESS", LISTEN, probe_listen,                           \
           "Serve `/livez` and `/readyz` at ADDRESS, such as `:8081` or `127.0.0.1:8081`.")         \
-    VALUE(PROFILE, "profile", "NAME", PROFILES, profiles,                                          \
+    VALUE(PROFILE, "profile", "NAME", NAMES, profiles,                                             \
           "Spring profile whose documents are merged too, or `none`. With `--merge spring`, "      \
           "it may be repeated or be a comma-separated list.")                                      \
     SWITCH(PROTECT_HOTFIXES, "protect-hotfixes",                                                   \
@@ -372,8 +374,10 @@
         SELECTOR, "selector", "EXPRESSION", UTF8, selector,                                        \
         "Apply the rule only to logins whose attributes match EXPRESSION (default: all logins).")  \
     VALUE(                                                                                         \
-        SERVICE, "service", "NAME", NAME, service,                                                 \
-        "Service whose instances run the app (default: the app's name with dashes for slashes).")  \
+        SERVICE, "service", "NAME", NAMES, services,                                               \
+        "Service whose instances run the app (default: the app's name with dashes for slashes).",  \
+        USES(IN("cluster invite", "Invite a machine that runs the service NAME through a local "   \
+                                  "proxy. May be repeated.")))                                     \
     VALUE(SECRETS, "secrets", "CHOICE", TEXT, secrets_choice,                                      \
           "`keep` the current values of all secrets, or `restore` the old ones. By default, only " \
           "secrets that were rotated on their own are kept.")                                      \

@@ -5,19 +5,32 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "acl/identity.h"
 #include "base/clock.h"
 #include "base/equal.h"
 #include "base/net/http_status.h"
 #include "cli/defaults.h"
 #include "cli/input.h"
 #include "cli/output.h"
+#include "cli/security/acl_grants.h"
 #include "cli/setup/member_files.h"
 #include "cli/setup/private_folder.h"
 #include "cli/setup/requests.h"
 #include "cli/terminal.h"
 
-static const char policy_name[] = "raftkv-cluster-join";
-static const char policy_rules[] = "operator = \"write\"\n";
+enum { SERVICE_NAME_SIZE_MAX = 100 }; /* it becomes part of a policy's name */
+
+struct policy {
+    const char *name;
+    const char *description;
+    const char *rules;
+};
+
+static const struct policy join_policy = {"raftkv-cluster-join", "Lets an invited machine join",
+                                          "operator = \"write\"\n"};
+static const struct policy lookup_policy = {
+    "raftkv-cluster-lookup", "Lets an invited machine look up services",
+    "service_prefix \"\" { policy = \"read\" }\nnode_prefix \"\" { policy = \"read\" }\n"};
 
 struct invite {
     struct site site;
@@ -138,29 +151,30 @@ static bool token_add(struct invite *invite, json_t *fields)
     return true;
 }
 
-/* -- a member -- */
-
 /* If another command creates the policy first, this creation fails, and the read below finds it. */
-static bool policy_ensure(struct site *site)
+static bool policy_ensure(struct site *site, const struct policy *wanted)
 {
-    const struct path path = path_join("/v1/acl/policy/name", policy_name);
+    const struct path path = path_join("/v1/acl/policy/name", wanted->name);
     struct call call = call_begin(site->cli, "GET", path.text, NULL);
 
     if (!requests_send(&call, NULL)) {
         call_next(&call, "PUT", "/v1/acl/policy", NULL);
-        (void)requests_send(&call, json_pack("{ssssss}", "Name", policy_name, "Rules", policy_rules,
-                                             "Description", "Lets an invited machine join"));
+        (void)requests_send(&call, json_pack("{ssssss}", "Name", wanted->name, "Rules",
+                                             wanted->rules, "Description", wanted->description));
     }
     call_done(&call);
     json_t *policy = requests_fetch(site, "GET", path.text, NULL);
-    const bool is_ours = rk_bytes_equal_text(reply_bytes(policy, "Rules"), policy_rules);
+    const bool is_ours = rk_bytes_equal_text(reply_bytes(policy, "Rules"), wanted->rules);
     if (policy != NULL && !is_ours) {
-        cli_note(site->cli, "the ACL policy %s has been changed; delete it, and it is created anew",
-                 policy_name);
+        cli_note(site->cli,
+                 "the ACL policy %s has been changed; rename or delete it, and it is created anew",
+                 wanted->name);
     }
     json_decref(policy);
     return is_ours;
 }
+
+/* -- a member -- */
 
 /* After a rotation, an old copy of the folder would give the new member a key that the others have dropped. */
 static bool keys_check(struct invite *invite)
@@ -201,9 +215,10 @@ static bool member_invite(struct invite *invite)
     (void)snprintf(text, sizeof(text), "Invitation of %s (raftkv cluster)", name);
     /* With two valid invitations for one name, two machines could replace each other. */
     return has_keys && private_folder_share(invite->site.cli, invite->folder.text, invitation) &&
-           policy_ensure(&invite->site) && requests_delete_tokens(&invite->site, text) &&
+           policy_ensure(&invite->site, &join_policy) &&
+           requests_delete_tokens(&invite->site, text) &&
            token_add(invite, json_pack("{sssss[{ss}]}", "Description", text, "ExpirationTTL", "1h",
-                                       "Policies", "Name", policy_name));
+                                       "Policies", "Name", join_policy.name));
 }
 
 static bool node_invite(struct invite *invite)
@@ -249,10 +264,15 @@ static bool node_invite(struct invite *invite)
 
 /* -- a machine for programs -- */
 
-static bool app_invite(struct invite *invite, const char *app)
+static bool policy_attach(struct site *site, const struct policy *policy, json_t *token)
 {
-    char list[ADDRESS_LIST_SIZE] = "";
-    char description[320];
+    (void)json_array_append_new(json_object_get(token, "Policies"),
+                                json_pack("{ss}", "Name", policy->name));
+    return policy_ensure(site, policy);
+}
+
+static bool app_grant(struct invite *invite, const char *app, json_t *token)
+{
     struct call call = call_begin(invite->site.cli, "GET", "/v1/apps/definition/", app);
 
     /* Not an error, because a machine may be prepared before its app. */
@@ -261,15 +281,72 @@ static bool app_invite(struct invite *invite, const char *app)
                  "warning: the app %s does not exist; check the name with `raftkv app list`", app);
     }
     call_done(&call);
+    invitation_set(&invite->invitation, INVITATION_APP, output_text(app));
+    return policy_attach(&invite->site, &lookup_policy, token);
+}
+
+/* Spring Cloud Consul reads config/NAME/ and config/application/, each also with ",PROFILE". The own folder of a
+ * service named config would hold the settings of all others. */
+static bool service_grant(struct site *site, const char *service, json_t *token)
+{
+    char name[SERVICE_NAME_SIZE_MAX + 32];
+    char rules[1024];
+
+    (void)snprintf(name, sizeof(name), "raftkv-service-%s", service);
+    const int size = snprintf(rules, sizeof(rules),
+                              "key_prefix \"config/application/\" { policy = \"read\" }\n"
+                              "key_prefix \"config/application,\" { policy = \"read\" }\n"
+                              "key_prefix \"config/%s/\" { policy = \"read\" }\n"
+                              "key_prefix \"config/%s,\" { policy = \"read\" }\n",
+                              service, service);
+    if (strcmp(service, "config") != 0) {
+        (void)snprintf(rules + size, sizeof(rules) - (size_t)size,
+                       "key_prefix \"%s/\" { policy = \"read\" }\n", service);
+    }
+    (void)json_array_append_new(json_object_get(token, "ServiceIdentities"),
+                                json_pack("{ss}", "ServiceName", service));
+    return policy_attach(site, &(struct policy){name, "Lets a service read its settings", rules},
+                         token);
+}
+
+static bool services_grant(struct invite *invite, const struct args *args, json_t *token)
+{
+    struct rk_buf grants;
+    bool is_done = true;
+
+    rk_buf_init(&grants, INVITATION_GRANTS_SIZE);
+    for (uint32_t i = 0; is_done && i < args->services.count; i++) {
+        rk_buf_printf(&grants, "%s--service=%s", i > 0 ? " " : "", args->services.values[i]);
+        is_done = service_grant(&invite->site, args->services.values[i], token);
+    }
+    for (uint32_t i = 0; i < args->policies.count; i++) {
+        rk_buf_printf(&grants, " --policy=%.128s", args->policies.values[i]);
+    }
+    invitation_set(&invite->invitation, INVITATION_GRANTS, rk_buf_bytes(&grants));
+    rk_buf_done(&grants);
+    return is_done;
+}
+
+static bool programs_invite(struct invite *invite, const struct args *args)
+{
+    const bool is_app = args_has(args, ARGS_APP);
+    const struct args_list *names = is_app ? &args->app_identities : &args->services;
+    char list[ADDRESS_LIST_SIZE] = "";
+    char description[320];
+
     /* Programs use the first node that responds, so each machine gets another order. */
     member_addresses_add(invite, (size_t)(rk_random_u64() % UINT16_MAX), list);
     invitation_set(&invite->invitation, INVITATION_ADDRESSES, output_text(list));
-    invitation_set(&invite->invitation, INVITATION_APP, output_text(app));
-    (void)snprintf(description, sizeof(description), "A machine that runs %s (raftkv cluster)",
-                   app);
-    return token_add(invite,
-                     json_pack("{sss[{sss{ss}}]}", "Description", description, "TemplatedPolicies",
-                               "TemplateName", "builtin/app", "TemplateVariables", "name", app));
+    (void)snprintf(description, sizeof(description), "A machine that runs %s%s (raftkv cluster)",
+                   names->values[0], names->count > 1 ? " and other services" : "");
+    json_t *token = acl_grants_apply(
+        args, json_pack("{sss[]s[]}", "Description", description, "Policies", "ServiceIdentities"));
+    if (!(is_app ? app_grant(invite, names->values[0], token)
+                 : services_grant(invite, args, token))) {
+        json_decref(token);
+        return false;
+    }
+    return token_add(invite, token);
 }
 
 /* -- the command -- */
@@ -285,9 +362,9 @@ static bool invitation_make(struct invite *invite, const struct args *args)
                       "private folder with --private");
         return false;
     }
-    if (args_has(args, ARGS_APP)) {
+    if (args->words[2] == NULL) {
         return private_folder_read(cli, folder, "ca.pem", &invite->invitation, INVITATION_CA) &&
-               members_fetch(invite, args) && app_invite(invite, args->app_identities.values[0]);
+               members_fetch(invite, args) && programs_invite(invite, args);
     }
     return private_folder_issue(cli, folder, args, &invite->invitation) &&
            (args_has(args, ARGS_RENEW) || (members_fetch(invite, args) && node_invite(invite)));
@@ -297,14 +374,25 @@ static enum cli_exit usage_check(const struct cli *cli, const struct args *args,
                                  struct invitation *invitation)
 {
     const struct args_list *apps = &args->app_identities;
+    const bool is_member = args->words[2] != NULL;
 
-    if (apps->count + (args->words[2] != NULL) != 1) {
+    if (apps->count + args_has(args, ARGS_SERVICE) + is_member != 1 ||
+        (is_member && args_has(args, ARGS_POLICY))) {
         return cli_usage(cli, args);
+    }
+    for (uint32_t i = 0; i < args->services.count; i++) {
+        const struct rk_bytes name = output_text(args->services.values[i]);
+        if (!acl_identity_name_is_valid(name) || name.size > SERVICE_NAME_SIZE_MAX) {
+            return cli_fail(cli, CLI_USAGE,
+                            "--service: expected up to %d lowercase letters and digits, with - or "
+                            "_ between them; repeat the flag for each service",
+                            SERVICE_NAME_SIZE_MAX);
+        }
     }
     if (apps->count > 0 && !invitation_is_app(apps->values[0])) {
         return cli_fail(cli, CLI_USAGE, "--app: expected the name of an app, such as shop/prod");
     }
-    if (apps->count == 0 && !private_folder_issue(cli, NULL, args, invitation)) {
+    if (is_member && !private_folder_issue(cli, NULL, args, invitation)) {
         return CLI_USAGE;
     }
     if (terminal_is_output()) {

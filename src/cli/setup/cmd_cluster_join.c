@@ -7,6 +7,7 @@
 #include "cli/security/certificate.h"
 #include "cli/setup/admission.h"
 #include "cli/setup/backups.h"
+#include "cli/setup/local_proxy.h"
 #include "cli/setup/member_files.h"
 #include "cli/setup/node_process.h"
 #include "cli/setup/private_folder.h"
@@ -51,6 +52,33 @@ static bool single_node_disable(const struct site *site)
     return systemctl(site, "disable", unit) && systemctl(site, "stop", unit);
 }
 
+static bool client_prepare(const struct join *join)
+{
+    const struct site *site = &join->site;
+
+    return member_files_exist(site) ||
+           (single_node_check(site) && single_node_disable(site) &&
+            site_install(site, "ca.pem", SITE_PUBLIC, join->invitation.fields[INVITATION_CA]));
+}
+
+static bool services_join(struct join *join, uint16_t port)
+{
+    struct site *site = &join->site;
+    const struct path token = site_path(site, LOCAL_PROXY_TOKEN_NAME);
+    char list[ADDRESS_LIST_SIZE] = "";
+    struct path old;
+    const bool has_token =
+        site_setting(site, "client.env", "RAFTKV_TOKEN_FILE", old.text, PATH_MAX);
+
+    if (member_files_exist(site)) {
+        member_files_address(site, list);
+    }
+    address_list_add(list, join->invitation.fields[INVITATION_ADDRESSES]);
+    return local_proxy_check(site, &join->invitation) && client_prepare(join) &&
+           member_files_set_client(site, list, has_token ? NULL : token.text) &&
+           local_proxy_set_up(site, &join->invitation, port);
+}
+
 static bool app_join(struct join *join)
 {
     const struct site *site = &join->site;
@@ -62,12 +90,7 @@ static bool app_join(struct join *join)
     const struct path file = site_path(site, name.text);
     const bool has_token =
         site_setting(site, "client.env", "RAFTKV_TOKEN_FILE", old.text, PATH_MAX);
-    if (!member_files_exist(site) &&
-        !(single_node_check(site) && single_node_disable(site) &&
-          site_install(site, "ca.pem", SITE_PUBLIC, fields[INVITATION_CA]))) {
-        return false;
-    }
-    if (!parents_make(site, file) ||
+    if (!client_prepare(join) || !parents_make(site, file) ||
         !site_write(site, file.text, SITE_SECRET, output_text(fields[INVITATION_TOKEN])) ||
         !member_files_set_client(site, fields[INVITATION_ADDRESSES],
                                  has_token ? NULL : file.text)) {
@@ -258,18 +281,25 @@ static bool member_join(struct join *join)
     return administration_set_up(join, list);
 }
 
-static bool join_run(struct join *join)
+static bool join_run(struct join *join, const struct args *args)
 {
     struct site *site = &join->site;
     const struct invitation *invitation = &join->invitation;
     const enum invitation_kind kind = invitation_kind(invitation);
 
+    if (args_has(args, ARGS_PORT) && kind != INVITATION_FOR_SERVICES) {
+        cli_note(site->cli, "--port is the proxy's port, and needs an invitation with --service");
+        return false;
+    }
     if ((kind != INVITATION_FOR_APP && !site_find_user(site)) || !site_lock(site) ||
         !private_folder_protect(site) || !member_files_check_cluster(site, invitation)) {
         return false;
     }
     if (kind == INVITATION_FOR_APP) {
         return app_join(join);
+    }
+    if (kind == INVITATION_FOR_SERVICES) {
+        return services_join(join, (uint16_t)args->port);
     }
     if (!member_files_check_member(site, invitation)) {
         return false;
@@ -299,7 +329,7 @@ enum cli_exit cmd_cluster_join(struct cli *cli, const struct args *args)
     bool is_done = invitation_read(cli, &join.invitation);
     if (is_done) {
         site_find(cli, args, &join.site);
-        is_done = join_run(&join);
+        is_done = join_run(&join, args);
         site_close(&join.site);
     }
     cli->credentials.ca = NULL;

@@ -57,6 +57,11 @@ static bool is_address_list(const char *text)
     return consists_of(text, ALPHANUMERIC "._-[]:,") && nodes_parse(text, true, &nodes) == RK_OK;
 }
 
+static bool is_grants(const char *text)
+{
+    return consists_of(text, ALPHANUMERIC "_-/= ") && strlen(text) < INVITATION_GRANTS_SIZE;
+}
+
 static bool is_token(const char *text)
 {
     return credentials_is_token(output_text(text));
@@ -71,6 +76,7 @@ enum {
     MEMBER = 1 << INVITATION_FOR_MEMBER,
     RENEWAL = 1 << INVITATION_FOR_RENEWAL,
     APP = 1 << INVITATION_FOR_APP,
+    SERVICES = 1 << INVITATION_FOR_SERVICES,
 };
 
 static const struct {
@@ -78,8 +84,8 @@ static const struct {
     unsigned required_for;
     bool (*is_valid)(const char *text); /* NULL: checked below, or by raftkvd --check-config */
 } fields[INVITATION_FIELDS_COUNT] = {
-    [INVITATION_CA] = {"CA", MEMBER | RENEWAL | APP, is_certificates},
-    [INVITATION_ADDRESSES] = {"Addresses", MEMBER | APP, is_address_list},
+    [INVITATION_CA] = {"CA", MEMBER | RENEWAL | APP | SERVICES, is_certificates},
+    [INVITATION_ADDRESSES] = {"Addresses", MEMBER | APP | SERVICES, is_address_list},
     [INVITATION_NAME] = {"Name", MEMBER | RENEWAL, invitation_is_name},
     [INVITATION_HOST] = {"Host", MEMBER | RENEWAL, invitation_is_host},
     [INVITATION_CERTIFICATE] = {"Certificate", MEMBER | RENEWAL, NULL},
@@ -87,14 +93,18 @@ static const struct {
     [INVITATION_ENCRYPTION_KEYS] = {"EncryptionKeys", MEMBER, NULL},
     [INVITATION_SETTINGS] = {"Settings", MEMBER, NULL},
     [INVITATION_DNS_TOKEN] = {"DNSToken", 0, is_token},
-    [INVITATION_TOKEN] = {"Token", MEMBER | APP, is_token},
+    [INVITATION_TOKEN] = {"Token", MEMBER | APP | SERVICES, is_token},
     [INVITATION_APP] = {"App", APP, invitation_is_app},
+    [INVITATION_GRANTS] = {"Grants", SERVICES, is_grants},
 };
 
 enum invitation_kind invitation_kind(const struct invitation *invitation)
 {
     if (invitation->fields[INVITATION_APP] != NULL) {
         return INVITATION_FOR_APP;
+    }
+    if (invitation->fields[INVITATION_GRANTS] != NULL) {
+        return INVITATION_FOR_SERVICES;
     }
     return invitation->fields[INVITATION_TOKEN] != NULL ? INVITATION_FOR_MEMBER
                                                         : INVITATION_FOR_RENEWAL;
@@ -136,7 +146,7 @@ static bool validate(const struct cli *cli, const struct invitation *invitation)
             return false;
         }
     }
-    const char *fault = kind == APP
+    const char *fault = kind == APP || kind == SERVICES
                             ? NULL
                             : certificate_check_node(output_text(certificate),
                                                      output_text(invitation->fields[INVITATION_CA]),

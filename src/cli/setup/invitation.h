@@ -11,7 +11,7 @@
 #define INVITATION_PEER_PORT   "8300"
 #define INVITATION_DNS_PORT    "8600"
 
-enum { INVITATION_ADDRESS_SIZE = 272 };
+enum { INVITATION_ADDRESS_SIZE = 272, INVITATION_GRANTS_SIZE = 20 << 10 };
 
 enum invitation_field {
     INVITATION_CA,
@@ -23,12 +23,18 @@ enum invitation_field {
     INVITATION_ENCRYPTION_KEYS,
     INVITATION_SETTINGS, /* the text of shared.conf */
     INVITATION_DNS_TOKEN,
-    INVITATION_TOKEN, /* the app's token, or a short-lived one that can change the membership */
+    INVITATION_TOKEN, /* the programs' token, or a short-lived one that can change the membership */
     INVITATION_APP,
+    INVITATION_GRANTS, /* of a token for services, such as "--service=web --policy=locks" */
     INVITATION_FIELDS_COUNT,
 };
 
-enum invitation_kind { INVITATION_FOR_MEMBER, INVITATION_FOR_RENEWAL, INVITATION_FOR_APP };
+enum invitation_kind {
+    INVITATION_FOR_MEMBER,
+    INVITATION_FOR_RENEWAL,
+    INVITATION_FOR_APP,
+    INVITATION_FOR_SERVICES,
+};
 
 struct invitation {
     char *fields[INVITATION_FIELDS_COUNT]; /* owned; NULL if absent */

@@ -16,9 +16,7 @@ enum { LOG_TAIL_SIZE = 1024 };
 
 static const char unit_name[] = "raftkvd.service";
 
-/* Starts a program without input. With `log`, it gets its own session and appends all its output to that file, so that
- * it keeps no pipe of ssh open. Otherwise only its errors are shown. Returns 0 or an errno value. */
-static int spawn(const char *const *words, const char *log, pid_t *ret)
+int process_spawn(const char *const *words, const char *log, pid_t *ret)
 {
     posix_spawn_file_actions_t actions;
     posix_spawnattr_t attributes;
@@ -46,7 +44,7 @@ static bool run(const char *const *words, const char *log)
 {
     pid_t pid = 0;
     int status = 1;
-    const int error = spawn(words, log, &pid);
+    const int error = process_spawn(words, log, &pid);
 
     while (error == 0 && waitpid(pid, &status, 0) < 0 && errno == EINTR) {
     }
@@ -115,7 +113,7 @@ static bool is_data_locked(const struct site *site)
     return is_locked;
 }
 
-static bool line_read(const char *path, char *ret, size_t ret_size)
+bool process_read_line(const char *path, char *ret, size_t ret_size)
 {
     FILE *file = fopen(path, "re");
 
@@ -137,12 +135,12 @@ static bool signal_send(const struct site *site, int number)
     char path[64];
     uint64_t pid = 0;
 
-    if (!line_read(path_join(site->data.text, "LOCK").text, text, sizeof(text)) ||
+    if (!process_read_line(path_join(site->data.text, "LOCK").text, text, sizeof(text)) ||
         rk_parse_u64(text + strspn(text, " "), &pid) != RK_OK || pid < 2 || pid > INT_MAX) {
         return false;
     }
     (void)snprintf(path, sizeof(path), "/proc/%d/comm", (int)pid);
-    return line_read(path, text, sizeof(text)) && strcmp(text, "raftkvd") == 0 &&
+    return process_read_line(path, text, sizeof(text)) && strcmp(text, "raftkvd") == 0 &&
            kill((pid_t)pid, number) == 0;
 }
 
@@ -156,8 +154,8 @@ bool node_process_start(struct site *site)
     }
     const struct path server = server_path();
     const struct path config = site_path(site, "raftkv.conf");
-    errno = spawn((const char *const[]){server.text, "--config", config.text, NULL},
-                  site_path(site, "raftkvd.log").text, &site->child);
+    errno = process_spawn((const char *const[]){server.text, "--config", config.text, NULL},
+                          site_path(site, "raftkvd.log").text, &site->child);
     return errno == 0 || site_fail(site, server.text);
 }
 
@@ -190,7 +188,7 @@ bool node_process_reload(const struct site *site)
     return true;
 }
 
-static void last_line_print(const struct site *site, const char *path)
+void process_report_exit(const struct site *site, const char *what, const char *path)
 {
     char tail[LOG_TAIL_SIZE + 1] = "";
     FILE *file = fopen(path, "re");
@@ -202,7 +200,7 @@ static void last_line_print(const struct site *site, const char *path)
         (void)fclose(file);
     }
     const char *newline = strrchr(tail, '\n');
-    cli_note(site->cli, "the node has exited; %s ends with: %s", path,
+    cli_note(site->cli, "the %s has exited; %s ends with: %s", what, path,
              newline != NULL ? newline + 1 : tail);
 }
 
@@ -216,6 +214,6 @@ bool node_process_check(struct site *site)
     if (is_data_locked(site)) {
         return true;
     }
-    last_line_print(site, site_path(site, "raftkvd.log").text);
+    process_report_exit(site, "node", site_path(site, "raftkvd.log").text);
     return false;
 }

@@ -6,6 +6,14 @@
 
 #include "cli/setup/site.h"
 
+/* Starts a program without input. With `log`, it gets its own session and appends all its output to that file, so that
+ * it keeps no pipe of ssh open. Otherwise only its errors are shown. Returns 0 or an errno value. */
+int process_spawn(const char *const *words, const char *log, pid_t *ret);
+/* Reads the first line of a file. Prints nothing. */
+bool process_read_line(const char *path, char *ret, size_t ret_size);
+/* Reports that `what` has exited, with the last line of the log at `path`. */
+void process_report_exit(const struct site *site, const char *what, const char *path);
+
 /* Runs `systemctl --quiet VERB UNIT`. */
 bool systemctl(const struct site *site, const char *verb, const char *unit);
 /* The same, for a command whose failure is not an error. Prints nothing. */

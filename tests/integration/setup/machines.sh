@@ -32,7 +32,7 @@ machine_kill() {
 
 test_end() {
     local pid
-    for pid in $(node_pids '[^/]*'); do
+    for pid in $(node_pids '[^/]*') $(pgrep -f "raftkv proxy --default-token-file $(realpath -m "$WORK")/"); do
         kill -KILL "$pid"
     done
     [ -e "$WORK/nodes.log" ] || tail -n 15 "$WORK"/*/raftkvd.log | cut -c 1-400

@@ -1,0 +1,223 @@
+#include "cli/setup/local_proxy.h"
+
+#include <errno.h>
+#include <netinet/in.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/text/parse.h"
+#include "cli/output.h"
+#include "cli/setup/node_process.h"
+#include "cli/setup/requests.h"
+
+enum { DEFAULT_PORT = 8500, REASON_SIZE = 400, COMMAND_LINE_SIZE = 4 * PATH_MAX };
+
+static const char unit_name[] = "raftkv-proxy.service";
+static const char settings_name[] = "proxy.env";
+
+struct local_proxy {
+    struct site *site;
+    struct path token;
+    char address[32];
+    pid_t child; /* that this process started, or 0 */
+};
+
+static bool has_word(const char *words, const char *word, size_t size)
+{
+    for (const char *at = words; *at != '\0'; at += strspn(at, " ")) {
+        if (strcspn(at, " ") == size && memcmp(at, word, size) == 0) {
+            return true;
+        }
+        at += strcspn(at, " ");
+    }
+    return false;
+}
+
+bool local_proxy_check(const struct site *site, const struct invitation *invitation)
+{
+    char old[INVITATION_GRANTS_SIZE];
+
+    (void)site_setting(site, settings_name, "PROXY_GRANTS", old, sizeof(old));
+    for (const char *at = old + strspn(old, " "); *at != '\0'; at += strspn(at, " ")) {
+        const size_t size = strcspn(at, " ");
+        if (!has_word(invitation->fields[INVITATION_GRANTS], at, size)) {
+            cli_note(site->cli,
+                     "the invitation lacks %.*s, and all services of this machine share one token. "
+                     "Nothing was changed. Also pass `%s` to `cluster invite`, or remove what is "
+                     "no longer needed from PROXY_GRANTS in %s",
+                     (int)size, at, old, site_path(site, settings_name).text);
+            return false;
+        }
+        at += size;
+    }
+    return true;
+}
+
+/* -- the process -- */
+
+/* Returns 0 unless the proxy of this folder runs. The file outlives it, and the ID may have been reused. */
+static pid_t pid_find(const struct local_proxy *proxy)
+{
+    char text[COMMAND_LINE_SIZE];
+    uint64_t pid = 0;
+
+    if (!process_read_line(site_path(proxy->site, "proxy.pid").text, text, sizeof(text)) ||
+        rk_parse_u64(text, &pid) != RK_OK || pid < 2 || pid > INT_MAX) {
+        return 0;
+    }
+    const struct path file = path_join(path_join("/proc", text).text, "cmdline");
+    memset(text, 0, sizeof(text));
+    const bool is_ours =
+        process_read_line(file.text, text, sizeof(text)) &&
+        memmem(text, sizeof(text), proxy->token.text, strlen(proxy->token.text) + 1) != NULL;
+    return is_ours ? (pid_t)pid : 0;
+}
+
+static bool is_running(const struct local_proxy *proxy)
+{
+    return proxy->site->uses_systemd ? systemctl_test("is-active", unit_name)
+                                     : pid_find(proxy) != 0;
+}
+
+/* Returns 0 or an errno value. */
+static int port_try(uint16_t port)
+{
+    const struct sockaddr_in address = {
+        .sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+    if (fd < 0) {
+        return errno;
+    }
+    (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int));
+    const int error = bind(fd, (const struct sockaddr *)&address, sizeof(address)) == 0 ? 0 : errno;
+    (void)close(fd);
+    return error;
+}
+
+static bool stop(const struct local_proxy *proxy)
+{
+    const pid_t pid = pid_find(proxy);
+
+    if (pid != 0) {
+        (void)kill(pid, SIGTERM);
+    }
+    while (pid_find(proxy) != 0) {
+        if (!site_wait(proxy->site, "the previous proxy to exit")) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The new process records its own ID, so that an interrupted command leaves no unknown proxy behind. */
+static bool restart(struct local_proxy *proxy, const char *addresses)
+{
+    const struct site *site = proxy->site;
+    const struct path pid = site_path(site, "proxy.pid");
+    const struct path ca = site_path(site, "ca.pem");
+    const struct path members = site_path(site, "proxy.members");
+    struct path program;
+
+    if (site->uses_systemd) {
+        return systemctl(site, "restart", unit_name);
+    }
+    if (realpath("/proc/self/exe", program.text) == NULL) {
+        return site_fail(site, "/proc/self/exe");
+    }
+    if (!stop(proxy)) {
+        return false;
+    }
+    errno = process_spawn(
+        (const char *const[]){"/bin/sh", "-c", "echo $$ >\"$0\" && exec \"$@\"", pid.text,
+                              program.text, "proxy", "--default-token-file", proxy->token.text,
+                              "--listen", proxy->address, "--members-file", members.text, "--ca",
+                              ca.text, "--addr", addresses, NULL},
+        site_path(site, "proxy.log").text, &proxy->child);
+    return errno == 0 || site_fail(site, "/bin/sh");
+}
+
+/* -- readiness -- */
+
+static bool responds(const struct local_proxy *proxy, const char *path, char ret_why[REASON_SIZE])
+{
+    char url[NODES_URL_SIZE];
+
+    (void)snprintf(url, sizeof(url), "http://%s%s", proxy->address, path);
+    struct call call = call_begin(proxy->site->cli, "GET", url, NULL);
+    const bool is_ok = requests_send(&call, NULL);
+    requests_describe(&call, ret_why, REASON_SIZE);
+    call_done(&call);
+    return is_ok;
+}
+
+/* Unlike /readyz, the lookup also shows that the cluster accepts the token. */
+static bool lookup_wait(const struct local_proxy *proxy)
+{
+    struct site *site = proxy->site;
+    char reason[REASON_SIZE];
+
+    while (!responds(proxy, "/v1/catalog/services?consistent", reason)) {
+        if (proxy->child != 0 && waitpid(proxy->child, NULL, WNOHANG) != 0) {
+            process_report_exit(site, "proxy", site_path(site, "proxy.log").text);
+            return false;
+        }
+        if (!site_wait(site, "the proxy (see %s): %s",
+                       site->uses_systemd ? "`journalctl -u raftkv-proxy`" : "proxy.log", reason)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static uint16_t port_recorded(const struct site *site)
+{
+    char text[8];
+    uint64_t port = 0;
+
+    return site_setting(site, settings_name, "PROXY_PORT", text, sizeof(text)) &&
+                   rk_parse_u64(text, &port) == RK_OK && port > 0 && port <= UINT16_MAX
+               ? (uint16_t)port
+               : DEFAULT_PORT;
+}
+
+bool local_proxy_set_up(struct site *site, const struct invitation *invitation, uint16_t port)
+{
+    struct local_proxy proxy = {.site = site, .token = site_path(site, LOCAL_PROXY_TOKEN_NAME)};
+    char *const *fields = invitation->fields;
+    const uint16_t old_port = port_recorded(site);
+    char reason[REASON_SIZE];
+
+    port = port != 0 ? port : old_port;
+    (void)snprintf(proxy.address, sizeof(proxy.address), "127.0.0.1:%u", (unsigned)port);
+    const bool is_there = port == old_port && is_running(&proxy);
+    const int error = is_there ? 0 : port_try(port);
+    if (error != 0) {
+        cli_note(site->cli,
+                 "the proxy cannot listen on %s: %s. Stop the program there, give a node on this "
+                 "machine another client-listen, or pass --port to `cluster join`",
+                 proxy.address, strerror(error));
+        return false;
+    }
+    const char *const settings[][2] = {{"PROXY_PORT", strchr(proxy.address, ':') + 1},
+                                       {"PROXY_GRANTS", fields[INVITATION_GRANTS]},
+                                       {NULL, NULL}};
+    if (!site_edit(site, settings_name, SITE_PUBLIC, settings) ||
+        !site_write(site, proxy.token.text, SITE_NODE_SECRET,
+                    output_text(fields[INVITATION_TOKEN])) ||
+        (site->uses_systemd && !systemctl(site, "enable", unit_name))) {
+        return false;
+    }
+    /* A running proxy follows the token file. Only one that has lost all members needs the new addresses. */
+    const bool is_working = is_there && responds(&proxy, "/readyz", reason);
+    if (!(is_working || restart(&proxy, fields[INVITATION_ADDRESSES])) || !lookup_wait(&proxy)) {
+        return false;
+    }
+    fprintf(site->cli->out,
+            "The proxy serves http://%s. Every user of this machine has the rights of %s there.\n",
+            proxy.address, fields[INVITATION_GRANTS]);
+    return true;
+}

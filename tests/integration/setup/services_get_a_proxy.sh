@@ -1,0 +1,87 @@
+#!/bin/bash
+# `cluster invite --service` starts a proxy whose token suffices for Consul's clients, and for nothing more.
+# shellcheck source-path=SCRIPTDIR source=machines.sh
+. "$(dirname "$0")/machines.sh"
+
+# pipe FOLDER INVITE_FLAGS [JOIN_FLAG...]
+pipe() {
+    local flags
+    read -ra flags <<<"$2"
+    raftkv cluster invite --dir m1 "${flags[@]}" >invitation && raftkv cluster join --dir "$1" "${@:3}" <invitation
+}
+
+# gets STATUS METHOD PATH [CURL ARGUMENT...]: through the proxy at PORT, without a token.
+gets() {
+    http "$2" "http://127.0.0.1:$PORT/v1/$3" "${@:4}"
+    [ "$STATUS" = "$1" ]
+}
+
+expect() {
+    gets "$@" || fail "$*: got $STATUS $BODY"
+}
+
+must cluster init "n1=$NET.1" --dir m1 >/dev/null
+readable=(config/web/a 'config/web,prod/a' config/application/a 'config/application,prod/a' web/a)
+for key in "${readable[@]}" config/web-admin/a config/mail/a; do
+    on m1 kv put "$key" 1 || fail "cannot write $key"
+done
+on m1 service register db --port 5432 --address 127.0.0.9 >/dev/null || fail "cannot register db"
+as "$(cat m1/private/management.token)" 200 PUT 1 acl/policy --cacert m1/ca.pem \
+    -d '{"Name": "jobs", "Rules": "key_prefix \"jobs/\" { policy = \"write\" }"}'
+
+note "bad flags"
+refused 'repeat the flag' pipe m2 --service=web,mail
+refused 'sage' pipe m2 '--service=web --app=shop'
+refused 'sage' invite 2 --policy=jobs
+refused 'missing' pipe m2 '--service=web --policy=missing'
+refused 'needs an invitation with --service' pipe m3 --app=shop --port 1
+
+note "one service"
+ports_choose 2
+pipe m2 --service=web --port "$PORT" || fail "cannot join"
+pid=$(cat m2/proxy.pid)
+[ "$(stat -c %a m2/proxy.token)" = 600 ] || fail "others can read the token"
+expect 200 PUT agent/service/register -d '{"Name": "web", "Port": 80, "Check": {"TTL": "1h"}}'
+expect 200 PUT agent/check/pass/service:web
+for service in web db; do
+    expect 200 GET "health/service/$service?passing"
+    [ "$(jq length <<<"$BODY")" = 1 ] || fail "$service is not found"
+done
+for key in "${readable[@]}"; do
+    expect 200 GET "kv/${key%a}?recurse"
+done
+expect 403 GET kv/config/web-admin/a
+expect 403 PUT kv/web/a -d 2
+expect 403 PUT agent/service/register -d '{"Name": "mail"}'
+
+note "a second service keeps the first, and the proxy"
+refused 'lacks --service=web' pipe m2 --service=web-admin
+expect 200 PUT agent/check/pass/service:web
+all='--service=mail --service=web --policy=jobs'
+pipe m2 "$all" || fail "cannot add a service"
+[ "$(cat m2/proxy.pid)" = "$pid" ] || fail "the proxy was restarted"
+wait_for 20 "the new token" gets 200 PUT agent/service/register -d '{"Name": "mail"}'
+expect 200 PUT agent/check/pass/service:web
+expect 200 PUT kv/jobs/a -d 1
+refused 'lacks --policy=jobs' pipe m2 '--service=mail --service=web'
+
+note "the pipe starts a dead proxy again"
+kill -KILL "$pid"
+wait_for 20 "the proxy to exit" port_is_free "$PORT"
+pipe m2 "$all" || fail "cannot repeat the pipe"
+expect 200 GET kv/config/mail/a
+
+note "a member keeps its management token to itself"
+refused 'cannot listen on' pipe m1 --service=config --port "$PORT"
+PORT=$((PORT + 1))
+pipe m1 --service=config --port "$PORT" || fail "a member cannot join"
+expect 403 GET kv/config/web/a
+on m1 kv put other 1 || fail "the default token has changed"
+
+note "an app finds services"
+pipe m3 '--app=shop --policy=jobs' || fail "an app cannot join"
+as "$(cat m3/apps/shop.token)" 200 GET 1 health/service/db --cacert m1/ca.pem
+[[ $BODY == *5432* ]] || fail "the app does not find db"
+on m3 kv put jobs/b 1 || fail "the app lacks its policy"
+refused 403 on m3 kv get web/a
+machines_finish
