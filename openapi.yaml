@@ -5108,6 +5108,7 @@ paths:
         - $ref: "#/components/parameters/enable"
         - $ref: "#/components/parameters/reason"
         - $ref: "#/components/parameters/for"
+        - $ref: "#/components/parameters/keep"
         - $ref: "#/components/parameters/node"
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/dc"
@@ -8597,6 +8598,14 @@ components:
       description: The reason for the maintenance, which is stored in the `Notes` field of the maintenance check.
       schema:
         type: string
+    keep:
+      name: keep
+      in: query
+      description: |
+        RaftKV extension. The instance returns to maintenance mode if it is deregistered and registers again. Has no effect
+        until all members support feature level 12.
+      schema:
+        type: boolean
     for:
       name: for
       in: query

@@ -98,6 +98,7 @@ enum { KV_LIST_LIMIT_MAX = 10000 }; /* the largest ?limit */
     ROW(expanded, "expanded", SWITCH)                               \
     ROW(auth_method, "authmethod", TEXT)                            \
     ROW(insecure_peers, "insecure-peers", SWITCH)                   \
+    ROW(keep, "keep", SWITCH)                                       \
     ROW(keep_id, "keep-id", SWITCH)                                 \
     ROW(keep_tokens, "keep-tokens", SWITCH)                         \
     ROW(dry_run, "dry-run", SWITCH)                                 \

@@ -8,6 +8,7 @@
  *    d NAME             a doubt (report.h)  e TIME ROW                   maintenance that expires at TIME
  *    m SERVICE          its maintenance,    p PORT SIZE ADDRESS NODE 0 INSTANCE  (a node: PORT 0, INSTANCE empty)
  *                       shown as a check on all its instances
+ *    h NODE 0 INSTANCE  its kept maintenance (kept.h)
  *    t c|i|n|s          the index of the last deletion from that table
  *                                           b STATUS NODE 0 CHECK        a check that is not passing
  *
@@ -36,6 +37,7 @@
 enum {
     REGISTRY_ROW_CHECK = 'c',
     REGISTRY_ROW_DOUBT = 'd',
+    REGISTRY_ROW_KEPT = 'h',
     REGISTRY_ROW_INDEX = 'i',
     REGISTRY_ROW_MAINTENANCE = 'm',
     REGISTRY_ROW_NODE = 'n',

@@ -1,5 +1,6 @@
 /* leave.c -- deregisters items, together with the items that depend on them. */
 #include "registry/internal.h"
+#include "registry/kept.h"
 
 static const struct rk_bytes nothing = {.data = NULL, .size = 0};
 
@@ -53,6 +54,7 @@ void registry_checks_remove(struct registry *registry, raft_index index, struct 
 static void service_remove(struct registry *registry, raft_index index,
                            const struct registry_item *service)
 {
+    registry_kept_save(registry, index, service);
     registry_checks_remove(registry, index, service->node, service->id, NULL);
     item_remove(registry, index, service);
 }
@@ -123,6 +125,7 @@ bool registry_deregister(struct registry *registry, raft_index index, enum regis
     if (kind == REGISTRY_SERVICE) {
         service_remove(registry, index, &item);
     } else {
+        registry_kept_remove(registry, &item);
         item_remove(registry, index, &item);
     }
     host_tidy(registry, index, node);

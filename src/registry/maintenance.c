@@ -35,7 +35,8 @@ void registry_end_add(struct registry *registry, const struct omap_entry *row)
 {
     struct registry_key key;
 
-    if (row->flags > 0 && registry_row_may_end(row)) {
+    /* The end of a kept row matters only when its instance returns. */
+    if (row->flags > 0 && registry_row_may_end(row) && *row->key.data != REGISTRY_ROW_KEPT) {
         omap_put(&registry->orders, &(struct omap_entry){.key = end_key(&key, row),
                                                          .flags = row->flags,
                                                          .modify_index = row->modify_index});

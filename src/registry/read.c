@@ -4,6 +4,7 @@
 #include "acl/store.h"
 #include "base/assert.h"
 #include "registry/internal.h"
+#include "registry/kept.h"
 
 /* Also accepts an empty name, which callers use to build a key prefix. */
 static bool may_be_name(struct rk_bytes name)
@@ -68,7 +69,8 @@ static bool maintenance_is_legal(const struct omap_entry *row)
 
 bool registry_row_may_end(const struct omap_entry *row)
 {
-    return *row->key.data == REGISTRY_ROW_CHECK || *row->key.data == REGISTRY_ROW_MAINTENANCE;
+    return *row->key.data == REGISTRY_ROW_CHECK || *row->key.data == REGISTRY_ROW_MAINTENANCE ||
+           *row->key.data == REGISTRY_ROW_KEPT;
 }
 
 bool registry_row_is_legal(const struct omap_entry *row)
@@ -76,7 +78,8 @@ bool registry_row_is_legal(const struct omap_entry *row)
     return row->key.size > 1 && (row->flags == 0 || registry_row_may_end(row)) &&
            row->lock_index == 0 &&
            (index_is_legal(row) || item_is_legal(row) || maintenance_is_legal(row) ||
-            acl_row_is_legal(row) || secret_prefixes_row_is_legal(row));
+            registry_kept_row_is_legal(row) || acl_row_is_legal(row) ||
+            secret_prefixes_row_is_legal(row));
 }
 
 static void item_read(const struct omap_item *item, struct registry_item *ret)

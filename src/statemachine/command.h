@@ -78,6 +78,7 @@
     X(SM_COMMAND_RESTORE_BEGIN_6_KEEP, 57, sm_kind_restore_begin_6_keep)     \
     X(SM_COMMAND_REGISTER_DISPLACING, 41, sm_kind_register_displacing)       \
     X(SM_COMMAND_DEREGISTER_IF, 42, sm_kind_deregister_if)                   \
+    X(SM_COMMAND_REGISTER_KEPT, 127, sm_kind_register_kept)                  \
     X(SM_COMMAND_CATALOG_REGISTER, 62, sm_kind_catalog_register)             \
     X(SM_COMMAND_CATALOG_DEREGISTER, 63, sm_kind_catalog_deregister)         \
     X(SM_COMMAND_TXN_NODES, 64, sm_kind_txn_nodes)                           \

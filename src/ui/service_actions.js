@@ -19,7 +19,7 @@ export async function startMaintenance(instance) {
   const reason = h('input', { 'aria-label': 'Reason', placeholder: 'Reason (optional)' });
   const text = `${nameOf(instance)} is reported as unhealthy until you end the maintenance.`;
   if (await ask('Start maintenance', text, 'Start', reason)) {
-    report(write('PUT', `${pathOf(instance)}&enable=true&reason=${encodeURIComponent(reason.value)}`),
+    report(write('PUT', `${pathOf(instance)}&enable=true&keep&reason=${encodeURIComponent(reason.value)}`),
       'Maintenance started');
   }
 }

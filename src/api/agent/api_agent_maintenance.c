@@ -93,6 +93,7 @@ static enum api_action maintenance_start(struct api_call *call, const struct hos
 
     rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
     registration_init(&registration, response);
+    registration.is_kept = call->parameters.keep;
     agent_host_take(&registration, host);
     if (check_write(call, maintenance, &record, response)) {
         registry_check_put(&registration.checks, rk_buf_bytes(&maintenance->check_id),
@@ -211,7 +212,7 @@ const struct api_route agent_maintenance_routes[] = {
      .rest = "service",
      .rest_is_name = true,
      .rest_missing = "Missing service ID",
-     .parameters = PARAMETERS_MAINTENANCE | PARAMETER(host),
+     .parameters = PARAMETERS_MAINTENANCE | PARAMETER(host) | PARAMETER(keep),
      .begin = service_maintenance_begin,
      .finish_write = agent_service_finish},
     {.method = HTTP_PUT,

@@ -366,6 +366,8 @@ struct sm_command registration_command(const struct registration *registration,
         command.type = SM_COMMAND_CATALOG_REGISTER;
     } else if (registration->service_id.size > 0) {
         command.type = SM_COMMAND_REGISTER_DISPLACING;
+    } else if (registration->is_kept) {
+        command.type = SM_COMMAND_REGISTER_KEPT;
     }
     command.registration.node = rk_buf_bytes(&registration->node);
     command.registration.node_record = rk_buf_bytes(&registration->node_record);

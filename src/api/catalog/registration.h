@@ -24,6 +24,7 @@ struct registration {
     struct rk_buf check_id; /* these two: the check that was parsed last */
     struct rk_buf check_record;
     bool is_of_catalog;                /* from catalog/register or a transaction */
+    bool is_kept;                      /* of a maintenance check: registry/kept.h */
     bool has_default_id;               /* the service has no ID in the JSON */
     bool has_heartbeat;                /* its first check is not in the JSON */
     const struct api_options *options; /* set, like `origin`, by registration_set_caller() */

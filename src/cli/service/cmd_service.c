@@ -112,5 +112,8 @@ enum cli_exit cmd_service_maintenance(struct cli *cli, const struct args *args)
         url_query(&call.url, "for=");
         rk_duration_append(args->for_ms, &call.url);
     }
+    if (is_on && !args_has_any(args, ARGS_LIST(ARGS_HOST, ARGS_ALL))) {
+        url_query(&call.url, "keep");
+    }
     return service_run(call, args);
 }

@@ -229,8 +229,10 @@ void feature_fall_back(const struct node_context *context, const struct node_pee
     const uint32_t cluster_level = sm_feature_level(context->sm);
     uint32_t member_level = 0;
 
-    if (cluster_level >= SM_EVIDENCE_LEVEL) {
-        return; /* the usual case: no command of a higher level has a fallback */
+    if (cluster_level >= RK_FEATURE_LEVEL_MAX ||
+        (cluster_level >= SM_EVIDENCE_LEVEL &&
+         command_inner_type(command) != SM_COMMAND_REGISTER_KEPT)) {
+        return; /* the usual case: no other command of a higher level has a fallback */
     }
     const uint32_t level = feature_level_of_command(command);
     if (level <= cluster_level || command_inner_type(command) == SM_COMMAND_APP_SET) {

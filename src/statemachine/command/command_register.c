@@ -8,10 +8,11 @@
  *       [sidecar, its record, all its checks,]
  *       then check, its record, ...
  *
- * register-displacing has the layout of register. deregister-if has that of deregister, followed by the
+ * register-displacing and register-kept have the layout of register. deregister-if has that of deregister, followed by the
  * notes. catalog-register and catalog-deregister have the layouts of register and deregister.
  * Each name or record (src/registry/record.h) is a u32 size followed by the bytes. */
 #include "registry/check.h"
+#include "registry/kept.h"
 #include "registry/ports.h"
 #include "registry/sidecar.h"
 #include "statemachine/access/authorize.h"
@@ -200,10 +201,25 @@ static void register_apply(struct sm *sm, const struct sm_place *place,
             ? registry_register(&sm->registry, place->index, &it, &fault)
             : registry_register_with_sidecar(&sm->registry, place->index, &it, &fault);
     if (is_registered) {
+        registry_kept_restore(&sm->registry, place->index, it.time_ms, it.node, it.service_id);
+        registry_kept_restore(&sm->registry, place->index, it.time_ms, it.node, it.sidecar.id);
         ret->modify_index = place->index;
     } else {
         rk_buf_reset(&ret->body);
         refuse(&fault, ret);
+    }
+}
+
+static void register_kept_apply(struct sm *sm, const struct sm_place *place,
+                                const struct sm_command *command, struct sm_result *ret)
+{
+    struct rk_bytes checks = command->registration.checks;
+    struct rk_bytes id;
+    struct rk_bytes record;
+
+    register_apply(sm, place, command, ret);
+    if (ret->reason == SM_DONE && registry_check_next(&checks, &id, &record)) {
+        registry_kept_add(&sm->registry, place->index, command->registration.node, id);
     }
 }
 
@@ -512,6 +528,8 @@ const struct sm_command_kind sm_kind_register_displacing = {
     .fallback = SM_COMMAND_REGISTER};
 const struct sm_command_kind sm_kind_deregister_if = {KIND("deregister-if", 5, deregister_if_apply),
                                                       DEREGISTER(sm_authorize_deregistration)};
+const struct sm_command_kind sm_kind_register_kept = {
+    KIND("register-kept", 12, register_kept_apply), REGISTER, .fallback = SM_COMMAND_REGISTER};
 /* Node IDs identify nodes, and a missing node is created even without the option HAS_NODE. */
 const struct sm_command_kind sm_kind_catalog_register = {
     KIND("catalog-register", 6, catalog_register_apply), REGISTER,

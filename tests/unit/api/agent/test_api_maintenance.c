@@ -1,4 +1,5 @@
 /* Maintenance mode for a whole service, and maintenance with an expiry. */
+#include "registry/kept.h"
 #include "support/run.h"
 #include "support/sm_commands.h"
 #include "unit/api/api_harness.h"
@@ -113,11 +114,80 @@ START_TEST(instance_that_registers_again_stays_in_maintenance)
 }
 END_TEST
 
+static void restart(void)
+{
+    does("/v1/agent/service/deregister/web", "");
+    expect("GET", "/v1/agent/checks", "", 200, "{}");
+    does("/v1/agent/service/register", "{\"Name\":\"web\"}");
+}
+
+START_TEST(only_kept_maintenance_outlasts_the_registration)
+{
+    does("/v1/agent/service/maintenance/web?enable=true&keep&reason=disk", "");
+    restart();
+    restart();
+    ck_assert(!is_offered());
+    ck_assert_ptr_nonnull(strstr(get("/v1/health/checks/web")->body, "\"Notes\":\"disk\""));
+    does("/v1/agent/service/maintenance/web?enable=false", "");
+    does("/v1/agent/service/maintenance/web?enable=true", "");
+    restart();
+    ck_assert(is_offered());
+}
+END_TEST
+
+START_TEST(kept_maintenance_ends_on_time)
+{
+    const uint64_t end_ms = harness.time_ms + 30000;
+
+    does("/v1/agent/service/maintenance/web?enable=true&keep&for=30s", "");
+    harness.time_ms += 1000;
+    restart();
+    ck_assert_uint_eq(sm_next_deadline_ms(harness.sm), end_ms);
+    does("/v1/agent/service/deregister/web", "");
+    expire_at(end_ms, NULL);
+    does("/v1/agent/service/register", "{\"Name\":\"web\"}");
+    ck_assert(is_offered());
+}
+END_TEST
+
+START_TEST(another_service_inherits_no_maintenance)
+{
+    does("/v1/agent/service/maintenance/web?enable=true&keep", "");
+    does("/v1/agent/service/deregister/web", "");
+    does("/v1/agent/service/register", "{\"Name\":\"db\",\"ID\":\"web\"}");
+    expect("GET", "/v1/agent/checks", "", 200, "{}");
+}
+END_TEST
+
+START_TEST(oldest_kept_maintenance_makes_room)
+{
+    char target[96];
+
+    does("/v1/agent/service/maintenance/web?enable=true&keep", "");
+    for (int i = 0; i < REGISTRY_KEPT_MAX; i++) {
+        (void)snprintf(target, sizeof(target), "/v1/agent/service/register?node=h%d", i);
+        does(target, "{\"Name\":\"db\"}");
+        (void)snprintf(target, sizeof(target),
+                       "/v1/agent/service/maintenance/db?enable=true&keep&node=h%d", i);
+        does(target, "");
+    }
+    restart();
+    ck_assert(is_offered());
+    does("/v1/agent/service/deregister/db?node=h0", "");
+    does("/v1/agent/service/register?node=h0", "{\"Name\":\"db\"}");
+    expect("GET", "/v1/health/service/db?passing", "", 200, "[]");
+}
+END_TEST
+
 TEST_SUITE(api_maintenance)
 {
     tcase_add_checked_fixture(tcase, setup, harness_close);
     tcase_add_test(tcase, service_stays_in_maintenance_while_its_instances_come_and_go);
     tcase_add_test(tcase, unknown_service_and_bad_time_are_refused);
+    tcase_add_test(tcase, only_kept_maintenance_outlasts_the_registration);
+    tcase_add_test(tcase, kept_maintenance_ends_on_time);
+    tcase_add_test(tcase, another_service_inherits_no_maintenance);
+    tcase_add_test(tcase, oldest_kept_maintenance_makes_room);
     tcase_add_test(tcase, each_kind_ends_after_its_time);
     tcase_add_test(tcase, end_of_one_maintenance_does_not_end_the_next);
     tcase_add_test(tcase, instance_that_registers_again_stays_in_maintenance);

@@ -32,7 +32,7 @@ static const struct line requests[] = {
     {{SERVICE, "register", "w", "--tag=a,b", "--tag", "c"}, "\"Tags\":[\"a,b\",\"c\"]"},
     {{SERVICE, "register", "w", "--port=1", "--check=tcp", "--check=grpc"}, "},{\"GRPC\""},
     {{SERVICE, "maintenance", "w", "on", "--for=30 min", "--node=h"},
-     " /v1/agent/service/maintenance/w?node=h&enable=true&for=30m0s "},
+     " /v1/agent/service/maintenance/w?node=h&enable=true&for=30m0s&keep "},
     {{SERVICE, "maintenance", "--host", "on", "disk", "--for=1s", "--node=h"},
      " /v1/agent/maintenance?node=h&enable=true&reason=disk&for=1s "},
     {{SERVICE, "maintenance", "--all", "w", "on", "--for=1h"},

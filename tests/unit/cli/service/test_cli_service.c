@@ -61,7 +61,7 @@ START_TEST(service_maintenance_has_a_reason)
                      CLI_DONE);
     ck_assert_begins(http_stub_request(node),
                      "PUT /v1/agent/service/maintenance/web?node=h1&enable=true&reason="
-                     "new%20disk%20%26%20more HTTP/1.1\r\n");
+                     "new%20disk%20%26%20more&keep HTTP/1.1\r\n");
     ck_assert_int_eq(RUN("service", "maintenance", "web", "of", "--node", "h1"), CLI_USAGE);
     ck_assert_contains(err_text, "expected on or off, got of");
     http_stub_stop(node);

@@ -33,7 +33,8 @@ START_TEST(no_member_is_missing)
         }
         ck_assert_uint_le(kind->feature_level, RK_FEATURE_LEVEL_MAX);
         /* feature_fall_back() relies on this. */
-        ck_assert(kind->fallback == 0 || kind->feature_level <= SM_EVIDENCE_LEVEL);
+        ck_assert(kind->fallback == 0 || kind->feature_level <= SM_EVIDENCE_LEVEL ||
+                  type == SM_COMMAND_REGISTER_KEPT);
     }
 }
 END_TEST
