@@ -51,7 +51,8 @@ type Config struct {
 	Local     any
 	LocalFile string
 
-	// Port, Address, Tags and Meta are published in the service catalog.
+	// Port, Address, Tags and Meta are published in the service catalog. Without Checks, the instance
+	// is critical until Port is open, for at most RAFTKV_PORT_WAIT seconds (default: 30).
 	Port    int
 	Address string
 	Tags    []string

@@ -34,6 +34,7 @@ type Instance struct {
 	mutex      sync.Mutex
 	state      state
 	stuck      string // why the instance is critical whatever SetHealth says
+	awaitsPort bool
 	traffic    traffic
 	isCounting bool
 }
@@ -81,6 +82,9 @@ func start(ctx context.Context, config Config, registers bool) (*Instance, error
 		}
 		i.offer(offer{settings: settings})
 	} else {
+		if registers {
+			i.holdUntilListening()
+		}
 		i.follower = newFollower(i, registers)
 		cached = i.follower.cache.settings()
 		go func() {
@@ -190,6 +194,9 @@ func (i *Instance) report() (state, *traffic) {
 	defer i.mutex.Unlock()
 	drain(i.changed)
 	current, counts := i.state, i.traffic
+	if i.awaitsPort && current.Status != "critical" {
+		current.Status, current.Output = "critical", "the port is not open yet"
+	}
 	if i.stuck != "" {
 		current.Status, current.Output = "critical", excerpt(errors.New(i.stuck))
 	}

@@ -46,19 +46,13 @@ static bool is_service_link(const char *name, const char *value)
  * truncated if necessary, in `name`. */
 static const char *unknown_variable(const char *entry, char name[64])
 {
-    static const char *const others[] = {"RAFTKV_CONFIG",
-                                         "RAFTKV_ADDR",
-                                         "RAFTKV_FENCE",
-                                         "RAFTKV_CA",
-                                         "RAFTKV_CERT",
-                                         "RAFTKV_KEY",
-                                         "RAFTKV_TOKEN",
-                                         "RAFTKV_TOKEN_FILE",
-                                         "RAFTKV_INDEX",
-                                         "RAFTKV_LOGIN_METHOD",
-                                         "RAFTKV_LOGIN_FILE",
-                                         "RAFTKV_CLIENT_ENV",
-                                         NULL};
+    static const char *const others[] = {"RAFTKV_CONFIG",     "RAFTKV_ADDR",
+                                         "RAFTKV_FENCE",      "RAFTKV_CA",
+                                         "RAFTKV_CERT",       "RAFTKV_KEY",
+                                         "RAFTKV_TOKEN",      "RAFTKV_TOKEN_FILE",
+                                         "RAFTKV_INDEX",      "RAFTKV_LOGIN_METHOD",
+                                         "RAFTKV_LOGIN_FILE", "RAFTKV_CLIENT_ENV",
+                                         "RAFTKV_PORT_WAIT",  NULL};
     const size_t prefix_size = strlen("RAFTKV_");
     char known[64];
     uint32_t count = 0;

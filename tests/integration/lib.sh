@@ -30,6 +30,8 @@ CLAIMS=() # of ports, against tests that run beside this one
 
 # Confine health checks to loopback, even if the target policy is broken.
 export RK_LOOPBACK_ONLY=1
+# Most sample programs never open the port that they register.
+export RAFTKV_PORT_WAIT=0
 
 # A sanitizer's first report terminates the node. Sanitized nodes are many times slower.
 export ASAN_OPTIONS=detect_leaks=1:exitcode=86:allocator_may_return_null=0

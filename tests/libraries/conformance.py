@@ -9,6 +9,7 @@ import queue
 import re
 import shutil
 import signal
+import socket
 import sys
 import time
 from pathlib import Path
@@ -165,6 +166,31 @@ def test_start_reload_and_orderly_stop(world: World) -> None:
         same((service["ID"], service["Port"], service["Tags"]), (f"{it.name}-{it.port}", it.port, ["blue"]))
         it.stop()
         same(it.state(), "", it.name)
+
+
+def test_instance_waits_for_its_port(world: World) -> None:
+    subjects = prepare(world)
+    for kind in socket.SOCK_STREAM, socket.SOCK_DGRAM:
+        for it in subjects:
+            it.environment["RAFTKV_PORT_WAIT"] = "3600"
+            it.start(NO_HEARTBEAT_S)
+        for it in subjects:
+            it.expect(it.state, "critical 1")
+            with socket.socket(type=kind) as server:
+                server.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+                server.bind(("127.0.0.1", it.port))
+                if kind == socket.SOCK_STREAM:
+                    server.listen()
+                it.expect(it.state, "passing 1")
+            it.stop()
+
+
+def test_wait_for_the_port_is_limited(world: World) -> None:
+    subjects = prepare(world)
+    for it in subjects:
+        it.environment["RAFTKV_PORT_WAIT"] = "1"
+    for it in serve(subjects, NO_HEARTBEAT_S):
+        it.expect_log("nothing listens")
 
 
 def test_rejection_fails_the_rollout(world: World) -> None:

@@ -35,6 +35,7 @@ def main() -> None:
         cases = [case for case in cases if case.__module__ != "frameworks" or "uwsgi" in case.__name__]
     for name in [name for name in os.environ if name.startswith("RAFTKV_")]:
         del os.environ[name]  # they would direct the tests to the user's cluster
+    os.environ["RAFTKV_PORT_WAIT"] = "0"  # most subjects never open their port
     with tempfile.TemporaryDirectory() as programs, concurrent.futures.ProcessPoolExecutor(JOBS) as pool:
         os.environ.update(PATH=f"{programs}:{os.path.abspath(build)}:{os.environ['PATH']}", no_proxy="*",
                           GOFLAGS="-buildvcs=false", GOPROXY="off", GOTOOLCHAIN="local")

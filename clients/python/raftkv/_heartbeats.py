@@ -1,8 +1,12 @@
 """Registers an instance, and reports its state. See docs/reference/heartbeats.md."""
 import math
+import os
+import threading
 import time
 
+from . import _port
 from ._cluster import FAILURES, Response
+from ._fork import halt_outside
 from ._session import CLOSE_S, Options, Session
 from ._types import log, parse_version
 
@@ -30,6 +34,30 @@ class Heartbeats(Session):
     def abandon(self) -> None:
         """Stops without a report, because another session will continue the instance."""
         super().stop()
+
+    def _run(self) -> None:
+        service, limit_s = self._options.service, _port.wait_s()
+        port = service["Port"]
+        # An instance that continues an earlier session may already have callers.
+        if port and limit_s and not (service["Checks"] or self._workers.applied or _port.is_open(port)):
+            self._workers.awaits_port = True
+            threading.Thread(target=self._await_port, args=(port, limit_s), name="raftkv-port",
+                             daemon=True).start()
+        super()._run()
+
+    def _await_port(self, port: int, limit_s: int) -> None:
+        pid, began = os.getpid(), time.monotonic()
+        while not (self._is_closed or _port.is_open(port)):
+            if not self._workers.applied:  # the program cannot listen before start() returns
+                began = time.monotonic()
+            elif time.monotonic() - began >= limit_s:
+                log.warning("%s: nothing listens on port %d here, but the instance is now offered to callers;"
+                            " pass checks, or set RAFTKV_PORT_WAIT", self._options.app, port)
+                break
+            time.sleep(_port.POLL_S)
+            halt_outside(pid)
+        with self._changing():
+            self._workers.awaits_port = False
 
     def _send(self, timeout_s: float, is_last: bool = False) -> Response:
         is_basic = time.monotonic() < self._basic_until

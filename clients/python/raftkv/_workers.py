@@ -41,7 +41,7 @@ class Workers:
         self.stable_id = ""
         self.started_id = ""  # the first applied version
         self.reverted_id = ""  # the candidate that the instance left because there was no leader
-        self.is_reverting = False
+        self.is_reverting = self.awaits_port = False
         self.rejection: dict[str, str] = {}
         self._app, self._apply_timeout_s, self._vacancy_s = app, apply_timeout_s, vacancy_s
         self._trial_ends_at = self._retry_at = self._vacancy_ends_at = 0.0
@@ -145,6 +145,8 @@ class Workers:
         # A replacement that is still warming up must not make the running workers look unhealthy.
         started = [worker for worker in serving if now >= worker.starting_until]
         worst = max(started or serving, key=lambda worker: HEALTHS.index(worker.health))
+        if self.awaits_port and worst.health != "critical":
+            return "critical", "the port is not open yet"
         return worst.health, worst.output
 
     def traffic(self) -> Traffic | None:

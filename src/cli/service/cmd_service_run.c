@@ -2,18 +2,24 @@
  * command is never stopped because of the cluster. */
 #include "base/clock.h"
 #include "cli/service/heartbeat.h"
+#include "cli/service/port_wait.h"
 
 static int command_run(struct heartbeat *heartbeat, struct child *child)
 {
     if (!child_start(child)) {
         return CLI_REFUSED;
     }
+    struct port_wait port = port_wait_begin(heartbeat->instance.args);
     heartbeat->due_ms = rk_boottime_ms() + HEARTBEAT_FIRST_MS;
     while (child->stop_signal == 0 && !child_has_ended(child)) {
         const uint64_t now_ms = rk_boottime_ms();
         if (client_rest(child->interrupts,
                         heartbeat->due_ms > now_ms ? heartbeat->due_ms - now_ms : 0)) {
-            (void)ttl_update_send(heartbeat);
+            if (port_wait_is_over(&port, child->cli)) {
+                (void)ttl_update_send(heartbeat);
+            } else {
+                heartbeat->due_ms = rk_boottime_ms() + PORT_WAIT_POLL_MS;
+            }
         } else if (child_signal_take(child) && child->stop_signal == 0) {
             child_signal_pass(child);
         }

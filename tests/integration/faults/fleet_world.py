@@ -129,7 +129,8 @@ class Host:
         addresses = ",".join("%s:%d" % (member.host, CLIENT_PORT) for member in self.fleet.members)
         with open(os.path.join(self.fleet.world.directory, self.name + ".log"), "ab") as log:
             return subprocess.Popen(["ip", "netns", "exec", self.place.space, self.fleet.cli, *arguments],
-                                    env=dict(os.environ, RAFTKV_ADDR=addresses), stdout=log, stderr=log)
+                                    env=dict(os.environ, RAFTKV_ADDR=addresses, RAFTKV_PORT_WAIT="0"),
+                                    stdout=log, stderr=log)
 
     def instance(self, kind):
         return next(instance for instance in self.instances if instance.kind == kind)

@@ -213,6 +213,7 @@ def go_library_follows_rollouts(node):
 def main():
     for name in [name for name in os.environ if name.startswith(("RAFTKV_", "CONSUL_"))]:
         del os.environ[name]  # they would direct the commands to the user's cluster
+    os.environ["RAFTKV_PORT_WAIT"] = "0"  # the sample programs open no port
     flags = ["--acl", "on", "--election-timeout", "2s", "--busy-poll", "off"]
     with Cluster(RAFTKVD, count=1, flags=flags) as cluster:
         node = cluster.wait_for_leader()

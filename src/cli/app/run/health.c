@@ -69,11 +69,13 @@ static void program_follow(struct wrapper *wrapper)
 
     if (health->starts != program->starts) {
         health->starts = program->starts;
-        health->state = has_checks ? HEALTH_STARTING : HEALTH_PASSING;
+        health->port = has_checks ? (struct port_wait){0} : port_wait_begin(wrapper->args);
+        const bool waits = has_checks || health->port.until_ms != 0;
+        health->state = waits ? HEALTH_STARTING : HEALTH_PASSING;
         health->failure[0] = '\0';
         health->ready_ms = wrapper->presence.up_ms;
         environment_set(health, has_checks ? wrapper->child.command.environment : NULL);
-        round_schedule(health, has_checks ? program->started_ms + HEARTBEAT_FIRST_MS : UINT64_MAX);
+        round_schedule(health, waits ? program->started_ms + HEARTBEAT_FIRST_MS : UINT64_MAX);
     } else if (has_checks && health->applied_ms != program->applied_ms) {
         round_schedule(health, program->applied_ms + RELOAD_MS);
         health->is_reload_unchecked = true;
@@ -140,6 +142,15 @@ static void round_step(struct wrapper *wrapper)
     round_end(wrapper, text == NULL);
 }
 
+static void port_step(struct wrapper *wrapper)
+{
+    struct health *health = &wrapper->health;
+    const bool is_over = port_wait_is_over(&health->port, wrapper->child.cli);
+
+    health->state = is_over ? HEALTH_PASSING : HEALTH_STARTING;
+    health->due_ms = is_over ? UINT64_MAX : rk_boottime_ms() + PORT_WAIT_POLL_MS;
+}
+
 /* Also runs during requests, because silent nodes can block the event loop for longer than a check or a probe may take.
  * It must therefore leave the presence alone, whose update may be in flight. */
 static void checks_advance(void *context)
@@ -152,7 +163,11 @@ static void checks_advance(void *context)
         return;
     }
     if (rk_boottime_ms() >= health->due_ms) {
-        round_step(wrapper);
+        if (health->port.until_ms != 0) {
+            port_step(wrapper);
+        } else {
+            round_step(wrapper);
+        }
     }
     probe_server_set(health->server, health->state != HEALTH_FAILING,
                      health->state == HEALTH_PASSING ? health->ready_ms : UINT64_MAX);

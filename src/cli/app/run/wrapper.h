@@ -12,6 +12,7 @@
 #include "cli/app/run/presence.h"
 #include "cli/app/run/probe_server.h"
 #include "cli/app/run/worker.h"
+#include "cli/service/port_wait.h"
 
 enum program_state {
     PROGRAM_DOWN, /* starts at due_ms */
@@ -52,6 +53,7 @@ struct health {
     bool is_reload_unchecked;
     char failure[PRESENCE_OUTPUT_SIZE]; /* not yet passed to the TTL check; empty if none */
     struct local_check check;
+    struct port_wait port; /* takes the place of checks at a start */
     char **environment;
     struct probe_server *server; /* NULL without --probe-listen */
 };

@@ -1,0 +1,70 @@
+#!/bin/bash
+# `service run` offers an instance only once its port is open, and drains it. Maintenance survives its restart.
+# shellcheck source-path=SCRIPTDIR source=../lib.sh
+. "$(dirname "$0")/../lib.sh"
+
+PATH=$(realpath "$RK_BUILD"):$PATH
+
+# run_start ID PORT WAIT_SECONDS [FLAG...]: sets RUN. The command opens no port itself.
+run_start() {
+    rm -f "$WORK/$1.pid"
+    RAFTKV_PORT_WAIT=$3 raftkv service run web --id "$1" --port "$2" --ttl 1h "${@:4}" \
+        -- sh -c "echo \$\$ >'$WORK/$1.pid'; exec tail -f /dev/null" 2>"$WORK/$1.err" &
+    RUN=$!
+    CHILDREN+=("$RUN")
+    wait_for 20 "$1 to start" test -s "$WORK/$1.pid"
+}
+
+offered_are() {
+    [ "$(fetch 1 '/v1/health/service/web?passing' | jq -r 'map(.Service.ID) | sort | join(" ")')" = "$1" ]
+}
+
+# shellcheck disable=SC2317 # wait_for calls it
+is_beating() {
+    fetch 1 /v1/health/state/passing | grep -q "service:$1:heartbeat"
+}
+
+cluster_new 1
+EXTRA[1]='--feature-level-max 11'
+cluster_start
+export RAFTKV_ADDR=${CLIENT[1]}
+ports_choose 3
+
+run_start tcp "$PORT" 3600 --drain 1h
+draining=$RUN
+run_start udp $((PORT + 1)) 3600
+run_start forwarded $((PORT + 2)) 1
+wait_for 20 "only the instance whose wait has ended" offered_are forwarded
+grep -q 'nothing listens' "$WORK/forwarded.err" || fail "no warning"
+python3 -c "import signal, socket
+tcp, udp = socket.create_server(('127.0.0.1', $PORT)), socket.socket(type=socket.SOCK_DGRAM)
+udp.bind(('127.0.0.1', $PORT + 1))
+signal.pause()" &
+CHILDREN+=($!)
+wait_for 20 "the open ports" offered_are 'forwarded tcp udp'
+
+kill "$draining"
+wait_for 20 "the deregistration" offered_are 'forwarded udp'
+
+note "maintenance works below feature level 12, and is kept from then on, also in a backup"
+must service maintenance forwarded on
+offered_are udp || fail "no maintenance at level 11"
+node_stop 1
+EXTRA[1]=
+node_start 1
+cluster_wait
+must service maintenance forwarded on --for 1h
+kill "$RUN"
+wait "$RUN"
+must snapshot save "$WORK/backup"
+must snapshot restore "$WORK/backup" --yes
+run_start forwarded $((PORT + 2)) 0
+wait_for 20 "the new process" is_beating forwarded
+offered_are udp || fail "the restart has ended the maintenance"
+must service maintenance forwarded off
+offered_are 'forwarded udp' || fail "the maintenance does not end"
+
+kill -0 "$(cat "$WORK/tcp.pid")" || fail "the command was stopped while it drained"
+kill "$draining"
+wait "$draining"
+finish
