@@ -306,6 +306,14 @@ restarted_machine_for_programs_runs_only_its_app() {
     says '^20$' on $APP 'sudo raftkv app run shop/prod --port 0 --no-restart -- printenv POOL'
 }
 
+machine_for_services_gets_a_proxy() {
+    on 1 'sudo raftkv cluster invite --service web | ssh 10.0.0.20 sudo raftkv cluster join'
+    on $APP 'systemctl is-enabled raftkv-proxy'
+    not on 2 'systemctl is-enabled raftkv-proxy || systemctl is-active raftkv-proxy'
+    eventually says shop on $APP 'curl --silent --fail localhost:8500/v1/catalog/services'
+    eventually on $APP 'sudo test -s /var/lib/raftkv-proxy/members'
+}
+
 node_with_a_key_is_refused_and_its_data_can_be_kept() {
     local before advice='raftkv snapshot save FILE.*stop the node, move.*raftkv snapshot restore FILE --keep-tokens'
     systems_create $SINGLE
@@ -348,6 +356,7 @@ steps=(
     restarted_systems_return_to_the_cluster
     no_acknowledged_write_is_lost
     restarted_machine_for_programs_runs_only_its_app
+    machine_for_services_gets_a_proxy
     node_with_a_key_is_refused_and_its_data_can_be_kept
 )
 for name in "${steps[@]}"; do

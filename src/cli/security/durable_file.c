@@ -37,7 +37,9 @@ int durable_file_write(const char *path, unsigned mode, uid_t owner, gid_t group
         return errno;
     }
     const int fd = fileno(staged.file);
-    if (fchown(fd, owner, group) != 0 || fchmod(fd, mode) != 0) {
+    /* The system call filter of a hardened unit rejects even an fchown() that changes nothing. */
+    const bool has_owner = owner != (uid_t)-1 || group != (gid_t)-1;
+    if ((has_owner && fchown(fd, owner, group) != 0) || fchmod(fd, mode) != 0) {
         staged_file_discard(&staged);
         return errno;
     }
