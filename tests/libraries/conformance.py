@@ -174,6 +174,9 @@ def test_instance_waits_for_its_port(world: World) -> None:
         for it in subjects:
             it.environment["RAFTKV_PORT_WAIT"] = "3600"
             it.start(NO_HEARTBEAT_S)
+        later = Wrapper(world, f"later{kind:d}")  # every instance is critical for a moment
+        later.environment["RAFTKV_PORT_WAIT"] = "1"
+        serve([later], NO_HEARTBEAT_S)
         for it in subjects:
             it.expect(it.state, "critical 1")
             with socket.socket(type=kind) as server:
@@ -191,6 +194,18 @@ def test_wait_for_the_port_is_limited(world: World) -> None:
         it.environment["RAFTKV_PORT_WAIT"] = "1"
     for it in serve(subjects, NO_HEARTBEAT_S):
         it.expect_log("nothing listens")
+
+
+def test_maintenance_survives_a_restart(world: World) -> None:
+    for it in serve(prepare(world), NO_HEARTBEAT_S):
+        node = world.api("GET", f"catalog/service/{it.name}")[0]["Node"]
+        path = f"agent/service/maintenance/{it.name}-{it.port}?node={node}"
+        world.api("PUT", path + "&enable=true&keep")
+        it.stop()
+        it.start(NO_HEARTBEAT_S)
+        it.expect(it.state, "maintenance 1")
+        world.api("PUT", path + "&enable=false")
+        it.expect(it.state, "passing 1")
 
 
 def test_rejection_fails_the_rollout(world: World) -> None:
