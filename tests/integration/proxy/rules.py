@@ -261,6 +261,7 @@ def test_members_are_learned_and_kept_and_strangers_get_nothing():
         wait_for("the new member", lambda: f"using http://{third.address}" in proxy.log())
         first.is_down, first.cluster, second.is_down = False, "theirs", True
         restarted = world.proxy("--members-file", str(kept))
+        wait_for("the refusal", lambda: f"{first.address}: it is not a member" in restarted.log())
         same(restarted.request("GET", "/v1/kv/a").status, 200)
         same({seen.node for seen in world.seen}, {third})
         third.is_down, world.listed = True, [first]  # as after a rebuild from a backup
