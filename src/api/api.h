@@ -87,7 +87,8 @@ struct api_call {
     bool is_proposal;    /* `frame` holds a proposal, even if it is then denied */
     bool has_conditions; /* the request has If-Match or If-None-Match: api/conditions.h */
     bool is_derived;     /* the proposal depends on the value in `root`: api/kv/kv_derived.h */
-    bool wants_refresh;  /* API_READ: restart the request once the root is up to date */
+    bool is_partial_hotfix; /* the app will not serve all of its values */
+    bool wants_refresh;     /* API_READ: restart the request once the root is up to date */
     bool waits_after_write; /* API_PROPOSE: see api_continue_as_read() */
     bool awaits_merge;      /* and that read needs the latest change of its app */
     bool is_newcomer;       /* a heartbeat of an unregistered instance that runs nothing */

@@ -7,6 +7,7 @@
 #include "base/min.h"
 #include "registry/check.h"
 #include "registry/names.h"
+#include "settings/settings.h"
 
 static raft_index registry_data_index(const struct sm_root *root)
 {
@@ -54,7 +55,11 @@ raft_index data_index_of(struct api_call *call, const struct sm_root *root)
 {
     switch (call->route->data) {
     case API_DATA_KEYS:
-        return keys_data_index(call, root);
+        /* The format of a key without an extension depends on apps and schemas. */
+        return call->parameters.pointer != NULL &&
+                       settings_format_of(request_key(call)) == SETTINGS_NONE
+                   ? 0
+                   : keys_data_index(call, root);
     case API_DATA_SERVICE:
         return service_data_index(call, root);
     case API_DATA_NODES:

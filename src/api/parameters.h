@@ -61,6 +61,7 @@ enum { KV_LIST_LIMIT_MAX = 10000 }; /* the largest ?limit */
     ROW(separator, "separator", TEXT)                               \
     ROW(seperator, "seperator", TEXT)                               \
     ROW(since, "since", TEXT)                                       \
+    ROW(document, "document", UNSIGNED(1, UINT32_MAX))              \
     ROW(pointer, "pointer", TEXT)                                   \
     ROW(history, "history", FLAG)                                   \
     ROW(at, "at", TEXT)                                             \

@@ -7,8 +7,6 @@
 #include "api/extra.h"
 #include "apps/json.h"
 #include "base/net/http_status.h"
-#include "schema/pointer.h"
-#include "settings/patch.h"
 
 bool setting_pointer_check(const struct api_call *call, struct http_response *response)
 {
@@ -48,33 +46,32 @@ static void node_render(const struct api_call *call, const struct document_node 
     rk_buf_append_text(&response->body, fault != NULL ? fault : "it is too large");
 }
 
-void setting_render(const struct api_call *call, struct rk_bytes name, struct rk_bytes text,
+void setting_render(const struct api_call *call, const struct settings_source *source,
                     struct http_response *response)
 {
     struct schema_budget budget = {SCHEMA_BUDGET_STEPS};
     struct schema_violation violation;
-    struct document *document = NULL;
-    struct rk_bytes rest = extra_bytes(call->parameters.pointer);
+    struct settings_value value;
+    const struct document_node *node = NULL;
+    struct rk_bytes pointer = extra_bytes(call->parameters.pointer);
 
-    if (settings_value_parse(name, text, &budget, &document, &violation) != RK_OK) {
+    if (settings_value_parse(source, &budget, &value, &violation) != RK_OK ||
+        settings_value_find(&value, source->document, &pointer, &node, &violation) != RK_OK) {
         answer_text(response, HTTP_STATUS_UNPROCESSABLE_CONTENT, "Cannot use ?pointer: ");
         if (violation.line > 0) {
             rk_buf_printf(&response->body, "line %" PRIu32 ", column %" PRIu32 ": ", violation.line,
                           violation.column);
         }
         rk_buf_append_text(&response->body, violation.message);
-        return;
-    }
-    const struct document_node *node = document_root(document);
-    while (node != NULL && rest.size > 0) {
-        node = pointer_step(node, &rest);
-    }
-    if (node != NULL) {
+    } else if (node != NULL) {
         node_render(call, node, response);
     } else {
         answer_text(response, HTTP_STATUS_NOT_FOUND, "There is no setting at ");
-        rk_buf_append(&response->body, call->parameters.pointer,
-                      strlen(call->parameters.pointer) - rest.size);
+        rk_buf_append(&response->body, pointer.data, pointer.size);
     }
-    document_free(document);
+    if (source->format != SETTINGS_NONE) {
+        http_response_header_static(response, "X-Raftkv-Format",
+                                    settings_format_name(source->format));
+    }
+    settings_value_done(&value);
 }

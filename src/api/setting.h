@@ -5,14 +5,14 @@
 #define RK_API_SETTING_H
 
 #include "api/api.h"
+#include "settings/value.h"
 
 /* Returns false, with an error response, if the request has a malformed ?pointer. */
 bool setting_pointer_check(const struct api_call *call, struct http_response *response);
 
-/* Responds with the setting of `text` that ?pointer selects, as JSON, or with ?raw a string without its quotes. The
- * extension of `name` selects the format of `text`. The status is 404 if there is no such setting, and 422 if `text`
- * cannot be parsed. */
-void setting_render(const struct api_call *call, struct rk_bytes name, struct rk_bytes text,
+/* Responds with the setting that ?pointer selects, as JSON, or with ?raw a string without its quotes. 
+ * The status is 404 if there is no such setting, and 422 if the text cannot be parsed or several documents have it. */
+void setting_render(const struct api_call *call, const struct settings_source *source,
                     struct http_response *response);
 
 #endif

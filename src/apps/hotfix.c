@@ -4,6 +4,7 @@
 #include "apps/held.h"
 #include "apps/joined.h"
 #include "apps/json.h"
+#include "apps/served.h"
 #include "base/assert.h"
 #include "base/equal.h"
 #include "base/limits.h"
@@ -12,7 +13,10 @@
 
 struct selection {
     struct rk_bytes key;
+    const struct settings_source *source;
     bool is_spring;
+    bool is_file;      /* the key is a layer by itself */
+    bool is_respelled; /* the names in the file are not those in the document of the app */
     const struct document_node *patch; /* NULL for the whole value of a key in a folder */
     bool has_deletion;
     struct app_paths named; /* the leaves of the patch; with Spring's rules, their dotted names */
@@ -20,6 +24,34 @@ struct selection {
 };
 
 /* -- the settings that a patch names -- */
+
+/* Without Spring's rules, a list is one setting, which the name of any item stands for. */
+static void name_respell(const struct selection *it, struct rk_bytes path, struct rk_buf *out)
+{
+    struct rk_buf name;
+
+    rk_buf_init(&name, SIZE_MAX);
+    app_path_print(&name, path);
+    for (size_t i = 0; !it->is_spring && i + 1 < name.size; i++) {
+        if (name.data[i] == '[' && name.data[i + 1] >= '0' && name.data[i + 1] <= '9') {
+            name.size = i;
+        }
+    }
+    rk_buf_reset(out);
+    served_name_append(out, rk_buf_bytes(&name), it->is_spring ? SERVED_VARIABLE : SERVED_EXACT);
+    rk_buf_done(&name);
+}
+
+static bool is_respelled_named(const struct selection *it, struct rk_bytes path)
+{
+    struct rk_buf name;
+
+    rk_buf_init(&name, SIZE_MAX);
+    name_respell(it, path, &name);
+    const bool is_found = app_paths_find(&it->named, rk_buf_bytes(&name)) != NULL;
+    rk_buf_done(&name);
+    return is_found;
+}
 
 static void names_collect(struct selection *it)
 {
@@ -39,9 +71,13 @@ static void names_collect(struct selection *it)
         const enum document_kind kind = leaf->kind;
         rk_buf_reset(&name);
         app_path_print(&name, path);
+        if (it->is_respelled) {
+            name_respell(it, path, &name);
+        }
         it->has_deletion |= kind == DOCUMENT_NULL;
         if (kind != DOCUMENT_OBJECT) { /* an empty object changes none of the members */
-            app_paths_add(&it->named, it->is_spring ? rk_buf_bytes(&name) : path, NULL, 0);
+            app_paths_add(&it->named,
+                          it->is_spring || it->is_respelled ? rk_buf_bytes(&name) : path, NULL, 0);
         }
     }
     app_paths_sort(&it->named);
@@ -114,6 +150,9 @@ static bool is_patched(const struct selection *it, const struct app_content *con
         /* The key is one setting, which a schema may have turned into an object. */
         path = (struct rk_bytes){path.data + found->path.size, path.size - found->path.size};
         return it->patch == NULL || path.size == 0 || app_paths_above(&it->named, path) != NULL;
+    }
+    if (it->is_respelled) {
+        return is_respelled_named(it, path);
     }
     return it->is_spring ? is_property_named(it, content, path)
                          : app_paths_above(&it->named, path) != NULL;
@@ -206,8 +245,12 @@ static bool is_text_separate(const struct selection *it, const struct app_conten
     if (value == NULL || value->kind != DOCUMENT_STRING) {
         return true;
     }
-    return old != NULL && old->kind == DOCUMENT_STRING &&
-           settings_patch_gives(it->key, old->text, it->patch, value->text);
+    if (old == NULL || old->kind != DOCUMENT_STRING) {
+        return false;
+    }
+    struct settings_source source = *it->source;
+    source.text = old->text;
+    return settings_patch_gives(&source, it->patch, value->text);
 }
 
 /* Initializes *ret with the patched settings in which `base` differs from the keys. Returns false if one of them cannot be
@@ -298,6 +341,22 @@ static void record_update(const struct sm_root *root, const struct sm_app *app,
     app_held_close(&held);
 }
 
+/* Another layer or document may override a setting, and the patched document may belong to another profile. */
+static void values_verify(const struct selection *it, struct rk_bytes text,
+                          struct app_hotfix *hotfix)
+{
+    struct document *document = app_json_parse(text);
+    uint32_t count = 0;
+
+    if (document != NULL) {
+        const uint32_t missing_count =
+            served_count_missing(document_root(document), it->patch, it->is_spring, &count);
+        hotfix->is_partial = missing_count > 0;
+        hotfix->is_used = missing_count == 0 || missing_count < count;
+    }
+    document_free(document);
+}
+
 static void version_make(const struct sm_root *root, const struct sm_app *app,
                          const struct selection *it, struct sm_app_version version,
                          struct app_hotfix *hotfix)
@@ -331,15 +390,21 @@ static void version_make(const struct sm_root *root, const struct sm_app *app,
         hotfix->command.app_control.version = rk_buf_bytes(&hotfix->content);
     }
     hotfix->is_used = taken.count > 0 || is_any_used(it);
+    if (hotfix->is_used && it->is_file && it->patch != NULL) {
+        values_verify(it, version.document, hotfix);
+    }
     app_paths_done(&taken);
     app_content_close(&stable);
 }
 
-void app_hotfix_plan(const struct sm_root *root, const struct sm_app *app, struct rk_bytes key,
-                     const struct document_node *patch, const struct rk_uuid *new_id,
-                     struct app_hotfix *ret)
+void app_hotfix_plan(const struct sm_root *root, const struct sm_app *app,
+                     const struct settings_source *source, const struct document_node *patch,
+                     const struct rk_uuid *new_id, struct app_hotfix *ret)
 {
-    struct selection it = {.key = key, .is_spring = app->definition.is_spring, .patch = patch};
+    struct selection it = {.key = source->key,
+                           .source = source,
+                           .is_spring = app->definition.is_spring,
+                           .patch = patch};
     struct sm_app_version stable;
     struct app_merge keys;
 
@@ -349,6 +414,14 @@ void app_hotfix_plan(const struct sm_root *root, const struct sm_app *app, struc
                                                            .is_hurried = true,
                                                            .new_id = *new_id,
                                                            .seen_index = root->last_applied}}};
+    for (uint32_t i = 0; i < app->definition.layers.count; i++) {
+        const struct sm_app_layer *layer = &app->definition.layers.items[i];
+        if (rk_bytes_equal(layer->name, it.key)) {
+            it.is_file = true;
+            it.is_respelled = settings_format_or(layer->format, it.key) ==
+                              (it.is_spring ? SETTINGS_ENV : SETTINGS_PROPERTIES);
+        }
+    }
     app_merge_init(&ret->merge);
     rk_buf_init(&ret->content, RK_COMMAND_SIZE_MAX);
     app_merge(root, &app->definition, &keys);

@@ -176,7 +176,7 @@ static bool file_parse(struct reader *reader, struct rk_bytes text)
     struct merger *merger = reader->merger;
     const struct rk_bytes key = reader->layer->name;
     const struct rk_bytes profile = merger->definition->profile;
-    const enum settings_format format = settings_format_of(key);
+    const enum settings_format format = settings_format_or(reader->layer->format, key);
     struct settings settings;
 
     if (format == SETTINGS_NONE) {

@@ -179,7 +179,7 @@ void lint_file(struct merger *merger, uint32_t layer, struct rk_bytes text,
     const struct rk_bytes profile = merger->definition->profile;
     struct lint *lint = &merger->lint;
 
-    if (settings_format_of(key) == SETTINGS_YAML) {
+    if (settings_format_or(merger->definition->layers.items[layer].format, key) == SETTINGS_YAML) {
         (void)text_take(&text, "\xef\xbb\xbf");
         lint->yaml_texts[layer] = text;
     }

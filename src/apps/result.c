@@ -15,7 +15,8 @@ static bool layers_are_equal(const struct sm_app_layers *a, const struct sm_app_
     for (uint32_t i = 0; is_equal && i < a->count; i++) {
         is_equal = rk_bytes_equal(a->items[i].name, b->items[i].name) &&
                    a->items[i].is_optional == b->items[i].is_optional &&
-                   a->items[i].is_mixed == b->items[i].is_mixed;
+                   a->items[i].is_mixed == b->items[i].is_mixed &&
+                   a->items[i].format == b->items[i].format;
     }
     return is_equal;
 }

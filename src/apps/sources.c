@@ -83,7 +83,7 @@ bool sources_next_override(struct rk_bytes *rest, const struct sm_app_layers *la
 
 bool app_layer_is_env(const struct sm_app_layer *layer)
 {
-    return settings_format_of(layer->name) == SETTINGS_ENV;
+    return settings_format_or(layer->format, layer->name) == SETTINGS_ENV;
 }
 
 const struct sm_app_layer *sources_find_env(struct rk_bytes overrides,

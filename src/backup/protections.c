@@ -86,7 +86,7 @@ static void settings_add(struct protections *list, const struct sm_root *root)
         add(list, SECRET_PREFIX, acl_rule_at(secrets, i).name, 0);
     }
     while (sm_schema_next(root, schema.prefix, &schema)) {
-        add(list, SCHEMA, schema.prefix, checksum_add(schema.is_yaml, schema.text));
+        add(list, SCHEMA, schema.prefix, checksum_add(schema.format, schema.text));
     }
     if (root->versions.state.is_enabled) {
         add(list, HISTORY, unnamed, 0);

@@ -29,7 +29,7 @@
     X(DAY_COUNT, uint64_t, days_store, "a number of days, from 1 to 36500")                      \
     X(DIRECTORY, const char *, name_store, "a directory")                                        \
     X(FILE_NAME, const char *, name_store, "a file name")                                        \
-    X(FORMAT, const char *, format_store, "json or yaml")                                        \
+    X(FORMAT, const char *, format_store, "json, jsonc, yaml, properties or env")                \
     X(ID, const char *, name_store, "the id of an instance")                                     \
     X(IDENTITIES, struct args_list, name_list_store, "one of up to 64 identities")               \
     X(LAYERS, struct args_list, name_list_store, "a key or folder in UTF-8")                     \
@@ -190,7 +190,7 @@
     VALUE(FOR, "for", "TIME", TIME, for_ms, "End maintenance mode automatically after TIME.",      \
           USES(IN("app freeze", "Lift the freeze automatically after TIME.")))                     \
     VALUE(FORMAT, "format", "FORMAT", FORMAT, format,                                              \
-          "Format of the values: `json` or `yaml`. The schema may be written in either.",          \
+          "Format of the values: `json`, `jsonc` (with comments), `yaml`, `properties` or `env`.", \
           .default_value = "json")                                                                 \
     VALUE(APP_FORMAT, "format", "FORMAT", APP_FORMAT, app_format,                                  \
           "Format of the document: `json` (default), `yaml`, `env` or `properties`.",              \
@@ -251,7 +251,8 @@
           "How much higher a candidate's mean latency may be (default: 50%).")                     \
     VALUE(LAYER, "layer", "KEY", LAYERS, layers,                                                   \
           "Key that holds a settings file, or a folder that ends with a slash. May be repeated; "  \
-          "later layers override earlier ones, and the list replaces the previous one.")           \
+          "later layers override earlier ones, and the list replaces the previous one. Give a "    \
+          "key without an extension a format, as in `config/shop/data:yaml`.")                     \
     SWITCH(LEARNER, "learner", "Add the node as a non-voting member and return immediately.")      \
     VALUE(LISTEN, "listen", "ADDRESS", NAME, listen, "Loopback address and port to listen on.",    \
           .default_value = "127.0.0.1:8500")                                                       \
@@ -325,7 +326,7 @@
            "applies only to the initial copy.")                                                    \
     SWITCH(PASSING, "passing", "Include only instances whose health checks are all passing.")      \
     VALUE(POINTER, "pointer", "POINTER", UTF8, pointer,                                            \
-          "Print one setting of a JSON or YAML value. POINTER is a JSON pointer, such as "         \
+          "Print one setting of a settings file. POINTER is a JSON pointer, such as "              \
           "`/db/pool`.",                                                                           \
           .conflicts = ARGS_LIST(ARGS_RECURSE))                                                    \
     VALUE(POLICY, "policy", "NAME", POLICIES, policies,                                            \

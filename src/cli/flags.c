@@ -8,6 +8,7 @@
 #include "base/utf8.h"
 #include "cli/output.h"
 #include "cli/signals.h"
+#include "statemachine/schemas.h"
 
 static bool switch_store(const char *value, void *field)
 {
@@ -140,7 +141,7 @@ static bool name_list_store(const char *value, void *field)
 
 static bool format_store(const char *value, void *field)
 {
-    return (strcmp(value, "json") == 0 || strcmp(value, "yaml") == 0) && text_store(value, field);
+    return sm_schema_format_parse(value) < SM_SCHEMA_FORMATS_COUNT && text_store(value, field);
 }
 
 static bool app_format_store(const char *value, void *field)

@@ -15,34 +15,19 @@ enum rk_status document_parse(struct rk_bytes text, enum document_format format,
                               struct schema_budget *budget, struct document **ret,
                               struct schema_violation *violation)
 {
-    return document_parse_layout(text, format, budget, NULL, ret, violation);
-}
-
-enum rk_status document_parse_layout(struct rk_bytes text, enum document_format format,
-                                     struct schema_budget *budget, struct layout *layout,
-                                     struct document **ret, struct schema_violation *violation)
-{
     struct document *document = rk_heap_zalloc(1, sizeof(*document));
-    struct builder builder = {
-        .arena = &document->arena, .budget = budget, .violation = violation, .layout = layout};
+    struct builder builder = {.arena = &document->arena, .budget = budget, .violation = violation};
 
     /* The budget limits the number of nodes. */
     rk_buf_init(&builder.pending, SIZE_MAX);
     (void)text_take(&text, "\xef\xbb\xbf");
-    if (layout != NULL) {
-        *layout = (struct layout){.text = text.size > 0 ? text : text_of(""), .budget = budget};
-        rk_buf_init(&layout->spans, SIZE_MAX);
-    }
     const bool is_ok =
-        format == DOCUMENT_JSON ? parse_json(&builder, text) : parse_yaml(&builder, text);
+        format == DOCUMENT_JSON ? parse_json(&builder, text, text) : parse_yaml(&builder, text);
     if (is_ok) {
         document->root = *builder_last(&builder);
         *ret = document;
     } else {
         document_free(document);
-    }
-    if (!is_ok && layout != NULL) {
-        layout_done(layout);
     }
     rk_buf_done(&builder.pending);
     return is_ok ? RK_OK : report_status(violation);

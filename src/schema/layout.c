@@ -71,11 +71,24 @@ uint32_t layout_seek(const struct layout *layout, uint32_t at, const char *set)
     return scan_end(layout, from, at);
 }
 
+uint32_t layout_comment_end(const struct layout *layout, uint32_t at)
+{
+    if (!layout_is_at(layout, at, layout->is_json ? "/" : "#")) {
+        return at;
+    }
+    if (!layout->is_json || !layout_is_at(layout, at + 1, "*")) {
+        return layout_seek(layout, at, "\r\n");
+    }
+    const uint8_t *end = memmem(layout->text.data + at + 2, layout->text.size - at - 2, "*/", 2);
+    return scan_end(layout, at,
+                    end != NULL ? (uint32_t)(end - layout->text.data) + 2 : layout->text.size);
+}
+
 uint32_t layout_next_token(const struct layout *layout, uint32_t at)
 {
     at = layout_skip(layout, at, " \t\r\n");
-    while (layout_is_at(layout, at, "#")) {
-        at = layout_skip(layout, layout_seek(layout, at, "\r\n"), " \t\r\n");
+    while (layout_is_at(layout, at, layout->is_json ? "/" : "#")) {
+        at = layout_skip(layout, layout_comment_end(layout, at), " \t\r\n");
     }
     return at;
 }
@@ -111,6 +124,14 @@ bool layout_starts_line(const struct layout *layout, uint32_t at)
 bool layout_ends_line(const struct layout *layout, uint32_t at)
 {
     at = layout_skip(layout, at, " \t");
+    while (layout->is_json && layout_is_at(layout, at, "/")) {
+        for (const uint32_t end = layout_comment_end(layout, at); at < end; at++) {
+            if (layout_is_at(layout, at, "\r\n")) {
+                return false;
+            }
+        }
+        at = layout_skip(layout, at, " \t");
+    }
     return at == layout->text.size || layout_is_at(layout, at, "#\r\n");
 }
 

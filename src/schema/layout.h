@@ -40,22 +40,18 @@ struct layout_span {
     bool is_aliased; /* an alias refers to the anchor */
 };
 
+/* For YAML, a layout is only correct if the text has no U+0085, U+2028 or U+2029. Each document has a root span. */
 struct layout {
     struct rk_bytes text; /* the parsed text after its byte-order mark; offsets refer to it */
     struct rk_buf spans;
     struct schema_budget *budget; /* pays for the bytes that are scanned; may be NULL */
+    bool is_json;                 /* comments begin with a slash instead of # */
     /* While parsing: */
     uint32_t open[DOCUMENT_DEPTH_MAX];
     uint32_t depth;
     uint32_t last_end;
 };
 
-/* Like document_parse(), and fills in *layout unless it is NULL. Call layout_done() only after RK_OK. The layout
- * goes on using `budget`. For YAML, it is only correct if the text has no U+0085, U+2028 or U+2029. */
-RK_MUST_USE enum rk_status document_parse_layout(struct rk_bytes text, enum document_format format,
-                                                 struct schema_budget *budget,
-                                                 struct layout *layout, struct document **ret,
-                                                 struct schema_violation *violation);
 void layout_done(struct layout *layout);
 
 static inline struct layout_span *layout_span_at(const struct layout *layout, uint32_t index)
@@ -85,6 +81,8 @@ uint32_t layout_skip(const struct layout *layout, uint32_t at, const char *set);
 uint32_t layout_skip_back(const struct layout *layout, uint32_t at, const char *set);
 /* Moves forward to the next byte in `set`, or to the end of the text. */
 uint32_t layout_seek(const struct layout *layout, uint32_t at, const char *set);
+/* Returns the end of the comment that begins at `at`, without its line break, or `at` if none begins there. */
+uint32_t layout_comment_end(const struct layout *layout, uint32_t at);
 /* Skips whitespace and comments. `at` is not inside a scalar. */
 uint32_t layout_next_token(const struct layout *layout, uint32_t at);
 uint32_t layout_line_start(const struct layout *layout, uint32_t at);
@@ -92,7 +90,7 @@ uint32_t layout_column(const struct layout *layout, uint32_t at); /* in bytes, f
 uint32_t layout_next_line(const struct layout *layout, uint32_t at);
 /* Whether only spaces and tabs precede `at` on its line. */
 bool layout_starts_line(const struct layout *layout, uint32_t at);
-/* Whether only spaces, tabs and a comment follow `at` on its line. */
+/* Whether only spaces, tabs and comments that end on this line follow `at`. */
 bool layout_ends_line(const struct layout *layout, uint32_t at);
 
 /* ---- for the parsers ---- */

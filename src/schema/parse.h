@@ -4,8 +4,9 @@
 
 #include "schema/builder.h"
 
-/* `text` has no byte-order mark. */
-bool parse_json(struct builder *builder, struct rk_bytes text);
+/* `text` has no byte-order mark. Lines and columns are counted in `source`, which is `text` before its comments were
+ * overwritten with spaces. */
+bool parse_json(struct builder *builder, struct rk_bytes text, struct rk_bytes source);
 bool parse_yaml(struct builder *builder, struct rk_bytes text);
 /* Accepts any number of documents, and appends the root node of each one that is not empty to `roots`. */
 bool parse_yaml_stream(struct builder *builder, struct rk_bytes text, struct rk_buf *roots);

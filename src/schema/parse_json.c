@@ -79,7 +79,7 @@ static void record_token(struct layout *layout, uint32_t start, uint32_t end)
     }
 }
 
-bool parse_json(struct builder *builder, struct rk_bytes text)
+bool parse_json(struct builder *builder, struct rk_bytes text, struct rk_bytes source)
 {
     struct document_node position = {.line = 1, .column = 1};
     struct rk_json_fault fault;
@@ -90,7 +90,7 @@ bool parse_json(struct builder *builder, struct rk_bytes text)
         return false;
     }
     if (rk_json_check(text, DOCUMENT_DEPTH_MAX, &value, &fault) != RK_OK) {
-        parse_advance(&position, text, 0, fault.offset);
+        parse_advance(&position, source, 0, fault.offset);
         return builder_fail(builder, &position, "invalid JSON: %s", fault.reason);
     }
     for (uint32_t at = 0, end = 0; is_ok && at < text.size; at = end) {
@@ -112,7 +112,7 @@ bool parse_json(struct builder *builder, struct rk_bytes text)
         if (is_ok && is_token && builder->layout != NULL) {
             record_token(builder->layout, at, end);
         }
-        parse_advance(&position, text, at, end);
+        parse_advance(&position, source, at, end);
     }
     return is_ok;
 }

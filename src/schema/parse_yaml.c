@@ -205,7 +205,8 @@ static bool read_scalar(struct reader *reader, const yaml_event_t *event)
     const struct rk_bytes text = {.data = event->data.scalar.value,
                                   .size = (uint32_t)event->data.scalar.length};
     const bool is_merge =
-        is_plain && tag == NULL && rk_bytes_equal_text(text, "<<") && builder_expects_key(builder);
+        (tag == NULL ? is_plain : strcmp((const char *)tag, "tag:yaml.org,2002:merge") == 0) &&
+        rk_bytes_equal_text(text, "<<") && builder_expects_key(builder);
     const bool is_string = tag == NULL ? !is_plain : is_string_tag(tag);
     struct document_node node = node_at(event->start_mark);
 
@@ -222,7 +223,7 @@ static bool read_scalar(struct reader *reader, const yaml_event_t *event)
     }
     complete_node(reader, define_anchor(reader, event->data.scalar.anchor), &node,
                   (struct extent){.weight = NODE_WEIGHT + text.size});
-    return check_tag(builder, &node, tag) && builder_add(builder, &node) &&
+    return (is_merge || check_tag(builder, &node, tag)) && builder_add(builder, &node) &&
            (!is_merge || builder_mark_merge(builder));
 }
 

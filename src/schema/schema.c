@@ -36,18 +36,11 @@ size_t schema_size(const struct schema *schema)
     return size;
 }
 
-static enum rk_status validate(const struct schema *schema, struct rk_bytes value,
-                               enum document_format format, bool is_template,
-                               struct schema_budget *budget, struct schema_violation *violation)
+static enum rk_status tree_validate(const struct schema *schema, const struct document_node *root,
+                                    bool is_template, struct schema_budget *budget,
+                                    struct schema_violation *violation)
 {
-    struct document *document = NULL;
     struct failure failure;
-    const enum rk_status status = document_parse(value, format, budget, &document, violation);
-
-    if (status != RK_OK) {
-        return status;
-    }
-    const struct document_node *root = document_root(document);
     const enum validate_result result =
         validate_document(schema->root, root, is_template, budget, &failure);
     if (result == VALIDATE_INVALID) {
@@ -59,8 +52,28 @@ static enum rk_status validate(const struct schema *schema, struct rk_bytes valu
                          "checking the value needs more than %d nested subschemas",
                          SUBSCHEMA_DEPTH_MAX);
     }
-    document_free(document);
     return result == VALIDATE_VALID ? RK_OK : report_status(violation);
+}
+
+static enum rk_status validate(const struct schema *schema, struct rk_bytes value,
+                               enum document_format format, bool is_template,
+                               struct schema_budget *budget, struct schema_violation *violation)
+{
+    struct document *document = NULL;
+    enum rk_status status = document_parse(value, format, budget, &document, violation);
+
+    if (status == RK_OK) {
+        status = tree_validate(schema, document_root(document), is_template, budget, violation);
+    }
+    document_free(document);
+    return status;
+}
+
+enum rk_status schema_validate_tree(const struct schema *schema, const struct document_node *root,
+                                    struct schema_budget *budget,
+                                    struct schema_violation *violation)
+{
+    return tree_validate(schema, root, false, budget, violation);
 }
 
 enum rk_status schema_validate(const struct schema *schema, struct rk_bytes value,

@@ -57,7 +57,12 @@ RK_MUST_USE enum rk_status schema_validate(const struct schema *schema, struct r
                                            enum document_format format,
                                            struct schema_budget *budget,
                                            struct schema_violation *violation);
-/* The same, but a string with a placeholder such as ${PORT} has an unknown value, which violates no rule. */
+/* The same for a value that has been parsed. */
+RK_MUST_USE enum rk_status schema_validate_tree(const struct schema *schema,
+                                                const struct document_node *root,
+                                                struct schema_budget *budget,
+                                                struct schema_violation *violation);
+/* Like schema_validate(), but a string with a placeholder such as ${PORT} has an unknown value, which violates no rule. */
 RK_MUST_USE enum rk_status schema_validate_template(const struct schema *schema,
                                                     struct rk_bytes json,
                                                     struct schema_budget *budget,

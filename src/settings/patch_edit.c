@@ -20,6 +20,7 @@ static const char merge_reason[] =
 
 struct editor {
     struct patch_text text;
+    const struct layout_span *root; /* of the current document */
     struct schema_budget *budget;
     struct schema_budget pairing;   /* see patch_match() */
     struct patch_obstacle certain;  /* an edit was left out */
@@ -226,7 +227,7 @@ static void value_replace(struct editor *editor, const struct patch_entry *entry
                old->style <= LAYOUT_DOUBLE_QUOTED) {
         style.quote = old->style;
     }
-    if (old == layout_span_at(layout, 0)) {
+    if (old == editor->root) {
         root_replace(editor, entry, &style);
     } else if (!block_scalar_replace(editor, entry, &style)) {
         entry_replace(editor, entry, &style);
@@ -432,18 +433,31 @@ static struct patch_style style_of(const struct patch_text *text, bool is_json)
     return style;
 }
 
-struct patch_obstacle patch_edit(const struct layout *layout, enum document_format format,
-                                 const struct document_node *root,
-                                 const struct document_node *patch, struct schema_budget *budget,
+struct patch_obstacle patch_edit(const struct layout *layout, const struct settings_value *value,
+                                 const struct document_node *parts, struct schema_budget *budget,
                                  struct rk_buf *out)
 {
-    const struct patch_entry entry = {
-        .value = layout_span_at(layout, 0), .old = root, .patch = patch};
+    const struct layout_span *next = layout_span_at(layout, 0);
     struct editor editor = {.budget = budget, .pairing = {PATCH_PAIRING_STEPS}};
 
     (void)schema_budget_spend(budget, (uint64_t)layout->text.size * BYTE_STEPS);
     patch_text_begin(&editor.text, layout, out);
-    value_edit(&editor, &entry, style_of(&editor.text, format == DOCUMENT_JSON));
+    const struct patch_style style = style_of(&editor.text, layout->is_json);
+    for (uint32_t i = 0; i < value->count; i++) {
+        const struct document_node *root = &value->documents[i];
+        editor.root = next;
+        if (root->kind == DOCUMENT_OBJECT) {
+            while (!editor.root->is_mapping) { /* empty documents have spans too */
+                editor.root += editor.root->size;
+            }
+            next = editor.root + editor.root->size;
+        }
+        if (parts[i].kind == DOCUMENT_OBJECT) {
+            value_edit(&editor,
+                       &(struct patch_entry){.value = editor.root, .old = root, .patch = &parts[i]},
+                       style);
+        }
+    }
     patch_text_end(&editor.text);
     return editor.certain.node != NULL ? editor.certain : editor.possible;
 }

@@ -3,6 +3,7 @@
 #define RK_SETTINGS_PATCH_EDIT_H
 
 #include "schema/layout.h"
+#include "settings/value.h"
 
 /* The likely cause if the edited text is not the patched document. */
 struct patch_obstacle {
@@ -11,10 +12,9 @@ struct patch_obstacle {
 };
 
 /* Appends the edited text to `out`. The caller must verify it: an edit can also change the aliases of an anchor, and
- * an edit that the text cannot express is left out. */
-struct patch_obstacle patch_edit(const struct layout *layout, enum document_format format,
-                                 const struct document_node *root,
-                                 const struct document_node *patch, struct schema_budget *budget,
+ * an edit that the text cannot express is left out. `parts` is the result of patch_split(). */
+struct patch_obstacle patch_edit(const struct layout *layout, const struct settings_value *value,
+                                 const struct document_node *parts, struct schema_budget *budget,
                                  struct rk_buf *out);
 
 /* Whether applying `patch` to `old`, which may be NULL, gives `result`. Meaningless once the budget is exhausted. */

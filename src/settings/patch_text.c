@@ -155,7 +155,8 @@ struct rk_buf *patch_text_insert_lines(struct patch_text *text, uint32_t at)
 static uint32_t comment_find(const struct layout *layout, uint32_t from, uint32_t to)
 {
     while (from < to) {
-        const uint8_t *mark = memchr(layout->text.data + from, '#', to - from);
+        const uint8_t *mark =
+            memchr(layout->text.data + from, layout->is_json ? '/' : '#', to - from);
         if (mark == NULL) {
             break;
         }
@@ -174,8 +175,9 @@ uint32_t patch_text_comment_line(const struct layout *layout, uint32_t from, uin
 {
     uint32_t at = comment_find(layout, from, to);
 
-    while (at < to && !layout_starts_line(layout, at)) {
-        at = comment_find(layout, layout_next_line(layout, at), to);
+    while (at < to && !(layout_starts_line(layout, at) &&
+                        layout_ends_line(layout, layout_comment_end(layout, at)))) {
+        at = comment_find(layout, layout_comment_end(layout, at), to);
     }
     return at;
 }
@@ -186,9 +188,9 @@ void patch_text_remove_lines(struct patch_text *text, uint32_t from, uint32_t to
 
     patch_text_copy(text, layout_line_start(layout, from));
     for (uint32_t at = patch_text_comment_line(layout, from, to); at < to;
-         at = patch_text_comment_line(layout, layout_next_line(layout, at), to)) {
+         at = patch_text_comment_line(layout, layout_comment_end(layout, at), to)) {
         patch_text_skip(text, layout_line_start(layout, at));
-        patch_text_copy(text, layout_next_line(layout, at));
+        patch_text_copy(text, layout_next_line(layout, layout_comment_end(layout, at)));
     }
     patch_text_skip(text, layout_next_line(layout, to));
 }
@@ -198,12 +200,12 @@ static void skip_around_comments(struct patch_text *text, uint32_t at, uint32_t 
 {
     const struct layout *layout = text->layout;
 
-    for (; at < to; at = patch_text_comment_line(layout, layout_next_line(layout, at), to)) {
+    for (; at < to; at = patch_text_comment_line(layout, layout_comment_end(layout, at), to)) {
         const uint32_t start = layout_skip_back(layout, at, " \t");
         rk_buf_append_text(text->out, layout_starts_line(layout, at) ? text->newline
                                       : start == at                  ? " "
                                                                      : "");
-        append_range(text, start, layout_seek(layout, at, "\r\n"));
+        append_range(text, start, layout_comment_end(layout, at));
         text->is_in_comment = true;
     }
     patch_text_skip(text, to);

@@ -83,6 +83,26 @@ static bool is_legacy_condition(const struct path *path, const struct document_n
            value->kind != DOCUMENT_NULL;
 }
 
+static bool has_condition(struct path parent, const struct document_node *object)
+{
+    for (uint32_t i = 0; object->kind == DOCUMENT_OBJECT && i < object->count; i++) {
+        const struct document_member *member = &object->members[i];
+        const struct path path = path_join(parent, member->key.text);
+        if (is_legacy_condition(&path, &member->value) ||
+            strncmp(path.text, condition, strlen(condition)) == 0 ||
+            (strncmp(path.text, condition, path.size) == 0 &&
+             has_condition(path, &member->value))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool profiles_has_condition(const struct document_node *root)
+{
+    return has_condition((struct path){.size = 0}, root);
+}
+
 /* Moves the profile names from `object` to `activation`, and removes the objects that held nothing else. */
 static bool activation_extract(struct activation *activation, struct path parent,
                                struct document_node *object)

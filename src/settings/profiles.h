@@ -7,4 +7,7 @@
 /* Fills the sections of reading->settings. Fails if a document has a condition other than a list of profiles. */
 bool profiles_separate(struct reading *reading);
 
+/* Whether a document applies only to some profiles or platforms. */
+bool profiles_has_condition(const struct document_node *root);
+
 #endif

@@ -2,8 +2,6 @@
 #include "settings/cursor.h"
 #include "settings/formats.h"
 
-#define NAME_BYTES CURSOR_LETTERS CURSOR_DIGITS "_.-[]"
-
 /* The cursor is after a dollar sign. */
 static void reference_check(struct reading *reading, const struct text_cursor *cursor)
 {
@@ -73,7 +71,8 @@ static uint8_t double_quoted_escape(struct reading *reading, struct text_cursor 
     return '\\';
 }
 
-static bool quoted_read(struct reading *reading, struct text_cursor *cursor)
+static bool quoted_read(struct reading *reading, struct text_cursor *cursor,
+                        const uint8_t **ret_end)
 {
     const uint32_t line = cursor->line;
     const uint8_t quote = cursor_take(cursor);
@@ -94,6 +93,7 @@ static bool quoted_read(struct reading *reading, struct text_cursor *cursor)
         }
         rk_buf_append_byte(&reading->value, byte);
     }
+    *ret_end = cursor->rest.data;
     (void)cursor_span(cursor, CURSOR_BLANKS);
     return cursor_is_at_line_end(cursor) || cursor_peek(cursor) == '#' ||
            reading_fail(reading, line, "unexpected text after the closing quote");
@@ -148,7 +148,7 @@ static bool name_read(struct reading *reading, struct text_cursor *cursor)
     if (cursor_accept(cursor, "export ") || cursor_accept(cursor, "export\t")) {
         (void)cursor_span(cursor, CURSOR_BLANKS);
     }
-    const struct rk_bytes name = cursor_span(cursor, NAME_BYTES);
+    const struct rk_bytes name = cursor_span(cursor, FORMAT_ENV_NAME_BYTES);
     const bool has_blank = cursor_span(cursor, CURSOR_BLANKS).size > 0;
     const bool has_brackets = text_contains(name, "[") || text_contains(name, "]");
 
@@ -172,18 +172,20 @@ static bool name_read(struct reading *reading, struct text_cursor *cursor)
 
 static bool assignment_read(struct reading *reading, struct text_cursor *cursor)
 {
-    const uint32_t line = cursor->line;
+    struct reading_place place = {.start = cursor->rest.data, .line = cursor->line};
 
     if (!name_read(reading, cursor)) {
         return false;
     }
     const bool follows_blank = cursor_span(cursor, CURSOR_BLANKS).size > 0;
+    place.value = cursor->rest.data;
     if (!cursor_is_at(cursor, "\"'")) {
         unquoted_read(reading, cursor, follows_blank);
-    } else if (!quoted_read(reading, cursor)) {
+        place.end = place.value + reading->value.size;
+    } else if (!quoted_read(reading, cursor, &place.end)) {
         return false;
     }
-    return reading_end_assignment(reading, line);
+    return reading_end_assignment(reading, place);
 }
 
 bool format_read_env(struct reading *reading, struct rk_bytes text)

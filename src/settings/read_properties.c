@@ -147,6 +147,7 @@ static bool assignment_read(struct parser *parser)
     struct reading *reading = parser->reading;
     struct text_cursor *cursor = &parser->cursor;
     const uint32_t line = cursor->line;
+    struct reading_place place = {.start = cursor->rest.data, .line = line};
 
     if (!string_read(parser, "=:" CURSOR_BLANKS, &reading->name)) {
         return false;
@@ -154,6 +155,7 @@ static bool assignment_read(struct parser *parser)
     if (reading->name.size == 0) {
         return reading_fail(reading, line, "a name must not be empty");
     }
+    place.lacks_separator = cursor_is_at_line_end(cursor);
     (void)cursor_span(cursor, CURSOR_BLANKS);
     continuations_skip(parser);
     name_check(parser, line);
@@ -168,7 +170,9 @@ static bool assignment_read(struct parser *parser)
     }
     source.size -= cursor->rest.size;
     value_check(reading, line, source);
-    return reading_end_assignment(reading, line);
+    place.value = source.data;
+    place.end = cursor->rest.data;
+    return reading_end_assignment(reading, place);
 }
 
 static bool is_at_separator(struct text_cursor cursor)

@@ -171,17 +171,26 @@ static bool tokens_check(struct reading *reading, struct rk_bytes text)
     return is_valid;
 }
 
-bool format_read_yaml(struct reading *reading, struct rk_bytes text)
+uint32_t format_yaml_unicode_break(struct rk_bytes text)
 {
     static const char *const breaks[] = {"\xc2\x85", "\xe2\x80\xa8", "\xe2\x80\xa9"};
+    uint32_t first = text.size;
 
-    for (size_t i = 0; !reading->is_quiet && i < sizeof(breaks) / sizeof(breaks[0]); i++) {
-        const uint8_t *found = memmem(text.data, text.size, breaks[i], strlen(breaks[i]));
-        if (found != NULL) {
-            reading_warn(reading, rk_json_line(text, found),
-                         "U+0085, U+2028 and U+2029 are read as line breaks, unlike in YAML 1.2; "
-                         "write them as escapes");
-        }
+    for (size_t i = 0; first > 0 && i < sizeof(breaks) / sizeof(breaks[0]); i++) {
+        const uint8_t *found = memmem(text.data, first, breaks[i], strlen(breaks[i]));
+        first = found != NULL ? (uint32_t)(found - text.data) : first;
+    }
+    return first;
+}
+
+bool format_read_yaml(struct reading *reading, struct rk_bytes text)
+{
+    const uint32_t at = reading->is_quiet ? text.size : format_yaml_unicode_break(text);
+
+    if (at < text.size) {
+        reading_warn(reading, rk_json_line(text, text.data + at),
+                     "U+0085, U+2028 and U+2029 are read as line breaks, unlike in YAML 1.2; "
+                     "write them as escapes");
     }
     if (!parse_yaml_stream(&reading->builder, text, &reading->documents)) {
         return false;
@@ -189,5 +198,5 @@ bool format_read_yaml(struct reading *reading, struct rk_bytes text)
     /* The second pass is slow. Without an explicit key or an anchor, it can only warn about irregular scalars. */
     const bool needs_tokens = text_contains(text, "?") || text_contains(text, "&") ||
                               (!reading->is_quiet && reading->builder.has_irregular_scalar);
-    return !needs_tokens || tokens_check(reading, text);
+    return !needs_tokens || reading->is_value || tokens_check(reading, text);
 }

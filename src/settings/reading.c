@@ -6,6 +6,19 @@
 
 enum { MEMBER_STEPS = 32 };
 
+void settings_notation_init(struct settings_notation *notation, struct schema_budget *budget)
+{
+    *notation = (struct settings_notation){.layout = {.budget = budget}};
+    rk_buf_init(&notation->layout.spans, SIZE_MAX);
+    rk_buf_init(&notation->places, SIZE_MAX);
+}
+
+void settings_notation_done(struct settings_notation *notation)
+{
+    layout_done(&notation->layout);
+    rk_buf_done(&notation->places);
+}
+
 void reading_init(struct reading *reading, enum settings_format format,
                   struct schema_budget *budget, struct settings *settings,
                   struct schema_violation *violation)
@@ -70,11 +83,17 @@ static struct document_node string_take(struct reading *reading, struct rk_buf *
     return (struct document_node){.kind = DOCUMENT_STRING, .line = line, .column = 1, .text = text};
 }
 
-bool reading_end_assignment(struct reading *reading, uint32_t line)
+bool reading_end_assignment(struct reading *reading, struct reading_place place)
 {
-    const struct document_member member = {.key = string_take(reading, &reading->name, line),
-                                           .value = string_take(reading, &reading->value, line)};
+    const struct document_member member = {.key = string_take(reading, &reading->name, place.line),
+                                           .value =
+                                               string_take(reading, &reading->value, place.line)};
 
+    if (reading->notation != NULL) {
+        place.document = (uint32_t)(reading->documents.size / sizeof(struct document_node));
+        place.name = member.key.text;
+        rk_buf_append(&reading->notation->places, &place, sizeof(place));
+    }
     rk_buf_append(&reading->assignments, &member, sizeof(member));
     return builder_spend(&reading->builder, &member.key, MEMBER_STEPS);
 }

@@ -8,11 +8,34 @@
 #include "schema/builder.h"
 #include "settings/settings.h"
 
+/* The text of one assignment in a .env or .properties file. The pointers are into the text of the layout. */
+struct reading_place {
+    const uint8_t *start;
+    const uint8_t *value; /* includes the quotes */
+    const uint8_t *end;   /* of the value */
+    bool lacks_separator; /* a property that is only a name */
+    uint32_t line;
+    uint32_t document; /* from 0 */
+    struct rk_bytes name;
+};
+
+/* What an editor needs to know about the text. */
+struct settings_notation {
+    struct layout layout; /* has spans only for JSON and YAML; its text is UTF-8 */
+    struct rk_buf places; /* struct reading_place */
+    bool is_latin1;
+};
+
+void settings_notation_init(struct settings_notation *notation, struct schema_budget *budget);
+void settings_notation_done(struct settings_notation *notation);
+
 struct reading {
     struct settings *settings;
     enum settings_format format;
-    bool is_latin1; /* the text was converted from ISO 8859-1 */
-    bool is_quiet;  /* work that can only cause warnings is skipped */
+    bool is_latin1;                     /* the text was converted from ISO 8859-1 */
+    bool is_quiet;                      /* work that can only cause warnings is skipped */
+    bool is_value;                      /* see struct settings_mode */
+    struct settings_notation *notation; /* may be NULL */
     struct builder builder;
     struct rk_buf documents; /* struct document_node */
     /* For .env and .properties: the current assignment, and the earlier ones of its document. */
@@ -30,8 +53,8 @@ bool reading_fail(struct reading *reading, uint32_t line, const char *message);
 /* `message` must be static. */
 void reading_warn(struct reading *reading, uint32_t line, const char *message);
 
-/* Moves `name` and `value` to `assignments`. */
-bool reading_end_assignment(struct reading *reading, uint32_t line);
+/* Moves `name` and `value` to `assignments`. `place` needs no document and no name. */
+bool reading_end_assignment(struct reading *reading, struct reading_place place);
 /* Moves `assignments`, if there are any, to a new document. */
 bool reading_end_document(struct reading *reading);
 

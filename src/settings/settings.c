@@ -37,6 +37,24 @@ enum settings_format settings_format_of(struct rk_bytes name)
     return SETTINGS_NONE;
 }
 
+const char *settings_format_name(enum settings_format format)
+{
+    static const char *const names[] = {"", "yaml", "json", "env", "properties"};
+
+    return names[format];
+}
+
+enum settings_format settings_format_parse(struct rk_bytes name)
+{
+    enum settings_format format = SETTINGS_PROPERTIES;
+
+    while (format != SETTINGS_NONE &&
+           text_compare(name, text_of(settings_format_name(format))) != 0) {
+        format--;
+    }
+    return format;
+}
+
 /* Returns the first line that is not UTF-8 text, or 0. */
 static uint32_t invalid_line(struct rk_bytes text)
 {
@@ -88,7 +106,19 @@ static bool text_decode(struct reading *reading, struct rk_bytes *text)
     return true;
 }
 
-static bool documents_keep(struct reading *reading)
+static void notation_begin(struct reading *reading, struct rk_bytes text)
+{
+    struct settings_notation *notation = reading->notation;
+
+    notation->is_latin1 = reading->is_latin1;
+    notation->layout.text = text;
+    notation->layout.is_json = reading->format == SETTINGS_JSON;
+    if (reading->format != SETTINGS_YAML || format_yaml_unicode_break(text) == text.size) {
+        reading->builder.layout = &notation->layout;
+    }
+}
+
+static bool documents_keep(struct reading *reading, bool overlays)
 {
     struct settings *settings = reading->settings;
     struct document_node *documents = arena_alloc(&settings->arena, reading->documents.size);
@@ -96,6 +126,15 @@ static bool documents_keep(struct reading *reading)
     rk_bytes_copy(documents, rk_buf_bytes(&reading->documents));
     settings->documents = documents;
     settings->documents_count = (uint32_t)(reading->documents.size / sizeof(*documents));
+    for (uint32_t i = 1; overlays && i < settings->documents_count; i++) {
+        const struct document_node later = documents[i];
+        if (documents->kind == DOCUMENT_OBJECT && later.kind == DOCUMENT_OBJECT) {
+            documents[i] = documents[0];
+            if (!reading_merge(reading, &documents[i], &later)) {
+                return false;
+            }
+        }
+    }
     return true;
 }
 
@@ -115,12 +154,19 @@ enum rk_status settings_read_with(struct rk_bytes text, enum settings_format for
     RK_ASSERT(format != SETTINGS_NONE);
     reading_init(&reading, format, budget, ret, violation);
     reading.is_quiet = mode.is_quiet;
+    reading.is_value = mode.is_value;
+    reading.notation = mode.notation;
     reading.builder.resolve = mode.is_spring ? yaml11_resolve : NULL;
     text = text.size > 0 ? text : text_of("");
-    const bool is_read =
-        builder_spend(&reading.builder, &start, (uint64_t)text.size * BYTE_STEPS) &&
-        text_decode(&reading, &text) && readers[format](&reading, text) &&
-        (mode.is_spring ? documents_keep : profiles_separate)(&reading);
+    const uint64_t byte_steps = mode.is_value && !settings_format_is_flat(format) ? 0 : BYTE_STEPS;
+    bool is_read = builder_spend(&reading.builder, &start, text.size * byte_steps) &&
+                   text_decode(&reading, &text);
+    if (is_read && mode.notation != NULL) {
+        notation_begin(&reading, text);
+    }
+    is_read = is_read && readers[format](&reading, text) &&
+              (mode.is_spring || mode.is_value ? documents_keep(&reading, mode.overlays)
+                                               : profiles_separate(&reading));
     if (!is_read) {
         settings_done(ret);
     } else if (!mode.is_quiet) {

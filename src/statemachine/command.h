@@ -349,7 +349,7 @@ struct sm_command_extra {
 struct sm_command_schema {
     struct rk_bytes prefix; /* 1 .. SM_SCHEMA_PREFIX_SIZE_MAX bytes */
     struct rk_bytes text;   /* at most SM_SCHEMA_SIZE_MAX bytes */
-    bool is_yaml;
+    uint8_t format;         /* an enum sm_schema_format */
     bool has_cas;
     uint64_t cas; /* 0: the prefix must have no schema */
 };

@@ -13,10 +13,27 @@ static bool schema_read(const struct omap_item *item, struct sm_schema *ret)
     omap_item_read(item, &entry);
     *ret = (struct sm_schema){.prefix = entry.key,
                               .text = entry.value,
-                              .is_yaml = entry.flags != 0,
+                              .format = (enum sm_schema_format)entry.flags,
                               .create_index = entry.create_index,
                               .modify_index = entry.modify_index};
     return true;
+}
+
+const char *sm_schema_format_name(enum sm_schema_format format)
+{
+    static const char *const names[] = {"json", "yaml", "jsonc", "env", "properties"};
+
+    return names[format];
+}
+
+enum sm_schema_format sm_schema_format_parse(const char *name)
+{
+    enum sm_schema_format format = SM_SCHEMA_JSON;
+
+    while (format < SM_SCHEMA_FORMATS_COUNT && strcmp(name, sm_schema_format_name(format)) != 0) {
+        format++;
+    }
+    return format;
 }
 
 bool sm_schema_get(const struct sm_root *root, struct rk_bytes prefix, struct sm_schema *ret)

@@ -18,10 +18,24 @@ enum {
     SM_SCHEMA_BASIC_SIZE_MAX = 256 << 10, /* a larger schema needs SM_COMMAND_SCHEMA_EXTENDED */
 };
 
+/* Stored. The formats after YAML need feature level 12. */
+enum sm_schema_format {
+    SM_SCHEMA_JSON,
+    SM_SCHEMA_YAML,
+    SM_SCHEMA_JSONC,
+    SM_SCHEMA_ENV,
+    SM_SCHEMA_PROPERTIES,
+    SM_SCHEMA_FORMATS_COUNT
+};
+
+const char *sm_schema_format_name(enum sm_schema_format format);
+/* Returns SM_SCHEMA_FORMATS_COUNT for an unknown name. */
+enum sm_schema_format sm_schema_format_parse(const char *name);
+
 struct sm_schema {
     struct rk_bytes prefix;
     struct rk_bytes text;
-    bool is_yaml; /* the format of the values, not of `text` */
+    enum sm_schema_format format; /* of the values, not of `text` */
     raft_index create_index;
     raft_index modify_index;
 };

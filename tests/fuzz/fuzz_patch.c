@@ -14,10 +14,12 @@ static void check_format(const char *key, struct rk_bytes text, const struct doc
 
     rk_buf_init(&once, SIZE_MAX);
     rk_buf_init(&twice, SIZE_MAX);
-    if (settings_patch(text_of(key), text, patch, &budget, &once, &violation) == RK_OK) {
+    if (settings_patch(&(struct settings_source){.key = text_of(key), .text = text}, patch, &budget,
+                       &once, &violation) == RK_OK) {
         budget.steps = INT64_MAX;
-        const enum rk_status status =
-            settings_patch(text_of(key), rk_buf_bytes(&once), patch, &budget, &twice, &violation);
+        const enum rk_status status = settings_patch(
+            &(struct settings_source){.key = text_of(key), .text = rk_buf_bytes(&once)}, patch,
+            &budget, &twice, &violation);
         RK_ASSERT(status == RK_OK && text_compare(rk_buf_bytes(&once), rk_buf_bytes(&twice)) == 0);
     } else {
         RK_ASSERT(once.size == 0 && violation.message[0] != '\0');

@@ -304,7 +304,10 @@ static void document_render(struct api_call *call, const struct selection *selec
 
     /* A 304 response needs the body for its length. */
     if (call->parameters.pointer != NULL) {
-        setting_render(call, extra_bytes("app.json"), selection->version.document, response);
+        setting_render(call,
+                       &(struct settings_source){.key = extra_bytes("app.json"),
+                                                 .text = selection->version.document},
+                       response);
     } else {
         app_body_render(call, &selection->view, &selection->version,
                         ((const struct wanted *)call->memo)->format, response);

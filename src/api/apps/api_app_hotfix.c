@@ -4,6 +4,7 @@
 #include "api/apps/app_control.h"
 #include "api/apps/app_request.h"
 #include "api/extra.h"
+#include "api/key_format.h"
 #include "api/propose.h"
 #include "api/router.h"
 #include "apps/hotfix.h"
@@ -115,17 +116,19 @@ static void users_finish(struct api_call *call, const struct sm_root *root,
 /* -- the hotfix of one app -- */
 
 /* Otherwise the hotfix would hurry the value of somebody who has written the key since. */
-static bool key_has_patch(const struct api_call *call, const struct document_node *patch)
+static bool key_has_patch(const struct api_call *call, const struct document_node *patch,
+                          struct settings_source *ret)
 {
     struct sm_kv_entry entry;
 
     if (!sm_kv_get(call->root, key_of(call), &entry)) {
         return false;
     }
+    *ret = key_format_source(call, call->root, entry.key, entry.value);
     if (patch == NULL) {
         return rk_bytes_equal(call->request->body, entry.value);
     }
-    return settings_patch_gives(entry.key, entry.value, patch, entry.value);
+    return settings_patch_gives(ret, patch, entry.value);
 }
 
 /* `patch` is NULL if the body is the key's whole value. */
@@ -134,6 +137,7 @@ static enum api_action plan_propose(struct api_call *call, const struct document
 {
     const struct rk_uuid id = rk_random_uuid();
     enum api_action action = API_RESPOND;
+    struct settings_source source;
     struct app_hotfix plan;
     struct sm_app app;
     struct rk_json json;
@@ -144,12 +148,12 @@ static enum api_action plan_propose(struct api_call *call, const struct document
     if (patch == NULL && is_file_of(&app, key_of(call))) {
         return file_refuse(response);
     }
-    if (!key_has_patch(call, patch)) {
+    if (!key_has_patch(call, patch, &source)) {
         return answer_text(response, 409,
                            "the key does not have the values of the hotfix; it may have been "
                            "written again");
     }
-    app_hotfix_plan(call->root, &app, key_of(call), patch, &id, &plan);
+    app_hotfix_plan(call->root, &app, &source, patch, &id, &plan);
     if (plan.merge.fault != SM_APP_OK) {
         answer_text(response, 409, "the settings cannot become stable by themselves: ");
         rk_buf_append_text(&response->body, app_held_is_shown(call->access, call->root, &app)
@@ -160,6 +164,7 @@ static enum api_action plan_propose(struct api_call *call, const struct document
         rk_json_bool(&json, false);
     } else {
         const struct sm_command_app_control *control = &plan.command.app_control;
+        call->is_partial_hotfix = plan.is_partial;
         action =
             propose(call, &plan.command,
                     (size_t)control->name.size + control->version.size + control->held_record.size);
@@ -186,6 +191,7 @@ static enum api_action hotfix_begin(struct api_call *call, const struct node_vie
     if (api_waits_for_refresh(call)) {
         return API_READ;
     }
+    call->is_partial_hotfix = false;
     call->is_derived = true; /* the merge of the patch often overtakes the first attempt */
     if (!propose_is_authorized(call, &outline) || propose_is_retry(call)) {
         return propose(call, &outline, outline.app_control.name.size);
@@ -208,6 +214,15 @@ static enum api_action hotfix_begin(struct api_call *call, const struct node_vie
     return action;
 }
 
+static void hotfix_finish(struct api_call *call, const struct sm_result *result,
+                          struct http_response *response)
+{
+    app_control_finish(call, result, response);
+    if (call->is_partial_hotfix) {
+        http_response_header_static(response, "X-Raftkv-Overridden", "true");
+    }
+}
+
 const struct api_route app_hotfix_routes[] = {
     {.method = HTTP_GET,
      .path = "/v1/apps/hotfix",
@@ -218,10 +233,11 @@ const struct api_route app_hotfix_routes[] = {
     {.method = HTTP_PUT,
      APP_PATH("/v1/apps/hotfix/"),
      .needs = NEEDS_TO_WRITE(APP),
-     .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(used_key) | PARAMETER(raw),
+     .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(document) |
+                   PARAMETER(used_key) | PARAMETER(raw),
      .has_raw_body = true,
      .body_limit = BODY_OF_VALUE,
      .begin = hotfix_begin,
-     .finish_write = app_control_finish},
+     .finish_write = hotfix_finish},
     {.path = NULL},
 };

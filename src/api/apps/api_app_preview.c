@@ -2,6 +2,7 @@
 #include "api/answer.h"
 #include "api/apps/app_preview.h"
 #include "api/body.h"
+#include "api/key_format.h"
 #include "api/kv/kv_derived.h"
 #include "api/record_json.h"
 #include "api/router.h"
@@ -69,22 +70,31 @@ static bool old_value_find(const struct form *form, raft_index index, struct app
 }
 
 /* Replaces the patch in change->value with its result. */
-static bool patch_apply(struct form *form, struct app_change *change)
+static bool patch_apply(struct form *form, const struct rk_json_value *object,
+                        struct app_change *change)
 {
     struct schema_budget budget = {SCHEMA_BUDGET_STEPS};
     struct schema_violation violation;
     struct document *patch = NULL;
     struct sm_kv_entry entry;
+    const struct rk_json_value chosen = record_pick(object, "Document", NULL);
+    uint64_t document = 0;
     bool is_applied = false;
 
     if (document_parse(change->value, DOCUMENT_JSON, &budget, &patch, &violation) != RK_OK ||
         document_root(patch)->kind != DOCUMENT_OBJECT) {
         (void)record_fault(form->response, "Patch", "must be a JSON object, in base64");
+    } else if (rk_json_is_given(&chosen) &&
+               (rk_json_read_u64(&chosen, &document) != RK_OK || document > UINT32_MAX)) {
+        (void)record_fault(form->response, "Document", "must be a number from 1");
     } else if (!sm_kv_get(form->root, change->key, &entry)) {
         answer_error(form->response, HTTP_STATUS_NOT_FOUND, ERROR_KEY_NOT_FOUND,
                      "The key to patch does not exist");
     } else {
-        is_applied = kv_derived_value_patch(form->call, &entry, document_root(patch),
+        struct settings_source source =
+            key_format_source(form->call, form->root, entry.key, entry.value);
+        source.document = (uint32_t)document;
+        is_applied = kv_derived_value_patch(form->call, &source, document_root(patch),
                                             &form->patched, form->response);
         change->value = rk_buf_bytes(&form->patched);
     }
@@ -127,7 +137,7 @@ static bool change_take(struct form *form, const struct rk_json_value *object)
         return true;
     }
     if ((index > 0 && !old_value_find(form, index, &change)) ||
-        (is_patch && !patch_apply(form, &change))) {
+        (is_patch && !patch_apply(form, object, &change))) {
         return false;
     }
     change.is_refusable = !change.is_deletion;

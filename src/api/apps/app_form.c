@@ -192,7 +192,8 @@ static bool flag_take(const struct app_form *form, const struct rk_json_value *o
 
 /* Returns NULL, or why a layer with this name cannot follow `earlier`. */
 static const char *layer_fault(const struct api_options *options,
-                               const struct sm_app_layers *earlier, struct rk_bytes name)
+                               const struct sm_app_layers *earlier, struct rk_bytes name,
+                               struct rk_bytes format)
 {
     if (name.size == 0) {
         return "must be an object with a Name";
@@ -200,8 +201,14 @@ static const char *layer_fault(const struct api_options *options,
     if (name.size > SM_APP_LAYER_SIZE_MAX || request_key_fault(options, name) != REQUEST_OK) {
         return "must be a valid key or folder of at most 512 bytes";
     }
-    if (!sm_app_layer_is_folder(name) && settings_format_of(name) == SETTINGS_NONE) {
-        return "must end with .yaml, .yml, .json, .properties or .env, or with / for a folder";
+    const bool needs_format =
+        !sm_app_layer_is_folder(name) && settings_format_of(name) == SETTINGS_NONE;
+    if (needs_format && settings_format_parse(format) == SETTINGS_NONE) {
+        return "must end with .yaml, .yml, .json, .properties or .env, or with / for a folder, or "
+               "have the Format yaml, json, properties or env, as in --layer KEY:yaml";
+    }
+    if (!needs_format && format.size > 0) {
+        return "cannot have a Format, because its name determines the format";
     }
     return sm_app_layers_have(earlier, name) ? "is listed twice" : NULL;
 }
@@ -210,21 +217,25 @@ static bool layer_add(struct app_form *form, const struct rk_json_value *object,
                       struct sm_app_layers *layers)
 {
     struct sm_app_layer layer = {.is_optional = false};
+    struct rk_bytes format;
     bool is_hidden = false;
     char place[32];
 
     if (!text_take(form, object, "Name", &layer.name) ||
+        !text_take(form, object, "Format", &format) ||
         !flag_take(form, object, "Optional", &layer.is_optional) ||
         !flag_take(form, object, "Hidden", &is_hidden)) {
         return false;
     }
     layer.name = request_strip_slashes(layer.name);
     layer.name.size = is_hidden ? 0 : layer.name.size;
-    const char *fault = is_hidden ? NULL : layer_fault(form->call->options, layers, layer.name);
+    const char *fault =
+        is_hidden ? NULL : layer_fault(form->call->options, layers, layer.name, format);
     if (fault != NULL) {
         (void)snprintf(place, sizeof(place), "layer %u", layers->count + 1);
         return record_fault(form->response, place, fault);
     }
+    layer.format = (uint8_t)settings_format_parse(format);
     layer.is_guarded = app_access_writes_layer(form->call->access, layer.name);
     layers->items[layers->count++] = layer;
     return true;

@@ -3,6 +3,7 @@
 #include "api/answer.h"
 #include "api/attribution.h"
 #include "base/text/parse.h"
+#include "settings/settings.h"
 #include "statemachine/apps/rollout.h"
 
 void app_text_render(struct rk_json *json, const char *name, struct rk_bytes text)
@@ -33,6 +34,9 @@ static void layers_render(struct rk_json *json, const struct api_access *access,
         rk_json_object_begin(json);
         app_text_render(json, "Name", is_readable ? layer->name : (struct rk_bytes){.size = 0});
         rk_json_member_bool(json, "Optional", layer->is_optional);
+        if (layer->format != SETTINGS_NONE) {
+            rk_json_member_text(json, "Format", settings_format_name(layer->format));
+        }
         if (!is_readable) {
             rk_json_member_bool(json, "Hidden", true);
         }

@@ -5,6 +5,7 @@
 #include "api/access.h"
 #include "api/answer.h"
 #include "api/conditions.h"
+#include "api/key_format.h"
 #include "api/kv/history_log.h"
 #include "api/kv/history_point.h"
 #include "api/kv/kv_derived.h"
@@ -152,6 +153,8 @@ static enum api_action put_begin(struct api_call *call, const struct node_view *
     const char *coding = http_request_header(call->request, "Content-Encoding");
     if (coding != NULL && strcmp(coding, "identity") != 0) {
         warning_add(call, "header \"Content-Encoding\" is ignored, so the value is stored as sent");
+    } else {
+        key_format_warn(call, request_key(call), call->request->body);
     }
     command.put = (struct sm_command_put){
         .key = request_key(call),
@@ -325,13 +328,15 @@ void kv_entry_render(struct rk_json *json, const struct sm_kv_entry *entry)
     rk_json_object_end(json);
 }
 
-static void entry_render(const struct api_call *call, const struct sm_kv_entry *entry,
-                         struct http_response *response)
+static void entry_render(const struct api_call *call, const struct sm_root *root,
+                         const struct sm_kv_entry *entry, struct http_response *response)
 {
     struct rk_json json;
 
     if (call->parameters.pointer != NULL) {
-        setting_render(call, request_key(call), entry->value, response);
+        const struct settings_source source =
+            key_format_source(call, root, request_key(call), entry->value);
+        setting_render(call, &source, response);
         return;
     }
     if (call->parameters.raw) {
@@ -351,7 +356,7 @@ static void entry_finish(const struct api_call *call, const struct sm_root *root
 {
     char etag[KV_ETAG_SIZE];
 
-    entry_render(call, entry, response); /* a 304 response needs the body for its length */
+    entry_render(call, root, entry, response); /* a 304 response needs the body for its length */
     if (response->status != HTTP_STATUS_OK) {
         return;
     }
@@ -452,7 +457,7 @@ const struct api_route kv_routes[] = {
      .parameters = PARAMETERS_READ | PARAMETER(raw) | PARAMETER(recurse) | PARAMETER(keys) |
                    PARAMETER(separator) | PARAMETER(seperator) | PARAMETER(limit) |
                    PARAMETER(start_after) | PARAMETER(history) | PARAMETER(since) | PARAMETER(at) |
-                   PARAMETER(skip_erased) | PARAMETER(pointer),
+                   PARAMETER(skip_erased) | PARAMETER(pointer) | PARAMETER(document),
      .takes_conditions = true,
      .data = API_DATA_KEYS,
      .begin = get_begin,
@@ -478,7 +483,8 @@ const struct api_route kv_routes[] = {
      .rest = "key",
      .rest_is_key = true,
      .rest_missing = key_missing,
-     .parameters = PARAMETERS_LOCAL | PARAMETERS_NAMESPACE | PARAMETER(pretty) | PARAMETER(cas),
+     .parameters = PARAMETERS_LOCAL | PARAMETERS_NAMESPACE | PARAMETER(pretty) | PARAMETER(cas) |
+                   PARAMETER(document),
      .has_raw_body = true,
      .takes_message = true,
      .takes_conditions = true,

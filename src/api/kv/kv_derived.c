@@ -4,6 +4,7 @@
 
 #include "api/answer.h"
 #include "api/conditions.h"
+#include "api/key_format.h"
 #include "api/kv/kv_etag.h"
 #include "api/propose.h"
 #include "api/schema/validator.h"
@@ -131,14 +132,13 @@ enum api_action kv_derived_delete(struct api_call *call, const struct node_view 
 
 /* --- PATCH --- */
 
-bool kv_derived_value_patch(const struct api_call *call, const struct sm_kv_entry *entry,
+bool kv_derived_value_patch(const struct api_call *call, const struct settings_source *source,
                             const struct document_node *patch, struct rk_buf *ret,
                             struct http_response *response)
 {
-    struct validator failure = {.key = entry->key, .budget = {SETTINGS_PATCH_STEPS}};
+    struct validator failure = {.key = source->key, .budget = {SETTINGS_PATCH_STEPS}};
 
-    failure.status =
-        settings_patch(entry->key, entry->value, patch, &failure.budget, ret, &failure.violation);
+    failure.status = settings_patch(source, patch, &failure.budget, ret, &failure.violation);
     if (failure.status == RK_TOO_LARGE && failure.budget.steps >= 0) {
         answer_text_begin(response, HTTP_STATUS_CONTENT_TOO_LARGE);
         rk_buf_printf(&response->body,
@@ -191,9 +191,11 @@ enum api_action kv_derived_patch(struct api_call *call, const struct node_view *
     if (!headers_hold(call, node, &entry, response) || !cas_holds(call, &entry, response)) {
         return refuse(call);
     }
+    const struct settings_source source =
+        key_format_source(call, call->root, entry.key, entry.value);
     rk_buf_init(&value, call->options->value_size_max);
     const enum api_action action =
-        kv_derived_value_patch(call, &entry, patch, &value, response)
+        kv_derived_value_patch(call, &source, patch, &value, response)
             ? patched_propose(call, node, &entry, rk_buf_bytes(&value), response)
             : refuse(call);
     rk_buf_done(&value);

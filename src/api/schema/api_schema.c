@@ -19,7 +19,7 @@ static void schema_render(struct rk_json *json, const struct sm_schema *schema, 
 {
     rk_json_object_begin(json);
     rk_json_member_bytes(json, "Prefix", "PrefixBytes", schema->prefix);
-    rk_json_member_text(json, "Format", schema->is_yaml ? "yaml" : "json");
+    rk_json_member_text(json, "Format", sm_schema_format_name(schema->format));
     if (detail >= DETAIL_TEXT) {
         rk_json_name(json, "Schema");
         rk_json_bytes(json, schema->text);
@@ -202,7 +202,7 @@ static enum api_action candidate_propose(struct candidate *candidate, struct api
     }
     command.type = candidate->is_extended ? SM_COMMAND_SCHEMA_EXTENDED : SM_COMMAND_SCHEMA;
     command.schema.text = schema->text;
-    command.schema.is_yaml = schema->is_yaml;
+    command.schema.format = (uint8_t)schema->format;
     return propose(call, &command, (size_t)schema->prefix.size + schema->text.size);
 }
 
@@ -212,15 +212,16 @@ static enum api_action set_begin(struct api_call *call, const struct node_view *
     const char *format = call->parameters.format != NULL ? call->parameters.format : "json";
     struct candidate candidate = {.schema = {.prefix = request_key(call),
                                              .text = call->request->body,
-                                             .is_yaml = strcmp(format, "yaml") == 0}};
+                                             .format = sm_schema_format_parse(format)}};
 
     (void)node;
     /* The report must cover all acknowledged writes. */
     if (api_waits_for_refresh(call)) {
         return API_RESPOND;
     }
-    if (!candidate.schema.is_yaml && strcmp(format, "json") != 0) {
-        return answer_text(response, 400, "Invalid format: expected json or yaml");
+    if (candidate.schema.format == SM_SCHEMA_FORMATS_COUNT) {
+        return answer_text(response, 400,
+                           "Invalid format: expected json, jsonc, yaml, properties or env");
     }
     if (candidate.schema.prefix.size > SM_SCHEMA_PREFIX_SIZE_MAX) {
         return answer_text(response, 413, "The prefix of a schema is limited to 512 bytes");

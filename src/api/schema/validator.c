@@ -8,12 +8,12 @@
 #include "api/app_access.h"
 #include "api/app_names.h"
 #include "api/app_warnings.h"
+#include "api/key_format.h"
 #include "api/propose.h"
 #include "api/request.h"
 #include "api/schema/line_breaks.h"
 #include "api/warning.h"
 #include "apps/guard.h"
-#include "settings/settings.h"
 
 void validator_init(struct validator *validator, const struct sm_root *root)
 {
@@ -52,6 +52,25 @@ static const struct schema *compiled_get(struct validator *validator,
     return schema;
 }
 
+static enum rk_status text_validate(struct validator *validator, const struct schema *schema,
+                                    enum sm_schema_format format, struct rk_bytes text)
+{
+    struct schema_budget *budget = &validator->budget;
+    struct settings_value value;
+
+    if (format == SM_SCHEMA_JSON) { /* the schema may protect a program that rejects comments */
+        return schema_validate(schema, text, DOCUMENT_JSON, budget, &validator->violation);
+    }
+    enum rk_status status = settings_value_read(text, key_format_of_schema(format),
+                                                (struct settings_mode){.overlays = true}, budget,
+                                                &value, &validator->violation);
+    for (uint32_t i = 0; status == RK_OK && i < value.count; i++) {
+        status = schema_validate_tree(schema, &value.documents[i], budget, &validator->violation);
+    }
+    settings_value_done(&value);
+    return status;
+}
+
 bool validator_check_against(struct validator *validator, const struct sm_schema *schema,
                              const struct sm_schema_value *value)
 {
@@ -60,11 +79,9 @@ bool validator_check_against(struct validator *validator, const struct sm_schema
     validator->has_validated = true;
     validator->key = value->key;
     validator->prefix = schema->prefix;
-    validator->is_yaml = schema->is_yaml;
+    validator->is_yaml = schema->format == SM_SCHEMA_YAML;
     if (compiled != NULL) {
-        validator->status =
-            schema_validate(compiled, value->value, schema->is_yaml ? DOCUMENT_YAML : DOCUMENT_JSON,
-                            &validator->budget, &validator->violation);
+        validator->status = text_validate(validator, compiled, schema->format, value->value);
     }
     return validator->status == RK_OK;
 }

@@ -136,7 +136,10 @@ bool spring_file_add(struct merger *merger, uint32_t layer, const struct setting
                 ? node_add(merger, &name, root)
                 : property_fail(merger, &root, "a layer must be an object with names and values");
     }
-    const size_t end = settings_format_of(root.key) == SETTINGS_ENV ? properties_count(merger) : 0;
+    const size_t end =
+        settings_format_or(merger->definition->layers.items[layer].format, root.key) == SETTINGS_ENV
+            ? properties_count(merger)
+            : 0;
     for (size_t i = first; is_added && i < end; i++) {
         is_added = variable_add(merger, &name, properties_of(merger)[i], first);
     }

@@ -7,6 +7,7 @@
 #include "cli/output.h"
 #include "cli/reply.h"
 #include "cli/schema/source.h"
+#include "settings/settings.h"
 #include "statemachine/apps/apps.h"
 
 #define POLICY_FIELD(flag, name, ...) {name, ARGS_##flag, true},
@@ -135,7 +136,14 @@ void app_definition_set_profiles(const struct cli *cli, json_t *definition,
 
 void app_definition_add_layer(json_t *layers, const char *name, bool is_optional)
 {
-    json_array_append_new(layers, json_pack("{sssb}", "Name", name, "Optional", is_optional));
+    const char *colon = strrchr(name, ':');
+    const bool has_format =
+        colon != NULL && settings_format_parse(output_text(colon + 1)) != SETTINGS_NONE;
+
+    json_array_append_new(layers,
+                          json_pack("{ss%sbss*}", "Name", name,
+                                    has_format ? (size_t)(colon - name) : strlen(name), "Optional",
+                                    is_optional, "Format", has_format ? colon + 1 : NULL));
 }
 
 static void field_describe(const struct app_field *field, const json_t *value, struct rk_buf *out)
@@ -162,6 +170,9 @@ void app_definition_describe(const json_t *definition, struct rk_buf *out)
         rk_buf_append_text(out, reply_is_true(layer, "Optional") ? "optional-layer: " : "layer: ");
         if (reply_is_true(layer, "Hidden")) {
             rk_buf_append_text(out, "(hidden)\n");
+        } else if (json_object_get(layer, "Format") != NULL) {
+            reply_append_cell(out, layer, "Name", ':');
+            reply_append_cell(out, layer, "Format", '\n');
         } else {
             reply_append_cell(out, layer, "Name", '\n');
         }

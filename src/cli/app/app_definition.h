@@ -27,6 +27,7 @@ RK_MUST_USE bool app_definition_set(const struct cli *cli, json_t *definition,
 /* Applies a repeated --profile, after the other fields have been set. */
 void app_definition_set_profiles(const struct cli *cli, json_t *definition,
                                  const struct args_list *profiles);
+/* `name` may end with a format, as in config/shop/data:yaml. */
 void app_definition_add_layer(json_t *layers, const char *name, bool is_optional);
 bool app_definition_has_policy(const json_t *definition);
 /* Compares the layers and fields of two definitions that the server has returned. */

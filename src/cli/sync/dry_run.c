@@ -307,7 +307,8 @@ static bool patch_apply(struct dry_run *run, const struct document_node *patch)
 
     rk_buf_init(&value, RK_VALUE_SIZE_MAX);
     bool is_applied =
-        settings_patch(record.key, record.value, patch, &budget, &value, &violation) == RK_OK;
+        settings_patch(&(struct settings_source){.key = record.key, .text = record.value}, patch,
+                       &budget, &value, &violation) == RK_OK;
     if (is_applied) {
         record.value = rk_buf_bytes(&value);
         is_applied = key_add(run, &run->writes, &record, "");

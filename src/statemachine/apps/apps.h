@@ -30,6 +30,8 @@ enum {
     SM_APP_SOURCES_SIZE_MAX = 384 << 10,
     SM_APP_HOLD_SIZE_MAX = 96 << 10, /* fits in one command with the largest version */
     SM_APP_GATE_SIZE_MAX = 8 << 10,  /* and so does this, in addition */
+    SM_APP_LAYER_FORMAT_MAX = 4,
+    SM_APP_LAYER_FORMAT_LEVEL = 12,
     SM_APP_VERSIONS_MAX = 20,
     SM_APP_DETAIL_SIZE_MAX = 1024, /* free text of a fault or a report */
     SM_APP_KEPT_MAX = 256,         /* versions that the result of a forget names */
@@ -46,6 +48,7 @@ struct sm_app_layer {
     bool is_guarded; /* the definer could write it, so writes that break the app are rejected */
     /* Only in a version: some settings are not as the layer had them at cause_index, but as in an earlier version. */
     bool is_mixed;
+    uint8_t format; /* an enum settings_format; 0 if the name decides */
 };
 struct sm_app_layers {
     uint32_t count; /* at least 1 */

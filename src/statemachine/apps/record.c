@@ -21,7 +21,7 @@
 #include "base/assert.h"
 #include "base/equal.h"
 
-enum { LAYER_IS_OPTIONAL = 1, LAYER_IS_GUARDED = 2, LAYER_IS_MIXED = 4 };
+enum { LAYER_IS_OPTIONAL = 1, LAYER_IS_GUARDED = 2, LAYER_IS_MIXED = 4, LAYER_FORMAT_UNIT = 8 };
 enum {
     OPTION_SERVICE_GRANTED = 1,
     OPTION_SPRING = 2,
@@ -143,7 +143,8 @@ static void layers_write(struct rk_buf *out, const struct sm_app_layers *layers)
         const struct sm_app_layer *layer = &layers->items[i];
         rk_buf_append_byte(out, (uint8_t)((layer->is_optional ? LAYER_IS_OPTIONAL : 0) |
                                           (layer->is_guarded ? LAYER_IS_GUARDED : 0) |
-                                          (layer->is_mixed ? LAYER_IS_MIXED : 0)));
+                                          (layer->is_mixed ? LAYER_IS_MIXED : 0) |
+                                          layer->format * LAYER_FORMAT_UNIT));
         rk_write_u16(out, (uint16_t)layer->name.size);
         rk_buf_append(out, layer->name.data, layer->name.size);
     }
@@ -163,13 +164,15 @@ static void layers_read(struct rk_reader *in, struct sm_app_layers *ret)
 {
     ret->count = rk_read_u8(in, 1, SM_APP_LAYERS_MAX);
     for (uint32_t i = 0; i < ret->count; i++) {
-        const uint8_t flags =
-            rk_read_u8(in, 0, LAYER_IS_OPTIONAL | LAYER_IS_GUARDED | LAYER_IS_MIXED);
+        const uint8_t flags = rk_read_u8(in, 0,
+                                         LAYER_IS_OPTIONAL | LAYER_IS_GUARDED | LAYER_IS_MIXED |
+                                             SM_APP_LAYER_FORMAT_MAX * LAYER_FORMAT_UNIT);
         ret->items[i] = (struct sm_app_layer){
             .name = rk_read_bytes(in, rk_read_u16(in, 1, SM_APP_LAYER_SIZE_MAX)),
             .is_optional = (flags & LAYER_IS_OPTIONAL) != 0,
             .is_guarded = (flags & LAYER_IS_GUARDED) != 0,
-            .is_mixed = (flags & LAYER_IS_MIXED) != 0};
+            .is_mixed = (flags & LAYER_IS_MIXED) != 0,
+            .format = flags / LAYER_FORMAT_UNIT};
         in->has_failed |= !sm_app_layer_name_is_valid(ret->items[i].name);
     }
 }
@@ -222,6 +225,11 @@ uint32_t sm_app_definition_level(const struct sm_app_definition *definition)
 {
     const uint32_t level = sm_app_policy_level(&definition->policy);
 
+    for (uint32_t i = 0; i < definition->layers.count; i++) {
+        if (definition->layers.items[i].format != 0 && level < SM_APP_LAYER_FORMAT_LEVEL) {
+            return SM_APP_LAYER_FORMAT_LEVEL;
+        }
+    }
     return options_of(definition) != 0 && level < SM_GUARANTEES_LEVEL ? SM_GUARANTEES_LEVEL : level;
 }
 
@@ -238,7 +246,8 @@ bool sm_app_definition_is_like(const struct sm_app_definition *definition,
     for (uint32_t i = 0; is_like && i < old->layers.count; i++) {
         const struct sm_app_layer *layer = &definition->layers.items[i];
         is_like = rk_bytes_equal(layer->name, old->layers.items[i].name) &&
-                  layer->is_optional == old->layers.items[i].is_optional;
+                  layer->is_optional == old->layers.items[i].is_optional &&
+                  layer->format == old->layers.items[i].format;
     }
     return is_like;
 }

@@ -1,6 +1,6 @@
 /* command_schema.c -- sets or deletes the schema of a prefix (statemachine/schemas.h).
  *
- *    2 u16 options; bit 0: has_cas; bit 1: is_yaml
+ *    2 u16 options; bit 0: has_cas; bits 1 to 3: format
  *    4 u32 prefix_size      8 u64 cas      16 prefix, then the schema; empty for a deletion
  */
 #include "statemachine/access/authorize.h"
@@ -10,16 +10,25 @@
 #include "statemachine/schemas.h"
 #include "statemachine/sm_internal.h"
 
-enum { FIXED_SIZE = 16, OPTION_IS_YAML = 2 };
+enum { FIXED_SIZE = 16, OPTION_FORMAT = 14, FORMATS_LEVEL = 12 };
+
+static uint8_t format_of(struct rk_bytes bytes)
+{
+    return (bytes.data[2] & OPTION_FORMAT) >> 1;
+}
+
+static uint32_t content_level(struct rk_bytes bytes)
+{
+    return bytes.size >= FIXED_SIZE && format_of(bytes) > SM_SCHEMA_YAML ? FORMATS_LEVEL : 0;
+}
 
 static void encode(const struct sm_command *command, struct rk_buf *buf)
 {
     const struct sm_command_schema *it = &command->schema;
     uint8_t fixed[FIXED_SIZE];
 
-    sm_command_head(
-        fixed, command->type,
-        (uint16_t)((it->has_cas ? SM_OPTION_HAS_CAS : 0) | (it->is_yaml ? OPTION_IS_YAML : 0)));
+    sm_command_head(fixed, command->type,
+                    (uint16_t)((it->has_cas ? SM_OPTION_HAS_CAS : 0) | it->format << 1));
     rk_le_put_u32(&fixed[4], it->prefix.size);
     rk_le_put_u64(&fixed[8], it->cas);
     rk_buf_append(buf, fixed, sizeof(fixed));
@@ -34,8 +43,9 @@ static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
         type == SM_COMMAND_SCHEMA ? SM_SCHEMA_BASIC_SIZE_MAX : SM_SCHEMA_SIZE_MAX;
     const uint32_t prefix_size = rk_le_u32(&bytes.data[4]);
 
-    if (prefix_size == 0 || prefix_size > SM_SCHEMA_PREFIX_SIZE_MAX ||
-        bytes.size < FIXED_SIZE + prefix_size || bytes.size - FIXED_SIZE - prefix_size > size_max) {
+    if (format_of(bytes) >= SM_SCHEMA_FORMATS_COUNT || prefix_size == 0 ||
+        prefix_size > SM_SCHEMA_PREFIX_SIZE_MAX || bytes.size < FIXED_SIZE + prefix_size ||
+        bytes.size - FIXED_SIZE - prefix_size > size_max) {
         return RK_CORRUPT;
     }
     const uint32_t text_at = FIXED_SIZE + prefix_size;
@@ -43,7 +53,7 @@ static enum rk_status decode(struct rk_bytes bytes, struct sm_command *ret)
     ret->schema =
         (struct sm_command_schema){.prefix = sm_command_part(bytes, FIXED_SIZE, prefix_size),
                                    .text = sm_command_part(bytes, text_at, bytes.size - text_at),
-                                   .is_yaml = (bytes.data[2] & OPTION_IS_YAML) != 0,
+                                   .format = format_of(bytes),
                                    .has_cas = (bytes.data[2] & SM_OPTION_HAS_CAS) != 0,
                                    .cas = rk_le_u64(&bytes.data[8])};
     return RK_OK;
@@ -66,7 +76,7 @@ static void apply(struct sm *sm, const struct sm_place *place, const struct sm_c
     } else {
         omap_put(&sm->schemas, &(struct omap_entry){.key = it->prefix,
                                                     .value = it->text,
-                                                    .flags = it->is_yaml ? 1 : 0,
+                                                    .flags = it->format,
                                                     .create_index = old.create_index,
                                                     .modify_index = place->index});
     }
@@ -92,11 +102,11 @@ static void measure(struct sm_growth *growth, const struct sm_command *command)
     }
 }
 
-#define KIND(level)                                                                            \
-    .name = "schema", .feature_level = (level), .options = SM_OPTION_HAS_CAS | OPTION_IS_YAML, \
-    .may_be_once = true, .encode = encode, .decode = decode, .apply = apply, .show = show,     \
-    .keys = SM_KEYS_UNTOUCHED, .authorize = sm_authorize_operator, .audit = audit,             \
-    .measure = measure
+#define KIND(level)                                                                           \
+    .name = "schema", .feature_level = (level), .options = SM_OPTION_HAS_CAS | OPTION_FORMAT, \
+    .may_be_once = true, .encode = encode, .decode = decode, .apply = apply, .show = show,    \
+    .keys = SM_KEYS_UNTOUCHED, .authorize = sm_authorize_operator, .audit = audit,            \
+    .measure = measure, .content_level = content_level
 
 const struct sm_command_kind sm_kind_schema = {KIND(7)};
 /* For schemas that members below level 9 cannot store or compile. */

@@ -12,7 +12,7 @@
  *
  *   SM_IMAGE_HISTORY, last, from the second feature level on: history_image.c
  *   SM_IMAGE_REGISTRY: a table; src/registry/key.h says what stands in it
- *   SM_IMAGE_SCHEMAS: a table of prefixes and their schemas; flags are 1 for YAML values and 0 for JSON
+ *   SM_IMAGE_SCHEMAS: a table of prefixes and their schemas; flags are an enum sm_schema_format
  *   SM_IMAGE_VERSIONS_STATE and the two tables after it, once the key history is configured: versions/rows.h
  *   SM_IMAGE_APPS: a table; apps/rows.h describes its rows
  *

@@ -72,8 +72,8 @@ static bool ttl_is_legal(const struct omap_entry *entry)
 static bool schema_is_legal(const struct omap_entry *entry)
 {
     return entry->key.size > 0 && entry->key.size <= SM_SCHEMA_PREFIX_SIZE_MAX &&
-           entry->value.size > 0 && entry->value.size <= SM_SCHEMA_SIZE_MAX && entry->flags <= 1 &&
-           entry->lock_index == 0;
+           entry->value.size > 0 && entry->value.size <= SM_SCHEMA_SIZE_MAX &&
+           entry->flags < SM_SCHEMA_FORMATS_COUNT && entry->lock_index == 0;
 }
 
 static void feature_level_append(struct rk_buf *buf, const struct sm_root *root)

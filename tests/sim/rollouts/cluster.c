@@ -216,9 +216,11 @@ void cluster_freeze(bool is_frozen)
 void cluster_hotfix(uint32_t setting, uint32_t value)
 {
     const uint8_t name = (uint8_t)('a' + setting);
+    char digits[RK_U64_DIGITS_MAX];
     const struct document_member member = {
         .key = {.kind = DOCUMENT_STRING, .text = {&name, 1}},
-        .value = {.kind = DOCUMENT_NUMBER, .text = bytes_of("0")}};
+        .value = {.kind = DOCUMENT_NUMBER,
+                  .text = {(const uint8_t *)digits, rk_u64_write(value, digits)}}};
     const struct document_member *const sorted = &member;
     const struct document_node patch = {
         .kind = DOCUMENT_OBJECT, .count = 1, .members = &member, .sorted = &sorted};
@@ -229,7 +231,8 @@ void cluster_hotfix(uint32_t setting, uint32_t value)
     keys.values[setting] = value;
     cluster_write(keys);
     const struct sm_app app = cluster_app();
-    app_hotfix_plan(&cluster.root, &app, bytes_of("shop.json"), &patch, &id, &hotfix);
+    app_hotfix_plan(&cluster.root, &app, &(struct settings_source){.key = bytes_of("shop.json")},
+                    &patch, &id, &hotfix);
     const bool is_done =
         hotfix.is_used && hotfix.merge.fault == SM_APP_OK && cluster_apply(hotfix.command);
     RK_ASSERT(is_done);

@@ -71,7 +71,8 @@ static inline void plan_make(const char *patch, struct app_hotfix *ret)
     const struct sm_app app = app_of("a");
     struct document *document = app_json_parse(bytes_of(requoted(bytes_of(patch))));
 
-    app_hotfix_plan(now(), &app, bytes_of("a.json"), document_root(document), &id, ret);
+    app_hotfix_plan(now(), &app, &(struct settings_source){.key = bytes_of("a.json")},
+                    document_root(document), &id, ret);
     document_free(document);
 }
 

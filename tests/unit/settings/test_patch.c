@@ -28,7 +28,8 @@ static enum rk_status apply(const char *key, struct rk_bytes text, struct rk_byt
                                     &parsed, &violation),
                      RK_OK);
     const enum rk_status status =
-        settings_patch(text_of(key), text, document_root(parsed), &budget, &out, &violation);
+        settings_patch(&(struct settings_source){.key = text_of(key), .text = text},
+                       document_root(parsed), &budget, &out, &violation);
     document_free(parsed);
     return status;
 }
@@ -347,7 +348,7 @@ START_TEST(large_patch_of_a_large_value_fits_the_budget)
     const bool is_json = _i == 0;
     struct rk_buf text;
     struct rk_buf patch;
-    struct document *result = NULL;
+    struct settings_value result;
 
     rk_buf_init(&text, 512 << 10);
     rk_buf_init(&patch, 512 << 10);
@@ -364,13 +365,14 @@ START_TEST(large_patch_of_a_large_value_fits_the_budget)
     rk_buf_append_text(&patch, "}");
     begin(SIZE_MAX, SETTINGS_PATCH_STEPS);
     ck_assert_int_eq(apply("a", rk_buf_bytes(&text), rk_buf_bytes(&patch)), RK_OK);
-    ck_assert_int_eq(
-        settings_value_parse(text_of("a"), rk_buf_bytes(&out), &budget, &result, &violation),
-        RK_OK);
-    ck_assert_uint_eq(document_root(result)->count, COUNT);
-    ck_assert_ptr_null(document_find(document_root(result), text_of("setting14997")));
-    ck_assert_ptr_nonnull(document_find(document_root(result), text_of("new14999")));
-    document_free(result);
+    ck_assert_int_eq(settings_value_parse(
+                         &(struct settings_source){.key = text_of("a"), .text = rk_buf_bytes(&out)},
+                         &budget, &result, &violation),
+                     RK_OK);
+    ck_assert_uint_eq(result.documents->count, COUNT);
+    ck_assert_ptr_null(document_find(result.documents, text_of("setting14997")));
+    ck_assert_ptr_nonnull(document_find(result.documents, text_of("new14999")));
+    settings_value_done(&result);
     rk_buf_done(&text);
     rk_buf_done(&patch);
 }

@@ -396,21 +396,23 @@ static const char *patch_check(const struct writer *writer, const struct node *o
     const struct rk_bytes key = text_of(writer->is_json ? "a.json" : "a.yaml");
     const struct rk_bytes text = rk_buf_bytes(&writer->out);
     struct schema_budget budget = {SETTINGS_PATCH_STEPS};
-    struct document *parsed = NULL;
+    struct settings_value parsed;
     struct rk_buf again;
 
-    if (settings_patch(key, text, parsed_patch, &budget, out, &violation) != RK_OK ||
-        settings_value_parse(key, rk_buf_bytes(out), &budget, &parsed, &violation) != RK_OK) {
+    if (settings_patch(&(struct settings_source){.key = key, .text = text}, parsed_patch, &budget,
+                       out, &violation) != RK_OK ||
+        settings_value_parse(&(struct settings_source){.key = key, .text = rk_buf_bytes(out)},
+                             &budget, &parsed, &violation) != RK_OK) {
         return violation.message;
     }
     const struct rk_bytes result = rk_buf_bytes(out);
     struct rk_bytes rest = result;
-    const bool is_exact = is_equal(merge(old, patch), document_root(parsed));
-    document_free(parsed);
+    const bool is_exact = is_equal(merge(old, patch), parsed.documents);
+    settings_value_done(&parsed);
     rk_buf_init(&again, TEXT_SIZE_MAX);
-    const bool is_idempotent =
-        settings_patch(key, result, parsed_patch, &budget, &again, &violation) == RK_OK &&
-        text_compare(rk_buf_bytes(&again), result) == 0;
+    const bool is_idempotent = settings_patch(&(struct settings_source){.key = key, .text = result},
+                                              parsed_patch, &budget, &again, &violation) == RK_OK &&
+                               text_compare(rk_buf_bytes(&again), result) == 0;
     rk_buf_done(&again);
     const bool has_crlf = memchr(text.data, '\r', text.size) != NULL;
     return !is_exact        ? "the result is not the patched document"

@@ -1,0 +1,161 @@
+#include "settings/patch_split.h"
+
+#include "schema/report.h"
+#include "settings/profiles.h"
+
+#define NO_DOCUMENT UINT32_MAX
+
+enum { MEMBER_STEPS = 64 };
+
+struct splitter {
+    struct settings_value *value;
+    const struct document_node *patch;
+    bool *is_common; /* for each document: it may get new settings */
+    struct schema_budget *budget;
+    struct schema_violation *violation;
+};
+
+/* Returns a zeroed element for each document. */
+static void *elements_make(const struct splitter *it, size_t size)
+{
+    return memset(arena_alloc(&it->value->arena, it->value->count * size), 0,
+                  it->value->count * size);
+}
+
+/* A value in the place of a parent stands for the setting, because the patch would replace it. */
+static const struct document_node *child_of(const struct document_node *node, struct rk_bytes name)
+{
+    if (node == NULL || node->kind != DOCUMENT_OBJECT) {
+        return node != NULL && node->kind != DOCUMENT_NULL ? node : NULL;
+    }
+    const struct document_member *member = document_find(node, name);
+    return member != NULL ? &member->value : NULL;
+}
+
+static bool leaf_place(const struct splitter *it, const struct document_node *leaf,
+                       const struct document_node **olds, uint32_t home,
+                       struct document_node *parts)
+{
+    uint32_t count = 0;
+
+    for (uint32_t i = 0; i < it->value->count; i++) {
+        if (olds[i] != NULL) {
+            parts[i] = *leaf;
+            count++;
+        }
+    }
+    if (count == 1 || (count == 0 && leaf->kind == DOCUMENT_NULL)) {
+        return true;
+    }
+    if (count == 0 && home != NO_DOCUMENT) {
+        parts[home] = *leaf;
+        return true;
+    }
+    for (uint32_t i = 0; count == 0 && i < it->value->count; i++) {
+        olds[i] = &it->value->documents[i];
+    }
+    settings_value_report_choice(
+        it->value, olds,
+        count > 0 ? "several documents have the setting"
+                  : "the setting is new, and no document is common to all profiles",
+        it->violation);
+    report_path_to(it->violation, it->patch, leaf);
+    return false;
+}
+
+/* Returns the members of `patch` that have a part for this document. A missing part has the line 0. */
+static struct document_node part_join(struct arena *arena, const struct document_node *patch,
+                                      struct document_node *const *children, uint32_t document)
+{
+    struct document_member *members = arena_alloc(arena, patch->count * sizeof(*members));
+    const struct document_member **sorted =
+        arena_alloc(arena, patch->count * sizeof(const struct document_member *));
+    uint32_t *places = arena_alloc(arena, patch->count * sizeof(*places));
+    struct document_node part = {
+        .kind = DOCUMENT_OBJECT, .line = 1, .members = members, .sorted = sorted};
+
+    for (uint32_t i = 0; i < patch->count; i++) {
+        places[i] = part.count;
+        if (children[i][document].line > 0) {
+            members[part.count++] =
+                (struct document_member){patch->members[i].key, children[i][document]};
+        }
+    }
+    for (uint32_t i = 0; i < patch->count; i++) {
+        const ptrdiff_t index = patch->sorted[i] - patch->members;
+        if (children[index][document].line > 0) {
+            *sorted++ = &members[places[index]];
+        }
+    }
+    return part.count > 0 ? part : (struct document_node){.line = 0};
+}
+
+/* `olds` has what each document has in the place of `patch`. New settings go to `home`, unless a better one is found. */
+static struct document_node *node_split(const struct splitter *it,
+                                        const struct document_node *patch,
+                                        const struct document_node **olds, uint32_t home)
+{
+    const uint32_t count = it->value->count;
+    struct document_node *parts = elements_make(it, sizeof(*parts));
+
+    if (patch != it->patch && (patch->kind != DOCUMENT_OBJECT || patch->count == 0)) {
+        return leaf_place(it, patch, olds, home, parts) ? parts : NULL;
+    }
+    for (uint32_t i = count; i-- > 0;) {
+        home = olds[i] != NULL && it->is_common[i] ? i : home;
+    }
+    struct document_node **children =
+        arena_alloc(&it->value->arena, patch->count * sizeof(struct document_node *));
+    const struct document_node **inner = elements_make(it, sizeof(const struct document_node *));
+    for (uint32_t k = 0; k < patch->count; k++) {
+        const struct document_member *member = &patch->members[k];
+        if (!schema_budget_spend(it->budget,
+                                 (uint64_t)count * (MEMBER_STEPS + member->key.text.size))) {
+            report_exhausted_budget(it->violation, it->value->documents);
+            return NULL;
+        }
+        for (uint32_t i = 0; i < count; i++) {
+            inner[i] = child_of(olds[i], member->key.text);
+        }
+        children[k] = node_split(it, &member->value, inner, home);
+        if (children[k] == NULL) {
+            return NULL;
+        }
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        parts[i] = part_join(&it->value->arena, patch, children, i);
+    }
+    return parts;
+}
+
+const struct document_node *patch_split(struct settings_value *value, uint32_t document,
+                                        const struct document_node *patch,
+                                        struct schema_budget *budget,
+                                        struct schema_violation *violation)
+{
+    struct splitter it = {.value = value, .patch = patch, .budget = budget, .violation = violation};
+
+    if (!settings_value_has_document(value, document, violation)) {
+        return NULL;
+    }
+    if (document > 0 || value->count == 1) {
+        const uint32_t index = document > 0 ? document - 1 : 0;
+        const struct document_node *root = &value->documents[index];
+        if (root->kind != DOCUMENT_OBJECT && (root->kind != DOCUMENT_NULL || root->text.size > 0)) {
+            report_violation(violation, root, "patch",
+                             "the document is not a mapping of names to values, so a patch would "
+                             "replace it; write the whole value instead");
+            return NULL;
+        }
+        struct document_node *parts = elements_make(&it, sizeof(*parts));
+        parts[index] = *patch;
+        return parts;
+    }
+    const struct document_node **olds = elements_make(&it, sizeof(const struct document_node *));
+    it.is_common = elements_make(&it, sizeof(bool));
+    for (uint32_t i = 0; i < value->count; i++) {
+        olds[i] = value->documents[i].kind == DOCUMENT_OBJECT ? &value->documents[i] : NULL;
+        it.is_common[i] = !profiles_has_condition(&value->documents[i]);
+    }
+    return node_split(&it, patch, olds, NO_DOCUMENT);
+}
