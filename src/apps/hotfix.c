@@ -25,18 +25,25 @@ struct selection {
 
 /* -- the settings that a patch names -- */
 
-/* Without Spring's rules, a list is one setting, which the name of any item stands for. */
+/* A list is one setting, which the name of any of its items stands for. For Spring, codes[404] may be in a map instead. */
+static void name_cut_at_index(const struct selection *it, struct rk_buf *name)
+{
+    for (size_t i = 0; i + 1 < name->size; i++) {
+        if (name->data[i] == '[' && name->data[i + 1] >= '0' && name->data[i + 1] <= '9' &&
+            (!it->is_spring ||
+             document_find(it->keys.root, (struct rk_bytes){name->data, (uint32_t)i}) != NULL)) {
+            name->size = i;
+        }
+    }
+}
+
 static void name_respell(const struct selection *it, struct rk_bytes path, struct rk_buf *out)
 {
     struct rk_buf name;
 
     rk_buf_init(&name, SIZE_MAX);
     app_path_print(&name, path);
-    for (size_t i = 0; !it->is_spring && i + 1 < name.size; i++) {
-        if (name.data[i] == '[' && name.data[i + 1] >= '0' && name.data[i + 1] <= '9') {
-            name.size = i;
-        }
-    }
+    name_cut_at_index(it, &name);
     rk_buf_reset(out);
     served_name_append(out, rk_buf_bytes(&name), it->is_spring ? SERVED_VARIABLE : SERVED_EXACT);
     rk_buf_done(&name);
@@ -71,6 +78,7 @@ static void names_collect(struct selection *it)
         const enum document_kind kind = leaf->kind;
         rk_buf_reset(&name);
         app_path_print(&name, path);
+        name_cut_at_index(it, &name);
         if (it->is_respelled) {
             name_respell(it, path, &name);
         }
@@ -282,7 +290,7 @@ static bool settings_select(const struct selection *it, const struct app_content
 static bool is_any_used(const struct selection *it)
 {
     const struct app_paths *sources = &it->keys.sources;
-    bool is_used = it->has_deletion;
+    bool is_used = false;
 
     for (size_t i = 0; !is_used && i < sources->count; i++) {
         is_used = is_patched(it, &it->keys, sources->at[i].path);
@@ -389,10 +397,13 @@ static void version_make(const struct sm_root *root, const struct sm_app *app,
         sm_app_content_encode(&version, &hotfix->content);
         hotfix->command.app_control.version = rk_buf_bytes(&hotfix->content);
     }
-    hotfix->is_used = taken.count > 0 || is_any_used(it);
+    hotfix->is_used = taken.count > 0 || it->has_deletion || is_any_used(it);
     if (hotfix->is_used && it->is_file && it->patch != NULL) {
         values_verify(it, version.document, hotfix);
     }
+    /* The deletion was in a document that does not count, and another one still supplies the setting. */
+    hotfix->is_partial |=
+        taken.count == 0 && it->has_deletion && it->source->document > 0 && is_any_used(it);
     app_paths_done(&taken);
     app_content_close(&stable);
 }
@@ -433,8 +444,8 @@ void app_hotfix_plan(const struct sm_root *root, const struct sm_app *app,
         const struct sm_app_version merged = {.layers = app->definition.layers,
                                               .document = rk_buf_bytes(&keys.document),
                                               .sources = rk_buf_bytes(&keys.sources)};
-        names_collect(&it);
         app_content_open(&merged, &it.keys);
+        names_collect(&it);
         version_make(root, app, &it, stable, ret);
         app_content_close(&it.keys);
         app_paths_done(&it.named);

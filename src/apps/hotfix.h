@@ -16,7 +16,7 @@ struct app_hotfix {
     struct rk_buf content;
 };
 
-/* `patch` is a JSON merge patch that has already been applied to the key. It only names the settings. The values are those that
+/* `patch` is a JSON merge patch that has already been applied to the key. The version takes the values that
  * the app's keys have now. NULL stands for the whole value of a key in a folder layer. Call app_hotfix_done() in any case. */
 void app_hotfix_plan(const struct sm_root *root, const struct sm_app *app,
                      const struct settings_source *source, const struct document_node *patch,

@@ -1,7 +1,7 @@
 /* Integers are little-endian. A text has a u8 size, and a part has a u32 size.
  *
  *   cause       u64 wall_ms, the author (sm_author_encode())
- *   layers      u8 count; each: u8 flags (1: optional, 2: guarded, 4: mixed), u16 size, name
+ *   layers      u8 count; each: u8 flags (1: optional, 2: guarded, 4: mixed, plus 8 times the format), u16 size, name
  *   definition  if it has options: a zero byte, u8 options (1: is_service_granted, 2: is_spring, 4: keeps_order,
  *               8: is_service_denied, 16: text after follows);
  *               text service, text profile, layers, part schema, policy (policy.c)

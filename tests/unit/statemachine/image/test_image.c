@@ -277,10 +277,9 @@ static void random_command(struct sm_command *ret, struct name *name)
                                                  .cas = random_cas()};
         break;
     case SM_COMMAND_SCHEMA: /* of a prefix that no key has, so that it rejects no write */
-        ret->schema = (struct sm_command_schema){
-            .prefix = bytes_of("validated/"),
-            .text = random_name(name, 0),
-            .format = (uint8_t)rk_prng_below(&prng, SM_SCHEMA_FORMATS_COUNT)};
+        ret->schema = (struct sm_command_schema){.prefix = bytes_of("validated/"),
+                                                 .text = random_name(name, 0),
+                                                 .format = (uint8_t)rk_prng_below(&prng, 5)};
         break;
     case SM_COMMAND_VERSIONS_CONFIG:
         ret->versions_config = small_history;
