@@ -230,8 +230,9 @@
     X("history", "status", 0, 0, NO_FLAGS, cmd_history_status, "",                                 \
       "Show the settings and the size of the key history.")                                        \
     X("kv", "get", 1, 1,                                                                           \
-      ARGS_LIST(ARGS_RECURSE, ARGS_POINTER, ARGS_AT, ARGS_STALE, ARGS_CONSISTENT), cmd_kv_get,     \
-      "KEY [--recurse | --pointer POINTER] [--at POINT] [--stale | --consistent]",                 \
+      ARGS_LIST(ARGS_RECURSE, ARGS_POINTER, ARGS_DOCUMENT, ARGS_AT, ARGS_STALE, ARGS_CONSISTENT),  \
+      cmd_kv_get,                                                                                  \
+      "KEY [--recurse | --pointer POINTER [--document N]] [--at POINT] [--stale | --consistent]",  \
       "Print the value of a key.")                                                                 \
     X("kv", "put", 1, 2,                                                                           \
       ARGS_LIST(ARGS_CAS, ARGS_FLAGS, ARGS_TTL, ARGS_NOW, ARGS_MESSAGE, ARGS_OF_DRY_RUN),          \
@@ -240,9 +241,11 @@
       "Set the value of a key. Use `-` to read the value from standard input, or `@FILE` to read " \
       "it from a file.")                                                                           \
     X("kv", "patch", 2, ARGS_WORDS_MAX,                                                            \
-      ARGS_LIST(ARGS_CAS, ARGS_NOW, ARGS_MESSAGE, ARGS_OF_DRY_RUN), cmd_kv_patch,                  \
-      "KEY {NAME=VALUE... | PATCH | - | @FILE} [--cas N] [--now | --dry-run] [-m TEXT]",           \
-      "Change settings in a JSON or YAML value, and keep the rest of its text.")                   \
+      ARGS_LIST(ARGS_DOCUMENT, ARGS_CAS, ARGS_NOW, ARGS_MESSAGE, ARGS_OF_DRY_RUN), cmd_kv_patch,   \
+      "KEY {NAME=VALUE... | PATCH | - | @FILE} [--document N] [--cas N] [--now | --dry-run] [-m "  \
+      "TEXT]",                                                                                     \
+      "Change settings in a JSON, YAML, .properties or .env value, and keep the rest of its "      \
+      "text.")                                                                                     \
     X("kv", "delete", 1, 1,                                                                        \
       ARGS_LIST(ARGS_CAS, ARGS_RECURSE, ARGS_YES, ARGS_MESSAGE, ARGS_OF_DRY_RUN), cmd_kv_delete,   \
       "KEY [--cas N | --recurse [--yes]] [--dry-run] [-m TEXT]",                                   \

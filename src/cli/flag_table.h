@@ -145,6 +145,8 @@
           "Name on the sign-in button of the web UI.")                                             \
     SWITCH(DNS, "dns",                                                                             \
            "Serve DNS on port 8600 of this and all later members, and create its token.")          \
+    VALUE(DOCUMENT, "document", "N", NUMBER, document,                                             \
+          "In a file with several documents, use number N, counted from 1.")                       \
     VALUE(DRAIN, "drain", "TIME", TIME, drain_ms,                                                  \
           "Time for which the command keeps running after the instance has left discovery.",       \
           .default_value = "250ms", .minimum = "0s",                                               \

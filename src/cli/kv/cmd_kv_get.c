@@ -103,12 +103,18 @@ enum cli_exit cmd_kv_get(struct cli *cli, const struct args *args)
     if (args_operand(args, 0)[0] == '\0' && !args_has(args, ARGS_RECURSE)) {
         return cli_fail(cli, CLI_USAGE, "the key is empty");
     }
+    if (args_has(args, ARGS_DOCUMENT) && !args_has(args, ARGS_POINTER)) {
+        return cli_fail(cli, CLI_USAGE, "--document needs --pointer");
+    }
     struct call call = call_begin(cli, "GET", "/v1/kv/", args_operand(args, 0));
     struct rk_buf headers;
     rk_buf_init(&headers, HEADERS_SIZE_MAX);
     call.response.headers = &headers;
     url_flags(&call.url, args);
     url_parameter(&call.url, "pointer", args->pointer);
+    if (args_has(args, ARGS_DOCUMENT)) {
+        url_number(&call.url, "document", args->document);
+    }
     if (!args->json && !args_has(args, ARGS_RECURSE)) {
         url_query(&call.url, "raw");
     }

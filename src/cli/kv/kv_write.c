@@ -9,7 +9,7 @@ enum cli_exit kv_write_cas_fail(const struct cli *cli, const struct args *args)
                     args_operand(args, 0), (unsigned long long)args->cas);
 }
 
-static enum cli_exit failure_report(const struct call *call)
+enum cli_exit kv_write_refused(const struct call *call)
 {
     if (call->request.is_merge_patch && call->response.status == HTTP_STATUS_METHOD_NOT_ALLOWED) {
         return cli_fail(call->cli, CLI_REFUSED,
@@ -24,7 +24,7 @@ enum cli_exit kv_write_run(struct call call, const struct args *args)
 {
     url_flags(&call.url, args);
     if (!call_send(&call)) {
-        return call_end(&call, failure_report(&call));
+        return call_end(&call, kv_write_refused(&call));
     }
     (void)call_print(&call, NULL);
     /* The body is `false` if the condition did not hold. */

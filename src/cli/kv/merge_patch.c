@@ -1,153 +1,259 @@
 #include "cli/kv/merge_patch.h"
 
-#include <jansson.h>
 #include <string.h>
 
+#include "apps/json.h"
+#include "base/equal.h"
 #include "base/text/json_check.h"
 #include "base/utf8.h"
-#include "cli/input.h"
+#include "cli/kv/setting_name.h"
 #include "cli/output.h"
-#include "schema/document.h"
+#include "cli/secrets.h"
+#include "settings/cursor.h"
 #include "settings/quote.h"
 
-/* The patch is collected in a tree of objects. Each leaf is a string that holds the JSON text of a value, so that numbers keep
- * their spelling. */
+/* The named settings and their parents form a tree. */
+struct edit {
+    struct setting_step step;
+    struct rk_bytes json; /* of a named setting; text, so that numbers keep their spelling */
+    struct edit *first;
+    struct edit *next;
+};
 
-/* Returns the first of the characters in `ends` that has no backslash before it, or the end of the text. */
-static const char *unescaped_find(const char *text, const char *ends)
+static struct rk_bytes name_of(const char *assignment)
 {
-    while (*text != '\0' && strchr(ends, *text) == NULL) {
-        text += text[0] == '\\' && text[1] != '\0' ? 2 : 1;
-    }
-    return text;
+    return (struct rk_bytes){(const uint8_t *)assignment,
+                             (uint32_t)(setting_name_seek(assignment, "=") - assignment)};
 }
 
-static void unescape(const char *start, const char *end, struct rk_buf *name)
+static void name_report(const struct cli *cli, const char *assignment, struct rk_bytes text)
 {
-    rk_buf_reset(name);
-    for (const char *at = start; at < end; at++) {
-        at += *at == '\\';
-        rk_buf_append_byte(name, (uint8_t)*at);
-    }
-    rk_buf_append_byte(name, '\0');
-}
-
-static void name_report(const struct cli *cli, const char *assignment, const char *text)
-{
-    const size_t size = (size_t)(unescaped_find(assignment, "=") - assignment);
-
     fprintf(cli->err, "raftkv: %s: ", cli->what);
-    output_escaped(cli->err, (struct rk_bytes){(const uint8_t *)assignment, (uint32_t)size});
-    fprintf(cli->err, ": %s\n", text);
+    output_escaped(cli->err, name_of(assignment));
+    fputs(": ", cli->err);
+    for (uint32_t i = 0; i < text.size; i++) {
+        fputc(text.data[i] < ' ' ? '?' : text.data[i], cli->err);
+    }
+    fputc('\n', cli->err);
 }
 
-static json_t *leaf_make(const struct cli *cli, const char *assignment, const char *value)
+static bool is_json(const char *text, struct rk_bytes *ret)
 {
     struct rk_json_fault fault;
-    struct rk_bytes json;
-    struct rk_buf quoted;
 
-    rk_buf_init(&quoted, INPUT_SIZE_MAX);
-    if (rk_json_check(output_text(value), DOCUMENT_DEPTH_MAX, &json, &fault) != RK_OK) {
-        quote_json(&quoted, output_text(value));
-        json = rk_buf_bytes(&quoted);
-        /* A shell turns tags=["a","b"] into tags=[a,b]. */
-        if (*value == '[' || *value == '{') {
-            name_report(cli, assignment, "warning: the value is not valid JSON, so it is a string");
-        }
-    }
-    json_t *leaf = json_stringn_nocheck((const char *)json.data, json.size);
-    rk_buf_done(&quoted);
-    return leaf;
+    return rk_json_check(output_text(text), DOCUMENT_DEPTH_MAX, ret, &fault) == RK_OK;
 }
 
-/* Returns NULL, or why the assignment is invalid. `name` is scratch space. */
-static const char *assignment_add(const struct cli *cli, json_t *object, const char *assignment,
-                                  struct rk_buf *name)
-{
-    const char *start = assignment;
-
-    for (uint32_t depth = 0; depth < DOCUMENT_DEPTH_MAX; depth++) {
-        const char *end = unescaped_find(start, ".=");
-        if (end == start) {
-            return "a part of the name is empty; write a literal dot as \\.";
-        }
-        unescape(start, end, name);
-        json_t *member = json_object_get(object, (const char *)name->data);
-        if (member != NULL && (*end == '=' || !json_is_object(member))) {
-            return "an earlier argument sets the same setting, its parent or a part of it";
-        }
-        if (member == NULL) {
-            member = *end == '=' ? leaf_make(cli, assignment, end + 1) : json_object();
-            json_object_set_new(object, (const char *)name->data, member);
-        }
-        if (*end == '=') {
-            return NULL;
-        }
-        object = member;
-        start = end + 1;
-    }
-    return "the name has more than 64 parts";
-}
-
-static void tree_write(json_t *node, struct rk_buf *patch)
-{
-    const char *separator = "{";
-
-    if (json_is_string(node)) {
-        rk_buf_append_text(patch, json_string_value(node));
-        return;
-    }
-    for (void *at = json_object_iter(node); at != NULL; at = json_object_iter_next(node, at)) {
-        rk_buf_append_text(patch, separator);
-        quote_json(patch, output_text(json_object_iter_key(at)));
-        rk_buf_append_byte(patch, ':');
-        tree_write(json_object_iter_value(at), patch);
-        separator = ",";
-    }
-    rk_buf_append_byte(patch, '}');
-}
-
-static bool tree_fill(const struct cli *cli, const char *const *assignments, json_t *tree,
-                      struct rk_buf *name)
+bool merge_patch_check(const struct cli *cli, const char *const *assignments)
 {
     for (uint32_t i = 0; assignments[i] != NULL; i++) {
-        if (!rk_utf8_is_text(output_text(assignments[i]))) {
+        const char *name = assignments[i];
+        const char *end = setting_name_seek(name, "=");
+        struct rk_bytes json;
+        if (!rk_utf8_is_text(output_text(name))) {
             cli_note(cli, "argument %u after the key is not UTF-8 text", i + 1);
             return false;
         }
-        if (*unescaped_find(assignments[i], "=") == '\0') {
+        if (*end == '\0') {
             cli_note(cli, "argument %u after the key is not of the form NAME=VALUE", i + 1);
             return false;
         }
-        const char *fault = assignment_add(cli, tree, assignments[i], name);
-        if (fault != NULL) {
-            name_report(cli, assignments[i], fault);
-            return false;
+        for (const char *at = name; at <= end; at = setting_name_seek(at, ".=") + 1) {
+            if (*at == '.' || at == end) {
+                name_report(cli, name,
+                            output_text("a part of the name is empty; write a literal dot as \\."));
+                return false;
+            }
         }
-        if (assignments[i][0] == '/') {
-            name_report(cli, assignments[i],
-                        "warning: the slash is part of the name; separate nested names with dots, "
-                        "as in db.pool");
+        /* A shell turns tags=["a","b"] into tags=[a,b]. */
+        if ((end[1] == '[' || end[1] == '{') && !is_json(end + 1, &json)) {
+            name_report(cli, name,
+                        output_text("warning: the value is not valid JSON, so it is a string"));
+        }
+        if (*name == '/') {
+            name_report(cli, name,
+                        output_text("warning: the slash is part of the name; separate nested names "
+                                    "with dots, as in db.pool"));
         }
     }
     return true;
 }
 
-bool merge_patch_build(const struct cli *cli, const char *const *assignments, struct rk_buf *patch)
-{
-    json_t *tree = json_object();
-    struct rk_buf name;
+/* ---- values ---- */
 
-    rk_buf_init(&name, INPUT_SIZE_MAX);
-    const bool is_valid = tree_fill(cli, assignments, tree, &name);
-    if (is_valid) {
-        tree_write(tree, patch);
+static bool is_quoted(struct rk_bytes text, const struct document_node *node)
+{
+    struct text_cursor cursor = {.rest = text, .line = 1};
+
+    (void)cursor_accept(&cursor, "\xef\xbb\xbf");
+    while (cursor.line < node->line && cursor.rest.size > 0) {
+        (void)cursor_take_line(&cursor);
     }
-    if (patch->overflowed) {
-        cli_note(cli, "the patch is larger than %zu bytes", patch->size_max);
+    for (uint32_t column = 1; column < node->column && cursor.rest.size > 0; column++) {
+        (void)quote_take_character(&cursor.rest);
     }
-    rk_buf_done(&name);
-    json_decref(tree);
-    return is_valid && !patch->overflowed;
+    return cursor_is_at(&cursor, "\"'!|>");
+}
+
+/* Whether `json` stands for its own text. For YAML 1.1, `off` is a boolean and 1_000 is a number, so those are no strings. */
+static bool stays_string(struct rk_bytes text, enum settings_format format,
+                         const struct document_node *old, struct rk_bytes json)
+{
+    const uint8_t first = json.data[0];
+    const bool is_string = old != NULL && old->kind == DOCUMENT_STRING;
+
+    if (first == '"' || first == 'n') {
+        return false;
+    }
+    if (first == '[' || first == '{') {
+        return format == SETTINGS_ENV || (format == SETTINGS_PROPERTIES && is_string);
+    }
+    if (!is_string || format != SETTINGS_YAML) {
+        return is_string || settings_format_is_flat(format);
+    }
+    return !quote_yaml_string_is_ambiguous(old->text) || is_quoted(text, old) ||
+           (first != 't' && first != 'f' && !text_contains(old->text, "_"));
+}
+
+static bool is_removal(const struct edit *edit)
+{
+    return rk_bytes_equal_text(edit->json, "null");
+}
+
+static void change_write(struct rk_buf *out, struct rk_bytes name, const struct edit *edit,
+                         bool is_masked)
+{
+    const struct document_node *old = edit->step.old;
+    struct rk_bytes json = is_masked ? output_text(SECRETS_MASK) : edit->json;
+
+    rk_buf_append(out, name.data, name.size);
+    rk_buf_append_text(out, ": ");
+    if (old == NULL) {
+        rk_buf_append_text(out, is_removal(edit) ? "(not set)" : "(new)");
+    } else if (is_masked) {
+        rk_buf_append_text(out, SECRETS_MASK);
+    } else if (old->kind == DOCUMENT_NUMBER) {
+        rk_buf_append(out, old->text.data, old->text.size);
+    } else if (app_json_convert(out, old, &(struct schema_budget){SCHEMA_BUDGET_STEPS}) != NULL) {
+        rk_buf_append_text(out, "...");
+    }
+    json = is_removal(edit) ? output_text("(not set)") : json;
+    rk_buf_printf(out, " -> %.*s\n", (int)json.size, json.data);
+}
+
+/* ---- the tree ---- */
+
+/* Returns NULL if the place overlaps an earlier one. */
+static struct edit *edit_add(struct edit *edit, const struct setting_place *place,
+                             struct arena *arena)
+{
+    for (uint32_t i = 0; i < place->count && edit->json.size == 0; i++) {
+        const struct setting_step *step = &place->steps[i];
+        struct edit **link = &edit->first;
+        while (*link != NULL &&
+               (step->name.size > 0 ? !rk_bytes_equal((*link)->step.name, step->name)
+                                    : (*link)->step.old != step->old)) {
+            link = &(*link)->next;
+        }
+        if (*link == NULL) {
+            *link = arena_alloc(arena, sizeof(**link));
+            **link = (struct edit){.step = *step};
+        }
+        edit = *link;
+    }
+    return edit->json.size == 0 && edit->first == NULL ? edit : NULL;
+}
+
+static const char *edit_write(struct rk_buf *out, const struct edit *edit, bool is_whole);
+
+static const char *entry_write(struct rk_buf *out, const struct edit *edit, bool is_item,
+                               bool is_whole)
+{
+    if (out->overflowed || (is_whole && is_removal(edit))) {
+        return NULL;
+    }
+    rk_buf_append_text(out, strchr("[{", out->data[out->size - 1]) != NULL ? "" : ",");
+    if (!is_item) {
+        quote_json(out, edit->step.name);
+        rk_buf_append_byte(out, ':');
+    }
+    return edit_write(out, edit, is_whole);
+}
+
+/* A merge patch replaces a list, so all of its contents are repeated. Returns NULL, or why JSON cannot express them. */
+static const char *edit_write(struct rk_buf *out, const struct edit *edit, bool is_whole)
+{
+    const struct document_node *old = edit->step.old;
+    const bool is_list = old != NULL && old->kind == DOCUMENT_ARRAY;
+    const char *fault = NULL;
+
+    if (edit->first == NULL) {
+        rk_buf_append(out, edit->json.data, edit->json.size);
+        return edit->json.size > 0
+                   ? NULL
+                   : app_json_convert(out, old, &(struct schema_budget){SCHEMA_BUDGET_STEPS});
+    }
+    is_whole |= is_list;
+    rk_buf_append_byte(out, is_list ? '[' : '{');
+    for (uint32_t i = 0; fault == NULL && is_whole && old != NULL && i < old->count; i++) {
+        const struct edit kept = {.step = is_list ? (struct setting_step){.old = &old->items[i]}
+                                                  : (struct setting_step){old->members[i].key.text,
+                                                                          &old->members[i].value}};
+        const struct edit *child = edit->first;
+        while (child != NULL && child->step.old != kept.step.old) {
+            child = child->next;
+        }
+        fault = entry_write(out, child != NULL ? child : &kept, is_list, true);
+    }
+    for (const struct edit *child = edit->first; fault == NULL && child != NULL;
+         child = child->next) {
+        fault =
+            is_whole && child->step.old != NULL ? NULL : entry_write(out, child, false, is_whole);
+    }
+    rk_buf_append_byte(out, is_list ? ']' : '}');
+    return fault;
+}
+
+enum cli_exit merge_patch_build(const struct cli *cli, const char *const *assignments,
+                                const struct settings_source *source, struct settings_value *value,
+                                bool is_masked, struct merge_patch *patch)
+{
+    struct rk_buf *scratch = &patch->body;
+    struct edit root = {.first = NULL};
+
+    rk_buf_reset(&patch->changes);
+    for (uint32_t i = 0; assignments[i] != NULL; i++) {
+        const char *text = setting_name_seek(assignments[i], "=") + 1;
+        struct setting_place place;
+        rk_buf_reset(scratch);
+        if (!setting_name_resolve(value, source->document, assignments[i], &place, scratch)) {
+            name_report(cli, assignments[i], rk_buf_bytes(scratch));
+            return CLI_REFUSED;
+        }
+        struct edit *edit = edit_add(&root, &place, &value->arena);
+        if (edit == NULL) {
+            name_report(
+                cli, assignments[i],
+                output_text(
+                    "an earlier argument sets the same setting, its parent or a part of it"));
+            return CLI_USAGE;
+        }
+        if (!is_json(text, &edit->json) ||
+            stays_string(source->text, value->format, edit->step.old, edit->json)) {
+            quote_json(scratch, output_text(text));
+            edit->json = arena_copy(&value->arena, rk_buf_bytes(scratch));
+        }
+        change_write(&patch->changes, name_of(assignments[i]), edit, is_masked);
+        patch->document =
+            value->count > 1 && (i == 0 || patch->document == place.document) ? place.document : 0;
+    }
+    rk_buf_reset(&patch->body);
+    const char *fault = edit_write(&patch->body, &root, false);
+    if (fault != NULL) {
+        return cli_fail(cli, CLI_REFUSED, "another value in the same list is in the way: %s",
+                        fault);
+    }
+    return patch->body.overflowed ? cli_fail(cli, CLI_USAGE, "the patch is larger than %zu bytes",
+                                             patch->body.size_max)
+                                  : CLI_DONE;
 }

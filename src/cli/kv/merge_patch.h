@@ -6,10 +6,23 @@
 #define RK_CLI_KV_MERGE_PATCH_H
 
 #include "cli/cli.h"
+#include "settings/value.h"
 
-/* Appends the patch, whose members are in the order of the arguments. `assignments` is not empty, and ends with NULL. Returns false, with the
- * cause on cli->err, if an argument is invalid or conflicts with another. No message quotes a value, which may be secret. */
-RK_MUST_USE bool merge_patch_build(const struct cli *cli, const char *const *assignments,
-                                   struct rk_buf *patch);
+struct merge_patch {
+    struct rk_buf body;
+    struct rk_buf changes; /* a line `name: old -> new` for each argument */
+    uint32_t
+        document; /* the one that has all the settings, if the value has several; otherwise 0 */
+};
+
+/* Checks what does not depend on the stored value. `assignments` is not empty, and ends with NULL. Both functions report
+ * a failure on cli->err. No such message quotes a value, which may be secret. */
+RK_MUST_USE bool merge_patch_check(const struct cli *cli, const char *const *assignments);
+
+/* Resolves checked assignments against `value`, which was parsed from `source`, and replaces the contents of *patch.
+ * `is_masked` keeps the values out of patch->changes. */
+enum cli_exit merge_patch_build(const struct cli *cli, const char *const *assignments,
+                                const struct settings_source *source, struct settings_value *value,
+                                bool is_masked, struct merge_patch *patch);
 
 #endif

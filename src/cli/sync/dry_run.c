@@ -284,11 +284,13 @@ static void patch_fault_report(const struct cli *cli, const char *subject,
 }
 
 /* The path and the message of a syntax error can quote names from the value. */
-static void patch_fault_mask(const struct dry_run *run, struct schema_violation *violation)
+void dry_run_patch_fail(const struct cli *cli, const struct args *args,
+                        struct schema_violation *violation)
 {
-    struct secrets secrets = secrets_fetch(run->cli, run->args, run->scope);
+    const char *key = dry_run_begin(cli, args).scope;
+    struct secrets secrets = secrets_fetch(cli, args, key);
 
-    if (secrets_hide(&secrets, output_text(run->scope))) {
+    if (secrets_hide(&secrets, output_text(key))) {
         violation->path[0] = '\0';
         if (strcmp(violation->rule, "syntax") == 0) {
             (void)snprintf(violation->message, sizeof(violation->message),
@@ -296,9 +298,11 @@ static void patch_fault_mask(const struct dry_run *run, struct schema_violation 
         }
     }
     secrets_done(&secrets);
+    patch_fault_report(cli, key, violation);
 }
 
-static bool patch_apply(struct dry_run *run, const struct document_node *patch)
+static bool patch_apply(struct dry_run *run, struct settings_source source,
+                        const struct document_node *patch)
 {
     struct key_record record = run->live.items[0].record; /* a patch keeps the flags and the TTL */
     struct schema_budget budget = {SETTINGS_PATCH_STEPS};
@@ -306,21 +310,20 @@ static bool patch_apply(struct dry_run *run, const struct document_node *patch)
     struct rk_buf value;
 
     rk_buf_init(&value, RK_VALUE_SIZE_MAX);
-    bool is_applied =
-        settings_patch(&(struct settings_source){.key = record.key, .text = record.value}, patch,
-                       &budget, &value, &violation) == RK_OK;
+    source.text = record.value;
+    bool is_applied = settings_patch(&source, patch, &budget, &value, &violation) == RK_OK;
     if (is_applied) {
         record.value = rk_buf_bytes(&value);
         is_applied = key_add(run, &run->writes, &record, "");
     } else {
-        patch_fault_mask(run, &violation);
-        patch_fault_report(run->cli, run->scope, &violation);
+        dry_run_patch_fail(run->cli, run->args, &violation);
     }
     rk_buf_done(&value);
     return is_applied;
 }
 
-static enum cli_exit patch_predict(struct dry_run *run, const struct document_node *patch)
+static enum cli_exit patch_predict(struct dry_run *run, struct settings_source source,
+                                   const struct document_node *patch)
 {
     if (patch->kind != DOCUMENT_OBJECT) {
         return cli_fail(run->cli, CLI_REFUSED, "the patch must be a JSON object");
@@ -331,10 +334,11 @@ static enum cli_exit patch_predict(struct dry_run *run, const struct document_no
     if (run->live.count == 0) {
         return cli_fail(run->cli, CLI_REFUSED, "no such key: %s", run->scope);
     }
-    return patch_apply(run, patch) ? predict(run) : CLI_REFUSED;
+    return patch_apply(run, source, patch) ? predict(run) : CLI_REFUSED;
 }
 
-enum cli_exit dry_run_patch(const struct cli *cli, const struct args *args, struct rk_bytes patch)
+enum cli_exit dry_run_patch(const struct cli *cli, const struct args *args,
+                            struct settings_source source, struct rk_bytes patch)
 {
     struct dry_run run = dry_run_begin(cli, args);
     struct schema_budget budget = {SCHEMA_BUDGET_STEPS};
@@ -345,7 +349,7 @@ enum cli_exit dry_run_patch(const struct cli *cli, const struct args *args, stru
         patch_fault_report(cli, "the patch must be a JSON object", &violation);
         return CLI_REFUSED;
     }
-    const enum cli_exit result = patch_predict(&run, document_root(document));
+    const enum cli_exit result = patch_predict(&run, source, document_root(document));
     document_free(document);
     return dry_run_end(&run, result);
 }

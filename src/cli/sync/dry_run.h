@@ -12,9 +12,15 @@
 #define RK_CLI_SYNC_DRY_RUN_H
 
 #include "cli/cli.h"
+#include "settings/value.h"
 
 enum cli_exit dry_run_put(const struct cli *cli, const struct args *args, struct rk_bytes value);
-enum cli_exit dry_run_patch(const struct cli *cli, const struct args *args, struct rk_bytes patch);
+/* The text of `source` is ignored. */
+enum cli_exit dry_run_patch(const struct cli *cli, const struct args *args,
+                            struct settings_source source, struct rk_bytes patch);
+/* Reports why the key cannot be patched, as the server would, but without names from a secret value. */
+void dry_run_patch_fail(const struct cli *cli, const struct args *args,
+                        struct schema_violation *violation);
 enum cli_exit dry_run_delete(const struct cli *cli, const struct args *args);
 /* `document` is a valid file of keys (kv_file.h). */
 enum cli_exit dry_run_import(const struct cli *cli, const struct args *args,

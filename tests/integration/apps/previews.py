@@ -333,7 +333,7 @@ def test_preview_applies_a_patch_to_the_stored_value() -> None:
     for texts in ["[]"], ["{"], [""], ["{}", "{}"]:
         assert "Patch" in patches(*texts, status=400)
     patches("{}", key="patch/missing.yaml", status=404)
-    patches("{}", key="patch/b.env", status=422)
+    patches('{"a": []}', key="patch/b.env", status=422)
 
 
 def test_search_is_sorted_and_bounded() -> None:

@@ -206,8 +206,8 @@ def patch_changes_only_its_settings() -> None:
 
 
 def impossible_patch_fails_the_dry_run() -> None:
-    store(("bad.json", "{"), ("bad.properties", "a=1"), ("good.json", '{"a": 1}'))
-    for key in ("bad.json", "bad.properties"):
+    store(("bad.json", "{"), ("bad.toml", "a=1"), ("good.json", '{"a": 1}'))
+    for key in ("bad.json", "bad.toml"):
         words = ("kv", "patch", key, "a=2")
         assert run(*words, "--dry-run", status=1).stderr == run(*words, status=1).stderr
     predicted("patch", "missing.yaml", "a=2", status=1)

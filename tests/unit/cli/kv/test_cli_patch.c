@@ -3,6 +3,27 @@
 
 #include "unit/cli/cli_run.h"
 
+#define OK_FALSE "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nfalse"
+
+static const char *patch_response;
+
+static const char *respond(void *context, const char *request)
+{
+    (void)context;
+    return *request == 'P' ? patch_response
+                           : "HTTP/1.1 200 OK\r\nX-Consul-Index: 5\r\nContent-Length: "
+                             "15\r\n\r\n{\"Prefixes\":[]}";
+}
+
+/* The key has none of the patched settings, and is not secret. */
+static struct http_stub *patched_node_start(const char *response)
+{
+    patch_response = response;
+    struct http_stub *stub = http_stub_start_with(respond, NULL);
+    snprintf(addr, sizeof(addr), "http://127.0.0.1:%u", http_stub_port(stub));
+    return stub;
+}
+
 static const char *body_of(struct http_stub *node)
 {
     const char *end = strstr(http_stub_request(node), "\r\n\r\n");
@@ -58,35 +79,36 @@ static enum cli_exit patch_run(const char *const words[3])
 
 START_TEST(arguments_become_a_merge_patch)
 {
-    struct http_stub *node = node_start(OK_TRUE);
+    struct http_stub *node = patched_node_start(OK_TRUE);
 
     ck_assert_int_eq(patch_run(patches[_i].words), CLI_DONE);
 
     ck_assert_str_eq(body_of(node), patches[_i].expected);
-    ck_assert_str_eq(err_text, "");
+    ck_assert_ptr_null(strstr(err_text, "warning"));
     http_stub_stop(node);
 }
 END_TEST
 
-START_TEST(invalid_arguments_send_nothing_and_quote_no_value)
+START_TEST(invalid_arguments_write_nothing_and_quote_no_value)
 {
-    struct http_stub *node = node_start(OK_TRUE);
+    struct http_stub *node = patched_node_start(OK_TRUE);
 
     ck_assert_int_eq(patch_run(mistakes[_i].words), CLI_USAGE);
 
     ck_assert_contains(err_text, mistakes[_i].expected);
     ck_assert_ptr_null(strstr(err_text, "hunter2"));
-    ck_assert_str_eq(http_stub_request(node), "");
+    ck_assert_ptr_null(strstr(http_stub_request(node), "PATCH"));
     http_stub_stop(node);
 }
 END_TEST
 
 START_TEST(list_that_lost_its_quotes_causes_a_warning)
 {
-    struct http_stub *node = node_start(OK_TRUE);
+    struct http_stub *node = patched_node_start(OK_TRUE);
 
     ck_assert_int_eq(RUN("kv", "patch", "k", "tags=[a,b]"), CLI_DONE);
 
+    ck_assert_begins(http_stub_request(node), "PATCH /v1/kv/k?cas=5 ");
     ck_assert_str_eq(body_of(node), "{\"tags\":\"[a,b]\"}");
     ck_assert_contains(err_text, "tags: warning: the value is not valid JSON");
     http_stub_stop(node);
@@ -95,20 +117,20 @@ END_TEST
 
 START_TEST(name_in_the_form_of_a_pointer_causes_a_warning)
 {
-    struct http_stub *node = node_start(OK_TRUE);
+    struct http_stub *node = patched_node_start(OK_TRUE);
 
     ck_assert_int_eq(RUN("kv", "patch", "k", "/a=3", "\\/b=4", "paths./c=5"), CLI_DONE);
 
     ck_assert_str_eq(body_of(node), "{\"/a\":3,\"/b\":4,\"paths\":{\"/c\":5}}");
-    ck_assert_str_eq(err_text, "raftkv: kv patch: /a: warning: the slash is part of the name; "
-                               "separate nested names with dots, as in db.pool\n");
+    ck_assert_begins(err_text, "raftkv: kv patch: /a: warning: the slash is part of the name; "
+                               "separate nested names with dots, as in db.pool\n/a: (new)");
     http_stub_stop(node);
 }
 END_TEST
 
 START_TEST(patch_has_its_type_condition_and_message)
 {
-    struct http_stub *node = node_start("HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nfalse");
+    struct http_stub *node = patched_node_start(OK_FALSE);
 
     ck_assert_int_eq(RUN("kv", "patch", "a b", "x=1", "--cas=7", "-m", "why"), CLI_REFUSED);
 
@@ -126,7 +148,7 @@ END_TEST
 START_TEST(server_without_patches_is_called_too_old)
 {
     struct http_stub *node =
-        node_start("HTTP/1.1 405 Method Not Allowed\r\nContent-Length: 0\r\n\r\n");
+        patched_node_start("HTTP/1.1 405 Method Not Allowed\r\nContent-Length: 0\r\n\r\n");
 
     ck_assert_int_eq(RUN("kv", "patch", "k", "x=1"), CLI_REFUSED);
 
@@ -154,7 +176,7 @@ void patch_tests_add(TCase *tcase)
 {
     tcase_add_loop_test(tcase, arguments_become_a_merge_patch, 0,
                         sizeof(patches) / sizeof(patches[0]));
-    tcase_add_loop_test(tcase, invalid_arguments_send_nothing_and_quote_no_value, 0,
+    tcase_add_loop_test(tcase, invalid_arguments_write_nothing_and_quote_no_value, 0,
                         sizeof(mistakes) / sizeof(mistakes[0]));
     tcase_add_test(tcase, list_that_lost_its_quotes_causes_a_warning);
     tcase_add_test(tcase, name_in_the_form_of_a_pointer_causes_a_warning);

@@ -1,0 +1,232 @@
+#include "cli/kv/setting_name.h"
+
+#include "settings/cursor.h"
+#include "settings/profiles.h"
+
+#define WHOLE_NAME SIZE_MAX
+
+/* The best places so far: the setting itself, or else the existing parent that accounts for most of the name. */
+struct search {
+    struct settings_value *value;
+    const char *name;
+    bool is_chosen; /* only one document is searched */
+    bool is_common; /* the current document may get new settings */
+    struct setting_place at;
+    struct setting_place best;
+    size_t best_size; /* of the part of the name that it accounts for */
+    uint32_t best_count;
+    struct rk_buf candidates;
+};
+
+const char *setting_name_seek(const char *text, const char *ends)
+{
+    while (*text != '\0' && strchr(ends, *text) == NULL) {
+        text += text[0] == '\\' && text[1] != '\0' ? 2 : 1;
+    }
+    return text;
+}
+
+/* Returns the rest of `name` after `key`, or NULL. A key such as a[0].b may also be written a.0.b. */
+static const char *key_take(const char *name, struct rk_bytes key)
+{
+    bool omits_bracket = false;
+
+    for (uint32_t i = 0; i < key.size; i++) {
+        const char *next = name + (*name == '\\');
+        if (*name != '=' && (uint8_t)*next == key.data[i]) {
+            name = next + 1;
+        } else if (key.data[i] == '[' && (i == 0 || *name == '.')) {
+            name += i > 0;
+            omits_bracket = true;
+        } else if (key.data[i] == ']' && omits_bracket) {
+            omits_bracket = false;
+        } else {
+            return NULL;
+        }
+    }
+    return name;
+}
+
+/* Takes .key or [key]. */
+static const char *step_take(const char *name, struct rk_bytes key)
+{
+    name += *name == '.';
+    const char *rest = key.size > 0 ? key_take(name, key) : NULL;
+
+    if (rest == NULL && *name == '[') {
+        rest = key_take(name + 1, key);
+        rest = rest != NULL && *rest == ']' ? rest + 1 : NULL;
+    }
+    return rest != NULL && strchr(".[=", *rest) != NULL ? rest : NULL;
+}
+
+static const struct document_node *node_at(const struct settings_value *value,
+                                           const struct setting_place *place, uint32_t depth)
+{
+    return depth > 0 ? place->steps[depth - 1].old : &value->documents[place->document - 1];
+}
+
+/* Writes the name in the form that has only one meaning. */
+static void candidate_write(struct search *it, const char *rest)
+{
+    struct rk_buf *out = &it->candidates;
+
+    rk_buf_append_text(out, out->size > 0 ? ", " : "");
+    for (uint32_t i = 0; i < it->at.count; i++) {
+        const struct setting_step *step = &it->at.steps[i];
+        const struct document_node *parent = node_at(it->value, &it->at, i);
+        rk_buf_append_byte(out, '[');
+        rk_buf_append(out, step->name.data, step->name.size);
+        if (parent->kind == DOCUMENT_ARRAY) {
+            rk_buf_append_u64(out, (uint64_t)(step->old - parent->items));
+        }
+        rk_buf_append_byte(out, ']');
+    }
+    rk_buf_append(out, rest, (size_t)(setting_name_seek(rest, "=") - rest));
+    if (!it->is_chosen) {
+        rk_buf_printf(out, " --document %u", it->at.document);
+    }
+    rk_buf_printf(out, " (line %u)", node_at(it->value, &it->at, it->at.count)->line);
+}
+
+/* A mere parent does not compete with an equal one in an earlier document. */
+static void candidate_add(struct search *it, const char *rest, bool is_parent)
+{
+    const size_t size = *rest == '=' ? WHOLE_NAME : (size_t)(rest - it->name);
+
+    if (it->best_count == 0 || size > it->best_size) {
+        it->best = it->at;
+        it->best_size = size;
+        it->best_count = 0;
+        rk_buf_reset(&it->candidates);
+    }
+    if (size == it->best_size && (!is_parent || it->best.document == it->at.document)) {
+        it->best_count++;
+        candidate_write(it, rest);
+    }
+}
+
+static void node_search(struct search *it, const struct document_node *node, const char *rest,
+                        bool is_in_list)
+{
+    const bool is_list = node->kind == DOCUMENT_ARRAY;
+    const bool is_parent = *rest != '=' && !is_in_list && !is_list;
+
+    if (!is_parent || it->is_common) {
+        candidate_add(it, rest, is_parent);
+    }
+    for (uint32_t i = 0; *rest != '=' && i < node->count; i++) {
+        char digits[RK_U64_DIGITS_MAX];
+        const struct rk_bytes index = {(const uint8_t *)digits, rk_u64_write(i, digits)};
+        const struct setting_step step =
+            is_list ? (struct setting_step){.old = &node->items[i]}
+                    : (struct setting_step){node->members[i].key.text, &node->members[i].value};
+        const char *after = step_take(rest, is_list ? index : step.name);
+        /* com.shop.db is a neighbor of the log level com.shop, and not a part of it. */
+        if (after == NULL ||
+            (*after != '=' && step.old->kind < DOCUMENT_ARRAY &&
+             (settings_format_is_flat(it->value->format) || text_contains(step.name, ".")))) {
+            continue;
+        }
+        it->at.steps[it->at.count++] = step;
+        node_search(it, step.old, after, is_in_list || is_list);
+        it->at.count--;
+    }
+}
+
+/* ---- new settings ---- */
+
+/* At the root, only the names that begin like `rest` count. */
+static bool has_dotted_names(const struct document_node *parent, bool is_root, const char *rest)
+{
+    const struct rk_bytes first = {(const uint8_t *)rest,
+                                   (uint32_t)(setting_name_seek(rest, ".=") - rest) + 1};
+
+    for (uint32_t i = 0; i < parent->count; i++) {
+        const struct rk_bytes key = parent->members[i].key.text;
+        if (text_contains(key, ".") && parent->members[i].value.kind != DOCUMENT_OBJECT &&
+            (!is_root || rk_bytes_has_prefix(key, first))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct rk_bytes unescape(struct arena *arena, const char *start, const char *end)
+{
+    uint8_t *name = arena_alloc(arena, (size_t)(end - start));
+    uint32_t size = 0;
+
+    for (const char *at = start; at < end; at++) {
+        at += *at == '\\';
+        name[size++] = (uint8_t)*at;
+    }
+    return (struct rk_bytes){name, size};
+}
+
+/* Returns NULL, or why `rest` cannot be created at the place. */
+static const char *steps_create(struct settings_value *value, struct setting_place *place,
+                                const char *rest)
+{
+    const struct document_node *parent = node_at(value, place, place->count);
+
+    if (parent->kind == DOCUMENT_ARRAY) {
+        return "the list has no such item; items are numbered from 0, and to add one, set the "
+               "whole list";
+    }
+    if (parent->kind != DOCUMENT_OBJECT && parent->kind != DOCUMENT_NULL) {
+        return "its parent has a value, which would be lost; to replace it, set the parent to a "
+               "JSON object";
+    }
+    const char *ends = has_dotted_names(parent, place->count == 0, rest) ? "[=" : ".[=";
+    ends = settings_format_is_flat(value->format) ? "=" : ends;
+    while (*rest != '=') {
+        rest += *rest == '.';
+        const bool has_brackets = *rest == '[';
+        rest += has_brackets;
+        const char *end = setting_name_seek(rest, has_brackets ? "]=" : ends);
+        if (has_brackets && (*end != ']' || rest + strspn(rest, CURSOR_DIGITS) == end)) {
+            return "there is no such list; write a literal bracket as \\[";
+        }
+        if (place->count == DOCUMENT_DEPTH_MAX) {
+            return "the name has more than 64 parts";
+        }
+        place->steps[place->count++] =
+            (struct setting_step){.name = unescape(&value->arena, rest, end)};
+        rest = end + has_brackets;
+    }
+    return NULL;
+}
+
+bool setting_name_resolve(struct settings_value *value, uint32_t document, const char *name,
+                          struct setting_place *ret, struct rk_buf *why)
+{
+    struct search it = {
+        .value = value, .name = name, .is_chosen = document > 0 || value->count == 1};
+    const char *fault = NULL;
+
+    rk_buf_init(&it.candidates, why->size_max / 2);
+    for (it.at.document = 1; it.at.document <= value->count; it.at.document++) {
+        const struct document_node *root = node_at(value, &it.at, 0);
+        if ((document == 0 || document == it.at.document) &&
+            (root->kind == DOCUMENT_OBJECT || root->kind == DOCUMENT_NULL)) {
+            it.is_common = it.is_chosen || !profiles_has_condition(root);
+            node_search(&it, root, name, false);
+        }
+    }
+    *ret = it.best;
+    if (it.best_count == 0) {
+        fault = it.is_chosen ? "the stored value is not a mapping of names to values; write the "
+                               "whole value instead"
+                             : "the setting is new, and no document is common to all profiles; "
+                               "choose one with --document N";
+    } else if (it.best_count > 1) {
+        fault = "the name is ambiguous; write one of: ";
+    } else if (it.best_size != WHOLE_NAME) {
+        fault = steps_create(value, ret, name + it.best_size);
+    }
+    rk_buf_append_text(why, fault != NULL ? fault : "");
+    rk_buf_append(why, it.candidates.data, it.best_count > 1 ? it.candidates.size : 0);
+    rk_buf_done(&it.candidates);
+    return fault == NULL;
+}

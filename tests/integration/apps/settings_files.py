@@ -1,0 +1,127 @@
+"""The cases of settings_files_are_patched.sh. They share a node, so each uses its own keys."""
+import concurrent.futures
+import json
+
+from commands import definition, document, put, run, write
+from harness.cases import cases_in, run_cases, same
+
+PROFILES = "pool: 1\n---\nspring.config.activate.on-profile: dev\npool: 2\ndb:\n  host: h\n"
+SERVERS = "s:\n  - port: 80 # a\n    tls: no\n  - port: 81 # b\n"
+
+
+def test_name_finds_the_stored_setting():
+    for key, text, words, old, new in [
+        ("a.yml", SERVERS, "s.0.port=90", "80", "90"),
+        ("a.yml", SERVERS, "s[1].port=90", "81", "90"),
+        ("a.yml", SERVERS, "s.0.tls=null s.0.via=x", "tls: no", "via: x"),
+        ("a.yml", "l: [a, b, c]", "l.0=null l.2=d", "a, b, c", "b, d"),
+        ("a.yml", "log:\n  com.shop: A\n", "log.com.shop=B", "A", "B"),
+        ("a.yml", "log:\n  com.shop: A\n", "log.com.shop.db=B", "A", "A\n  com.shop.db: B"),
+        ("a.yml", "log:\n  '[com.shop]': A\n", "log.com.shop=B", "A", "B"),
+        ("a.yml", "a.b: 1\na: {b: 2}", "[a][b]=3", "2", "3"),
+        ("a.yml", "a.b: 1\na: {b: 2}", "[a.b]=3", "1", "3"),
+        ("a.yml", "v: 1.9.1", "v=1.10", "1.9.1", '"1.10"'),
+        ("a.yml", "a: on\nb: 'on'", "a=false b=false", "on", "false"),
+        ("a.yml", PROFILES, "db.host=k", ": h", ": k"),
+        ("a.yml", PROFILES, "db.user=u", "1\n", "1\ndb:\n  user: u\n"),
+        ("a.yml", PROFILES, "pool=3 --document 2", "2", "3"),
+        ("a.json", '{"A.B": "1", /* c */}', "A.B=2", "1", "2"),
+        ("a.properties", "s[0].port = 80\n", "s.0.port=90", "80", "90"),
+        ("a.env", "A=1\n", "A=[2]", "1", "'[2]'"),
+    ]:
+        put(key, text)
+        run(f"kv patch {key} {words}")
+        same(run(f"kv get {key}"), text.replace(old, new))
+
+
+def test_unclear_name_changes_nothing():
+    for text, words, says in [
+        ("a.b: 1\na: {b: 2}", "a.b=3", "[a.b] (line 1), [a][b] (line 2)"),
+        (PROFILES, "pool=3", "[pool] --document 1 (line 1), [pool] --document 2 (line 4)"),
+        (PROFILES, "pool=3 --document 3", "no document 3"),
+        (SERVERS, "s.2.port=1", "no such item"),
+        (SERVERS, "s.port=1", "no such item"),
+        (SERVERS, "t[0]=1", "no such list"),
+        ("a: 1", "a.b=1", "would be lost"),
+        ("- a: 1", "a=2", "not a mapping"),
+    ]:
+        put("unclear.yml", text)
+        run(f"kv patch unclear.yml {words}", 1, says)
+        same(run("kv get unclear.yml"), text)
+
+
+def test_changes_are_printed_without_secrets():
+    run("secret add vault/ --yes")
+    for key, says in [("open.yml", 'a: 1 -> 2\nb: "x" -> (not set)\nc: (new) -> 3\n'),
+                      ("vault/a.yml", "(secret)\nb: (secret) -> (not set)\nc: (new) -> (secret)")]:
+        put(key, "a: 1\nb: x\n")
+        same(run(f"kv patch {key} a=2 b=null c=3", says=says), "")
+
+
+def test_concurrent_changes_of_one_list_all_take_effect():
+    put("list.json", json.dumps({"l": [0] * 8}))
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        list(pool.map(lambda at: run(f"kv patch list.json l.{at}={at + 1}"), range(8)))
+    same(json.loads(run("kv get list.json"))["l"], list(range(1, 9)))
+
+
+def test_pointer_reads_the_document_that_has_the_setting():
+    put("read.yml", PROFILES)
+    same(run("kv get read.yml --pointer /db/host"), "h")
+    run("kv get read.yml --pointer /pool", 1, "1 (line 1), 2 (line 4)")
+    same(run("kv get read.yml --pointer /pool --document 2"), "2")
+
+
+def test_hotfix_passes_a_freeze_in_every_format():
+    for number, (kind, merge, text, words, expected) in enumerate([
+        ("properties", "patch", "d.a=1\nl[0]=1\n", "d.a=2 l.0=2", {"d": {"a": "2"}, "l": ["2"]}),
+        ("properties", "spring", "d.a=1\nl[0]=1\n", "d.a=2 l.0=2", {"d.a": "2", "l": ["2"]}),
+        ("env", "patch", "D_A=1\n", "D_A=2", {"D_A": "2"}),
+        ("env", "spring", "D_A=1\n", "D_A=2", {"D_A": "2", "d.a": "2"}),
+        ("json", "patch", '// c\n{"a": 1}', "a=2", {"a": 2}),
+        ("yaml", "spring", "l: [1, 1]\nd:\n  a.b: 1\n", "l.1=2 d.a.b=2", {"l": [1, 2], "d.a.b": 2}),
+        ("yaml", "patch", PROFILES, "pool=3 --document 1", {"pool": 3}),
+    ]):
+        app = f"hot{number}"
+        put(f"{app}/data", text)
+        run(f"app set {app} --layer {app}/data:{kind} --merge {merge}")
+        same(definition(app)["Layers"][0]["Format"], kind)
+        document(app)
+        run(f"app freeze {app} -m incident")
+        run(f"kv patch {app}/data pending=1")
+        run(f"kv patch {app}/data {words} --now")
+        same(document(app), expected)
+
+
+def test_hotfix_fails_unless_the_app_serves_its_values():
+    put("idle.yml", PROFILES)
+    run("app set idle --layer idle.yml")
+    document("idle")
+    run("kv patch idle.yml pool=9 --document 2 --now", 3, "not active")
+    run("kv patch idle.yml pool=null --document 2 --now", 3)
+    same(document("idle"), {"pool": 1})
+    assert "only some" in run("kv patch idle.yml size=5 db.host=k --now", 3)
+    same(document("idle"), {"pool": 1, "size": 5})
+
+
+def test_schema_reads_its_format():
+    write("schema.json", '{"required": ["a"], "properties": {"a": {"enum": ["x", "z"]}}}')
+    for kind, valid, invalid in [("json", '{"a": "x"}', '{"a": "x"} // c'),
+                                 ("jsonc", '{"a": "x",} // c', '{"a": "w"} // c'),
+                                 ("yaml", "a: x\n---\nb: 1\n", "a: x\n---\na: w\n"),
+                                 ("properties", "a x", "a w"), ("env", "export a='x'", "b=x")]:
+        run(f"schema set {kind}/ schema.json --format {kind}")
+        put(f"{kind}/data", valid)
+        put(f"{kind}/data", invalid, status=1)
+        run(f"kv patch {kind}/data a=w", 1)
+        run(f"kv patch {kind}/data a=z")
+        same(run(f"kv get {kind}/data --pointer /a"), "z")
+
+
+def test_broken_file_is_stored_with_a_warning():
+    for key, text in [("w.json", '{"a": 1 "b": 2}'), ("w.yml", "a: [1"), ("w.env", "A='1")]:
+        put(key, text, says="cannot be read as")
+        same(run(f"kv get {key}"), text)
+
+
+run_cases(cases_in(globals()))
