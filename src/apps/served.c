@@ -9,6 +9,9 @@
 #include "schema/number.h"
 #include "schema/text.h"
 
+/* Each leaf repeats the names of its parents, so settings with longer names are not compared. */
+enum { NAME_SIZE_MAX = 256 };
+
 void served_name_append(struct rk_buf *out, struct rk_bytes name, enum served_spelling spelling)
 {
     for (uint32_t i = 0; i <= name.size; i++) {
@@ -30,6 +33,9 @@ static void leaves_add(const struct document_node *node, enum served_spelling sp
 {
     const size_t size = name->size;
 
+    if (size > NAME_SIZE_MAX) {
+        return;
+    }
     if (node->kind != DOCUMENT_OBJECT) {
         app_paths_add(leaves, rk_buf_bytes(name), node, sizeof(*node));
     }
