@@ -12,12 +12,22 @@ const CLASSES = ['name', 'string', 'literal', 'muted']; // by the group that mat
 export const looksLikeJson = (text) => /^\s*(\{|\[\s*([[\]{"\d-]|true|false|null|$))/.test(text);
 
 /**
+ * Overwrites comments with spaces, and in a text that has some, also trailing commas.
+ * @param {string} text
+ */
+export function withoutComments(text) {
+  const blank = (/** @type {string} */ token) => (token.startsWith('"') ? token : token.replace(/./g, ' '));
+  const strict = text.replace(/"(?:[^"\\\n]|\\.)*"?|\/\/.*|\/\*[^]*?(\*\/|$)/g, (token, end) => (end === '' ? token : blank(token)));
+  return strict === text ? text : strict.replace(/"(?:[^"\\\n]|\\.)*"?|,(?=\s*[\]}])/g, blank);
+}
+
+/**
  * Returns the syntax error of a text that looks like JSON, or an empty string.
  * @param {string} text
  */
 export function jsonFault(text) {
   try {
-    JSON.parse(looksLikeJson(text) ? text : '0');
+    JSON.parse(looksLikeJson(text) ? withoutComments(text) : '0');
     return '';
   } catch (error) {
     return /** @type {Error} */ (error).message;

@@ -1,5 +1,5 @@
 // Changes one setting of an app, in a layer that the user chooses.
-import { read, write } from './api.js';
+import { hasStatus, read, write } from './api.js';
 import { appPath, namesOf, readOptional, readUsers } from './app_data.js';
 import { explain, openDialog, STAY_OPEN, toast } from './dialog.js';
 import { div, h, labelled, notice, span } from './dom.js';
@@ -10,7 +10,9 @@ import { readPreview } from './preview.js';
 import { isSecret } from './secrets.js';
 import { keyLink } from './url.js';
 
-/** @typedef {{key: string, isFile: boolean, isSource: boolean, users: number, isFiltered: boolean, obstacle: string}} Target a key that can hold the setting */
+const DOCUMENTS_MAX = 64;
+
+/** @typedef {{key: string, format: string, isFile: boolean, isSource: boolean, users: number, isFiltered: boolean, obstacle: string}} Target a key that can hold the setting */
 /** @typedef {{change: PreviewChange, write: (message: string) => Promise<boolean>}} Plan */
 
 /**
@@ -23,9 +25,10 @@ function readTargets({ Layers }, { Layer, Key, Pointer }, isSpring) {
   const targets = layers.slice(Math.max(0, layers.indexOf(Layer))).filter(Boolean).map((layer) => {
     const [isFile, isSource] = [!layer.endsWith('/'), layer === Layer];
     const key = isSource && Key || (isFile ? layer : layer + names.join('/'));
-    const obstacle = isFile ? !/\.(json|ya?ml)$/i.test(key) && 'Only JSON and YAML can be edited here.'
+    const format = Layers[layers.indexOf(layer)].Format || key.replace(/.*\./, '').toLowerCase();
+    const obstacle = isFile ? format === 'env' && !isSource && names.length > 1 && 'A .env file cannot hold a nested setting.'
       : (isSource ? !Key : names.some((name) => !name || name.includes('/'))) && 'No single key in this folder can hold the setting.';
-    return { key, isFile, isSource, obstacle: obstacle || '' };
+    return { key, format, isFile, isSource, obstacle: obstacle || '' };
   });
   return Promise.all(targets.filter(({ key, isSource }) => isSource || isSecret(key) === isSecret(Key || Layer))
     .map(async (target) => {
@@ -42,6 +45,52 @@ function springNames(object, name) {
   const parent = !(name in object) && Object.keys(object).filter((member) => name.startsWith(`${member}.`) && object[member]
     && typeof object[member] === 'object' && !Array.isArray(object[member])).sort((a, b) => b.length - a.length)[0];
   return parent ? [parent, ...springNames(object[parent], name.slice(parent.length + 1))] : [name];
+}
+
+/**
+ * The documents of a file. The first request beyond them fails.
+ * @param {string} key
+ */
+async function readDocuments(key) {
+  const get = async (/** @type {string} */ query) => await (await read(`${pathOf(key)}?pointer=${query}`)).json() || {};
+  const orNull = (/** @type {unknown} */ error) => (hasStatus(error, 422) ? null : Promise.reject(error));
+  const only = await get('').catch(orNull);
+  const documents = [only || await get('&document=1')];
+  while (!only && documents.length <= DOCUMENTS_MAX && documents[documents.length - 1]) {
+    documents.push(await get(`&document=${documents.length + 1}`).catch(orNull));
+  }
+  return documents.filter(Boolean);
+}
+
+/**
+ * The names of a setting as the file spells them. `document` counts from 1, and 0 leaves the choice to the server.
+ * @param {Target} target @param {string[]} names @param {boolean} isSpring @param {number} document
+ */
+async function storedNames({ key, format }, names, isSpring, document) {
+  if (!isSpring) {
+    return format === 'properties' ? names.map((name) => (name.includes('.') ? `[${name}]` : name)) : names;
+  }
+  const documents = (await readDocuments(key)).filter((_, at) => !document || at + 1 === document);
+  if (format === 'env') {
+    const letters = (/** @type {string} */ name) => name.replace(/[\W_]/g, '').toLowerCase();
+    return [Object.keys(documents[0] || {}).find((name) => letters(name) === letters(names[0])) || names[0]];
+  }
+  const owner = documents.find((root) => springNames(root, names[0]).reduce((node, name) => node[name], root) !== undefined);
+  return springNames(owner || documents[0] || {}, names[0]);
+}
+
+/**
+ * The text of a new file with one setting. JSON is also YAML.
+ * @param {string} format @param {string[]} names @param {string} json @param {string} patch
+ */
+function fileOf(format, names, json, patch) {
+  if (format !== 'env' && format !== 'properties') {
+    return `${patch}\n`;
+  }
+  if (/^[[{n]/.test(json)) {
+    throw new Error('The first setting of this file must be a string, a number or a boolean.');
+  }
+  return `${names.join('.')}=${format === 'env' ? json : json.replace(/^"|"$/g, '').replace(/^ /, '\\ ')}\n`;
 }
 
 /**
@@ -62,9 +111,11 @@ function jsonOf(text) {
 
 /**
  * The write is a check-and-set, so that it does what the preview shows.
- * @param {Target} target @param {string} pointer @param {string} json @param {boolean} isSpring @returns {Promise<Plan>}
+ * @param {Target} target @param {string} pointer @param {string} json @param {boolean} isSpring @param {number} document
+ * @returns {Promise<Plan>}
  */
-async function planOf({ key, isFile }, pointer, json, isSpring) {
+async function planOf(target, pointer, json, isSpring, document) {
+  const { key, format, isFile } = target;
   const entry = await readEntry(key);
   const put = (/** @type {string} */ text) => ({ change: { Key: key, Value: base64Of(text) },
     write: (/** @type {string} */ message) => save(key, entry, text, message) });
@@ -72,13 +123,14 @@ async function planOf({ key, isFile }, pointer, json, isSpring) {
     return json === 'null' ? { change: { Key: key, Delete: true }, write: (message) => remove(key, entry, message) }
       : put(json.startsWith('"') ? JSON.parse(json) : json);
   }
-  const names = isSpring && entry ? springNames(await (await read(`${pathOf(key)}?pointer=`)).json() || {}, namesOf(pointer)[0]) : namesOf(pointer);
+  const names = isSpring && !entry ? namesOf(pointer) : await storedNames(target, namesOf(pointer), isSpring, document);
   const patch = names.reduceRight((value, name) => `{${JSON.stringify(name)}: ${value}}`, json);
   if (!entry) {
-    return put(`${patch}\n`); // an optional layer; JSON is also YAML
+    return put(fileOf(format, names, json, patch)); // an optional layer
   }
-  return { change: { Key: key, Patch: base64Of(patch) },
-    write: (message) => write('PATCH', `${pathOf(key)}?cas=${entry.ModifyIndex}`, new Blob([patch], { type: 'application/merge-patch+json' }), message) };
+  const query = `cas=${entry.ModifyIndex}${document ? `&document=${document}` : ''}`;
+  return { change: { Key: key, Patch: base64Of(patch), Document: document || undefined },
+    write: (message) => write('PATCH', `${pathOf(key)}?${query}`, new Blob([patch], { type: 'application/merge-patch+json' }), message) };
 }
 
 /**
@@ -117,6 +169,8 @@ async function edit(app, setting) {
   const [first] = [...usable].sort((a, b) => a.users - b.users || Number(b.isSource) - Number(a.isSource) || Number(b.isFile) - Number(a.isFile));
   const radios = targets.map((target) => h('input', { type: 'radio', name: 'layer', checked: target === first, disabled: !usable.includes(target) }));
   const value = h('input', { class: 'mono', value: setting.Value || '', spellcheck: 'false', autocomplete: 'off', autofocus: true });
+  const number = h('input', { type: 'number', min: '1' });
+  const choice = div('');
   const message = messageField();
   message.autofocus = true;
   const submit = async () => {
@@ -124,11 +178,18 @@ async function edit(app, setting) {
     if (!target) {
       throw new Error('This setting can be changed only by editing its key.');
     }
-    return await review(app, setting, await planOf(target, setting.Pointer, jsonOf(value.value), isSpring), message) || STAY_OPEN;
+    const plan = await planOf(target, setting.Pointer, jsonOf(value.value), isSpring, Number(number.value));
+    return await review(app, setting, plan, message).catch((error) => {
+      if (error.violation && error.violation.Rule === 'document') {
+        choice.replaceChildren(div('field', labelled('Document', number)));
+      }
+      throw error;
+    }) || STAY_OPEN;
   };
   const isSaved = openDialog({ title: `Change ${visible(setting.Path)} of ${app.Name}`, verb: 'Review', size: 'medium', submit },
     div('field', labelled('Value', value), h('p', { class: 'muted' }, 'Text that is not JSON is a string. null removes the setting from the layer.')),
     h('fieldset', { class: 'targets' }, h('legend', {}, 'Save it in'), ...targets.map((target, at) => targetView(target, radios[at], setting))),
+    choice,
     first && first.users > 1 && notice('warn', `${app.Name} has no layer of its own that can override this setting here.`));
   value.select();
   if (await isSaved) {

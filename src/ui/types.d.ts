@@ -44,7 +44,7 @@ interface Cause extends Attribution { Index: number; Keys: CauseKey[]; Truncated
 interface Violation { Key: string; Line: number; Column: number; Path: string; Rule: string; Message: string; App?: string }
 
 interface App {
-  Name: string; Service: string; Layers: { Name: string; Optional: boolean }[]; Policy: { Steps: string[]; Bake: string } | null;
+  Name: string; Service: string; Layers: { Name: string; Optional: boolean; Format?: string }[]; Policy: { Steps: string[]; Bake: string } | null;
   Version: number; VersionID: string; Fault: string; FaultDetail: string; HasSecrets: boolean; Rollout: Rollout | null;
   Stalled: boolean; Deferred: boolean; After?: string; Gate?: Gate; OnlyInherited?: boolean;
   Runs?: { Start: string; Exits: number; LastExit?: string; RollbackTo: number };
@@ -63,7 +63,7 @@ interface FoundSetting { App: string; Path: string; Value: string; Layer: string
 
 /** A key, or all keys with a prefix. */
 interface Scope { key: string; isPrefix?: boolean }
-interface PreviewChange { Key: string; Value?: string; Patch?: string; At?: number; Delete?: boolean }
+interface PreviewChange { Key: string; Value?: string; Patch?: string; Document?: number; At?: number; Delete?: boolean }
 interface AppPreview {
   Name: string; Instances: number; HasPolicy: boolean; Outcome: string; FaultDetail: string; Partial: boolean; Deferred: boolean; Waits?: boolean;
   Freeze?: Freeze; Untested?: string[]; Settings: { Path: string; Before?: string; After?: string }[]; HeldBack: string[]; Omitted: number; Warnings: string[];

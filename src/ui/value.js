@@ -2,7 +2,7 @@
 import { commonEnds } from './diff.js';
 import { div, fill, h, span, state } from './dom.js';
 import { count, hexDump, textOf } from './format.js';
-import { highlight, jsonFault, looksLikeJson } from './highlight.js';
+import { highlight, jsonFault, looksLikeJson, withoutComments } from './highlight.js';
 
 // Typing would lag beyond these limits.
 const COLOURED_SIZE_MAX = 32768;
@@ -63,7 +63,8 @@ export class ValueField {
     const text = this.area.value;
     const fault = jsonFault(text);
     const size = count(new TextEncoder().encode(this.text()).length, 'byte');
-    const sound = looksLikeJson(text) ? state('good', `Valid JSON, ${size}`) : state('plain', `Text, ${size}`);
+    const sound = looksLikeJson(text) ? state('good', `${withoutComments(text) === text ? 'Valid JSON' : 'JSON with comments'}, ${size}`)
+      : state('plain', `Text, ${size}`);
     const syntax = looksLikeJson(text) ? 'json' : 'text';
     this.paintLines(text.length > COLOURED_SIZE_MAX ? 'plain' : syntax);
     fill(this.verdict, fault ? state('warn', `Invalid JSON: ${fault}`) : sound);

@@ -150,7 +150,7 @@ exports['folders, missing layers, Spring files and secrets are edited in their o
   await Promise.all([define('a', 'patch', 'all.env', 'new.yaml', 'own/', 'vault/'), define('b', 'patch', 'all.env'), define('boot', 'spring', 'boot.yaml')]);
   await page.openWithToken(node, 'apps?app=a', manager);
   await page.click('[aria-label="Edit MODE"]');
-  await page.sees('.targets div:has(:disabled)', 'Only JSON and YAML');
+  await page.sees('.targets', 'all.env');
   assert.deepStrictEqual(await page.texts('.targets .mono'), ['all.env', 'new.yaml', 'own/MODE']);
   await page.press('Escape');
   await page.misses('dialog');
@@ -169,6 +169,25 @@ exports['folders, missing layers, Spring files and secrets are edited in their o
   await page.open(node, 'apps?app=boot');
   await change(page, '\\"spring.datasource.url\\"', 'two');
   assert.strictEqual(await node.value('boot.yaml'), 'spring.datasource:\n  url: two # primary\n');
+  await node.kill();
+};
+
+exports['flat files and one of several documents are edited in place'] = async ({ page }) => {
+  const { node, manager } = await startSecured();
+  const files = { 'a.env': 'MODE=1 # c\n', data: '# c\ndb.url = 1\n', 'b.yaml': 'pool: 0\n---\npool: 1\n' };
+  await Promise.all(Object.entries(files).map(([key, text]) => node.put(`kv/${key}`, text)));
+  await node.put('apps/definition/shop', { Layers: [{ Name: 'a.env' }, { Name: 'data', Format: 'properties' }, { Name: 'b.yaml' }] });
+  await page.openWithToken(node, 'apps?app=shop', manager);
+  await change(page, 'MODE', '2');
+  await change(page, 'db.url', '2');
+  await review(page, 'pool', '2');
+  await page.sees('dialog .notice.bad', '1 (line 1), 2 (line 3)');
+  await page.type('dialog input[type=number]', '2');
+  await page.click('dialog button', 'Review');
+  await page.click('dialog ~ dialog button', 'Save');
+  for (const [key, text] of Object.entries(files)) {
+    await node.holds(key, text.replace('1', '2'));
+  }
   await node.kill();
 };
 
