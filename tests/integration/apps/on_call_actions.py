@@ -232,11 +232,10 @@ def test_hotfix_during_a_freeze_gives_no_warning():
     run("app freeze quiet -m why")
     document("quiet")  # the warning comes from this node's state, which may lag
     patch("quiet", "pool=2", says="is frozen")
-    for words in "patch quiet.yaml sale=0", "put vault/quiet/pin new":
+    for words, changes in ("patch quiet.yaml sale=0", "sale: 1 -> 0\n"), ("put vault/quiet/pin new", ""):
         done = subprocess.run(shlex.split(f"raftkv kv {words} --now"), text=True, capture_output=True,
                               timeout=60)
-        same((done.returncode, done.stdout, done.stderr),
-         (0, "quiet: the settings are stable\n", "sale: 1 -> 0\n"))
+        same((done.returncode, done.stdout, done.stderr), (0, "quiet: the settings are stable\n", changes))
     same(settings("quiet"), (0, 1, "new"))
     run("app unfreeze quiet")
 

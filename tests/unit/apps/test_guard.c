@@ -284,7 +284,7 @@ START_TEST(broken_app_blocks_nothing)
 {
     store("s/port", "x");
     expect_accepted(ROOT_SECRET, "PUT kv/s/port", "y", NULL);
-    expect_accepted(ROOT_SECRET, "PUT kv/team/shared.yaml", "[", NULL);
+    expect_accepted(ROOT_SECRET, "PUT kv/team/shared.yaml", "- 1", NULL);
     expect_refused("PUT kv/c/shop.yaml", "[", "'App':'other'");
 }
 END_TEST
@@ -353,10 +353,10 @@ START_TEST(retry_gets_its_result_although_it_would_now_break_an_app)
 
     harness.headers = &key;
     harness.headers_count = 1;
-    expect_accepted(ROOT_SECRET, "PUT kv/later.yaml", "[", NULL);
+    expect_accepted(ROOT_SECRET, "PUT kv/later.yaml", "[", "cannot be read");
     store("later.yaml", "{}");
     define("later", "later.yaml", "");
-    expect_accepted(ROOT_SECRET, "PUT kv/later.yaml", "[", NULL);
+    expect_accepted(ROOT_SECRET, "PUT kv/later.yaml", "[", "cannot be read");
     harness.headers_count = 0;
     expect_refused("PUT kv/later.yaml", "[", "'App':'later'");
 }

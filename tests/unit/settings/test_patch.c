@@ -48,6 +48,20 @@ static const struct {
     const char *patch;
     const char *result;
 } examples[] = {
+    /* What layers accept. */
+    {"a.properties", "d.a = 1\nl[0] = x\nl[1] = y\n# end\n",
+     "{\"d\":{\"a\":2,\"b c\":\"é\"},\"l\":[true]}",
+     "d.a = 2\nl[0] = true\nd.b\\ c = \\u00E9\n# end\n"},
+    {"a.properties", "a", "{\"a\":1,\"b\":2}", "a=1\nb=2"},
+    {"a.properties", "a=1\n", "{\"a\":null}", ""},
+    {"a.env", "A= # c\nexport B=1 # d\n", "{\"A\":1,\"B\":\"\",\"C\":\"$x\"}",
+     "A=1 # c\nexport B=\"\" # d\nexport C='$x'\n"},
+    {"a.env", "# c\n", "{\"A\":1}", "# c\nA=1\n"},
+    {"a", "{\n  \"a\": 1 // c\n}", "{\"b\":2}", "{\n  \"a\": 1, // c\n  \"b\": 2\n}"},
+    {YAML, "a: &a {x: 1}\nb:\n  !!merge <<: *a\n", "{\"b\":{\"x\":2}}",
+     "a: &a {x: 1}\nb:\n  !!merge <<: *a\n  x: 2\n"},
+    {YAML, "a: 1\n---\nd: {b: 1}\n", "{\"a\":2,\"d\":{\"c\":2}}", "a: 2\n---\nd: {b: 1, c: 2}\n"},
+    {YAML, "spring.profiles: p\n---\na: 1\n", "{\"b\":2}", "spring.profiles: p\n---\na: 1\nb: 2\n"},
     /* Scalars. */
     {YAML, "# top\ndb:\n  pool:   20  # why\n\n  host: h\n", "{\"db\":{\"pool\":30}}",
      "# top\ndb:\n  pool:   30  # why\n\n  host: h\n"},
@@ -170,8 +184,6 @@ static const struct {
     {YAML, "# c\n", "{\"a\":1}", "# c\na: 1\n"},
     {YAML, "# c", "{}", "# c\n{}"},
     {YAML, "---\n# c\n...\n", "{\"a\":1}", "---\n# c\na: 1\n...\n"},
-    {YAML, "--- 5\n", "{\"a\":1,\"b\":2}", "---\na: 1\nb: 2\n"},
-    {YAML, "- 1\n- 2\n", "{\"a\":1}", "a: 1\n"},
     /* Anchors that the patch does not affect. */
     {YAML, "a: &a\n  x: 1\nb:\n  <<: *a\nc: *a\nd: *a\n",
      "{\"a\":{\"x\":1},\"b\":{\"x\":2},\"c\":{\"x\":1},\"d\":5}",
@@ -197,14 +209,11 @@ static const struct {
     {JSON, "{\"a\":{\"b\":\"c\"}}", "{\"a\":{\"b\":\"d\",\"c\":null}}", "{\"a\":{\"b\":\"d\"}}"},
     {JSON, "{\"a\":[{\"b\":\"c\"}]}", "{\"a\":[1]}", "{\"a\":[1]}"},
     {JSON, "{\"e\":null}", "{\"a\":1}", "{\"e\":null,\"a\":1}"},
-    {JSON, "[1,2]", "{\"a\":\"b\",\"c\":null}", "{\"a\": \"b\"}"},
     {JSON, "{}", "{\"a\":{\"bb\":{\"ccc\":null}}}", "{\"a\": {\"bb\": {}}}"},
     /* Without a known extension, the text decides. */
     {"shop.v2", "{\"a\":\"\xe2\x80\xa8\"}", "{\"b\":1}", "{\"a\":\"\xe2\x80\xa8\",\"b\":1}"},
     {"shop.v2", "{\"a\":1}", "{\"b\":\"\\u007f\"}", "{\"a\":1,\"b\":\"\177\"}"},
-    {"shop.v2", "{a: 1}", "{\"b\":\"x\"}", "{a: 1, b: x}"},
     {"shop.v2", "a: 1\n", "{\"b\":\"x\"}", "a: 1\nb: x\n"},
-    {"shop.v2", "5", "{\"a\":1}", "{\"a\": 1}"},
 };
 
 START_TEST(patch_changes_only_the_named_settings)
@@ -264,19 +273,19 @@ static const struct {
 } refusals[] = {
     {YAML, "a: 1", "[\"hunter2\"]", "patch 0:0  the patch must be a JSON object"},
     {YAML, "a: 1", "null", "patch 0:0  the patch must be a JSON object"},
-    {"a.env", "A=hunter2", "{}", "format 0:0  the key ends in .env,"},
-    {"a.properties", "a: 1", "{}", "format 0:0  the key ends in .properties,"},
+    {YAML, "a:hunter2\n", "{}", "patch 1:1  the document is not a mapping"},
+    {JSON, "[1]", "{}", "patch 1:1  the document is not a mapping"},
+    {"a", "{a: 1}", "{}", "syntax 1:2  invalid JSON"},
     {"a.TOML", "[a]", "{}", "format 0:0  the key ends in .toml,"},
     {"a", "hunter2", "{}", "format 0:0  the value is neither JSON nor a YAML mapping"},
     {"a", "", "{}", "format 0:0  the value is neither JSON nor a YAML mapping"},
     {"a", "{\"a\": \"hunter2\"", "{}", "syntax 1:16  invalid JSON"},
     {"a", "a: 1\nb: [hunter2", "{}", "syntax 3:1  invalid YAML"},
     {JSON, "a: hunter2", "{}", "syntax 1:1  invalid JSON"},
-    {"a.yml", "a: 1\n---\na: 2\n", "{}", "syntax 2:1  a second YAML document"},
     {YAML, "a: 1\na: 2\n", "{}", "syntax 2:1 /a duplicate key"},
     {YAML, "a:\xc2\x85 x: hunter2\n", "{}", "patch 1:3  the text has U+0085, U+2028 or U+2029"},
     {YAML, "a: 1\n# \xe2\x80\xa8x: 1\n", "{}", "patch 2:3  the text has U+0085, U+2028 or U+2029"},
-    {"a", "{a: 'x\xe2\x80\xa9'}", "{}", "patch 1:7  the text has U+0085, U+2028 or U+2029"},
+    {YAML, "{a: 'x\xe2\x80\xa9'}", "{}", "patch 1:7  the text has U+0085, U+2028 or U+2029"},
     /* Without the space, the comment would become part of the number. */
     {YAML, "a: 'hunter2'#c\n", "{\"a\":1}", "patch 0:0  the text has a notation that cannot"},
     {YAML, ANCHORS, "{\"a\":{\"x\":\"hunter2!\"}}",
@@ -306,6 +315,17 @@ START_TEST(refusal_gives_the_reason_and_no_value)
                    violation.column, violation.path, violation.message);
     actual[strlen(refusals[_i].expected)] = '\0';
     ck_assert_str_eq(actual, refusals[_i].expected);
+}
+END_TEST
+
+START_TEST(setting_in_several_documents_needs_a_choice)
+{
+    begin(SIZE_MAX, SETTINGS_PATCH_STEPS);
+    ck_assert_int_eq(apply(YAML, text_of("a: 1\n---\nb: 1\n---\na: 2\n"), text_of("{\"a\":3}")),
+                     RK_INVALID);
+    ck_assert_str_eq(violation.rule, "document");
+    ck_assert_str_eq(violation.path, "/a");
+    ck_assert_ptr_nonnull(strstr(violation.message, ": 1 (line 1), 3 (line 5)"));
 }
 END_TEST
 
@@ -450,6 +470,7 @@ TEST_SUITE(settings_patch)
     tcase_add_test(tcase, long_name_gets_the_explicit_notation);
     tcase_add_loop_test(tcase, refusal_gives_the_reason_and_no_value, 0,
                         sizeof(refusals) / sizeof(refusals[0]));
+    tcase_add_test(tcase, setting_in_several_documents_needs_a_choice);
     tcase_add_test(tcase, result_is_appended_only_if_it_fits);
     tcase_add_test(tcase, exhausted_budget_gives_no_result);
     tcase_add_loop_test(tcase, large_patch_of_a_large_value_fits_the_budget, 0, 2);

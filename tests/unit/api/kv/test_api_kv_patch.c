@@ -111,7 +111,7 @@ static const struct {
     {"application/json", KEY, "db: {pool: 1}", 400, "also for a value in YAML"},
     {"application/json", "/v1/kv/missing.yaml", "{}", 404, "PUT"},
     {"application/json", "/v1/kv/", "{}", 400, "Missing key name"},
-    {"application/json", "/v1/kv/a.env", "{`A`:2}", 422, "`Key`:`a.env`"},
+    {"application/json", "/v1/kv/a.ini", "{`A`:2}", 422, "`Key`:`a.ini`"},
     {"application/json", KEY, "{`db`:{`pool`:`many`}}", 422, "`Path`:`/db/pool`"},
     {"application/json", KEY "?cas=999", "{`a`:1}", 200, "false"},
     {"application/json", KEY, "{`a`:`0123456789012345678901234567890123456789`}", 413, "too large"},
@@ -119,7 +119,7 @@ static const struct {
 
 START_TEST(refused_patch_changes_nothing)
 {
-    put("/v1/kv/a.env", "A=1\n");
+    put("/v1/kv/a.ini", "A=1\n");
     ck_assert_uint_eq(
         put("/v1/schema/shop?format=yaml",
             quoted("{`properties`:{`db`:{`properties`:{`pool`:{`type`:`integer`}}}}}"))

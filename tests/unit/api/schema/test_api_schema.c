@@ -93,7 +93,7 @@ START_TEST(bad_schema_changes_nothing)
     expect_part(put("/v1/schema/app/", "{"), 422, "\"Rule\":\"syntax\"");
     expect_part(put("/v1/schema/app/", ""), 400, "Missing schema");
     expect_part(put("/v1/schema/", "{}"), 400, "Missing prefix");
-    expect_part(put("/v1/schema/app/?format=toml", "{}"), 400, "json or yaml");
+    expect_part(put("/v1/schema/app/?format=toml", "{}"), 400, "json, jsonc");
     expect_part(put("/v1/schema/app/?cas=0", "{}"), 409, "cas");
     expect_part(put("/v1/schema/app/?dry-run", "{}"), 200, "Violations");
     expect_part(get("/v1/schema/app/"), 200, "required");
