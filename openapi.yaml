@@ -251,7 +251,7 @@ paths:
         status is 304 for as long as the key is unchanged. If you send it in `If-Match` with a write, the write is applied
         only if the key is unchanged.
 
-        **One setting (RaftKV extension).** With `pointer`, the response is one setting of a value in JSON or YAML, written
+        **One setting (RaftKV extension).** With `pointer`, the response is one setting of a settings file, written
         as JSON. With `pointer` and `raw`, a string has no quotes or escapes.
 
         **History (RaftKV extension).** With `history`, the response is an array of the versions of `key`, newest
@@ -271,6 +271,7 @@ paths:
         - $ref: "#/components/parameters/key"
         - $ref: "#/components/parameters/raw"
         - $ref: "#/components/parameters/pointer"
+        - $ref: "#/components/parameters/document"
         - $ref: "#/components/parameters/recurse"
         - $ref: "#/components/parameters/keys"
         - $ref: "#/components/parameters/separator"
@@ -392,7 +393,7 @@ paths:
         "412":
           $ref: "#/components/responses/ConditionFalse"
         "422":
-          description: The request has `pointer`, but the value is not JSON or YAML, or JSON cannot represent the setting.
+          description: The request has `pointer`, but the value cannot be parsed, several documents have the setting, or JSON cannot represent it.
           content:
             text/plain; charset=utf-8:
               schema:
@@ -509,7 +510,7 @@ paths:
       operationId: kvPatch
       summary: Change settings in a key
       description: |
-        RaftKV extension. Applies a JSON merge patch (RFC 7396) to a value in JSON or YAML. Objects are merged, `null`
+        RaftKV extension. Applies a JSON merge patch (RFC 7396) to a JSON, YAML, `.properties` or `.env` value. Objects are merged, `null`
         removes a setting, and any other value replaces it. Only the text of the named settings changes, so comments, order
         and indentation stay. [Keys over HTTP](docs/guides/keys-over-http.md) describes the values that can be patched.
 
@@ -519,6 +520,7 @@ paths:
         The key keeps its flags, its lock and its TTL. As after any write, the TTL starts again. Schemas, apps, the history,
         `cas`, `If-Match` and idempotency keys apply as they do to a `PUT`.
       parameters:
+        - $ref: "#/components/parameters/document"
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/X-Raftkv-Message"
         - $ref: "#/components/parameters/If-Match"
@@ -1660,6 +1662,7 @@ paths:
         pending change starts again at its first step. No key is changed. The token needs `app:write`, and `key:read` on the key.
       parameters:
         - $ref: "#/components/parameters/app"
+        - $ref: "#/components/parameters/document"
         - $ref: "#/components/parameters/key_in_query"
         - $ref: "#/components/parameters/raw_in_hotfix"
         - $ref: "#/components/parameters/Idempotency-Key"
@@ -1680,7 +1683,9 @@ paths:
               format: binary
       responses:
         "200":
-          description: Whether the app takes any of these settings from the key. If not, nothing was done.
+          description: |
+            Whether the app takes any of these values from the key. If not, nothing was done. If it serves only some of them, the
+            response has the header `X-Raftkv-Overridden: true`.
           content:
             application/json:
               schema:
@@ -8654,7 +8659,7 @@ components:
       description: |
         Selects the response format. For the health operations, `text` returns only the name of the status. For
         metrics, `prometheus` returns the Prometheus text format. For a schema, this is the format of the values:
-        `json` (the default) or `yaml`. For an app, it is `json` (the default), `yaml`, `env` or `properties`.
+        `json` (the default), `jsonc`, `yaml`, `properties` or `env`. For an app, it is `json` (the default), `yaml`, `env` or `properties`.
       schema:
         type: string
     replace-existing-checks:
@@ -8918,11 +8923,21 @@ components:
       schema:
         type: boolean
         enum: [true]
+    document:
+      name: document
+      in: query
+      description: |
+        RaftKV extension. The document that a pointer or a patch applies to, counted from 1 without the empty ones. The default is
+        the document that has the setting.
+      schema:
+        type: integer
+        minimum: 1
     pointer:
       name: pointer
       in: query
       description: |
         RaftKV extension. A JSON pointer (RFC 6901) that selects one setting. An empty pointer selects the whole document.
+        If a key has an extension or a declared format, the response names that format in `X-Raftkv-Format`.
       allowEmptyValue: true
       schema:
         type: string
@@ -10216,6 +10231,9 @@ components:
         Optional:
           type: boolean
           description: Whether the layer may be missing.
+        Format:
+          type: string
+          description: The format of a key without a known extension, which is `yaml`, `json`, `properties` or `env`.
         Hidden:
           type: boolean
           description: Present and `true` if the token may not read the layer.
@@ -10362,6 +10380,9 @@ components:
         Patch:
           type: string
           description: A JSON merge patch in base64, which is applied as by `PATCH`. Only one change of a request may have one.
+        Document:
+          type: integer
+          description: With `Patch`, the document to change, counted from 1.
         At:
           type: integer
           description: The key returns to its state after this index.
@@ -12523,7 +12544,7 @@ components:
       properties:
         Prefix: {type: string}
         PrefixBytes: {type: string, format: byte}
-        Format: {type: string, enum: [json, yaml]}
+        Format: {type: string, enum: [json, jsonc, yaml, properties, env]}
         Schema: {type: string}
         CreateIndex: {$ref: "#/components/schemas/Unsigned"}
         ModifyIndex: {$ref: "#/components/schemas/Unsigned"}
