@@ -202,6 +202,11 @@ directory_open level-12
 for name in in-snapshot in-log; do
     as "$TOKEN" 200 PUT 1 "kv/token-$name?cas=0" -d 1 -H "Idempotency-Key: $name"
     [ "$BODY" = true ] || fail "the idempotency key $name is forgotten"
+    as "$TOKEN" 200 PUT 1 agent/service/register -d "{\"Name\": \"$name\"}"
+    expect_field "health/checks/$name" 'map(.Status)' '["critical"]' # its maintenance was kept
+    as "$TOKEN" 422 PUT 1 "kv/$name/data" -d size=2
+    as "$TOKEN" 200 PUT 1 "kv/$name/data" -d pool=2
+    expect_field "app/$name" '.pool | tonumber' 2
 done
 node_stop 1
 
