@@ -148,6 +148,7 @@ info:
 
     A cross-origin write is rejected with status 403 unless its origin is listed in
     `allowed-origins`. The node recognizes cross-origin requests by their `Sec-Fetch-Site` or `Origin` header.
+    A page from a listed origin gets CORS headers, so it can read, write and stream. No other page gets them.
 
     A node that listens on a loopback address also protects against DNS rebinding. When a browser sends a write to
     such a node, the `Host` header must contain the node's own name or a name listed in `allowed-hosts`. The node
@@ -238,8 +239,10 @@ paths:
         With `keys`, the response contains only the names of the keys that start with `key`. The `keys` parameter
         takes precedence over `recurse` and `raw`.
 
-        To paginate a listing, set `limit`. Every page except the last has an `X-Raftkv-Continue-After` header; pass
-        its value as `start-after` to request the next page. Each page is a separate read. If a key is written during
+        With `recurse` and `object`, the response is one JSON object of names and values, without base64.
+
+        To paginate a listing, set `limit`. Every page except the last has a `Link` header with the URL of the next page, and an
+        `X-Raftkv-Cursor` header to pass as `cursor`. Each page is a separate read. If a key is written during
         pagination, you see the change only if you have yet to request that key's page. On every page,
         `X-Consul-Index` is the index of the whole listing. A paginated request can fail with status 400 if the keys
         at the page boundaries are several kilobytes long after URL escaping.
@@ -278,6 +281,8 @@ paths:
         - $ref: "#/components/parameters/seperator"
         - $ref: "#/components/parameters/limit"
         - $ref: "#/components/parameters/start-after"
+        - $ref: "#/components/parameters/cursor"
+        - $ref: "#/components/parameters/object"
         - $ref: "#/components/parameters/history"
         - $ref: "#/components/parameters/since"
         - $ref: "#/components/parameters/at"
@@ -326,6 +331,10 @@ paths:
               $ref: "#/components/headers/X-Cache"
             Age:
               $ref: "#/components/headers/Age"
+            Link:
+              $ref: "#/components/headers/Link"
+            X-Raftkv-Cursor:
+              $ref: "#/components/headers/X-Raftkv-Cursor"
             X-Raftkv-Continue-After:
               $ref: "#/components/headers/X-Raftkv-Continue-After"
             X-Raftkv-At:
@@ -341,11 +350,7 @@ paths:
           content:
             application/json:
               schema:
-                anyOf:
-                  - $ref: "#/components/schemas/Entries"
-                  - $ref: "#/components/schemas/Keys"
-                  - $ref: "#/components/schemas/Versions"
-                  - $ref: "#/components/schemas/Setting"
+                $ref: "#/components/schemas/KeyRead"
               examples:
                 entry:
                   summary: GET /v1/kv/hello
@@ -356,6 +361,9 @@ paths:
                 recurse:
                   summary: GET /v1/kv/foo/?recurse
                   value: [{"LockIndex": 0, "Key": "foo/a", "Flags": 0, "Value": "MQ==", "CreateIndex": 4, "ModifyIndex": 4}, {"LockIndex": 0, "Key": "foo/b", "Flags": 42, "Value": "Mg==", "CreateIndex": 5, "ModifyIndex": 9}]
+                object:
+                  summary: GET /v1/kv/foo/?recurse&object
+                  value: {"a": "1", "b": "2"}
                 keys:
                   summary: GET /v1/kv/?keys&separator=/
                   value: ["a/", "bar", "base/", "hello"]
@@ -536,7 +544,8 @@ paths:
         - $ref: "#/components/parameters/sameness-group"
       requestBody:
         description: |
-          The patch, which is a JSON object even if the value is YAML. The content type may also be absent, or
+          The patch, which is a JSON object even if the value is YAML. The content type may also be absent,
+          `text/plain`, which is the default of `fetch`, or
           `application/x-www-form-urlencoded`, which is the default of curl.
         required: true
         content:
@@ -596,6 +605,7 @@ paths:
         The response is `true` even if there was nothing to delete. The response is `false` if the key exists and the
         `cas` condition failed. With `recurse`, the request deletes every key that starts with `key`, so an empty
         `key` deletes all keys in the store.
+        Without `recurse`, a `key` that ends in a slash leaves the keys below it, and `X-Raftkv-Warning` says so.
 
         `If-Match` and `If-None-Match` apply to the deletion of one key, as they do to a `PUT`. Unlike `cas`, `If-Match`
         is false if the key does not exist. The history and event streams report such a deletion with the cause `txn`.
@@ -950,10 +960,7 @@ paths:
           content:
             application/json:
               schema:
-                anyOf:
-                  - $ref: "#/components/schemas/AppExplanation"
-                  - $ref: "#/components/schemas/AppDocument"
-                  - $ref: "#/components/schemas/Setting"
+                $ref: "#/components/schemas/AppRead"
               example: {"db": {"pool": 10, "url": "postgres://db/shop"}}
             application/yaml:
               schema:
@@ -2679,9 +2686,7 @@ paths:
           content:
             application/json:
               schema:
-                anyOf:
-                  - type: boolean
-                  - $ref: "#/components/schemas/KeptAppVersions"
+                $ref: "#/components/schemas/ForgetResult"
               example: true
         "400":
           $ref: "#/components/responses/BadWrite"
@@ -4878,12 +4883,7 @@ paths:
           content:
             application/json:
               schema:
-                anyOf:
-                  - type: array
-                    items:
-                      $ref: "#/components/schemas/Query"
-                  - $ref: "#/components/schemas/QueryExplanation"
-                  - $ref: "#/components/schemas/QueryResult"
+                $ref: "#/components/schemas/QueryRead"
               example: {"Service": "db", "Nodes": [], "DNS": {"TTL": ""}, "Datacenter": "dc1", "Failovers": 0}
         "400":
           $ref: "#/components/responses/BadRead"
@@ -8313,6 +8313,7 @@ components:
     node:
       name: node
       in: query
+      x-go-name: NodeParameter
       description: |
         The name of the calling host. For `PUT /v1/event/fire/{event}`, this parameter is instead a regular
         expression, and only hosts with a matching name receive the event.
@@ -8334,6 +8335,7 @@ components:
       name: query
       in: path
       required: true
+      x-go-name: QueryParameter
       description: The ID or name of a prepared query, optionally followed by `/execute` or `/explain`.
       schema:
         type: string
@@ -8382,12 +8384,14 @@ components:
     policy:
       name: policy
       in: query
+      x-go-name: PolicyParameter
       description: Lists only the objects that link directly to the policy with this ID.
       schema:
         type: string
     role:
       name: role
       in: query
+      x-go-name: RoleParameter
       description: Lists only the tokens that link to the role with this ID.
       schema:
         type: string
@@ -8471,6 +8475,7 @@ components:
     version:
       name: version
       in: query
+      x-go-name: VersionParameter
       description: The number or ID of a version of the app.
       schema:
         type: string
@@ -8587,6 +8592,7 @@ components:
       name: check
       in: path
       required: true
+      x-go-name: CheckParameter
       description: The ID of the check, which may contain slashes.
       schema:
         type: string
@@ -8697,6 +8703,7 @@ components:
     connect:
       name: connect
       in: query
+      x-go-name: ConnectParameter
       description: Selects only service mesh instances. RaftKV has no service mesh, so no instance matches.
       schema:
         type: boolean
@@ -8766,6 +8773,7 @@ components:
       name: service
       in: path
       required: true
+      x-go-name: ServiceParameter
       description: |
         The service name. Some operations expect an instance ID instead of a service name; see the description of
         each operation.
@@ -8866,6 +8874,7 @@ components:
       name: session
       in: path
       required: true
+      x-go-name: SessionParameter
       description: The ID of the session.
       schema:
         type: string
@@ -8890,6 +8899,7 @@ components:
       name: member
       in: path
       required: true
+      x-go-name: MemberParameter
       description: The name or decimal ID of the member.
       schema:
         type: string
@@ -8918,7 +8928,9 @@ components:
     raw:
       name: raw
       in: query
-      description: Returns the raw value instead of JSON. `recurse` and `keys` override this flag.
+      description: |
+        Returns the raw value instead of JSON. `recurse` and `keys` override this flag. The type is `text/plain`, with
+        `charset=utf-8` if the value is UTF-8 text that is not all ASCII.
       allowEmptyValue: true
       schema:
         type: boolean
@@ -8955,6 +8967,7 @@ components:
     keys:
       name: keys
       in: query
+      x-go-name: KeysParameter
       description: Returns only the names of the keys that start with `key`.
       allowEmptyValue: true
       schema:
@@ -8986,6 +8999,22 @@ components:
         type: integer
         minimum: 1
         maximum: 10000
+    cursor:
+      name: cursor
+      in: query
+      description: RaftKV extension. The `X-Raftkv-Cursor` header of the previous page. It overrides `start-after`.
+      schema:
+        type: string
+    object:
+      name: object
+      in: query
+      description: |
+        RaftKV extension. With `recurse`, returns a JSON object that maps names to values. A name is the part of the key after the
+        last slash of the prefix. A value is a string, or `null` if it is not UTF-8 or contains a NUL byte.
+      allowEmptyValue: true
+      schema:
+        type: boolean
+        enum: [true]
     start-after:
       name: start-after
       in: query
@@ -9152,6 +9181,7 @@ components:
     token:
       name: token
       in: query
+      x-go-name: TokenParameter
       description: |
         The secret of an ACL token. If this parameter is absent, the node reads the token from the `X-Consul-Token`
         header. If that header is also absent, the node uses the `Authorization: Bearer` header. The token is ignored
@@ -9251,6 +9281,16 @@ components:
         $ref: "#/components/schemas/Unsigned"
     X-Raftkv-Oldest-Time:
       description: The time of the oldest point in RFC 3339 format, if it is known.
+      schema:
+        type: string
+    Link:
+      description: |
+        The path and query of the next page, with `rel="next"` (RFC 8288). The link has no `token`, `index` or `wait`. If the page's
+        last key takes more than about 3 KB after URL escaping, the link and the cursor may lead to status 400.
+      schema:
+        type: string
+    X-Raftkv-Cursor:
+      description: The value to pass as `cursor` for the next page, with or without URL escaping. It is absent on the last page.
       schema:
         type: string
     X-Raftkv-Continue-After:
@@ -9654,6 +9694,7 @@ components:
             type: string
           example: the new key exists
     Violation:
+      x-go-name: ViolationReply
       description: |
         A value violates a schema or would break an app, or a new schema is invalid. Nothing was written. If the body
         is plain text instead, the idempotency key was already used for a different request.
@@ -10215,11 +10256,7 @@ components:
           description: |
             The IP address of the client. Behind `trusted-proxies`, it comes from `X-Forwarded-For`.
     Setting:
-      description: With `pointer`, the selected setting, which can be any JSON value.
-    AppDocument:
-      type: object
-      description: The merged settings.
-      additionalProperties: {}
+      description: Any JSON value, such as the merged settings of an app, a folder with `object`, or the setting at `pointer`.
     AppLayer:
       type: object
       description: One input of an app.
@@ -11656,6 +11693,27 @@ components:
                 type: integer
               What:
                 type: string
+    KeyRead:
+      anyOf:
+        - $ref: "#/components/schemas/Entries"
+        - $ref: "#/components/schemas/Keys"
+        - $ref: "#/components/schemas/Versions"
+        - $ref: "#/components/schemas/Setting"
+    AppRead:
+      anyOf:
+        - $ref: "#/components/schemas/AppExplanation"
+        - $ref: "#/components/schemas/Setting"
+    ForgetResult:
+      anyOf:
+        - type: boolean
+        - $ref: "#/components/schemas/KeptAppVersions"
+    QueryRead:
+      anyOf:
+        - type: array
+          items:
+            $ref: "#/components/schemas/Query"
+        - $ref: "#/components/schemas/QueryExplanation"
+        - $ref: "#/components/schemas/QueryResult"
     Entries:
       type: array
       items:

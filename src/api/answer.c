@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/net/http_status.h"
 #include "base/text/parse.h"
+#include "base/utf8.h"
 
 _Static_assert(8 * RK_KEY_SIZE_MAX + RK_VALUE_SIZE_MAX / 3 * 4 + 1024 <= ANSWER_BODY_SIZE_MAX,
                "one entry, fully escaped, fits a body");
@@ -75,10 +76,28 @@ void answer_json_begin(const struct api_call *call, struct http_response *respon
     rk_json_init(json, &response->body, call->parameters.pretty);
 }
 
+/* ASCII reads the same in the charsets that clients assume, so it keeps the type that Consul sends. */
+static bool needs_charset(struct rk_bytes value)
+{
+    uint32_t at = 0;
+
+    for (uint64_t word = 0; value.size - at >= sizeof(word); at += sizeof(word)) {
+        memcpy(&word, value.data + at, sizeof(word));
+        if ((word & UINT64_C(0x8080808080808080)) != 0) {
+            break;
+        }
+    }
+    while (at < value.size && value.data[at] < 0x80) {
+        at++;
+    }
+    return at < value.size && rk_utf8_is_text(value);
+}
+
 /* A value is whatever a client stored: the browser must neither guess its type nor run it. */
 void answer_raw(struct http_response *response, struct rk_bytes value)
 {
-    http_response_header_static(response, "Content-Type", "text/plain");
+    http_response_header_static(response, "Content-Type",
+                                needs_charset(value) ? "text/plain; charset=utf-8" : "text/plain");
     http_response_header_static(response, "X-Content-Type-Options", "nosniff");
     http_response_header_static(response, "Content-Security-Policy", "sandbox");
     rk_buf_append(&response->body, value.data, value.size);

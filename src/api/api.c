@@ -10,9 +10,11 @@
 #include "api/conditions.h"
 #include "api/duration_hints.h"
 #include "api/error.h"
+#include "api/field_hints.h"
 #include "api/guards.h"
 #include "api/head.h"
 #include "api/methods.h"
+#include "api/paging.h"
 #include "api/read_options.h"
 #include "api/request.h"
 #include "api/router.h"
@@ -126,7 +128,8 @@ static bool parameters_are_good(struct api_call *call, struct http_response *res
     return (call->route->finish_read == NULL || rest_check(call, response)) &&
            parameters_check(call, PARAMETERS_READ, response) && rest_check(call, response) &&
            parameters_check(call, call->route->parameters, response) &&
-           (call->fields_count == 0 || guards_check(call, response));
+           (call->fields_count == 0 ||
+            (guards_check(call, response) && paging_take(call, response)));
 }
 
 /* A fault is told before anybody waits for what would have been listed. */
@@ -197,6 +200,7 @@ static enum api_action handler_begin(struct api_call *call, const struct node_vi
         warning_check_body(call, &usage);
     } else if (!is_stopped && usage.marks != NULL) {
         duration_hints_explain(&usage.root, response);
+        field_hints_explain(call, &usage, response);
     }
     rk_json_usage_done(&usage);
     return action;

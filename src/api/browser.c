@@ -32,6 +32,28 @@ static bool is_allowed_origin(const struct api_options *options, const struct ht
 
 /* --- cross-origin requests --- */
 
+/* Credentials are not allowed, because a page sends its token in a header. That makes the wildcards valid. */
+void browser_add_cors_headers(const struct api_options *options, const struct http_request *request,
+                              struct http_response *response)
+{
+    struct rk_buf origin;
+
+    http_response_header_static(response, "Vary", "Origin");
+    if (!is_allowed_origin(options, request)) {
+        return;
+    }
+    rk_buf_init(&origin, header_of(request, "Origin").size);
+    rk_buf_append_text(&origin, http_request_header(request, "Origin"));
+    http_response_header_long(response, "Access-Control-Allow-Origin", &origin);
+    http_response_header_static(response, "Access-Control-Expose-Headers", "*");
+    if (request->method == HTTP_OPTIONS) {
+        http_response_header_static(response, "Access-Control-Allow-Methods",
+                                    "GET, HEAD, PUT, POST, PATCH, DELETE");
+        http_response_header_static(response, "Access-Control-Allow-Headers", "*, Authorization");
+        http_response_header_static(response, "Access-Control-Max-Age", "600");
+    }
+}
+
 static bool origin_matches(const struct http_request *request, const char *host_header)
 {
     struct rk_origin origin;
@@ -45,7 +67,7 @@ static bool origin_matches(const struct http_request *request, const char *host_
 
 /* Browsers send Sec-Fetch-Site only over HTTPS and to localhost. Without it, Origin is compared with Host, which
  * a reverse proxy may have rewritten. The built-in page therefore adds a header. A page of another origin can
- * add neither that one nor X-Forwarded-Host, because the node never approves a CORS preflight. */
+ * add neither that one nor X-Forwarded-Host, because the node does not approve its CORS preflight. */
 static bool is_same_origin(const struct http_request *request)
 {
     const char *site = http_request_header(request, "Sec-Fetch-Site");

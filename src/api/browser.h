@@ -14,4 +14,8 @@
 const char *browser_write_refusal(const struct api_options *options,
                                   const struct http_request *request, bool is_authenticated);
 
+/* Lets a page from one of the allowed origins read the response, and approves its preflight request. */
+void browser_add_cors_headers(const struct api_options *options, const struct http_request *request,
+                              struct http_response *response);
+
 #endif

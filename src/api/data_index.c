@@ -34,8 +34,9 @@ static raft_index service_data_index(const struct api_call *call, const struct s
 static raft_index keys_data_index(const struct api_call *call, const struct sm_root *root)
 {
     const parameter_set known = PARAMETERS_READ | PARAMETER(raw) | PARAMETER(recurse) |
-                                PARAMETER(keys) | PARAMETER(separator) | PARAMETER(seperator) |
-                                PARAMETER(limit) | PARAMETER(start_after) | PARAMETER(pointer);
+                                PARAMETER(keys) | PARAMETER(cursor) | PARAMETER(object) |
+                                PARAMETER(separator) | PARAMETER(seperator) | PARAMETER(limit) |
+                                PARAMETER(start_after) | PARAMETER(pointer);
 
     if ((call->parameters.given & ~known) != 0) {
         return 0;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "api/answer.h"
+#include "api/extra.h"
 #include "api/redirect.h"
 #include "api/router.h"
 #include "base/assert.h"
@@ -96,6 +97,9 @@ enum api_action methods_respond_other(const struct api_call *call, struct rk_byt
     } else if (trimmed != NULL) {
         rk_buf_printf(&response->body, "; use %s %s, without the trailing slash",
                       route_method_name(trimmed->method), trimmed->path);
+    } else if (call->request->method == HTTP_DELETE &&
+               rk_bytes_has_prefix(path, extra_bytes("/v1/agent/service/"))) {
+        rk_buf_append_text(&response->body, "; use PUT /v1/agent/service/deregister/ID");
     }
     return API_RESPOND;
 }

@@ -58,6 +58,8 @@ enum { KV_LIST_LIMIT_MAX = 10000 }; /* the largest ?limit */
     ROW(rename, "rename", KEY)                                      \
     ROW(limit, "limit", UNSIGNED(1, KV_LIST_LIMIT_MAX))             \
     ROW(start_after, "start-after", TEXT)                           \
+    ROW(cursor, "cursor", TEXT)                                     \
+    ROW(object, "object", FLAG)                                     \
     ROW(separator, "separator", TEXT)                               \
     ROW(seperator, "seperator", TEXT)                               \
     ROW(since, "since", TEXT)                                       \

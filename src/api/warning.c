@@ -122,7 +122,7 @@ static parameter_set ineffective_parameters(const struct api_call *call)
         set |= PARAMETER(separator) | PARAMETER(seperator);
     }
     const bool lists = given->keys || given->recurse || given->history;
-    set |= lists ? PARAMETER(raw) : PARAMETER(limit) | PARAMETER(start_after);
+    set |= lists ? PARAMETER(raw) : PARAMETER(limit) | PARAMETER(start_after) | PARAMETER(cursor);
     if (call->route->topic == SM_TOPIC_APP && given->pointer == NULL) {
         set |= PARAMETER(raw);
     }

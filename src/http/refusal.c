@@ -27,6 +27,9 @@ static void refusal_init(struct http_exchange *exchange, uint32_t status, const 
         server->options.on_refusal(exchange->request.method, response);
     }
     http_error_response_finish(&exchange->request, response);
+    if (server->options.on_response != NULL) {
+        server->options.on_response(server->options.context, &exchange->request, response);
+    }
     server->counts.refused++;
 }
 

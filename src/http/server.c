@@ -83,6 +83,9 @@ void http_exchange_respond(struct http_exchange *exchange, struct http_response 
 
     server->other_responses_count += !exchange->has_long_wait;
     http_error_response_finish(&exchange->request, response);
+    if (server->options.on_response != NULL) {
+        server->options.on_response(server->options.context, &exchange->request, response);
+    }
     answer_set(exchange, http_answer_pool_make(&server->answers, response, closes));
     if (exchange->request.method == HTTP_HEAD) {
         http_answer_for_head(exchange->answer);

@@ -71,6 +71,9 @@ struct http_server_options {
     void (*on_run_end)(void *context);
     /* Optional. May add headers to an error response that the server generates itself. */
     void (*on_refusal)(enum http_method method, struct http_response *response);
+    /* Optional. May add headers to every response, whether it is the handler's or the server's. */
+    void (*on_response)(void *context, const struct http_request *request,
+                        struct http_response *response);
     void *context;
     uint32_t connections_max;
     size_t body_size_max;       /* a larger body gets 413, and the connection is closed */

@@ -102,8 +102,8 @@ static const struct options_row rows[] = {
      .example = "https://admin.example.net",
      AT(allowed_origins),
      .help =
-         "Origins whose web pages may send write requests to this node. The node rejects "
-         "cross-origin browser writes from all other origins. The node never sends CORS headers."},
+         "Origins whose web pages may read and write through this node (CORS). The node rejects "
+         "cross-origin browser writes from all other origins."},
     {.key = "allowed-hosts",
      .kind = OPTIONS_HOSTS,
      .value = "",

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "api/api.h"
+#include "api/browser.h"
 #include "api/cached.h"
 #include "api/router.h"
 #include "base/assert.h"
@@ -28,6 +29,14 @@ static void seal_refusal_denying(enum http_method method, struct http_response *
 {
     api_seal_refusal(method, response);
     api_say_default_deny(response);
+}
+
+static void add_cors_headers(void *context, const struct http_request *request,
+                             struct http_response *response)
+{
+    const struct gateway_loop *loop = context;
+
+    browser_add_cors_headers(&loop->gateway->api_options, request, response);
 }
 
 void gateway_respond(struct call *call, struct http_response *response)
@@ -635,6 +644,7 @@ enum rk_status gateway_open(struct gateway *gateway, struct http_loops **ret, ch
                 .on_run_end = on_run_end,
                 .on_refusal =
                     gateway->loops[0].denies_by_default ? seal_refusal_denying : api_seal_refusal,
+                .on_response = *gateway->options->allowed_origins != '\0' ? add_cors_headers : NULL,
                 .connections_max = gateway->options->max_connections,
                 .body_size_max = gateway->options->max_request_size,
                 .body_size_swallowed = gateway->options->max_request_size,

@@ -65,8 +65,8 @@ class Relay(socketserver.ThreadingTCPServer):
         """A killed node or program breaks connections, which the other side must see."""
 
     def warnings(self):
-        return {(path, warning) for _, path, _, warning in self.requests
-                if warning and "ReadableSecrets" not in warning}
+        return {(path, warning) for _, path, status, warning in self.requests
+                if warning and "ReadableSecrets" not in warning and status != 404}
 
 
 class RelayHandler(http.server.BaseHTTPRequestHandler):

@@ -3,6 +3,7 @@
 'use strict';
 const assert = require('assert');
 const http = require('http');
+const { startCluster } = require('./cluster');
 
 // Runs `test` with the URL of a reverse proxy that adds or replaces `headers`.
 async function withProxy(node, headers, test) {
@@ -51,4 +52,50 @@ exports['a page of another origin cannot write'] = async ({ browser, members: [n
   await page.evaluate(`fetch('${node.url}/v1/query', { method: 'POST', mode: 'no-cors', body: '${body}' })`);
   await page.close();
   assert.deepStrictEqual(await node.get('query'), []);
+};
+
+// Runs in the page. Returns the result of each kind of request, or 'refused'.
+const USE_API = `async (api, token) => {
+  const headers = { Authorization: 'Bearer ' + token, 'X-Raftkv-Message': 'page' };
+  const call = (method, path, body) => fetch(api + 'kv/' + path, { method, body, headers });
+  const steps = {
+    put: async () => (await call('PUT', 'web/a.json', '{"city": "Bern"}')).json(),
+    patch: async () => (await call('PATCH', 'web/a.json', '{"city": "Zürich"}')).json(),
+    get: async () => (await fetch(api + 'kv/web/a.json?raw&token=' + token)).json(),
+    link: async () => (await call('GET', 'web/?keys&limit=1')).headers.has('Link'),
+    denied: async () => (await fetch(api + 'kv/web/b')).headers.get('X-Raftkv-Error'),
+    tooLarge: async () => (await call('PUT', 'web/c', 'x'.repeat(600000))).status,
+    stream: () => new Promise((resolve, reject) => {
+      const events = new EventSource(api + 'watch/web/?token=' + token);
+      events.addEventListener('start', () => call('DELETE', 'web/b'));
+      events.addEventListener('delete', (event) => resolve(JSON.parse(event.data).Key));
+      events.onerror = reject;
+    }),
+  };
+  const results = {};
+  for (const [name, step] of Object.entries(steps)) {
+    results[name] = await step().catch(() => 'refused');
+  }
+  return results;
+}`;
+
+exports['only a page of an allowed origin reads, writes and streams'] = async ({ browser, members: [allowed, other] }) => {
+  const [node] = await startCluster(1, ['--acl', 'on', '--allowed-origins', allowed.url]);
+  const { SecretID } = await node.put('acl/bootstrap?insecure-peers');
+  Object.assign(node.headers, { 'X-Consul-Token': SecretID });
+  await node.put('kv/web/b', 'x');
+  async function useFrom(origin) {
+    const page = await browser.newPage();
+    await page.send('Page.navigate', { url: `${origin.url}/healthz` });
+    await page.sees('body', 'ok');
+    const results = await page.evaluate(`(${USE_API})('${node.url}/v1/', '${SecretID}')`);
+    await page.close();
+    return results;
+  }
+  assert.deepStrictEqual(new Set(Object.values(await useFrom(other))), new Set(['refused']));
+  assert.deepStrictEqual(await node.get('kv/?keys'), ['web/b']);
+  assert.deepStrictEqual(await useFrom(allowed), {
+    put: true, patch: true, get: { city: 'Zürich' }, link: true, denied: 'permission-denied', tooLarge: 413, stream: 'web/b',
+  });
+  await node.kill();
 };

@@ -11,6 +11,7 @@
 #include "api/propose.h"
 #include "api/request.h"
 #include "api/router.h"
+#include "api/warning.h"
 #include "base/assert.h"
 #include "base/equal.h"
 #include "base/utf8.h"
@@ -226,6 +227,11 @@ static void known_finish(struct api_call *call, const struct sm_result *result,
         http_response_header_u64(response, "X-Consul-Index", result->index);
     } else if (result->reason == SM_CHECK_UNKNOWN) {
         agent_check_unknown(call, response);
+        /* Consul's clients compare the body, so the hint cannot go there. */
+        if (memchr(id.data, ':', id.size) == NULL) {
+            warning_add(call,
+                        "the default ID of a service's check is \"service:\" and the service's ID");
+        }
     } else {
         RK_ASSERT(result->reason == SM_CHECK_HAS_NO_TTL);
         answer_text_begin(response, 500);

@@ -49,6 +49,11 @@ static enum api_action get_begin(struct api_call *call, const struct node_view *
                                  struct http_response *response)
 {
     (void)node;
+    if (call->parameters.object &&
+        (!call->parameters.recurse || call->parameters.keys || call->parameters.history)) {
+        return answer_text(response, 400,
+                           "?object needs ?recurse, and cannot be combined with ?keys or ?history");
+    }
     if (!lists(call) && request_key(call).size == 0) {
         return answer_text(response, 400, key_missing);
     }
@@ -200,6 +205,26 @@ static enum api_action prefix_delete_begin(struct api_call *call, struct http_re
     return validator_propose(call, &command, command.delete_prefix.prefix.size, response);
 }
 
+/* Whether the request's key, taken as a folder, contains a key that the caller may read. */
+static bool has_keys_below(const struct api_call *call, const struct sm_root *root)
+{
+    const struct rk_bytes key = request_key(call);
+    struct sm_kv_cursor cursor;
+    struct sm_kv_entry entry;
+    struct rk_buf folder;
+    bool is_found = false;
+
+    rk_buf_init(&folder, key.size + 1);
+    rk_buf_append(&folder, key.data, key.size);
+    rk_buf_append_text(&folder, key.data[key.size - 1] == '/' ? "" : "/");
+    sm_kv_cursor_init(&cursor, root, rk_buf_bytes(&folder));
+    while (!is_found && access_next_key(call->access, &cursor, &entry)) {
+        is_found = entry.key.size > key.size;
+    }
+    rk_buf_done(&folder);
+    return is_found;
+}
+
 static enum api_action delete_begin(struct api_call *call, const struct node_view *node,
                                     struct http_response *response)
 {
@@ -215,6 +240,10 @@ static enum api_action delete_begin(struct api_call *call, const struct node_vie
     }
     if (command.delete.key.size == 0) {
         return answer_text(response, 400, key_missing);
+    }
+    if (command.delete.key.data[command.delete.key.size - 1] == '/' &&
+        has_keys_below(call, call->root)) {
+        warning_add(call, "the keys below this folder remain: add ?recurse to delete them");
     }
     return call->has_conditions
                ? kv_derived_delete(call, node, response)
@@ -372,25 +401,14 @@ static void entry_finish(const struct api_call *call, const struct sm_root *root
 static void missing_key_finish(const struct api_call *call, const struct sm_root *root,
                                struct http_response *response)
 {
-    const struct rk_bytes key = request_key(call);
-    struct sm_kv_cursor cursor;
-    struct sm_kv_entry first;
-    struct rk_buf folder;
-
-    rk_buf_init(&folder, key.size + 1);
-    rk_buf_append(&folder, key.data, key.size);
-    rk_buf_append_text(&folder, key.data[key.size - 1] == '/' ? "" : "/");
-    sm_kv_cursor_init(&cursor, root, rk_buf_bytes(&folder));
     response->status = HTTP_STATUS_NOT_FOUND;
     response->code = ERROR_KEY_NOT_FOUND;
-    if (call->parameters.at == NULL && !call->parameters.raw &&
-        access_next_key(call->access, &cursor, &first)) {
+    if (call->parameters.at == NULL && !call->parameters.raw && has_keys_below(call, root)) {
         http_response_header_static(
             response, "X-Raftkv-Hint",
             "This is a folder, not a key. Add ?keys to list its keys, or ?recurse to read "
             "them with their values");
     }
-    rk_buf_done(&folder);
 }
 
 static raft_index current_index(const struct api_call *call, const struct sm_root *root)
@@ -456,8 +474,9 @@ const struct api_route kv_routes[] = {
      .rest_is_key = true,
      .parameters = PARAMETERS_READ | PARAMETER(raw) | PARAMETER(recurse) | PARAMETER(keys) |
                    PARAMETER(separator) | PARAMETER(seperator) | PARAMETER(limit) |
-                   PARAMETER(start_after) | PARAMETER(history) | PARAMETER(since) | PARAMETER(at) |
-                   PARAMETER(skip_erased) | PARAMETER(pointer) | PARAMETER(document),
+                   PARAMETER(cursor) | PARAMETER(object) | PARAMETER(start_after) |
+                   PARAMETER(history) | PARAMETER(since) | PARAMETER(at) | PARAMETER(skip_erased) |
+                   PARAMETER(pointer) | PARAMETER(document),
      .takes_conditions = true,
      .data = API_DATA_KEYS,
      .begin = get_begin,

@@ -32,10 +32,6 @@ struct kv_survey {
 enum { KV_LIST_SLICE_SIZE = 64 * 1024 };
 bool kv_list_finish(struct api_call *call, const struct sm_root *root, raft_index at,
                     struct http_response *response, bool *ret_streams);
-/* Sets X-Raftkv-Continue-After, and takes over `value`. Returns false, with a 400 in the response, if the header and
- * the request target together are too long. */
-bool kv_list_continuation_add(const struct api_call *call, struct rk_buf *value,
-                              struct http_response *response);
 
 /* Renders `Key`, and also `KeyBytes` if a JSON string cannot represent the key exactly. */
 void kv_key_render(struct rk_json *json, struct rk_bytes key);

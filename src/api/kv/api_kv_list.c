@@ -3,11 +3,13 @@
 #include "api/access.h"
 #include "api/answer.h"
 #include "api/kv/api_kv.h"
+#include "api/paging.h"
 #include "api/request.h"
 #include "base/assert.h"
 #include "base/heap.h"
 #include "base/limits.h"
 #include "base/text/parse.h"
+#include "base/utf8.h"
 #include "statemachine/versions/versions.h"
 
 enum { SKIPS_PER_SLICE = 2048 };
@@ -30,14 +32,14 @@ struct kv_list {
     struct rk_buf separator; /* empty: none */
     struct rk_buf jump_to;   /* the first key that could stand behind a group, or another place */
     bool keys_only;
+    bool is_object;
     uint64_t left;  /* elements that may still come */
     bool is_at_end; /* no key can follow */
     bool is_done;
 };
 
-_Static_assert(KV_LIST_SLICE_SIZE + 8 * RK_KEY_SIZE_MAX + RK_VALUE_SIZE_MAX / 3 * 4 + 1024 <=
-                   ANSWER_BODY_SIZE_MAX,
-               "a slice and one entry fit a chunk");
+/* A slice and one entry, each of whose bytes JSON may escape with six. */
+enum { CHUNK_SIZE_MAX = KV_LIST_SLICE_SIZE + 8 * RK_KEY_SIZE_MAX + 6 * RK_VALUE_SIZE_MAX + 1024 };
 
 /* `separator` wins over the old misspelling; empty is none (contract 2.1). */
 static const char *separator_of(const struct api_call *call)
@@ -159,6 +161,21 @@ static bool element_next(struct kv_list *list, struct sm_kv_entry *entry, struct
     return list->end.size == 0 || omap_bytes_compare(*name, rk_buf_bytes(&list->end)) <= 0;
 }
 
+/* The name is relative to the prefix's last slash. A value that is not text is null. */
+static void member_render(struct kv_list *list, const struct sm_kv_entry *entry)
+{
+    const uint8_t *slash = memrchr(entry->key.data, '/', list->prefix.size);
+    const uint32_t skipped = slash == NULL ? 0 : (uint32_t)(slash - entry->key.data) + 1;
+
+    rk_json_name_bytes(&list->json,
+                       (struct rk_bytes){entry->key.data + skipped, entry->key.size - skipped});
+    if (rk_utf8_is_text(entry->value)) {
+        (void)rk_json_bytes(&list->json, entry->value);
+    } else {
+        rk_json_null(&list->json);
+    }
+}
+
 /* Renders until the chunk holds a slice, too many keys were skipped, or everything is there. */
 static void slice_render(struct kv_list *list)
 {
@@ -171,12 +188,14 @@ static void slice_render(struct kv_list *list)
             list->is_done = list->skips_left > 0;
         } else if (list->keys_only) {
             rk_json_bytes(&list->json, name);
+        } else if (list->is_object) {
+            member_render(list, &entry);
         } else {
             kv_entry_render(&list->json, &entry);
         }
     }
     if (list->is_done) {
-        rk_json_array_end(&list->json);
+        (list->is_object ? rk_json_object_end : rk_json_array_end)(&list->json);
     } else if (list->chunk.size == 0) {
         rk_buf_append_byte(&list->chunk, ' '); /* a stream that yields nothing has ended */
     }
@@ -235,11 +254,12 @@ static struct kv_list *list_new(const struct api_call *call, const struct sm_roo
     list->root = *root;
     list->access = call->access;
     list->keys_only = call->parameters.keys;
+    list->is_object = call->parameters.object;
     buf_copy(&list->prefix, request_key(call));
     buf_copy(&list->separator, (struct rk_bytes){.data = (const uint8_t *)separator,
                                                  .size = (uint32_t)strlen(separator)});
     rk_buf_init(&list->jump_to, RK_TARGET_SIZE_MAX + 1);
-    rk_buf_init(&list->chunk, ANSWER_BODY_SIZE_MAX);
+    rk_buf_init(&list->chunk, CHUNK_SIZE_MAX);
     rk_buf_init(&list->end, RK_KEY_SIZE_MAX);
     list->at = at;
     list->skips_left = SKIPS_PER_SLICE;
@@ -261,20 +281,6 @@ static struct kv_list *page_new(const struct api_call *call, const struct sm_roo
         start_after(list, call->parameters.start_after);
     }
     return list;
-}
-
-bool kv_list_continuation_add(const struct api_call *call, struct rk_buf *value,
-                              struct http_response *response)
-{
-    if (strlen(call->request->target) + value->size > RK_TARGET_AND_ANSWER_FIELD_SIZE_MAX) {
-        rk_buf_done(value);
-        (void)answer_text(response, 400,
-                          "the last key of this page is too long for a continuation header: retry "
-                          "with a different limit or prefix");
-        return false;
-    }
-    http_response_header_long(response, "X-Raftkv-Continue-After", value);
-    return true;
 }
 
 /* -- the survey -- */
@@ -381,7 +387,7 @@ bool kv_list_finish(struct api_call *call, const struct sm_root *root, raft_inde
     if (end.size > 0) {
         rk_buf_init(&value, 3 * RK_KEY_SIZE_MAX + 1);
         rk_percent_encode(end, "", &value);
-        if (!kv_list_continuation_add(call, &value, response)) {
+        if (!paging_add_headers(call, at, &value, response)) {
             return true;
         }
     }
@@ -391,7 +397,7 @@ bool kv_list_finish(struct api_call *call, const struct sm_root *root, raft_inde
     }
     answer_json_begin(call, response, &list->json);
     list->json.buf = &list->chunk;
-    rk_json_array_begin(&list->json);
+    (list->is_object ? rk_json_object_begin : rk_json_array_begin)(&list->json);
     slice_render(list);
     if (!list->is_done) {
         response->stream = &list->stream;
@@ -400,7 +406,7 @@ bool kv_list_finish(struct api_call *call, const struct sm_root *root, raft_inde
     }
     rk_buf_done(&response->body);
     response->body = list->chunk; /* taken over, not copied */
-    rk_buf_init(&list->chunk, ANSWER_BODY_SIZE_MAX);
+    rk_buf_init(&list->chunk, 0);
     list_free(list);
     return true;
 }

@@ -8,6 +8,7 @@
 #include "api/kv/api_kv.h"
 #include "api/kv/history_lookahead.h"
 #include "api/kv/history_point.h"
+#include "api/paging.h"
 #include "base/heap.h"
 #include "base/le.h"
 #include "base/text/parse.h"
@@ -180,7 +181,7 @@ static bool continuation_add(const struct api_call *call, const struct sm_versio
 
     rk_buf_init(&text, CURSOR_TEXT_SIZE_MAX);
     cursor_encode(last, &text);
-    return kv_list_continuation_add(call, &text, response);
+    return paging_add_headers(call, 0, &text, response);
 }
 
 static void page_render(const struct api_call *call, const struct sm_root *root,

@@ -34,6 +34,7 @@ enum api_action kv_patch_begin(struct api_call *call, const struct node_view *no
     }
     if (type != NULL && !body_has_type(call->request, KV_PATCH_TYPE) &&
         !body_has_type(call->request, "application/json") &&
+        !body_has_type(call->request, "text/plain") &&
         !body_has_type(call->request, BODY_FORM_TYPE)) {
         return unsupported(response, "This Content-Type is not supported");
     }

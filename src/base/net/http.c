@@ -101,15 +101,32 @@ void http_response_header(struct http_response *response, const char *name, cons
     http_response_header_static(response, name, copy);
 }
 
+static bool is_long_value(const struct http_response *response, const char *value)
+{
+    return (uintptr_t)value - (uintptr_t)response->long_value.data < response->long_value.size;
+}
+
 void http_response_header_long(struct http_response *response, const char *name,
                                struct rk_buf *value)
 {
-    RK_ASSERT(response->long_value.data == NULL);
-    rk_buf_append_byte(value, '\0');
+    const struct rk_bytes earlier = rk_buf_bytes(&response->long_value);
+    struct rk_buf all;
+
     RK_ASSERT(!value->overflowed);
-    response->long_value = *value;
-    rk_buf_init(value, value->size_max);
-    http_response_header_static(response, name, (const char *)response->long_value.data);
+    rk_buf_init(&all, earlier.size + value->size + 1);
+    rk_buf_append(&all, earlier.data, earlier.size);
+    rk_buf_append(&all, value->data, value->size);
+    rk_buf_append_byte(&all, '\0');
+    for (uint32_t i = 0; i < response->headers_count; i++) {
+        struct http_field *header = &response->headers[i];
+        if (is_long_value(response, header->value)) {
+            header->value = (const char *)all.data + (header->value - (const char *)earlier.data);
+        }
+    }
+    rk_buf_done(value);
+    rk_buf_done(&response->long_value);
+    response->long_value = all;
+    http_response_header_static(response, name, (const char *)all.data + earlier.size);
 }
 
 void http_response_header_u64(struct http_response *response, const char *name, uint64_t value)
@@ -125,7 +142,7 @@ void http_response_header_copy(struct http_response *response, const struct http
     const struct http_field *header = &from->headers[place];
     struct rk_buf value;
 
-    if (header->value == (const char *)from->long_value.data) {
+    if (is_long_value(from, header->value)) {
         rk_buf_init(&value, from->long_value.size);
         rk_buf_append_text(&value, header->value);
         http_response_header_long(response, header->name, &value);

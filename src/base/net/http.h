@@ -81,7 +81,7 @@ struct http_body_owner {
     void (*release)(struct http_body_owner *owner);
 };
 
-enum { HTTP_RESPONSE_HEADERS_MAX = 26, HTTP_RESPONSE_ARENA_SIZE = 1024 };
+enum { HTTP_RESPONSE_HEADERS_MAX = 30, HTTP_RESPONSE_ARENA_SIZE = 1024 };
 
 struct http_response {
     uint32_t status;
@@ -90,7 +90,7 @@ struct http_response {
     uint32_t headers_count;
     char arena[HTTP_RESPONSE_ARENA_SIZE]; /* storage for copied header values */
     uint32_t arena_size;
-    struct rk_buf long_value;           /* owned; one header value too long for the arena */
+    struct rk_buf long_value;           /* owned; header values too long for the arena */
     struct rk_buf body;                 /* owned; ignored when stream is set */
     struct http_body_owner *body_owner; /* see http_response_share_body(); usually NULL */
     struct http_stream *stream;         /* owned; if NULL, `body` is sent */
@@ -107,7 +107,7 @@ void http_response_header(struct http_response *response, const char *name, cons
 /* Adds a header whose name and value are both static. */
 void http_response_header_static(struct http_response *response, const char *name,
                                  const char *value);
-/* Adds a header of any length, taking ownership of `value`'s memory. Once per response (asserted). */
+/* Adds a header of any length, taking ownership of `value`'s memory. */
 void http_response_header_long(struct http_response *response, const char *name,
                                struct rk_buf *value);
 void http_response_header_u64(struct http_response *response, const char *name, uint64_t value);

@@ -46,7 +46,7 @@ class Client:
     def receive(self) -> Response:
         response = self.connection.getresponse()
         headers = {name: value for name, value in response.getheaders()
-                   if name not in ("Date", "X-Consul-Lastcontact")}
+                   if name not in ("Date", "Link", "X-Consul-Lastcontact")}  # unique() changes the link
         return Response(response.status, headers, response.read())
 
     def get(self, path: str, encoding: str = "identity") -> Response:
