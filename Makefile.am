@@ -70,4 +70,5 @@ mostlyclean-local:
 	-rm -f scripts/*.log.tap tests/*/*.log.tap tests/*/*/*.log.tap tests/*/*.trs tests/integration/faults/*.trs
 	-rm -rf kubernetes.log portable-client
 	-rm -rf tests/integration/faults/rounds tests/integration/releases tests/clients/npm tests/openapi/npm tests/ui/npm
+	-rm -rf tests/openapi/generated
 	-rm -rf tests/libraries/venv

@@ -1,7 +1,9 @@
 #!/usr/bin/python3
 """check.py BUILD_DIRECTORY [WORD] -- tests openapi.yaml. With WORD, runs only the tests that it names."""
+import collections
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -39,6 +41,24 @@ def install_tools(build):
 def test_document_passes_lint(build):
     tools = install_tools(build)
     run(tools, "node_modules/.bin/redocly", "lint", "--config", HERE / "redocly.yaml", DOCUMENT)
+
+
+def test_document_suits_generators(_):
+    """Looks for the known causes of failures in generators.py, which is too slow for every commit."""
+    document = Document(DOCUMENT)
+    names = collections.Counter(
+        item.get("x-go-name") or "".join(word[:1].upper() + word[1:] for word in re.split("[-_]", name))
+        for section in ("schemas", "parameters", "responses", "requestBodies")
+        for name, item in document.root["components"].get(section, {}).items())
+    problems = [f"{name} names two Go types: add x-go-name" for name, count in names.items() if count > 1]
+    for name, schema in document.response_schemas():
+        if schema.keys() & {"anyOf", "oneOf"}:
+            problems.append(f"{name}: Go cannot decode alternatives unless they are a named schema")
+        schema = document.resolve(schema)
+        if any("additionalProperties" in part and "properties" not in part
+               for part in map(document.resolve, schema.get("anyOf", []) + schema.get("oneOf", []))):
+            problems.append(f"{name}: Java does not compile with a map as an alternative")
+    check(not problems, "\n".join(problems))
 
 
 def test_generated_client_works(build):

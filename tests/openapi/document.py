@@ -47,6 +47,12 @@ class Document:
         return {spec["operationId"] for _, methods in self.paths for spec in methods.values()
                 if "application/json" in self.resolve(spec["responses"].get("200", {})).get("content", {})}
 
+    def response_schemas(self):
+        return [(spec["operationId"], media["schema"])
+                for _, methods in self.paths for spec in methods.values()
+                for response in spec["responses"].values()
+                for media in self.resolve(response).get("content", {}).values()]
+
     def problems(self, operation, status, content_type, body):
         if str(status) not in operation["responses"]:
             return ["the status is not declared"]
