@@ -522,7 +522,7 @@ paths:
         removes a setting, and any other value replaces it. Only the text of the named settings changes, so comments, order
         and indentation stay. [Keys over HTTP](docs/guides/keys-over-http.md) describes the values that can be patched.
 
-        Concurrent patches of different settings all take effect. If another write changes the key first, the node applies
+        Concurrent patches of different settings all take effect, and a node queues those of one key. If another write changes the key first, the node applies
         the patch to the new value. It keeps trying for ten seconds, and then responds with status 429.
 
         The key keeps its flags, its lock and its TTL. As after any write, the TTL starts again. Schemas, apps, the history,

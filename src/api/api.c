@@ -55,6 +55,8 @@ static void call_init(struct api_call *call, const struct api_options *options,
     call->variant = 0;
     call->is_paused = false;
     call->survey = NULL;
+    call->is_deferred = false;
+    call->values = NULL;
     call->lookaheads = NULL;
     call->is_backup = false;
     call->is_monitor = false;

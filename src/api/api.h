@@ -6,7 +6,8 @@
  * the matching api_finish_*(). This module never blocks and has no access to sockets, threads or the node,
  * so unit tests can drive it with plain structs.
  *
- * Thread: the HTTP loop that owns the request. Memory: the caller owns struct api_call, and api_end()
+ * Thread: the HTTP loop that owns the request, or the worker after api_defers().
+ * Memory: the caller owns struct api_call, and api_end()
  * frees its contents. The call borrows the request until then. */
 #ifndef RK_API_API_H
 #define RK_API_API_H
@@ -59,6 +60,7 @@ struct api_options { /* limits and settings that affect responses; see etc/raftk
     bool check_by_default;
     bool keeps_script_checks;
     bool refuses_get_writes;
+    bool defers_parsing; /* see api_defers() */
     /* Set only by the server, for the routes in api/cluster/api_diagnostics.c. */
     struct client_loads *client_loads;
     const void *settings;
@@ -73,6 +75,7 @@ struct rk_json_usage;
 enum { API_KEY_ROOM_SIZE = 128, API_QUERY_ROOM_SIZE = 64 };
 
 struct kv_survey;
+struct value_cache;        /* api/value_cache.h */
 struct history_lookaheads; /* api/kv/history_lookahead.h */
 
 struct api_call {
@@ -117,6 +120,9 @@ struct api_call {
     void
         *memo; /* owned; what the route's `begin` function keeps for its other functions, or NULL */
     uint64_t variant; /* part of the cache key; see `data_index` in api/router.h */
+
+    bool is_deferred;           /* see api_defers() */
+    struct value_cache *values; /* borrowed; NULL except on the worker */
 
     bool is_paused;                        /* see api_finish_read() */
     struct kv_survey *survey;              /* owned; the progress of a listing with ?at=, or NULL */
@@ -164,6 +170,15 @@ static inline bool api_waits_for_refresh(struct api_call *call)
 {
     call->wants_refresh = !call->is_fresh;
     return call->wants_refresh;
+}
+
+/* For a route's `begin` or `finish_read` function that is about to parse for long. If it returns true, the function's result is
+ * ignored, and the server calls it again on its worker thread. A read may defer only if it has ?pointer or a body. */
+static inline bool api_defers(struct api_call *call)
+{
+    call->is_deferred = call->options->defers_parsing;
+    call->wants_refresh = call->is_deferred && call->root != NULL;
+    return call->is_deferred;
 }
 
 /* After api_begin() on a node that cannot know yet whether ACLs are enforced: a request that would go to the

@@ -6,8 +6,8 @@
 #include "base/equal.h"
 #include "statemachine/apps/apps.h"
 
-/* Both limit the time for which a request holds up its HTTP loop. */
-enum { APPS_EXAMINED_MAX = 2000, CHECKED_SIZE_MAX = 128 << 10 };
+/* Limits the time for which a request holds up its HTTP loop. */
+enum { APPS_EXAMINED_MAX = 2000 };
 
 _Static_assert((int)SETTINGS_PROPERTIES == (int)SM_APP_LAYER_FORMAT_MAX, "layers store a format");
 
@@ -66,15 +66,32 @@ struct settings_source key_format_source(const struct api_call *call, const stru
     return it.source;
 }
 
+static bool stop_at_first(void *context, struct rk_bytes name)
+{
+    (void)context;
+    (void)name;
+    return false;
+}
+
+bool key_format_is_parsed(const struct sm_root *root, struct rk_bytes key, struct rk_bytes text)
+{
+    struct sm_schema schema;
+
+    return settings_format_of(key) != SETTINGS_NONE ||
+           sm_schema_first_of(root, &(struct sm_schema_value){.key = key, .value = text},
+                              &schema) ||
+           !sm_apps_visit_users(root, key, false, stop_at_first, NULL);
+}
+
 void key_format_warn(struct api_call *call, struct rk_bytes key, struct rk_bytes text)
 {
     const enum settings_format format = settings_format_of(key);
-    struct schema_budget budget = {SCHEMA_BUDGET_STEPS / 2};
+    struct schema_budget budget = {SCHEMA_BUDGET_STEPS};
     struct schema_violation violation;
     struct settings_value value;
     char warning[WARNINGS_SIZE_MAX];
 
-    if (format == SETTINGS_NONE || text.size == 0 || text.size > CHECKED_SIZE_MAX) {
+    if (format == SETTINGS_NONE || text.size == 0) {
         return;
     }
     if (settings_value_read(text, format, (struct settings_mode){.is_quiet = true}, &budget, &value,

@@ -15,6 +15,9 @@ enum settings_format key_format_of_schema(enum sm_schema_format format);
 struct settings_source key_format_source(const struct api_call *call, const struct sm_root *root,
                                          struct rk_bytes key, struct rk_bytes text);
 
+/* Whether a write of this value parses it: for a warning, a schema or an app. */
+bool key_format_is_parsed(const struct sm_root *root, struct rk_bytes key, struct rk_bytes text);
+
 /* Adds a warning if the key is named like a settings file, but `text` is not one. */
 void key_format_warn(struct api_call *call, struct rk_bytes key, struct rk_bytes text);
 

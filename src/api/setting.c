@@ -5,8 +5,11 @@
 
 #include "api/answer.h"
 #include "api/extra.h"
+#include "api/value_cache.h"
 #include "apps/json.h"
 #include "base/net/http_status.h"
+
+enum { DEFERRED_SIZE_MIN = 4 << 10 };
 
 bool setting_pointer_check(const struct api_call *call, struct http_response *response)
 {
@@ -46,17 +49,15 @@ static void node_render(const struct api_call *call, const struct document_node 
     rk_buf_append_text(&response->body, fault != NULL ? fault : "it is too large");
 }
 
-void setting_render(const struct api_call *call, const struct settings_source *source,
-                    struct http_response *response)
+static void parsed_render(const struct api_call *call, const struct settings_source *source,
+                          const struct parsed_value *parsed, struct http_response *response)
 {
-    struct schema_budget budget = {SCHEMA_BUDGET_STEPS};
-    struct schema_violation violation;
-    struct settings_value value;
+    struct schema_violation violation = parsed->violation;
     const struct document_node *node = NULL;
     struct rk_bytes pointer = extra_bytes(call->parameters.pointer);
 
-    if (settings_value_parse(source, &budget, &value, &violation) != RK_OK ||
-        settings_value_find(&value, source->document, &pointer, &node, &violation) != RK_OK) {
+    if (parsed->status != RK_OK || settings_value_find(&parsed->value, source->document, &pointer,
+                                                       &node, &violation) != RK_OK) {
         answer_text(response, HTTP_STATUS_UNPROCESSABLE_CONTENT, "Cannot use ?pointer: ");
         if (violation.line > 0) {
             rk_buf_printf(&response->body, "line %" PRIu32 ", column %" PRIu32 ": ", violation.line,
@@ -73,5 +74,19 @@ void setting_render(const struct api_call *call, const struct settings_source *s
         http_response_header_static(response, "X-Raftkv-Format",
                                     settings_format_name(source->format));
     }
-    settings_value_done(&value);
+}
+
+void setting_render(struct api_call *call, const struct settings_source *source,
+                    struct http_response *response)
+{
+    struct schema_budget budget = {SCHEMA_BUDGET_STEPS};
+    struct parsed_value parsed = {.status = RK_OK};
+
+    if (call->values != NULL) {
+        parsed_render(call, source, value_cache_get(call->values, source), response);
+    } else if (source->text.size < DEFERRED_SIZE_MIN || !api_defers(call)) {
+        parsed.status = settings_value_parse(source, &budget, &parsed.value, &parsed.violation);
+        parsed_render(call, source, &parsed, response);
+        settings_value_done(&parsed.value);
+    }
 }

@@ -11,8 +11,9 @@
 bool setting_pointer_check(const struct api_call *call, struct http_response *response);
 
 /* Responds with the setting that ?pointer selects, as JSON, or with ?raw a string without its quotes. 
- * The status is 404 if there is no such setting, and 422 if the text cannot be parsed or several documents have it. */
-void setting_render(const struct api_call *call, const struct settings_source *source,
+ * The status is 404 if there is no such setting, and 422 if the text cannot be parsed or several documents have it.
+ * A large text may defer the call. */
+void setting_render(struct api_call *call, const struct settings_source *source,
                     struct http_response *response);
 
 #endif

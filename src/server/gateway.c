@@ -11,15 +11,14 @@
 #include "base/heap.h"
 #include "base/log_file.h"
 #include "base/min.h"
-#include "server/gateway_internal.h"
+#include "server/gateway_worker.h"
 #include "server/read_summaries.h"
 #include "server/shown_settings.h"
 
 enum {
     JITTER_SHARE = 16, /* at most this part of a wait is added to it */
     REVALIDATIONS_MAX = 3,
-    RACE_MS_MAX = 10000, /* how long a write that keeps losing races is tried again */
-    RACE_PAUSE_SHIFT_MAX = 6,
+    RACE_MS_MAX = 10000,      /* how long a write that keeps losing races is tried again */
     JITTER_FROM_US = 1000000, /* longer waits only: the short ones are meant */
 };
 
@@ -59,6 +58,9 @@ void gateway_respond(struct call *call, struct http_response *response)
         http_exchange_drop_body(call->request.exchange);
     }
     http_exchange_respond(call->request.exchange, response);
+    if (call->job != NULL) {
+        gateway_job_end(call);
+    }
 }
 
 /* Keys, heartbeats and the documents of apps do not need readiness and health, which cost a copy of the whole view. */
@@ -197,6 +199,19 @@ static void on_run_end(void *context)
                          loop->meter->woke_us);
 }
 
+/* A held request loses its headers when the client disconnects, so it must never go to the worker. */
+static bool may_hold(const struct call *call, enum client_kind kind)
+{
+    const struct api_call *api = &call->api;
+
+    if (api->wants_refresh || api->waits_after_write || api->fallback_frame.size > 0 ||
+        call->is_fresh || call->job != NULL) {
+        return false;
+    }
+    return kind == CLIENT_WRITE || (kind == CLIENT_READ && api->topic.kind == SM_TOPIC_NONE &&
+                                    api->parameters.pointer == NULL && !api->route->has_raw_body);
+}
+
 static void submit(struct call *call, struct http_exchange *exchange, enum client_kind kind)
 {
     struct client_request *request = &call->request;
@@ -217,11 +232,8 @@ static void submit(struct call *call, struct http_exchange *exchange, enum clien
         request->admin->call = &call->api;
         rk_buf_init(&request->admin->body, RK_PEER_BODY_SIZE_MAX);
     }
-    const bool is_short =
-        kind == CLIENT_WRITE || (kind == CLIENT_READ && call->api.topic.kind == SM_TOPIC_NONE);
-    const bool may_repeat =
-        call->api.wants_refresh || call->api.waits_after_write || call->api.fallback_frame.size > 0;
-    if (is_short && !may_repeat && !call->is_fresh) {
+    if (may_hold(call, kind)) {
+        call->may_defer = false;
         http_exchange_hold(exchange);
     } else {
         http_exchange_suspend(exchange);
@@ -332,7 +344,9 @@ static void begin_to_wait(struct call *call, struct http_exchange *exchange, enu
         restore(call, exchange);
         return;
     case API_READ:
-        if (call->api.access != NULL && call->access->jwks_source.size > 0) {
+        if (call->api.is_deferred) {
+            gateway_job_submit(call, NULL);
+        } else if (call->api.access != NULL && call->access->jwks_source.size > 0) {
             gateway_jwks_fetch(call);
         } else if (call->api.topic.kind != SM_TOPIC_NONE) {
             submit_wait(call, exchange);
@@ -346,18 +360,13 @@ static void begin_to_wait(struct call *call, struct http_exchange *exchange, enu
     RK_ASSERT(action != API_RESPOND);
 }
 
-static void begin(struct call *call, struct http_exchange *exchange,
-                  const struct http_request *request)
+void gateway_proceed(struct call *call, struct http_response *response)
 {
     struct gateway_loop *loop = call->loop;
-    const struct node_view *view = view_for(loop, request);
-    struct http_response response;
+    enum api_action action = call->api.action;
 
-    call->request.exchange = exchange;
-    call->request.server = http_exchange_server(exchange);
-    enum api_action action = gateway_acl_begin(call, request, view, &response);
     if (call->lacks_body) {
-        action = gateway_body_deny(call, &response);
+        action = gateway_body_deny(call, response);
     }
     if (loop->gateway->is_audited) {
         gateway_audit_begin(call);
@@ -365,16 +374,16 @@ static void begin(struct call *call, struct http_exchange *exchange,
     if (call->api.warnings.size > 0) {
         gateway_warning_log(call);
     }
-    if (call->api.is_monitor && !gateway_monitor_open(call, &response)) {
-        http_response_done(&response);
+    if (call->api.is_monitor && !gateway_monitor_open(call, response)) {
+        http_response_done(response);
         refuse(call, 429, ERROR_TOO_MANY_REQUESTS, "Too many log monitors: at most 16 per node");
         return;
     }
     if (action == API_RESPOND) {
-        gateway_respond(call, &response);
+        gateway_respond(call, response);
         return;
     }
-    http_response_done(&response);
+    http_response_done(response);
     if (!gateway_body_keep(call)) {
         refuse(call, 429, ERROR_TOO_MANY_REQUESTS, HTTP_OVER_BUDGET_TEXT);
         return;
@@ -383,7 +392,18 @@ static void begin(struct call *call, struct http_exchange *exchange,
         loop->local_count++;
         return;
     }
-    begin_to_wait(call, exchange, action);
+    begin_to_wait(call, call->request.exchange, action);
+}
+
+static void begin(struct call *call, struct http_exchange *exchange,
+                  const struct http_request *request)
+{
+    struct http_response response;
+
+    call->request.exchange = exchange;
+    call->request.server = http_exchange_server(exchange);
+    (void)gateway_acl_begin(call, request, view_for(call->loop, request), &response);
+    gateway_proceed(call, &response);
 }
 
 static void on_request(void *context, struct http_exchange *exchange,
@@ -461,7 +481,7 @@ static void race_again(struct call *call, struct http_exchange *exchange)
 {
     const uint64_t now_ms = rk_monotonic_ms();
     const uint64_t pause_max_ms = UINT64_C(1)
-                                  << rk_min_u64(call->races_count, RACE_PAUSE_SHIFT_MAX);
+                                  << rk_min_u64(call->races_count, GATEWAY_RACE_PAUSE_SHIFT_MAX);
 
     if (call->races_count++ == 0) {
         call->until_ms = now_ms + RACE_MS_MAX;
@@ -491,6 +511,9 @@ static void on_complete(void *context, struct http_exchange *exchange, void *com
     (void)context;
     (void)completion;
     call->completions_due--;
+    if (call->job != NULL && gateway_job_complete(call)) {
+        return;
+    }
     if (call->monitor != NULL) {
         return; /* resumes its stream */
     }
@@ -604,6 +627,7 @@ void gateway_free(struct gateway *gateway)
     gateway_audit_tick(gateway);
     read_summaries_free(gateway->secret_reads);
     rk_log_file_close(gateway->audit_file);
+    gateway_worker_free(gateway->worker);
     jwks_cache_free(gateway->jwks);
     client_loads_free(gateway->api_options.client_loads);
     gateway_shares_done(gateway);

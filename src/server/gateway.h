@@ -28,6 +28,12 @@ void gateway_free(struct gateway *gateway); /* free the loops first; NULL is all
 RK_MUST_USE enum rk_status gateway_open(struct gateway *gateway, struct http_loops **ret,
                                         char *error);
 
+/* Moves long parsing from the loops to a thread, which starts when it is first needed and uses the board's `slot`. Call it before
+ * gateway_open(). The node simulator has no threads, and does without. */
+void gateway_add_worker(struct gateway *gateway, uint32_t slot);
+/* Rejects the requests that wait for that thread, and ends it. Must be called before the loops stop. */
+void gateway_stop_worker(struct gateway *gateway);
+
 /* Fails the logins that wait for a key set. Must be called before the loops stop. */
 void gateway_stop_logins(struct gateway *gateway);
 

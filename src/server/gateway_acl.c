@@ -55,7 +55,8 @@ enum api_action gateway_acl_begin(struct call *call, const struct http_request *
 {
     struct gateway_loop *loop = call->loop;
     const struct gateway *gateway = loop->gateway;
-    const struct api_options *options = &gateway->api_options;
+    const struct api_options *options =
+        call->may_defer ? &gateway->deferring_options : &gateway->api_options;
 
     const bool has_caught_up = call->is_fresh || node_has_caught_up(gateway->node);
     const bool knows_tokens = has_caught_up || node_has_applied_committed(gateway->node);

@@ -13,6 +13,7 @@
 
 enum { GATEWAY_SUBMITTED_MAX = 64, GATEWAY_ANSWERED_MAX = 256, GATEWAY_BODY_ROOM_SIZE = 2048 };
 enum { GATEWAY_WARNING_SLOTS = 32 };
+enum { GATEWAY_RACE_PAUSE_SHIFT_MAX = 6 }; /* see race_again() */
 
 struct gateway_loop;
 struct event_stream;
@@ -53,6 +54,8 @@ struct call {
     uint32_t received_bytes;        /* of the body, which may be dropped before the response */
     bool is_fresh;                  /* restarted after api.wants_refresh */
     bool lacks_body;                /* see gateway_body_deny() */
+    bool may_defer;                 /* its handler may move to the worker */
+    struct gateway_job *job;        /* owned, or NULL; see gateway_worker.h */
     uint32_t revalidations_count;   /* see validate_again() */
     uint32_t races_count;           /* see race_again() */
     struct jwks_fetches *fetches;   /* owned, or NULL; see gateway_jwks_fetch() */
@@ -123,6 +126,9 @@ struct gateway {
     _Atomic uint64_t backup_sent_ms; /* see gateway_backup_sent_ms() */
     uint64_t memory_share;           /* bytes; see gateway_held_memory_share() */
     struct jwks_cache *jwks;         /* owned */
+    struct gateway_worker *worker;   /* owned, or NULL */
+
+    struct api_options deferring_options; /* api_options with defers_parsing */
     bool is_audited;
     struct read_summaries *secret_reads; /* owned; NULL unless is_audited */
     struct rk_log_file *audit_file;      /* owned; NULL: use the main log */
@@ -135,6 +141,8 @@ struct gateway {
 
 /* gateway.c: counts, audits and sends the response. */
 void gateway_respond(struct call *call, struct http_response *response);
+/* Performs the action of a call that has begun, and takes over `response`. */
+void gateway_proceed(struct call *call, struct http_response *response);
 /* Passes call->request to the node in this iteration's batch. A completion follows, even on failure. */
 void gateway_submit(struct call *call);
 /* Prepares a completed call->request for another submission. */

@@ -1,6 +1,6 @@
 /* gateway_pool.c -- creates and frees calls. Each loop keeps some for reuse. */
 #include "base/heap.h"
-#include "server/gateway_internal.h"
+#include "server/gateway_worker.h"
 
 enum { POOL_MAX = 256 };
 
@@ -26,6 +26,8 @@ struct call *gateway_call_new(struct gateway_loop *loop)
     call->is_fresh = false;
     call->lacks_body = false;
     call->fetches = NULL;
+    call->may_defer = loop->gateway->worker != NULL;
+    call->job = NULL;
     call->revalidations_count = 0;
     call->races_count = 0;
     rk_buf_init(&call->subjects, 2 * RK_COMMAND_SIZE_MAX);
@@ -38,6 +40,9 @@ void gateway_call_free(struct call *call)
 {
     struct gateway_loop *loop = call->loop;
 
+    if (call->job != NULL) {
+        gateway_job_end(call);
+    }
     gateway_read_end(call);
     api_end(&call->api);
     jwks_fetches_free(call->fetches);

@@ -10,7 +10,7 @@
 #include "base/clock.h"
 #include "base/min.h"
 #include "base/net/http_status.h"
-#include "server/gateway_internal.h"
+#include "server/gateway_worker.h"
 #include "statemachine/apps/apps.h"
 
 enum {
@@ -19,6 +19,7 @@ enum {
     STREAMS_MAX = GATEWAY_SLOTS_PER_LOOP - 1 - RENDERINGS_MAX,
     RUN_RENDER_US = 4000, /* time budget for new renderings per loop iteration */
     CROWD_MS = 10,
+    IDENTITY_SIZE_MAX = 2 * RK_TARGET_SIZE_MAX + ACL_RULE_SETS_MAX * ACL_SMALL_RULES_SIZE_MAX,
 };
 
 /* The root held for one read, and the read's cache key. */
@@ -41,7 +42,7 @@ static bool is_of_crowd(const struct api_call *api)
     return api->topic.kind != SM_TOPIC_NONE && !api_waits_by_content(api) && !api->route->is_of_acl;
 }
 
-static void identify(struct reading *reading)
+static void identify(struct reading *reading, struct rk_buf *identity)
 {
     struct api_call *api = &reading->call->api;
     struct gateway_loop *loop = reading->call->loop;
@@ -59,10 +60,10 @@ static void identify(struct reading *reading)
         }
         reading->expires_ms = rk_monotonic_ms() + CROWD_MS;
     }
-    rk_buf_reset(&loop->identity);
-    api_append_identity(api, &loop->identity);
-    RK_ASSERT(rk_buf_status(&loop->identity) == RK_OK);
-    reading->identity = rk_buf_bytes(&loop->identity);
+    rk_buf_reset(identity);
+    api_append_identity(api, identity);
+    RK_ASSERT(rk_buf_status(identity) == RK_OK);
+    reading->identity = rk_buf_bytes(identity);
 }
 
 /* Any state that was current since the read became ready is linearizable. Accepting all of them lets waiting
@@ -182,6 +183,15 @@ static void render(const struct reading *reading)
         return;
     }
     gateway_turn_end(call);
+    if (call->api.is_deferred) {
+        RK_ASSERT(call->may_defer); /* see may_hold() */
+        http_response_done(&response);
+        root_let_go(reading);
+        struct cached_response *placeholder = response_cache_add(&loop->cache, reading->identity);
+        placeholder->lineage = UINT64_MAX; /* it is never current */
+        gateway_job_submit(call, placeholder);
+        return;
+    }
     if (call->api.is_paused) {
         http_response_done(&response);
         root_let_go(reading);
@@ -235,7 +245,7 @@ static void read_from(struct call *call, uint32_t slot, const struct sm_root *ro
 
     call->read.ready_version = rk_min_u64(call->read.ready_version, root->version);
     (void)gateway_acl_adopt(call, root);
-    identify(&reading);
+    identify(&reading, &call->loop->identity);
     const bool is_shared = reading.identity.size > 0;
     if (is_shared && !call->read.must_stream && cache_serve(&reading)) {
         return;
@@ -245,6 +255,46 @@ static void read_from(struct call *call, uint32_t slot, const struct sm_root *ro
     } else {
         render(&reading);
     }
+}
+
+/* --- rendering on the worker --- */
+
+void gateway_read_job_run(struct gateway_job *job)
+{
+    struct call *call = job->call;
+    const struct gateway_loop *loop = call->loop;
+    const struct sm_root *root = root_acquire(loop->gateway->board, loop->slots_first);
+    struct reading reading = {.call = call, .root = root, .expires_ms = UINT64_MAX};
+    bool streams = false;
+
+    (void)gateway_acl_adopt(call, root);
+    rk_buf_init(&job->identity, IDENTITY_SIZE_MAX);
+    identify(&reading, &job->identity);
+    http_response_init(&job->response, RK_REQUEST_SIZE_MAX);
+    api_finish_read(&call->api, root, &loop->view, &job->response, &streams);
+    RK_ASSERT(!streams && !call->api.is_paused);
+    job->root_version = root->version;
+    job->lineage = root->lineage;
+    job->data_index = reading.data_index;
+    root_release(loop->gateway->board, loop->slots_first);
+}
+
+void gateway_read_job_finish(struct gateway_job *job)
+{
+    struct call *call = job->call;
+
+    if (job->identity.size == 0 || !may_keep(call, job->response.status)) {
+        gateway_respond(call, &job->response);
+        return;
+    }
+    struct cached_response *entry =
+        response_cache_add(&call->loop->cache, rk_buf_bytes(&job->identity));
+    entry->root_version = job->root_version;
+    entry->lineage = job->lineage;
+    entry->data_index = job->data_index;
+    entry->expires_ms = job->data_index != 0 ? UINT64_MAX : rk_monotonic_ms() + CROWD_MS;
+    call->read.entry = entry;
+    gateway_render_keep(call, &job->response);
 }
 
 /* --- reads --- */
@@ -350,8 +400,7 @@ void gateway_reads_init(struct gateway_loop *loop)
     response_cache_init(
         &loop->cache, rk_min_u64(CACHE_SIZE_MAX, gateway->memory_share / 4 / gateway->loops_count));
     loop->lookaheads = history_lookaheads_new();
-    rk_buf_init(&loop->identity,
-                2 * RK_TARGET_SIZE_MAX + ACL_RULE_SETS_MAX * ACL_SMALL_RULES_SIZE_MAX);
+    rk_buf_init(&loop->identity, IDENTITY_SIZE_MAX);
     gateway_turns_init(&loop->renderings, RENDERINGS_MAX);
     gateway_turns_init(&loop->streams, STREAMS_MAX);
 }

@@ -51,7 +51,7 @@ enum {
 };
 
 /* Of the board of roots, behind those of the HTTP loops. */
-enum { SLOT_DNS, SLOT_CHECKS, SLOT_METRICS, OTHER_SLOTS_COUNT };
+enum { SLOT_DNS, SLOT_CHECKS, SLOT_METRICS, SLOT_WORKER, OTHER_SLOTS_COUNT };
 
 struct lifecycle {
     const struct options *options;
@@ -268,6 +268,7 @@ static enum rk_status start_all(struct lifecycle *life)
     }
     if (status == RK_OK) {
         life->gateway = gateway_new(life->options, life->node, life->board);
+        gateway_add_worker(life->gateway, slots_of_loops(life->options) + SLOT_WORKER);
         status = gateway_open(life->gateway, &life->loops, life->message);
     }
     if (status == RK_OK) {
@@ -308,6 +309,7 @@ static void let_clients_leave(const struct lifecycle *life)
     log_taps_stop();
     await_loops(life->loops, http_loops_are_drained, until_ms);
     gateway_stop_logins(life->gateway);
+    gateway_stop_worker(life->gateway);
 }
 
 static void stop_all(struct lifecycle *life)

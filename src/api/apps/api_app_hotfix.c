@@ -199,6 +199,9 @@ static enum api_action hotfix_begin(struct api_call *call, const struct node_vie
     if (key_of(call).size == 0) {
         return answer_text(response, 400, "Missing ?key");
     }
+    if (api_defers(call)) {
+        return API_READ;
+    }
     if (call->parameters.raw) {
         return plan_propose(call, NULL, response);
     }

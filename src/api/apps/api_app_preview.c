@@ -213,6 +213,9 @@ static void preview_finish(struct api_call *call, const struct sm_root *root,
     struct rk_json_value body;
 
     (void)ret_streams;
+    if (api_defers(call)) {
+        return;
+    }
     rk_buf_init(&form.texts, (size_t)call->request->body.size + 1);
     rk_buf_reserve(&form.texts, form.texts.size_max);
     rk_buf_init(&form.patched, call->options->value_size_max);

@@ -26,6 +26,7 @@
 
 /* Of a rendered entry: names, five numbers; more is legal, but slow. */
 enum { ENTRY_FIXED_SIZE = 224, NS_PER_MS = 1000000 };
+enum { DEFERRED_PUT_SIZE_MIN = 16 << 10 };
 
 static const char key_missing[] = "Missing key name";
 
@@ -154,6 +155,11 @@ static enum api_action put_begin(struct api_call *call, const struct node_view *
     }
     if (!value_check(call, response)) {
         return API_RESPOND;
+    }
+    if (call->request->body.size >= DEFERRED_PUT_SIZE_MIN &&
+        key_format_is_parsed(call->root, request_key(call), call->request->body) &&
+        api_defers(call)) {
+        return API_READ;
     }
     const char *coding = http_request_header(call->request, "Content-Encoding");
     if (coding != NULL && strcmp(coding, "identity") != 0) {
@@ -357,7 +363,7 @@ void kv_entry_render(struct rk_json *json, const struct sm_kv_entry *entry)
     rk_json_object_end(json);
 }
 
-static void entry_render(const struct api_call *call, const struct sm_root *root,
+static void entry_render(struct api_call *call, const struct sm_root *root,
                          const struct sm_kv_entry *entry, struct http_response *response)
 {
     struct rk_json json;
@@ -379,14 +385,14 @@ static void entry_render(const struct api_call *call, const struct sm_root *root
     rk_json_array_end(&json);
 }
 
-static void entry_finish(const struct api_call *call, const struct sm_root *root,
+static void entry_finish(struct api_call *call, const struct sm_root *root,
                          const struct node_view *node, const struct sm_kv_entry *entry,
                          struct http_response *response)
 {
     char etag[KV_ETAG_SIZE];
 
     entry_render(call, root, entry, response); /* a 304 response needs the body for its length */
-    if (response->status != HTTP_STATUS_OK) {
+    if (response->status != HTTP_STATUS_OK || call->is_deferred) {
         return;
     }
     kv_etag_format(entry->modify_index, kv_etag_hash(root, node, entry), etag);

@@ -41,6 +41,9 @@ enum api_action kv_patch_begin(struct api_call *call, const struct node_view *no
     if (coding != NULL && strcmp(coding, "identity") != 0) {
         return unsupported(response, "Content-Encoding is not supported");
     }
+    if (api_defers(call)) {
+        return API_READ;
+    }
     if (document_parse(call->request->body, DOCUMENT_JSON, &budget, &patch, &violation) != RK_OK) {
         answer_text_begin(response, HTTP_STATUS_BAD_REQUEST);
         rk_buf_printf(&response->body,

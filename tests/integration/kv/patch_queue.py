@@ -1,0 +1,103 @@
+"""patch_queue.py RAFTKVD -- the cases of patches_wait_their_turn.sh."""
+import http.client
+import json
+import sys
+
+from harness.cases import cases_in, check, run_cases, same
+from harness.client import TIMEOUT_S
+from harness.cluster import Cluster
+from harness.waiting import wait_for
+
+FLAGS = ["--http-threads", "2", "--election-timeout", "3s"]
+KEY = "/v1/kv/shop.yaml"
+COUNT = 16
+
+
+def document(count=500, pool=0):
+    return "".join(f"s{number}:\n  pool: {pool}\n" for number in range(count))
+
+
+def send(node, method, path, body=None, headers=None):
+    connection = http.client.HTTPConnection(node.client, timeout=TIMEOUT_S)
+    connection.request(method, path, body, headers or {})
+    return connection
+
+
+def patch_all(node, pool):
+    return [send(node, "PATCH", KEY, json.dumps({f"s{number}": {"pool": pool}})) for number in range(COUNT)]
+
+
+def outcome(connection):
+    try:
+        response = connection.getresponse()
+    except (OSError, http.client.HTTPException):
+        return "unknown"
+    return "done" if response.read() == b"true" else response.headers["X-Raftkv-Outcome"]
+
+
+def pools(node):
+    readers = [send(node, "GET", f"{KEY}?pointer=/s{number}/pool") for number in range(COUNT)]
+    return [reader.getresponse().read().decode() for reader in readers]
+
+
+def test_patches_on_a_follower_do_not_race():
+    with Cluster(sys.argv[1], 3, FLAGS) as cluster:
+        cluster.wait_for_catalog()
+        leader = cluster.wait_for_leader()
+        node = next(each for each in cluster.nodes if each is not leader)
+        index = int(node.request("PUT", KEY, document()).headers["X-Consul-Index"])
+        same(list(map(outcome, patch_all(node, 1))), ["done"] * COUNT)
+        entries = int(node.request("GET", KEY).headers["X-Consul-Index"]) - index
+        check(entries <= 2 * COUNT, f"{COUNT} patches took {entries} log entries")
+        same(pools(node), ["1"] * COUNT)
+
+
+def test_queue_fails_without_a_leader_and_recovers():
+    with Cluster(sys.argv[1], 2) as cluster:
+        node, other = cluster.nodes
+        wait_for("a write", lambda: node.request("PUT", KEY, document()).status == 200, 90)
+        other.kill()
+        outcomes = list(map(outcome, patch_all(node, 2)))
+        check("done" not in outcomes and outcomes.count("not-done") >= COUNT // 2, outcomes)
+        other.start()
+        wait_for("a patch to succeed", lambda: node.request("PATCH", KEY, {"a": 1}).status == 200, 90)
+        node.stop()
+
+
+def test_hangups_refusals_and_shutdown():
+    with Cluster(sys.argv[1], 1, FLAGS) as cluster:
+        node = cluster.nodes[0]
+        node.request("PUT", KEY, document())
+        for number in range(COUNT):
+            send(node, "PATCH", KEY, json.dumps({"gone": number})).close()
+            send(node, "GET", KEY + "?pointer=/gone").close()
+        refused = [send(node, "PATCH", KEY, "{"), send(node, "PATCH", KEY, "{}", {"If-Match": '"1-1"'})]
+        same(list(map(outcome, patch_all(node, 1) + refused)), ["done"] * COUNT + ["not-done"] * 2)
+
+        patches = patch_all(node, 2)
+        node.stop()
+        outcomes = list(map(outcome, patches))
+        cluster.start()
+        for result, pool in zip(outcomes, pools(node)):
+            check(pool in {"done": "2", "not-done": "1", "unknown": "12"}[result], f"{result}, but {pool}")
+        node.stop()
+
+
+def test_worker_parses_current_values_for_permitted_clients():
+    with Cluster(sys.argv[1], 1, FLAGS + ["--acl", "on"]) as cluster:
+        node = cluster.nodes[0]
+        token = json.loads(node.request("PUT", "/v1/acl/bootstrap?insecure-peers").body)["SecretID"]
+        for pool in range(70):  # more versions than the cache holds
+            node.request("PUT", KEY, document(pool=pool), token=token)
+            readers = [send(node, "GET", f"{KEY}?pointer=/s1/pool&token={token}") for _ in range(3)]
+            same([json.load(reader.getresponse()) for reader in readers], [pool] * 3)
+        same(node.request("GET", KEY + "?pointer=/s1/pool").status, 403)
+        same(node.request("PATCH", KEY, {"a": 1}).status, 403)
+
+        broken = node.request("PUT", KEY, document(12000) + "a: [", token=token)
+        check("line" in broken.headers["X-Raftkv-Warning"], "a large broken file got no warning")
+        same([node.request("GET", KEY + "?pointer=/a", token=token).status for _ in range(2)], [422] * 2)
+        node.stop()
+
+
+run_cases(cases_in(globals()))
