@@ -1,5 +1,6 @@
 #include "statemachine/schemas.h"
 
+#include "base/equal.h"
 #include "omap/omap.h"
 #include "statemachine/key_visitor.h"
 
@@ -28,9 +29,11 @@ const char *sm_schema_format_name(enum sm_schema_format format)
 
 enum sm_schema_format sm_schema_format_parse(const char *name)
 {
+    const struct rk_bytes text = {(const uint8_t *)name, (uint32_t)strlen(name)};
     enum sm_schema_format format = SM_SCHEMA_JSON;
 
-    while (format < SM_SCHEMA_FORMATS_COUNT && strcmp(name, sm_schema_format_name(format)) != 0) {
+    while (format < SM_SCHEMA_FORMATS_COUNT &&
+           !rk_bytes_equal_text(text, sm_schema_format_name(format))) {
         format++;
     }
     return format;
