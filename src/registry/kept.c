@@ -82,6 +82,21 @@ void registry_kept_add(struct registry *registry, raft_index index, struct rk_by
     }
 }
 
+bool registry_kept_has(const struct registry *registry,
+                       const struct registry_registration *registration)
+{
+    const struct registry_root root = registry_view(registry);
+    struct rk_bytes checks = registration->checks;
+    struct rk_bytes id;
+    struct rk_bytes record;
+    struct registry_item check;
+    struct registry_key key;
+
+    return registry_check_next(&checks, &id, &record) && rk_bytes_has_prefix(id, CHECK_PREFIX) &&
+           registry_get(&root, REGISTRY_CHECK, registration->node, id, &check) &&
+           omap_find(registry->rows.root, row_key(&key, check.node, instance_of(&check))) != NULL;
+}
+
 void registry_kept_remove(struct registry *registry, const struct registry_item *check)
 {
     const struct rk_bytes id = instance_of(check);
@@ -139,6 +154,16 @@ void registry_kept_restore(struct registry *registry, raft_index index, uint64_t
     (void)check_key(&other, node, id);
     registry_item_put(registry, index, &other, row.value, row.flags);
     row_put(registry, index, (struct omap_entry){.key = registry_key_bytes(&own)});
+}
+
+void registry_kept_discard(struct registry *registry, struct rk_bytes node, struct rk_bytes id)
+{
+    struct registry_key key;
+    struct omap_entry row;
+
+    if (id.size > 0 && row_find(registry, row_key(&key, node, id), &row) && row.value.size > 0) {
+        (void)omap_delete(&registry->rows, registry_key_bytes(&key));
+    }
 }
 
 bool registry_kept_row_is_legal(const struct omap_entry *row)

@@ -14,6 +14,9 @@ enum { REGISTRY_KEPT_MAX = 4096 }; /* beyond that, the row that changed least re
 /* Keeps the check, if it is the maintenance check of an instance. */
 void registry_kept_add(struct registry *registry, raft_index index, struct rk_bytes node,
                        struct rk_bytes check_id);
+/* Whether the first check of the registration exists and is kept. */
+bool registry_kept_has(const struct registry *registry,
+                       const struct registry_registration *registration);
 /* Call before a check is removed on its own. */
 void registry_kept_remove(struct registry *registry, const struct registry_item *check);
 
@@ -23,6 +26,9 @@ void registry_kept_save(struct registry *registry, raft_index index,
 /* Call after a registration. `time_ms` is cluster time. */
 void registry_kept_restore(struct registry *registry, raft_index index, uint64_t time_ms,
                            struct rk_bytes node, struct rk_bytes id);
+
+/* Call after a registration that cannot restore the check. Otherwise a later one would, although nobody could end it. */
+void registry_kept_discard(struct registry *registry, struct rk_bytes node, struct rk_bytes id);
 
 bool registry_kept_row_is_legal(const struct omap_entry *row);
 

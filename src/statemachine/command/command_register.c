@@ -195,6 +195,8 @@ static void register_apply(struct sm *sm, const struct sm_place *place,
     if (it.is_node_known) {
         it.member_address = sm_node_registry_address(&member);
     }
+    /* A program that drains itself for a moment must not shorten the maintenance that a person set. */
+    it.adds_only |= command->type == SM_COMMAND_REGISTER && registry_kept_has(&sm->registry, &it);
     report_replaced(&root, &it, &ret->body);
     const bool is_registered =
         it.sidecar.id.size == 0

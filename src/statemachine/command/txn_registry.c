@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "registry/check.h"
+#include "registry/kept.h"
 #include "registry/names.h"
 #include "statemachine/catalog.h"
 #include "statemachine/command/txn_check.h"
@@ -415,6 +416,7 @@ static void set(struct sm *sm, raft_index index, const struct row *row, struct r
         it.checks = rk_buf_bytes(&check);
     }
     (void)registry_register(&sm->registry, index, &it, &fault); /* already validated */
+    registry_kept_discard(&sm->registry, it.node, it.service_id);
     rk_buf_done(&check);
 }
 

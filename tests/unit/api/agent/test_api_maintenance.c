@@ -124,6 +124,7 @@ static void restart(void)
 START_TEST(only_kept_maintenance_outlasts_the_registration)
 {
     does("/v1/agent/service/maintenance/web?enable=true&keep&reason=disk", "");
+    does("/v1/agent/service/maintenance/web?enable=true&for=1s&reason=drain", "");
     restart();
     restart();
     ck_assert(!is_offered());
@@ -147,6 +148,21 @@ START_TEST(kept_maintenance_ends_on_time)
     expire_at(end_ms, NULL);
     does("/v1/agent/service/register", "{\"Name\":\"web\"}");
     ck_assert(is_offered());
+}
+END_TEST
+
+START_TEST(registration_in_a_transaction_ends_kept_maintenance)
+{
+    does("/v1/agent/service/register?node=h", "{\"Name\":\"other\"}");
+    does("/v1/agent/service/register?node=h", "{\"Name\":\"db\"}");
+    does("/v1/agent/service/maintenance/db?enable=true&keep&node=h", "");
+    does("/v1/agent/service/deregister/db?node=h", "");
+    ck_assert_uint_eq(put("/v1/txn", "[{\"Service\":{\"Verb\":\"set\",\"Node\":\"h\","
+                                     "\"Service\":{\"ID\":\"db\",\"Service\":\"db\"}}}]")
+                          ->status,
+                      200);
+    does("/v1/agent/service/register?node=h", "{\"Name\":\"db\"}");
+    expect("GET", "/v1/health/checks/db", "", 200, "[]");
 }
 END_TEST
 
@@ -186,6 +202,7 @@ TEST_SUITE(api_maintenance)
     tcase_add_test(tcase, unknown_service_and_bad_time_are_refused);
     tcase_add_test(tcase, only_kept_maintenance_outlasts_the_registration);
     tcase_add_test(tcase, kept_maintenance_ends_on_time);
+    tcase_add_test(tcase, registration_in_a_transaction_ends_kept_maintenance);
     tcase_add_test(tcase, another_service_inherits_no_maintenance);
     tcase_add_test(tcase, oldest_kept_maintenance_makes_room);
     tcase_add_test(tcase, each_kind_ends_after_its_time);
