@@ -18,6 +18,7 @@ struct proxy_lookup {
     TAILQ_ENTRY(proxy_lookup) link;
     struct proxy_answer *answer;
     char *token;
+    bool has_default_token;
     uint64_t stored_ms;     /* on a clock that runs while the machine sleeps */
     uint64_t stored_age_ms; /* the age that the answer already had */
     size_t size;
@@ -56,12 +57,14 @@ void proxy_lookups_done(struct proxy_lookups *lookups)
     shrink(lookups, 0);
 }
 
-/* Takes the same time wherever the tokens differ. */
-static bool belongs_to(const struct proxy_lookup *entry, const char *token)
+/* A new default token has the same users as the old one, so it inherits the answers. The comparison takes the same time
+ * wherever the tokens differ. */
+static bool belongs_to(const struct proxy_lookup *entry, const struct proxy_request *request)
 {
-    const size_t size = strlen(token);
+    const size_t size = strlen(request->token);
 
-    return strlen(entry->token) == size && gnutls_memcmp(entry->token, token, size) == 0;
+    return (entry->has_default_token && request->has_default_token) ||
+           (strlen(entry->token) == size && gnutls_memcmp(entry->token, request->token, size) == 0);
 }
 
 static struct proxy_lookup *entry_find(struct proxy_lookups *lookups,
@@ -71,7 +74,7 @@ static struct proxy_lookup *entry_find(struct proxy_lookups *lookups,
     struct proxy_lookup *entry = request->is_lookup ? TAILQ_FIRST(&lookups->entries) : NULL;
 
     while (entry != NULL && !(rk_bytes_equal((struct rk_bytes){entry->key, entry->key_size}, key) &&
-                              belongs_to(entry, request->token))) {
+                              belongs_to(entry, request))) {
         entry = TAILQ_NEXT(entry, link);
     }
     return entry;
@@ -97,6 +100,7 @@ static void entry_add(struct proxy_lookups *lookups, const struct proxy_request 
     *entry = (struct proxy_lookup){
         .answer = proxy_answer_retain(answer),
         .token = rk_heap_text(request->token),
+        .has_default_token = request->has_default_token,
         .stored_ms = rk_boottime_ms(),
         .stored_age_ms = answer_age_ms(answer),
         .size = rk_max_u64(ENTRY_SIZE_MIN, key.size + strlen(request->token) +
@@ -108,13 +112,13 @@ static void entry_add(struct proxy_lookups *lookups, const struct proxy_request 
     lookups->size += entry->size;
 }
 
-static void token_forget(struct proxy_lookups *lookups, const char *token)
+static void token_forget(struct proxy_lookups *lookups, const struct proxy_request *request)
 {
     struct proxy_lookup *next = NULL;
 
     for (struct proxy_lookup *entry = TAILQ_FIRST(&lookups->entries); entry != NULL; entry = next) {
         next = TAILQ_NEXT(entry, link);
-        if (belongs_to(entry, token)) {
+        if (belongs_to(entry, request)) {
             entry_remove(lookups, entry);
         }
     }
@@ -123,9 +127,10 @@ static void token_forget(struct proxy_lookups *lookups, const char *token)
 bool proxy_lookups_update(struct proxy_lookups *lookups, const struct proxy_request *request,
                           struct proxy_answer *answer)
 {
-    /* A missing right for a key says nothing about services, but an unknown token has lost all its rights. */
-    if (proxy_answer_code(answer) == ERROR_TOKEN_NOT_FOUND) {
-        token_forget(lookups, request->token);
+    /* A missing right for a key says nothing about services, but an unknown token has lost all its rights. A prepared query
+     * can have a token of its own. */
+    if (proxy_answer_code(answer) == ERROR_TOKEN_NOT_FOUND && !request->is_prepared_query) {
+        token_forget(lookups, request);
         return true;
     }
     struct proxy_lookup *old = entry_find(lookups, request);

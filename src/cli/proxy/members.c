@@ -231,7 +231,8 @@ static bool is_foreign(const struct proxy_member *member, const char *cluster)
     for (const struct proxy_member *at = members->at; at < members->at + PROXY_MEMBERS_MAX; at++) {
         has_others |= at != member && at->url[0] != '\0' && !at->has_failed;
     }
-    return has_others && members->cluster[0] != '\0' && strcmp(members->cluster, cluster) != 0;
+    return (has_others || member->is_stranger) && members->cluster[0] != '\0' &&
+           strcmp(members->cluster, cluster) != 0;
 }
 
 static void status_take(struct proxy_member *member, const json_t *status)
@@ -240,10 +241,20 @@ static void status_take(struct proxy_member *member, const json_t *status)
     /* A node stays ready for a few election timeouts after it has lost its leader. */
     const bool is_ready = json_is_true(json_object_get(status, "ready")) &&
                           *text_of(json_object_get(status, "leader")) != '\0';
+    const char *cluster = text_of(json_object_get(status, "cluster_id"));
 
-    if (is_foreign(member, text_of(json_object_get(status, "cluster_id")))) {
+    if (strcmp(member->other_cluster, cluster) != 0) {
+        member->other_cluster[0] = '\0';
+        member->is_stranger = false;
+    }
+    if (is_foreign(member, cluster)) {
+        (void)snprintf(member->other_cluster, sizeof(member->other_cluster), "%s", cluster);
         probe_fail(member, "it is not a member of this cluster");
         return;
+    }
+    for (uint32_t i = 0;
+         i < PROXY_MEMBERS_MAX && is_ready && strcmp(members->cluster, cluster) == 0; i++) {
+        members->at[i].is_stranger = members->at[i].other_cluster[0] != '\0';
     }
     member->has_failed = false;
     member->heard_ms = rk_monotonic_ms();

@@ -26,9 +26,11 @@ struct proxy_member {
     struct nodes_addresses position;
     uint64_t bit; /* stands for it in a set */
     enum proxy_health health;
-    bool is_seed;    /* from --addr; it is never forgotten */
-    bool is_listed;  /* the cluster names it as a member */
-    bool has_failed; /* its last probe did; false before the first */
+    bool is_seed;                               /* from --addr; it is never forgotten */
+    bool is_listed;                             /* the cluster names it as a member */
+    bool has_failed;                            /* its last probe did; false before the first */
+    char other_cluster[CLIENT_CLUSTER_ID_SIZE]; /* the ID for which it was refused, or "" */
+    bool is_stranger; /* our cluster has been ready since then, so that one is not its successor */
     uint32_t requests_count;
     uint64_t heard_ms;
     uint64_t probed_ms; /* 0 asks for a probe now */

@@ -130,13 +130,12 @@ static const char *without_authority(const char *target)
     return *path == '/' ? path : "/";
 }
 
-static bool is_lookup_path(const char *target)
+static bool is_query_execution(const char *target)
 {
     static const char execute[] = "/execute";
     const char *end = target + strcspn(target, "?");
 
-    return starts_with(target, "/v1/health/") || starts_with(target, "/v1/catalog/") ||
-           (starts_with(target, "/v1/query/") && starts_with(end - strlen(execute), execute));
+    return starts_with(target, "/v1/query/") && starts_with(end - strlen(execute), execute);
 }
 
 /* The order is that of a node. A web page is not a local user, so it never gets the default token. */
@@ -173,12 +172,15 @@ void proxy_request_init(struct proxy_request *request, const struct http_request
         .target = target,
         .is_write = !is_get && http->method != HTTP_OPTIONS,
         .is_stream = starts_with(target, "/v1/watch") || starts_with(target, "/v1/agent/monitor"),
+        .is_prepared_query = is_query_execution(target),
         .wait_ms = WAIT_DEFAULT_MS,
     };
     request->is_repeatable = !request->is_write || *header_of(http, "Idempotency-Key") != '\0' ||
                              starts_with(target, "/v1/session/renew/");
     request->is_lookup =
-        is_get && is_lookup_path(target) &&
+        is_get &&
+        (starts_with(target, "/v1/health/") || starts_with(target, "/v1/catalog/") ||
+         request->is_prepared_query) &&
         cache_control_age_max(header_of(http, "Cache-Control"), &request->age_max_ms);
     rk_buf_init(&request->key, TEXT_SIZE_MAX);
     if (request->is_lookup) {
@@ -186,7 +188,7 @@ void proxy_request_init(struct proxy_request *request, const struct http_request
                       header_of(http, "Accept-Encoding"), header_of(http, "Origin"));
     }
     query_read(request);
-    request->is_blocking &= is_get && !request->is_stream;
+    request->is_blocking &= is_get && !request->is_stream && !request->is_prepared_query;
     request->wait_ms = request->is_blocking ? request->wait_ms : 0;
     request->is_open_ended =
         request->is_blocking || request->is_stream || starts_with(target, "/v1/apps/heartbeat/");

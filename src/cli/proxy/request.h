@@ -18,10 +18,11 @@ struct proxy_request {
     char *token;        /* the one that the node will use; "" if none */
     bool has_default_token;
     bool is_write;
-    bool is_repeatable;  /* sending it twice cannot apply it twice */
-    bool is_blocking;    /* a read that waits for a change */
-    bool is_stream;      /* its response has no end */
-    bool is_open_ended;  /* one of those two, or a heartbeat, which a node also holds */
+    bool is_repeatable; /* sending it twice cannot apply it twice */
+    bool is_blocking;   /* a read that waits for a change */
+    bool is_stream;     /* its response has no end */
+    bool is_open_ended; /* one of those two, or a heartbeat, which a node also holds */
+    bool is_prepared_query;
     bool allows_stale;   /* it has ?stale or ?cached */
     bool is_lookup;      /* a lookup of services that may get an old answer in an outage */
     uint64_t index;      /* ?index, or 0 */

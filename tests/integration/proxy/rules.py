@@ -32,6 +32,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         if node.is_down:
             answer = None
         elif self.path == "/v1/status/node":
+            node.probes += 1
             answer = 200, json.dumps({"ready": True, "leader": "n1", "cluster_id": node.cluster,
                                       "client_addresses": [each.address for each in world.listed]}), {}
         else:
@@ -59,7 +60,7 @@ class MockNode(http.server.ThreadingHTTPServer):
 
     def __init__(self, world):
         super().__init__(("127.0.0.1", 0), Handler)
-        self.world, self.cluster, self.is_down = world, "ours", False
+        self.world, self.cluster, self.is_down, self.probes = world, "ours", False, 0
         self.address = f"127.0.0.1:{self.server_port}"
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
@@ -175,8 +176,11 @@ def test_only_the_default_token_is_added_and_only_for_local_programs():
             same(proxy.request("GET", "/v1/kv/a" + query, headers=headers).body.decode(), f"for {expected}")
         for host in "rebound.example:8500", "0.0.0.0:8500":
             same(proxy.request("GET", "/v1/kv/a", headers={"Host": host}).status, 403, host)
+        proxy.request("GET", LOOKUP + "db")
         world.file("token", "second")
         same(proxy.request("GET", "/v1/kv/a").body, b"for second")
+        world.go_down()
+        same(proxy.request("GET", LOOKUP + "db").body, b"for first")
 
 
 def test_stored_answers_belong_to_their_tokens_until_a_refusal():
@@ -187,6 +191,7 @@ def test_stored_answers_belong_to_their_tokens_until_a_refusal():
             same(proxy.request("GET", LOOKUP + name, token=token).status, 200)
         for token, path, code in [("a", "/v1/kv/x", "token-not-found"),
                                   ("b", LOOKUP + "db", "permission-denied"),
+                                  ("c", "/v1/query/q/execute", "token-not-found"),
                                   ("c", "/v1/kv/x", "permission-denied")]:
             world.script(error(403, code))
             same(proxy.request("GET", path, token=token).status, 403)
@@ -201,7 +206,8 @@ def test_stored_answers_belong_to_their_tokens_until_a_refusal():
 def test_only_lookups_become_stale_and_only_within_their_limits():
     strict = [("/v1/kv/a", {}), ("/v1/session/list", {}), (LOOKUP + "db?consistent", {}),
               (LOOKUP + "db?max_stale=5s", {}), (LOOKUP + "db", {"Cache-Control": "max-age=5"})]
-    lenient = [(LOOKUP + "db?max_stale=1h", {}), ("/v1/catalog/services", {}), ("/v1/query/q/execute", {}),
+    lenient = [(LOOKUP + "db?max_stale=1h", {}), ("/v1/catalog/services", {}),
+               ("/v1/query/q/execute?index=7", {}),
                (LOOKUP + "db", {"Cache-Control": "max-age=5, stale-if-error=3600"})]
     with World() as world:
         proxy = world.proxy()
@@ -264,7 +270,13 @@ def test_members_are_learned_and_kept_and_strangers_get_nothing():
         wait_for("the refusal", lambda: f"{first.address}: it is not a member" in restarted.log())
         same(restarted.request("GET", "/v1/kv/a").status, 200)
         same({seen.node for seen in world.seen}, {third})
-        third.is_down, world.listed = True, [first]  # as after a rebuild from a backup
+        proxy.pause()
+        probes = third.probes
+        wait_for("further probes", lambda: third.probes > probes + 2)
+        third.is_down, world.listed = True, [first]
+        same(restarted.request("GET", "/v1/kv/a").status, 500)
+        proxy.resume()
+        first.cluster = "rebuilt from a backup"
         wait_for("the new cluster", lambda: restarted.request("GET", "/v1/kv/a").status == 200)
 
 
