@@ -25,6 +25,12 @@ resources:
 nodeSelector: {}
 tolerations: []
 
+# The user and group of the pods: a number, or "assigned" if the platform chooses. Empty: assigned on OpenShift, otherwise 8500.
+userId: ""
+
+# The members' label `app`. Empty: that of the existing members, otherwise the release's name, with "-raftkv" in a dependency.
+appLabel: ""
+
 # Spreading of the members over zones: preferred, required or none.
 zoneSpread: preferred
 

@@ -1,6 +1,7 @@
 """The Helm chart agrees with the plain manifests, and gives raftkvd valid settings."""
 import itertools
 import os
+import re
 import shutil
 import tempfile
 import uuid
@@ -40,6 +41,22 @@ def test_patches_give_the_same_pods_as_the_chart() -> None:
             pod["containers"][0][field] += patch["containers"][0][field]
         values: dict[str, Any] = {f"{feature}Secret": f"raftkv-{feature}"}
         same(stateful_set(render(**values))["template"]["spec"], pod, feature)
+
+
+def test_dependency_selects_only_its_own_pods() -> None:
+    shutil.copytree(DEPLOY / "helm", "shop/charts/raftkv")
+    Path("shop/Chart.yaml").write_text("apiVersion: v2\nname: shop\nversion: 1.0.0\n")
+    for label, expected in ("", "shop-raftkv"), ("shop", "shop"):
+        text = run("helm", "template", "shop", "shop", "--set=raftkv.admissionPolicy=true",
+                   f"--set=raftkv.appLabel={label}")
+        same(set(re.findall(r'app: "(.*)"', text)), {expected})
+
+
+def test_user_is_chosen_or_assigned() -> None:
+    for flag, expected in [("--set=userId=null", ["8500"]), ("--set=userId=1000650000", ["1000650000"]),
+                           ("--set=userId=assigned", []), ("--api-versions=security.openshift.io/v1", [])]:
+        text = run("helm", "template", "kv", DEPLOY / "helm", "--set=backup.claim=backups", flag)
+        same(re.findall(r"(?:runAsUser|runAsGroup|fsGroup): (.*)", text), expected * 6, flag)
 
 
 def test_last_member_accepts_its_settings() -> None:

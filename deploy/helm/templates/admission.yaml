@@ -14,7 +14,7 @@ spec:
     namespaceSelector:
       matchLabels: {kubernetes.io/metadata.name: {{ quote .Release.Namespace }}}
     objectSelector:
-      matchLabels: {app: {{ quote .Release.Name }}}
+      matchLabels: {app: {{ include "raftkv.app" $ }}}
       matchExpressions:
         - {key: raftkv/allow-deletion, operator: DoesNotExist}
   variables:
@@ -41,6 +41,6 @@ spec:
   paramRef:
     namespace: {{ quote .Release.Namespace }}
     selector:
-      matchLabels: {app: {{ quote .Release.Name }}}
+      matchLabels: {app: {{ include "raftkv.app" $ }}}
     parameterNotFoundAction: Allow
 {{- end }}

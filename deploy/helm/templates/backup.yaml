@@ -38,9 +38,11 @@ spec:
           automountServiceAccountToken: false
           securityContext:
             runAsNonRoot: true
-            runAsUser: 8500
-            runAsGroup: 8500
-            fsGroup: 8500
+            {{- with include "raftkv.user" $ }}
+            runAsUser: {{ . }}
+            runAsGroup: {{ . }}
+            fsGroup: {{ . }}
+            {{- end }}
             fsGroupChangePolicy: OnRootMismatch
             seccompProfile: {type: RuntimeDefault}
           {{- range $field, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" }}

@@ -7,7 +7,7 @@ spec:
   # Keeps a quorum running, except in a cluster of one member.
   maxUnavailable: 1
   selector:
-    matchLabels: {app: {{ quote $name }}}
+    matchLabels: {app: {{ include "raftkv.app" $ }}}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -15,13 +15,13 @@ metadata:
   name: {{ quote $name }}
 spec:
   podSelector:
-    matchLabels: {app: {{ quote $name }}}
+    matchLabels: {app: {{ include "raftkv.app" $ }}}
   policyTypes: [Ingress]
   ingress:
     - ports:
         - {port: 8500}
     - from:
         - podSelector:
-            matchLabels: {app: {{ quote $name }}}
+            matchLabels: {app: {{ include "raftkv.app" $ }}}
       ports:
         - {port: 8300}

@@ -3,12 +3,12 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}-nodes
-  labels: {app: {{ quote $name }}}
+  labels: {app: {{ include "raftkv.app" $ }}}
 spec:
   clusterIP: None
   # A pod becomes ready only after a leader is elected, so its peers must be able to resolve it before then.
   publishNotReadyAddresses: true
-  selector: {app: {{ quote $name }}}
+  selector: {app: {{ include "raftkv.app" $ }}}
   ports:
     - {name: peer, port: 8300}
     - {name: client, port: 8500}
@@ -17,8 +17,8 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}-clients
-  labels: {app: {{ quote $name }}}
+  labels: {app: {{ include "raftkv.app" $ }}}
 spec:
-  selector: {app: {{ quote $name }}}
+  selector: {app: {{ include "raftkv.app" $ }}}
   ports:
     - {name: client, port: 8500}

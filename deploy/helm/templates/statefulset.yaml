@@ -17,10 +17,10 @@ spec:
   # Start all pods together, because the first pod cannot become ready without a quorum.
   podManagementPolicy: Parallel
   selector:
-    matchLabels: {app: {{ quote $name }}}
+    matchLabels: {app: {{ include "raftkv.app" $ }}}
   template:
     metadata:
-      labels: {app: {{ quote $name }}}
+      labels: {app: {{ include "raftkv.app" $ }}}
     spec:
       # Service link variables would start with RAFTKV_ and be mistaken for RaftKV settings.
       enableServiceLinks: false
@@ -28,9 +28,11 @@ spec:
       terminationGracePeriodSeconds: 20
       securityContext:
         runAsNonRoot: true
-        runAsUser: 8500
-        runAsGroup: 8500
-        fsGroup: 8500
+        {{- with include "raftkv.user" $ }}
+        runAsUser: {{ . }}
+        runAsGroup: {{ . }}
+        fsGroup: {{ . }}
+        {{- end }}
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
       {{- range $field, $value := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" }}
@@ -45,14 +47,14 @@ spec:
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
                 labelSelector:
-                  matchLabels: {app: {{ quote $name }}}
+                  matchLabels: {app: {{ include "raftkv.app" $ }}}
       {{- if ne (toString .Values.zoneSpread) "none" }}
       topologySpreadConstraints:
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: {{ eq (toString .Values.zoneSpread) "required" | ternary "DoNotSchedule" "ScheduleAnyway" }}
           labelSelector:
-            matchLabels: {app: {{ quote $name }}}
+            matchLabels: {app: {{ include "raftkv.app" $ }}}
       {{- end }}
       containers:
         - name: raftkvd
