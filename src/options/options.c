@@ -167,6 +167,21 @@ static const struct options_peer *self_find(const struct options *options)
     return NULL;
 }
 
+/* Nobody can connect to a wildcard address. A node that listens on one is reachable at the host of its peer address. */
+static void client_advertise_derive(struct options *options)
+{
+    const char *listen = options->client_listen;
+    const char *peer = options->peer_advertise;
+    const bool is_wildcard =
+        strncmp(listen, "0.0.0.0:", 8) == 0 || strncmp(listen, "[::]:", 5) == 0;
+    char address[sizeof(options->client_advertise)] = "";
+    const int size = snprintf(address, sizeof(address), "%.*s%s", (int)(strrchr(peer, ':') - peer),
+                              peer, strrchr(listen, ':'));
+
+    memcpy(options->client_advertise,
+           is_wildcard && (size_t)size < sizeof(address) ? address : listen, sizeof(address));
+}
+
 /* Fills in what follows from other keys. */
 static enum rk_status derive(const struct options_loading *loading)
 {
@@ -192,8 +207,7 @@ static enum rk_status derive(const struct options_loading *loading)
                sizeof(options->peer_advertise));
     }
     if (options->client_advertise[0] == '\0') {
-        memcpy(options->client_advertise, options->client_listen,
-               sizeof(options->client_advertise));
+        client_advertise_derive(options);
     }
     if (self == NULL) {
         memcpy(options->initial_cluster[0].name, options->node_id, sizeof(options->node_id));

@@ -81,7 +81,7 @@ static const struct options_row rows[] = {
     {.key = "client-advertise",
      .kind = OPTIONS_ADDRESS,
      .value = "",
-     .derived = "the value of `client-listen`",
+     .derived = "`client-listen`, with the host of `peer-advertise` for a wildcard",
      .example = "n1.example.net:8500",
      AT(client_advertise),
      .help = "HTTP API address that this node announces to other nodes and to `raftkv status`."},
