@@ -3,10 +3,12 @@
 
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/heap.h"
 #include "cli/connections.h"
 #include "tls/pem.h"
+#include "tls/system_cas.h"
 
 /* The canonical form of a file, kept so that an unchanged bundle is not parsed for every request. */
 struct pem_file {
@@ -124,6 +126,11 @@ bool transfer_tls_set(CURL *easy, const struct credentials *credentials)
     if (credentials->ca != NULL) { /* trust only this CA, not the system's */
         is_tracked = file_set(easy, &ca, credentials->ca);
         curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
+    } else {
+        const char *path = tls_system_cas_path();
+        if (path != NULL && access(path, R_OK) == 0) {
+            curl_easy_setopt(easy, CURLOPT_CAINFO, path);
+        }
     }
     if (credentials->cert != NULL) {
         is_tracked &= file_set(easy, &cert, credentials->cert);

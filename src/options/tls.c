@@ -8,12 +8,13 @@
 #include "options/load.h"
 #include "options/secret_file.h"
 #include "tls/state.h"
+#include "tls/system_cas.h"
 
 _Static_assert((int)TLS_PATH_SIZE == (int)OPTIONS_PATH_SIZE, "paths are copied whole");
 
 static void settings_of(const struct options *options, struct tls_settings *ret)
 {
-    const char *system_ca = getenv("SSL_CERT_FILE");
+    const char *system_ca = tls_system_cas_path();
 
     ret->modes = (struct rk_tls_modes){.client = options->client_tls,
                                        .client_certs = options->client_certs,
