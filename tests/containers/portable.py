@@ -4,7 +4,7 @@ from pathlib import Path
 
 from harness.cases import Failure, cases_in, check, run_cases, same
 from harness.waiting import wait_for
-from sandbox import bundle_client, enter, run, spawn
+from sandbox import BUILD, SOURCE, bundle_client, enter, run, spawn
 
 CLIENT = "/any folder/raftkv"
 NAME = "store.service.consul"
@@ -69,6 +69,34 @@ def test_link_on_the_path_works_and_a_lone_copy_names_the_cause() -> None:
     shutil.copy("client/raftkv", root)
     error = inside(root, "/raftkv", status=127)
     check("copy the whole folder" in error, error)
+
+
+def test_cas_of_the_system_are_trusted() -> None:
+    root = create_root("trusting")
+    command = ["/usr/sbin/chroot", str(root), CLIENT, "kv", "get", "key", f"--addr=https://{NAME}:8500"]
+    run("env", "-i", *command, status=1)
+    same(run("env", "-i", "SSL_CERT_FILE=/ca.pem", *command).strip(), "value")
+    for path in root / "etc/pki/tls/certs/ca-bundle.crt", root / "etc/ssl/ca-bundle.pem":
+        run("install", "-D", "ca.pem", path)
+        same(run("env", "-i", *command).strip(), "value")
+        path.unlink()
+
+
+def test_both_programs_form_a_cluster_in_a_root_without_libraries() -> None:
+    def raftkv(words: str, text: str = "") -> str:
+        return run("env", "-i", "/usr/sbin/chroot", "bare", "/opt/raftkv", *words.split(), text=text)
+
+    run(SOURCE / "deploy/portable/bundle.sh", BUILD / "raftkv", "bare/opt", BUILD / "raftkvd")
+    check("libmicrohttpd" in Path("bare/opt/LIBRARIES").read_text(), "a library is not listed")
+    run("mkdir", "bare/dev", "bare/proc", "bare/tmp")
+    run("mknod", "bare/dev/null", "c", "1", "3")
+    run("mount", "-t", "proc", "proc", "bare/proc")
+    raftkv("cluster init n1=127.0.0.11 --dir /n1")
+    for n in 2, 3:
+        raftkv(f"cluster join --dir /n{n}", raftkv(f"cluster invite n{n}=127.0.0.1{n} --dir /n1"))
+    access = "--ca /n1/ca.pem --token-file /n1/private/management.token"
+    raftkv(f"kv put color blue --addr 127.0.0.12 {access}")
+    same(raftkv(f"kv get color --addr 127.0.0.13 {access}").strip(), "blue")
 
 
 enter("musl-gcc", "dpkg-query")

@@ -125,7 +125,7 @@ static bool restart(struct local_proxy *proxy, const char *addresses)
     if (site->uses_systemd) {
         return systemctl(site, "restart", unit_name);
     }
-    if (realpath("/proc/self/exe", program.text) == NULL) {
+    if (!process_own_path(&program)) {
         return site_fail(site, "/proc/self/exe");
     }
     if (!stop(proxy)) {

@@ -6,6 +6,7 @@
 #include <spawn.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/auxv.h>
 #include <sys/file.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -69,12 +70,20 @@ bool systemctl(const struct site *site, const char *verb, const char *unit)
     return false;
 }
 
+/* The portable launcher runs the loader as the executable, so that AT_BASE is 0, and passes its own path as argv[0]. */
+bool process_own_path(struct path *ret)
+{
+    const bool is_portable = getauxval(AT_BASE) == 0;
+
+    return realpath(is_portable ? program_invocation_name : "/proc/self/exe", ret->text) != NULL;
+}
+
 /* Prefers the raftkvd that was installed with this raftkv. */
 static struct path server_path(void)
 {
     struct path own;
 
-    if (realpath("/proc/self/exe", own.text) != NULL) {
+    if (process_own_path(&own)) {
         *strrchr(own.text, '/') = '\0';
         const struct path beside = path_join(own.text, "raftkvd");
         if (access(beside.text, X_OK) == 0) {

@@ -32,4 +32,7 @@ bool node_process_reload(const struct site *site);
 /* Fails if the node that node_process_start() started has exited. */
 bool node_process_check(struct site *site);
 
+/* Finds the file that starts this program. Sets errno on failure. */
+bool process_own_path(struct path *ret);
+
 #endif
