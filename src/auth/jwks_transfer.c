@@ -9,6 +9,7 @@
 #include "base/net/network.h"
 #include "base/text/json_write.h"
 #include "tls/client.h"
+#include "tls/system_cas.h"
 
 enum { REDIRECTS_MAX = 3 };
 
@@ -23,6 +24,7 @@ static size_t on_body(char *data, size_t size, size_t count, void *context)
 static bool trust_set(CURL *easy, struct rk_bytes ca_pem)
 {
     if (ca_pem.size == 0) {
+        tls_system_cas_trust(easy);
         return true;
     }
     const struct tls_bundle bundle = {.pem = {rk_heap_alloc(ca_pem.size), ca_pem.size}};

@@ -3,7 +3,6 @@
 
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/heap.h"
 #include "cli/connections.h"
@@ -127,10 +126,7 @@ bool transfer_tls_set(CURL *easy, const struct credentials *credentials)
         is_tracked = file_set(easy, &ca, credentials->ca);
         curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
     } else {
-        const char *path = tls_system_cas_path();
-        if (path != NULL && access(path, R_OK) == 0) {
-            curl_easy_setopt(easy, CURLOPT_CAINFO, path);
-        }
+        tls_system_cas_trust(easy);
     }
     if (credentials->cert != NULL) {
         is_tracked &= file_set(easy, &cert, credentials->cert);

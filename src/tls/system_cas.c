@@ -24,3 +24,12 @@ const char *tls_system_cas_path(void)
     }
     return NULL;
 }
+
+void tls_system_cas_trust(CURL *easy)
+{
+    const char *path = tls_system_cas_path();
+
+    if (path != NULL && access(path, R_OK) == 0) {
+        (void)curl_easy_setopt(easy, CURLOPT_CAINFO, path);
+    }
+}
