@@ -36,7 +36,7 @@ for library in $(echo "$needed" | awk '$2 == "=>" { print $3 }' | sort -u); do
 done
 {
     echo "The libraries in lib come unchanged from these Debian packages. Each has its license in licenses/PACKAGE."
-    echo "Their sources are at https://snapshot.debian.org/package/SOURCE/VERSION/."
+    echo "To get the source of one, run: apt-get source SOURCE=VERSION"
     printf '\n%-24s %-20s %s\n' PACKAGE SOURCE VERSION
     for package in $(dpkg-query -S "$@" | sed -n 's/^\([^ ]*\): .*/\1/p' | sort -u) ca-certificates; do
         install -m 644 "/usr/share/doc/${package%:*}/copyright" "$folder/licenses/${package%:*}"
