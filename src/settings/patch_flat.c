@@ -68,11 +68,17 @@ static bool node_flatten(struct reading *reading, const struct document_node *no
     return true;
 }
 
-static bool is_replaced_item(const struct document_node *flat, struct rk_bytes name)
+/* If `old` has both page and page[404], a new string for the first leaves the second alone. */
+static bool is_replaced_item(const struct document_node *flat, const struct document_node *old,
+                             struct rk_bytes name)
 {
     for (uint32_t i = 1; i + 1 < name.size; i++) {
-        if (name.data[i] == '[' && name.data[i + 1] >= '0' && name.data[i + 1] <= '9' &&
-            document_find(flat, (struct rk_bytes){name.data, i}) != NULL) {
+        if (name.data[i] != '[' || name.data[i + 1] < '0' || name.data[i + 1] > '9') {
+            continue;
+        }
+        const struct rk_bytes list = {name.data, i};
+        const struct document_member *change = document_find(flat, list);
+        if (change != NULL && (change->value.text.size == 0 || document_find(old, list) == NULL)) {
             return document_find(flat, name) == NULL;
         }
     }
@@ -87,7 +93,8 @@ static bool old_items_remove(struct reading *reading, const struct settings_valu
     for (uint32_t i = 0; i < value->count; i++) {
         for (uint32_t k = 0; k < value->documents[i].count; k++) {
             const struct rk_bytes name = value->documents[i].members[k].key.text;
-            if (is_replaced_item(flat, name) && !leaf_add(reading, name, removal)) {
+            if (is_replaced_item(flat, &value->documents[i], name) &&
+                !leaf_add(reading, name, removal)) {
                 return false;
             }
         }
@@ -167,7 +174,8 @@ static void variable_write(struct rk_buf *out, struct rk_bytes text, uint8_t quo
         if (layout_is_at(&contents, i, "\r\n")) {
             rk_buf_append_text(out, text.data[i] == '\n' ? "\\n" : "\\r");
         } else {
-            rk_buf_append_text(out, quote == '"' && layout_is_at(&contents, i, "\"\\") ? "\\" : "");
+            rk_buf_append_text(out,
+                               quote == '"' && layout_is_at(&contents, i, "\"\\$") ? "\\" : "");
             rk_buf_append_byte(out, text.data[i]);
         }
     }

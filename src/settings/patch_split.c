@@ -1,5 +1,6 @@
 #include "settings/patch_split.h"
 
+#include "base/equal.h"
 #include "schema/report.h"
 #include "settings/profiles.h"
 
@@ -30,6 +31,41 @@ static const struct document_node *child_of(const struct document_node *node, st
     }
     const struct document_member *member = document_find(node, name);
     return member != NULL ? &member->value : NULL;
+}
+
+/* Cuts the name of a property at its first index. */
+static struct rk_bytes list_name_of(struct rk_bytes name)
+{
+    for (uint32_t i = 1; i + 1 < name.size; i++) {
+        if (name.data[i] == '[' && name.data[i + 1] >= '0' && name.data[i + 1] <= '9') {
+            name.size = i;
+        }
+    }
+    return name;
+}
+
+/* A list of properties is one setting. Unless the patch only changes an existing item, any part of the list stands for `name`. */
+static void list_find(const struct splitter *it, struct rk_bytes name,
+                      const struct document_node **olds)
+{
+    const struct rk_bytes list = list_name_of(name);
+
+    for (uint32_t i = 0; i < it->value->count; i++) {
+        if (olds[i] != NULL && document_find(it->patch, list) == NULL) {
+            return;
+        }
+    }
+    for (uint32_t i = 0; i < it->value->count; i++) {
+        const struct document_node *root = &it->value->documents[i];
+        for (uint32_t k = 0;
+             olds[i] == NULL && k < root->count && schema_budget_spend(it->budget, 1); k++) {
+            const struct rk_bytes other = root->members[k].key.text;
+            if (rk_bytes_has_prefix(other, list) && schema_budget_spend(it->budget, other.size) &&
+                rk_bytes_equal(list_name_of(other), list)) {
+                olds[i] = &root->members[k].value;
+            }
+        }
+    }
 }
 
 static bool leaf_place(const struct splitter *it, const struct document_node *leaf,
@@ -116,6 +152,9 @@ static struct document_node *node_split(const struct splitter *it,
         }
         for (uint32_t i = 0; i < count; i++) {
             inner[i] = child_of(olds[i], member->key.text);
+        }
+        if (it->value->format == SETTINGS_PROPERTIES) {
+            list_find(it, member->key.text, inner);
         }
         children[k] = node_split(it, &member->value, inner, home);
         if (children[k] == NULL) {
