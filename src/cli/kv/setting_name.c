@@ -164,6 +164,47 @@ static struct rk_bytes unescape(struct arena *arena, const char *start, const ch
     return (struct rk_bytes){name, size};
 }
 
+static bool has_list(const struct settings_value *value, struct rk_bytes name)
+{
+    for (uint32_t i = 0; i < value->count; i++) {
+        for (uint32_t k = 0; k < value->documents[i].count; k++) {
+            const struct rk_bytes key = value->documents[i].members[k].key.text;
+            if (key.size > name.size && key.data[name.size] == '[' &&
+                rk_bytes_has_prefix(key, name)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Turns servers.1.port into servers[1].port if the properties have such a list. */
+static struct rk_bytes indexes_respell(struct settings_value *value, struct rk_bytes name)
+{
+    struct text_cursor cursor = {.rest = name};
+    struct rk_buf out;
+
+    rk_buf_init(&out, 2 * (size_t)name.size);
+    while (cursor.rest.size > 0) {
+        struct text_cursor after = cursor;
+        const bool is_dot = cursor_accept(&after, ".");
+        const struct rk_bytes digits = cursor_span(&after, is_dot ? CURSOR_DIGITS : "");
+        if (digits.size > 0 && (after.rest.size == 0 || cursor_is_at(&after, ".[")) &&
+            has_list(value, rk_buf_bytes(&out))) {
+            rk_buf_append_byte(&out, '[');
+            rk_buf_append(&out, digits.data, digits.size);
+            rk_buf_append_byte(&out, ']');
+            cursor = after;
+        } else {
+            rk_buf_append_byte(&out, *cursor.rest.data++);
+            cursor.rest.size--;
+        }
+    }
+    name = arena_copy(&value->arena, rk_buf_bytes(&out));
+    rk_buf_done(&out);
+    return name;
+}
+
 /* Returns NULL, or why `rest` cannot be created at the place. */
 static const char *steps_create(struct settings_value *value, struct setting_place *place,
                                 const char *rest)
@@ -191,11 +232,39 @@ static const char *steps_create(struct settings_value *value, struct setting_pla
         if (place->count == DOCUMENT_DEPTH_MAX) {
             return "the name has more than 64 parts";
         }
-        place->steps[place->count++] =
-            (struct setting_step){.name = unescape(&value->arena, rest, end)};
+        const struct rk_bytes name = unescape(&value->arena, rest, end);
+        place->steps[place->count++] = (struct setting_step){
+            .name = value->format == SETTINGS_PROPERTIES ? indexes_respell(value, name) : name};
         rest = end + has_brackets;
     }
     return NULL;
+}
+
+static bool precedes(const struct document_node *a, const struct document_node *b)
+{
+    return a->line < b->line || (a->line == b->line && a->column < b->column);
+}
+
+/* A patch repeats the whole list, and the server would write out the parts that come from an anchor, with `no` as a string.
+ * The text of such a part precedes that of a parent. */
+static bool is_in_shared_list(const struct settings_value *value, const struct setting_place *place)
+{
+    const struct document_node *latest = node_at(value, place, 0);
+    bool is_in_list = false;
+
+    for (uint32_t depth = 1; depth < place->count && node_at(value, place, depth) != NULL;
+         depth++) {
+        const struct document_node *node = node_at(value, place, depth);
+        const bool is_list = node->kind == DOCUMENT_ARRAY;
+        latest = precedes(latest, node) ? node : latest;
+        is_in_list |= is_list;
+        for (uint32_t i = 0; is_in_list && i < node->count; i++) {
+            if (precedes(is_list ? &node->items[i] : &node->members[i].key, latest)) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 bool setting_name_resolve(struct settings_value *value, uint32_t document, const char *name,
@@ -224,6 +293,12 @@ bool setting_name_resolve(struct settings_value *value, uint32_t document, const
         fault = "the name is ambiguous; write one of: ";
     } else if (it.best_size != WHOLE_NAME) {
         fault = steps_create(value, ret, name + it.best_size);
+        /* The server knows which document has the list of a new item. */
+        ret->document = value->format == SETTINGS_PROPERTIES ? document : ret->document;
+    }
+    if (fault == NULL && value->format == SETTINGS_YAML && is_in_shared_list(value, ret)) {
+        fault = "the list or its item takes values from a YAML anchor; set the whole list, or "
+                "write the whole value instead";
     }
     rk_buf_append_text(why, fault != NULL ? fault : "");
     rk_buf_append(why, it.candidates.data, it.best_count > 1 ? it.candidates.size : 0);

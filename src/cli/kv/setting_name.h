@@ -13,7 +13,7 @@ struct setting_step {
 };
 
 struct setting_place {
-    uint32_t document; /* from 1 */
+    uint32_t document; /* from 1; 0 if the server chooses */
     uint32_t count;
     struct setting_step steps[DOCUMENT_DEPTH_MAX];
 };
