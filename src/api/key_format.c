@@ -4,6 +4,8 @@
 
 #include "api/warning.h"
 #include "base/equal.h"
+#include "base/text/json_check.h"
+#include "schema/text.h"
 #include "statemachine/apps/apps.h"
 
 /* Limits the time for which a request holds up its HTTP loop. */
@@ -44,6 +46,14 @@ static bool app_visit(void *context, struct rk_bytes name)
     return it->source.format == SETTINGS_NONE && ++it->apps_count < APPS_EXAMINED_MAX;
 }
 
+static bool is_json(struct rk_bytes text)
+{
+    struct rk_json_fault fault;
+
+    (void)text_take(&text, "\xef\xbb\xbf");
+    return rk_json_check(text, DOCUMENT_DEPTH_MAX, &text, &fault) == RK_OK;
+}
+
 struct settings_source key_format_source(const struct api_call *call, const struct sm_root *root,
                                          struct rk_bytes key, struct rk_bytes text)
 {
@@ -60,7 +70,7 @@ struct settings_source key_format_source(const struct api_call *call, const stru
     /* A schema for YAML also accepts JSON, which a patch must not turn into YAML. */
     if (it.source.format == SETTINGS_NONE &&
         sm_schema_first_of(root, &(struct sm_schema_value){.key = key, .value = text}, &schema) &&
-        schema.format > SM_SCHEMA_YAML) {
+        (schema.format > SM_SCHEMA_YAML || (schema.format == SM_SCHEMA_YAML && !is_json(text)))) {
         it.source.format = key_format_of_schema(schema.format);
     }
     return it.source;
