@@ -8,6 +8,7 @@
 #include "schema/compare.h"
 #include "schema/number.h"
 #include "schema/text.h"
+#include "settings/value.h"
 
 /* Each leaf repeats the names of its parents, so settings with longer names are not compared. */
 enum { NAME_SIZE_MAX = 256 };
@@ -69,7 +70,26 @@ static bool is_alike(const struct document_node *served, struct document_node wa
     return rk_bytes_equal(served->text, wanted.text);
 }
 
-static bool is_served(const struct app_paths *served, const struct app_path *leaf)
+/* A patch repeats the `on` or 1_000 of a list as a string. The file keeps that text, which Spring reads as YAML 1.1. */
+static bool is_alike_for_spring(const struct document_node *served, struct rk_bytes text)
+{
+    struct schema_budget budget = {SCHEMA_BUDGET_STEPS};
+    struct schema_violation violation;
+    struct settings_value value;
+
+    if ((served->kind != DOCUMENT_BOOLEAN && served->kind != DOCUMENT_NUMBER) ||
+        text.size > DOCUMENT_NUMBER_SIZE_MAX) {
+        return false;
+    }
+    const bool is_equal =
+        settings_value_read(text, SETTINGS_YAML, (struct settings_mode){.is_spring = true}, &budget,
+                            &value, &violation) == RK_OK &&
+        compare_nodes(served, value.documents, &budget) == 0;
+    settings_value_done(&value);
+    return is_equal;
+}
+
+static bool is_served(const struct app_paths *served, const struct app_path *leaf, bool is_spring)
 {
     const struct document_node *wanted = leaf->item;
     const struct app_path *at = app_paths_below(served, leaf->path);
@@ -79,7 +99,8 @@ static bool is_served(const struct app_paths *served, const struct app_path *lea
     }
     for (; at != NULL && at < served->at + served->count && rk_bytes_equal(at->path, leaf->path);
          at++) {
-        if (is_alike(at->item, *wanted)) {
+        if (is_alike(at->item, *wanted) ||
+            (is_spring && is_alike_for_spring(at->item, wanted->text))) {
             return true;
         }
     }
@@ -109,7 +130,8 @@ uint32_t served_count_missing(const struct document_node *document,
         const bool is_joined =
             is_spring && (rk_bytes_has_prefix(leaf->path, text_of("spring.config.")) ||
                           rk_bytes_has_prefix(leaf->path, text_of("spring.profiles.")));
-        missing_count += value->kind != DOCUMENT_NULL && !is_joined && !is_served(&served, leaf);
+        missing_count +=
+            value->kind != DOCUMENT_NULL && !is_joined && !is_served(&served, leaf, is_spring);
     }
     *ret_count = (uint32_t)wanted.count;
     rk_buf_done(&name);
