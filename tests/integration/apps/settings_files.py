@@ -6,6 +6,8 @@ from commands import definition, document, put, run, write
 from harness.cases import cases_in, run_cases, same
 
 PROFILES = "pool: 1\n---\nspring.config.activate.on-profile: dev\npool: 2\ndb:\n  host: h\n"
+LISTS = "h=a,b\n#---\nspring.config.activate.on-profile=dev\nh[0]=x\nl[0].a=1\n"
+SHARED = "x: &x {p: 1, tls: no, l: &l [1, no]}\ns:\n- <<: *x\n  p: 2\n- *x\n- p: 3\nt: *l\nu:\n  <<: *x\n"
 SERVERS = "s:\n  - port: 80 # a\n    tls: no\n  - port: 81 # b\n"
 
 
@@ -14,6 +16,7 @@ def test_name_finds_the_stored_setting():
         ("a.yml", SERVERS, "s.0.port=90", "80", "90"),
         ("a.yml", SERVERS, "s[1].port=90", "81", "90"),
         ("a.yml", SERVERS, "s.0.tls=null s.0.via=x", "tls: no", "via: x"),
+        ("a.yml", SHARED, "s.2.p=4", "3", "4"),
         ("a.yml", "l: [a, b, c]", "l.0=null l.2=d", "a, b, c", "b, d"),
         ("a.yml", "log:\n  com.shop: A\n", "log.com.shop=B", "A", "B"),
         ("a.yml", "log:\n  com.shop: A\n", "log.com.shop.db=B", "A", "A\n  com.shop.db: B"),
@@ -27,6 +30,10 @@ def test_name_finds_the_stored_setting():
         ("a.yml", PROFILES, "pool=3 --document 2", "2", "3"),
         ("a.json", '{"A.B": "1", /* c */}', "A.B=2", "1", "2"),
         ("a.properties", "s[0].port = 80\n", "s.0.port=90", "80", "90"),
+        ("a.properties", "s[0].a=x\n", "s.0.b=y s.1.a=z t.0=w", "x", "x\ns[0].b=y\ns[1].a=z\nt.0=w"),
+        ("a.properties", "c=x\nc[404]=a\n", "c=y", "x", "y"),
+        ("a.properties", LISTS, "l.0.b=2", "a=1", "a=1\nl[0].b=2"),
+        ("a.properties", LISTS, "l=[2,3]", "l[0].a=1", "l[0]=2\nl[1]=3"),
         ("a.env", "A=1\n", "A=[2]", "1", "'[2]'"),
     ]:
         put(key, text)
@@ -42,12 +49,27 @@ def test_unclear_name_changes_nothing():
         (SERVERS, "s.2.port=1", "no such item"),
         (SERVERS, "s.port=1", "no such item"),
         (SERVERS, "t[0]=1", "no such list"),
+        *((SHARED, name + "=5", "anchor") for name in ("s.0.p", "s.1.p", "t.0", "u.l.0")),
         ("a: 1", "a.b=1", "would be lost"),
         ("- a: 1", "a=2", "not a mapping"),
     ]:
         put("unclear.yml", text)
         run(f"kv patch unclear.yml {words}", 1, says)
         same(run("kv get unclear.yml"), text)
+
+
+def test_list_of_properties_in_two_documents_is_ambiguous():
+    put("two.properties", LISTS)
+    for value in "c", ["p", "q"]:
+        write("patch.json", json.dumps({"h": value}))
+        run("kv patch two.properties @patch.json", 1, "several documents")
+
+
+def test_dollar_stays_literal_in_double_quotes():
+    put("dollar.env", "A=1\n")
+    write("patch.json", json.dumps({"A": "it's $HOME"}))
+    run("kv patch dollar.env @patch.json")
+    same(run("kv get dollar.env"), 'A="it\'s \\$HOME"\n')
 
 
 def test_changes_are_printed_without_secrets():
@@ -80,6 +102,7 @@ def test_hotfix_passes_a_freeze_in_every_format():
         ("env", "spring", "D_A=1\n", "D_A=2", {"D_A": "2", "d.a": "2"}),
         ("json", "patch", '// c\n{"a": 1}', "a=2", {"a": 2}),
         ("yaml", "spring", "l: [1, 1]\nd:\n  a.b: 1\n", "l.1=2 d.a.b=2", {"l": [1, 2], "d.a.b": 2}),
+        ("yaml", "spring", "l: [on, 1_000, 1]\n", "l.2=2", {"l": [True, 1000, 2]}),
         ("yaml", "patch", PROFILES, "pool=3 --document 1", {"pool": 3}),
     ]):
         app = f"hot{number}"
@@ -116,6 +139,15 @@ def test_schema_reads_its_format():
         run(f"kv patch {kind}/data a=w", 1)
         run(f"kv patch {kind}/data a=z")
         same(run(f"kv get {kind}/data --pointer /a"), "z")
+
+
+def test_yaml_schema_allows_braces_and_keeps_json():
+    write("any.json", "{}")
+    run("schema set flow/ any.json --format yaml")
+    for text, expected in ("{a: 1}", "{a: x}"), ('{"a": 1}', '{"a": "x"}'):
+        put("flow/data", text)
+        run("kv patch flow/data a=x")
+        same(run("kv get flow/data"), expected)
 
 
 def test_broken_file_is_stored_with_a_warning():
