@@ -67,7 +67,8 @@ def test_queue_fails_without_a_leader_and_recovers():
 def test_hangups_refusals_and_shutdown():
     with Cluster(sys.argv[1], 1, FLAGS) as cluster:
         node = cluster.nodes[0]
-        node.request("PUT", KEY, document())
+        # Large enough for the worker, but quick to parse: a patch may wait only 30 s behind the others.
+        node.request("PUT", KEY, document(COUNT) + "#" * 4096 + "\n")
         for number in range(COUNT):
             send(node, "PATCH", KEY, json.dumps({"gone": number})).close()
             send(node, "GET", KEY + "?pointer=/gone").close()
