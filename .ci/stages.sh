@@ -243,6 +243,7 @@ stage_programs() {
     make_reporting check-openapi
     make_reporting check-ui
     make_reporting check-portable-client
+    make_reporting check-container
     conda_provide helm kubernetes-helm=4.2.0
     make_reporting check-chart
 }

@@ -2,8 +2,8 @@
 #   docker build -f deploy/Dockerfile -t raftkv:0.5.0 .
 #   buildah build --format docker -f deploy/Dockerfile -t raftkv:0.5.0 .
 # /opt/raftkv holds a client for any other image: COPY --from=raftkv:0.5.0 /opt/raftkv /opt/raftkv
-# To run one node, set a fixed name so that it survives recreating the container (compose.yaml runs three):
-#   docker run -d -e RAFTKV_NODE_ID=n1 -v raftkv:/var/lib/raftkv -p 127.0.0.1:8500:8500 raftkv:0.5.0
+# To run one node (compose.yaml runs three):
+#   docker run -d -v raftkv:/var/lib/raftkv -p 127.0.0.1:8500:8500 raftkv:0.5.0
 FROM debian:12-slim AS build
 RUN apt-get update \
     && apt-get install -y --no-install-recommends \

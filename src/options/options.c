@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/os/cgroup.h"
 #include "base/utf8.h"
+#include "options/advertise.h"
 #include "options/dns_token.h"
 #include "options/file.h"
 #include "options/load.h"
@@ -147,6 +148,8 @@ static enum rk_status node_id_derive(const struct options_loading *loading)
     if (loading->options->node_id[0] != '\0') {
         return RK_OK;
     }
+    loading->options->takes_stored_name =
+        loading->options->join[0] == '\0' && loading->options->initial_cluster_count == 0;
     if (gethostname(name, sizeof(name) - 1) != 0) {
         name[0] = '\0';
     }
@@ -165,21 +168,6 @@ static const struct options_peer *self_find(const struct options *options)
         }
     }
     return NULL;
-}
-
-/* Nobody can connect to a wildcard address. A node that listens on one is reachable at the host of its peer address. */
-static void client_advertise_derive(struct options *options)
-{
-    const char *listen = options->client_listen;
-    const char *peer = options->peer_advertise;
-    const bool is_wildcard =
-        strncmp(listen, "0.0.0.0:", 8) == 0 || strncmp(listen, "[::]:", 5) == 0;
-    char address[sizeof(options->client_advertise)] = "";
-    const int size = snprintf(address, sizeof(address), "%.*s%s", (int)(strrchr(peer, ':') - peer),
-                              peer, strrchr(listen, ':'));
-
-    memcpy(options->client_advertise,
-           is_wildcard && (size_t)size < sizeof(address) ? address : listen, sizeof(address));
 }
 
 /* Fills in what follows from other keys. */
@@ -202,13 +190,10 @@ static enum rk_status derive(const struct options_loading *loading)
             loading, "initial-cluster", "node-id", options->node_id,
             "this node is not in initial-cluster; allowed: one of the names there");
     }
-    if (options->peer_advertise[0] == '\0') {
-        memcpy(options->peer_advertise, self != NULL ? self->address : options->peer_listen,
-               sizeof(options->peer_advertise));
+    if (options->peer_advertise[0] == '\0' && self != NULL) {
+        memcpy(options->peer_advertise, self->address, sizeof(options->peer_advertise));
     }
-    if (options->client_advertise[0] == '\0') {
-        client_advertise_derive(options);
-    }
+    options_advertise_derive(options);
     if (self == NULL) {
         memcpy(options->initial_cluster[0].name, options->node_id, sizeof(options->node_id));
         memcpy(options->initial_cluster[0].address, options->peer_advertise,
@@ -311,8 +296,8 @@ static enum rk_status relations_check(const struct options_loading *loading)
     return tls_check(loading);
 }
 
-/* --dev is one node that leaves nothing behind: what contradicts that is refused, whoever said
- * it. Called before derive(), so that a field that holds anything was set. */
+/* --dev is one node that leaves nothing behind: what contradicts that is refused.
+ * Called before derive(), so that a field that holds anything was set. */
 static enum rk_status dev_check(const struct options_loading *loading)
 {
     const char *why =
@@ -372,7 +357,12 @@ static enum rk_status sources_apply(const struct options_loading *loading)
     enum rk_status status = file_apply(loading);
 
     if (status == RK_OK) {
+        const bool is_directory_set = loading->options->data_dir[0] != '\0';
         status = options_variables_apply(loading);
+        /* The container image sets RAFTKV_DATA_DIR, which --dev overrides as any flag would. */
+        if (loading->options->dev && !is_directory_set) {
+            loading->options->data_dir[0] = '\0';
+        }
     }
     if (status == RK_OK) {
         status = options_flags_apply(loading);

@@ -119,7 +119,8 @@ struct options {
     enum rk_log_format log_format;
     uint32_t http_threads; /* default: the cores this process may use */
     bool busy_poll;
-    bool dev; /* data_dir is temporary, and must be removed at shutdown */
+    bool takes_stored_name; /* a single node without node-id keeps the name in its data directory */
+    bool dev;               /* data_dir is temporary, and must be removed at shutdown */
     bool lease_reads;
     /* Highest feature level that the node advertises; at most RK_FEATURE_LEVEL_MAX. */
     uint32_t feature_level_max;

@@ -27,7 +27,8 @@ static const struct options_row rows[] = {
      AT(node_id),
      .help = "Name of this node in the cluster: 1 to 64 letters, digits, dots, underscores or "
              "hyphens. The cluster stores the name permanently, so set it explicitly if the host "
-             "name can change."},
+             "name can change. Without this setting, `initial-cluster` and `join`, a node keeps "
+             "the name in its data directory."},
     {.key = "data-dir",
      .kind = OPTIONS_PATH,
      .value = "./raftkv-data",
@@ -76,8 +77,9 @@ static const struct options_row rows[] = {
      .derived = "this node's address in `initial-cluster`, otherwise `peer-listen`",
      .example = "n1.example.net:8300",
      AT(peer_advertise),
-     .help = "Address that other nodes use to reach this node. Set it if the node listens on all "
-             "interfaces, is behind NAT or runs in a container."},
+     .help = "Address that other nodes use to reach this node. A node that listens on all "
+             "interfaces defaults to the IPv4 address of its default route, or else to 127.0.0.1. "
+             "Set it if that address can change, or if the node is behind NAT."},
     {.key = "client-advertise",
      .kind = OPTIONS_ADDRESS,
      .value = "",

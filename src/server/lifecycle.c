@@ -54,7 +54,7 @@ enum {
 enum { SLOT_DNS, SLOT_CHECKS, SLOT_METRICS, SLOT_WORKER, OTHER_SLOTS_COUNT };
 
 struct lifecycle {
-    const struct options *options;
+    struct options *options;
     struct data_dir *dir;
     char *new_cluster_path; /* the node borrows it, like the next */
     char *cluster_exists_path;
@@ -109,6 +109,19 @@ static void log_access(const struct lifecycle *life)
     }
 }
 
+/* A recreated container has a new host name, but its old volume. */
+static void stored_name_take(struct lifecycle *life)
+{
+    struct options *options = life->options;
+    const char *name = life->store->identity.node_name;
+
+    if (strcmp(name, options->node_id) != 0) {
+        memcpy(options->node_id, name, sizeof(options->node_id));
+        memcpy(options->initial_cluster[0].name, name, sizeof(options->node_id));
+        rk_log_setup(options->log_level, options->log_format, options->node_id);
+    }
+}
+
 static enum rk_status open_store(struct lifecycle *life)
 {
     const struct options *options = life->options;
@@ -136,6 +149,7 @@ static enum rk_status open_store(struct lifecycle *life)
         .node_name = options->node_id,
         .incarnation = rk_random_u64(),
         .changes_key = true,
+        .accepts_any_name = options->takes_stored_name,
     };
     status = log_store_sqlite_open(&sqlite, &life->store, life->message, sizeof(life->message));
     if (status == RK_FULL) {
@@ -144,6 +158,7 @@ static enum rk_status open_store(struct lifecycle *life)
         status = log_store_sqlite_open(&sqlite, &life->store, life->message, sizeof(life->message));
     }
     if (status == RK_OK) {
+        stored_name_take(life);
         status = open_high_water(life);
     }
     if (status == RK_OK) {

@@ -81,7 +81,8 @@ enum rk_status data_access_close(const struct complaint *complaint, int fd, enum
     }
     if (!is_owner_trusted(&status, fd)) {
         return complaint_refuse(complaint, RK_INVALID,
-                                "belongs to user %u, this process is user %u",
+                                "belongs to user %u, this process is user %u: change the owner "
+                                "with chown, or run as the owner (in Docker, with --user)",
                                 (unsigned)status.st_uid, (unsigned)geteuid());
     }
     if ((status.st_mode & foreign_writes) == 0) {

@@ -648,7 +648,7 @@ enum rk_status log_store_sqlite_open(const struct log_store_sqlite_options *opti
         int was_set = 0;
         const int code = sqlite3_db_config(self->db, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, &was_set);
         RK_ASSERT(code == SQLITE_OK && was_set == 1);
-        status = load_all(&complaint, self, options->node_name);
+        status = load_all(&complaint, self, options->accepts_any_name ? NULL : options->node_name);
     }
     if (status == RK_OK && options->changes_key &&
         log_db_keys_activate(&self->keys, keyring_wanted()) && keys_save(self, !is_new) != RK_OK) {

@@ -15,6 +15,7 @@ struct log_store_sqlite_options {
     const char *node_name;
     uint64_t incarnation;      /* for a new database */
     uint64_t checkpoint_bytes; /* WAL size from which maintain() checkpoints; 0: the default */
+    bool accepts_any_name;     /* in an existing database, despite node_name */
     bool changes_key; /* activate the keyring's wanted key, as log_store_set_erasing() does */
 };
 

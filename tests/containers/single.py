@@ -1,0 +1,48 @@
+"""raftkvd with the variables of the image, as `docker run` starts it, but without an engine."""
+import contextlib
+import re
+from typing import Iterator
+
+from harness.cases import Failure, cases_in, check, run_cases, same
+from harness.waiting import wait_for
+from sandbox import SOURCE, enter, run, spawn
+
+SETTINGS = (SOURCE / "deploy/Dockerfile").read_text().split("\nENV ")[1].replace("/var/lib/raftkv", "volume")
+VARIABLES = re.findall(r"RAFTKV_\w+=\S+", SETTINGS)
+
+
+@contextlib.contextmanager
+def container(name: str, address: str, *flags: str) -> Iterator[None]:
+    run("sh", "-ec", f"ip address flush eth0; ip address add {address}/16 dev eth0; "
+        "ip route add default dev eth0")
+    node = spawn(name, "unshare", "--uts", "sh", "-ec", 'hostname "$0"; exec env "$@"', name, *VARIABLES,
+                 "raftkvd", *flags)
+    try:
+        wait_for("the node", lambda: run("curl", "-sf", f"{address}:8500/readyz"), ignore=Failure)
+        yield
+    finally:
+        node.terminate()
+        node.wait()
+
+
+def test_recreated_container_keeps_its_data_and_advertises_its_new_address() -> None:
+    with container("first", "172.17.0.2"):
+        run("raftkv", "kv", "put", "color", "blue")
+    with container("second", "172.17.0.3"):
+        same(run("raftkv", "kv", "get", "color").strip(), "blue")
+        wait_for("the new addresses", lambda: '"172.17.0.3:8300","client_address":"172.17.0.3:8500"'
+                 in run("curl", "-sf", "localhost:8500/v1/cluster/members"))
+    error = run("env", *VARIABLES, "raftkvd", "--node-id=other", status=1)
+    check("belongs to node first" in error, error)
+
+
+def test_dev_mode_keeps_nothing() -> None:
+    for name in "third", "fourth":
+        with container(name, "172.17.0.4", "--dev"):
+            run("raftkv", "kv", "get", "color", status=1)
+            run("raftkv", "kv", "put", "color", "red")
+
+
+enter("curl", "hostname")
+run("sh", "-ec", "ip link add eth0 up type veth peer name outside; ip link set outside up")
+run_cases(cases_in(globals()))
