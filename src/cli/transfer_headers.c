@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "cli/output.h"
 #include "cli/transfer.h"
 #include "cli/warning.h"
 
@@ -150,6 +151,9 @@ size_t transfer_header_take(char *data, size_t size, size_t count, void *context
     if (warning != NULL) {
         warning_print_header((struct rk_bytes){.data = (const uint8_t *)warning,
                                                .size = (uint32_t)(data + header_size - warning)});
+    }
+    if (header_value(data, header_size, "X-Cache: HIT") != NULL) {
+        warning_print(output_text("this answer is from a cache, and may be out of date"));
     }
     if (response->headers != NULL) {
         rk_buf_append(response->headers, data, header_size);

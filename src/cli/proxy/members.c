@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/min.h"
 #include "base/net/http_status.h"
+#include "base/net/origin.h"
 #include "cli/lookup.h"
 #include "cli/output.h"
 #include "cli/security/durable_file.h"
@@ -50,6 +51,13 @@ static const char *text_of(const json_t *value)
     return json_is_string(value) ? json_string_value(value) : "";
 }
 
+static bool is_loopback(const char *url)
+{
+    struct rk_origin origin;
+
+    return rk_origin_parse(output_text(url), &origin) && rk_host_is_loopback(origin.authority.host);
+}
+
 /* Takes the cluster's ID and members from a node's status or from the file. Returns whether either has changed. */
 static bool list_take(struct proxy_members *members, const json_t *status)
 {
@@ -62,7 +70,9 @@ static bool list_take(struct proxy_members *members, const json_t *status)
     (void)snprintf(members->cluster, sizeof(members->cluster), "%s", cluster);
     for (size_t i = 0; i < json_array_size(addresses); i++) {
         struct nodes parsed;
-        if (nodes_parse(text_of(json_array_get(addresses, i)), wants_tls, &parsed) == RK_OK) {
+        /* The loopback address of another machine means something else here. */
+        if (nodes_parse(text_of(json_array_get(addresses, i)), wants_tls, &parsed) == RK_OK &&
+            (!is_loopback(parsed.urls[0]) || is_loopback(members->current->url))) {
             const struct proxy_member *member = find_or_add(members, parsed.urls[0]);
             listed |= member != NULL ? member->bit : 0;
         }

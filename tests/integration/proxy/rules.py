@@ -213,11 +213,15 @@ def test_only_lookups_become_stale_and_only_within_their_limits():
         proxy = world.proxy()
         world.script((200, "[]", {"Age": 60}))
         same(statuses(proxy, strict + lenient), [200] * 9)
+        command = [RAFTKV, "service", "instances", "db", "--addr", proxy.client]
+        subprocess.run(command, capture_output=True, timeout=60)
         world.go_down()
         same(statuses(proxy, [(LOOKUP + "db?passing", {}), *strict, *lenient]), [500] * 6 + [200] * 4)
         headers = proxy.request("GET", LOOKUP + "db?index=6").headers
         same((headers["X-Cache"], headers["X-Consul-Knownleader"]), ("HIT", "false"))
         check(int(headers["Age"]) >= 62, f"the age is {headers['Age']}")
+        ran = subprocess.run(command, capture_output=True, text=True, timeout=60)
+        check("out of date" in ran.stderr, ran.stderr)
         began = time.monotonic()
         same(proxy.request("GET", LOOKUP + "db?index=7&wait=3s").status, 200)
         check(time.monotonic() - began > 2.9, "the query did not wait")
