@@ -178,16 +178,18 @@
       "[PREFIX] [-- COMMAND [ARGUMENT]...]",                                                       \
       "Print a JSON line or run a command when a rollout starts, waits for a person, or ends.")    \
     X("cluster", "init", 1, 1,                                                                     \
-      ARGS_LIST(ARGS_OFFLINE, ARGS_DIR, ARGS_DNS, ARGS_DAYS, ARGS_TIMEOUT), cmd_cluster_init,      \
-      "NAME=HOST[,HOST]... [--dns] [--dir DIR]",                                                   \
+      ARGS_LIST(ARGS_OFFLINE, ARGS_DIR, ARGS_DNS, ARGS_KEEP_DATA, ARGS_RESTORE, ARGS_PRIVATE,      \
+                ARGS_DAYS, ARGS_TIMEOUT),                                                          \
+      cmd_cluster_init,                                                                            \
+      "NAME=HOST[,HOST]... [--dns] [--keep-data | --restore FILE] [--private DIR] [--dir DIR]",    \
       "Make this machine the first member of a new cluster, with TLS, ACLs, encryption, an audit " \
       "log and backups.")                                                                          \
     X("cluster", "invite", 0, 1,                                                                   \
       ARGS_LIST(ARGS_OFFLINE, ARGS_DIR, ARGS_PRIVATE, ARGS_APP, ARGS_SERVICE, ARGS_POLICY,         \
-                ARGS_RENEW, ARGS_DAYS, ARGS_TIMEOUT),                                              \
+                ARGS_MACHINE, ARGS_RENEW, ARGS_DAYS, ARGS_TIMEOUT),                                \
       cmd_cluster_invite,                                                                          \
       "{NAME=HOST[,HOST]... [--renew] | --app NAME | --service NAME...} [--policy NAME]... "       \
-      "[--private DIR] [--dir DIR]",                                                               \
+      "[--machine NAME] [--private DIR] [--dir DIR]",                                              \
       "Write an invitation that adds a member, replaces a dead one, renews a certificate, or "     \
       "lets a machine run an app or services.")                                                    \
     X("cluster", "join", 0, 0, ARGS_LIST(ARGS_OFFLINE, ARGS_DIR, ARGS_PORT, ARGS_TIMEOUT),         \

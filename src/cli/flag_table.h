@@ -117,11 +117,10 @@
            "Make the leader confirm its leadership with a quorum before the read, even if lease "  \
            "reads are enabled. Default reads are also linearizable.")                              \
     VALUE(DATA_DIR, "data-dir", "DIR", DIRECTORY, data_dir, "Data directory of the stopped node.") \
-    VALUE(DAYS, "days", "N", DAY_COUNT, days, "Validity period in days, from 1 to 36500.",         \
-          .default_value = "730",                                                                  \
-          USES(IN("cluster", "Validity period of the node's certificate in days.",                 \
-                  .default_value = "730"),                                                         \
-               IN("tls init", "Validity period in days, from 1 to 36500.",                         \
+    VALUE(DAYS, "days", "N", DAY_COUNT, days,                                                      \
+          "Validity period in days, which ends with the CA's at the latest.",                      \
+          .default_value = "36500",                                                                \
+          USES(IN("tls init", "Validity period in days, from 1 to 36500.",                         \
                   .default_value = "3650")))                                                       \
     VALUE(DEBOUNCE, "debounce", "TIME", TIME, debounce_ms,                                         \
           "After a change, wait until nothing has changed for TIME. The total wait is limited to " \
@@ -235,6 +234,8 @@
     SWITCH(JOB, "job",                                                                             \
            "Run the command once, and exit with its status. No change interrupts it. If the app "  \
            "has only jobs, one run tries the candidate. It needs no --port.")                      \
+    SWITCH(KEEP_DATA, "keep-data", "Take over the data of this machine's single node.",            \
+           .conflicts = ARGS_LIST(ARGS_RESTORE))                                                   \
     SWITCH(KEEP_ORDER, "keep-order",                                                               \
            "Keep settings in the order of the layers instead of sorting them.",                    \
            .conflicts = ARGS_LIST(ARGS_NO_KEEP_ORDER))                                             \
@@ -262,6 +263,8 @@
         LIMIT, "limit", "N", NUMBER, limit, NULL,                                                  \
         USES(IN("kv list", "List at most N keys."),                                                \
              IN("kv log", "List at most N versions, or all if N is 0.", .default_value = "100")))  \
+    VALUE(MACHINE, "machine", "NAME", NAME, machine,                                               \
+          "With `--app` or `--service`, name the machine in the description of its token.")        \
     VALUE(MAX_AGE, "max-age", "TIME", AGE, max_age_ms,                                             \
           "How long to keep old versions, such as 30d. With 0, there is no limit.")                \
     VALUE(MAX_FAILURES, "max-failures", "N", NAME, max_failures,                                   \
@@ -359,10 +362,12 @@
           "Shell command that makes the program reload its files, instead of a restart. The "      \
           "version is rejected if it fails or exceeds `--validate-timeout`.",                      \
           .conflicts = ARGS_LIST(ARGS_SIGNAL, ARGS_JOB))                                           \
-    SWITCH(RENEW, "renew", "Only renew the certificate, without contacting the cluster.",          \
+    SWITCH(RENEW, "renew", "Only renew the certificate, without a working cluster.",               \
            .conflicts = ARGS_LIST(ARGS_APP))                                                       \
     SWITCH(REQUIRE_KEYS, "require-keys",                                                           \
            "Treat a prefix without keys as an error: do not start or restart the command.")        \
+    VALUE(RESTORE, "restore", "FILE", FILE_NAME, restore,                                          \
+          "Start the new cluster with the data of this backup.")                                   \
     SWITCH(RESTART_CANARY, "restart-canary",                                                       \
            "Restart the first canary instead of reloading it, to prove that the program can "      \
            "start with the new version.")                                                          \

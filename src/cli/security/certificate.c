@@ -16,6 +16,10 @@ enum {
     BACKDATE_S = 3600, /* for hosts whose clock is behind */
     KEY_ID_SIZE = 20,
     HOST_SIZE_MAX = 253,
+    P256_SIZE = 32,
+    KEY_ATTEMPTS_MAX = 128,
+    NODE_POSITION = 1, /* among the names that node_describe() adds */
+    HOST_POSITION = 5,
 };
 
 /* A certificate being built. Keeps the first GnuTLS error; later steps are harmless. */
@@ -178,13 +182,35 @@ static const char *sign(struct draft *draft, uint64_t days, const struct certifi
     return draft->error < 0 ? gnutls_strerror(draft->error) : NULL;
 }
 
+/* RFC 5915 requires 32 bytes, but GnuTLS exports the private number as a signed integer of any length. Choosing a number
+ * that has this length costs one bit, and keeps the key valid when GnuTLS exports it again. */
+static gnutls_x509_privkey_t key_generate(void)
+{
+    gnutls_x509_privkey_t key = NULL;
+
+    for (int i = 0; i < KEY_ATTEMPTS_MAX && gnutls_x509_privkey_init(&key) >= 0; i++) {
+        gnutls_datum_t number = {.data = NULL};
+        if (gnutls_x509_privkey_generate(
+                key, GNUTLS_PK_ECDSA, GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1), 0) >= 0 &&
+            gnutls_x509_privkey_export_ecc_raw(key, NULL, NULL, NULL, &number) >= 0) {
+            const bool fits =
+                number.size == P256_SIZE && number.data[0] > 0 && number.data[0] < 0x80;
+            gnutls_memset(number.data, 0, number.size);
+            gnutls_free(number.data);
+            if (fits) {
+                return key;
+            }
+        }
+        gnutls_x509_privkey_deinit(key);
+    }
+    return NULL;
+}
+
 const char *certificate_make(const struct certificate_request *request,
                              const struct certificate_ca *ca, struct certificate *ret)
 {
-    *ret = (struct certificate){.crt = NULL};
-    if (gnutls_x509_crt_init(&ret->crt) < 0 || gnutls_x509_privkey_init(&ret->key) < 0 ||
-        gnutls_x509_privkey_generate(ret->key, GNUTLS_PK_ECDSA,
-                                     GNUTLS_CURVE_TO_BITS(GNUTLS_ECC_CURVE_SECP256R1), 0) < 0) {
+    *ret = (struct certificate){.key = key_generate()};
+    if (ret->key == NULL || gnutls_x509_crt_init(&ret->crt) < 0) {
         return "GnuTLS cannot make a P-256 key";
     }
     struct draft draft = {.crt = ret->crt};
@@ -303,6 +329,50 @@ int64_t certificate_expiry(struct rk_bytes pem)
 int64_t certificate_activation(struct rk_bytes pem)
 {
     return time_get(pem, gnutls_x509_crt_get_activation_time);
+}
+
+bool certificate_is_same(struct rk_bytes pem, struct rk_bytes other)
+{
+    struct tls_certs first = {.at = NULL};
+    struct tls_certs second = {.at = NULL};
+    const bool is_same = certs_parse(pem, &first) && certs_parse(other, &second) &&
+                         gnutls_x509_crt_equals(first.at[0], second.at[0]) != 0;
+
+    tls_certs_done(&first);
+    tls_certs_done(&second);
+    return is_same;
+}
+
+static bool name_get(gnutls_x509_crt_t crt, unsigned int position, char ret[CERTIFICATE_NAME_SIZE])
+{
+    char raw[CERTIFICATE_NAME_SIZE] = "";
+    size_t size = sizeof(raw) - 1;
+    const int type = gnutls_x509_crt_get_subject_alt_name(crt, position, raw, &size, NULL);
+
+    if (type == GNUTLS_SAN_DNSNAME && certificate_is_host(raw)) {
+        memcpy(ret, raw, sizeof(raw));
+        return true;
+    }
+    return type == GNUTLS_SAN_IPADDRESS &&
+           inet_ntop(size == 4 ? AF_INET : AF_INET6, raw, ret, CERTIFICATE_NAME_SIZE) != NULL;
+}
+
+struct certificate_names certificate_names(struct rk_bytes pem)
+{
+    struct certificate_names names = {.node = ""};
+    struct tls_certs certs = {.at = NULL};
+    char name[CERTIFICATE_NAME_SIZE];
+
+    if (certs_parse(pem, &certs) && name_get(certs.at[0], NODE_POSITION, names.node) &&
+        name_get(certs.at[0], HOST_POSITION, names.host)) {
+        for (unsigned int i = 1;
+             i < CERTIFICATE_HOSTS_MAX && name_get(certs.at[0], HOST_POSITION + i, name); i++) {
+            const size_t used = strlen(names.further);
+            (void)snprintf(names.further + used, sizeof(names.further) - used, ",%s", name);
+        }
+    }
+    tls_certs_done(&certs);
+    return names;
 }
 
 /* Finds the CA certificate that matches the key. If several do, chooses the one that expires last. */

@@ -10,7 +10,11 @@
 #include "base/buf.h"
 #include "tls/pem.h"
 
-enum { CERTIFICATE_HOSTS_MAX = 32, CERTIFICATE_PEM_SIZE_MAX = 1 << 20 };
+enum {
+    CERTIFICATE_HOSTS_MAX = 32,
+    CERTIFICATE_NAME_SIZE = 260,
+    CERTIFICATE_PEM_SIZE_MAX = 1 << 20
+};
 
 enum certificate_kind {
     CERTIFICATE_CA,
@@ -71,6 +75,19 @@ const char *certificate_check_node(struct rk_bytes pem, struct rk_bytes cas, con
 int64_t certificate_expiry(struct rk_bytes pem);
 /* Likewise for the start of its validity. */
 int64_t certificate_activation(struct rk_bytes pem);
+
+/* Whether both PEM texts begin with the same certificate. */
+bool certificate_is_same(struct rk_bytes pem, struct rk_bytes other);
+
+/* The NAME=HOST,FURTHER... from which certificate_make() has made a node's certificate. */
+struct certificate_names {
+    char node[CERTIFICATE_NAME_SIZE];
+    char host[CERTIFICATE_NAME_SIZE];
+    char further[CERTIFICATE_HOSTS_MAX * CERTIFICATE_NAME_SIZE]; /* a comma precedes each */
+};
+
+/* All are empty if `pem` has no certificate. */
+struct certificate_names certificate_names(struct rk_bytes pem);
 
 /* Whether `text` is an IP address or a DNS name, which may start with "*.". */
 bool certificate_is_host(const char *text);

@@ -3,9 +3,11 @@
 
 #include "cli/output.h"
 #include "cli/setup/backups.h"
+#include "cli/setup/first_data.h"
 #include "cli/setup/member_files.h"
 #include "cli/setup/node_process.h"
 #include "cli/setup/private_folder.h"
+#include "cli/setup/renewal.h"
 #include "cli/setup/requests.h"
 #include "cli/setup/single_node.h"
 
@@ -17,6 +19,8 @@ static const char restart_marker[] = "restart-needed";
 struct init {
     struct site site;
     struct path folder; /* the private one */
+    const char *source; /* that folder, or the copy in --private */
+    bool restores;
     struct path ca;
     struct invitation own; /* its token is the management token */
     char address[INVITATION_ADDRESS_SIZE];
@@ -25,14 +29,15 @@ struct init {
 /* A second cluster with the same CA and token would be accepted by the first one's clients. */
 static bool folder_is_unused(const struct init *init)
 {
-    if (!path_exists(path_join(init->folder.text, "addresses").text)) {
+    if (init->restores || !path_exists(path_join(init->source, "addresses").text)) {
         return true;
     }
     cli_note(init->site.cli,
              "%s belongs to an existing cluster; use `raftkv cluster invite` and `raftkv cluster "
-             "join` to make this machine a member. If that cluster is lost for good, delete "
-             "%s/addresses to create a new one with the same keys",
-             init->folder.text, init->folder.text);
+             "join` to make this machine a member. If that cluster is lost for good, pass "
+             "--restore BACKUP, or delete "
+             "%s/addresses to create an empty one with the same keys",
+             init->source, init->source);
     return false;
 }
 
@@ -42,15 +47,20 @@ static bool config_edit(const struct site *site, const char *const settings[][2]
            site_edit(site, "raftkv.conf", SITE_PUBLIC, settings);
 }
 
-/* Fails if a node that client.env lists still has the data of the cluster with this folder's CA. */
+/* Fails if a node that client.env or the folder lists still has the data of the cluster with this folder's CA. */
 static bool members_are_gone(struct init *init)
 {
     struct cli *cli = init->site.cli;
-    const struct path ca = path_join(init->folder.text, "ca.pem");
+    const struct path ca = path_join(init->source, "ca.pem");
     char list[ADDRESS_LIST_SIZE];
+    char known[ADDRESS_LIST_SIZE];
     char reason[REASON_SIZE];
 
-    if (!site_setting(&init->site, "client.env", "RAFTKV_ADDR", list, sizeof(list))) {
+    (void)site_setting(&init->site, "client.env", "RAFTKV_ADDR", list, sizeof(list));
+    if (process_read_line(path_join(init->source, "addresses").text, known, sizeof(known))) {
+        address_list_add(list, known);
+    }
+    if (list[0] == '\0') {
         return true;
     }
     bool are_gone = requests_connect(cli, list, ca.text, init->own.fields[INVITATION_TOKEN]);
@@ -62,6 +72,7 @@ static bool members_are_gone(struct init *init)
         if (!are_gone) {
             cli_note(cli,
                      "the node at %s still has the cluster's data, so no new cluster was created; "
+                     "stop it, or "
                      "see \"Disaster recovery\" in the manual",
                      address);
         }
@@ -75,28 +86,41 @@ static void data_loss_report(const struct init *init)
     cli_note(init->site.cli,
              "this member has lost its data. If the other members have a quorum, replace it with "
              "`raftkv cluster invite` and `raftkv cluster join`. If no member has the data, stop "
-             "all nodes, move the contents of their data directories elsewhere, delete "
-             "%s/addresses, and repeat this command. That creates an empty cluster with the same "
-             "keys, into which you can restore a backup. See \"Disaster recovery\" in the manual",
+             "all nodes, move the contents of their data directories elsewhere, and repeat this "
+             "command with --restore BACKUP. For an empty cluster with the same keys, delete "
+             "%s/addresses instead. See \"Disaster recovery\" in the manual",
              init->folder.text);
 }
 
-/* A member without data creates a cluster only if the operator has asked for that by deleting `addresses`. */
+/* Whether the command has yet to reach bootstrap_end(). */
+static bool is_unfinished(const struct site *site)
+{
+    struct path value;
+
+    return site_setting(site, "raftkv.conf", "acl-initial-token-file", value.text, PATH_MAX);
+}
+
+static bool has_data(const struct site *site)
+{
+    struct path value;
+
+    return !site_setting(site, "raftkv.conf", "data-dir", value.text, PATH_MAX) ||
+           path_exists(path_join(value.text, "raft.db").text);
+}
+
+/* A member without data creates a cluster only with --restore, or if the operator has deleted `addresses`. */
 static bool member_prepare(struct init *init)
 {
     const struct site *site = &init->site;
-    struct path value;
 
-    if (site_setting(site, "raftkv.conf", "acl-initial-token-file", value.text, PATH_MAX) ||
-        !site_setting(site, "raftkv.conf", "data-dir", value.text, PATH_MAX) ||
-        path_exists(path_join(value.text, "raft.db").text)) {
+    if (is_unfinished(site) || has_data(site)) {
         return true;
     }
-    if (path_exists(path_join(init->folder.text, "addresses").text)) {
+    if (!init->restores && path_exists(path_join(init->source, "addresses").text)) {
         data_loss_report(init);
         return false;
     }
-    value = site_path(site, "initial.token");
+    const struct path value = site_path(site, "initial.token");
     return members_are_gone(init) &&
            site_install(site, "initial.token", SITE_NODE_SECRET,
                         init->own.fields[INVITATION_TOKEN]) &&
@@ -106,27 +130,57 @@ static bool member_prepare(struct init *init)
                                                       {NULL, NULL}});
 }
 
+static bool restore_check(const struct init *init, const char *backup)
+{
+    const struct site *site = &init->site;
+
+    if (member_files_exist(site) && has_data(site) && !is_unfinished(site)) {
+        cli_note(site->cli,
+                 "this member already has data, so nothing was restored. To keep the data, omit "
+                 "--restore. To replace it in a working cluster, use `raftkv snapshot restore`. To "
+                 "start anew, stop all nodes, and move the contents of %s elsewhere",
+                 site->data.text);
+        return false;
+    }
+    return first_data_check(site, backup, init->source);
+}
+
+/* The copy does not get the original's addresses until the cluster exists. */
+static bool folder_import(struct init *init)
+{
+    return private_folder_read(init->site.cli, init->source, "ca.pem", &init->own, INVITATION_CA) &&
+           private_folder_read(init->site.cli, init->source, "management.token", &init->own,
+                               INVITATION_TOKEN) &&
+           member_files_check_cluster(&init->site, &init->own) &&
+           ((member_files_exist(&init->site) && has_data(&init->site)) || members_are_gone(init)) &&
+           private_folder_import(&init->site, init->source);
+}
+
 static bool files_prepare(struct init *init, const struct args *args)
 {
     struct site *site = &init->site;
     const char *folder = init->folder.text;
     const bool is_new = !member_files_exist(site);
 
-    if (!member_files_check_member(site, &init->own)) {
+    if (!member_files_check_member(site, &init->own) ||
+        (init->restores && !restore_check(init, args->restore))) {
         return false;
     }
-    if (!path_exists(folder) && (!is_new || path_exists(site_path(site, "client.env").text))) {
+    if (args->private_folder == NULL && !path_exists(folder) &&
+        (!is_new || path_exists(site_path(site, "client.env").text))) {
         cli_note(site->cli,
                  "this machine has already joined a cluster; to administer that cluster from "
                  "here, copy its private folder to %s",
                  folder);
         return false;
     }
-    if (is_new &&
-        !(folder_is_unused(init) && single_node_check(site) && private_folder_create(site))) {
+    if ((is_new && !(folder_is_unused(init) && single_node_check(site))) ||
+        (args->private_folder != NULL && !folder_import(init)) ||
+        (is_new && !private_folder_create(site))) {
         return false;
     }
-    return private_folder_issue(site->cli, folder, args, &init->own) &&
+    const struct certificate_names kept = renewal_installed_names(site);
+    return private_folder_issue(site->cli, folder, args, is_new ? "" : kept.further, &init->own) &&
            private_folder_share(site->cli, folder, &init->own) &&
            private_folder_read(site->cli, folder, "management.token", &init->own,
                                INVITATION_TOKEN) &&
@@ -226,8 +280,8 @@ static bool node_configure(struct init *init, const struct args *args)
     struct site *site = &init->site;
     const struct path marker = site_path(site, restart_marker);
     struct path token;
-    const bool is_bootstrapping =
-        site_setting(site, "raftkv.conf", "acl-initial-token-file", token.text, PATH_MAX);
+    char expires[RENEWAL_TIME_SIZE];
+    const bool is_bootstrapping = is_unfinished(site);
     const bool could_bootstrap =
         is_bootstrapping ||
         site_setting(site, "raftkv.conf", "initial-cluster", token.text, PATH_MAX);
@@ -238,8 +292,12 @@ static bool node_configure(struct init *init, const struct args *args)
         args_has(args, ARGS_DNS) ||
         ((is_bootstrapping || serves_dns) && init->own.fields[INVITATION_DNS_TOKEN] != NULL);
 
-    if (!node_process_start(site) || !node_wait(init, is_bootstrapping) ||
-        (wants_dns && !dns_enable(init)) || (could_bootstrap && !bootstrap_end(init))) {
+    const bool is_started = renewal_is_needed(site, &init->own)
+                                ? renewal_run(site, &init->own, expires)
+                                : node_process_start(site);
+    if (!is_started || !node_wait(init, is_bootstrapping) ||
+        (init->restores && !first_data_restore(site, args)) || (wants_dns && !dns_enable(init)) ||
+        (could_bootstrap && !bootstrap_end(init))) {
         return false;
     }
     return !path_exists(marker.text) ||
@@ -294,6 +352,8 @@ static bool init_run(struct init *init, const struct args *args)
         return false;
     }
     init->folder = site_path(site, "private");
+    init->source = args->private_folder != NULL ? args->private_folder : init->folder.text;
+    init->restores = args->restore != NULL;
     init->ca = site_path(site, "ca.pem");
     if (!files_prepare(init, args)) {
         return false;
@@ -309,7 +369,7 @@ enum cli_exit cmd_cluster_init(struct cli *cli, const struct args *args)
 {
     struct init init = {.address = ""};
 
-    if (!private_folder_issue(cli, NULL, args, &init.own)) {
+    if (!private_folder_issue(cli, NULL, args, "", &init.own)) {
         return CLI_USAGE;
     }
     site_find(cli, args, &init.site);

@@ -15,6 +15,7 @@
 #include "cli/security/acl_grants.h"
 #include "cli/setup/member_files.h"
 #include "cli/setup/private_folder.h"
+#include "cli/setup/renewal.h"
 #include "cli/setup/requests.h"
 #include "cli/terminal.h"
 
@@ -38,6 +39,7 @@ struct invite {
     struct path ca;
     struct invitation invitation;
     json_t *members;
+    bool is_member; /* one of them has the invited name */
 };
 
 /* -- the cluster -- */
@@ -236,6 +238,7 @@ static bool node_invite(struct invite *invite)
         reply_take_text(member, "name", other, sizeof(other));
         reply_take_text(member, "peer_address", peer, sizeof(peer));
         const bool is_there = strncmp(peer, prefix, strlen(prefix)) == 0;
+        invite->is_member |= strcmp(other, name) == 0;
         if (strcmp(other, name) != 0) {
             if (is_there) {
                 cli_note(cli, "%s has the address %s; invite it under that name, or remove it",
@@ -366,8 +369,15 @@ static bool invitation_make(struct invite *invite, const struct args *args)
         return private_folder_read(cli, folder, "ca.pem", &invite->invitation, INVITATION_CA) &&
                members_fetch(invite, args) && programs_invite(invite, args);
     }
-    return private_folder_issue(cli, folder, args, &invite->invitation) &&
-           (args_has(args, ARGS_RENEW) || (members_fetch(invite, args) && node_invite(invite)));
+    if (!private_folder_issue(cli, folder, args, "", &invite->invitation) ||
+        !(args_has(args, ARGS_RENEW) || (members_fetch(invite, args) && node_invite(invite)))) {
+        return false;
+    }
+    if (!args_has(args, ARGS_RENEW) && !invite->is_member) {
+        return true;
+    }
+    const struct certificate_names kept = renewal_served_names(&invite->invitation);
+    return private_folder_issue(cli, folder, args, kept.further, &invite->invitation);
 }
 
 static enum cli_exit usage_check(const struct cli *cli, const struct args *args,
@@ -392,7 +402,7 @@ static enum cli_exit usage_check(const struct cli *cli, const struct args *args,
     if (apps->count > 0 && !invitation_is_app(apps->values[0])) {
         return cli_fail(cli, CLI_USAGE, "--app: expected the name of an app, such as shop/prod");
     }
-    if (is_member && !private_folder_issue(cli, NULL, args, invitation)) {
+    if (is_member && !private_folder_issue(cli, NULL, args, "", invitation)) {
         return CLI_USAGE;
     }
     if (terminal_is_output()) {

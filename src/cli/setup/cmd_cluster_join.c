@@ -2,15 +2,14 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/text/rfc3339.h"
 #include "cli/output.h"
-#include "cli/security/certificate.h"
 #include "cli/setup/admission.h"
 #include "cli/setup/backups.h"
 #include "cli/setup/local_proxy.h"
 #include "cli/setup/member_files.h"
 #include "cli/setup/node_process.h"
 #include "cli/setup/private_folder.h"
+#include "cli/setup/renewal.h"
 #include "cli/setup/requests.h"
 #include "cli/setup/single_node.h"
 
@@ -21,7 +20,7 @@ struct join {
     struct invitation invitation;
     struct path ca; /* that the requests trust */
     char address[INVITATION_ADDRESS_SIZE];
-    char expires[64]; /* of a renewed certificate that the node serves */
+    char expires[RENEWAL_TIME_SIZE]; /* of a renewed certificate that the node serves */
 };
 
 /* -- a machine for programs -- */
@@ -111,44 +110,6 @@ static bool app_join(struct join *join)
 
 /* -- a renewal -- */
 
-/* Does not wait for readiness: if several certificates have expired, there is no quorum until the next is renewed. */
-static bool certificate_wait(struct join *join)
-{
-    struct site *site = &join->site;
-    char *const *fields = join->invitation.fields;
-    const uint64_t expires_ms =
-        1000 * (uint64_t)certificate_expiry(output_text(fields[INVITATION_CERTIFICATE]));
-    char reason[REASON_SIZE];
-    bool is_reloaded = false;
-
-    for (;;) {
-        /* Only a node that this command started is known to have read the new file. */
-        if (!is_reloaded && site->child == 0) {
-            if (!node_process_reload(site)) {
-                return false;
-            }
-            is_reloaded = true;
-        }
-        json_t *status = requests_node_status(site->cli, join->address, reason, sizeof(reason));
-        uint64_t served_ms = 0;
-        reply_take_text(json_object_get(status, "tls"), "expires", join->expires,
-                        sizeof(join->expires));
-        const bool is_served =
-            rk_rfc3339_parse(join->expires, &served_ms) && served_ms == expires_ms;
-        if (status != NULL) {
-            (void)snprintf(reason, sizeof(reason), "its log may have event=reload_refused");
-        }
-        json_decref(status);
-        if (is_served) {
-            return true;
-        }
-        if (!node_process_check(site) ||
-            !site_wait(site, "the node to use the new certificate: %s", reason)) {
-            return false;
-        }
-    }
-}
-
 static bool renew(struct join *join)
 {
     struct site *site = &join->site;
@@ -156,8 +117,7 @@ static bool renew(struct join *join)
     member_files_address(site, join->address);
     join->ca = site_path(site, "ca.pem");
     site->cli->credentials.ca = join->ca.text;
-    return member_files_renew(site, &join->invitation) && node_process_start(site) &&
-           certificate_wait(join);
+    return renewal_run(site, &join->invitation, join->expires);
 }
 
 static void renewal_print(const struct join *join)

@@ -3,7 +3,6 @@
 #include <errno.h>
 #include <netdb.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "cli/input.h"
@@ -190,26 +189,6 @@ bool member_files_create(struct site *site, const struct invitation *invitation,
            (initial_token == NULL ||
             site_install(site, "initial.token", SITE_NODE_SECRET, initial_token)) &&
            config_write(site, invitation);
-}
-
-bool member_files_renew(const struct site *site, const struct invitation *invitation)
-{
-    const struct path path = site_path(site, "node.pem");
-    const struct rk_bytes offered = output_text(invitation->fields[INVITATION_CERTIFICATE]);
-    struct rk_buf installed;
-
-    rk_buf_init(&installed, CERTIFICATE_PEM_SIZE_MAX);
-    const int64_t installed_s = input_try_text(path.text, &installed)
-                                    ? certificate_activation(rk_buf_bytes(&installed))
-                                    : 0;
-    rk_buf_done(&installed);
-    /* A certificate that is not valid yet must remain replaceable. */
-    if (installed_s > certificate_activation(offered) && installed_s <= time(NULL)) {
-        cli_note(site->cli, "the invitation is older than the certificate in %s; create a new one",
-                 path.text);
-        return false;
-    }
-    return site_write(site, path.text, SITE_NODE_SECRET, offered);
 }
 
 bool member_files_set_client(const struct site *site, const char *addresses, const char *token_file)

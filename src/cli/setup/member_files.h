@@ -21,8 +21,6 @@ bool member_files_check_member(const struct site *site, const struct invitation 
 /* Sets the single node aside and writes all files. With `initial_token`, the node will bootstrap a cluster. */
 bool member_files_create(struct site *site, const struct invitation *invitation,
                          const char *initial_token);
-/* Replaces node.pem, unless that is newer. It holds both the certificate and the key, so that the two change atomically. */
-bool member_files_renew(const struct site *site, const struct invitation *invitation);
 
 /* Returns the node's client address according to raftkv.conf. */
 void member_files_address(const struct site *site, char ret[INVITATION_ADDRESS_SIZE]);

@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/equal.h"
 #include "base/uuid.h"
 #include "cli/input.h"
 #include "cli/output.h"
@@ -80,6 +81,51 @@ bool private_folder_create(const struct site *site)
                          file_ensure(site, "private/shared.conf", output_text(shared_settings));
     key_file_free(keys);
     return is_done;
+}
+
+static bool file_import(const struct site *site, const char *folder, const char *name, bool writes)
+{
+    const struct path from = path_join(folder, name);
+    const struct path to = path_join(site_path(site, "private").text, name);
+    struct rk_buf text;
+    struct rk_buf old;
+
+    rk_buf_init(&text, CERTIFICATE_PEM_SIZE_MAX);
+    rk_buf_init(&old, CERTIFICATE_PEM_SIZE_MAX);
+    bool is_done = input_read_text(site->cli, site->cli->what, from.text, &text) == RK_OK;
+    if (is_done && !path_exists(to.text)) {
+        is_done = !writes || site_write(site, to.text, SITE_SECRET, rk_buf_bytes(&text));
+    } else if (is_done && !(input_try_text(to.text, &old) &&
+                            rk_bytes_equal(rk_buf_bytes(&old), rk_buf_bytes(&text)))) {
+        cli_note(
+            site->cli,
+            "%s differs from %s; omit --private, or move this machine's private folder elsewhere",
+            to.text, from.text);
+        is_done = false;
+    }
+    rk_buf_done(&text);
+    rk_buf_done(&old);
+    return is_done;
+}
+
+bool private_folder_import(const struct site *site, const char *folder)
+{
+    static const char *const names[] = {"ca.pem", "ca-key.pem", "encryption.keys",
+                                        "management.token", "shared.conf"};
+    const size_t count = sizeof(names) / sizeof(names[0]);
+    bool is_done = true;
+
+    for (size_t i = 0; is_done && i < count; i++) {
+        is_done = file_import(site, folder, names[i], false);
+    }
+    is_done = is_done && site_make_directory(site, site_path(site, "private").text, 0700);
+    for (size_t i = 0; is_done && i < count; i++) {
+        is_done = file_import(site, folder, names[i], true);
+    }
+    /* An earlier run may have replaced the DNS token. */
+    return is_done && (!path_exists(path_join(folder, "dns.token").text) ||
+                       path_exists(site_path(site, "private/dns.token").text) ||
+                       file_import(site, folder, "dns.token", true));
 }
 
 bool private_folder_protect(const struct site *site)
@@ -158,12 +204,13 @@ static bool certificate_issue(const struct cli *cli, const char *folder,
 }
 
 bool private_folder_issue(const struct cli *cli, const char *folder, const struct args *args,
-                          struct invitation *invitation)
+                          const char *kept, struct invitation *invitation)
 {
     struct certificate_request request = {.kind = CERTIFICATE_NODE, .days = args->days};
     char text[4096];
 
-    if (snprintf(text, sizeof(text), "%s", args->words[2]) >= (int)sizeof(text) ||
+    if (snprintf(text, sizeof(text), "%s%s", args->words[2],
+                 strchr(args->words[2], ',') == NULL ? kept : "") >= (int)sizeof(text) ||
         !operand_parse(text, &request)) {
         cli_note(cli,
                  "expected NAME=HOST, such as n1=10.0.0.1: a name of up to 64 letters, digits, "

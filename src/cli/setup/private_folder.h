@@ -17,6 +17,9 @@
 /* Creates the site's private folder, and those of its first five files that are missing. */
 bool private_folder_create(const struct site *site);
 
+/* Copies the files of `folder`, except its addresses, into the site's private folder. Fails if one differs there. */
+bool private_folder_import(const struct site *site, const char *folder);
+
 /* Closes the site's private folder, if it has one, to other users. A restored copy may have lost its modes. */
 bool private_folder_protect(const struct site *site);
 
@@ -24,9 +27,10 @@ bool private_folder_protect(const struct site *site);
 bool private_folder_read(const struct cli *cli, const char *folder, const char *name,
                          struct invitation *invitation, enum invitation_field field);
 
-/* Parses NAME=HOST[,HOST]..., and sets the name and host. With `folder`, also sets the CA and a new certificate. */
+/* Parses NAME=HOST[,HOST]..., and sets the name and host. With `folder`, also sets the CA and a new certificate.
+ * If the operand has only one host, the certificate also gets `kept`, in which a comma precedes each name. */
 bool private_folder_issue(const struct cli *cli, const char *folder, const struct args *args,
-                          struct invitation *invitation);
+                          const char *kept, struct invitation *invitation);
 
 /* Sets the encryption keys, the shared settings and the DNS token, if there is one. */
 bool private_folder_share(const struct cli *cli, const char *folder, struct invitation *invitation);

@@ -61,7 +61,7 @@ static const struct {
 } own_help[] = {
     {{"kv", "export"}, "one file per key", "certificate"},
     {{"tls", "renew"}, "holds the CA", "per key"},
-    {{"tls", "init"}, "default: 3650", "730"},
+    {{"tls", "init"}, "default: 3650", "default: 36500"},
     {{"kv", "get"}, "as a prefix", "folder"},
     {{"kv", "revert"}, "as a folder", "as a prefix"},
     {{"kv", "diff"}, "  --from POINT\n", "Consul"},
