@@ -170,11 +170,30 @@ purging_leaves_no_file() {
     not says . find /etc /usr /var/lib /var/log -name '*raftkv*'
 }
 
+# Up to version 0.5.0, raftkv.conf was a conffile. The --refuse options undo any that the system's dpkg.cfg forces.
+upgrade_from_a_conffile_asks_nothing() {
+    local package
+    cd "$(mktemp -d)"
+    install -D -m 644 /dev/null model$CONF
+    install -d -m 755 model/DEBIAN
+    echo $CONF >model/DEBIAN/conffiles
+    printf '%s\n' 'Package: raftkv' 'Version: 0.1' 'Architecture: all' 'Maintainer: none' 'Description: model' \
+        >model/DEBIAN/control
+    dpkg-deb --build model
+    dpkg --install model.deb
+    echo 'node-id = mine' | tee own.conf >$CONF
+    for package in old new; do
+        dpkg --refuse-confold,confdef --install /srv/$package.deb
+        cmp own.conf $CONF
+    done
+    purging_leaves_no_file
+}
+
 first_of_three_starts_and_says_what_it_waits_for() {
     echo '127.0.0.1 n2.test n3.test' >>/etc/hosts
     mkdir /etc/raftkv
     printf '%s\n' 'node-id = n1' "initial-cluster = $MEMBERS" >$CONF
-    apt-get -qy -o Dpkg::Options::=--force-confold install /srv/new.deb
+    apt-get -qy install /srv/new.deb
     systemctl is-active raftkvd
     says '^waiting: .' unit StatusText
 }
@@ -194,7 +213,7 @@ failed_start_and_missing_node_are_explained() {
     dpkg --purge raftkv
     mkdir -p /etc/raftkv
     echo 'no-such-setting = 1' >$CONF
-    says 'did not start.*journalctl' sh -c 'dpkg --force-confold --install /srv/new.deb 2>&1'
+    says 'did not start.*journalctl' sh -c 'dpkg --install /srv/new.deb 2>&1'
     says 'default address.*RAFTKV_ADDR' sh -c '! raftkv status 2>&1'
     not says 'default address' sh -c '! raftkv status --addr 127.0.0.1 2>&1'
 }
@@ -251,6 +270,7 @@ step watchdog_restarts_a_node_that_hangs
 step credentials_give_the_node_tls
 step removing_stops_the_node_and_keeps_its_data
 step purging_leaves_no_file
+step upgrade_from_a_conffile_asks_nothing
 step first_of_three_starts_and_says_what_it_waits_for
 step confined_node_resolves_the_names_of_its_peers
 step failed_start_and_missing_node_are_explained
