@@ -9,6 +9,7 @@
 #include "cli/auto_login.h"
 #include "cli/commands.h"
 #include "cli/defaults.h"
+#include "cli/defaults_refresh.h"
 #include "cli/flags.h"
 #include "cli/help.h"
 #include "cli/output.h"
@@ -120,6 +121,7 @@ static enum cli_exit nodes_choose(struct cli *cli, const char *addr, const struc
 
 static enum cli_exit command_run(struct cli *cli, const char *addr, struct args *args)
 {
+    static struct defaults defaults; /* the credentials point into it */
     const struct command *command = command_find(args->words);
     char name[COMMAND_NAME_SIZE];
 
@@ -142,7 +144,6 @@ static enum cli_exit command_run(struct cli *cli, const char *addr, struct args 
         return usage(cli, args, message, "");
     }
     if (!args_list_contains(command->flags, ARGS_OFFLINE)) {
-        static struct defaults defaults; /* the credentials point into it */
         if (!defaults_load(args->addr != NULL ? args->addr : addr, &defaults)) {
             return cli_fail(cli, CLI_USAGE, "RAFTKV_CLIENT_ENV: %s: %s", defaults.source,
                             strerror(errno));
@@ -162,7 +163,13 @@ static enum cli_exit command_run(struct cli *cli, const char *addr, struct args 
         fprintf(cli->err, "raftkv: %s: warning: %s is world-readable\n", cli->what,
                 args->encryption_key_file);
     }
-    return nodes_choose(cli, addr, args) == CLI_DONE ? command->run(cli, args) : CLI_USAGE;
+    if (nodes_choose(cli, addr, args) != CLI_DONE) {
+        return CLI_USAGE;
+    }
+    if (args->addr == NULL && addr == defaults.addr) {
+        defaults_refresh(cli, &defaults, args->words[0]);
+    }
+    return command->run(cli, args);
 }
 
 enum cli_exit cmd_help(struct cli *cli, const struct args *args)

@@ -9,6 +9,7 @@
 #include "base/text/json_write.h"
 #include "cli/call.h"
 #include "cli/cluster/exposure.h"
+#include "cli/cluster/member_access.h"
 #include "cli/output.h"
 #include "cli/progress.h"
 #include "cli/reply.h"
@@ -463,7 +464,13 @@ enum cli_exit cmd_member_repair(struct cli *cli, const struct args *args)
 enum cli_exit cmd_member_remove(struct cli *cli, const struct args *args)
 {
     const struct change change = {.adds_member = false};
+    const struct member_access access = member_access_find(cli, args->words[2]);
+    const enum cli_exit result = change_run(
+        call_begin(cli, "DELETE", "/v1/cluster/members/", args->words[2]), args, &change);
 
-    return change_run(call_begin(cli, "DELETE", "/v1/cluster/members/", args->words[2]), args,
-                      &change);
+    if (result == CLI_DONE) {
+        member_access_revoke(cli, &access);
+    }
+    json_decref(access.tokens);
+    return result;
 }

@@ -9,6 +9,7 @@
 #include "cli/cli.h"
 #include "cli/cluster/backup_disk.h"
 #include "cli/cluster/backup_download.h"
+#include "cli/cluster/loopback_hosts.h"
 #include "cli/cluster/restore_preview.h"
 #include "cli/cluster/restore_upload.h"
 #include "cli/confirm.h"
@@ -49,14 +50,15 @@ static enum rk_status check_read(void *context, uint64_t offset, uint8_t *to, si
     return backup_disk_read(checking->disk, offset, to, size, ret_size);
 }
 
-static enum rk_status disk_verify(const struct cli *cli, struct backup_disk *disk,
-                                  struct backup_summary *ret, const char **ret_why)
+static enum rk_status disk_verify(const struct cli *cli, const struct args *args,
+                                  struct backup_disk *disk, struct backup_summary *ret,
+                                  const char **ret_why)
 {
     struct checking checking = {.disk = disk};
 
     progress_begin(&checking.progress, cli->err, "checking", NULL, disk->size);
     enum rk_status status = backup_verify(check_read, &checking, UINT64_MAX, ret, ret_why);
-    if (status == RK_CONFLICT && !keyring_is_loaded()) {
+    if (status == RK_CONFLICT && args->encryption_key_file == NULL) {
         status = backup_verify_opaque(check_read, &checking, ret, ret_why);
     }
     progress_end(&checking.progress);
@@ -207,7 +209,7 @@ static enum cli_exit verify(const struct cli *cli, const struct args *args, cons
 
     if (backup_disk_open(&disk, args->words[2], cli->in) != RK_OK) {
         result = cannot(cli, what, args->words[2], strerror(errno));
-    } else if (disk_verify(cli, &disk, &summary, &why) != RK_OK) {
+    } else if (disk_verify(cli, args, &disk, &summary, &why) != RK_OK) {
         result = cannot(cli, what, args->words[2], why);
     } else {
         report(cli, args, verdict, &summary);
@@ -234,7 +236,7 @@ static enum cli_exit keep(const struct cli *cli, const struct args *args, struct
     struct backup_summary summary;
     const char *why = NULL;
 
-    if (disk_verify(cli, disk, &summary, &why) != RK_OK) {
+    if (disk_verify(cli, args, disk, &summary, &why) != RK_OK) {
         return cannot(cli, "save", "the download is not a valid backup and was discarded", why);
     }
     if (backup_disk_publish(disk) != RK_OK) {
@@ -315,6 +317,18 @@ static void backup_token_check(struct cli *cli, const struct args *args)
     rk_buf_done(&text);
 }
 
+/* The preview needs the cluster's keys, which a member has beside its client.env. */
+static void own_keys_load(const struct args *args)
+{
+    char path[PATH_MAX];
+    char message[1024];
+
+    if (!keyring_is_loaded() && defaults_find_file(args->addr, "encryption.keys", path)) {
+        const enum rk_status status = keyring_load(path, false, message, sizeof(message));
+        (void)status; /* the preview then asks for the file */
+    }
+}
+
 /* What is damaged is not even sent. */
 enum cli_exit cmd_snapshot_restore(struct cli *cli, const struct args *args)
 {
@@ -323,14 +337,16 @@ enum cli_exit cmd_snapshot_restore(struct cli *cli, const struct args *args)
     const char *why = NULL;
     enum cli_exit result = CLI_REFUSED;
 
+    own_keys_load(args);
     if (backup_disk_open(&disk, args->words[2], cli->in) != RK_OK) {
         result = cannot(cli, "restore", args->words[2], strerror(errno));
-    } else if (disk_verify(cli, &disk, &summary, &why) != RK_OK) {
+    } else if (disk_verify(cli, args, &disk, &summary, &why) != RK_OK) {
         result = cannot(cli, "restore", args->words[2], why);
     } else if (args_has(args, ARGS_DRY_RUN)) {
         result = restore_preview(cli, args, &disk, &summary) ? CLI_DONE : CLI_INCOMPLETE;
     } else if (is_confirmed(cli, args, &disk, &summary) &&
                restore_upload(cli, args, &disk, &summary)) {
+        loopback_hosts_warn(cli);
         report(cli, args, ": restored: ", &summary);
         backup_token_check(cli, args);
         result = CLI_DONE;

@@ -9,8 +9,8 @@
 #include "base/clock.h"
 #include "base/limits.h"
 #include "cli/output.h"
-#include "cli/process/staged_file.h"
 #include "cli/reply.h"
+#include "cli/staged_file.h"
 
 enum { MAGIC_SIZE = 32 };
 

@@ -8,9 +8,9 @@
 #include "base/min.h"
 #include "base/net/http_status.h"
 #include "base/net/origin.h"
+#include "cli/durable_file.h"
 #include "cli/lookup.h"
 #include "cli/output.h"
-#include "cli/security/durable_file.h"
 
 enum {
     /* Together, these two are the time in which a frozen node is left. */

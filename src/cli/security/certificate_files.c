@@ -6,8 +6,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cli/durable_file.h"
 #include "cli/input.h"
-#include "cli/security/durable_file.h"
 
 void certificate_files_name(const char *dir, const char *name, struct certificate_files *ret)
 {

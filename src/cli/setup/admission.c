@@ -19,6 +19,7 @@ static const char members_path[] = "/v1/cluster/members?consistent";
 struct admission {
     struct site *site;
     const char *name;
+    const char *join_address;
     char client_address[INVITATION_ADDRESS_SIZE];
     char peer_address[INVITATION_ADDRESS_SIZE];
     char reason[REASON_SIZE]; /* for STEP_WAIT */
@@ -153,9 +154,9 @@ static enum step progress_judge(struct admission *admission, const json_t *membe
     if (reply_is_true(member, "wants_vote") && reply_take_number(member, "match_index") == 0 &&
         reply_take_number(member, "snapshot_size") == 0) {
         (void)snprintf(admission->reason, REASON_SIZE,
-                       "the leader to reach %s; check that the members can connect to each "
-                       "other's peer ports",
-                       admission->peer_address);
+                       "the leader to reach %s, and this node to reach %s; check the firewalls of "
+                       "both machines",
+                       admission->peer_address, admission->join_address);
     } else if (reply_is_true(member, "wants_vote") || reply_is_true(member, "changing")) {
         (void)snprintf(admission->reason, REASON_SIZE, "%s to catch up and get its vote: %s",
                        admission->name, detail);
@@ -260,13 +261,12 @@ static enum step step_take(struct admission *admission)
 
 bool admission_run(struct site *site, const struct invitation *invitation)
 {
-    struct admission admission = {.site = site, .name = invitation->fields[INVITATION_NAME]};
-    char *peer = admission.peer_address;
+    struct admission admission = {.site = site,
+                                  .name = invitation->fields[INVITATION_NAME],
+                                  .join_address = invitation->fields[INVITATION_JOIN]};
 
     member_files_address(site, admission.client_address);
-    if (!site_setting(site, "raftkv.conf", "peer-advertise", peer, INVITATION_ADDRESS_SIZE)) {
-        (void)site_setting(site, "raftkv.conf", "peer-listen", peer, INVITATION_ADDRESS_SIZE);
-    }
+    member_files_peer_address(site, admission.peer_address);
     enum step step = step_take(&admission);
     while (step == STEP_WAIT && node_process_check(site) &&
            site_wait(site, "%s", admission.reason)) {

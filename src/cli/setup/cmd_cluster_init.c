@@ -1,6 +1,7 @@
 /* raftkv cluster init. Each step finds out from the files whether it is done, so the command can be repeated. */
 #include <string.h>
 
+#include "cli/cluster/loopback_hosts.h"
 #include "cli/output.h"
 #include "cli/setup/backups.h"
 #include "cli/setup/first_data.h"
@@ -12,9 +13,6 @@
 #include "cli/setup/single_node.h"
 
 enum { REASON_SIZE = 512 };
-
-/* Exists from before a change of raftkv.conf until the node has stopped. */
-static const char restart_marker[] = "restart-needed";
 
 struct init {
     struct site site;
@@ -39,12 +37,6 @@ static bool folder_is_unused(const struct init *init)
              "%s/addresses to create an empty one with the same keys",
              init->source, init->source);
     return false;
-}
-
-static bool config_edit(const struct site *site, const char *const settings[][2])
-{
-    return site_write(site, site_path(site, restart_marker).text, SITE_PUBLIC, output_text("")) &&
-           site_edit(site, "raftkv.conf", SITE_PUBLIC, settings);
 }
 
 /* Fails if a node that client.env or the folder lists still has the data of the cluster with this folder's CA. */
@@ -124,10 +116,11 @@ static bool member_prepare(struct init *init)
     return members_are_gone(init) &&
            site_install(site, "initial.token", SITE_NODE_SECRET,
                         init->own.fields[INVITATION_TOKEN]) &&
-           config_edit(site, (const char *const[][2]){{"join", NULL},
-                                                      {"initial-cluster", NULL},
-                                                      {"acl-initial-token-file", value.text},
-                                                      {NULL, NULL}});
+           node_process_configure(site,
+                                  (const char *const[][2]){{"join", NULL},
+                                                           {"initial-cluster", NULL},
+                                                           {"acl-initial-token-file", value.text},
+                                                           {NULL, NULL}});
 }
 
 static bool restore_check(const struct init *init, const char *backup)
@@ -160,6 +153,7 @@ static bool files_prepare(struct init *init, const struct args *args)
 {
     struct site *site = &init->site;
     const char *folder = init->folder.text;
+    const bool keeps_data = args_has(args, ARGS_KEEP_DATA);
     const bool is_new = !member_files_exist(site);
 
     if (!member_files_check_member(site, &init->own) ||
@@ -174,7 +168,10 @@ static bool files_prepare(struct init *init, const struct args *args)
                  folder);
         return false;
     }
-    if ((is_new && !(folder_is_unused(init) && single_node_check(site))) ||
+    if ((is_new &&
+         !(folder_is_unused(init) &&
+           (keeps_data ? single_node_check_keepable(site, init->own.fields[INVITATION_NAME])
+                       : single_node_check(site)))) ||
         (args->private_folder != NULL && !folder_import(init)) ||
         (is_new && !private_folder_create(site))) {
         return false;
@@ -182,10 +179,15 @@ static bool files_prepare(struct init *init, const struct args *args)
     const struct certificate_names kept = renewal_installed_names(site);
     return private_folder_issue(site->cli, folder, args, is_new ? "" : kept.further, &init->own) &&
            private_folder_share(site->cli, folder, &init->own) &&
+           (!path_exists(path_join(folder, "dns.token").text) ||
+            private_folder_read(site->cli, folder, "dns.token", &init->own,
+                                INVITATION_DNS_TOKEN)) &&
            private_folder_read(site->cli, folder, "management.token", &init->own,
                                INVITATION_TOKEN) &&
            member_files_check_cluster(site, &init->own) &&
            (is_new ? members_are_gone(init) &&
+                         (keeps_data ? single_node_keep(site, &init->own)
+                                     : single_node_set_aside(site)) &&
                          member_files_create(site, &init->own, init->own.fields[INVITATION_TOKEN])
                    : member_prepare(init));
 }
@@ -232,19 +234,18 @@ static bool bootstrap_end(const struct init *init)
     char peer[INVITATION_ADDRESS_SIZE];
 
     invitation_address(init->own.fields[INVITATION_HOST], INVITATION_PEER_PORT, peer);
-    return config_edit(&init->site, (const char *const[][2]){{"acl-initial-token-file", NULL},
-                                                             {"initial-cluster", NULL},
-                                                             {"join", peer},
-                                                             {NULL, NULL}});
+    return node_process_configure(&init->site,
+                                  (const char *const[][2]){{"acl-initial-token-file", NULL},
+                                                           {"initial-cluster", NULL},
+                                                           {"join", peer},
+                                                           {NULL, NULL}});
 }
 
 static bool dns_enable(struct init *init)
 {
     struct site *site = &init->site;
-    const struct path file = site_path(site, "dns.token");
     const char *stored = init->own.fields[INVITATION_DNS_TOKEN];
     char secret[CREDENTIALS_TOKEN_SIZE];
-    char address[INVITATION_ADDRESS_SIZE];
     bool is_valid = false;
 
     (void)snprintf(secret, sizeof(secret), "%s", stored != NULL ? stored : "");
@@ -260,25 +261,13 @@ static bool dns_enable(struct init *init)
                      output_text(secret)))) {
         return false;
     }
-    if (!site_install(site, "dns.token", SITE_NODE_SECRET, secret)) {
-        return false;
-    }
-    if (site_setting(site, "raftkv.conf", "dns-token-file", address, sizeof(address))) {
-        return true;
-    }
-    if (!site_setting(site, "raftkv.conf", "dns-listen", address, sizeof(address))) {
-        invitation_address(init->own.fields[INVITATION_HOST], INVITATION_DNS_PORT, address);
-    }
-    return config_edit(site, (const char *const[][2]){{"dns-listen", address},
-                                                      {"dns-token", NULL},
-                                                      {"dns-token-file", file.text},
-                                                      {NULL, NULL}});
+    return member_files_enable_dns(site, init->own.fields[INVITATION_HOST], secret) &&
+           (node_process_needs_restart(site) || node_process_reload(site));
 }
 
 static bool node_configure(struct init *init, const struct args *args)
 {
     struct site *site = &init->site;
-    const struct path marker = site_path(site, restart_marker);
     struct path token;
     char expires[RENEWAL_TIME_SIZE];
     const bool is_bootstrapping = is_unfinished(site);
@@ -290,8 +279,14 @@ static bool node_configure(struct init *init, const struct args *args)
     /* The folder's DNS token is unknown to a new cluster, and can be after a restore. */
     const bool wants_dns =
         args_has(args, ARGS_DNS) ||
+        (is_bootstrapping &&
+         site_setting(site, "raftkv.conf", "dns-listen", token.text, PATH_MAX)) ||
         ((is_bootstrapping || serves_dns) && init->own.fields[INVITATION_DNS_TOKEN] != NULL);
 
+    /* A single node that keeps its data still runs with its old settings. */
+    if (is_bootstrapping && node_process_needs_restart(site) && !node_process_restart(site)) {
+        return false;
+    }
     const bool is_started = renewal_is_needed(site, &init->own)
                                 ? renewal_run(site, &init->own, expires)
                                 : node_process_start(site);
@@ -300,9 +295,9 @@ static bool node_configure(struct init *init, const struct args *args)
         (could_bootstrap && !bootstrap_end(init))) {
         return false;
     }
-    return !path_exists(marker.text) ||
-           (node_process_stop(site) && site_remove(site, site_path(site, "initial.token").text) &&
-            site_remove(site, marker.text) && node_process_start(site) && node_wait(init, false));
+    return (!node_process_needs_restart(site) ||
+            (node_process_restart(site) && node_wait(init, false))) &&
+           site_remove(site, site_path(site, "initial.token").text);
 }
 
 static bool addresses_record(const struct init *init)
@@ -376,6 +371,13 @@ enum cli_exit cmd_cluster_init(struct cli *cli, const struct args *args)
     const bool is_done = init_run(&init, args);
     if (is_done) {
         summary_print(&init);
+    }
+    if (is_done && args_has(args, ARGS_DNS)) {
+        fputs("An existing member serves DNS after you repeat that pipe for it.\n", cli->out);
+    }
+    if (is_done && args_has(args, ARGS_KEEP_DATA)) {
+        fputs("The node's clients now need its new address, the CA and a token.\n", cli->out);
+        loopback_hosts_warn(cli);
     }
     cli->credentials.ca = NULL;
     site_close(&init.site);

@@ -14,9 +14,11 @@
 #include "cli/output.h"
 #include "cli/security/acl_grants.h"
 #include "cli/setup/member_files.h"
+#include "cli/setup/node_process.h"
 #include "cli/setup/private_folder.h"
 #include "cli/setup/renewal.h"
 #include "cli/setup/requests.h"
+#include "cli/setup/shared_settings.h"
 #include "cli/terminal.h"
 
 enum { SERVICE_NAME_SIZE_MAX = 100 }; /* it becomes part of a policy's name */
@@ -97,6 +99,15 @@ static bool members_fetch(struct invite *invite, const struct args *args)
                  "file must hold both CAs",
                  args->ca != NULL ? args->ca : invite->ca.text);
     }
+    for (size_t i = 0; i < json_array_size(invite->members); i++) {
+        json_t *member = json_array_get(invite->members, i);
+        char client[INVITATION_ADDRESS_SIZE];
+        char peer[INVITATION_ADDRESS_SIZE];
+        reply_take_text(member, "client_address", client, sizeof(client));
+        reply_take_text(member, "peer_address", peer, sizeof(peer));
+        address_resolve_wildcard(client, peer); /* version 0.5.0 advertises it */
+        (void)json_object_set_new(member, "client_address", json_string(client));
+    }
     return invite->members != NULL;
 }
 
@@ -129,6 +140,7 @@ static void addresses_record(const struct invite *invite)
         address_list_add(list, address);
     }
     member_addresses_add(invite, 0, list);
+    /* defaults_refresh() drops this address if the machine does not join. */
     if (invitation_kind(&invite->invitation) == INVITATION_FOR_MEMBER) {
         invitation_address(host, INVITATION_CLIENT_PORT, address);
         address_list_add(list, address);
@@ -223,6 +235,30 @@ static bool member_invite(struct invite *invite)
                                        "Policies", "Name", join_policy.name));
 }
 
+/* An old copy of the folder must not replace a member's token with a deleted one. */
+static bool dns_token_add(struct invite *invite)
+{
+    const struct path file = path_join(invite->folder.text, "dns.token");
+    char secret[CREDENTIALS_TOKEN_SIZE];
+    bool is_valid = false;
+
+    if (!process_read_line(file.text, secret, sizeof(secret))) {
+        return true;
+    }
+    if (!requests_check_token(&invite->site, secret, &is_valid)) {
+        return false;
+    }
+    if (is_valid) {
+        invitation_set(&invite->invitation, INVITATION_DNS_TOKEN, output_text(secret));
+    } else {
+        cli_note(invite->site.cli,
+                 "warning: the token in %s is no longer valid, so the invitation does not set up "
+                 "DNS; repeat `raftkv cluster init` with --dns, and then this pipe",
+                 file.text);
+    }
+    return true;
+}
+
 static bool node_invite(struct invite *invite)
 {
     const struct cli *cli = invite->site.cli;
@@ -261,6 +297,7 @@ static bool node_invite(struct invite *invite)
     if (!member_invite(invite)) {
         return false;
     }
+    shared_settings_adopt(&invite->site, invite->members, &invite->invitation);
     fprintf(cli->err, "The invitation for %s %s. Use it within an hour.\n", name, purpose);
     return true;
 }
@@ -335,13 +372,15 @@ static bool programs_invite(struct invite *invite, const struct args *args)
     const bool is_app = args_has(args, ARGS_APP);
     const struct args_list *names = is_app ? &args->app_identities : &args->services;
     char list[ADDRESS_LIST_SIZE] = "";
-    char description[320];
+    char description[512];
 
     /* Programs use the first node that responds, so each machine gets another order. */
     member_addresses_add(invite, (size_t)(rk_random_u64() % UINT16_MAX), list);
     invitation_set(&invite->invitation, INVITATION_ADDRESSES, output_text(list));
-    (void)snprintf(description, sizeof(description), "A machine that runs %s%s (raftkv cluster)",
-                   names->values[0], names->count > 1 ? " and other services" : "");
+    (void)snprintf(description, sizeof(description), "%s%s runs %s%s (raftkv cluster)",
+                   args->machine != NULL ? args->machine : "A machine",
+                   args->machine != NULL ? ", which" : " that", names->values[0],
+                   names->count > 1 ? " and other services" : "");
     json_t *token = acl_grants_apply(
         args, json_pack("{sss[]s[]}", "Description", description, "Policies", "ServiceIdentities"));
     if (!(is_app ? app_grant(invite, names->values[0], token)
@@ -349,7 +388,17 @@ static bool programs_invite(struct invite *invite, const struct args *args)
         json_decref(token);
         return false;
     }
-    return token_add(invite, token);
+    json_t *made = requests_fetch(&invite->site, "PUT", "/v1/acl/token", token);
+    if (made == NULL) {
+        return false;
+    }
+    char accessor[64];
+    reply_take_text(made, "AccessorID", accessor, sizeof(accessor));
+    invitation_set(&invite->invitation, INVITATION_TOKEN, reply_bytes(made, "SecretID"));
+    json_decref(made);
+    fprintf(invite->site.cli->err, "To revoke this machine's token: raftkv acl token delete %s\n",
+            accessor);
+    return true;
 }
 
 /* -- the command -- */
@@ -370,7 +419,8 @@ static bool invitation_make(struct invite *invite, const struct args *args)
                members_fetch(invite, args) && programs_invite(invite, args);
     }
     if (!private_folder_issue(cli, folder, args, "", &invite->invitation) ||
-        !(args_has(args, ARGS_RENEW) || (members_fetch(invite, args) && node_invite(invite)))) {
+        !(args_has(args, ARGS_RENEW) ||
+          (members_fetch(invite, args) && node_invite(invite) && dns_token_add(invite)))) {
         return false;
     }
     if (!args_has(args, ARGS_RENEW) && !invite->is_member) {
@@ -387,7 +437,7 @@ static enum cli_exit usage_check(const struct cli *cli, const struct args *args,
     const bool is_member = args->words[2] != NULL;
 
     if (apps->count + args_has(args, ARGS_SERVICE) + is_member != 1 ||
-        (is_member && args_has(args, ARGS_POLICY))) {
+        (is_member && args_has(args, ARGS_POLICY, ARGS_MACHINE))) {
         return cli_usage(cli, args);
     }
     for (uint32_t i = 0; i < args->services.count; i++) {
@@ -398,6 +448,9 @@ static enum cli_exit usage_check(const struct cli *cli, const struct args *args,
                             "_ between them; repeat the flag for each service",
                             SERVICE_NAME_SIZE_MAX);
         }
+    }
+    if (args->machine != NULL && !certificate_is_host(args->machine)) {
+        return cli_fail(cli, CLI_USAGE, "--machine: expected a host name or an IP address");
     }
     if (apps->count > 0 && !invitation_is_app(apps->values[0])) {
         return cli_fail(cli, CLI_USAGE, "--app: expected the name of an app, such as shop/prod");

@@ -2,6 +2,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/equal.h"
 #include "cli/output.h"
 #include "cli/setup/admission.h"
 #include "cli/setup/backups.h"
@@ -110,6 +111,44 @@ static bool app_join(struct join *join)
 
 /* -- a renewal -- */
 
+/* The request has no token, because that of the invitation may have expired. */
+static bool is_ready(const struct join *join)
+{
+    char reason[REASON_SIZE];
+    json_t *status = requests_node_status(join->site.cli, join->address, reason, sizeof(reason));
+    const bool is_it = reply_is_true(status, "ready");
+
+    json_decref(status);
+    return is_it;
+}
+
+/* Waits for a restarted member, so that the pipe for the next one does not cost the quorum. */
+static bool dns_apply(struct join *join)
+{
+    struct site *site = &join->site;
+    char *const *fields = join->invitation.fields;
+    struct path own;
+
+    /* A token in raftkv.conf is the operator's choice. */
+    if (fields[INVITATION_DNS_TOKEN] == NULL ||
+        site_setting(site, "raftkv.conf", "dns-token", own.text, PATH_MAX)) {
+        return true;
+    }
+    if (!member_files_enable_dns(site, fields[INVITATION_HOST], fields[INVITATION_DNS_TOKEN])) {
+        return false;
+    }
+    if (!node_process_needs_restart(site)) {
+        return node_process_reload(site);
+    }
+    const bool is_member = invitation_kind(&join->invitation) == INVITATION_FOR_RENEWAL;
+    fputs("Restarting the node, so that it serves DNS.\n", site->cli->out);
+    bool is_done = node_process_restart(site);
+    while (is_done && is_member && !is_ready(join)) {
+        is_done = node_process_check(site) && site_wait(site, "the node to be ready again");
+    }
+    return is_done;
+}
+
 static bool renew(struct join *join)
 {
     struct site *site = &join->site;
@@ -117,7 +156,7 @@ static bool renew(struct join *join)
     member_files_address(site, join->address);
     join->ca = site_path(site, "ca.pem");
     site->cli->credentials.ca = join->ca.text;
-    return renewal_run(site, &join->invitation, join->expires);
+    return renewal_run(site, &join->invitation, join->expires) && dns_apply(join);
 }
 
 static void renewal_print(const struct join *join)
@@ -189,7 +228,7 @@ static bool member_create(struct join *join)
     const bool is_welcome = requests_connect(site->cli, fields[INVITATION_ADDRESSES], join->ca.text,
                                              fields[INVITATION_TOKEN]) &&
                             admission_check(site, &join->invitation);
-    return site_remove(site, join->ca.text) && is_welcome &&
+    return site_remove(site, join->ca.text) && is_welcome && single_node_set_aside(site) &&
            member_files_create(site, &join->invitation, NULL) && node_process_start(site);
 }
 
@@ -217,6 +256,26 @@ static bool administration_set_up(struct join *join, const char *addresses)
     return is_done;
 }
 
+/* Asks the other members, because a node may not know yet that it was removed. */
+static bool is_listed(const struct join *join)
+{
+    struct credentials *credentials = &join->site.cli->credentials;
+    char peer[INVITATION_ADDRESS_SIZE];
+    bool is_found = false;
+
+    member_files_peer_address(&join->site, peer);
+    credentials_set_token(credentials, "");
+    struct call call = call_begin(join->site.cli, "GET", "/v1/status/peers", NULL);
+    const json_t *peers = requests_send(&call, NULL) ? call_json(&call) : NULL;
+    for (size_t i = 0; i < json_array_size(peers); i++) {
+        is_found |=
+            rk_bytes_equal_text(output_text(json_string_value(json_array_get(peers, i))), peer);
+    }
+    call_done(&call);
+    credentials_set_token(credentials, join->invitation.fields[INVITATION_TOKEN]);
+    return is_found;
+}
+
 static bool member_join(struct join *join)
 {
     struct site *site = &join->site;
@@ -228,10 +287,18 @@ static bool member_join(struct join *join)
         return false;
     }
     join->ca = site_path(site, "ca.pem");
-    if (!addresses_record(join, list) ||
-        !requests_connect(site->cli, fields[INVITATION_ADDRESSES], join->ca.text,
+    const bool has_joined = is_set_up && is_ready(join);
+    bool is_valid = true;
+    if (!requests_connect(site->cli, fields[INVITATION_ADDRESSES], join->ca.text,
                           fields[INVITATION_TOKEN]) ||
-        !admission_run(site, &join->invitation)) {
+        (has_joined && !requests_check_token(site, fields[INVITATION_TOKEN], &is_valid))) {
+        return false;
+    }
+    if (!is_valid && is_listed(join)) {
+        fprintf(site->cli->out, "%s is already a member.\n", fields[INVITATION_NAME]);
+        return true;
+    }
+    if (!addresses_record(join, list) || !admission_run(site, &join->invitation)) {
         return false;
     }
     if (is_set_up) {

@@ -10,7 +10,6 @@
 #include "cli/security/certificate.h"
 #include "cli/settings_text.h"
 #include "cli/setup/node_process.h"
-#include "cli/setup/single_node.h"
 
 /* -- checks -- */
 
@@ -80,11 +79,35 @@ static const char *host_fault(const char *host)
     return fault;
 }
 
+void address_resolve_wildcard(char address[INVITATION_ADDRESS_SIZE], const char *other)
+{
+    const char *colon = strrchr(address, ':');
+    const char *host_end = strrchr(other, ':');
+    char port[8];
+
+    if (colon != NULL && host_end != NULL && address + strspn(address, "0.[:]") > colon) {
+        (void)snprintf(port, sizeof(port), "%.6s", colon);
+        (void)snprintf(address, INVITATION_ADDRESS_SIZE, "%.*s%s", (int)(host_end - other), other,
+                       port);
+    }
+}
+
+void member_files_peer_address(const struct site *site, char ret[INVITATION_ADDRESS_SIZE])
+{
+    if (!site_setting(site, "raftkv.conf", "peer-advertise", ret, INVITATION_ADDRESS_SIZE)) {
+        (void)site_setting(site, "raftkv.conf", "peer-listen", ret, INVITATION_ADDRESS_SIZE);
+    }
+}
+
 void member_files_address(const struct site *site, char ret[INVITATION_ADDRESS_SIZE])
 {
+    char peer[INVITATION_ADDRESS_SIZE];
+
     if (!site_setting(site, "raftkv.conf", "client-advertise", ret, INVITATION_ADDRESS_SIZE)) {
         (void)site_setting(site, "raftkv.conf", "client-listen", ret, INVITATION_ADDRESS_SIZE);
     }
+    member_files_peer_address(site, peer);
+    address_resolve_wildcard(ret, peer);
 }
 
 bool member_files_check_member(const struct site *site, const struct invitation *invitation)
@@ -179,8 +202,7 @@ bool member_files_create(struct site *site, const struct invitation *invitation,
 {
     char *const *fields = invitation->fields;
 
-    return single_node_set_aside(site) &&
-           site_install(site, "ca.pem", SITE_PUBLIC, fields[INVITATION_CA]) &&
+    return site_install(site, "ca.pem", SITE_PUBLIC, fields[INVITATION_CA]) &&
            site_install(site, "node.pem", SITE_NODE_SECRET, fields[INVITATION_CERTIFICATE]) &&
            site_install(site, "encryption.keys", SITE_NODE_SECRET,
                         fields[INVITATION_ENCRYPTION_KEYS]) &&
@@ -189,6 +211,26 @@ bool member_files_create(struct site *site, const struct invitation *invitation,
            (initial_token == NULL ||
             site_install(site, "initial.token", SITE_NODE_SECRET, initial_token)) &&
            config_write(site, invitation);
+}
+
+bool member_files_enable_dns(const struct site *site, const char *host, const char *secret)
+{
+    const struct path file = site_path(site, "dns.token");
+    struct path value;
+
+    if (!site_install(site, "dns.token", SITE_NODE_SECRET, secret)) {
+        return false;
+    }
+    if (site_setting(site, "raftkv.conf", "dns-token-file", value.text, PATH_MAX)) {
+        return true;
+    }
+    if (!site_setting(site, "raftkv.conf", "dns-listen", value.text, PATH_MAX)) {
+        invitation_address(host, INVITATION_DNS_PORT, value.text);
+    }
+    return node_process_configure(site, (const char *const[][2]){{"dns-listen", value.text},
+                                                                 {"dns-token", NULL},
+                                                                 {"dns-token-file", file.text},
+                                                                 {NULL, NULL}});
 }
 
 bool member_files_set_client(const struct site *site, const char *addresses, const char *token_file)

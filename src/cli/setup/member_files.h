@@ -18,12 +18,19 @@ bool member_files_check_cluster(const struct site *site, const struct invitation
 /* Fails if the invitation's host is not this machine, or the machine is set up as another member. */
 bool member_files_check_member(const struct site *site, const struct invitation *invitation);
 
-/* Sets the single node aside and writes all files. With `initial_token`, the node will bootstrap a cluster. */
+/* Writes all files, in place of those of a single node. With `initial_token`, the node will bootstrap a cluster. */
 bool member_files_create(struct site *site, const struct invitation *invitation,
                          const char *initial_token);
 
-/* Returns the node's client address according to raftkv.conf. */
+/* Installs the DNS token, which a reload applies. A node that did not have one needs a restart. */
+bool member_files_enable_dns(const struct site *site, const char *host, const char *secret);
+
+/* Replaces a wildcard host in `address` with the host of the address `other`. */
+void address_resolve_wildcard(char address[INVITATION_ADDRESS_SIZE], const char *other);
+
+/* Return the node's client and peer addresses according to raftkv.conf. */
 void member_files_address(const struct site *site, char ret[INVITATION_ADDRESS_SIZE]);
+void member_files_peer_address(const struct site *site, char ret[INVITATION_ADDRESS_SIZE]);
 
 /* Writes the addresses and the CA to client.env, and `token_file` unless that is NULL. */
 bool member_files_set_client(const struct site *site, const char *addresses,

@@ -12,10 +12,13 @@
 #include <unistd.h>
 
 #include "base/text/parse.h"
+#include "cli/output.h"
 
 enum { LOG_TAIL_SIZE = 1024 };
 
 static const char unit_name[] = "raftkvd.service";
+/* Exists from before a change of raftkv.conf until the node has stopped. */
+static const char restart_marker[] = "restart-needed";
 
 int process_spawn(const char *const *words, const char *log, pid_t *ret)
 {
@@ -103,8 +106,10 @@ bool node_process_check_config(const struct site *site, const char *path)
     if (errno != 0) {
         return site_fail(site, server.text);
     }
-    cli_note(site->cli, "raftkvd rejects the new configuration; check shared.conf in the private "
-                        "folder");
+    cli_note(
+        site->cli,
+        "raftkvd rejects %s; a new member gets settings from shared.conf in the private folder",
+        path);
     return false;
 }
 
@@ -183,6 +188,24 @@ bool node_process_stop(struct site *site)
     }
     site->child = 0;
     return true;
+}
+
+bool node_process_configure(const struct site *site, const char *const settings[][2])
+{
+    return site_write(site, site_path(site, restart_marker).text, SITE_PUBLIC, output_text("")) &&
+           site_edit(site, "raftkv.conf", SITE_PUBLIC, settings);
+}
+
+bool node_process_needs_restart(const struct site *site)
+{
+    return path_exists(site_path(site, restart_marker).text);
+}
+
+bool node_process_restart(struct site *site)
+{
+    return node_process_check_config(site, site_path(site, "raftkv.conf").text) &&
+           node_process_stop(site) && site_remove(site, site_path(site, restart_marker).text) &&
+           node_process_start(site);
 }
 
 bool node_process_reload(const struct site *site)

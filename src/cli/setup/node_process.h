@@ -26,6 +26,11 @@ bool node_process_check_config(const struct site *site, const char *path);
 bool node_process_start(struct site *site);
 /* Returns when the node has exited. */
 bool node_process_stop(struct site *site);
+/* Edits raftkv.conf, and records that the node needs a restart. The record outlasts an interruption. */
+bool node_process_configure(const struct site *site, const char *const settings[][2]);
+bool node_process_needs_restart(const struct site *site);
+/* Leaves the node running if raftkv.conf is invalid. */
+bool node_process_restart(struct site *site);
 /* Sends SIGHUP to a running node. */
 bool node_process_reload(const struct site *site);
 

@@ -15,8 +15,8 @@
 enum { CA_DAYS = 3650 };
 
 static const char shared_settings[] =
-    "# Settings that all members share. `raftkv cluster` copies them from shared.conf in the\n"
-    "# private folder into the raftkv.conf of each new member.\n"
+    "# Settings that all members share. A new member gets those in shared.conf of the\n"
+    "# private folder, unless the live members agree on other values.\n"
     "client-tls = require\n"
     "peer-tls = require\n"
     "acl = on\n"
@@ -228,7 +228,5 @@ bool private_folder_share(const struct cli *cli, const char *folder, struct invi
 {
     return private_folder_read(cli, folder, "encryption.keys", invitation,
                                INVITATION_ENCRYPTION_KEYS) &&
-           private_folder_read(cli, folder, "shared.conf", invitation, INVITATION_SETTINGS) &&
-           (!path_exists(path_join(folder, "dns.token").text) ||
-            private_folder_read(cli, folder, "dns.token", invitation, INVITATION_DNS_TOKEN));
+           private_folder_read(cli, folder, "shared.conf", invitation, INVITATION_SETTINGS);
 }

@@ -32,7 +32,7 @@ bool private_folder_read(const struct cli *cli, const char *folder, const char *
 bool private_folder_issue(const struct cli *cli, const char *folder, const struct args *args,
                           const char *kept, struct invitation *invitation);
 
-/* Sets the encryption keys, the shared settings and the DNS token, if there is one. */
+/* Sets the encryption keys and the shared settings. */
 bool private_folder_share(const struct cli *cli, const char *folder, struct invitation *invitation);
 
 #endif

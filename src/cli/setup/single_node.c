@@ -9,8 +9,10 @@
 
 #include "backup/data_look.h"
 #include "base/equal.h"
-#include "cli/reply.h"
+#include "cli/settings_text.h"
 #include "cli/setup/node_process.h"
+#include "cli/setup/requests.h"
+#include "options/table.h"
 
 enum { MESSAGE_SIZE = 1024, UNUSED_LOG_SIZE_MAX = 32 << 20 };
 
@@ -139,12 +141,82 @@ bool single_node_check(const struct site *site)
         cli_note(
             site->cli,
             "%s may hold your data, and was not changed: %s.\n"
-            "To keep the data, run `raftkv snapshot save FILE`, stop the node, move the "
+            "To secure this node with its data, run `raftkv cluster init` with --keep-data.\n"
+            "To move the data to another cluster, run `raftkv snapshot save FILE`, stop the node, "
+            "move the "
             "contents of that directory elsewhere, and repeat this command. Then "
             "`raftkv snapshot restore FILE --keep-tokens` replaces the cluster's data with it.",
             site->data.text, reason);
     }
     return reason == NULL;
+}
+
+/* -- keeping -- */
+
+bool single_node_check_keepable(const struct site *site, const char *name)
+{
+    char address[INVITATION_ADDRESS_SIZE];
+    char url[INVITATION_ADDRESS_SIZE + 32];
+    char own_name[INVITATION_ADDRESS_SIZE];
+    struct path value;
+    const bool has_address =
+        site_setting(site, "raftkv.conf", "client-listen", address, sizeof(address));
+
+    if (!has_file(site, "raft.db")) {
+        cli_note(site->cli, "%s has no data to keep", site->data.text);
+        return false;
+    }
+    (void)snprintf(url, sizeof(url), "http://%s/v1/status/node",
+                   has_address ? address : "127.0.0.1:8500");
+    struct call call = call_begin(site->cli, "GET", url, NULL);
+    const json_t *status = requests_send(&call, NULL) ? call_json(&call) : NULL;
+    reply_take_text(status, "node", own_name, sizeof(own_name));
+    const bool is_plain =
+        reply_is_true(status, "ready") &&
+        json_array_size(json_object_get(status, "client_addresses")) == 1 &&
+        !reply_is_true(json_object_get(status, "acl"), "enabled") &&
+        !site_setting(site, "raftkv.conf", "tls-cert", value.text, PATH_MAX) &&
+        !site_setting(site, "raftkv.conf", "encryption-key-file", value.text, PATH_MAX);
+    call_done(&call);
+    if (!is_plain) {
+        cli_note(site->cli,
+                 "--keep-data needs a running single node without TLS, ACLs and encryption, and %s "
+                 "shows none; start the node, or see \"Existing data\" in the manual",
+                 url);
+    } else if (strcmp(own_name, name) != 0) {
+        cli_note(site->cli,
+                 "a node keeps its name with its data; repeat this command with %s instead of %s",
+                 own_name, name);
+    }
+    return is_plain && strcmp(own_name, name) == 0;
+}
+
+bool single_node_keep(const struct site *site, struct invitation *invitation)
+{
+    const struct path path = site_path(site, "raftkv.conf");
+    uint32_t count = 0;
+    const struct options_row *rows = options_rows(&count);
+    struct rk_buf text;
+    char value[8192];
+
+    rk_buf_init(&text, SETTINGS_TEXT_SIZE_MAX);
+    rk_buf_printf(&text, "%s\n# Settings of the former single node.\n",
+                  invitation->fields[INVITATION_SETTINGS]);
+    for (const struct options_row *row = rows; row < rows + count; row++) {
+        const bool is_outdated =
+            row->kind == OPTIONS_CLUSTER || row->kind == OPTIONS_SECRET ||
+            strcmp(row->key, "dns-token-file") == 0 ||
+            (row->kind == OPTIONS_ADDRESS && strcmp(row->key, "dns-listen") != 0);
+        if (!is_outdated &&
+            !settings_text_get(rk_buf_bytes(&text), row->key, value, sizeof(value)) &&
+            site_setting(site, "raftkv.conf", row->key, value, sizeof(value))) {
+            settings_text_set(&text, row->key, " = ", value);
+        }
+    }
+    invitation_set(invitation, INVITATION_SETTINGS, rk_buf_bytes(&text));
+    rk_buf_done(&text);
+    return site_keep_copy(site, path.text) &&
+           node_process_configure(site, (const char *const[][2]){{NULL, NULL}});
 }
 
 /* -- moving -- */

@@ -14,9 +14,9 @@
 #include "base/clock.h"
 #include "base/equal.h"
 #include "cli/defaults.h"
+#include "cli/durable_file.h"
 #include "cli/input.h"
 #include "cli/output.h"
-#include "cli/security/durable_file.h"
 #include "cli/settings_text.h"
 #include "storage/files.h"
 

@@ -40,8 +40,7 @@ init --dns >/dev/null || fail "init"
 pipe 2
 echo 'max-connections = 777' >>m1/raftkv.conf
 on m1 kv put k v && on m1 snapshot save old.rkb >/dev/null || fail "no backup"
-on m1 snapshot restore old.rkb --dry-run >said
-grep -q -- '--encryption-key-file; .* in .*/m1/encryption.keys' said || fail "the dry run said: $(<said)"
+on m1 snapshot restore old.rkb --dry-run >said || fail "the dry run said: $(<said)"
 on m1 snapshot restore old.rkb >said 2>&1 && ! grep backup.env said || fail "a restore that keeps the token"
 
 note "no new cluster beside a living member"

@@ -106,7 +106,7 @@ for i in 2 3; do
     must cluster join --dir m$i <invitation$i >/dev/null
     [[ $(node_field $i .tls.expires) < $before ]] || fail "n$i has its old certificate"
 done
-[ "$(tail -n 1 invitation2 | jq -c keys)" = '["Addresses","CA","Certificate","Host","Name"]' ] ||
+[ "$(tail -n 1 invitation2 | jq -c keys)" = '["Addresses","CA","Certificate","DNSToken","Host","Name"]' ] ||
     fail "a renewal holds too much"
 grep -q "$NET.6:8500" m2/client.env && ! grep -q "$NET.5:8500" m2/client.env || fail "n2 has old addresses"
 [ "$(node_pids m2)" = "$pid" ] || fail "the renewal restarted n2"

@@ -47,4 +47,26 @@ install -D -m 600 m1/encryption.keys m4/private/encryption.keys
 init 4 --restore old.rkb >said 2>&1 && grep -q 'tokens and policies are not restored' said || fail "init said: $(<said)"
 expect_keys m4
 machine_kill m4
+
+note "a single node"
+single_node_start m5
+echo 'max-txn-ops = 77' >>m5/raftkv.conf
+must kv put a 1 --addr "$NET.9"
+must kv put b 2 --addr "$NET.9"
+curl -sf -o /dev/null -X PUT "http://$NET.9:8500/v1/catalog/register" \
+    -d '{"Node": "local", "Address": "127.0.0.1", "Service": {"Service": "web"}}' || fail "no registration"
+refused 'with --keep-data' init 5
+refused 'with single instead of n5' init 5 --keep-data
+refused 'no data to keep' init 6 --keep-data
+for _ in 1 2; do
+    raftkv cluster init "single=$NET.5" --dir m5 --keep-data --timeout 1m >said 2>&1 &&
+        grep -q 'node local has a loopback address' said || fail "init said: $(<said)"
+done
+on m5 service deregister web --node local || fail "the remedy for the loopback address"
+RAFTKV_TOKEN='' refused 403 on m5 kv get a
+raftkv cluster invite "n6=$NET.6" --dir m5 --timeout 1m | raftkv cluster join --dir m6 >/dev/null || fail "the pipe"
+expect_voters m5 "n6 single"
+expect_keys m6 --token-file m5/private/management.token
+grep -qx 'max-txn-ops = 77' m6/raftkv.conf || fail "the single node's setting is lost"
+wait_for 30 "the old data to be encrypted" on m5 encryption status >/dev/null 2>&1
 machines_finish

@@ -69,6 +69,7 @@ for ((n = 1 + RANDOM % gap_max; ; n += 1 + RANDOM % gap_max)); do
     on m1 member remove n2 || fail "remove"
     machine_kill m2
     rm -r m2
+    invite 2 >invitation 2>/dev/null || fail "invite"
 done
 
 calls=(rename connect)

@@ -39,4 +39,55 @@ pipe 2 ,b.test && has_name 2 b.test && ! has_name 2 a.test || fail "the pipe has
 machine_kill m2
 refused "as n2=$NET.2,b.test" pipe 2 '' --renew
 pipe 2 ,b.test --renew || fail "the suggested operand"
+
+note "DNS, whose restarts also apply edited settings"
+printf '%s\n' 'max-value-size = 64KiB' 'trusted-proxies = 127.0.0.98' | tee -a m[12]/raftkv.conf >/dev/null
+echo 'max-txn-ops = many' >>m1/raftkv.conf
+refused 'raftkvd rejects' init '' --dns
+! is_stopped m1 || fail "init has stopped a node that cannot start again"
+sed -i 's/= many/= 77/' m1/raftkv.conf
+init '' --dns && pipe 2 || fail "adding DNS"
+for i in 1 2; do
+    (: <>"/dev/tcp/$NET.$i/8600") || fail "n$i does not serve DNS"
+done
+
+note "a new member gets the shared settings"
+pipe 3 || fail "the pipe for n3"
+grep -qx 'max-value-size = 64KiB' m3/raftkv.conf && grep -qx 'trusted-proxies = 127.0.0.98' m3/raftkv.conf &&
+    ! grep -qE '^(max-txn-ops|max-key-size|max-state-size|feature-level-max)' m3/raftkv.conf || fail "n3 has $(<m3/raftkv.conf)"
+accessor=$(on m1 acl token list --json | jq -r '.[] | select(.Description | test("Invitation of n3")).AccessorID')
+on m1 acl token delete "$accessor" || fail "no token for n3"
+joins_again() {
+    raftkv cluster join --dir m3 <invitation3 | grep -q 'already a member'
+}
+wait_for 30 "join with a used invitation" joins_again
+
+note "a wildcard address"
+# The node does not restart, because it would take the port of other tests.
+sed -i 's/^client-listen = .*/client-listen = 0.0.0.0:8500/' m3/raftkv.conf
+pipe 3 && ! grep -F 0.0.0.0 m3/client.env || fail "the renewal"
+
+note "address lists"
+lists() { # FOLDER NUMBERS ARGUMENT...
+    on "$1" "${@:3}" >/dev/null 2>&1
+    [ "$(grep -o '.:8500' "$1/client.env" | cut -c 1 | sort | xargs)" = "$2" ]
+}
+learns_after_a_day() {
+    touch -d '2 days ago' m2/client.env
+    lists m2 '1 2 3' kv get k
+}
+invite 7 >unused || fail "invite"
+wait_for 30 "the unused address to go" lists m1 '1 2 3' reload --all
+! grep -F "$NET.7:" m1/private/addresses || fail "the private folder keeps the unused address"
+wait_for 30 "n2 to learn of n3" learns_after_a_day
+
+note "tokens"
+for machine in web1 web2; do
+    raftkv cluster invite --app shop --machine $machine --dir m1 >unused 2>said || fail "invite $machine"
+done
+on m1 acl token delete "$(sed -n 's/.*acl token delete //p' said)" || fail "invite said: $(<said)"
+on m1 member remove n2 2>said && grep -q 'certificate of n2' said || fail "remove said: $(<said)"
+on m1 acl token list >tokens
+grep -q 'web1, which runs shop' tokens && grep -q 'of n7' tokens && ! grep -E 'web2|of n2' tokens || fail "$(<tokens)"
+wait_for 30 "the removed address to go" lists m1 '1 3' status
 machines_finish

@@ -172,6 +172,8 @@ expect_voters m1 "n1 n2 n3"
 
 note "a removed member keeps its data"
 on m1 member remove n3 || fail "remove"
+refused 'was revoked|removed or replaced' join_with third m3
+invite 3 >third 2>/dev/null || fail "invite n3"
 refused 'removed or replaced' join_with third m3
 [ ! -s refused.out ] || ! grep 'new certificate' refused.out || fail "a refusal reports a renewal"
 refused "$NET.3:8500 is already in use" join_with third m4

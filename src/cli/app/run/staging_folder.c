@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 
 #include "cli/output.h"
-#include "cli/process/staged_file.h"
+#include "cli/staged_file.h"
 
 enum { OPEN_FOLDERS_MAX = 16 };
 

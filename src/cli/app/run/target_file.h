@@ -5,7 +5,7 @@
 #define RK_CLI_APP_RUN_TARGET_FILE_H
 
 #include "base/buf.h"
-#include "cli/process/staged_file.h"
+#include "cli/staged_file.h"
 
 struct target_file {
     const char *path;          /* borrowed */

@@ -1,8 +1,8 @@
 /* staged_file.h -- replaces a file atomically and durably, through a temporary file in the same directory.
  *
  * A function that returns false has set errno and removed the temporary file. Thread: any. */
-#ifndef RK_CLI_PROCESS_STAGED_FILE_H
-#define RK_CLI_PROCESS_STAGED_FILE_H
+#ifndef RK_CLI_STAGED_FILE_H
+#define RK_CLI_STAGED_FILE_H
 
 #include <limits.h>
 #include <stdbool.h>

@@ -1,4 +1,4 @@
-#include "cli/security/durable_file.h"
+#include "cli/durable_file.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/process/staged_file.h"
+#include "cli/staged_file.h"
 
 /* The stream is unbuffered, so that no copy of a key stays in freed memory. */
 static bool write_and_close(struct staged_file *staged, struct rk_bytes contents)

@@ -2,8 +2,8 @@
  *
  * The functions return 0 or an errno value. Thread: the main one.
  */
-#ifndef RK_CLI_SECURITY_DURABLE_FILE_H
-#define RK_CLI_SECURITY_DURABLE_FILE_H
+#ifndef RK_CLI_DURABLE_FILE_H
+#define RK_CLI_DURABLE_FILE_H
 
 #include <sys/types.h>
 

@@ -1,4 +1,4 @@
-#include "cli/process/staged_file.h"
+#include "cli/staged_file.h"
 
 #include <errno.h>
 #include <fcntl.h>

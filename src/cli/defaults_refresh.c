@@ -1,0 +1,112 @@
+#include "cli/defaults_refresh.h"
+
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/clock.h"
+#include "cli/call.h"
+#include "cli/durable_file.h"
+#include "cli/input.h"
+#include "cli/output.h"
+#include "cli/settings_text.h"
+
+enum { DAY_S = 24 * 3600, TIMEOUT_MS = 3000, LIST_SIZE = NODES_MAX * NODES_URL_SIZE };
+
+/* The file's time records the attempt, so that an outage does not delay every command. */
+static bool is_due(const char *path, const char *command)
+{
+    static const char *const commands[] = {"status", "doctor", "reload", "member"};
+    struct stat status;
+
+    for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
+        if (strcmp(command, commands[i]) == 0) {
+            return true;
+        }
+    }
+    return stat(path, &status) == 0 && status.st_mtime + DAY_S < (int64_t)(rk_wall_ms() / 1000) &&
+           utimensat(AT_FDCWD, path, NULL, 0) == 0;
+}
+
+/* Up to version 0.5.0, a node may advertise a wildcard. */
+static bool is_usable(const char *address)
+{
+    static const char allowed[] =
+        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-[]:";
+
+    return address != NULL && address[strspn(address, allowed)] == '\0' &&
+           strstr(address, "0.0.0.0:") != address && strstr(address, "[::]:") != address;
+}
+
+/* Begins with the member at `first_url`, which keeps this machine's preference, or else with the one that responded.
+ * Fails if that is no member, because the user then reaches the cluster through a balancer or a tunnel. */
+static bool list_make(const json_t *addresses, const char *first_url, const char *responder_url,
+                      struct rk_buf *list)
+{
+    const size_t count = json_array_size(addresses);
+    size_t first = count;
+    size_t responder = count;
+
+    for (size_t i = 0; i < count; i++) {
+        const char *address = json_string_value(json_array_get(addresses, i));
+        char url[NODES_URL_SIZE];
+        if (!is_usable(address)) {
+            return false;
+        }
+        (void)snprintf(url, sizeof(url), "https://%s", address);
+        first = strcmp(url, first_url) == 0 ? i : first;
+        responder = strcmp(url, responder_url) == 0 ? i : responder;
+    }
+    first = first < count ? first : responder;
+    for (size_t i = 0; i < count && i < NODES_MAX; i++) {
+        rk_buf_printf(list, "%s%s", i > 0 ? "," : "",
+                      json_string_value(json_array_get(addresses, (first + i) % count)));
+    }
+    rk_buf_append_byte(list, '\0');
+    return responder < count && rk_buf_status(list) == RK_OK;
+}
+
+static void list_store(const struct defaults *defaults, const char *list)
+{
+    char path[PATH_MAX];
+    struct rk_buf text;
+
+    rk_buf_init(&text, SETTINGS_TEXT_SIZE_MAX);
+    if (input_try_text(defaults->source, &text)) {
+        settings_text_set(&text, "RAFTKV_ADDR", "=", list);
+        if (rk_buf_status(&text) == RK_OK) {
+            (void)durable_file_replace(defaults->source, rk_buf_bytes(&text));
+        }
+    }
+    if (defaults_find_file(NULL, "private/addresses", path)) {
+        (void)durable_file_replace(path, output_text(list));
+    }
+    rk_buf_done(&text);
+}
+
+void defaults_refresh(struct cli *cli, const struct defaults *defaults, const char *command)
+{
+    struct nodes members;
+    struct rk_buf list;
+
+    /* Only the file's own CA proves that the response comes from the file's cluster. */
+    if (cli->credentials.ca == NULL || strcmp(cli->credentials.ca, defaults->ca) != 0 ||
+        !is_due(defaults->source, command)) {
+        return;
+    }
+    struct call call = call_begin(cli, "GET", "/v1/status/node", NULL);
+    client_set_deadline(rk_monotonic_ms() + TIMEOUT_MS);
+    const json_t *status = call_send(&call) ? call_json(&call) : NULL;
+    client_clear_deadline();
+    rk_buf_init(&list, LIST_SIZE);
+    if (reply_is_true(status, "ready") &&
+        list_make(json_object_get(status, "client_addresses"), cli->nodes.urls[0],
+                  call.response.node, &list) &&
+        strcmp((const char *)list.data, defaults->addr) != 0 &&
+        nodes_parse((const char *)list.data, true, &members) == RK_OK) {
+        cli->nodes = members;
+        list_store(defaults, (const char *)list.data);
+    }
+    rk_buf_done(&list);
+    call_done(&call);
+}

@@ -1,0 +1,14 @@
+/* defaults_refresh.h -- keeps the addresses in client.env equal to those of the members.
+ *
+ * Thread: the main one. */
+#ifndef RK_CLI_DEFAULTS_REFRESH_H
+#define RK_CLI_DEFAULTS_REFRESH_H
+
+#include "cli/cli.h"
+#include "cli/defaults.h"
+
+/* Replaces cli->nodes, which must come from `defaults`, with the current members, and stores them if this user may. It does
+ * so for a `command` that concerns all members, and otherwise once a day. A failure changes and prints nothing. */
+void defaults_refresh(struct cli *cli, const struct defaults *defaults, const char *command);
+
+#endif
