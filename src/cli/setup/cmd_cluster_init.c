@@ -19,6 +19,7 @@ struct init {
     struct path folder; /* the private one */
     const char *source; /* that folder, or the copy in --private */
     bool restores;
+    bool keeps_data;
     struct path ca;
     struct invitation own; /* its token is the management token */
     char address[INVITATION_ADDRESS_SIZE];
@@ -153,7 +154,6 @@ static bool files_prepare(struct init *init, const struct args *args)
 {
     struct site *site = &init->site;
     const char *folder = init->folder.text;
-    const bool keeps_data = args_has(args, ARGS_KEEP_DATA);
     const bool is_new = !member_files_exist(site);
 
     if (!member_files_check_member(site, &init->own) ||
@@ -170,8 +170,8 @@ static bool files_prepare(struct init *init, const struct args *args)
     }
     if ((is_new &&
          !(folder_is_unused(init) &&
-           (keeps_data ? single_node_check_keepable(site, init->own.fields[INVITATION_NAME])
-                       : single_node_check(site)))) ||
+           (init->keeps_data ? single_node_check_keepable(site, init->own.fields[INVITATION_NAME])
+                             : single_node_check(site)))) ||
         (args->private_folder != NULL && !folder_import(init)) ||
         (is_new && !private_folder_create(site))) {
         return false;
@@ -186,8 +186,8 @@ static bool files_prepare(struct init *init, const struct args *args)
                                INVITATION_TOKEN) &&
            member_files_check_cluster(site, &init->own) &&
            (is_new ? members_are_gone(init) &&
-                         (keeps_data ? single_node_keep(site, &init->own)
-                                     : single_node_set_aside(site)) &&
+                         (init->keeps_data ? single_node_keep(site, &init->own)
+                                           : single_node_set_aside(site)) &&
                          member_files_create(site, &init->own, init->own.fields[INVITATION_TOKEN])
                    : member_prepare(init));
 }
@@ -210,8 +210,10 @@ static bool node_wait(struct init *init, bool is_bootstrapping)
             reply_take_text(status, "not_ready_reason", reason, sizeof(reason));
         }
         if (is_ready && is_bootstrapping) {
-            const bool has_level = reply_take_number(status, "feature_level") >=
-                                   reply_take_number(status, "feature_level_max");
+            /* Existing data keeps its level until a command needs a higher one. */
+            const bool has_level =
+                init->keeps_data || reply_take_number(status, "feature_level") >=
+                                        reply_take_number(status, "feature_level_max");
             struct call call = call_begin(site->cli, "GET", "/v1/acl/token/self", NULL);
             is_ready = has_level && requests_send(&call, NULL);
             call_done(&call);
@@ -348,6 +350,7 @@ static bool init_run(struct init *init, const struct args *args)
     }
     init->folder = site_path(site, "private");
     init->source = args->private_folder != NULL ? args->private_folder : init->folder.text;
+    init->keeps_data = args_has(args, ARGS_KEEP_DATA);
     init->restores = args->restore != NULL;
     init->ca = site_path(site, "ca.pem");
     if (!files_prepare(init, args)) {
@@ -375,7 +378,7 @@ enum cli_exit cmd_cluster_init(struct cli *cli, const struct args *args)
     if (is_done && args_has(args, ARGS_DNS)) {
         fputs("An existing member serves DNS after you repeat that pipe for it.\n", cli->out);
     }
-    if (is_done && args_has(args, ARGS_KEEP_DATA)) {
+    if (is_done && init.keeps_data) {
         fputs("The node's clients now need its new address, the CA and a token.\n", cli->out);
         loopback_hosts_warn(cli);
     }

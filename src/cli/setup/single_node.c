@@ -166,17 +166,17 @@ bool single_node_check_keepable(const struct site *site, const char *name)
         cli_note(site->cli, "%s has no data to keep", site->data.text);
         return false;
     }
-    (void)snprintf(url, sizeof(url), "http://%s/v1/status/node",
-                   has_address ? address : "127.0.0.1:8500");
-    struct call call = call_begin(site->cli, "GET", url, NULL);
+    (void)snprintf(url, sizeof(url), "http://%s", has_address ? address : "127.0.0.1:8500");
+    struct call call = call_begin(site->cli, "GET", url, "/v1/status/node");
     const json_t *status = requests_send(&call, NULL) ? call_json(&call) : NULL;
     reply_take_text(status, "node", own_name, sizeof(own_name));
-    const bool is_plain =
-        reply_is_true(status, "ready") &&
-        json_array_size(json_object_get(status, "client_addresses")) == 1 &&
-        !reply_is_true(json_object_get(status, "acl"), "enabled") &&
-        !site_setting(site, "raftkv.conf", "tls-cert", value.text, PATH_MAX) &&
-        !site_setting(site, "raftkv.conf", "encryption-key-file", value.text, PATH_MAX);
+    bool is_plain = reply_is_true(status, "ready") &&
+
+                    !reply_is_true(json_object_get(status, "acl"), "enabled") &&
+                    !site_setting(site, "raftkv.conf", "tls-cert", value.text, PATH_MAX) &&
+                    !site_setting(site, "raftkv.conf", "encryption-key-file", value.text, PATH_MAX);
+    call_next(&call, "GET", url, "/v1/cluster/members");
+    is_plain = is_plain && requests_send(&call, NULL) && json_array_size(call_json(&call)) == 1;
     call_done(&call);
     if (!is_plain) {
         cli_note(site->cli,
