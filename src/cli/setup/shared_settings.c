@@ -79,7 +79,8 @@ static const char *value_choose(const struct options_row *row, const char *live,
     if (are_equal(row, live, local)) {
         return local;
     }
-    return row->value[0] != '\0' ? live : stored;
+    /* A node lowers max-connections to fit its limit of open files. */
+    return row->value[0] != '\0' && strcmp(row->key, "max-connections") != 0 ? live : stored;
 }
 
 void shared_settings_adopt(const struct site *site, const json_t *members,

@@ -54,7 +54,7 @@ done
 note "a new member gets the shared settings"
 pipe 3 || fail "the pipe for n3"
 grep -qx 'max-value-size = 64KiB' m3/raftkv.conf && grep -qx 'trusted-proxies = 127.0.0.98' m3/raftkv.conf &&
-    ! grep -qE '^(max-txn-ops|max-key-size|max-state-size|feature-level-max)' m3/raftkv.conf || fail "n3 has $(<m3/raftkv.conf)"
+    ! grep -qE '^(max-txn-ops|max-key-size|max-connections|max-state-size|feature-level-max)' m3/raftkv.conf || fail "n3 has $(<m3/raftkv.conf)"
 accessor=$(on m1 acl token list --json | jq -r '.[] | select(.Description | test("Invitation of n3")).AccessorID')
 on m1 acl token delete "$accessor" || fail "no token for n3"
 joins_again() {
