@@ -12035,6 +12035,9 @@ components:
         cluster_age_ms:
           type: integer
           description: How long the cluster had been running at its latest log entry.
+        trusted_proxies_digest:
+          type: integer
+          description: Equal on members with the same `trusted-proxies`.
         findings:
           type: array
           items:

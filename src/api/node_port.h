@@ -38,6 +38,7 @@ struct node_view_member {
     uint8_t encryption;       /* on the leader: its enum encryption_state */
     raft_index differs;       /* the index at which it diverged, or 0 */
     uint64_t stable_since_ms; /* Unix time at which is_alive last changed, as this node saw it */
+    bool is_cut_off;          /* this node's latest requests to its peer address all failed */
 
     /* Set only on the leader. */
     bool is_recovering;              /* it is refilling its log, and does not vote */
@@ -91,6 +92,7 @@ struct node_view {
         data_age_ms; /* only writes more recent than this can be missing; UINT64_MAX: unknown */
     bool is_ready;   /* would serve a linearizable read now */
     char not_ready_reason[NODE_REASON_SIZE]; /* "" when ready */
+    bool is_current;                         /* it is ready, or would be with a valid certificate */
     bool is_alive;                           /* no event loop is stalled */
     char not_alive_reason[96];
     bool is_disk_nearly_full;

@@ -2,19 +2,26 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdatomic.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/heap.h"
 #include "base/log_line.h"
 #include "base/log_queue.h"
+#include "base/log_rotation.h"
 #include "base/thread.h"
 
-enum { BATCH_SIZE = 64 * 1024 };
+enum { BATCH_SIZE = 64 * 1024, RECENT_MS = 10 * 60 * 1000 };
 
 struct rk_log_file {
     const char *path;
     const char *subsystem;
+    uint64_t size_max;
+    _Atomic uint64_t lost_total;
+    _Atomic uint64_t recent_until_ms; /* monotonic */
+    _Atomic bool is_failing;
     pthread_t thread;
     pthread_mutex_t mutex;
     pthread_cond_t has_work;
@@ -24,7 +31,7 @@ struct rk_log_file {
 
     /* Used only by the writer thread. */
     int fd;
-    bool is_failing;
+    bool cannot_rotate;
     bool is_in_line; /* the last write ended in the middle of a line */
     uint64_t lost_count;
     char batch[BATCH_SIZE];
@@ -100,6 +107,16 @@ static void reopen(struct rk_log_file *file)
     file->fd = fd;
 }
 
+static void rotate(struct rk_log_file *file)
+{
+    const bool has_failed = file->size_max > 0 && !rk_log_rotate(file->fd, NULL, file->size_max);
+
+    if (has_failed && !file->cannot_rotate) {
+        log_failure(file, "rotation_failed");
+    }
+    file->cannot_rotate = has_failed;
+}
+
 struct work {
     size_t size;         /* bytes in the batch */
     uint64_t lost_count; /* lines dropped after the batch */
@@ -133,16 +150,21 @@ static void *writer_main(void *context)
         if (work.reopens) {
             reopen(file);
         }
+        rotate(file);
         gap_write(file);
         work.lost_count += lines_write(file, file->batch, work.size);
         file->lost_count += work.lost_count;
         rk_log_lost_add(work.lost_count);
+        if (work.lost_count > 0) {
+            atomic_fetch_add(&file->lost_total, work.lost_count);
+            file->recent_until_ms = rk_monotonic_ms() + RECENT_MS;
+        }
         gap_write(file);
     }
     return NULL;
 }
 
-struct rk_log_file *rk_log_file_open(const char *path, const char *subsystem)
+struct rk_log_file *rk_log_file_open(const char *path, const char *subsystem, uint64_t size_max)
 {
     const int fd = path_open(path);
 
@@ -152,6 +174,7 @@ struct rk_log_file *rk_log_file_open(const char *path, const char *subsystem)
     struct rk_log_file *file = rk_heap_zalloc(1, sizeof(*file));
     file->path = path;
     file->subsystem = subsystem;
+    file->size_max = size_max;
     file->fd = fd;
     (void)pthread_mutex_init(&file->mutex, NULL);
     (void)pthread_cond_init(&file->has_work, NULL);
@@ -182,6 +205,11 @@ void rk_log_file_close(struct rk_log_file *file)
 void rk_log_file_reopen(struct rk_log_file *file)
 {
     flag_raise(file, &file->wants_reopen);
+}
+
+uint64_t rk_log_file_recent_losses(const struct rk_log_file *file)
+{
+    return file->is_failing || rk_monotonic_ms() < file->recent_until_ms ? file->lost_total : 0;
 }
 
 bool rk_log_file_is_behind(struct rk_log_file *file)

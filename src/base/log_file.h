@@ -11,8 +11,9 @@
 
 struct rk_log_file;
 
-/* `path` and `subsystem` are borrowed. A new file gets mode 0600. Returns NULL and sets errno on failure. */
-struct rk_log_file *rk_log_file_open(const char *path, const char *subsystem);
+/* `path` and `subsystem` are borrowed. A new file gets mode 0600. Returns NULL and sets errno on failure.
+ * The file is rotated at `size_max` (log_rotation.h), unless that is 0. */
+struct rk_log_file *rk_log_file_open(const char *path, const char *subsystem, uint64_t size_max);
 /* Flushes the queue and closes the file. NULL is allowed. */
 void rk_log_file_close(struct rk_log_file *file);
 
@@ -21,6 +22,8 @@ void rk_log_file_write(struct rk_log_file *file, const char *event,
                        const struct rk_log_field *fields);
 /* Whether the queue is a quarter full. Callers should then skip less important lines. */
 bool rk_log_file_is_behind(struct rk_log_file *file);
+/* Returns the number of all lost lines if the latest write failed or a line was lost in the last 10 minutes, else 0. */
+uint64_t rk_log_file_recent_losses(const struct rk_log_file *file);
 /* Reopens the path, for log rotation. On failure, it logs the error and keeps the old file. */
 void rk_log_file_reopen(struct rk_log_file *file);
 

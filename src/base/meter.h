@@ -138,9 +138,19 @@ struct rk_exporter {
     void (*write_json)(void *context, const void *access, struct rk_json *json);
 };
 
+/* The results of the server's background work, for the findings. */
+struct rk_upkeep {
+    _Atomic uint64_t backup_stored_ms; /* Unix time of the newest backup in backup-dir; 0: none */
+    _Atomic uint64_t backup_turned_ms; /* monotonic time of the backup thread's last iteration */
+    _Atomic int backup_error;          /* errno of the latest attempt */
+    _Atomic uint64_t audit_lost_count; /* records, if the loss is recent or continues */
+    _Atomic bool is_dns_token_invalid;
+};
+
 struct rk_meters {
     const struct rk_exporter *exporter; /* set before the HTTP loops start; NULL: none */
     _Atomic uint64_t figures[RK_FIGURES];
+    struct rk_upkeep upkeep;
     uint64_t started_us;
     uint32_t http_count;
     uint64_t keep_due_us; /* used only by the node thread */

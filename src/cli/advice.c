@@ -9,6 +9,9 @@ enum {
     SECRET_SIZE_MIN = 8, /* shorter tokens are not masked: they would match ordinary text */
 };
 
+const char advice_expired[] =
+    "the node's certificate has expired: check this host's clock, or renew it with `raftkv tls "
+    "renew` and send the node SIGHUP; after cluster init, `raftkv doctor` prints the command";
 static const char need_certificate[] =
     "the node requires a client certificate signed by its CA: pass --cert and --key; `raftkv tls "
     "cert --client NAME` creates them; check also that this is not the node's peer port";
@@ -19,9 +22,7 @@ static const struct {
     const char *words;
     const char *advice;
 } denials[] = {
-    {CURLE_PEER_FAILED_VERIFICATION, "expired",
-     "the node's certificate has expired: check this host's clock, or renew it with `raftkv tls "
-     "renew` and send the node SIGHUP"},
+    {CURLE_PEER_FAILED_VERIFICATION, "expired", advice_expired},
     {CURLE_PEER_FAILED_VERIFICATION, "not yet valid",
      "the node's certificate is not valid yet: check this host's clock"},
     {CURLE_PEER_FAILED_VERIFICATION, "subject name",

@@ -14,4 +14,7 @@ void advice_give(struct client_response *response, CURLcode code,
 /* Marks `response` as denied for a missing permission, and gives the advice for that. */
 void advice_missing_right(struct client_response *response, const struct credentials *credentials);
 
+/* The advice for a node whose certificate has expired. */
+extern const char advice_expired[];
+
 #endif

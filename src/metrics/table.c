@@ -144,7 +144,7 @@ const struct metrics_row metrics_rows[METRICS_COUNT] = {
         "1 if the key file is unusable or lacks a key in use, so that the node cannot restart.")},
     [METRIC_BACKUP_SENT_MS] = {GAUGE(
         "raftkv_backup_sent_timestamp_seconds", MILLI,
-        "Unix time at which this node last sent a complete backup; 0 if none since its start.")},
+        "Unix time at which this node last stored or sent a complete backup; 0 if none is known.")},
     [METRIC_LOG_WARNINGS] = {COUNTER("raftkv_log_lines_total", WHOLE,
                                      "Warnings and errors logged."),
                              .label = {"level", "warn"}},

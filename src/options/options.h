@@ -84,7 +84,11 @@ struct options {
     uint32_t max_request_size;
     uint32_t max_restore_size; /* uncompressed size of a backup */
     enum options_backup_format backup_format;
-    uint64_t max_state_size; /* this member's; the smallest of all voters is in force */
+    char backup_dir[OPTIONS_PATH_SIZE]; /* "": the node stores no backups */
+    uint32_t backup_interval_ms;
+    uint32_t backup_keep;
+    uint64_t audit_log_max_size; /* 0: no limit */
+    uint64_t max_state_size;     /* this member's; the smallest of all voters is in force */
     uint32_t max_connections;
     uint32_t max_connections_per_client; /* 0: no limit */
     uint32_t max_requests_per_client;    /* per second; 0: no limit */

@@ -77,7 +77,7 @@ static bool refresh(void *context, struct prober *prober)
         prober_set_rules(prober, &checking->with.options->check_targets, ports.all, ports.count);
     }
     /* Readiness outlasts a short partition, during which this node's probes would fail healthy services. */
-    return checking->view.is_ready && checking->view.has_leader &&
+    return checking->view.is_current && checking->view.has_leader &&
            checking->view.leader_contact_age_ms <=
                2 * (uint64_t)checking->with.options->election_timeout_ms;
 }

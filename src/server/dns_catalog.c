@@ -62,29 +62,42 @@ static void log_invalid_token(struct dns_source *source)
     }
 }
 
-/* An invalid token may read nothing, but NXDOMAIN would tell clients that their services are gone. After
- * SERVFAIL they keep their addresses or try another server. */
-static bool follow_token(struct dns_source *source)
+static bool resolve_token(struct dns_source *source)
 {
     options_dns_token_update(source->options, &source->secret_generation, source->secret);
     source->access->secret = source->secret[0] != '\0' ? source->secret : NULL;
     access_follow(source->access, source->root);
+    return source->access->secret == NULL || source->access->token.exists;
+}
+
+/* An invalid token may read nothing, but NXDOMAIN would tell clients that their services are gone. After
+ * SERVFAIL they keep their addresses or try another server. */
+static bool follow_token(struct dns_source *source)
+{
+    const bool is_valid = resolve_token(source);
+
     dns_denials_follow(&source->denials, source->access);
-    if (source->access->secret != NULL && !source->access->token.exists) {
+    if (!is_valid) {
         log_invalid_token(source);
-        return false;
     }
-    return true;
+    return is_valid;
+}
+
+/* Returns whether the root is recent enough to answer from. */
+static bool acquire(struct dns_source *source)
+{
+    const bool has_caught_up = node_has_caught_up(source->node);
+
+    source->root = root_acquire(source->board, source->slot);
+    source->access = source->awaits_tokens && source->root->acl_index == 0 ? NULL : source->token;
+    return has_caught_up;
 }
 
 static bool hold(void *context)
 {
     struct dns_source *source = context;
-    const bool has_caught_up = node_has_caught_up(source->node);
 
-    source->root = root_acquire(source->board, source->slot);
-    source->access = source->awaits_tokens && source->root->acl_index == 0 ? NULL : source->token;
-    return has_caught_up && (source->access == NULL || follow_token(source));
+    return acquire(source) && (source->access == NULL || follow_token(source));
 }
 
 static void close_query(struct dns_source *source)
@@ -570,4 +583,12 @@ void dns_source_free(struct dns_source *source)
 const struct dns_catalog *dns_source_catalog(const struct dns_source *source)
 {
     return &source->catalog;
+}
+
+bool dns_source_lacks_token(struct dns_source *source)
+{
+    const bool is_lacking = acquire(source) && source->access != NULL && !resolve_token(source);
+
+    release(source);
+    return is_lacking;
 }

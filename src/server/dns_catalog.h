@@ -20,4 +20,7 @@ struct dns_source *dns_source_new(const struct options *options, const struct no
 void dns_source_free(struct dns_source *source); /* NULL is allowed */
 const struct dns_catalog *dns_source_catalog(const struct dns_source *source);
 
+/* Whether queries fail because the DNS token does not exist. Use a source that no other thread uses. */
+bool dns_source_lacks_token(struct dns_source *source);
+
 #endif

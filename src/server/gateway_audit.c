@@ -35,7 +35,7 @@ enum rk_status gateway_audit_open(struct gateway *gateway, char *error)
     if (!gateway->is_audited || strcmp(path, "-") == 0) {
         return RK_OK;
     }
-    gateway->audit_file = rk_log_file_open(path, "audit");
+    gateway->audit_file = rk_log_file_open(path, "audit", gateway->options->audit_log_max_size);
     if (gateway->audit_file == NULL) {
         (void)snprintf(error, HTTP_LISTENER_ERROR_SIZE, "audit-log %.128s: %.63s", path,
                        strerror_r(errno, cause, sizeof(cause)));
@@ -68,6 +68,10 @@ void gateway_audit_tick(struct gateway *gateway)
 
     if (gateway->secret_reads != NULL) {
         read_summaries_tick(gateway->secret_reads, rk_monotonic_ms());
+    }
+    if (gateway->audit_file != NULL) {
+        node_meters(gateway->node)->upkeep.audit_lost_count =
+            rk_log_file_recent_losses(gateway->audit_file);
     }
     gateway->refusals_count = 0;
     if (count > 0) {

@@ -17,6 +17,7 @@
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/log.h"
+#include "base/log_rotation.h"
 #include "base/log_tap.h"
 #include "base/thread.h"
 #include "dns/server.h"
@@ -33,6 +34,7 @@
 #include "server/gateway.h"
 #include "server/heap_trim.h"
 #include "server/notifier.h"
+#include "server/scheduled_backups.h"
 #include "server/scraping.h"
 #include "server/threads.h"
 #include "storage/data_dir.h"
@@ -51,7 +53,15 @@ enum {
 };
 
 /* Of the board of roots, behind those of the HTTP loops. */
-enum { SLOT_DNS, SLOT_CHECKS, SLOT_METRICS, SLOT_WORKER, OTHER_SLOTS_COUNT };
+enum {
+    SLOT_DNS,
+    SLOT_CHECKS,
+    SLOT_METRICS,
+    SLOT_WORKER,
+    SLOT_DNS_TOKEN,
+    SLOT_BACKUPS,
+    OTHER_SLOTS_COUNT
+};
 
 struct lifecycle {
     struct options *options;
@@ -66,6 +76,8 @@ struct lifecycle {
     struct gateway *gateway;
     struct http_loops *loops;
     struct dns_source *dns_source;
+    struct dns_source *dns_token_source; /* the main thread's */
+    struct scheduled_backups *backups;
     struct dns_server *dns;
     struct checking *checking;
     struct scraping *scraping;
@@ -229,6 +241,8 @@ static enum rk_status open_dns(struct lifecycle *life)
     }
     life->dns_source =
         dns_source_new(options, life->node, life->board, slots_of_loops(options) + SLOT_DNS);
+    life->dns_token_source =
+        dns_source_new(options, life->node, life->board, slots_of_loops(options) + SLOT_DNS_TOKEN);
     const struct dns_server_options dns = {
         .address = options->dns_listen,
         .catalog = dns_source_catalog(life->dns_source),
@@ -300,6 +314,10 @@ static enum rk_status start_all(struct lifecycle *life)
     if (status == RK_OK) {
         status = open_checks(life);
     }
+    if (status == RK_OK) {
+        life->backups = scheduled_backups_start(life->options, life->node, life->board,
+                                                slots_of_loops(life->options) + SLOT_BACKUPS);
+    }
     return status;
 }
 
@@ -332,6 +350,7 @@ static void stop_all(struct lifecycle *life)
     const uint64_t stop_by_ms = rk_monotonic_ms() + STOP_MS;
 
     keyring_stop_checking();
+    scheduled_backups_stop(life->backups);
     checking_stop(life->checking);
     dns_server_stop(life->dns);
     if (life->node != NULL) {
@@ -351,6 +370,7 @@ static void stop_all(struct lifecycle *life)
     scraping_free(life->scraping);
     checking_free(life->checking);
     dns_source_free(life->dns_source);
+    dns_source_free(life->dns_token_source);
     node_free(life->node);
     rk_heap_free(life->new_cluster_path);
     rk_heap_free(life->cluster_exists_path);
@@ -483,6 +503,10 @@ static void poll_dns_token(const struct lifecycle *life)
     const enum rk_status status = options_dns_token_reload(life->options, message, sizeof(message));
 
     RK_MAYBE(status != RK_OK); /* it was logged */
+    if (life->dns_token_source != NULL) {
+        node_meters(life->node)->upkeep.is_dns_token_invalid =
+            dns_source_lacks_token(life->dns_token_source);
+    }
 }
 
 static void wait_for_stop(const struct lifecycle *life, const sigset_t *signals)
@@ -500,6 +524,7 @@ static void wait_for_stop(const struct lifecycle *life, const sigset_t *signals)
             tls_report_expiry(tls_modes(life->options->tls), &next_warning_s);
             gateway_audit_tick(life->gateway);
             log_taps_wake();
+            rk_log_rotate_stderr("raftkvd.log");
             poll_dns_token(life);
             give_memory_back(&burst);
             heap_trim_start(heap_trim_due(&trim, node_state_bytes(life->node)));

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/log.h"
+#include "base/min.h"
 #include "base/os/busy_poll.h"
 #include "encryption/keyring.h"
 #include "metrics/metrics.h"
@@ -211,7 +212,9 @@ static void read_server(const struct scraping *scraping, uint64_t *values)
     values[METRIC_TIMED_OUT] = counts.reaped;
     values[METRIC_DNS_DENIED] = denials.count;
     values[METRIC_DNS_DENIED_MS] = denials.latest_ms;
-    values[METRIC_BACKUP_SENT_MS] = gateway_backup_sent_ms(scraping->with.gateway);
+    values[METRIC_BACKUP_SENT_MS] =
+        rk_max_u64(gateway_backup_sent_ms(scraping->with.gateway),
+                   node_meters(scraping->with.node)->upkeep.backup_stored_ms);
     values[METRIC_LOG_WARNINGS] = rk_log_count(RK_LOG_WARN);
     values[METRIC_LOG_ERRORS] = rk_log_count(RK_LOG_ERROR);
     values[METRIC_LOG_LOST] = rk_log_lost_count();

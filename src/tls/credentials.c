@@ -247,10 +247,16 @@ static bool load_files(struct loading *loading)
     return true;
 }
 
-static void expire_by(struct rk_tls_modes *modes, int64_t until_s, const char *setting)
+static void expire_by(struct rk_tls_modes *modes, struct tls_validity validity, const char *setting)
 {
-    if (until_s != INT64_MAX && (modes->expires_s == 0 || until_s < modes->expires_s)) {
-        modes->expires_s = until_s;
+    if (validity.until_s == INT64_MAX) {
+        return;
+    }
+    if (modes->expires_s == 0 || validity.renew_s < modes->renew_s) {
+        modes->renew_s = validity.renew_s;
+    }
+    if (modes->expires_s == 0 || validity.until_s < modes->expires_s) {
+        modes->expires_s = validity.until_s;
         modes->expiring = setting;
     }
 }
@@ -262,8 +268,15 @@ static void find_expiry(const struct loading *loading)
 
     for (size_t i = 0; i < sizeof pairs / sizeof pairs[0]; i++) {
         /* The CA goes first: on the same date, a new certificate alone would not help. */
-        expire_by(modes, tls_expiry_of_issuers(&pairs[i]->chain, &loading->cas), "tls-ca");
-        expire_by(modes, tls_expiry_earliest(&pairs[i]->chain), pairs[i]->cert.setting);
+        expire_by(modes, tls_validity_of_issuers(&pairs[i]->chain, &loading->cas), "tls-ca");
+        expire_by(modes, tls_validity_of(&pairs[i]->chain), pairs[i]->cert.setting);
+    }
+    if (loading->client_port.chain.count > 0) {
+        /* Clients may know a renewed CA or another path to one, so only the first certificate counts. */
+        modes->client_from_s =
+            gnutls_x509_crt_get_activation_time(loading->client_port.chain.at[0]);
+        modes->client_until_s =
+            gnutls_x509_crt_get_expiration_time(loading->client_port.chain.at[0]);
     }
 }
 

@@ -3,26 +3,40 @@
 
 #include "tls/verify.h"
 
-static int64_t earlier(int64_t until_s, gnutls_x509_crt_t cert)
-{
-    const int64_t own_s = gnutls_x509_crt_get_expiration_time(cert);
+enum { WARNING_MAX_S = 90 * 24 * 3600, WARNING_DIVISOR = 4 };
 
-    return own_s < until_s ? own_s : until_s;
+static const struct tls_validity always = {.renew_s = INT64_MAX, .until_s = INT64_MAX};
+
+static int64_t least(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
 }
 
-int64_t tls_expiry_earliest(const struct tls_certs *certs)
+static void narrow(struct tls_validity *validity, gnutls_x509_crt_t cert)
 {
-    int64_t until_s = INT64_MAX;
+    const int64_t from_s = gnutls_x509_crt_get_activation_time(cert);
+    const int64_t until_s = gnutls_x509_crt_get_expiration_time(cert);
+    const int64_t warning_s = until_s > from_s ? (until_s - from_s) / WARNING_DIVISOR : 0;
+
+    validity->from_s = from_s > validity->from_s ? from_s : validity->from_s;
+    validity->renew_s = least(validity->renew_s, until_s - least(warning_s, WARNING_MAX_S));
+    validity->until_s = least(validity->until_s, until_s);
+}
+
+struct tls_validity tls_validity_of(const struct tls_certs *certs)
+{
+    struct tls_validity validity = always;
 
     for (unsigned i = 0; i < certs->count; i++) {
-        until_s = earlier(until_s, certs->at[i]);
+        narrow(&validity, certs->at[i]);
     }
-    return until_s;
+    return validity;
 }
 
-int64_t tls_expiry_of_issuers(const struct tls_certs *chain, const struct tls_certs *cas)
+struct tls_validity tls_validity_of_issuers(const struct tls_certs *chain,
+                                            const struct tls_certs *cas)
 {
-    int64_t until_s = INT64_MAX;
+    struct tls_validity validity = always;
 
     for (unsigned i = 0; i < chain->count; i++) {
         gnutls_x509_crt_t cert = chain->at[i];
@@ -32,9 +46,14 @@ int64_t tls_expiry_of_issuers(const struct tls_certs *chain, const struct tls_ce
             if (issuer == NULL || issuer == cert) {
                 break;
             }
-            until_s = earlier(until_s, issuer);
+            narrow(&validity, issuer);
             cert = issuer;
         }
     }
-    return until_s;
+    return validity;
+}
+
+int64_t tls_expiry_of_issuers(const struct tls_certs *chain, const struct tls_certs *cas)
+{
+    return tls_validity_of_issuers(chain, cas).until_s;
 }

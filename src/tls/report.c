@@ -8,7 +8,7 @@
 #include "base/crc32c.h"
 #include "base/log.h"
 
-enum { WINDOW_MS = 10000, LINES_MAX = 32, HOUR_S = 3600, WARNING_S = 14 * 24 * HOUR_S };
+enum { WINDOW_MS = 10000, LINES_MAX = 32, HOUR_S = 3600 };
 
 static struct {
     pthread_mutex_t lock;
@@ -45,7 +45,7 @@ void tls_report_expiry(struct rk_tls_modes modes, int64_t *next_s)
     const bool is_over = now_s > modes.expires_s;
     char expires[TLS_TIME_SIZE];
 
-    if (modes.expires_s == 0 || now_s < modes.expires_s - WARNING_S || now_s < *next_s) {
+    if (modes.expires_s == 0 || now_s < modes.renew_s || now_s < *next_s) {
         return;
     }
     *next_s = is_over || now_s + HOUR_S < modes.expires_s ? now_s + HOUR_S : modes.expires_s + 1;

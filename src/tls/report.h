@@ -12,7 +12,7 @@ const char *tls_time_text(int64_t time_s, char ret[TLS_TIME_SIZE]);
 
 void tls_report_modes(const char *event, struct rk_tls_modes modes);
 
-/* Logs an hourly warning from two weeks before modes.expires_s onward. The caller keeps *next_s between
+/* Logs an hourly warning from modes.renew_s onward. The caller keeps *next_s between
  * calls and initializes it to 0. */
 void tls_report_expiry(struct rk_tls_modes modes, int64_t *next_s);
 

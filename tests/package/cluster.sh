@@ -120,8 +120,8 @@ node_pid() { # N
     on "$1" 'systemctl show --value --property=MainPID raftkvd'
 }
 
-backups_count() {
-    on 1 'sudo find /var/lib/raftkv-backups -name "*.rkb" | wc -l'
+newest_backup() {
+    on "$1" 'sudo find /var/lib/raftkv-backups -name "*.rkb" | sort | tail -n 1'
 }
 
 acknowledged_count() {
@@ -172,27 +172,17 @@ unused_nodes_are_set_aside_and_secrets_are_private() {
         not on $n 'sudo grep -rq hello /var/lib/raftkv'
     done
     not on 1 'sudo -u raftkv ls /etc/raftkv/private'
-    not on 1 'sudo -u raftkv cat /etc/raftkv/backup.env'
     not on 2 'test -e /etc/raftkv/private'
 }
 
-# Makes the timer fire now, and reads the backup with the private folder's key.
-backup_timer_saves_the_data() {
-    local before
-    on 1 'systemctl is-enabled raftkv-backup.timer; systemctl is-active raftkv-backup.timer'
-    not on 2 'systemctl is-enabled raftkv-backup.timer'
-    before=$(backups_count)
-    test "$before" -eq 1
-    on 1 'sudo raftkv kv put backed-up "by $HOSTNAME at $EPOCHSECONDS"
-        sudo mkdir /run/systemd/system/raftkv-backup.timer.d
-        printf "[Timer]\nOnActiveSec=1s\nAccuracySec=1ms\nRandomizedDelaySec=0\n" |
-            sudo tee /run/systemd/system/raftkv-backup.timer.d/soon.conf
-        sudo systemctl daemon-reload
-        sudo systemctl restart raftkv-backup.timer'
-    eventually says '^2$' backups_count
-    on 1 'newest=$(sudo find /var/lib/raftkv-backups -name "*.rkb" | sort | tail -n 1)
-        sudo raftkv kv grep "$(sudo raftkv kv get backed-up)" --from-snapshot "$newest" \
-            --encryption-key-file /etc/raftkv/private/encryption.keys'
+every_member_stores_backups() {
+    local n
+    for n in 1 2 3; do
+        eventually says 'rkb$' newest_backup $n
+        not on $n 'systemctl is-enabled raftkv-backup.timer'
+    done
+    not on 1 'sudo raftkv acl token list | grep "Scheduled backups"'
+    on 1 "sudo raftkv snapshot verify $(newest_backup 1) --encryption-key-file /etc/raftkv/private/encryption.keys"
 }
 
 # The unit is adapted as its comment says. The program is a development node, because that serves /healthz.
@@ -237,7 +227,7 @@ dns_flag_serves_the_app() {
     writes_continue
 }
 
-# n5 is invited with a copy of the private folder, and gets a certificate that is due for renewal.
+# n5 is invited with a copy of the private folder, and gets a short-lived certificate.
 cluster_grows_to_five() {
     systems_create 4 5
     on 1 'sudo tar -C /etc/raftkv -c private | ssh 10.0.0.20 tar -x'
@@ -265,16 +255,14 @@ first_machine_is_replaced() {
     commands=$(manual_commands 3)
     on 1 "$commands"
     voters_are 'n1 n2 n3 n4 n5'
-    says '^1$' on 1 'sudo raftkv acl token list | grep -c "Scheduled backups"'
-    backup_timer_saves_the_data
+    every_member_stores_backups
     writes_continue
 }
 
 certificate_is_renewed_without_a_restart() {
     local before
     before=$(node_pid 5)
-    eventually refused 1 '^WARN +n5 has a certificate that expires soon' 'sudo raftkv doctor'
-    on 1 'sudo raftkv cluster invite n5=10.0.0.5 | ssh 10.0.0.5 sudo raftkv cluster join'
+    says 'n5 has a new certificate' on 1 'sudo raftkv cluster invite n5=10.0.0.5 | ssh 10.0.0.5 sudo raftkv cluster join'
     cluster_is_healthy
     test "$(node_pid 5)" = "$before"
     writes_continue
@@ -286,7 +274,6 @@ restarted_systems_return_to_the_cluster() {
         eventually on $n "raftkv status --check --addr 10.0.0.$n"
         writes_continue
     done
-    on 1 'systemctl is-active raftkv-backup.timer'
     cluster_is_healthy
 }
 
@@ -330,7 +317,7 @@ node_with_a_key_is_refused_and_its_data_can_be_kept() {
         sudo raftkv cluster init own=10.0.0.30
         sudo raftkv snapshot restore old.rkb --keep-tokens'
     says '^precious$' on $SINGLE 'sudo raftkv kv get mine'
-    on $SINGLE 'sudo systemctl start raftkv-backup.service'
+    eventually says 'rkb$' newest_backup $SINGLE
 }
 
 journals_print() {
@@ -345,7 +332,7 @@ steps=(
     systems_boot_and_install_the_package
     three_commands_give_a_healthy_cluster
     unused_nodes_are_set_aside_and_secrets_are_private
-    backup_timer_saves_the_data
+    every_member_stores_backups
     machine_for_programs_runs_an_app
     writes_begin
     dns_flag_serves_the_app

@@ -53,7 +53,6 @@ def expiry_is_the_earliest_in_the_chain():
              "tls_ca": join("cas.pem", "unrelated", "namesake", "root")}
     with Node(client_tls="accept", peer_tls="accept", **files) as node:
         same(days_left(node), 5)
-        node.logs("event=certificate_expires_soon", "setting=tls-ca")
         metric = re.search(rb"^raftkv_tls_certificate_expiry\S* (\d+)", node.ask(None, "/metrics")[1], re.M)
         same(round((int(metric[1]) - time.time()) / 86400), 5)
         for days, settings in ((5, {"tls_cert": "leaf.pem", "tls_ca": join("deep.pem", "middle", "root")}),

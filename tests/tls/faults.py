@@ -47,7 +47,7 @@ def refused_start(*words):
 def wrong_files_are_named():
     odd_cert("expired", days=(-400, -365))
     odd_cert("early", days=(365, 400))
-    odd_cert("web", f"DNS:*.raftkv,IP:{HOST}")
+    odd_cert("web", f"DNS:*.raftkv,IP:{HOST}", days=(-30, 2))
     odd_cert("one-way", usage="serverAuth")
     good = {"client_tls": "require", "peer_tls": "require", **FILES}
     with Node(**good) as node:

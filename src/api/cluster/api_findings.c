@@ -9,6 +9,7 @@
 #include "api/findings/rules.h"
 #include "api/router.h"
 #include "base/clock.h"
+#include "base/crc32c.h"
 #include "base/heap.h"
 
 enum { NAMED_APPS_MAX = 20 };
@@ -78,6 +79,17 @@ static void findings_render(const struct findings *findings, struct rk_json *jso
     rk_json_array_end(json);
 }
 
+/* Lets members be compared without showing the networks. Their order does not matter. */
+static uint32_t networks_digest(const struct rk_networks *networks)
+{
+    uint32_t digest = 0;
+
+    for (uint32_t i = 0; i < networks->count; i++) {
+        digest += rk_crc32c(0, &networks->network[i], sizeof(networks->network[i]));
+    }
+    return digest;
+}
+
 /* Unless `is_local`, another member may have forwarded the request without its token, so apps are left out. */
 static void respond(struct api_call *call, const struct node_view *node, bool is_local,
                     struct http_response *response)
@@ -105,6 +117,8 @@ static void respond(struct api_call *call, const struct node_view *node, bool is
         rk_json_member_u64(&json, "uptime_ms",
                            (rk_monotonic_us() - node->meters->started_us) / 1000);
         rk_json_member_u64(&json, "cluster_age_ms", call->root->time_ms);
+        rk_json_member_u64(&json, "trusted_proxies_digest",
+                           networks_digest(&call->options->trusted_proxies));
     }
     findings_render(findings, &json);
     rk_json_object_end(&json);

@@ -85,7 +85,16 @@
       "Repair or restart that client. If it needs so much, raise max-connections or add memory; " \
       "see \"When a resource runs short\" in the manual.") \
     X(IDEMPOTENCY_KEYS, "idempotency-keys", WARNING, CLUSTER, "Idempotency keys are running short", \
-      "Make that client send fewer keys, for example in transactions, or shorten idempotency-window.")
+      "Make that client send fewer keys, for example in transactions, or shorten idempotency-window.") \
+    X(CUT_OFF, "cut-off", WARNING, MEMBER, "cannot reach another member", \
+      "Open the peer port between all members, in both directions. Otherwise they may be unable to elect the next leader.") \
+    X(BACKUP_FAILED, "backup-failed", WARNING, MEMBER, "cannot store its backups", \
+      "Make its backup-dir writable, or free up space there. The node keeps trying.") \
+    X(AUDIT_LOST, "audit-lost", WARNING, MEMBER, "has lost audit records", \
+      "Free up space for its audit-log, or move that to a faster disk. This ends 10 minutes after the last loss.") \
+    X(DNS_TOKEN_INVALID, "dns-token-invalid", CRITICAL, MEMBER, "fails all DNS queries", \
+      "Put a valid token into its dns-token-file.") \
+    X(PRIVATE_KEYS, "private-keys", WARNING, CLUSTER, "The private folder cannot open new backups", "")
 /* clang-format on */
 
 #endif

@@ -167,6 +167,12 @@ static void check_plaintext(const struct node_view *leader, struct findings *fin
 
 void rules_check_members(const struct node_view *leader, struct findings *findings)
 {
+    uint64_t explained = 0; /* nobody reaches a member that is down */
+
+    for (uint32_t i = 0; i < leader->members_count; i++) {
+        explained |=
+            rules_is_unreachable(leader, &leader->members[i]) ? UINT64_C(2) << FINDING_CUT_OFF : 0;
+    }
     for (uint32_t i = 0; i < leader->members_count; i++) {
         const struct node_view_member *member = &leader->members[i];
         if (member->id == leader->node_id) {
@@ -182,7 +188,7 @@ void rules_check_members(const struct node_view *leader, struct findings *findin
         check_progress(leader, member, findings);
         check_link(leader, member, findings);
         rules_check_clock(member->name, leader->node_name, member->clock_offset_ms, findings);
-        findings_add_summary(findings, member->name, member->findings_summary);
+        findings_add_summary(findings, member->name, member->findings_summary & ~explained);
     }
     check_plaintext(leader, findings);
     check_tolerance(leader, findings);

@@ -1,4 +1,6 @@
 /* The rules for a node's findings about itself. */
+#include <string.h>
+
 #include "api/findings/rules.h"
 #include "base/clock.h"
 #include "base/text/typed.h"
@@ -10,7 +12,8 @@ enum {
     SYNC_WARNING_US = 50000,
     DISK_FILLING_LIMITS = 4, /* multiples of the soft limit */
     STATE_FILLING_PERCENT = 80,
-    CERTIFICATE_EXPIRING_S = 14 * 24 * 3600,
+    CERTIFICATE_EXPIRING_S = 14 * 24 * 3600, /* if its lifetime is unknown */
+    BACKUP_STUCK_MS = 3600 * 1000,
 };
 
 struct finding rules_diverged(const char *member, raft_index index)
@@ -99,10 +102,12 @@ static void check_certificate(const struct node_view *node, uint64_t now_s,
                               struct findings *findings)
 {
     const uint64_t expires_s = node->tls.expires_s > 0 ? (uint64_t)node->tls.expires_s : 0;
+    const int64_t renew_s =
+        node->tls.renew_s != 0 ? node->tls.renew_s : node->tls.expires_s - CERTIFICATE_EXPIRING_S;
     const bool has_expired = expires_s <= now_s;
     char time[FINDING_DURATION_SIZE];
 
-    if (expires_s == 0 || expires_s >= now_s + CERTIFICATE_EXPIRING_S) {
+    if (expires_s == 0 || (int64_t)now_s < renew_s) {
         return;
     }
     struct finding finding = finding_of(
@@ -111,14 +116,19 @@ static void check_certificate(const struct node_view *node, uint64_t now_s,
         has_expired ? "expired" : "expires in",
         finding_duration(has_expired ? now_s - expires_s : expires_s - now_s, time),
         has_expired ? " ago" : "");
+    if (node->tls.expiring != NULL && strcmp(node->tls.expiring, "tls-ca") == 0) {
+        FINDING_SET(finding.subject, "tls-ca");
+        FINDING_SET(finding.remedy,
+                    "No certificate outlasts its CA; see \"Rotating the CA\" in the manual.");
+        findings_add(findings, finding);
+        return;
+    }
     FINDING_SET(finding.remedy,
                 "Run `raftkv tls renew %s` in the directory of the CA, copy the certificate to the "
                 "node, and %s.",
                 node->node_name, has_expired ? "send it SIGHUP" : "run `raftkv reload --all`");
-    FINDING_SET(finding.quorum_remedy,
-                "In a cluster made by raftkv cluster init, run `raftkv cluster invite %s=ADDRESS | "
-                "ssh ADDRESS sudo raftkv cluster join` instead.",
-                node->node_name);
+    FINDING_SET(finding.quorum_remedy, "If raftkv cluster init made the cluster, run `sudo raftkv "
+                                       "doctor` on the machine with the private folder instead.");
     findings_add(findings, finding);
 }
 
@@ -185,6 +195,48 @@ static void check_acls(const struct node_view *node, struct findings *findings)
     add_exposure(findings, node->vitals.is_client_port_local, finding);
 }
 
+/* The leader reports the members that it cannot reach, but only a follower knows about its own links. */
+static void check_links(const struct node_view *node, struct findings *findings)
+{
+    for (uint32_t i = 0; i < node->members_count && node->leader != node->node_id; i++) {
+        const struct node_view_member *member = &node->members[i];
+        if (member->is_cut_off && member->is_voter && member->is_seen) {
+            struct finding finding =
+                finding_of(FINDING_CUT_OFF, node->node_name, "%s does not answer it at %s",
+                           member->name, member->peer_address);
+            FINDING_SET(finding.subject, "%s", member->name);
+            findings_add(findings, finding);
+        }
+    }
+}
+
+static void check_upkeep(const char *name, const struct rk_upkeep *upkeep,
+                         struct findings *findings)
+{
+    const int error = upkeep->backup_error;
+    const uint64_t turned_ms = upkeep->backup_turned_ms;
+    const uint64_t lost_count = upkeep->audit_lost_count;
+    char cause[128];
+
+    if (error != 0) {
+        findings_add(findings,
+                     finding_of(FINDING_BACKUP_FAILED, name, "the latest attempt failed (%s)",
+                                strerror_r(error, cause, sizeof(cause))));
+    } else if (turned_ms != 0 && rk_monotonic_ms() > turned_ms + BACKUP_STUCK_MS) {
+        findings_add(findings, finding_of(FINDING_BACKUP_FAILED, name,
+                                          "an attempt has taken more than an hour"));
+    }
+    if (lost_count > 0) {
+        findings_add(findings, finding_of(FINDING_AUDIT_LOST, name,
+                                          "%llu could not be written since it started",
+                                          (unsigned long long)lost_count));
+    }
+    if (upkeep->is_dns_token_invalid) {
+        findings_add(findings, finding_of(FINDING_DNS_TOKEN_INVALID, name,
+                                          "its DNS token is unknown, deleted or expired"));
+    }
+}
+
 void rules_check_self(const struct node_view *node, struct findings *findings)
 {
     const struct key_file_state key_file = keyring_file_state();
@@ -194,6 +246,12 @@ void rules_check_self(const struct node_view *node, struct findings *findings)
                          key_file.is_world_readable, findings);
     check_tls(node, findings);
     check_acls(node, findings);
+    if (node->is_current) {
+        check_links(node, findings);
+    }
+    if (node->meters != NULL) {
+        check_upkeep(node->node_name, &node->meters->upkeep, findings);
+    }
     if (node->vitals.dns_lacks_token) {
         findings_add(findings, finding_of(FINDING_DNS_NO_TOKEN, node->node_name,
                                           "dns-token is not set, and the anonymous token may not "

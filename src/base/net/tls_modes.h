@@ -15,6 +15,10 @@ struct rk_tls_modes {
     int64_t
         expires_s; /* the earliest of the certificates in use and their CAs, since 1970; 0: none */
     const char *expiring; /* static: the setting whose file holds that certificate */
+    int64_t renew_s;      /* warnings begin at this time; 0: unknown */
+    /* The period in which clients accept the client port's certificate; 0: there is none. */
+    int64_t client_from_s;
+    int64_t client_until_s;
 };
 
 static inline const char *rk_client_tls_name(enum rk_client_tls mode)

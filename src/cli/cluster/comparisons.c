@@ -13,12 +13,11 @@ enum {
 
 /* These affect the protocol, or make the result of a request depend on the node or the leader that gets it. */
 static const char *const shared_settings[] = {
-    "datacenter",          "election-timeout",  "heartbeat-interval",
-    "default-read",        "feature-level-max", "max-key-size",
-    "max-value-size",      "max-request-size",  "max-txn-ops",
-    "idempotency-window",  "session-ttl-min",   "health-timeout",
-    "reap-critical-after", "check-by-default",  "script-checks",
-    "get-writes",          "audit-log"};
+    "datacenter",          "election-timeout",   "heartbeat-interval", "default-read",
+    "feature-level-max",   "max-key-size",       "max-value-size",     "max-request-size",
+    "max-txn-ops",         "idempotency-window", "session-ttl-min",    "health-timeout",
+    "reap-critical-after", "check-by-default",   "script-checks",      "get-writes",
+    "audit-log",           "backup-dir"};
 
 /* Adds `finding`, with every member's value as its evidence, unless the values are equal. "" stands for unknown. */
 static void values_compare(const struct survey *survey, char (*values)[VALUE_SIZE],
@@ -82,10 +81,36 @@ static void setting_compare(const struct survey *survey, const struct reports *r
     FINDING_SET(finding.remedy,
                 "Give every member the same %s, and restart the changed ones, one at a time.",
                 name);
+    if (strcmp(name, "backup-dir") == 0) {
+        FINDING_SET(finding.remedy, "Restart the other members with backup-dir, one at a time. "
+                                    "With systemd, use /var/lib/raftkv-backups.");
+    }
     if (strcmp(name, "election-timeout") == 0) { /* a node rejects peers with another value */
         FINDING_SET(finding.remedy,
                     "Restart the members that differ with the value of the majority.");
     }
+    values_compare(survey, values, finding, findings);
+}
+
+/* The settings show only whether there are any. */
+static void proxies_compare(const struct survey *survey, const struct reports *reports,
+                            struct findings *findings)
+{
+    char values[SURVEY_ROWS_MAX][VALUE_SIZE] = {""};
+    struct finding finding =
+        finding_of(FINDING_SETTINGS_DIFFER, "trusted-proxies", "the digest of trusted-proxies is");
+
+    setting_compare(survey, reports, "trusted-proxies", findings);
+    for (uint32_t i = 0; i < survey->rows_count; i++) {
+        const uint64_t digest =
+            reply_take_number(reports->members[i].findings, "trusted_proxies_digest");
+        if (digest != 0) {
+            FINDING_SET(values[i], "%08llx", (unsigned long long)digest);
+        }
+    }
+    FINDING_SET(
+        finding.remedy,
+        "Give every member the same trusted-proxies, and restart the changed ones, one at a time.");
     values_compare(survey, values, finding, findings);
 }
 
@@ -97,7 +122,8 @@ static uint64_t age_s(const struct member_report *report, uint64_t time_s)
     return now_s > time_s ? now_s - time_s : 0;
 }
 
-/* A member forgets its backups when it restarts. The shortest uptime is thus the period about which all are certain. */
+/* For a cluster without backup-dir. A member forgets its downloads when it restarts.
+ * The shortest uptime is thus the period about which all are certain. */
 static void backup_check(const struct survey *survey, const struct reports *reports, uint64_t now_s,
                          struct findings *findings)
 {
@@ -111,6 +137,9 @@ static void backup_check(const struct survey *survey, const struct reports *repo
         if (report->findings == NULL || !report->has_metrics) {
             return; /* another finding says that the member was not checked */
         }
+        if (reply_bytes(report->settings, "backup-dir").size > 0) {
+            return; /* it reports its own failures */
+        }
         const uint64_t uptime_s = reply_take_number(report->findings, "uptime_ms") / 1000;
         certain_s = rk_min_u64(certain_s, uptime_s);
         cluster_age_s = rk_max_u64(rk_max_u64(cluster_age_s, uptime_s),
@@ -119,7 +148,18 @@ static void backup_check(const struct survey *survey, const struct reports *repo
             backup_age_s = rk_min_u64(backup_age_s, age_s(report, report->backup_sent_s));
         }
     }
-    if (survey->rows_count == 0 || backup_age_s <= BACKUP_AGE_MAX_S) {
+    if (survey->rows_count == 0) {
+        return;
+    }
+    if (backup_age_s <= BACKUP_AGE_MAX_S) {
+        struct finding finding =
+            finding_of(FINDING_NO_BACKUP, "",
+                       "one was downloaded %s ago, but nodes cannot tell whether it was kept",
+                       finding_duration(backup_age_s, time));
+        finding.severity = FINDING_NOTICE;
+        FINDING_SET(finding.problem, "No member stores backups");
+        FINDING_SET(finding.remedy, "Restart each member with backup-dir.");
+        findings_add(findings, finding);
         return;
     }
     struct finding finding =
@@ -139,10 +179,10 @@ static void backup_check(const struct survey *survey, const struct reports *repo
         FINDING_SET(finding.problem, "No recent backup is known");
     }
     /* The name is new, so that a backup of an empty cluster cannot replace the last good one. */
-    FINDING_SET(finding.quorum_remedy,
-                "Run `raftkv snapshot save backup-%llu.rkb`, and make sure that daily backups are "
-                "scheduled.",
-                (unsigned long long)now_s);
+    FINDING_SET(
+        finding.quorum_remedy,
+        "Run `raftkv snapshot save backup-%llu.rkb`, and restart each member with backup-dir.",
+        (unsigned long long)now_s);
     findings_add(findings, finding);
 }
 
@@ -170,6 +210,7 @@ void comparisons_check(const struct survey *survey, const struct reports *report
     for (size_t i = 0; i < sizeof(shared_settings) / sizeof(shared_settings[0]); i++) {
         setting_compare(survey, reports, shared_settings[i], findings);
     }
+    proxies_compare(survey, reports, findings);
     backup_check(survey, reports, now_s, findings);
     for (uint32_t i = 0; i < survey->rows_count; i++) {
         dns_check(survey->rows[i].name, &reports->members[i], findings);

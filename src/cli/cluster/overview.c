@@ -6,6 +6,7 @@
 
 #include "api/findings/rules.h"
 #include "base/equal.h"
+#include "cli/advice.h"
 #include "cli/cluster/comparisons.h"
 #include "cli/cluster/exposure.h"
 #include "cli/reply.h"
@@ -163,11 +164,30 @@ static void silence_check(const struct survey_row *row, const struct reports *re
 {
     struct finding finding = finding_of(FINDING_NO_ANSWER, survey_row_name(row), "%s", row->why);
 
+    if (strcmp(row->why, advice_expired) == 0) {
+        finding =
+            finding_of(FINDING_CERTIFICATE_EXPIRED, survey_row_name(row), "this host refuses it");
+        FINDING_SET(finding.remedy,
+                    "Check this host's clock, or see \"Renewing certificates\" in the manual.");
+        findings_add(findings, finding);
+        return;
+    }
     if (listed_find(reports->leader_members, row->id) != NULL) {
         finding.severity = FINDING_UNKNOWN;
     }
     if (!has_finding(findings, FINDING_UNREACHABLE, row->name)) {
         findings_add(findings, finding);
+    }
+}
+
+/* A member that is down has a finding of its own. */
+static void links_to_lost_members_drop(struct findings *findings)
+{
+    for (uint32_t i = findings->count; i-- > 0;) {
+        if (finding_is(&findings->items[i], FINDING_CUT_OFF) &&
+            has_finding(findings, FINDING_UNREACHABLE, findings->items[i].subject)) {
+            findings->items[i] = findings->items[--findings->count];
+        }
     }
 }
 
@@ -338,6 +358,7 @@ void overview_assess(const struct survey *survey, const struct reports *reports,
         member_check(survey, reports, i, now_s, findings);
     }
     leader_check(survey, reports, ret);
+    links_to_lost_members_drop(findings);
     for (uint32_t i = 0; i < survey->rows_count; i++) {
         if (survey->rows[i].why[0] != '\0') {
             silence_check(&survey->rows[i], reports, findings);

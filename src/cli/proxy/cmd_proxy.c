@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/heap.h"
+#include "base/log_rotation.h"
 #include "base/min.h"
 #include "base/net/origin.h"
 #include "cli/output.h"
@@ -85,6 +86,7 @@ static void loop_turn(struct loop *loop)
     if (now_ms >= proxy->tick_ms) {
         proxy_members_tick(&proxy->members, now_ms);
         proxy_relays_tick(proxy, now_ms);
+        rk_log_rotate_stderr("proxy.log");
     }
     http_server_run(loop->server, now_ms);
 }

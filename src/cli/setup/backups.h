@@ -6,7 +6,7 @@
 
 #include "cli/setup/site.h"
 
-/* Writes backup.env with a token of its own, takes a first backup, and enables the systemd timer. Requests must already
+/* Says where the node stores its backups, and gives an existing backup timer a valid token. Requests must already
  * carry the management token. Prints an error if it returns false. */
 bool backups_set_up(struct site *site, const char *node_name);
 

@@ -52,7 +52,8 @@ struct node_context {
     enum standing standing;
     bool is_firm;       /* the cluster ID is committed and can no longer change */
     bool knows_cluster; /* it learned that its cluster exists while it had no log; see forming.h */
-    bool is_copy;       /* another process answers at this member's address; see copy_check.h */
+    raft_index disputed_commit; /* the commit index when a leader last contradicted it, or 0 */
+    bool is_copy;           /* another process answers at this member's address; see copy_check.h */
     bool awaits_copy_check; /* this process does not know yet whether it is a copy */
     raft_node_id id;
     struct membership membership; /* the latest in the log; members_count 0: none yet */

@@ -62,6 +62,29 @@ static void learn_quota(struct node_peers *peers, const struct wire_quota *small
     }
 }
 
+static bool contradicts_commit(const struct node_context *context, struct raft_entry_id id)
+{
+    raft_term term = 0;
+
+    return id.index <= context->view.commit_index &&
+           raft_term_at(context->raft, id.index, &term) == RK_OK && term != id.term;
+}
+
+/* The core refuses such an append for ever. Only a member that has lost durable writes can cause it. */
+static void note_dispute(struct node_context *context, const struct raft_append_request *request)
+{
+    bool is_disputed = contradicts_commit(context, request->previous);
+
+    for (uint32_t i = 0;
+         i < request->entries_count && request->entries[i].id.index <= context->view.commit_index;
+         i++) {
+        is_disputed |= contradicts_commit(context, request->entries[i].id);
+    }
+    if (is_disputed) {
+        context->disputed_commit = context->view.commit_index;
+    }
+}
+
 static void step_request(struct receiver *receiver, struct http_exchange *exchange,
                          struct block *block)
 {
@@ -80,6 +103,7 @@ static void step_request(struct receiver *receiver, struct http_exchange *exchan
     consensus_receive(receiver->consensus, receiver->decoded, block);
 
     if (message->type == RAFT_APPEND_REQUEST && message->term == context->view.hard_state.term) {
+        note_dispute(context, &message->append_request);
         if (message->append_request.previous.index <= context->view.last.index) {
             receiver->matched_term = message->term;
         }

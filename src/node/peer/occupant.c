@@ -4,6 +4,7 @@ void occupant_checked(struct occupant *occupant, bool has_answered, uint64_t pro
 {
     occupant->is_check_in_flight = false;
     occupant->checks++;
+    occupant->failures = has_answered ? 0 : occupant->failures + 1;
     occupant->is_answering = has_answered;
     if (has_answered && process != occupant->process) {
         occupant->process = process;

@@ -16,6 +16,7 @@
 
 enum {
     SAMPLE_INTERVAL_MS = 500,
+    CUT_OFF_CHECKS = 3,
     VIEW_INTERVAL_MS = 100, /* how often a leader publishes the progress of its peers */
     CATALOG_TIMEOUTS = 10,  /* election timeouts for which readiness waits for the catalog entry */
 };
@@ -86,6 +87,7 @@ static void copy_peer(const struct peer *peer, struct node_view_member *ret)
     ret->round_trip_ms = peer->clock.round_trip_ms;
     ret->clock_offset_ms = peer->clock.offset_ms;
     ret->findings_summary = peer->findings;
+    ret->is_cut_off = peer->occupant.failures >= CUT_OFF_CHECKS;
     if (peer->stable_since_ms != 0) {
         ret->stable_since_ms = peer->stable_since_ms;
     }
@@ -232,6 +234,11 @@ static const char *not_ready_reason(const struct node_context *context, const ch
         return "this process is a copy: another one with the same data directory answers at the "
                "member's peer "
                "address. Stop this one, or make its data a separate cluster with `raftkv recover`";
+    }
+    if (context->disputed_commit != 0 && context->disputed_commit == context->view.commit_index) {
+        return "its committed log conflicts with the leader's, so a member was started from an old "
+               "copy of its disk. Keep all data directories, and see \"Disaster recovery\" in the "
+               "manual";
     }
     if (is_recovering(context)) {
         return "recovering: the Raft log is incomplete or corrupt; waiting for a leader to resend "

@@ -108,6 +108,22 @@ static void check_ready(const struct node_status *status, struct node_view *view
     view->is_ready = reason[0] == '\0';
 }
 
+/* A balancer may probe without TLS, and must not choose a node that every client refuses. */
+static void check_certificate(struct node_view *view)
+{
+    view->is_current = view->is_ready;
+    if (!view->is_ready || view->tls.client != RK_CLIENT_TLS_REQUIRE) {
+        return;
+    }
+    const int64_t now_s = (int64_t)(rk_wall_ms() / 1000);
+    if (now_s < view->tls.client_from_s || now_s > view->tls.client_until_s) {
+        view->is_ready = false;
+        (void)snprintf(view->not_ready_reason, sizeof(view->not_ready_reason),
+                       "its certificate for clients %s",
+                       now_s < view->tls.client_from_s ? "is not valid yet" : "has expired");
+    }
+}
+
 static void check_alive(const struct node_status *status, struct node_view *view, uint64_t now_ms)
 {
     const uint64_t turned_ms = atomic_load(&status->numbers.turned_at_ms);
@@ -138,4 +154,5 @@ void view_copy(struct node_status *status, struct node_view *view)
     check_alive(status, view, now_ms);
     view->tls_state = status->transport->context->options->tls;
     view->tls = tls_modes(view->tls_state);
+    check_certificate(view);
 }

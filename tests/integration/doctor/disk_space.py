@@ -3,6 +3,8 @@ import os
 import shutil
 from pathlib import Path
 
+from harness.cases import check, same
+from harness.waiting import wait_for
 from patient import Patient
 
 
@@ -17,5 +19,29 @@ with Patient(1, ["--data-dir", str(Path("disk/data").resolve())]) as cluster:
     cluster.finds("disk-filling", "warning", "n1", "MiB is free")
     leave_free(1 << 20)
     cluster.all_commands_show(cluster.finds("disk-full", "critical", "n1", "the soft limit is 2"))
+    os.remove("disk/filler")
+    cluster.is_healthy()
+
+    # Backups on the same disk leave room for the node, and the last one is never given up.
+    node, folder = cluster.nodes[0], Path("disk/backups").resolve()
+    for number in range(4):
+        same(node.request("PUT", f"/v1/kv/random/{number}", os.urandom(250000)).status, 200)
+    cluster.restart(node)
+    leave_free(17 << 20)
+    cluster.restart(node, "--backup-dir", str(folder), "--backup-interval", "1s")
+    first = wait_for("a backup", lambda: min(folder.glob("*.rkb"), default=None))
+    wait_for("it to make room", lambda: not first.exists())
+    check(shutil.disk_usage("disk").free > 8 << 20, "the backups have taken the margin")
+    node.stop()
+    kept = sorted(folder.iterdir())
+    leave_free(4 << 20)
+    cluster.restart(node, "--backup-dir", str(folder), "--backup-interval", "1s")
+    cluster.finds("backup-failed", "warning", "n1", "No space")
+    same(sorted(folder.iterdir()), kept)
+    cluster.must("kv put still writable")
+
+    # The free space is above the soft limit, but a snapshot would not fit beside that.
+    leave_free(5 << 19)
+    cluster.finds("disk-full", "critical", "n1", "plus a snapshot", meanwhile=cluster.write)
     os.remove("disk/filler")
     cluster.is_healthy()

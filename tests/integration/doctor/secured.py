@@ -9,7 +9,8 @@ from pathlib import Path
 from harness.cases import cases_in, check, run_cases, same
 from harness.processes import HOST, free_port
 from harness.waiting import wait_for
-from patient import Patient, kinds
+from patient import SHIM, Patient, kinds, needs_shim
+from world import Shim
 
 MARKER = "hidden-app-marker"
 
@@ -19,12 +20,17 @@ class Secured(Patient):
         super().__init__(flags=["--tls-ca", "ca.pem", "--client-tls", "require", "--peer-tls", "require",
                                 "--acl", "on"], RAFTKV_CA="ca.pem")
         self.environment["RAFTKV_ADDR"] = ",".join(f"https://{node.client}" for node in self.nodes)
-        for words in ("tls init", "tls cert n1 n2 n3", "encryption init keys"):
+        self.a_year_ago("tls init")
+        for words in ("tls cert n1 n2 n3", "encryption init keys"):
             self.must(words)
         for node in self.nodes:
             shutil.copy("keys", f"{node.name}.keys")
             node.flags += ["--tls-cert", f"{node.name}.pem", "--tls-key", f"{node.name}-key.pem",
                            "--encryption-key-file", f"{node.name}.keys"]
+
+    def a_year_ago(self, words):
+        Shim("past").wall(-365 * 86400 * 10**6)
+        same(self.run(words, LD_PRELOAD=SHIM, RK_SHIM="past").returncode, 0)
 
     def token(self, name, rules):
         self.must(f"acl policy create {name} -", rules)
@@ -41,9 +47,9 @@ def test_new_cluster_is_healthy_before_and_after_its_first_backup(cluster):
     cluster.environment["RAFTKV_TOKEN"] = cluster.must("acl bootstrap").strip()
     cluster.is_healthy()
     cluster.follow(cluster.finds("no-backup", "notice"), "snapshot save")
-    # The disk of the test machine may be slow enough for a notice.
-    cluster.until("no findings", lambda report: report["healthy"] and kinds(report) <= {"slow-disk"},
-                  cluster.write)
+    cluster.finds("no-backup", "notice", evidence="cannot tell whether it was kept")
+    expected = {"no-backup", "slow-disk"}  # the disk of the test machine may be slow enough for a notice
+    cluster.until("notices", lambda report: report["healthy"] and kinds(report) <= expected, cluster.write)
 
 
 def test_key_files(cluster):
@@ -81,11 +87,16 @@ def test_member_with_weaker_settings(cluster):
 
 
 def test_expiring_certificate_is_renewed(cluster):
-    cluster.must("tls renew n2 --days 5")
+    needs_shim()
+    cluster.a_year_ago("tls renew n1 --days 460")
+    cluster.a_year_ago("tls renew n2 --days 450")
+    cluster.must("tls renew n3 --days 5")
     cluster.must("reload --all")
-    finding = cluster.finds("certificate-expiring", "warning", "n2", "expires in [45] days")
+    finding = cluster.finds("certificate-expiring", "warning", "n2", "expires in 8[45] days")
     cluster.follow(finding, "tls renew", "reload")
     cluster.is_healthy()
+    cluster.must("tls renew n3")
+    cluster.must("reload --all")
 
 
 def test_dns_without_a_token_and_with_too_weak_a_token(cluster):

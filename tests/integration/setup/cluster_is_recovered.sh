@@ -36,6 +36,7 @@ has_join() {
     grep -q '^join = ' "$1/raftkv.conf" && ! grep -q '^initial-cluster' "$1/raftkv.conf"
 }
 
+mkdir m1 && touch m1/backup.env # the machine has a backup timer
 init --dns >/dev/null || fail "init"
 pipe 2
 echo 'max-connections = 777' >>m1/raftkv.conf

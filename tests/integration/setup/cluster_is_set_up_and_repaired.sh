@@ -6,15 +6,13 @@
 . "$(dirname "$0")/machines.sh"
 
 mkdir m1 elsewhere
-echo "BACKUP_DIR=$WORK/elsewhere" >m1/backup.env
+printf '%s\n' "BACKUP_DIR=$WORK/elsewhere" BACKUP_KEEP=14 >m1/backup.env
 umask 0 # the modes must not depend on it
 must cluster init "n1=$NET.1" --dir m1 --dns >init.out
 grep -q "Keep a copy of .*/m1/private" init.out || fail "no advice to copy the private folder"
 cp -a m1/private copy
 export CURL_CA_BUNDLE=$WORK/copy/ca.pem
 admin=$(<copy/management.token)
-must snapshot verify elsewhere/raftkv-*.rkb --encryption-key-file copy/encryption.keys >/dev/null
-rm elsewhere/*.rkb
 sh -ac '. ./m1/backup.env && "$0"' "$TESTS_DIR/../deploy/raftkv-backup" >/dev/null || fail "backup.env does not work"
 compgen -G 'elsewhere/*.rkb' >/dev/null || fail "the operator's BACKUP_DIR was replaced"
 
@@ -85,8 +83,7 @@ refused 'pass --addr' raftkv cluster invite "n1=$NET.1" --private copy --timeout
 raftkv cluster invite "n1=$NET.1" --private copy --addr "$NET.3" --timeout 1m | raftkv cluster join --dir m1 >/dev/null ||
     fail "replacing n1"
 expect_voters m1 "n1 n2 n3 n4 n5"
-must snapshot verify m1/backups/raftkv-*.rkb >/dev/null
-sh -ac '. ./m1/backup.env && "$0"' "$TESTS_DIR/../deploy/raftkv-backup" >/dev/null || fail "the defaults do not work"
+wait_for 15 "a backup" has_backup m1
 as "$(sed -n 's/^RAFTKV_TOKEN=//p' lost/backup.env)" 403 GET 2 snapshot
 writers_advance load 5
 

@@ -38,7 +38,7 @@ expect_clean() {
         cmp -s "single/data/$file" "$1/data/before-setup/$file" || fail "$(<step): $file was not kept"
     done
     cmp -s single/raftkv.conf "$1/raftkv.conf.before-setup" || fail "$(<step): raftkv.conf was not kept"
-    file=$(find "$1" -name '.*' -o -name '*.part' -o -name initial.token -o -name restart-needed)
+    file=$(find "$1" -name backups -prune -o \( -name '.*' -o -name '*.part' -o -name initial.token -o -name restart-needed \) -print)
     [ -z "$file" ] || fail "$(<step): left over: $file"
 }
 
@@ -51,7 +51,7 @@ for ((n = 1 + RANDOM % gap_max; ; n += 1 + RANDOM % gap_max)); do
     # A reload fails if the node still runs with the configuration for the bootstrap.
     said=$(on m1 reload 2>&1) && [[ $said != *restart* ]] || fail "$(<step): $said"
     on m1 acl token read --token-file m1/dns.token >/dev/null || fail "$(<step): no DNS token"
-    compgen -G 'm1/backups/*.rkb' >/dev/null || fail "$(<step): no backup"
+    wait_for 15 "$(<step): a backup" has_backup m1
     machine_kill m1
     rm -r m1
 done

@@ -54,6 +54,11 @@ on() {
     RAFTKV_CLIENT_ENV=$WORK/$1/client.env raftkv "${@:2}"
 }
 
+# has_backup FOLDER
+has_backup() {
+    compgen -G "$1/backups/*.rkb" >/dev/null
+}
+
 # expect_voters FOLDER NAMES: those are the members, and all of them vote.
 expect_voters() {
     local found

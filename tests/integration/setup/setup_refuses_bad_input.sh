@@ -147,6 +147,7 @@ chmod 700 m1/private
 RAFTKV_CLIENT_ENV=/dev/null refused 403 raftkv kv put k v --addr "$NET.1" --ca m1/ca.pem
 ! grep CLIENT_ENV <(RAFTKV_CLIENT_ENV=m1/client.env raftkvd --check-config --config m1/raftkv.conf 2>&1) ||
     fail "raftkvd warns about a variable of raftkv"
+wait_for 15 "a backup" has_backup other
 machine_kill other
 preview_with() { # KEY_FILE
     on m1 snapshot restore other/backups/*.rkb --dry-run --encryption-key-file "$1"

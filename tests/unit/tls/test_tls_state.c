@@ -80,19 +80,27 @@ static const struct {
     const char *cert;
     const char *cause;
 } refusals[] = {
-    {{RK_CLIENT_TLS_ACCEPT, RK_CLIENT_CERTS_WANT, RK_PEER_TLS_ACCEPT, 0, NULL},
+    {{.client = RK_CLIENT_TLS_ACCEPT,
+      .client_certs = RK_CLIENT_CERTS_WANT,
+      .peer = RK_PEER_TLS_ACCEPT},
      "node.pem",
      "peer-tls: a reload can relax this setting by only one step at a time"},
-    {{RK_CLIENT_TLS_OFF, RK_CLIENT_CERTS_WANT, RK_PEER_TLS_SEND, 0, NULL},
+    {{.client = RK_CLIENT_TLS_OFF, .client_certs = RK_CLIENT_CERTS_WANT, .peer = RK_PEER_TLS_SEND},
      "node.pem",
      "client-tls: a reload can relax this setting by only one step at a time"},
-    {{RK_CLIENT_TLS_ACCEPT, RK_CLIENT_CERTS_OFF, RK_PEER_TLS_SEND, 0, NULL},
+    {{.client = RK_CLIENT_TLS_ACCEPT,
+      .client_certs = RK_CLIENT_CERTS_OFF,
+      .peer = RK_PEER_TLS_SEND},
      "node.pem",
      "client-certs: a reload can relax this setting by only one step at a time"},
-    {{RK_CLIENT_TLS_ACCEPT, RK_CLIENT_CERTS_WANT, RK_PEER_TLS_SEND, 0, NULL},
+    {{.client = RK_CLIENT_TLS_ACCEPT,
+      .client_certs = RK_CLIENT_CERTS_WANT,
+      .peer = RK_PEER_TLS_SEND},
      "none",
      "tls-cert = none: No such file or directory"},
-    {{RK_CLIENT_TLS_ACCEPT, RK_CLIENT_CERTS_WANT, RK_PEER_TLS_SEND, 0, NULL},
+    {{.client = RK_CLIENT_TLS_ACCEPT,
+      .client_certs = RK_CLIENT_CERTS_WANT,
+      .peer = RK_PEER_TLS_SEND},
      "unreadable",
      "the source failed"},
 };
@@ -148,9 +156,10 @@ static const struct {
     {HOUR_S + 1, EXPIRED},
 };
 
-START_TEST(expiry_is_logged_hourly_from_two_weeks_before_and_when_it_happens)
+START_TEST(expiry_is_logged_hourly_once_renewal_is_due_and_when_it_happens)
 {
-    const struct rk_tls_modes modes = {.expires_s = EXPIRES_S, .expiring = "tls-ca"};
+    const struct rk_tls_modes modes = {
+        .expires_s = EXPIRES_S, .expiring = "tls-ca", .renew_s = EXPIRES_S - 14 * DAY_S};
     int64_t next_s = 0;
 
     tls_report_expiry((struct rk_tls_modes){.expires_s = 0}, &next_s);
@@ -208,7 +217,7 @@ TEST_SUITE(tls_state)
     tcase_add_test(tcase, held_credentials_outlive_a_reload);
     tcase_add_test(tcase, refused_reload_changes_nothing);
     tcase_add_test(tcase, reload_reports_when_tls_stays_unused);
-    tcase_add_test(tcase, expiry_is_logged_hourly_from_two_weeks_before_and_when_it_happens);
+    tcase_add_test(tcase, expiry_is_logged_hourly_once_renewal_is_due_and_when_it_happens);
     tcase_add_loop_test(tcase, time_that_cannot_be_shown_is_empty, 0, 2);
     tcase_add_test(tcase, faults_are_logged_once_and_at_most_32_in_ten_seconds);
 }

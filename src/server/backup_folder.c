@@ -1,0 +1,256 @@
+#include "server/backup_folder.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/min.h"
+#include "storage/files.h"
+
+#define NAME_START "raftkv-%Y%m%dT%H%M%SZ"
+
+enum {
+    BLOCK_SIZE = 64 << 10,
+    SYNC_SIZE = 4 << 20, /* one large sync would delay those of the Raft log */
+    /* The margin below which `raftkv doctor` reports disk-filling. */
+    MARGIN_MAX = 256 << 20,
+    MARGIN_DIVISOR = 4,
+};
+
+/* -- names -- */
+
+static const char *path_of(const struct backup_folder *folder, uint64_t made_ms, char ret[PATH_MAX])
+{
+    const time_t made_s = (time_t)(made_ms / 1000);
+    struct tm parts = {0};
+    char start[64] = "";
+
+    (void)gmtime_r(&made_s, &parts);
+    (void)strftime(start, sizeof(start), NAME_START, &parts);
+    if (snprintf(ret, PATH_MAX, "%s/%s-%s-%.8s.rkb", folder->path, start, folder->about.node,
+                 folder->about.cluster_id) >= PATH_MAX) {
+        ret[0] = '\0';
+    }
+    return ret;
+}
+
+/* Returns 0 unless this node would have given a backup that name. */
+static uint64_t time_of(const struct backup_folder *folder, const char *name)
+{
+    struct tm parts = {0};
+    char path[PATH_MAX];
+
+    if (strptime(name, NAME_START, &parts) == NULL) {
+        return 0;
+    }
+    const uint64_t made_ms = (uint64_t)timegm(&parts) * 1000;
+    const char *slash = strrchr(path_of(folder, made_ms, path), '/');
+    return slash != NULL && strcmp(slash + 1, name) == 0 ? made_ms : 0;
+}
+
+struct listing {
+    uint32_t count;
+    uint64_t size;
+    uint64_t oldest_ms;
+    uint64_t newest_ms; /* that is not from the future */
+};
+
+/* Lists the node's backups other than that of `except_ms`. */
+static struct listing list(const struct backup_folder *folder, uint64_t except_ms)
+{
+    struct listing listing = {.oldest_ms = UINT64_MAX};
+    DIR *entries = opendir(folder->path);
+
+    if (entries == NULL) {
+        return listing;
+    }
+    for (const struct dirent *it = readdir(entries); it != NULL; it = readdir(entries)) {
+        const uint64_t made_ms = time_of(folder, it->d_name);
+        struct stat file;
+        if (made_ms == 0 || made_ms == except_ms ||
+            fstatat(dirfd(entries), it->d_name, &file, 0) != 0) {
+            continue;
+        }
+        listing.count++;
+        listing.size += (uint64_t)file.st_size;
+        listing.oldest_ms = rk_min_u64(listing.oldest_ms, made_ms);
+        if (made_ms <= folder->about.made_ms) {
+            listing.newest_ms = rk_max_u64(listing.newest_ms, made_ms);
+        }
+    }
+    (void)closedir(entries);
+    return listing;
+}
+
+uint64_t backup_folder_newest_ms(const struct backup_folder *folder)
+{
+    return list(folder, 0).newest_ms;
+}
+
+/* -- space -- */
+
+/* Returns how many bytes are missing to write `size` and still have room for a snapshot and the margin. */
+static uint64_t shortfall(const struct backup_folder *folder, uint64_t size)
+{
+    struct statvfs space;
+
+    if (statvfs(folder->path, &space) != 0 || space.f_blocks == 0) {
+        return 0;
+    }
+    const uint64_t margin =
+        rk_min_u64(MARGIN_MAX, (uint64_t)space.f_blocks * space.f_frsize / MARGIN_DIVISOR);
+    const uint64_t needed = size + folder->state_size + margin;
+    return needed - rk_min_u64(needed, (uint64_t)space.f_bavail * space.f_frsize);
+}
+
+/* Deletes the oldest backups until those besides the newest are within both limits. */
+static int prune(const struct backup_folder *folder, uint32_t count_max, uint64_t size_max)
+{
+    const uint64_t newest_ms = backup_folder_newest_ms(folder);
+    char path[PATH_MAX];
+
+    for (struct listing old = list(folder, newest_ms); old.count > count_max || old.size > size_max;
+         old = list(folder, newest_ms)) {
+        if (unlink(path_of(folder, old.oldest_ms, path)) != 0) {
+            return errno;
+        }
+    }
+    return 0;
+}
+
+/* Old backups are given up only if that makes enough room. */
+static int make_room(const struct backup_folder *folder)
+{
+    const uint64_t missing = shortfall(folder, folder->state_size);
+    const uint64_t newest_ms = backup_folder_newest_ms(folder);
+    const uint64_t spare = newest_ms != 0 ? list(folder, newest_ms).size : 0;
+
+    if (missing == 0) {
+        return 0;
+    }
+    return missing > spare ? ENOSPC : prune(folder, UINT32_MAX, spare - missing);
+}
+
+/* -- files -- */
+
+struct source {
+    const struct backup_folder *folder;
+    int fd;
+};
+
+static enum rk_status source_read(void *context, uint64_t offset, uint8_t *to, size_t size,
+                                  size_t *ret_size)
+{
+    const struct source *source = context;
+    const ssize_t count = pread(source->fd, to, size, (off_t)offset);
+
+    if (count < 0 || *source->folder->is_stopping) {
+        return RK_IO;
+    }
+    *ret_size = (size_t)count;
+    return RK_OK;
+}
+
+static bool verify(const struct backup_folder *folder, const char *path, struct backup_about *ret)
+{
+    struct source source = {.folder = folder, .fd = open(path, O_RDONLY | O_CLOEXEC)};
+    struct backup_summary summary = {.is_opaque = false};
+    const char *why = NULL;
+
+    if (source.fd < 0) {
+        return false;
+    }
+    (void)posix_fadvise(source.fd, 0, 0, POSIX_FADV_DONTNEED); /* to read what the disk has */
+    const bool is_intact = backup_verify(source_read, &source, UINT64_MAX, &summary, &why) == RK_OK;
+    (void)close(source.fd);
+    *ret = summary.about;
+    return is_intact;
+}
+
+bool backup_folder_verify(const struct backup_folder *folder, uint64_t made_ms,
+                          struct backup_about *ret)
+{
+    char path[PATH_MAX];
+
+    return verify(folder, path_of(folder, made_ms, path), ret);
+}
+
+static int contents_write(const struct backup_folder *folder, struct backup_writer *writer,
+                          FILE *file)
+{
+    uint8_t block[BLOCK_SIZE];
+    size_t unsynced = 0;
+
+    while (!*folder->is_stopping) {
+        const size_t size = backup_write(writer, block, sizeof(block));
+        if (shortfall(folder, size) > 0) {
+            return ENOSPC;
+        }
+        if (fwrite(block, 1, size, file) != size) {
+            return errno;
+        }
+        unsynced += size;
+        if (size == 0 || unsynced >= SYNC_SIZE) {
+            unsynced = 0;
+            if (fflush(file) != 0 || fsync(fileno(file)) != 0) {
+                return errno;
+            }
+        }
+        if (size == 0) {
+            return backup_is_damaged(writer) ? EBADMSG : 0;
+        }
+    }
+    return ECANCELED;
+}
+
+static int file_write(const struct backup_folder *folder, const struct sm_root *root,
+                      const char *path)
+{
+    struct backup_about about;
+    FILE *file = fopen(path, "wxe");
+
+    if (file == NULL) {
+        return errno;
+    }
+    struct backup_writer *writer = backup_writer_new(root, &folder->about);
+    int error = contents_write(folder, writer, file);
+    backup_writer_free(writer);
+    if (fclose(file) != 0 && error == 0) {
+        error = errno;
+    }
+    return error != 0 || verify(folder, path, &about) ? error : EBADMSG;
+}
+
+int backup_folder_store(const struct backup_folder *folder, const struct sm_root *root)
+{
+    char draft[PATH_MAX];
+    char path[PATH_MAX];
+
+    if (snprintf(draft, sizeof(draft), "%s/.%s.part", folder->path, folder->about.node) >=
+        PATH_MAX) {
+        return ENAMETOOLONG;
+    }
+    if (!files_exists(folder->path) &&
+        (mkdir(folder->path, 0700) != 0 || !files_sync_directory_of(folder->path))) {
+        return errno;
+    }
+    (void)unlink(draft); /* a crash may have left it */
+    int error = make_room(folder);
+    error = error != 0 ? error : file_write(folder, root, draft);
+    if (error == 0 && (rename(draft, path_of(folder, folder->about.made_ms, path)) != 0 ||
+                       !files_sync_directory_of(path))) {
+        error = errno;
+    }
+    if (error != 0) {
+        (void)unlink(draft);
+        return error;
+    }
+    return prune(folder, folder->keep_count - 1, UINT64_MAX);
+}

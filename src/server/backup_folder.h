@@ -1,0 +1,31 @@
+/* backup_folder.h -- writes, verifies and prunes the backups in backup-dir.
+ *
+ * The files are named raftkv-TIME-NODE-CLUSTER.rkb. Those of another node or cluster are never touched, so a new, empty
+ * cluster cannot displace the backups from which it is to be restored.
+ *
+ * Thread: one at a time. The functions block on the disk. */
+#ifndef RK_SERVER_BACKUP_FOLDER_H
+#define RK_SERVER_BACKUP_FOLDER_H
+
+#include "backup/backup_file.h"
+
+struct backup_folder {
+    const char *path;
+    uint32_t keep_count;
+    struct backup_about about; /* of a backup that would be taken now */
+    uint64_t state_size;
+    const _Atomic bool *is_stopping; /* ends the work with ECANCELED */
+};
+
+/* Returns the Unix time of the newest backup that is not from the future, or 0. */
+uint64_t backup_folder_newest_ms(const struct backup_folder *folder);
+
+/* Whether the backup of that time is intact. */
+bool backup_folder_verify(const struct backup_folder *folder, uint64_t made_ms,
+                          struct backup_about *ret);
+
+/* Stores a backup durably, and prunes old ones. Returns 0 or an errno: ENOSPC if the backup would take space that the node
+ * needs, and EBADMSG if it fails verification. The newest backup survives any failure. */
+int backup_folder_store(const struct backup_folder *folder, const struct sm_root *root);
+
+#endif

@@ -1,0 +1,147 @@
+#include "server/scheduled_backups.h"
+
+#include <string.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "base/heap.h"
+#include "base/log.h"
+#include "base/thread.h"
+#include "server/backup_folder.h"
+
+enum {
+    PAUSE_NS = 100 * 1000 * 1000,
+    CHECK_INTERVAL_MS = 1000,
+    RETRY_FACTOR = 20, /* the pause after a failed attempt, as a multiple of its duration */
+};
+
+struct scheduled_backups {
+    const struct options *options;
+    struct node *node;
+    struct rk_upkeep *upkeep;
+    struct root_board *board;
+    uint32_t slot;
+    pthread_t thread;
+    _Atomic bool is_stopping;
+    struct node_view view;
+    struct backup_about newest; /* the latest one that was verified; zero: none */
+};
+
+static struct backup_folder folder_of(const struct scheduled_backups *backups)
+{
+    struct backup_folder folder = {
+        .path = backups->options->backup_dir,
+        .keep_count = backups->options->backup_keep,
+        .about = {.made_ms = rk_wall_ms(),
+                  .key = keyring_wanted(),
+                  .is_wrapped = backups->options->backup_format == OPTIONS_BACKUP_CONSUL},
+        .state_size = backups->view.state_size,
+        .is_stopping = &backups->is_stopping,
+    };
+
+    memcpy(folder.about.cluster_id, backups->view.cluster_id, sizeof(folder.about.cluster_id));
+    memcpy(folder.about.node, backups->view.node_name, sizeof(folder.about.node));
+    return folder;
+}
+
+/* A file that this process did not write counts only once it is verified. */
+static void newest_find(struct scheduled_backups *backups, const struct backup_folder *folder)
+{
+    const uint64_t made_ms = backup_folder_newest_ms(folder);
+
+    if (made_ms / 1000 != backups->newest.made_ms / 1000 &&
+        !backup_folder_verify(folder, made_ms, &backups->newest)) {
+        backups->newest = (struct backup_about){.made_ms = 0};
+    }
+}
+
+/* After a restore, the newest backup has other data. After a rotation, its key may soon be deleted. */
+static bool is_due(const struct scheduled_backups *backups, const struct backup_about *now,
+                   const struct sm_root *root)
+{
+    const struct backup_about *newest = &backups->newest;
+
+    return now->made_ms >= newest->made_ms + backups->options->backup_interval_ms ||
+           root->restored_index > newest->id.index || !key_id_equal(now->key, newest->key) ||
+           backups->upkeep->backup_error != 0;
+}
+
+static void take(struct scheduled_backups *backups, const struct backup_folder *folder,
+                 const struct sm_root *root)
+{
+    const int error = backup_folder_store(folder, root);
+    char cause[128];
+
+    if (error == 0) {
+        backups->newest = folder->about;
+        rk_log(RK_LOG_INFO, "backup", "stored", RK_TEXT("directory", folder->path),
+               RK_U64("index", root->last_applied), RK_END);
+    } else if (error != backups->upkeep->backup_error && !backups->is_stopping) {
+        rk_log(RK_LOG_ERROR, "backup", "store_failed", RK_TEXT("directory", folder->path),
+               RK_TEXT("cause", strerror_r(error, cause, sizeof(cause))), RK_END);
+    }
+    backups->upkeep->backup_error = error;
+}
+
+/* Returns the time until the next check. A node with old or diverged data must not displace its good backups. */
+static uint64_t check(struct scheduled_backups *backups)
+{
+    const uint64_t began_ms = rk_monotonic_ms();
+
+    node_view_copy(backups->node, &backups->view);
+    if (!backups->view.is_current) {
+        return 0;
+    }
+    struct backup_folder folder = folder_of(backups);
+    newest_find(backups, &folder);
+    const struct sm_root *root = root_acquire(backups->board, backups->slot);
+    folder.about.id = (struct raft_entry_id){.term = root->last_term, .index = root->last_applied};
+    if (is_due(backups, &folder.about, root)) {
+        take(backups, &folder, root);
+    }
+    root_release(backups->board, backups->slot);
+    backups->upkeep->backup_stored_ms = backups->newest.made_ms;
+    return CHECK_INTERVAL_MS +
+           (backups->upkeep->backup_error != 0 ? RETRY_FACTOR * (rk_monotonic_ms() - began_ms) : 0);
+}
+
+static void *run(void *context)
+{
+    struct scheduled_backups *backups = context;
+    uint64_t due_ms = 0;
+
+    while (!backups->is_stopping) {
+        backups->upkeep->backup_turned_ms = rk_monotonic_ms();
+        if (rk_monotonic_ms() >= due_ms) {
+            const uint64_t pause_ms = check(backups);
+            due_ms = rk_monotonic_ms() + pause_ms;
+        }
+        (void)nanosleep(&(struct timespec){.tv_nsec = PAUSE_NS}, NULL);
+    }
+    return NULL;
+}
+
+struct scheduled_backups *scheduled_backups_start(const struct options *options, struct node *node,
+                                                  struct root_board *board, uint32_t slot)
+{
+    if (options->backup_dir[0] == '\0') {
+        return NULL;
+    }
+    struct scheduled_backups *backups = rk_heap_zalloc(1, sizeof(*backups));
+    backups->options = options;
+    backups->node = node;
+    backups->upkeep = &node_meters(node)->upkeep;
+    backups->board = board;
+    backups->slot = slot;
+    rk_thread_need(&backups->thread, "rk-backups", run, backups);
+    return backups;
+}
+
+void scheduled_backups_stop(struct scheduled_backups *backups)
+{
+    if (backups != NULL) {
+        backups->is_stopping = true;
+        (void)pthread_join(backups->thread, NULL);
+        rk_heap_free(backups);
+    }
+}
