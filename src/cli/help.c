@@ -14,7 +14,7 @@ static const char overview[] =
           "  history                     Configure the history of keys\n"
           "  schema                      Validate values against JSON Schemas\n"
           "  lock, session               Run a program under a distributed lock\n"
-          "  service                     Register, find and watch services\n"
+          "  service, proxy              Register, find and watch services\n"
           "  status, top, stages         Monitor the cluster\n"
           "  cluster, member, leader     Set up a cluster, and change its members or leader\n"
           "  doctor                      Find problems, and show how to fix them\n"
