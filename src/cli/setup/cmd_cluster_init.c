@@ -14,6 +14,9 @@
 
 enum { REASON_SIZE = 512 };
 
+/* Exists while the node's data comes from an unfinished --restore, and may therefore be replaced. */
+static const char restore_marker[] = "restore-unfinished";
+
 struct init {
     struct site site;
     struct path folder; /* the private one */
@@ -127,8 +130,10 @@ static bool member_prepare(struct init *init)
 static bool restore_check(const struct init *init, const char *backup)
 {
     const struct site *site = &init->site;
+    const bool is_resumed =
+        is_unfinished(site) && path_exists(site_path(site, restore_marker).text);
 
-    if (member_files_exist(site) && has_data(site) && !is_unfinished(site)) {
+    if (member_files_exist(site) && has_data(site) && !is_resumed) {
         cli_note(site->cli,
                  "this member already has data, so nothing was restored. To keep the data, omit "
                  "--restore. To replace it in a working cluster, use `raftkv snapshot restore`. To "
@@ -353,13 +358,15 @@ static bool init_run(struct init *init, const struct args *args)
     init->keeps_data = args_has(args, ARGS_KEEP_DATA);
     init->restores = args->restore != NULL;
     init->ca = site_path(site, "ca.pem");
-    if (!files_prepare(init, args)) {
+    const struct path marker = site_path(site, restore_marker);
+    if (!files_prepare(init, args) ||
+        (init->restores && !site_write(site, marker.text, SITE_PUBLIC, output_text("")))) {
         return false;
     }
     member_files_address(site, init->address);
     return requests_connect(site->cli, init->address, init->ca.text,
                             init->own.fields[INVITATION_TOKEN]) &&
-           node_configure(init, args) && addresses_record(init) &&
+           node_configure(init, args) && site_remove(site, marker.text) && addresses_record(init) &&
            backups_set_up(site, init->own.fields[INVITATION_NAME]);
 }
 

@@ -24,6 +24,10 @@ refused 'belongs to an existing cluster' init 2 --private copy
 refused "$NET.1:8500 still has the cluster's data" init 2 --restore old.rkb --private copy
 [ -z "$(ls -A m2)" ] || fail "a refusal left $(ls -A m2)"
 refused 'already has data' init 1 --restore old.rkb
+# An interrupted --keep-data leaves this setting, and an operator may add it.
+echo "acl-initial-token-file = $WORK/copy/management.token" >>m1/raftkv.conf
+refused 'already has data' init 1 --restore old.rkb
+sed -i /^acl-initial-token-file/d m1/raftkv.conf
 
 note "a backup on new machines"
 machine_kill m1
@@ -38,6 +42,8 @@ machine_kill m3
 
 note "a backup on a member that has lost its data"
 rm -r m1/data
+RAFTKV_DNS_LISTEN=$NET.1:8500 refused . init 1 --restore old.rkb # the port is taken, so the node exits
+[ -e m1/data/raft.db ] || fail "the interrupted restore has left no data"
 init 1 --restore old.rkb >/dev/null || fail "the restore"
 expect_keys m1
 machine_kill m1
