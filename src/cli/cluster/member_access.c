@@ -22,8 +22,12 @@ struct member_access member_access_find(const struct cli *cli, const char *membe
     for (size_t i = 0; i < json_array_size(members); i++) {
         const json_t *listed = json_array_get(members, i);
         (void)snprintf(id, sizeof(id), "%llu", (unsigned long long)reply_take_number(listed, "id"));
-        if (strcmp(id, member) == 0) {
+        const bool has_name = rk_bytes_equal_text(reply_bytes(listed, "name"), member);
+        if (has_name || strcmp(id, member) == 0) {
             reply_take_text(listed, "name", access.name, sizeof(access.name));
+        }
+        if (has_name) {
+            break; /* as on the server, a name takes precedence over an ID */
         }
     }
     call_next(&call, "GET", "/v1/status/node", NULL);

@@ -90,4 +90,9 @@ on m1 member remove n2 2>said && grep -q 'certificate of n2' said || fail "remov
 on m1 acl token list >tokens
 grep -q 'web1, which runs shop' tokens && grep -q 'of n7' tokens && ! grep -E 'web2|of n2' tokens || fail "$(<tokens)"
 wait_for 30 "the removed address to go" lists m1 '1 3' status
+
+note "a member whose name is the ID of another"
+id=$(node_field 1 .id)
+raftkv cluster invite "$id=$NET.4" --dir m1 --timeout 1m | raftkv cluster join --dir m4 --timeout 1m >/dev/null || fail "the pipe"
+on m1 member remove "$id" 2>said && grep -q "revoked.*Invitation of $id " said && ! grep -w n1 said || fail "remove said: $(<said)"
 machines_finish
