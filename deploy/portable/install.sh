@@ -10,9 +10,18 @@ die() {
     exit 1
 }
 
+# An interrupted `raftkv cluster` command leaves only the second file, so that no node starts on half-moved data.
+has_config() { # FOLDER
+    [ -e "$1/raftkv.conf" ] || [ -e "$1/raftkv.conf.before-setup" ]
+}
+
 [ $# -eq 0 ] || die "takes no arguments"
 [ "$(id -u)" = 0 ] || die "run it as root"
 [ ! -e /usr/bin/raftkvd ] || die "RaftKV is already installed in /usr/bin; upgrade that package instead"
+# The node would open that installation's data without its settings, and `raftkv cluster` would write to the wrong folder.
+if has_config /etc/raftkv && [ ! -e "$target" ]; then
+    die "/etc/raftkv is from another installation; move it to /usr/local/etc/raftkv, and update the paths in its files"
+fi
 
 umask 022
 mkdir -p /usr/local/bin /usr/local/etc/raftkv /usr/local/lib/systemd/system /usr/local/libexec/raftkv
@@ -28,7 +37,7 @@ rm -rf "$target.old"
 ln -sf "$target/raftkv" "$target/raftkvd" /usr/local/bin
 cp "$target/system/raftkv-backup" /usr/local/libexec/raftkv
 cp "$target"/system/*.service "$target"/system/*.timer /usr/local/lib/systemd/system
-[ -e /usr/local/etc/raftkv/raftkv.conf ] || cp "$target/system/raftkv.conf" /usr/local/etc/raftkv
+has_config /usr/local/etc/raftkv || cp "$target/system/raftkv.conf" /usr/local/etc/raftkv
 if [ -d /run/systemd/system ]; then
     id raftkv >/dev/null 2>&1 || useradd --system --user-group --home-dir /var/lib/raftkv --shell /sbin/nologin raftkv
     systemctl daemon-reload

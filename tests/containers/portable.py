@@ -99,6 +99,28 @@ def test_both_programs_form_a_cluster_in_a_root_without_libraries() -> None:
     same(raftkv(f"kv get color --addr 127.0.0.13 {access}").strip(), "blue")
 
 
+def test_installer_respects_existing_configurations() -> None:
+    def install(status: int = 0) -> str:
+        return run("env", "-i", "PATH=/bin", "/usr/sbin/chroot", "host", "/opt/install.sh", status=status)
+
+    run(SOURCE / "deploy/portable/bundle.sh", BUILD / "raftkv", "host/opt", BUILD / "raftkvd")
+    tools = [f"/bin/{name}" for name in "sh chmod cp dirname id ln mkdir mv rm".split()]
+    for file in {word.rstrip(":") for word in run("ldd", *tools).split() if word.startswith("/")}:
+        run("install", "-D", file, f"host{file}")
+    run("install", "-D", "/dev/null", "host/etc/raftkv/raftkv.conf")
+    check("another installation" in install(status=1), "the refusal does not name its cause")
+    shutil.rmtree("host/etc/raftkv")
+    install()
+    config = Path("host/usr/local/etc/raftkv/raftkv.conf")
+    check(config.exists(), "there is no configuration")
+    config.write_text("node-id = mine\n")
+    install()
+    same(config.read_text(), "node-id = mine\n")
+    config.rename(f"{config}.before-setup")
+    install()
+    check(not config.exists(), "a node can start during an interrupted set-up")
+
+
 enter("musl-gcc", "dpkg-query")
 bundle_client("client")
 start_node()
