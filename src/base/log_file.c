@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <stdatomic.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -32,6 +33,7 @@ struct rk_log_file {
     /* Used only by the writer thread. */
     int fd;
     bool cannot_rotate;
+    bool is_deleted;
     bool is_in_line; /* the last write ended in the middle of a line */
     uint64_t lost_count;
     char batch[BATCH_SIZE];
@@ -105,6 +107,19 @@ static void reopen(struct rk_log_file *file)
     }
     (void)close(file->fd);
     file->fd = fd;
+    file->is_deleted = false;
+}
+
+/* Nobody can read or rotate a deleted file. Returns true only once, so that a failed reopen is logged once. */
+static bool notice_deletion(struct rk_log_file *file)
+{
+    struct stat status;
+
+    if (file->is_deleted || fstat(file->fd, &status) != 0) {
+        return false;
+    }
+    file->is_deleted = S_ISREG(status.st_mode) && status.st_nlink == 0;
+    return file->is_deleted;
 }
 
 static void rotate(struct rk_log_file *file)
@@ -147,7 +162,7 @@ static void *writer_main(void *context)
 
     for (struct work work = {.is_last = false}; !work.is_last;) {
         work = work_take(file);
-        if (work.reopens) {
+        if (notice_deletion(file) || work.reopens) {
             reopen(file);
         }
         rotate(file);

@@ -77,6 +77,9 @@ def test_audit_log_is_rotated_without_a_gap_and_losses_are_reported():
         check(1024 < len(text) < 3072, f"{len(text)} bytes")
         numbers = [int(it) for it in re.findall(r"name=k(\d+)", text)]
         same(numbers, list(range(numbers[0], 30)))
+        log.unlink()
+        node.request("PUT", "/v1/kv/later", "x")
+        wait_for("a new file", lambda: "name=later" in log.read_text(), ignore=FileNotFoundError)
         cluster.restart(node, "--audit-log", "/dev/full")
         cluster.finds("audit-lost", "warning", "n1", meanwhile=cluster.write)
 
