@@ -45,6 +45,10 @@ has_backup_of() {
     raftkv kv grep "$2" --from-snapshot "$(newest_backup "$1")" --encryption-key-file n1/private/encryption.keys >/dev/null 2>&1
 }
 
+has_applied() {
+    [ "$(on n1 kv get k3 --stale --addr "$NET.$1")" = "$2" ]
+}
+
 is_bounded() {
     [ "$(find "$1/backups" -type f | wc -l)" = 2 ] && [ -z "$(find "$1"/{audit.log*,raftkvd.log} -size +1024k)" ]
 }
@@ -69,6 +73,9 @@ for year in 1 2 3 4 5 6 7 8 9; do
     note "year $year"
     for i in 1 2 3; do
         wait_for 30 "a write" on n1 kv put "k$i" "year-$year" --addr "$NET.$i"
+    done
+    for i in 1 2 3; do # each member takes only one backup after the jump
+        wait_for 30 "n$i to apply the writes" has_applied "$i" "year-$year"
     done
     day_set $((year * 365))
     for i in 1 2 3; do
