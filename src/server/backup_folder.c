@@ -59,7 +59,8 @@ struct listing {
     uint32_t count;
     uint64_t size;
     uint64_t oldest_ms;
-    uint64_t newest_ms; /* that is not from the future */
+    uint64_t newest_ms;       /* that is not from the future */
+    uint64_t first_future_ms; /* 0: none */
 };
 
 /* Lists the node's backups other than that of `except_ms`. */
@@ -83,6 +84,8 @@ static struct listing list(const struct backup_folder *folder, uint64_t except_m
         listing.oldest_ms = rk_min_u64(listing.oldest_ms, made_ms);
         if (made_ms <= folder->about.made_ms) {
             listing.newest_ms = rk_max_u64(listing.newest_ms, made_ms);
+        } else if (listing.first_future_ms == 0 || made_ms < listing.first_future_ms) {
+            listing.first_future_ms = made_ms;
         }
     }
     (void)closedir(entries);
@@ -110,7 +113,8 @@ static uint64_t shortfall(const struct backup_folder *folder, uint64_t size)
     return needed - rk_min_u64(needed, (uint64_t)space.f_bavail * space.f_frsize);
 }
 
-/* Deletes the oldest backups until those besides the newest are within both limits. */
+/* Deletes the oldest backups until those besides the newest are within both limits. Those from the future
+ * predate a change of the clock, and would hold their places for ever if they did not count as the oldest. */
 static int prune(const struct backup_folder *folder, uint32_t count_max, uint64_t size_max)
 {
     const uint64_t newest_ms = backup_folder_newest_ms(folder);
@@ -118,7 +122,9 @@ static int prune(const struct backup_folder *folder, uint32_t count_max, uint64_
 
     for (struct listing old = list(folder, newest_ms); old.count > count_max || old.size > size_max;
          old = list(folder, newest_ms)) {
-        if (unlink(path_of(folder, old.oldest_ms, path)) != 0) {
+        const bool takes_future = old.count > count_max && old.first_future_ms != 0;
+        if (unlink(path_of(folder, takes_future ? old.first_future_ms : old.oldest_ms, path)) !=
+            0) {
             return errno;
         }
     }
@@ -126,16 +132,24 @@ static int prune(const struct backup_folder *folder, uint32_t count_max, uint64_
 }
 
 /* Old backups are given up only if that makes enough room. */
-static int make_room(const struct backup_folder *folder)
+static int make_room(const struct backup_folder *folder, uint64_t size)
 {
-    const uint64_t missing = shortfall(folder, folder->state_size);
-    const uint64_t newest_ms = backup_folder_newest_ms(folder);
-    const uint64_t spare = newest_ms != 0 ? list(folder, newest_ms).size : 0;
+    const uint64_t missing = shortfall(folder, size);
 
     if (missing == 0) {
         return 0;
     }
+    const uint64_t newest_ms = backup_folder_newest_ms(folder);
+    const uint64_t spare = newest_ms != 0 ? list(folder, newest_ms).size : 0;
     return missing > spare ? ENOSPC : prune(folder, UINT32_MAX, spare - missing);
+}
+
+int backup_folder_prune(const struct backup_folder *folder)
+{
+    const int error = prune(folder, folder->keep_count - 1, UINT64_MAX);
+
+    (void)make_room(folder, 0); /* a lack of space is an error only when a backup is due */
+    return error;
 }
 
 /* -- files -- */
@@ -242,7 +256,7 @@ int backup_folder_store(const struct backup_folder *folder, const struct sm_root
         return errno;
     }
     (void)unlink(draft); /* a crash may have left it */
-    int error = make_room(folder);
+    int error = make_room(folder, folder->state_size);
     error = error != 0 ? error : file_write(folder, root, draft);
     if (error == 0 && (rename(draft, path_of(folder, folder->about.made_ms, path)) != 0 ||
                        !files_sync_directory_of(path))) {
@@ -250,7 +264,6 @@ int backup_folder_store(const struct backup_folder *folder, const struct sm_root
     }
     if (error != 0) {
         (void)unlink(draft);
-        return error;
     }
-    return prune(folder, folder->keep_count - 1, UINT64_MAX);
+    return error;
 }

@@ -24,8 +24,12 @@ uint64_t backup_folder_newest_ms(const struct backup_folder *folder);
 bool backup_folder_verify(const struct backup_folder *folder, uint64_t made_ms,
                           struct backup_about *ret);
 
-/* Stores a backup durably, and prunes old ones. Returns 0 or an errno: ENOSPC if the backup would take space that the node
+/* Stores a backup durably. Returns 0 or an errno: ENOSPC if the backup would take space that the node
  * needs, and EBADMSG if it fails verification. The newest backup survives any failure. */
 int backup_folder_store(const struct backup_folder *folder, const struct sm_root *root);
+
+/* Deletes the backups beyond keep_count, and old ones whose space the node needs. Call it only if the newest is intact.
+ * Returns 0 or an errno. */
+int backup_folder_prune(const struct backup_folder *folder);
 
 #endif

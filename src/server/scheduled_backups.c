@@ -62,21 +62,27 @@ static bool is_due(const struct scheduled_backups *backups, const struct backup_
     const struct backup_about *newest = &backups->newest;
 
     return now->made_ms >= newest->made_ms + backups->options->backup_interval_ms ||
-           root->restored_index > newest->id.index || !key_id_equal(now->key, newest->key) ||
-           backups->upkeep->backup_error != 0;
+           root->restored_index > newest->id.index || !key_id_equal(now->key, newest->key);
 }
 
-static void take(struct scheduled_backups *backups, const struct backup_folder *folder,
-                 const struct sm_root *root)
+static int take(struct scheduled_backups *backups, const struct backup_folder *folder,
+                const struct sm_root *root)
 {
     const int error = backup_folder_store(folder, root);
-    char cause[128];
 
     if (error == 0) {
         backups->newest = folder->about;
         rk_log(RK_LOG_INFO, "backup", "stored", RK_TEXT("directory", folder->path),
                RK_U64("index", root->last_applied), RK_END);
-    } else if (error != backups->upkeep->backup_error && !backups->is_stopping) {
+    }
+    return error;
+}
+
+static void report(struct scheduled_backups *backups, const struct backup_folder *folder, int error)
+{
+    char cause[128];
+
+    if (error != 0 && error != backups->upkeep->backup_error && !backups->is_stopping) {
         rk_log(RK_LOG_ERROR, "backup", "store_failed", RK_TEXT("directory", folder->path),
                RK_TEXT("cause", strerror_r(error, cause, sizeof(cause))), RK_END);
     }
@@ -96,10 +102,10 @@ static uint64_t check(struct scheduled_backups *backups)
     newest_find(backups, &folder);
     const struct sm_root *root = root_acquire(backups->board, backups->slot);
     folder.about.id = (struct raft_entry_id){.term = root->last_term, .index = root->last_applied};
-    if (is_due(backups, &folder.about, root)) {
-        take(backups, &folder, root);
-    }
+    const int error = is_due(backups, &folder.about, root) ? take(backups, &folder, root) : 0;
     root_release(backups->board, backups->slot);
+    const int prune_error = backups->newest.made_ms != 0 ? backup_folder_prune(&folder) : 0;
+    report(backups, &folder, error != 0 ? error : prune_error);
     backups->upkeep->backup_stored_ms = backups->newest.made_ms;
     return CHECK_INTERVAL_MS +
            (backups->upkeep->backup_error != 0 ? RETRY_FACTOR * (rk_monotonic_ms() - began_ms) : 0);

@@ -32,7 +32,16 @@ with Patient(1, ["--data-dir", str(Path("disk/data").resolve())]) as cluster:
     first = wait_for("a backup", lambda: min(folder.glob("*.rkb"), default=None))
     wait_for("it to make room", lambda: not first.exists())
     check(shutil.disk_usage("disk").free > 8 << 20, "the backups have taken the margin")
+
+    # Old backups yield to other files, although no new one is due.
+    cluster.restart(node, "--backup-dir", str(folder))
+    leave_free(8 << 20)
+    wait_for("the margin", lambda: shutil.disk_usage("disk").free > 17 << 19)
+
+    # Deleting the older of two would not make enough room.
     node.stop()
+    for path in sorted(folder.iterdir())[:-2]:
+        path.unlink()
     kept = sorted(folder.iterdir())
     leave_free(4 << 20)
     cluster.restart(node, "--backup-dir", str(folder), "--backup-interval", "1s")

@@ -40,6 +40,33 @@ def test_node_prunes_only_its_own_backups():
         same(len(os.listdir("pruned")), 4)
 
 
+def in_year(path, year):
+    return path.with_name(f"raftkv-{year}{path.name[len('raftkv-YYYY'):]}")
+
+
+def test_backups_from_a_wrong_clock_do_not_displace_the_history():
+    with Patient(1, ["--backup-dir", "future", "--backup-keep", "3"]) as cluster:
+        first = wait_for("a backup", lambda: backups("future"))[0]
+        cluster.nodes[0].stop()
+        future = [shutil.copy(first, in_year(first, year)) for year in (2200, 2201)]
+        cluster.restart(cluster.nodes[0], "--backup-interval", "1s")
+        wait_for("them to go", lambda: not any(path.exists() for path in future))
+
+
+def test_backup_that_cannot_be_deleted_causes_no_further_ones():
+    with Patient(1, ["--backup-dir", "stuck", "--backup-keep", "1"]) as cluster:
+        first = wait_for("a backup", lambda: backups("stuck"))[0]
+        cluster.nodes[0].stop()
+        first.unlink()
+        in_year(first, 2000).mkdir()
+        cluster.restart(cluster.nodes[0])
+        cluster.finds("backup-failed", "warning", "n1", "Is a directory")
+        obstacle, *stored = backups("stuck")
+        obstacle.rmdir()
+        cluster.lacks("backup-failed")
+        same(backups("stuck"), stored)
+
+
 def test_schedule_survives_a_restart_and_follows_damage_and_restores():
     with Patient(1, ["--backup-dir", "kept"]) as cluster:
         node = cluster.nodes[0]
