@@ -173,7 +173,7 @@ purging_leaves_no_file() {
 # Up to version 0.5.0, raftkv.conf was a conffile. The --refuse options undo any that the system's dpkg.cfg forces.
 upgrade_from_a_conffile_asks_nothing() {
     local package
-    cd "$(mktemp -d)"
+    cd "$(mktemp -d)" || return
     install -D -m 644 /dev/null model$CONF
     install -d -m 755 model/DEBIAN
     echo $CONF >model/DEBIAN/conffiles
