@@ -35,7 +35,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 
-DATA_LANGUAGES = ("text", "json", "hcl", "ini", "yaml", "nginx", "haproxy", "python", "javascript", "go", "java")
+DATA_LANGUAGES = ("text", "json", "hcl", "ini", "yaml", "nginx", "haproxy",
+                  "python", "javascript", "go", "java")
 PORT_PREFIXES = ("850", "830", "860", "808")
 # No example listens on the port of a redirect URI.
 FIXED_PORT = re.compile(r'(?:127\.0\.0\.1:|localhost:|--port |-p |"Port": )\d{1,4}\b(?!\$|/oidc/callback)')
