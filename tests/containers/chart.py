@@ -53,10 +53,10 @@ def test_dependency_selects_only_its_own_pods() -> None:
 
 
 def test_user_is_chosen_or_assigned() -> None:
-    for flag, expected in [("--set=userId=null", ["8500"]), ("--set=userId=1000650000", ["1000650000"]),
-                           ("--set=userId=assigned", []), ("--api-versions=security.openshift.io/v1", [])]:
+    for flag, expected in [("--set=userId=null", "8500"), ("--set=userId=1000650000", "1000650000"),
+                           ("--set=userId=assigned", ""), ("--api-versions=security.openshift.io/v1", "")]:
         text = run("helm", "template", "kv", DEPLOY / "helm", "--set=backup.claim=backups", flag)
-        same(re.findall(r"(?:runAsUser|runAsGroup|fsGroup): (.*)", text), expected * 6, flag)
+        same(re.findall(r"(?:runAsUser|runAsGroup|fsGroup): (.*)", text), expected.split() * 6, flag)
 
 
 def test_last_member_accepts_its_settings() -> None:
