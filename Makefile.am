@@ -30,6 +30,7 @@ include src/filter/module.am
 include src/schema/module.am
 include src/settings/module.am
 include src/apps/module.am
+include src/rollouts/module.am
 include src/storage/module.am
 include src/backup/module.am
 include src/network/module.am

@@ -5,8 +5,8 @@
 #define RK_API_APPS_APP_TRAFFIC_H
 
 #include "api/api.h"
-#include "apps/timeline.h"
 #include "base/text/json_write.h"
+#include "rollouts/timeline.h"
 
 /* These add the member Message or Traffic to an open object. The state must not be SM_TRAFFIC_NONE. */
 void app_traffic_message_render(struct rk_json *json, const struct sm_app_policy *policy,

@@ -1,11 +1,11 @@
 #include "node/apps/rollouts.h"
 
-#include "apps/planner.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/min.h"
 #include "node/peer/member_health.h"
 #include "registry/report.h"
+#include "rollouts/planner.h"
 
 void app_rollouts_close(struct app_rollouts *rollouts)
 {

@@ -1,4 +1,4 @@
-/* rollouts.h -- on the leader: runs the rollout planner (apps/planner.h), proposes its plans, and logs the events
+/* rollouts.h -- on the leader: runs the rollout planner (rollouts/planner.h), proposes its plans, and logs the events
  * and waits of each rollout.
  *
  * It also decides when the cluster cannot judge health. docs/internals/apps.md lists the causes.
@@ -7,10 +7,10 @@
 #ifndef RK_NODE_APPS_ROLLOUTS_H
 #define RK_NODE_APPS_ROLLOUTS_H
 
-#include "apps/timeline.h"
 #include "node/apps/silent_count.h"
 #include "node/leader/check_expiry.h"
 #include "node/leader/health.h"
+#include "rollouts/timeline.h"
 
 /* After a stall or a blocked log, check results get this long to arrive. */
 enum { ROLLOUTS_RECOVERY_MS = 1000 };

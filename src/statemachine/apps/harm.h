@@ -1,6 +1,6 @@
 /* harm.h -- the leader's findings on harm to the rest of an app during a rollout, as plans and rollouts store them.
  *
- * apps/harm_judge.h has the rules. All of it needs SM_EVIDENCE_LEVEL.
+ * rollouts/harm_judge.h has the rules. All of it needs SM_EVIDENCE_LEVEL.
  *
  * Thread: any; no state. The values of the enum are stored on disk.
  */

@@ -1,7 +1,7 @@
 /* rollout.h -- reads the rollout of an app and the progress of its instances. docs/reference/rollouts.md has the rules.
  *
  * The state machine records facts: the version that is assigned to an instance, when the instance became ready with it,
- * and whether it stopped being healthy afterwards. The leader draws the conclusions (apps/planner.h) and proposes them
+ * and whether it stopped being healthy afterwards. The leader draws the conclusions (rollouts/planner.h) and proposes them
  * as plans (plan.h). All times are cluster times.
  *
  * Thread: any, on a held root. Returned bytes are valid while the root is held.

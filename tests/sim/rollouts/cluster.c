@@ -1,8 +1,8 @@
 /* cluster.c -- one real state machine, and a leader whose merges and plans may be applied late or never. */
 #include "apps/hotfix.h"
-#include "apps/planner.h"
 #include "apps/result.h"
 #include "base/assert.h"
+#include "rollouts/planner.h"
 #include "sim/rollouts/world.h"
 #include "statemachine/apps/freeze.h"
 #include "statemachine/apps/invariants.h"

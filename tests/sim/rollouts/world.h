@@ -5,7 +5,7 @@
 #ifndef RK_TESTS_SIM_ROLLOUTS_WORLD_H
 #define RK_TESTS_SIM_ROLLOUTS_WORLD_H
 
-#include "apps/traffic_meter.h"
+#include "rollouts/traffic_meter.h"
 #include "sim/rollouts/counts.h"
 #include "sim/tape.h"
 #include "statemachine/apps/rollout.h"

@@ -4,10 +4,10 @@
 #ifndef RK_TESTS_UNIT_APPS_ROLLOUT_FIXTURE_H
 #define RK_TESTS_UNIT_APPS_ROLLOUT_FIXTURE_H
 
-#include "apps/planner.h"
 #include "apps/result.h"
 #include "registry/check.h"
 #include "registry/report.h"
+#include "rollouts/planner.h"
 #include "support/run.h"
 #include "unit/statemachine/apps/apps_fixture.h"
 

@@ -4,10 +4,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "apps/traffic_judge.h"
-#include "apps/traffic_meter.h"
 #include "base/min.h"
 #include "base/prng.h"
+#include "rollouts/traffic_judge.h"
+#include "rollouts/traffic_meter.h"
 #include "support/quick.h"
 #include "support/run.h"
 

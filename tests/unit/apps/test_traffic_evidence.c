@@ -1,5 +1,5 @@
 /* What a step accepts as evidence of success at SM_EVIDENCE_LEVEL. */
-#include "apps/traffic_judge.h"
+#include "rollouts/traffic_judge.h"
 #include "unit/apps/traffic_fixture.h"
 
 static const struct load refusing = {.requests = 100, .declined = 100, .latency_ms = 10};

@@ -1,9 +1,9 @@
 #include "unit/api/apps/app_leader.h"
 
-#include "apps/planner.h"
 #include "apps/result.h"
 #include "base/assert.h"
 #include "base/le.h"
+#include "rollouts/planner.h"
 
 static void apply(struct sm *sm, struct sm_place *last, const struct sm_command *command)
 {

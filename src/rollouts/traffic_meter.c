@@ -1,0 +1,668 @@
+#include "rollouts/traffic_meter.h"
+
+#include <sys/queue.h>
+
+#include "base/assert.h"
+#include "base/heap.h"
+#include "base/min.h"
+#include "omap/omap.h"
+#include "rollouts/traffic_flow.h"
+#include "rollouts/traffic_group.h"
+#include "rollouts/traffic_past.h"
+#include "rollouts/traffic_stall.h"
+
+enum {
+    FORGET_MS = 60 * 60 * 1000,
+    FORGET_COUNT = 2, /* for each sample, which adds at most one instance */
+};
+
+struct instance {
+    TAILQ_ENTRY(instance) by_age;
+    TAILQ_ENTRY(instance) in_app;
+    struct app *app;
+    uint64_t key[2]; /* that of its app, and a hash of its name */
+
+    struct traffic_sample last; /* without the texts */
+    uint64_t received_ms;
+    uint64_t used_ms;          /* the start of its warm-up; 0 until its first request */
+    uint64_t served_ms;        /* of its last completed request, or else of its first sample */
+    uint64_t candidate_number; /* of the last candidate that it ran */
+    bool is_counted;           /* its last sample was usable */
+    bool
+        shares_load; /* it serves at the same time as others, unlike a standby; a rollout does not clear this */
+    bool was_idle;     /* when it last ran the stable version */
+    bool is_bystander; /* it reported another version than the candidate when a stall was tested */
+    struct traffic_past past;
+    struct traffic_member member;
+    struct traffic_rate rate;
+};
+TAILQ_HEAD(instances, instance);
+
+struct app {
+    struct instances instances;
+    uint64_t tick;          /* the number of whole intervals in the time of the last sample */
+    uint64_t stable_number; /* the version that `usual` describes */
+    struct traffic_usual usual;
+    bool is_stable_harmed; /* in its latest interval */
+    uint64_t source_key;   /* of the instance that series.source describes */
+    /* Of the current candidate. */
+    struct traffic_counts unjudged;
+    bool follows_success; /* it has served well, or the app was in trouble without it */
+    struct traffic_series series;
+};
+
+struct traffic_meter {
+    struct omap_heap heap;
+    /* Pointers to apps and instances. An app's key is its create_index, so a new app of the same name starts empty. */
+    struct omap index;
+    struct instances by_age; /* the one that has been silent longest is first */
+    uint32_t instances_count;
+};
+
+/* -- the index -- */
+
+#define KEY(variable) ((struct rk_bytes){(const uint8_t *)&(variable), sizeof(variable)})
+
+static void *index_find(const struct traffic_meter *meter, struct rk_bytes key)
+{
+    const struct omap_item *item = omap_find(meter->index.root, key);
+    struct omap_entry entry;
+    void *object = NULL;
+
+    if (item != NULL) {
+        omap_item_read(item, &entry);
+        memcpy(&object, entry.value.data, sizeof(object));
+    }
+    return object;
+}
+
+static void *index_create(struct traffic_meter *meter, struct rk_bytes key, size_t size)
+{
+    void *object = rk_heap_zalloc(1, size);
+
+    omap_put(&meter->index, &(struct omap_entry){.key = key, .value = KEY(object)});
+    return object;
+}
+
+static void instance_forget(struct traffic_meter *meter, struct instance *instance)
+{
+    TAILQ_REMOVE(&meter->by_age, instance, by_age);
+    TAILQ_REMOVE(&instance->app->instances, instance, in_app);
+    if (TAILQ_EMPTY(&instance->app->instances)) {
+        (void)omap_delete(&meter->index, KEY(instance->key[0]));
+        rk_heap_free(instance->app);
+    }
+    (void)omap_delete(&meter->index, KEY(instance->key));
+    (void)omap_heap_reclaim(&meter->heap, UINT64_MAX, UINT32_MAX);
+    rk_heap_free(instance);
+    meter->instances_count--;
+}
+
+static void silent_forget(struct traffic_meter *meter, uint64_t now_ms, uint32_t count)
+{
+    struct instance *it = TAILQ_FIRST(&meter->by_age);
+
+    for (; count > 0 && it != NULL && it->received_ms + FORGET_MS < now_ms; count--) {
+        struct instance *next = TAILQ_NEXT(it, by_age);
+        instance_forget(meter, it);
+        it = next;
+    }
+}
+
+/* Returns NULL if the instance is new and the meter is full. */
+static struct instance *instance_of(struct traffic_meter *meter, const struct sm_app *app,
+                                    const struct traffic_sample *sample)
+{
+    const struct omap_entry name = {.key = sample->node, .value = sample->service_id};
+    const uint64_t key[2] = {app->create_index, omap_entry_hash(&name)};
+    struct instance *it = index_find(meter, KEY(key));
+
+    if (it != NULL || meter->instances_count == TRAFFIC_INSTANCES_MAX) {
+        return it;
+    }
+    it = index_create(meter, KEY(key), sizeof(*it));
+    memcpy(it->key, key, sizeof(key));
+    it->app = index_find(meter, KEY(key[0]));
+    if (it->app == NULL) {
+        it->app = index_create(meter, KEY(key[0]), sizeof(*it->app));
+        TAILQ_INIT(&it->app->instances);
+    }
+    TAILQ_INSERT_TAIL(&it->app->instances, it, in_app);
+    TAILQ_INSERT_TAIL(&meter->by_age, it, by_age);
+    meter->instances_count++;
+    return it;
+}
+
+struct traffic_meter *traffic_meter_new(void)
+{
+    struct traffic_meter *meter = rk_heap_zalloc(1, sizeof(*meter));
+
+    omap_heap_init(&meter->heap, 1);
+    omap_init(&meter->index, &meter->heap);
+    TAILQ_INIT(&meter->by_age);
+    return meter;
+}
+
+void traffic_meter_free(struct traffic_meter *meter)
+{
+    silent_forget(meter, UINT64_MAX, UINT32_MAX);
+    omap_clear(&meter->index);
+    omap_heap_done(&meter->heap);
+    rk_heap_free(meter);
+}
+
+const struct traffic_series *traffic_meter_series(const struct traffic_meter *meter,
+                                                  const struct sm_app *app)
+{
+    static const struct traffic_series empty;
+    const struct app *found = index_find(meter, KEY(app->create_index));
+
+    return found != NULL ? &found->series : &empty;
+}
+
+/* -- intervals -- */
+
+enum role { ROLE_STABLE, ROLE_CANDIDATE, ROLE_OTHER, ROLES_COUNT };
+
+static bool runs(const struct instance *instance, const struct rk_uuid *id)
+{
+    return memcmp(&instance->last.applied, id, sizeof(*id)) == 0;
+}
+
+static enum role role_of(const struct instance *instance, const struct traffic_subject *subject)
+{
+    if (sm_rollout_is_active(subject->rollout) && runs(instance, &subject->rollout->id)) {
+        return ROLE_CANDIDATE;
+    }
+    return runs(instance, &subject->stable_id) ? ROLE_STABLE : ROLE_OTHER;
+}
+
+static void series_append(struct traffic_series *series, const struct traffic_interval *interval)
+{
+    if (series->intervals_count == TRAFFIC_INTERVALS_MAX) {
+        series->intervals_count--;
+        memmove(series->intervals, series->intervals + 1,
+                series->intervals_count * sizeof(*interval));
+    }
+    series->intervals[series->intervals_count++] = *interval;
+}
+
+/* The open interval of an app. */
+struct census {
+    struct traffic_group groups[ROLES_COUNT];
+    /* After a step back, the stable instances that have not run the candidate. Those that have returned may outnumber them, which
+     * would look like the end of their trouble. */
+    struct traffic_group bystanders;
+    uint64_t counted[ROLES_COUNT];
+    uint32_t serving_count;
+    bool expects_requests; /* an instance of the candidate used to share the load */
+};
+
+static void census_take(struct app *app, const struct traffic_subject *subject, struct census *ret)
+{
+    const struct sm_app_policy *policy = &subject->app->definition.policy;
+
+    for (struct instance *it = TAILQ_FIRST(&app->instances); it != NULL;
+         it = TAILQ_NEXT(it, in_app)) {
+        const enum role role = role_of(it, subject);
+        const bool is_counted =
+            it->is_counted && traffic_is_recent(policy, it->received_ms, subject->now_ms);
+        it->member.past = traffic_past_counts(&it->past, subject->now_ms);
+        traffic_group_add(&ret->groups[role], &it->member);
+        if (role == ROLE_CANDIDATE) {
+            it->candidate_number = subject->rollout->number;
+        } else if (role == ROLE_STABLE && sm_rollout_has_stepped_back(subject->rollout) &&
+                   it->candidate_number != subject->rollout->number) {
+            traffic_group_add(&ret->bystanders, &it->member);
+        }
+        ret->counted[role] += is_counted;
+        ret->serving_count += it->member.counts.requests > 0;
+        ret->expects_requests |= role == ROLE_CANDIDATE && is_counted && it->shares_load;
+    }
+}
+
+/* Returns false if no version has served enough requests to tell. What a replaced candidate does to its own instances is
+ * no evidence against the next one. */
+static bool harm_note(struct app *app, const struct census *census,
+                      const struct sm_traffic_group *usual, const struct traffic_subject *subject)
+{
+    bool is_known = false;
+    bool is_harmed = false;
+
+    for (const struct traffic_group *it = census->groups; it < census->groups + ROLE_OTHER; it++) {
+        if (it->requests_count >= TRAFFIC_REQUESTS_MIN) {
+            const struct sm_traffic_group typical = traffic_group_typical(it);
+            is_known = true;
+            if (it == &census->groups[ROLE_STABLE]) {
+                app->is_stable_harmed = traffic_is_harmed(&typical, usual);
+                is_harmed |= app->is_stable_harmed;
+            } else {
+                is_harmed |=
+                    traffic_harms_candidate(&typical, usual, &subject->app->definition.policy);
+            }
+        }
+    }
+    if (census->bystanders.requests_count >= TRAFFIC_REQUESTS_MIN) {
+        const struct sm_traffic_group typical = traffic_group_typical(&census->bystanders);
+        is_harmed |= traffic_is_harmed(&typical, usual);
+    }
+    if (is_known) {
+        traffic_harm_add(&app->series.harm, is_harmed, subject->now_ms);
+    }
+    return is_known;
+}
+
+/* Ends an interval between rollouts, or returns false. The baselines of instances stand still during a rollout, because the
+ * stable instances that they refer to become fewer. */
+static bool baselines_learn(struct app *app, const struct traffic_subject *subject,
+                            const struct census *census)
+{
+    const struct traffic_group *stable = &census->groups[ROLE_STABLE];
+    const uint64_t counted = census->counted[ROLE_STABLE];
+    const bool is_shared = stable->members_count > 1;
+
+    if (stable->requests_count <
+        counted * (is_shared || counted == 1 ? TRAFFIC_REQUESTS_MIN : TRAFFIC_AMPLE_REQUESTS)) {
+        return false;
+    }
+    const struct sm_traffic_group usual = traffic_usual_typical(&app->usual);
+    const struct sm_traffic_group typical = traffic_group_typical(stable);
+    (void)harm_note(app, census, &usual, subject);
+    if (typical.requests_count < TRAFFIC_REQUESTS_MIN) {
+        return true;
+    }
+    traffic_usual_add(&app->usual, &typical);
+    for (struct instance *it = TAILQ_FIRST(&app->instances); it != NULL;
+         it = TAILQ_NEXT(it, in_app)) {
+        traffic_rate_learn(&it->rate, subject->app->definition.policy.traffic_interval_ms);
+        if (is_shared && role_of(it, subject) == ROLE_STABLE) {
+            traffic_member_learn(&it->member, &typical);
+            it->shares_load &= !it->is_counted || it->member.counts.requests > 0;
+        }
+    }
+    return true;
+}
+
+/* Whether there are no stable instances that count requests, or only standbys. */
+static bool lacks_stable(const struct traffic_series *series, const struct traffic_subject *subject,
+                         const struct census *census)
+{
+    const uint64_t count = census->groups[ROLE_STABLE].requests_count;
+
+    return count < TRAFFIC_REQUESTS_MIN &&
+           (census->counted[ROLE_STABLE] == 0 ||
+            (series->stable_counted_ms > 0 &&
+             !traffic_is_recent(&subject->app->definition.policy, series->stable_ms,
+                                subject->now_ms)));
+}
+
+/* The usual traffic follows the stable instances for as long as they are well, because a rollout may last for hours. */
+static void comparison_note(struct app *app, const struct traffic_interval *interval)
+{
+    struct traffic_series *series = &app->series;
+
+    if (!interval->is_against_usual && !traffic_is_harmed(&interval->stable, &series->usual)) {
+        traffic_usual_add(&app->usual, &interval->stable);
+    }
+    if (series->usual.requests_count == 0) {
+        series->usual = traffic_usual_typical(&app->usual);
+    }
+    app->follows_success |= !traffic_is_harmed(&interval->candidate, &series->usual);
+    app->unjudged = (struct traffic_counts){.requests = 0};
+    series->unjudged = (struct sm_traffic_group){.requests_count = 0};
+    series->stall.has_ended = false;
+    if (series->stall.phase == TRAFFIC_STALL_CLEARED) {
+        series->stall.phase = TRAFFIC_STALL_NONE;
+    }
+}
+
+/* Ends an interval of a rollout, or returns false. */
+static bool versions_compare(struct app *app, const struct traffic_subject *subject,
+                             const struct census *census)
+{
+    const struct traffic_group *candidate = &census->groups[ROLE_CANDIDATE];
+    const struct traffic_group *stable = &census->groups[ROLE_STABLE];
+    const uint64_t *counted = census->counted;
+    struct traffic_series *series = &app->series;
+    struct traffic_interval interval;
+
+    if (series->usual.requests_count > 0 && counted[ROLE_CANDIDATE] > 0 &&
+        lacks_stable(series, subject, census)) {
+        const struct sm_traffic_group latest = traffic_usual_typical(&app->usual);
+        const struct sm_traffic_group usual = traffic_worse_of(&series->usual, &latest);
+        interval = traffic_group_compare_usual(candidate, &usual);
+    } else {
+        interval = traffic_groups_compare(candidate, stable);
+    }
+    if (!traffic_is_comparable(&interval) && counted[ROLE_CANDIDATE] > 0 &&
+        (counted[ROLE_STABLE] > 0 || interval.is_against_usual)) {
+        return false;
+    }
+    if (!harm_note(app, census, &series->usual, subject) && counted[ROLE_STABLE] > 0) {
+        return false;
+    }
+    app->follows_success |= !sm_rollout_is_in_first_step(subject->rollout) ||
+                            (series->unjudged.requests_count >= TRAFFIC_AMPLE_REQUESTS &&
+                             !traffic_is_harmed(&series->unjudged, &series->usual));
+    interval.is_new_outage = interval.is_against_usual && app->follows_success &&
+                             traffic_harms_candidate(&interval.candidate, &interval.stable,
+                                                     &subject->app->definition.policy);
+    interval.end_ms = subject->now_ms;
+    series_append(series, &interval);
+    if (traffic_is_comparable(&interval)) {
+        comparison_note(app, &interval);
+    }
+    return true;
+}
+
+/* An interval with too few requests stays open, so light traffic and slow heartbeats are judged too, only later. */
+static void interval_end(struct app *app, const struct traffic_subject *subject)
+{
+    struct census census = {.serving_count = 0};
+
+    census_take(app, subject, &census);
+    app->series.is_unvisited =
+        census.counted[ROLE_CANDIDATE] > 0 &&
+        census.groups[ROLE_CANDIDATE].requests_count < TRAFFIC_REQUESTS_MIN &&
+        census.groups[ROLE_STABLE].requests_count >
+            TRAFFIC_AMPLE_REQUESTS * census.counted[ROLE_STABLE];
+    app->series.has_lost_requests = app->series.is_unvisited && census.expects_requests;
+    if (!(sm_rollout_is_active(subject->rollout) ? versions_compare(app, subject, &census)
+                                                 : baselines_learn(app, subject, &census))) {
+        return;
+    }
+    for (struct instance *it = TAILQ_FIRST(&app->instances); it != NULL;
+         it = TAILQ_NEXT(it, in_app)) {
+        it->shares_load |= census.serving_count > 1 && it->member.counts.requests > 0;
+        it->member.counts = (struct traffic_counts){.requests = 0};
+    }
+}
+
+/* -- flows -- */
+
+static void flow_begin(struct app *app)
+{
+    for (struct instance *it = TAILQ_FIRST(&app->instances); it != NULL;
+         it = TAILQ_NEXT(it, in_app)) {
+        it->rate.requests = 0;
+        it->rate.span_ms = 0;
+    }
+}
+
+static void flow_end(struct app *app, const struct traffic_subject *subject)
+{
+    struct traffic_flow flow = {.end_ms = subject->now_ms};
+
+    for (const struct instance *it = TAILQ_FIRST(&app->instances); it != NULL;
+         it = TAILQ_NEXT(it, in_app)) {
+        traffic_flow_add(&flow, &it->rate, role_of(it, subject) == ROLE_CANDIDATE);
+    }
+    if (traffic_flow_append(&app->series, flow)) {
+        flow_begin(app);
+    }
+}
+
+/* -- stalls -- */
+
+static uint64_t silence_ms_of(const struct traffic_subject *subject)
+{
+    return sm_app_traffic_timeout_ms(&subject->app->definition.policy) / 2;
+}
+
+static bool is_silent(const struct instance *it, const struct traffic_subject *subject)
+{
+    return it->served_ms + silence_ms_of(subject) <= subject->now_ms;
+}
+
+static void stall_follow(struct app *app, const struct traffic_subject *subject)
+{
+    struct traffic_stall *stall = &app->series.stall;
+
+    traffic_stall_follow(&app->series, subject);
+    stall->is_stuck = false;
+    stall->is_standby = true;
+    for (struct instance *it = TAILQ_FIRST(&app->instances); it != NULL;
+         it = TAILQ_NEXT(it, in_app)) {
+        const bool is_candidate = role_of(it, subject) == ROLE_CANDIDATE;
+        const bool reports =
+            traffic_is_recent(&subject->app->definition.policy, it->received_ms, subject->now_ms);
+        stall->is_stuck |= is_candidate && reports && is_silent(it, subject) &&
+                           traffic_rate_is_blocked(&it->rate, silence_ms_of(subject));
+        stall->is_standby &= !is_candidate || it->was_idle;
+        if (stall->phase == TRAFFIC_STALL_SUSPECTED) {
+            it->is_bystander = reports && !is_candidate;
+        }
+    }
+}
+
+/* `count` includes the requests of a warm-up. */
+static void stall_note(struct instance *it, const struct traffic_subject *subject,
+                       enum role last_role, uint64_t count)
+{
+    struct traffic_stall *stall = &it->app->series.stall;
+    const enum role role = role_of(it, subject);
+
+    it->served_ms = count > 0 || it->served_ms == 0 ? subject->now_ms : it->served_ms;
+    if (role == ROLE_STABLE) {
+        it->was_idle = is_silent(it, subject);
+        stall->returned_count += it->is_bystander ? 0 : count;
+    } else if (role == ROLE_CANDIDATE && last_role == ROLE_CANDIDATE) {
+        stall->owed_count -= rk_min_u64(stall->owed_count, count);
+    } else if (role == ROLE_CANDIDATE && !it->was_idle &&
+               traffic_rate_is_busy(&it->rate, silence_ms_of(subject))) {
+        stall->owed_count = TRAFFIC_AMPLE_REQUESTS;
+    }
+}
+
+/* -- rollouts -- */
+
+/* What a promoted version did as a candidate is the baseline of a change that follows it at once. */
+static void stable_follow(struct app *app, uint64_t stable_number)
+{
+    const struct traffic_series *series = &app->series;
+
+    app->stable_number = stable_number;
+    if (series->number != stable_number) {
+        return;
+    }
+    app->usual = (struct traffic_usual){.requests.added_count = 0};
+    for (uint32_t i = 0; i < series->intervals_count; i++) {
+        if (series->intervals[i].candidate.requests_count >= TRAFFIC_REQUESTS_MIN) {
+            traffic_usual_add(&app->usual, &series->intervals[i].candidate);
+        }
+    }
+}
+
+static void series_begin(struct app *app, const struct traffic_subject *subject)
+{
+    const struct sm_traffic_group *stored = &subject->rollout->traffic.usual;
+    /* A new leader has seen neither the traffic before the rollout nor the candidate's first requests. */
+    const bool is_inherited =
+        stored->requests_count > 0 && !traffic_history_is_known(&app->usual.requests);
+
+    for (uint32_t i = 0; is_inherited && i < TRAFFIC_HISTORY_MIN; i++) {
+        traffic_usual_add(&app->usual, stored);
+    }
+    app->series = (struct traffic_series){.number = subject->rollout->number,
+                                          .usual = traffic_usual_typical(&app->usual),
+                                          .harm = app->series.harm,
+                                          .source = app->series.source};
+    if (app->series.harm.is_harmed && !app->is_stable_harmed) {
+        app->series.harm = (struct traffic_harm_run){.is_harmed = false};
+    }
+    if (subject->rollout->traffic.state == SM_TRAFFIC_MISSING) {
+        app->series.stall.owed_count = TRAFFIC_AMPLE_REQUESTS;
+        /* A new leader cannot know whether the step back has ended the silence, so the evidence stays open. */
+        app->series.stall.has_ended = subject->rollout->harm.returns_count > 0;
+    }
+    app->unjudged = (struct traffic_counts){.requests = 0};
+    app->follows_success = is_inherited || app->is_stable_harmed;
+    flow_begin(app);
+}
+
+static void app_advance(struct app *app, const struct traffic_subject *subject)
+{
+    const uint64_t tick = subject->now_ms / subject->app->definition.policy.traffic_interval_ms;
+    const bool is_active = sm_rollout_is_active(subject->rollout);
+
+    if (app->stable_number != subject->app->stable_number) {
+        stable_follow(app, subject->app->stable_number);
+    }
+    if (is_active && app->series.number != subject->rollout->number) {
+        series_begin(app, subject);
+        interval_end(app, subject); /* it may have been open for long */
+    } else if (tick != app->tick) {
+        interval_end(app, subject);
+        if (is_active) {
+            flow_end(app, subject);
+        }
+        stall_follow(app, subject);
+    }
+    app->tick = tick;
+    app->series.received_ms = subject->now_ms;
+}
+
+/* -- samples -- */
+
+static bool is_late(const struct traffic_sample *sample, const struct traffic_sample *last)
+{
+    return sample->incarnation == last->incarnation && sample->sequence <= last->sequence;
+}
+
+/* Whether the same process has served the same version since the last sample. */
+static bool is_continuous(const struct instance *it, const struct traffic_sample *sample)
+{
+    const struct traffic_counts *last = &it->last.counts;
+
+    return it->received_ms > 0 && sample->incarnation == it->last.incarnation &&
+           runs(it, &sample->applied) && sample->source != SM_TRAFFIC_SOURCE_PROBLEM &&
+           it->last.source != SM_TRAFFIC_SOURCE_PROBLEM &&
+           sample->counts.requests >= last->requests &&
+           sample->counts.requests - last->requests <= UINT32_MAX &&
+           sample->counts.errors >= last->errors && sample->counts.time_us >= last->time_us;
+}
+
+static void counts_add(struct traffic_counts *sum, const struct traffic_counts *counts)
+{
+    sum->requests += counts->requests;
+    sum->errors += counts->errors;
+    sum->declined += counts->declined;
+    sum->time_us += counts->time_us;
+}
+
+/* Returns the requests since the last sample. Those that have begun to hang count as errors. */
+static struct traffic_counts growth_of(struct instance *it, const struct traffic_sample *sample)
+{
+    const struct traffic_counts *last = &it->last.counts;
+    const struct traffic_counts *now = &sample->counts;
+    const uint64_t count = now->requests - last->requests;
+    const uint64_t errors = rk_min_u64(now->errors - last->errors, count);
+    const uint64_t declined = now->declined - rk_min_u64(last->declined, now->declined);
+    const uint64_t hung =
+        sample->has_active
+            ? traffic_rate_note_active(&it->rate, rk_min_u64(sample->active, UINT32_MAX))
+            : 0;
+
+    return (struct traffic_counts){.requests = count + hung,
+                                   .errors = errors + hung,
+                                   .time_us = now->time_us - last->time_us,
+                                   .declined = rk_min_u64(declined, count - errors)};
+}
+
+/* Adds the requests since the last sample to the open interval if they are usable. Returns how many were completed, even if not. */
+static uint64_t requests_add(struct instance *it, const struct traffic_subject *subject,
+                             const struct traffic_sample *sample)
+{
+    const struct sm_app_policy *policy = &subject->app->definition.policy;
+
+    /* Whether a client counts declined requests can change with the feature level, or with its first series. */
+    it->member.has_declined = sample->has_declined && it->last.has_declined;
+    it->rate.has_active = sample->has_active;
+    if (!is_continuous(it, sample)) {
+        it->member.counts = (struct traffic_counts){.requests = 0};
+        it->rate.requests = it->rate.span_ms = it->rate.active_peak = 0;
+        it->used_ms = 0;
+        it->is_counted = false;
+        return 0;
+    }
+    const uint64_t count = sample->counts.requests - it->last.counts.requests;
+    struct traffic_counts growth = growth_of(it, sample);
+    growth.declined = it->member.has_declined ? growth.declined : 0;
+    counts_add(&it->past.later, &growth);
+    it->rate.requests += count;
+    it->rate.span_ms += subject->now_ms - rk_min_u64(it->received_ms, subject->now_ms);
+    if (role_of(it, subject) == ROLE_CANDIDATE) {
+        counts_add(&it->app->unjudged, &growth);
+        it->app->series.unjudged =
+            traffic_counts_summarize(&it->app->unjudged, it->member.has_declined);
+    }
+    if (it->used_ms == 0 && growth.requests > 0) {
+        it->used_ms = it->received_ms;
+    }
+    it->is_counted = (it->used_ms == 0 || it->received_ms >= it->used_ms + policy->warm_up_ms) &&
+                     traffic_is_recent(policy, it->received_ms, subject->now_ms);
+    if (it->is_counted) {
+        counts_add(&it->member.counts, &growth);
+    }
+    return count;
+}
+
+static void source_note(const struct instance *it, const struct traffic_subject *subject,
+                        const struct traffic_sample *sample)
+{
+    struct traffic_source *source = &it->app->series.source;
+
+    if (sample->source > source->state || it->app->source_key == it->key[1] ||
+        !traffic_is_recent(&subject->app->definition.policy, source->received_ms,
+                           subject->now_ms)) {
+        it->app->source_key = it->key[1];
+        source->state = sample->source;
+        source->received_ms = subject->now_ms;
+        RK_ASSERT(sample->source_text.size < sizeof(source->text));
+        rk_bytes_copy(source->text, sample->source_text);
+        source->text[sample->source_text.size] = '\0';
+    }
+}
+
+void traffic_meter_add(struct traffic_meter *meter, const struct traffic_subject *subject,
+                       const struct traffic_sample *sample)
+{
+    silent_forget(meter, subject->now_ms, FORGET_COUNT);
+    struct instance *it = instance_of(meter, subject->app, sample);
+    if (it == NULL || is_late(sample, &it->last)) {
+        return;
+    }
+    struct traffic_series *series = &it->app->series;
+    app_advance(it->app, subject);
+    source_note(it, subject, sample);
+    const enum role last_role = role_of(it, subject);
+    if (it->last.source == SM_TRAFFIC_SOURCE_PROBLEM && last_role == ROLE_CANDIDATE) {
+        series->unreadable_ms = 0;
+    }
+    const uint64_t count = requests_add(it, subject, sample);
+    it->last = *sample;
+    it->last.node = it->last.service_id = it->last.source_text = (struct rk_bytes){.size = 0};
+    it->received_ms = subject->now_ms;
+    TAILQ_REMOVE(&meter->by_age, it, by_age);
+    TAILQ_INSERT_TAIL(&meter->by_age, it, by_age);
+
+    stall_note(it, subject, last_role, count);
+    const enum role role = role_of(it, subject);
+    if (sample->source != SM_TRAFFIC_SOURCE_PROBLEM) {
+        traffic_past_begin(&it->past, subject, &sample->counts, role == ROLE_CANDIDATE);
+    }
+    if (role == ROLE_CANDIDATE && last_role != ROLE_CANDIDATE) {
+        series->short_count = 0;
+    }
+    if (role == ROLE_CANDIDATE && it->is_counted) {
+        series->requests_count += count;
+        series->counted_ms = subject->now_ms;
+    } else if (role == ROLE_CANDIDATE && sample->source == SM_TRAFFIC_SOURCE_PROBLEM) {
+        series->unreadable_ms = series->problem_ms = subject->now_ms;
+    } else if (role == ROLE_CANDIDATE) {
+        series->warming_ms = subject->now_ms;
+    } else if (role == ROLE_STABLE && it->is_counted) {
+        series->stable_counted_ms = subject->now_ms;
+        series->stable_ms = count > 0 ? subject->now_ms : series->stable_ms;
+    }
+}
