@@ -21,6 +21,11 @@ static inline uint32_t tolerated_count(uint32_t total, const struct sm_app_polic
     return amount_of(policy->max_failures, total, ROUND_DOWN);
 }
 
+static inline bool is_much_of(uint32_t count, uint32_t total)
+{
+    return count > total / 3;
+}
+
 static inline uint32_t excess(uint32_t count, uint32_t limit)
 {
     return count > limit ? count - limit : 0;

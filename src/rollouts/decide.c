@@ -26,6 +26,7 @@ struct decision {
 enum {
     FILLING_ROUNDS = 2,   /* for taking new instances into a step */
     DEFERRING_ROUNDS = 2, /* for deferring changes until the first step has its verdict */
+    DOUBTING_ROUNDS = 3,  /* for evidence, before the rollout asks a person */
     TRYING_ROUNDS = 16,   /* for trying one unhealthy instance after another */
 };
 
@@ -56,7 +57,7 @@ static bool is_paced(enum survey_group group)
 {
     return group == GROUP_HEALTHY_CANARY || group == GROUP_HEALTHY_OLD_CANARY ||
            group == GROUP_PREFERRED || group == GROUP_HEALTHY || group == GROUP_RECOVERED ||
-           group == GROUP_LAST_RESORT || group == GROUP_OUTDATED;
+           group == GROUP_LAST_RESORT || group == GROUP_UNRELIABLE || group == GROUP_OUTDATED;
 }
 
 /* Whether no slot is expected to become free. */
@@ -148,7 +149,7 @@ static bool can_choose_healthy(const struct decision *it)
 
     return groups[GROUP_HEALTHY_CANARY] + groups[GROUP_HEALTHY_OLD_CANARY] +
                groups[GROUP_RESTARTING] + groups[GROUP_PREFERRED] + groups[GROUP_HEALTHY] +
-               groups[GROUP_LAST_RESORT] + groups[GROUP_OCCUPIED] >
+               groups[GROUP_LAST_RESORT] + groups[GROUP_OCCUPIED] + groups[GROUP_UNRELIABLE] >
            0;
 }
 
@@ -161,6 +162,10 @@ static uint32_t eligible_in(const struct decision *it, enum survey_group group)
                             survey_clock_has_run(&subject->clock, subject->rollout.step_ms,
                                                  subject->app.definition.policy.ready_timeout_ms);
 
+    if (group == GROUP_UNRELIABLE && has_hope(it) &&
+        survey_outliers_count(&it->survey->tally.fleet) > 0) {
+        return 0;
+    }
     return is_ignored ? 0 : it->survey->tally.groups[group];
 }
 
@@ -168,14 +173,14 @@ static uint32_t eligible_in(const struct decision *it, enum survey_group group)
 static const enum survey_group first_step_order[] = {
     GROUP_CANARY,     GROUP_HEALTHY_CANARY, GROUP_OLD_CANARY, GROUP_HEALTHY_OLD_CANARY,
     GROUP_RESTARTING, GROUP_PREFERRED,      GROUP_HEALTHY,    GROUP_LAST_RESORT,
-    GROUP_OCCUPIED,   GROUP_STARTING,       GROUP_UNHEALTHY,
+    GROUP_OCCUPIED,   GROUP_UNRELIABLE,     GROUP_STARTING,   GROUP_UNHEALTHY,
 };
 
 /* Later steps begin with the unhealthy instances, so that a fix reaches them early. */
 static const enum survey_group later_step_order[] = {
     GROUP_UNHEALTHY,          GROUP_CANARY,     GROUP_HEALTHY_CANARY, GROUP_OLD_CANARY,
     GROUP_HEALTHY_OLD_CANARY, GROUP_RESTARTING, GROUP_PREFERRED,      GROUP_HEALTHY,
-    GROUP_LAST_RESORT,        GROUP_OCCUPIED,   GROUP_STARTING,
+    GROUP_LAST_RESORT,        GROUP_OCCUPIED,   GROUP_UNRELIABLE,     GROUP_STARTING,
 };
 
 _Static_assert(sizeof(first_step_order) == GROUPS_ELIGIBLE_COUNT * sizeof(enum survey_group) &&
@@ -277,90 +282,47 @@ static uint64_t bake_end_ms(const struct survey_subject *subject, uint64_t since
                           rk_min_u64(bake_ms, policy->ready_timeout_ms));
 }
 
-/* Why choose() has not filled the step. */
-static enum wait_cause shortage_cause(const struct decision *it)
+/* Pauses the rollout. It is still judged, so evidence that arrives later can end the pause. */
+static enum sm_plan_verdict person_ask(struct decision *it)
 {
-    const struct survey_tally *tally = &it->survey->tally;
-
-    if (it->subject->is_occupancy_unknown) {
-        return WAIT_LEADER;
-    }
-    if (it->lacks_slot) {
-        return WAIT_SLOT;
-    }
-    if (it->moves_count > 0 || tally->undecided_count > 0) {
-        return WAIT_READINESS;
-    }
-    if (it->lacks_process) {
-        return WAIT_OTHER_APP;
-    }
-    return sm_rollout_is_in_first_step(&it->subject->rollout) &&
-                   tally->canaries_count >= missing_count(it)
-               ? WAIT_EARLIER_CANARY
-               : WAIT_STARTING_INSTANCES;
+    it->wait.message = sm_rollout_doubt_message(&it->subject->rollout);
+    return waits(it, WAIT_INCONCLUSIVE, it->subject->can_ask ? SM_PLAN_ASK : SM_PLAN_RUN);
 }
 
-static enum wait_cause traffic_cause(enum sm_traffic_state state)
+static enum sm_plan_verdict evidence_await(struct decision *it, enum wait_cause cause,
+                                           bool is_overdue)
 {
-    switch (state) {
-    case SM_TRAFFIC_MIN_REQUESTS:
-        return WAIT_MIN_REQUESTS;
-    case SM_TRAFFIC_MISSING:
-    case SM_TRAFFIC_NO_STABLE: /* these two wait only while the candidate's counts are late */
-    case SM_TRAFFIC_IDLE:
-        return WAIT_MISSING_TRAFFIC;
-    case SM_TRAFFIC_UNVISITED:
-        return WAIT_UNVISITED;
-    case SM_TRAFFIC_UNREADABLE:
-        return WAIT_UNREADABLE;
-    case SM_TRAFFIC_SUSPECT:
-        return WAIT_OPEN_EVIDENCE;
-    case SM_TRAFFIC_OUTAGE:
-        return WAIT_OUTAGE;
-    case SM_TRAFFIC_NONE:
-    case SM_TRAFFIC_COMPARING:
-    case SM_TRAFFIC_ERRORS:
-    case SM_TRAFFIC_LATENCY:
-    case SM_TRAFFIC_DECLINED:
-    case SM_TRAFFIC_LOST:
-        break;
-    }
-    return WAIT_COMPARISON;
+    return is_overdue || it->subject->rollout.reason == SM_ROLLOUT_INCONCLUSIVE
+               ? person_ask(it)
+               : step_waits(it, cause);
 }
 
-/* A load balancer may favor other instances, as when its clients keep their connections. */
-static bool may_exchange(const struct decision *it)
-{
-    const struct sm_rollout *rollout = &it->subject->rollout;
-    const uint32_t *groups = it->survey->tally.groups;
-
-    return rollout->exchanged_ms == 0 && rollout->harm.phase == SM_HARM_WATCHING &&
-           sm_rollout_is_in_first_step(rollout) &&
-           groups[GROUP_PREFERRED] + groups[GROUP_HEALTHY] > 0;
-}
-
-/* Judges a step that has all its instances. */
+/* Judges a step whose instances are all ready. */
 static enum sm_plan_verdict evidence_judge(struct decision *it)
 {
     const struct survey_subject *subject = it->subject;
-    const struct survey_tally *tally = &it->survey->tally;
-    const enum wait_cause traffic =
-        it->awaits_traffic ? traffic_cause(it->plan->traffic.state) : WAIT_NONE;
-    const uint64_t end_ms =
-        bake_end_ms(subject, rk_max_u64(tally->last_ready_ms, subject->rollout.step_ms));
+    const uint64_t patience_ms = traffic_patience_ms(&subject->app.definition.policy);
+    const uint64_t since_ms = rk_max_u64(it->survey->tally.last_ready_ms, subject->rollout.step_ms);
+    const uint64_t end_ms = bake_end_ms(subject, since_ms);
 
-    if (tally->undecided_count > 0) {
-        return step_waits(it, WAIT_READINESS);
+    /* Requests that hang are never counted, so such a candidate must not stay in service until a person comes. */
+    if (traffic_has_stopped(&it->plan->traffic) && subject->can_ask &&
+        survey_clock_has_run(&subject->clock, rk_max_u64(since_ms, subject->traffic->candidate_ms),
+                             patience_ms)) {
+        it->plan->harm = subject->rollout.harm;
+        it->plan->harm.phase = SM_HARM_UNKNOWN;
+        return person_ask(it);
     }
-    if (traffic == WAIT_UNVISITED && may_exchange(it)) {
-        return SM_PLAN_EXCHANGE;
-    }
-    /* A comparison runs during the bake, but the other causes may need a person. */
-    if (subject->clock.now_ms < end_ms && (traffic == WAIT_NONE || traffic == WAIT_COMPARISON)) {
+    if (subject->clock.now_ms < end_ms) {
         it->wait.until_ms = end_ms;
-        return step_waits(it, WAIT_BAKE);
+        return evidence_await(it, WAIT_BAKE, false);
     }
-    return traffic != WAIT_NONE ? step_waits(it, traffic) : SM_PLAN_PASS;
+    if (!it->awaits_traffic) {
+        return SM_PLAN_PASS;
+    }
+    it->wait.message = "The bake goes on until the candidate's requests allow a verdict.";
+    return evidence_await(it, WAIT_BAKE,
+                          subject->clock.now_ms >= end_ms + DOUBTING_ROUNDS * patience_ms);
 }
 
 /* A liveness probe may have stopped a canary that held no slot. Its successor must get the same candidate, or constant changes
@@ -384,25 +346,30 @@ static enum sm_plan_verdict step_judge(struct decision *it)
         return SM_PLAN_GIVE_UP;
     }
     if (tally->suspect_count > 0) {
-        return step_waits(it, WAIT_HEALTH_IN_DOUBT);
+        const struct sm_rollout *rollout = &it->subject->rollout;
+        const uint64_t since_ms = rk_max_u64(rollout->step_ms, rollout->filled_ms);
+        return evidence_await(it, WAIT_READINESS,
+                              missing == 0 && have_rounds_passed(it, since_ms, DOUBTING_ROUNDS));
     }
     /* Waiting stops deferring changes, so it must not begin while the only instance is expected back. */
     if (!has_hope(it) && it->eligible_count == 0) {
         return expects_recovery(it) || awaits_successor(it)
-                   ? step_waits(it, WAIT_RETURNING_INSTANCE)
+                   ? step_waits(it, WAIT_READINESS)
                    : waits(it, WAIT_NO_INSTANCES, SM_PLAN_WAIT);
     }
     if (uncured_return(it)) {
-        return step_waits(it, it->lacks_slot ? WAIT_SLOT : WAIT_LEADER);
+        return step_waits(it, it->lacks_slot ? WAIT_SLOT : WAIT_UNCHANGED);
     }
     if (missing > 0) {
         it->plan->is_filled = choose(it, missing);
-        return step_waits(it, shortage_cause(it));
+        const enum wait_cause cause = it->lacks_process ? WAIT_OTHER_APP : WAIT_READINESS;
+        return step_waits(it, it->lacks_slot ? WAIT_SLOT : cause);
     }
     if (!has_hope(it)) {
         return SM_PLAN_GIVE_UP; /* tolerated failures fill the step */
     }
-    return evidence_judge(it);
+    return tally->undecided_count > 0 ? evidence_await(it, WAIT_READINESS, false)
+                                      : evidence_judge(it);
 }
 
 /* Adds the verdict on the candidate's traffic to the plan. */
@@ -420,7 +387,6 @@ static void traffic_consult(struct decision *it)
                                       .baking_since_ms =
                                           is_baking ? rk_max_u64(began_ms, tally->last_ready_ms)
                                                     : subject->clock.now_ms,
-                                      .has_stable = tally->stable_count > 0,
                                       .has_live_stable = tally->live_stable_count > 0,
                                       .needs_evidence = subject->needs_evidence};
 
@@ -433,13 +399,19 @@ static void traffic_consult(struct decision *it)
 /* Returns the verdict that the harm to the rest of the app calls for, or SM_PLAN_KEEP if the step may go on. */
 static enum sm_plan_verdict harm_consult(struct decision *it)
 {
-    const struct harm_verdict verdict =
-        harm_judge(&it->survey->tally, it->subject, it->plan->traffic.state);
+    const struct harm_verdict verdict = harm_judge(&it->survey->tally, it->subject);
 
     it->plan->harm = verdict.harm;
-    (void)take(it, verdict.group, verdict.tries_count);
+    (void)take(it, GROUP_DOWN, verdict.cures_count);
     if (verdict.has_failed) {
         return SM_PLAN_WITHDRAW;
+    }
+    if (verdict.cause == WAIT_INCONCLUSIVE) {
+        return person_ask(it);
+    }
+    if (verdict.cause == WAIT_HARM &&
+        (verdict.harm.has_traffic || it->subject->rollout.harm.has_traffic)) {
+        it->wait.message = "Requests fail or are slow on much of the app, so the step is halted.";
     }
     return verdict.cause != WAIT_NONE ? step_waits(it, verdict.cause) : SM_PLAN_KEEP;
 }
@@ -455,56 +427,54 @@ static bool must_yield(const struct decision *it)
                                                                      : DEFERRING_ROUNDS);
 }
 
-/* Judges a rollout whose own instances and requests have not failed it. */
+/* Judges a rollout whose own instances have not failed it. A candidate that kills the other instances looks like a network fault,
+ * so harm is judged during one too, unless the fault has also cut off all chosen instances. */
 static enum sm_plan_verdict progress_judge(struct decision *it)
 {
-    const struct sm_rollout *rollout = &it->subject->rollout;
-    const bool is_pause = rollout->reason == SM_ROLLOUT_PAUSE_STEP;
+    const struct survey_tally *tally = &it->survey->tally;
+    const bool is_cut_off =
+        tally->cut_off_count > 0 || is_much_of(tally->unreachable_count, tally->reporting_count);
 
+    if (tally->cut_off_count > 0 && tally->ready_count == 0) {
+        return waits(it, WAIT_LEADER, SM_PLAN_SUSPEND);
+    }
+    traffic_consult(it);
+    if (sm_traffic_has_failed(&it->plan->traffic)) {
+        return SM_PLAN_BLAME;
+    }
     if (must_yield(it)) {
         return SM_PLAN_YIELD;
     }
-    enum sm_plan_verdict verdict = harm_consult(it);
-    if (verdict == SM_PLAN_KEEP && is_pause) {
+    const enum sm_plan_verdict verdict = harm_consult(it);
+    if (verdict != SM_PLAN_KEEP) {
+        return verdict;
+    }
+    if (is_cut_off) {
+        return waits(it, WAIT_LEADER, SM_PLAN_SUSPEND);
+    }
+    if (it->subject->rollout.reason == SM_ROLLOUT_PAUSE_STEP) {
         (void)choose(it, missing_count(it));
         return waits(it, WAIT_PROMOTION, SM_PLAN_KEEP);
     }
-    verdict = verdict == SM_PLAN_KEEP ? step_judge(it) : verdict;
-    const bool is_known =
-        (verdict == SM_PLAN_RUN && (rollout->state == SM_ROLLOUT_RUNNING || is_pause)) ||
-        (verdict == SM_PLAN_WAIT && rollout->state == SM_ROLLOUT_WAITING);
-    return is_known ? SM_PLAN_KEEP : verdict;
+    return step_judge(it);
 }
 
-/* A candidate that kills the other instances looks like a network fault, so the rollout steps back during one too. It passes no
- * step, and judges no other harm. */
-static enum sm_plan_verdict network_judge(struct decision *it, enum sm_plan_verdict suspension)
+/* Whether the verdict would leave the state of the rollout as it is. */
+static bool is_known(const struct sm_rollout *rollout, enum sm_plan_verdict verdict)
 {
-    const struct survey_tally *tally = &it->survey->tally;
-    const struct sm_rollout *rollout = &it->subject->rollout;
-
-    if ((tally->ready_count > 0 || sm_rollout_has_stepped_back(rollout)) &&
-        harm_is_silence(tally, it->subject) && harm_consult(it) == SM_PLAN_WITHDRAW) {
-        return SM_PLAN_WITHDRAW;
-    }
-    if (it->wait.cause == WAIT_STEP_BACK) {
-        return suspension;
-    }
-    return waits(it, rollout->reason == SM_ROLLOUT_PAUSE_STEP ? WAIT_PROMOTION : WAIT_NETWORK,
-                 suspension);
+    return (verdict == SM_PLAN_RUN &&
+            (rollout->state == SM_ROLLOUT_RUNNING || rollout->reason == SM_ROLLOUT_PAUSE_STEP)) ||
+           (verdict == SM_PLAN_WAIT && rollout->state == SM_ROLLOUT_WAITING) ||
+           (verdict == SM_PLAN_SUSPEND && rollout->state == SM_ROLLOUT_PAUSED) ||
+           (verdict == SM_PLAN_ASK && sm_rollout_awaits_person(rollout));
 }
 
 static enum sm_plan_verdict rollout_judge(struct decision *it)
 {
-    const struct survey_tally *tally = &it->survey->tally;
     const struct sm_rollout *rollout = &it->subject->rollout;
-    const enum sm_plan_verdict suspension =
-        rollout->state == SM_ROLLOUT_PAUSED ? SM_PLAN_KEEP : SM_PLAN_SUSPEND;
-    const bool is_pause = rollout->reason == SM_ROLLOUT_PAUSE_STEP;
 
-    /* A fault of the cluster does not delay a pause, which only a person ends. */
     if (!it->subject->clock.can_judge) {
-        return waits(it, is_pause ? WAIT_PROMOTION : WAIT_CLUSTER, suspension);
+        return waits(it, WAIT_LEADER, SM_PLAN_SUSPEND);
     }
     /* The failures that were tolerated before a step back still are. */
     const uint32_t chosen_count =
@@ -517,11 +487,7 @@ static enum sm_plan_verdict rollout_judge(struct decision *it)
         rollout->failures_count > it->plan->tolerated_count) {
         return SM_PLAN_BLAME;
     }
-    if (tally->cut_off_count > 0 || 3 * tally->unreachable_count > tally->reporting_count) {
-        return network_judge(it, suspension);
-    }
-    traffic_consult(it);
-    return sm_traffic_has_failed(&it->plan->traffic) ? SM_PLAN_BLAME : progress_judge(it);
+    return progress_judge(it);
 }
 
 static enum sm_plan_verdict rollback_judge(struct decision *it)
@@ -539,7 +505,7 @@ static enum sm_plan_verdict rollback_judge(struct decision *it)
     return tally->groups[GROUP_OUTDATED] == 0 && !expects_recovery(it) &&
                    have_rounds_passed(it, last_ms, 1)
                ? SM_PLAN_SETTLE
-               : waits(it, WAIT_ROLLBACK_TRIAL, SM_PLAN_KEEP);
+               : waits(it, WAIT_BAKE, SM_PLAN_KEEP);
 }
 
 static enum sm_plan_verdict judge(struct decision *it)
@@ -548,11 +514,16 @@ static enum sm_plan_verdict judge(struct decision *it)
 
     if (rollout->pace.is_hurried) {
         it->free_count = UINT32_MAX;
-        it->wait.cause = sm_rollout_is_active(rollout) ? WAIT_LEADER : WAIT_NONE;
+        it->wait.cause = sm_rollout_is_active(rollout) ? WAIT_UNCHANGED : WAIT_NONE;
         return it->survey->tally.groups[GROUP_OUTDATED] == 0 ? SM_PLAN_SETTLE : SM_PLAN_KEEP;
     }
     if (sm_rollout_is_active(rollout)) {
-        return rollout_judge(it);
+        const enum sm_plan_verdict verdict = rollout_judge(it);
+        /* A fault of the cluster does not delay a pause, which only a person ends. */
+        if (verdict == SM_PLAN_SUSPEND && rollout->reason == SM_ROLLOUT_PAUSE_STEP) {
+            it->wait.cause = WAIT_PROMOTION;
+        }
+        return is_known(rollout, verdict) ? SM_PLAN_KEEP : verdict;
     }
     return rollout->pace.former_number != 0 ? rollback_judge(it)
                                             : waits(it, WAIT_NONE, SM_PLAN_KEEP);
@@ -560,16 +531,17 @@ static enum sm_plan_verdict judge(struct decision *it)
 
 /* Instances that wait for their turn with the stable version do not delay a step. A stall does delay a pause, because the
  * first `promote` only writes off the holders. */
-static enum wait_cause paced_cause(const struct decision *it)
+static struct rollout_wait paced_wait(const struct decision *it)
 {
     const enum wait_cause cause = it->wait.cause;
     const bool is_pacing =
         cause == WAIT_SLOT || (it->lacks_slot && !sm_rollout_is_active(&it->subject->rollout));
 
-    if (it->plan->is_stalled && (is_pacing || cause == WAIT_PROMOTION || cause == WAIT_STEP_BACK)) {
-        return WAIT_STALLED;
+    if (it->plan->is_stalled && (is_pacing || cause == WAIT_PROMOTION ||
+                                 cause == WAIT_INCONCLUSIVE || cause == WAIT_STEP_BACK)) {
+        return (struct rollout_wait){.cause = WAIT_STALLED};
     }
-    return is_pacing ? WAIT_SLOT : cause;
+    return is_pacing ? (struct rollout_wait){.cause = WAIT_SLOT} : it->wait;
 }
 
 /* A freeze halts the spread of a promoted version, but not the return from a withdrawn one. */
@@ -585,27 +557,19 @@ static void outdated_switch(struct decision *it)
     }
 }
 
-/* Harm shrinks a percentage, so bygone holders could take all slots just when the canary must return. */
-static uint32_t slots_count_of(const struct survey_tally *tally,
-                               const struct survey_subject *subject)
-{
-    const uint32_t allowed_count =
-        amount_of(subject->app.definition.policy.max_unavailable, tally->fleet_count, ROUND_DOWN);
-
-    return (uint32_t)rk_max_u64(allowed_count, tally->bygone_holders_count + 1);
-}
-
 uint32_t decide_plan(const struct survey *survey, const struct survey_subject *subject,
                      struct rk_buf *moves, struct sm_plan *ret, struct rollout_wait *ret_wait)
 {
     const struct survey_tally *tally = &survey->tally;
+    const uint32_t allowed_count =
+        amount_of(subject->app.definition.policy.max_unavailable, tally->fleet_count, ROUND_DOWN);
     struct decision it = {.survey = survey,
                           .subject = subject,
                           .chosen_count = tally->chosen_count + subject->rollout.lost_count,
-                          .slots_count = slots_count_of(tally, subject),
+                          .slots_count = (uint32_t)rk_max_u64(allowed_count, 1),
                           .moves = moves,
                           .plan = ret,
-                          .wait.cause = WAIT_LEADER};
+                          .wait.cause = WAIT_UNCHANGED};
 
     it.free_count = excess(it.slots_count, tally->holders_count);
     for (enum survey_group group = 0; group < GROUPS_ELIGIBLE_COUNT; group++) {
@@ -627,6 +591,6 @@ uint32_t decide_plan(const struct survey *survey, const struct survey_subject *s
         }
     }
     ret->moves = rk_buf_bytes(moves);
-    *ret_wait = (struct rollout_wait){.cause = paced_cause(&it), .until_ms = it.wait.until_ms};
+    *ret_wait = paced_wait(&it);
     return it.moves_count;
 }

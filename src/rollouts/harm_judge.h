@@ -1,7 +1,7 @@
-/* harm_judge.h -- finds out whether a candidate causes the trouble of instances that do not run it.
+/* harm_judge.h -- decides what a rollout does while much of its app is down, or fails its requests.
  *
- * Comparing the two versions cannot show that, so the rollout experiments: it tries the candidate on instances that are down,
- * or steps back and watches whether the harm ends. docs/reference/rollouts.md has an example.
+ * Comparing the two versions cannot show whether the candidate is the cause. The rollout therefore steps back, tries once more
+ * when the app is well, and fails if the harm returns. docs/reference/rollouts.md has an example.
  *
  * Thread: any; no state.
  */
@@ -14,21 +14,16 @@
 struct harm_verdict {
     struct sm_harm harm;   /* replaces that of the rollout, unless its phase is SM_HARM_NONE */
     enum wait_cause cause; /* WAIT_NONE if the step may go on */
-    /* So many instances of this group should try the candidate as a cure now. */
-    uint32_t tries_count;
-    enum survey_group group;
+    uint32_t cures_count;  /* so many instances of GROUP_DOWN should try the candidate now */
     bool has_failed;
 };
 
-/* Records the trouble that an app has before its first instance switches. */
+/* Records the app's present state as the normal one. */
 struct sm_harm harm_baseline(const struct survey_tally *tally,
                              const struct survey_subject *subject);
 
-/* Whether too many instances have fallen silent, or the rollout has stepped back for that reason alone. */
-bool harm_is_silence(const struct survey_tally *tally, const struct survey_subject *subject);
-
-/* For an active rollout, while the cluster can judge health. `traffic` is the current verdict on the candidate's requests. */
+/* For an active rollout, while the cluster can judge health. */
 struct harm_verdict harm_judge(const struct survey_tally *tally,
-                               const struct survey_subject *subject, enum sm_traffic_state traffic);
+                               const struct survey_subject *subject);
 
 #endif

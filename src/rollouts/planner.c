@@ -37,8 +37,6 @@ struct app_planner {
     bool is_only_overloaded;
     bool keeps_bakes; /* nothing but an overload has interrupted the judging */
     uint64_t due_ms;
-    raft_index round_index;          /* when this round began */
-    raft_index previous_round_index; /* 0 in the first round */
     uint64_t round_work;
     uint64_t round_apps_count;
     bool has_planned; /* in this round */
@@ -161,10 +159,6 @@ static bool app_begin(struct app_planner *planner, const struct sm_root *root)
         occupancy_end_round(planner->occupancy);
         return false;
     }
-    if (planner->round_apps_count == 0) {
-        planner->previous_round_index = planner->round_index;
-        planner->round_index = root->last_applied;
-    }
     name_set(&planner->app, name);
     planner->round_apps_count++;
     planner->is_surveying = true;
@@ -243,7 +237,9 @@ static void app_continue(struct app_planner *planner, const struct sm_root *root
     struct survey_subject subject = {.rollout = sm_rollout_get(root, name_bytes(&planner->app)),
                                      .clock = planner->clock,
                                      .has_guarantees = root->feature_level >= SM_GUARANTEES_LEVEL,
-                                     .needs_evidence = root->feature_level >= SM_EVIDENCE_LEVEL};
+                                     .needs_evidence = root->feature_level >= SM_EVIDENCE_LEVEL,
+                                     .can_ask = root->feature_level >= SM_INCONCLUSIVE_LEVEL,
+                                     .meter = planner->meter};
     struct sm_app_instance instance;
     struct sm_reporters walk;
     struct registry_item item;
@@ -256,16 +252,11 @@ static void app_continue(struct app_planner *planner, const struct sm_root *root
     }
     if (survey_must_wait(&subject)) {
         timeline_recorder_note_wait(planner->recorder, root, &subject.app,
-                                    (struct rollout_wait){.cause = WAIT_RESTORE});
+                                    (struct rollout_wait){.cause = WAIT_LEADER});
         planner->is_surveying = false;
         return;
     }
     subject.is_frozen = sm_app_is_frozen(root, &subject.app);
-    /* A TTL can expire between a survey and the next write of the rollout, for example while the plan is being committed. */
-    subject.known_index =
-        planner->previous_round_index == 0
-            ? subject.rollout.modify_index
-            : rk_min_u64(subject.rollout.modify_index, planner->previous_round_index);
     occupancy_consult(planner, root, &subject);
     sm_reporters_begin(&walk, root, &subject.app.definition);
     sm_reporters_seek(&walk, name_bytes(&planner->node), name_bytes(&planner->service_id));

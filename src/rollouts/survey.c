@@ -7,6 +7,7 @@
 enum { SILENCE_GRACE_MS = 5000 };
 /* The slot of an instance that may have held one before a restore. No fleet is large enough to show its replacement. */
 enum { UNKNOWN_SLOT = INT32_MAX };
+enum { UNRELIABLE_ROUNDS = 2 }; /* after an instance has recovered */
 
 bool survey_clock_has_run(const struct survey_clock *clock, uint64_t since_ms, uint64_t duration_ms)
 {
@@ -42,15 +43,24 @@ struct visit {
     struct survey *survey;
     const struct survey_subject *subject;
     const struct sm_app_instance *instance;
-    bool is_healthy;
-    bool is_starting; /* it has never been healthy, but is still within its ready timeout */
+    enum condition condition;
     bool is_overdue;
     bool is_cut_off;
     bool may_return; /* it has only just been deregistered, perhaps by its own program */
     bool holds_slot;
-    bool is_restarting;         /* it holds a slot, and may still recover in time */
     enum occupation occupation; /* of its process by other apps */
 };
+
+static bool is_healthy(const struct visit *it)
+{
+    return it->condition <= CONDITION_HEALTHY;
+}
+
+/* Unlike CONDITION_RESTARTING, this includes a holder that has yet to stop serving. */
+static bool is_switching(const struct visit *it)
+{
+    return it->holds_slot && !it->is_overdue;
+}
 
 static void raise_to(uint64_t *latest_ms, uint64_t time_ms)
 {
@@ -106,9 +116,16 @@ static enum sm_rollout_reason trouble_of(const struct visit *it)
     return assignment->reason;
 }
 
-uint64_t survey_grace_ms(const struct survey_subject *subject)
+static uint64_t grace_ms(const struct survey_subject *subject)
 {
     return rk_min_u64(SILENCE_GRACE_MS, subject->app.definition.policy.ready_timeout_ms);
+}
+
+uint64_t survey_lasting_ms(const struct survey_subject *subject)
+{
+    const struct sm_app_policy *policy = &subject->app.definition.policy;
+
+    return rk_min_u64(rk_max_u64(policy->bake_ms, SILENCE_GRACE_MS), policy->ready_timeout_ms);
 }
 
 /* Only a restore sets a recent written_off_ms. `promote` sets one that is a ready timeout in the past. */
@@ -117,34 +134,14 @@ bool survey_must_wait(const struct survey_subject *subject)
     const struct sm_pace *pace = &subject->rollout.pace;
 
     return pace->written_off_ms > 0 && !pace->is_hurried &&
-           subject->clock.now_ms < pace->written_off_ms + survey_grace_ms(subject);
+           subject->clock.now_ms < pace->written_off_ms + grace_ms(subject);
 }
 
 /* Whether the reason comes from a health check, as opposed to a report of the instance. */
 static bool is_failed_check(enum sm_rollout_reason reason)
 {
-    switch (reason) {
-    case SM_ROLLOUT_NOT_READY:
-    case SM_ROLLOUT_UNHEALTHY:
-    case SM_ROLLOUT_SILENT:
-        return true;
-    case SM_ROLLOUT_NO_REASON:
-    case SM_ROLLOUT_REJECTED:
-    case SM_ROLLOUT_EXITED:
-    case SM_ROLLOUT_NONE_HEALTHY:
-    case SM_ROLLOUT_NO_INSTANCES:
-    case SM_ROLLOUT_PAUSE_STEP:
-    case SM_ROLLOUT_HEALTH_UNKNOWN:
-    case SM_ROLLOUT_REQUESTED:
-    case SM_ROLLOUT_REVERTED:
-    case SM_ROLLOUT_POLICY_REMOVED:
-    case SM_ROLLOUT_RESTORED:
-    case SM_ROLLOUT_STOPPED:
-    case SM_ROLLOUT_TRAFFIC:
-    case SM_ROLLOUT_HARM:
-        break;
-    }
-    return false;
+    return reason == SM_ROLLOUT_NOT_READY || reason == SM_ROLLOUT_UNHEALTHY ||
+           reason == SM_ROLLOUT_SILENT;
 }
 
 /* Whether the chosen instance was down, and has tried the candidate since harm was last suspected. */
@@ -156,43 +153,51 @@ static bool is_trying_cure(const struct visit *it)
            assignment->since_ms >= it->subject->rollout.harm.since_ms;
 }
 
-/* A canary of the first step may have been restarting with the stable version when this leader appeared, and a probe can be
- * quicker than the heartbeat that reports it (revert.h). */
-static bool may_have_reverted(const struct visit *it)
+/* Whether a check has kept failing while the rest of the app was well. A timeout or an expired TTL has already taken its time. */
+static bool keeps_failing(const struct visit *it, enum sm_rollout_reason trouble)
 {
     const struct survey_subject *subject = it->subject;
+    const struct sm_harm *harm = &subject->rollout.harm;
 
-    return subject->needs_evidence && it->instance->assignment.reason == SM_ROLLOUT_UNHEALTHY &&
-           sm_rollout_is_in_first_step(&subject->rollout) &&
-           subject->rollout.step_ms < subject->clock.judging_since_ms &&
-           !survey_clock_has_run(&subject->clock, 0, survey_grace_ms(subject));
+    return harm->phase <= SM_HARM_WATCHING &&
+           survey_clock_has_run(
+               &subject->clock, rk_max_u64(it->instance->assignment.since_ms, harm->since_ms),
+               trouble == SM_ROLLOUT_UNHEALTHY ? survey_lasting_ms(subject) : grace_ms(subject));
+}
+
+/* Whether the instance must become ready again, because its check has recovered, or failed while the cluster could not judge it. */
+static bool gets_another_chance(const struct visit *it)
+{
+    const struct sm_app_assignment *assignment = &it->instance->assignment;
+    const uint64_t doubt_ms = assignment->reason == SM_ROLLOUT_SILENT ? grace_ms(it->subject) : 0;
+    const bool has_recovered = sm_app_was_healthy(assignment) &&
+                               it->instance->applied_number == assignment->number &&
+                               sm_app_health_suffices(assignment, it->instance->own_health);
+
+    return it->is_cut_off ||
+           (assignment->progress == SM_APP_LAPSED &&
+            (has_recovered ||
+             assignment->since_ms < it->subject->clock.judging_since_ms + doubt_ms));
 }
 
 static void troubled_add(const struct visit *it, enum sm_rollout_reason trouble)
 {
     const struct sm_app_assignment *assignment = &it->instance->assignment;
-    const struct survey_clock *clock = &it->subject->clock;
-    const uint64_t doubt_ms =
-        assignment->reason == SM_ROLLOUT_SILENT ? survey_grace_ms(it->subject) : 0;
-    const bool was_unjudged = assignment->progress == SM_APP_LAPSED &&
-                              assignment->since_ms < clock->judging_since_ms + doubt_ms;
 
-    /* A check that failed while the cluster could not judge health says nothing about the candidate. A rejection does. */
-    if (is_failed_check(trouble) && (was_unjudged || it->is_cut_off)) {
+    if (is_failed_check(trouble) && gets_another_chance(it)) {
         it->survey->tally.suspect_count++;
         group_add(it, GROUP_UNPACED,
                   (struct sm_move){.kind = SM_MOVE_TO_CANDIDATE,
                                    .health_before = assignment->health_before,
                                    .slot = assignment->slot});
-    } else if (!survey_clock_has_run(clock, assignment->since_ms, doubt_ms) ||
-               may_have_reverted(it)) {
-        it->survey->tally.suspect_count++;
-    } else if (sm_app_was_healthy(assignment)) {
-        group_add(it, GROUP_FAILING, (struct sm_move){.kind = SM_MOVE_FAIL, .reason = trouble});
-    } else {
-        it->survey->tally.uncured_count += is_trying_cure(it) && !it->instance->is_silent;
-        group_add(it, it->is_healthy && !it->holds_slot ? GROUP_RECOVERED : GROUP_UNCURED,
+    } else if (!sm_app_was_healthy(assignment)) {
+        it->survey->tally.fleet.uncured_count += is_trying_cure(it);
+        group_add(it, is_healthy(it) && !it->holds_slot ? GROUP_RECOVERED : GROUP_UNCURED,
                   move_to_stable(it));
+    } else if (is_failed_check(trouble) && !keeps_failing(it, trouble)) {
+        it->survey->tally.suspect_count++;
+    } else {
+        group_add(it, GROUP_FAILING, (struct sm_move){.kind = SM_MOVE_FAIL, .reason = trouble});
     }
 }
 
@@ -207,13 +212,6 @@ static bool awaits_checks(const struct visit *it)
                                       instance->own_health == SM_APP_CRITICAL));
 }
 
-/* Whether the process is busy with its first version, or has died of it. */
-static bool is_versionless(const struct sm_app_instance *instance)
-{
-    return !sm_app_id_is_set(&instance->report.applied) &&
-           !sm_app_id_is_set(&instance->report.rejected);
-}
-
 static void chosen_add(const struct visit *it)
 {
     const struct sm_app_assignment *assignment = &it->instance->assignment;
@@ -226,46 +224,27 @@ static void chosen_add(const struct visit *it)
         return;
     }
     tally->cut_off_count += it->is_cut_off;
-    /* A process with another version may have died before it could try the candidate. */
-    tally->uncured_count +=
-        is_trying_cure(it) && it->instance->is_silent &&
-        (is_versionless(it->instance) || it->instance->applied_number == assignment->number);
     if (awaits_checks(it)) {
         tally->suspect_count++;
     } else if (trouble != SM_ROLLOUT_NO_REASON) {
         troubled_add(it, trouble);
     } else if (assignment->progress == SM_APP_READY && !assignment->is_job) {
         tally->ready_count++;
-        tally->cured_count += is_trying_cure(it);
+        tally->fleet.cured_count += is_trying_cure(it);
         raise_to(&tally->last_ready_ms, assignment->since_ms);
     } else {
         tally->undecided_count++;
-        tally->trying_count += is_trying_cure(it);
     }
 }
 
-/* Whether the instance has been a canary without requests, or still is one. */
-static bool was_exchanged(const struct visit *it)
-{
-    const struct sm_app_assignment *assignment = &it->instance->assignment;
-    const struct sm_rollout *rollout = &it->subject->rollout;
-
-    if (rollout->exchanged_ms == 0 || !sm_rollout_is_in_first_step(rollout)) {
-        return false;
-    }
-    return it->instance->is_chosen
-               ? assignment->progress == SM_APP_READY &&
-                     assignment->since_ms < rollout->exchanged_ms
-               : assignment->was_chosen && assignment->since_ms >= rollout->exchanged_ms;
-}
-
-/* Whether a chosen instance must go back to the stable version. A failure that it has had is counted first. */
+/* Whether a chosen instance must go back to the stable version. An exit or a rejection is counted first. */
 static bool must_return(const struct visit *it)
 {
     const struct sm_app_assignment *assignment = &it->instance->assignment;
-    const bool is_failing = assignment->progress == SM_APP_LAPSED && sm_app_was_healthy(assignment);
 
-    return (sm_rollout_has_stepped_back(&it->subject->rollout) && !is_failing) || was_exchanged(it);
+    return sm_rollout_has_stepped_back(&it->subject->rollout) &&
+           (assignment->progress != SM_APP_LAPSED || !sm_app_was_healthy(assignment) ||
+            is_failed_check(assignment->reason));
 }
 
 /* -- other instances -- */
@@ -276,92 +255,20 @@ static bool has_replaced_candidate(const struct visit *it)
            it->instance->assignment.number >= it->subject->rollout.first_number;
 }
 
-/* A canary that has died keeps its last health until its TTL expires, and would fail the next candidate too. One that lives reports
- * that it has left its version, or is still healthy after the ready timeout. */
+/* A canary that has died keeps its last health until its TTL expires, and one that hangs may keep it for ever. Either would
+ * fail the next candidate too. One that works reports that it has left its version. */
 static bool may_be_dead(const struct visit *it)
 {
     const struct sm_app_instance *instance = it->instance;
     const uint64_t stable_number = it->subject->app.stable_number;
 
-    if (!it->subject->needs_evidence || !instance->is_canary ||
-        (it->is_healthy && it->is_overdue)) {
+    if (!it->subject->needs_evidence || !instance->is_canary) {
         return false;
     }
     return instance->assignment.number == stable_number
                ? instance->applied_number != stable_number &&
                      instance->rejected_number != stable_number
-               : !it->is_healthy && is_failed_check(instance->assignment.reason);
-}
-
-/* An instance that is down because another app's candidate has crashed its process says nothing about this app. */
-static bool is_bystander(const struct visit *it)
-{
-    return it->occupation != OCCUPATION_TRYING &&
-           !(it->instance->is_chosen && sm_app_was_healthy(&it->instance->assignment));
-}
-
-static bool is_down(const struct visit *it)
-{
-    const struct sm_app_instance *instance = it->instance;
-
-    return instance->own_health == SM_APP_CRITICAL && sm_app_instance_counts(instance) &&
-           !it->is_cut_off && is_bystander(it);
-}
-
-static void presence_add(const struct visit *it)
-{
-    const struct sm_app_instance *instance = it->instance;
-    struct survey_tally *tally = &it->survey->tally;
-
-    if (instance->assignment.is_job) {
-        return;
-    }
-    if (it->is_restarting ||
-        (sm_app_instance_counts(instance) && !it->is_cut_off && !it->is_starting)) {
-        tally->present_count++;
-    } else if ((instance->is_silent || it->is_cut_off) && !instance->is_cut_off) {
-        tally->silent_count += is_bystander(it);
-        tally->just_expired_count +=
-            is_bystander(it) && instance->expired_index > it->subject->known_index;
-        tally->crashed_starts_count +=
-            is_bystander(it) && (instance->report.joined_ms != 0 || is_versionless(instance));
-    }
-}
-
-/* Whether the instance runs and is served only versions from before the rollout. If it has fallen back from a stable version that
- * does not work, it tries that version again and again, so a step back must neither wait for it nor compete with it for slots. */
-static bool is_unexposed(const struct visit *it)
-{
-    const struct sm_app_instance *instance = it->instance;
-
-    return !instance->is_canary && !instance->must_wait &&
-           rk_max_u64(instance->target_number, instance->applied_number) <
-               it->subject->rollout.first_number;
-}
-
-static void condition_add(const struct visit *it)
-{
-    const struct sm_app_instance *instance = it->instance;
-    const uint64_t stable_number = it->subject->app.stable_number;
-    struct survey_tally *tally = &it->survey->tally;
-
-    tally->healthy_count += it->is_healthy;
-    tally->healthy_stable_count += it->is_healthy && instance->applied_number == stable_number;
-    if (is_down(it)) {
-        tally->restarting_count += it->is_restarting;
-        tally->starting_count += !it->is_restarting && it->is_starting;
-        tally->early_starting_count +=
-            !it->is_restarting && it->is_starting &&
-            instance->report.joined_ms <= it->subject->rollout.harm.since_ms;
-        tally->down_count += !it->is_restarting && !it->is_starting;
-        tally->versionless_count +=
-            !it->is_restarting && !it->is_starting && is_versionless(instance);
-    }
-    tally->third_version_count += !instance->is_chosen && instance->target_number != stable_number;
-    tally->unreturned_count +=
-        !is_unexposed(it) &&
-        (instance->target_number != stable_number ||
-         (instance->applied_number != stable_number && !instance->is_silent && !it->is_overdue));
+               : !is_healthy(it) && is_failed_check(instance->assignment.reason);
 }
 
 /* Whether the current step has returned the instance, because the candidate did not cure it. */
@@ -370,8 +277,9 @@ static bool was_tried(const struct visit *it)
     const struct sm_app_assignment *assignment = &it->instance->assignment;
     const uint64_t filled_ms = it->subject->rollout.filled_ms;
 
-    return !it->is_healthy && !it->is_starting && !sm_app_was_healthy(assignment) &&
-           assignment->was_chosen && filled_ms > 0 && assignment->since_ms > filled_ms;
+    return !is_healthy(it) && it->condition != CONDITION_STARTING &&
+           !sm_app_was_healthy(assignment) && assignment->was_chosen && filled_ms > 0 &&
+           assignment->since_ms > filled_ms;
 }
 
 static void group_merge(struct survey *survey, enum survey_group from, enum survey_group to)
@@ -387,7 +295,7 @@ static void group_merge(struct survey *survey, enum survey_group from, enum surv
 /* Whether the instance was assigned its version as a cure, and is still down. */
 static bool awaits_cure(const struct visit *it)
 {
-    return it->subject->needs_evidence && !it->is_healthy &&
+    return it->subject->needs_evidence && !is_healthy(it) &&
            !sm_app_was_healthy(&it->instance->assignment);
 }
 
@@ -423,7 +331,7 @@ static enum survey_group canary_rank(const struct visit *it, bool is_paced)
 
 static enum survey_group eligible_group(const struct visit *it)
 {
-    const bool is_paced = it->is_healthy && !it->holds_slot;
+    const bool is_paced = is_healthy(it) && !it->holds_slot;
 
     /* One that was only about to try a cure must not take the place of the canary that runs it. */
     if (it->instance->is_canary &&
@@ -436,7 +344,10 @@ static enum survey_group eligible_group(const struct visit *it)
          sm_rollout_is_in_first_step(&it->subject->rollout))) {
         return GROUP_OCCUPIED;
     }
-    if (is_paced && (it->occupation == OCCUPATION_BAKED || was_exchanged(it))) {
+    if (is_paced && it->condition == CONDITION_UNRELIABLE) {
+        return GROUP_UNRELIABLE;
+    }
+    if (is_paced && it->occupation == OCCUPATION_BAKED) {
         return GROUP_LAST_RESORT;
     }
     if (is_paced) {
@@ -445,26 +356,10 @@ static enum survey_group eligible_group(const struct visit *it)
                    ? GROUP_PREFERRED
                    : GROUP_HEALTHY;
     }
-    if (it->is_restarting) {
+    if (is_switching(it)) {
         return GROUP_RESTARTING;
     }
-    return it->is_starting ? GROUP_STARTING : GROUP_UNHEALTHY;
-}
-
-/* The other instances may be down for an unrelated reason, so a newcomer gets a moment to succeed with the stable version. Programs
- * that never live that long must try the candidate at least a ready timeout before the trials end (harm_judge.c). */
-static bool is_too_new_for_cure(const struct visit *it)
-{
-    const struct survey_subject *subject = it->subject;
-    const struct sm_app_policy *policy = &subject->app.definition.policy;
-    const uint64_t patience_ms =
-        policy->ready_timeout_ms + 2 * rk_min_u64(policy->bake_ms, policy->ready_timeout_ms);
-    const bool is_last_chance =
-        subject->rollout.harm.has_failed_start &&
-        subject->clock.now_ms >= subject->rollout.harm.since_ms + patience_ms;
-
-    return it->is_starting && !is_last_chance &&
-           subject->clock.now_ms < it->instance->report.joined_ms + survey_grace_ms(subject);
+    return it->condition == CONDITION_STARTING ? GROUP_STARTING : GROUP_UNHEALTHY;
 }
 
 /* An instance that is only starting or restarting is expected to become healthy, so the candidate is blamed if it does not. */
@@ -473,16 +368,17 @@ static void eligible_add(const struct visit *it)
     const struct sm_app_assignment *assignment = &it->instance->assignment;
     struct sm_move move = {.kind = SM_MOVE_TO_CANDIDATE, .health_before = it->instance->own_health};
 
-    if (it->is_restarting && sm_app_was_healthy(assignment)) {
+    if (is_switching(it) && sm_app_was_healthy(assignment)) {
         move.health_before = assignment->health_before;
-    } else if (!it->is_healthy && (it->is_restarting || it->is_starting)) {
+    } else if (!is_healthy(it) && (is_switching(it) || it->condition == CONDITION_STARTING)) {
         move.health_before = SM_APP_WARNING;
     }
     group_add(it, eligible_group(it), move);
-    if (is_down(it) && !it->is_restarting && !is_versionless(it->instance) &&
-        !is_too_new_for_cure(it)) {
+    /* A process that has applied no version may have died of its first one. Its successor gets an offer (harm_judge.c). */
+    if (it->condition >= CONDITION_STARTING && !it->is_cut_off &&
+        it->occupation != OCCUPATION_TRYING && sm_app_id_is_set(&it->instance->report.applied)) {
         move.health_before = SM_APP_CRITICAL;
-        group_add(it, it->is_starting ? GROUP_NEVER_UP : GROUP_DOWN, move);
+        group_add(it, GROUP_DOWN, move);
     }
 }
 
@@ -492,12 +388,13 @@ static void unknown_add(const struct visit *it)
 {
     struct sm_move move = move_to_stable(it);
 
-    if (it->is_healthy) {
+    if (is_healthy(it)) {
         group_add(it, GROUP_OUTDATED, move);
         return;
     }
     it->survey->tally.holders_count++;
-    if (!it->is_starting) { /* otherwise it may be serving, and only its checks are new */
+    if (it->condition !=
+        CONDITION_STARTING) { /* otherwise it may be serving, and only its checks are new */
         move.slot = UNKNOWN_SLOT;
         group_add(it, GROUP_UNPACED, move);
     }
@@ -531,38 +428,91 @@ static void other_add(const struct visit *it)
 {
     const struct sm_app_instance *instance = it->instance;
     const bool counts = sm_app_instance_counts(instance);
-    const bool is_leaving = instance->is_canary && was_exchanged(it);
-    const bool is_eligible = counts && sm_rollout_is_active(&it->subject->rollout) &&
-                             !was_tried(it) && !may_be_dead(it) && !is_leaving;
-    const bool may_keep_candidate = has_replaced_candidate(it) && !is_leaving &&
-                                    !sm_rollout_has_stepped_back(&it->subject->rollout);
-    const bool is_returning = sm_rollout_has_stepped_back(&it->subject->rollout) &&
-                              it->subject->rollout.harm.phase == SM_HARM_RETURNING;
+    const bool is_eligible =
+        counts && sm_rollout_is_active(&it->subject->rollout) && !was_tried(it) && !may_be_dead(it);
+    const bool may_keep_candidate =
+        has_replaced_candidate(it) && !sm_rollout_has_stepped_back(&it->subject->rollout);
     const bool is_underway =
-        counts && it->is_restarting && instance->assignment.progress == SM_APP_SWITCHING;
+        counts && is_switching(it) && instance->assignment.progress == SM_APP_SWITCHING;
 
     it->survey->tally.tried_count += counts && was_tried(it);
-    it->survey->tally.canaries_count +=
-        instance->is_canary &&
-        (is_eligible || !it->is_overdue || (is_leaving && instance->is_chosen));
+    it->survey->tally.canaries_count += instance->is_canary && (is_eligible || !it->is_overdue);
     if (is_eligible) {
         eligible_add(it);
-    } else if (it->is_healthy && !is_leaving && may_be_dead(it)) {
+    } else if (is_healthy(it) && !it->is_overdue && may_be_dead(it)) {
         (void)canary_rank(it, false); /* it keeps its place ahead of older canaries */
         it->survey->tally.awaited_canaries_count++;
     }
     rollback_judge(it, it->is_overdue);
     if ((instance->target_number == it->subject->app.stable_number && !instance->must_wait) ||
-        (may_keep_candidate && (is_underway || it->is_healthy))) {
+        (may_keep_candidate && (is_underway || is_healthy(it)))) {
         return;
     }
     if (instance->must_wait && counts && !it->subject->rollout.pace.is_hurried) {
         unknown_add(it);
-    } else if (!it->is_healthy || it->holds_slot) {
+    } else if (!is_healthy(it) || it->holds_slot) {
         group_add(it, GROUP_UNPACED, move_to_stable(it));
-    } else if (!is_returning || !is_unexposed(it)) {
+    } else {
         group_add(it, GROUP_OUTDATED, move_to_stable(it));
     }
+}
+
+/* -- conditions -- */
+
+static bool is_unreliable(const struct visit *it)
+{
+    const struct survey_subject *subject = it->subject;
+    const uint64_t unwell_ms = it->instance->report.unwell_ms;
+    const uint64_t memory_ms = UNRELIABLE_ROUNDS * sm_app_round_ms(&subject->app.definition.policy);
+
+    return (unwell_ms > 0 && subject->clock.now_ms < unwell_ms + memory_ms) ||
+           traffic_meter_is_outlier(subject->meter, &subject->app, &it->instance->item);
+}
+
+static enum condition condition_of(const struct visit *it)
+{
+    const struct sm_app_instance *instance = it->instance;
+    const uint64_t joined_ms = instance->report.joined_ms;
+
+    if (instance->is_checked && instance->own_health <= SM_APP_WARNING) {
+        return is_unreliable(it) ? CONDITION_UNRELIABLE : CONDITION_HEALTHY;
+    }
+    if (is_switching(it) &&
+        !(instance->is_chosen && instance->assignment.progress >= SM_APP_LAPSED)) {
+        return CONDITION_RESTARTING;
+    }
+    if (instance->own_health != SM_APP_CRITICAL || instance->is_cut_off) {
+        return CONDITION_UNKNOWN;
+    }
+    return joined_ms > 0 && it->subject->clock.now_ms <
+                                joined_ms + it->subject->app.definition.policy.ready_timeout_ms
+               ? CONDITION_STARTING
+               : CONDITION_DOWN;
+}
+
+/* An instance whose process tries the candidate of another app says nothing about this one. */
+static void fleet_add(const struct visit *it)
+{
+    const struct sm_app_instance *instance = it->instance;
+    struct survey_fleet *fleet = &it->survey->tally.fleet;
+
+    if (instance->is_chosen && sm_app_was_healthy(&instance->assignment)) {
+        fleet->exposed[it->condition] += !instance->assignment.is_job;
+    } else {
+        fleet->peers[it->condition] += is_healthy(it) || it->occupation != OCCUPATION_TRYING;
+    }
+    fleet->unreturned_count += has_replaced_candidate(it);
+}
+
+uint32_t survey_outliers_count(const struct survey_fleet *fleet)
+{
+    const uint32_t count =
+        fleet->peers[CONDITION_UNRELIABLE] + fleet->exposed[CONDITION_UNRELIABLE];
+    const uint32_t others_count =
+        fleet->peers[CONDITION_HEALTHY] + fleet->exposed[CONDITION_HEALTHY] +
+        fleet->peers[CONDITION_RESTARTING] + fleet->exposed[CONDITION_RESTARTING];
+
+    return count <= others_count ? fleet->peers[CONDITION_UNRELIABLE] : 0;
 }
 
 void survey_add(struct survey *survey, const struct survey_subject *subject,
@@ -577,11 +527,6 @@ void survey_add(struct survey *survey, const struct survey_subject *subject,
     struct visit it = {.survey = survey,
                        .subject = subject,
                        .instance = instance,
-                       .is_healthy = instance->is_checked && instance->own_health <= SM_APP_WARNING,
-                       .is_starting =
-                           joined_ms > 0 &&
-                           subject->clock.now_ms <
-                               joined_ms + subject->app.definition.policy.ready_timeout_ms,
                        .is_overdue = has_timed_out(subject, instance->assignment.since_ms),
                        .is_cut_off = instance->is_cut_off || is_unreachable};
     const bool has_withdrawn = instance->assignment.progress < SM_APP_LAPSED &&
@@ -589,23 +534,20 @@ void survey_add(struct survey *survey, const struct survey_subject *subject,
                                 (!instance->is_checked && !awaits_checks(&it)));
 
     it.holds_slot = sm_app_holds_slot(&subject->rollout, instance, it.is_overdue);
-    it.is_restarting = it.holds_slot && !it.is_overdue;
+    it.condition = condition_of(&it);
     if (subject->occupancy != NULL) {
         it.occupation =
             occupancy_find(subject->occupancy, subject->app.create_index, &instance->item);
     }
-    condition_add(&it);
-    presence_add(&it);
+    fleet_add(&it);
     tally->reporting_count++;
     tally->unreachable_count += is_unreachable;
-    tally->fleet_count += it.holds_slot || it.is_healthy;
+    tally->fleet_count += it.holds_slot || is_healthy(&it);
     tally->recorded_ready_count +=
         instance->is_chosen && instance->assignment.progress == SM_APP_READY;
     raise_to(&tally->last_joined_ms, joined_ms);
-    if (instance->target_number == subject->app.stable_number) {
-        tally->stable_count++;
-        tally->live_stable_count += it.is_healthy || it.is_starting || it.is_restarting;
-    }
+    tally->live_stable_count += instance->target_number == subject->app.stable_number &&
+                                it.condition != CONDITION_UNKNOWN && it.condition != CONDITION_DOWN;
     if (it.holds_slot) {
         holder_add(&it);
     }
@@ -632,15 +574,6 @@ static bool awaits_replacement(const struct survey *survey, const struct survey_
            !has_timed_out(subject, joined_ms);
 }
 
-/* Only a fleet of the former size shows that a dead holder has been replaced. A scale-in thus leaves its slot taken, and so does
- * the end of a deployment that had started extra instances. The app no longer needs it if it has since made a later version stable. */
-static bool is_bygone(const struct survey_subject *subject,
-                      const struct sm_app_assignment *assignment)
-{
-    return sm_rollout_has_stepped_back(&subject->rollout) &&
-           assignment->number < subject->app.stable_number;
-}
-
 void survey_add_vacancy(struct survey *survey, const struct survey_subject *subject,
                         const struct sm_app_vacancy *vacancy)
 {
@@ -655,8 +588,8 @@ void survey_add_vacancy(struct survey *survey, const struct survey_subject *subj
         .survey = survey,
         .subject = subject,
         .instance = &absent,
-        .may_return = vacancy->left_ms > 0 &&
-                      subject->clock.now_ms < vacancy->left_ms + survey_grace_ms(subject),
+        .may_return =
+            vacancy->left_ms > 0 && subject->clock.now_ms < vacancy->left_ms + grace_ms(subject),
         .holds_slot = sm_app_slot_is_open(rollout, assignment),
         .is_overdue =
             !is_awaited &&
@@ -671,8 +604,7 @@ void survey_add_vacancy(struct survey *survey, const struct survey_subject *subj
     }
     if (it.holds_slot) {
         tally->fleet_count++;
-        tally->present_count += !it.is_overdue;
-        tally->bygone_holders_count += it.is_overdue && is_bygone(subject, assignment);
+        tally->fleet.exposed[CONDITION_RESTARTING] += !it.is_overdue;
         holder_add(&it);
     }
     rollback_judge(&it, !is_awaited && vacancy->left_ms <= tally->last_joined_ms &&
@@ -684,7 +616,6 @@ void survey_add_vacancy(struct survey *survey, const struct survey_subject *subj
     if (sm_rollout_has_chosen(rollout, assignment) && sm_rollout_is_in_first_step(rollout)) {
         tally->chosen_count++;
         tally->undecided_count++;
-        tally->trying_count += is_trying_cure(&it);
     } else if (assignment->number == subject->app.stable_number
                    ? it.may_return
                    : assignment->number > rollout->pace.proven_number) {

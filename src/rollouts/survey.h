@@ -6,7 +6,7 @@
 #define RK_ROLLOUTS_SURVEY_H
 
 #include "rollouts/occupancy.h"
-#include "rollouts/traffic_series.h"
+#include "rollouts/traffic_meter.h"
 #include "statemachine/apps/plan.h"
 
 struct survey_clock {
@@ -25,21 +25,47 @@ struct survey_subject {
     struct sm_app app;
     struct sm_rollout rollout;
     struct survey_clock clock;
+    const struct traffic_meter *meter;
     const struct traffic_series *traffic;
     bool has_guarantees; /* the cluster has SM_GUARANTEES_LEVEL */
     bool needs_evidence; /* it has SM_EVIDENCE_LEVEL */
+    bool can_ask;        /* it has SM_INCONCLUSIVE_LEVEL */
     bool is_frozen;
-    raft_index known_index; /* rollout.harm accounts for the TTLs that expired up to this index */
     /* Both are unset while no other app is unsettled. */
     const struct occupancy *occupancy;
     bool is_occupancy_unknown;
 };
 
-/* How long the planner waits before it believes that an instance is silent, gone or down. */
-uint64_t survey_grace_ms(const struct survey_subject *subject);
+/* How long trouble, or its end, must last before the planner acts on it. Every check runs at least once in that time. */
+uint64_t survey_lasting_ms(const struct survey_subject *subject);
 
 /* Whether the catalog may still show the health and the versions that the instances had in a restored backup. */
 bool survey_must_wait(const struct survey_subject *subject);
+
+/* Each instance has the first of these that applies. */
+enum condition {
+    CONDITION_UNRELIABLE, /* it passes its checks, but was recently unwell, or serves no requests well */
+    CONDITION_HEALTHY,
+    CONDITION_RESTARTING, /* it holds a slot, and may still recover in time */
+    CONDITION_UNKNOWN, /* it is in maintenance, has no check, or is silent together with its member */
+    CONDITION_STARTING, /* it has never been healthy, but is still within its ready timeout */
+    CONDITION_DOWN,     /* its checks fail, or it is silent */
+    CONDITIONS_COUNT,
+};
+
+/* What harm_judge.h needs. */
+struct survey_fleet {
+    /* By condition: the instances that were healthy when they were chosen, and all others. */
+    uint32_t exposed[CONDITIONS_COUNT];
+    uint32_t peers[CONDITIONS_COUNT];
+    uint32_t unreturned_count; /* they are served a candidate */
+    /* Peers that were chosen while they were down, since harm was last suspected. */
+    uint32_t cured_count;
+    uint32_t uncured_count;
+};
+
+/* The unreliable instances that a rollout leaves out. If they are the majority, their trouble was that of the whole app. */
+uint32_t survey_outliers_count(const struct survey_fleet *fleet);
 
 /* An instance of a group that is marked as paced needs a free slot for its move. */
 enum survey_group {
@@ -51,8 +77,9 @@ enum survey_group {
     GROUP_RESTARTING,
     GROUP_PREFERRED, /* paced; it has a replaced candidate, or is too new for a deployment to stop it next */
     GROUP_HEALTHY,     /* paced */
-    GROUP_LAST_RESORT, /* paced; it got no requests as a canary, or runs another app's candidate */
+    GROUP_LAST_RESORT, /* paced; it runs another app's candidate */
     GROUP_OCCUPIED,    /* it must wait for the rollout of another app */
+    GROUP_UNRELIABLE,  /* paced */
     GROUP_STARTING,
     GROUP_UNHEALTHY,
     GROUPS_ELIGIBLE_COUNT,
@@ -62,8 +89,7 @@ enum survey_group {
     GROUP_UNCURED,             /* chosen instances that were unhealthy, and have stayed so */
     GROUP_RECOVERED, /* paced; the same, but healthy again after a lapse, perhaps with another version */
     GROUP_DOWN,      /* eligible ones that can try the candidate as a cure */
-    GROUP_NEVER_UP, /* the same, but still starting */
-    GROUP_GONE,     /* silent holders and vacancies, whose slots a replacement frees */
+    GROUP_GONE,      /* silent holders and vacancies, whose slots a replacement frees */
     GROUP_UNPACED,  /* moves that are always made */
     GROUP_OUTDATED, /* paced; it waits for its turn to switch to the stable version */
     GROUPS_COUNT,
@@ -73,14 +99,13 @@ struct survey_tally {
     uint32_t groups[GROUPS_COUNT];
     uint32_t reporting_count;
     uint32_t unreachable_count;
-    uint32_t stable_count;      /* instances that are served the stable version */
-    uint32_t live_stable_count; /* those that are, or may soon be, healthy */
-    uint64_t last_joined_ms;    /* of an instance that has never been healthy */
+    uint32_t
+        live_stable_count;   /* instances of the stable version that are, or may soon be, healthy */
+    uint64_t last_joined_ms; /* of an instance that has never been healthy */
 
     uint32_t fleet_count; /* healthy instances and holders of slots */
     uint32_t holders_count;
     uint32_t overdue_holders_count;
-    uint32_t bygone_holders_count; /* during a step back: those that the app no longer needs */
     uint32_t
         canaries_count; /* not chosen, but perhaps running a change that has not passed its first step */
     uint64_t canary_number; /* the latest candidate among the eligible and awaited canaries */
@@ -100,26 +125,7 @@ struct survey_tally {
     uint32_t cut_off_count;
     uint64_t last_ready_ms;
 
-    /* For harm_judge.h. Instances that fail with the candidate are neither silent nor down. */
-    uint32_t
-        present_count; /* instances that respond and are not starting, and those that are restarting */
-    uint32_t silent_count;       /* also those that are unreachable, unless their member is too */
-    uint32_t just_expired_count; /* of those, after the subject's known_index */
-    uint32_t
-        crashed_starts_count; /* silent instances that have never been healthy, or have no version */
-    uint32_t versionless_count; /* those of down_count that have yet to apply their first version */
-    uint32_t healthy_count;
-    uint32_t healthy_stable_count; /* those that run the stable version */
-    uint32_t starting_count;
-    uint32_t early_starting_count; /* those that joined before the current phase of harm */
-    uint32_t restarting_count;
-    uint32_t down_count;          /* the other critical ones */
-    uint32_t unreturned_count;    /* they have yet to follow a step back */
-    uint32_t third_version_count; /* they have neither the candidate nor the stable version */
-    /* Instances that were chosen while they were down, since harm was last suspected. */
-    uint32_t trying_count;
-    uint32_t cured_count;
-    uint32_t uncured_count;
+    struct survey_fleet fleet;
 };
 
 struct survey {

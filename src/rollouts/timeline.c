@@ -48,7 +48,7 @@ const char *timeline_kind_text(enum timeline_kind kind)
         [TIMELINE_FAILURE] = "failure",   [TIMELINE_REPLACED] = "replaced",
         [TIMELINE_ENDED] = "ended",       [TIMELINE_RETURNED] = "returned",
         [TIMELINE_SWITCHED] = "switched", [TIMELINE_STEPPED_BACK] = "stepped-back",
-        [TIMELINE_RESUMED] = "resumed",   [TIMELINE_EXCHANGED] = "exchanged",
+        [TIMELINE_RESUMED] = "resumed",
     };
 
     return texts[kind];
@@ -122,14 +122,10 @@ void timeline_event_describe(const struct timeline_event *event, bool has_names,
         end_describe(event, out);
         break;
     case TIMELINE_STEPPED_BACK:
-        rk_buf_append_text(out,
-                           "Stepped back, because other instances were down or requests failed");
+        rk_buf_printf(out, "Stepped back, because %s", event->cause);
         break;
     case TIMELINE_RESUMED:
         rk_buf_printf(out, "Step %" PRIu32 " resumed", event->step);
-        break;
-    case TIMELINE_EXCHANGED:
-        rk_buf_append_text(out, "Gave up the canary, because it got no requests");
         break;
     case TIMELINE_RETURNED:
     case TIMELINE_SWITCHED:

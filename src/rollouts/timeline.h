@@ -29,7 +29,6 @@ enum timeline_kind {
     TIMELINE_SWITCHED, /* instances were told to switch to the version after its promotion */
     TIMELINE_STEPPED_BACK,
     TIMELINE_RESUMED,
-    TIMELINE_EXCHANGED,
 };
 
 struct timeline_event {
@@ -41,6 +40,7 @@ struct timeline_event {
     struct sm_app_amount amount; /* of TIMELINE_STEP */
     enum sm_rollout_state state; /* of TIMELINE_ENDED */
     enum sm_rollout_reason reason; /* of that, and of TIMELINE_FAILURE */
+    const char *cause;             /* of a step back; a constant */
     bool is_cure; /* of TIMELINE_CHOSEN: the instances were down, and are extra to the step */
     uint32_t instances_count;
     uint32_t names_count;

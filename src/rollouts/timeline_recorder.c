@@ -18,7 +18,6 @@ struct position {
     uint64_t step_ms;
     uint32_t failures_count;
     bool has_stepped_back;
-    bool has_exchanged;
 };
 
 struct record {
@@ -149,8 +148,7 @@ static struct position position_of(const struct sm_rollout *rollout)
                              .step = rollout->step,
                              .step_ms = rollout->step_ms,
                              .failures_count = rollout->failures_count,
-                             .has_stepped_back = sm_harm_has_stepped_back(&rollout->harm),
-                             .has_exchanged = rollout->exchanged_ms != 0};
+                             .has_stepped_back = sm_harm_has_stepped_back(&rollout->harm)};
 }
 
 /* Whether the rollout is in the same step, or has had no new end. */
@@ -314,11 +312,18 @@ static void detours_add(const struct subject *it)
     const struct position now = position_of(&it->rollout);
     const struct position *seen = &it->record->seen;
 
-    if (now.has_stepped_back != seen->has_stepped_back) {
-        step_add(it, now.has_stepped_back ? TIMELINE_STEPPED_BACK : TIMELINE_RESUMED, now.step);
-    }
-    if (now.has_exchanged && !seen->has_exchanged) {
-        step_add(it, TIMELINE_EXCHANGED, now.step);
+    if (now.has_stepped_back && !seen->has_stepped_back) {
+        const struct sm_harm *harm = &it->rollout.harm;
+        const char *cause = harm->has_traffic ? "requests failed or were slow on much of the app"
+                                              : "much of the app was down";
+        event_add(it, (struct timeline_event){
+                          .kind = TIMELINE_STEPPED_BACK,
+                          .step = now.step + 1,
+                          .cause = harm->phase == SM_HARM_UNKNOWN
+                                       ? "the candidate was not seen to complete requests"
+                                       : cause});
+    } else if (!now.has_stepped_back && seen->has_stepped_back) {
+        step_add(it, TIMELINE_RESUMED, now.step);
     }
 }
 
@@ -425,7 +430,7 @@ static void moves_add(const struct subject *it, const struct sm_plan *plan, enum
         event.kind = target == number || number == 0 ? TIMELINE_SWITCHED : TIMELINE_RETURNED;
         event.other_number = target;
     } else {
-        event.is_cure = it->record->timeline.wait.cause == WAIT_CURE;
+        event.is_cure = it->record->timeline.wait.cause == WAIT_HARM;
     }
     for (struct rk_bytes rest = plan->moves; sm_move_next(&rest, &move);) {
         if (move.kind == kind && assigned_number(it->root, plan->name, &move) == target) {
@@ -469,7 +474,7 @@ void timeline_recorder_note_wait(struct timeline_recorder *recorder, const struc
 {
     struct subject it;
 
-    if (wait.cause == WAIT_LEADER ||
+    if (wait.cause == WAIT_UNCHANGED ||
         (wait.cause == WAIT_NONE && record_find(recorder, app->create_index) == NULL) ||
         !subject_open(recorder, root, app->definition.name, &it)) {
         return;
@@ -485,7 +490,7 @@ void timeline_recorder_note_wait(struct timeline_recorder *recorder, const struc
                                          : recorder->now_ms;
     }
     /* A new leader often cannot judge health at first, and only then finds what the rollout was waiting for. */
-    it.record->has_seen_wait |= wait.cause != WAIT_CLUSTER;
+    it.record->has_seen_wait |= wait.cause != WAIT_LEADER;
     if (is_new && wait.cause != WAIT_NONE && recorder->listener.on_wait != NULL) {
         recorder->listener.on_wait(app->definition.name, timeline);
     }

@@ -33,7 +33,7 @@ void timeline_recorder_follow(struct timeline_recorder *recorder, const struct s
 /* Announces a plan, whose moves become events if they take effect. */
 void timeline_recorder_expect(struct timeline_recorder *recorder, const struct sm_root *root,
                               const struct sm_plan *plan);
-/* WAIT_LEADER keeps the previous cause. */
+/* WAIT_UNCHANGED keeps the previous cause. */
 void timeline_recorder_note_wait(struct timeline_recorder *recorder, const struct sm_root *root,
                                  const struct sm_app *app, struct rollout_wait wait);
 

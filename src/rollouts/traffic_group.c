@@ -4,7 +4,6 @@
 
 enum {
     OUTLIER_DEVIATIONS = 3,
-    BASELINE_INTERVALS_MIN = 6, /* a difference between hosts takes longer to show than a rate */
     /* The past counts of an instance may include any old trouble, so they excuse only so much. */
     PAST_OFFSET_PPM_MAX = 7 * TRAFFIC_PPM_PER_PERCENT,
     PAST_FACTOR_MAX = 2,
@@ -185,7 +184,7 @@ static struct baseline baseline_of(const struct traffic_group *group)
 
     for (uint32_t i = 0; i < group->members_count; i++) {
         const struct traffic_member *it = group->members[i];
-        if (it->latency_factors.added_count >= BASELINE_INTERVALS_MIN) {
+        if (traffic_history_is_known(&it->latency_factors)) {
             traffic_sorted_insert(errors_ppm, count,
                                   traffic_history_typical(&it->errors_offsets_ppm));
             traffic_sorted_insert(declined_ppm, count,

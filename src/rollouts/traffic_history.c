@@ -22,7 +22,8 @@ static uint32_t count_of(const struct traffic_history *history)
     return (uint32_t)rk_min_u64(history->added_count, TRAFFIC_HISTORY_MAX);
 }
 
-double traffic_history_mean(const struct traffic_history *history, uint32_t trimmed_count)
+/* Leaves out so many values at each end. */
+static double mean_of(const struct traffic_history *history, uint32_t trimmed_count)
 {
     const uint32_t count = count_of(history);
     double values[TRAFFIC_HISTORY_MAX] = {0};
@@ -42,14 +43,7 @@ double traffic_history_mean(const struct traffic_history *history, uint32_t trim
 
 double traffic_history_typical(const struct traffic_history *history)
 {
-    return traffic_history_mean(history, count_of(history) / 4);
-}
-
-double traffic_history_latest(const struct traffic_history *history)
-{
-    return traffic_history_is_known(history)
-               ? (double)history->values[(history->added_count - 1) % TRAFFIC_HISTORY_MAX]
-               : 0;
+    return mean_of(history, count_of(history) / 4);
 }
 
 void traffic_usual_add(struct traffic_usual *usual, const struct sm_traffic_group *group)
@@ -73,7 +67,7 @@ static uint32_t typical_up_to(const struct traffic_history *history, uint32_t ma
 static uint32_t share_of(const struct traffic_history *ppms)
 {
     const uint64_t typical = typical_up_to(ppms, SM_TRAFFIC_MILLION);
-    const uint64_t mean = (uint64_t)traffic_history_mean(ppms, 0);
+    const uint64_t mean = (uint64_t)mean_of(ppms, 0);
 
     return (uint32_t)rk_max_u64(typical, rk_min_u64(mean, typical + SHARE_BIAS_PPM_MAX));
 }

@@ -20,11 +20,8 @@ static inline bool traffic_history_is_known(const struct traffic_history *histor
 }
 
 void traffic_history_add(struct traffic_history *history, double value);
-/* These return 0 unless the history is known. The typical value is the mean of the middle half. */
+/* Returns the mean of the middle half, or 0 unless the history is known. */
 double traffic_history_typical(const struct traffic_history *history);
-/* Leaves out so many values at each end, which must be less than half of them. */
-double traffic_history_mean(const struct traffic_history *history, uint32_t trimmed_count);
-double traffic_history_latest(const struct traffic_history *history);
 
 /* The intervals of an app's stable version. */
 struct traffic_usual {

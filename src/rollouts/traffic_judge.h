@@ -1,6 +1,6 @@
 /* traffic_judge.h -- decides whether the traffic of a candidate fails its rollout, or allows a step to pass.
  *
- * traffic_score.h tests its responses, and traffic_flow.h the requests without one. docs/reference/traffic.md has the rules.
+ * traffic_score.h compares the two versions. docs/reference/traffic.md has the rules.
  *
  * Thread: any; no state.
  */
@@ -15,8 +15,7 @@ struct traffic_step {
     const struct sm_rollout *rollout;
     uint64_t now_ms;
     uint64_t baking_since_ms;
-    bool has_stable;      /* an instance stays on the stable version */
-    bool has_live_stable; /* such an instance is, or may soon be, healthy */
+    bool has_live_stable; /* an instance of the stable version is, or may soon be, healthy */
     bool needs_evidence;  /* the cluster has SM_EVIDENCE_LEVEL */
 };
 
@@ -24,11 +23,7 @@ struct traffic_step {
 bool traffic_judge(const struct traffic_series *series, const struct traffic_step *step,
                    struct sm_traffic *ret);
 
-enum traffic_harm { TRAFFIC_HARM_UNKNOWN, TRAFFIC_HARMED, TRAFFIC_WELL };
-
-/* Whether the app's requests fail or are slow as in an outage, whichever versions its instances run. The result is unknown
- * without recent requests, and during the first intervals of a recovery. */
-enum traffic_harm traffic_harm_of(const struct traffic_series *series,
-                                  const struct sm_app_policy *policy, uint64_t now_ms);
+/* Whether the verdict shows no requests of the candidate, although the app has or had some. */
+bool traffic_has_stopped(const struct sm_traffic *traffic);
 
 #endif

@@ -6,14 +6,14 @@
 #include "base/heap.h"
 #include "base/min.h"
 #include "omap/omap.h"
-#include "rollouts/traffic_flow.h"
+#include "rollouts/amount.h"
 #include "rollouts/traffic_group.h"
 #include "rollouts/traffic_past.h"
-#include "rollouts/traffic_stall.h"
 
 enum {
     FORGET_MS = 60 * 60 * 1000,
-    FORGET_COUNT = 2, /* for each sample, which adds at most one instance */
+    FORGET_COUNT = 2,   /* for each sample, which adds at most one instance */
+    HANGING_EXCESS = 3, /* requests in progress, beyond twice the usual number */
 };
 
 struct instance {
@@ -24,17 +24,14 @@ struct instance {
 
     struct traffic_sample last; /* without the texts */
     uint64_t received_ms;
-    uint64_t used_ms;          /* the start of its warm-up; 0 until its first request */
-    uint64_t served_ms;        /* of its last completed request, or else of its first sample */
-    uint64_t candidate_number; /* of the last candidate that it ran */
-    bool is_counted;           /* its last sample was usable */
-    bool
-        shares_load; /* it serves at the same time as others, unlike a standby; a rollout does not clear this */
-    bool was_idle;     /* when it last ran the stable version */
-    bool is_bystander; /* it reported another version than the candidate when a stall was tested */
+    uint64_t used_ms; /* the start of its warm-up; 0 until its first request */
+    bool is_counted;  /* its last sample was usable */
+    bool is_outlier;
+    uint64_t idle_count; /* the latest intervals between rollouts in which only others served */
     struct traffic_past past;
     struct traffic_member member;
-    struct traffic_rate rate;
+    struct traffic_history actives; /* its requests in progress, between rollouts */
+    uint64_t active_peak;           /* since they became too many */
 };
 TAILQ_HEAD(instances, instance);
 
@@ -43,8 +40,7 @@ struct app {
     uint64_t tick;          /* the number of whole intervals in the time of the last sample */
     uint64_t stable_number; /* the version that `usual` describes */
     struct traffic_usual usual;
-    bool is_stable_harmed; /* in its latest interval */
-    uint64_t source_key;   /* of the instance that series.source describes */
+    uint64_t source_key; /* of the instance that series.source describes */
     /* Of the current candidate. */
     struct traffic_counts unjudged;
     bool follows_success; /* it has served well, or the app was in trouble without it */
@@ -160,6 +156,16 @@ const struct traffic_series *traffic_meter_series(const struct traffic_meter *me
     return found != NULL ? &found->series : &empty;
 }
 
+bool traffic_meter_is_outlier(const struct traffic_meter *meter, const struct sm_app *app,
+                              const struct registry_item *instance)
+{
+    const struct omap_entry name = {.key = instance->node, .value = instance->id};
+    const uint64_t key[2] = {app->create_index, omap_entry_hash(&name)};
+    const struct instance *it = index_find(meter, KEY(key));
+
+    return it != NULL && it->is_outlier;
+}
+
 /* -- intervals -- */
 
 enum role { ROLE_STABLE, ROLE_CANDIDATE, ROLE_OTHER, ROLES_COUNT };
@@ -190,66 +196,54 @@ static void series_append(struct traffic_series *series, const struct traffic_in
 /* The open interval of an app. */
 struct census {
     struct traffic_group groups[ROLES_COUNT];
-    /* After a step back, the stable instances that have not run the candidate. Those that have returned may outnumber them, which
-     * would look like the end of their trouble. */
-    struct traffic_group bystanders;
-    uint64_t counted[ROLES_COUNT];
-    uint32_t serving_count;
-    bool expects_requests; /* an instance of the candidate used to share the load */
+    /* Numbers of instances. */
+    uint32_t counted[ROLES_COUNT];
+    uint32_t serving[ROLES_COUNT];
+    uint32_t harmed[ROLES_COUNT];
 };
 
 static void census_take(struct app *app, const struct traffic_subject *subject, struct census *ret)
 {
     const struct sm_app_policy *policy = &subject->app->definition.policy;
+    const bool is_active = sm_rollout_is_active(subject->rollout);
+    const struct sm_traffic_group usual =
+        is_active ? app->series.usual : traffic_usual_typical(&app->usual);
 
     for (struct instance *it = TAILQ_FIRST(&app->instances); it != NULL;
          it = TAILQ_NEXT(it, in_app)) {
         const enum role role = role_of(it, subject);
-        const bool is_counted =
-            it->is_counted && traffic_is_recent(policy, it->received_ms, subject->now_ms);
+        const struct sm_traffic_group own = traffic_counts_summarize(&it->member.counts, false);
+        if (is_active && role == ROLE_STABLE && it->is_outlier && traffic_fails(&own)) {
+            continue;
+        }
         it->member.past = traffic_past_counts(&it->past, subject->now_ms);
         traffic_group_add(&ret->groups[role], &it->member);
-        if (role == ROLE_CANDIDATE) {
-            it->candidate_number = subject->rollout->number;
-        } else if (role == ROLE_STABLE && sm_rollout_has_stepped_back(subject->rollout) &&
-                   it->candidate_number != subject->rollout->number) {
-            traffic_group_add(&ret->bystanders, &it->member);
-        }
-        ret->counted[role] += is_counted;
-        ret->serving_count += it->member.counts.requests > 0;
-        ret->expects_requests |= role == ROLE_CANDIDATE && is_counted && it->shares_load;
+        ret->counted[role] +=
+            it->is_counted && traffic_is_recent(policy, it->received_ms, subject->now_ms);
+        ret->serving[role] += own.requests_count > 0;
+        ret->harmed[role] += role == ROLE_STABLE ? traffic_is_harmed(&own, &usual)
+                                                 : traffic_harms_candidate(&own, &usual, policy);
     }
 }
 
-/* Returns false if no version has served enough requests to tell. What a replaced candidate does to its own instances is
- * no evidence against the next one. */
-static bool harm_note(struct app *app, const struct census *census,
-                      const struct sm_traffic_group *usual, const struct traffic_subject *subject)
+/* Returns false if there were too few requests to tell. The comparison judges trouble that only the candidate has. */
+static bool harm_note(struct traffic_harm *harm, const struct census *census, bool is_new_outage,
+                      uint64_t now_ms)
 {
-    bool is_known = false;
-    bool is_harmed = false;
+    const uint32_t *harmed = census->harmed;
+    const bool is_harmed =
+        is_new_outage ||
+        (is_much_of(harmed[ROLE_STABLE], census->serving[ROLE_STABLE]) &&
+         is_much_of(harmed[ROLE_STABLE] + harmed[ROLE_CANDIDATE],
+                    census->serving[ROLE_STABLE] + census->serving[ROLE_CANDIDATE]));
 
-    for (const struct traffic_group *it = census->groups; it < census->groups + ROLE_OTHER; it++) {
-        if (it->requests_count >= TRAFFIC_REQUESTS_MIN) {
-            const struct sm_traffic_group typical = traffic_group_typical(it);
-            is_known = true;
-            if (it == &census->groups[ROLE_STABLE]) {
-                app->is_stable_harmed = traffic_is_harmed(&typical, usual);
-                is_harmed |= app->is_stable_harmed;
-            } else {
-                is_harmed |=
-                    traffic_harms_candidate(&typical, usual, &subject->app->definition.policy);
-            }
-        }
+    if (census->groups[ROLE_STABLE].requests_count + census->groups[ROLE_CANDIDATE].requests_count <
+        TRAFFIC_REQUESTS_MIN) {
+        return false;
     }
-    if (census->bystanders.requests_count >= TRAFFIC_REQUESTS_MIN) {
-        const struct sm_traffic_group typical = traffic_group_typical(&census->bystanders);
-        is_harmed |= traffic_is_harmed(&typical, usual);
-    }
-    if (is_known) {
-        traffic_harm_add(&app->series.harm, is_harmed, subject->now_ms);
-    }
-    return is_known;
+    harm->intervals_count = is_harmed ? harm->intervals_count + 1 : 0;
+    harm->last_ms = now_ms;
+    return true;
 }
 
 /* Ends an interval between rollouts, or returns false. The baselines of instances stand still during a rollout, because the
@@ -265,19 +259,22 @@ static bool baselines_learn(struct app *app, const struct traffic_subject *subje
         counted * (is_shared || counted == 1 ? TRAFFIC_REQUESTS_MIN : TRAFFIC_AMPLE_REQUESTS)) {
         return false;
     }
-    const struct sm_traffic_group usual = traffic_usual_typical(&app->usual);
-    const struct sm_traffic_group typical = traffic_group_typical(stable);
-    (void)harm_note(app, census, &usual, subject);
-    if (typical.requests_count < TRAFFIC_REQUESTS_MIN) {
+    if (!harm_note(&app->series.harm, census, false, subject->now_ms)) {
         return true;
     }
+    const struct sm_traffic_group typical = traffic_group_typical(stable);
     traffic_usual_add(&app->usual, &typical);
     for (struct instance *it = TAILQ_FIRST(&app->instances); it != NULL;
          it = TAILQ_NEXT(it, in_app)) {
-        traffic_rate_learn(&it->rate, subject->app->definition.policy.traffic_interval_ms);
+        const struct sm_traffic_group own = traffic_counts_summarize(&it->member.counts, false);
+        it->idle_count = it->is_counted && own.requests_count == 0 ? it->idle_count + 1 : 0;
+        it->is_outlier = census->harmed[ROLE_STABLE] < census->serving[ROLE_STABLE] &&
+                         (it->idle_count >= TRAFFIC_HISTORY_MIN || traffic_fails(&own));
+        if (it->last.has_active) {
+            traffic_history_add(&it->actives, (double)rk_min_u64(it->last.active, UINT32_MAX));
+        }
         if (is_shared && role_of(it, subject) == ROLE_STABLE) {
             traffic_member_learn(&it->member, &typical);
-            it->shares_load &= !it->is_counted || it->member.counts.requests > 0;
         }
     }
     return true;
@@ -310,10 +307,6 @@ static void comparison_note(struct app *app, const struct traffic_interval *inte
     app->follows_success |= !traffic_is_harmed(&interval->candidate, &series->usual);
     app->unjudged = (struct traffic_counts){.requests = 0};
     series->unjudged = (struct sm_traffic_group){.requests_count = 0};
-    series->stall.has_ended = false;
-    if (series->stall.phase == TRAFFIC_STALL_CLEARED) {
-        series->stall.phase = TRAFFIC_STALL_NONE;
-    }
 }
 
 /* Ends an interval of a rollout, or returns false. */
@@ -322,7 +315,7 @@ static bool versions_compare(struct app *app, const struct traffic_subject *subj
 {
     const struct traffic_group *candidate = &census->groups[ROLE_CANDIDATE];
     const struct traffic_group *stable = &census->groups[ROLE_STABLE];
-    const uint64_t *counted = census->counted;
+    const uint32_t *counted = census->counted;
     struct traffic_series *series = &app->series;
     struct traffic_interval interval;
 
@@ -338,15 +331,16 @@ static bool versions_compare(struct app *app, const struct traffic_subject *subj
         (counted[ROLE_STABLE] > 0 || interval.is_against_usual)) {
         return false;
     }
-    if (!harm_note(app, census, &series->usual, subject) && counted[ROLE_STABLE] > 0) {
-        return false;
-    }
     app->follows_success |= !sm_rollout_is_in_first_step(subject->rollout) ||
                             (series->unjudged.requests_count >= TRAFFIC_AMPLE_REQUESTS &&
                              !traffic_is_harmed(&series->unjudged, &series->usual));
     interval.is_new_outage = interval.is_against_usual && app->follows_success &&
                              traffic_harms_candidate(&interval.candidate, &interval.stable,
                                                      &subject->app->definition.policy);
+    if (!harm_note(&series->harm, census, interval.is_new_outage, subject->now_ms) &&
+        counted[ROLE_STABLE] > 0) {
+        return false;
+    }
     interval.end_ms = subject->now_ms;
     series_append(series, &interval);
     if (traffic_is_comparable(&interval)) {
@@ -358,99 +352,21 @@ static bool versions_compare(struct app *app, const struct traffic_subject *subj
 /* An interval with too few requests stays open, so light traffic and slow heartbeats are judged too, only later. */
 static void interval_end(struct app *app, const struct traffic_subject *subject)
 {
-    struct census census = {.serving_count = 0};
+    struct census census = {.counted = {0}};
 
     census_take(app, subject, &census);
     app->series.is_unvisited =
         census.counted[ROLE_CANDIDATE] > 0 &&
         census.groups[ROLE_CANDIDATE].requests_count < TRAFFIC_REQUESTS_MIN &&
         census.groups[ROLE_STABLE].requests_count >
-            TRAFFIC_AMPLE_REQUESTS * census.counted[ROLE_STABLE];
-    app->series.has_lost_requests = app->series.is_unvisited && census.expects_requests;
+            (uint64_t)TRAFFIC_AMPLE_REQUESTS * census.counted[ROLE_STABLE];
     if (!(sm_rollout_is_active(subject->rollout) ? versions_compare(app, subject, &census)
                                                  : baselines_learn(app, subject, &census))) {
         return;
     }
     for (struct instance *it = TAILQ_FIRST(&app->instances); it != NULL;
          it = TAILQ_NEXT(it, in_app)) {
-        it->shares_load |= census.serving_count > 1 && it->member.counts.requests > 0;
         it->member.counts = (struct traffic_counts){.requests = 0};
-    }
-}
-
-/* -- flows -- */
-
-static void flow_begin(struct app *app)
-{
-    for (struct instance *it = TAILQ_FIRST(&app->instances); it != NULL;
-         it = TAILQ_NEXT(it, in_app)) {
-        it->rate.requests = 0;
-        it->rate.span_ms = 0;
-    }
-}
-
-static void flow_end(struct app *app, const struct traffic_subject *subject)
-{
-    struct traffic_flow flow = {.end_ms = subject->now_ms};
-
-    for (const struct instance *it = TAILQ_FIRST(&app->instances); it != NULL;
-         it = TAILQ_NEXT(it, in_app)) {
-        traffic_flow_add(&flow, &it->rate, role_of(it, subject) == ROLE_CANDIDATE);
-    }
-    if (traffic_flow_append(&app->series, flow)) {
-        flow_begin(app);
-    }
-}
-
-/* -- stalls -- */
-
-static uint64_t silence_ms_of(const struct traffic_subject *subject)
-{
-    return sm_app_traffic_timeout_ms(&subject->app->definition.policy) / 2;
-}
-
-static bool is_silent(const struct instance *it, const struct traffic_subject *subject)
-{
-    return it->served_ms + silence_ms_of(subject) <= subject->now_ms;
-}
-
-static void stall_follow(struct app *app, const struct traffic_subject *subject)
-{
-    struct traffic_stall *stall = &app->series.stall;
-
-    traffic_stall_follow(&app->series, subject);
-    stall->is_stuck = false;
-    stall->is_standby = true;
-    for (struct instance *it = TAILQ_FIRST(&app->instances); it != NULL;
-         it = TAILQ_NEXT(it, in_app)) {
-        const bool is_candidate = role_of(it, subject) == ROLE_CANDIDATE;
-        const bool reports =
-            traffic_is_recent(&subject->app->definition.policy, it->received_ms, subject->now_ms);
-        stall->is_stuck |= is_candidate && reports && is_silent(it, subject) &&
-                           traffic_rate_is_blocked(&it->rate, silence_ms_of(subject));
-        stall->is_standby &= !is_candidate || it->was_idle;
-        if (stall->phase == TRAFFIC_STALL_SUSPECTED) {
-            it->is_bystander = reports && !is_candidate;
-        }
-    }
-}
-
-/* `count` includes the requests of a warm-up. */
-static void stall_note(struct instance *it, const struct traffic_subject *subject,
-                       enum role last_role, uint64_t count)
-{
-    struct traffic_stall *stall = &it->app->series.stall;
-    const enum role role = role_of(it, subject);
-
-    it->served_ms = count > 0 || it->served_ms == 0 ? subject->now_ms : it->served_ms;
-    if (role == ROLE_STABLE) {
-        it->was_idle = is_silent(it, subject);
-        stall->returned_count += it->is_bystander ? 0 : count;
-    } else if (role == ROLE_CANDIDATE && last_role == ROLE_CANDIDATE) {
-        stall->owed_count -= rk_min_u64(stall->owed_count, count);
-    } else if (role == ROLE_CANDIDATE && !it->was_idle &&
-               traffic_rate_is_busy(&it->rate, silence_ms_of(subject))) {
-        stall->owed_count = TRAFFIC_AMPLE_REQUESTS;
     }
 }
 
@@ -487,17 +403,8 @@ static void series_begin(struct app *app, const struct traffic_subject *subject)
                                           .usual = traffic_usual_typical(&app->usual),
                                           .harm = app->series.harm,
                                           .source = app->series.source};
-    if (app->series.harm.is_harmed && !app->is_stable_harmed) {
-        app->series.harm = (struct traffic_harm_run){.is_harmed = false};
-    }
-    if (subject->rollout->traffic.state == SM_TRAFFIC_MISSING) {
-        app->series.stall.owed_count = TRAFFIC_AMPLE_REQUESTS;
-        /* A new leader cannot know whether the step back has ended the silence, so the evidence stays open. */
-        app->series.stall.has_ended = subject->rollout->harm.returns_count > 0;
-    }
     app->unjudged = (struct traffic_counts){.requests = 0};
-    app->follows_success = is_inherited || app->is_stable_harmed;
-    flow_begin(app);
+    app->follows_success = is_inherited || app->series.harm.intervals_count > 0;
 }
 
 static void app_advance(struct app *app, const struct traffic_subject *subject)
@@ -513,10 +420,6 @@ static void app_advance(struct app *app, const struct traffic_subject *subject)
         interval_end(app, subject); /* it may have been open for long */
     } else if (tick != app->tick) {
         interval_end(app, subject);
-        if (is_active) {
-            flow_end(app, subject);
-        }
-        stall_follow(app, subject);
     }
     app->tick = tick;
     app->series.received_ms = subject->now_ms;
@@ -550,7 +453,23 @@ static void counts_add(struct traffic_counts *sum, const struct traffic_counts *
     sum->time_us += counts->time_us;
 }
 
-/* Returns the requests since the last sample. Those that have begun to hang count as errors. */
+/* Once far more requests than usual are in progress, any further ones hang. All of them do if none is completed. */
+static uint64_t hung_count(struct instance *it, const struct traffic_sample *sample,
+                           uint64_t completed_count)
+{
+    if (!sample->has_active || !traffic_history_is_known(&it->actives)) {
+        return 0;
+    }
+    const uint64_t active = rk_min_u64(sample->active, UINT32_MAX);
+    const uint64_t usual_max =
+        (uint64_t)(2 * traffic_history_typical(&it->actives)) + HANGING_EXCESS;
+    const uint64_t known = rk_max_u64(usual_max, it->active_peak);
+
+    it->active_peak = active > usual_max ? rk_max_u64(active, known) : 0;
+    return active > usual_max && completed_count == 0 ? active : active - rk_min_u64(active, known);
+}
+
+/* Returns the requests since the last sample. Those that hang count as errors. */
 static struct traffic_counts growth_of(struct instance *it, const struct traffic_sample *sample)
 {
     const struct traffic_counts *last = &it->last.counts;
@@ -558,10 +477,7 @@ static struct traffic_counts growth_of(struct instance *it, const struct traffic
     const uint64_t count = now->requests - last->requests;
     const uint64_t errors = rk_min_u64(now->errors - last->errors, count);
     const uint64_t declined = now->declined - rk_min_u64(last->declined, now->declined);
-    const uint64_t hung =
-        sample->has_active
-            ? traffic_rate_note_active(&it->rate, rk_min_u64(sample->active, UINT32_MAX))
-            : 0;
+    const uint64_t hung = hung_count(it, sample, count);
 
     return (struct traffic_counts){.requests = count + hung,
                                    .errors = errors + hung,
@@ -577,10 +493,9 @@ static uint64_t requests_add(struct instance *it, const struct traffic_subject *
 
     /* Whether a client counts declined requests can change with the feature level, or with its first series. */
     it->member.has_declined = sample->has_declined && it->last.has_declined;
-    it->rate.has_active = sample->has_active;
     if (!is_continuous(it, sample)) {
         it->member.counts = (struct traffic_counts){.requests = 0};
-        it->rate.requests = it->rate.span_ms = it->rate.active_peak = 0;
+        it->active_peak = 0;
         it->used_ms = 0;
         it->is_counted = false;
         return 0;
@@ -589,8 +504,6 @@ static uint64_t requests_add(struct instance *it, const struct traffic_subject *
     struct traffic_counts growth = growth_of(it, sample);
     growth.declined = it->member.has_declined ? growth.declined : 0;
     counts_add(&it->past.later, &growth);
-    it->rate.requests += count;
-    it->rate.span_ms += subject->now_ms - rk_min_u64(it->received_ms, subject->now_ms);
     if (role_of(it, subject) == ROLE_CANDIDATE) {
         counts_add(&it->app->unjudged, &growth);
         it->app->series.unjudged =
@@ -635,8 +548,7 @@ void traffic_meter_add(struct traffic_meter *meter, const struct traffic_subject
     struct traffic_series *series = &it->app->series;
     app_advance(it->app, subject);
     source_note(it, subject, sample);
-    const enum role last_role = role_of(it, subject);
-    if (it->last.source == SM_TRAFFIC_SOURCE_PROBLEM && last_role == ROLE_CANDIDATE) {
+    if (it->last.source == SM_TRAFFIC_SOURCE_PROBLEM && role_of(it, subject) == ROLE_CANDIDATE) {
         series->unreadable_ms = 0;
     }
     const uint64_t count = requests_add(it, subject, sample);
@@ -646,19 +558,16 @@ void traffic_meter_add(struct traffic_meter *meter, const struct traffic_subject
     TAILQ_REMOVE(&meter->by_age, it, by_age);
     TAILQ_INSERT_TAIL(&meter->by_age, it, by_age);
 
-    stall_note(it, subject, last_role, count);
     const enum role role = role_of(it, subject);
     if (sample->source != SM_TRAFFIC_SOURCE_PROBLEM) {
         traffic_past_begin(&it->past, subject, &sample->counts, role == ROLE_CANDIDATE);
     }
-    if (role == ROLE_CANDIDATE && last_role != ROLE_CANDIDATE) {
-        series->short_count = 0;
-    }
     if (role == ROLE_CANDIDATE && it->is_counted) {
         series->requests_count += count;
         series->counted_ms = subject->now_ms;
+        series->candidate_ms = count > 0 ? subject->now_ms : series->candidate_ms;
     } else if (role == ROLE_CANDIDATE && sample->source == SM_TRAFFIC_SOURCE_PROBLEM) {
-        series->unreadable_ms = series->problem_ms = subject->now_ms;
+        series->unreadable_ms = subject->now_ms;
     } else if (role == ROLE_CANDIDATE) {
         series->warming_ms = subject->now_ms;
     } else if (role == ROLE_STABLE && it->is_counted) {

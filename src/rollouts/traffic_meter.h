@@ -53,5 +53,8 @@ void traffic_meter_add(struct traffic_meter *meter, const struct traffic_subject
 /* The result is valid until the next sample. It is all zeros if the app sends no counts. */
 const struct traffic_series *traffic_meter_series(const struct traffic_meter *meter,
                                                   const struct sm_app *app);
+/* Whether the instance failed its requests before the rollout, or got none, while another one served well. */
+bool traffic_meter_is_outlier(const struct traffic_meter *meter, const struct sm_app *app,
+                              const struct registry_item *instance);
 
 #endif

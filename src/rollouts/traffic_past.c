@@ -9,10 +9,10 @@ void traffic_past_begin(struct traffic_past *past, const struct traffic_subject 
 {
     const struct sm_rollout *rollout = subject->rollout;
 
-    if (past->first_ms > 0) {
+    if (past->first_ms > 0 && sm_rollout_is_active(rollout)) {
         return;
     }
-    past->first_ms = subject->now_ms;
+    *past = (struct traffic_past){.first_ms = subject->now_ms};
     /* An estimate must not clear a candidate that an earlier leader has marked. */
     if (!is_candidate || !rollout->traffic.is_suspect) {
         past->first = *counts;

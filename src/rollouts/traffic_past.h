@@ -1,4 +1,4 @@
-/* traffic_past.h -- a substitute for the baseline of an instance that the leader has not watched before the rollout.
+/* traffic_past.h -- a substitute for the baseline of an instance that the leader has not watched for long before the rollout.
  *
  * Counts are cumulative, so the first ones that a new leader receives still show how the hosts differed.
  *
@@ -17,7 +17,7 @@ struct traffic_past {
     struct traffic_counts later; /* what it has served since */
 };
 
-/* Records the first sample, and ignores the others. */
+/* Records the last sample before the rollout, or else the first one during it. */
 void traffic_past_begin(struct traffic_past *past, const struct traffic_subject *subject,
                         const struct traffic_counts *counts, bool is_candidate);
 /* Estimates what the instance served before the rollout. Returns zeros if too little is left of the first counts. */

@@ -14,8 +14,7 @@ enum {
     TRAFFIC_OUTAGE_PPM = 25 * TRAFFIC_PPM_PER_PERCENT,
     /* Once an instance has served so many, chance does not explain another with too few requests. */
     TRAFFIC_AMPLE_REQUESTS = 3 * TRAFFIC_REQUESTS_MIN,
-    TRAFFIC_FLOWS_MAX = 20,
-    TRAFFIC_RECOVERY_INTERVALS = 3, /* without harm, before the app counts as well */
+    TRAFFIC_HARMED_INTERVALS = 3, /* fewer are only a burst of errors */
 };
 
 struct traffic_interval {
@@ -32,24 +31,6 @@ struct traffic_interval {
     bool is_new_outage;
 };
 
-/* The requests that some instances completed in a period, and those that they would have completed at their usual rates.
- * The ratio is their load. */
-struct traffic_volume {
-    double requests;
-    double usual_requests;
-};
-
-struct traffic_flow {
-    uint64_t end_ms;
-    struct traffic_volume candidate;
-    struct traffic_volume others;
-    double extra_requests; /* of instances without a usual rate, which are in neither volume */
-    double previous_load;  /* of all instances, before the candidate fell short */
-    double previous_gap;   /* the load that the candidate was short of in earlier steps */
-    bool is_stuck;         /* far more requests than usual are in progress */
-    bool may_be_busy;      /* false if the candidate's instances report that none is */
-};
-
 /* What one instance reports about the origin of its counts. */
 struct traffic_source {
     enum sm_traffic_source state;
@@ -57,29 +38,10 @@ struct traffic_source {
     char text[SM_TRAFFIC_SOURCE_SIZE_MAX + 1];
 };
 
-/* The latest run of intervals in which the app was harmed, or was not, with the stable version or the candidate. */
-struct traffic_harm_run {
-    bool is_harmed;
-    uint32_t intervals_count;
-    uint64_t since_ms;
-    uint64_t last_ms;
-};
-
-/* The test of a candidate that has stopped completing requests; see traffic_stall.h. */
-struct traffic_stall {
-    enum traffic_stall_phase {
-        TRAFFIC_STALL_NONE,
-        TRAFFIC_STALL_SUSPECTED,
-        TRAFFIC_STALL_TESTING, /* the rollout has stepped back */
-        TRAFFIC_STALL_ENDED,   /* the instances serve again with the stable version */
-        TRAFFIC_STALL_CLEARED, /* they did not; this lasts until the candidate is compared again */
-    } phase;
-    bool has_ended;          /* a step back has ended one, and no comparison has followed */
-    uint64_t returned_count; /* the requests that they have completed during the test */
-    /* The candidate must complete so many more before a silence of the whole app counts as a lull. */
-    uint64_t owed_count;
-    bool is_stuck;   /* one of its instances has requests in progress, but completes none */
-    bool is_standby; /* none of them got requests with the stable version either */
+/* Whether the requests of much of the app fail or are slow as in an outage. */
+struct traffic_harm {
+    uint64_t last_ms; /* the end of the latest interval with enough requests to tell, or 0 */
+    uint64_t intervals_count; /* the harmed ones in a row, up to that one */
 };
 
 struct traffic_series {
@@ -94,23 +56,15 @@ struct traffic_series {
     uint64_t counted_ms;    /* an instance of the candidate sent usable counts, if only zeros */
     uint64_t warming_ms;    /* an instance of the candidate was warming up */
     uint64_t unreadable_ms; /* an instance of the candidate reported a problem with its metrics */
-    uint64_t problem_ms;    /* the same, even if the problem has ended since */
+    uint64_t candidate_ms;  /* an instance of the candidate served a request after its warm-up */
     uint64_t stable_ms;     /* a stable instance served a request */
     uint64_t stable_counted_ms; /* a stable instance sent usable counts, if only zeros */
 
-    /* The candidate's instances used to share the load, but only the stable ones serve in the open interval. */
-    bool has_lost_requests;
-    bool is_unvisited; /* the same, whether or not they used to share the load */
-    struct traffic_stall stall;
+    bool is_unvisited; /* only the stable instances serve in the open interval */
 
     /* These two continue from one rollout to the next. */
-    struct traffic_harm_run harm;
+    struct traffic_harm harm;
     struct traffic_source source; /* the one that most needs attention */
-
-    uint32_t
-        short_count; /* flows in which the candidate has been short since an instance switched */
-    uint32_t flows_count;
-    struct traffic_flow flows[TRAFFIC_FLOWS_MAX]; /* oldest first */
 
     uint32_t intervals_count;
     struct traffic_interval intervals[TRAFFIC_INTERVALS_MAX]; /* oldest first */
@@ -122,13 +76,10 @@ static inline bool traffic_is_comparable(const struct traffic_interval *interval
            interval->stable.requests_count >= TRAFFIC_REQUESTS_MIN;
 }
 
-static inline void traffic_harm_add(struct traffic_harm_run *run, bool is_harmed, uint64_t now_ms)
+/* The time in which an instance switches, warms up and gets a verdict on its requests. */
+static inline uint64_t traffic_patience_ms(const struct sm_app_policy *policy)
 {
-    if (run->intervals_count == 0 || run->is_harmed != is_harmed) {
-        *run = (struct traffic_harm_run){.is_harmed = is_harmed, .since_ms = now_ms};
-    }
-    run->intervals_count += run->intervals_count < UINT32_MAX;
-    run->last_ms = now_ms;
+    return policy->ready_timeout_ms + policy->warm_up_ms + sm_app_traffic_timeout_ms(policy);
 }
 
 /* `time_ms` may be 0 for never, or in the future. */

@@ -12,45 +12,30 @@
 
 enum wait_cause {
     WAIT_NONE,
-    WAIT_LEADER, /* the planner has not seen the current step yet, or its verdict is not yet applied */
-    WAIT_CLUSTER,
-    WAIT_NETWORK,
-    WAIT_RESTORE,
+    WAIT_LEADER,
     WAIT_NO_INSTANCES,
-    WAIT_RETURNING_INSTANCE,
-    WAIT_STARTING_INSTANCES,
-    WAIT_EARLIER_CANARY,
+    WAIT_OTHER_APP,
     WAIT_SLOT,
     WAIT_STALLED,
     WAIT_READINESS,
-    WAIT_HEALTH_IN_DOUBT,
     WAIT_BAKE,
-    WAIT_MIN_REQUESTS,
-    WAIT_MISSING_TRAFFIC,
-    WAIT_OUTAGE,
-    WAIT_COMPARISON,
-    WAIT_UNVISITED,
-    WAIT_UNREADABLE,
-    WAIT_OPEN_EVIDENCE,
     WAIT_HARM,
-    WAIT_CURE,
     WAIT_STEP_BACK,
-    WAIT_RECOVERY,
-    WAIT_OTHER_APP,
+    WAIT_INCONCLUSIVE,
     WAIT_FROZEN,
     WAIT_PROMOTION,
-    WAIT_ROLLBACK_TRIAL,
-    WAIT_CAUSES_COUNT,
+    WAIT_UNCHANGED, /* never shown: the next cause is known only when the plan has been applied */
 };
 
 struct rollout_wait {
     enum wait_cause cause;
-    uint64_t until_ms; /* when it ends if nothing happens; 0 if time alone does not end it */
+    uint64_t until_ms;   /* when it ends if nothing happens; 0 if time alone does not end it */
+    const char *message; /* a constant that replaces the message of the cause, or NULL */
 };
 
 /* The fields Cause and Message of the API. */
 const char *wait_cause_text(enum wait_cause cause);
-const char *wait_message(enum wait_cause cause);
+const char *wait_message(const struct rollout_wait *wait);
 /* Whether the wait is unlikely to end until somebody acts. */
 bool wait_needs_person(enum wait_cause cause);
 /* Appends what a person can do. */

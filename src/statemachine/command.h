@@ -563,6 +563,8 @@ struct sm_app_report {
     /* The remaining fields are not part of the command. */
     raft_index modify_index;
     uint64_t joined_ms; /* the time of the first report, or 0 once the instance has been healthy */
+    /* When it last recovered from trouble that no switch explains, 0 if never, or SM_APP_HUNG. */
+    uint64_t unwell_ms;
 };
 
 #define SM_HEARTBEAT_NUMBER_MAX ((UINT64_C(1) << 53) - 1) /* exact in every JSON parser */

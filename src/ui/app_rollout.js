@@ -26,6 +26,7 @@ function actionsOf(app, rollout) {
   }, h('p', {}, text)), verb === 'Promote' ? 'primary' : '');
   return isActive(rollout) ? [
     !app.Stalled && !isFrozen(app) && rollout.Steps[rollout.Step - 1] === 'pause' && action('Promote', 'promote', 'The rollout continues with its next step.'),
+    !app.Stalled && !isFrozen(app) && rollout.Reason === 'inconclusive' && action('Promote', 'promote', `${rollout.Message} The rollout continues anyway.`),
     action('Promote to all', 'promote', 'This version becomes stable now. The remaining steps and their health checks are skipped.', 'all&'),
     action('Abort', 'abort', 'The instances return to the stable version. The keys are not changed.'),
   ] : [canRevert(app) && button('Revert', () => revertFailure([app]), 'danger'),

@@ -52,7 +52,7 @@ static void wait_render(struct rk_json *json, const struct timeline *timeline, s
     }
     rk_json_object_begin(json);
     rk_json_member_text(json, "Cause", wait_cause_text(wait->cause));
-    rk_json_member_text(json, "Message", wait_message(wait->cause));
+    rk_json_member_text(json, "Message", wait_message(wait));
     wait_advice_append(wait->cause, app, text);
     text_render(json, "Advice", text);
     rk_json_member_bool(json, "NeedsPerson", wait_needs_person(wait->cause));

@@ -81,11 +81,11 @@ void app_traffic_message_render(struct rk_json *json, const struct sm_app_policy
 {
     static const char *const messages[SM_TRAFFIC_STATES_COUNT] = {
         [SM_TRAFFIC_COMPARING] = "Comparing the candidate's requests with the stable version's.",
-        [SM_TRAFFIC_MISSING] = "Waiting, as the chosen instances send no counts or serve nothing.",
+        [SM_TRAFFIC_MISSING] = "Waiting, as the chosen instances send no request counts.",
         [SM_TRAFFIC_OUTAGE] = "Waiting for the end of an outage, whose cause is not known yet.",
         [SM_TRAFFIC_NO_STABLE] = "No stable instance reports requests, so health decides.",
         [SM_TRAFFIC_IDLE] = "There are too few requests to compare, so health decides.",
-        [SM_TRAFFIC_UNVISITED] = "Waiting, as only the stable instances get requests.",
+        [SM_TRAFFIC_UNVISITED] = "Waiting, as only the stable instances complete requests.",
         [SM_TRAFFIC_UNREADABLE] = "Waiting, as the metrics of the chosen instances cannot be read.",
         [SM_TRAFFIC_SUSPECT] = "Waiting for more requests, as the candidate's last ones were bad.",
     };

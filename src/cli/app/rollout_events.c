@@ -213,7 +213,7 @@ static struct event wait_of(const struct finder *finder, const json_t *rollout)
         event.reason = "stalled";
     } else if (strcmp(reason, "pause") == 0) {
         event.reason = "promotion";
-    } else if (strcmp(reason, "no-instances") == 0) {
+    } else if (strcmp(reason, "no-instances") == 0 || strcmp(reason, "inconclusive") == 0) {
         event.reason = reason;
     }
     if (is_same(finder->timeline, rollout, "Version") &&

@@ -204,7 +204,8 @@ static enum outcome settings_follow(struct poll *poll)
         return is_tried ? rollout_follow(poll) : instances_follow(poll);
     }
     /* The attempt after this rollout may include the held settings, but a pause can postpone it indefinitely. */
-    const bool is_paused = rk_bytes_equal_text(reply_bytes(rollout, "Reason"), "pause");
+    const bool is_paused = rk_bytes_equal_text(reply_bytes(rollout, "Reason"), "pause") ||
+                           rk_bytes_equal_text(reply_bytes(rollout, "Reason"), "inconclusive");
     if ((is_tried && !is_paused) || reply_is_true(poll->app, "Deferred")) {
         return rollout_follow(poll);
     }

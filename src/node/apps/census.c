@@ -68,7 +68,7 @@ static void count_app(struct app_census *census, const struct sm_root *root,
     } else if (sm_rollout_is_active(&rollout) && !sm_app_is_frozen(root, app)) {
         const uint64_t limit_ms = sm_rollout_round_ms(&rollout, policy) + APP_CENSUS_STUCK_MS;
         const bool is_pause = rollout.reason == SM_ROLLOUT_PAUSE_STEP;
-        if (sm_rollout_needs_repair(&rollout) ||
+        if (rollout.reason == SM_ROLLOUT_INCONCLUSIVE || rollout.harm.phase == SM_HARM_OUTLASTED ||
             (!is_pause && cluster_ms > rollout.step_ms + limit_ms)) {
             alert_add(census, app, RK_FIGURE_ROLLOUTS_STUCK,
                       (struct rk_app_alert){.state = "stuck",

@@ -189,7 +189,8 @@ static void log_wait(struct rk_bytes name, const struct timeline *timeline)
     wait_advice_append(cause, name, &advice);
     rk_log(RK_LOG_INFO, "apps", "rollout_waiting", RK_TEXT("app", app),
            RK_U64("version", timeline->number), RK_TEXT("cause", wait_cause_text(cause)),
-           RK_TEXT("detail", wait_message(cause)), RK_TEXT("advice", text_end(&advice)), RK_END);
+           RK_TEXT("detail", wait_message(&timeline->wait)), RK_TEXT("advice", text_end(&advice)),
+           RK_END);
     rk_buf_done(&advice);
 }
 

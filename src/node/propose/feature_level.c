@@ -156,12 +156,14 @@ static uint32_t wanted_level(const struct node_context *context, const struct no
     if (level < SM_ONCE_CLIENT_LEVEL && should_share_idempotency_keys(context, peers)) {
         return SM_ONCE_CLIENT_LEVEL;
     }
-    if (level <= SM_GUARANTEES_LEVEL && level >= SM_APPS_LEVEL && changes_app(command) &&
-        feature_support(context, peers, SM_EVIDENCE_LEVEL) == FEATURE_SUPPORTED) {
-        return SM_EVIDENCE_LEVEL;
+    if (level >= SM_APPS_LEVEL && level < SM_INCONCLUSIVE_LEVEL && changes_app(command)) {
+        uint32_t best = SM_INCONCLUSIVE_LEVEL;
+        while (best > level && feature_support(context, peers, best) != FEATURE_SUPPORTED) {
+            best--;
+        }
+        return best;
     }
-    if (((level == SM_APPS_LEVEL && changes_app(command)) ||
-         displaces_live_instance(context->sm, command)) &&
+    if (displaces_live_instance(context->sm, command) &&
         feature_support(context, peers, SM_GUARANTEES_LEVEL) == FEATURE_SUPPORTED) {
         return SM_GUARANTEES_LEVEL;
     }

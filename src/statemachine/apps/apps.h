@@ -32,6 +32,8 @@ enum {
     SM_APP_GATE_SIZE_MAX = 8 << 10,  /* and so does this, in addition */
     SM_APP_LAYER_FORMAT_MAX = 4,
     SM_APP_LAYER_FORMAT_LEVEL = 12,
+    /* A rollout can pause for lack of evidence, and reports record when their instances were unwell. */
+    SM_INCONCLUSIVE_LEVEL = 12,
     SM_APP_VERSIONS_MAX = 20,
     SM_APP_DETAIL_SIZE_MAX = 1024, /* free text of a fault or a report */
     SM_APP_KEPT_MAX = 256,         /* versions that the result of a forget names */

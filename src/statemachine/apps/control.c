@@ -191,7 +191,7 @@ static bool promotes_past_gate(const struct sm_edit *edit,
     const struct sm_app_hold *hold = &edit->app.hold;
 
     return control->action == SM_APP_PROMOTE && !control->has_expected &&
-           !edit->rollout.pace.is_stalled && edit->rollout.reason != SM_ROLLOUT_PAUSE_STEP &&
+           !edit->rollout.pace.is_stalled && !sm_rollout_awaits_person(&edit->rollout) &&
            (hold->is_waiting || (hold->inherits && !sm_rollout_is_active(&edit->rollout)));
 }
 
@@ -255,6 +255,21 @@ static bool misses_waiting_change(const struct sm_edit *edit,
             !sm_app_is_unsettled(APPS_ROOT(edit->apps), edit->name));
 }
 
+/* After harm, the step is tried again, and the app's present state counts as normal. Any other inconclusive step passes. */
+static void doubt_overrule(struct sm_edit *edit)
+{
+    const bool had_harm = edit->rollout.harm.phase == SM_HARM_OUTLASTED;
+
+    if (sm_rollout_has_stepped_back(&edit->rollout)) {
+        edit->rollout.harm = (struct sm_harm){.phase = SM_HARM_NONE};
+    }
+    if (had_harm) {
+        sm_edit_set_state(edit, SM_ROLLOUT_RUNNING, SM_ROLLOUT_NO_REASON);
+    } else {
+        sm_edit_pass_step(edit);
+    }
+}
+
 static const char *promote(struct sm_edit *edit, const struct sm_command_app_control *control)
 {
     if (!control->passes_freeze && sm_freeze_of(APPS_ROOT(edit->apps), edit->name, NULL)) {
@@ -291,6 +306,8 @@ static const char *promote(struct sm_edit *edit, const struct sm_command_app_con
     }
     if (control->action == SM_APP_PROMOTE_ALL) {
         sm_edit_promote(edit, SM_ROLLOUT_REQUESTED);
+    } else if (edit->rollout.reason == SM_ROLLOUT_INCONCLUSIVE) {
+        doubt_overrule(edit);
     } else if (edit->rollout.reason == SM_ROLLOUT_PAUSE_STEP) {
         sm_edit_pass_step(edit);
     } else if (!has_passed) {

@@ -132,8 +132,8 @@ static void start_fail(struct sm_apps *apps, const struct sm_app_report *report,
         replacement_fail(apps, report);
     }
     if (sm_rollout_is_active(rollout) && rollout->harm.phase == SM_HARM_SUSPECTED &&
-        !rollout->harm.has_failed_start && !may_be_switching(apps, report, assignment)) {
-        rollout->harm.has_failed_start = true;
+        !rollout->harm.legacy.has_failed_start && !may_be_switching(apps, report, assignment)) {
+        rollout->harm.legacy.has_failed_start = true;
         sm_apps_put_rollout(apps, report->app, rollout);
     }
 }

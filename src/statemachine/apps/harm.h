@@ -16,33 +16,35 @@ enum sm_harm_phase {
     /* The rollout has stepped back: no instance should run the candidate. */
     SM_HARM_RETURNING,
     SM_HARM_OBSERVING, /* all have returned, and the harm ends now if the candidate caused it */
-    SM_HARM_OUTLASTED, /* it did not, so the rollout waits until the app is well */
+    SM_HARM_OUTLASTED, /* it did not, so the rollout waits until the app is well, or for a person */
+    /* The candidate completed no requests, so they may have hung. Only a person ends this. Needs SM_INCONCLUSIVE_LEVEL. */
+    SM_HARM_UNKNOWN,
 };
 
 struct sm_harm {
     enum sm_harm_phase phase;
     uint64_t since_ms; /* when the phase began */
     uint64_t calm_ms;  /* since when no harm has been seen; 0 while it goes on */
-    /* The expected number of instances, against which silence is measured. It follows the fleet until harm is suspected. */
+    /* The instances that should be well. It follows the fleet until harm is suspected. */
     uint32_t fleet_count;
-    /* Until the rollout steps back: the silent instances that fleet_count does not include. Afterwards: the instances that were
-     * down at that time, or 0 unless there were too many. */
-    uint32_t down_count;
-    bool has_silence; /* too many instances have fallen silent during this phase */
+    bool has_traffic;     /* requests fail or are slow, or did when there last were any */
+    bool excuses_traffic; /* they did without the candidate too, and have not recovered since */
     /* So many starting processes get the candidate as their first version, to try it as a cure. */
     uint32_t offers_count;
-    /* An instance has left during this phase without ever having been healthy. The state machine sets it. */
-    bool has_failed_start;
-    /* Trouble that the candidate has not caused. */
-    uint32_t excused_count; /* of instances that are down */
-    bool excuses_traffic;
 
     uint8_t returns_count; /* how often the rollout has stepped back */
-    /* The rest describes the app at the last step back. */
+    /* These two describe the last step back. */
     uint32_t chosen_count;
-    bool has_traffic; /* requests failed or were slow */
-    bool is_outage;   /* so did the candidate's */
-    bool is_doubtful; /* the end of this harm could easily be a coincidence */
+    bool is_outage; /* the chosen instances were harmed too */
+
+    /* Only leaders of release 0.5.0 use these. Every member must store the same rows when it applies their entries. */
+    struct {
+        uint32_t down_count;
+        uint32_t excused_count;
+        bool has_silence;
+        bool has_failed_start;
+        bool is_doubtful;
+    } legacy;
 };
 
 static inline bool sm_harm_has_stepped_back(const struct sm_harm *harm)

@@ -1,6 +1,5 @@
 /* instance.c -- reads the health, the assignment and the target version of an instance. */
 #include "base/equal.h"
-#include "base/min.h"
 #include "registry/check.h"
 #include "registry/report.h"
 #include "statemachine/apps/rows.h"
@@ -212,7 +211,6 @@ struct app_checks sm_app_checks_read(const struct registry_root *root,
             rk_bytes_has_prefix(registry_text(&check.record, REGISTRY_CHECK_OUTPUT),
                                 REGISTRY_BYTES(REGISTRY_TTL_EXPIRED_TEXT))) {
             checks.is_silent = true;
-            checks.expired_index = rk_max_u64(checks.expired_index, check.modify_index);
         }
     }
     registry_walk_checks(&walk, root, instance->node, REGISTRY_BYTES(""));
@@ -309,7 +307,6 @@ void sm_app_instance_read(const struct sm_root *root, const struct sm_app *app,
                                     .own_health = checks.own_health,
                                     .is_checked = checks.oldest_index > 0,
                                     .is_silent = checks.is_silent,
-                                    .expired_index = checks.expired_index,
                                     .target_number = app->stable_number};
     ret->is_cut_off = ret->is_silent && registry_doubt_index(&root->registry, item->node) != 0;
     if (ret->health < SM_APP_CRITICAL && sm_node_get(root, item->node, &member) &&

@@ -27,6 +27,9 @@ static bool reason_fits_state(const struct sm_rollout *rollout)
     if (rollout->state == SM_ROLLOUT_RUNNING) {
         return rollout->reason == SM_ROLLOUT_NO_REASON;
     }
+    if (rollout->reason == SM_ROLLOUT_INCONCLUSIVE) {
+        return rollout->state == SM_ROLLOUT_PAUSED;
+    }
     return rollout->reason == (rollout->state == SM_ROLLOUT_WAITING ? SM_ROLLOUT_NO_INSTANCES
                                                                     : SM_ROLLOUT_HEALTH_UNKNOWN);
 }

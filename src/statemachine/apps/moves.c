@@ -26,6 +26,10 @@ static void move_apply(struct sm_edit *edit, const struct sm_move *move, raft_in
         if (sm_rollout_has_chosen(&edit->rollout, &old) && old.progress != SM_APP_FAILED) {
             sm_apps_set_progress(apps, &report, SM_APP_FAILED, move->reason);
             sm_rollout_add_failure(&edit->rollout, &report, move->reason);
+            if (move->reason == SM_ROLLOUT_NOT_READY &&
+                !rk_uuid_equal(&report.applied, &edit->rollout.id)) {
+                sm_apps_mark_unwell(apps, &report, SM_APP_HUNG);
+            }
         }
     } else if (move->kind == SM_MOVE_TO_STABLE || sm_rollout_is_active(&edit->rollout)) {
         const struct sm_app_assignment assignment = {
@@ -117,6 +121,8 @@ static void verdict_apply(struct sm_edit *edit, const struct sm_plan *plan, bool
         rollout->began_ms = 0;
     } else if (plan->verdict == SM_PLAN_SUSPEND) {
         sm_edit_set_state(edit, SM_ROLLOUT_PAUSED, SM_ROLLOUT_HEALTH_UNKNOWN);
+    } else if (plan->verdict == SM_PLAN_ASK) {
+        sm_edit_set_state(edit, SM_ROLLOUT_PAUSED, SM_ROLLOUT_INCONCLUSIVE);
     } else if (plan->verdict == SM_PLAN_PASS && is_current) {
         sm_edit_pass_step(edit);
     } else if (plan->verdict == SM_PLAN_GIVE_UP && is_current) {

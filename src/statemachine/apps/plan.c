@@ -5,6 +5,7 @@
  */
 #include "statemachine/apps/plan.h"
 
+#include "base/min.h"
 #include "statemachine/apps/record.h"
 
 enum { MOVE_HAS_SLOT = 4 };
@@ -70,7 +71,7 @@ bool sm_plan_next(struct rk_bytes *rest, struct sm_plan *ret)
 
     ret->name = sm_app_text_read(&in);
     ret->seen_index = rk_read_u64(&in, 0, UINT64_MAX);
-    ret->verdict = (enum sm_plan_verdict)rk_read_u8(&in, 0, SM_PLAN_EXCHANGE);
+    ret->verdict = (enum sm_plan_verdict)rk_read_u8(&in, 0, SM_PLAN_ASK);
     const uint8_t flags =
         rk_read_u8(&in, 0, PLAN_IS_FILLED | PLAN_IS_STALLED | PLAN_HAS_TRAFFIC | PLAN_HAS_HARM);
     ret->is_filled = (flags & PLAN_IS_FILLED) != 0;
@@ -96,22 +97,32 @@ bool sm_plan_next(struct rk_bytes *rest, struct sm_plan *ret)
     return !in.has_failed && sm_app_name_is_valid(ret->name);
 }
 
-uint32_t sm_plans_level(struct rk_bytes plans)
+static uint32_t level_of(struct sm_plan plan)
 {
-    struct sm_plan plan;
     struct sm_move move;
-    bool is_newer = false;
 
-    while (sm_plan_next(&plans, &plan)) {
-        if (sm_traffic_level(&plan.traffic) == SM_EVIDENCE_LEVEL || plan.verdict > SM_PLAN_UNDO ||
-            plan.harm.phase != SM_HARM_NONE) {
-            return SM_EVIDENCE_LEVEL;
-        }
-        is_newer |= plan.verdict > SM_PLAN_GIVE_UP || plan.is_stalled ||
-                    plan.traffic.state != SM_TRAFFIC_NONE;
-        while (!is_newer && sm_move_next(&plan.moves, &move)) {
-            is_newer = move.kind == SM_MOVE_RELEASE || has_slot(&move);
-        }
+    if (plan.verdict == SM_PLAN_ASK || plan.harm.phase == SM_HARM_UNKNOWN) {
+        return SM_INCONCLUSIVE_LEVEL;
+    }
+    if (sm_traffic_level(&plan.traffic) == SM_EVIDENCE_LEVEL || plan.verdict > SM_PLAN_UNDO ||
+        plan.harm.phase != SM_HARM_NONE) {
+        return SM_EVIDENCE_LEVEL;
+    }
+    bool is_newer =
+        plan.verdict > SM_PLAN_GIVE_UP || plan.is_stalled || plan.traffic.state != SM_TRAFFIC_NONE;
+    while (!is_newer && sm_move_next(&plan.moves, &move)) {
+        is_newer = move.kind == SM_MOVE_RELEASE || has_slot(&move);
     }
     return is_newer ? SM_GUARANTEES_LEVEL : SM_APPS_LEVEL;
+}
+
+uint32_t sm_plans_level(struct rk_bytes plans)
+{
+    uint32_t level = SM_APPS_LEVEL;
+    struct sm_plan plan;
+
+    while (sm_plan_next(&plans, &plan)) {
+        level = (uint32_t)rk_max_u64(level, level_of(plan));
+    }
+    return level;
 }

@@ -41,8 +41,9 @@ enum sm_plan_verdict {
     SM_PLAN_SETTLE, /* ends the trial of a rollback, and the effect of ?now */
     SM_PLAN_UNDO,   /* the rollback has failed on the instances of the SM_MOVE_FAIL moves */
     /* These need SM_EVIDENCE_LEVEL. */
-    SM_PLAN_WITHDRAW, /* fails the rollout, because stepping back has ended the harm */
-    SM_PLAN_EXCHANGE, /* the canaries get no requests, and must make room for others */
+    SM_PLAN_WITHDRAW, /* fails the rollout, because harm has returned with the candidate */
+    SM_PLAN_EXCHANGE, /* only leaders of release 0.5.0 propose it */
+    SM_PLAN_ASK,      /* pauses the rollout as inconclusive; needs SM_INCONCLUSIVE_LEVEL */
 };
 
 /* A plan is skipped if the app's definition, stable version or rollout has changed after seen_index, or if another

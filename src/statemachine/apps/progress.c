@@ -1,6 +1,7 @@
 /* progress.c -- stores assignments, and follows their instances through reports and check results. */
 #include "base/assert.h"
 #include "base/equal.h"
+#include "base/min.h"
 #include "registry/check.h"
 #include "statemachine/apps/freeze.h"
 #include "statemachine/apps/rows.h"
@@ -279,16 +280,25 @@ void sm_apps_follow_report(struct sm_apps *apps, const struct sm_app_report *rep
     }
 }
 
-static void start_end(struct sm_apps *apps, const struct sm_app_report *report)
+/* The row keeps its indexes, because no reader sees this time. */
+static void report_time_set(struct sm_apps *apps, const struct sm_app_report *report,
+                            uint64_t lock_index)
 {
     struct omap_entry row;
     struct app_key key;
 
-    if (report->joined_ms != 0 && sm_apps_checks(apps, report).own_health <= SM_APP_WARNING &&
-        sm_app_row_find(apps->rows.root, sm_app_key_of_report(&key, APP_ROW_REPORT, report),
+    if (sm_app_row_find(apps->rows.root, sm_app_key_of_report(&key, APP_ROW_REPORT, report),
                         &row)) {
-        row.lock_index = 0;
+        row.lock_index = lock_index;
         omap_put(&apps->rows, &row);
+    }
+}
+
+void sm_apps_mark_unwell(struct sm_apps *apps, const struct sm_app_report *report,
+                         uint64_t unwell_ms)
+{
+    if (apps->records_unwell && report->joined_ms == 0) {
+        report_time_set(apps, report, APP_WAS_UNWELL + rk_max_u64(unwell_ms, report->unwell_ms));
     }
 }
 
@@ -329,7 +339,13 @@ void sm_apps_follow_check(struct sm_apps *apps, const struct registry_item *chec
                registry_check_status(check) == REGISTRY_CRITICAL) {
         turn_expire(apps, &report, &assignment);
     }
-    start_end(apps, &report);
+    if (registry_check_status(check) == REGISTRY_CRITICAL && status != REGISTRY_CRITICAL &&
+        (assignment.progress == SM_APP_UNASSIGNED || assignment.progress == SM_APP_READY)) {
+        sm_apps_mark_unwell(apps, &report, apps->time_ms);
+    }
+    if (report.joined_ms != 0 && sm_apps_checks(apps, &report).own_health <= SM_APP_WARNING) {
+        report_time_set(apps, &report, 0);
+    }
 }
 
 void sm_apps_unassign(struct sm_apps *apps, const struct sm_app_report *report)

@@ -155,7 +155,11 @@ bool sm_app_report_get(const struct sm_root *root, struct rk_bytes node, struct 
     }
     sm_app_outcome_read(&(struct rk_reader){.rest = row.value}, &report);
     report.modify_index = row.modify_index;
-    report.joined_ms = row.lock_index;
+    if (row.lock_index >= APP_WAS_UNWELL) {
+        report.unwell_ms = row.lock_index - APP_WAS_UNWELL;
+    } else {
+        report.joined_ms = row.lock_index;
+    }
     if (sm_app_row_find(root->apps.rows, sm_app_key_of_report(&key, APP_ROW_DETAIL, &report),
                         &row)) {
         report.detail = row.value;

@@ -81,7 +81,7 @@ bool sm_rollout_read(const struct omap_entry *row, struct sm_rollout *ret)
 
     *ret = (struct sm_rollout){.cause_index = row->lock_index, .modify_index = row->modify_index};
     ret->state = (enum sm_rollout_state)rk_read_u8(&in, 0, SM_ROLLOUT_CANCELLED);
-    ret->reason = (enum sm_rollout_reason)rk_read_u8(&in, 0, SM_ROLLOUT_HARM);
+    ret->reason = (enum sm_rollout_reason)rk_read_u8(&in, 0, SM_ROLLOUT_INCONCLUSIVE);
     ret->number = rk_read_u64(&in, ret->state != SM_ROLLOUT_NONE, INT64_MAX);
     ret->id = sm_app_id_read(&in);
     ret->first_number = rk_read_u64(&in, 0, ret->number);
@@ -148,16 +148,6 @@ bool sm_rollout_is_in_first_step(const struct sm_rollout *rollout)
         count += rollout->steps.items[i].unit != SM_APP_PAUSE;
     }
     return count <= 1;
-}
-
-bool sm_rollout_needs_repair(const struct sm_rollout *rollout)
-{
-    if (sm_rollout_has_stepped_back(rollout)) {
-        return rollout->harm.phase == SM_HARM_OUTLASTED;
-    }
-    return rollout->state == SM_ROLLOUT_RUNNING &&
-           (rollout->traffic.state == SM_TRAFFIC_UNVISITED ||
-            rollout->traffic.state == SM_TRAFFIC_UNREADABLE);
 }
 
 uint64_t sm_rollout_bake_ms(const struct sm_rollout *rollout, const struct sm_app_policy *policy)
@@ -267,9 +257,8 @@ static const struct description reasons[] = {
     [SM_ROLLOUT_STOPPED] = {"stopped",
                             "Instances were stopped repeatedly while they ran the candidate."},
     [SM_ROLLOUT_TRAFFIC] = {"traffic", NULL},
-    [SM_ROLLOUT_HARM] =
-        {"harm", "Other instances went down, or requests failed or hung, after the candidate was "
-                 "applied, and this ended when its instances returned to the stable version."},
+    [SM_ROLLOUT_HARM] = {"harm", NULL},
+    [SM_ROLLOUT_INCONCLUSIVE] = {"inconclusive", NULL},
 };
 
 const char *sm_rollout_state_text(enum sm_rollout_state state)
@@ -282,6 +271,34 @@ const char *sm_rollout_reason_text(enum sm_rollout_reason reason)
     return reasons[reason].code;
 }
 
+const char *sm_rollout_doubt_message(const struct sm_rollout *rollout)
+{
+    static const char *const messages[SM_TRAFFIC_STATES_COUNT] = {
+        [SM_TRAFFIC_NONE] = "The chosen instances have not stayed healthy for a whole bake time.",
+        [SM_TRAFFIC_MIN_REQUESTS] = "The candidate has served fewer requests than MinRequests.",
+        [SM_TRAFFIC_MISSING] = "The instances with the candidate sent no request counts.",
+        [SM_TRAFFIC_OUTAGE] = "The candidate's requests fail or are slow, but so do or did those "
+                              "of the stable version.",
+        [SM_TRAFFIC_UNVISITED] =
+            "Only the stable instances completed requests. The candidate got none, or they hung.",
+        [SM_TRAFFIC_UNREADABLE] =
+            "The metrics of the instances with the candidate could not be read.",
+        [SM_TRAFFIC_SUSPECT] =
+            "The candidate had bad requests, and too few have been compared since.",
+    };
+    const char *message = messages[rollout->traffic.state];
+
+    if (sm_rollout_has_stepped_back(rollout) && rollout->harm.phase != SM_HARM_UNKNOWN) {
+        return rollout->harm.has_traffic
+                   ? "The app's requests have not recovered, although the rollout has stepped back."
+                   : "Much of the app is still down or gone, although the rollout has stepped "
+                     "back.";
+    }
+    return message != NULL
+               ? message
+               : "The chosen instances have not stayed healthy and served well for long enough.";
+}
+
 const char *sm_rollout_message(const struct sm_rollout *rollout)
 {
     const char *message = reasons[rollout->reason].message;
@@ -290,8 +307,17 @@ const char *sm_rollout_message(const struct sm_rollout *rollout)
         return "Healthy instances failed with the target of the rollback, so the former version is "
                "stable again.";
     }
+    if (rollout->reason == SM_ROLLOUT_INCONCLUSIVE) {
+        return sm_rollout_doubt_message(rollout);
+    }
+    if (rollout->reason == SM_ROLLOUT_HARM) {
+        return rollout->harm.has_traffic
+                   ? "Requests failed or were slow on much of the app each time that the candidate "
+                     "was tried."
+                   : "Much of the app went down each time that the candidate was tried.";
+    }
     if (sm_rollout_has_stepped_back(rollout)) {
-        return "The app is in trouble, so the rollout has stepped back to the stable version for "
+        return "The app was in trouble, so the rollout has stepped back to the stable version for "
                "now.";
     }
     return message != NULL ? message : states[rollout->state].message;

@@ -47,8 +47,9 @@ enum sm_rollout_reason {
     SM_ROLLOUT_RESTORED,
     /* Another failure of an instance, since SM_GUARANTEES_LEVEL. */
     SM_ROLLOUT_STOPPED,
-    SM_ROLLOUT_TRAFFIC, /* a failure of the candidate as a whole */
-    SM_ROLLOUT_HARM,    /* another one, since SM_EVIDENCE_LEVEL */
+    SM_ROLLOUT_TRAFFIC,      /* a failure of the candidate as a whole */
+    SM_ROLLOUT_HARM,         /* another one, since SM_EVIDENCE_LEVEL */
+    SM_ROLLOUT_INCONCLUSIVE, /* another reason for a pause, since SM_INCONCLUSIVE_LEVEL */
 };
 
 struct sm_rollout_failure {
@@ -104,7 +105,7 @@ struct sm_rollout {
 
     /* These are stored since SM_EVIDENCE_LEVEL. */
     struct sm_harm harm;
-    uint64_t exchanged_ms; /* when the canaries were given up for want of requests, or 0 */
+    uint64_t exchanged_ms; /* only leaders of release 0.5.0 use it */
 };
 
 /* Returns the current or last rollout. Its state is SM_ROLLOUT_NONE if there is none. O(log n). */
@@ -121,8 +122,11 @@ static inline bool sm_rollout_has_stepped_back(const struct sm_rollout *rollout)
     return sm_rollout_is_active(rollout) && sm_harm_has_stepped_back(&rollout->harm);
 }
 
-/* Whether the step cannot pass until somebody repairs the instances or their metrics. Pauses and stalls are not included. */
-bool sm_rollout_needs_repair(const struct sm_rollout *rollout);
+/* Whether `promote` continues the rollout. */
+static inline bool sm_rollout_awaits_person(const struct sm_rollout *rollout)
+{
+    return rollout->reason == SM_ROLLOUT_PAUSE_STEP || rollout->reason == SM_ROLLOUT_INCONCLUSIVE;
+}
 
 /* A pause belongs to the step before it. */
 bool sm_rollout_is_in_first_step(const struct sm_rollout *rollout);
@@ -148,6 +152,8 @@ static inline bool sm_rollout_holds_back(const struct sm_rollout *rollout, const
 const char *sm_rollout_state_text(enum sm_rollout_state state);
 const char *sm_rollout_reason_text(enum sm_rollout_reason reason);
 const char *sm_rollout_message(const struct sm_rollout *rollout);
+/* Says which evidence an inconclusive step lacks. */
+const char *sm_rollout_doubt_message(const struct sm_rollout *rollout);
 
 /* "stable", "candidate" or "old". */
 const char *sm_app_stage_text(const struct sm_root *root, const struct sm_app *app,
@@ -175,6 +181,9 @@ bool sm_app_next_unsettled(const struct sm_root *root, struct rk_bytes after, st
 bool sm_app_is_unsettled(const struct sm_root *root, struct rk_bytes name);
 
 /* -- instances -- */
+
+/* The unwell_ms of an instance that has ignored a candidate. It lasts until the instance applies another version. */
+#define SM_APP_HUNG (UINT64_C(1) << 62)
 
 enum sm_app_health { SM_APP_PASSING, SM_APP_WARNING, SM_APP_CRITICAL, SM_APP_MAINTENANCE };
 
@@ -252,7 +261,6 @@ struct sm_app_instance {
     bool is_checked; /* it has a TTL, HTTP, TCP or gRPC check that can give evidence */
     bool is_silent;  /* a TTL has expired, or it is critical on an unreachable host */
     bool is_cut_off; /* it is silent, and its node is a member that the leader cannot reach */
-    raft_index expired_index; /* of the latest expiry of a TTL that has not been renewed, or 0 */
 
     bool is_reporting;
     struct sm_app_report report; /* zeros unless it is reporting */

@@ -13,7 +13,8 @@
  *   l LAYER              the cause of the last change to a key in it; exists while a definition has this layer
  *   o APP                u64 number of the version that may pass the freezes that are older than the row
  *   p APP                the rollout (rollout.c); lock_index: its cause_index. Every app with a policy has this row.
- *   r APP 0 NODE 0 ID    the outcome of a report; lock_index: its joined_ms
+ *   r APP 0 NODE 0 ID    the outcome of a report; lock_index: its joined_ms, or since SM_INCONCLUSIVE_LEVEL
+ *                        APP_WAS_UNWELL plus its unwell_ms
  *   s APP 0 NODE 0 ID    the assignment: u64 number, u8 progress, u8 reason, u8 health_before, and since
  *                        SM_GUARANTEES_LEVEL u32 slot, u8 flags; lock_index: since_ms
  *   t APP 0 NODE 0 ID    the detail of the report, unless it is empty
@@ -49,6 +50,8 @@
 #include "statemachine/apps/freeze.h"
 #include "statemachine/apps/record.h"
 #include "statemachine/apps/rollout.h"
+
+#define APP_WAS_UNWELL (UINT64_C(1) << 63)
 
 enum {
     APP_ROW_DEFINITION = 'd',
@@ -192,8 +195,7 @@ struct app_checks {
     struct rk_bytes output;
     enum sm_app_health own_health;
     bool is_silent;
-    raft_index oldest_index;  /* the lowest modify_index of those that can give evidence, or 0 */
-    raft_index expired_index; /* of the latest expiry of a TTL that has not been renewed, or 0 */
+    raft_index oldest_index; /* the lowest modify_index of those that can give evidence, or 0 */
 };
 struct app_checks sm_app_checks_read(const struct registry_root *root,
                                      const struct registry_item *instance);

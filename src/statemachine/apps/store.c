@@ -25,6 +25,7 @@ void sm_apps_begin_entry(struct sm_apps *apps, raft_index index, uint64_t time_m
 {
     apps->has_guarantees = feature_level >= SM_GUARANTEES_LEVEL;
     apps->has_evidence = feature_level >= SM_EVIDENCE_LEVEL;
+    apps->records_unwell = feature_level >= SM_INCONCLUSIVE_LEVEL;
     apps->index = index;
     apps->time_ms = time_ms;
     apps->is_removing_failed = false;
@@ -157,11 +158,13 @@ void sm_apps_report(struct sm_apps *apps, raft_index index, const struct sm_app_
         put(apps, index, sm_app_key_of_report(&key, APP_ROW_DETAIL, report), report->detail);
     }
     sm_apps_order_report(apps, report);
+    const bool has_switched = !is_first && !rk_uuid_equal(&old.applied, &report->applied);
     if (is_first) {
         sm_apps_follow_arrival(apps, report);
+    } else if (old.unwell_ms != 0 && !(old.unwell_ms == SM_APP_HUNG && has_switched)) {
+        sm_apps_mark_unwell(apps, &old, old.unwell_ms);
     }
-    sm_apps_follow_report(apps, report,
-                          !is_first && !rk_uuid_equal(&old.applied, &report->applied));
+    sm_apps_follow_report(apps, report, has_switched);
     sm_apps_order_unsettled(apps, report->app);
 }
 

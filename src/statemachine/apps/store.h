@@ -20,6 +20,7 @@ struct sm_apps {
     uint64_t time_ms;
     bool has_guarantees; /* the cluster has SM_GUARANTEES_LEVEL */
     bool has_evidence;   /* the cluster has SM_EVIDENCE_LEVEL */
+    bool records_unwell; /* it has SM_INCONCLUSIVE_LEVEL */
     struct rk_buf cause; /* encoded; empty until it is known */
     bool
         is_removing_failed; /* the instances that it removes were not shut down in an orderly way */
@@ -123,6 +124,9 @@ void sm_rollout_add_failure(struct sm_rollout *rollout, const struct sm_app_repo
 /* departures.c: a reporting instance leaves the catalog, or has stored its first report. */
 void sm_apps_follow_departure(struct sm_apps *apps, const struct sm_app_report *report);
 void sm_apps_follow_arrival(struct sm_apps *apps, const struct sm_app_report *report);
+/* Sets the unwell_ms of a stored report, if its instance has ever been healthy. */
+void sm_apps_mark_unwell(struct sm_apps *apps, const struct sm_app_report *report,
+                         uint64_t unwell_ms);
 /* The joined_ms of a first report that is about to be stored. */
 uint64_t sm_apps_joined_ms(const struct sm_apps *apps, const struct sm_app_report *report);
 

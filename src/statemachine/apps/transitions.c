@@ -132,11 +132,12 @@ void sm_edit_inherit_baseline(struct sm_edit *edit, const struct sm_rollout *old
 
     if ((sm_rollout_is_active(old) || is_recovering) && old->harm.phase != SM_HARM_NONE &&
         old->harm.phase != SM_HARM_OUTLASTED) {
-        edit->rollout.harm = (struct sm_harm){.phase = SM_HARM_WATCHING,
-                                              .since_ms = edit->apps->time_ms,
-                                              .fleet_count = old->harm.fleet_count,
-                                              .excused_count = old->harm.excused_count,
-                                              .excuses_traffic = old->harm.excuses_traffic};
+        edit->rollout.harm =
+            (struct sm_harm){.phase = SM_HARM_WATCHING,
+                             .since_ms = edit->apps->time_ms,
+                             .fleet_count = old->harm.fleet_count,
+                             .legacy.excused_count = old->harm.legacy.excused_count,
+                             .excuses_traffic = old->harm.excuses_traffic};
     }
 }
 

@@ -96,23 +96,23 @@ def test_every_member_explains_the_wait(fleet: Fleet) -> None:
     fleet.change()
     path = f"/v1/apps/timeline/{APP}"
     first = fleet.cluster.nodes[0]
-    wait("the cause", lambda: (first.json(path)["Wait"] or {}).get("Cause") == "min-requests")
+    wait("the cause", lambda: (first.json(path)["Wait"] or {}).get("Cause") == "bake")
     for node in fleet.cluster.nodes:
         timeline = node.json(path + "?expanded")
         last = timeline["Events"][-1]
         same((timeline["Wait"]["Cause"], timeline["Wait"]["MayBeOlder"], timeline["Incomplete"]),
-             ("min-requests", False, ""), "wait")
+             ("bake", False, ""), "wait")
         same((last["Kind"], last["Version"], last["Instances"][0]["Node"]), ("chosen", 4, "web"), "event")
         age_s = time.time() - seconds_of(timeline["Wait"]["Since"])
         check(abs(age_s) < 600, "Since is not a wall-clock time")
         check("shop-" not in json.dumps(node.json(path)), "an instance is named without ?expanded")
     expect_output(fleet.cli("app", "status", APP),
-                  rf"Waiting: +min-requests, since \S+Z\n.*\n"
-                  rf"To do: .*`raftkv app set {APP} --min-requests`.\n"
+                  r"Waiting: +bake, since \S+Z\n.*requests allow a verdict.\n"
+                  r"To do: +Nothing.\n"
                   r"Timeline: +\S+Z  The rollout of version 4 started.\n.*\n"
                   r" +\S+Z  Chose shop-\d on web.\n")
     logs = "".join(log.read_text() for log in Path().rglob("*.log"))
-    expect_output(logs, rf"event=rollout_waiting app={APP} version=4 cause=min-requests detail=.* advice=")
+    expect_output(logs, rf"event=rollout_waiting app={APP} version=4 cause=bake detail=.* advice=")
     expect_output(logs, rf"event=rollout_progress app={APP} version=3 kind=passed step=2 ")
 
 

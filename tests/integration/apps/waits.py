@@ -55,15 +55,32 @@ def test_canary_that_takes_the_others_down_is_withdrawn(shop: Shop) -> None:
         other.beat()
     trial = others[0]
     candidate = trial.offer()
-    expect_cause(shop, "cure")
+    expect_cause(shop, "harm")
     trial.beat(Received=candidate, Rejected=candidate, Reason="exited")
     canary.apply(canary.offer())
     expect_cause(shop, "step-back")
     for other in others:
         other.beat(Status="passing")
+    canary.apply(canary.offer())
+    for other in others:
+        other.beat(Status="critical")
     expect(lambda: shop.status()["Rollout"]["Reason"], "harm")
     check("stepped-back" in [event["Kind"] for event in timeline(shop)["Events"]], timeline(shop))
-    check("this ended when" in cli("app", "status", "shop/prod"), "the status lacks the evidence")
+    check("Much of the app went down each time" in cli("app", "status", "shop/prod"), "the status lacks the evidence")
+
+
+def test_step_without_evidence_pauses_until_it_is_promoted(shop: Shop) -> None:
+    shop.define(Policy={"Steps": ["1", "pause"], "Bake": "0s", "ReadyTimeout": "5s", "MinRequests": "10",
+                        "WarmUp": "0s", "TrafficInterval": "100ms"})
+    canary = Process(shop, "x").start()
+    shop.put("b")
+    canary.apply(canary.offer())
+    wait_for("the pause", lambda: shop.status()["Rollout"]["Reason"] == "inconclusive", 180)
+    expect_cause(shop, "inconclusive")
+    text = cli("app", "status", "shop/prod")
+    check("sent no request counts" in text and "raftkv app promote shop/prod" in text, text)
+    cli("app", "promote", "shop/prod")
+    expect_cause(shop, "promotion")
 
 
 if __name__ == "__main__":

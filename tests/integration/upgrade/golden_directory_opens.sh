@@ -193,7 +193,7 @@ for name in level-11-apps level-11-apps-snapshot; do
     expect_field apps/status/exits '.Runs | [.Start, .Exits]' '["started",2]'
     expect_field apps/definition/declined .Policy.DeclineMargin '"20%"'
     expect_field apps/status/declined '.Rollout.Traffic | [.State, .Candidate.DeclineRate == 0.5]' '["declined",true]'
-    wait_for 20 "the trial of the candidate as a cure" has_field apps/timeline/harmed .Wait.Cause '"cure"'
+    wait_for 20 "the halted step" has_field apps/timeline/harmed '.Wait.Cause | IN("harm", "step-back")' true
     node_stop 1
 done
 

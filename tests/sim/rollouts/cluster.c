@@ -290,8 +290,8 @@ static void plan_trace(struct rk_bytes plans)
 
     while (world.is_traced && sm_plan_next(&plans, &plan)) {
         if (plan.harm.phase != SM_HARM_NONE) {
-            trace("leader: harm is in phase %u%s, with %u instances excused", plan.harm.phase,
-                  plan.harm.calm_ms != 0 ? " (calm)" : "", plan.harm.excused_count);
+            trace("leader: harm is in phase %u%s, and %u instances should be well", plan.harm.phase,
+                  plan.harm.calm_ms != 0 ? " (calm)" : "", plan.harm.fleet_count);
         }
         while (sm_move_next(&plan.moves, &move)) {
             trace("leader: %s %.*s (%s)", texts[move.kind], (int)move.service_id.size,
@@ -381,10 +381,10 @@ static void level_set(uint32_t level)
 
 void cluster_upgrade(void)
 {
-    if (!world.needs_evidence) {
-        world.is_upgraded = world.needs_evidence = true;
+    if (!world.can_ask) {
+        world.can_ask = world.is_upgraded = world.needs_evidence = true;
         world.counts[COUNT_UPGRADE] += world.status.candidate != 0;
-        level_set(SM_EVIDENCE_LEVEL);
+        level_set(SM_INCONCLUSIVE_LEVEL);
     }
 }
 
@@ -492,7 +492,7 @@ void cluster_open(void)
     planner_renew();
     level_set(world.is_upgraded ? SM_GUARANTEES_LEVEL : SM_APPS_LEVEL);
     if (world.needs_evidence) {
-        level_set(SM_EVIDENCE_LEVEL);
+        level_set(world.can_ask ? SM_INCONCLUSIVE_LEVEL : SM_EVIDENCE_LEVEL);
     }
 }
 

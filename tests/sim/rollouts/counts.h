@@ -57,6 +57,8 @@
     X(HARM, "rollouts failed: harm")                                 \
     X(STEP_BACK, "steps back")                                       \
     X(RESUMPTION, "rollouts resumed after a step back")              \
+    X(INCONCLUSIVE, "rollouts paused as inconclusive")               \
+    X(BLIP, "brief outages during a good change")                    \
     X(UNDONE, "rollbacks undone")                                    \
     X(RESCUE, "fixes written while every instance was down")         \
     X(BYPASS, "unrelated changes written beside a bad setting")      \

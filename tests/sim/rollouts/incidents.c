@@ -179,7 +179,10 @@ static void old_password_is_revoked(void)
         return;
     }
     events_revoke(old, one_in(TAPE_FAULT, 2) ? EFFECT_EXIT : EFFECT_HANG);
-    if (happens_unattended(is_serving, "the instances that are down have the new password")) {
+    if (has_pause_from(world.status.step)) {
+        success_expect("a new password that needs approval");
+    } else if (happens_unattended(is_serving,
+                                  "the instances that are down have the new password")) {
         world.counts[COUNT_CURE]++;
         success_expect("the new password");
     }
@@ -207,7 +210,32 @@ static void other_instances_fall_sick(void)
     success_expect("a good change during an unrelated outage");
 }
 
-/* The canary's check fails just before its host dies, so the rollout has failed before its TTL expires. */
+/* The checks of any instances fail for half of the time that counts as lasting. */
+static void checks_fail_briefly(void)
+{
+    const uint32_t rarity = 1 + draw(TAPE_FAULT, 2);
+    const uint64_t detours_count = world.counts[COUNT_STEP_BACK] + world.counts[COUNT_INCONCLUSIVE];
+
+    trace("-- checks fail briefly during a good change");
+    if (!change_begin(SHARING_FAIR)) {
+        return;
+    }
+    time_pass(draw(TAPE_FAULT, (uint32_t)round_ms()));
+    for (uint32_t i = 0; i < world.instances_count; i++) {
+        struct instance *instance = &world.instances[i];
+        if (instance_serves(instance) && one_in(TAPE_FAULT, rarity)) {
+            oracles_on_trouble(instance);
+            instance->sick_until_ms = world.now_ms + world.knobs.policy.bake_ms / 2;
+        }
+    }
+    world.counts[COUNT_BLIP]++;
+    success_expect("a good change during a brief outage");
+    if (world.counts[COUNT_STEP_BACK] + world.counts[COUNT_INCONCLUSIVE] > detours_count) {
+        violation(PROGRESS, "a brief outage makes a good change step back or ask for a person");
+    }
+}
+
+/* The canary's check fails just before its host dies. */
 static void dead_canary_is_retried(void)
 {
     trace("-- the host of the canary dies, and the change is retried at once");
@@ -254,12 +282,16 @@ void incident_play(void)
 {
     const struct sm_app_steps *steps = &world.knobs.policy.steps;
     const struct sm_app_amount first = steps->items[steps->items[0].unit == SM_APP_PAUSE];
-    const uint32_t kind = draw(TAPE_FAULT, 7);
+    const uint32_t kind = draw(TAPE_FAULT, 8);
 
     /* These incidents need one canary, and more other instances than MaxFailures tolerates. */
     if (first.unit == SM_APP_PERCENT || first.value != 1 ||
         supervisor_fleet_count() <= 1 + tolerated_count()) {
         return;
+    }
+    if (kind <= 1 ||
+        kind == 5) { /* instances that were unwell more recently are no evidence of harm */
+        time_pass(2 * round_ms());
     }
     if (kind == 0) {
         canary_starves_the_others();
@@ -275,5 +307,7 @@ void incident_play(void)
         canary_kills_the_others();
     } else if (kind == 6) {
         other_hosts_fail();
+    } else if (kind == 7) {
+        checks_fail_briefly();
     }
 }

@@ -12,7 +12,8 @@
  *   restore has removed from the catalog.
  * - Legacy. After a restore, an upgrade or a new policy, the cluster does not know which changes have passed a first step.
  *   Exposure is checked for the changes that follow once each instance runs the stable version or has switched.
- * - Cures. An instance that was down with the stable version, or cannot start with it, while another served with the candidate, is not exposed by trying it.
+ * - Cures. An instance that does not serve is not exposed by trying a candidate that has served, if no pause is ahead, and
+ *   most of the instances without that candidate are down or gone.
  * - Reloads. A program that silently refuses a reload counts as having switched, because nothing shows the refusal.
  *   Its failing requests can thus become its baseline (traffic.c).
  * - Order. A write that has not been merged at the time of an abort or a rollback counts as a later change.
@@ -34,7 +35,7 @@ struct instance_facts {
     uint64_t alive_ms;
     bool has_legacy;   /* it loaded its version before a restore, or without the guarantees */
     bool is_forgotten; /* a restore has removed it since its switch */
-    uint64_t down_ms;  /* when it was last down, other than for a start or a switch */
+    uint64_t down_ms;  /* when it was last down, other than for a switch */
     bool has_trouble;  /* since it last served */
     bool tries_cure;   /* until it serves the stable version again */
     uint32_t serving_version;
@@ -67,6 +68,8 @@ static struct {
     uint32_t unpaced_version;
     bool must_keep_still; /* the app is frozen, and nobody has let a change through since */
     uint64_t exempt_ms;   /* when the app last had no policy, or the cluster no guarantees */
+    uint64_t idle_ms;     /* when the app last had no rollout */
+    uint64_t curable_ms;  /* when a cure was last permitted */
 } facts;
 
 void oracles_open(void)
@@ -223,26 +226,47 @@ static void exposure_follow(void)
     }
 }
 
-static void cure_follow(const struct instance *instance, uint32_t version, uint64_t stop_ms)
+/* Any instance that has served since the rollout began may be missed, but not one that has the candidate. */
+static void outage_follow(void)
+{
+    uint32_t serving_count = 0;
+    uint32_t down_count = 0;
+
+    if (world.status.candidate == 0) {
+        facts.idle_ms = world.now_ms;
+        return;
+    }
+    for (uint32_t i = 0; i < world.instances_count; i++) {
+        const struct instance *instance = &world.instances[i];
+        serving_count += instance_serves(instance) && instance->loaded == world.status.stable;
+        down_count += !instance_serves(instance) &&
+                      (instance->phase != PHASE_RETIRED ||
+                       facts.instances[i].alive_ms + round_ms() >= facts.idle_ms);
+    }
+    if (world.needs_evidence && down_count > serving_count && !has_pause_from(world.status.step)) {
+        facts.curable_ms = world.now_ms;
+    }
+}
+
+static void cure_follow(const struct instance *instance, uint32_t version)
 {
     struct instance_facts *it = &facts.instances[instance->index];
 
-    it->tries_cure |= world.needs_evidence && it->down_ms != 0 &&
-                      world.now_ms <= it->down_ms + COMMIT_MS_MAX + stop_ms + 2 * TICK_MS &&
+    it->tries_cure |= is_recent(it->down_ms) && is_recent(facts.curable_ms) &&
                       facts.versions[version].has_served && version != world.status.stable;
 }
 
 /* The candidate may be replaced while the program stops for it. */
 void oracles_on_accept(const struct instance *instance, uint32_t version)
 {
-    cure_follow(instance, version, 0);
+    cure_follow(instance, version);
 }
 
 void oracles_on_load(const struct instance *instance)
 {
     exposure_follow();
     facts.instances[instance->index].has_legacy = !is_guaranteed();
-    cure_follow(instance, instance->loaded, STOP_MS_MAX);
+    cure_follow(instance, instance->loaded);
     for (uint32_t setting = 0; setting < SETTINGS; setting++) {
         const uint32_t value = world.versions[instance->loaded].values[setting];
         uint32_t count = 0;
@@ -386,8 +410,11 @@ static void evidence_follow(const struct instance *instance)
     it->tries_cure &= version != world.status.stable;
     if (instance_is_alive(instance) && version == 0 &&
         (it->has_trouble || document_effect(&world.versions[world.status.stable]) >= EFFECT_HANG)) {
-        it->down_ms = world.now_ms;
         facts.versions[world.status.candidate].has_bystander = true;
+    }
+    if (version == 0 &&
+        (it->has_trouble || it->switched_ms == 0 || has_timed_out(it->switched_ms))) {
+        it->down_ms = world.now_ms;
     }
     it->has_trouble &= version == 0;
 }
@@ -399,6 +426,9 @@ static void pass_check(const struct status *before)
     world.counts[COUNT_PASSED]++;
     if (facts.must_keep_still) {
         violation(EXPOSURE, "v%u passes a step during a freeze", before->candidate);
+    }
+    if (before->reason == SM_ROLLOUT_PAUSE_STEP) {
+        violation(EXPOSURE, "v%u passes a pause without a person", before->candidate);
     }
     traffic_on_pass(before);
     for (uint32_t i = 0; i < SETTINGS; i++) {
@@ -467,6 +497,8 @@ void oracles_on_plan(const struct status *before)
         after->chosen_count > before->chosen_count) {
         violation(EXPOSURE, "v%u gets another instance during a freeze", after->candidate);
     }
+    world.counts[COUNT_INCONCLUSIVE] +=
+        after->reason == SM_ROLLOUT_INCONCLUSIVE && before->reason != after->reason;
     if (before->candidate != 0 && after->state == SM_ROLLOUT_FAILED) {
         facts.versions[before->candidate].has_failed = true;
         failure_check(before->candidate);
@@ -494,6 +526,8 @@ void oracles_on_control(const struct status *before, enum sm_app_action action, 
         withdraw(before->stable);
     } else if (before->is_stalled) {
         overdue_write_off();
+    } else if (before->reason == SM_ROLLOUT_INCONCLUSIVE && world.status.step > before->step) {
+        version_prove(before->candidate);
     }
 }
 
@@ -532,4 +566,5 @@ void oracles_tick(void)
         absence_follow(&world.instances[i]);
     }
     exposure_follow();
+    outage_follow();
 }

@@ -28,7 +28,8 @@ static const struct document *stable_document(void)
 
 static void calm_tick(void)
 {
-    if (world.status.is_stalled || world.status.reason == SM_ROLLOUT_PAUSE_STEP) {
+    if (world.status.is_stalled || world.status.reason == SM_ROLLOUT_PAUSE_STEP ||
+        world.status.reason == SM_ROLLOUT_INCONCLUSIVE) {
         (void)cluster_control(SM_APP_PROMOTE, 0, false);
     }
     run_tick();

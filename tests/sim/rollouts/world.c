@@ -18,6 +18,16 @@ bool one_in(enum tape_lane lane, uint32_t count)
     return tape_chance(world.tape, lane, 1000000 / count);
 }
 
+bool has_pause_from(uint32_t step)
+{
+    const struct sm_app_steps *steps = &world.knobs.policy.steps;
+
+    while (step < steps->count && steps->items[step].unit != SM_APP_PAUSE) {
+        step++;
+    }
+    return step < steps->count;
+}
+
 void trace(const char *format, ...)
 {
     va_list arguments;
@@ -104,4 +114,5 @@ void world_begin(struct tape *tape, bool is_traced)
     knobs->has_slow_log = one_in(TAPE_KNOB, 2);
     world.is_upgraded = !one_in(TAPE_KNOB, 8);
     world.needs_evidence = world.is_upgraded && !one_in(TAPE_KNOB, 7);
+    world.can_ask = world.needs_evidence && !one_in(TAPE_KNOB, 6);
 }

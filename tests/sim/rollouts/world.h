@@ -172,6 +172,7 @@ struct world {
     bool has_policy;
     bool is_upgraded;    /* the cluster has SM_GUARANTEES_LEVEL */
     bool needs_evidence; /* it has SM_EVIDENCE_LEVEL */
+    bool can_ask;        /* it has SM_INCONCLUSIVE_LEVEL */
     bool is_frozen;
     bool is_leaderless; /* no request reaches the cluster */
     bool is_database_small;
@@ -212,6 +213,8 @@ static inline uint64_t round_ms(void)
 void world_begin(struct tape *tape, bool is_traced);
 uint32_t draw(enum tape_lane lane, uint32_t bound);
 bool one_in(enum tape_lane lane, uint32_t count);
+/* Whether this step or a later one is a pause. */
+bool has_pause_from(uint32_t step);
 void trace(const char *format, ...) __attribute__((format(printf, 1, 2)));
 void violation(enum guarantee guarantee, const char *format, ...)
     __attribute__((format(printf, 2, 3)));

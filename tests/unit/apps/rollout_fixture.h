@@ -35,7 +35,7 @@ static inline void rollout_open(void)
 static inline void evidence_enable(void)
 {
     (void)apply((struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
-                                    .feature_level.level = SM_EVIDENCE_LEVEL});
+                                    .feature_level.level = SM_INCONCLUSIVE_LEVEL});
 }
 
 static inline void rollout_close(void)

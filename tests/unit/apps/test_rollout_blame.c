@@ -16,6 +16,7 @@ START_TEST(retry_does_not_choose_a_canary_that_has_not_answered_since_it_failed)
     rollout_start("1,100%", COUNT);
     adopt_range(0, 0);
     update(0, REGISTRY_CRITICAL);
+    replica.time_ms += BAKE_MS;
     tick();
     EXPECT("failed/unhealthy 1 21111");
     if (_i == 1) {
@@ -30,7 +31,7 @@ START_TEST(retry_does_not_choose_a_canary_that_has_not_answered_since_it_failed)
 }
 END_TEST
 
-/* The canary is still passing when its change is withdrawn. It has died, returns, or lives without switching. */
+/* The canary is still passing when its change is withdrawn. It has died, returns, or hangs. */
 START_TEST(next_change_waits_for_a_sign_of_life_from_a_returning_canary)
 {
     fleet.definition.policy.max_unavailable = (struct sm_app_amount){SM_APP_INSTANCES, 2};
@@ -49,7 +50,7 @@ START_TEST(next_change_waits_for_a_sign_of_life_from_a_returning_canary)
     } else {
         wait_ms(TIMEOUT_MS);
     }
-    EXPECT(_i == 0 ? "running 1 13111" : "running 1 31111");
+    EXPECT(_i != 1 ? "running 1 13111" : "running 1 31111");
 }
 END_TEST
 
@@ -81,7 +82,7 @@ START_TEST(next_change_goes_to_the_canary_that_still_runs_a_candidate)
     rollout_start("1,100%", 2);
     adopt_range(0, 0);
     update(0, REGISTRY_CRITICAL);
-    wait_ms(MARGIN_MS);
+    wait_ms(BAKE_MS);
     send_report(0, 2, 1, SM_APP_REASON_INVALID);
     wait_ms(TIMEOUT_MS);
     push(V3);

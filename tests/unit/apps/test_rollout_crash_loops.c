@@ -166,7 +166,7 @@ static void canary_start(int variant)
     reports_crashes = variant >= 4;
     crashes_late = variant >= 8;
     exposed_max = 0;
-    fleet_start("1,pause,100%", 0);
+    fleet_start("1,100%", 0);
     live(2 * STEP_MS);
     push(V2);
     live(4 * STEP_MS);
@@ -180,7 +180,7 @@ START_TEST(fix_reaches_programs_that_crash_with_the_stable_version)
     live(ROUND_MS + BAKE_MS);
     ck_assert_uint_eq(exposed_max, COUNT);
     live(3 * ROUND_MS);
-    ck_assert_int_eq(rollout_now().reason, SM_ROLLOUT_PAUSE_STEP);
+    ck_assert_int_eq(rollout_now().state, SM_ROLLOUT_SUCCEEDED);
     ck_assert_uint_eq(rollout_now().harm.returns_count, 0);
 }
 END_TEST
@@ -193,7 +193,7 @@ START_TEST(program_that_never_restarts_does_not_withdraw_the_fix_of_the_others)
     programs[COUNT - 1].restart_ms = UINT64_MAX;
     live(5 * ROUND_MS);
     ck_assert_uint_eq(exposed_max, COUNT - 1);
-    ck_assert_int_eq(rollout_now().reason, SM_ROLLOUT_PAUSE_STEP);
+    ck_assert_int_eq(rollout_now().state, SM_ROLLOUT_SUCCEEDED);
     ck_assert_uint_eq(rollout_now().harm.returns_count, 0);
 }
 END_TEST
@@ -202,7 +202,7 @@ START_TEST(canary_that_crashes_restarting_programs_is_withdrawn)
 {
     canary_start(_i);
     survives = unless_starved;
-    live(ROUND_MS + BAKE_MS);
+    live(ROUND_MS + 2 * BAKE_MS);
     ck_assert_uint_ge(rollout_now().harm.returns_count, 1);
     live(6 * ROUND_MS);
     ck_assert_int_eq(rollout_now().reason, SM_ROLLOUT_HARM);
@@ -230,9 +230,10 @@ START_TEST(programs_that_restart_promptly_get_the_stable_version)
     survives = with_the_candidate;
     live(STEP_MS);
     survives = always;
-    live(3 * ROUND_MS);
+    live(BAKE_MS / 2);
     ck_assert_uint_eq(exposed_max, 1);
-    ck_assert_int_eq(rollout_now().reason, SM_ROLLOUT_PAUSE_STEP);
+    live(3 * ROUND_MS);
+    ck_assert_int_eq(rollout_now().state, SM_ROLLOUT_SUCCEEDED);
 }
 END_TEST
 

@@ -25,11 +25,10 @@ static void ignore_candidate(uint32_t i)
     update(i, REGISTRY_PASSING);
 }
 
-static void flap(uint32_t i)
+static void turn_critical(uint32_t i)
 {
     adopt(i);
     update(i, REGISTRY_CRITICAL);
-    update(i, REGISTRY_PASSING);
 }
 
 static void register_as_critical(uint32_t i)
@@ -74,7 +73,7 @@ static const struct {
     {restart_from_cache, 0, SM_ROLLOUT_EXITED},
     {stay_critical, TIMEOUT_MS, SM_ROLLOUT_NOT_READY},
     {ignore_candidate, TIMEOUT_MS, SM_ROLLOUT_NOT_READY},
-    {flap, 0, SM_ROLLOUT_UNHEALTHY},
+    {turn_critical, BAKE_MS, SM_ROLLOUT_UNHEALTHY},
     {register_as_critical, TIMEOUT_MS, SM_ROLLOUT_UNHEALTHY},
     {fall_silent, TIMEOUT_MS, SM_ROLLOUT_SILENT},
     {fall_silent_later, GRACE_MS, SM_ROLLOUT_SILENT},
@@ -123,9 +122,9 @@ START_TEST(later_step_tolerates_failures_without_replacing_them)
     wait_ms(BAKE_MS);
     EXPECT("paused/pause 3 22122111");
     if (_i == 1) {
-        flap(0);
+        turn_critical(0);
     }
-    wait_ms(0);
+    wait_ms(BAKE_MS);
     EXPECT(_i == 1 ? "failed/unhealthy 3 11111111" : "paused/pause 3 22122111");
 }
 END_TEST
@@ -136,8 +135,8 @@ START_TEST(pause_after_the_first_step_tolerates_no_failure)
     rollout_start("1,pause", 2);
     adopt(0);
     wait_ms(BAKE_MS);
-    flap(0);
-    wait_ms(0);
+    turn_critical(0);
+    wait_ms(BAKE_MS);
     EXPECT("failed/unhealthy 2 11");
 }
 END_TEST
@@ -189,7 +188,7 @@ START_TEST(canary_whose_checks_are_replaced_is_judged_by_their_results)
     member_report("probe", (struct registry_report){.verb = REGISTRY_REPORT_STATUS,
                                                     .status = _i == 1 ? REGISTRY_CRITICAL
                                                                       : REGISTRY_PASSING});
-    wait_ms(0);
+    wait_ms(_i == 1 ? BAKE_MS : 0);
     EXPECT(_i == 1 ? "failed/unhealthy 1 11" : "paused/pause 2 21");
 }
 END_TEST
@@ -237,7 +236,8 @@ START_TEST(rollout_neither_passes_nor_fails_while_health_is_unknown)
     tick();
     fleet.is_blind = true;
     if (_i == 1) {
-        flap(0);
+        turn_critical(0);
+        update(0, REGISTRY_PASSING);
     }
     wait_ms(TIMEOUT_MS);
     EXPECT("paused/health-unknown 1 2");

@@ -125,11 +125,18 @@ static void live_until(const char *cause)
     ck_assert_str_eq(cause_now(), cause);
 }
 
+static void live_until_cure(void)
+{
+    for (uint32_t ms = 0; ms < LONG_MS && exposed_count() < 2; ms += INTERVAL_MS) {
+        live(INTERVAL_MS);
+    }
+    ck_assert_str_eq(cause_now(), "harm");
+}
+
 static void harm_open(void)
 {
     rollout_open();
-    (void)apply((struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
-                                    .feature_level.level = SM_EVIDENCE_LEVEL});
+    evidence_enable();
     is_well = gets_requests = always;
     serves_well = NULL;
     is_outage = false;
@@ -155,11 +162,13 @@ static void leader_change(void)
 
 START_TEST(canary_that_starves_the_others_is_withdrawn)
 {
-    static const char *const causes[] = {"harm", "cure", "step-back"};
-
     change_start("1,100%");
     is_well = unless_starved;
-    live_until(causes[_i]);
+    if (_i == 0) {
+        live_until_cure();
+    } else {
+        live_until(_i == 1 ? "harm" : "step-back");
+    }
     leader_change();
     live(4 * TIMEOUT_MS);
     EXPECT("failed/harm 1 11111");
@@ -176,7 +185,7 @@ START_TEST(harm_that_begins_during_a_pause_must_repeat_before_it_fails_the_chang
     is_well = unless_starved;
     live(8 * TIMEOUT_MS);
     EXPECT("failed/harm 2 11111");
-    ck_assert_uint_eq(rollout_now().harm.returns_count, 2);
+    ck_assert_uint_eq(rollout_now().harm.returns_count, 1);
 }
 END_TEST
 
@@ -184,7 +193,7 @@ START_TEST(next_change_does_not_take_the_harm_of_the_last_for_normal)
 {
     change_start("1,100%");
     is_well = unless_starved;
-    live_until("cure");
+    live_until_cure();
     push(V3);
     live(8 * TIMEOUT_MS);
     EXPECT("failed/harm 1 11111");
@@ -208,7 +217,7 @@ START_TEST(next_change_goes_to_the_canary_and_not_to_an_instance_that_was_about_
 {
     change_start("1,100%");
     is_well = with_the_candidate;
-    live_until("cure");
+    live_until_cure();
     EXPECT("running 1 22111");
     fleet.definition.policy.max_failures = (struct sm_app_amount){SM_APP_INSTANCES, COUNT};
     steps_set("1,100%"); /* so that harm does not halt the new step */
@@ -277,43 +286,53 @@ START_TEST(fix_is_not_blamed_for_the_harm_of_the_candidate_that_it_replaces)
 }
 END_TEST
 
-START_TEST(candidate_that_cures_reaches_all_that_are_down_but_passes_no_pause)
+START_TEST(candidate_that_cures_reaches_all_that_are_down)
 {
-    change_start("1,pause,100%");
+    change_start("1,2,100%");
     is_well = with_the_candidate;
-    live(BAKE_MS + 2 * INTERVAL_MS);
+    live_until_cure();
+    EXPECT("running 1 22111");
+    live(2 * INTERVAL_MS);
     EXPECT("running 1 22222");
-    live(2 * TIMEOUT_MS);
-    EXPECT("paused/pause 2 22222");
+    live(3 * TIMEOUT_MS);
+    EXPECT("succeeded 3 22222");
     ck_assert_uint_eq(rollout_now().harm.returns_count, 0);
 }
 END_TEST
 
-static bool first_two_with_the_candidate(uint32_t i)
-{
-    return i < 2 && with_the_candidate(i);
-}
-
-START_TEST(one_cure_lets_only_one_more_instance_try)
+/* The stable version stops working before or during the pause. The step back takes the canary down too, so it is undone. */
+START_TEST(cure_waits_for_the_approval_of_a_pause)
 {
     change_start("1,pause,100%");
-    is_well = first_two_with_the_candidate;
-    live_until("step-back");
-    ck_assert_uint_eq(exposed_max, 3);
+    live(_i == 0 ? 0 : 2 * BAKE_MS);
+    is_well = with_the_candidate;
+    live(LONG_MS);
+    ck_assert_str_eq(cause_now(), "promotion");
+    ck_assert_uint_eq(exposed_count(), 1);
+    ck_assert_uint_eq(exposed_max, 1);
+    ck_assert(control(SM_APP_PROMOTE, 0));
+    live(2 * INTERVAL_MS);
+    EXPECT("running 3 22222");
 }
 END_TEST
 
-START_TEST(rollout_waits_without_a_canary_until_an_unrelated_outage_ends)
+/* The outage ends, or a person accepts it. */
+START_TEST(harm_that_outlasts_the_step_back_is_inconclusive)
 {
     change_start("1,100%");
     is_well = first_or_no_outage;
     is_outage = true;
-    live_until("recovery");
-    live(5 * TIMEOUT_MS);
-    EXPECT("running 1 11111");
-    const struct sm_rollout rollout = rollout_now();
-    ck_assert(sm_rollout_needs_repair(&rollout));
-    is_outage = false;
+    live_until("inconclusive");
+    leader_change();
+    live(LONG_MS);
+    EXPECT("paused/inconclusive 1 11111");
+    if (_i == 0) {
+        is_outage = false;
+    } else {
+        ck_assert(control(SM_APP_PROMOTE, 0));
+        live(INTERVAL_MS);
+        EXPECT("running 1 21111");
+    }
     live(4 * TIMEOUT_MS);
     EXPECT("succeeded 2 22222");
 }
@@ -325,28 +344,7 @@ START_TEST(one_broken_instance_does_not_block_a_change)
     is_well = unless_second;
     live(8 * TIMEOUT_MS);
     EXPECT("succeeded 2 22222");
-    ck_assert_uint_eq(rollout_now().harm.returns_count, 1);
-}
-END_TEST
-
-/* With the stable version, the last instance stays up just long enough for the harm to end. It restarts before it could try a cure. */
-START_TEST(harm_that_returns_as_soon_as_it_ends_does_not_block_a_change)
-{
-    uint32_t crashes_count = 0;
-
-    change_start(_i == 0 ? "1,100%" : "2,3,100%");
-    for (uint32_t ms = 0; ms < LONG_MS && app_of("a").stable_number == 1; ms += TICK_MS) {
-        for (uint32_t i = 0; i < COUNT; i++) {
-            adopt(i);
-        }
-        if (target_of(COUNT - 1) == 1 && rollout_now().harm.phase == SM_HARM_WATCHING) {
-            update(COUNT - 1, REGISTRY_CRITICAL);
-            crashes_count++;
-        }
-        tick();
-    }
-    EXPECT(_i == 0 ? "succeeded 2 22222" : "succeeded 3 22222");
-    ck_assert(crashes_count >= 2 && rollout_now().harm.returns_count == 0);
+    ck_assert_uint_eq(rollout_now().harm.returns_count, 0);
 }
 END_TEST
 
@@ -414,8 +412,8 @@ START_TEST(lull_does_not_end_the_harm_to_requests)
         leader_change();
     }
     live(LONG_MS);
-    EXPECT("running 1 21111");
-    ck_assert_str_eq(cause_now(), "open-evidence");
+    EXPECT("paused/inconclusive 1 11111");
+    ck_assert_str_eq(cause_now(), "inconclusive");
     gets_requests = always;
     serves_well = (_i & 4) != 0 ? always : unless_starved;
     live(10 * TIMEOUT_MS);
@@ -457,44 +455,6 @@ START_TEST(errors_just_before_the_switch_do_not_keep_a_harmful_canary_in_service
 }
 END_TEST
 
-/* The requests stop while they are failing, and much later the app is scaled out. */
-START_TEST(old_harm_to_requests_gives_no_new_instance_the_candidate)
-{
-    serves_well = unless_starved;
-    change_start("1,100%");
-    live_until("harm");
-    gets_requests = never;
-    live(2 * TIMEOUT_MS);
-    for (uint32_t i = COUNT; i < 2 * COUNT; i++) {
-        check_register(i, id_of(i), REGISTRY_CHECK_TTL, REGISTRY_CRITICAL);
-        send_report(i, 1, 0, SM_APP_REASON_NONE);
-        fleet.count++;
-    }
-    tick();
-    EXPECT("running 1 2111111111");
-}
-END_TEST
-
-/* The requests of the stable instances fail again and again, and for longer than a step back lasts. */
-START_TEST(recurring_unrelated_errors_cause_only_three_steps_back)
-{
-    serves_well = first_or_no_outage;
-    change_start("1,pause");
-    for (uint32_t i = 0; i < 4; i++) {
-        live(4 * TIMEOUT_MS);
-        is_outage = true;
-        bool has_returned = false;
-        for (uint32_t ms = 0; ms < 10 * TIMEOUT_MS; ms += INTERVAL_MS) {
-            live(INTERVAL_MS);
-            has_returned |= exposed_count() == 0;
-        }
-        is_outage = false;
-        ck_assert_msg(has_returned == (i < 3), "outage %u: %s", i, summary());
-    }
-    EXPECT("paused/pause 2 21111");
-}
-END_TEST
-
 static bool unless_last_and_stable(uint32_t i)
 {
     return i != COUNT - 1 || target_of(i) != 1;
@@ -507,32 +467,6 @@ START_TEST(step_back_that_only_dilutes_errors_does_not_fail_a_good_change)
     change_start("4,100%");
     live(2 * LONG_MS);
     EXPECT("succeeded 2 22222");
-}
-END_TEST
-
-static bool first_or_candidate_or_no_outage(uint32_t i)
-{
-    return first_or_no_outage(i) || with_the_candidate(i);
-}
-
-/* The requests of the stable instances fail, and their checks do too just before the rollout would step back. */
-START_TEST(requests_get_time_to_recover_after_a_cure)
-{
-    const struct sm_app_policy *policy = &fleet.definition.policy;
-
-    serves_well = first_or_candidate_or_no_outage;
-    fleet.definition.policy.max_failures = (struct sm_app_amount){SM_APP_INSTANCES, 0};
-    fleet_start("1,pause", 2);
-    live(2 * TIMEOUT_MS);
-    push(V2);
-    live_until("promotion");
-    is_outage = true;
-    live_until("harm");
-    live(policy->warm_up_ms + sm_app_traffic_timeout_ms(policy) - 2 * INTERVAL_MS);
-    is_well = with_the_candidate;
-    live(4 * TIMEOUT_MS);
-    EXPECT("paused/pause 2 22");
-    ck_assert_uint_eq(rollout_now().harm.returns_count, 0);
 }
 END_TEST
 
@@ -550,27 +484,17 @@ START_TEST(shared_outage_does_not_fail_a_good_change)
 }
 END_TEST
 
-START_TEST(canary_without_requests_is_exchanged_for_another)
+START_TEST(instance_that_got_no_requests_or_failed_them_is_no_canary)
 {
-    serves_well = always;
-    gets_requests = unless_first;
-    change_start("1,pause");
-    live(8 * TIMEOUT_MS);
-    EXPECT("paused/pause 2 12111");
-    ck_assert_uint_eq(exposed_max, 1);
-}
-END_TEST
+    bool (*const which)(uint32_t i) = _i % 2 == 0 ? unless_first : unless_first_two;
 
-START_TEST(second_canary_without_requests_needs_a_person)
-{
-    serves_well = always;
-    gets_requests = unless_first_two;
+    serves_well = _i < 2 ? always : which;
+    gets_requests = _i < 2 ? which : always;
     change_start("1,100%");
-    live(LONG_MS);
-    ck_assert_str_eq(cause_now(), "unvisited");
-    EXPECT("running 1 12111");
-    const struct sm_rollout rollout = rollout_now();
-    ck_assert(sm_rollout_needs_repair(&rollout));
+    EXPECT(_i % 2 == 0 ? "running 1 12111" : "running 1 11211");
+    live(5 * TIMEOUT_MS);
+    EXPECT("succeeded 2 22222");
+    ck_assert_uint_eq(rollout_now().harm.returns_count, 0);
 }
 END_TEST
 
@@ -607,6 +531,9 @@ START_TEST(frozen_rollout_withdraws_a_bad_canary_without_exposing_another_instan
     freeze(true);
     is_well = _i == 0 ? unless_starved : unless_first;
     live(4 * TIMEOUT_MS);
+    EXPECT(_i == 0 ? "running 1 11111" : "failed/unhealthy 1 11111");
+    freeze(false);
+    live(2 * TIMEOUT_MS);
     EXPECT(_i == 0 ? "failed/harm 1 11111" : "failed/unhealthy 1 11111");
     ck_assert_uint_eq(exposed_max, 1);
 }
@@ -627,6 +554,97 @@ START_TEST(freeze_halts_the_switch_to_a_promoted_version)
 }
 END_TEST
 
+/* -- checks that fail for a time -- */
+
+/* The outage is shorter or longer than the bake time, and includes the canary. */
+START_TEST(outage_of_all_checks_does_not_fail_a_good_change)
+{
+    change_start("1,100%");
+    live(2 * INTERVAL_MS);
+    is_well = never;
+    live((uint64_t)(1 + _i * _i) * 2 * INTERVAL_MS);
+    is_well = unless_first; /* its check is the last to run */
+    live(INTERVAL_MS);
+    is_well = always;
+    live(5 * TIMEOUT_MS);
+    EXPECT("succeeded 2 22222");
+    ck_assert_uint_eq(rollout_now().harm.returns_count, _i >= 2);
+}
+END_TEST
+
+static void flap(bool (*while_down)(uint32_t i), uint32_t count)
+{
+    while (count-- > 0) {
+        is_well = while_down;
+        live(2 * INTERVAL_MS);
+        is_well = always;
+        live(3 * INTERVAL_MS);
+    }
+}
+
+/* A person decides, or the canary becomes steady, or it stays down. */
+START_TEST(canary_that_keeps_lapsing_is_inconclusive)
+{
+    change_start("1,pause");
+    flap(unless_first, 8);
+    EXPECT("running 1 21111");
+    ck_assert(!control(SM_APP_PROMOTE, 0));
+    flap(unless_first, 8);
+    leader_change();
+    flap(unless_first, 1);
+    EXPECT("paused/inconclusive 1 21111");
+    if (_i == 0) {
+        ck_assert(control(SM_APP_PROMOTE, 0));
+    } else {
+        is_well = _i == 1 ? always : unless_first;
+        live(2 * BAKE_MS);
+    }
+    EXPECT(_i < 2 ? "paused/pause 2 21111" : "failed/unhealthy 1 11111");
+}
+END_TEST
+
+START_TEST(instance_that_was_unwell_before_is_no_canary_and_no_evidence)
+{
+    fleet_start("1,100%", _i == 0 ? 2 : COUNT);
+    flap(unless_first, 1);
+    push(V2);
+    tick();
+    EXPECT(_i == 0 ? "running 1 12" : "running 1 12111");
+    flap(unless_first, 8);
+    EXPECT(_i == 0 ? "succeeded 2 22" : "succeeded 2 22222");
+}
+END_TEST
+
+START_TEST(instances_that_were_all_unwell_before_are_still_judged)
+{
+    fleet_start("1,100%", COUNT);
+    flap(never, 1);
+    push(V2);
+    live(BAKE_MS + 6 * INTERVAL_MS);
+    is_well = unless_second;
+    live(2 * TIMEOUT_MS);
+    ck_assert_int_eq(rollout_now().reason, SM_ROLLOUT_UNHEALTHY);
+}
+END_TEST
+
+/* Its checks pass, but it ignores the candidate, or applies it and then ignores the way back. */
+START_TEST(hung_instance_is_not_chosen_again)
+{
+    change_start("1,100%");
+    if (_i == 1) {
+        adopt(0);
+        ck_assert(control(SM_APP_ABORT, 0));
+    }
+    wait_ms(TIMEOUT_MS);
+    update(0, REGISTRY_PASSING);
+    wait_ms(LONG_MS);
+    EXPECT(_i == 0 ? "failed/not-ready 1 11111" : "aborted/requested 1 11111");
+    push(V3);
+    tick();
+    EXPECT("running 1 13111");
+}
+END_TEST
+
 TEST_SUITE(rollout_harm)
 {
     tcase_add_checked_fixture(tcase, harm_open, rollout_close);
@@ -634,7 +652,7 @@ TEST_SUITE(rollout_harm)
     tcase_add_test(tcase, harm_that_begins_during_a_pause_must_repeat_before_it_fails_the_change);
     tcase_add_test(tcase, next_change_does_not_take_the_harm_of_the_last_for_normal);
     tcase_add_test(tcase, next_change_does_not_take_harm_that_began_during_a_pause_for_normal);
-    tcase_add_test(tcase, one_cure_lets_only_one_more_instance_try);
+    tcase_add_loop_test(tcase, cure_waits_for_the_approval_of_a_pause, 0, 2);
     tcase_add_test(tcase, retry_does_not_take_the_harm_of_an_aborted_change_for_normal);
     tcase_add_test(tcase,
                    instances_that_have_recovered_since_the_first_switch_are_no_longer_excused);
@@ -642,10 +660,9 @@ TEST_SUITE(rollout_harm)
     tcase_add_test(
         tcase, next_change_goes_to_the_canary_and_not_to_an_instance_that_was_about_to_try_a_cure);
     tcase_add_test(tcase, fix_is_not_blamed_for_the_harm_of_the_candidate_that_it_replaces);
-    tcase_add_test(tcase, candidate_that_cures_reaches_all_that_are_down_but_passes_no_pause);
-    tcase_add_test(tcase, rollout_waits_without_a_canary_until_an_unrelated_outage_ends);
+    tcase_add_test(tcase, candidate_that_cures_reaches_all_that_are_down);
+    tcase_add_loop_test(tcase, harm_that_outlasts_the_step_back_is_inconclusive, 0, 2);
     tcase_add_test(tcase, one_broken_instance_does_not_block_a_change);
-    tcase_add_loop_test(tcase, harm_that_returns_as_soon_as_it_ends_does_not_block_a_change, 0, 2);
     tcase_add_loop_test(tcase, instances_that_were_down_before_or_are_tolerated_are_no_harm, 0, 2);
     tcase_add_test(tcase, step_back_takes_one_slot_at_a_time);
     tcase_add_test(tcase, canary_that_makes_all_requests_fail_is_withdrawn);
@@ -653,15 +670,16 @@ TEST_SUITE(rollout_harm)
     tcase_add_loop_test(tcase, lull_does_not_end_the_harm_to_requests, 0, 8);
     tcase_add_test(tcase, long_lull_after_a_step_back_does_not_excuse_an_outage);
     tcase_add_test(tcase, errors_just_before_the_switch_do_not_keep_a_harmful_canary_in_service);
-    tcase_add_test(tcase, old_harm_to_requests_gives_no_new_instance_the_candidate);
-    tcase_add_test(tcase, recurring_unrelated_errors_cause_only_three_steps_back);
     tcase_add_test(tcase, step_back_that_only_dilutes_errors_does_not_fail_a_good_change);
-    tcase_add_test(tcase, requests_get_time_to_recover_after_a_cure);
     tcase_add_loop_test(tcase, shared_outage_does_not_fail_a_good_change, 1, 10);
-    tcase_add_test(tcase, canary_without_requests_is_exchanged_for_another);
-    tcase_add_test(tcase, second_canary_without_requests_needs_a_person);
+    tcase_add_loop_test(tcase, instance_that_got_no_requests_or_failed_them_is_no_canary, 0, 4);
     tcase_add_test(tcase, frozen_rollout_stays_where_it_is);
     tcase_add_loop_test(
         tcase, frozen_rollout_withdraws_a_bad_canary_without_exposing_another_instance, 0, 2);
     tcase_add_test(tcase, freeze_halts_the_switch_to_a_promoted_version);
+    tcase_add_loop_test(tcase, outage_of_all_checks_does_not_fail_a_good_change, 0, 6);
+    tcase_add_loop_test(tcase, canary_that_keeps_lapsing_is_inconclusive, 0, 3);
+    tcase_add_loop_test(tcase, instance_that_was_unwell_before_is_no_canary_and_no_evidence, 0, 2);
+    tcase_add_test(tcase, instances_that_were_all_unwell_before_are_still_judged);
+    tcase_add_loop_test(tcase, hung_instance_is_not_chosen_again, 0, 2);
 }

@@ -95,8 +95,7 @@ END_TEST
 START_TEST(failed_probe_counts_unless_a_revert_explains_it)
 {
     first_probe_fail();
-    probe(REGISTRY_PASSING);
-    wait_ms(GRACE_MS);
+    wait_ms(BAKE_MS);
     EXPECT("failed/unhealthy 2 11");
 }
 END_TEST

@@ -396,7 +396,7 @@ START_TEST(stalled_canary_keeps_its_place_from_an_instance_that_has_not_tried_it
     for (uint32_t i = 2; i < fleet.count; i++) {
         update(i, REGISTRY_CRITICAL);
     }
-    wait_ms(GRACE_MS);
+    wait_ms(BAKE_MS);
     EXPECT("running 1 133111");
     fleet.definition.policy.max_failures = (struct sm_app_amount){SM_APP_INSTANCES, 6};
     steps_set("1,100%"); /* so that harm does not halt the new step */

@@ -53,23 +53,6 @@ START_TEST(late_fault_fails_a_pause_or_a_later_step_despite_good_intervals)
 }
 END_TEST
 
-/* One side keeps restarting, so that only every eighth interval can be compared. */
-START_TEST(rare_comparisons_suffice_only_for_a_sound_candidate)
-{
-    const bool candidate_restarts = _i == 1;
-
-    fleet.definition.policy.warm_up_ms = 0;
-    change_start("1,pause", COUNT, _i == 2 ? failing : good);
-    for (uint32_t interval = 0; interval < LONG; interval++) {
-        for (uint32_t i = 0; i < COUNT; i++) {
-            hosts[i].sample.incarnation += interval % 8 != 0 && (i == 0) == candidate_restarts;
-        }
-        serve(1);
-    }
-    ck_assert_uint_eq(rollout_now().step, _i == 0 ? 1 : 0);
-}
-END_TEST
-
 START_TEST(canary_is_not_blamed_for_its_host)
 {
     hosts[0].extra = (struct load){.errors = 15, .latency_ms = 40};
@@ -103,7 +86,7 @@ START_TEST(short_outage_delays_a_step_by_ten_intervals)
     change_start("1,pause", COUNT, good);
     serve(WARM_UP + 7);
     loads[1] = loads[2] = failing;
-    serve(3);
+    serve(2);
     loads[1] = loads[2] = good;
     expect_after(8, "running 1 2111", SM_TRAFFIC_COMPARING);
     expect_after(5, "paused/pause 2 2111", SM_TRAFFIC_COMPARING);
@@ -142,16 +125,14 @@ static void expect_wait_after(uint32_t intervals_count, const char *cause)
     ck_assert_str_eq(wait_cause_text(timeline.wait.cause), cause);
 }
 
-START_TEST(each_wait_for_traffic_has_its_cause)
+/* This feature level cannot record the pause. */
+START_TEST(wait_for_traffic_asks_for_a_person_at_its_deadline)
 {
-    fleet.definition.policy.min_requests = 100;
+    fleet.definition.policy.min_requests = 1000000;
     change_start("1,pause", COUNT, good);
-    expect_wait_after(2, "min-requests");
-    expect_wait_after(WARM_UP + 2, "comparison");
-    loads[1] = loads[2] = failing;
-    expect_wait_after(STEP, "outage");
-    loads[2] = mute;
-    expect_wait_after(STEP, "missing-traffic");
+    expect_wait_after(STEP, "bake");
+    expect_wait_after(LONG, "inconclusive");
+    EXPECT("running 1 2111");
 }
 END_TEST
 
@@ -175,8 +156,8 @@ START_TEST(health_decides_without_a_comparison)
     const struct load candidates[] = {mute, failing, idle, mute};
 
     loads[1] = stables[_i];
-    hosts[0].is_standby = states[_i] == SM_TRAFFIC_IDLE;
     change_start("1,pause", COUNT, candidates[_i]);
+    loads[1] = states[_i] == SM_TRAFFIC_IDLE ? idle : loads[1];
     expect_after(_i == 0 ? BAKE_MS / INTERVAL_MS + 2 : STEP + 2, "paused/pause 2 2111", states[_i]);
 }
 END_TEST
@@ -222,17 +203,6 @@ START_TEST(canary_whose_requests_hang_waits_even_under_a_new_leader)
     expect_after(LONG, "running 1 2111", SM_TRAFFIC_MISSING);
     loads[2] = good;
     expect_after(STEP, "paused/pause 2 2111", SM_TRAFFIC_COMPARING);
-}
-END_TEST
-
-START_TEST(canary_that_was_drained_before_the_change_is_idle)
-{
-    fleet_start("1,pause", COUNT);
-    serve(STEP);
-    hosts[0].is_standby = true;
-    serve(3);
-    push(V2);
-    expect_after(STEP + 2, "paused/pause 2 2111", SM_TRAFFIC_IDLE);
 }
 END_TEST
 
@@ -282,26 +252,6 @@ START_TEST(replacing_candidate_is_judged_by_its_own_requests)
     steps_set("1,pause");
     expect_after(STEP + 2, _i == 0 ? "paused/pause 2 3111" : "failed/traffic 1 1111",
                  _i == 0 ? SM_TRAFFIC_COMPARING : SM_TRAFFIC_ERRORS);
-}
-END_TEST
-
-START_TEST(failures_of_a_replaced_candidate_are_not_harm_of_the_next)
-{
-    fleet.definition.policy.warm_up_ms = 0;
-    change_start("2,pause", COUNT, failing);
-    serve(4);
-    const struct sm_app app = app_of("a");
-    ck_assert(app_planner_traffic(fleet.planner, &app)->harm.is_harmed);
-    push(V3);
-    hosts[1].has_left = true; /* it keeps running version 2 */
-    for (uint32_t i = 0; i < 4; i++) {
-        hosts[1].sample.sequence++;
-        hosts[1].sample.counts.requests += 100;
-        hosts[1].sample.counts.errors += 100;
-        sample_send(1, hosts[1].sample);
-        serve(1);
-    }
-    ck_assert(!app_planner_traffic(fleet.planner, &app)->harm.is_harmed);
 }
 END_TEST
 
@@ -459,20 +409,17 @@ TEST_SUITE(rollout_traffic)
     tcase_add_test(tcase, short_outage_delays_a_step_by_ten_intervals);
     tcase_add_loop_test(tcase, outage_that_fails_only_the_stable_checks_passes_nothing, 0, 2);
     tcase_add_test(tcase, first_step_waits_for_min_requests);
-    tcase_add_test(tcase, each_wait_for_traffic_has_its_cause);
+    tcase_add_test(tcase, wait_for_traffic_asks_for_a_person_at_its_deadline);
     tcase_add_loop_test(tcase, missing_counts_never_pass_even_under_a_new_leader, 0, 4);
     tcase_add_loop_test(tcase, health_decides_without_a_comparison, 0, 4);
     tcase_add_test(tcase, single_instance_without_a_baseline_needs_only_its_bake_time);
     tcase_add_test(tcase, outage_without_stable_instances_fails_the_change);
     tcase_add_test(tcase, suspect_canary_does_not_pass_by_losing_its_traffic);
     tcase_add_loop_test(tcase, canary_whose_requests_hang_waits_even_under_a_new_leader, 0, 3);
-    tcase_add_test(tcase, canary_that_was_drained_before_the_change_is_idle);
-    tcase_add_loop_test(tcase, rare_comparisons_suffice_only_for_a_sound_candidate, 0, 3);
     tcase_add_test(tcase, absurd_counts_are_clamped);
     tcase_add_test(tcase, light_traffic_is_judged_in_longer_intervals);
     tcase_add_loop_test(tcase, new_leader_or_canary_still_finds_the_fault, 0, 2);
     tcase_add_loop_test(tcase, replacing_candidate_is_judged_by_its_own_requests, 0, 2);
-    tcase_add_test(tcase, failures_of_a_replaced_candidate_are_not_harm_of_the_next);
     tcase_add_test(tcase, late_copies_and_resets_add_no_requests);
     tcase_add_test(tcase, restarted_canary_is_judged_although_its_sequence_starts_again);
     tcase_add_test(tcase, restarted_canary_warms_up_again);

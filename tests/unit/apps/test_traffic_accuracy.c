@@ -29,7 +29,7 @@ enum {
     STUCK_TIME = 1800,
 };
 
-enum change { GOOD, GOOD_BUT_AVOIDED, ERRORS, SLOW, REFUSALS, DROPS, HANGS };
+enum change { GOOD, GOOD_BUT_AVOIDED, ERRORS, SLOW, REFUSALS, HANGS };
 enum setting { FIRST_STEP, NEW_LEADER, LATE_LEADER, EVEN_LOAD, HALF_STEP, LAST_STEP, ONE_INSTANCE };
 
 static const char *const change_names[] = {"good",
@@ -37,7 +37,6 @@ static const char *const change_names[] = {"good",
                                            "10 points of errors",
                                            "triple latency",
                                            "30 points of refusals",
-                                           "half of the requests dropped",
                                            "all requests hang"};
 static const char *const setting_names[] = {
     "first step",
@@ -85,9 +84,6 @@ static const struct scenario {
     {REFUSALS, ONE_INSTANCE, 10, 120, 100, 5},
     {HANGS, FIRST_STEP, 10, 120, 100, 5},
     {HANGS, ONE_INSTANCE, 10, 120, 100, 5},
-    {DROPS, FIRST_STEP, 10, 120, 100, 75},
-    {DROPS, EVEN_LOAD, 4, 0, 100, 25},
-    {DROPS, HALF_STEP, 10, 120, 100, 12},
 };
 /* clang-format on */
 
@@ -97,7 +93,6 @@ struct host {
     double rate;
     double error_rate;
     double decline_rate;
-    double loss_rate;
     bool hangs;
     double latency_us;
     double coldness; /* decays from 1 after a start */
@@ -195,7 +190,7 @@ static void host_serve(struct host *host, const struct fleet *fleet)
     const double trouble = host->burst + fleet->burst + fleet->outage;
     const double error_rate = host->error_rate + trouble + 0.1 * host->coldness;
     const double latency_us = host->latency_us * (1 + 5 * trouble + 5 * host->coldness);
-    const double rate = host->rate * fleet->load * (1 - host->loss_rate);
+    const double rate = host->rate * fleet->load;
     uint32_t count = (uint32_t)(fleet->is_even ? rate + uniform() : 2 * rate * uniform() + 0.5);
 
     if (host->hangs) {
@@ -236,7 +231,6 @@ static void fleet_switch(struct fleet *fleet, const struct scenario *scenario, s
         host->error_rate += scenario->change == ERRORS ? 0.1 : 0;
         host->latency_us *= scenario->change == SLOW ? 3 : 1;
         host->decline_rate += scenario->change == REFUSALS ? 0.3 : 0;
-        host->loss_rate = scenario->change == DROPS ? 0.5 : 0;
         host->hangs = scenario->change == HANGS;
         host->rate /= scenario->change == GOOD_BUT_AVOIDED ? 2 : 1;
         for (uint32_t i = count; scenario->change == GOOD_BUT_AVOIDED && i < fleet->count; i++) {
@@ -256,7 +250,7 @@ static uint32_t leader_time(enum setting setting)
 
 struct results {
     uint32_t failed_count;
-    uint32_t outages_count; /* steps in which the planner would step back */
+    uint32_t outages_count; /* steps that met one */
     uint64_t seconds;
 };
 
@@ -302,8 +296,10 @@ static void step_run(const struct scenario *scenario, struct results *results)
             rollout.traffic = verdict;
             has_outage |= verdict.state == SM_TRAFFIC_OUTAGE;
             const bool is_stuck = time >= SWITCH_TIME + scenario->bake + STUCK_TIME;
-            /* An app that always fails a fifth of its requests cannot be told from one in an outage. */
-            quick_assert(!is_stuck || (has_outage && fleet.hosts[0].error_rate > 0.15));
+            /* An app that always fails a fifth of its requests cannot be told from one in an outage. Nor can a hang
+             * of the only instance after a burst of errors, from which the planner would step back. */
+            quick_assert(!is_stuck || (has_outage &&
+                                       (fleet.hosts[0].error_rate > 0.15 || fleet.hosts[0].hangs)));
             is_over = is_stuck || sm_traffic_has_failed(&verdict) ||
                       (may_pass && time >= SWITCH_TIME + scenario->bake);
             results->seconds += HEARTBEAT;

@@ -1,16 +1,16 @@
-/* What a step accepts as evidence of success at SM_EVIDENCE_LEVEL. */
-#include "rollouts/traffic_judge.h"
+/* What a step accepts as evidence of success. */
 #include "unit/apps/traffic_fixture.h"
 
 static const struct load refusing = {.requests = 100, .declined = 100, .latency_ms = 10};
 static const struct load poor = {.requests = 100, .errors = 15, .latency_ms = 10};
 static const struct load unreadable = {.is_unreadable = true};
 
+enum { OVERDUE = LONG + STEP }; /* after so many intervals, a step without evidence is paused */
+
 static void evidence_open(void)
 {
     traffic_open();
-    (void)apply((struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
-                                    .feature_level.level = SM_EVIDENCE_LEVEL});
+    evidence_enable();
     for (uint32_t i = 0; i < COUNT; i++) {
         hosts[i].has_declined = true;
     }
@@ -37,9 +37,9 @@ START_TEST(lull_and_new_leader_keep_a_bad_score)
     change_start("1,pause", COUNT, _i % 3 == 2 ? poor : failing);
     serve(lengths[_i % 3]);
     loads[1] = loads[2] = idle;
-    expect_after(LONG, "running 1 2111", SM_TRAFFIC_SUSPECT);
+    expect_after(OVERDUE, "paused/inconclusive 1 2111", SM_TRAFFIC_SUSPECT);
     leader_change();
-    expect_after(LONG, "running 1 2111", SM_TRAFFIC_SUSPECT);
+    expect_after(OVERDUE, "paused/inconclusive 1 2111", SM_TRAFFIC_SUSPECT);
     loads[1] = good;
     loads[2] = recovers ? good : poor;
     expect_after(STEP, recovers ? "paused/pause 2 2111" : "failed/traffic 1 1111",
@@ -70,17 +70,6 @@ START_TEST(lull_that_the_canary_reports_first_passes)
 }
 END_TEST
 
-START_TEST(lull_keeps_a_loss_open)
-{
-    change_start("1,pause", COUNT, good);
-    serve(WARM_UP + 3);
-    loads[2] = idle;
-    serve(3);
-    loads[1] = idle;
-    expect_after(LONG, "running 1 2111", SM_TRAFFIC_SUSPECT);
-}
-END_TEST
-
 /* Nothing is scored: the app has no baseline, or the failures look like an outage because they follow good requests. */
 START_TEST(new_leader_keeps_failures_that_were_not_scored)
 {
@@ -89,32 +78,15 @@ START_TEST(new_leader_keeps_failures_that_were_not_scored)
     change_start("1", 1, good);
     serve(_i == 0 ? 0 : STEP);
     loads[2] = (struct load){.requests = 100, .errors = 100, .latency_ms = 10};
-    serve(3);
+    serve(2);
     loads[2] = idle;
-    expect_after(LONG, "running 1 2", SM_TRAFFIC_SUSPECT);
+    expect_after(OVERDUE, "paused/inconclusive 1 2", SM_TRAFFIC_SUSPECT);
     leader_change();
-    expect_after(LONG, "running 1 2", SM_TRAFFIC_SUSPECT);
+    expect_after(OVERDUE, "paused/inconclusive 1 2", SM_TRAFFIC_SUSPECT);
     loads[2] = good;
-    expect_after(_i == 0 ? STEP : 2 * STEP, "succeeded 1 2", /* an outage must also stay away */
-                 _i == 0 ? SM_TRAFFIC_NO_STABLE : SM_TRAFFIC_COMPARING);
-}
-END_TEST
-
-/* The fix fails like the stable version at first, and the stable instance ends before ten intervals are compared. */
-START_TEST(fix_without_a_baseline_passes_on_its_own_requests)
-{
-    fleet.definition.policy.warm_up_ms = 0;
-    loads[1] = idle;
-    change_start("1,pause", 2, failing);
-    loads[1] = failing;
-    serve(3);
-    loads[2] = good;
-    serve(3);
-    ck_assert(rollout_now().traffic.is_suspect);
-    leave(1);
-    hosts[1].has_left = true;
-    serve(LONG);
-    ck_assert_uint_eq(rollout_now().step, 1);
+    /* Without a baseline, nothing can be compared, so only a person can clear the candidate. */
+    expect_after(2 * STEP, _i == 0 ? "paused/inconclusive 1 2" : "succeeded 1 2",
+                 _i == 0 ? SM_TRAFFIC_SUSPECT : SM_TRAFFIC_COMPARING);
 }
 END_TEST
 
@@ -172,54 +144,6 @@ START_TEST(declined_requests_pass_unless_successes_are_fewer)
 }
 END_TEST
 
-/* -- lost requests -- */
-
-START_TEST(requests_that_hang_or_vanish_fail_the_change)
-{
-    const struct load half = {.requests = 50, .latency_ms = 10};
-
-    change_start("1,100%", COUNT, good);
-    serve(_i / 2 == 0 ? 0 : WARM_UP + 4);
-    loads[2] = _i % 2 == 0 ? idle : half;
-    expect_after(2 * STEP, "failed/traffic 1 1111", SM_TRAFFIC_LOST);
-    const struct sm_traffic traffic = rollout_now().traffic;
-    ck_assert_uint_eq(traffic.stable.requests_count, _i % 2 == 0 ? 800 : 1600);
-    ck_assert_uint_le(traffic.candidate.requests_count, _i % 2 == 0 ? 0 : 1000);
-}
-END_TEST
-
-START_TEST(requests_that_go_to_other_instances_are_not_lost)
-{
-    change_start("1,pause", COUNT, (struct load){.requests = _i == 0 ? 40 : 0, .latency_ms = 10});
-    loads[1].requests += (100 - loads[2].requests) / 3;
-    if (_i == 0) {
-        expect_after(LONG, "paused/pause 2 2111", SM_TRAFFIC_COMPARING);
-    } else {
-        expect_state_within(2 * STEP, SM_TRAFFIC_UNVISITED);
-        ck_assert_uint_eq(rollout_now().step, 0);
-    }
-}
-END_TEST
-
-/* Its workers are all blocked, or a tenth of its requests never end. */
-START_TEST(active_requests_show_that_the_only_instance_hangs)
-{
-    hosts[0].has_active = true;
-    change_start("1", 1, _i == 0 ? idle : (struct load){.requests = 90, .hung = 10});
-    hosts[0].sample.active = 8;
-    expect_after(STEP, "failed/traffic 1 1", _i == 0 ? SM_TRAFFIC_LOST : SM_TRAFFIC_ERRORS);
-}
-END_TEST
-
-START_TEST(standby_canary_is_not_evidence)
-{
-    hosts[0].is_standby = true;
-    change_start("1,pause", COUNT, good);
-    expect_state_within(2 * STEP, SM_TRAFFIC_UNVISITED);
-    ck_assert_uint_eq(rollout_now().step, 0);
-}
-END_TEST
-
 /* -- the baseline -- */
 
 START_TEST(only_instance_is_compared_with_its_earlier_traffic)
@@ -249,7 +173,7 @@ START_TEST(only_instance_without_a_baseline_does_not_pass_while_it_fails)
 {
     loads[1] = idle;
     change_start("1", 1, (struct load){.requests = 100, .errors = _i == 0 ? 0 : 100});
-    expect_after(LONG, _i == 0 ? "succeeded 1 2" : "running 1 2",
+    expect_after(OVERDUE, _i == 0 ? "succeeded 1 2" : "paused/inconclusive 1 2",
                  _i == 0 ? SM_TRAFFIC_NO_STABLE : SM_TRAFFIC_SUSPECT);
 }
 END_TEST
@@ -311,37 +235,6 @@ START_TEST(past_counts_do_not_excuse_a_bad_candidate)
 }
 END_TEST
 
-/* -- outages -- */
-
-static enum traffic_harm harm_now(void)
-{
-    const struct sm_app app = app_of("a");
-
-    return traffic_harm_of(app_planner_traffic(fleet.planner, &app), &app.definition.policy,
-                           replica.time_ms);
-}
-
-START_TEST(only_a_lasting_outage_is_reported)
-{
-    if (_i == 0) {
-        change_start("1,100%", COUNT, good);
-        serve(WARM_UP + 3);
-    } else {
-        last_step_reach();
-    }
-    ck_assert_int_eq(harm_now(), TRAFFIC_WELL);
-    loads[1] = loads[2] = failing;
-    serve(4);
-    ck_assert_int_eq(rollout_now().traffic.state, SM_TRAFFIC_COMPARING);
-    ck_assert_int_eq(harm_now(), TRAFFIC_HARMED);
-    expect_state_within(STEP, SM_TRAFFIC_OUTAGE);
-    loads[1] = loads[2] = idle;
-    serve(STEP);
-    ck_assert_int_eq(harm_now(), TRAFFIC_HARM_UNKNOWN);
-    ck_assert_int_eq(rollout_now().state, SM_ROLLOUT_RUNNING);
-}
-END_TEST
-
 /* -- unreadable metrics -- */
 
 START_TEST(first_step_waits_until_the_metrics_can_be_read)
@@ -351,10 +244,12 @@ START_TEST(first_step_waits_until_the_metrics_can_be_read)
     fleet.definition.policy.bake_ms = 0;
     loads[1] = unreadable;
     change_start("1,pause", count, unreadable);
-    expect_after(LONG, count == 1 ? "running 1 2" : "running 1 2111", SM_TRAFFIC_UNREADABLE);
+    expect_after(OVERDUE, count == 1 ? "paused/inconclusive 1 2" : "paused/inconclusive 1 2111",
+                 SM_TRAFFIC_UNREADABLE);
     leader_change();
     wait_ms(TIMEOUT_MS);
-    expect_after(STEP, count == 1 ? "running 1 2" : "running 1 2111", SM_TRAFFIC_UNREADABLE);
+    expect_after(OVERDUE, count == 1 ? "paused/inconclusive 1 2" : "paused/inconclusive 1 2111",
+                 SM_TRAFFIC_UNREADABLE);
     loads[1] = loads[2] = good;
     serve(STEP + 2);
     ck_assert_uint_eq(rollout_now().step, 1);
@@ -392,22 +287,33 @@ START_TEST(verdict_needs_the_level_only_if_it_has_new_fields)
 }
 END_TEST
 
+/* -- unequal hosts -- */
+
+/* All hosts have served for 35 to 60 seconds, of which 30 were their warm-up. */
+START_TEST(slow_host_is_judged_against_its_own_short_past)
+{
+    const bool is_bad = _i % 2 == 1;
+
+    hosts[0].extra.latency_ms = 15;
+    fleet_start("1,pause", COUNT);
+    serve(WARM_UP + 1 + (uint32_t)_i / 2);
+    loads[2].latency_ms = is_bad ? 60 : 10;
+    push(V2);
+    expect_after(2 * STEP, is_bad ? "failed/traffic 1 1111" : "paused/pause 2 2111",
+                 is_bad ? SM_TRAFFIC_LATENCY : SM_TRAFFIC_COMPARING);
+}
+END_TEST
+
 TEST_SUITE(traffic_evidence)
 {
     tcase_add_checked_fixture(tcase, evidence_open, rollout_close);
     tcase_add_loop_test(tcase, lull_and_new_leader_keep_a_bad_score, 0, 6);
     tcase_add_test(tcase, lull_after_good_requests_passes);
     tcase_add_loop_test(tcase, lull_that_the_canary_reports_first_passes, 0, 2);
-    tcase_add_test(tcase, lull_keeps_a_loss_open);
     tcase_add_loop_test(tcase, new_leader_keeps_failures_that_were_not_scored, 0, 2);
-    tcase_add_test(tcase, fix_without_a_baseline_passes_on_its_own_requests);
     tcase_add_loop_test(tcase, loss_of_the_stable_instances_does_not_clear_a_bad_score, 0, 2);
     tcase_add_test(tcase, refusals_fail_a_change_until_the_margin_allows_them);
     tcase_add_loop_test(tcase, declined_requests_pass_unless_successes_are_fewer, 0, 3);
-    tcase_add_loop_test(tcase, requests_that_hang_or_vanish_fail_the_change, 0, 4);
-    tcase_add_loop_test(tcase, requests_that_go_to_other_instances_are_not_lost, 0, 2);
-    tcase_add_loop_test(tcase, active_requests_show_that_the_only_instance_hangs, 0, 2);
-    tcase_add_test(tcase, standby_canary_is_not_evidence);
     tcase_add_loop_test(tcase, only_instance_is_compared_with_its_earlier_traffic, 0, 4);
     tcase_add_loop_test(tcase, only_instance_without_a_baseline_does_not_pass_while_it_fails, 0, 2);
     tcase_add_loop_test(tcase, last_step_is_compared_with_the_baseline_even_by_a_new_leader, 0, 2);
@@ -415,7 +321,7 @@ TEST_SUITE(traffic_evidence)
     tcase_add_test(tcase, change_during_the_last_step_of_another_stays_on_one_instance);
     tcase_add_loop_test(tcase, new_leader_does_not_blame_a_canary_for_its_host, 0, 4);
     tcase_add_loop_test(tcase, past_counts_do_not_excuse_a_bad_candidate, 0, 3);
-    tcase_add_loop_test(tcase, only_a_lasting_outage_is_reported, 0, 2);
     tcase_add_loop_test(tcase, first_step_waits_until_the_metrics_can_be_read, 0, 2);
     tcase_add_loop_test(tcase, verdict_needs_the_level_only_if_it_has_new_fields, 0, 6);
+    tcase_add_loop_test(tcase, slow_host_is_judged_against_its_own_short_past, 0, 12);
 }

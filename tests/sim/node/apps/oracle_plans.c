@@ -48,13 +48,33 @@ static void review_pace(const struct review *it)
     }
 }
 
+/* Instances that are down may try the candidate beyond the step, if it works on another and no approval is ahead. */
+static bool may_cure(const struct review *it)
+{
+    const struct sm_app_steps *steps = &it->seen->rollout.steps;
+    uint32_t stable_count = 0;
+    uint32_t down_count = 0;
+
+    for (uint32_t i = 0; i < steps->count; i++) {
+        if (steps->items[i].unit == SM_APP_PAUSE) {
+            return false;
+        }
+    }
+    for (uint32_t i = 0; i < it->app->instances_count; i++) {
+        stable_count += it->seen->members[i].is_healthy && !fleet_has_chosen(it->seen, i);
+        down_count += !it->seen->members[i].is_healthy;
+    }
+    return it->seen->rollout.ready_count > 0 && down_count > stable_count;
+}
+
 static void review_exposure(const struct review *it)
 {
     uint32_t added_count = 0;
     uint32_t kept_count = 0;
 
     for (uint32_t i = 0; i < it->app->instances_count; i++) {
-        added_count += is_trying(it->after, i) && !fleet_has_chosen(it->before, i);
+        added_count += is_trying(it->after, i) && !fleet_has_chosen(it->before, i) &&
+                       (it->before->members[i].is_healthy || !may_cure(it));
         kept_count += is_trying(it->after, i) && is_trying(it->seen, i);
     }
     rollout_require(added_count == 0 ||
@@ -99,6 +119,8 @@ static void review_failure(const struct review *it)
         const struct trial *trial = &it->before->members[i].trial;
         has_cause |= fleet_has_chosen(it->before, i) && trial->was_healthy &&
                      (trial->may_be_blamed || trial_is_overdue(it->after, trial));
+        has_cause |= it->after->rollout.reason == SM_ROLLOUT_HARM &&
+                     it->before->rollout.harm.returns_count > 0 && !it->seen->members[i].is_healthy;
     }
     rollout_require(has_cause || is_given_up, it->app, "a rollout fails without a cause");
 }

@@ -184,7 +184,7 @@ bool rollout_needs_promotion(const struct app *app)
 {
     const struct sm_rollout *rollout = &app->states[sim_world->committed_last].fleet->rollout;
 
-    return rollout->reason == SM_ROLLOUT_PAUSE_STEP || rollout->pace.is_stalled;
+    return sm_rollout_awaits_person(rollout) || rollout->pace.is_stalled;
 }
 
 /* Many silent instances look like a network fault, which pauses rollouts for longer than a run lasts. */
@@ -207,7 +207,7 @@ static bool is_in_long_outage(struct world *world, const struct sm_root *root)
     return expired_count >= CHECK_CLOCK_MANY;
 }
 
-/* Pause steps and stalls are no exceptions here, because the authors promote them. */
+/* Pauses and stalls are no exceptions here, because the authors promote them. */
 bool rollout_has_settled(struct world *world, const struct app *app)
 {
     const struct app_state *state = &app->states[world->committed_last];
