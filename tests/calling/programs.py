@@ -1,17 +1,17 @@
 """Builds the programs of docs/guides/calling-services.md. Each function returns the program's command."""
-import re
 import shutil
 import subprocess
 from pathlib import Path
 
+from harness.manual import code_block
+
 HERE = Path(__file__).resolve().parent
-GUIDE = (HERE / "../../docs/guides/calling-services.md").read_text()
 SPRING_PACKAGES = """beans.factory.annotation boot boot.autoconfigure cloud.client.loadbalancer
     cloud.consul.serviceregistry context.event web.bind.annotation web.client""".split()
 
 
-def save(path, language, head=""):
-    path.write_text(head + re.search(rf"```{language}\n(.*?)```", GUIDE, re.S)[1])
+def save(path, head=""):
+    path.write_text(head + code_block("guides/calling-services.md", path.name))
     return str(path)
 
 
@@ -20,16 +20,16 @@ def run(folder, *words):
 
 
 def python(folder):
-    return ["/usr/bin/python3", save(folder / "service.py", "python")]
+    return ["/usr/bin/python3", save(folder / "service.py")]
 
 
 def node(folder):
     run(folder, HERE / "../clients/install.sh", folder)
-    return ["node", save(folder / "service.mjs", "javascript")]
+    return ["node", save(folder / "service.mjs")]
 
 
 def go(folder):
-    save(folder / "main.go", "go")
+    save(folder / "main.go")
     (folder / "go.mod").write_text("module service\nrequire github.com/hashicorp/consul/api v1.31.0\n")
     run(folder, "go", "build", "-mod=mod", "-buildvcs=false")
     return [str(folder / "service")]
@@ -37,8 +37,8 @@ def go(folder):
 
 def spring(folder):
     imports = "".join(f"import org.springframework.{name}.*;\n" for name in SPRING_PACKAGES)
-    save(folder / "application.yml", "yaml")
-    save(folder / "Service.java", "java", "package guide;\n" + imports)
+    save(folder / "application.yml")
+    save(folder / "Service.java", "package guide;\n" + imports)
     shutil.copyfile(HERE / "pom.xml", folder / "pom.xml")
     run(folder, "mvn", "-q", "-B", "dependency:copy-dependencies", "-DoutputDirectory=lib")
     run(folder, "javac", "-cp", "lib/*", "-d", ".", "Service.java")

@@ -10,13 +10,15 @@ from pathlib import Path
 
 import control_plane
 from harness.cases import Failure, cases_in, check, run_cases, same
+from harness.manual import code_block
 from harness.waiting import pause, wait_for, wait_for_value
 from kubelet_model import Kubelet, fetch
 from sandbox import BUILD, SOURCE, bundle_client, enter, run
 
 PAGE = (SOURCE / "docs/guides/kubernetes.md").read_text()
-INSTALL, LOGIN, DEPLOY, GOOD_CHANGE, BAD_CHANGE = re.findall(r"runs it -->\n```sh\n(.*?)```", PAGE, re.S)
-[DEPLOYMENT] = re.findall(r"```yaml\n(.*?)```", PAGE, re.S)
+INSTALL, LOGIN, DEPLOYMENT, DEPLOY, GOOD_CHANGE, BAD_CHANGE = (
+    code_block("guides/kubernetes.md", name)
+    for name in ("install", "login", "deployment", "deploy", "good-change", "bad-change"))
 [REPLACE] = re.findall(r"`(raftkv member replace .*?)`", PAGE)
 UPGRADE = "helm upgrade raftkv deploy/helm -n raftkv --reuse-values "
 

@@ -102,9 +102,9 @@ system_restart() { # N
 # ---- Checks ----
 
 # Prints the commands of a console block of the installed manual.
-manual_commands() { # NUMBER
+manual_commands() { # NAME
     on 1 'cat /usr/share/doc/raftkv/docs/operations/setup.md' |
-        awk -v number="$1" '/^```/ { shown = $0 == "```console" && ++count == number } shown && sub(/^\$ /, "")' |
+        awk -v name="<!-- block: $1 -->" '/^```/ { shown = last == name } { last = $0 } shown && sub(/^\$ /, "")' |
         grep .
 }
 
@@ -152,7 +152,7 @@ systems_boot_and_install_the_package() {
 
 three_commands_give_a_healthy_cluster() {
     local commands
-    commands=$(manual_commands 1)
+    commands=$(manual_commands create)
     on 1 "$commands"
     voters_are 'n1 n2 n3'
     cluster_is_healthy
@@ -190,7 +190,7 @@ machine_for_programs_runs_an_app() {
     local commands
     on 1 'sudo raftkv kv put config/shop.yaml "pool: 20"
         sudo raftkv app set shop/prod --layer config/shop.yaml --steps 1,100%'
-    commands=$(manual_commands 4)
+    commands=$(manual_commands invite-app)
     on 1 "$commands"
     not on $APP 'systemctl is-active raftkvd || systemctl is-enabled raftkvd'
     refused $APP 'Permission denied' 'sudo raftkv kv get greeting'
@@ -252,7 +252,7 @@ first_machine_is_replaced() {
     local commands
     systems_create 1
     on $APP 'tar -c private | ssh 10.0.0.1 sudo tar -C /etc/raftkv -x --no-same-owner'
-    commands=$(manual_commands 3)
+    commands=$(manual_commands replace-first)
     on 1 "$commands"
     voters_are 'n1 n2 n3 n4 n5'
     every_member_stores_backups

@@ -219,17 +219,17 @@ failed_start_and_missing_node_are_explained() {
 }
 
 # Prints a code block of the installed deployment guide, for root and with loopback addresses.
-guide_block() { # LANGUAGE NUMBER
-    awk -v start="\`\`\`$1" -v number="$2" '/^```/ { shown = $0 == start && ++count == number; next } shown' \
+guide_block() { # NAME
+    awk -v name="<!-- block: $1 -->" '/^```/ { shown = last == name; last = ""; next } { last = $0 } shown' \
         $EXAMPLES/../docs/operations/deploying.md | sed -e 's/^sudo //' -e 's/10\.0\.0\./127.0.0./g'
 }
 
 # The packaged service is n1. The app's program is a development node, because that serves /healthz.
 deployment_guide_leads_to_an_app_that_survives_a_bad_change() {
     cd "$(mktemp -d)" || exit
-    eval "$(guide_block sh 1)"
-    guide_block ini 1 >raftkv.conf
-    eval "$(guide_block sh 2)"
+    eval "$(guide_block keys)"
+    guide_block configuration >raftkv.conf
+    eval "$(guide_block install)"
     for i in 2 3; do
         systemd-run --same-dir --service-type=notify raftkvd --config $CONF --node-id n$i --data-dir n$i \
             --client-listen 127.0.0.$i:8500 --peer-listen 127.0.0.$i:8300 --tls-cert n$i.pem --tls-key n$i-key.pem \
@@ -238,17 +238,17 @@ deployment_guide_leads_to_an_app_that_survives_a_bad_change() {
     for i in 1 2 3; do
         eventually raftkv status --check --ca ca.pem --addr 127.0.0.$i
     done
-    eval "$(guide_block sh 3)"
+    eval "$(guide_block bootstrap)"
     eventually raftkv encryption status
     eventually raftkv acl token create --app probe # waits for the feature level
-    eval "$(guide_block sh 4)"
+    eval "$(guide_block define-app)"
 
     install /dev/stdin /usr/local/bin/shop <<'END'
 #!/bin/sh
 [ "$POOL" -gt 0 ] && exec raftkvd --dev --client-listen 127.0.0.1:8080 --peer-listen 127.0.0.1:8380
 END
     sed 's/10\.0\.0\./127.0.0./g' $EXAMPLES/shop.service >shop.service
-    eval "$(guide_block sh 5)"
+    eval "$(guide_block install-app)"
     eventually says '^Healthy: +1 of 1' raftkv app status shop/prod
     raftkv kv put config/shop.yaml 'pool: 0'
     eventually says '^Held back: +pool' raftkv app status shop/prod

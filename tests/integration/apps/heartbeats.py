@@ -15,9 +15,9 @@ from typing import Any
 
 from harness.cases import cases_in, check, run_cases, same
 from harness.cluster import Cluster
+from harness.manual import code_block
 from harness.waiting import wait_for
 
-MANUAL = Path(__file__).resolve().parents[3] / "docs/reference/heartbeats.md"
 ROOT = "11111111-1111-4111-8111-111111111111"
 TURNS, POOL = itertools.count(), ThreadPoolExecutor()
 
@@ -354,7 +354,7 @@ def test_loop_in_the_manual() -> None:
     for name, text in ("apply", "grep -v bad > new && mv new settings"), ("healthy", "true"):
         Path(name).write_text(f"#!/bin/sh\n{text}\n")
         Path(name).chmod(0o755)
-    script = MANUAL.read_text().split("```sh\n")[1].split("```")[0]
+    script = code_block("reference/heartbeats.md", "client")
     environment = dict(os.environ, RAFTKV_ADDR=cluster.nodes[0].client, RAFTKV_TOKEN=app.token, no_proxy="*")
     with subprocess.Popen(["setpriv", "--pdeathsig", "KILL", "sh", "-c", script, "sh", "shell", "8080"],
                           env=environment, start_new_session=True) as loop:

@@ -12,12 +12,12 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from harness.cases import check, same
+from harness.manual import code_block
 from harness.processes import free_port
 from harness.waiting import wait_for, wait_for_value
 from running import run_all
 from running_shop import Shop, cli, text
 
-GUIDE = Path(__file__).resolve().parents[3] / "docs/guides/programs.md"
 # The copies share one host here, and may lack the permission for nginx's default folders.
 NGINX_EDITS = {
     "listen 8080;": "include /proc/self/cwd/listen.conf;",
@@ -44,7 +44,7 @@ def get(port: int, path: str = "/") -> str:
 
 
 def commands_of(heading: str) -> list[str]:
-    return re.findall(r"```sh\n(.*?)```", GUIDE.read_text().split(f"\n## {heading}\n")[1], re.S)[:2]
+    return [code_block("guides/programs.md", f"{heading}, {step}") for step in ("define", "run")]
 
 
 class Recipe:
