@@ -1,8 +1,8 @@
-# The RaftKV HTTP API. After editing this file, run `make update-api-docs` to regenerate docs/reference/api.md.
+# The RaftKV HTTP API. After editing this file, run `make update-api-docs` to regenerate docs/reference/api.
 #
 # The api_openapi unit test compares this file with the route tables. It reads the file line by line, so indent by
 # two spaces, use flow style only in schemas and examples, and list an operation's parameters only as references.
-# Links in descriptions are relative to this file. The first sentence of a tag's description is its heading in api.md.
+# Links in descriptions are relative to this file. The first sentence of a tag's description is the title of its page.
 openapi: 3.0.3
 
 info:

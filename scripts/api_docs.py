@@ -1,14 +1,16 @@
-"""Generates docs/reference/api.md from openapi.yaml and writes the page to standard output.
+"""Generates the HTTP API reference from openapi.yaml: DIRECTORY/api.md and the pages in DIRECTORY/api.
 
-    api_docs.py OPENAPI_FILE
+    api_docs.py OPENAPI_FILE DIRECTORY
 
-`make update-api-docs` updates the page, and scripts/check-api-docs fails when the page is out of date.
+`make update-api-docs` updates docs/reference, and scripts/check-api-docs fails when that is out of date.
 """
 import collections
 import json
+import os
 import re
 import sys
 import textwrap
+from pathlib import Path
 from typing import Any, Iterator, NamedTuple
 
 import yaml
@@ -26,18 +28,16 @@ PARAMETER_GROUPS = {
     "Tenancy": ["ns", "partition", "peer", "sameness-group"],
 }
 EXAMPLE_WIDTH = 110
+NOTICE = "<!-- Generated from openapi.yaml. Edit that file and run `make update-api-docs`. -->"
 PREAMBLE = """\
-<!-- Generated from openapi.yaml. Do not edit this page; edit that file and run `make update-api-docs`. -->
-
 # HTTP API reference
 
-This page is generated from the OpenAPI document [openapi.yaml](openapi.yaml), from which you can also
+This reference is generated from the OpenAPI document [openapi.yaml](openapi.yaml), from which you can also
 generate a client. A body is JSON unless it is marked as text or has another media type.
-Fields in **bold** are required in requests and always present in responses."""
+Fields in **bold** are required in requests and always present in responses.
+[Keys over HTTP](docs/guides/keys-over-http.md) is a tutorial."""
 SAMPLES_SETUP = """\
-The everyday operations have an example with `curl`, in which `...` stands for omitted output.
-[Keys over HTTP](docs/guides/keys-over-http.md) is a tutorial. A node serves clients on port 8500 by default.
-The examples write data, so they use a temporary node on port 8509 instead:
+The examples use a temporary node on port 8509 instead of the usual 8500. `...` stands for omitted output.
 
 ```sh
 raftkvd --dev --client-listen 127.0.0.1:8509 --peer-listen 127.0.0.1:8309 2>dev.log &
@@ -174,7 +174,7 @@ def parameter_heading(parameter: Object) -> str:
     return f"`{parameter['name']}` {parameter['in']} parameter"
 
 
-class Page:
+class Reference:
     def __init__(self, document: Object) -> None:
         self.document = document
         self.components = document["components"]
@@ -183,11 +183,12 @@ class Page:
         self.parameter_uses = collections.Counter(
             referenced_name(item) for _, spec in self.operations for item in spec.get("parameters", []))
 
-    def topics(self) -> Iterator[tuple[str, str, list[Operation]]]:
-        """Yields the heading, the introduction and the operations of each tag."""
+    def topics(self) -> Iterator[tuple[str, str, str, list[Operation]]]:
+        """Yields the name, the heading, the introduction and the operations of each tag."""
         for tag in self.document["tags"]:
             heading, introduction = re.split(r"\.\s", tag["description"], maxsplit=1)
-            yield heading, introduction, [op for op in self.operations if tag["name"] in op.spec["tags"]]
+            operations = [op for op in self.operations if tag["name"] in op.spec["tags"]]
+            yield tag["name"], heading, introduction, operations
 
     def parameter_link(self, name: str) -> str:
         parameter = self.components["parameters"][name]
@@ -233,7 +234,7 @@ class Page:
 
     def operation(self, operation: Operation) -> Blocks:
         spec = operation.spec
-        yield f"### {spec['summary']}"
+        yield f"## {spec['summary']}"
         yield f"`{operation.request}`"
         yield spec.get("description", "")
         yield from code_samples(spec)
@@ -242,29 +243,35 @@ class Page:
             yield from message_blocks("Request body", body)
         yield from self.responses(spec)
 
-    def shared_definitions(self) -> Blocks:
-        yield "## Shared parameters"
+    def shared_parameters(self) -> Blocks:
+        yield "# Shared parameters"
         yield table(["Group", "Parameters"], [[group, ", ".join(map(self.parameter_link, members))]
                                               for group, members in PARAMETER_GROUPS.items()])
         for name, parameter in sorted(self.components["parameters"].items(), key=lambda p: p[0].lower()):
             if self.parameter_uses[name] > 1:
-                yield f"### {parameter_heading(parameter)}"
+                yield f"## {parameter_heading(parameter)}"
                 yield f"Type: {type_name(parameter['schema'])}."
                 yield parameter["description"]
-        yield "## Response headers"
+
+    def headers(self) -> Blocks:
+        yield "# Response headers"
         for name, header in sorted(self.components["headers"].items()):
-            yield f"### `{name}` header"
+            yield f"## `{name}` header"
             yield f"Value: {type_name(header['schema'])}."
             yield header["description"]
-        yield "## Shared responses"
+
+    def shared_responses(self) -> Blocks:
+        yield "# Shared responses"
         for name, response in sorted(self.components["responses"].items()):
-            yield f"### {name} response"
+            yield f"## {name} response"
             statuses = {status for _, spec in self.operations for status, use in spec["responses"].items()
                         if referenced_name(use) == name}
             yield from message_blocks("Status " + " or ".join(sorted(statuses)), response)
-        yield "## Schemas"
+
+    def schemas(self) -> Blocks:
+        yield "# Schemas"
         for name, schema in sorted(self.components["schemas"].items()):
-            yield f"### {name} schema"
+            yield f"## {name} schema"
             if type_name(schema) != "object":
                 yield f"Type: {type_name(schema)}."
             yield schema.get("description", "")
@@ -272,44 +279,72 @@ class Page:
             if schema.get("example") and schema["type"] != "string":
                 yield f"```json\n{format_json(schema['example'])}\n```"
 
-    def blocks(self) -> Blocks:
+    def overview(self) -> Blocks:
         introduction, _, conventions = self.document["info"]["description"].partition("\n## ")
-        sections = ["Conventions", "Shared parameters", "Response headers", "Shared responses", "Schemas"]
+        headings = [heading for _, heading, _, _ in self.topics()]
+        headings += ["Shared parameters", "Response headers", "Shared responses", "Schemas"]
         yield PREAMBLE
         yield introduction
-        yield SAMPLES_SETUP
-        yield "## Index"
-        yield f"General sections: {', '.join(link(name, name) for name in sections)}."
-        for heading, _, operations in self.topics():
-            yield table([link(heading, heading), "Request"],
-                        [[link(spec["summary"], spec["summary"]), f"`{request}`"]
-                         for request, spec in operations])
+        yield "\n".join(f"- {link(heading, heading)}" for heading in headings)
         yield "## Conventions"
         yield "### " + conventions.replace("\n## ", "\n### ")
-        for heading, introduction, operations in self.topics():
-            yield f"## {heading}"
-            yield introduction
-            for operation in operations:
-                yield from self.operation(operation)
-        yield from self.shared_definitions()
+
+    def topic(self, heading: str, introduction: str, operations: list[Operation]) -> Blocks:
+        yield f"# {heading}"
+        yield introduction
+        yield f"The API's {link('conventions', 'Conventions')} apply to every operation."
+        yield table(["Operation", "Request"],
+                    [[link(spec["summary"], spec["summary"]), f"`{request}`"]
+                     for request, spec in operations])
+        if any("x-codeSamples" in spec for _, spec in operations):
+            yield SAMPLES_SETUP
+        for operation in operations:
+            yield from self.operation(operation)
+
+    def pages(self) -> Iterator[tuple[str, Blocks]]:
+        yield "api.md", self.overview()
+        for name, heading, introduction, operations in self.topics():
+            yield f"api/{name}.md", self.topic(heading, introduction, operations)
+        yield "api/parameters.md", self.shared_parameters()
+        yield "api/headers.md", self.headers()
+        yield "api/responses.md", self.shared_responses()
+        yield "api/schemas.md", self.schemas()
 
 
-def render(document: Object) -> str:
-    page = "\n\n".join(block.strip() for block in Page(document).blocks() if block) + "\n"
-    anchors = collections.Counter(map(anchor, re.findall(r"^##+ (.*)", page, re.M)))
-    for target in re.findall(r"\]\((#[^)]*)\)", page):
-        if anchors[target] != 1:
-            sys.exit(f"api_docs.py: the link {target} must match one heading, but matches {anchors[target]}")
-    # Links in openapi.yaml are relative to the top of the source tree; the page is in docs/reference.
-    page = page.replace("](docs/reference/", "](").replace("](docs/", "](../")
-    return page.replace("](openapi.yaml", "](../../openapi.yaml")
+def resolve_links(page: str, text: str, places: dict[str, list[str]]) -> str:
+    """Makes links relative to `page`. Until now, each is a path from the top of the source tree, or the
+    anchor of a heading on any page of the reference. `places` maps those anchors to their paths."""
+    def resolve(match: re.Match[str]) -> str:
+        found = places.get(match[0], []) if match[0].startswith("#") else [match[0]]
+        if len(found) != 1:
+            sys.exit(f"api_docs.py: the link {match[0]} must match one heading, but matches {len(found)}")
+        return match[0] if found[0].startswith(page) else os.path.relpath(found[0], os.path.dirname(page))
+    return re.sub(r"(?<=\]\()[^):]+(?=\))", resolve, text)
+
+
+def render(document: Object) -> dict[str, str]:
+    pages = {name: "\n\n".join(block.strip() for block in (NOTICE, *blocks) if block) + "\n"
+             for name, blocks in Reference(document).pages()}
+    places = collections.defaultdict(list)
+    for name, text in pages.items():
+        prose = re.sub(r"```.*?```", "", text, flags=re.S)
+        title, *sections = map(anchor, re.findall(r"^#+ (.*)", prose, re.M))
+        places[title].append(f"docs/reference/{name}")
+        for section in sections:
+            places[section].append(f"docs/reference/{name}{section}")
+    return {name: resolve_links(f"docs/reference/{name}", text, places) for name, text in pages.items()}
 
 
 def main() -> None:
-    if len(sys.argv) != 2:
-        sys.exit("usage: api_docs.py OPENAPI_FILE")
-    with open(sys.argv[1], encoding="utf-8") as file:
-        sys.stdout.buffer.write(render(yaml.safe_load(file)).encode())
+    if len(sys.argv) != 3:
+        sys.exit("usage: api_docs.py OPENAPI_FILE DIRECTORY")
+    source, directory = map(Path, sys.argv[1:])
+    pages = render(yaml.safe_load(source.read_text("utf-8")))
+    (directory / "api").mkdir(exist_ok=True)
+    for old in directory.glob("api/*.md"):
+        old.unlink()
+    for name, text in pages.items():
+        (directory / name).write_text(text, "utf-8")
 
 
 if __name__ == "__main__":

@@ -4,10 +4,10 @@
 Run it from a build directory, with the source directory in $srcdir. Without arguments it fails if a
 file is out of date; with --write it updates the files.
 
-- In cli.md and configuration.md it fills in the blocks marked "generated". The rest is edited by hand.
-  A block may name one raftkv command, or a group of commands that then share a section.
+- In configuration.md, cli.md and the pages that cli.md lists, it fills in the blocks marked "generated". The
+  rest is edited by hand. A block may name one raftkv command, or several that then share a section.
 - In etc/raftkv.conf it replaces everything from the first "###" heading on.
-- It converts the two Markdown pages into man pages. A comment "man: NAME" in a page sends the text
+- It converts the Markdown pages into man pages. A comment "man: NAME" in a page sends the text
   that follows to that man page.
 """
 import os
@@ -22,7 +22,9 @@ from pathlib import Path
 # Each entry of a help section is a term and the lines that are indented under it.
 Entries = list[tuple[str, list[str]]]
 
-PAGES = ("docs/reference/cli.md", "docs/reference/configuration.md")
+CLI_PAGE = "docs/reference/cli.md"
+SERVER_PAGE = "docs/reference/configuration.md"
+COMMANDS_PLACE = "<!-- the man page has the commands here -->"
 CONF = "etc/raftkv.conf"
 MAN_PAGES = {
     "raftkv.1": "command-line client for a RaftKV cluster",
@@ -97,8 +99,9 @@ def common_flags(flags: dict[str, Entries]) -> Entries:
     return sorted(common, key=lambda entry: entry[0].lstrip("-"))
 
 
-def flags_markdown(name: str, synopsis: str, flags: Entries, described: dict[tuple[str, str], str]) -> str:
-    """Describes the flags of a section, except common flags and several that an earlier section has.
+def flags_markdown(name: str, synopsis: str, flags: Entries, described: dict[tuple[str, str], str],
+                   marked: dict[str, str]) -> str:
+    """Describes the flags of a section, except common flags and several that its page has already described.
 
     `described` maps a term and its text to the first section that has them.
     """
@@ -111,8 +114,9 @@ def flags_markdown(name: str, synopsis: str, flags: Entries, described: dict[tup
         names = [re.split("[ ,]", term)[0] for term in entries]
         if section == COMMON:
             names = [flag for flag in names if flag not in re.findall(r"-[a-z-]+", synopsis)]
-            notes += [f"Further [common flags](#common-flags): `{'`, `'.join(names)}`."] if names else []
-        elif section == name or len(names) == 1:
+            if names:
+                notes.append(f"Further [common flags](../cli.md#common-flags): `{'`, `'.join(names)}`.")
+        elif section == name or len(names) == 1 or marked.get(section) != marked.get(name):
             rows += entries.items()
         else:
             link = f"[{section}](#{section.replace(' ', '-')})"
@@ -120,8 +124,8 @@ def flags_markdown(name: str, synopsis: str, flags: Entries, described: dict[tup
     return (f"\n{table('Flag', sorted(rows))}" if rows else "") + (f"\n{' '.join(notes)}\n" if notes else "")
 
 
-def client_blocks(marked: list[str]) -> dict[str, str]:
-    """Returns the blocks about raftkv. `marked` has the names of the existing blocks, in page order."""
+def client_blocks(marked: dict[str, str]) -> dict[str, str]:
+    """Returns the blocks about raftkv. `marked` maps the existing blocks to their pages, in reading order."""
     usage, sections = read_help("./raftkv", "help", "--all")
     blocks = {"raftkv usage": f"```text\n{usage}\n```\n",
               "raftkv global flags": table("Flag", sections["Global flags"]),
@@ -133,7 +137,7 @@ def client_blocks(marked: list[str]) -> dict[str, str]:
     common = common_flags(flags)
     blocks[COMMON] = table("Flag", common)
     described = {(term, lines[0]): COMMON for term, lines in common}
-    for name in marked + list(commands):
+    for name in [*marked, *commands]:
         members = {key: commands.pop(key) for key in list(commands) if f"{key} ".startswith(f"{name} ")}
         if not members:
             continue
@@ -142,7 +146,8 @@ def client_blocks(marked: list[str]) -> dict[str, str]:
         summaries = [(key.removeprefix(f"{name} "), lines) for key, (_, lines) in members.items()]
         summary = " ".join(members[name][1]) + "\n" if name in members else table("Subcommand", summaries)
         accepted = [flag for key in members for flag in flags[key]]
-        blocks[name] = f"### {name}\n\n{code}{summary}{flags_markdown(name, synopsis, accepted, described)}"
+        blocks[name] = f"## {name}\n\n{code}{summary}"
+        blocks[name] += flags_markdown(name, synopsis, accepted, described, marked)
     return blocks
 
 
@@ -189,11 +194,20 @@ def man_page(name: str, page: str, markdown: str) -> str:
                       ".SH SEE ALSO", others, ""])
 
 
+def joined_cli_page(overview: str, command_pages: list[str]) -> str:
+    """Returns cli.md with the pages of the commands as its sections."""
+    text = re.sub(r"^(#+ )", r"#\1", "\n".join(command_pages), flags=re.M)
+    text = re.sub(r"\]\((?!#)([^)]*)", lambda link: "](" + os.path.normpath("cli/" + link[1]), text)
+    return re.sub(r"\]\(cli[./][^)#]*#?", "](#", overview.replace(COMMANDS_PLACE, text))
+
+
 def generate(source: Path) -> dict[str, str]:
     usage, sections = read_help("./raftkvd", "--help")
     groups = {heading: entries for heading, entries in sections.items() if heading.endswith(" settings")}
-    pages = {page: (source / page).read_text("utf-8") for page in PAGES}
-    marked = [block[2] for text in pages.values() for block in GENERATED.finditer(text)]
+    listed = re.findall(r"^- \[.*\]\((cli/\w+\.md)\)$", (source / CLI_PAGE).read_text("utf-8"), re.M)
+    command_pages = [f"docs/reference/{name}" for name in listed]
+    pages = {page: (source / page).read_text("utf-8") for page in (CLI_PAGE, *command_pages, SERVER_PAGE)}
+    marked = {block[2]: page for page, text in pages.items() for block in GENERATED.finditer(text)}
     blocks = client_blocks(marked) | {"raftkvd usage": f"```text\n{usage}\n```\n",
                                       "raftkvd flags": table("Flag", sections["Flags"]),
                                       "raftkvd settings": settings_markdown(groups),
@@ -205,8 +219,10 @@ def generate(source: Path) -> dict[str, str]:
     files = {CONF: (source / CONF).read_text("utf-8").split("###")[0] + settings_conf(groups)}
     for page, text in pages.items():
         files[page] = GENERATED.sub(lambda block: f"{block[1]}\n{blocks[block[2]]}\n{block[3]}", text)
+    cli_text = joined_cli_page(files[CLI_PAGE], [files[page] for page in command_pages])
+    for page, text in (CLI_PAGE, cli_text), (SERVER_PAGE, files[SERVER_PAGE]):
         for name in re.findall(r"<!-- man: (\S+) -->", text):
-            files[f"docs/man/{name}"] = man_page(name, page, files[page])
+            files[f"docs/man/{name}"] = man_page(name, page, text)
     return files
 
 

@@ -14,5 +14,4 @@ sed -i "/ersion: /s/$old/$1/" deploy/helm/Chart.yaml
 sed -i "/^version = /s/$old/$1/" clients/python/pyproject.toml
 # Descriptions that mention a release must keep its number.
 sed -i -E "/^ *version: |^ *RaftKV $old\$|\"[^\"]*${old}[^\"]*\"/s/([ \"])$old([^.0-9]|\$)/\\1$1\\2/g" openapi.yaml
-python3 scripts/api_docs.py openapi.yaml >docs/reference/api.md.tmp
-mv docs/reference/api.md.tmp docs/reference/api.md
+python3 scripts/api_docs.py openapi.yaml docs/reference

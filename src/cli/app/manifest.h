@@ -1,4 +1,4 @@
-/* manifest.h -- reads the YAML file of `raftkv app apply`. docs/reference/cli.md defines its format.
+/* manifest.h -- reads the YAML file of `raftkv app apply`. docs/reference/cli/apps.md defines its format.
  *
  * Thread: the main one.
  */

@@ -1,6 +1,6 @@
 /* merge_patch.h -- builds a JSON merge patch (RFC 7396) from arguments such as `db.pool=30`.
  *
- * docs/reference/cli.md defines the syntax. Thread: the main one.
+ * docs/reference/cli/kv.md defines the syntax. Thread: the main one.
  */
 #ifndef RK_CLI_KV_MERGE_PATCH_H
 #define RK_CLI_KV_MERGE_PATCH_H

@@ -1,6 +1,6 @@
 /* setting_name.h -- finds the setting that a name such as `servers[0].port` means in a stored value.
  *
- * docs/reference/cli.md defines the rules. A name ends at the first = without a backslash. Thread: any. */
+ * docs/reference/cli/kv.md defines the rules. A name ends at the first = without a backslash. Thread: any. */
 #ifndef RK_CLI_KV_SETTING_NAME_H
 #define RK_CLI_KV_SETTING_NAME_H
 
