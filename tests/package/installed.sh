@@ -221,7 +221,7 @@ failed_start_and_missing_node_are_explained() {
 # Prints a code block of the installed deployment guide, for root and with loopback addresses.
 guide_block() { # NAME
     awk -v name="<!-- block: $1 -->" '/^```/ { shown = last == name; last = ""; next } { last = $0 } shown' \
-        $EXAMPLES/../docs/operations/deploying.md | sed -e 's/^sudo //' -e 's/10\.0\.0\./127.0.0./g'
+        $EXAMPLES/../docs/operations/manual-setup.md | sed -e 's/^sudo //' -e 's/10\.0\.0\./127.0.0./g'
 }
 
 # The packaged service is n1. The app's program is a development node, because that serves /healthz.
