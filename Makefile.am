@@ -69,7 +69,7 @@ $(filter %.o,$(compiled_files)): config.h
 mostlyclean-local:
 	-@rm -f $(header_lists)
 	-rm -f scripts/*.log.tap tests/*/*.log.tap tests/*/*/*.log.tap tests/*/*.trs tests/integration/faults/*.trs
-	-rm -rf kubernetes.log portable-client
+	-rm -rf kubernetes.log portable-client site
 	-rm -rf tests/integration/faults/rounds tests/integration/releases tests/clients/npm tests/openapi/npm tests/ui/npm
 	-rm -rf tests/openapi/generated
 	-rm -rf tests/libraries/venv

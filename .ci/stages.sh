@@ -242,6 +242,7 @@ stage_programs() {
     make_reporting check-metrics
     make_reporting check-openapi
     make_reporting check-ui
+    make_reporting check-site
     make_reporting check-portable-client
     make_reporting check-container
     conda_provide helm kubernetes-helm=4.2.0

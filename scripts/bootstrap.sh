@@ -1,12 +1,13 @@
 #!/bin/sh
-# bootstrap.sh [build|test|asan|clients|bench|ci] -- installs the packages needed to build and test on Debian 12 or 13.
+# bootstrap.sh [build|test|site|asan|clients|bench|ci] -- installs the packages needed to build and test on Debian 12 or 13.
 # Returns at once if none is missing. Servers that it installs are not started, now or at the next boot.
 #   build     only what the build and scripts/simulate_cluster.sh need
 #   test      only what scripts/check.sh needs without --all
+#   site      only MkDocs and what else make site needs
 #   asan      also clang and its sanitizers, for scripts/asan.sh
 #   clients   also the third-party programs that make check-clients and make check-openapi run
 #   bench     also etcd, unbound, valgrind and the load generators
-#   ci        also the clients, ccache, clang, Go, pip and the linters
+#   ci        also the clients, MkDocs, ccache, clang, Go, pip and the linters
 set -eu
 . "$(dirname "$0")/lib.sh"
 
@@ -18,6 +19,7 @@ check="$test universal-ctags mandoc shellcheck binutils patch python3-consul e2f
 if grep -qsx VERSION_CODENAME=bookworm /etc/os-release; then
     check="$check clang-format"
 fi
+site='mkdocs python3-cmarkgfm libjs-lunr'
 asan='clang libclang-rt-dev'
 ci='ccache xz-utils zsh fish clang-tidy flake8 mypy eslint node-v8-compile-cache
     node-typescript chromium prometheus debootstrap systemd-container musl-tools golang-go python3-pip python3-setuptools
@@ -37,11 +39,12 @@ case ${1:-} in
 '') missing=$(packages_missing $build $check) ;;
 build) missing=$(packages_missing $build) ;;
 test) missing=$(packages_missing $build $test) ;;
+site) missing=$(packages_missing $site) ;;
 asan) missing=$(packages_missing $build $check $asan) ;;
 clients) missing=$(packages_missing $build $check $clients) ;;
 bench) missing=$(packages_missing $build $check $bench) ;;
-ci) missing=$(packages_missing $build $check $asan $clients $ci) ;;
-*) die "usage: bootstrap.sh [build|test|asan|clients|bench|ci]" ;;
+ci) missing=$(packages_missing $build $check $asan $clients $site $ci) ;;
+*) die "usage: bootstrap.sh [build|test|site|asan|clients|bench|ci]" ;;
 esac
 [ -n "$missing" ] || exit 0
 
