@@ -68,7 +68,7 @@ info:
     The cluster remembers an idempotency key for the duration of `idempotency-window` (10 minutes by default). The
     cluster stores at most 65,536 idempotency keys. Near that limit, it rejects new keys with status 429, but only
     those of a client that holds more than eight times as many as remain free. A client is its ACL token, or else its
-    address. Below feature level 12, all new keys are rejected at the limit. No key is forgotten early, and a retry
+    address. No key is forgotten early, and a retry
     still receives its response. Reusing an idempotency key for a different request fails with status 422.
 
     ## Query parameters
@@ -1096,7 +1096,6 @@ paths:
       summary: Define an app
       description: |
         Creates the app or replaces its whole definition. The token needs `app:write`, and `key:read` on all layers.
-        Every member must support feature level 9.
 
         A definition that changes at most `Policy` and `After` needs no permission on layers, and may have `Hidden` layers as `GET`
         returns them. With `dry-run`, permission to read the definition replaces `app:write`.
@@ -2213,7 +2212,7 @@ paths:
       summary: Add a secret prefix
       description: |
         Makes the keys with this prefix secret. Access to them then takes an ACL rule at or below the prefix, or a
-        management token. This operation needs `acl:write`, and every member must support feature level 9.
+        management token. This operation needs `acl:write`.
       parameters:
         - $ref: "#/components/parameters/prefix"
         - $ref: "#/components/parameters/Idempotency-Key"
@@ -2364,8 +2363,7 @@ paths:
       summary: Set a schema
       description: |
         Requires every value that is written under the prefix to be well-formed and to satisfy the schema. This
-        operation needs `operator:write`. Every member must support feature level 7, or level 9 for a schema that
-        version 0.2.0 rejects.
+        operation needs `operator:write`.
 
         Existing keys stay unchanged. The response is the first page of a report on those that violate the new schema.
         Continue the report with `GET /v1/schema-check/{key}`, or with this operation if `dry-run` is set.
@@ -2597,8 +2595,7 @@ paths:
         A revert that exceeds the [limits](docs/reference/limits.md#key-history) fails with status 413. To revert in
         batches instead, read all pages of the plan with `restores`, and with the first page's `Index` as `cas`. Stop if
         a page has `Conflict` set. Then send the changes in requests with `recurse` and `cas` but without `to`. Each
-        batch is atomic on its own, can be repeated safely, and skips the keys that were written after `cas`. Batches
-        need feature level 9.
+        batch is atomic on its own, can be repeated safely, and skips the keys that were written after `cas`.
 
         With `to` and `limit`, a request reverts only the first keys, and the next one continues with the response's
         `ContinueAfter` as `start-after`. Such a series stops with status 410 if it evicts the versions that it needs.
@@ -2736,8 +2733,7 @@ paths:
         Changes the settings that the body names, and keeps the others. Disabling history discards it, and excluding
         a prefix discards the history of that prefix.
 
-        History is enabled in a new cluster and disabled in an upgraded one. Enabling it needs feature level 7 on
-        every member, and the cluster cannot be downgraded afterwards. Until history has been enabled for the first
+        History is enabled in a new cluster. Until history has been enabled for the first
         time, a request that changes other settings fails with status 409.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
@@ -3294,8 +3290,7 @@ paths:
       responses:
         "200":
           description: |
-            The backup was restored. `X-Consul-Index` is the index of all restored data. Before version 0.4, the body
-            is empty.
+            The backup was restored. `X-Consul-Index` is the index of all restored data.
           content:
             application/json:
               schema:
@@ -4796,9 +4791,6 @@ paths:
         a digest of the token, and responses show `<hidden>` unless that token's secret is readable.
         An update that sends `<hidden>` back keeps the token,
         and needs `acl:write`.
-
-        Variables, `Regexp`, `Failover` and `keep-id` require that every member supports feature level 6. Below that
-        level, `Token` and `RemoveEmptyTags` are dropped with a warning.
         `Connect`, `Peer`, `SamenessGroup`, and a `Namespace` or `Partition` other than `default`
         are rejected with status 400. Most other invalid definitions are rejected with status 500, as in Consul.
       parameters:
@@ -7868,7 +7860,7 @@ paths:
       operationId: aclConfigUpdate
       summary: Change the cluster's ACL settings
       description: |
-        Requires `acl:write` and feature level 9.
+        Requires `acl:write`.
       parameters:
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
@@ -8251,7 +8243,7 @@ components:
       in: header
       description: |
         RaftKV extension. The [start, the exits and a revert](docs/reference/heartbeats.md#starts-and-exits) of the instance's
-        process, as `name=value` pairs with commas between them. It is ignored below feature level 11.
+        process, as `name=value` pairs with commas between them.
       schema:
         type: string
       example: started=3277778a-440f-4907-227a-fc7fb2c39571
@@ -8565,7 +8557,6 @@ components:
       in: query
       description: |
         RaftKV extension. Keeps the cluster's current tokens and other ACL objects, and ignores those in the backup.
-        This parameter requires that every member supports feature level 5.
       schema:
         type: boolean
     insecure-peers:
@@ -8613,8 +8604,7 @@ components:
       name: keep
       in: query
       description: |
-        RaftKV extension. The instance returns to maintenance mode if it is deregistered and registers again. Has no effect
-        until all members support feature level 12.
+        RaftKV extension. The instance returns to maintenance mode if it is deregistered and registers again.
       schema:
         type: boolean
     for:
@@ -8640,9 +8630,6 @@ components:
         RaftKV extension. Deregisters the instance only if the `Notes` field of one of its checks equals this value
         (1 to 4,096 bytes). If each client registers with a unique `Notes` value, this parameter prevents one client
         from deregistering another client's instance that has the same ID.
-
-        This parameter requires feature level 5. During an upgrade, a member that still runs an older version
-        ignores the parameter and deregisters the instance unconditionally.
       schema:
         type: string
     env-separator:
@@ -9265,7 +9252,7 @@ components:
         type: string
     X-Raftkv-App-Turn:
       description: |
-        Sent with `instance` if the app has a rollout policy, from feature level 10 on. With `now`, the instance may
+        Sent with `instance` if the app has a rollout policy. With `now`, the instance may
         switch to this version. With `wait`, a running instance should keep its version, report it and read again.
       schema:
         type: string
@@ -10226,7 +10213,7 @@ components:
         OutsideSync:
           type: boolean
           description: |
-            Present and `true` for a transaction that was sent without `X-Raftkv-Sync: true`, at feature level 11 or later.
+            Present and `true` for a transaction that was sent without `X-Raftkv-Sync: true`.
         Flags:
           type: integer
           description: |
@@ -10332,7 +10319,7 @@ components:
           description: In the response to `GET`, present if the app's identity may not register the service.
         GrantService:
           type: boolean
-          description: In a request, grants an unchanged service to the app's identity if the token may write it. Needs feature level 10.
+          description: In a request, grants an unchanged service to the app's identity if the token may write it.
         Layers:
           type: array
           items:
@@ -11056,7 +11043,7 @@ components:
           description: Whether the lists are truncated, or empty because a layer of the app or of a predecessor is unreadable.
     AppRuns:
       type: object
-      description: The starts and exits of instances with the stable version. They are recorded from feature level 11 on.
+      description: The starts and exits of instances with the stable version.
       required: [Start, Exits, RollbackTo]
       properties:
         Start:
@@ -11406,7 +11393,7 @@ components:
         Job:
           type: string
           description: |
-            For a program that runs once, from feature level 10 on. `starting` asks for the candidate, and a read with
+            For a program that runs once. `starting` asks for the candidate, and a read with
             `instance` then shows whether the run has got it. `ended` passes the step if `Applied` is the candidate,
             and fails the rollout if `Rejected` is.
     KeptAppVersion:
@@ -11800,7 +11787,7 @@ components:
           $ref: "#/components/schemas/Unsigned"
         client_addresses:
           type: array
-          description: The `client-advertise` addresses of the members, from which `raftkv proxy` learns them. Since 0.6.0.
+          description: The `client-advertise` addresses of the members, from which `raftkv proxy` learns them.
           items:
             type: string
         encryption:
@@ -12182,7 +12169,7 @@ components:
           enum: ["on", "off", key-missing]
           description: |
             Whether the member encrypts its files. With `key-missing`, it cannot restart from its key file. Only the
-            leader reports this field, and not for members of version 0.3.0 or older.
+            leader reports this field.
         wants_vote:
           type: boolean
           description: This field is present only for a learner that will be promoted automatically.
@@ -12374,7 +12361,7 @@ components:
     NamedPorts:
       description: |
         Up to 64 ports with different names. Exactly one is the default, which becomes the instance's `Port` unless that is
-        set. Needs feature level 10.
+        set.
       type: array
       items:
         type: object
