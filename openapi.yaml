@@ -65,10 +65,9 @@ info:
     key, sent to any node, receives the original response. Each operation that accepts `Idempotency-Key` lists the
     header among its parameters. All other writes reject the header with status 400.
 
-    The cluster remembers an idempotency key for the duration of `idempotency-window` (10 minutes by default). The
-    cluster stores at most 65,536 idempotency keys. Near that limit, it rejects new keys with status 429, but only
-    those of a client that holds more than eight times as many as remain free. A client is its ACL token, or else its
-    address. No key is forgotten early, and a retry
+    The cluster remembers an idempotency key for the duration of `idempotency-window`. Near the
+    [limit](docs/reference/limits.md#keys-and-transactions) on their number, it rejects new keys with status 429, first
+    those of the client that holds the most. No key is forgotten early, and a retry
     still receives its response. Reusing an idempotency key for a different request fails with status 422.
 
     ## Query parameters
@@ -147,24 +146,14 @@ info:
     ## Requests from browsers
 
     A cross-origin write is rejected with status 403 unless its origin is listed in
-    `allowed-origins`. The node recognizes cross-origin requests by their `Sec-Fetch-Site` or `Origin` header.
-    A page from a listed origin gets CORS headers, so it can read, write and stream. No other page gets them.
-
-    A node that listens on a loopback address also protects against DNS rebinding. When a browser sends a write to
-    such a node, the `Host` header must contain the node's own name or a name listed in `allowed-hosts`. The node
-    rejects other host names with status 403. Requests that have an ACL token or come through a proxy are exempt from
-    the `Host` check.
+    `allowed-origins`. A node on a loopback address also checks `Host`, against DNS rebinding.
+    [Securing a cluster](docs/guides/securing-a-cluster.md#requests-from-browsers) has the rules, including those for CORS.
 
     ## Timeouts and connections
 
-    The request headers must arrive within 5 seconds. The body must arrive within 30 seconds. After the first 5
-    seconds, the client must send the body at a rate of at least 1 KiB/s. When a client uploads a backup, each MiB
-    must arrive within 30 seconds. If a request is too slow, the node responds with status 408 and closes the
-    connection without executing the request.
-
-    The node responds with status 431 and closes the connection if a request has more than 64 header fields or more
-    than about 18 KiB of headers. With libmicrohttpd 1.0, the header size limit is about 46 KiB, and cookies count
-    twice toward that limit.
+    A request that arrives too slowly gets status 408, and one whose headers are too large gets 431. The node then
+    closes the connection without executing the request. [Limits](docs/reference/limits.md#http-requests-and-connections)
+    has the times and sizes.
 
     A client that half-closes the connection after sending a request, as `nc -N` does, still receives the response.
     After a half-close, a blocking query returns the current data immediately, and an event stream ends.
