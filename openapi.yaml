@@ -1888,7 +1888,7 @@ paths:
       operationId: appPromote
       summary: Promote a rollout
       description: |
-        Continues a rollout that waits at a `pause` step, or with `all` makes its candidate stable. It also writes off
+        Continues a rollout that is inconclusive or at a `pause` step, or with `all` makes its candidate stable. It also writes off
         the instances that stall the app. Without a pause, a stall or parameters, it overrides the app's `Gate`. In a
         frozen app, it lets the running rollout go on, or else the deferred change begin. The token needs `app:write`.
       parameters:

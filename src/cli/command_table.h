@@ -136,7 +136,7 @@
       "List the versions of an app, newest first.")                                                \
     X("app", "promote", 1, 1, ARGS_LIST(ARGS_ALL, ARGS_NOW, ARGS_YES, ARGS_SHOW_SECRETS),          \
       cmd_app_promote, "NAME [--all [--now] [--yes] [--show-secrets]]",                            \
-      "Continue a rollout that waits at a `pause` step or for a freeze, or write off the "         \
+      "Continue a rollout that is inconclusive, frozen or at a `pause` step, or write off the "    \
       "instances that stall it.")                                                                  \
     X("app", "retry", 1, 1, NO_FLAGS, cmd_app_retry, "NAME",                                       \
       "Roll out the settings that are held back again.")                                           \
