@@ -519,8 +519,9 @@ static enum sm_plan_verdict judge(struct decision *it)
     }
     if (sm_rollout_is_active(rollout)) {
         const enum sm_plan_verdict verdict = rollout_judge(it);
-        /* A fault of the cluster does not delay a pause, which only a person ends. */
-        if (verdict == SM_PLAN_SUSPEND && rollout->reason == SM_ROLLOUT_PAUSE_STEP) {
+        /* At a pause step, `promote` is an approval, whatever else is in doubt. */
+        if ((verdict == SM_PLAN_SUSPEND || it->wait.cause == WAIT_INCONCLUSIVE) &&
+            rollout->reason == SM_ROLLOUT_PAUSE_STEP) {
             it->wait.cause = WAIT_PROMOTION;
         }
         return is_known(rollout, verdict) ? SM_PLAN_KEEP : verdict;
