@@ -8,6 +8,30 @@ cluster_new 1 --feature-level-max 12 --acl on --acl-default-policy allow --idemp
 cluster_start
 send 'acl/bootstrap?insecure-peers' "{\"BootstrapSecret\": \"$TOKEN\"}"
 
+# shellcheck disable=SC2317 # wait_for calls it
+is_inconclusive() { # APP
+    beat "$1" a passing "\"Traffic\": {\"Requests\": ${SEQUENCE[$1-a]}00, \"Errors\": 0, \"Seconds\": 0}"
+    beat "$1" b passing '"Traffic": {"Requests": 0, "Errors": 0, "Seconds": 0}'
+    status_has "$1" '.Rollout | .Reason == "inconclusive" and .Chosen == 0'
+}
+
+# Instance a was unwell, so b becomes the canary. It gets no requests, and the rollout steps back.
+inconclusive_record() { # APP
+    send "kv/$1.json" '{"pool": 1}'
+    send "apps/definition/$1" '{"Layers": [{"Name": "'"$1"'.json"}], "Policy": {"Steps": ["1", "pause"],
+        "Bake": "168h", "ReadyTimeout": "5s", "WarmUp": "0s", "TrafficInterval": "100ms"}}'
+    as "$TOKEN" 200 GET 1 "app/$1"
+    for status in passing passing critical passing; do
+        beat "$1" a $status
+        beat "$1" b
+    done
+    change "$1" '{"pool": 2}'
+    wait_for 60 "the pause" is_inconclusive "$1"
+    beat "$1" b
+    beat "$1" b
+    beat "$1" b
+}
+
 use_level_12() { # NAME
     send "kv/token-$1?cas=0" 1 -H "Idempotency-Key: $1"
     http PUT "$(url 1)/v1/kv/address-$1?cas=0" -d 1 -H "Idempotency-Key: $1"
@@ -18,6 +42,7 @@ use_level_12() { # NAME
     send "schema/$1/?format=properties" '{"required": ["pool"]}'
     send "kv/$1/data" pool=1
     send "apps/definition/$1" "{\"Layers\": [{\"Name\": \"$1/data\", \"Format\": \"properties\"}]}"
+    inconclusive_record "doubt-$1"
 }
 
 # An erasure takes a snapshot.

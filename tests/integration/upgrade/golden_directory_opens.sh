@@ -207,6 +207,10 @@ for name in in-snapshot in-log; do
     as "$TOKEN" 422 PUT 1 "kv/$name/data" -d size=2
     as "$TOKEN" 200 PUT 1 "kv/$name/data" -d pool=2
     expect_field "app/$name" '.pool | tonumber' 2
+    expect_field "apps/status/doubt-$name" '.Rollout | [.Reason, .Traffic.State, .Chosen]' '["inconclusive","unvisited",0]'
+    as "$TOKEN" 200 PUT 1 "apps/promote/doubt-$name"
+    wait_for 20 "the instance that was never unwell to be chosen" \
+        has_field "apps/timeline/doubt-$name?expanded" '.Events[-1].Instances[0].ID' "\"doubt-$name-b\""
 done
 node_stop 1
 
