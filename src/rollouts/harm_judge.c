@@ -168,10 +168,26 @@ static enum wait_cause step_back(struct inquiry *it)
     return WAIT_STEP_BACK;
 }
 
+/* The candidate works where the stable version does not, so the rollout must not withhold it. */
+static enum wait_cause candidate_clear(struct inquiry *it)
+{
+    it->harm = harm_baseline(it->tally, it->subject);
+    return WAIT_UNCHANGED;
+}
+
+/* Whether the latest switch may yet end the harm. A cure also needs time for a crashed program to start again. */
+static bool is_too_early(const struct inquiry *it)
+{
+    const uint64_t lasting_ms = survey_lasting_ms(it->subject);
+
+    return it->tally->fleet.uncured_count == 0 &&
+           (it->tally->undecided_count > 0 || (may_cure(it) && !has_lasted(it, 2 * lasting_ms)) ||
+            !survey_clock_has_run(&it->subject->clock, it->tally->last_ready_ms, lasting_ms));
+}
+
 static enum wait_cause suspect(struct inquiry *it)
 {
     const struct survey_tally *tally = it->tally;
-    const uint64_t lasting_ms = survey_lasting_ms(it->subject);
 
     if (calm_follow(it)) {
         phase_enter(it, SM_HARM_WATCHING);
@@ -180,19 +196,18 @@ static enum wait_cause suspect(struct inquiry *it)
     if (tally->ready_count + tally->undecided_count + tally->suspect_count == 0) {
         return WAIT_NONE; /* the step must first find a canary, and cannot pass without one */
     }
-    if (!has_lasted(it, lasting_ms)) {
+    if (!has_lasted(it, survey_lasting_ms(it->subject))) {
         return WAIT_HARM;
     }
-    /* The latest switch may yet end the harm. A cure also needs time for a crashed program to start again. */
-    const uint64_t since_ms =
-        rk_max_u64(tally->last_ready_ms, it->harm.since_ms + (may_cure(it) ? lasting_ms : 0));
-    const bool is_early = tally->undecided_count > 0 ||
-                          !survey_clock_has_run(&it->subject->clock, since_ms, lasting_ms);
-    if (is_harmed(it) && (!is_early || tally->fleet.uncured_count > 0 ||
-                          has_lasted(it, SUSPECTING_ROUNDS * sm_app_round_ms(it->policy)))) {
+    const bool has_cured = tally->fleet.cured_count > tally->fleet.uncured_count;
+    const bool is_overdue = has_lasted(it, SUSPECTING_ROUNDS * sm_app_round_ms(it->policy));
+    if (has_cured && is_overdue) {
+        return candidate_clear(it);
+    }
+    if (!has_cured && is_harmed(it) && (is_overdue || !is_too_early(it))) {
         return step_back(it);
     }
-    if (may_cure(it) && tally->fleet.uncured_count == 0) {
+    if (may_cure(it) && (has_cured || tally->fleet.uncured_count == 0)) {
         cures_plan(it);
     }
     return WAIT_HARM;
@@ -221,11 +236,9 @@ static enum wait_cause await_recovery(struct inquiry *it)
     if (!is_harmed(it) || !has_lasted(it, limit_ms)) {
         return WAIT_STEP_BACK;
     }
-    /* The candidate worked and the stable version does not, so the rollout must not withhold it. */
     if (!it->harm.is_outage &&
         (well_count(it->tally->fleet.peers) == 0 || are_requests_harmed(it->subject))) {
-        it->harm = harm_baseline(it->tally, it->subject);
-        return WAIT_UNCHANGED;
+        return candidate_clear(it);
     }
     phase_enter(it, SM_HARM_OUTLASTED);
     return WAIT_INCONCLUSIVE;

@@ -19,7 +19,8 @@
  * - Order. A write that has not been merged at the time of an abort or a rollback counts as a later change.
  * - Repeats. The search for settings that need each other may try a failed document a second time, but not a third.
  * - Operator (run.c). Progress needs an operator who answers a pause or a reported stall with `promote`, retries a fix that
- *   failed while instances were being killed, and uses `promote --all` if `app run` itself cannot live with the stable version.
+ *   failed while instances were being killed, and uses `promote --all` if `app run` itself cannot live with the stable version,
+ *   or if the late failures of that version have twice been taken for harm.
  * - Rollbacks (run.c). Under a liveness probe, a failing rollback may end in a reported stall if MaxFailures is not 0.
  */
 #include <string.h>

@@ -10,6 +10,7 @@ enum {
 };
 
 static uint64_t fixed_ms; /* when the operator last wrote or retried a fix */
+static bool is_fix_forced;
 
 void run_tick(void)
 {
@@ -113,7 +114,12 @@ static bool are_keys_in_effect(void)
         fixed_ms = world.now_ms;
         (void)cluster_control(SM_APP_RETRY, 0, false);
     }
-    if (effect == EFFECT_LATE_KILL ||
+    /* A stable version that fails some time after each start looks like harm that comes and goes. */
+    if (world.status.reason == SM_ROLLOUT_HARM && effect >= EFFECT_LATE_HANG &&
+        effect <= EFFECT_LATE_KILL) {
+        is_fix_forced = cluster_control(SM_APP_RETRY, 0, false);
+    }
+    if (is_fix_forced || effect == EFFECT_LATE_KILL ||
         (effect == EFFECT_INVALID && world.status.state == SM_ROLLOUT_WAITING)) {
         (void)cluster_control(SM_APP_PROMOTE_ALL, 0, false);
     }
@@ -137,6 +143,7 @@ static bool good_document_check(void)
     }
     world.counts[COUNT_RESCUE] += world.status.stable != 0 && serving_count(NULL) == 0;
     fixed_ms = world.now_ms;
+    is_fix_forced = false;
     cluster_write(keys);
     return run_await(are_keys_in_effect, PROGRESS, "all instances serve a good document");
 }

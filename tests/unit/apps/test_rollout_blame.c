@@ -95,7 +95,7 @@ START_TEST(next_change_goes_to_the_canary_that_still_runs_a_candidate)
     EXPECT("running 1 13");
     reject(1);
     push("{\"v\":4}");
-    tick();
+    wait_ms(0);
     ck_assert_uint_eq(target_of(0), 4);
     ck_assert_uint_ne(target_of(1), 4);
 }
