@@ -32,6 +32,8 @@ struct instance_facts {
     uint64_t deregistered_ms;
     uint64_t arrived_ms;    /* when it added to the serving fleet; 0 once it has replaced another */
     uint64_t lent_until_ms; /* it replaces one that counts as scaled in from then on */
+    uint64_t replaced_ms;   /* when a newcomer took its place */
+    uint64_t absent_ms;     /* when its `app run` was last not running */
     uint64_t served_ms;
     uint64_t alive_ms;
     bool has_legacy;   /* it loaded its version before a restore, or without the guarantees */
@@ -109,15 +111,19 @@ static uint32_t first_step(void)
 
 /* -- availability -- */
 
-/* Nothing shows which instance a newcomer replaces. One that turns out to be scaled in needs no replacement. */
+/* Nothing shows which instance a newcomer replaces. One that turns out to be scaled in needs no replacement. One that
+ * returns passes its replacement on to another that was absent too. */
 static bool replacement_take(const struct instance *absent)
 {
     const struct instance_facts *old = &facts.instances[absent->index];
 
     for (uint32_t i = 0; i < world.instances_count; i++) {
         struct instance_facts *it = &facts.instances[i];
-        if (it->arrived_ms == 0 || it->arrived_ms + COMMIT_MS_MAX < old->switched_ms ||
-            world.now_ms < it->lent_until_ms) {
+        const bool is_absent =
+            !instance_is_alive(absent) || old->is_forgotten ||
+            (it->replaced_ms >= old->switched_ms && it->replaced_ms <= old->absent_ms);
+        if (!is_absent || it->arrived_ms == 0 ||
+            it->arrived_ms + COMMIT_MS_MAX < old->switched_ms || world.now_ms < it->lent_until_ms) {
             continue;
         }
         if (absent->phase == PHASE_RETIRED && old->deregistered_ms != 0) {
@@ -156,9 +162,12 @@ static void absence_follow(const struct instance *instance)
 {
     struct instance_facts *it = &facts.instances[instance->index];
 
-    if (!is_guaranteed() || !is_unavailable(instance) ||
-        ((!instance_is_alive(instance) || it->is_forgotten) && replacement_take(instance))) {
+    it->absent_ms = instance_is_alive(instance) ? it->absent_ms : world.now_ms;
+    if (!is_guaranteed() || !is_unavailable(instance)) {
         it->switched_ms = 0;
+    } else if (replacement_take(instance)) {
+        it->switched_ms = 0;
+        it->replaced_ms = world.now_ms;
     }
 }
 
