@@ -295,6 +295,7 @@ START_TEST(slow_host_is_judged_against_its_own_short_past)
     const bool is_bad = _i % 2 == 1;
 
     hosts[0].extra.latency_ms = 15;
+    loads[1].requests = loads[2].requests = 15;
     fleet_start("1,pause", COUNT);
     serve(WARM_UP + 1 + (uint32_t)_i / 2);
     loads[2].latency_ms = is_bad ? 60 : 10;
