@@ -5,7 +5,7 @@
 #include "cli/app/app_timeline.h"
 #include "cli/app/comparison.h"
 #include "cli/app/freeze_text.h"
-#include "cli/app/metrics/source.h"
+#include "cli/app/metrics_source.h"
 #include "cli/app/rollout_wait.h"
 #include "cli/output.h"
 #include "cli/secrets.h"

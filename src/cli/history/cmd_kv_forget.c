@@ -5,7 +5,7 @@
 #include "cli/call.h"
 #include "cli/confirm.h"
 #include "cli/history/history_call.h"
-#include "cli/kv/key_record.h"
+#include "cli/key_record.h"
 #include "cli/output.h"
 
 /* Finds out whether a listing has an entry that the token may read. Returns false after it has reported an error. */

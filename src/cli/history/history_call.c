@@ -5,7 +5,7 @@
 #include "base/net/http_status.h"
 #include "base/text/parse.h"
 #include "cli/history/history_support.h"
-#include "cli/kv/key_record.h"
+#include "cli/key_record.h"
 #include "cli/output.h"
 #include "cli/readable.h"
 

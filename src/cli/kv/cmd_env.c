@@ -4,7 +4,7 @@
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/limits.h"
-#include "cli/kv/key_record.h"
+#include "cli/key_record.h"
 #include "cli/kv/variables.h"
 #include "cli/process/cache.h"
 #include "cli/process/listing_watch.h"

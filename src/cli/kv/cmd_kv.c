@@ -12,11 +12,11 @@
 #include "cli/confirm.h"
 #include "cli/history/history_support.h"
 #include "cli/input.h"
+#include "cli/kv/dry_run.h"
 #include "cli/kv/hotfix.h"
 #include "cli/kv/kv_write.h"
 #include "cli/output.h"
 #include "cli/readable.h"
-#include "cli/sync/dry_run.h"
 #include "cli/terminal.h"
 
 enum { STATUS_OK = 200 };

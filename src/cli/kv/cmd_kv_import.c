@@ -6,12 +6,12 @@
 #include "base/text/json_usage.h"
 #include "cli/call.h"
 #include "cli/input.h"
+#include "cli/kv/dry_run.h"
 #include "cli/kv/kv_batch.h"
 #include "cli/kv/kv_file.h"
 #include "cli/output.h"
 #include "cli/progress.h"
 #include "cli/schema/precheck.h"
-#include "cli/sync/dry_run.h"
 #include "cli/warning.h"
 
 enum {

@@ -2,12 +2,12 @@
 #include <string.h>
 
 #include "cli/input.h"
+#include "cli/kv/dry_run.h"
 #include "cli/kv/hotfix.h"
 #include "cli/kv/kv_write.h"
 #include "cli/kv/merge_patch.h"
 #include "cli/output.h"
 #include "cli/secrets.h"
-#include "cli/sync/dry_run.h"
 #include "settings/patch.h"
 
 enum { WORDS_BEFORE_PATCH = 3 }; /* kv patch KEY */

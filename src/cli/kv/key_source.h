@@ -6,7 +6,7 @@
 #define RK_CLI_KV_KEY_SOURCE_H
 
 #include "cli/cli.h"
-#include "cli/kv/key_record.h"
+#include "cli/key_record.h"
 #include "cli/secrets.h"
 
 struct key_source {

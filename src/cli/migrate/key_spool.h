@@ -6,7 +6,7 @@
 #ifndef RK_CLI_MIGRATE_KEY_SPOOL_H
 #define RK_CLI_MIGRATE_KEY_SPOOL_H
 
-#include "cli/kv/key_record.h"
+#include "cli/key_record.h"
 #include "cli/migrate/report.h"
 
 struct key_spool {

@@ -8,7 +8,7 @@
 #include "base/text/json_write.h"
 #include "cli/call.h"
 #include "cli/commands.h"
-#include "cli/kv/key_record.h"
+#include "cli/key_record.h"
 #include "cli/output.h"
 #include "statemachine/apps/apps.h"
 

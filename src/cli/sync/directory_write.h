@@ -5,7 +5,7 @@
 #ifndef RK_CLI_SYNC_DIRECTORY_WRITE_H
 #define RK_CLI_SYNC_DIRECTORY_WRITE_H
 
-#include "cli/sync/key_set.h"
+#include "cli/kv/key_set.h"
 
 /* Writes one file for each key of the sorted set into args->dir, which is created if necessary. Each file is
  * replaced atomically. No symbolic link below the directory is followed, and no file is removed.

@@ -9,7 +9,7 @@
 #ifndef RK_CLI_SYNC_EXCLUSIONS_H
 #define RK_CLI_SYNC_EXCLUSIONS_H
 
-#include "cli/sync/key_set.h"
+#include "cli/kv/key_set.h"
 
 /* Set `args`, `directory` and `folder`, which are borrowed, and zero the rest. */
 struct exclusions {

@@ -1,32 +1,12 @@
-/* plan.h -- the changes that make the live keys equal to those of a directory.
+/* plan.h -- plans the changes that make the live keys equal to those of a directory.
  *
  * Thread: the main one. Memory: rk_heap; plan_done() frees. A plan borrows from both key sets.
  */
 #ifndef RK_CLI_SYNC_PLAN_H
 #define RK_CLI_SYNC_PLAN_H
 
+#include "cli/kv/plan.h"
 #include "cli/sync/exclusions.h"
-
-struct plan_change {
-    struct rk_bytes key;
-    const struct key_record *live; /* NULL: the key is created */
-    const struct key_item *wanted; /* NULL: the key is deleted */
-    bool is_kept;                  /* the change would undo a rollback, and is not to be made */
-};
-
-struct plan {
-    /* The writes in key order, and then the deletions. If a sync in batches is interrupted, a renamed key
-     * therefore exists under at least one name. */
-    struct plan_change *changes;
-    uint32_t count;
-    uint32_t creates_count;
-    uint32_t updates_count;
-    uint32_t deletes_count;
-    uint32_t extras_count;    /* keys that --delete would delete, if it was not given */
-    struct plan_change *kept; /* not part of `changes` or of the counts above */
-    uint32_t kept_count;
-    bool is_adoption; /* the keys keep their values, and only get a new version (hotfix.h) */
-};
 
 /* Only the sync of a secret folder deletes secret keys. */
 bool plan_keeps_secrets(const struct secrets *secrets, const struct key_folder *folder);
@@ -35,7 +15,6 @@ bool plan_keeps_secrets(const struct secrets *secrets, const struct key_folder *
 void plan_make(struct plan *plan, const struct cli *cli, const struct exclusions *exclusions,
                const struct key_set *wanted, const struct key_set *live,
                const struct secrets *secrets);
-void plan_done(struct plan *plan);
 
 /* Returns false, with the cause on cli->err, if the plan deletes the keys of an expanded file that has no settings. */
 bool plan_check_documents(const struct plan *plan, const struct cli *cli,
@@ -43,13 +22,5 @@ bool plan_check_documents(const struct plan *plan, const struct cli *cli,
 
 /* Moves the changes that have is_kept to plan->kept. */
 void plan_set_aside_kept(struct plan *plan);
-
-/* Prints a diff, which omits the values if the key is secret. */
-void plan_print_change(const struct plan_change *change, const struct secrets *secrets, FILE *out);
-void plan_print_summary(const struct plan *plan, FILE *out);
-/* Prints a diff of each change, and a summary. */
-void plan_print(const struct plan *plan, const struct secrets *secrets, FILE *out);
-/* Leaves the object open. */
-void plan_print_json(const struct plan *plan, uint32_t applied_count, FILE *out);
 
 #endif

@@ -1,7 +1,7 @@
 /* The prefix that `env`, `kv sync`, `kv export --dir` and the history commands derive from a folder's name. */
 #include <string.h>
 
-#include "cli/kv/key_record.h"
+#include "cli/key_record.h"
 #include "support/run.h"
 
 static const char *const folders[][2] = {

@@ -8,8 +8,8 @@
  *
  * Thread: the main one.
  */
-#ifndef RK_CLI_SYNC_DRY_RUN_H
-#define RK_CLI_SYNC_DRY_RUN_H
+#ifndef RK_CLI_KV_DRY_RUN_H
+#define RK_CLI_KV_DRY_RUN_H
 
 #include "cli/cli.h"
 #include "settings/value.h"

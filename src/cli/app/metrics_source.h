@@ -1,4 +1,4 @@
-/* source.h -- shows in `app status` what the instances of an app count as requests, or why they count nothing.
+/* metrics_source.h -- shows in `app status` what the instances of an app count as requests, or why they count nothing.
  *
  * Thread: the main one. */
 #ifndef RK_CLI_APP_METRICS_SOURCE_H

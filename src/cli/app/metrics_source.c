@@ -1,4 +1,4 @@
-#include "cli/app/metrics/source.h"
+#include "cli/app/metrics_source.h"
 
 #include "base/clock.h"
 #include "base/equal.h"

@@ -2,8 +2,8 @@
  *
  * Thread: the main one. Memory: rk_heap; key_set_done() frees. A zeroed set is empty.
  */
-#ifndef RK_CLI_SYNC_KEY_SET_H
-#define RK_CLI_SYNC_KEY_SET_H
+#ifndef RK_CLI_KV_KEY_SET_H
+#define RK_CLI_KV_KEY_SET_H
 
 #include "base/limits.h"
 #include "cli/kv/key_source.h"

@@ -1,4 +1,4 @@
-#include "cli/kv/key_record.h"
+#include "cli/key_record.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -2,8 +2,8 @@
  *
  * Thread: the main one. Memory: rk_heap; key_decoder_done() frees.
  */
-#ifndef RK_CLI_KV_KEY_RECORD_H
-#define RK_CLI_KV_KEY_RECORD_H
+#ifndef RK_CLI_KEY_RECORD_H
+#define RK_CLI_KEY_RECORD_H
 
 #include "base/buf.h"
 #include "base/limits.h"

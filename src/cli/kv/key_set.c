@@ -1,4 +1,4 @@
-#include "cli/sync/key_set.h"
+#include "cli/kv/key_set.h"
 
 #include <stdlib.h>
 #include <string.h>

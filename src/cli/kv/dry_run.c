@@ -1,4 +1,4 @@
-#include "cli/sync/dry_run.h"
+#include "cli/kv/dry_run.h"
 
 #include <string.h>
 
@@ -8,10 +8,10 @@
 #include "base/text/parse.h"
 #include "cli/kv/kv_file.h"
 #include "cli/kv/kv_write.h"
+#include "cli/kv/plan.h"
 #include "cli/output.h"
 #include "cli/preview/key_plan.h"
 #include "cli/schema/precheck.h"
-#include "cli/sync/plan.h"
 #include "cli/violation.h"
 #include "settings/patch.h"
 #include "statemachine/command.h"
