@@ -1,7 +1,7 @@
 /* presence.h -- keeps the instance's registration, TTL check and report in line with the state of its program.
  *
  * The setters only record that state. presence_step() sends it, and repeats whatever the cluster may have lost.
- * It uses heartbeats (report.h). After the cluster has refused one, it uses separate requests for a while.
+ * It uses heartbeats (report.h). After the cluster has refused one, it uses separate requests (separate.h) for a while.
  *
  * Thread: the main one. Times are those of rk_boottime_ms(). */
 #ifndef RK_CLI_APP_RUN_PRESENCE_H
