@@ -1742,11 +1742,12 @@ paths:
       summary: Freeze apps
       description: |
         Keeps the apps whose names begin with the prefix from getting new versions and from taking further steps. It replaces
-        a freeze with the same prefix. `X-Raftkv-Message` gives the reason, and is required. The token needs `app:write` on all names
-        with the prefix.
+        a freeze with the same prefix, unless that would last longer. `X-Raftkv-Message` gives the reason, and is required. The token
+        needs `app:write` on all names with the prefix.
       parameters:
         - $ref: "#/components/parameters/app-prefix"
         - $ref: "#/components/parameters/ttl_in_freeze"
+        - $ref: "#/components/parameters/cas_in_freeze"
         - $ref: "#/components/parameters/X-Raftkv-Message"
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/pretty"
@@ -1765,7 +1766,7 @@ paths:
         "403":
           $ref: "#/components/responses/Denied"
         "409":
-          description: There are already 64 freezes.
+          description: The prefix has a longer freeze, `cas` does not match, or 64 other prefixes are frozen.
           content:
             text/plain:
               schema:
@@ -8440,6 +8441,13 @@ components:
       schema:
         type: string
       example: shop/
+    cas_in_freeze:
+      name: cas
+      in: query
+      description: Replaces only the freeze with this `Index`, even if that shortens it.
+      schema:
+        type: integer
+        minimum: 1
     ttl_in_freeze:
       name: ttl
       in: query

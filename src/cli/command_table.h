@@ -119,8 +119,8 @@
     X("app", "export-cache", 1, 2, ARGS_LIST(ARGS_ENV_SEPARATOR, ARGS_STALE),                      \
       cmd_app_export_cache, "NAME [FILE] [--stale]",                                               \
       "Write the stable version as a cache file, from which programs can start without a quorum.") \
-    X("app", "freeze", 0, 1, ARGS_LIST(ARGS_MESSAGE, ARGS_FOR), cmd_app_freeze,                    \
-      "[PREFIX] -m TEXT [--for TIME]",                                                             \
+    X("app", "freeze", 0, 1, ARGS_LIST(ARGS_MESSAGE, ARGS_FOR, ARGS_OVERWRITE), cmd_app_freeze,    \
+      "[PREFIX] -m TEXT [--for TIME] [--overwrite]",                                               \
       "Keep all apps, or those whose names begin with PREFIX, from changing.")                     \
     X("app", "freezes", 0, 0, ARGS_LIST(ARGS_STALE), cmd_app_freezes, "[--stale]",                 \
       "List the freezes with their authors and reasons.")                                          \

@@ -326,9 +326,11 @@
            .conflicts = ARGS_LIST(ARGS_SPLAY, ARGS_SIGNAL, ARGS_DEBOUNCE))                         \
     VALUE(OPTIONAL_LAYER, "optional-layer", "KEY", LAYERS, optional_layers,                        \
           "Like `--layer`, but the layer may be missing.")                                         \
-    SWITCH(OVERWRITE, "overwrite",                                                                 \
-           "Replace data in the target that differs from the source. With `--follow`, this "       \
-           "applies only to the initial copy.")                                                    \
+    SWITCH(                                                                                        \
+        OVERWRITE, "overwrite",                                                                    \
+        "Replace data in the target that differs from the source. With `--follow`, this "          \
+        "applies only to the initial copy.",                                                       \
+        USES(IN("app freeze", "Replace the freeze of this prefix even if it would last longer."))) \
     SWITCH(PASSING, "passing", "Include only instances whose health checks are all passing.")      \
     VALUE(POINTER, "pointer", "POINTER", UTF8, pointer,                                            \
           "Print one setting of a settings file. POINTER is a JSON pointer, such as "              \

@@ -1,7 +1,7 @@
 // The freezes of rollouts: their banners, and the dialogs that set and lift them.
-import { isDenied, send } from './api.js';
+import { hasStatus, isDenied, send } from './api.js';
 import { readOptional } from './app_data.js';
-import { openDialog, toast } from './dialog.js';
+import { ask, openDialog, STAY_OPEN, toast } from './dialog.js';
 import { button, byId, fill, h, labelled, notice, span } from './dom.js';
 import { dateTime, visible } from './format.js';
 import { authorOf, timeOf } from './history.js';
@@ -17,14 +17,21 @@ export async function askFreeze() {
   // A browser would resolve "." and ".." in the path, and so freeze all apps.
   const prefix = h('input', { class: 'mono', placeholder: 'Empty for all apps', spellcheck: 'false', pattern: '(?!\\.\\.?$)[\\w.\\/\\-]*' });
   const time = h('input', { placeholder: 'Such as 2h. Empty until it is lifted', spellcheck: 'false' });
-  const advise = (/** @type {Error} */ error) => {
+  const put = (query = '') => send('PUT', freezePath(prefix.value) + (time.value.trim() && `?ttl=${encodeURIComponent(time.value.trim())}${query}`),
+    undefined, reason.value);
+  const submit = () => put().catch(async (error) => {
+    /** @type {Freeze[]} */
+    const freezes = hasStatus(error, 409) && await readOptional('apps/freezes') || [];
+    const longer = freezes.find(({ Prefix }) => Prefix === prefix.value);
+    if (longer) {
+      const text = `These apps are already frozen until ${longer.Until ? dateTime(longer.Until) : 'further notice'}: ${visible(longer.Message)}`;
+      return await ask('Replace a longer freeze?', text, 'Replace') ? put(`&cas=${longer.Index}`) : STAY_OPEN;
+    }
     if (isDenied(error) && !prefix.value) {
       error.message += '. To freeze only your own apps, enter the beginning of their names.';
     }
     throw error;
-  };
-  const submit = () => send('PUT', freezePath(prefix.value) + (time.value.trim() && `?ttl=${encodeURIComponent(time.value.trim())}`), undefined, reason.value)
-    .catch(advise);
+  });
   if (await openDialog({ title: 'Freeze rollouts', verb: 'Freeze', submit },
     h('p', {}, 'The apps get no new version, and their rollouts take no further step. A failing canary is still withdrawn, and you can still abort and roll back.'),
     labelled('Reason', reason), labelled('Apps whose names begin with', prefix), labelled('Duration', time))) {

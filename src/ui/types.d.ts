@@ -58,7 +58,7 @@ interface AppStatus extends App {
   Undo?: string; Partial?: boolean; Warnings?: string[]; Holders?: { Node: string; ID: string; Registered: boolean }[];
 }
 interface AppVersion extends Attribution { Number: number; ID: string; Stage: string; Running: number; NeverStable?: boolean }
-interface Freeze extends Attribution { Prefix: string; Until: string | null; Promoted?: boolean }
+interface Freeze extends Attribution { Prefix: string; Index: number; Until: string | null; Promoted?: boolean }
 interface FoundSetting { App: string; Path: string; Value: string; Layer: string; Key: string; Partial: boolean }
 
 /** A key, or all keys with a prefix. */

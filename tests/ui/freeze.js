@@ -43,6 +43,23 @@ exports['a freeze is set and lifted on any page, and a change waits for it'] = a
   await node.kill();
 };
 
+exports['a shorter freeze replaces a longer one only after a question'] = async ({ page }) => {
+  const { node, manager } = await startSecured();
+  const reasons = async () => (await node.get('apps/freezes')).map(({ Message }) => Message);
+  await freezeAll(node, 'Incident');
+  await page.openWithToken(node, 'apps', manager);
+  await page.sees('#standing', 'Live');
+  await page.click('#freeze');
+  await page.sees('dialog input:focus');
+  await page.press(...'Deploy', 'Tab', 'Tab', ...'1h', 'Enter');
+  await page.sees('dialog', 'already frozen until further notice: Incident');
+  assert.deepStrictEqual(await reasons(), ['Incident']);
+  await page.click('dialog button', 'Replace');
+  await page.misses('dialog');
+  assert.deepStrictEqual(await reasons(), ['Deploy']);
+  await node.kill();
+};
+
 exports['a team that may not freeze all apps is told to enter its prefix'] = async ({ page }) => {
   const { node } = await startSecured();
   await node.put('acl/policy', { Name: 'cart', Rules: 'app_prefix "cart/" { policy = "write" }' });

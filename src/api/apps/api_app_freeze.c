@@ -127,7 +127,12 @@ static enum api_action set_begin(struct api_call *call, const struct node_view *
     if (duration_ms > SM_FREEZE_DURATION_MS_MAX) {
         return answer_text(response, 400, "Invalid value for ?ttl: expected at most 8760h");
     }
-    return freeze_propose(call, (struct sm_command_app_freeze){.duration_ms = duration_ms},
+    if ((call->parameters.given & PARAMETER(app_cas)) != 0 && call->parameters.app_cas == 0) {
+        return answer_text(response, 400, "Invalid value for ?cas: expected the Index of a freeze");
+    }
+    return freeze_propose(call,
+                          (struct sm_command_app_freeze){.duration_ms = duration_ms,
+                                                         .index = call->parameters.app_cas},
                           response);
 }
 
@@ -147,6 +152,13 @@ static void write_finish(struct api_call *call, const struct sm_result *result,
     } else if (result->reason == SM_KEY_MISSING) {
         answer_text(response, 404,
                     "No freeze has exactly this prefix; `raftkv app freezes` lists them");
+    } else if (result->reason == SM_KEY_EXISTS) {
+        answer_text(response, 409,
+                    "These apps are already frozen for longer, and that freeze stays; to shorten "
+                    "it, use --overwrite (?cas=INDEX)");
+    } else if (result->reason == SM_STALE_INDEX) {
+        answer_text(response, 409,
+                    "The freeze to replace has changed or ended; check the freezes and try again");
     } else {
         answer_text(response, 409,
                     "There are already 64 freezes; replace some with one for a shorter prefix");
@@ -167,7 +179,7 @@ const struct api_route app_freeze_routes[] = {
      FREEZE_WRITE,
      .needs = NEEDS_TO_WRITE(APP),
      .takes_message = true,
-     .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(ttl_ns),
+     .parameters = PARAMETERS_LOCAL | PARAMETER(pretty) | PARAMETER(ttl_ns) | PARAMETER(app_cas),
      .begin = set_begin},
     {.method = HTTP_DELETE,
      FREEZE_WRITE,

@@ -1,4 +1,5 @@
 /* raftkv app freeze, unfreeze and freezes: keep apps from changing. */
+#include "base/equal.h"
 #include "base/net/http_status.h"
 #include "cli/app/freeze_text.h"
 #include "cli/call.h"
@@ -22,12 +23,30 @@ static struct call freeze_call(const struct cli *cli, const struct args *args, c
     return call_begin(cli, method, "/v1/apps/freeze/", args->words[2]);
 }
 
+/* Makes the request replace the current freeze of the prefix, if there is one. */
+static enum cli_exit cas_add(struct call *request, const char *prefix)
+{
+    struct call call = call_begin(request->cli, "GET", "/v1/apps/freezes", NULL);
+    const json_t *freezes = call_fetch(&call);
+
+    for (size_t i = 0; i < json_array_size(freezes); i++) {
+        const json_t *freeze = json_array_get(freezes, i);
+        if (rk_bytes_equal_text(reply_bytes(freeze, "Prefix"), prefix != NULL ? prefix : "")) {
+            url_number(&request->url, "cas", reply_take_number(freeze, "Index"));
+        }
+    }
+    return call_end(&call, freezes != NULL ? CLI_DONE : CLI_REFUSED);
+}
+
 enum cli_exit cmd_app_freeze(struct cli *cli, const struct args *args)
 {
     if (args->message == NULL || args->message[0] == '\0') {
         return cli_fail(cli, CLI_USAGE, "give the reason with -m, so that others know why");
     }
     struct call call = freeze_call(cli, args, "PUT");
+    if (args_has(args, ARGS_OVERWRITE) && cas_add(&call, args->words[2]) != CLI_DONE) {
+        return call_end(&call, CLI_REFUSED);
+    }
     if (args_has(args, ARGS_FOR)) {
         url_number(&call.url, "ttl", args->for_ms);
         rk_buf_append_text(&call.url, "ms");

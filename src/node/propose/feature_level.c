@@ -128,6 +128,13 @@ static bool changes_app(struct rk_bytes command)
            type == SM_COMMAND_APP_PLAN || type == SM_COMMAND_APP_CONTROL;
 }
 
+/* The leader's own command, which ends a freeze on time, has no author and must not prevent a downgrade. */
+static bool is_freeze_of_client(struct rk_bytes command)
+{
+    return *command.data == SM_COMMAND_ANNOTATED &&
+           command_inner_type(command) == SM_COMMAND_APP_FREEZE;
+}
+
 static bool displaces_live_instance(const struct sm *sm, struct rk_bytes command)
 {
     const uint8_t type = command_inner_type(command);
@@ -156,7 +163,8 @@ static uint32_t wanted_level(const struct node_context *context, const struct no
     if (level < SM_ONCE_CLIENT_LEVEL && should_share_idempotency_keys(context, peers)) {
         return SM_ONCE_CLIENT_LEVEL;
     }
-    if (level >= SM_APPS_LEVEL && level < SM_INCONCLUSIVE_LEVEL && changes_app(command)) {
+    if (level >= SM_APPS_LEVEL && level < SM_INCONCLUSIVE_LEVEL &&
+        (changes_app(command) || is_freeze_of_client(command))) {
         uint32_t best = SM_INCONCLUSIVE_LEVEL;
         while (best > level && feature_support(context, peers, best) != FEATURE_SUPPORTED) {
             best--;

@@ -76,7 +76,37 @@ static void row_put(struct sm_apps *apps, uint8_t letter, struct rk_bytes name, 
                                                 .lock_index = ends_ms});
 }
 
-enum sm_reason sm_apps_freeze(struct sm_apps *apps, const struct sm_command_app_freeze *freeze)
+static bool is_limited(struct rk_bytes prefix, uint32_t feature_level)
+{
+    return prefix.size > 0 || feature_level < SM_LASTING_FREEZES_LEVEL;
+}
+
+static uint64_t limited_count(const struct sm_root *root, uint32_t feature_level)
+{
+    struct sm_freeze first = {.cause.index = 0};
+
+    return sm_freezes_count(root) -
+           (sm_freeze_next(root, &first) && !is_limited(first.prefix, feature_level));
+}
+
+/* Whether the stored freeze ends later than one that the current entry sets. */
+static bool outlasts(struct sm_apps *apps, const struct omap_entry *row, uint64_t duration_ms)
+{
+    struct rk_reader cause = {.rest = sm_apps_entry_cause(apps)};
+    struct sm_freeze old;
+
+    if (duration_ms == 0 || !sm_freeze_read(row, &old)) {
+        return false;
+    }
+    if (old.ends_ms > 0) {
+        return old.ends_ms > apps->time_ms + duration_ms;
+    }
+    return old.duration_ms == 0 ||
+           old.cause.wall_ms + old.duration_ms > sm_app_cause_read(&cause).wall_ms + duration_ms;
+}
+
+enum sm_reason sm_apps_freeze(struct sm_apps *apps, const struct sm_command_app_freeze *freeze,
+                              uint32_t feature_level)
 {
     struct omap_entry old;
     struct app_key key;
@@ -88,7 +118,13 @@ enum sm_reason sm_apps_freeze(struct sm_apps *apps, const struct sm_command_app_
             return SM_KEY_MISSING;
         }
         (void)omap_delete(&apps->rows, row);
-    } else if (!exists && sm_freezes_count(APPS_ROOT(apps)) >= SM_FREEZES_MAX) {
+    } else if (freeze->index != 0 && (!exists || freeze->index != old.modify_index)) {
+        return SM_STALE_INDEX;
+    } else if (exists && freeze->index == 0 && feature_level >= SM_LASTING_FREEZES_LEVEL &&
+               outlasts(apps, &old, freeze->duration_ms)) {
+        return SM_KEY_EXISTS;
+    } else if (!exists && is_limited(freeze->prefix, feature_level) &&
+               limited_count(APPS_ROOT(apps), feature_level) >= SM_FREEZES_MAX) {
         return SM_TOO_MANY_SERVICES;
     } else {
         const struct rk_bytes cause = sm_apps_entry_cause(apps);
@@ -101,7 +137,8 @@ enum sm_reason sm_apps_freeze(struct sm_apps *apps, const struct sm_command_app_
     return SM_DONE;
 }
 
-void sm_apps_keep_freezes(struct sm_apps *apps, const struct sm_root *before)
+void sm_apps_keep_freezes(struct sm_apps *apps, const struct sm_root *before,
+                          uint32_t feature_level)
 {
     struct sm_freeze it = {.cause.index = 0};
     struct app_key key;
@@ -113,10 +150,10 @@ void sm_apps_keep_freezes(struct sm_apps *apps, const struct sm_root *before)
         row_put(apps, APP_ROW_FREEZES_CHANGED, (struct rk_bytes){.size = 0}, 0);
     }
     it = (struct sm_freeze){.cause.index = 0};
-    while (sm_freezes_count(APPS_ROOT(apps)) > SM_FREEZES_MAX &&
+    while (limited_count(APPS_ROOT(apps), feature_level) > SM_FREEZES_MAX &&
            sm_freeze_next(APPS_ROOT(apps), &it)) {
         const struct rk_bytes row = sm_app_key(&key, APP_ROW_FREEZE, it.prefix);
-        if (omap_find(before->apps.rows, row) == NULL) {
+        if (is_limited(it.prefix, feature_level) && omap_find(before->apps.rows, row) == NULL) {
             (void)omap_delete(&apps->rows, row);
         }
     }

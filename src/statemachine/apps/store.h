@@ -54,9 +54,11 @@ void sm_apps_remove_report(struct sm_apps *apps, struct rk_bytes node, struct rk
 void sm_apps_record_deletion(struct sm_apps *apps, raft_index index);
 
 /* freeze.c */
-enum sm_reason sm_apps_freeze(struct sm_apps *apps, const struct sm_command_app_freeze *freeze);
+enum sm_reason sm_apps_freeze(struct sm_apps *apps, const struct sm_command_app_freeze *freeze,
+                              uint32_t feature_level);
 /* Adds the freezes of the state that a restore replaces. If there are too many, those of the backup give way. */
-void sm_apps_keep_freezes(struct sm_apps *apps, const struct sm_root *before);
+void sm_apps_keep_freezes(struct sm_apps *apps, const struct sm_root *before,
+                          uint32_t feature_level);
 
 /* moves.c */
 void sm_apps_plan(struct sm_apps *apps, const struct sm_plan *plan);

@@ -223,7 +223,7 @@ void sm_restore_apply_end(struct sm *sm, const struct sm_place *place, struct sm
         sm_apps_record_deletion(&successor->apps, place->index);
     }
     sm_apps_begin_entry(&successor->apps, place->index, successor->time_ms, sm->feature_level);
-    sm_apps_keep_freezes(&successor->apps, APPS_ROOT(&sm->apps));
+    sm_apps_keep_freezes(&successor->apps, APPS_ROOT(&sm->apps), sm->feature_level);
     sm_apps_follow_restore(&successor->apps, APPS_ROOT(&sm->apps));
     successor->answer_cost_max = sm->answer_cost_max;
     sm_history_begin_after(&successor->history, place->index);

@@ -8,6 +8,7 @@ import pty
 import re
 import shlex
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from commands import document, put, run
@@ -134,10 +135,53 @@ def test_freeze_ends_on_time_under_another_leader():
     patch("timed", "pool=2")
     run("leader transfer")
     same(settings("timed"), (1, 1, "revoked"))
-    run("app freeze timed -m why --for 2s")
+    run("app freeze timed -m why --for 2s --overwrite")
     run("leader transfer")
     wait_for("the change", lambda: settings("timed") == (1, 2, "revoked"))
     assert "timed" not in run("app freezes")
+
+
+def reason_of(prefix: str) -> str | None:
+    return {it["Prefix"]: it["Message"] for it in json.loads(run("app freezes --json"))}.get(prefix)
+
+
+def test_freeze_shortens_another_only_on_request():
+    for prefix in "long", "":
+        run(f"app freeze {prefix} -m first --for 2h --overwrite")
+        for flags in "--for 2h", "--for 3h", "":
+            run(f"app freeze {prefix} -m 'incident{flags}' {flags}")
+            run(f"app freeze {prefix} -m deploy --for 1h", 1, "already frozen for longer")
+            same(reason_of(prefix), f"incident{flags}")
+        run(f"app freeze {prefix} -m deploy --for 1h --overwrite")
+        same(reason_of(prefix), "deploy")
+        run(f"app unfreeze {prefix}")
+
+
+def test_longest_of_simultaneous_freezes_stays():
+    def freeze(hours: int) -> None:
+        subprocess.run(shlex.split(f"raftkv app freeze race -m {hours} --for {hours}h"), capture_output=True)
+
+    with ThreadPoolExecutor(6) as pool:
+        list(pool.map(freeze, range(6, 0, -1)))
+    same(reason_of("race"), "6")
+    run("app unfreeze race")
+
+
+def test_restore_during_a_timed_freeze_keeps_its_end():
+    define("thaw")
+    run("app freeze saved -m backup --for 2h")
+    run("snapshot save thaw.snap")
+    run("app unfreeze saved")
+    run("app freeze thaw -m incident --for 2h")
+    run("app freeze soon -m why --for 2s")
+    run("snapshot restore thaw.snap --yes")
+    patch("thaw", "pool=2")
+    wait_for("the end", lambda: reason_of("soon") is None)
+    same(settings("thaw"), (1, 1, "revoked"))
+    for prefix in "thaw", "saved":
+        run(f"app freeze {prefix} -m why --for 1h", 1, "already frozen for longer")
+        run(f"app freeze {prefix} -m why --for 121m")
+        run(f"app unfreeze {prefix}")
 
 
 def test_restore_keeps_freezes_and_ends_those_of_the_backup():

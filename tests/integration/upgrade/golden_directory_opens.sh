@@ -185,6 +185,7 @@ for name in level-11-apps level-11-apps-snapshot; do
     expect_field apps/freezes 'map([.Prefix, .Message, .Until])' '[["frozen-","Sale",null]]'
     expect_field apps/status/frozen-passed '[.Freeze.Promoted, .Rollout.Version]' '[true,2]'
     expect_field apps/status/frozen-waiting '[.Freeze.Promoted, .Deferred]' '[false,true]'
+    as "$TOKEN" 409 PUT 1 'apps/freeze/frozen-?ttl=1h' -H 'X-Raftkv-Message: Deploy' # raises the feature level
     as "$TOKEN" 200 DELETE 1 apps/freeze/frozen-
     wait_for 10 "the deferred change" has_field apps/status/frozen-waiting .Rollout.Version 2
 

@@ -147,6 +147,53 @@ START_TEST(freezes_are_bounded_even_by_a_restore)
 }
 END_TEST
 
+static void level_raise(void)
+{
+    (void)apply((struct sm_command){.type = SM_COMMAND_FEATURE_LEVEL,
+                                    .feature_level.level = SM_LASTING_FREEZES_LEVEL});
+}
+
+START_TEST(shortening_a_freeze_needs_its_index_from_level_12)
+{
+    struct sm_command_app_freeze brief = {.duration_ms = 1000};
+
+    freeze("a");
+    ck_assert_int_eq(freeze_apply("a", brief), SM_DONE);
+    level_raise();
+    freeze("a");
+    ck_assert_int_eq(freeze_apply("a", brief), SM_KEY_EXISTS);
+    brief.index = sm_freezes_index(now());
+    ck_assert_int_eq(freeze_apply("b", brief), SM_STALE_INDEX);
+    ck_assert_int_eq(freeze_apply("a", brief), SM_DONE);
+    freeze("a");
+    ck_assert_int_eq(freeze_apply("a", brief), SM_STALE_INDEX);
+}
+END_TEST
+
+START_TEST(freeze_of_all_apps_always_has_room_from_level_12)
+{
+    const struct sm_command_app_freeze lasting = {.duration_ms = 0};
+    struct replica backup = replica_at_level(SM_LASTING_FREEZES_LEVEL);
+    char prefix[16];
+
+    for (uint32_t i = 0; i < SM_FREEZES_MAX; i++) {
+        (void)snprintf(prefix, sizeof(prefix), "p%u.", i);
+        freeze(prefix);
+    }
+    ck_assert_int_eq(freeze_apply("", lasting), SM_TOO_MANY_SERVICES);
+    level_raise();
+    freeze("");
+    ck_assert_int_eq(freeze_apply("a", lasting), SM_TOO_MANY_SERVICES);
+    replica_restore(&backup, &replica);
+    ck_assert(lift("p0."));
+    freeze("a");
+    ck_assert(lift(""));
+    replica_restore(&replica, &backup);
+    sm_free(backup.sm);
+    ck_assert(lift("") && lift("a") && !lift("p0."));
+}
+END_TEST
+
 /* -- hotfixes -- */
 
 START_TEST(pending_change_goes_on_and_its_abort_keeps_the_hotfix)
@@ -472,6 +519,8 @@ TEST_SUITE(interventions)
                         0, 2);
     tcase_add_test(tcase, forget_names_the_version_that_a_second_rollback_has_withdrawn);
     tcase_add_test(tcase, freezes_are_bounded_even_by_a_restore);
+    tcase_add_test(tcase, shortening_a_freeze_needs_its_index_from_level_12);
+    tcase_add_test(tcase, freeze_of_all_apps_always_has_room_from_level_12);
     tcase_add_loop_test(tcase, pending_change_goes_on_and_its_abort_keeps_the_hotfix, 0, 2);
     tcase_add_test(tcase, hotfix_does_not_release_a_failure_that_no_merge_has_recorded);
     tcase_add_test(tcase, rollback_during_a_freeze_holds_back_the_hotfix_of_a_held_setting);
