@@ -40,8 +40,9 @@ type Config struct {
 	// Counts makes the instance send its request counts before the first call of Instance.Record.
 	Counts bool
 	// ProbePaths replaces the paths that Instance.Middleware does not count. The default is /health,
-	// /healthz, /healthcheck, /health-check, /health_check, /livez, /readyz, /ready and /metrics. The
-	// paths of Checks and the user agents of common probes are left out in any case.
+	// /healthz, /healthcheck, /health-check, /health_check, /livez, /readyz, /ready, /readiness,
+	// /liveness, /health/ready, /health/live and /metrics. The paths of Checks and the user agents of
+	// common probes are left out in any case.
 	ProbePaths []string
 
 	// Local or LocalFile provides the settings in place of a cluster, for tests and development. Local

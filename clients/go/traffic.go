@@ -16,6 +16,7 @@ const statusClientClosed = 499
 var (
 	defaultProbePaths = []string{
 		"/health", "/healthz", "/healthcheck", "/health-check", "/health_check", "/livez", "/readyz", "/ready", "/metrics",
+		"/readiness", "/liveness", "/health/ready", "/health/live",
 	}
 	probeAgents = []string{
 		"kube-probe/", "ELB-HealthChecker/", "GoogleHC/", "Prometheus/", "Consul Health Check", "RaftKV Health Check",

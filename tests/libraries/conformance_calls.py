@@ -170,7 +170,8 @@ def test_middleware_counts_outcomes_but_no_probes(world: World) -> None:
         get(it, "/500", "kube-probe/1.30")
         get(it, "/500", "RaftKV Health Check")
         get(it, "/500", "Prometheus/2.42.0")
-        get(it, "/healthcheck")
+        for path in "/healthcheck", "/ready", "/readiness", "/liveness", "/health/ready", "/health/live":
+            get(it, path)
         for path in "200", "304", "302", "404", "429", "503", "raise":
             get(it, f"/{path}")
         os.mkfifo(it.directory / "slow-request")

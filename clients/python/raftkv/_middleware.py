@@ -9,7 +9,7 @@ from ._instance import Instance
 from ._types import Error, Traffic
 
 PROBE_PATHS = ("/health", "/healthz", "/healthcheck", "/health-check", "/health_check", "/livez", "/readyz",
-               "/ready", "/metrics")
+               "/ready", "/readiness", "/liveness", "/health/ready", "/health/live", "/metrics")
 PROBE_AGENTS = ("kube-probe/", "ELB-HealthChecker/", "GoogleHC/", "Prometheus/", "Consul Health Check",
                 "RaftKV Health Check")
 ABANDONED = 499  # the status of a request whose client left before the response

@@ -14,8 +14,10 @@ static const char *const route_labels[] = {"uri",        "url",         "path", 
 static const char *const rpc_labels[] = {"grpc_service", "grpc_method", "rpc_service", "rpc_method",
                                          NULL};
 
-static const char *const check_routes[] = {"health",       "healthz",      "livez",       "readyz",
-                                           "health_check", "health-check", "healthcheck", NULL};
+static const char *const check_routes[] = {
+    "health",       "healthz",     "livez", "readyz",    "health_check",
+    "health-check", "healthcheck", "ready", "readiness", "liveness",
+    "health/ready", "health/live", NULL};
 static const char *const scrape_routes[] = {"metrics", "prometheus-django-metrics",
                                             "actuator/prometheus", NULL};
 static const char *const catch_all_routes[] = {"/*", "/**", NULL};

@@ -145,6 +145,8 @@ static const struct {
     /* probes */
     {"a_total", NULL, "a_total{code=\"200\",url=\"/healthz\"} 1\na_total{code=\"200\",url=\"/a\"} 2\n"
                  "a_total{code=\"200\",view=\"shop.health_check\"} 4\n", SCRAPE_OK, {2}},
+    {"a_total", NULL, "a_total{code=\"200\",url=\"/ready\"} 1\na_total{code=\"200\",url=\"/orders/ready\"} 2\n"
+                 "a_total{code=\"503\",url=\"/health/live\"} 4\n", SCRAPE_OK, {2}},
     /* units */
     {NULL, NULL, "http_server_duration_count{http_status_code=\"200\"} 1\nhttp_server_duration_sum 2\n",
                  SCRAPE_OK, {1, 0, 2000}},
