@@ -1,7 +1,6 @@
 """Certificate chains, CA bundles, and the credentials of the client port, checks and the command."""
 import calendar
 import contextlib
-import hashlib
 import http.server
 import json
 import os
@@ -13,7 +12,8 @@ import threading
 import time
 from pathlib import Path
 
-from fixture import FILES, PATIENCE, RAFTKV, Node, command, connect, context, members, pair, run, says
+from fixture import (FILES, PATIENCE, RAFTKV, Node, command, connect, context, fingerprint, members, pair,
+                     run, says)
 from harness.cases import same
 from harness.processes import HOST
 from harness.waiting import wait_for
@@ -64,8 +64,7 @@ def expiry_is_the_earliest_in_the_chain():
             same(node.reload(None, **settings)[0], 200)
             same(days_left(node), days)
         same(node.reload(None, peer_tls="accept", tls_ca="two.pem")[0], 200)
-        renewed = hashlib.sha256(ssl.PEM_cert_to_DER_cert(Path("renewed.pem").read_text()))
-        same(node.status(None)["tls"]["peer_issuer"]["fingerprint"], renewed.hexdigest())
+        same(node.status(None)["tls"]["peer_issuer"]["fingerprint"], fingerprint("renewed.pem"))
 
 
 def credentials_that_fail_a_handshake_are_refused():

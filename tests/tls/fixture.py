@@ -2,6 +2,7 @@
 
 Started by tls_run of tests/integration/lib.sh, in a directory of its own.
 """
+import hashlib
 import http.client
 import json
 import os
@@ -20,6 +21,10 @@ RAFTKVD, RAFTKV = sys.argv[1:3]
 PATIENCE = 15 * DEADLINE_FACTOR
 PORTS = {number: (free_port(), free_port()) for number in range(1, 5)}
 FILES = {"tls_cert": "old/n1.pem", "tls_key": "old/n1-key.pem", "tls_ca": "old/ca.pem"}
+
+
+def fingerprint(path):
+    return hashlib.sha256(ssl.PEM_cert_to_DER_cert(Path(path).read_text())).hexdigest()
 
 
 def says(text, part):

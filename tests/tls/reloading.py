@@ -1,15 +1,13 @@
 """`raftkv reload` covers the whole cluster, and `raftkv status` shows the CAs of each member."""
 import contextlib
-import hashlib
 import json
 import os
 import signal
-import ssl
 import subprocess
 import sys
 from pathlib import Path
 
-from fixture import PATIENCE, RAFTKV, RAFTKVD, Node, members, pair, run, says
+from fixture import PATIENCE, RAFTKV, RAFTKVD, Node, fingerprint, members, pair, run, says
 from harness.cases import same
 from harness.waiting import wait_for
 
@@ -19,10 +17,6 @@ def raftkv(nodes, *words, status=0):
                           env=dict(os.environ, RAFTKV_ADDR=",".join(node.client for node in nodes)))
     same(done.returncode, status, done)
     return done
-
-
-def fingerprint(ca):
-    return hashlib.sha256(ssl.PEM_cert_to_DER_cert(Path(f"{ca}/ca.pem").read_text())).hexdigest()
 
 
 @contextlib.contextmanager
@@ -47,7 +41,7 @@ def ca_is_rotated_through_one_address():
             row["tls"]["peer_issuer"]["fingerprint"], row["tls"]["client_issuer"]["fingerprint"],
             [ca["fingerprint"] for ca in row["tls"]["trusted_cas"]]) for row in rows]
 
-    old, new = fingerprint("old"), fingerprint("new")
+    old, new = fingerprint("old/ca.pem"), fingerprint("new/ca.pem")
     with three_members(peer_tls="require", client_tls="accept") as nodes:
         for signer, bundle, expected in (("old", "both.pem", (old, old, [old, new])),
                                          ("new", "both.pem", (new, new, [old, new])),
@@ -116,7 +110,7 @@ def old_member_is_reloaded_and_its_limits_are_named():
              "restart: it runs version 0.4.0 or older\n")
         same([node.status(None)["tls"]["client"] for node in nodes], ["accept"] * 3)
         table = " ".join(raftkv(nodes[:1], "status").stdout.split())
-        says(table, f"{fingerprint('old')[:8]} n3 unknown unknown unknown: version 0.4.0")
+        says(table, f"{fingerprint('old/ca.pem')[:8]} n3 unknown unknown unknown: version 0.4.0")
         raftkv(nodes[2:], "snapshot", "save", "old.rkb")
         raftkv(nodes[2:], "kv", "put", "later", "x")
         says(raftkv(nodes[2:], "snapshot", "restore", "old.rkb", "--dry-run").stdout, "removed:\n  later\n")
