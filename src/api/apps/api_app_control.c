@@ -100,7 +100,7 @@ struct rollback {
     struct sm_app_version target;
     struct app_rollback plan;
     const char *refusal;   /* NULL, or why there is no default target that keeps the secrets */
-    bool is_of_secrets;    /* the rollback would change nothing but secrets */
+    bool is_of_secrets;    /* the rollback would change nothing but secrets, to older values */
     bool restores_rotated; /* the cluster is too old to keep the secrets */
 };
 
@@ -140,8 +140,12 @@ static bool rollback_find(const struct api_call *call, struct rollback *it)
     const bool undoes_candidate = it->target.number == it->stable.number &&
                                   sm_rollout_is_active(&rollout) &&
                                   sm_app_version_get(root, name, rollout.number, &undone);
-    it->is_of_secrets = app_readable_is_of_secrets(
-        &it->view, undoes_candidate ? &undone : &it->stable, &it->target);
+    const bool undoes_rollback = rollout.state == SM_ROLLOUT_ROLLED_BACK &&
+                                 it->target.number == rollout.number &&
+                                 it->target.number > it->stable.number;
+    it->is_of_secrets =
+        !undoes_rollback && app_readable_is_of_secrets(
+                                &it->view, undoes_candidate ? &undone : &it->stable, &it->target);
     if (it->secrets == APP_SECRETS_KEEP && undoes_candidate) {
         it->refusal =
             !is_named && app_rollback_is_of_secrets(root, &undone, &it->target)

@@ -374,7 +374,7 @@ def test_rollback_of_a_secret_says_so_and_shows_the_way_back():
     rotate("plain", "current")
     assert "nothing but secrets" in run("app rollback plain --yes", says="nothing but secrets")
     same((settings("plain"), status("plain")["Revert"]), ((1, 1, "revoked"), []))
-    run(status("plain")["Undo"].removeprefix("raftkv ") + " --yes")
+    assert "nothing but" not in printed(status("plain")["Undo"].removeprefix("raftkv ") + " --yes")
     same(settings("plain"), (1, 1, "current"))
     assert "Undo" not in status("plain")
 
