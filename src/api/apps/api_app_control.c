@@ -3,6 +3,7 @@
 
 #include "api/answer.h"
 #include "api/app_names.h"
+#include "api/apps/app_chain.h"
 #include "api/apps/app_control.h"
 #include "api/apps/app_readable.h"
 #include "api/apps/app_request.h"
@@ -59,6 +60,22 @@ static enum api_action control_propose(struct api_call *call, enum sm_app_action
                : API_RESPOND;
 }
 
+/* A promotion passes the app's own freeze first, and only the next one passes its predecessors. */
+static void frozen_predecessor_warn(struct api_call *call)
+{
+    const struct sm_rollout rollout = sm_rollout_get(call->root, request_key(call));
+    struct app_view view = {.access = call->access, .root = call->root};
+
+    if (sm_app_get(call->root, request_key(call), &view.app) && !sm_rollout_is_active(&rollout) &&
+        !rollout.pace.is_stalled && sm_app_hold_postpones(&view.app.hold) &&
+        app_chain_is_frozen(&view)) {
+        warning_defer(call, "a predecessor is frozen, ",
+                      view.app.hold.is_deferred
+                          ? "so shared settings still wait for it (see `raftkv app status`)"
+                          : "so the change starts without being tested there");
+    }
+}
+
 static enum api_action promote_begin(struct api_call *call, const struct node_view *node,
                                      struct http_response *response)
 {
@@ -68,6 +85,9 @@ static enum api_action promote_begin(struct api_call *call, const struct node_vi
     }
     if (api_waits_for_refresh(call)) { /* the command says whether the app is frozen */
         return API_READ;
+    }
+    if (!call->parameters.all && sm_app_name_is_valid(request_key(call))) {
+        frozen_predecessor_warn(call);
     }
     return control_propose(call, call->parameters.all ? SM_APP_PROMOTE_ALL : SM_APP_PROMOTE,
                            response);

@@ -97,6 +97,20 @@ static bool is_stopped_by_freeze(const struct sm_root *root, struct rk_bytes nam
            (sm_rollout_is_active(rollout) ? sm_app_is_frozen(root, &app) : app.hold.is_deferred);
 }
 
+bool app_chain_is_frozen(const struct app_view *view)
+{
+    const struct sm_app_chain chain = sm_app_chain_of(view->root, &view->app.definition);
+
+    for (uint32_t i = 0; i < chain.count; i++) {
+        const struct sm_rollout rollout = sm_rollout_get(view->root, chain.names[i]);
+        if (is_stopped_by_freeze(view->root, chain.names[i], &rollout) &&
+            is_shown(view->access, view->root, chain.names[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void cause_render(struct rk_json *json, const struct app_view *view,
                          struct app_gate_cause cause)
 {

@@ -15,6 +15,9 @@ bool app_chain_check(const struct api_call *call, const struct sm_app_definition
 /* Responds that the chain would be a cycle or too long. */
 void app_chain_refuse(const struct api_call *call, struct http_response *response);
 
+/* Whether a freeze stops a change in a predecessor that the caller may see. */
+bool app_chain_is_frozen(const struct app_view *view);
+
 /* These add members to an open object if the app has a predecessor: After; After and Gate; Waits and Untested. */
 void app_after_render(struct rk_json *json, const struct api_access *access,
                       const struct sm_root *root, const struct sm_app_definition *definition);

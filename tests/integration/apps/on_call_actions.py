@@ -98,13 +98,25 @@ def test_hurried_promotion_does_not_pass_over_a_waiting_change():
     for app in "rush", "rush2":
         document(app)
         run(f"app promote {app} --all --now", 1, "the app is frozen")
-    run("app promote rush2")
+    run("app promote rush2", says="a predecessor is frozen, so shared settings still wait")
     wait_for("the freeze is named", lambda: "rush, which is frozen" in run("app status rush2"))
     run("app promote rush2 --all --now", 1, "waits for a predecessor")
     run("app promote rush")
     wait_for("the next cause", lambda: "rush, which has no instances" in run("app status rush2"))
     promote_both(3)
     run("app unfreeze rush")
+
+
+def test_promotion_past_a_frozen_predecessor_says_so():
+    define("pilot", "--steps 1")
+    run("app set fleet --layer pilot.yaml --after pilot")
+    document("fleet")
+    run("app freeze pilot -m why")
+    patch("pilot", "pool=2")
+    wait_for("the gate", lambda: "which is frozen" in run("app status fleet"))
+    run("app promote fleet", says="starts without being tested there")
+    same(document("fleet")["pool"], 2)
+    run("app unfreeze pilot")
 
 
 def test_wait_says_who_froze_and_why():
