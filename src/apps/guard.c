@@ -265,11 +265,10 @@ bool app_guard_refuses(const struct sm_root *root, const struct app_changes *cha
 static void apps_judge(struct guard *guard, size_t count, bool can_refuse, struct app_verdict *ret)
 {
     const struct rk_bytes *names = (const void *)guard->names.data;
-    const enum app_outcome worst = can_refuse ? APP_REFUSED : APP_HARMED;
     struct app_merge merge = {.fault = SM_APP_OK};
     struct sm_app app;
 
-    for (size_t i = 0; i < count && ret->outcome < worst && !is_exhausted(guard); i++) {
+    for (size_t i = 0; i < count && ret->outcome < APP_REFUSED && !is_exhausted(guard); i++) {
         if (!schema_budget_spend(&guard->trial.budget, APP_STEPS) ||
             !sm_app_get(guard->trial.root, names[i], &app)) {
             continue;
@@ -283,6 +282,8 @@ static void apps_judge(struct guard *guard, size_t count, bool can_refuse, struc
             *ret = (struct app_verdict){
                 .outcome = outcome, .app = app, .merge = merge, .key = exposure.key};
             merge = (struct app_merge){.fault = SM_APP_OK};
+        } else if (outcome == APP_HARMED && ret->others.count < APP_SET_MAX) {
+            ret->others.names[ret->others.count++] = names[i];
         }
     }
     app_merge_done(&merge);

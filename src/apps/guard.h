@@ -25,14 +25,6 @@ enum app_outcome {
     APP_REFUSED,
 };
 
-struct app_verdict {
-    enum app_outcome outcome;
-    /* From APP_HELD on: the first such app by name, and its fault. */
-    struct sm_app app;
-    struct app_merge merge; /* free with app_merge_done(), whatever the outcome */
-    struct rk_bytes key;    /* APP_REFUSED: a changed key in a guarded layer of the app */
-};
-
 enum { APP_SET_MAX = 32 };
 
 /* The names of a few apps. */
@@ -42,6 +34,15 @@ struct app_set {
 };
 
 bool app_set_has(const struct app_set *set, struct rk_bytes name);
+
+struct app_verdict {
+    enum app_outcome outcome;
+    /* From APP_HELD on: the first such app by name, and its fault. */
+    struct sm_app app;
+    struct app_merge merge; /* free with app_merge_done(), whatever the outcome */
+    struct rk_bytes key;    /* APP_REFUSED: a changed key in a guarded layer of the app */
+    struct app_set others;  /* APP_HARMED: further apps that break */
+};
 
 /* Uses about `steps` of work at most (schema/budget.h), besides compiling schemas, which has its own limit. `merged` has
  * the apps that are already known to merge with the changes, and may be NULL. */

@@ -263,6 +263,33 @@ static void refusal_respond(const struct api_call *call, const struct app_change
     rk_json_object_end(&json);
 }
 
+/* The list leaves room for other warnings. */
+static void others_warn(struct api_call *call, const struct app_set *others)
+{
+    struct sm_app app;
+    struct rk_buf text;
+
+    rk_buf_init(&text, WARNINGS_SIZE_MAX);
+    for (uint32_t i = 0; i < others->count; i++) {
+        const struct rk_bytes name = others->names[i];
+        if (!sm_app_get(call->root, name, &app) ||
+            !app_access_shows(call->access, &app.definition)) {
+            continue;
+        }
+        if (text.size > WARNINGS_SIZE_MAX / 4) {
+            rk_buf_append_text(&text, " and more");
+            break;
+        }
+        rk_buf_printf(&text, "%s \"%.*s\"", text.size == 0 ? "it also breaks" : ",", (int)name.size,
+                      name.data);
+    }
+    if (text.size > 0) {
+        rk_buf_append_byte(&text, '\0');
+        warning_add(call, (const char *)text.data);
+    }
+    rk_buf_done(&text);
+}
+
 static void verdict_warn(struct api_call *call, const struct app_verdict *verdict)
 {
     char app[SM_APP_NAME_SIZE_MAX + 16];
@@ -291,6 +318,7 @@ static void verdict_warn(struct api_call *call, const struct app_verdict *verdic
         (void)snprintf(text, sizeof(text), "the write breaks %s, which keeps its last good version",
                        app);
         warning_add(call, text);
+        others_warn(call, &verdict->others);
     }
 }
 

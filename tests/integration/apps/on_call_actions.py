@@ -501,6 +501,18 @@ def test_hotfix_of_a_held_setting_gives_no_warning():
     same((settings("freed"), status("freed")["HeldBack"]), ((1, 2, "new"), ["other", "sale"]))
 
 
+def test_deletion_names_the_visible_apps_that_it_breaks():
+    put("common.yaml", "pool: 1")
+    put("hidden.yaml", "sale: 1")
+    for app in "broken-a", "broken-b", "broken-c":
+        run(f"app set {app} --layer common.yaml")
+    run("app set unseen --layer common.yaml --layer hidden.yaml")
+    document("unseen")
+    token = token_with("deleter", 'key "common.yaml" { policy = "write" }')
+    same(re.findall(r'"(.*?)"', printed(f"kv delete common.yaml --token {token}")),
+         ["broken-a", "broken-b", "broken-c"])
+
+
 def test_list_notes_freezes_and_keeps_its_columns():
     define("listed")
     run("app freeze listed -m why")
