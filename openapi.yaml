@@ -10776,6 +10776,9 @@ components:
         Critical:
           type: integer
           description: Those that are critical, and not in maintenance.
+        Restarting:
+          type: integer
+          description: Those of the critical ones that are `Restarting`. Omitted if there are none.
         Rejecting:
           type: integer
           description: Those that reject the version that they are offered.
@@ -11196,6 +11199,9 @@ components:
         Progress:
           type: string
           description: Empty, or `switching`, `ready` or `failed`.
+        Restarting:
+          type: boolean
+          description: Present if the instance was healthy, and is critical while it switches to the candidate.
     AppUnserved:
       type: object
       description: A key with settings that are not in effect. A key is listed once for each state.

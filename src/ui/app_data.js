@@ -164,10 +164,10 @@ export function gateStateOf({ State, App, Reason }) {
  * The conditions of an app that need attention.
  * @param {App} app
  */
-export function conditionsOf({ Deferred, Fault, Freeze, Gate, OnlyInherited, Rollout, Stalled, Counts: { Critical, Healthy, Rejecting } }) {
+export function conditionsOf({ Deferred, Fault, Freeze, Gate, OnlyInherited, Rollout, Stalled, Counts: { Critical, Healthy, Rejecting, Restarting = 0 } }) {
   return /** @type {[Tone, string][]} */ ([
     Fault && ['bad', `Broken (${Fault})`],
-    Critical && (Healthy ? ['warn', `${count(Critical, 'instance')} failing`] : ['bad', 'No healthy instance']),
+    Critical && (Healthy ? Critical > Restarting && ['warn', `${count(Critical - Restarting, 'instance')} failing`] : ['bad', 'No healthy instance']),
     Stalled && ['bad', 'Stalled'],
     Rollout && !OnlyInherited && (isActive(Rollout) || Rollout.Held)
       && (['succeeded', 'cancelled'].includes(Rollout.State) ? ['warn', 'Settings held back'] : stateOf(Rollout)),

@@ -8,14 +8,17 @@ import { linkTo, parameter } from './url.js';
 /** @type {Record<string, [Tone, string]>} */
 const LABELS = {
   passing: ['good', 'Passing'], warning: ['warn', 'Warning'], critical: ['bad', 'Failing'], maintenance: ['plain', 'Maintenance'],
-  switching: ['busy', 'Switching'], ready: ['good', 'Ready'], failed: ['bad', 'Failed'],
+  switching: ['busy', 'Switching'], ready: ['good', 'Ready'], failed: ['bad', 'Failed'], restarting: ['busy', 'Restarting'],
 };
 
+/** @param {Pick<AppInstance, 'Health' | 'Restarting'>} instance */
+const healthOf = ({ Health, Restarting }) => LABELS[Restarting ? 'restarting' : Health];
+
 /** @param {AppInstance} instance */
-function cellsOf({ ID, Node, Address, Port, Health, Output, Reporting, Applied, Target, Progress, Rejected, RejectedID, Reason, Detail }) {
+function cellsOf({ ID, Node, Address, Port, Health, Restarting, Output, Reporting, Applied, Target, Progress, Rejected, RejectedID, Reason, Detail }) {
   const output = [RejectedID && `Rejected ${Rejected ? `v${Rejected}` : 'a version'} (${Reason})${Detail && `: ${Detail}`}`,
     Health !== 'passing' && Output.trim()].filter(Boolean).join('\n');
-  return [h('strong', {}, visible(ID)), state(...LABELS[Health]),
+  return [h('strong', {}, visible(ID)), state(...healthOf({ Health, Restarting })),
     Reporting ? `${Applied ? `v${Applied}` : 'Unknown'}${Target && Target !== Applied ? ` → v${Target}` : ''}` : span('muted', 'Not reported'),
     Progress && state(...LABELS[Progress]), copyButton(hostPort(Address, Port)),
     h('a', { href: linkTo('nodes', { node: Node }) }, visible(Node)), output && h('pre', { class: 'output' }, visible(output))];
@@ -45,7 +48,7 @@ export class InstancesTab {
 
   show() {
     const query = parameter('q');
-    this.table.show(this.instances.filter((one) => matches(query, [one.ID, one.Node, LABELS[one.Health][1], `v${one.Applied}`])),
+    this.table.show(this.instances.filter((one) => matches(query, [one.ID, one.Node, healthOf(one)[1], `v${one.Applied}`])),
       'No instances to show.');
   }
 }

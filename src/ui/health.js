@@ -75,11 +75,12 @@ export function nodeProblems(node) {
 export const isMaintenance = (check) => /^_(service|node)_maintenance(:|$)/.test(check.CheckID);
 
 /**
- * Ignores serfHealth, because members are shown separately, and maintenance, which is intentional.
- * @param {Check[]} critical
+ * Ignores serfHealth, because members are shown separately, and maintenance and the restarts of canaries, which are intentional.
+ * @param {Check[]} critical @param {App[]} apps
  */
-export function checkProblems(critical) {
-  const failing = critical.filter((check) => check.CheckID !== 'serfHealth' && !isMaintenance(check));
+export function checkProblems(critical, apps) {
+  const restarting = new Set(apps.filter(({ Counts }) => Counts.Restarting === Counts.Critical).map(({ Service }) => Service));
+  const failing = critical.filter((check) => check.CheckID !== 'serfHealth' && !isMaintenance(check) && !restarting.has(check.ServiceName));
   return problem(failing.length, 'warn',
     `${count(failing.length, 'health check is', 'health checks are')} failing.`, '#services');
 }

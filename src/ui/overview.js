@@ -113,7 +113,7 @@ export class Overview {
     const [critical, apps] = await Promise.all([readJson('health/state/critical'), readApps()]);
     const instances = critical.length > 0 ? await readInstances() : [];
     this.apps = apps;
-    this.catalogProblems = [...appProblems(await this.causes.load(apps)), ...serviceProblems(instances, apps), ...checkProblems(critical)];
+    this.catalogProblems = [...appProblems(await this.causes.load(apps)), ...serviceProblems(instances, apps), ...checkProblems(critical, apps)];
     return apps.length + instances.length;
   }
 }

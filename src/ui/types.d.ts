@@ -16,7 +16,7 @@ interface Member {
 }
 
 interface CatalogNode { Node: string; Address: string; Meta: Record<string, string> | null }
-interface Check { Node: string; CheckID: string; Name: string; Status: string; Output: string; Notes: string }
+interface Check { Node: string; CheckID: string; ServiceName: string; Name: string; Status: string; Output: string; Notes: string }
 
 interface Instance {
   Node: { Node: string; Address: string };
@@ -49,7 +49,7 @@ interface App {
   Stalled: boolean; Deferred: boolean; After?: string; Gate?: Gate; OnlyInherited?: boolean;
   Runs?: { Start: string; Exits: number; LastExit?: string; RollbackTo: number };
   Pending: boolean; Freeze?: Freeze; Unserved?: { State: string }[] | null;
-  Counts: { Instances: number; Healthy: number; Critical: number; Rejecting: number; Outdated: number };
+  Counts: { Instances: number; Healthy: number; Critical: number; Restarting?: number; Rejecting: number; Outdated: number };
 }
 
 /** The page adds `versions` from a second request. */
@@ -72,7 +72,7 @@ interface Preview { view: Child[]; affected: string[]; follow(): void }
 
 interface AppInstance {
   Node: string; ID: string; Address: string; Port: number; Health: string; Output: string; Reporting: boolean; Applied: number;
-  Rejected: number; RejectedID: string; Reason: string; Detail: string; Target: number; Chosen: boolean; Progress: string;
+  Rejected: number; RejectedID: string; Reason: string; Detail: string; Target: number; Chosen: boolean; Progress: string; Restarting?: boolean;
 }
 
 interface Rollout {

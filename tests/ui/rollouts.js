@@ -1,6 +1,7 @@
 'use strict';
 const assert = require('assert');
-const { openApp } = require('./company');
+const { execFileSync } = require('child_process');
+const { openApp, startCompany } = require('./company');
 
 async function act(page, verb) {
   await page.click('.rollout button', verb);
@@ -117,4 +118,19 @@ exports['a stall names the instance that has not recovered, and is written off']
   await page.click('dialog button', 'Promote');
   await page.sees('dialog .notice', 'no longer stalled');
   await app.follow();
+};
+
+exports['a canary that restarts is not shown as failing'] = async ({ page }) => {
+  const { node, manager, apps: { 'cart/prod': app } } = await startCompany(['cart'], ['prod']);
+  await app.change(40);
+  await app.check((await app.canary()).ID, 'critical', 'starting');
+  assert.match(execFileSync('./raftkv', ['app', 'status', app.name, '--addr', node.url, '--token', manager], { encoding: 'utf8' }), /\srestarting\s/);
+  await page.openWithToken(node, 'apps?app=cart/prod&tab=instances', manager);
+  await page.sees('.app-instances .state', 'Restarting');
+  await page.open(node, 'overview');
+  await page.sees('.problems', 'Rolling out');
+  await page.misses('.problems', 'failing');
+  await node.put('apps/abort/cart/prod');
+  await page.sees('#main', '1 instance failing');
+  await node.kill();
 };

@@ -36,6 +36,14 @@ static void address_render(struct rk_json *json, const struct sm_root *root,
     rk_json_member_u64(json, "Port", registry_number(&item->record, REGISTRY_SERVICE_PORT));
 }
 
+/* The ready timeout of the rollout limits how long this can last. */
+static bool is_restarting(const struct sm_app_instance *instance)
+{
+    return instance->health == SM_APP_CRITICAL && instance->is_chosen && !instance->is_silent &&
+           instance->assignment.progress == SM_APP_SWITCHING &&
+           sm_app_was_healthy(&instance->assignment);
+}
+
 void app_instance_render(struct rk_json *json, const struct app_view *view,
                          const struct sm_app_instance *instance)
 {
@@ -58,6 +66,9 @@ void app_instance_render(struct rk_json *json, const struct app_view *view,
     rk_json_member_u64(json, "Target", instance->target_number);
     rk_json_member_bool(json, "Chosen", instance->is_chosen);
     rk_json_member_text(json, "Progress", sm_app_progress_text(instance));
+    if (is_restarting(instance)) {
+        rk_json_member_bool(json, "Restarting", true);
+    }
     rk_json_object_end(json);
 }
 
@@ -69,6 +80,7 @@ void app_counts_add(struct app_counts *counts, const struct sm_app_instance *ins
     counts->instances++;
     counts->healthy += instance->health <= SM_APP_WARNING;
     counts->critical += instance->health == SM_APP_CRITICAL;
+    counts->restarting += is_restarting(instance);
     counts->rejecting +=
         instance->rejected_number != 0 && instance->rejected_number == instance->target_number;
     counts->outdated +=
@@ -84,5 +96,8 @@ void app_counts_render(struct rk_json *json, const struct app_counts *counts)
     rk_json_member_u64(json, "Critical", counts->critical);
     rk_json_member_u64(json, "Rejecting", counts->rejecting);
     rk_json_member_u64(json, "Outdated", counts->outdated);
+    if (counts->restarting > 0) {
+        rk_json_member_u64(json, "Restarting", counts->restarting);
+    }
     rk_json_object_end(json);
 }

@@ -17,6 +17,7 @@ struct app_counts {
     uint64_t instances;
     uint64_t healthy;
     uint64_t critical;
+    uint64_t restarting; /* among the critical ones */
     uint64_t rejecting;
     uint64_t outdated;
 };

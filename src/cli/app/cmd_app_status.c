@@ -127,7 +127,11 @@ static void instance_append(struct rk_buf *table, const json_t *instance)
 {
     reply_append_cell(table, instance, "ID", '\t');
     reply_append_cell(table, instance, "Node", '\t');
-    reply_append_cell(table, instance, "Health", '\t');
+    if (reply_is_true(instance, "Restarting")) {
+        rk_buf_append_text(table, "restarting\t");
+    } else {
+        reply_append_cell(table, instance, "Health", '\t');
+    }
     version_append(table, instance, "Applied", "AppliedID");
     rk_buf_append_byte(table, '\t');
     reply_append_cell(table, instance, "Progress", '\t');
