@@ -1844,6 +1844,14 @@ paths:
                   Version:
                     type: integer
                     description: The candidate, or 0 if no rollout is in progress.
+                  Settings:
+                    type: array
+                    items:
+                      $ref: "#/components/schemas/SettingChange"
+                    description: Without a rollout, the change that waits for a freeze. Needs read permission on all layers.
+                  Omitted:
+                    type: integer
+                    description: The number of settings that did not fit into `Settings`.
                   Writes:
                     type: array
                     description: Up to 16 writes for each of up to 100 keys.

@@ -1,13 +1,14 @@
 // The current or last rollout of an app, and the actions that control it.
-import { readJson, send } from './api.js';
+import { messageOf, readJson, send } from './api.js';
 import { appPath, canRevert, findVersion, isActive, readOptional, ROLLOUT_STATES, stateOf, versionDiff } from './app_data.js';
 import { gateView } from './app_gate.js';
 import { TrafficPanel } from './app_traffic.js';
 import { revertFailure } from './cause_revert.js';
 import { openDialog } from './dialog.js';
-import { button, div, fill, h, span, state, tags, withCode } from './dom.js';
+import { button, div, fill, h, notice, span, state, tags, withCode } from './dom.js';
 import { count, dateTime, number, shortDurations, visible } from './format.js';
 import { copyButton } from './instances.js';
+import { settingsView } from './preview.js';
 
 const TAGS_MAX = 20;
 
@@ -73,6 +74,15 @@ function stallOf({ Name, Rollout, Holders = [] }) {
   ];
 }
 
+/** @param {AppStatus} app */
+async function frozenDiff(app) {
+  if (app.Rollout && isActive(app.Rollout)) {
+    return versionDiff(app.Name, findVersion(app, app.Version), findVersion(app, app.Rollout.Version));
+  }
+  const { Settings, Omitted } = await readJson(appPath('apps/promote', app.Name));
+  return Settings ? div('', ...settingsView(Settings, Omitted)) : notice('warn', 'Showing the change needs read permission on all layers.');
+}
+
 /**
  * Returns the content of a card if the freeze keeps a change of this app waiting.
  * @param {AppStatus} app
@@ -89,8 +99,9 @@ function frozenView(app) {
   };
   const text = running ? `The rollout of version ${running.Version} continues.` : 'Everything that has been written to its layers is rolled out.';
   return isFrozen(app) && (running || Deferred) ? [div('bar', h('h2', { title: running ? running.VersionID : '' },
-    state('warn', `${running ? 'The rollout' : 'A change'} waits for the freeze`)), button('Let it through', () => openDialog(
-    { title: `Let one change of ${Name} through the freeze?`, verb: 'Promote', isDanger: true, submit }, h('p', {}, text, ' The freeze stays.'))))] : [];
+    state('warn', `${running ? 'The rollout' : 'A change'} waits for the freeze`)), button('Let it through', async () => openDialog(
+    { title: `Let one change of ${Name} through the freeze?`, verb: 'Promote', isDanger: true, size: 'medium', submit }, h('p', {}, text, ' The freeze stays.'),
+    await frozenDiff(app).catch((error) => notice('warn', `The change cannot be shown: ${messageOf(error)}`)))))] : [];
 }
 
 /**

@@ -35,18 +35,25 @@ function appRow({ Name, Instances, HasPolicy, Outcome, Freeze, Deferred, Waits }
     && state(HasPolicy ? 'good' : 'warn', `${HasPolicy ? 'Rollout policy' : 'No policy: all at once'}${wait || ''}`));
 }
 
+/** @param {AppPreview['Settings']} settings @param {number} omitted */
+export function settingsView(settings, omitted) {
+  const more = omitted + Math.max(0, settings.length - LISTED_MAX);
+  return [
+    ...settings.slice(0, LISTED_MAX).map(({ Path, Before = '(not set)', After = '(not set)' }) =>
+      div('mono', visible(Path), ': ', span('muted', visible(Before)), ' → ', h('strong', {}, visible(After)))),
+    more > 0 && div('muted', `and ${count(more, 'more setting')}`),
+  ];
+}
+
 /** @param {AppPreview[]} alike apps with the same change */
 function groupView(alike) {
   const { Outcome, FaultDetail, Settings, HeldBack, Omitted, Partial, Untested = [] } = alike[0];
   const [tone, verb] = OUTCOMES[Outcome];
-  const more = Omitted + Math.max(0, Settings.length - LISTED_MAX);
   const list = (/** @type {string} */ label, /** @type {string[]} */ names) => names.length > 0 && div('counts', label, tags(names, LISTED_MAX));
   const unprotectedFirst = [...alike].sort((a, b) => Number(a.HasPolicy) - Number(b.HasPolicy));
   return div('', h('strong', {}, state(tone, `${verb} ${count(alike.length, 'app')}`)),
     FaultDetail && h('pre', {}, visible(FaultDetail)),
-    ...Settings.slice(0, LISTED_MAX).map(({ Path, Before = '(not set)', After = '(not set)' }) =>
-      div('mono', visible(Path), ': ', span('muted', visible(Before)), ' → ', h('strong', {}, visible(After)))),
-    more > 0 && div('muted', `and ${count(more, 'more setting')}`),
+    ...settingsView(Settings, Omitted),
     list('Held back:', HeldBack), list('Not tested by the predecessor:', Untested),
     Partial && div('muted', 'Partial: a layer that your token cannot read may change the result.'),
     h('ul', {}, ...unprotectedFirst.slice(0, LISTED_MAX).map(appRow),

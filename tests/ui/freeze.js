@@ -31,11 +31,15 @@ exports['a freeze is set and lifted on any page, and a change waits for it'] = a
   await page.isAccessible();
   await page.portray('freeze');
   await page.click('.frozen button');
+  await page.sees('dialog', 'log.level: "info" → "warn"');
   await page.click('dialog button', 'Promote');
   await apps['cart/prod'].canary();
   await page.sees('#follow', 'Rolling out: cart/prod, mail/prod');
   await freezeAll(node, 'Holiday');
   await page.sees('#freezes', 'Rollouts of all apps are frozen: Holiday');
+  await page.click('.frozen button');
+  await page.sees('dialog ins', 'log.level = "warn"');
+  await page.click('dialog button', 'Cancel');
   await page.click('#freezes .notice:last-child button', 'Lift');
   await page.click('dialog button', 'Lift');
   await page.misses('#freezes', 'Outage');

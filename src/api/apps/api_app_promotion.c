@@ -1,5 +1,7 @@
 /* api_app_promotion.c -- GET /v1/apps/promote/APP: the writes whose settings a full promotion would make stable. */
 #include "api/answer.h"
+#include "api/app_names.h"
+#include "api/apps/app_preview.h"
 #include "api/apps/app_request.h"
 #include "api/apps/app_response.h"
 #include "api/attribution.h"
@@ -124,6 +126,10 @@ static void promotion_finish(struct api_call *call, const struct sm_root *root,
                                             writes_render(&json, &view, &stable, &candidate));
     rk_json_array_end(&json);
     rk_json_member_bool(&json, "Truncated", is_truncated);
+    if (!is_active && view.app.hold.is_deferred &&
+        app_held_is_shown(call->access, root, &view.app)) {
+        app_preview_deferred_render(&json, root, &view.app);
+    }
     rk_json_object_end(&json);
 }
 

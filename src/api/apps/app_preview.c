@@ -295,3 +295,15 @@ void app_preview_render(struct rk_json *json, const struct api_access *access,
     app_forecast_done(&it.after);
     app_forecast_done(&it.before);
 }
+
+void app_preview_deferred_render(struct rk_json *json, const struct sm_root *root,
+                                 const struct sm_app *app)
+{
+    struct preview it = {.root = root};
+
+    app_forecast_of_stable(root, app, &it.before);
+    app_forecast_make(root, NULL, app, &it.after);
+    rk_json_member_u64(json, "Omitted", settings_render(json, &it));
+    app_forecast_done(&it.after);
+    app_forecast_done(&it.before);
+}
