@@ -17,6 +17,7 @@ struct memo {
     uint64_t folder_hash;
     uint64_t lineage;
     raft_index index;
+    raft_index tight_index; /* at which the whole folder was last read */
     struct app_folder_bound bound;
 };
 
@@ -83,8 +84,9 @@ void app_folder_bound_add(const struct sm_root *root, struct rk_bytes folder, bo
     const bool is_usable = memo->folder_hash == hash && memo->lineage == root->lineage &&
                            memo->index <= root->last_applied;
 
-    if (!is_usable || is_tight) {
-        *memo = (struct memo){.folder_hash = hash, .lineage = root->lineage};
+    if (!is_usable || (is_tight && memo->tight_index != root->last_applied)) {
+        *memo = (struct memo){
+            .folder_hash = hash, .lineage = root->lineage, .tight_index = root->last_applied};
     }
     omap_visit_newest(
         root->kv, folder,

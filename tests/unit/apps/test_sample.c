@@ -1,6 +1,7 @@
 /* The check of a write with a sample of each large folder, compared with merging all keys. */
 #include "apps/sample.h"
 
+#include "apps/folder_bound.h"
 #include "support/sm_commands.h"
 #include "unit/apps/apps_fixture.h"
 
@@ -409,6 +410,27 @@ START_TEST(size_of_a_folder_is_not_taken_from_another_state)
 }
 END_TEST
 
+static int64_t bound_steps(bool is_tight)
+{
+    const struct sm_root root = sm_view(model.sm);
+    struct schema_budget budget = {APP_MERGE_STEPS};
+
+    app_folder_bound_add(&root, bytes_of("once/"), is_tight, &budget,
+                         &(struct app_folder_bound){.document_size = 0});
+    return APP_MERGE_STEPS - budget.steps;
+}
+
+START_TEST(tight_bound_reads_a_folder_again_only_after_a_write)
+{
+    fillers_store("once/", FILLERS);
+    const int64_t whole_steps = bound_steps(false);
+    ck_assert_int_eq(bound_steps(true), 0);
+    numbered_store("once/", 0, "g");
+    ck_assert_int_lt(bound_steps(false), whole_steps);
+    ck_assert_int_eq(bound_steps(true), whole_steps);
+}
+END_TEST
+
 TEST_SUITE(sample)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -420,4 +442,5 @@ TEST_SUITE(sample)
     tcase_add_loop_test(tcase, sample_leaves_the_limits_to_the_whole_merge, 0,
                         2 * COUNT(expansions));
     tcase_add_test(tcase, size_of_a_folder_is_not_taken_from_another_state);
+    tcase_add_test(tcase, tight_bound_reads_a_folder_again_only_after_a_write);
 }
