@@ -10672,6 +10672,9 @@ components:
         ChangedSince:
           type: boolean
           description: Whether the key has been written or deleted again.
+        SameAt:
+          type: integer
+          description: The index of the latest such write, if it stored the same value and flags. Use it as the `cas` of a revert.
     AppFoundSettings:
       type: object
       description: The result of a search for settings.

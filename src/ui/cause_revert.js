@@ -1,4 +1,4 @@
-// Undoes one write. Unlike a rollback, this never undoes a later write, because the write's own index guards each key.
+// Undoes one write. Unlike a rollback, this never undoes a later change, because each key is guarded by the last write of its value.
 import { hasStatus, readJson, send } from './api.js';
 import { readOptional } from './app_data.js';
 import { explain, openDialog, toast } from './dialog.js';
@@ -14,10 +14,10 @@ import { isSecret, loadSecrets } from './secrets.js';
  * With KeyBytes, `Key` is not the exact name, and would address another key.
  * @param {CauseKey} key
  */
-export const isRevertible = ({ ChangedSince, KeyBytes }) => !ChangedSince && !KeyBytes;
+export const isRevertible = ({ ChangedSince, SameAt, KeyBytes }) => (!ChangedSince || Boolean(SameAt)) && !KeyBytes;
 
-/** @param {string} key @param {number} index */
-const revertPath = (key, index) => `${pathOf(key, 'history/revert')}?to=${index - 1}&cas=${index}`;
+/** @param {string} key @param {number} index @param {number} guard */
+const revertPath = (key, index, guard) => `${pathOf(key, 'history/revert')}?to=${index - 1}&cas=${guard}`;
 
 /**
  * Plans each key separately. The plan of their folder would need the history of all its other keys.
@@ -25,19 +25,20 @@ const revertPath = (key, index) => `${pathOf(key, 'history/revert')}?to=${index 
  */
 async function readPlan({ Keys, Index }) {
   return (await Promise.all(Keys.map(async (key) => {
-    const plan = isRevertible(key) && await readJson(`${revertPath(key.Key, Index)}${Keys.length > 1 ? '&restores' : ''}`);
+    const plan = isRevertible(key) && await readJson(`${revertPath(key.Key, Index, key.SameAt || Index)}${Keys.length > 1 ? '&restores' : ''}`);
     return plan && !plan.Conflict ? plan.Changes : [{ Key: key.Key, Action: 'skip' }];
   }))).flat();
 }
 
 /**
  * A transaction could restore the values too, but `kv sync --keep-rollbacks` recognizes only reverts.
- * @param {RevertPlan['Changes']} changes @param {number} index @param {string} message @returns {Promise<number>} the number of reverted keys
+ * @param {RevertPlan['Changes']} changes @param {Cause} cause @param {string} message @returns {Promise<number>} the number of reverted keys
  */
-async function apply(changes, index, message) {
+async function apply(changes, { Index, Keys }, message) {
+  const guard = Math.max(...Keys.map(({ SameAt }) => SameAt || Index)); // the plan has skipped the keys that changed before it
   const keys = changes.map(({ Key }) => Key);
-  const [path, body] = keys.length === 1 ? [revertPath(keys[0], index)]
-    : [`${pathOf(commonFolder(keys), 'history/revert')}?recurse&cas=${index}`, changes.map(({ Restore }) => Restore).join('\n')];
+  const [path, body] = keys.length === 1 ? [revertPath(keys[0], Index, guard)]
+    : [`${pathOf(commonFolder(keys), 'history/revert')}?recurse&cas=${guard}`, changes.map(({ Restore }) => Restore).join('\n')];
   const response = await send('PUT', path, body, message).catch((error) => {
     throw hasStatus(error, 409) ? new Error(`${error.message}. Nothing was reverted.`) : error;
   });
@@ -56,7 +57,7 @@ async function confirmAndApply(cause) {
   const keys = changes.map(({ Key }) => Key);
   const preview = await tryPreview(keys.length === 1 ? { key: keys[0] } : { key: commonFolder(keys), isPrefix: true }, keys.map((Key) => ({ Key, At: Index - 1 })));
   const submit = async () => {
-    const done = await apply(changes, Index, message.value);
+    const done = await apply(changes, cause, message.value);
     preview.follow();
     if (done < changes.length) {
       toast(`Reverted ${number(done)} of ${count(changes.length, 'key')}. The others changed in the meantime.`, 'warn');

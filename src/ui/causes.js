@@ -26,7 +26,7 @@ async function readDiff(key, index) {
 }
 
 /** @param {CauseKey} key @param {number} index @param {boolean} isOpen */
-function keyView({ Key, ChangedSince }, index, isOpen) {
+function keyView({ Key, ChangedSince, SameAt }, index, isOpen) {
   const diff = div('');
   const toggle = async () => {
     if (element.open && !diff.querySelector('.diff')) {
@@ -35,7 +35,7 @@ function keyView({ Key, ChangedSince }, index, isOpen) {
   };
   const element = h('details', { open: isOpen, toggle }, h('summary', {},
     h('a', { class: 'mono', href: keyLink(Key, { tab: 'history', version: String(index) }) }, visible(Key)),
-    ChangedSince && ' has changed again since. Correct it in the editor.'), diff);
+    ChangedSince && !SameAt && ' has changed again since. Correct it in the editor.'), diff);
   return element;
 }
 

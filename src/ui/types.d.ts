@@ -39,7 +39,7 @@ interface Version extends Attribution {
   Prefix?: boolean; ValueMissing?: boolean;
 }
 interface RevertPlan { Index: number; Changes: { Key: string; Action: string; Erased?: string; Restore?: string }[]; ContinueAfter?: string }
-interface CauseKey { Key: string; KeyBytes?: string; ChangedSince: boolean }
+interface CauseKey { Key: string; KeyBytes?: string; ChangedSince: boolean; SameAt?: number }
 interface Cause extends Attribution { Index: number; Keys: CauseKey[]; Truncated: boolean; Apps: string[]; Certain: boolean }
 interface Violation { Key: string; Line: number; Column: number; Path: string; Rule: string; Message: string; App?: string }
 

@@ -86,6 +86,20 @@ exports['several causes are apart, and a revert undoes neither later nor unrelat
   await mail.change(20);
 };
 
+exports['a write can still be reverted after a sync has adopted its value'] = async ({ page }) => {
+  const { node, apps: { 'search/prod': app } } = await openOverview(page);
+  const good = await node.value(app.key);
+  await app.change(0);
+  const { KV } = setOperation(app.key, await node.value(app.key));
+  await node.put('txn', [{ KV: { ...KV, Flags: 1 } }, { KV }]); // as `kv sync` writes it
+  await crash(app);
+  await page.click('.cause button', 'Revert');
+  await page.click('dialog button', 'Revert');
+  await node.holds(app.key, good);
+  await app.follow();
+  await page.misses('.cause');
+};
+
 exports['a cause hides its author and keys from a token that cannot read them'] = async ({ page }) => {
   const { apps: { 'orders/prod': app } } = await openOverview(page, 'app_prefix "orders/" { policy = "read" }');
   await app.change(0, 'Confidential');

@@ -12,6 +12,7 @@
 #include "api/kv/api_kv.h"
 #include "api/router.h"
 #include "base/clock.h"
+#include "base/equal.h"
 #include "base/heap.h"
 #include "statemachine/apps/reporters.h"
 #include "statemachine/versions/versions.h"
@@ -116,10 +117,15 @@ static void key_render(struct causes *it, const struct sm_version *key)
     const struct sm_versions_query later = {.scope = {.key = key->key}, .since_index = key->index};
     struct rk_json *json = &it->list.json;
     struct sm_version version;
+    const bool is_rewritten = sm_versions_log(&it->root, &later, &version, 1) > 0;
 
     rk_json_object_begin(json);
     kv_key_render(json, key->key);
-    rk_json_member_bool(json, "ChangedSince", sm_versions_log(&it->root, &later, &version, 1) > 0);
+    rk_json_member_bool(json, "ChangedSince", is_rewritten);
+    if (is_rewritten && version.has_value && key->has_value && version.flags == key->flags &&
+        rk_bytes_equal(version.value, key->value)) {
+        rk_json_member_u64(json, "SameAt", version.index);
+    }
     rk_json_object_end(json);
 }
 
