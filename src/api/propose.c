@@ -11,6 +11,7 @@
 #include "base/frame.h"
 #include "base/hash.h"
 #include "base/le.h"
+#include "base/net/ledger_id.h"
 #include "statemachine/apps/apps.h"
 #include "statemachine/once.h"
 #include "statemachine/versions/versions.h"
@@ -96,8 +97,7 @@ static struct rk_bytes once_client(const struct api_call *call, uint8_t client[S
     const struct ledger_client sender = head_client(call);
 
     client[0] = sender.has_token ? SM_ONCE_CLIENT_TOKEN : SM_ONCE_CLIENT_ADDRESS;
-    memcpy(client + 1, sender.has_token ? sender.accessor.bytes : sender.address,
-           SM_ONCE_CLIENT_SIZE - 1);
+    memcpy(client + 1, ledger_id_of(&sender).data, SM_ONCE_CLIENT_SIZE - 1);
     return (struct rk_bytes){.data = client, .size = SM_ONCE_CLIENT_SIZE};
 }
 

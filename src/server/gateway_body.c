@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/hash.h"
 #include "base/net/http_status.h"
+#include "base/net/ledger_id.h"
 #include "server/gateway_internal.h"
 
 size_t gateway_body_limit(void *context, const struct http_request *request)
@@ -46,9 +47,7 @@ uint64_t gateway_body_sender(const struct call *call)
 {
     const struct ledger_client client = head_client(&call->api);
 
-    return rk_hash(0, client.has_token
-                          ? (struct rk_bytes){client.accessor.bytes, sizeof(client.accessor.bytes)}
-                          : (struct rk_bytes){client.address, sizeof(client.address)});
+    return rk_hash(0, ledger_id_of(&client));
 }
 
 bool gateway_body_keep(struct call *call)

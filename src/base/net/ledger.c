@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/hash.h"
 #include "base/heap.h"
+#include "base/net/ledger_id.h"
 
 enum { BUCKETS_COUNT = 4096, SEARCH_INTERVAL_MS = 100 };
 
@@ -43,22 +44,16 @@ void ledger_free(struct ledger *ledger)
     rk_heap_free(ledger);
 }
 
-static const uint8_t *id_of(const struct ledger_client *client)
-{
-    _Static_assert(sizeof(client->accessor) == RK_IP_SIZE, "both kinds of ID have one size");
-    return client->has_token ? (const uint8_t *)&client->accessor : client->address;
-}
-
 static bool clients_are_equal(const struct ledger_client *a, const struct ledger_client *b)
 {
     return a->has_token == b->has_token && a->lane == b->lane &&
-           memcmp(id_of(a), id_of(b), RK_IP_SIZE) == 0;
+           memcmp(ledger_id_of(a).data, ledger_id_of(b).data, RK_IP_SIZE) == 0;
 }
 
 /* Returns the link to the client's holder, or the NULL link at the end of its bucket. */
 static struct ledger_holder **link_find(struct ledger *ledger, const struct ledger_client *client)
 {
-    const struct rk_bytes id = {.data = id_of(client), .size = RK_IP_SIZE};
+    const struct rk_bytes id = ledger_id_of(client);
     struct ledger_holder **link = &ledger->buckets[rk_hash((uintptr_t)ledger, id) % BUCKETS_COUNT];
 
     while (*link != NULL && !clients_are_equal(&(*link)->client, client)) {
