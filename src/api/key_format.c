@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "api/warning.h"
+#include "apps/guard.h"
 #include "base/equal.h"
 #include "base/text/json_check.h"
 #include "schema/text.h"
@@ -76,13 +77,6 @@ struct settings_source key_format_source(const struct api_call *call, const stru
     return it.source;
 }
 
-static bool stop_at_first(void *context, struct rk_bytes name)
-{
-    (void)context;
-    (void)name;
-    return false;
-}
-
 bool key_format_is_parsed(const struct sm_root *root, struct rk_bytes key, struct rk_bytes text)
 {
     struct sm_schema schema;
@@ -90,7 +84,7 @@ bool key_format_is_parsed(const struct sm_root *root, struct rk_bytes key, struc
     return settings_format_of(key) != SETTINGS_NONE ||
            sm_schema_first_of(root, &(struct sm_schema_value){.key = key, .value = text},
                               &schema) ||
-           !sm_apps_visit_users(root, key, false, stop_at_first, NULL);
+           app_guard_is_used(root, key, false);
 }
 
 void key_format_warn(struct api_call *call, struct rk_bytes key, struct rk_bytes text)

@@ -26,14 +26,14 @@ static bool stop(void *context, struct rk_bytes app_name)
     return false;
 }
 
-static bool is_used(const struct sm_root *root, struct rk_bytes key, bool is_prefix)
+bool app_guard_is_used(const struct sm_root *root, struct rk_bytes key, bool is_prefix)
 {
     return !sm_apps_visit_users(root, key, is_prefix, stop, NULL);
 }
 
 static void change_add(const struct collection *collection, struct app_change change)
 {
-    if (is_used(collection->root, change.key, change.is_prefix)) {
+    if (app_guard_is_used(collection->root, change.key, change.is_prefix)) {
         app_changes_add(collection->changes, change);
     }
 }
@@ -66,7 +66,7 @@ void app_guard_collect(const struct sm_root *root, const struct sm_command *comm
                                            .context = &collection,
                                            .on_store = store_add,
                                            .on_delete = deletion_add,
-                                           .is_relevant = is_used,
+                                           .is_relevant = app_guard_is_used,
                                            .omits_skipped = true};
     (void)sm_command_visit_keys(&visitor, command);
     app_changes_seal(ret);

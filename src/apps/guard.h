@@ -12,6 +12,9 @@
 #include "apps/merge.h"
 #include "statemachine/command.h"
 
+/* Whether a layer of any app has the key, or may have one with the prefix. */
+bool app_guard_is_used(const struct sm_root *root, struct rk_bytes key, bool is_prefix);
+
 /* Initializes *ret with the changes that the command makes to layers if its conditions hold. ret->count is 0 if there are
  * none, and nothing is allocated then. */
 void app_guard_collect(const struct sm_root *root, const struct sm_command *command,
