@@ -53,6 +53,7 @@ bool rk_log_rotate(int fd, const char *name, uint64_t size_max)
         errno = error;
         return false;
     }
+    (void)!fchown(fresh, (uid_t)-1, file.st_gid); /* fails unless the process is in that group */
     (void)fchmod(fresh, file.st_mode & 0666);
     descriptors_move(fd, &file, fresh);
     (void)close(fresh);

@@ -97,6 +97,11 @@ def test_download_does_not_make_up_for_a_failed_backup():
 def test_audit_log_is_rotated_without_a_gap_and_losses_are_reported():
     with Patient(1, ["--audit-log", "audit.log", "--audit-log-max-size", "1KiB"]) as cluster:
         node, log = cluster.nodes[0], Path("audit.log")
+        group = 4 if os.geteuid() == 0 else max([os.getegid(), *os.getgroups()])
+        with contextlib.suppress(OSError):  # a user namespace may lack the group
+            os.chown(log, -1, group)
+        log.chmod(0o640)
+        before = log.stat()
         for number in range(30):
             node.request("PUT", f"/v1/kv/k{number}", "x")
             wait_for("the record", lambda: f"name=k{number}" in log.read_text(), ignore=FileNotFoundError)
@@ -104,6 +109,7 @@ def test_audit_log_is_rotated_without_a_gap_and_losses_are_reported():
         check(1024 < len(text) < 3072, f"{len(text)} bytes")
         numbers = [int(it) for it in re.findall(r"name=k(\d+)", text)]
         same(numbers, list(range(numbers[0], 30)))
+        same((log.stat().st_gid, log.stat().st_mode), (before.st_gid, before.st_mode))
         log.unlink()
         node.request("PUT", "/v1/kv/later", "x")
         wait_for("a new file", lambda: "name=later" in log.read_text(), ignore=FileNotFoundError)
