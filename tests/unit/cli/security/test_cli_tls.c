@@ -1,6 +1,7 @@
 /* raftkv tls: the files that it makes, as GnuTLS reads them. */
 #include <gnutls/x509.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -59,6 +60,24 @@ static time_t end_of(const char *name)
     gnutls_x509_crt_deinit(crt);
     return end;
 }
+
+/* RFC 5915: version 1 is followed by an octet string of 32 bytes. By chance, half of all keys have that length. */
+START_TEST(private_keys_have_32_bytes)
+{
+    gnutls_datum_t pem;
+    gnutls_datum_t der;
+
+    for (int i = 0; i < 20; i++) {
+        ca_make();
+        ck_assert_int_eq(gnutls_load_file(path_of("ca-key.pem"), &pem), 0);
+        ca_remove();
+        ck_assert_int_eq(gnutls_pem_base64_decode2(NULL, &pem, &der), 0);
+        ck_assert_ptr_nonnull(memmem(der.data, der.size, "\x02\x01\x01\x04\x20", 5));
+        gnutls_free(pem.data);
+        gnutls_free(der.data);
+    }
+}
+END_TEST
 
 START_TEST(node_has_the_role_and_its_hosts_and_a_client_neither)
 {
@@ -173,6 +192,7 @@ END_TEST
 
 void tls_tests_add(TCase *tcase)
 {
+    tcase_add_test(tcase, private_keys_have_32_bytes);
     tcase_add_test(tcase, node_has_the_role_and_its_hosts_and_a_client_neither);
     tcase_add_test(tcase, certificate_ends_after_its_days_or_with_its_ca);
     tcase_add_test(tcase, key_is_private_and_never_overwritten);
