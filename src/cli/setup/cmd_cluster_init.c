@@ -14,7 +14,7 @@
 
 enum { REASON_SIZE = 512 };
 
-/* Exists while the node's data comes from an unfinished --restore, and may therefore be replaced. */
+/* Exists from the first change of a --restore until its end. The node's data may be replaced meanwhile. */
 static const char restore_marker[] = "restore-unfinished";
 
 struct init {
@@ -27,6 +27,12 @@ struct init {
     struct invitation own; /* its token is the management token */
     char address[INVITATION_ADDRESS_SIZE];
 };
+
+static bool restore_mark(const struct init *init)
+{
+    return !init->restores || site_write(&init->site, site_path(&init->site, restore_marker).text,
+                                         SITE_PUBLIC, output_text(""));
+}
 
 /* A second cluster with the same CA and token would be accepted by the first one's clients. */
 static bool folder_is_unused(const struct init *init)
@@ -117,7 +123,7 @@ static bool member_prepare(struct init *init)
         return false;
     }
     const struct path value = site_path(site, "initial.token");
-    return members_are_gone(init) &&
+    return members_are_gone(init) && restore_mark(init) &&
            site_install(site, "initial.token", SITE_NODE_SECRET,
                         init->own.fields[INVITATION_TOKEN]) &&
            node_process_configure(site,
@@ -130,9 +136,19 @@ static bool member_prepare(struct init *init)
 static bool restore_check(const struct init *init, const char *backup)
 {
     const struct site *site = &init->site;
+    const struct path marker = site_path(site, restore_marker);
     const bool is_resumed =
-        is_unfinished(site) && path_exists(site_path(site, restore_marker).text);
+        (!member_files_exist(site) || is_unfinished(site)) && path_exists(marker.text);
 
+    if (backup == NULL) {
+        if (is_resumed) {
+            cli_note(site->cli,
+                     "a restore was interrupted; repeat it with --restore BACKUP, or delete %s to "
+                     "go on without the backup",
+                     marker.text);
+        }
+        return !is_resumed;
+    }
     if (member_files_exist(site) && has_data(site) && !is_resumed) {
         cli_note(site->cli,
                  "this member already has data, so nothing was restored. To keep the data, omit "
@@ -152,7 +168,7 @@ static bool folder_import(struct init *init)
                                INVITATION_TOKEN) &&
            member_files_check_cluster(&init->site, &init->own) &&
            ((member_files_exist(&init->site) && has_data(&init->site)) || members_are_gone(init)) &&
-           private_folder_import(&init->site, init->source);
+           restore_mark(init) && private_folder_import(&init->site, init->source);
 }
 
 static bool files_prepare(struct init *init, const struct args *args)
@@ -161,8 +177,7 @@ static bool files_prepare(struct init *init, const struct args *args)
     const char *folder = init->folder.text;
     const bool is_new = !member_files_exist(site);
 
-    if (!member_files_check_member(site, &init->own) ||
-        (init->restores && !restore_check(init, args->restore))) {
+    if (!member_files_check_member(site, &init->own) || !restore_check(init, args->restore)) {
         return false;
     }
     if (args->private_folder == NULL && !path_exists(folder) &&
@@ -190,7 +205,7 @@ static bool files_prepare(struct init *init, const struct args *args)
            private_folder_read(site->cli, folder, "management.token", &init->own,
                                INVITATION_TOKEN) &&
            member_files_check_cluster(site, &init->own) &&
-           (is_new ? members_are_gone(init) &&
+           (is_new ? members_are_gone(init) && restore_mark(init) &&
                          (init->keeps_data ? single_node_keep(site, &init->own)
                                            : single_node_set_aside(site)) &&
                          member_files_create(site, &init->own, init->own.fields[INVITATION_TOKEN])
@@ -359,15 +374,14 @@ static bool init_run(struct init *init, const struct args *args)
     init->restores = args->restore != NULL;
     init->ca = site_path(site, "ca.pem");
     const struct path marker = site_path(site, restore_marker);
-    if (!files_prepare(init, args) ||
-        (init->restores && !site_write(site, marker.text, SITE_PUBLIC, output_text("")))) {
+    if (!files_prepare(init, args) || !restore_mark(init)) {
         return false;
     }
     member_files_address(site, init->address);
     return requests_connect(site->cli, init->address, init->ca.text,
                             init->own.fields[INVITATION_TOKEN]) &&
            node_configure(init, args) && site_remove(site, marker.text) && addresses_record(init) &&
-           backups_set_up(site, init->own.fields[INVITATION_NAME]);
+           backups_set_up(site, init->own.fields[INVITATION_NAME]) && backups_add_directory(site);
 }
 
 enum cli_exit cmd_cluster_init(struct cli *cli, const struct args *args)

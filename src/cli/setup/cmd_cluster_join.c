@@ -61,24 +61,6 @@ static bool client_prepare(const struct join *join)
             site_install(site, "ca.pem", SITE_PUBLIC, join->invitation.fields[INVITATION_CA]));
 }
 
-static bool services_join(struct join *join, uint16_t port)
-{
-    struct site *site = &join->site;
-    const struct path token = site_path(site, LOCAL_PROXY_TOKEN_NAME);
-    char list[ADDRESS_LIST_SIZE] = "";
-    struct path old;
-    const bool has_token =
-        site_setting(site, "client.env", "RAFTKV_TOKEN_FILE", old.text, PATH_MAX);
-
-    if (member_files_exist(site)) {
-        member_files_address(site, list);
-    }
-    address_list_add(list, join->invitation.fields[INVITATION_ADDRESSES]);
-    return local_proxy_check(site, &join->invitation) && client_prepare(join) &&
-           member_files_set_client(site, list, has_token ? NULL : token.text) &&
-           local_proxy_set_up(site, &join->invitation, port);
-}
-
 static bool app_join(struct join *join)
 {
     const struct site *site = &join->site;
@@ -178,7 +160,7 @@ static bool renewal_join(struct join *join)
 {
     char list[ADDRESS_LIST_SIZE] = "";
 
-    if (!renew(join)) {
+    if (!renew(join) || !backups_add_directory(&join->site)) {
         return false;
     }
     renewal_print(join);
@@ -305,7 +287,7 @@ static bool member_join(struct join *join)
         renewal_print(join);
         keys_warn(site);
     }
-    return administration_set_up(join, list);
+    return administration_set_up(join, list) && backups_add_directory(site);
 }
 
 static bool join_run(struct join *join, const struct args *args)
@@ -326,7 +308,8 @@ static bool join_run(struct join *join, const struct args *args)
         return app_join(join);
     }
     if (kind == INVITATION_FOR_SERVICES) {
-        return services_join(join, (uint16_t)args->port);
+        return local_proxy_check(site, invitation) && client_prepare(join) &&
+               local_proxy_set_up(site, invitation, (uint16_t)args->port);
     }
     if (!member_files_check_member(site, invitation)) {
         return false;

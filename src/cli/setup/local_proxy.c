@@ -10,6 +10,7 @@
 
 #include "base/text/parse.h"
 #include "cli/output.h"
+#include "cli/setup/member_files.h"
 #include "cli/setup/node_process.h"
 #include "cli/setup/requests.h"
 
@@ -184,9 +185,24 @@ static uint16_t port_recorded(const struct site *site)
                : DEFAULT_PORT;
 }
 
+static bool client_configure(const struct local_proxy *proxy, const char *addresses)
+{
+    const struct site *site = proxy->site;
+    char list[ADDRESS_LIST_SIZE] = "";
+    struct path old;
+    const bool has_token =
+        site_setting(site, "client.env", "RAFTKV_TOKEN_FILE", old.text, PATH_MAX);
+
+    if (member_files_exist(site)) {
+        member_files_address(site, list);
+    }
+    address_list_add(list, addresses);
+    return member_files_set_client(site, list, has_token ? NULL : proxy->token.text);
+}
+
 bool local_proxy_set_up(struct site *site, const struct invitation *invitation, uint16_t port)
 {
-    struct local_proxy proxy = {.site = site, .token = site_path(site, LOCAL_PROXY_TOKEN_NAME)};
+    struct local_proxy proxy = {.site = site, .token = site_path(site, "proxy.token")};
     char *const *fields = invitation->fields;
     const uint16_t old_port = port_recorded(site);
     char reason[REASON_SIZE];
@@ -208,6 +224,7 @@ bool local_proxy_set_up(struct site *site, const struct invitation *invitation, 
     if (!site_edit(site, settings_name, SITE_PUBLIC, settings) ||
         !site_write(site, proxy.token.text, SITE_NODE_SECRET,
                     output_text(fields[INVITATION_TOKEN])) ||
+        !client_configure(&proxy, fields[INVITATION_ADDRESSES]) ||
         (site->uses_systemd && !systemctl(site, "enable", unit_name))) {
         return false;
     }

@@ -8,12 +8,10 @@
 #include "cli/setup/invitation.h"
 #include "cli/setup/site.h"
 
-#define LOCAL_PROXY_TOKEN_NAME "proxy.token"
-
 /* Fails if the invitation would take a service or a policy away from the machine. Changes nothing. */
 bool local_proxy_check(const struct site *site, const struct invitation *invitation);
 
-/* Installs the token, and returns when the proxy reaches the cluster. Needs ca.pem and client.env. With `port` 0, the
+/* Writes the token and client.env, and returns when the proxy reaches the cluster. Needs ca.pem. With `port` 0, the
  * proxy keeps its port. A proxy that works is not restarted. */
 bool local_proxy_set_up(struct site *site, const struct invitation *invitation, uint16_t port);
 

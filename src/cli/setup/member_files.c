@@ -9,6 +9,7 @@
 #include "cli/output.h"
 #include "cli/security/certificate.h"
 #include "cli/settings_text.h"
+#include "cli/setup/backups.h"
 #include "cli/setup/node_process.h"
 
 /* -- checks -- */
@@ -168,9 +169,7 @@ static void config_format(const struct site *site, const struct invitation *invi
     settings_text_set(text, "audit-log", " = ",
                       site->uses_systemd ? "/var/log/raftkv/audit.log"
                                          : site_path(site, "audit.log").text);
-    settings_text_set(text, "backup-dir", " = ",
-                      site->uses_systemd ? "/var/lib/raftkv-backups"
-                                         : site_path(site, "backups").text);
+    settings_text_set(text, "backup-dir", " = ", backups_directory(site).text);
     path_set(site, text, "tls-ca", "ca.pem");
     path_set(site, text, "tls-cert", "node.pem");
     path_set(site, text, "tls-key", "node.pem");

@@ -31,6 +31,10 @@ sed -i /^acl-initial-token-file/d m1/raftkv.conf
 
 note "a backup on new machines"
 machine_kill m1
+mkdir m2/raftkv.conf.part # stops the command after it has copied the folder
+refused raftkv.conf.part init 2 --restore old.rkb --private copy
+rmdir m2/raftkv.conf.part
+refused 'a restore was interrupted' init 2
 init 2 --restore old.rkb --private copy >/dev/null || fail "the restore"
 raftkv cluster invite "n3=$NET.3" --dir m2 --timeout 1m | raftkv cluster join --dir m3 >/dev/null || fail "the pipe"
 expect_voters m2 "n2 n3"
@@ -44,6 +48,7 @@ note "a backup on a member that has lost its data"
 rm -r m1/data
 RAFTKV_DNS_LISTEN=$NET.1:8500 refused . init 1 --restore old.rkb # the port is taken, so the node exits
 [ -e m1/data/raft.db ] || fail "the interrupted restore has left no data"
+refused 'a restore was interrupted' init 1
 init 1 --restore old.rkb >/dev/null || fail "the restore"
 expect_keys m1
 machine_kill m1

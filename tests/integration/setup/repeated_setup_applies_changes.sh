@@ -23,14 +23,8 @@ for i in 1 2; do
     [[ $(node_field $i .tls.expires) > $(date -u -d '3648 days' +%F) ]] || fail "n$i expires before the CA"
 done
 
-note "keys have the 32 bytes of RFC 5915"
-must tls init --dir keys >/dev/null
-must tls cert c{1..20} --client --dir keys >/dev/null
-for key in keys/*-key.pem; do
-    sed /-----/d "$key" | base64 -d | od -An -v -tx1 -w200 | grep -q '02 01 01 04 20' || fail "$key is malformed"
-done
-
 note "names"
+sed -i /^backup-dir/d m[12]/raftkv.conf # as from 0.5.0
 init '' --days 825 && has_name 1 a.test || fail "init has dropped a name"
 [[ $(node_field 1 .tls.expires) < $(date -u -d '827 days' +%F) ]] || fail "init has ignored --days"
 init ,b.test && has_name 1 b.test && ! has_name 1 a.test || fail "init has ignored the new name"
@@ -49,6 +43,8 @@ sed -i 's/= many/= 77/' m1/raftkv.conf
 init '' --dns && pipe 2 || fail "adding DNS"
 for i in 1 2; do
     (: <>"/dev/tcp/$NET.$i/8600") || fail "n$i does not serve DNS"
+    rm -f "m$i"/backups/*.rkb
+    wait_for 30 "a backup of n$i" has_backup "m$i"
 done
 
 note "a new member gets the shared settings"

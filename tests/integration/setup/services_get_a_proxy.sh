@@ -71,6 +71,10 @@ wait_for 20 "the proxy to exit" port_is_free "$PORT"
 pipe m2 "$all" || fail "cannot repeat the pipe"
 expect 200 GET kv/config/mail/a
 
+note "a port that is taken"
+refused 'cannot listen on' pipe m7 --service=web --port "$PORT"
+[ ! -e m7/client.env ] || fail "client.env names a token that was not installed"
+
 note "a member keeps its management token to itself"
 refused 'cannot listen on' pipe m1 --service=config --port "$PORT"
 PORT=$((PORT + 1))
