@@ -113,17 +113,19 @@ static uint64_t shortfall(const struct backup_folder *folder, uint64_t size)
     return needed - rk_min_u64(needed, (uint64_t)space.f_bavail * space.f_frsize);
 }
 
-/* Deletes the oldest backups until those besides the newest are within both limits. Those from the future
- * predate a change of the clock, and would hold their places for ever if they did not count as the oldest. */
-static int prune(const struct backup_folder *folder, uint32_t count_max, uint64_t size_max)
+/* Deletes backups until those besides the newest intact one are within both limits: first the damaged ones after it,
+ * and then the oldest. Those from the future predate a change of the clock, and would hold their places for ever if
+ * they did not count as the oldest. */
+static int prune(const struct backup_folder *folder, uint64_t intact_ms, uint32_t count_max,
+                 uint64_t size_max)
 {
-    const uint64_t newest_ms = backup_folder_newest_ms(folder);
     char path[PATH_MAX];
 
-    for (struct listing old = list(folder, newest_ms); old.count > count_max || old.size > size_max;
-         old = list(folder, newest_ms)) {
+    for (struct listing old = list(folder, intact_ms); old.count > count_max || old.size > size_max;
+         old = list(folder, intact_ms)) {
         const bool takes_future = old.count > count_max && old.first_future_ms != 0;
-        if (unlink(path_of(folder, takes_future ? old.first_future_ms : old.oldest_ms, path)) !=
+        const uint64_t oldest_ms = takes_future ? old.first_future_ms : old.oldest_ms;
+        if (unlink(path_of(folder, old.newest_ms > intact_ms ? old.newest_ms : oldest_ms, path)) !=
             0) {
             return errno;
         }
@@ -131,22 +133,30 @@ static int prune(const struct backup_folder *folder, uint32_t count_max, uint64_
     return 0;
 }
 
-/* Old backups are given up only if that makes enough room. */
+/* Backups are given up only if that makes enough room and leaves an intact one. */
 static int make_room(const struct backup_folder *folder, uint64_t size)
 {
     const uint64_t missing = shortfall(folder, size);
+    struct backup_about about;
 
-    if (missing == 0) {
-        return 0;
+    for (struct backup_folder earlier = *folder; missing > 0;) {
+        const uint64_t kept_ms = backup_folder_newest_ms(&earlier);
+        const uint64_t spare = kept_ms != 0 ? list(folder, kept_ms).size : 0;
+        if (missing > spare) {
+            return ENOSPC;
+        }
+        if (backup_folder_verify(folder, kept_ms, &about)) {
+            return prune(folder, kept_ms, UINT32_MAX, spare - missing);
+        }
+        earlier.about.made_ms = kept_ms - 1;
     }
-    const uint64_t newest_ms = backup_folder_newest_ms(folder);
-    const uint64_t spare = newest_ms != 0 ? list(folder, newest_ms).size : 0;
-    return missing > spare ? ENOSPC : prune(folder, UINT32_MAX, spare - missing);
+    return 0;
 }
 
 int backup_folder_prune(const struct backup_folder *folder)
 {
-    const int error = prune(folder, folder->keep_count - 1, UINT64_MAX);
+    const int error =
+        prune(folder, backup_folder_newest_ms(folder), folder->keep_count - 1, UINT64_MAX);
 
     (void)make_room(folder, 0); /* a lack of space is an error only when a backup is due */
     return error;

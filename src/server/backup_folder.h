@@ -25,7 +25,7 @@ bool backup_folder_verify(const struct backup_folder *folder, uint64_t made_ms,
                           struct backup_about *ret);
 
 /* Stores a backup durably. Returns 0 or an errno: ENOSPC if the backup would take space that the node
- * needs, and EBADMSG if it fails verification. The newest backup survives any failure. */
+ * needs, and EBADMSG if it fails verification. The newest intact backup survives any failure. */
 int backup_folder_store(const struct backup_folder *folder, const struct sm_root *root);
 
 /* Deletes the backups beyond keep_count, and old ones whose space the node needs. Call it only if the newest is intact.

@@ -49,6 +49,15 @@ with Patient(1, ["--data-dir", str(Path("disk/data").resolve())]) as cluster:
     same(sorted(folder.iterdir()), kept)
     cluster.must("kv put still writable")
 
+    # If the newer of the two is damaged, it goes first.
+    node.stop()
+    kept[1].write_bytes(bytes(3 << 20))
+    os.remove("disk/filler")
+    leave_free(9 << 20)
+    cluster.restart(node, "--backup-dir", str(folder))
+    wait_for("a new backup", lambda: max(folder.glob("*.rkb")) > kept[1])
+    same([path.exists() for path in kept], [True, False])
+
     # The free space is above the soft limit, but a snapshot would not fit beside that.
     leave_free(5 << 19)
     cluster.finds("disk-full", "critical", "n1", "plus a snapshot", meanwhile=cluster.write)
