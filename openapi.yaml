@@ -9614,7 +9614,7 @@ components:
             wait:
               value: Invalid wait time
             limit:
-              value: Invalid limit "0", must be between [1=10000]
+              value: Invalid limit "0", must be between 1 and 10000
             max_stale:
               value: 'Invalid max_stale value "10"; 10 has no unit: write "10s" for seconds, or use ms, m or h'
             stale:
@@ -9640,7 +9640,7 @@ components:
             conflict:
               value: "Conflicting flags: acquire=x&cas=1\n"
             ttl:
-              value: Invalid ttl "1d", must be between [1ms=87600h0m0s]
+              value: Invalid ttl "1d", must be between 1ms and 87600h0m0s
     TooLarge:
       description: |
         The request body is too large. For example, a value exceeds `max-value-size`. If the body also exceeds

@@ -51,7 +51,7 @@ static void respond_bad_number(const struct api_call *call, const char *value,
     rk_buf_append_text(&response->body, is_number ? ": value out of range" : ": invalid syntax");
 }
 
-/* `Invalid NAME "VALUE", must be between [LEAST=MOST]` */
+/* `Invalid NAME "VALUE", must be between LEAST and MOST` */
 static void respond_out_of_range(enum api_parameter parameter, const char *value,
                                  struct http_response *response)
 {

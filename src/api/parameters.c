@@ -59,15 +59,14 @@ void parameter_append_legal(enum api_parameter parameter, struct rk_buf *buf)
         rk_buf_append_text(buf, "a key within the length limit and without control characters");
         return;
     }
-    rk_buf_append_text(buf, "between [");
+    rk_buf_append_text(buf, "between ");
     if (row->kind == KIND_DURATION) {
         rk_duration_append(((uint64_t)row->least_ns + NS_PER_MS - 1) / NS_PER_MS, buf);
-        rk_buf_append_byte(buf, '=');
+        rk_buf_append_text(buf, " and ");
         rk_duration_append((uint64_t)row->most_ns / NS_PER_MS, buf);
     } else {
-        rk_buf_printf(buf, "%" PRIu64 "=%" PRIu64, row->least, row->most);
+        rk_buf_printf(buf, "%" PRIu64 " and %" PRIu64, row->least, row->most);
     }
-    rk_buf_append_byte(buf, ']');
 }
 
 enum api_parameter parameter_find(parameter_set declared, const char *name)

@@ -188,7 +188,7 @@ bool parameter_is_false_flag(enum api_parameter parameter, const char *value);
 /* Returns the name used in query strings. */
 const char *parameter_name(enum api_parameter parameter);
 
-/* Describes the valid values of an UNSIGNED, DURATION or KEY parameter, such as "between [1=10000]". */
+/* Describes the valid values of an UNSIGNED, DURATION or KEY parameter, such as "between 1 and 10000". */
 void parameter_append_legal(enum api_parameter parameter, struct rk_buf *buf);
 
 #endif

@@ -232,7 +232,7 @@ START_TEST(limit_is_looked_at_where_something_is_listed)
     put("/v1/kv/k", "x");
     expect("GET", "/v1/kv/k?raw&limit=x", "", 200, "x");
     expect("GET", "/v1/kv/k?keys&limit=x", "", 400,
-           "Invalid limit \"x\", must be between [1=10000]");
+           "Invalid limit \"x\", must be between 1 and 10000");
 }
 END_TEST
 

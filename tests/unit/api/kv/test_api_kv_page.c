@@ -111,13 +111,13 @@ static const struct {
     const char *target;
     const char *text;
 } refused[] = {
-    {"/v1/kv/?keys&limit", "Invalid limit \"\", must be between [1=10000]"},
-    {"/v1/kv/?keys&limit=0", "Invalid limit \"0\", must be between [1=10000]"},
-    {"/v1/kv/?recurse&limit=-1", "Invalid limit \"-1\", must be between [1=10000]"},
-    {"/v1/kv/?keys&limit=x", "Invalid limit \"x\", must be between [1=10000]"},
-    {"/v1/kv/?keys&limit=10001", "Invalid limit \"10001\", must be between [1=10000]"},
+    {"/v1/kv/?keys&limit", "Invalid limit \"\", must be between 1 and 10000"},
+    {"/v1/kv/?keys&limit=0", "Invalid limit \"0\", must be between 1 and 10000"},
+    {"/v1/kv/?recurse&limit=-1", "Invalid limit \"-1\", must be between 1 and 10000"},
+    {"/v1/kv/?keys&limit=x", "Invalid limit \"x\", must be between 1 and 10000"},
+    {"/v1/kv/?keys&limit=10001", "Invalid limit \"10001\", must be between 1 and 10000"},
     {"/v1/kv/?keys&limit=18446744073709551616",
-     "Invalid limit \"18446744073709551616\", must be between [1=10000]"},
+     "Invalid limit \"18446744073709551616\", must be between 1 and 10000"},
     {"/v1/kv/?keys&start-after=%00", "Control bytes are not allowed in keys and parameters"},
 };
 

@@ -50,13 +50,13 @@ static const struct {
     const char *target;
     const char *text;
 } refused[] = {
-    {"/v1/kv/k?ttl", "Invalid ttl \"\", must be between [1ms=87600h0m0s]"},
-    {"/v1/kv/k?ttl=", "Invalid ttl \"\", must be between [1ms=87600h0m0s]"},
-    {"/v1/kv/k?ttl=0", "Invalid ttl \"0\", must be between [1ms=87600h0m0s]"},
-    {"/v1/kv/k?ttl=-1s", "Invalid ttl \"-1s\", must be between [1ms=87600h0m0s]"},
-    {"/v1/kv/k?ttl=1d", "Invalid ttl \"1d\", must be between [1ms=87600h0m0s]"},
-    {"/v1/kv/k?ttl=87601h", "Invalid ttl \"87601h\", must be between [1ms=87600h0m0s]"},
-    {"/v1/kv/k?ttl=99999999h", "Invalid ttl \"99999999h\", must be between [1ms=87600h0m0s]"},
+    {"/v1/kv/k?ttl", "Invalid ttl \"\", must be between 1ms and 87600h0m0s"},
+    {"/v1/kv/k?ttl=", "Invalid ttl \"\", must be between 1ms and 87600h0m0s"},
+    {"/v1/kv/k?ttl=0", "Invalid ttl \"0\", must be between 1ms and 87600h0m0s"},
+    {"/v1/kv/k?ttl=-1s", "Invalid ttl \"-1s\", must be between 1ms and 87600h0m0s"},
+    {"/v1/kv/k?ttl=1d", "Invalid ttl \"1d\", must be between 1ms and 87600h0m0s"},
+    {"/v1/kv/k?ttl=87601h", "Invalid ttl \"87601h\", must be between 1ms and 87600h0m0s"},
+    {"/v1/kv/k?ttl=99999999h", "Invalid ttl \"99999999h\", must be between 1ms and 87600h0m0s"},
     {"/v1/kv/k?ttl=1s&acquire=x", "Conflicting flags: acquire=x&ttl=1s\n"},
     {"/v1/kv/k?ttl=1s&release=x", "Conflicting flags: release=x&ttl=1s\n"},
 };
