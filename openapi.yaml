@@ -11868,6 +11868,11 @@ components:
               description: |
                 The earliest expiry time in the node's certificate chains, including the CA, in RFC 3339 format. This
                 field is empty if TLS is not configured.
+            renew_after:
+              type: string
+              description: |
+                When one of those certificates has 90 days left, or a quarter of its lifetime if that is less, in RFC 3339
+                format. This field is absent if TLS is not configured.
             peer_issuer:
               $ref: "#/components/schemas/CertificateAuthority"
             client_issuer:

@@ -436,6 +436,10 @@ tests:
     input_series:
       - series: raftkv_tls_certificate_expiry_timestamp_seconds{job="raftkv",instance="a"}
         values: 1210800x29 9000000x30
+      - series: raftkv_tls_certificate_expiry_timestamp_seconds{job="raftkv",instance="b"}
+        values: 7777200x60
+      - series: raftkv_tls_certificate_renewal_timestamp_seconds{job="raftkv",instance="b"}
+        values: 1200x29 9000000x30
     alert_rule_test:
       - {eval_time: 9m, alertname: RaftKVCertificateNeedsRenewal}
       - eval_time: 29m
@@ -443,7 +447,11 @@ tests:
         exp_alerts:
           - exp_labels: {job: raftkv, instance: a, severity: warning}
             exp_annotations:
-              summary: A TLS certificate or CA of a expires in less than 14 days
+              summary: A TLS certificate or CA of a is due for renewal
+              runbook: docs/operations/tls.md#renewing-certificates
+          - exp_labels: {job: raftkv, instance: b, severity: warning}
+            exp_annotations:
+              summary: A TLS certificate or CA of b is due for renewal
               runbook: docs/operations/tls.md#renewing-certificates
       - {eval_time: 60m, alertname: RaftKVCertificateNeedsRenewal}
 

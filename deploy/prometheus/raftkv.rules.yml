@@ -202,10 +202,13 @@ groups:
           runbook: docs/operations/logging.md#log-buffering
 
       - alert: RaftKVCertificateNeedsRenewal
-        expr: raftkv_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        # Nodes up to release 0.5.0 report only the expiry.
+        expr: >-
+          (raftkv_tls_certificate_renewal_timestamp_seconds
+          or raftkv_tls_certificate_expiry_timestamp_seconds - 14 * 86400) < time()
         labels: {severity: warning}
         annotations:
-          summary: "A TLS certificate or CA of {{ $labels.instance }} expires in less than 14 days"
+          summary: "A TLS certificate or CA of {{ $labels.instance }} is due for renewal"
           runbook: docs/operations/tls.md#renewing-certificates
 
       - alert: RaftKVMemberNotEncrypted

@@ -137,6 +137,9 @@ const struct metrics_row metrics_rows[METRICS_COUNT] = {
     [METRIC_CERTIFICATE_EXPIRY_S] = {GAUGE(
         "raftkv_tls_certificate_expiry_timestamp_seconds", WHOLE,
         "Earliest expiry of the certificates in use and their CAs, in Unix time.")},
+    [METRIC_CERTIFICATE_RENEWAL_S] = {GAUGE(
+        "raftkv_tls_certificate_renewal_timestamp_seconds", WHOLE,
+        "Unix time from which a certificate in use or its CA is due for renewal.")},
     [METRIC_ENCRYPTION_ENABLED] = {GAUGE("raftkv_encryption_enabled", WHOLE,
                                          "1 if the node encrypts the data that it writes.")},
     [METRIC_ENCRYPTION_KEY_MISSING] = {GAUGE(

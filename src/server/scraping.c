@@ -45,6 +45,8 @@ static void read_health(const struct node_view *view, uint64_t *values)
     values[METRIC_ENCRYPTION_KEY_MISSING] = keyring_state() == ENCRYPTION_KEY_MISSING;
     values[METRIC_CERTIFICATE_EXPIRY_S] =
         view->tls.expires_s > 0 ? (uint64_t)view->tls.expires_s : METRIC_ABSENT;
+    values[METRIC_CERTIFICATE_RENEWAL_S] =
+        view->tls.renew_s > 0 ? (uint64_t)view->tls.renew_s : METRIC_ABSENT;
 }
 
 static void read_raft(const struct node_view *view, uint64_t *values)

@@ -147,6 +147,7 @@ static void tls_render(struct rk_json *json, const struct node_view *node)
     rk_json_member_text(json, "client_certs", rk_client_certs_name(tls->client_certs));
     rk_json_member_text(json, "expires", tls_time_text(tls->expires_s, expires));
     if (tls->expires_s != 0) {
+        rk_json_member_text(json, "renew_after", tls_time_text(tls->renew_s, expires));
         issuers_render(json, node->tls_state);
     }
     rk_json_object_end(json);

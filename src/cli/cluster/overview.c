@@ -65,6 +65,7 @@ static void condition_check(const struct survey_row *row, uint64_t now_s, struct
                              .is_disk_nearly_full = row->is_disk_nearly_full,
                              .state_size = row->state_size,
                              .state_limit = row->max_state_size,
+                             .tls.renew_s = (int64_t)row->tls.renew_s,
                              .tls.expires_s = (int64_t)row->tls.expires_s};
 
     FINDING_SET(view.node_name, "%s", row->name);

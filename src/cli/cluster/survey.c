@@ -69,13 +69,16 @@ static void issuers_take(struct tls_issuers *ret, const json_t *tls)
 
 static void tls_take(struct survey_tls *tls, const json_t *said)
 {
-    uint64_t expires_ms = 0;
+    uint64_t time_ms = 0;
+    char renewal[sizeof(tls->expires)];
 
     reply_take_text(said, "client", tls->client, sizeof(tls->client));
     reply_take_text(said, "client_certs", tls->client_certs, sizeof(tls->client_certs));
     reply_take_text(said, "peer", tls->peer, sizeof(tls->peer));
     reply_take_text(said, "expires", tls->expires, sizeof(tls->expires));
-    tls->expires_s = rk_rfc3339_parse(tls->expires, &expires_ms) ? expires_ms / 1000 : 0;
+    tls->expires_s = rk_rfc3339_parse(tls->expires, &time_ms) ? time_ms / 1000 : 0;
+    reply_take_text(said, "renew_after", renewal, sizeof(renewal));
+    tls->renew_s = rk_rfc3339_parse(renewal, &time_ms) ? time_ms / 1000 : 0;
     tls->has_issuers = json_object_get(said, "trusted_cas") != NULL;
     issuers_take(&tls->issuers, said);
 }

@@ -31,6 +31,7 @@ struct survey_tls {
     char peer[16];
     char expires[32];   /* certificate expiry, in RFC 3339 format */
     uint64_t expires_s; /* the same as Unix time; 0 without a certificate */
+    uint64_t renew_s;   /* when warnings begin; 0 up to version 0.5.0 */
     bool has_issuers;   /* false without a certificate, and up to version 0.4.0 */
     struct tls_issuers issuers;
 };

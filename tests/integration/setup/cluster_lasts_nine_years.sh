@@ -8,7 +8,8 @@
 shim=$(dirname "$(command -v raftkv)")/tests/integration/faults/shim.so
 [ "$SLOW" = 1 ] && [ -f "$shim" ] || skip "the shim cannot be loaded"
 # Low limits are reached within the test.
-export RAFTKV_BACKUP_KEEP=2 RAFTKV_AUDIT_LOG_MAX_SIZE=1KiB
+export RAFTKV_BACKUP_KEEP=2 RAFTKV_AUDIT_LOG_MAX_SIZE=1KiB RAFTKV_SNAPSHOT_ENTRIES=20 RAFTKV_TRAILING_ENTRIES=10
+head -c 128K /dev/urandom >bulk
 head -c 88 /dev/zero >clock
 
 # day_set DAYS: sets how far the wall clock is ahead; see faults/shim.h.
@@ -49,7 +50,14 @@ has_applied() {
     [ "$(on n1 kv get k3 --stale --addr "$NET.$1")" = "$2" ]
 }
 
+# Adds 3 MiB to the log. The condition fails, so the key history, whose own limit is 32 MiB, does not grow.
+log_fill() {
+    curl -skf --fail-early -H "X-Consul-Token: $(<n1/private/management.token)" -X PUT --data-binary @bulk \
+        "https://$NET.1:8500/v1/kv/bulk[1-24]?cas=1" >/dev/null
+}
+
 is_bounded() {
+    [ "$(du -sm --apparent-size --exclude ballast "$1/data" | cut -f 1)" -lt 24 ] || return 1
     [ "$(find "$1/backups" -type f | wc -l)" = 2 ] && [ -z "$(find "$1"/{audit.log*,raftkvd.log} -size +1024k)" ]
 }
 
@@ -71,6 +79,7 @@ pipe 3
 truncate -s 16M n3/{raftkvd,audit}.log
 for year in 1 2 3 4 5 6 7 8 9; do
     note "year $year"
+    wait_for 30 "large writes" log_fill
     for i in 1 2 3; do
         wait_for 30 "a write" on n1 kv put "k$i" "year-$year" --addr "$NET.$i"
     done
@@ -124,4 +133,12 @@ follow private-keys
 wait_for 30 "a healthy cluster" is_healthy
 day_set 3600
 wait_for 30 "the warning about the CA" grep -q 'event=certificate_expires_soon.*setting=tls-ca' n1/raftkvd.log
+warns_without_a_token() {
+    on n2 doctor --json | jq -s -e 'any(.[].findings[]; .kind == "certificate-expiring")' >report
+    grep -q true report
+}
+wait_for 30 "the warning without a token" warns_without_a_token
+curl -s -k -H "X-Consul-Token: $(<kept/management.token)" "https://$NET.1:8500/metrics" >metrics
+[ "$(awk '/^raftkv_tls_certificate_expiry/ { end = $2 } /^raftkv_tls_certificate_renewal/ { print (end - $2) / 86400 }' metrics)" = 90 ] ||
+    fail "$(grep ^raftkv_tls metrics)"
 machines_finish
