@@ -2,11 +2,12 @@
 
 #include "api/access.h"
 #include "base/heap.h"
+#include "base/net/blocking_wait.h"
 
 enum { NS_PER_US = 1000, NS_PER_MS = 1000000 };
 
-static const uint64_t wait_default_us = UINT64_C(300) * 1000 * 1000;
-static const uint64_t wait_max_us = UINT64_C(600) * 1000 * 1000;
+static const uint64_t wait_default_us = BLOCKING_WAIT_DEFAULT_MS * UINT64_C(1000);
+static const uint64_t wait_max_us = BLOCKING_WAIT_MAX_MS * UINT64_C(1000);
 
 static uint64_t wait_us_of(int64_t wait_ns)
 {

@@ -5,14 +5,12 @@ import ssl
 import statistics
 import subprocess
 import sys
-import tempfile
 import time
 
 from harness.cases import same
-from harness.cluster import Cluster
 from harness.processes import resident_kib
-from harness.proxy import Proxy
-from harness.waiting import pause, wait_for
+from harness.proxy import tls_cluster_with_proxy
+from harness.waiting import pause
 
 PATH = "/v1/health/service/consul"
 
@@ -75,18 +73,8 @@ def measure(cluster, proxy, cert):
 
 
 def main(build):
-    with tempfile.TemporaryDirectory() as folder:
-        cert, key = f"{folder}/cert.pem", f"{folder}/key.pem"
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
-                        "-nodes", "-subj", "/CN=node", "-addext", "subjectAltName=IP:127.0.0.1",
-                        "-out", cert, "-keyout", key], check=True, capture_output=True)
-        flags = ["--busy-poll=off", "--client-tls=accept", "--peer-tls=off", f"--tls-cert={cert}",
-                 f"--tls-key={key}"]
-        with Cluster(f"{build}/raftkvd", 3, flags, folder) as cluster, \
-                Proxy(f"{build}/raftkv", folder, [cluster.nodes[0].client], ["--ca", cert]) as proxy:
-            cluster.wait_for_catalog()
-            wait_for("the proxy", proxy.is_ready)
-            measure(cluster, proxy, cert)
+    with tls_cluster_with_proxy(f"{build}/raftkvd", f"{build}/raftkv") as (cluster, proxy):
+        measure(cluster, proxy, proxy.ca)
 
 
 main(sys.argv[1])

@@ -22,6 +22,7 @@ enum {
     HTTP_STATUS_CLIENT_CLOSED_REQUEST = 499, /* from nginx; the client has disconnected */
     HTTP_STATUS_INTERNAL_SERVER_ERROR = 500,
     HTTP_STATUS_NOT_IMPLEMENTED = 501,
+    HTTP_STATUS_SERVICE_UNAVAILABLE = 503,
 };
 
 #endif

@@ -18,7 +18,6 @@ enum {
     RECONNECT_TICK_MS = 2,
     RECONNECTS_MAX = 8,
     TEXT_SIZE_MAX = 4096,
-    STATUS_UNAVAILABLE = 503,
 };
 
 static const char outcome_header[] = "X-Raftkv-Outcome";
@@ -428,7 +427,7 @@ static void relay_begin(struct relay *relay)
     } else if (refusal != NULL) {
         fail(relay, HTTP_STATUS_FORBIDDEN, ERROR_NONE, refusal);
     } else if (proxy_request_has_path(request, "/readyz") && best_health(relay) < PROXY_UNREADY) {
-        fail(relay, STATUS_UNAVAILABLE, ERROR_NONE, proxy->members.failure);
+        fail(relay, HTTP_STATUS_SERVICE_UNAVAILABLE, ERROR_NONE, proxy->members.failure);
     } else if (relay->request.is_open_ended && proxy->waits_count > proxy->waits_max) {
         http_response_header_static(&relay->response, "Retry-After", "1");
         fail(relay, HTTP_STATUS_TOO_MANY_REQUESTS, ERROR_NONE,

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/heap.h"
 #include "base/min.h"
+#include "base/net/blocking_wait.h"
 #include "base/net/cache_control.h"
 #include "base/net/origin.h"
 #include "base/text/parse.h"
@@ -15,9 +16,6 @@
 enum {
     TEXT_SIZE_MAX = 1 << 20, /* far above the largest head that the server accepts */
     NS_PER_MS = 1000000,
-    /* As at a node. */
-    WAIT_DEFAULT_MS = 5 * 60 * 1000,
-    WAIT_MAX_MS = 10 * 60 * 1000,
 };
 
 static bool starts_with(const char *text, const char *prefix)
@@ -105,7 +103,8 @@ static void query_read(struct proxy_request *request)
         } else if (query_is(&query, "hash")) {
             request->is_blocking |= *query.value != '\0';
         } else if (query_is(&query, "wait")) {
-            request->wait_ms = rk_min_u64(duration_ms(query.value, WAIT_DEFAULT_MS), WAIT_MAX_MS);
+            request->wait_ms = rk_min_u64(duration_ms(query.value, BLOCKING_WAIT_DEFAULT_MS),
+                                          BLOCKING_WAIT_MAX_MS);
         } else if (query_is(&query, "max_stale")) {
             request->age_max_ms = rk_min_u64(request->age_max_ms, duration_ms(query.value, 0));
         } else if (query_is(&query, "consistent") || query_is(&query, "leader")) {
@@ -173,7 +172,7 @@ void proxy_request_init(struct proxy_request *request, const struct http_request
         .is_write = !is_get && http->method != HTTP_OPTIONS,
         .is_stream = starts_with(target, "/v1/watch") || starts_with(target, "/v1/agent/monitor"),
         .is_prepared_query = is_query_execution(target),
-        .wait_ms = WAIT_DEFAULT_MS,
+        .wait_ms = BLOCKING_WAIT_DEFAULT_MS,
     };
     request->is_repeatable = !request->is_write || *header_of(http, "Idempotency-Key") != '\0' ||
                              starts_with(target, "/v1/session/renew/");

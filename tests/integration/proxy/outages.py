@@ -2,40 +2,21 @@
 import collections
 import concurrent.futures
 import contextlib
+import functools
 import http.client
 import json
 import random
-import subprocess
 import sys
-import tempfile
 import threading
 
 from harness.cases import cases_in, check, run_cases, same, setting
 from harness.cluster import Cluster
-from harness.proxy import Proxy
+from harness.proxy import Proxy, tls_cluster_with_proxy
 from harness.waiting import wait_for
 
 RAFTKVD, RAFTKV = sys.argv[1:]
 LOOKUP = "/v1/health/service/"
-
-
-@contextlib.contextmanager
-def proxied_cluster():
-    """The proxy uses TLS, and is told of only one node."""
-    with tempfile.TemporaryDirectory() as folder:
-        cert, key = f"{folder}/cert.pem", f"{folder}/key.pem"
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=node",
-                        "-addext", "subjectAltName=IP:127.0.0.1", "-out", cert, "-keyout", key],
-                       check=True, capture_output=True)
-        flags = ["--busy-poll=off", "--client-tls=accept", "--peer-tls=off", f"--tls-cert={cert}",
-                 f"--tls-key={key}"]
-        with Cluster(RAFTKVD, 3, flags, folder) as cluster:
-            cluster.wait_for_catalog()
-            for node in cluster.nodes:
-                wait_for("all addresses", lambda: len(node.json("/v1/status/node")["client_addresses"]) == 3)
-            with Proxy(RAFTKV, folder, [cluster.nodes[0].client], ["--ca", cert]) as proxy:
-                wait_for("the proxy", proxy.is_ready)
-                yield cluster, proxy
+proxied_cluster = functools.partial(tls_cluster_with_proxy, RAFTKVD, RAFTKV)
 
 
 def node_in_use(cluster, proxy):

@@ -1,0 +1,7 @@
+/* blocking_wait.h -- the default and the maximum of a blocking query's ?wait, as in Consul. */
+#ifndef RK_BASE_NET_BLOCKING_WAIT_H
+#define RK_BASE_NET_BLOCKING_WAIT_H
+
+enum { BLOCKING_WAIT_DEFAULT_MS = 5 * 60 * 1000, BLOCKING_WAIT_MAX_MS = 10 * 60 * 1000 };
+
+#endif
