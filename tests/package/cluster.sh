@@ -166,7 +166,7 @@ three_commands_give_a_healthy_cluster() {
 unused_nodes_are_set_aside_and_secrets_are_private() {
     for n in 1 2 3; do
         on $n 'sudo test -s /var/lib/raftkv/before-setup/raft.db; test -s /etc/raftkv/raftkv.conf.before-setup'
-        says '^raftkv$' on $n "ps -o user= -p $(node_pid $n)"
+        says '^raftkv$' on $n "stat -c %U /proc/$(node_pid $n)"
         says '^ca.pem client.env raftkv.conf raftkv.conf.before-setup$' \
             on $n 'find /etc/raftkv -mindepth 1 -maxdepth 1 -readable -printf "%f\n" | sort | xargs'
         not on $n 'sudo grep -rq hello /var/lib/raftkv'

@@ -42,7 +42,7 @@ installing_starts_a_node_that_answers() {
     eventually says ^ready unit StatusText
     raftkv kv put greeting hello
     systemctl is-enabled raftkvd
-    says '^raftkv$' ps -o user= -p "$(unit MainPID)"
+    says '^raftkv$' stat -c %U "/proc/$(unit MainPID)"
     says '^directory raftkv 700$' stat -c '%F %U %a' /var/lib/raftkv
 }
 
