@@ -52,6 +52,7 @@ struct api_options { /* limits and settings that affect responses; see etc/raftk
     char datacenter[65];
     char peer_advertise[RK_ADDRESS_SIZE_MAX + 1];
     struct rk_networks trusted_proxies;
+    struct rk_networks check_targets;
     const char *client_listen; /* these five are borrowed; NULL is like "" */
     const char *client_advertise;
     const char *allowed_origins;

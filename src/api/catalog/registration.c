@@ -5,10 +5,13 @@
 #include "api/answer.h"
 #include "api/catalog/host.h"
 #include "api/catalog/replacement.h"
+#include "api/extra.h"
 #include "api/propose.h"
+#include "api/warning.h"
 #include "base/assert.h"
 #include "base/equal.h"
 #include "base/log.h"
+#include "base/net/origin.h"
 #include "base/text/json_usage.h"
 #include "registry/check.h"
 #include "registry/ports.h"
@@ -377,6 +380,60 @@ struct sm_command registration_command(const struct registration *registration,
     return command;
 }
 
+/* Finds the host in "[SCHEME://]HOST[:PORT][/...]". */
+static bool target_parse(const struct registry_record *check, struct rk_authority *ret)
+{
+    struct rk_bytes text = registry_text(check, REGISTRY_CHECK_GRPC);
+
+    text = text.size > 0 ? text : registry_text(check, REGISTRY_CHECK_HTTP);
+    text = text.size > 0 ? text : registry_text(check, REGISTRY_CHECK_TCP);
+    if (text.size == 0) {
+        return false;
+    }
+    const uint8_t *scheme_end = memmem(text.data, text.size, "://", 3);
+    struct rk_bytes authority = {.data = scheme_end != NULL ? scheme_end + 3 : text.data};
+    while (authority.data + authority.size < text.data + text.size &&
+           strchr("/?#", authority.data[authority.size]) == NULL) {
+        authority.size++;
+    }
+    return rk_authority_parse(authority, ret);
+}
+
+/* Predicts the verdict of checks/target.h. A name cannot be resolved here, so any check-targets may cover it. */
+static bool may_be_unlisted(const struct api_call *call, const struct registration *registration,
+                            struct rk_bytes host)
+{
+    static const struct rk_networks wildcards = {2, {{.bits = 128}, {{[10] = 0xff, 0xff}, 128}}};
+    const struct rk_networks *listed = &call->options->check_targets;
+    uint8_t address[RK_IP_SIZE];
+
+    if (rk_host_is_loopback(host) || rk_host_equal(host, extra_bytes(registration->origin))) {
+        return false;
+    }
+    return rk_ip_parse((const char *)host.data, host.size, address)
+               ? !rk_networks_have(listed, address) && !rk_networks_have(&wildcards, address)
+               : listed->count == 0 && !rk_host_equal(host, rk_buf_bytes(&registration->node));
+}
+
+/* A check from the catalog API keeps its status if it is not run. */
+static void targets_warn(struct api_call *call, const struct registration *registration)
+{
+    struct rk_bytes rest = rk_buf_bytes(&registration->checks);
+    struct rk_bytes id;
+    struct rk_bytes record;
+    struct registry_record check;
+    struct rk_authority target;
+
+    while (!registration->is_of_catalog && registry_check_next(&rest, &id, &record)) {
+        if (registry_record_read(REGISTRY_CHECK, record, &check) && target_parse(&check, &target) &&
+            may_be_unlisted(call, registration, target.host)) {
+            warning_add(
+                call, "a check stays critical unless its target has the address that this request "
+                      "came from: otherwise register from the target, or add it to check-targets");
+        }
+    }
+}
+
 enum api_action registration_propose(struct api_call *call, const struct registration *registration,
                                      const struct registry_registration *options)
 {
@@ -389,6 +446,7 @@ enum api_action registration_propose(struct api_call *call, const struct registr
     if (registration->checks.overflowed || size > RK_COMMAND_SIZE_MAX) {
         return answer_text(registration->response, 413, "Request body too large");
     }
+    targets_warn(call, registration);
     return replacement_warn(call, registration, &command) ? propose(call, &command, size)
                                                           : API_READ;
 }

@@ -32,6 +32,7 @@ static void copy_api_options(const struct options *options, struct api_options *
     memcpy(ret->datacenter, options->datacenter, sizeof(ret->datacenter));
     memcpy(ret->peer_advertise, options->peer_advertise, sizeof(ret->peer_advertise));
     ret->trusted_proxies = options->trusted_proxies;
+    ret->check_targets = options->check_targets;
     ret->client_listen = options->client_listen;
     ret->client_advertise = options->client_advertise;
     ret->allowed_origins = options->allowed_origins;

@@ -456,6 +456,7 @@ END_TEST
 
 START_TEST(fields_without_effect_cause_a_warning)
 {
+    ck_assert(rk_networks_parse("0.0.0.0/0", &harness.options.check_targets));
     catalog("register", "{\"Node\":\"n\",\"Address\":\"h\",\"SkipNodeUpdate\":\"true\"}");
     ck_assert_pstr_eq(header("X-Raftkv-Warning"), "field \"SkipNodeUpdate\" is ignored");
     expect("PUT", "/v1/agent/check/register", "{\"Name\":\"c\",\"TTL\":\"1h\",\"OutputMaxSize\":9}",

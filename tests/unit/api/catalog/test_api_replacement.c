@@ -1,4 +1,4 @@
-/* Warnings about registrations that replace another instance. */
+/* Warnings about registrations that replace another instance, or whose checks may not run. */
 #include <string.h>
 
 #include "unit/api/apps/app_steps.h"
@@ -65,6 +65,33 @@ START_TEST(proxy_is_not_blamed_if_it_is_trusted_or_the_host_is_named)
 }
 END_TEST
 
+static const struct {
+    const char *check;
+    bool warns[2]; /* without and with check-targets */
+} targets[] = {
+    {"`HTTP`:`http://web:8080/health`", {true, false}},
+    {"`HTTP`:`https://10.0.1.1?full`", {true, false}},
+    {"`TCP`:`[fd00::1]:80`", {true, true}},
+    {"`GRPC`:`10.0.2.1:80/shop`", {true, true}},
+    {"`HTTP`:`http://10.0.0.9/`", {false, false}},
+    {"`TCP`:`own:80`", {false, false}},
+    {"`TCP`:`localhost:80`", {false, false}},
+    {"`TCP`:`0.0.0.0:80`", {false, false}},
+    {"`TCP`:`[::]:80`", {false, false}},
+};
+
+START_TEST(check_of_another_host_is_warned)
+{
+    for (int i = 0; i < 2; i++) {
+        const char *body = quoted("{`Name`:`web`,`Checks`:[{`TTL`:`9s`},{%s,`Interval`:`9s`}]}",
+                                  targets[_i].check);
+        ck_assert_uint_eq(put(REGISTER "?node=own", body)->status, 200);
+        ck_assert(warns_of("check-targets") == targets[_i].warns[i]);
+        ck_assert(rk_networks_parse("10.0.1.0/24", &harness.options.check_targets));
+    }
+}
+END_TEST
+
 START_TEST(catalog_registration_without_an_id_is_warned)
 {
     with_header("X-Forwarded-For", "10.0.1.1");
@@ -82,5 +109,7 @@ TEST_SUITE(api_replacement)
     tcase_add_test(tcase, instance_without_an_id_is_warned_only_if_it_listens_elsewhere);
     tcase_add_loop_test(tcase, unlisted_proxy_is_named_when_its_clients_collide, 0, 2);
     tcase_add_test(tcase, proxy_is_not_blamed_if_it_is_trusted_or_the_host_is_named);
+    tcase_add_loop_test(tcase, check_of_another_host_is_warned, 0,
+                        sizeof(targets) / sizeof(targets[0]));
     tcase_add_test(tcase, catalog_registration_without_an_id_is_warned);
 }
