@@ -258,6 +258,7 @@ static bool deliver_one(struct prober *prober)
     }
     const struct probe_result result = {.status = probe->status,
                                         .connection = probe->connection,
+                                        .address = probe->addresses.at[0],
                                         .output = rk_buf_bytes(&probe->output)};
     prober->count--;
     prober->options.done(prober->options.context, probe->cookie, &result);

@@ -28,7 +28,8 @@ enum probe_connection {
 struct probe_result {
     enum registry_status status;
     enum probe_connection connection;
-    struct rk_bytes output; /* UTF-8, limited to 4096 bytes and OutputMaxSize; borrowed */
+    struct rk_bytes output;        /* UTF-8, limited to 4096 bytes and OutputMaxSize; borrowed */
+    struct target_address address; /* the first one of the target, if it was resolved */
 };
 
 struct prober_options {

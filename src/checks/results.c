@@ -1,4 +1,7 @@
 /* results.c -- decides whether a probe result is valid and whether it needs a log entry. */
+#include <string.h>
+
+#include "base/equal.h"
 #include "base/log.h"
 #include "base/utf8.h"
 #include "checks/host.h"
@@ -117,6 +120,33 @@ static void not_run_take(struct runner *runner, struct job *job, const struct re
                  is_of_catalog ? registry_check_status(check) : REGISTRY_CRITICAL, false);
 }
 
+/* Whether the same instance is registered and passing on the host that the target now resolves to, as after a container
+ * was recreated. A load balancer in front of several hosts has no such registration. */
+static bool has_moved(const struct registry_root *root, const struct registry_item *check,
+                      const struct target_address *address)
+{
+    static const uint8_t identity[] = {REGISTRY_SERVICE_NAME, REGISTRY_SERVICE_ADDRESS,
+                                       REGISTRY_SERVICE_PORT};
+    const struct rk_bytes id = registry_text(&check->record, REGISTRY_CHECK_SERVICE_ID);
+    char name[RK_IP_TEXT_SIZE];
+    struct registry_item old;
+    struct registry_item other;
+
+    rk_ip_write(address->bytes, name);
+    const struct rk_bytes host = {.data = (const uint8_t *)name, .size = (uint32_t)strlen(name)};
+    bool is_same = registry_number(&check->record, REGISTRY_CHECK_SHOWS_DEFINITION) == 0 &&
+                   !rk_bytes_equal(host, check->node) &&
+                   registry_get(root, REGISTRY_CHECK, host, check->id, &other) &&
+                   registry_check_status(&other) == REGISTRY_PASSING &&
+                   registry_get(root, REGISTRY_SERVICE, host, id, &other) &&
+                   registry_get(root, REGISTRY_SERVICE, check->node, id, &old) &&
+                   registry_text(&old.record, REGISTRY_SERVICE_ADDRESS).size > 0;
+    for (size_t i = 0; i < sizeof(identity) && is_same; i++) {
+        is_same = rk_bytes_equal(old.record.fields[identity[i]], other.record.fields[identity[i]]);
+    }
+    return is_same;
+}
+
 static void run_take(struct runner *runner, struct job *job, const struct probe_result *result)
 {
     struct registry_item check;
@@ -127,6 +157,10 @@ static void run_take(struct runner *runner, struct job *job, const struct probe_
         runner_retry(runner, job);
     } else if (job->kind == CHECK_HOST) {
         host_take(runner, job, &check, result->connection);
+    } else if (result->connection == PROBE_FORBIDDEN &&
+               has_moved(&runner->root->registry, &check, &result->address)) {
+        rk_buf_append_text(&job->output, "This instance has registered again from another address");
+        results_take(runner, job, &check, REGISTRY_CRITICAL, false);
     } else if (result->connection == PROBE_FORBIDDEN || result->connection == PROBE_INVALID) {
         not_run_take(runner, job, &check, result->output);
     } else if (job->is_confirming && result->connection == PROBE_ANSWERED &&

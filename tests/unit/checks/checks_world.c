@@ -32,15 +32,19 @@ static struct probe_result result_of(const struct world_target *target,
                                      enum probe_connection connection)
 {
     if (connection != PROBE_ANSWERED) {
-        return (struct probe_result){REGISTRY_CRITICAL, connection,
-                                     REGISTRY_BYTES("no connection")};
+        return (struct probe_result){.status = REGISTRY_CRITICAL,
+                                     .connection = connection,
+                                     .output = REGISTRY_BYTES("no connection")};
     }
     if (target->delay_ms > target->timeout_ms) {
-        return (struct probe_result){REGISTRY_CRITICAL, connection, REGISTRY_BYTES("timeout")};
+        return (struct probe_result){.status = REGISTRY_CRITICAL,
+                                     .connection = connection,
+                                     .output = REGISTRY_BYTES("timeout")};
     }
-    return (struct probe_result){target->status != 0 ? target->status : REGISTRY_PASSING,
-                                 connection,
-                                 bytes_of(target->output != NULL ? target->output : "answer")};
+    return (struct probe_result){.status = target->status != 0 ? target->status : REGISTRY_PASSING,
+                                 .connection = connection,
+                                 .output =
+                                     bytes_of(target->output != NULL ? target->output : "answer")};
 }
 
 static enum rk_status probe(void *context, const struct probe_request *request)
