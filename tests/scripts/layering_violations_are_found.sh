@@ -42,6 +42,14 @@ rejects_include app/high '"base/../other/c.h"'
 rejects_include app/high '<zlib.h>'
 rejects_include base '"app/low/a.h"'
 
+echo app/high >src/app/low/.may_include
+echo '#include "app/high/zip.h"' >src/app/low/a.h
+"$scripts/check-includes" .
+echo no-cycles >>src/app/.may_include
+rejects 'folders include each other' "$scripts/check-includes" .
+rm src/app/low/a.h
+"$scripts/check-includes" .
+
 echo >src/other/c.c
 rejects 'src/other/.may_include is missing' "$scripts/check-includes" .
 

@@ -2,8 +2,8 @@
 #ifndef RK_CLI_CLUSTER_BACKUP_DOWNLOAD_H
 #define RK_CLI_CLUSTER_BACKUP_DOWNLOAD_H
 
+#include "cli/backup_disk.h"
 #include "cli/cli.h"
-#include "cli/cluster/backup_disk.h"
 
 /* Appends the response to GET `url` to `disk`, and shows `verb` in a progress line. The download is complete, but not
  * verified, if response->status is 200. Errors: those of backup_disk_append(), with errno. */

@@ -7,7 +7,7 @@
 #include "api/findings/findings.h"
 #include "base/clock.h"
 #include "base/net/http_status.h"
-#include "cli/cluster/backup_disk.h"
+#include "cli/backup_disk.h"
 #include "cli/reply.h"
 
 enum { FORMAT = 1, TIMEOUT_MS = 5000, INDENT = 2 };

@@ -8,8 +8,8 @@
 #define RK_CLI_CLUSTER_RESTORE_PREVIEW_H
 
 #include "backup/backup_file.h"
+#include "cli/backup_disk.h"
 #include "cli/cli.h"
-#include "cli/cluster/backup_disk.h"
 
 /* With --dry-run, prints to cli->out. Otherwise prints a shorter form to cli->err, where the question follows.
  * Returns false if the changes could not be determined. The output then says why. */

@@ -8,8 +8,8 @@
 #define RK_CLI_CLUSTER_RESTORE_UPLOAD_H
 
 #include "backup/backup_file.h"
+#include "cli/backup_disk.h"
 #include "cli/cli.h"
-#include "cli/cluster/backup_disk.h"
 
 /* Returns false after reporting a failure. */
 bool restore_upload(const struct cli *cli, const struct args *args, struct backup_disk *disk,

@@ -7,7 +7,7 @@
 
 #include <jansson.h>
 
-#include "cli/cluster/backup_disk.h"
+#include "cli/backup_disk.h"
 
 /* Returns an array of strings that the caller owns, or NULL if the file is not a readable RaftKV backup. */
 json_t *backup_secrets_read(struct backup_disk *disk);

@@ -6,7 +6,7 @@
 #include "backup/backup_keys.h"
 #include "backup/consul_snapshot.h"
 #include "base/net/http_status.h"
-#include "cli/cluster/backup_disk.h"
+#include "cli/backup_disk.h"
 #include "cli/kv/backup_secrets.h"
 #include "cli/kv/kv_file.h"
 #include "cli/output.h"

@@ -9,9 +9,9 @@
 #include "base/assert.h"
 #include "base/heap.h"
 #include "cli/call.h"
-#include "cli/cluster/survey.h"
 #include "cli/durable_file.h"
 #include "cli/reply.h"
+#include "cli/survey.h"
 #include "encryption/key_file.h"
 
 enum { REREAD_WAIT_MS = 5000, REREAD_PAUSE_MS = 200 };

@@ -1,7 +1,7 @@
 /* raftkv cluster init. Each step finds out from the files whether it is done, so the command can be repeated. */
 #include <string.h>
 
-#include "cli/cluster/loopback_hosts.h"
+#include "cli/loopback_hosts.h"
 #include "cli/output.h"
 #include "cli/setup/backups.h"
 #include "cli/setup/first_data.h"

@@ -4,7 +4,7 @@
 #include "backup/backup_token.h"
 #include "base/clock.h"
 #include "base/heap.h"
-#include "cli/cluster/backup_disk.h"
+#include "cli/backup_disk.h"
 
 bool first_data_check(const struct site *site, const char *backup, const char *folder)
 {

@@ -1,4 +1,4 @@
-#include "cli/cluster/survey.h"
+#include "cli/survey.h"
 
 #include <stdlib.h>
 #include <string.h>

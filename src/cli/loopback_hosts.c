@@ -1,4 +1,4 @@
-#include "cli/cluster/loopback_hosts.h"
+#include "cli/loopback_hosts.h"
 
 #include <string.h>
 

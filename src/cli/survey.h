@@ -5,8 +5,8 @@
  * may be reached through --addr, as with a forwarded port. All strings are safe to print on a terminal.
  *
  * Thread: the main one. */
-#ifndef RK_CLI_CLUSTER_SURVEY_H
-#define RK_CLI_CLUSTER_SURVEY_H
+#ifndef RK_CLI_SURVEY_H
+#define RK_CLI_SURVEY_H
 
 #include "base/limits.h"
 #include "cli/cli.h"

@@ -5,8 +5,8 @@
  * backup is complete.
  *
  * Thread: the main one. */
-#ifndef RK_CLI_CLUSTER_BACKUP_DISK_H
-#define RK_CLI_CLUSTER_BACKUP_DISK_H
+#ifndef RK_CLI_BACKUP_DISK_H
+#define RK_CLI_BACKUP_DISK_H
 
 #include <stdbool.h>
 #include <stddef.h>

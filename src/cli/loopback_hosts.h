@@ -1,8 +1,8 @@
 /* loopback_hosts.h -- finds the registrations that a single node has brought into a secured cluster.
  *
  * Thread: the main one. */
-#ifndef RK_CLI_CLUSTER_LOOPBACK_HOSTS_H
-#define RK_CLI_CLUSTER_LOOPBACK_HOSTS_H
+#ifndef RK_CLI_LOOPBACK_HOSTS_H
+#define RK_CLI_LOOPBACK_HOSTS_H
 
 #include "cli/cli.h"
 

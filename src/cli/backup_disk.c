@@ -1,4 +1,4 @@
-#include "cli/cluster/backup_disk.h"
+#include "cli/backup_disk.h"
 
 #include <errno.h>
 #include <fcntl.h>
