@@ -305,14 +305,6 @@ static enum sm_plan_verdict evidence_judge(struct decision *it)
     const uint64_t since_ms = rk_max_u64(it->survey->tally.last_ready_ms, subject->rollout.step_ms);
     const uint64_t end_ms = bake_end_ms(subject, since_ms);
 
-    /* Requests that hang are never counted, so such a candidate must not stay in service until a person comes. */
-    if (traffic_has_stopped(&it->plan->traffic) && subject->can_ask &&
-        survey_clock_has_run(&subject->clock, rk_max_u64(since_ms, subject->traffic->candidate_ms),
-                             patience_ms)) {
-        it->plan->harm = subject->rollout.harm;
-        it->plan->harm.phase = SM_HARM_UNKNOWN;
-        return person_ask(it);
-    }
     if (subject->clock.now_ms < end_ms) {
         it->wait.until_ms = end_ms;
         return evidence_await(it, WAIT_BAKE, false);
@@ -334,11 +326,32 @@ static bool awaits_successor(const struct decision *it)
     return it->subject->needs_evidence && rollout->defers_changes && rollout->filled_ms > 0;
 }
 
+/* Requests that hang are never counted, so they look like none. */
+static bool may_hang(const struct decision *it)
+{
+    const struct survey_subject *subject = it->subject;
+    const uint64_t since_ms = rk_max_u64(it->survey->tally.last_ready_ms, subject->rollout.step_ms);
+
+    return traffic_has_stopped(&it->plan->traffic) && subject->can_ask &&
+           it->survey->tally.ready_count > 0 &&
+           survey_clock_has_run(&subject->clock,
+                                rk_max_u64(since_ms, subject->traffic->candidate_ms),
+                                traffic_patience_ms(&subject->app.definition.policy));
+}
+
 static enum sm_plan_verdict step_judge(struct decision *it)
 {
     const struct survey_tally *tally = &it->survey->tally;
     const uint32_t missing = missing_count(it);
 
+    /* A candidate whose requests may hang or do fail must not stay in service until a person comes. */
+    if (may_hang(it) || (it->plan->traffic.state == SM_TRAFFIC_OUTAGE &&
+                         it->subject->rollout.reason == SM_ROLLOUT_INCONCLUSIVE &&
+                         it->subject->rollout.harm.excuses_traffic)) {
+        it->plan->harm = it->subject->rollout.harm;
+        it->plan->harm.phase = SM_HARM_UNKNOWN;
+        return person_ask(it);
+    }
     if (it->subject->is_frozen) {
         return step_waits(it, WAIT_FROZEN);
     }
@@ -523,6 +536,11 @@ static enum sm_plan_verdict judge(struct decision *it)
         if ((verdict == SM_PLAN_SUSPEND || it->wait.cause == WAIT_INCONCLUSIVE) &&
             rollout->reason == SM_ROLLOUT_PAUSE_STEP) {
             it->wait.cause = WAIT_PROMOTION;
+            it->wait.message =
+                sm_rollout_has_stepped_back(rollout)
+                    ? "The rollout has stepped back at a pause, and the app has not recovered. To "
+                      "make the candidate stable now, promote with --all."
+                    : NULL;
         }
         return is_known(rollout, verdict) ? SM_PLAN_KEEP : verdict;
     }

@@ -110,7 +110,7 @@ struct sm_harm harm_baseline(const struct survey_tally *tally, const struct surv
 
 /* -- the phases -- */
 
-/* The fleet grows with each instance that is well, and shrinks with each that leaves without being down. */
+/* The fleet grows with each instance that is well, and shrinks with each that leaves without a successor. Starts alone are no harm. */
 static enum wait_cause watch(struct inquiry *it)
 {
     const struct survey_fleet *fleet = &it->tally->fleet;
@@ -118,8 +118,9 @@ static enum wait_cause watch(struct inquiry *it)
         rk_max_u64(it->harm.fleet_count, harm_baseline(it->tally, it->subject).fleet_count);
 
     it->harm.fleet_count =
-        (uint32_t)rk_min_u64(count, unharmed_count(fleet) + fleet->peers[CONDITION_DOWN]);
-    if (!is_harmed(it)) {
+        (uint32_t)rk_min_u64(count, unharmed_count(fleet) + fleet->peers[CONDITION_DOWN] +
+                                        fleet->peers[CONDITION_STARTING]);
+    if (!is_harmed(it) || (fleet->peers[CONDITION_DOWN] == 0 && !it->harm.has_traffic)) {
         return WAIT_NONE;
     }
     phase_enter(it, SM_HARM_SUSPECTED);
@@ -163,16 +164,8 @@ static enum wait_cause step_back(struct inquiry *it)
     }
     it->harm.returns_count = 1;
     it->harm.chosen_count = rollout->chosen_count;
-    it->harm.is_outage = it->tally->ready_count == 0 || rollout->traffic.state == SM_TRAFFIC_OUTAGE;
     phase_enter(it, SM_HARM_RETURNING);
     return WAIT_STEP_BACK;
-}
-
-/* The candidate works where the stable version does not, so the rollout must not withhold it. */
-static enum wait_cause candidate_clear(struct inquiry *it)
-{
-    it->harm = harm_baseline(it->tally, it->subject);
-    return WAIT_UNCHANGED;
 }
 
 /* Whether the latest switch may yet end the harm. A cure also needs time for a crashed program to start again. */
@@ -202,7 +195,9 @@ static enum wait_cause suspect(struct inquiry *it)
     const bool has_cured = tally->fleet.cured_count > tally->fleet.uncured_count;
     const bool is_overdue = has_lasted(it, SUSPECTING_ROUNDS * sm_app_round_ms(it->policy));
     if (has_cured && is_overdue) {
-        return candidate_clear(it);
+        it->harm =
+            harm_baseline(tally, it->subject); /* the candidate is not the cause of what remains */
+        return WAIT_UNCHANGED;
     }
     if (!has_cured && is_harmed(it) && (is_overdue || !is_too_early(it))) {
         return step_back(it);
@@ -235,10 +230,6 @@ static enum wait_cause await_recovery(struct inquiry *it)
                                   : it->policy->ready_timeout_ms + survey_lasting_ms(it->subject);
     if (!is_harmed(it) || !has_lasted(it, limit_ms)) {
         return WAIT_STEP_BACK;
-    }
-    if (!it->harm.is_outage &&
-        (well_count(it->tally->fleet.peers) == 0 || are_requests_harmed(it->subject))) {
-        return candidate_clear(it);
     }
     phase_enter(it, SM_HARM_OUTLASTED);
     return WAIT_INCONCLUSIVE;
@@ -274,6 +265,10 @@ struct harm_verdict harm_judge(const struct survey_tally *tally,
                          .harm = *old};
 
     it.harm.offers_count = 0; /* unless cures_plan() renews them */
+    /* Release 0.5.0 counts the instances that were already down, and keeps has_traffic after the harm. */
+    it.harm.fleet_count = excess(old->fleet_count, old->legacy.excused_count);
+    it.harm.legacy.excused_count = 0;
+    it.harm.has_traffic &= old->phase != SM_HARM_WATCHING;
     requests_follow(&it);
     it.verdict.cause = phase_judge(&it);
     if (it.harm.phase != old->phase || it.harm.calm_ms != old->calm_ms ||

@@ -320,7 +320,7 @@ static void detours_add(const struct subject *it)
                           .kind = TIMELINE_STEPPED_BACK,
                           .step = now.step + 1,
                           .cause = harm->phase == SM_HARM_UNKNOWN
-                                       ? "the candidate was not seen to complete requests"
+                                       ? "the candidate was not seen to serve requests"
                                        : cause});
     } else if (!now.has_stepped_back && seen->has_stepped_back) {
         step_add(it, TIMELINE_RESUMED, now.step);

@@ -21,7 +21,7 @@ void sm_harm_write(struct rk_buf *out, const struct sm_harm *harm)
     rk_buf_append_byte(out, (uint8_t)harm->phase);
     rk_buf_append_byte(out, (uint8_t)((harm->excuses_traffic ? EXCUSES_TRAFFIC : 0) |
                                       (harm->has_traffic ? HAS_TRAFFIC : 0) |
-                                      (harm->is_outage ? IS_OUTAGE : 0) |
+                                      (harm->legacy.is_outage ? IS_OUTAGE : 0) |
                                       (harm->legacy.is_doubtful ? IS_DOUBTFUL : 0) |
                                       (harm->offers_count > 0 ? HAS_OFFERS : 0) |
                                       (harm->legacy.has_failed_start ? HAS_FAILED_START : 0) |
@@ -46,7 +46,7 @@ void sm_harm_read(struct rk_reader *in, struct sm_harm *ret)
                                          HAS_OFFERS | HAS_FAILED_START | HAS_SILENCE);
     ret->excuses_traffic = (flags & EXCUSES_TRAFFIC) != 0;
     ret->has_traffic = (flags & HAS_TRAFFIC) != 0;
-    ret->is_outage = (flags & IS_OUTAGE) != 0;
+    ret->legacy.is_outage = (flags & IS_OUTAGE) != 0;
     ret->legacy.is_doubtful = (flags & IS_DOUBTFUL) != 0;
     ret->legacy.has_failed_start = (flags & HAS_FAILED_START) != 0;
     ret->legacy.has_silence = (flags & HAS_SILENCE) != 0;

@@ -17,7 +17,7 @@ enum sm_harm_phase {
     SM_HARM_RETURNING,
     SM_HARM_OBSERVING, /* all have returned, and the harm ends now if the candidate caused it */
     SM_HARM_OUTLASTED, /* it did not, so the rollout waits until the app is well, or for a person */
-    /* The candidate completed no requests, so they may have hung. Only a person ends this. Needs SM_INCONCLUSIVE_LEVEL. */
+    /* The candidate's requests stopped or failed, for an unknown reason. Only a person ends this. Needs SM_INCONCLUSIVE_LEVEL. */
     SM_HARM_UNKNOWN,
 };
 
@@ -33,9 +33,7 @@ struct sm_harm {
     uint32_t offers_count;
 
     uint8_t returns_count; /* how often the rollout has stepped back */
-    /* These two describe the last step back. */
-    uint32_t chosen_count;
-    bool is_outage; /* the chosen instances were harmed too */
+    uint32_t chosen_count; /* before the last step back */
 
     /* Only leaders of release 0.5.0 use these. Every member must store the same rows when it applies their entries. */
     struct {
@@ -43,6 +41,7 @@ struct sm_harm {
         uint32_t excused_count;
         bool has_silence;
         bool has_failed_start;
+        bool is_outage;
         bool is_doubtful;
     } legacy;
 };

@@ -302,6 +302,14 @@ void sm_apps_mark_unwell(struct sm_apps *apps, const struct sm_app_report *repor
     }
 }
 
+/* The victims of a candidate must be evidence against the next one. */
+static bool follows_harm(const struct sm_apps *apps, struct rk_bytes name)
+{
+    const struct sm_rollout rollout = sm_rollout_get(APPS_ROOT(apps), name);
+
+    return rollout.reason == SM_ROLLOUT_HARM || sm_rollout_has_stepped_back(&rollout);
+}
+
 void sm_apps_follow_check(struct sm_apps *apps, const struct registry_item *check,
                           enum registry_status status)
 {
@@ -340,7 +348,8 @@ void sm_apps_follow_check(struct sm_apps *apps, const struct registry_item *chec
         turn_expire(apps, &report, &assignment);
     }
     if (registry_check_status(check) == REGISTRY_CRITICAL && status != REGISTRY_CRITICAL &&
-        (assignment.progress == SM_APP_UNASSIGNED || assignment.progress == SM_APP_READY)) {
+        (assignment.progress == SM_APP_UNASSIGNED || assignment.progress == SM_APP_READY) &&
+        !follows_harm(apps, report.app)) {
         sm_apps_mark_unwell(apps, &report, apps->time_ms);
     }
     if (report.joined_ms != 0 && sm_apps_checks(apps, &report).own_health <= SM_APP_WARNING) {

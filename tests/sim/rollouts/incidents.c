@@ -178,8 +178,12 @@ static void old_password_is_revoked(void)
     if (!change_begin(SHARING_FAIR)) {
         return;
     }
+    const uint64_t fallbacks_count = world.counts[COUNT_FALLBACK];
     events_revoke(old, one_in(TAPE_FAULT, 2) ? EFFECT_EXIT : EFFECT_HANG);
-    if (has_pause_from(world.status.step)) {
+    if (world.counts[COUNT_FALLBACK] > fallbacks_count) {
+        /* Instances that fall back to an older password are not down, so a cure may not be permitted. */
+        (void)run_await(has_ended, PROGRESS, "the rollout has ended");
+    } else if (has_pause_from(world.status.step)) {
         success_expect("a new password that needs approval");
     } else if (happens_unattended(is_serving,
                                   "the instances that are down have the new password")) {

@@ -20,7 +20,7 @@
  * - Repeats. The search for settings that need each other may try a failed document a second time, but not a third.
  * - Operator (run.c). Progress needs an operator who answers a pause or a reported stall with `promote`, retries a fix that
  *   failed while instances were being killed, and uses `promote --all` if `app run` itself cannot live with the stable version,
- *   or if the late failures of that version have twice been taken for harm.
+ *   or if the failures of that version were taken for harm and have paused or failed the fix.
  * - Rollbacks (run.c). Under a liveness probe, a failing rollback may end in a reported stall if MaxFailures is not 0.
  */
 #include <string.h>

@@ -114,10 +114,12 @@ static bool are_keys_in_effect(void)
         fixed_ms = world.now_ms;
         (void)cluster_control(SM_APP_RETRY, 0, false);
     }
-    /* A stable version that fails some time after each start looks like harm that comes and goes. */
-    if (world.status.reason == SM_ROLLOUT_HARM && effect >= EFFECT_LATE_HANG &&
-        effect <= EFFECT_LATE_KILL) {
-        is_fix_forced = cluster_control(SM_APP_RETRY, 0, false);
+    /* A stable version that keeps failing looks like harm that comes and goes. */
+    if (!document_works(stable_document())) {
+        is_fix_forced |=
+            world.status.reason == SM_ROLLOUT_HARM
+                ? cluster_control(SM_APP_RETRY, 0, false)
+                : world.status.has_stepped_back && world.status.state == SM_ROLLOUT_PAUSED;
     }
     if (is_fix_forced || effect == EFFECT_LATE_KILL ||
         (effect == EFFECT_INVALID && world.status.state == SM_ROLLOUT_WAITING)) {

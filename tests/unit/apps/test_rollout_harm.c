@@ -1,162 +1,5 @@
 /* Rollouts during which instances that do not run the candidate get into trouble. */
-#include "unit/apps/rollout_fixture.h"
-
-enum { COUNT = 5, INTERVAL_MS = 5000, LONG_MS = 20 * (BAKE_MS + TIMEOUT_MS) };
-
-/* A model of what the instances have in common. It returns whether instance `i` passes its check. */
-static bool (*is_well)(uint32_t i);
-/* The same for its requests, or NULL if the instances send no counts. */
-static bool (*serves_well)(uint32_t i);
-static bool (*gets_requests)(uint32_t i);
-static bool is_outage;
-static struct traffic_sample samples[COUNT];
-static uint32_t exposed_max;
-
-static uint32_t exposed_count(void)
-{
-    uint32_t count = 0;
-
-    for (uint32_t i = 0; i < fleet.count; i++) {
-        count += target_of(i) != 1;
-    }
-    return count;
-}
-
-static bool always(uint32_t i)
-{
-    (void)i;
-    return true;
-}
-
-static bool unless_starved(uint32_t i)
-{
-    return i == 0 || target_of(0) == 1;
-}
-
-static bool unless_overloaded(uint32_t i)
-{
-    (void)i;
-    return exposed_count() == 0;
-}
-
-static bool with_the_candidate(uint32_t i)
-{
-    return target_of(i) == 2;
-}
-
-static bool unless_outage(uint32_t i)
-{
-    (void)i;
-    return !is_outage;
-}
-
-static bool first_or_no_outage(uint32_t i)
-{
-    return i == 0 || !is_outage;
-}
-
-static bool unless_second(uint32_t i)
-{
-    return i != 1;
-}
-
-static bool unless_first(uint32_t i)
-{
-    return i != 0;
-}
-
-static bool never(uint32_t i)
-{
-    (void)i;
-    return false;
-}
-
-static bool unless_first_two(uint32_t i)
-{
-    return i > 1;
-}
-
-static void requests_count(uint32_t i)
-{
-    struct traffic_sample *sample = &samples[i];
-    const uint64_t count = gets_requests(i) ? 100 : 0;
-
-    sample->sequence++;
-    sample->applied = version_id(target_of(i));
-    sample->counts.requests += count;
-    sample->counts.errors += serves_well(i) ? 0 : count;
-    sample->counts.time_us += 10000 * count;
-    sample->node = bytes_of(node_of(i));
-    sample->service_id = bytes_of(id_of(i));
-    app_planner_count(fleet.planner, now(), replica.time_ms, bytes_of("a"), sample);
-}
-
-static void live(uint64_t duration_ms)
-{
-    for (uint64_t ms = 0; ms < duration_ms; ms += INTERVAL_MS) {
-        replica.time_ms += INTERVAL_MS - TICK_MS;
-        for (uint32_t i = 0; i < fleet.count; i++) {
-            send_report(i, target_of(i), 0, SM_APP_REASON_NONE);
-            update(i, is_well(i) ? REGISTRY_PASSING : REGISTRY_CRITICAL);
-            if (serves_well != NULL) {
-                requests_count(i);
-            }
-        }
-        tick();
-        exposed_max = exposed_count() > exposed_max ? exposed_count() : exposed_max;
-    }
-}
-
-static const char *cause_now(void)
-{
-    static struct timeline timeline;
-
-    tick();
-    const struct sm_app app = app_of("a");
-    timeline_recorder_read(app_planner_recorder(fleet.planner), now(), &app, &timeline);
-    return wait_cause_text(timeline.wait.cause);
-}
-
-static void live_until(const char *cause)
-{
-    for (uint32_t ms = 0; ms < LONG_MS && strcmp(cause_now(), cause) != 0; ms += INTERVAL_MS) {
-        live(INTERVAL_MS);
-    }
-    ck_assert_str_eq(cause_now(), cause);
-}
-
-static void live_until_cure(void)
-{
-    for (uint32_t ms = 0; ms < LONG_MS && exposed_count() < 2; ms += INTERVAL_MS) {
-        live(INTERVAL_MS);
-    }
-    ck_assert_str_eq(cause_now(), "harm");
-}
-
-static void harm_open(void)
-{
-    rollout_open();
-    evidence_enable();
-    is_well = gets_requests = always;
-    serves_well = NULL;
-    is_outage = false;
-    exposed_max = 0;
-    memset(samples, 0, sizeof(samples));
-}
-
-static void change_start(const char *steps)
-{
-    fleet_start(steps, COUNT);
-    live(2 * TIMEOUT_MS);
-    push(V2);
-    tick();
-}
-
-static void leader_change(void)
-{
-    app_planner_free(fleet.planner);
-    fleet.planner = app_planner_new();
-}
+#include "unit/apps/harm_fixture.h"
 
 /* -- checks -- */
 
@@ -300,19 +143,18 @@ START_TEST(candidate_that_cures_reaches_all_that_are_down)
 }
 END_TEST
 
-/* The stable version stops working before or during the pause. The step back takes the canary down too, so it is undone. */
+/* The stable version stops working before or during the pause. That looks like a database that is slow to recover from the canary. */
 START_TEST(cure_waits_for_the_approval_of_a_pause)
 {
     change_start("1,pause,100%");
     live(_i == 0 ? 0 : 2 * BAKE_MS);
     is_well = with_the_candidate;
     live(LONG_MS);
-    ck_assert_str_eq(cause_now(), "promotion");
-    ck_assert_uint_eq(exposed_count(), 1);
+    EXPECT(_i == 0 ? "paused/inconclusive 1 11111" : "paused/pause 2 11111");
     ck_assert_uint_eq(exposed_max, 1);
-    ck_assert(control(SM_APP_PROMOTE, 0));
+    ck_assert(control(SM_APP_PROMOTE_ALL, 0));
     live(2 * INTERVAL_MS);
-    EXPECT("running 3 22222");
+    ck_assert_uint_eq(exposed_count(), COUNT);
 }
 END_TEST
 
@@ -446,12 +288,12 @@ START_TEST(errors_just_before_the_switch_do_not_keep_a_harmful_canary_in_service
     fleet_start("1,100%", COUNT);
     live(2 * TIMEOUT_MS);
     is_outage = true;
-    live(3 * INTERVAL_MS);
+    live((_i == 0 ? 3 : 5) * INTERVAL_MS);
     is_outage = false;
     push(V2);
     tick();
     live(10 * TIMEOUT_MS);
-    EXPECT("failed/harm 1 11111");
+    EXPECT(_i == 0 ? "failed/harm 1 11111" : "paused/inconclusive 1 11111");
 }
 END_TEST
 
@@ -645,6 +487,73 @@ START_TEST(hung_instance_is_not_chosen_again)
 }
 END_TEST
 
+/* -- the normal state of the app -- */
+
+static bool first_three(uint32_t i)
+{
+    return i < 3;
+}
+
+static bool unless_last_two_are_starved(uint32_t i)
+{
+    return first_three(i) || exposed_count() == 0;
+}
+
+START_TEST(peers_that_are_replaced_in_turn_and_never_start_are_harm)
+{
+    change_start("1,100%");
+    live(INTERVAL_MS);
+    for (uint32_t i = 3; i < COUNT; i++) {
+        update(i, REGISTRY_CRITICAL);
+        tick();
+        leave(i);
+        check_register(i, id_of(i), REGISTRY_CHECK_TTL, REGISTRY_CRITICAL);
+        send_report(i, 1, 0, SM_APP_REASON_NONE);
+        tick();
+    }
+    is_well = unless_last_two_are_starved;
+    live_until("step-back");
+    live(5 * TIMEOUT_MS);
+    ck_assert_int_eq(rollout_now().state, SM_ROLLOUT_FAILED);
+}
+END_TEST
+
+START_TEST(victims_of_one_candidate_are_evidence_against_the_next)
+{
+    change_start("1,100%");
+    is_well = unless_last_two_are_starved;
+    live_until("");
+    live(TIMEOUT_MS + 2 * INTERVAL_MS);
+    push(V3);
+    live(5 * TIMEOUT_MS);
+    EXPECT("failed/harm 1 11111");
+}
+END_TEST
+
+/* Two instances were down from the start, or requests had failed before a step back. */
+START_TEST(findings_of_a_leader_of_0_5_0_fail_no_good_change)
+{
+    is_well = _i == 0 ? first_three : always;
+    change_start("1,pause,100%");
+    live(2 * BAKE_MS);
+    const struct sm_plan plan = {.name = bytes_of("a"),
+                                 .seen_index = now()->last_applied,
+                                 .harm = {.phase = SM_HARM_WATCHING,
+                                          .since_ms = replica.time_ms,
+                                          .fleet_count = COUNT,
+                                          .legacy.excused_count = _i == 0 ? 2 : 0,
+                                          .returns_count = 1,
+                                          .has_traffic = _i == 1}};
+    rk_buf_reset(&scratch);
+    sm_plan_append(&plan, &scratch);
+    (void)apply(
+        (struct sm_command){.type = SM_COMMAND_APP_PLAN, .app_plan = rk_buf_bytes(&scratch)});
+    leader_change();
+    live(5 * TIMEOUT_MS);
+    EXPECT("paused/pause 2 21111");
+}
+END_TEST
+
 TEST_SUITE(rollout_harm)
 {
     tcase_add_checked_fixture(tcase, harm_open, rollout_close);
@@ -669,7 +578,8 @@ TEST_SUITE(rollout_harm)
     tcase_add_test(tcase, canary_that_makes_only_the_requests_of_the_others_fail_is_withdrawn);
     tcase_add_loop_test(tcase, lull_does_not_end_the_harm_to_requests, 0, 8);
     tcase_add_test(tcase, long_lull_after_a_step_back_does_not_excuse_an_outage);
-    tcase_add_test(tcase, errors_just_before_the_switch_do_not_keep_a_harmful_canary_in_service);
+    tcase_add_loop_test(
+        tcase, errors_just_before_the_switch_do_not_keep_a_harmful_canary_in_service, 0, 2);
     tcase_add_test(tcase, step_back_that_only_dilutes_errors_does_not_fail_a_good_change);
     tcase_add_loop_test(tcase, shared_outage_does_not_fail_a_good_change, 1, 10);
     tcase_add_loop_test(tcase, instance_that_got_no_requests_or_failed_them_is_no_canary, 0, 4);
@@ -682,4 +592,7 @@ TEST_SUITE(rollout_harm)
     tcase_add_loop_test(tcase, instance_that_was_unwell_before_is_no_canary_and_no_evidence, 0, 2);
     tcase_add_test(tcase, instances_that_were_all_unwell_before_are_still_judged);
     tcase_add_loop_test(tcase, hung_instance_is_not_chosen_again, 0, 2);
+    tcase_add_test(tcase, peers_that_are_replaced_in_turn_and_never_start_are_harm);
+    tcase_add_test(tcase, victims_of_one_candidate_are_evidence_against_the_next);
+    tcase_add_loop_test(tcase, findings_of_a_leader_of_0_5_0_fail_no_good_change, 0, 2);
 }

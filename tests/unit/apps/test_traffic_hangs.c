@@ -70,6 +70,15 @@ START_TEST(only_min_requests_holds_a_change_when_the_whole_app_goes_quiet)
 }
 END_TEST
 
+START_TEST(freeze_keeps_no_hanging_canary_in_service)
+{
+    change_start("1,100%", COUNT, idle);
+    serve(2);
+    (void)apply((struct sm_command){.type = SM_COMMAND_APP_FREEZE});
+    expect_after(2 * STEP, "paused/inconclusive 1 1111", SM_TRAFFIC_UNVISITED);
+}
+END_TEST
+
 TEST_SUITE(traffic_hangs)
 {
     tcase_add_checked_fixture(tcase, hangs_open, rollout_close);
@@ -80,4 +89,5 @@ TEST_SUITE(traffic_hangs)
     tcase_add_test(tcase, canary_with_fewer_requests_than_before_passes);
     tcase_add_loop_test(tcase, only_min_requests_holds_a_change_when_the_whole_app_goes_quiet, 0,
                         2);
+    tcase_add_test(tcase, freeze_keeps_no_hanging_canary_in_service);
 }
