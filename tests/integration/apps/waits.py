@@ -66,7 +66,8 @@ def test_canary_that_takes_the_others_down_is_withdrawn(shop: Shop) -> None:
         other.beat(Status="critical")
     expect(lambda: shop.status()["Rollout"]["Reason"], "harm")
     check("stepped-back" in [event["Kind"] for event in timeline(shop)["Events"]], timeline(shop))
-    check("Much of the app went down each time" in cli("app", "status", "shop/prod"), "the status lacks the evidence")
+    check("Much of the app went down each time" in cli("app", "status", "shop/prod"),
+          "the status lacks the evidence")
 
 
 def test_step_without_evidence_pauses_until_it_is_promoted(shop: Shop) -> None:
