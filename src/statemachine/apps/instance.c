@@ -343,6 +343,11 @@ const char *sm_app_progress_text(const struct sm_app_instance *instance)
     static const char *const texts[] = {"", "switching", "ready", "failed", "failed"};
     const enum sm_app_progress progress = instance->assignment.progress;
 
+    /* A failed check is not yet a failure, and the instance may become ready again. */
+    if (instance->is_chosen && progress == SM_APP_LAPSED &&
+        instance->assignment.reason == SM_ROLLOUT_UNHEALTHY) {
+        return texts[SM_APP_SWITCHING];
+    }
     return instance->is_checked && (instance->is_chosen || progress != SM_APP_READY)
                ? texts[progress]
                : "";

@@ -136,6 +136,8 @@ START_TEST(pause_after_the_first_step_tolerates_no_failure)
     adopt(0);
     wait_ms(BAKE_MS);
     turn_critical(0);
+    const struct sm_app_instance canary = instance_of(0);
+    ck_assert_str_eq(sm_app_progress_text(&canary), "switching");
     wait_ms(BAKE_MS);
     EXPECT("failed/unhealthy 2 11");
 }
