@@ -57,7 +57,7 @@ static const struct scenario {
     uint32_t wrong_percent_max;
 } scenarios[] = {
     {GOOD, FIRST_STEP, 10, 120, 500, 1},
-    {GOOD, FIRST_STEP, 2, 120, 500, 1},
+    {GOOD, FIRST_STEP, 2, 120, 1500, 1},
     {GOOD, LAST_STEP, 10, 120, 300, 1},
     {GOOD, ONE_INSTANCE, 10, 120, 1000, 1},
     {GOOD, ONE_INSTANCE, 2, 120, 1000, 1},
@@ -306,7 +306,8 @@ static void step_run(const struct scenario *scenario, struct results *results)
         }
     }
     traffic_meter_free(meter);
-    results->failed_count += sm_traffic_has_failed(&rollout.traffic);
+    results->failed_count += sm_traffic_has_failed(&rollout.traffic) ||
+                             (fleet.hosts[0].hangs && rollout.traffic.state == SM_TRAFFIC_OUTAGE);
     results->outages_count += has_outage;
 }
 

@@ -79,6 +79,21 @@ START_TEST(freeze_keeps_no_hanging_canary_in_service)
 }
 END_TEST
 
+/* It has served well at first, so the hang looks like an outage. */
+START_TEST(only_instance_that_begins_to_hang_leaves_service)
+{
+    hosts[0].has_active = true;
+    change_start("1", 1, good);
+    serve(WARM_UP + 3);
+    loads[2] = (struct load){.hung = 100};
+    for (uint32_t i = 0; i < LONG; i++) {
+        hosts[0].sample.active *= target_of(0) == 2;
+        serve(1);
+    }
+    EXPECT("failed/harm 1 1");
+}
+END_TEST
+
 TEST_SUITE(traffic_hangs)
 {
     tcase_add_checked_fixture(tcase, hangs_open, rollout_close);
@@ -90,4 +105,5 @@ TEST_SUITE(traffic_hangs)
     tcase_add_loop_test(tcase, only_min_requests_holds_a_change_when_the_whole_app_goes_quiet, 0,
                         2);
     tcase_add_test(tcase, freeze_keeps_no_hanging_canary_in_service);
+    tcase_add_test(tcase, only_instance_that_begins_to_hang_leaves_service);
 }
