@@ -277,8 +277,7 @@ const char *sm_rollout_doubt_message(const struct sm_rollout *rollout)
         [SM_TRAFFIC_NONE] = "The chosen instances have not stayed healthy for a whole bake time.",
         [SM_TRAFFIC_MIN_REQUESTS] = "The candidate has served fewer requests than MinRequests.",
         [SM_TRAFFIC_MISSING] = "The instances with the candidate sent no request counts.",
-        [SM_TRAFFIC_OUTAGE] = "The candidate's requests fail or are slow, but so do or did those "
-                              "of the stable version.",
+        [SM_TRAFFIC_OUTAGE] = "Requests have failed or been slow with both versions.",
         [SM_TRAFFIC_UNVISITED] =
             "Only the stable instances completed requests. The candidate got none, or they hung.",
         [SM_TRAFFIC_UNREADABLE] =
