@@ -580,12 +580,14 @@ uint32_t decide_plan(const struct survey *survey, const struct survey_subject *s
                      struct rk_buf *moves, struct sm_plan *ret, struct rollout_wait *ret_wait)
 {
     const struct survey_tally *tally = &survey->tally;
+    /* Harm shrinks a percentage, so bygone holders could take all slots just when the canary must return. */
     const uint32_t allowed_count =
         amount_of(subject->app.definition.policy.max_unavailable, tally->fleet_count, ROUND_DOWN);
     struct decision it = {.survey = survey,
                           .subject = subject,
                           .chosen_count = tally->chosen_count + subject->rollout.lost_count,
-                          .slots_count = (uint32_t)rk_max_u64(allowed_count, 1),
+                          .slots_count =
+                              (uint32_t)rk_max_u64(allowed_count, tally->bygone_holders_count + 1),
                           .moves = moves,
                           .plan = ret,
                           .wait.cause = WAIT_UNCHANGED};

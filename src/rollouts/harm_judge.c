@@ -174,7 +174,8 @@ static bool is_too_early(const struct inquiry *it)
     const uint64_t lasting_ms = survey_lasting_ms(it->subject);
 
     return it->tally->fleet.uncured_count == 0 &&
-           (it->tally->undecided_count > 0 || (may_cure(it) && !has_lasted(it, 2 * lasting_ms)) ||
+           (it->tally->undecided_count > 0 ||
+            (may_cure(it) && !has_lasted(it, lasting_ms + it->policy->ready_timeout_ms)) ||
             !survey_clock_has_run(&it->subject->clock, it->tally->last_ready_ms, lasting_ms));
 }
 

@@ -604,7 +604,13 @@ void survey_add_vacancy(struct survey *survey, const struct survey_subject *subj
     }
     if (it.holds_slot) {
         tally->fleet_count++;
-        tally->fleet.exposed[CONDITION_RESTARTING] += !it.is_overdue;
+        tally->fleet.exposed[CONDITION_RESTARTING] +=
+            !it.is_overdue && sm_rollout_has_chosen(rollout, assignment);
+        /* The app has managed without this holder if it has since made a later version stable. */
+        tally->bygone_holders_count +=
+            it.is_overdue &&
+            (sm_rollout_has_stepped_back(rollout) || rollout->reason == SM_ROLLOUT_HARM) &&
+            assignment->number < subject->app.stable_number;
         holder_add(&it);
     }
     rollback_judge(&it, !is_awaited && vacancy->left_ms <= tally->last_joined_ms &&

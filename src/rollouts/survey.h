@@ -106,6 +106,7 @@ struct survey_tally {
     uint32_t fleet_count; /* healthy instances and holders of slots */
     uint32_t holders_count;
     uint32_t overdue_holders_count;
+    uint32_t bygone_holders_count; /* after harm: those that the app no longer needs */
     uint32_t
         canaries_count; /* not chosen, but perhaps running a change that has not passed its first step */
     uint64_t canary_number; /* the latest candidate among the eligible and awaited canaries */

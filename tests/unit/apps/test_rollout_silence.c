@@ -85,7 +85,7 @@ static void change_start(const char *steps)
 
 static void step_back_await(void)
 {
-    for (uint32_t ms = 0; ms < 3 * BAKE_MS && has_canary(); ms += INTERVAL_MS) {
+    for (uint32_t ms = 0; ms < 4 * BAKE_MS && has_canary(); ms += INTERVAL_MS) {
         live(INTERVAL_MS);
     }
     ck_assert(!has_canary());

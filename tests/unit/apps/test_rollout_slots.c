@@ -502,6 +502,42 @@ START_TEST(step_back_without_a_slot_is_reported_as_a_stall)
 }
 END_TEST
 
+/* The first canary dies. _i: nothing else happens; a later version becomes stable; the app is also scaled in. */
+START_TEST(holder_that_is_long_gone_does_not_block_a_step_back)
+{
+    const uint32_t last = _i == 2 ? 3 : 7;
+
+    evidence_enable();
+    fleet.definition.policy.max_unavailable = (struct sm_app_amount){SM_APP_PERCENT, 50};
+    rollout_start("1", 8);
+    fall_silent(0);
+    wait_ms(TIMEOUT_MS + MARGIN_MS);
+    member_report(id_of(0), (struct registry_report){.verb = REGISTRY_REPORT_REAP});
+    for (uint32_t i = last + 1; i < fleet.count; i++) {
+        leave(i);
+    }
+    if (_i > 0) {
+        push(V3);
+        for (uint32_t i = 0; i < fleet.count; i++) {
+            adopt_range(1, last);
+            wait_ms(BAKE_MS);
+        }
+    }
+    push("{\"v\":4}");
+    tick();
+    adopt_range(1, 1);
+    const uint64_t candidate = rollout_now().number;
+    ck_assert_uint_eq(target_of(1), candidate);
+    for (uint32_t i = 2; i <= last; i++) {
+        update(i, REGISTRY_CRITICAL);
+    }
+    wait_ms(GRACE_MS);
+    wait_ms(2 * TIMEOUT_MS);
+    ck_assert_int_ge(rollout_now().harm.phase, SM_HARM_RETURNING);
+    ck_assert_uint_eq(target_of(1), _i > 0 ? 3 : candidate);
+}
+END_TEST
+
 TEST_SUITE(rollout_slots)
 {
     tcase_add_checked_fixture(tcase, rollout_open, rollout_close);
@@ -530,4 +566,5 @@ TEST_SUITE(rollout_slots)
     tcase_add_test(tcase, restore_keeps_the_slot_of_a_removed_instance);
     tcase_add_test(tcase, health_in_a_backup_does_not_free_the_slot_of_a_holder);
     tcase_add_test(tcase, step_back_without_a_slot_is_reported_as_a_stall);
+    tcase_add_loop_test(tcase, holder_that_is_long_gone_does_not_block_a_step_back, 0, 3);
 }
