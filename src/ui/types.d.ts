@@ -76,6 +76,7 @@ interface AppInstance {
 }
 
 interface Rollout {
+  Reason: string;
   State: string; Version: number; VersionID: string; CauseIndex: number; Step: number; Steps: string[]; Chosen: number; Ready: number; Failures: number;
   Message: string; Node: string; Instance: string; Held: boolean; Traffic?: Traffic;
 }
