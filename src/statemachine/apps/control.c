@@ -255,19 +255,25 @@ static bool misses_waiting_change(const struct sm_edit *edit,
             !sm_app_is_unsettled(APPS_ROOT(edit->apps), edit->name));
 }
 
-/* After harm, the step is tried again, and the app's present state counts as normal. Any other inconclusive step passes. */
+/* After harm, the step gets its second and last try, for which the app's present state counts as normal. The leader counts the
+ * fleet anew. Any other inconclusive step passes. */
 static void doubt_overrule(struct sm_edit *edit)
 {
-    const bool had_harm = edit->rollout.harm.phase == SM_HARM_OUTLASTED;
+    struct sm_harm *harm = &edit->rollout.harm;
 
-    if (sm_rollout_has_stepped_back(&edit->rollout)) {
-        edit->rollout.harm = (struct sm_harm){.phase = SM_HARM_NONE};
-    }
-    if (had_harm) {
+    if (harm->phase == SM_HARM_OUTLASTED) {
+        *harm = (struct sm_harm){.phase = SM_HARM_WATCHING,
+                                 .since_ms = edit->apps->time_ms,
+                                 .excuses_traffic = harm->excuses_traffic || harm->has_traffic,
+                                 .returns_count = harm->returns_count,
+                                 .chosen_count = harm->chosen_count};
         sm_edit_set_state(edit, SM_ROLLOUT_RUNNING, SM_ROLLOUT_NO_REASON);
-    } else {
-        sm_edit_pass_step(edit);
+        return;
     }
+    if (sm_harm_has_stepped_back(harm)) {
+        *harm = (struct sm_harm){.phase = SM_HARM_NONE};
+    }
+    sm_edit_pass_step(edit);
 }
 
 static const char *promote(struct sm_edit *edit, const struct sm_command_app_control *control)

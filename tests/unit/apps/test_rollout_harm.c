@@ -554,6 +554,21 @@ START_TEST(findings_of_a_leader_of_0_5_0_fail_no_good_change)
 }
 END_TEST
 
+START_TEST(harm_after_a_promotion_fails_the_change_instead_of_asking_again)
+{
+    change_start("1,100%");
+    is_well = first_or_no_outage;
+    is_outage = true;
+    live_until("inconclusive");
+    ck_assert(control(SM_APP_PROMOTE, 0));
+    is_outage = false;
+    live(2 * INTERVAL_MS);
+    is_outage = true;
+    live(10 * TIMEOUT_MS);
+    EXPECT("failed/harm 1 11111");
+}
+END_TEST
+
 TEST_SUITE(rollout_harm)
 {
     tcase_add_checked_fixture(tcase, harm_open, rollout_close);
@@ -595,4 +610,5 @@ TEST_SUITE(rollout_harm)
     tcase_add_test(tcase, peers_that_are_replaced_in_turn_and_never_start_are_harm);
     tcase_add_test(tcase, victims_of_one_candidate_are_evidence_against_the_next);
     tcase_add_loop_test(tcase, findings_of_a_leader_of_0_5_0_fail_no_good_change, 0, 2);
+    tcase_add_test(tcase, harm_after_a_promotion_fails_the_change_instead_of_asking_again);
 }
