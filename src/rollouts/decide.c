@@ -297,13 +297,17 @@ static enum sm_plan_verdict evidence_await(struct decision *it, enum wait_cause 
                : step_waits(it, cause);
 }
 
+static uint64_t bake_start_ms(const struct decision *it)
+{
+    return rk_max_u64(it->survey->tally.last_ready_ms, it->subject->rollout.step_ms);
+}
+
 /* Judges a step whose instances are all ready. */
 static enum sm_plan_verdict evidence_judge(struct decision *it)
 {
     const struct survey_subject *subject = it->subject;
     const uint64_t patience_ms = traffic_patience_ms(&subject->app.definition.policy);
-    const uint64_t since_ms = rk_max_u64(it->survey->tally.last_ready_ms, subject->rollout.step_ms);
-    const uint64_t end_ms = bake_end_ms(subject, since_ms);
+    const uint64_t end_ms = bake_end_ms(subject, bake_start_ms(it));
 
     if (subject->clock.now_ms < end_ms) {
         it->wait.until_ms = end_ms;
@@ -330,12 +334,11 @@ static bool awaits_successor(const struct decision *it)
 static bool may_hang(const struct decision *it)
 {
     const struct survey_subject *subject = it->subject;
-    const uint64_t since_ms = rk_max_u64(it->survey->tally.last_ready_ms, subject->rollout.step_ms);
 
     return traffic_has_stopped(&it->plan->traffic) && subject->can_ask &&
            it->survey->tally.ready_count > 0 &&
            survey_clock_has_run(&subject->clock,
-                                rk_max_u64(since_ms, subject->traffic->candidate_ms),
+                                rk_max_u64(bake_start_ms(it), subject->traffic->candidate_ms),
                                 traffic_patience_ms(&subject->app.definition.policy));
 }
 
