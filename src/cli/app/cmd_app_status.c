@@ -200,7 +200,8 @@ static void rollout_append(const struct cli *cli, struct rk_buf *text, const jso
         rk_buf_append_text(text, "\nDeferred:   changes wait for `raftkv app unfreeze");
         reply_append_field(text, " ", freeze, "Prefix");
         reply_append_field(text, "` or `raftkv app promote ", app, "Name");
-        rk_buf_append_byte(text, '`');
+        rk_buf_append_text(text,
+                           "`\n            `raftkv app freezes` shows if other freezes apply too");
     } else if (reply_is_true(app, "Deferred")) {
         rk_buf_append_text(text,
                            "\nDeferred:   newer changes wait for the first step of this rollout");
