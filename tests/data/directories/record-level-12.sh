@@ -42,6 +42,9 @@ use_level_12() { # NAME
     send "schema/$1/?format=properties" '{"required": ["pool"]}'
     send "kv/$1/data" pool=1
     send "apps/definition/$1" "{\"Layers\": [{\"Name\": \"$1/data\", \"Format\": \"properties\"}]}"
+    send "apps/freeze/frozen-$1" '' -H 'X-Raftkv-Message: first'
+    as "$TOKEN" 200 GET 1 apps/freezes
+    send "apps/freeze/frozen-$1?cas=$(jq 'map(.Index) | max' <<<"$BODY")" '' -H 'X-Raftkv-Message: second'
     inconclusive_record "doubt-$1"
 }
 

@@ -213,6 +213,7 @@ for name in in-snapshot in-log; do
     wait_for 20 "the instance that was never unwell to be chosen" \
         has_field "apps/timeline/doubt-$name?expanded" '.Events[-1].Instances[0].ID' "\"doubt-$name-b\""
 done
+expect_field apps/freezes 'map(.Message)' '["second","second"]'
 node_stop 1
 
 # Each row of this log has several entries, and the base of the log is in the middle of a row.
