@@ -182,7 +182,8 @@ bool node_process_stop(struct site *site)
     }
     while (is_data_locked(site)) {
         is_signalled = is_signalled || (!site->uses_systemd && signal_send(site, SIGTERM));
-        if (!site_wait(site, "the process that uses %s to exit", site->data.text)) {
+        if (is_signalled ? !site_wait(site, "the node to restart with its new settings")
+                         : !site_wait(site, "the process that uses %s to exit", site->data.text)) {
             return false;
         }
     }

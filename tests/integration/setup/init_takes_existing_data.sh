@@ -12,7 +12,8 @@ expect_keys() { # FOLDER [FLAG...]
     [ "$(on "$1" kv get a "${@:2}")$(on "$1" kv get b "${@:2}")" = 12 ] || fail "$1 lacks the data"
 }
 
-init 1 --dns >/dev/null && on m1 kv put a 1 && on m1 kv put b 2 || fail "the first cluster"
+init 1 --dns >said && on m1 kv put a 1 && on m1 kv put b 2 || fail "the first cluster"
+! grep 'the process that uses' said || fail "init took its own node for another process"
 on m1 acl token create --policy global-management >own.token && on m1 snapshot save old.rkb >/dev/null || fail "no backup"
 cp -a m1/private copy
 
