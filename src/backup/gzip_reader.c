@@ -74,6 +74,8 @@ static enum rk_status unpack_some(struct gzip_reader *reader, uint8_t *to, size_
     if (reader->rest.size == 0) {
         return fail(reader, RK_CORRUPT, "it is cut off");
     }
+    const bool is_foreign =
+        reader->rest.size == reader->packed_size && *reader->rest.data != GZIP_FIRST_BYTE;
     status = gzip_unpack(reader->unpacker, &reader->rest, to, size, ret_size);
     reader->unpacked_size += *ret_size;
     if (reader->unpacked_size > reader->unpacked_max) {
@@ -84,7 +86,8 @@ static enum rk_status unpack_some(struct gzip_reader *reader, uint8_t *to, size_
     }
     if (status != RK_OK) {
         return fail(reader, reader->unpacked_size == 0 ? RK_INVALID : RK_CORRUPT,
-                    "the file is not in gzip format, or is corrupt");
+                    is_foreign ? "the file is not in gzip format, so it is not a backup"
+                               : "the file is corrupt");
     }
     return RK_OK;
 }

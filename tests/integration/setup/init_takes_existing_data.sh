@@ -21,6 +21,7 @@ note "refusals"
 head -c 200 old.rkb >short.rkb
 refused 'needs a key.*--private' init 2 --restore old.rkb
 refused 'short.rkb: ' init 2 --restore short.rkb --private copy
+refused 'is not a backup' init 2 --restore copy/ca.pem --private copy
 refused 'belongs to an existing cluster' init 2 --private copy
 refused "$NET.1:8500 still has the cluster's data" init 2 --restore old.rkb --private copy
 [ -z "$(ls -A m2)" ] || fail "a refusal left $(ls -A m2)"

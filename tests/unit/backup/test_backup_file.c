@@ -373,7 +373,7 @@ START_TEST(what_is_no_gzip_is_said_to_be_none)
 
     rk_buf_append_text(&file, "{\"not\": \"a backup\"}");
     ck_assert_int_eq(verify(&summary, &why), RK_INVALID);
-    ck_assert_str_eq(why, "the file is not in gzip format, or is corrupt");
+    ck_assert_str_eq(why, "the file is not in gzip format, so it is not a backup");
 }
 END_TEST
 

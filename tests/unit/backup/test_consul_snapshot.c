@@ -272,8 +272,8 @@ START_TEST(other_files_are_not_snapshots)
     rk_buf_reset(&file);
     rk_buf_append_text(&file, "[{\"key\": \"from consul kv export\"}]");
     ck_assert_int_eq(visit(NULL), RK_INVALID);
-    ck_assert_str_eq(message,
-                     "not a Consul snapshot: the file is not in gzip format, or is corrupt");
+    ck_assert_str_eq(
+        message, "not a Consul snapshot: the file is not in gzip format, so it is not a backup");
     memset(tar.data, 'x', TAR_BLOCK_SIZE);
     ck_assert_int_eq(verify_tar(), RK_INVALID);
     ck_assert_str_eq(message,
