@@ -256,7 +256,8 @@ static bool bootstrap_end(const struct init *init)
     char peer[INVITATION_ADDRESS_SIZE];
 
     invitation_address(init->own.fields[INVITATION_HOST], INVITATION_PEER_PORT, peer);
-    return node_process_configure(&init->site,
+    return backups_resume(&init->site) &&
+           node_process_configure(&init->site,
                                   (const char *const[][2]){{"acl-initial-token-file", NULL},
                                                            {"initial-cluster", NULL},
                                                            {"join", peer},
@@ -374,7 +375,8 @@ static bool init_run(struct init *init, const struct args *args)
     init->restores = args->restore != NULL;
     init->ca = site_path(site, "ca.pem");
     const struct path marker = site_path(site, restore_marker);
-    if (!files_prepare(init, args) || !restore_mark(init)) {
+    if (!files_prepare(init, args) || !restore_mark(init) ||
+        (init->restores && !backups_suspend(site))) {
         return false;
     }
     member_files_address(site, init->address);

@@ -12,6 +12,16 @@ expect_keys() { # FOLDER [FLAG...]
     [ "$(on "$1" kv get a "${@:2}")$(on "$1" kv get b "${@:2}")" = 12 ] || fail "$1 lacks the data"
 }
 
+has_backup() { compgen -G "$1/*.rkb" >/dev/null; }
+
+expect_restored_backups() { # DIRECTORY
+    wait_for 60 "a backup in $1" has_backup "$1"
+    for file in "$1"/*.rkb; do
+        raftkv snapshot verify "$file" --encryption-key-file copy/encryption.keys >said 2>&1 &&
+            grep -qw '2 keys' said || fail "a backup lacks the restored data: $(<said)"
+    done
+}
+
 init 1 --dns >said && on m1 kv put a 1 && on m1 kv put b 2 || fail "the first cluster"
 ! grep 'the process that uses' said || fail "init took its own node for another process"
 on m1 acl token create --policy global-management >own.token && on m1 snapshot save old.rkb >/dev/null || fail "no backup"
@@ -40,6 +50,7 @@ refused 'a restore was interrupted' init 2
 init 2 --restore old.rkb --private copy >/dev/null || fail "the restore"
 raftkv cluster invite "n3=$NET.3" --dir m2 --timeout 1m | raftkv cluster join --dir m3 >/dev/null || fail "the pipe"
 expect_voters m2 "n2 n3"
+expect_restored_backups m2/backups
 expect_keys m3 --token-file own.token
 on m3 acl token read --token-file m3/dns.token >/dev/null || fail "n3 has no DNS token"
 ! grep -F "$NET.1:" m2/client.env m2/private/addresses || fail "the lost member is still listed"
@@ -48,11 +59,13 @@ machine_kill m3
 
 note "a backup on a member that has lost its data"
 rm -r m1/data
+sed -i "s|^backup-dir.*|backup-dir = $WORK/elsewhere|" m1/raftkv.conf
 RAFTKV_DNS_LISTEN=$NET.1:8500 refused . init 1 --restore old.rkb # the port is taken, so the node exits
 [ -e m1/data/raft.db ] || fail "the interrupted restore has left no data"
 refused 'a restore was interrupted' init 1
 init 1 --restore old.rkb >/dev/null || fail "the restore"
 expect_keys m1
+expect_restored_backups "$WORK/elsewhere"
 machine_kill m1
 
 note "a backup with only the encryption key"
