@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "base/clock.h"
+#include "base/net/origin.h"
 #include "cli/call.h"
 #include "cli/durable_file.h"
 #include "cli/input.h"
@@ -35,7 +36,7 @@ static bool is_usable(const char *address)
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-[]:";
 
     return address != NULL && address[strspn(address, allowed)] == '\0' &&
-           strstr(address, "0.0.0.0:") != address && strstr(address, "[::]:") != address;
+           !rk_address_is_wildcard(address);
 }
 
 /* Begins with the member at `first_url`, which keeps this machine's preference, or else with the one that responded.

@@ -5,12 +5,9 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { ADDRESS_SIZE = sizeof(((struct options *)NULL)->peer_advertise) };
+#include "base/net/origin.h"
 
-static bool is_wildcard(const char *address)
-{
-    return strncmp(address, "0.0.0.0:", 8) == 0 || strncmp(address, "[::]:", 5) == 0;
-}
+enum { ADDRESS_SIZE = sizeof(((struct options *)NULL)->peer_advertise) };
 
 /* Finds the source address of the default route, and otherwise leaves `host` unchanged. Connecting a UDP socket sends
  * nothing. getifaddrs() would need netlink, which the systemd unit forbids. */
@@ -37,7 +34,8 @@ static void derive(const char *listen, const char *host, size_t host_size, char 
     const int size =
         snprintf(address, sizeof(address), "%.*s%s", (int)host_size, host, strrchr(listen, ':'));
 
-    memcpy(ret, is_wildcard(listen) && size < ADDRESS_SIZE ? address : listen, ADDRESS_SIZE);
+    memcpy(ret, rk_address_is_wildcard(listen) && size < ADDRESS_SIZE ? address : listen,
+           ADDRESS_SIZE);
 }
 
 void options_advertise_derive(struct options *options)
@@ -46,7 +44,7 @@ void options_advertise_derive(struct options *options)
     char host[INET_ADDRSTRLEN] = "127.0.0.1";
 
     if (*peer == '\0') {
-        if (is_wildcard(options->peer_listen)) {
+        if (rk_address_is_wildcard(options->peer_listen)) {
             own_host_find(host);
         }
         derive(options->peer_listen, host, strlen(host), peer);

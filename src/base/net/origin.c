@@ -108,6 +108,13 @@ bool rk_host_is_loopback(struct rk_bytes host)
                                   rk_networks_have(&loopback, address));
 }
 
+bool rk_address_is_wildcard(const char *address)
+{
+    const char *colon = strrchr(address, ':');
+
+    return colon != NULL && address + strspn(address, "0.[:]") > colon;
+}
+
 bool rk_origin_equal(const struct rk_origin *a, const struct rk_origin *b)
 {
     return rk_host_equal(a->scheme, b->scheme) &&

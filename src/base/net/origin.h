@@ -29,6 +29,8 @@ bool rk_host_equal(struct rk_bytes a, struct rk_bytes b);
 bool rk_origin_equal(const struct rk_origin *a, const struct rk_origin *b);
 /* Whether the host is a loopback address, localhost, or a name under localhost. */
 bool rk_host_is_loopback(struct rk_bytes host);
+/* Whether "HOST:PORT" has a host such as 0.0.0.0 or [::], to which nobody can connect. */
+bool rk_address_is_wildcard(const char *address);
 /* Returns the port that the origin's scheme implies, or 0. */
 uint16_t rk_origin_default_port(const struct rk_origin *origin);
 

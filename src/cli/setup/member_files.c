@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/net/origin.h"
 #include "cli/input.h"
 #include "cli/output.h"
 #include "cli/security/certificate.h"
@@ -86,7 +87,7 @@ void address_resolve_wildcard(char address[INVITATION_ADDRESS_SIZE], const char 
     const char *host_end = strrchr(other, ':');
     char port[8];
 
-    if (colon != NULL && host_end != NULL && address + strspn(address, "0.[:]") > colon) {
+    if (colon != NULL && host_end != NULL && rk_address_is_wildcard(address)) {
         (void)snprintf(port, sizeof(port), "%.6s", colon);
         (void)snprintf(address, INVITATION_ADDRESS_SIZE, "%.*s%s", (int)(host_end - other), other,
                        port);

@@ -177,6 +177,8 @@ START_TEST(peer_advertise_defaults_to_the_address_in_initial_cluster)
     ck_assert_str_eq(options.peer_advertise, "db1:8300");
     ck_assert_int_eq(LOAD_NAMED("--client-listen=[::]:85", "--initial-cluster=n1=db1:83"), RK_OK);
     ck_assert_str_eq(options.client_advertise, "db1:85");
+    ck_assert_int_eq(LOAD_NAMED("--client-listen=[::0]:85", "--initial-cluster=n1=db1:83"), RK_OK);
+    ck_assert_str_eq(options.client_advertise, "db1:85");
 }
 END_TEST
 
