@@ -18,7 +18,6 @@ static void narrow(struct tls_validity *validity, gnutls_x509_crt_t cert)
     const int64_t until_s = gnutls_x509_crt_get_expiration_time(cert);
     const int64_t warning_s = until_s > from_s ? (until_s - from_s) / WARNING_DIVISOR : 0;
 
-    validity->from_s = from_s > validity->from_s ? from_s : validity->from_s;
     validity->renew_s = least(validity->renew_s, until_s - least(warning_s, WARNING_MAX_S));
     validity->until_s = least(validity->until_s, until_s);
 }
@@ -51,9 +50,4 @@ struct tls_validity tls_validity_of_issuers(const struct tls_certs *chain,
         }
     }
     return validity;
-}
-
-int64_t tls_expiry_of_issuers(const struct tls_certs *chain, const struct tls_certs *cas)
-{
-    return tls_validity_of_issuers(chain, cas).until_s;
 }

@@ -6,9 +6,8 @@
 
 #include "tls/pem.h"
 
-/* The period in which all of some certificates are valid, in seconds since 1970. Without any, it ends at INT64_MAX. */
+/* Until when all of some certificates are valid, in seconds since 1970. Without any, both times are INT64_MAX. */
 struct tls_validity {
-    int64_t from_s;
     int64_t
         renew_s; /* one of them has 90 days left, or a quarter of its lifetime if that is less */
     int64_t until_s;
@@ -18,7 +17,6 @@ struct tls_validity tls_validity_of(const struct tls_certs *certs);
 
 /* The earliest expiry among those of `cas` that `chain` leads to; INT64_MAX: it leads to none. Unrelated CAs
  * do not count, and neither does a CA that `cas` also holds in a renewed version. */
-int64_t tls_expiry_of_issuers(const struct tls_certs *chain, const struct tls_certs *cas);
 struct tls_validity tls_validity_of_issuers(const struct tls_certs *chain,
                                             const struct tls_certs *cas);
 

@@ -426,7 +426,8 @@ const char *certificate_read_ca(struct rk_bytes certificates, struct rk_bytes ke
         return "the certificate is not that of a CA";
     }
     const int64_t own_s = gnutls_x509_crt_get_expiration_time(ret->crt);
-    const int64_t issuers_s = tls_expiry_of_issuers(&(struct tls_certs){&ret->crt, 1}, &ret->file);
+    const int64_t issuers_s =
+        tls_validity_of_issuers(&(struct tls_certs){&ret->crt, 1}, &ret->file).until_s;
     ret->expires_s = own_s < issuers_s ? own_s : issuers_s;
     return ret->expires_s > time(NULL) ? intermediates_collect(ret) : "the CA has expired";
 }
