@@ -22,6 +22,7 @@
 #include "auth/jwks_cache.h"
 #include "base/assert.h"
 #include "base/heap.h"
+#include "base/net/http_status.h"
 #include "statemachine/command.h"
 
 /* Member by member: zeroing the fields would cost more than parsing most queries. */
@@ -163,7 +164,8 @@ static bool is_admitted(struct api_call *call, const struct node_view *node,
                !(route->is_of_acl && route->finish_write != NULL && api_waits_for_refresh(call));
     }
     if (route->is_of_acl) {
-        answer_error(response, 401, ERROR_ACL_DISABLED, "ACL support disabled");
+        answer_error(response, HTTP_STATUS_UNAUTHORIZED, ERROR_ACL_DISABLED,
+                     "ACL support disabled");
     }
     return !route->is_of_acl;
 }
