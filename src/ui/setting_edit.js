@@ -90,7 +90,10 @@ function fileOf(format, names, json, patch) {
   if (/^[[{n]/.test(json)) {
     throw new Error('The first setting of this file must be a string, a number or a boolean.');
   }
-  return `${names.join('.')}=${format === 'env' ? json : json.replace(/^"|"$/g, '').replace(/^ /, '\\ ')}\n`;
+  if (format === 'env') {
+    return `${names.join('.')}=${json.replace(/\$/g, '\\$')}\n`;
+  }
+  return `${names.join('.').replace(/[\\ =:#!]/g, '\\$&')}=${json.replace(/^"|"$/g, '').replace(/^ /, '\\ ')}\n`;
 }
 
 /**

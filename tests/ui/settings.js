@@ -191,6 +191,19 @@ exports['flat files and one of several documents are edited in place'] = async (
   await node.kill();
 };
 
+exports['the first setting of a new flat file is escaped'] = async ({ page }) => {
+  const { node, manager } = await startSecured();
+  for (const [format, name, text] of [['env', 'PRICE', 'PRICE="\\$A"\n'], ['properties', 'a:b', 'a\\:b=$A\n']]) {
+    await node.put(`kv/${format}.json`, JSON.stringify({ [name]: 'old' }));
+    await node.put(`apps/definition/${format}`, { Layers: [{ Name: `${format}.json` }, { Name: `new.${format}`, Optional: true }] });
+    await (format === 'env' ? page.openWithToken(node, 'apps?app=env', manager) : page.open(node, `apps?app=${format}`));
+    await change(page, name, '$A', `new.${format}`);
+    await node.holds(`new.${format}`, text);
+    await page.sees('.settings', '"$A"');
+  }
+  await node.kill();
+};
+
 exports['the choice of a folder says when a value would lose its type'] = async ({ page }) => {
   const { node, manager } = await startSecured();
   await Promise.all([node.put('kv/base.yaml', '{pool: 20, hosts: [a], title: Shop}'), node.put('kv/own/color', 'blue')]);
