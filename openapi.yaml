@@ -31,9 +31,9 @@ info:
     requires. A response that depends on the token has `Cache-Control: private` or `no-store`, so that a shared cache does
     not serve it to other callers.
 
-    List responses omit the items that the ACL token may not read. If the token's rules could hide part of a list,
-    the response has the header `X-Consul-Results-Filtered-By-Acls: true`. The header `X-Raftkv-Readable` reports
-    whether the token may read `all`, `some` or `none` of the list.
+    List responses omit the items that the ACL token may not read.
+    [Two headers](docs/reference/acl.md#distinguishing-missing-permissions-from-missing-data),
+    `X-Consul-Results-Filtered-By-Acls` and `X-Raftkv-Readable`, tell such a list from a complete one.
 
     Key listings, `/v1/health/service` responses, watch streams and 403 responses have the cluster ID in the header
     `X-Raftkv-Cluster`. If the ID changes, an empty list may mean that a new cluster has not been restored yet.
@@ -51,9 +51,9 @@ info:
     Reads are linearizable on every node unless the request has the `stale`, `max_stale` or `cached` parameter.
     The [consistency reference](docs/reference/consistency.md) describes the guarantees in full.
 
-    The response to a failed write has the header `X-Raftkv-Outcome`. The value `not-done` means that the write
-    never entered the Raft log and is safe to retry. The value `unknown` means that the write may still be
-    committed, so read the data before you retry.
+    The response to a failed write has the header `X-Raftkv-Outcome`. The value `not-done` means that the write was
+    not applied and is safe to retry. The value `unknown` means that the write may still be committed, so a
+    [retry needs care](docs/reference/consistency.md#retrying-a-write).
 
     A node that has no leader responds with status 500 and the text `No cluster leader`. RaftKV uses status 500
     instead of 503 because Consul clients retry only after status 500.
@@ -65,10 +65,9 @@ info:
     key, sent to any node, receives the original response. Each operation that accepts `Idempotency-Key` lists the
     header among its parameters. All other writes reject the header with status 400.
 
-    The cluster remembers an idempotency key for the duration of `idempotency-window`. Near the
-    [limit](docs/reference/limits.md#keys-and-transactions) on their number, it rejects new keys with status 429, first
-    those of the client that holds the most. No key is forgotten early, and a retry
-    still receives its response. Reusing an idempotency key for a different request fails with status 422.
+    The cluster remembers an idempotency key for the duration of `idempotency-window`. It forgets none early, and
+    rejects new keys with status 429 near their [limit](docs/reference/limits.md#keys-and-transactions). Reusing an
+    idempotency key for a different request fails with status 422.
 
     ## Query parameters
 
@@ -104,9 +103,9 @@ info:
     operation, or an `X-Consul-Namespace` header. A warning contains names but never values. Its wording may change.
 
     There is no warning for a field with a zero value (such as `0`, `""` or `{}`), a read-only field such as
-    `CreateIndex`, or an option that the response satisfies anyway, such as `stale` or `ns=default`. A new session
-    is an exception: an unknown field such as `"LockDelya": "0s"` is reported, because the default is not zero. Fields
-    are not reported if the node rejects the body.
+    `CreateIndex`, or an option that the response satisfies anyway, such as `stale` or `ns=default`. In a new
+    session, where the defaults are not zero, an unknown field is reported whatever its value. No field is
+    reported if the node rejects the body.
 
     A write never ignores a *guard*: `cas`, `acquire`, `release`, `expect`, `dry-run` or `keep-tokens`. If the operation
     does not support the guard, or if an unknown parameter resembles a guard or a conditional header, the write is rejected
@@ -126,10 +125,8 @@ info:
     On `/healthz` and `/readyz` it has the status of `GET`, because HAProxy's default health check uses `OPTIONS`. An
     unsupported method returns status 405 with the same header and a text such as `method POST not allowed; use PUT`.
 
-    An unknown path returns status 404 with the text `Invalid URL path: not a recognized HTTP API endpoint`. If the
-    path does not contain `/v1/`, the text is
-    `Invalid URL path: if attempting to use the HTTP API, ensure the path starts with '/v1/'`. If a path fails only
-    because of a trailing slash, the response names the correct path.
+    An unknown path returns status 404 with the error code `unknown-path` and a text that begins with
+    `Invalid URL path`.
 
     A path that is unknown only because of extra slashes or the segments `.` and `..`, such as `//v1/kv/a`, is
     redirected to the correct path. The status is 301 for `GET` and `HEAD`. Other methods get 308, so that the client
@@ -162,8 +159,9 @@ info:
 
     If a request has `Accept-Encoding: gzip`, the node compresses listings of 32 KiB or more and responds with
     `Content-Encoding: gzip`. Clients must also accept an uncompressed response. The node does not compress ACL
-    objects, event streams, or listings that are too large for its response cache (usually 8 MiB). It also skips
-    compression while the data changes so often that compression would slow down the responses.
+    objects, event streams, or listings that are too large for its
+    [response cache](docs/reference/limits.md#http-requests-and-connections). It also skips compression while the
+    data changes so often that compression would slow down the responses.
 
 servers:
   - url: http://127.0.0.1:8500
@@ -236,8 +234,7 @@ paths:
         `X-Consul-Index` is the index of the whole listing. A paginated request can fail with status 400 if the keys
         at the page boundaries are several kilobytes long after URL escaping.
 
-        A listing larger than 64 KiB is sent with chunked encoding. All chunks reflect the store at the same point in
-        time.
+        A listing reflects a single point in time. Above 64 KiB, it is sent with chunked encoding.
 
         **ETags (RaftKV extension).** The response for a single key has an `ETag`. If you send it in `If-None-Match`, the
         status is 304 for as long as the key is unchanged. If you send it in `If-Match` with a write, the write is applied
@@ -252,11 +249,11 @@ paths:
         listing. The response is 404 if no version is known, or `[]` if the request has `since` or `start-after`. A
         blocking query returns when the key or a key with the prefix changes.
 
-        **Earlier states (RaftKV extension).** With `at`, the response is the entry, the raw value or the listing as it
-        was after the given index or time. The header `X-Raftkv-At` contains the index that was read; pass it as `at`
-        to request further pages. If a version that the response needs has been removed from the history, the
-        request fails with status 410. A listing omits locks, keys with a TTL and keys under an excluded prefix,
-        unless their value at that index is still known.
+        **Earlier states (RaftKV extension).** With `at`, the response is the entry, the raw value or the listing as
+        it was after the given index or time. The header `X-Raftkv-At` contains the index that was read; pass it as
+        `at` to request further pages. If a version that the response needs has been removed from the history, the
+        request fails with status 410. A listing can omit the keys whose writes are
+        [not recorded](docs/reference/consistency.md#key-history), such as locks.
       parameters:
         - $ref: "#/components/parameters/If-Match"
         - $ref: "#/components/parameters/If-None-Match"
@@ -408,31 +405,28 @@ paths:
         `false` if the `cas` condition failed. A write without `flags` resets the key's flags to 0. A write that
         changes nothing leaves `ModifyIndex` unchanged.
 
-        Upload a file with `curl --data-binary`, because `curl -d` removes its line breaks. A form-encoded value that would turn
-        the layer of an app into one comment is refused with status 422.
+        Upload a file with `curl --data-binary`, because `curl -d` removes its line breaks. RaftKV
+        [detects that mistake](docs/reference/apps.md#files-without-their-line-breaks) only in some files.
 
         **Conditions (RaftKV extension).** `If-Match` and `If-None-Match` are evaluated atomically with the write, and a false
         condition gives status 412. They cannot be combined with `acquire`, `release` or `rename`.
 
-        **Locks.** With `acquire`, the request writes the value and locks the key. The response is `false` if another
-        session holds the lock or a lock delay is in effect. If the session has ended or never existed, the request
-        fails with status 500 and the text `invalid session "ID"`, as in Consul. A successful response
-        has a fencing token in `X-Raftkv-Fence`. `LockIndex` increases each time the lock gets a new holder. With
-        `release`, the request writes the value and unlocks the key. A release returns `false` if the session does
-        not hold the lock. Locks are advisory: they do not prevent ordinary writes or deletions.
+        **Locks.** With `acquire`, the request writes the value and locks the key. The response is `false` if
+        another session holds the lock or a lock delay is in effect. If the session has ended or never existed, the
+        request fails with status 500 and the text `invalid session "ID"`, as in Consul. A successful response has a
+        fencing token in `X-Raftkv-Fence`. With `release`, the request writes the value and unlocks the key. A
+        release returns `false` if the session does not hold the lock. Locks are advisory: they do not prevent
+        ordinary writes or deletions.
 
-        **Expiry.** With `ttl`, the key expires after the given duration. The duration is measured in cluster time
-        and starts when the leader accepts the write. The key never expires early, and is deleted within a fraction
-        of a second of its deadline. Expiry has the same effect as a deletion: the lock on the key is removed,
-        blocking queries return, and event streams report a `delete` event with the cause `expire`. Repeating the
-        same write restarts the TTL without changing any index. Any write without `ttl` removes the key's TTL. Lock
-        operations and writes in a transaction also remove the TTL.
+        **Expiry.** With `ttl`, the key is deleted after the given duration, and
+        [never earlier](docs/reference/consistency.md#expiring-keys). Repeating the same write restarts the TTL
+        without changing any index. Storing a value without `ttl` removes the key's TTL.
 
         **Renaming.** With `rename`, the request atomically moves the value, the flags and the remaining TTL to a
         new key. The request fails with status 409 if the old key does not exist, the old key is locked, or the new
         key already exists. The response is `false` if the `cas` condition failed. The `CreateIndex` and
-        `ModifyIndex` of the new key are the index of the rename. A rename wakes the blocking queries on both keys.
-        Event streams report a `put` and a `delete` event, each with the index of the rename and the cause `rename`.
+        `ModifyIndex` of the new key are the index of the rename. Event streams report a `put` and a `delete` event,
+        each with the index of the rename and the cause `rename`.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/X-Raftkv-Message"
@@ -507,15 +501,16 @@ paths:
       operationId: kvPatch
       summary: Change settings in a key
       description: |
-        RaftKV extension. Applies a JSON merge patch (RFC 7396) to a JSON, YAML, `.properties` or `.env` value. Objects are merged, `null`
-        removes a setting, and any other value replaces it. Only the text of the named settings changes, so comments, order
-        and indentation stay. [Keys over HTTP](docs/guides/keys-over-http.md) describes the values that can be patched.
+        RaftKV extension. Applies a JSON merge patch (RFC 7396) to a JSON, YAML, `.properties` or `.env` value.
+        Objects are merged, `null` removes a setting, and any other value replaces it. Only the text of the named
+        settings changes, so comments, order and indentation stay.
+        [Pointers and patches](docs/reference/settings-files.md) describes the values that can be patched.
 
-        Concurrent patches of different settings all take effect, and a node queues those of one key. If another write changes the key first, the node applies
-        the patch to the new value. It keeps trying for ten seconds, and then responds with status 429.
+        Concurrent patches of different settings all take effect. If other writes keep changing the key, the request
+        [fails with status 429](docs/guides/keys-over-http.md#changing-one-setting).
 
-        The key keeps its flags, its lock and its TTL. As after any write, the TTL starts again. Schemas, apps, the history,
-        `cas`, `If-Match` and idempotency keys apply as they do to a `PUT`.
+        The key keeps its flags, its lock and its TTL, which starts again. Schemas, apps, the history, `cas`,
+        `If-Match` and idempotency keys apply as they do to a `PUT`.
       parameters:
         - $ref: "#/components/parameters/document"
         - $ref: "#/components/parameters/Idempotency-Key"
@@ -596,8 +591,9 @@ paths:
         `key` deletes all keys in the store.
         Without `recurse`, a `key` that ends in a slash leaves the keys below it, and `X-Raftkv-Warning` says so.
 
-        `If-Match` and `If-None-Match` apply to the deletion of one key, as they do to a `PUT`. Unlike `cas`, `If-Match`
-        is false if the key does not exist. The history and event streams report such a deletion with the cause `txn`.
+        `If-Match` and `If-None-Match` apply to the deletion of one key, as they do to a `PUT`. Unlike `cas`,
+        `If-Match` is false if the key does not exist. Such a deletion has the cause `txn` in event streams, and
+        `transaction` in the history.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/X-Raftkv-Message"
@@ -661,24 +657,24 @@ paths:
         | `delete-prefix` | `Prefix`, `Index`, `Cause` | A recursive delete removed more than 512 keys. `Prefix` is the deleted prefix, which can be longer or shorter than the watched prefix. |
         | `reset` | `Index` | The client must discard its copy of the keys. All current keys follow as `put` events with the cause `listing`. |
         | `listed` | `Index` | The listing that follows a `reset` event is complete. |
-        | `ahead` | `Index` | Only with `stale`. The client asked to resume at a log index that this node has not reached. The node sends no changes until it has passed that index. A lagging node soon catches up. If the index came from another cluster, the stream can wait indefinitely. Without `stale`, such an index causes `reset`. |
+        | `ahead` | `Index` | Only with `stale`. The node has not reached the requested index, and sends no changes until it has. If the index is [from another cluster](docs/reference/consistency.md#watch-streams), that may never happen. |
         | `end` | `Reason` | The node is closing the stream, and the client should resume it on another node. |
 
         If the `Key` or `Prefix` string cannot represent a name exactly, the event also has the name in base64, in
-        `KeyBytes` or `PrefixBytes`. `Cause` names the operation behind the change: `put`, `delete`, `delete-prefix`,
-        `acquire`, `release`, `session-destroy`, `expire`, `txn`, `check`, `rename` or `listing`.
+        `KeyBytes` or `PrefixBytes`. `Cause` names the operation behind the change: `put`, `delete`,
+        `delete-prefix`, `acquire`, `release`, `session-destroy`, `expire`, `txn`, `check`, `rename`, `revert` or
+        `listing`.
 
         **Resuming a stream.** Reconnect to any node and pass the last event ID in `since` or in the `Last-Event-ID`
         header, which `EventSource` sets automatically. The node sends the subsequent events without gaps or
         duplicates. An event ID is a log index. If one log entry produced several events, their IDs have the form
-        `INDEX.NUMBER`. Each node retains about 4 MiB of recent changes. If the event ID is 0 or is older than the
-        retained changes, the stream starts with a `reset` event.
+        `INDEX.NUMBER`. If the event ID is 0 or is older than the node's
+        [event buffer](docs/reference/limits.md#keys-and-transactions), the stream starts with a `reset` event.
 
-        **End of a stream.** The node sends an `end` event when the client is so far behind that the node has
-        discarded the next change to send. A change to the ACL token's permissions also ends the stream. The node
-        also sends `end` when it installs a snapshot, is removed from the cluster, or shuts down. The stream also
-        ends when the node has been without a leader for six election timeouts. A stream opened with `stale`
-        continues without a leader. A client that reads nothing for 45 seconds is disconnected.
+        **End of a stream.** The node sends `end` when the client falls behind the event buffer or its token's
+        permissions change, and when the node installs a snapshot, is removed or shuts down. Without `stale`, it
+        also does so after six election timeouts without a leader. A client that reads nothing for 45 seconds is
+        disconnected.
 
         On an idle stream, the node sends a comment with the current event ID every 15 seconds. Each open stream
         counts toward `max-connections`.
@@ -777,10 +773,9 @@ paths:
         **Catalog operations** take the same objects as `PUT /v1/catalog/register`. The `cas` and `delete-cas` verbs
         take the expected index from the object's `ModifyIndex` field.
 
-        **Limits.** A transaction can have at most `max-txn-ops` operations (1,024 by default), of which at most 256
-        can be `get-tree` or `delete-tree`. The total size of a transaction is limited to 1,048,320 bytes. The total
-        includes the keys, the values, and 20 to 44 bytes of overhead per operation. The entries that a transaction
-        returns are limited to 4 MiB of JSON.
+        **Limits.** A transaction with more than `max-txn-ops` operations or
+        [too much data](docs/reference/limits.md#keys-and-transactions) gets status 413. One whose results are too
+        large is rolled back with status 409.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/X-Raftkv-Message"
@@ -1390,8 +1385,8 @@ paths:
       operationId: appTimeline
       summary: Read the timeline of a rollout
       description: |
-        Returns what the app's rollout waits for, and the last 40 events of its rollouts. Any member forwards the request to the
-        leader, which keeps both in memory.
+        Returns what the app's rollout waits for, and the [latest events](docs/reference/rollouts.md#timeline) of
+        its rollouts. Any member forwards the request to the leader, which keeps both in memory.
       parameters:
         - $ref: "#/components/parameters/app"
         - $ref: "#/components/parameters/expanded_in_timeline"
@@ -1498,9 +1493,10 @@ paths:
       operationId: appHeartbeat
       summary: Send the heartbeat of an instance
       description: |
-        Registers an instance, stores its health and version, and waits until it should run another version or send the next
-        heartbeat. The token needs the app's identity, or `service:write` on its service and `key:read` on its layers.
-        Here `wait` only shortens the wait, which is a third of the TTL, and `0s` means no wait.
+        Registers an instance, stores its health and version, and waits until it should run another version or send
+        the next heartbeat. The token needs the app's identity, or `service:write` on its service and `key:read` on
+        its layers. Here `wait` only shortens the wait, which is up to a third of the TTL, and `0s` means no wait.
+        [Heartbeats](docs/reference/heartbeats.md) explains how to write a client.
       parameters:
         - $ref: "#/components/parameters/app"
         - $ref: "#/components/parameters/X-Raftkv-Process"
@@ -2658,10 +2654,9 @@ paths:
       operationId: historyForget
       summary: Purge the history of a key or a prefix
       description: |
-        Removes all recorded versions of `key`, or with `recurse` of all keys that start with `key`. The current keys
-        are not changed. Deleted and overwritten values stay readable until they are purged or the retention limits
-        remove them. Within a minute of this request, every running member also removes them from its Raft log and its
-        snapshots. Existing backups keep them.
+        Removes all recorded versions of `key`, or with `recurse` of all keys that start with `key`. The current
+        keys are not changed. The members also remove the values from their files, but
+        [copies can remain](docs/guides/history-and-rollback.md#erasing-a-secret), as in backups.
 
         A rename leaves versions under the old name. The header `X-Raftkv-Warning` names each earlier name of the
         purged keys that still has versions, percent-encoded.
@@ -2773,16 +2768,15 @@ paths:
       description: |
         Creates a session, which a client needs in order to acquire locks.
 
-        A session expires when it has not been renewed for **twice** its TTL. The TTL is measured in cluster time,
-        so a leader change neither shortens nor extends it. A session is also invalidated when it is destroyed, or
-        when one of its checks becomes critical or is deregistered.
+        A session expires when it has not been renewed for **twice** its TTL. A session is also invalidated when it
+        is destroyed, or when one of its checks becomes critical or is deregistered. See the
+        [guarantees](docs/reference/consistency.md#sessions-and-locks) and
+        [limits](docs/reference/limits.md#sessions-and-locks) of sessions.
 
         RaftKV looks for each check ID first on the session's catalog node and then on the calling host. If a client
-        on another machine omits `Node`, RaftKV searches the calling host first. RaftKV also drops `serfHealth` from
-        such a client's session if the session has a TTL or another check. Without `serfHealth`, the session survives
-        a failure of the member that created it. The session's `Node` field still names that member.
-
-        A session can depend on at most 16 checks, and at most 256 sessions can depend on one registered check.
+        on another machine omits `Node`, RaftKV searches the calling host first. Such a session can also
+        [survive the failure](docs/reference/consistency.md#sessions-and-node-failures) of the member that its
+        `Node` field names.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/exact"
@@ -3175,13 +3169,10 @@ paths:
         node returns its local state and does not need a leader.
 
         The response body is a gzip stream of RaftKV's [own format](docs/internals/on-disk-format.md), generated
-        while it is sent. Use `raftkv snapshot verify` to check a downloaded backup. RaftKV detects and rejects a
-        truncated backup. With the setting `backup-format = consul`, the node wraps the backup in the archive that
-        `consul snapshot save` requires.
+        while it is sent. Use `raftkv snapshot verify` to check a downloaded backup. With the setting
+        `backup-format = consul`, the node wraps the backup in the archive that `consul snapshot save` requires.
 
-        The client must read at least 1 MiB every 15 seconds. The node disconnects a client that misses this minimum
-        twice in a row. The node aborts any download after one hour. Each HTTP thread streams at most 55
-        backups and large listings at a time. Further requests wait.
+        The node aborts a download that is [too slow](docs/reference/limits.md#http-requests-and-connections).
       parameters:
         - $ref: "#/components/parameters/stale"
         - $ref: "#/components/parameters/consistent"
@@ -3225,10 +3216,9 @@ paths:
         The whole backup is verified first and then replicated through the Raft log. The restore is atomic. While the
         restore is in progress, other writes are rejected with status 429.
 
-        The indexes of all restored items are set to the log index of the restore. Every blocking query returns, and
-        every `/v1/watch` stream receives a `reset` event. The TTL of each restored session restarts. Restored
-        sessions keep their locks. Each lock gets a new fencing token that is higher than all earlier fencing tokens
-        of this cluster.
+        Every restored item gets the log index of the restore, which
+        [affects clients](docs/operations/backup-and-restore.md#effects-of-a-restore-on-clients) that watch data or
+        hold locks.
       parameters:
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
@@ -3269,9 +3259,7 @@ paths:
       summary: Restore a backup with options
       description: |
         RaftKV extension. This operation is the same as `PUT /v1/snapshot`, but its response names the protections
-        that the restore removed. Use this path when you pass
-        `keep-tokens`. On `/v1/snapshot`, an older RaftKV version would ignore `keep-tokens` and replace the
-        cluster's ACL tokens. On this path, an older version safely rejects the request.
+        that the restore removed. Use this path with `keep-tokens`, because no release ignores that parameter here.
       parameters:
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
@@ -3500,8 +3488,8 @@ paths:
       operationId: agentReload
       summary: Reload TLS settings and files
       description: |
-        Makes the node that receives the request reload its TLS settings, its TLS files, `dns-token-file` and `encryption-key-file`, as
-        `SIGHUP` does. Changes to all other settings require a restart.
+        Makes the node that receives the request reload its TLS files and
+        [some settings](docs/reference/configuration.md#reloading-settings), as `SIGHUP` does.
       parameters:
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
@@ -3650,19 +3638,15 @@ paths:
         - The `Service` object describes a service instance. Its `Service` field is the service name.
           If `Weights.Passing` is 0, both weights are 1.
         - The `Check` object or the `Checks` array describes health checks. By default, `CheckID` is the name and
-          `Status` is `critical`.
-          A check without `ServiceID` applies to the catalog node. `Output` is truncated to 4 KiB.
+          `Status` is `critical`. A check without `ServiceID` applies to the catalog node.
 
         If a check has a `Definition`, RaftKV runs the check, whereas Consul only stores it; see
         [Health checks](docs/guides/health-checks.md). A check without a `Definition` keeps the status that it was
         registered with.
 
-        When a new instance is registered, RaftKV deregisters any failed instances with the same address and port.
-        RaftKV removes only the instances that the caller has permission to deregister.
-
-        Check IDs are limited to 512 bytes. Names and all other IDs are limited to 255 bytes. `Meta` can have 64
-        pairs, with keys of up to 128 bytes and values of up to 512 bytes. A service instance can have up to 64
-        checks, and a catalog node can have up to 2,048 instances.
+        A new instance [displaces](docs/guides/service-discovery.md#reused-addresses) failed instances with the same
+        address and port. [Limits](docs/reference/limits.md#service-discovery) has the sizes and numbers that a
+        registration may have.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/pretty"
@@ -4072,9 +4056,8 @@ paths:
         You can also use the `X-Consul-Index` from `GET /v1/health/service/{service}` as an event ID, provided that
         the service has not changed since that read.
 
-        **Memory limit.** For each instance, a stream stores the catalog node name, the instance ID and about 80
-        additional bytes. The node sends an `end` event if one stream stores more than 128 MiB, or if all streams on
-        the node together store more than 256 MiB.
+        **Memory limit.** The node ends a stream whose list of instances takes
+        [too much memory](docs/reference/limits.md#when-a-resource-runs-short).
       parameters:
         - $ref: "#/components/parameters/service"
         - $ref: "#/components/parameters/tag"
@@ -4146,9 +4129,9 @@ paths:
       summary: List the instances of a service with their health
       description: |
         Returns each instance together with its own checks and the checks of its catalog node. The instances are
-        sorted by catalog node and then by instance ID. A special rule applies to an instance that is registered on a
-        cluster member and has its own check. In that instance's entry, the member's `serfHealth` check always
-        appears as passing. If no service has exactly this name, RaftKV returns one whose name differs only in case.
+        sorted by catalog node and then by instance ID. If an instance on a cluster member has its own check, the
+        member's `serfHealth` check always appears as passing in its entry. If no service has exactly this name,
+        RaftKV returns one whose name differs only in case.
       parameters:
         - $ref: "#/components/parameters/service"
         - $ref: "#/components/parameters/tag"
@@ -4470,7 +4453,8 @@ paths:
       operationId: eventFire
       summary: Fire a user event
       description: |
-        Commits a user event to the Raft log. The cluster retains the 256 most recent user events.
+        Commits a user event to the Raft log. The cluster retains only the
+        [most recent](docs/reference/limits.md#service-discovery) ones.
 
         For this operation, `node`, `service` and `tag` are regular expressions of at most 255 bytes, in the syntax
         described for the `filter` parameter. A host sees the event only if its name matches `node` and it has a
@@ -4520,8 +4504,8 @@ paths:
       summary: List user events
       description: |
         Returns the user events whose filters match the calling host and its currently registered services, oldest
-        first. The node compares the event filters with the host's services and tags. After several thousand
-        comparisons in one request, the node omits the remaining older events that have filters.
+        first. After several thousand comparisons of filters with services and tags, the node omits the remaining
+        older events that have filters.
 
         `X-Consul-Index` is derived from the ID of the newest event, regardless of `filter`. The index is 1 if there
         are no events. A blocking query waits until `X-Consul-Index` differs from the `index` parameter.
@@ -4687,8 +4671,8 @@ paths:
       operationId: coordinateUpdate
       summary: Store the network coordinate of a catalog node
       description: |
-        Stores one coordinate per catalog node, for at most 1,024 catalog nodes. The coordinate is kept until the
-        catalog node is deregistered. RaftKV does not use coordinates to sort results.
+        Stores one coordinate per catalog node, up to a [limit](docs/reference/limits.md#service-discovery). The
+        coordinate is kept until the catalog node is deregistered. RaftKV does not use coordinates to sort results.
 
         The request fails with status 500 if the coordinate does not have 8 dimensions (`incompatible coordinate`)
         or contains a number that is not finite (`invalid coordinate`).
@@ -4778,7 +4762,7 @@ paths:
         A prepared query needs a unique `Name` or a `Session`. A query that has a session is deleted when the
         session is invalidated. Instances on the node in `Service.Near` come first. `DNS.TTL` sets the TTL of DNS
         responses for `NAME.query.consul`. `Service.Failover` is stored, but has no effect in a single datacenter.
-        A cluster can store up to 1,024 prepared queries.
+        [Prepared queries](docs/guides/prepared-queries.md) has examples.
 
         If `Template.Type` is `name_prefix_match`, the query matches every name that starts with its `Name`. The
         strings in `Service` may then contain `${name.full}`, `${name.prefix}`, `${name.suffix}`, `${agent.segment}`
@@ -4954,13 +4938,12 @@ paths:
       summary: Register a service instance
       description: |
         Registers a service instance on the calling host, regardless of which member receives the request.
-        `X-Raftkv-Warning` reports a registration that replaces another instance because it has no ID, or because it came through
-        a proxy that is not in `trusted-proxies`.
+        `X-Raftkv-Warning` reports a registration that seems to
+        [replace another instance](docs/guides/service-discovery.md#instances-that-replace-each-other) by mistake.
 
-        The default `Address` is the host's address. If the request comes from another address and the token lacks
-        `node:write`, the host keeps its address and the instance gets the new one.
-        Names and IDs must be UTF-8 without control characters. An address is an IP address or a host
-        name without a port.
+        The default `Address` is the [host's address](docs/guides/health-checks.md#hosts-that-change-their-address).
+        Names and IDs must be UTF-8 without control characters. An address is an IP address or a host name without a
+        port.
 
         **Health checks.** The `Check` object or the `Checks` array defines the instance's
         [health checks](docs/guides/health-checks.md). A TTL check has the field `TTL`. A network check has an
@@ -4972,9 +4955,9 @@ paths:
 
         **Existing instances.** If the host already has an instance with the same ID, the registration replaces that
         instance. The instance keeps its existing checks unless the request has `replace-existing-checks`. A check
-        that is registered again keeps its status and output. When a new instance is registered, RaftKV deregisters
-        any failed instances with the same address and port. RaftKV removes only the instances that the caller has
-        permission to deregister.
+        that is registered again keeps its status and output. A new instance
+        [displaces](docs/guides/service-discovery.md#reused-addresses) failed instances with the same address and
+        port.
 
         **Sidecars.** `Connect.SidecarService` registers a second instance, `ID-sidecar-proxy`, with the kind
         `connect-proxy` and an alias check. The sidecar can have its own `Address`, `Port`, `Tags`, `Meta` and
@@ -5299,8 +5282,8 @@ paths:
       summary: Mark a TTL check as passing
       description: |
         Sets the status of the check and restarts its TTL. A retry with the same `Idempotency-Key` also restarts the
-        TTL. The `note` parameter becomes the check's output. RaftKV limits how often it stores updates that change
-        only the output. It stores the first such update immediately, and then at most one every five minutes.
+        TTL. The `note` parameter becomes the check's output. Updates that change only the output are
+        [not always stored](docs/guides/health-checks.md#intervals-and-thresholds).
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/X-Raftkv-Sequence"
@@ -5921,8 +5904,8 @@ paths:
       operationId: statusClients
       summary: List the clients that cause the most load
       description: |
-        RaftKV extension. Returns up to 20 clients of this node, the heaviest first, with their load in the last 10 to
-        20 seconds. A client is a combination of an address and a token. The node responds from memory and does not need
+        RaftKV extension. Returns the clients that have recently caused the most load on this node, the heaviest
+        first. A client is a combination of an address and a token. The node responds from memory and does not need
         a leader. With ACLs, it needs `operator:read`.
         [Monitoring](docs/operations/monitoring.md#finding-the-heaviest-clients) explains how the load is measured.
       parameters:
@@ -6585,8 +6568,8 @@ paths:
       summary: Bootstrap the ACL system
       description: |
         Creates the first management token, which has all permissions. A second bootstrap request is rejected with
-        an error that contains a reset index. To bootstrap again, write the reset index to the file
-        `acl-bootstrap-reset` in the leader's data directory.
+        an error that contains a reset index, with which you can
+        [replace a lost token](docs/reference/acl.md#the-last-management-token-is-lost).
       parameters:
         - $ref: "#/components/parameters/dc"
         - $ref: "#/components/parameters/token"
@@ -8259,10 +8242,10 @@ components:
       name: X-Raftkv-Message
       in: header
       description: |
-        RaftKV extension. A message that the key history records with the write, as percent-encoded UTF-8 of at most
-        1,024 bytes after decoding. Spaces need no encoding, and `+` is a plus sign. If the message has an invalid
-        `%` escape, is not UTF-8, contains a NUL byte or is too long, the write is rejected with status 400. If key
-        history is disabled, the write succeeds with a warning.
+        RaftKV extension. A message that the key history records with the write. It is percent-encoded UTF-8. Spaces
+        need no encoding, and `+` is a plus sign. If the message has an invalid `%` escape, is not UTF-8, contains a
+        NUL byte or is [too long](docs/reference/limits.md#key-history), the write is rejected with status 400. If
+        key history is disabled, the write succeeds with a warning.
       schema:
         type: string
       example: Raise the pool size by 50%25
@@ -8280,8 +8263,8 @@ components:
       required: true
       description: |
         The key or key prefix, which is the rest of the URL path. A key can contain any bytes except control
-        characters (0x00 to 0x1f and 0x7f), and its size is limited by `max-key-size` (4,096 bytes by default). Keys
-        are sorted in byte order.
+        characters (0x00 to 0x1f and 0x7f), and its size is limited by `max-key-size`. Keys are sorted in byte
+        order.
 
         Percent escapes are decoded exactly once, so `%252F` names the key `%2F`, and `+` is a literal plus sign.
         Leading slashes are removed, even if they are escaped. The rest of the path is not normalized: `//`, `..`
@@ -8308,10 +8291,8 @@ components:
         The name of the calling host. For `PUT /v1/event/fire/{event}`, this parameter is instead a regular
         expression, and only hosts with a matching name receive the event.
 
-        The calling host is the catalog node that the request applies to. The name must be 1 to 255 bytes long. By
-        default, the host is identified by the client's IP address. If the request comes through a proxy listed in
-        `trusted-proxies`, the node takes that address from `X-Forwarded-For`. If the client runs on the same machine
-        as a member, the default host is that member's catalog node.
+        The name must be 1 to 255 bytes long. By default, the client's IP address
+        [determines the host](docs/guides/service-discovery.md#hosts).
       schema:
         type: string
     event:
@@ -8740,8 +8721,8 @@ components:
         - The flags `(?i)` and `(?s)`. Case-insensitive matching applies only to ASCII letters.
 
         Named groups, Unicode classes (`\p`), the flags `m` and `U`, negated flags such as `(?-i)`, octal escapes,
-        `\C` and `\Q...\E` are rejected. A regular expression can be at most 1,024 bytes long. Its compiled form, in
-        which repetitions are expanded, is limited to 4,096 instructions.
+        `\C` and `\Q...\E` are rejected. The size of an expression is
+        [limited](docs/reference/limits.md#service-discovery).
       schema:
         type: string
     tag:
@@ -8827,9 +8808,10 @@ components:
       name: at
       in: query
       description: |
-        RaftKV extension. Reads the state after this log index or RFC 3339 time. The request fails with status 400 if
-        the node has not applied the index yet, if the time is more than 5 seconds ahead of the node's clock, if a
-        wrong clock has made the time ambiguous, or if the request also has `index`.
+        RaftKV extension. Reads the state after this log index or RFC 3339 time. The request fails with status 400
+        if the node has not applied the index yet, if the time is
+        [in the future](docs/reference/limits.md#key-history), if a wrong clock has made the time ambiguous, or if
+        the request also has `index`.
 
         The list and the status of apps accept only an index. They return the current state, and add the field `Unserved`.
       schema:
@@ -9129,16 +9111,9 @@ components:
         elapses first, the node returns the current data with an unchanged index. If `index` is absent, empty or 0,
         the node responds immediately. This parameter has no effect on writes.
 
-        A blocking query on a key returns when that key is created, changed or deleted. A blocking query on a prefix
-        returns when any key under the prefix is created, changed or deleted. A write that changes nothing does not
-        end the wait.
-
-        If the node lags behind `index`, the query waits until the node has passed it. If the cluster has not reached
-        `index`, as after a rebuild from a backup, the query returns at the next change or after at most 10 seconds.
-        Always continue with the index of the latest response.
-
-        If the node has been without a leader for six election timeouts, the query fails with status 500 and the text
-        `No cluster leader`. A query with `stale` continues to wait without a leader.
+        Always continue with the index of the latest response, even if it is lower.
+        [Blocking queries](docs/reference/consistency.md#blocking-queries) explains which changes end the wait, and
+        what happens during an outage.
       schema:
         $ref: "#/components/schemas/Unsigned"
       example: 42
@@ -9147,9 +9122,9 @@ components:
       in: query
       description: |
         The maximum duration of a blocking query, with millisecond precision. The default is 5 minutes, and the
-        maximum is 10 minutes. An empty, zero or negative value selects the default. If the wait is longer than one
-        second, the node adds a random delay of up to one sixteenth of the wait. The delay spreads out the responses
-        to queries that started at the same time. Without `index` or `hash`, this parameter has no effect.
+        maximum is 10 minutes. An empty, zero or negative value selects the default. A wait of more than one second
+        gets a small [random addition](docs/reference/limits.md#keys-and-transactions), so that queries that started
+        together do not end together. Without `index` or `hash`, this parameter has no effect.
       schema:
         $ref: "#/components/schemas/Duration"
       example: 60000ms
