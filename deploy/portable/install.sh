@@ -15,6 +15,18 @@ has_config() { # FOLDER
     [ -e "$1/raftkv.conf" ] || [ -e "$1/raftkv.conf.before-setup" ]
 }
 
+# In a rolling upgrade, the next node must not be stopped until this node is ready again.
+wait_until_ready() {
+    for _ in $(seq 60); do
+        status=$(systemctl show --property=StatusText raftkvd.service)
+        case $status in
+        StatusText=ready*) return 0 ;;
+        esac
+        sleep 1
+    done
+    die "installed, but the node is not ready after a minute (${status#*=}); do not upgrade the next one yet"
+}
+
 [ $# -eq 0 ] || die "takes no arguments"
 [ "$(id -u)" = 0 ] || die "run it as root"
 [ ! -e /usr/bin/raftkvd ] || die "RaftKV is already installed in /usr/bin; upgrade that package instead"
@@ -42,4 +54,7 @@ if [ -d /run/systemd/system ]; then
     id raftkv >/dev/null 2>&1 || useradd --system --user-group --home-dir /var/lib/raftkv --shell /sbin/nologin raftkv
     systemctl daemon-reload
     systemctl try-restart raftkvd.service raftkv-proxy.service
+    case $(systemctl is-active raftkvd.service) in
+    active | activating) wait_until_ready ;;
+    esac
 fi

@@ -99,14 +99,41 @@ def test_both_programs_form_a_cluster_in_a_root_without_libraries() -> None:
     same(raftkv(f"kv get color --addr 127.0.0.13 {access}").strip(), "blue")
 
 
-def test_installer_respects_existing_configurations() -> None:
-    def install(status: int = 0) -> str:
-        return run("env", "-i", "PATH=/bin", "/usr/sbin/chroot", "host", "/opt/install.sh", status=status)
-
+def host_create() -> None:
+    run("rm", "-rf", "host/etc", "host/run", "host/usr/local")
+    if Path("host").exists():
+        return
     run(SOURCE / "deploy/portable/bundle.sh", BUILD / "raftkv", "host/opt", BUILD / "raftkvd")
-    tools = [f"/bin/{name}" for name in "sh chmod cp dirname id ln mkdir mv rm".split()]
+    tools = [f"/bin/{name}" for name in "sh chmod cp dirname id ln mkdir mv rm seq".split()]
     for file in {word.rstrip(":") for word in run("ldd", *tools).split() if word.startswith("/")}:
         run("install", "-D", file, f"host{file}")
+
+
+def install(status: int = 0) -> str:
+    return run("env", "-i", "PATH=/bin", "/usr/sbin/chroot", "host", "/opt/install.sh", status=status)
+
+
+def test_installer_waits_until_a_restarted_node_is_ready() -> None:
+    def fake(name: str, script: str = "") -> None:
+        run("install", "/dev/stdin", f"host/bin/{name}", text=f"#!/bin/sh\n{script}\n")
+
+    host_create()
+    run("mkdir", "-p", "host/run/systemd/system", "host/dev")
+    fake("useradd")
+    fake("sleep")
+    fake("systemctl", "echo inactive")
+    install()
+    fake("systemctl", """case $1 in
+        is-active) echo active ;;
+        show) [ -e /ready ] && echo StatusText=ready || echo StatusText=waiting: no leader ;;
+        esac""")
+    check("(waiting: no leader)" in install(status=1), "the failure does not name its cause")
+    fake("sleep", ": >/ready")
+    install()
+
+
+def test_installer_respects_existing_configurations() -> None:
+    host_create()
     run("install", "-D", "/dev/null", "host/etc/raftkv/raftkv.conf")
     check("another installation" in install(status=1), "the refusal does not name its cause")
     shutil.rmtree("host/etc/raftkv")
