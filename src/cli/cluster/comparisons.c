@@ -85,6 +85,10 @@ static void setting_compare(const struct survey *survey, const struct reports *r
         FINDING_SET(finding.remedy, "Restart the other members with backup-dir, one at a time. "
                                     "With systemd, use /var/lib/raftkv-backups.");
     }
+    if (strcmp(name, "feature-level-max") == 0) { /* each release has its own default */
+        FINDING_SET(finding.remedy, "Finish any upgrade first. If the difference remains, give "
+                                    "every member the same feature-level-max, or none.");
+    }
     if (strcmp(name, "election-timeout") == 0) { /* a node rejects peers with another value */
         FINDING_SET(finding.remedy,
                     "Restart the members that differ with the value of the majority.");

@@ -121,6 +121,14 @@ def test_slow_link(cluster):
     cluster.is_healthy()
 
 
+def test_lower_feature_level_is_not_made_permanent_during_an_upgrade(_):
+    with Patient(2, ["--feature-level-max=11"]) as cluster:
+        cluster.nodes[1].flags.remove("--feature-level-max=11")
+        cluster.restart(cluster.nodes[1])
+        finding = cluster.finds("settings-differ", "warning", evidence="feature-level-max")
+        check("upgrade first" in finding["remedy"], finding)
+
+
 def test_differing_settings_and_a_wrong_client_address(cluster):
     _, n2, _ = cluster.settle()
     cluster.restart(n2, "--max-txn-ops", "7", "--audit-log", "audit.log")
