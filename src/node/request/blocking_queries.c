@@ -244,6 +244,20 @@ static bool probe_finish(struct blocking_queries *queries, uint32_t *budget)
 
 /* -- the event loop -- */
 
+/* A backup can hold a write without its merge. Returns false unless a restore has woken the query, which now awaits that merge. */
+static bool await_restored_merge(struct blocking_queries *queries, struct client_request *request)
+{
+    const struct client_wait *wait = &request->wait;
+
+    if (wait->app.size == 0 || wait->is_stale ||
+        sm_view(queries->context->sm).restored_index <= wait->after) {
+        return false;
+    }
+    unregister(queries, request);
+    request->give_up_ms = queries->context->now_ms + context_leader_wait_ms(queries->context);
+    return await_merge(queries, request);
+}
+
 static void wake(struct blocking_queries *queries, uint32_t *budget)
 {
     struct sm_watcher *watcher = sm_watch_next(queries->set, budget);
@@ -253,7 +267,7 @@ static void wake(struct blocking_queries *queries, uint32_t *budget)
         if (request->wait.unmerged_index != 0) {
             unregister(queries, request);
             blocking_queries_add(queries, request);
-        } else {
+        } else if (!await_restored_merge(queries, request)) {
             complete(queries, request, RK_OK);
         }
         watcher = sm_watch_next(queries->set, budget);

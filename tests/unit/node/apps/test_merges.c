@@ -467,6 +467,31 @@ START_TEST(blocking_query_wakes_for_its_own_app)
 }
 END_TEST
 
+START_TEST(restore_wakes_a_long_blocking_query_only_with_a_merged_app)
+{
+    const bool is_merged = _i == 0;
+
+    start_shop();
+    read_app((struct client_wait){.app = text("shop"),
+                                  .topic = {.kind = SM_TOPIC_APP, .key = text("shop")},
+                                  .after = context->last_applied,
+                                  .until_ms = fixture.now_ms + 600000});
+    run_for(context_leader_wait_ms(context) + MERGE_WAIT_MS);
+    if (!is_merged) {
+        fixture.node->merges.pause_until_ms = UINT64_MAX;
+        put("shop/v", "2");
+    }
+    ck_assert_uint_eq(exchange.answers, 0);
+    restore();
+    run_for(100);
+    ck_assert_uint_eq(exchange.answers, is_merged);
+    fixture.node->merges.pause_until_ms = 0;
+    run_for(100);
+    ck_assert_uint_eq(exchange.answers, 1);
+    ck_assert_int_eq(reader.status, RK_OK);
+}
+END_TEST
+
 TEST_SUITE(merges)
 {
     tcase_add_checked_fixture(tcase, apps_open, fixture_close);
@@ -490,4 +515,5 @@ TEST_SUITE(merges)
     tcase_add_test(tcase, deletion_of_the_app_ends_the_wait);
     tcase_add_test(tcase, read_keeps_waiting_if_an_unmerged_app_is_restored);
     tcase_add_test(tcase, blocking_query_wakes_for_its_own_app);
+    tcase_add_loop_test(tcase, restore_wakes_a_long_blocking_query_only_with_a_merged_app, 0, 2);
 }
