@@ -91,7 +91,8 @@ function fileOf(format, names, json, patch) {
     throw new Error('The first setting of this file must be a string, a number or a boolean.');
   }
   if (format === 'env') {
-    return `${names.join('.')}=${json.replace(/\$/g, '\\$')}\n`;
+    // Readers agree on what `$` means only in single quotes.
+    return `${names.join('.')}=${/['\\]/.test(json) ? json.replace(/\$/g, '\\$') : json.replace(/"/g, "'")}\n`;
   }
   return `${names.join('.').replace(/[\\ =:#!]/g, '\\$&')}=${json.replace(/^"|"$/g, '').replace(/^ /, '\\ ')}\n`;
 }

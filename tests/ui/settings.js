@@ -193,7 +193,7 @@ exports['flat files and one of several documents are edited in place'] = async (
 
 exports['the first setting of a new flat file is escaped'] = async ({ page }) => {
   const { node, manager } = await startSecured();
-  for (const [format, name, text] of [['env', 'PRICE', 'PRICE="\\$A"\n'], ['properties', 'a:b', 'a\\:b=$A\n']]) {
+  for (const [format, name, text] of [['env', 'PRICE', "PRICE='$A'\n"], ['properties', 'a:b', 'a\\:b=$A\n']]) {
     await node.put(`kv/${format}.json`, JSON.stringify({ [name]: 'old' }));
     await node.put(`apps/definition/${format}`, { Layers: [{ Name: `${format}.json` }, { Name: `new.${format}`, Optional: true }] });
     await (format === 'env' ? page.openWithToken(node, 'apps?app=env', manager) : page.open(node, `apps?app=${format}`));
