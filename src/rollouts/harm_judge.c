@@ -127,8 +127,8 @@ static enum wait_cause watch(struct inquiry *it)
     return WAIT_HARM;
 }
 
-/* A cure exposes instances beyond the step, so it must not get ahead of an approval. After a step back, the stable version is
- * known to work. */
+/* A cure exposes instances beyond the step, so it must not get ahead of an approval. Harm after a step back counts against the
+ * candidate. */
 static bool may_cure(const struct inquiry *it)
 {
     const struct sm_rollout *rollout = &it->subject->rollout;
