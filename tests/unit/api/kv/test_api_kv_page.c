@@ -225,6 +225,14 @@ START_TEST(pages_together_are_the_listing)
 }
 END_TEST
 
+START_TEST(link_to_the_next_page_has_no_token)
+{
+    put_all(some);
+    expect_page("/v1/kv/?keys&token=secret&limit=1", "[\"a\"]", "a");
+    ck_assert_str_eq(header("Link"), "</v1/kv/?keys&limit=1&start-after=a>; rel=\"next\"");
+}
+END_TEST
+
 TEST_SUITE(api_kv_page)
 {
     tcase_add_checked_fixture(tcase, harness_open, harness_close);
@@ -242,4 +250,5 @@ TEST_SUITE(api_kv_page)
     tcase_add_test(tcase, page_after_a_long_key_that_ends_with_another_is_refused);
     tcase_add_loop_test(tcase, pages_together_are_the_listing, 0,
                         sizeof(walked) / sizeof(walked[0]));
+    tcase_add_test(tcase, link_to_the_next_page_has_no_token);
 }

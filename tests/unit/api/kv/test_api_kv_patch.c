@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/value_cache.h"
 #include "unit/api/apps/app_steps.h"
 
 #define KEY  "/v1/kv/shop.yaml"
@@ -185,6 +186,31 @@ START_TEST(patch_that_loses_races_takes_effect_once)
 }
 END_TEST
 
+START_TEST(patch_leaves_no_dollar_sign_for_a_shell_to_expand)
+{
+    expect("PUT", "/v1/kv/a.env", "A=1\nB=\"2\"\n", 200, "true");
+    expect("PATCH", "/v1/kv/a.env", "{\"A\": \"it's $X\", \"B\": \"$X\"}", 200, "true");
+    expect("GET", "/v1/kv/a.env?raw", "", 200, "A=\"it's \\$X\"\nB='$X'\n");
+}
+END_TEST
+
+START_TEST(cache_tells_values_of_the_same_key_and_size_apart)
+{
+    struct value_cache *cache = value_cache_new(1 << 20);
+    uint8_t text[] = "{\"a\":0}";
+    const struct settings_source source = {.key = {(const uint8_t *)"a.json", 6},
+                                           .text = {text, sizeof(text) - 1}};
+
+    for (const char *digit = "1213"; *digit != '\0'; digit++) {
+        text[5] = (uint8_t)*digit;
+        const struct parsed_value *parsed = value_cache_get(cache, &source);
+        ck_assert_int_eq(parsed->status, RK_OK);
+        ck_assert_uint_eq(*parsed->value.documents->members->value.text.data, text[5]);
+    }
+    value_cache_free(cache);
+}
+END_TEST
+
 TEST_SUITE(api_kv_patch)
 {
     tcase_add_checked_fixture(tcase, patch_open, harness_close);
@@ -198,4 +224,6 @@ TEST_SUITE(api_kv_patch)
     tcase_add_test(tcase, patch_keeps_flags_lock_and_ttl);
     tcase_add_test(tcase, patch_that_changes_nothing_keeps_the_index);
     tcase_add_test(tcase, patch_that_loses_races_takes_effect_once);
+    tcase_add_test(tcase, patch_leaves_no_dollar_sign_for_a_shell_to_expand);
+    tcase_add_test(tcase, cache_tells_values_of_the_same_key_and_size_apart);
 }

@@ -47,9 +47,29 @@ START_TEST(command_needs_room_on_the_leader_and_a_quorum)
 }
 END_TEST
 
+START_TEST(only_a_lock_with_a_small_value_counts_as_upkeep)
+{
+    static const uint8_t value[8192];
+    struct sm_command lock = {.type = SM_COMMAND_KV_OP,
+                              .op = {.verb = SM_KV_LOCK,
+                                     .key = {.data = (const uint8_t *)"k", .size = 1},
+                                     .value = {.data = value, .size = sizeof(value)},
+                                     .has_session = true,
+                                     .session.bytes = {1}}};
+
+    acknowledge("n3");
+    fixture_peer("n2")->disk = fixture_peer("n3")->disk = UPKEEP;
+    ck_assert_int_eq(add_command(&lock), RK_FULL);
+    lock.op.value.size = 100;
+    ck_assert_int_eq(add_command(&lock), RK_OK);
+    proposals_flush(proposals);
+}
+END_TEST
+
 TEST_SUITE(disk_room)
 {
     tcase_add_checked_fixture(tcase, leader_open, fixture_close);
     tcase_add_loop_test(tcase, command_needs_room_on_the_leader_and_a_quorum, 0,
                         sizeof(cases) / sizeof(cases[0]));
+    tcase_add_test(tcase, only_a_lock_with_a_small_value_counts_as_upkeep);
 }
