@@ -62,7 +62,7 @@ static bool is_origin(const struct target *target)
 {
     return target->origin != NULL &&
            (are_equal(target->origin, &target->address) ||
-            (is_localhost(target->origin) && is_localhost(&target->address)));
+            (target_is_loopback(target->origin) && is_localhost(&target->address)));
 }
 
 static enum target_verdict validate_port(const struct target_own_port *own,

@@ -42,7 +42,8 @@ enum target_verdict {
     TARGET_MAYBE_OWN_PORT, /* the port number of a member whose address is unknown */
 };
 
-/* 127.0.0.1 and ::1 are equivalent when the target is compared with the origin. */
+/* Any loopback origin allows 127.0.0.1 and ::1, because the origin of a local caller is the address of the
+ * member that it called, such as 127.0.0.2. */
 enum target_verdict target_validate(const struct target_rules *rules, const struct target *target);
 /* Returns a static reason to follow "10.0.0.1:80 is forbidden: ". It mentions check-targets. */
 const char *target_verdict_text(enum target_verdict verdict);

@@ -36,6 +36,14 @@ START_TEST(origin_is_allowed)
 }
 END_TEST
 
+START_TEST(any_loopback_origin_allows_localhost)
+{
+    ck_assert_int_eq(judge("127.0.0.1", "127.0.0.2", NULL), TARGET_ALLOWED);
+    ck_assert_int_eq(judge("::1", "127.0.1.1", NULL), TARGET_ALLOWED);
+    ck_assert_int_eq(judge("127.0.0.3", "127.0.0.2", NULL), TARGET_NOT_LISTED);
+}
+END_TEST
+
 START_TEST(any_other_address_must_be_listed)
 {
     ck_assert_int_eq(judge("10.0.0.2", "10.0.0.1", NULL), TARGET_NOT_LISTED);
@@ -165,6 +173,7 @@ END_TEST
 TEST_SUITE(target)
 {
     tcase_add_test(tcase, origin_is_allowed);
+    tcase_add_test(tcase, any_loopback_origin_allows_localhost);
     tcase_add_test(tcase, any_other_address_must_be_listed);
     tcase_add_test(tcase, reserved_address_is_forbidden_even_as_a_listed_origin);
     tcase_add_test(tcase, own_port_is_forbidden_where_a_member_may_listen);
