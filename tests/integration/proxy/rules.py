@@ -203,6 +203,16 @@ def test_stored_answers_belong_to_their_tokens_until_a_refusal():
         same(statuses(proxy, refused), [500] * 6)
 
 
+def test_default_token_shares_no_stored_answer_with_another():
+    with World() as world:
+        proxy = world.proxy("--default-token-file", world.file("token", "default"))
+        own = {"X-Consul-Token": "own"}
+        stored = [(LOOKUP + "db", {}), (LOOKUP + "web", own)]
+        same(statuses(proxy, stored), [200, 200])
+        world.go_down()
+        same(statuses(proxy, [*stored, (LOOKUP + "db", own), (LOOKUP + "web", {})]), [200, 200, 500, 500])
+
+
 def test_only_lookups_become_stale_and_only_within_their_limits():
     strict = [("/v1/kv/a", {}), ("/v1/session/list", {}), (LOOKUP + "db?consistent", {}),
               (LOOKUP + "db?max_stale=5s", {}), (LOOKUP + "db", {"Cache-Control": "max-age=5"})]
