@@ -145,12 +145,13 @@ def test_bundle_has_the_findings(cluster):
 
 
 def test_bundle_omits_the_token_of_a_heavy_client(cluster):
-    cluster.must("kv put big -", "x" * 500000)
-    reader = cluster.token(MARKER, 'key "big" { policy = "read" }')
+    for number in range(10):  # a busy machine starts too few processes to reach the rate with one value each
+        cluster.must(f"kv put big/{number} -", "x" * 500000)
+    reader = cluster.token(MARKER, 'key_prefix "big/" { policy = "read" }')
 
     def bundle_with_the_finding():
         for _ in range(10):
-            cluster.run("kv get big", RAFTKV_TOKEN=reader)
+            cluster.run("kv export big/", RAFTKV_TOKEN=reader)
         output = cluster.run("doctor --bundle bundle.json").stdout
         return f"(token: {MARKER})" in output and Path("bundle.json").read_text()
     bundle = wait_for("a heavy client", bundle_with_the_finding)
