@@ -476,8 +476,8 @@ START_TEST(signal_ends_the_command_and_gives_the_lock_back)
     ck_assert(WIFEXITED(status));
     ck_assert_int_eq(WEXITSTATUS(status), 128 + signals[_i]);
     ck_assert(!runs(worker));
-    ck_assert_ptr_nonnull(strstr(requests, "\"unlock\""));
     lock_node_stop(node);
+    ck_assert_ptr_nonnull(strstr(requests, "\"unlock\""));
 }
 END_TEST
 
@@ -606,8 +606,8 @@ START_TEST(command_ends_with_the_terminal)
     }
     ck_assert_int_eq(waitpid(pid, &status, 0), pid);
     ck_assert_int_eq(WEXITSTATUS(status), 128 + SIGHUP);
-    ck_assert_ptr_nonnull(strstr(requests, "\"unlock\""));
     lock_node_stop(node);
+    ck_assert_ptr_nonnull(strstr(requests, "\"unlock\""));
 }
 END_TEST
 
