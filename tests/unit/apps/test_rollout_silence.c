@@ -185,7 +185,7 @@ START_TEST(loss_of_much_of_the_app_needs_a_person)
         ck_assert(control(SM_APP_PROMOTE, 0));
         live(2 * ROUND_MS);
     }
-    outcome_expect(SM_ROLLOUT_SUCCEEDED, 0);
+    outcome_expect(SM_ROLLOUT_SUCCEEDED, last > 1 ? 1 : 0);
 }
 END_TEST
 
