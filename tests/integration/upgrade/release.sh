@@ -15,11 +15,11 @@ esac
 
 # The programs are cached for as long as the recipe and the system, whose libraries they load, stay the same.
 release_directory() (
-    # shellcheck source-path=SCRIPTDIR source=../../../scripts/lib.sh
+    # shellcheck source=/dev/null # otherwise ShellCheck takes its variables for those of the tests
     . "$TESTS_DIR/../scripts/lib.sh"
-    releases=$(cache_directory)/releases
-    { mkdir -p "$releases" && [ -w "$releases" ]; } 2>/dev/null || releases=$(realpath "$RK_BUILD")/tests/integration/releases
-    echo "$releases/$OLD_COMMIT-$HOSTTYPE-$(cat "$TESTS_DIR/../scripts/build-release.sh" /etc/os-release | sha256sum | cut -c -8)"
+    cache=$(cache_directory)/releases
+    { mkdir -p "$cache" && [ -w "$cache" ]; } 2>/dev/null || cache=$(realpath "$RK_BUILD")/tests/integration/releases
+    echo "$cache/$OLD_COMMIT-$HOSTTYPE-$(cat "$TESTS_DIR/../scripts/build-release.sh" /etc/os-release | sha256sum | cut -c -8)"
 )
 OLD_RELEASE=$(release_directory)
 OLD_RAFTKVD=$OLD_RELEASE/raftkvd
