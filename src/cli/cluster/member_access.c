@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/equal.h"
 #include "cli/call.h"
+#include "cli/setup/requests.h"
 
 enum { PATIENCE_MS = 20000, PAUSE_MS = 200 };
 
@@ -67,16 +68,15 @@ static void token_revoke(const struct cli *cli, const json_t *token, const char 
 
 void member_access_revoke(const struct cli *cli, const struct member_access *access)
 {
-    static const char *const purposes[] = {"Invitation of", "Scheduled backups on"};
-    char description[128];
+    char descriptions[2][128];
 
-    for (size_t i = 0; i < sizeof(purposes) / sizeof(purposes[0]); i++) {
-        (void)snprintf(description, sizeof(description), "%s %s (raftkv cluster)", purposes[i],
-                       access->name);
+    (void)snprintf(descriptions[0], sizeof(descriptions[0]), INVITATION_TOKEN_FORMAT, access->name);
+    (void)snprintf(descriptions[1], sizeof(descriptions[1]), BACKUP_TOKEN_FORMAT, access->name);
+    for (size_t i = 0; i < sizeof(descriptions) / sizeof(descriptions[0]); i++) {
         for (size_t at = 0; at < json_array_size(access->tokens); at++) {
             const json_t *token = json_array_get(access->tokens, at);
-            if (rk_bytes_equal_text(reply_bytes(token, "Description"), description)) {
-                token_revoke(cli, token, description);
+            if (rk_bytes_equal_text(reply_bytes(token, "Description"), descriptions[i])) {
+                token_revoke(cli, token, descriptions[i]);
             }
         }
     }

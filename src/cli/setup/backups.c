@@ -85,8 +85,7 @@ bool backups_set_up(struct site *site, const char *node_name)
                 "This member stores backups in %s. Copy the backups off the cluster regularly.\n",
                 directory.text);
     }
-    (void)snprintf(description, sizeof(description), "Scheduled backups on %s (raftkv cluster)",
-                   node_name);
+    (void)snprintf(description, sizeof(description), BACKUP_TOKEN_FORMAT, node_name);
     (void)site_setting(site, "backup.env", "RAFTKV_TOKEN", secret, sizeof(secret));
     if (!requests_check_token(site, secret, &has_token)) {
         return false;

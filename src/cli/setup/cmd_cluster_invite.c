@@ -226,7 +226,7 @@ static bool member_invite(struct invite *invite)
         invitation_set(invitation, INVITATION_JOIN, reply_bytes(status, "leader_peer_address"));
     }
     json_decref(status);
-    (void)snprintf(text, sizeof(text), "Invitation of %s (raftkv cluster)", name);
+    (void)snprintf(text, sizeof(text), INVITATION_TOKEN_FORMAT, name);
     /* With two valid invitations for one name, two machines could replace each other. */
     return has_keys && private_folder_share(invite->site.cli, invite->folder.text, invitation) &&
            policy_ensure(&invite->site, &join_policy) &&
