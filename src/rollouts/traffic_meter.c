@@ -16,11 +16,16 @@ enum {
     HANGING_EXCESS = 3, /* requests in progress, beyond twice the usual number */
 };
 
+struct instance_key {
+    uint64_t app; /* the key of its app */
+    uint64_t name_hash;
+};
+
 struct instance {
     TAILQ_ENTRY(instance) by_age;
     TAILQ_ENTRY(instance) in_app;
     struct app *app;
-    uint64_t key[2]; /* that of its app, and a hash of its name */
+    struct instance_key key;
 
     struct traffic_sample last; /* without the texts */
     uint64_t received_ms;
@@ -59,6 +64,14 @@ struct traffic_meter {
 
 #define KEY(variable) ((struct rk_bytes){(const uint8_t *)&(variable), sizeof(variable)})
 
+static struct instance_key key_of(const struct sm_app *app, struct rk_bytes node,
+                                  struct rk_bytes id)
+{
+    const struct omap_entry name = {.key = node, .value = id};
+
+    return (struct instance_key){app->create_index, omap_entry_hash(&name)};
+}
+
 static void *index_find(const struct traffic_meter *meter, struct rk_bytes key)
 {
     const struct omap_item *item = omap_find(meter->index.root, key);
@@ -85,7 +98,7 @@ static void instance_forget(struct traffic_meter *meter, struct instance *instan
     TAILQ_REMOVE(&meter->by_age, instance, by_age);
     TAILQ_REMOVE(&instance->app->instances, instance, in_app);
     if (TAILQ_EMPTY(&instance->app->instances)) {
-        (void)omap_delete(&meter->index, KEY(instance->key[0]));
+        (void)omap_delete(&meter->index, KEY(instance->key.app));
         rk_heap_free(instance->app);
     }
     (void)omap_delete(&meter->index, KEY(instance->key));
@@ -109,18 +122,17 @@ static void silent_forget(struct traffic_meter *meter, uint64_t now_ms, uint32_t
 static struct instance *instance_of(struct traffic_meter *meter, const struct sm_app *app,
                                     const struct traffic_sample *sample)
 {
-    const struct omap_entry name = {.key = sample->node, .value = sample->service_id};
-    const uint64_t key[2] = {app->create_index, omap_entry_hash(&name)};
+    const struct instance_key key = key_of(app, sample->node, sample->service_id);
     struct instance *it = index_find(meter, KEY(key));
 
     if (it != NULL || meter->instances_count == TRAFFIC_INSTANCES_MAX) {
         return it;
     }
     it = index_create(meter, KEY(key), sizeof(*it));
-    memcpy(it->key, key, sizeof(key));
-    it->app = index_find(meter, KEY(key[0]));
+    it->key = key;
+    it->app = index_find(meter, KEY(key.app));
     if (it->app == NULL) {
-        it->app = index_create(meter, KEY(key[0]), sizeof(*it->app));
+        it->app = index_create(meter, KEY(key.app), sizeof(*it->app));
         TAILQ_INIT(&it->app->instances);
     }
     TAILQ_INSERT_TAIL(&it->app->instances, it, in_app);
@@ -159,8 +171,7 @@ const struct traffic_series *traffic_meter_series(const struct traffic_meter *me
 bool traffic_meter_is_outlier(const struct traffic_meter *meter, const struct sm_app *app,
                               const struct registry_item *instance)
 {
-    const struct omap_entry name = {.key = instance->node, .value = instance->id};
-    const uint64_t key[2] = {app->create_index, omap_entry_hash(&name)};
+    const struct instance_key key = key_of(app, instance->node, instance->id);
     const struct instance *it = index_find(meter, KEY(key));
 
     return it != NULL && it->is_outlier;
@@ -525,10 +536,10 @@ static void source_note(const struct instance *it, const struct traffic_subject 
 {
     struct traffic_source *source = &it->app->series.source;
 
-    if (sample->source > source->state || it->app->source_key == it->key[1] ||
+    if (sample->source > source->state || it->app->source_key == it->key.name_hash ||
         !traffic_is_recent(&subject->app->definition.policy, source->received_ms,
                            subject->now_ms)) {
-        it->app->source_key = it->key[1];
+        it->app->source_key = it->key.name_hash;
         source->state = sample->source;
         source->received_ms = subject->now_ms;
         RK_ASSERT(sample->source_text.size < sizeof(source->text));
