@@ -202,8 +202,8 @@ static const struct options_row rows[] = {
      AT(feature_level_max),
      .help = "Highest feature level that this node reports as supported. The cluster accepts a "
              "write only if every member supports the feature level that the write needs. To keep "
-             "a downgrade possible, set this to the cluster's current level on one member before "
-             "you upgrade. Remove the setting once you no longer need to downgrade. A new cluster "
+             "a downgrade possible, set this to the cluster's current level on each member as you "
+             "upgrade it. Remove the setting once you no longer need to downgrade. A new cluster "
              "enables key history only if all members allow level 7 or higher."},
     {.section = "Service discovery settings",
      .key = "dns-listen",
