@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "base/equal.h"
 #include "cli/call.h"
-#include "cli/setup/requests.h"
+#include "cli/setup/member_files.h"
 
 enum { PATIENCE_MS = 20000, PAUSE_MS = 200 };
 

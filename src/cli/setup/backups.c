@@ -1,5 +1,6 @@
 #include "cli/setup/backups.h"
 
+#include "cli/setup/member_files.h"
 #include "cli/setup/node_process.h"
 #include "cli/setup/requests.h"
 

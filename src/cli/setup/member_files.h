@@ -8,6 +8,10 @@
 #include "cli/setup/invitation.h"
 #include "cli/setup/site.h"
 
+/* The descriptions of a member's tokens. `member remove` finds the tokens by them, including those of earlier releases. */
+#define INVITATION_TOKEN_FORMAT "Invitation of %s (raftkv cluster)"
+#define BACKUP_TOKEN_FORMAT     "Scheduled backups on %s (raftkv cluster)"
+
 /* Whether one of the commands has written raftkv.conf. Prints nothing. */
 bool member_files_exist(const struct site *site);
 

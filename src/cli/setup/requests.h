@@ -10,10 +10,6 @@
 
 enum { REQUESTS_TIMEOUT_MS = 5000 };
 
-/* The descriptions of a member's tokens. `member remove` finds the tokens by them, including those of earlier releases. */
-#define INVITATION_TOKEN_FORMAT "Invitation of %s (raftkv cluster)"
-#define BACKUP_TOKEN_FORMAT     "Scheduled backups on %s (raftkv cluster)"
-
 /* Directs later requests to `addresses`, with TLS. `ca` is borrowed. */
 bool requests_connect(struct cli *cli, const char *addresses, const char *ca, const char *token);
 
