@@ -71,7 +71,7 @@ asan_omitted_runs=(
     quorum_lost_is_recovered command_line_fills_a_terminal command_line_closes_a_cluster
     encrypted_files_are_repaired python_client_follows_rollouts rollouts_outlive_killed_leaders
     previous_release_is_upgraded level_8_cluster_is_upgraded level_9_cluster_is_upgraded rollouts_survive_the_upgrade
-    level_10_cluster_is_upgraded
+    level_10_cluster_is_upgraded level_11_cluster_is_upgraded
 )
 
 # The programs of `make check` that run under AddressSanitizer only in `.ci/run full`.
@@ -350,7 +350,7 @@ stage_rollouts() {
 
 # Upgrades from the real programs of the releases before the previous one.
 stage_releases() {
-    local runs=(level_{9,8,4}_cluster_is_upgraded {rollouts_survive,wrapper_follows}_the_upgrade_from_0_{4,3})
+    local runs=(level_{9,8,4}_cluster_is_upgraded {rollouts_survive,wrapper_follows}_the_upgrade_from_0_{5,4,3})
     gcc_build all && REAL_RELEASES=1 make_reporting check-integration ONLY="${runs[*]}"
 }
 

@@ -90,6 +90,14 @@ populate() { # NAME
     cli kv patch "$1-frozen.yaml" pool=2
     cli kv patch "$1-frozen.yaml" discounts=false --now
     PATHS+=(apps/freezes "app/$1-frozen" "apps/definition/$1-frozen" "apps/versions/$1-frozen")
+
+    [ "$OLD_LEVEL" -ge 12 ] || return 0
+    send "agent/service/maintenance/$1-ports?enable=true&keep"
+    send "schema/$1-flat/?format=properties" '{"required": ["pool"]}'
+    send "kv/$1-flat/data" pool=1
+    cli app set "$1-flat" --layer "$1-flat/data:properties"
+    as "$TOKEN" 200 GET 1 "app/$1-flat"
+    PATHS+=("health/checks/$1-ports" "schema/$1-flat/" "app/$1-flat" "apps/definition/$1-flat")
 }
 
 has_snapshot() {

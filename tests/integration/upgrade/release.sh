@@ -3,7 +3,8 @@
 # shellcheck shell=bash disable=SC2034 # the variables are for the tests
 
 # Newest first: .ci/stages.sh takes the first commit in this file as the previous release.
-case ${OLD_VERSION:=0.5.0} in
+case ${OLD_VERSION:=0.6.0} in
+0.6.0) OLD_COMMIT=39aa53c1a21e1e8e0b8135ee5d38ecb766ff2efd OLD_LEVEL=12 ;;
 0.5.0) OLD_COMMIT=4ea34e436353e13ebf85c3076357babf092e1dda OLD_LEVEL=11 ;;
 0.4.0) OLD_COMMIT=f24303a6ddf19b7dec70ae7f9ca4d0444003e666 OLD_LEVEL=10 ;;
 0.3.0) OLD_COMMIT=9cf4c7c2767dea0e38782cf67cae654a78749dff OLD_LEVEL=9 ;;
