@@ -33,7 +33,7 @@ static void answer_the_rest(struct node *node)
     completions_flush(&node->completions);
 }
 
-/* A transfer blocks writes for up to an election timeout. If it fails, they get as long before the next attempt. */
+/* A transfer blocks writes until it times out. If it fails, they get as long before the next attempt. */
 static void hand_over(struct node *node)
 {
     struct node_context *context = &node->context;
@@ -42,7 +42,7 @@ static void hand_over(struct node *node)
     if (context->now_ms >= node->hand_over_ms &&
         consensus_step(&node->consensus, &event) == RK_OK) {
         context->is_handing_over = true;
-        node->hand_over_ms = context->now_ms + 2 * (uint64_t)context->options->election_timeout_ms;
+        node->hand_over_ms = context->now_ms + 2 * context->view.sync_timeout_ms;
         rk_log(RK_LOG_INFO, "raft", "handing_over", RK_END);
     }
 }

@@ -1,6 +1,12 @@
 #include "base/assert.h"
+#include "base/min.h"
 #include "raft/internal.h"
 #include "raft/quorum.h"
+
+enum {
+    DOUBLINGS_MAX = 3,
+    VOTER_WRITES = 2, /* a voter may store the new term first, and then its vote */
+};
 
 void raft_election_arm(struct raft *raft)
 {
@@ -15,8 +21,23 @@ void raft_election_heard(struct raft *raft, raft_node_id leader)
     raft_become_follower(raft, raft->hard_state.term, leader);
     raft_loss_hint_withdraw(raft);
     raft->heard = leader;
+    raft->elections = 0;
     raft->leader_contact_ms = raft->now_ms;
     raft->election_deadline_ms = raft->now_ms + raft->election_timeout_ms;
+}
+
+/* The other voters still have to store their votes, and a new campaign would discard those. Their
+ * disks may be slower than this node's, so the wait doubles with each election that fails. Timers
+ * only get longer here, which cannot break a lease. */
+void raft_election_voted(struct raft *raft)
+{
+    const uint32_t failed = raft->elections > 0 ? raft->elections - 1 : 0;
+
+    raft->election_deadline_ms = raft->now_ms + raft_writes_allowance_ms(raft, VOTER_WRITES) +
+                                 (raft->election_timeout_ms << rk_min_u64(failed, DOUBLINGS_MAX));
+    if (raft->role == RAFT_FOLLOWER) {
+        raft_loss_hint_postpone(raft);
+    }
 }
 
 /* A log that lost its end may have acknowledged what it no longer shows: its vote could elect a
@@ -122,6 +143,7 @@ void raft_election_tally(struct raft *raft)
     if (raft->role == RAFT_PRE_CANDIDATE) {
         raft_election_campaign(raft, false);
     } else {
+        raft->elections = 0;
         raft_loss_hint_withdraw(raft);
         raft_replicate_begin(raft);
     }

@@ -59,6 +59,7 @@ struct raft {
     struct raft_snapshot snapshot;     /* the newest; base <= its index <= commit_index */
 
     /* Volatile on all nodes. */
+    uint64_t write_took_ms;  /* how long the last completed write was pending */
     raft_index commit_index; /* between base and last index; never decreases */
     raft_index last_applied; /* <= commit_index; never decreases */
     enum raft_role role;
@@ -68,6 +69,7 @@ struct raft {
     uint64_t silent_until_ms;      /* no votes until then after a restart, to protect leases */
     uint64_t election_timeout_ms;  /* random in [T, 2T); redrawn for each campaign */
     uint64_t election_deadline_ms; /* when to campaign; unused by a leader */
+    uint32_t elections;            /* terms entered since a leader was last known */
     struct raft_install install;   /* on followers */
     raft_term leaseless_term; /* the latest term whose leader has declared that it holds no lease */
     struct raft_loss_hint hint;
@@ -132,11 +134,16 @@ const struct progress *raft_voter(const struct raft *raft, raft_node_id id);
 /* Updates `peers` after a configuration change. Remaining peers keep their progress. */
 void raft_update_peers(struct raft *raft);
 bool raft_is_storage_stalled(const struct raft *raft);
+/* The time to allow a peer for `count` writes, assuming that its disk is like this node's. */
+uint64_t raft_writes_allowance_ms(const struct raft *raft, uint32_t count);
+uint64_t raft_sync_timeout_ms(const struct raft *raft); /* see raft_view.sync_timeout_ms */
 
 /* election.c */
 void raft_election_arm(struct raft *raft); /* restarts the timer with a new random timeout */
 /* Records contact with the leader of the current term. */
 void raft_election_heard(struct raft *raft, raft_node_id leader);
+/* Restarts the timer, because this node's vote has just become durable. */
+void raft_election_voted(struct raft *raft);
 void raft_election_timeout(struct raft *raft);
 void raft_election_campaign(struct raft *raft, bool is_transfer); /* skips the pre-vote */
 void raft_election_tally(struct raft *raft); /* recounts, as the own vote may now be durable */

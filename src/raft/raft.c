@@ -1,7 +1,15 @@
 #include "raft/raft.h"
 
 #include "base/assert.h"
+#include "base/min.h"
 #include "raft/internal.h"
+
+enum {
+    /* In election timeouts. A long stall says little about the next write. */
+    ALLOWANCE_TIMEOUTS_MAX = 8,
+    /* The target of a transfer stores the last entries, and then a vote, which takes three syncs. */
+    TRANSFER_WRITES = 6,
+};
 
 /* ---- what a step puts out ---- */
 
@@ -20,6 +28,8 @@ void raft_set_hard_state(struct raft *raft, struct raft_hard_state hard_state)
     if (hard_state.term == raft->hard_state.term) {
         RK_ASSERT(raft->hard_state.vote == 0);
         RK_ASSERT(hard_state.vote != 0);
+    } else {
+        raft->elections++;
     }
     struct raft_write *write = raft_stage(raft);
     write->has_hard_state = true;
@@ -143,6 +153,17 @@ bool raft_is_storage_stalled(const struct raft *raft)
 {
     const uint64_t age_ms = writes_age_ms(&raft->writes, raft->now_ms);
     return age_ms > 2 * (uint64_t)raft->options.election_timeout_ms;
+}
+
+uint64_t raft_writes_allowance_ms(const struct raft *raft, uint32_t count)
+{
+    return rk_min_u64(count * raft->write_took_ms,
+                      (uint64_t)ALLOWANCE_TIMEOUTS_MAX * raft->options.election_timeout_ms);
+}
+
+uint64_t raft_sync_timeout_ms(const struct raft *raft)
+{
+    return raft->options.election_timeout_ms + raft_writes_allowance_ms(raft, TRANSFER_WRITES);
 }
 
 /* ---- start ---- */
@@ -311,7 +332,16 @@ static void deadline(struct raft *raft)
 
 static void persisted(struct raft *raft, uint64_t write_number)
 {
+    const uint64_t before = raft->writes.persisted;
+
+    if (write_number > before) {
+        raft->write_took_ms = writes_age_ms(&raft->writes, raft->now_ms);
+    }
     writes_persisted(&raft->writes, write_number);
+    if (before < raft->hard_state_write && raft->hard_state_write <= write_number &&
+        raft->hard_state.vote != 0 && raft->leader == 0) {
+        raft_election_voted(raft);
+    }
     raft_election_recovered(raft);
     raft_election_tally(raft);
     if (raft->role == RAFT_LEADER) {
@@ -465,6 +495,7 @@ struct raft_view raft_view(const struct raft *raft)
         .is_leader_lost = raft_loss_hint_is_active(raft),
         .is_recovering = raft_election_is_recovering(raft),
         .is_storage_stalled = raft_is_storage_stalled(raft),
+        .sync_timeout_ms = raft_sync_timeout_ms(raft),
     };
 }
 

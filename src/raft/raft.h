@@ -190,6 +190,9 @@ struct raft_view {
     bool is_leader_lost;      /* a RAFT_EVENT_LEADER_LOST is in effect */
     bool is_recovering;       /* the durable log ends before options.recover_to */
     bool is_storage_stalled;  /* a write has been pending for over two election timeouts */
+    /* The time limit for a leadership transfer, or another step that waits for a peer's disk. It is
+     * one election timeout on a fast disk, and grows to nine on a slow one. */
+    uint64_t sync_timeout_ms;
 };
 struct raft_view raft_view(const struct raft *raft);
 

@@ -140,6 +140,8 @@ static bool has_lost_quorum(const struct raft *raft)
     return raft->now_ms - since_ms >= raft->options.election_timeout_ms;
 }
 
+/* Maintenance can put several syncs before a write, so a disk that needs a quarter of the election
+ * timeout for each of them sometimes looks stalled. */
 static void time_commits(struct raft *raft)
 {
     const uint64_t timeout_ms = raft->options.election_timeout_ms;
@@ -147,7 +149,7 @@ static void time_commits(struct raft *raft)
     if (raft->commit_index >= raft->timed_index) {
         raft->timed_index = raft->trail.last_index;
         raft->timed_since_ms = raft->now_ms;
-    } else if (raft->now_ms - raft->timed_since_ms >= timeout_ms) {
+    } else if (raft->now_ms - raft->timed_since_ms >= timeout_ms / 4) {
         raft->slow_until_ms = raft->now_ms + 2 * timeout_ms;
     }
 }
@@ -156,9 +158,11 @@ static void time_commits(struct raft *raft)
  * slow commits mean that they would do no better. */
 static bool should_leave_to_better_disks(const struct raft *raft)
 {
-    return (raft_is_storage_stalled(raft) && raft->now_ms >= raft->slow_until_ms) ||
-           writes_age_ms(&raft->writes, raft->now_ms) >
-               (uint64_t)HUNG_TIMEOUTS * raft->options.election_timeout_ms;
+    const uint64_t age_ms = writes_age_ms(&raft->writes, raft->now_ms);
+    const bool are_others_slow = raft->slow_until_ms > raft->now_ms - age_ms;
+
+    return (raft_is_storage_stalled(raft) && !are_others_slow) ||
+           age_ms > (uint64_t)HUNG_TIMEOUTS * raft->options.election_timeout_ms;
 }
 
 /* This node has the longest log, so it would win again if it campaigned. */

@@ -32,7 +32,7 @@ enum rk_status raft_transfer_start(struct raft *raft, raft_node_id peer)
     }
     raft->transfer_peer = chosen;
     raft->is_transfer_sent = false;
-    raft->transfer_deadline_ms = raft->now_ms + raft->options.election_timeout_ms;
+    raft->transfer_deadline_ms = raft->now_ms + raft_sync_timeout_ms(raft);
     raft_transfer_advance(raft);
     return RK_OK;
 }

@@ -106,8 +106,7 @@ static void begin_transfer(struct admin_serve *serve, struct admin_job *job)
     }
     serve->transfer = job;
     serve->transfer_target = event.peer;
-    serve->transfer_deadline_ms =
-        context->now_ms + 2 * (uint64_t)context->options->election_timeout_ms;
+    serve->transfer_deadline_ms = context->now_ms + 2 * context->view.sync_timeout_ms;
 }
 
 static void transfer_turn(struct admin_serve *serve)

@@ -10,7 +10,7 @@ enum {
     SETTLE_MS = 500,
     /* Gives a member that is known to have room the first chance. */
     UNKNOWN_SETTLE_MS = 1500,
-    RETRY_TIMEOUTS = 2, /* the Raft core abandons a transfer after one election timeout */
+    RETRY_TIMEOUTS = 2, /* the Raft core abandons a transfer after one sync_timeout_ms */
 };
 
 /* A member of 0.4.0 or earlier reports nothing. It never hands over either, so trying it cannot start a circle. */
@@ -67,8 +67,7 @@ void disk_handover_turn(struct disk_handover *handover, struct consensus *consen
         return;
     }
     const struct raft_event event = {.type = RAFT_EVENT_TRANSFER, .peer = target->id};
-    handover->retry_ms =
-        context->now_ms + (uint64_t)RETRY_TIMEOUTS * context->options->election_timeout_ms;
+    handover->retry_ms = context->now_ms + RETRY_TIMEOUTS * context->view.sync_timeout_ms;
     if (consensus_step(consensus, &event) == RK_OK) {
         rk_log(RK_LOG_WARN, "disk", "leader_hands_over", RK_TEXT("peer", target->name), RK_END);
     }

@@ -42,8 +42,7 @@ static void track_peer(struct peer *peer, const struct node_context *context)
     if (!is_alive || catch_up->term != term) {
         *catch_up = (struct catch_up){.term = term};
     } else if (progress.match_index >= catch_up->target) {
-        catch_up->is_done =
-            context->now_ms - catch_up->began_ms < context->options->election_timeout_ms;
+        catch_up->is_done = context->now_ms - catch_up->began_ms < context->view.sync_timeout_ms;
         catch_up->rounds = catch_up->is_done ? 0 : catch_up->rounds + 1;
     } else {
         return; /* the round continues */

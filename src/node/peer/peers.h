@@ -43,7 +43,7 @@ struct catch_up {
     raft_term term;
     raft_index target; /* the leader's last index when this round began */
     uint64_t began_ms;
-    bool is_done;    /* the previous round was shorter than an election timeout */
+    bool is_done;    /* the previous round was shorter than view.sync_timeout_ms */
     uint32_t rounds; /* consecutive rounds that took longer than that */
 };
 

@@ -8,7 +8,7 @@
 #include "node/peer/peers.h"
 
 enum {
-    ROUND_TIMEOUTS = 2, /* election timeouts for which a round waits for missing digests */
+    ROUND_TIMEOUTS = 2, /* a round waits this many sync_timeout_ms for missing digests */
     SCRUB_INTERVAL_MS = 100,
     SCRUB_BYTES = 256 << 10, /* verified in each interval */
 };
@@ -241,7 +241,7 @@ static bool have_all_reported(const struct node_check *check, const struct node_
 static void round_turn(struct node_check *check, struct node_context *context,
                        struct node_peers *peers)
 {
-    const uint64_t timeout_ms = (uint64_t)ROUND_TIMEOUTS * context->options->election_timeout_ms;
+    const uint64_t timeout_ms = ROUND_TIMEOUTS * context->view.sync_timeout_ms;
 
     if (!context_is_leader(context) || peers->count == 0) {
         check->round_index = 0;

@@ -11,6 +11,7 @@
 enum {
     APPEND_TIMEOUTS = 4,        /* election timeouts, plus the time to transmit the append */
     APPEND_BYTES_PER_MS = 1024, /* a slow link */
+    VOTE_TIMEOUTS = 12,         /* election timeouts; a vote takes several syncs */
     REASON_SIZE_MAX = 4096,
 };
 
@@ -99,6 +100,16 @@ uint32_t transport_timeout_ms(const struct node_context *context, uint64_t bytes
     return timeout_ms > min_ms ? timeout_ms : min_ms;
 }
 
+static uint32_t message_timeout_ms(const struct node_context *context,
+                                   const struct raft_message *message, uint64_t bytes)
+{
+    if (message->type == RAFT_APPEND_REQUEST) {
+        return transport_append_timeout_ms(context, bytes);
+    }
+    const bool is_vote = message->type == RAFT_VOTE_REQUEST && !message->vote_request.pre_vote;
+    return (is_vote ? VOTE_TIMEOUTS : 1) * context->options->election_timeout_ms;
+}
+
 enum rk_status transport_post_message(struct transport *transport, raft_node_id to,
                                       const struct raft_message *message, struct rk_buf *body)
 {
@@ -111,9 +122,7 @@ enum rk_status transport_post_message(struct transport *transport, raft_node_id 
         .bytes = body->size,
         .sent_us = is_append ? rk_monotonic_us() : 0,
     };
-    const uint32_t timeout_ms = is_append
-                                    ? transport_append_timeout_ms(transport->context, body->size)
-                                    : transport->context->options->election_timeout_ms;
+    const uint32_t timeout_ms = message_timeout_ms(transport->context, message, body->size);
 
     return transport_post(transport, &request, is_append ? LINK_BULK : LINK_CONTROL,
                           wire_path(message->type), body, timeout_ms);
