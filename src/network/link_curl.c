@@ -1,5 +1,4 @@
-/* A multi handle for each class: it owns its connections, so the classes cannot share one. All put
- * their sockets into one epoll descriptor, where an event's data is class and socket.
+/* The channels put their sockets into one epoll descriptor, where an event's data is class and socket.
  *
  * Nothing is ever sent twice. When a kept-alive connection dies before the first byte of an answer,
  * curl sends the request again on a new connection, up to five times, also a POST, and has no
@@ -17,6 +16,7 @@
 #include "base/heap.h"
 #include "base/limits.h"
 #include "network/link.h"
+#include "network/link_channel.h"
 #include "network/link_outcome.h"
 #include "network/link_route.h"
 #include "network/link_sockets.h"
@@ -33,17 +33,6 @@ enum {
                                 request, and nearly every answer is shorter */
     PATH_SIZE_MAX = 256,
     URL_SIZE_MAX = sizeof "http://" + RK_ADDRESS_SIZE_MAX + PATH_SIZE_MAX,
-};
-
-/* To one peer, and kept in all. A leader has at most max-inflight (64) appends under way to each
- * peer; votes, heartbeats and reads are few, and of a snapshot one piece is on its way. */
-static const struct {
-    long host_connections_max;
-    long connections_max;
-} class_limits[LINK_CLASSES] = {
-    [LINK_CONTROL] = {.host_connections_max = 8, .connections_max = 128},
-    [LINK_BULK] = {.host_connections_max = 64, .connections_max = 512},
-    [LINK_SNAPSHOT] = {.host_connections_max = 1, .connections_max = 16},
 };
 
 struct request {
@@ -64,16 +53,10 @@ struct request {
     struct link_tls tls;
 };
 
-struct channel {
-    struct link *link;
-    CURLM *multi;
-    uint64_t timer_at_ms; /* UINT64_MAX: none; 0: at once */
-};
-
 struct link {
     struct link_options options;
     struct link_sockets sockets;
-    struct channel channels[LINK_CLASSES];
+    struct link_channel channels[LINK_CLASSES];
     struct curl_slist *headers;
     struct request *idle;
     struct request *under_way;
@@ -89,37 +72,7 @@ static uint64_t earlier(uint64_t a_ms, uint64_t b_ms)
     return a_ms < b_ms ? a_ms : b_ms;
 }
 
-static enum link_class class_of(const struct channel *channel)
-{
-    return (enum link_class)(channel - channel->link->channels);
-}
-
 /* ---- What curl calls ---- */
-
-static int on_socket(CURL *easy, curl_socket_t socket, int what, void *context,
-                     void *socket_context)
-{
-    (void)easy;
-    (void)socket_context;
-    const struct channel *channel = context;
-
-    return link_sockets_watch(&channel->link->sockets, socket, what, class_of(channel));
-}
-
-static int on_timer(CURLM *multi, long timeout_ms, void *context)
-{
-    (void)multi;
-    struct channel *channel = context;
-
-    if (timeout_ms < 0) {
-        channel->timer_at_ms = UINT64_MAX;
-    } else if (timeout_ms == 0) {
-        channel->timer_at_ms = 0;
-    } else {
-        channel->timer_at_ms = rk_monotonic_ms() + (uint64_t)timeout_ms;
-    }
-    return 0;
-}
 
 static size_t on_answer(char *data, size_t size, size_t count, void *context)
 {
@@ -419,7 +372,7 @@ static void finish(struct link *link, struct request *request, CURLcode code)
 }
 
 /* Each round takes a message away, and only a transfer under way can have one. */
-static void deliver(struct link *link, struct channel *channel)
+static void deliver(struct link *link, struct link_channel *channel)
 {
     int left;
 
@@ -446,14 +399,6 @@ static void deliver(struct link *link, struct channel *channel)
 
 /* ---- The loop's side ---- */
 
-static void act(struct channel *channel, curl_socket_t socket, int events)
-{
-    int running;
-    const CURLMcode code = curl_multi_socket_action(channel->multi, socket, events, &running);
-
-    RK_ASSERT(code == CURLM_OK);
-}
-
 static void run_sockets(struct link *link)
 {
     struct epoll_event events[EVENTS_MAX];
@@ -471,24 +416,10 @@ static void run_sockets(struct link *link)
         if (link_sockets_drop_idle(&link->sockets, socket)) {
             continue;
         }
-        act(&link->channels[tag], socket,
-            (what & EPOLLIN ? CURL_CSELECT_IN : 0) | (what & EPOLLOUT ? CURL_CSELECT_OUT : 0) |
-                (what & (EPOLLERR | EPOLLHUP) ? CURL_CSELECT_ERR : 0));
-    }
-}
-
-/* curl tells a deadline once. Should it have come up a fraction of a millisecond early, nothing
- * happens and it is not told again: so it is asked for. */
-static void run_timer(struct channel *channel)
-{
-    long timeout_ms;
-
-    channel->timer_at_ms = UINT64_MAX;
-    act(channel, CURL_SOCKET_TIMEOUT, 0);
-    if (channel->timer_at_ms == UINT64_MAX) {
-        const CURLMcode code = curl_multi_timeout(channel->multi, &timeout_ms);
-        RK_ASSERT(code == CURLM_OK);
-        (void)on_timer(channel->multi, timeout_ms, channel);
+        link_channel_act(&link->channels[tag], socket,
+                         (what & EPOLLIN ? CURL_CSELECT_IN : 0) |
+                             (what & EPOLLOUT ? CURL_CSELECT_OUT : 0) |
+                             (what & (EPOLLERR | EPOLLHUP) ? CURL_CSELECT_ERR : 0));
     }
 }
 
@@ -556,9 +487,9 @@ static void run_channels(struct link *link, uint64_t now_ms)
         run_unresolved(link);
     }
     for (int class = 0; class < LINK_CLASSES; class ++) {
-        struct channel *channel = &link->channels[class];
+        struct link_channel *channel = &link->channels[class];
         if (channel->timer_at_ms <= now_ms) {
-            run_timer(channel);
+            link_channel_run_timer(channel);
         }
         deliver(link, channel);
     }
@@ -586,40 +517,6 @@ int link_fd(const struct link *link)
 }
 
 /* ---- Making and freeing ---- */
-
-/* Of connections_max: all classes together stay below it. */
-static long connections_max(const struct link *link, enum link_class class)
-{
-    static const uint32_t eighths[LINK_CLASSES] = {
-        [LINK_CONTROL] = 3, [LINK_BULK] = 4, [LINK_SNAPSHOT] = 1};
-
-    return (long)(link->options.connections_max * eighths[class] / 8); /* 0: any number */
-}
-
-static void channel_open(struct link *link, enum link_class class)
-{
-    struct channel *channel = &link->channels[class];
-
-    channel->link = link;
-    channel->timer_at_ms = UINT64_MAX;
-    channel->multi = curl_multi_init();
-    RK_ASSERT(channel->multi != NULL);
-    CURLM *multi = channel->multi;
-    const CURLMcode codes[] = {
-        curl_multi_setopt(multi, CURLMOPT_SOCKETFUNCTION, on_socket),
-        curl_multi_setopt(multi, CURLMOPT_SOCKETDATA, channel),
-        curl_multi_setopt(multi, CURLMOPT_TIMERFUNCTION, on_timer),
-        curl_multi_setopt(multi, CURLMOPT_TIMERDATA, channel),
-        curl_multi_setopt(multi, CURLMOPT_PIPELINING, CURLPIPE_NOTHING),
-        curl_multi_setopt(multi, CURLMOPT_MAX_HOST_CONNECTIONS,
-                          class_limits[class].host_connections_max),
-        curl_multi_setopt(multi, CURLMOPT_MAXCONNECTS, class_limits[class].connections_max),
-        curl_multi_setopt(multi, CURLMOPT_MAX_TOTAL_CONNECTIONS, connections_max(link, class)),
-    };
-    for (size_t i = 0; i < sizeof codes / sizeof codes[0]; i++) {
-        RK_ASSERT(codes[i] == CURLM_OK);
-    }
-}
 
 /* An empty value takes a header out. "Expect: 100-continue" would cost a round trip. */
 static struct curl_slist *make_headers(void)
@@ -653,7 +550,8 @@ struct link *link_new(const struct link_options *options)
     link->prefetch_at_ms = options->peer_address != NULL ? 0 : UINT64_MAX;
     link->headers = make_headers();
     for (int class = 0; class < LINK_CLASSES; class ++) {
-        channel_open(link, (enum link_class) class);
+        link_channel_open(&link->channels[class], (enum link_class) class, &link->sockets,
+                          options->connections_max);
     }
     return link;
 }
