@@ -12,6 +12,10 @@
  * A request's timeout starts when the request has a connection. Connecting takes up to three round trips
  * and has its own timeout, so a timeout that suits an open connection also suits a new one.
  *
+ * Except in LINK_CONTROL, the timeout restarts whenever the request makes progress, which means that
+ * its TCP connection has delivered another LINK_PROGRESS_BYTES. That also restarts the timeouts of the
+ * later requests of its class to that peer, because their responses may depend on it.
+ *
  * Event loop: the owner calls link_run() when the epoll descriptor link_fd() is readable or
  * link_deadline_ms() has passed. Results are delivered from inside link_run().
  *
@@ -27,6 +31,12 @@
 #include "base/bytes.h"
 #include "base/net/resolver.h"
 #include "base/status.h"
+
+enum {
+    LINK_PROGRESS_MS = 100, /* the interval at which progress is measured */
+    /* More than a packet, because the headers arrive even if a wrong MTU drops the rest. */
+    LINK_PROGRESS_BYTES = 2048,
+};
 
 enum link_class {
     LINK_CONTROL,  /* votes, heartbeats, identity, read-index */
@@ -56,6 +66,8 @@ struct link_result {
 
 struct link_options {
     void (*on_result)(void *context, const struct link_result *result); /* once per request */
+    /* Optional. Reports that a request which is still in flight has made progress. */
+    void (*on_progress)(void *context, uint64_t cookie);
     /* Optional. Lists the peers, ending with NULL. Their names are kept resolved even without requests:
      * an election must not wait for a lookup. */
     const char *(*peer_address)(void *context, uint32_t index);

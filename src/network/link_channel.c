@@ -17,10 +17,12 @@ static const struct {
 static int on_socket(CURL *easy, curl_socket_t socket, int what, void *context,
                      void *socket_context)
 {
-    (void)easy;
     (void)socket_context;
     const struct link_channel *channel = context;
 
+    if (what != CURL_POLL_REMOVE) {
+        channel->on_use(easy, socket);
+    }
     return link_sockets_watch(channel->sockets, socket, what, channel->class);
 }
 

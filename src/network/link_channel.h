@@ -11,6 +11,8 @@ struct link_channel {
     struct link_sockets *sockets; /* borrowed; this channel's sockets are tagged with `class` */
     CURLM *multi;                 /* the owner calls curl_multi_cleanup() */
     uint64_t timer_at_ms;         /* UINT64_MAX: none; 0: at once */
+    /* Set by the owner. Reports the socket that a transfer waits for. */
+    void (*on_use)(CURL *easy, curl_socket_t socket);
 };
 
 /* `connections_max` is the limit for all classes together, or 0. The channel must not move. */

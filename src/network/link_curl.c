@@ -47,7 +47,11 @@ struct request {
     uint64_t cookie;
     uint64_t posted_at_us;
     uint32_t timeout_ms;
-    uint64_t expires_at_ms;  /* UINT64_MAX until the request has a connection */
+    uint64_t expires_at_ms; /* UINT64_MAX until libcurl has the request */
+    uint64_t limit_at_ms;   /* from link_expire(); progress does not move it */
+    uint64_t measure_at_ms; /* when to look for progress; UINT64_MAX: not at all */
+    uint64_t delivered;     /* the socket's count at the last progress; 0: not measured yet */
+    curl_socket_t socket;
     enum link_lookup lookup; /* libcurl has the request only if this is LINK_LOOKUP_OK */
     struct link_route route;
     struct link_tls tls;
@@ -63,7 +67,7 @@ struct link {
     uint32_t under_way_count;
     struct name_cache *names;
     uint64_t unresolved_at_ms; /* when to revisit requests that wait for a lookup */
-    uint64_t expire_at_ms;     /* no request expires before this time */
+    uint64_t expire_at_ms;     /* no request expires or is measured before this time */
     uint64_t prefetch_at_ms;
 };
 
@@ -72,7 +76,29 @@ static uint64_t earlier(uint64_t a_ms, uint64_t b_ms)
     return a_ms < b_ms ? a_ms : b_ms;
 }
 
+static void schedule(const struct request *request)
+{
+    request->link->expire_at_ms = earlier(request->link->expire_at_ms,
+                                          earlier(request->expires_at_ms, request->measure_at_ms));
+}
+
+static void set_expiry(struct request *request, uint64_t at_ms)
+{
+    request->expires_at_ms = earlier(at_ms, request->limit_at_ms);
+    schedule(request);
+}
+
 /* ---- What curl calls ---- */
+
+static void on_use(CURL *easy, curl_socket_t socket)
+{
+    struct request *request = NULL;
+
+    /* libcurl also has handles of its own. */
+    if (curl_easy_getinfo(easy, CURLINFO_PRIVATE, &request) == CURLE_OK && request != NULL) {
+        request->socket = socket;
+    }
+}
 
 static size_t on_answer(char *data, size_t size, size_t count, void *context)
 {
@@ -103,9 +129,11 @@ static int before_sending(void *context, char *remote_address, char *local_addre
     if (link_outcome_has_sent(request->easy)) {
         return CURL_PREREQFUNC_ABORT;
     }
-    request->expires_at_ms =
-        earlier(request->expires_at_ms, rk_monotonic_ms() + request->timeout_ms);
-    request->link->expire_at_ms = earlier(request->link->expire_at_ms, request->expires_at_ms);
+    const uint64_t now_ms = rk_monotonic_ms();
+    request->delivered = 0;
+    request->measure_at_ms =
+        request->class == LINK_CONTROL ? UINT64_MAX : now_ms + LINK_PROGRESS_MS;
+    set_expiry(request, earlier(request->expires_at_ms, now_ms + request->timeout_ms));
     return CURL_PREREQFUNC_OK;
 }
 
@@ -271,10 +299,10 @@ static bool start_or_expire(struct link *link, struct request *request, uint64_t
     request->lookup =
         link_route_apply(&request->route, link->names, request->easy, !request->tls.is_on);
     if (request->lookup == LINK_LOOKUP_OK) {
-        /* libcurl's timeout includes connecting, so it is only an outer limit. See run_expired(). */
-        set_number(request->easy, CURLOPT_TIMEOUT_MS,
-                   (long)request->timeout_ms +
-                       link_tls_connect_ms(&request->tls, link->options.connect_timeout_ms));
+        /* This limits the wait for a free connection. before_sending() starts the real timeout. */
+        const long connect_ms =
+            link_tls_connect_ms(&request->tls, link->options.connect_timeout_ms);
+        set_expiry(request, now_ms + request->timeout_ms + (uint64_t)connect_ms);
         const CURLMcode code =
             curl_multi_add_handle(link->channels[request->class].multi, request->easy);
         RK_ASSERT(code == CURLM_OK);
@@ -304,7 +332,8 @@ enum rk_status link_post(struct link *link, enum link_class class, const char *a
         return is_url ? RK_BUSY : RK_INVALID;
     }
     request->timeout_ms = timeout_ms;
-    request->expires_at_ms = UINT64_MAX;
+    request->expires_at_ms = request->limit_at_ms = request->measure_at_ms = UINT64_MAX;
+    request->socket = CURL_SOCKET_BAD;
     request->class = class;
     request->cookie = cookie;
     request->posted_at_us = rk_monotonic_us();
@@ -323,8 +352,8 @@ void link_expire(struct link *link, uint64_t cookie, uint64_t at_ms)
 {
     for (struct request *request = link->under_way; request != NULL; request = request->next) {
         if (request->cookie == cookie) {
-            request->expires_at_ms = earlier(request->expires_at_ms, at_ms);
-            link->expire_at_ms = earlier(link->expire_at_ms, at_ms);
+            request->limit_at_ms = earlier(request->limit_at_ms, at_ms);
+            set_expiry(request, request->expires_at_ms);
         }
     }
 }
@@ -455,16 +484,45 @@ static void run_unresolved(struct link *link)
     }
 }
 
+static void measure_progress(struct link *link, struct request *request, uint64_t now_ms)
+{
+    const uint64_t delivered = link_sockets_delivered(request->socket);
+
+    request->measure_at_ms = now_ms + LINK_PROGRESS_MS;
+    /* The first measurement is only a baseline. Most requests end before it, and cost no system call. */
+    if (request->delivered == 0) {
+        request->delivered = delivered;
+    }
+    if (delivered < request->delivered + LINK_PROGRESS_BYTES) {
+        return;
+    }
+    request->delivered = delivered;
+    for (struct request *later = request; later != NULL; later = later->previous) {
+        if (later->class == request->class && later->expires_at_ms < now_ms + later->timeout_ms &&
+            strcmp(later->route.address, request->route.address) == 0) {
+            set_expiry(later, now_ms + later->timeout_ms);
+        }
+    }
+    if (link->options.on_progress != NULL) {
+        link->options.on_progress(link->options.context, request->cookie);
+    }
+}
+
 /* Removing an unfinished transfer makes libcurl close its connection. */
 static void run_expired(struct link *link, uint64_t now_ms)
 {
+    for (struct request *request = link->under_way; request != NULL; request = request->next) {
+        if (request->measure_at_ms <= now_ms) {
+            measure_progress(link, request, now_ms);
+        }
+    }
     link->expire_at_ms = UINT64_MAX;
     for (struct request *request = link->under_way, *older; request != NULL; request = older) {
         older = request->next;
         if (request->expires_at_ms <= now_ms) {
             finish(link, request, CURLE_OPERATION_TIMEDOUT);
         } else {
-            link->expire_at_ms = earlier(link->expire_at_ms, request->expires_at_ms);
+            schedule(request);
         }
     }
 }
@@ -550,6 +608,7 @@ struct link *link_new(const struct link_options *options)
     link->prefetch_at_ms = options->peer_address != NULL ? 0 : UINT64_MAX;
     link->headers = make_headers();
     for (int class = 0; class < LINK_CLASSES; class ++) {
+        link->channels[class].on_use = on_use;
         link_channel_open(&link->channels[class], (enum link_class) class, &link->sockets,
                           options->connections_max);
     }

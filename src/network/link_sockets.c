@@ -1,5 +1,7 @@
 #include "network/link_sockets.h"
 
+#include <linux/tcp.h>
+#include <netinet/in.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
@@ -110,4 +112,15 @@ bool link_sockets_drop_idle(struct link_sockets *sockets, curl_socket_t socket)
     }
     link_sockets_unwatch(sockets, socket);
     return true;
+}
+
+/* libcurl's own count includes the bytes in the socket's buffer, which can hold a whole request. */
+uint64_t link_sockets_delivered(curl_socket_t socket)
+{
+    struct tcp_info info = {.tcpi_bytes_acked = 0};
+    socklen_t size = sizeof info;
+
+    return getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) == 0
+               ? info.tcpi_bytes_acked + info.tcpi_bytes_received
+               : 0;
 }

@@ -76,6 +76,21 @@ void node_peer_end(void *context, struct http_exchange *exchange)
     (void)exchange; /* nothing hangs on it */
 }
 
+void node_link_progress(void *context, uint64_t cookie)
+{
+    struct node *node = context;
+    const struct outgoing *outgoing = (const struct outgoing *)(uintptr_t)cookie;
+
+    give_way_note_progress(&node->give_way, outgoing);
+    if (outgoing->type == OUTGOING_MESSAGE) {
+        const struct raft_event event = {.type = RAFT_EVENT_APPEND_PROGRESS,
+                                         .peer = outgoing->peer};
+        const enum rk_status status = consensus_step(&node->consensus, &event);
+        RK_ASSERT(status == RK_OK);
+        node_deliver_results(node);
+    }
+}
+
 void node_link_result(void *context, const struct link_result *result)
 {
     struct node *node = context;

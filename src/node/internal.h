@@ -137,6 +137,7 @@ void node_refuse_mailbox(struct node *node);
 void node_peer_request(void *context, struct http_exchange *exchange,
                        const struct http_request *request);
 void node_peer_end(void *context, struct http_exchange *exchange);
+void node_link_progress(void *context, uint64_t cookie);
 void node_link_result(void *context, const struct link_result *result);
 
 /* startup.c: loads the snapshot and verifies the log. */

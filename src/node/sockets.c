@@ -11,7 +11,6 @@ enum {
     PEER_CONNECTIONS_MAX = 1024,
     PEER_IDLE_MS = 300 * 1000,
     PEER_HEADER_MS_MIN = 5 * 1000, /* includes the TLS handshake */
-    PEER_BODY_MS_MIN = 30 * 1000,
     PEER_CONNECT_MS_MIN = 200,
     LINK_REQUESTS_MAX = 4096,
     CONNECTIONS_TURN_MAX = 64,
@@ -56,13 +55,14 @@ void node_sockets_open(struct node *node, uint32_t connections_max)
         .body_size_swallowed = RK_PEER_BODY_SIZE_MAX,
         .origin_form_only = true,
         .header_timeout_ms = transport_timeout_ms(&node->context, 0, PEER_HEADER_MS_MIN),
-        .body_timeout_ms = transport_timeout_ms(&node->context, 0, PEER_BODY_MS_MIN),
+        .body_timeout_ms = transport_body_timeout_ms(&node->context),
         .idle_timeout_ms = PEER_IDLE_MS,
         .tls = node->context.options->tls,
         .tls_port = TLS_PEER_PORT,
     };
     const struct link_options link = {
         .on_result = node_link_result,
+        .on_progress = node_link_progress,
         .peer_address = peer_address,
         .tls = node->context.options->tls,
         .context = node,

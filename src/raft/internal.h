@@ -182,6 +182,7 @@ void raft_replicate_response(struct raft *raft, const struct raft_message *messa
 void raft_replicate_heartbeat_response(struct raft *raft, const struct raft_message *message);
 void raft_replicate_snapshot_response(struct raft *raft, const struct raft_message *message);
 void raft_replicate_unreachable(struct raft *raft, raft_node_id peer);
+void raft_replicate_append_moved(struct raft *raft, raft_node_id peer);
 /* Records that the snapshot transfer to `peer` is progressing (`is_alive`) or has failed. */
 void raft_replicate_snapshot_moved(struct raft *raft, raft_node_id peer, bool is_alive);
 /* Returns when a quorum last responded. This node counts as having responded now. */

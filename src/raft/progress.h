@@ -39,7 +39,7 @@ struct progress {
     uint64_t pipeline_sequence; /* rejections up to this sequence are stale */
     uint64_t loss_sequence;     /* acks up to this sequence predate a data loss */
     raft_index snapshot_index;  /* SNAPSHOT: the last entry it covers; else 0 */
-    /* Last time that match_index or the snapshot advanced, or that sending began with an empty window. */
+    /* Last time that match_index or a transfer advanced, or that sending began with an empty window. */
     uint64_t moved_ms;
 
     uint64_t contact_ms;  /* time of the last response in this term, or 0 */

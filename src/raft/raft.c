@@ -378,6 +378,9 @@ static enum rk_status dispatch(struct raft *raft, const struct raft_event *event
     case RAFT_EVENT_UNREACHABLE:
         raft_replicate_unreachable(raft, event->peer);
         break;
+    case RAFT_EVENT_APPEND_PROGRESS:
+        raft_replicate_append_moved(raft, event->peer);
+        break;
     case RAFT_EVENT_TRANSFER:
         return raft_transfer_start(raft, event->peer);
     case RAFT_EVENT_COMPACTED:

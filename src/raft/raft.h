@@ -88,10 +88,11 @@ enum raft_event_type {
     /* `snapshot` (view.installing) is durable and has been loaded. If the step returns RK_OK, the node
      * must switch to the loaded state before applying any entry. */
     RAFT_EVENT_INSTALLED,
-    RAFT_EVENT_INSTALL_FAILED, /* `snapshot` could not be received or loaded */
-    RAFT_EVENT_LEADER_LOST,    /* this node has observed that the process of its leader `peer` is
+    RAFT_EVENT_INSTALL_FAILED,  /* `snapshot` could not be received or loaded */
+    RAFT_EVENT_LEADER_LOST,     /* this node has observed that the process of its leader `peer` is
                                gone. Only a hint: it may be false (loss_hint.c) */
-    RAFT_EVENT_STEP_DOWN,      /* a leader resigns, and leaves the next election to the others */
+    RAFT_EVENT_STEP_DOWN,       /* a leader resigns, and leaves the next election to the others */
+    RAFT_EVENT_APPEND_PROGRESS, /* an append to `peer` is still arriving there, so it is not lost */
 };
 
 struct raft_event {

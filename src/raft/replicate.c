@@ -392,6 +392,14 @@ void raft_replicate_unreachable(struct raft *raft, raft_node_id peer)
     }
 }
 
+void raft_replicate_append_moved(struct raft *raft, raft_node_id peer)
+{
+    struct progress *progress = raft_peer(raft, peer);
+    if (raft->role == RAFT_LEADER && progress != NULL) {
+        progress->moved_ms = raft->now_ms;
+    }
+}
+
 void raft_replicate_snapshot_moved(struct raft *raft, raft_node_id peer, bool is_alive)
 {
     struct progress *progress = raft_peer(raft, peer);

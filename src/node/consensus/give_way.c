@@ -166,6 +166,18 @@ static void step_down_when_due(struct give_way *way)
     RK_ASSERT(status == RK_OK);
 }
 
+void give_way_note_progress(struct give_way *way, const struct outgoing *sent)
+{
+    const uint64_t now_ms = way->consensus->context->now_ms;
+    struct peer *peer = peers_find(way->consensus->transport->peers, sent->peer);
+
+    if (sent->type == OUTGOING_FORWARD) {
+        way->slow_response_ms = now_ms;
+    } else if (peer != NULL) {
+        peer->service.moved_ms = now_ms;
+    }
+}
+
 void give_way_turn(struct give_way *way)
 {
     const struct node_context *context = way->consensus->context;

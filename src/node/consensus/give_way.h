@@ -1,7 +1,7 @@
 /* give_way.h -- makes a leader step down if its heartbeats arrive but it cannot serve.
  *
  * Heartbeats are small, and use connections that the leader opens. They keep the others from electing a new leader even
- * if larger packets vanish, or if nobody can connect to it. A follower counts as cut off if it accepts no entries although
+ * if larger packets vanish, or if nobody can connect to it. A follower counts as cut off if no entries reach it although
  * its disk works, or if it reports that its requests get no response. The leader gives way if no majority is left without those
  * followers, and the other members form one without the leader.
  *
@@ -38,6 +38,9 @@ struct give_way {
 /* Takes the result of an OUTGOING_READ_INDEX or an OUTGOING_FORWARD. */
 void give_way_note_result(struct give_way *way, const struct outgoing *sent,
                           const struct link_result *result);
+
+/* Records that a request is still arriving at its peer. A thin link is no reason to give way. */
+void give_way_note_progress(struct give_way *way, const struct outgoing *sent);
 
 /* It needs no deadline, because heartbeats wake the event loop. */
 void give_way_turn(struct give_way *way);

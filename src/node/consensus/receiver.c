@@ -190,7 +190,7 @@ uint64_t receiver_deadline_ms(const struct receiver *receiver)
     if (receiver->matched_term != context->view.hard_state.term) {
         return context->now_ms; /* release a former leader's appends at once */
     }
-    return receiver->early.since_ms + transport_append_timeout_ms(context, RK_APPEND_BYTES_TARGET);
+    return receiver->early.since_ms + transport_body_timeout_ms(context);
 }
 
 void receiver_turn(struct receiver *receiver)

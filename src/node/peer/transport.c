@@ -10,8 +10,9 @@
 
 enum {
     APPEND_TIMEOUTS = 4,        /* election timeouts, plus the time to transmit the append */
-    APPEND_BYTES_PER_MS = 1024, /* a slow link */
+    APPEND_BYTES_PER_MS = 1024, /* for links on which a proxy hides the progress */
     VOTE_TIMEOUTS = 12,         /* election timeouts; a vote takes several syncs */
+    BODY_MS_MIN = 5 * 60 * 1000,
     REASON_SIZE_MAX = 4096,
 };
 
@@ -98,6 +99,11 @@ uint32_t transport_timeout_ms(const struct node_context *context, uint64_t bytes
     const uint32_t timeout_ms = transport_append_timeout_ms(context, bytes);
 
     return timeout_ms > min_ms ? timeout_ms : min_ms;
+}
+
+uint32_t transport_body_timeout_ms(const struct node_context *context)
+{
+    return transport_timeout_ms(context, 0, BODY_MS_MIN);
 }
 
 static uint32_t message_timeout_ms(const struct node_context *context,

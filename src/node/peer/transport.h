@@ -80,12 +80,15 @@ RK_MUST_USE enum rk_status transport_post_message(struct transport *transport, r
                                                   const struct raft_message *message,
                                                   struct rk_buf *body);
 
-/* How long an append of that size may take before it counts as lost. */
+/* How long an append of that size may go without progress before it counts as lost. */
 uint32_t transport_append_timeout_ms(const struct node_context *context, uint64_t bytes);
 
 /* The timeout of another request that waits for a disk or for a commit: that of an append of the same size,
  * but at least `min_ms`. */
 uint32_t transport_timeout_ms(const struct node_context *context, uint64_t bytes, uint32_t min_ms);
+
+/* How long the body of a peer's request may take to arrive. The sender notices a stall much sooner. */
+uint32_t transport_body_timeout_ms(const struct node_context *context);
 
 /* Makes the requests that were made for clients time out at `at_ms`, except those to the current leader. */
 void transport_leave_former_leaders(struct transport *transport, uint64_t at_ms);
