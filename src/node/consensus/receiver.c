@@ -288,7 +288,7 @@ void receiver_response(struct receiver *receiver, const struct outgoing *outgoin
         return;
     }
     if (outgoing->message_type == RAFT_HEARTBEAT_REQUEST) {
-        heartbeats_ended(&peer->heartbeats);
+        heartbeats_ended(&peer->heartbeats, outgoing);
     }
     if (is_append) {
         appends_returned(&peer->appends, outgoing->bytes);

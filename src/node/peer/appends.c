@@ -48,11 +48,14 @@ static void send_frames(struct transport *transport, struct peer *peer, uint64_t
     rk_buf_init(&body, RK_PEER_BODY_SIZE_MAX);
     wire_encode_message(&envelope, &message, &extra, frames, &body);
     const uint64_t bytes = body.size;
-    if (transport_post_message(transport, peer->id, &message, &body) != RK_OK) {
+    if (transport_post_message(transport, (struct outgoing){.peer = peer->id}, &message, &body) !=
+        RK_OK) {
         peer->appends.is_unreachable_due = true;
         return;
     }
     peer->appends.bytes_in_flight += bytes;
+    peer_note_commit_sent(peer, rk_min_u64(context->view.commit_index, last.index),
+                          context->now_ms);
     rk_meter_add(context->meter, RK_MEASURE_APPEND_ENTRIES, message.append_request.entries_count,
                  1);
     rk_meter_add(context->meter, RK_MEASURE_APPEND_BYTES, bytes, 1);

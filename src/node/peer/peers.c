@@ -181,3 +181,11 @@ void peers_first_configuration(const struct node_peers *peers, const struct node
         }
     }
 }
+
+void peer_note_commit_sent(struct peer *peer, raft_index index, uint64_t now_ms)
+{
+    if (index > peer->commit_sent) {
+        peer->commit_sent = index;
+        peer->commit_sent_ms = now_ms;
+    }
+}

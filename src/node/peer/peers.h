@@ -35,7 +35,8 @@ struct node_sending {
 struct heartbeats {
     uint32_t in_flight;
     bool is_waiting;
-    struct raft_message waiting; /* the newest unsent heartbeat supersedes earlier ones */
+    struct raft_message newest; /* it supersedes earlier ones that are still waiting */
+    bool is_notice_in_flight;
 };
 
 /* Catch-up rounds of a member (member_health.h). */
@@ -64,6 +65,8 @@ struct peer {
     struct peer_health health;
     struct heartbeats heartbeats;
     struct appends appends;
+    raft_index commit_sent;  /* the highest commit index that it has been sent */
+    uint64_t commit_sent_ms; /* when that last increased */
     struct standby standby;
     struct occupant occupant;
     struct peer_service service;
@@ -135,5 +138,8 @@ void peers_copy_leader_address(struct node_peers *peers, const struct node_conte
 /* The first configuration of a new cluster: initial-cluster, with the incarnations that were heard. */
 void peers_first_configuration(const struct node_peers *peers, const struct node_context *context,
                                struct cluster_id cluster, struct membership *ret);
+
+/* Records that a message to the peer lets it commit up to `index`. */
+void peer_note_commit_sent(struct peer *peer, raft_index index, uint64_t now_ms);
 
 #endif

@@ -116,20 +116,17 @@ static uint32_t message_timeout_ms(const struct node_context *context,
     return (is_vote ? VOTE_TIMEOUTS : 1) * context->options->election_timeout_ms;
 }
 
-enum rk_status transport_post_message(struct transport *transport, raft_node_id to,
+enum rk_status transport_post_message(struct transport *transport, struct outgoing request,
                                       const struct raft_message *message, struct rk_buf *body)
 {
     const bool is_append = message->type == RAFT_APPEND_REQUEST;
-    struct outgoing request = {
-        .type = OUTGOING_MESSAGE,
-        .peer = to,
-        .message_type = message->type,
-        .term = message->term,
-        .bytes = body->size,
-        .sent_us = is_append ? rk_monotonic_us() : 0,
-    };
     const uint32_t timeout_ms = message_timeout_ms(transport->context, message, body->size);
 
+    request.type = OUTGOING_MESSAGE;
+    request.message_type = message->type;
+    request.term = message->term;
+    request.bytes = body->size;
+    request.sent_us = is_append ? rk_monotonic_us() : 0;
     return transport_post(transport, &request, is_append ? LINK_BULK : LINK_CONTROL,
                           wire_path(message->type), body, timeout_ms);
 }

@@ -38,6 +38,7 @@ struct outgoing {
     uint64_t posted_ms;       /* the start of the iteration in which the request was made */
     uint32_t round;           /* OUTGOING_IDENTITY: the handshake round */
     uint64_t sequence;        /* OUTGOING_SNAPSHOT: the sequence number of the offer */
+    bool is_notice;           /* a heartbeat that is a commit notice (messages.h) */
     bool is_large;            /* OUTGOING_FORWARD: a batch of large writes */
     struct client_list items; /* the client requests that wait for the response */
     struct outgoing *previous;
@@ -75,8 +76,10 @@ RK_MUST_USE enum rk_status transport_post_to(struct transport *transport, struct
                                              const char *address, const char *path,
                                              struct rk_buf *body, uint32_t timeout_ms);
 
-/* transport_post() for a Raft message that is encoded in `body`. */
-RK_MUST_USE enum rk_status transport_post_message(struct transport *transport, raft_node_id to,
+/* transport_post() for a Raft message that is encoded in `body`. `request` needs only `peer` and
+ * `is_notice`. */
+RK_MUST_USE enum rk_status transport_post_message(struct transport *transport,
+                                                  struct outgoing request,
                                                   const struct raft_message *message,
                                                   struct rk_buf *body);
 

@@ -42,7 +42,7 @@ static void assert_sent(uint32_t count, uint64_t last_round)
 
 static void end_heartbeat(void)
 {
-    heartbeats_ended(&peer->heartbeats);
+    heartbeats_ended(&peer->heartbeats, &(struct outgoing){.is_notice = false});
     messages_resume(transport, peer);
 }
 
