@@ -269,11 +269,11 @@ static enum rk_status change(struct recovering *recovering)
     }
     status = high_water_vote(recovering->water, &store->hard_state);
     if (status == RK_OK) {
-        status = high_water_advance(recovering->water, store->bounds.last, store->bounds.last_chain,
-                                    rk_monotonic_ms());
+        status =
+            high_water_advance(recovering->water, store->bounds.last, store->bounds.last_chain);
     }
     if (status == RK_OK) {
-        status = high_water_flush(recovering->water, rk_monotonic_ms() + HIGH_WATER_LAG_MS);
+        status = high_water_flush(recovering->water, rk_monotonic_ms());
     }
     if (status != RK_OK) {
         return complaint_refuse(&recovering->complaint, status,

@@ -25,6 +25,7 @@
 #include "base/heap.h"
 #include "base/le.h"
 #include "storage/files.h"
+#include "storage/sync_thread.h"
 
 enum {
     COPIES_COUNT = 2,
@@ -39,6 +40,7 @@ static const uint8_t magic[4] = {'R', 'K', 'H', 'W'};
 
 struct high_water {
     int fd;
+    struct sync_thread *background; /* NULL: high_water_flush() waits for its sync */
     bool has_failed;
     bool is_waiting; /* the mark is not on disk yet */
     uint64_t incarnation;
@@ -95,20 +97,33 @@ static enum rk_status fail(struct high_water *water)
     return files_status(errno);
 }
 
-/* Writes the mark to the older copy. */
-static enum rk_status write_copy(struct high_water *water)
+enum rk_status high_water_status(const struct high_water *water)
+{
+    const int error = water->background == NULL ? 0 : sync_thread_error(water->background);
+
+    if (error != 0) {
+        return files_status(error);
+    }
+    return water->has_failed ? RK_IO : RK_OK;
+}
+
+/* Writes the mark to the older copy. The newer one must be durable first, or a power failure could tear both. */
+static enum rk_status write_unsynced(struct high_water *water)
 {
     uint8_t bytes[COPY_SIZE];
     const uint64_t generation = water->generation + 1;
     const off_t offset = (off_t)(generation % COPIES_COUNT) * COPY_DISTANCE;
 
-    if (water->has_failed) {
-        return RK_IO;
+    if (water->background != NULL) {
+        sync_thread_wait(water->background);
+    }
+    const enum rk_status status = high_water_status(water);
+    if (status != RK_OK) {
+        return status;
     }
     copy_encode(&(struct copy){generation, water->incarnation, water->mark}, bytes);
     errno = 0;
-    if (pwrite(water->fd, bytes, sizeof(bytes), offset) != (ssize_t)sizeof(bytes) ||
-        fdatasync(water->fd) != 0) {
+    if (pwrite(water->fd, bytes, sizeof(bytes), offset) != (ssize_t)sizeof(bytes)) {
         return fail(water);
     }
     water->generation = generation;
@@ -116,13 +131,20 @@ static enum rk_status write_copy(struct high_water *water)
     return RK_OK;
 }
 
+static enum rk_status write_copy(struct high_water *water)
+{
+    const enum rk_status status = write_unsynced(water);
+
+    return status == RK_OK && fdatasync(water->fd) != 0 ? fail(water) : status;
+}
+
 enum rk_status high_water_vote(struct high_water *water, const struct raft_hard_state *hard_state)
 {
     struct raft_hard_state *held = &water->mark.hard_state;
 
     RK_ASSERT(hard_state->term >= held->term);
-    if (water->has_failed) {
-        return RK_IO;
+    if (high_water_status(water) != RK_OK) {
+        return high_water_status(water);
     }
     if (hard_state->term == held->term) {
         RK_ASSERT(held->vote == 0 || hard_state->vote == held->vote);
@@ -136,15 +158,16 @@ enum rk_status high_water_vote(struct high_water *water, const struct raft_hard_
 }
 
 enum rk_status high_water_advance(struct high_water *water, struct raft_entry_id last,
-                                  uint64_t chain, uint64_t now_ms)
+                                  uint64_t chain)
 {
-    if (water->has_failed) {
-        return RK_IO;
+    struct high_water_mark *mark = &water->mark;
+
+    if (mark->last.index != last.index || mark->last.term != last.term || mark->chain != chain) {
+        mark->last = last;
+        mark->chain = chain;
+        water->is_waiting = true;
     }
-    water->mark.last = last;
-    water->mark.chain = chain;
-    water->is_waiting = true;
-    return now_ms >= high_water_deadline_ms(water) ? high_water_flush(water, now_ms) : RK_OK;
+    return high_water_status(water);
 }
 
 enum rk_status high_water_raise(struct high_water *water, struct raft_entry_id last, uint64_t chain)
@@ -164,17 +187,29 @@ uint64_t high_water_deadline_ms(const struct high_water *water)
 
 enum rk_status high_water_flush(struct high_water *water, uint64_t now_ms)
 {
-    if (water->has_failed) {
-        return RK_IO;
-    }
     if (!water->is_waiting) {
-        return RK_OK;
+        return high_water_status(water);
     }
-    const enum rk_status status = write_copy(water);
+    water->written_ms = now_ms;
+    if (water->background == NULL) {
+        return write_copy(water);
+    }
+    const enum rk_status status = write_unsynced(water);
     if (status == RK_OK) {
-        water->written_ms = now_ms;
+        sync_thread_begin(water->background);
     }
     return status;
+}
+
+void high_water_sync_in_background(struct high_water *water)
+{
+    RK_ASSERT(water->background == NULL);
+    water->background = sync_thread_start(water->fd);
+}
+
+uint64_t high_water_busy_since_ms(const struct high_water *water)
+{
+    return water->background == NULL ? 0 : sync_thread_busy_since_ms(water->background);
 }
 
 const struct high_water_mark *high_water_mark(const struct high_water *water)
@@ -313,6 +348,7 @@ void high_water_close(struct high_water *water)
     if (water == NULL) {
         return;
     }
+    sync_thread_stop(water->background);
     if (water->fd >= 0) {
         (void)close(water->fd);
     }

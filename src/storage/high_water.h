@@ -4,7 +4,8 @@
  * valid but shorter log that lacks acknowledged entries. A node whose log ends before the mark must not
  * vote or campaign until a leader has resent them. The mark also preserves a vote that the database lost.
  *
- * The mark lags the durable log by at most HIGH_WATER_LAG_MS; losses within that window are not detected.
+ * The mark is flushed within HIGH_WATER_LAG_MS of a write to the log, and is durable one sync later. Losses within
+ * that window are not detected.
  * The term and vote are durable here before a response is sent. The mark must never be ahead of the log,
  * so update it after log_store_write().
  *
@@ -43,14 +44,13 @@ RK_MUST_USE enum rk_status high_water_open(const char *path, uint64_t incarnatio
 const struct high_water_mark *high_water_mark(const struct high_water *water);
 
 /* Immediately persists the term and vote in both copies, if they changed.
- * Errors: RK_IO, RK_FULL. The process must then stop, and all later calls return RK_IO. */
+ * Errors: RK_IO, RK_FULL. The process must then stop, and all later calls fail. */
 RK_MUST_USE enum rk_status high_water_vote(struct high_water *water,
                                            const struct raft_hard_state *hard_state);
 
-/* Records that the durable log ends at `last`. Within HIGH_WATER_LAG_MS of the previous write, the update
- * is deferred to high_water_flush(). `now_ms` is monotonic. Errors: as above. */
+/* Records that the durable log ends at `last`. The update waits for high_water_flush(). Errors: as above. */
 RK_MUST_USE enum rk_status high_water_advance(struct high_water *water, struct raft_entry_id last,
-                                              uint64_t chain, uint64_t now_ms);
+                                              uint64_t chain);
 
 /* Durably raises both copies to at least `last`, before data up to there is discarded. Errors: as above. */
 RK_MUST_USE enum rk_status high_water_raise(struct high_water *water, struct raft_entry_id last,
@@ -59,8 +59,18 @@ RK_MUST_USE enum rk_status high_water_raise(struct high_water *water, struct raf
 /* Returns when high_water_flush() is due, or UINT64_MAX if no update is pending. */
 uint64_t high_water_deadline_ms(const struct high_water *water);
 
-/* Writes the pending update. Errors: as above. */
+/* Writes and syncs the pending update. `now_ms` is monotonic. Errors: as above. */
 RK_MUST_USE enum rk_status high_water_flush(struct high_water *water, uint64_t now_ms);
+
+/* From now on, high_water_flush() leaves its sync to a thread, so that the log can be written meanwhile. The next
+ * write to the file waits for that sync, which bounds the lag. So does high_water_close(). */
+void high_water_sync_in_background(struct high_water *water);
+
+/* Reports whether a write or sync has failed, without waiting for the sync in flight. Errors: as above. */
+RK_MUST_USE enum rk_status high_water_status(const struct high_water *water);
+
+/* The rk_monotonic_ms() at which the background sync began; 0: none is in flight. Thread: any. */
+uint64_t high_water_busy_since_ms(const struct high_water *water);
 
 void high_water_close(struct high_water *water); /* does not flush; NULL is allowed */
 

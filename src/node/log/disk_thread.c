@@ -27,15 +27,31 @@ static void give_back(struct disk_thread *disk, struct disk_job *const *jobs, ui
     RK_ASSERT(status == RK_OK); /* as large as what can be under way */
 }
 
-/* Does the jobs in order; what is done comes back before the next is begun. */
-static void run_batch(struct disk_thread *disk, struct disk_job *const *jobs, uint32_t count)
+/* A free-space check between two writes would give each its own sync. On a slow disk, every batch has such a check. */
+static void join_writes(struct disk_job **jobs, uint32_t count)
+{
+    for (uint32_t i = 1; i + 1 < count; i++) {
+        struct disk_job *job = jobs[i];
+        if (job->type == DISK_SPACE && jobs[i - 1]->type == DISK_WRITE &&
+            jobs[i + 1]->type == DISK_WRITE) {
+            jobs[i] = jobs[i + 1];
+            jobs[i + 1] = job;
+        }
+    }
+}
+
+/* Returns each result before it flushes the high-water mark or begins the next job. */
+static void run_batch(struct disk_thread *disk, struct disk_job **jobs, uint32_t count)
 {
     uint32_t done = 0;
 
+    join_writes(jobs, count);
     while (done < count) {
         const uint32_t run = disk_work_run(&disk->work, jobs + done, count - done);
         give_back(disk, jobs + done, run);
         done += run;
+        atomic_store(&disk->busy_since_ms, rk_monotonic_ms()); /* a slow disk is not a hung one */
+        disk_work_flush(&disk->work, false);
     }
 }
 
@@ -66,7 +82,7 @@ static void *disk_main(void *context)
             atomic_store(&disk->busy_since_ms, 0);
             rk_meter_rest(disk->work.meter, rk_monotonic_us());
         }
-        /* The high-water mark is synced between batches, and a disk can hang there too. */
+        /* The high-water mark is also flushed between batches, and a disk can hang there too. */
         if (disk_work_deadline_ms(&disk->work) != UINT64_MAX) {
             atomic_store(&disk->busy_since_ms, rk_monotonic_ms());
             disk_work_flush(&disk->work, false);
@@ -86,6 +102,9 @@ struct disk_thread *disk_thread_start(struct log_store *store, struct high_water
     disk->work = (struct disk_work){.store = store, .water = water, .dir = dir, .meter = meter};
     disk->jobs = rk_queue_new(DISK_JOBS_MAX, sizeof(struct disk_job *));
     disk->results = rk_queue_new(DISK_JOBS_MAX, sizeof(struct disk_job *));
+    if (water != NULL) {
+        high_water_sync_in_background(water);
+    }
     rk_thread_need(&disk->thread, "rk-disk", disk_main, disk);
     return disk;
 }
@@ -130,5 +149,9 @@ struct rk_queue *disk_results(struct disk_thread *disk)
 
 uint64_t disk_busy_since_ms(const struct disk_thread *disk)
 {
-    return atomic_load(&disk->busy_since_ms);
+    const uint64_t log_ms = atomic_load(&disk->busy_since_ms);
+    const uint64_t mark_ms =
+        disk->work.water == NULL ? 0 : high_water_busy_since_ms(disk->work.water);
+
+    return mark_ms != 0 && (log_ms == 0 || mark_ms < log_ms) ? mark_ms : log_ms;
 }

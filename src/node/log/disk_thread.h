@@ -3,7 +3,7 @@
  *
  * Jobs run in the order of submission, and consecutive writes share one transaction and one fsync (group
  * commit). Finished jobs return through the results queue. After the first storage error, every job fails
- * with that error without running.
+ * with that error without running. As an exception to the order, writes may overtake a DISK_SPACE.
  *
  * Thread: the node thread submits jobs and takes their results. */
 #ifndef RK_NODE_LOG_DISK_THREAD_H
@@ -20,7 +20,7 @@ struct disk_thread;
 
 /* Takes over `store` and `water`, and borrows `dir` and `meter`. With a memory store, `dir` and `water` are
  * NULL. A write completes only when its term and vote are also in the high-water mark; its last entry is
- * recorded there within HIGH_WATER_LAG_MS. */
+ * recorded there afterwards (storage/high_water.h). */
 struct disk_thread *disk_thread_start(struct log_store *store, struct high_water *water,
                                       struct data_dir *dir, struct rk_meter *meter);
 

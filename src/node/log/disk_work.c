@@ -28,7 +28,7 @@ static enum rk_status note_high_water(struct disk_work *work)
     if (!high_water_is_reached(high_water_mark(work->water), bounds->last)) {
         return RK_OK;
     }
-    return high_water_advance(work->water, bounds->last, bounds->last_chain, rk_monotonic_ms());
+    return high_water_advance(work->water, bounds->last, bounds->last_chain);
 }
 
 /* Nothing that the next start would not find may be reported as durable. */
@@ -240,6 +240,9 @@ uint32_t disk_work_run(struct disk_work *work, struct disk_job *const *jobs, uin
 
 void disk_work_maintain(struct disk_work *work)
 {
+    if (work->failed == RK_OK && work->water != NULL) {
+        work->failed = high_water_status(work->water);
+    }
     if (work->failed == RK_OK) {
         work->failed = log_store_maintain(work->store);
     }

@@ -2,7 +2,9 @@
  * 51). */
 #include <errno.h>
 #include <fcntl.h>
+#include <sched.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -25,6 +27,9 @@ static uint32_t operations;
 static uint32_t syncs;
 static uint32_t fail_at;
 static int fail_errno;
+static _Atomic bool is_sync_held;
+static _Atomic uint32_t unsynced_writes;
+static uint32_t unsynced_writes_max;
 
 static bool fails_now(void)
 {
@@ -38,11 +43,18 @@ static bool fails_now(void)
 
 ssize_t __wrap_pwrite(int fd, const void *data, size_t size, off_t offset)
 {
+    if (++unsynced_writes > unsynced_writes_max) {
+        unsynced_writes_max = unsynced_writes;
+    }
     return fails_now() ? -1 : __real_pwrite(fd, data, size, offset);
 }
 
 int __wrap_fdatasync(int fd)
 {
+    while (is_sync_held) {
+        (void)sched_yield();
+    }
+    unsynced_writes = 0;
     syncs++;
     return fails_now() ? -1 : __real_fdatasync(fd);
 }
@@ -51,6 +63,8 @@ static void fail_operation(uint32_t number, int error)
 {
     operations = 0;
     syncs = 0;
+    unsynced_writes = 0;
+    unsynced_writes_max = 0;
     fail_at = number;
     fail_errno = error;
 }
@@ -94,10 +108,13 @@ static void reopen(void)
     must_open();
 }
 
+/* Also flushes the mark if that is due, as the disk thread does. */
 static enum rk_status advance(raft_index index, uint64_t now_ms)
 {
     const struct raft_entry_id last = {.term = 3, .index = index};
-    return high_water_advance(water, last, 1000 + index, now_ms);
+    const enum rk_status status = high_water_advance(water, last, 1000 + index);
+
+    return now_ms >= high_water_deadline_ms(water) ? high_water_flush(water, now_ms) : status;
 }
 
 static enum rk_status vote(raft_term term, raft_node_id node)
@@ -243,6 +260,72 @@ START_TEST(raised_mark_is_durable_at_once_in_both_copies)
     expect_last(9);
     ck_assert_int_eq(high_water_raise(water, (struct raft_entry_id){3, 8}, 1008), RK_OK);
     expect_last(9);
+}
+END_TEST
+
+START_TEST(advance_does_not_touch_the_disk)
+{
+    must_open();
+    fail_operation(0, 0);
+    ck_assert_int_eq(high_water_advance(water, (struct raft_entry_id){3, 1}, 1001), RK_OK);
+    ck_assert_uint_eq(operations, 0);
+}
+END_TEST
+
+START_TEST(unchanged_mark_is_not_written_again)
+{
+    must_open();
+    fail_operation(0, 0);
+    ck_assert_int_eq(advance(1, 1000), RK_OK);
+    ck_assert_int_eq(advance(1, 2000), RK_OK);
+    ck_assert_uint_eq(syncs, 1);
+}
+END_TEST
+
+START_TEST(background_flush_returns_before_its_sync)
+{
+    must_open();
+    high_water_sync_in_background(water);
+    fail_operation(0, 0);
+    is_sync_held = true;
+    ck_assert_int_eq(advance(1, 1000), RK_OK);
+    ck_assert_int_eq(vote(0, 0), RK_OK); /* unchanged, as in most writes */
+    ck_assert_int_eq(advance(2, 1001), RK_OK);
+    ck_assert_uint_ne(high_water_busy_since_ms(water), 0);
+    is_sync_held = false;
+    reopen();
+    ck_assert_uint_eq(syncs, 1);
+    expect_last(1);
+}
+END_TEST
+
+/* A power failure could tear both. */
+START_TEST(both_copies_are_never_unsynced_together)
+{
+    must_open();
+    high_water_sync_in_background(water);
+    fail_operation(0, 0);
+    for (uint64_t i = 1; i <= 10; i++) {
+        ck_assert_int_eq(advance(2 * i, 1000 * i), RK_OK);
+        ck_assert_int_eq(advance(2 * i + 1, 1000 * i + 500), RK_OK);
+        ck_assert_int_eq(vote(i, 9), RK_OK);
+        ck_assert_uint_eq(syncs, 4 * i);
+    }
+    ck_assert_uint_eq(unsynced_writes_max, 1);
+}
+END_TEST
+
+START_TEST(failed_background_sync_fails_all_later_calls)
+{
+    must_open();
+    high_water_sync_in_background(water);
+    fail_operation(2, EIO);
+    ck_assert_int_eq(advance(1, 1000), RK_OK);
+    ck_assert_int_eq(vote(5, 9), RK_IO);
+    ck_assert_int_eq(vote(5, 9), RK_IO);
+    ck_assert_int_eq(high_water_status(water), RK_IO);
+    ck_assert_int_eq(advance(2, 1001), RK_IO);
+    ck_assert_uint_eq(operations, 2);
 }
 END_TEST
 
@@ -496,6 +579,11 @@ static void add_marks(TCase *tcase)
     tcase_add_test(tcase, vote_follows_a_term_without_one);
     tcase_add_test(tcase, last_entry_is_written_after_the_lag_and_not_before);
     tcase_add_loop_test(tcase, raised_mark_is_durable_at_once_in_both_copies, 0, 2);
+    tcase_add_test(tcase, advance_does_not_touch_the_disk);
+    tcase_add_test(tcase, unchanged_mark_is_not_written_again);
+    tcase_add_test(tcase, background_flush_returns_before_its_sync);
+    tcase_add_test(tcase, both_copies_are_never_unsynced_together);
+    tcase_add_test(tcase, failed_background_sync_fails_all_later_calls);
     tcase_add_test(tcase, flush_writes_what_waits);
     tcase_add_test(tcase, vote_and_mark_do_not_lose_each_other);
     tcase_add_test(tcase, log_reaches_its_mark_by_term_then_index);

@@ -162,7 +162,7 @@ static void set_up_loss(void)
     work = (struct disk_work){.store = log_store_mem_new(&options)};
     open_water();
     const struct raft_entry_id last = {.term = 1, .index = LOST_INDEX};
-    ck_assert_int_eq(high_water_advance(work.water, last, 1, 0), RK_OK);
+    ck_assert_int_eq(high_water_advance(work.water, last, 1), RK_OK);
     ck_assert_int_eq(high_water_flush(work.water, 0), RK_OK);
 }
 
