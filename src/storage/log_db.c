@@ -351,6 +351,12 @@ static enum rk_status check_format(const struct complaint *complaint, sqlite3 *d
     return status;
 }
 
+int log_db_sync_commits(sqlite3 *db, bool is_on)
+{
+    return sqlite3_exec(db, is_on ? "PRAGMA synchronous = FULL" : "PRAGMA synchronous = NORMAL",
+                        NULL, NULL, NULL);
+}
+
 int log_db_set_format(sqlite3 *db, enum log_db_format format)
 {
     char sql[32];

@@ -69,6 +69,10 @@ RK_MUST_USE enum rk_status log_db_setup(const struct complaint *complaint, sqlit
 /* Moves the whole WAL into the database. Errors: RK_IO, RK_FULL, RK_CORRUPT. */
 RK_MUST_USE enum rk_status log_db_checkpoint(const struct complaint *complaint, sqlite3 *db);
 
+/* Turns the sync of each commit off or on again, outside a transaction. Checkpoints always sync, so a crash can undo
+ * unsynced commits but cannot corrupt the database. Returns SQLite's code. */
+int log_db_sync_commits(sqlite3 *db, bool is_on);
+
 /* Changes the format version (log_rows.h) in the current transaction. Returns SQLite's code. */
 int log_db_set_format(sqlite3 *db, enum log_db_format format);
 

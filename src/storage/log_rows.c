@@ -12,6 +12,7 @@ enum statement {
     STATEMENT_COPY_START,
     STATEMENT_DELETE,
     STATEMENT_CUT_START,
+    STATEMENT_SIZES,
 };
 
 /* With the default conflict clause, SQLite would copy each page that a multi-row statement changes, in order to undo
@@ -30,6 +31,7 @@ static const char *const statement_sql[LOG_ROWS_STATEMENTS_COUNT] = {
     [STATEMENT_COPY_START] = "INSERT OR IGNORE INTO log(idx, frame) VALUES(?1, ?2)",
     [STATEMENT_DELETE] = "DELETE FROM log WHERE idx >= ?1",
     [STATEMENT_CUT_START] = "UPDATE log SET frame = ?2 WHERE idx = ?1",
+    [STATEMENT_SIZES] = "SELECT idx, length(frame) FROM log WHERE idx > ?1 ORDER BY idx",
 };
 
 int log_rows_open(struct log_rows *rows, sqlite3 *db)
@@ -221,6 +223,20 @@ enum rk_status log_rows_read(struct log_rows *rows, raft_index first, raft_index
         *ret_last = index;
     }
     return status;
+}
+
+int log_rows_count_oldest(struct log_rows *rows, raft_index base, uint64_t bytes, uint64_t *ret)
+{
+    sqlite3_stmt *select = rows->statements[STATEMENT_SIZES];
+    uint64_t sum = 0;
+
+    *ret = 0;
+    log_db_bind_u64(select, 1, base);
+    while (sum < bytes && sqlite3_step(select) == SQLITE_ROW) {
+        *ret = (raft_index)sqlite3_column_int64(select, 0) - base;
+        sum += (uint64_t)sqlite3_column_int64(select, 1);
+    }
+    return sqlite3_reset(select); /* repeats the error of the last step */
 }
 
 int log_rows_last_index(struct log_rows *rows, raft_index key, raft_index *ret)

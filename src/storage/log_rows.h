@@ -20,7 +20,7 @@
 enum {
     LOG_ROW_ENTRIES_MAX = 64,
     LOG_ROW_SIZE_MAX = 64 << 10, /* a larger entry has a row of its own */
-    LOG_ROWS_STATEMENTS_COUNT = 7,
+    LOG_ROWS_STATEMENTS_COUNT = 8,
 };
 
 struct log_rows {
@@ -49,6 +49,9 @@ int log_rows_truncate(struct log_rows *rows, raft_index from);
 
 /* Removes the entries up to `base` that compaction has left in the first row. */
 int log_rows_trim(struct log_rows *rows, raft_index base);
+
+/* Counts the entries after `base` in the fewest rows that hold `bytes`, without reading their frames. */
+int log_rows_count_oldest(struct log_rows *rows, raft_index base, uint64_t bytes, uint64_t *ret);
 
 /* Finds the index that the last frame of the row `key` has, even if the key disagrees. 0: a frame is corrupt. */
 int log_rows_last_index(struct log_rows *rows, raft_index key, raft_index *ret);

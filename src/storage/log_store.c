@@ -6,6 +6,7 @@
 #include "base/frame.h"
 #include "base/heap.h"
 #include "base/limits.h"
+#include "base/min.h"
 
 /* One read of a scan: large enough that the statement's start costs nothing, small enough that
  * memory stays flat whatever the length of the log. */
@@ -307,6 +308,18 @@ enum rk_status log_store_read(struct log_store *store, raft_index first, raft_in
 
 /* ---- snapshots and what they replace ---- */
 
+enum rk_status log_store_count_oldest(struct log_store *store, uint64_t bytes, uint32_t *ret)
+{
+    uint64_t count = 0;
+
+    if (store->has_failed) {
+        return RK_IO;
+    }
+    const enum rk_status status = store->ops->count_oldest(store, bytes, &count);
+    *ret = (uint32_t)rk_min_u64(rk_max_u64(count, 1), UINT32_MAX);
+    return settle(store, status);
+}
+
 enum rk_status log_store_compact(struct log_store *store, raft_index index, uint32_t entries_max,
                                  bool *ret_is_more)
 {
@@ -328,7 +341,7 @@ enum rk_status log_store_compact(struct log_store *store, raft_index index, uint
     enum rk_status status =
         walk_from_store(store, is_more ? bounds->base.index + entries_max : index, &base);
     if (status == RK_OK) {
-        status = store->ops->compact(store, base.id, base.chain, !store->is_compacting);
+        status = store->ops->compact(store, base.id, base.chain, !is_more);
     }
     if (status != RK_OK) {
         store->has_failed = true;

@@ -63,8 +63,8 @@ struct log_store_ops {
     enum rk_status (*read)(struct log_store *store, raft_index first, raft_index last,
                            size_t bytes_max, struct rk_buf *buf, raft_index *ret_last);
     enum rk_status (*compact)(struct log_store *store, struct raft_entry_id base,
-                              uint64_t base_chain,
-                              bool is_first /* first step of this compaction */);
+                              uint64_t base_chain, bool is_last /* last step of this compaction */);
+    enum rk_status (*count_oldest)(struct log_store *store, uint64_t bytes, uint64_t *ret);
     enum rk_status (*add_snapshot)(struct log_store *store, const struct log_snapshot *snapshot);
     enum rk_status (*remove_snapshot)(struct log_store *store, raft_index index);
     /* Deletes all entries; base becomes {0, 0}. */
@@ -91,7 +91,9 @@ struct log_store {
     /* The caller sets this to the cluster's feature level. The store's format stays readable for every version of
      * RaftKV that could still join the cluster. */
     uint32_t feature_level;
-    bool should_shrink; /* set by the caller: log_store_maintain() keeps no freed space for reuse */
+    /* Set by the caller. Unless it is 0, log_store_maintain() keeps no freed space for reuse, and returns up to this
+     * much in each call. It needs as much free space to do so. */
+    uint32_t shrink_bytes;
 };
 
 /* Applies `writes` in order, in one transaction with one fsync. After RK_OK they survive any crash. Entry
@@ -113,9 +115,14 @@ RK_MUST_USE enum rk_status log_store_read(struct log_store *store, raft_index fi
                                           raft_index last, size_t bytes_max, struct rk_buf *buf,
                                           raft_index *ret_last);
 
+/* Returns about how many of the oldest entries it takes to reach `bytes`, and at least 1. Errors: RK_IO, RK_CORRUPT. */
+RK_MUST_USE enum rk_status log_store_count_oldest(struct log_store *store, uint64_t bytes,
+                                                  uint32_t *ret);
+
 /* Deletes up to `entries_max` of the oldest entries, no further than `index`, in one transaction, and
  * advances the base. A recorded snapshot must cover `index` (asserted). *ret_is_more reports that entries
- * up to `index` remain. Errors: as for a write. */
+ * up to `index` remain. Such a step is not synced, so a crash may undo it until the next durable change.
+ * Errors: as for a write. */
 RK_MUST_USE enum rk_status log_store_compact(struct log_store *store, raft_index index,
                                              uint32_t entries_max, bool *ret_is_more);
 

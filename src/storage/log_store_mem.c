@@ -130,13 +130,25 @@ static enum rk_status mem_read(struct log_store *store, raft_index first, raft_i
 }
 
 static enum rk_status mem_compact(struct log_store *store, struct raft_entry_id base,
-                                  uint64_t base_chain, bool is_first)
+                                  uint64_t base_chain, bool is_last)
 {
     struct log_store_mem *mem = mem_of(store);
 
-    (void)is_first;
+    (void)is_last;
     RK_ASSERT(base_chain != 0); /* log_store.c keeps it */
     frames_cut_front(mem, base.index - mem->base_index);
+    return RK_OK;
+}
+
+static enum rk_status mem_count_oldest(struct log_store *store, uint64_t bytes, uint64_t *ret)
+{
+    const struct log_store_mem *mem = mem_of(store);
+    uint64_t count = 0;
+
+    for (uint64_t sum = 0; sum < bytes && count < mem->frames_count; count++) {
+        sum += mem->frames[count].size;
+    }
+    *ret = count;
     return RK_OK;
 }
 
@@ -197,6 +209,7 @@ static const struct log_store_ops mem_ops = {
     .write = mem_write,
     .read = mem_read,
     .compact = mem_compact,
+    .count_oldest = mem_count_oldest,
     .add_snapshot = mem_add_snapshot,
     .remove_snapshot = mem_remove_snapshot,
     .forget = mem_forget,

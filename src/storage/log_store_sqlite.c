@@ -47,7 +47,6 @@ enum statement {
     STATEMENT_BASE,
     STATEMENT_PAGES,
     STATEMENT_FREE_PAGES,
-    STATEMENT_SHRINK,
     STATEMENT_COUNT,
 };
 
@@ -61,7 +60,6 @@ static const char *const statement_sql[STATEMENT_COUNT] = {
     [STATEMENT_BASE] = "UPDATE meta SET value = ?1, checksum = ?2 WHERE key = 'base'",
     [STATEMENT_PAGES] = "PRAGMA page_count",
     [STATEMENT_FREE_PAGES] = "PRAGMA freelist_count",
-    [STATEMENT_SHRINK] = "PRAGMA incremental_vacuum(256)",
 };
 
 struct log_store_sqlite {
@@ -198,12 +196,15 @@ static int count_pages(struct log_store_sqlite *self, uint64_t *ret_all, uint64_
 }
 
 static enum rk_status sqlite_compact(struct log_store *store, struct raft_entry_id base,
-                                     uint64_t base_chain, bool is_first)
+                                     uint64_t base_chain, bool is_last)
 {
     struct log_store_sqlite *self = sqlite_of(store);
     uint64_t pages = 0;
-    int code = is_first ? count_pages(self, &pages, &self->pages_needed) : SQLITE_OK;
+    int code = store->is_compacting ? SQLITE_OK : count_pages(self, &pages, &self->pages_needed);
 
+    if (code == SQLITE_OK) {
+        code = log_db_sync_commits(self->db, is_last);
+    }
     if (code == SQLITE_OK) {
         code = log_db_run(self->statements[STATEMENT_BEGIN]);
     }
@@ -217,7 +218,13 @@ static enum rk_status sqlite_compact(struct log_store *store, struct raft_entry_
     if (code == SQLITE_OK) {
         code = log_db_run(self->statements[STATEMENT_COMMIT]);
     }
-    return log_db_status(code);
+    return log_db_status(code == SQLITE_OK ? log_db_sync_commits(self->db, true) : code);
+}
+
+static enum rk_status sqlite_count_oldest(struct log_store *store, uint64_t bytes, uint64_t *ret)
+{
+    return log_db_status(
+        log_rows_count_oldest(&sqlite_of(store)->rows, store->bounds.base.index, bytes, ret));
 }
 
 static enum rk_status sqlite_add_snapshot(struct log_store *store,
@@ -248,6 +255,21 @@ static enum rk_status sqlite_forget(struct log_store *store)
     return log_db_status(code);
 }
 
+/* Needs no sync of its own, because the file shrinks only at a checkpoint. */
+static int drop_free_pages(struct log_store_sqlite *self, uint32_t bytes)
+{
+    char sql[48];
+    int code = log_db_sync_commits(self->db, false);
+
+    RK_ASSERT(bytes >= LOG_DB_PAGE_SIZE); /* 0 pages would mean all */
+    (void)snprintf(sql, sizeof(sql), "PRAGMA incremental_vacuum(%" PRIu32 ")",
+                   bytes / LOG_DB_PAGE_SIZE);
+    if (code == SQLITE_OK) {
+        code = sqlite3_exec(self->db, sql, NULL, NULL, NULL);
+    }
+    return code == SQLITE_OK ? log_db_sync_commits(self->db, true) : code;
+}
+
 /* What compaction leaves free is used again by the entries to come, so that a log in its usual
  * rhythm keeps its file. Only what exceeds twice the need of that rhythm, after a burst of
  * large values, goes back to the file system, 1 MiB at a time. */
@@ -264,12 +286,7 @@ static int shrink(struct log_store_sqlite *self)
         self->pages_needed = 0; /* SQLite parses these pragmas again each time that they run */
         return code;
     }
-    sqlite3_stmt *statement = self->statements[STATEMENT_SHRINK];
-    do {
-        code = sqlite3_step(statement); /* a row for each page, in some versions */
-    } while (code == SQLITE_ROW);
-    const int reset_code = sqlite3_reset(statement);
-    return code == SQLITE_DONE ? reset_code : code;
+    return drop_free_pages(self, 1 << 20);
 }
 
 /* ---- checkpoints ---- */
@@ -293,8 +310,10 @@ static int shrink_urgently(struct log_store_sqlite *self)
     if (code != SQLITE_OK || unused < 64) {
         return code;
     }
-    code = sqlite3_exec(self->db, "PRAGMA incremental_vacuum(64); PRAGMA wal_checkpoint(TRUNCATE)",
-                        NULL, NULL, NULL);
+    code = drop_free_pages(self, self->base.shrink_bytes);
+    if (code == SQLITE_OK) {
+        code = sqlite3_wal_checkpoint_v2(self->db, NULL, SQLITE_CHECKPOINT_TRUNCATE, NULL, NULL);
+    }
     self->wal_bytes = 0;
     return code;
 }
@@ -305,7 +324,7 @@ static enum rk_status sqlite_maintain(struct log_store *store)
     int in_wal = 0;
     int folded_in = 0;
 
-    const int shrink_code = store->should_shrink ? shrink_urgently(self) : shrink(self);
+    const int shrink_code = store->shrink_bytes > 0 ? shrink_urgently(self) : shrink(self);
     if (shrink_code != SQLITE_OK) {
         return log_db_status(shrink_code);
     }
@@ -612,6 +631,7 @@ static const struct log_store_ops sqlite_ops = {
     .write = sqlite_write,
     .read = sqlite_read,
     .compact = sqlite_compact,
+    .count_oldest = sqlite_count_oldest,
     .add_snapshot = sqlite_add_snapshot,
     .remove_snapshot = sqlite_remove_snapshot,
     .forget = sqlite_forget,

@@ -32,7 +32,7 @@ enum {
     VALUE_SIZE = 256,
     BATCH = 50,
     READ_EVERY = 8, /* transactions */
-    SLICE = 256,
+    SLICE_BYTES = 256 << 10,
     PATH_SIZE = 4096,
     WAL_SIZE_MAX = 8 << 20, /* four times what a checkpoint waits for */
 };
@@ -242,7 +242,7 @@ static void compact(struct bench *bench, raft_index base)
     while (is_more) {
         struct disk_job *job = disk_job_new(DISK_COMPACT);
         job->last = base;
-        job->entries_max = SLICE;
+        job->bytes_max = SLICE_BYTES;
         run_disk(bench, job);
         is_more = job->is_more;
         disk_job_free(job);

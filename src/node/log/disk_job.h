@@ -58,8 +58,7 @@ struct disk_job {
     raft_index forgotten[LOG_SNAPSHOTS_MAX];
     uint32_t forgotten_count;
 
-    /* DISK_COMPACT: deletes at most `entries_max` entries up to `last`, and returns the log's new base. */
-    uint32_t entries_max;
+    /* DISK_COMPACT: deletes about `bytes_max` of the entries up to `last`, and returns the log's new base. */
     bool is_more;
     struct raft_entry_id base;
     uint64_t base_chain;

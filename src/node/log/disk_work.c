@@ -7,9 +7,13 @@
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/limits.h"
+#include "base/min.h"
 #include "storage/snap_file.h"
 
-enum { SHRINK_ROOM_MIN = 1 << 20 }; /* shrinking the database writes to it first */
+enum {
+    SHRINK_ROOM_MIN = 1 << 20,  /* shrinking the database writes to it first */
+    SHRINK_BYTES_MAX = 2 << 20, /* in one step, which takes several syncs */
+};
 
 /* After the store, so that the mark never promises more than the log holds; before the jobs are
  * reported, so that a vote is in both when its answer leaves. A log that has lost its end leaves the
@@ -116,7 +120,9 @@ static enum rk_status run_space(struct disk_work *work, struct disk_job *job)
     }
     look_at_snapshots(work, job);
     const enum rk_status status = data_dir_space(work->dir, job->reserved_bytes, &job->space);
-    work->store->should_shrink = job->space.is_tight && job->space.free_bytes >= SHRINK_ROOM_MIN;
+    const bool should_shrink = job->space.is_tight && job->space.free_bytes >= SHRINK_ROOM_MIN;
+    work->store->shrink_bytes =
+        should_shrink ? (uint32_t)rk_min_u64(job->space.free_bytes / 4, SHRINK_BYTES_MAX) : 0;
     return status;
 }
 
@@ -178,9 +184,12 @@ static enum rk_status run_snapshot(struct disk_work *work, struct disk_job *job)
 
 static enum rk_status run_compact(struct disk_work *work, struct disk_job *job)
 {
-    const enum rk_status status =
-        log_store_compact(work->store, job->last, job->entries_max, &job->is_more);
+    uint32_t count = 0;
+    enum rk_status status = log_store_count_oldest(work->store, job->bytes_max, &count);
 
+    if (status == RK_OK) {
+        status = log_store_compact(work->store, job->last, count, &job->is_more);
+    }
     job->base = work->store->bounds.base;
     job->base_chain = work->store->bounds.base_chain;
     return status;

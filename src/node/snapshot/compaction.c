@@ -9,13 +9,6 @@ enum {
     /* With a short snapshot interval, eight intervals pass during one transfer. The transfer would
      * then be abandoned and restarted forever. */
     LAG_ENTRIES_MIN = 200000,
-
-    /* The pause after a slice, as a multiple of the slice's duration. Without pauses every write
-     * waited for a slice, and throughput fell from 16,000 to 2,000 writes per second. */
-    PAUSE_FACTOR = 2,
-    SLICE_ENTRIES_MIN = 8,
-    SLICE_ENTRIES_FIRST = 256,
-    URGENT_SLICES_PER_TIMEOUT = 10, /* an urgent slice takes 1/10 of the election timeout */
 };
 
 uint64_t compaction_lag_max(const struct snapshot_env *env)
@@ -33,7 +26,6 @@ uint64_t compaction_lag_max(const struct snapshot_env *env)
 void compaction_open(struct compaction *compaction, const struct log_bounds *bounds)
 {
     compaction->wanted = bounds->base.index;
-    compaction->slice_entries = SLICE_ENTRIES_FIRST;
 }
 
 /* -- the new base of the log -- */
@@ -74,8 +66,6 @@ void compaction_set_urgency(struct compaction *compaction, enum compaction_urgen
                             raft_index index)
 {
     if (compaction->urgency == COMPACTION_ROUTINE) {
-        /* Overwriting entries is much slower than deleting them, so the last slice is no guide. */
-        compaction->slice_entries = SLICE_ENTRIES_MIN;
         compaction->notify_ms = 0;
     }
     compaction->urgency = urgency;
@@ -106,10 +96,32 @@ static bool is_slice_wanted(const struct compaction *compaction)
     return !compaction->is_busy && env->log->base.id.index < env->context->view.base.index;
 }
 
+/* On a tight disk, a step of shrinking the database follows each slice, and takes several syncs. */
+static uint64_t scale(const struct compaction *compaction)
+{
+    return compaction->urgency != COMPACTION_ROUTINE || compaction->env->log->space.is_tight
+               ? COMPACTION_URGENT_FACTOR
+               : 1;
+}
+
+/* A slice deletes more than the log has gained since the previous one, however long that took. The freed pages may pass
+ * through the WAL, so they must fit on the disk. */
+static uint64_t slice_bytes(const struct compaction *compaction)
+{
+    const struct node_log *log = compaction->env->log;
+    const uint64_t gained = log->applied_bytes - compaction->applied_bytes;
+    const uint64_t bytes = (scale(compaction) * COMPACTION_SLICE_BYTES) + (2 * gained);
+
+    return log->is_space_known ? rk_min_u64(bytes, log->space.free_bytes / 4) : bytes;
+}
+
 void compaction_turn(struct compaction *compaction)
 {
     const struct snapshot_env *env = compaction->env;
 
+    if (env->log->base.id.index >= env->context->view.base.index) {
+        compaction->applied_bytes = env->log->applied_bytes;
+    }
     /* Deleting entries needs a little room itself. */
     if (env->log->space.is_tight && node_log_disk(env->log) != WIRE_DISK_NEARLY_FULL) {
         compaction->wanted = snapshot_list_newest_index(env->list);
@@ -122,25 +134,10 @@ void compaction_turn(struct compaction *compaction)
     }
     struct disk_job *job = disk_job_new(DISK_COMPACT);
     job->last = env->context->view.base.index;
-    job->entries_max = compaction->slice_entries;
+    job->bytes_max = (size_t)slice_bytes(compaction);
+    compaction->applied_bytes = env->log->applied_bytes;
     compaction->is_busy = true;
     node_log_submit(env->log, job);
-}
-
-/* Entries may be of any size, so the size of a slice adapts to how long the last one took. */
-static uint32_t next_slice(const struct compaction *compaction, uint64_t took_us)
-{
-    const uint32_t entries = compaction->slice_entries;
-    const uint64_t timeout_us =
-        (uint64_t)compaction->env->context->options->election_timeout_ms * 1000;
-    const uint64_t target_us = compaction->urgency == COMPACTION_ROUTINE
-                                   ? COMPACTION_SLICE_US
-                                   : timeout_us / URGENT_SLICES_PER_TIMEOUT;
-
-    if (took_us > target_us) {
-        return entries > SLICE_ENTRIES_MIN ? entries / 2 : entries;
-    }
-    return entries < COMPACTION_ENTRIES_MAX ? entries * 2 : entries;
 }
 
 void compaction_done(struct compaction *compaction, const struct disk_job *job)
@@ -152,8 +149,7 @@ void compaction_done(struct compaction *compaction, const struct disk_job *job)
         node_fatal(env->context, job->status, "storage_failed", job->last);
     }
     compaction->is_busy = false;
-    compaction->slice_entries = next_slice(compaction, job->took_us);
-    compaction->slice_due_ms = env->context->now_ms + 1 + PAUSE_FACTOR * job->took_us / 1000;
+    compaction->slice_due_ms = env->context->now_ms + (scale(compaction) * COMPACTION_PAUSE_MS);
     if (job->base.index > env->log->base.id.index) { /* unless a snapshot has replaced the log */
         env->log->base = (struct log_base){.id = job->base, .chain = job->base_chain};
     }

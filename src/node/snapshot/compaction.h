@@ -8,14 +8,17 @@
 #include "node/snapshot/env.h"
 
 enum {
-    COMPACTION_SLICE_US = 1500, /* the target duration of a slice */
-    COMPACTION_ENTRIES_MAX = 4096,
-    COMPACTION_NOTIFY_MS = 1000, /* between two notifications of the core */
+    /* The fixed part of a slice, and the pause after it. Without pauses every write waited for a slice, and throughput
+     * fell from 16,000 to 2,000 writes per second. */
+    COMPACTION_SLICE_BYTES = 256 << 10,
+    COMPACTION_PAUSE_MS = 3,
+    COMPACTION_URGENT_FACTOR = 16, /* multiplies both */
+    COMPACTION_NOTIFY_MS = 1000,   /* between two notifications of the core */
 };
 
 enum compaction_urgency {
     COMPACTION_ROUTINE,
-    COMPACTION_URGENT,  /* slices are longer, so that a slow fsync does not limit the progress */
+    COMPACTION_URGENT,  /* slices are larger, because each may wait for a slow sync */
     COMPACTION_OVERDUE, /* in addition, no entries are kept for lagging peers */
 };
 
@@ -25,7 +28,8 @@ struct compaction {
     uint64_t notify_ms; /* the earliest time at which the core is notified again */
     bool is_busy;       /* the disk thread is deleting a slice */
     enum compaction_urgency urgency;
-    uint32_t slice_entries;
+    uint64_t
+        applied_bytes; /* node_log.applied_bytes at the previous slice, or when none was needed */
     uint64_t slice_due_ms; /* the earliest time for the next slice */
 };
 

@@ -1,5 +1,4 @@
-/* What a node does beside the writes leaves the disk to them: reads for a peer that lags, and slices of
- * compaction, with a pause after each by the time that it took. */
+/* Reads for a lagging peer leave the disk to the writes: each is followed by a pause that depends on its duration. */
 #include "unit/node/node_fixture.h"
 
 #include "support/run.h"
@@ -114,56 +113,6 @@ START_TEST(pause_after_a_read_has_an_end)
 }
 END_TEST
 
-/* ---- compaction ---- */
-
-static void compacted(uint64_t took_us)
-{
-    struct disk_job *job = take_job(DISK_COMPACT);
-
-    job->took_us = took_us;
-    job->base = (struct raft_entry_id){.term = 1, .index = fixture.node->log.base.id.index + 8};
-    compaction_done(&fixture.node->snaps.compaction, job);
-    disk_job_free(job);
-}
-
-/* The core lets the log begin at LOG_LAST; the first slice is on its way. */
-static void begin_compaction(uint32_t slice_entries)
-{
-    disk_job_free(take_job(DISK_READ));
-    fixture.node->context.view.base.index = LOG_LAST;
-    fixture.node->snaps.compaction.slice_entries = slice_entries;
-    snapshots_turn(&fixture.node->snaps);
-}
-
-START_TEST(after_a_slice_of_compaction_the_disk_is_the_writes)
-{
-    begin_compaction(64);
-    compacted(TOOK_US);
-    snapshots_turn(&fixture.node->snaps);
-    ck_assert_uint_eq(jobs_of(DISK_COMPACT), 0);
-    ck_assert_uint_eq(snapshots_deadline_ms(&fixture.node->snaps), fixture.now_ms + PAUSE_MS);
-    fixture.node->context.now_ms += PAUSE_MS - 1;
-    snapshots_turn(&fixture.node->snaps);
-    ck_assert_uint_eq(jobs_of(DISK_COMPACT), 0);
-    fixture.node->context.now_ms++;
-    snapshots_turn(&fixture.node->snaps);
-    ck_assert_uint_eq(jobs_of(DISK_COMPACT), 1);
-}
-END_TEST
-
-START_TEST(slices_of_compaction_are_as_long_as_they_may_take)
-{
-    begin_compaction(64);
-    compacted(COMPACTION_SLICE_US + 1);
-    ck_assert_uint_eq(fixture.node->snaps.compaction.slice_entries, 32);
-    fixture.node->context.now_ms += 100;
-    snapshots_turn(&fixture.node->snaps);
-    ck_assert_uint_eq(fixture.jobs[fixture.jobs_count - 1]->entries_max, 32);
-    compacted(COMPACTION_SLICE_US);
-    ck_assert_uint_eq(fixture.node->snaps.compaction.slice_entries, 64);
-}
-END_TEST
-
 TEST_SUITE(node_pauses)
 {
     tcase_add_checked_fixture(tcase, set_up, fixture_close);
@@ -171,6 +120,4 @@ TEST_SUITE(node_pauses)
     tcase_add_test(tcase, another_append_does_not_end_the_pause);
     tcase_add_test(tcase, peer_without_which_nothing_commits_is_read_for_at_once);
     tcase_add_test(tcase, pause_after_a_read_has_an_end);
-    tcase_add_test(tcase, after_a_slice_of_compaction_the_disk_is_the_writes);
-    tcase_add_test(tcase, slices_of_compaction_are_as_long_as_they_may_take);
 }

@@ -7,6 +7,7 @@
 #include "base/limits.h"
 #include "base/prng.h"
 #include "support/run.h"
+#include "unit/storage/storage_vfs.h"
 #include "unit/storage/store_fixture.h"
 
 enum { PACKING_LEVEL = 7, BATCH = 5, ALL = 99, TRACE_SIZE = 24, LARGE_SIZE = 400000 };
@@ -163,6 +164,24 @@ START_TEST(long_log_keeps_no_copies_of_moved_rows)
 }
 END_TEST
 
+/* Shrinking turns the sync of commits off for a moment. */
+START_TEST(write_after_shrinking_is_synced)
+{
+    open_with_secrets(0);
+    append_row(LARGE_SIZE, BATCH);
+    compact_to(store->bounds.last.index);
+    store->shrink_bytes = 4 << 20;
+    ck_assert_int_eq(log_store_maintain(store), RK_OK);
+    ck_assert_uint_lt(size_of(db_path) + size_of(wal_path), LARGE_SIZE);
+    append_row(100, BATCH);
+    const raft_index last = store->bounds.last.index;
+    close_store();
+    test_vfs_lose_power(0);
+    must_open();
+    ck_assert_uint_eq(store->bounds.last.index, last);
+}
+END_TEST
+
 START_TEST(mark_survives_scrubbing_and_restarts)
 {
     must_open();
@@ -184,5 +203,6 @@ TEST_SUITE(log_erase)
     tcase_add_loop_test(
         tcase, long_log_is_clean_once_the_entries_before_the_first_scrub_are_compacted, 0, 3);
     tcase_add_loop_test(tcase, long_log_keeps_no_copies_of_moved_rows, 0, 2);
+    tcase_add_test(tcase, write_after_shrinking_is_synced);
     tcase_add_test(tcase, mark_survives_scrubbing_and_restarts);
 }

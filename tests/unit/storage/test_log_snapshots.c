@@ -99,6 +99,45 @@ START_TEST(compaction_moves_the_base_slice_by_slice)
 }
 END_TEST
 
+START_TEST(oldest_entries_are_counted_by_their_size)
+{
+    struct rk_buf buf;
+    raft_index last = 0;
+    uint32_t count = 0;
+
+    open_kind(_i);
+    must_append(1, 100, 1);
+    ck_assert_int_eq(add_snapshot(101, 1), RK_OK);
+    (void)compact(10, 100);
+    rk_buf_init(&buf, 1 << 20);
+    ck_assert_int_eq(log_store_read(store, 11, 30, 1 << 20, &buf, &last), RK_OK);
+    const uint64_t cases[][2] = {{0, 1}, {buf.size, 20}, {buf.size + 1, 21}, {UINT64_MAX, 90}};
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        ck_assert_int_eq(log_store_count_oldest(store, cases[i][0], &count), RK_OK);
+        ck_assert_uint_eq(count, cases[i][1]);
+    }
+    rk_buf_done(&buf);
+}
+END_TEST
+
+START_TEST(compaction_syncs_once_and_writes_between_its_steps_still_sync)
+{
+    const struct log_snapshot snapshot = {.id = {1, 90}, .chain = 1, .config = config};
+    bool is_more = false;
+
+    must_open();
+    must_append(1, 100, 1);
+    ck_assert_int_eq(log_store_add_snapshot(store, &snapshot), RK_OK);
+    test_vfs_fail_at(0, SQLITE_OK, false);
+    ck_assert_int_eq(log_store_compact(store, 90, 10, &is_more), RK_OK);
+    ck_assert_uint_eq(test_vfs_syncs(), 0);
+    must_append(101, 101, 1);
+    ck_assert_uint_eq(test_vfs_syncs(), 1);
+    ck_assert_uint_eq(compact(90, 10), 8);
+    ck_assert_uint_eq(test_vfs_syncs(), 2);
+}
+END_TEST
+
 START_TEST(compacted_entries_are_said_to_be_so)
 {
     struct rk_buf buf;
@@ -326,7 +365,7 @@ struct progress {
     uint32_t steps;
 };
 
-enum { STEPS_COUNT = 5 };
+enum { STEPS_COUNT = 5, STEPS_UNSYNCED = 2 /* these end in the middle of a compaction */ };
 
 static enum rk_status do_step(uint32_t step)
 {
@@ -380,7 +419,8 @@ START_TEST(failed_operation_leaves_each_step_whole_or_not_begun)
         test_vfs_done();
         must_open();
         must_scan();
-        ck_assert(is_after(steps) || (was_hit && is_after(steps + 1)));
+        ck_assert(is_after(steps) || (was_hit && is_after(steps + 1)) ||
+                  (steps == STEPS_UNSYNCED && is_after(steps - 1)));
         close_store();
         ck_assert_int_eq(unlink(db_path), 0);
         (void)unlink(wal_path);
@@ -403,7 +443,7 @@ START_TEST(power_loss_leaves_each_step_that_was_done)
         close_store();
         test_vfs_lose_power((uint64_t)_i);
         must_open();
-        ck_assert(is_after(steps));
+        ck_assert(is_after(steps) || (steps == STEPS_UNSYNCED && is_after(steps - 1)));
         must_scan();
         close_store();
         ck_assert_int_eq(unlink(db_path), 0);
@@ -469,6 +509,8 @@ TEST_SUITE(log_snapshots)
     tcase_add_loop_test(tcase, a_new_store_has_no_snapshot, 0, KIND_COUNT);
     tcase_add_loop_test(tcase, compaction_moves_the_base_slice_by_slice, 0, KIND_COUNT);
     tcase_add_loop_test(tcase, compacted_entries_are_said_to_be_so, 0, KIND_COUNT);
+    tcase_add_loop_test(tcase, oldest_entries_are_counted_by_their_size, 0, KIND_COUNT);
+    tcase_add_test(tcase, compaction_syncs_once_and_writes_between_its_steps_still_sync);
     tcase_add_loop_test(tcase, a_log_compacted_whole_goes_on_after_its_base, 0, KIND_COUNT);
     tcase_add_loop_test_raise_signal(tcase, what_no_snapshot_stands_for_is_not_deleted, SIGABRT, 0,
                                      KIND_COUNT);

@@ -82,39 +82,47 @@ START_TEST(tight_disk_keeps_no_trailing_entries)
 }
 END_TEST
 
-START_TEST(pause_is_twice_as_long_as_the_slice)
+START_TEST(slow_slice_changes_neither_the_pause_nor_the_next_slice)
 {
     begin();
-    finish_slice(30, 10000);
-    ck_assert_uint_eq(snapshots_deadline_ms(snaps), context->now_ms + 21);
-    fixture_advance(20);
+    finish_slice(30, 500000);
+    ck_assert_uint_eq(snapshots_deadline_ms(snaps), context->now_ms + COMPACTION_PAUSE_MS);
+    fixture_advance(COMPACTION_PAUSE_MS - 1);
     turn();
     ck_assert_ptr_null(last_disk_job(DISK_COMPACT));
     fixture_advance(1);
     turn();
-    ck_assert_ptr_nonnull(last_disk_job(DISK_COMPACT));
+    ck_assert_uint_eq(expect_disk_job(DISK_COMPACT)->bytes_max, COMPACTION_SLICE_BYTES);
 }
 END_TEST
 
-/* Returns the size of the slice that follows `count` slices of that duration. */
-static uint32_t size_after(uint32_t count, uint64_t took_us)
+/* Returns the size of the next slice if the log gains `bytes` during the current one. */
+static uint64_t size_after(uint64_t bytes)
 {
-    for (uint32_t i = 0; i < count; i++) {
-        finish_slice(fixture.node->log.base.id.index + 1, took_us);
-        fixture_advance(10);
-        turn();
-    }
-    return expect_disk_job(DISK_COMPACT)->entries_max;
+    node_log_applied(&fixture.node->log, bytes);
+    turn();
+    finish_slice(fixture.node->log.base.id.index + 1, 0);
+    fixture_advance(COMPACTION_PAUSE_MS);
+    turn();
+    return expect_disk_job(DISK_COMPACT)->bytes_max;
 }
 
-START_TEST(slice_size_adapts_to_the_disk)
+START_TEST(slice_deletes_more_than_the_log_gained_since_the_previous_one)
+{
+    node_log_applied(&fixture.node->log, 1 << 20);
+    begin();
+    ck_assert_uint_eq(expect_disk_job(DISK_COMPACT)->bytes_max, COMPACTION_SLICE_BYTES);
+    ck_assert_uint_eq(size_after(10 << 20), COMPACTION_SLICE_BYTES + (20 << 20));
+    ck_assert_uint_eq(size_after(0), COMPACTION_SLICE_BYTES);
+}
+END_TEST
+
+START_TEST(slice_fits_into_the_free_space)
 {
     begin();
-    const uint32_t first = size_after(0, 0);
-    ck_assert_uint_eq(size_after(1, COMPACTION_SLICE_US), 2ULL * first);
-    ck_assert_uint_eq(size_after(1, COMPACTION_SLICE_US + 1), first);
-    ck_assert_uint_eq(size_after(20, 0), COMPACTION_ENTRIES_MAX);
-    ck_assert_uint_gt(size_after(20, COMPACTION_SLICE_US + 1), 0);
+    fixture.node->log.is_space_known = true;
+    fixture.node->log.space.free_bytes = 4 << 20;
+    ck_assert_uint_eq(size_after(10 << 20), 1 << 20);
 }
 END_TEST
 
@@ -194,8 +202,9 @@ TEST_SUITE(compaction)
     tcase_add_test(tcase, log_shorter_than_the_trailing_entries_is_kept);
     tcase_add_test(tcase, retained_entries_are_limited_in_bytes);
     tcase_add_test(tcase, tight_disk_keeps_no_trailing_entries);
-    tcase_add_test(tcase, pause_is_twice_as_long_as_the_slice);
-    tcase_add_test(tcase, slice_size_adapts_to_the_disk);
+    tcase_add_test(tcase, slow_slice_changes_neither_the_pause_nor_the_next_slice);
+    tcase_add_test(tcase, slice_deletes_more_than_the_log_gained_since_the_previous_one);
+    tcase_add_test(tcase, slice_fits_into_the_free_space);
     tcase_add_test(tcase, compaction_resumes_when_a_lagging_peer_has_caught_up);
     tcase_add_test(tcase, core_learns_of_a_snapshot_once_its_entries_are_applied);
     tcase_add_test(tcase, peer_may_lag_by_eight_snapshot_intervals);
