@@ -54,7 +54,7 @@ int log_db_set_erasing(sqlite3 *db, bool is_erasing)
 /* Fills free pages with pages from the end of the file, and shortens the file. */
 static int drop_free_pages(sqlite3 *db, int64_t *ret_left)
 {
-    const uint64_t until_us = rk_monotonic_us() + SLICE_US;
+    uint64_t until_us = 0;
     uint32_t steps = 0;
     int code = SQLITE_OK;
 
@@ -62,6 +62,11 @@ static int drop_free_pages(sqlite3 *db, int64_t *ret_left)
         code = run(db, "PRAGMA incremental_vacuum(64)");
         if (code == SQLITE_OK) {
             code = query_number(db, "PRAGMA freelist_count", ret_left);
+        }
+        if (code == SQLITE_OK && steps == 0) {
+            /* The first write to an empty WAL syncs its header, which must not use up the slice. */
+            code = sqlite3_db_cacheflush(db);
+            until_us = rk_monotonic_us() + SLICE_US;
         }
     } while (code == SQLITE_OK && *ret_left > 0 && ++steps < SLICE_STEPS_MAX &&
              rk_monotonic_us() < until_us);
