@@ -39,6 +39,9 @@ static uint32_t wait_ms(const struct snap_thread *snaps)
     if (snaps->work.taking == NULL) {
         return IDLE_WAIT_MS;
     }
+    if (snap_work_is_behind(&snaps->work)) {
+        return 0;
+    }
     const uint64_t now_ms = rk_monotonic_ms();
     return snaps->slice_due_ms > now_ms ? (uint32_t)(snaps->slice_due_ms - now_ms) : 0;
 }

@@ -2,6 +2,8 @@
  * simulator's. */
 #include "snapshots/work.h"
 
+#include <stdatomic.h>
+
 #include "base/assert.h"
 #include "base/heap.h"
 
@@ -96,6 +98,13 @@ static enum rk_status take_end(struct snap_work *work, struct snap_job *job)
     return status;
 }
 
+bool snap_work_is_behind(const struct snap_work *work)
+{
+    const _Atomic uint64_t *growth = work->taking->log_growth_bytes;
+
+    return growth != NULL && atomic_load(growth) > 2 * work->store->size[SNAP_TAKEN];
+}
+
 struct snap_job *snap_work_slice(struct snap_work *work)
 {
     struct snap_job *job = work->taking;
@@ -105,6 +114,7 @@ struct snap_job *snap_work_slice(struct snap_work *work)
     rk_buf_init(&buf, BUF_SIZE_MAX);
     const bool is_more = take_records(work, &buf);
     RK_ASSERT(rk_buf_status(&buf) == RK_OK);
+    work->store->defers_sync[SNAP_TAKEN] = !is_more || snap_work_is_behind(work);
     job->status = snap_store_append(work->store, SNAP_TAKEN, rk_buf_bytes(&buf));
     rk_buf_done(&buf);
     if (job->status == RK_OK && work->writer.damaged_index > 0) { /* no start could read it */

@@ -50,6 +50,8 @@ struct snap_job {
     struct sm_root root;
     struct snap_info info;
     struct sm *sm; /* FREE: the state machine to free, with all its roots */
+    /* TAKE: how much the log has grown since `root`, which the submitter keeps up to date. May be NULL. */
+    const _Atomic uint64_t *log_growth_bytes;
 
     /* PIECE: reads up to SNAP_PIECE_SIZE bytes at `offset` of snapshot info.ref.id, for `peer`.
      * RECEIVE: appends `bytes` to the partial file of info.ref if its size is exactly `offset`. In either
@@ -85,6 +87,10 @@ RK_MUST_USE bool snap_work_run(struct snap_work *work, struct snap_job *job);
 
 /* Writes the next slice of work->taking, which must be set. Returns the job once it has finished. */
 struct snap_job *snap_work_slice(struct snap_work *work);
+
+/* Whether the log has grown by more than twice what is written of work->taking, which must be set. The next slice should
+ * then follow without a pause, and is not synced. This bounds the log's growth by the snapshot's size on any disk. */
+bool snap_work_is_behind(const struct snap_work *work);
 
 /* Cancels the snapshot being taken. Returns its job, or NULL if there is none. */
 struct snap_job *snap_work_stop(struct snap_work *work);

@@ -201,7 +201,7 @@ static enum rk_status file_append(struct snap_store *store, enum snap_part which
         return status;
     }
     part->size += bytes.size;
-    if (part->size - part->synced_size < SYNC_SIZE) {
+    if (part->size - part->synced_size < SYNC_SIZE || store->defers_sync[which]) {
         return RK_OK;
     }
     part->synced_size = part->size;

@@ -26,6 +26,8 @@ static _Atomic uint32_t looks;  /* at the clock */
 static _Atomic uint32_t slices; /* appended, the head among them */
 static _Atomic uint64_t waited_ms;
 static _Atomic uint64_t slice_ms; /* what appending one takes */
+static _Atomic uint64_t log_growth_bytes;
+static _Atomic uint32_t deferred_syncs;
 static struct snap_thread *snaps;
 static struct sm *sm;
 
@@ -53,6 +55,7 @@ enum rk_status __wrap_snap_store_append(struct snap_store *store, enum snap_part
     if (atomic_fetch_add(&slices, 1) > 0) { /* not for the head */
         atomic_fetch_add(&now_ms, atomic_load(&slice_ms));
     }
+    atomic_fetch_add(&deferred_syncs, store->defers_sync[part]);
     return __real_snap_store_append(store, part, bytes);
 }
 
@@ -72,6 +75,8 @@ static void set_up(void)
     atomic_store(&looks, 0);
     atomic_store(&slices, 0);
     atomic_store(&waited_ms, 0);
+    atomic_store(&log_growth_bytes, 0);
+    atomic_store(&deferred_syncs, 0);
     sm = sm_new();
     for (raft_index index = 1; index <= VALUES; index++) {
         put(index);
@@ -100,6 +105,7 @@ static uint32_t take(uint64_t took_ms)
     struct snap_job *job = snap_job_new(SNAP_TAKE);
 
     atomic_store(&slice_ms, took_ms);
+    job->log_growth_bytes = &log_growth_bytes;
     job->root = sm_publish(sm);
     job->info = (struct snap_info){
         .ref = {.id = {.term = 1, .index = VALUES}},
@@ -123,6 +129,7 @@ START_TEST(slices_leave_the_disk_to_the_writes)
 {
     const uint32_t count = take(0);
     ck_assert_uint_eq(atomic_load(&waited_ms), (count - 1) * SLICE_MS_MIN);
+    ck_assert_uint_eq(atomic_load(&deferred_syncs), 1);
 }
 END_TEST
 
@@ -138,6 +145,15 @@ START_TEST(after_a_disk_that_hung_the_pause_is_a_second)
 {
     const uint32_t count = take(30000);
     ck_assert_uint_eq(atomic_load(&waited_ms), (count - 1) * 1000);
+}
+END_TEST
+
+START_TEST(snapshot_behind_the_log_neither_pauses_nor_syncs)
+{
+    atomic_store(&log_growth_bytes, 5 << 20); /* takes three slices to catch up with */
+    ck_assert_uint_eq(take(500), 4);
+    ck_assert_uint_eq(atomic_load(&waited_ms), 500);
+    ck_assert_uint_eq(atomic_load(&deferred_syncs), 4); /* publishing syncs the last slice */
 }
 END_TEST
 
@@ -157,5 +173,6 @@ TEST_SUITE(snap_thread)
     tcase_add_test(tcase, slices_leave_the_disk_to_the_writes);
     tcase_add_test(tcase, after_a_slow_slice_the_pause_is_as_long);
     tcase_add_test(tcase, after_a_disk_that_hung_the_pause_is_a_second);
+    tcase_add_test(tcase, snapshot_behind_the_log_neither_pauses_nor_syncs);
     tcase_add_test(tcase, without_a_snapshot_to_take_nobody_looks_at_the_clock);
 }
