@@ -27,25 +27,12 @@ static void give_back(struct disk_thread *disk, struct disk_job *const *jobs, ui
     RK_ASSERT(status == RK_OK); /* as large as what can be under way */
 }
 
-/* A free-space check between two writes would give each its own sync. On a slow disk, every batch has such a check. */
-static void join_writes(struct disk_job **jobs, uint32_t count)
-{
-    for (uint32_t i = 1; i + 1 < count; i++) {
-        struct disk_job *job = jobs[i];
-        if (job->type == DISK_SPACE && jobs[i - 1]->type == DISK_WRITE &&
-            jobs[i + 1]->type == DISK_WRITE) {
-            jobs[i] = jobs[i + 1];
-            jobs[i + 1] = job;
-        }
-    }
-}
-
 /* Returns each result before it flushes the high-water mark or begins the next job. */
 static void run_batch(struct disk_thread *disk, struct disk_job **jobs, uint32_t count)
 {
     uint32_t done = 0;
 
-    join_writes(jobs, count);
+    disk_work_join_writes(jobs, count);
     while (done < count) {
         const uint32_t run = disk_work_run(&disk->work, jobs + done, count - done);
         give_back(disk, jobs + done, run);

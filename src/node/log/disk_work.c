@@ -232,6 +232,18 @@ static void run_other(struct disk_work *work, struct disk_job *job)
     job->status = work->failed;
 }
 
+void disk_work_join_writes(struct disk_job **jobs, uint32_t count)
+{
+    for (uint32_t i = 1; i + 1 < count; i++) {
+        struct disk_job *job = jobs[i];
+        if (job->type == DISK_SPACE && jobs[i - 1]->type == DISK_WRITE &&
+            jobs[i + 1]->type == DISK_WRITE) {
+            jobs[i] = jobs[i + 1];
+            jobs[i + 1] = job;
+        }
+    }
+}
+
 uint32_t disk_work_run(struct disk_work *work, struct disk_job *const *jobs, uint32_t count)
 {
     uint32_t run = 0;

@@ -25,6 +25,10 @@ struct disk_work {
     struct rk_meter *meter; /* NULL: no metrics are recorded */
 };
 
+/* Moves a free-space check that separates two writes behind them, so that they share a sync. On a slow disk, every batch
+ * has such a check. */
+void disk_work_join_writes(struct disk_job **jobs, uint32_t count);
+
 /* Runs the first of `jobs` and, if it is a write, the writes that directly follow it. Returns the number of
  * jobs that have finished. A write gets RK_OK when it is durable and its term and vote are in the high-water
  * mark. */

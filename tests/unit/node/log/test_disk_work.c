@@ -133,6 +133,18 @@ START_TEST(read_says_how_long_the_disk_did_nothing_else)
 }
 END_TEST
 
+START_TEST(writes_overtake_only_a_space_check)
+{
+    struct disk_job all[] = {{.type = DISK_WRITE}, {.type = DISK_SPACE},    {.type = DISK_WRITE},
+                             {.type = DISK_WRITE}, {.type = DISK_SNAPSHOT}, {.type = DISK_WRITE}};
+    struct disk_job *jobs[] = {all, all + 1, all + 2, all + 3, all + 4, all + 5};
+    const struct disk_job *joined[] = {all, all + 2, all + 3, all + 1, all + 4, all + 5};
+
+    disk_work_join_writes(jobs, 6);
+    ck_assert_mem_eq(jobs, joined, sizeof(joined));
+}
+END_TEST
+
 /* ---- the mark beside a log that has lost its end ---- */
 
 enum { INCARNATION = 1, LOST_INDEX = 3 };
@@ -259,6 +271,7 @@ TEST_SUITE(disk_work)
     tcase_add_test(tcase, those_that_go_are_gone_when_the_new_one_is_there);
     tcase_add_test(tcase, the_newest_stays_until_the_new_one_is_there);
     tcase_add_test(tcase, the_same_one_again_stays_noted_down);
+    tcase_add_test(tcase, writes_overtake_only_a_space_check);
     tcase_add_test(tcase, read_says_how_long_the_disk_did_nothing_else);
 }
 
