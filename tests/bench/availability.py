@@ -12,6 +12,7 @@ import sys
 import tempfile
 
 import availability_events
+from availability_load import TTL_S
 from page import table
 from programs import environment_prepare
 from record import TARGET_MISSED
@@ -51,15 +52,18 @@ EVENTS = {  # name: title, and the aim of each run
     "uploads": ("Unfinished uploads", loses_nothing),
     "idempotency-keys": ("Too many idempotency keys", loses_nothing),
 }
-COLUMNS = ["event", "system", "runs", "requests", "failed reads", "failed plain writes",
-           "failed idempotent writes", "longest gap ms", "election ms", "lock and check", "aim met"]
+ETCD_HEARTBEATS_MS = {400: 50, 1000: 100}  # by election timeout: RaftKV's defaults, and etcd's
+COLUMNS = ["event", "system", "election timeout ms", "runs", "requests", "failed reads",
+           "failed plain writes", "failed idempotent writes", "longest gap ms", "election ms",
+           "lock and check", "aim met"]
 
 
-def measure(system, program, event):
+def measure(system, program, event, *flags):
     with tempfile.TemporaryDirectory(prefix="raftkv-bench-") as work:
         output = subprocess.check_output([*WORLD, "sh", "-c", BEGIN, "sh", sys.executable,
-                                          availability_events.__file__, system, program, event, work])
-    print(system, event, output.decode().strip(), file=sys.stderr)
+                                          availability_events.__file__, system, program, event, work,
+                                          *flags])
+    print(system, event, *flags, output.decode().strip(), file=sys.stderr)
     return json.loads(output)
 
 
@@ -70,13 +74,14 @@ def times_cell(times_s):
     return median if len(times_s) == 1 else f"{median} ({max(times_s) * 1000:,.0f})"
 
 
-def row(system, event, results):
+def row(system, timeout_ms, event, results):
     title, aim = EVENTS[event]
     reads, writes, idempotent = map(sum, zip(*(each["failed"] for each in results)))
     has_resumed = all(each["has_resumed"] for each in results)
     times = [times_cell([each["gap_s"] for each in results]) if has_resumed else "not resumed",
              times_cell([each["election_s"] for each in results if each["election_s"]])]
-    first = [title, system, len(results), f"{sum(each['requests'] for each in results):,}", f"{reads:,}"]
+    requests = sum(each["requests"] for each in results)
+    first = [title, system, f"{timeout_ms:,}", len(results), f"{requests:,}", f"{reads:,}"]
     if system == "etcd":
         return [*first, f"{writes + idempotent:,}", "-", *times, "-", "-"]
     lost = " and ".join(sorted({name for each in results for name in each["lost"]}))
@@ -89,8 +94,12 @@ def main():
     parser.add_argument("--raftkvd", required=True, type=os.path.abspath)
     parser.add_argument("--events", nargs="+", choices=EVENTS, default=list(EVENTS))
     parser.add_argument("--runs", type=int, default=3, help="of each restart and fault (default: 3)")
-    parser.add_argument("--etcd-runs", type=int, default=1, help="0 leaves out etcd (default: 1)")
+    parser.add_argument("--etcd-runs", type=int, help="0 leaves out etcd (default: as --runs)")
+    parser.add_argument("--etcd-timeouts", type=int, nargs="+", choices=ETCD_HEARTBEATS_MS,
+                        default=list(ETCD_HEARTBEATS_MS), help="election timeouts in ms (default: both)")
     options = parser.parse_args()
+    if options.etcd_runs is None:
+        options.etcd_runs = options.runs
     environment_prepare()
     for program in ["nft", options.raftkvd] + ["etcd"] * bool(options.etcd_runs):
         if not shutil.which(program):
@@ -101,12 +110,14 @@ def main():
     rows, are_aims_met = [], True
     for event in options.events:
         is_fault = event not in availability_events.CARELESS
-        results = [measure("RaftKV", options.raftkvd, event) for _ in range(options.runs if is_fault else 1)]
+        results = [measure("RaftKV", options.raftkvd, event, f"--session-ttl-min={TTL_S}s")
+                   for _ in range(options.runs if is_fault else 1)]
         are_aims_met &= all(map(EVENTS[event][1], results))
-        rows.append(row("RaftKV", event, results))
-        if is_fault and options.etcd_runs:
-            results = [measure("etcd", "etcd", event) for _ in range(options.etcd_runs)]
-            rows.append(row("etcd", event, results))
+        rows.append(row("RaftKV", 400, event, results))
+        for timeout in options.etcd_timeouts if is_fault and options.etcd_runs else []:
+            flags = [f"--election-timeout={timeout}", f"--heartbeat-interval={ETCD_HEARTBEATS_MS[timeout]}"]
+            results = [measure("etcd", "etcd", event, *flags) for _ in range(options.etcd_runs)]
+            rows.append(row("etcd", timeout, event, results))
     print("\n".join(table(COLUMNS, rows)))
     sys.exit(0 if are_aims_met else TARGET_MISSED)
 

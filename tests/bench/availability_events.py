@@ -1,4 +1,4 @@
-"""availability_events.py SYSTEM PROGRAM EVENT DIRECTORY
+"""availability_events.py SYSTEM PROGRAM EVENT DIRECTORY [FLAG...]
 
 Measures one event on a new cluster, and prints the result as JSON. availability.py runs it in namespaces of
 its own, so all servers, clients and packet filters end with this process."""
@@ -37,13 +37,15 @@ class RaftKV(Place):
 
 class Etcd(Place):
     """Uses the JSON gateway. etcd has no idempotency keys, so all of its writes are plain."""
+    peer_scheme = "http"
 
     def command(self):
-        client, peer = f"http://{self.client}", f"http://{self.peer}"
+        client, peer = f"http://{self.client}", f"{self.peer_scheme}://{self.peer}"
         return [self.program, "--name", self.name, "--data-dir", self.data_dir,
                 "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer,
                 "--listen-client-urls", client, "--advertise-client-urls", client,
-                "--initial-cluster", self.world.initial.replace("=", "=http://")]
+                "--initial-cluster", self.world.initial.replace("=", f"={self.peer_scheme}://"),
+                *self.world.flags]
 
     def operation(self, kind, value, unique, key="written"):
         fields = {"key": b"read"} if kind == "read" else {"key": key.encode(), "value": value}
@@ -162,7 +164,7 @@ def measure(world, event):
 
 def main():
     check(os.getpid() == 1, "run availability.py, which provides the namespaces")
-    system, program, event, directory = sys.argv[1:]
+    system, program, event, directory, *flags = sys.argv[1:]
 
     class Servers(World):
         def make_node(self, number):
@@ -175,7 +177,7 @@ def main():
     resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
     # connect() becomes slow once half of the range is in use.
     Path("/proc/sys/net/ipv4/ip_local_port_range").write_text("10000 65000")
-    servers = Servers(directory, program, None, 3, 0, [f"--session-ttl-min={TTL_S}s"])
+    servers = Servers(directory, program, None, 3, 0, flags)
     print(json.dumps(measure(servers, event)))
 
 
