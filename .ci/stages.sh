@@ -226,7 +226,11 @@ stage_lint() {
 stage_faults() {
     gcc_build all || return 1
     make_reporting check-faults
+    # This round mostly waits for its disks, so it adds no time beside the next test.
+    make_reporting check-faults SYNC_MS=150 ROUNDS=1 SEED=1 KINDS=rolling &
+    local slow_round=$!
     make_reporting check-power
+    wait $slow_round
 }
 
 stage_fleet() {
@@ -305,6 +309,13 @@ stage_tarball() {
 
 stage_slow() {
     gcc_build all && make_tests check-integration ONLY="${slow_runs[*]}"
+}
+
+stage_slow-hardware() {
+    gcc_build all || return 1
+    make_reporting check-slow-hardware
+    make_reporting check-faults SYNC_MS=4
+    make_reporting check-faults SYNC_MS=150 JOBS=4
 }
 
 # The packages and the image are built this way.

@@ -13,6 +13,11 @@ from world import DEADLINE_FACTOR, now
 ROUND_SECONDS = 4.5  # faults begin and end within
 
 
+def stretch(sync_us):
+    """The factor by which a round lasts longer on slow disks, so that elections and writes fit between its faults."""
+    return 1 + min(sync_us // 75000, 9)
+
+
 class Stage:
     """The world under faults, and who may touch its processes: one fault at a time."""
 
@@ -247,9 +252,9 @@ def play_drift(stage, fault):
 
 def play_disk(stage, fault):
     place = stage.pick(fault["who"])
-    place.shim.sync_wait(fault["wait_ms"] * 1000)
+    place.shim.sync_wait(stage.world.sync_us + fault["wait_ms"] * 1000)
     stage.wait(fault["lasts"])
-    place.shim.sync_wait(0)
+    place.shim.sync_wait(stage.world.sync_us)
 
 
 # -- operators --
@@ -262,7 +267,8 @@ def operate(stage, what, method, path, body=None):
     stage.asked += 1
     for i in range(len(places)):
         place = places[(stage.asked + i) % len(places)]
-        status, text, headers = place.request(method, path, body or None, timeout=2.5)
+        status, text, headers = place.request(method, path, body or None,
+                                              timeout=2.5 * stretch(stage.world.sync_us))
         stage.note("%s, asked of %s: %d %s" %
                    (what, place.name, status, text[:120].decode(errors="replace")))
         if status != 500 or headers.get("X-Raftkv-Outcome") != "not-done":

@@ -3,7 +3,7 @@
     round.py SEED DIRECTORY OPTIONS
 
 OPTIONS is JSON: program, load, judge, shim (paths; shim may be null), kinds (of faults, none: any),
-is_slow, and control: null, or what is done wrong on purpose. "stale": stale reads go into the history;
+is_slow, sync_ms, and control: null, or what is done wrong on purpose. "stale": stale reads go into the history;
 "lease": clocks go as no lease survives.
 The seed decides the cluster, the faults and the clients. Prints one line of JSON about the round;
 "failure" is in it if something that must hold did not.
@@ -29,6 +29,7 @@ REPORTS = (b"assertion failed", b"Sanitizer:", b"runtime error:", b"double free"
 def draw_round(seed, options):
     """What the seed says: the cluster and its faults."""
     chance = random.Random(seed)
+    stretch = nemesis.stretch(options["sync_ms"] * 1000)
     voters = chance.choice([3, 3, 5])
     election = chance.choice([200, 300, 400])
     flags = ["--election-timeout", "%dms" % election, "--heartbeat-interval", "%dms" % (election // 8),
@@ -37,12 +38,16 @@ def draw_round(seed, options):
     if is_lease:
         flags += ["--default-read", "lease"]
     if chance.random() < 0.5:
-        flags += ["--snapshot-entries", chance.choice(["100", "400"]),
-                  "--trailing-entries", chance.choice(["10", "100"])]
+        # Slow disks write fewer entries, and a follower must still fall behind a snapshot.
+        flags += ["--snapshot-entries", str(chance.choice([100, 400]) // stretch),
+                  "--trailing-entries", str(chance.choice([10, 100]) // stretch)]
     faults = nemesis.plan(chance, voters, is_lease, options["shim"] is not None,
                           ["skew"] if options["control"] == "lease" else options["kinds"])
+    for fault in faults:
+        for name in ("at", "lasts", "every"):
+            fault[name] = round(fault[name] * stretch, 2)
     return {"seed": seed, "voters": voters, "flags": flags, "is_lease": is_lease,
-            "faults": faults}
+            "sync_ms": options["sync_ms"], "faults": faults}
 
 
 class Round:
@@ -61,6 +66,7 @@ class Round:
         self.world = World(self.directory, self.options["program"], self.options["shim"],
                            self.drawn["voters"], 2, self.drawn["flags"])
         wait_for("every node ready", self.all_ready, 10 * self.slow)
+        self.world.slow_down_syncs(self.options["sync_ms"])
         self.stage = nemesis.Stage(self.world)
         load = self.load_start()
         player = nemesis.Player(self.stage, self.drawn["faults"])
@@ -80,8 +86,9 @@ class Round:
         joins = any(f["kind"] in nemesis.MEMBERSHIP for f in self.drawn["faults"])
         nodes = ",".join("http://%s:8500" % p.host
                          for p in self.world.nodes[:self.drawn["voters"] + joins])
+        seconds = round(nemesis.ROUND_SECONDS) * nemesis.stretch(self.world.sync_us)
         command = [self.options["load"], "--nodes", nodes, "--clients", str(CLIENTS),
-                   "--seconds", "%d" % round(nemesis.ROUND_SECONDS), "--seed",
+                   "--seconds", str(seconds), "--seed",
                    str(self.drawn["seed"]), "--out", self.history, "--stale-out", self.stale]
         if self.options["control"] == "stale":
             command.append("--stale-as-linearizable")

@@ -3,7 +3,7 @@
 
 From the environment: RK_BUILD, the build directory; ROUNDS; SEED, the first round's, the others
 count on from it (none: drawn and printed); JOBS; KINDS, faults that every round has instead of those
-that its seed draws; RAFTKVD, another node program. First come the
+that its seed draws; RAFTKVD, another node program; SYNC_MS, a delay of every sync. Without that, first come the
 controls: rounds in which something is wrong on purpose, until the judge objects. A round
 that fails keeps its directory: plan (the faults), history, verdict, operators (what they were
 answered), the nodes' logs and data. SEED=N ROUNDS=1 plays the same faults again.
@@ -60,7 +60,8 @@ class Runner:
         self.options = {"program": program, "load": os.path.join(programs, "faultload"),
                         "judge": os.path.join(programs, "check-history"),
                         "shim": None if is_slow else os.path.join(programs, "shim.so"),
-                        "kinds": setting("KINDS", "").split(), "is_slow": is_slow}
+                        "kinds": setting("KINDS", "").split(), "is_slow": is_slow,
+                        "sync_ms": int(setting("SYNC_MS", "0"))}
         self.lock = threading.Lock()
         self.playing = set()
         self.is_over = False
@@ -133,9 +134,11 @@ class Runner:
                            result.get("happened", {}).get("elections", 0),
                            result.get("seconds", 0)))
         if failure:
-            print("  %s\n  kept: %s\n  again: make check-faults ROUNDS=1 SEED=%d" %
+            settings = "".join(" %s='%s'" % (name, os.environ[name])
+                               for name in ("KINDS", "SYNC_MS") if os.environ.get(name))
+            print("  %s\n  kept: %s\n  again: make check-faults ROUNDS=1 SEED=%d%s" %
                   (failure.strip().replace("\n", "\n  "),
-                   os.path.abspath("rounds/%d" % result["seed"]), result["seed"]))
+                   os.path.abspath("rounds/%d" % result["seed"]), result["seed"], settings))
             self.failed.append(result["seed"])
         self.totals.update(counts)
         self.totals.update(result.get("happened", {}))
@@ -184,6 +187,9 @@ def main():
         print("SKIPPED: " + reason)
         return finish("SKIP", 0, 0, 1)
     runner = Runner()
+    if runner.options["sync_ms"] and not runner.options["shim"]:
+        print("SKIPPED: SYNC_MS needs a build without sanitizers")
+        return finish("SKIP", 0, 0, 1)
     for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, runner.stop)
     rounds = int(setting("ROUNDS", "20"))
@@ -191,7 +197,7 @@ def main():
     began = time.monotonic()
     print("seeds %d to %d" % (first, first + rounds - 1))
     is_replay = bool(os.environ.get("SEED")) and rounds == 1
-    failed = 0 if is_replay else runner.controls(first)
+    failed = 0 if is_replay or runner.options["sync_ms"] else runner.controls(first)
     runner.run(first, rounds, int(setting("JOBS", "2")))
     runner.summary()
     print("%d s" % (time.monotonic() - began))

@@ -157,10 +157,15 @@ int pthread_cond_timedwait(pthread_cond_t *condition, pthread_mutex_t *mutex,
 /* As long as the setting says, but no longer: the runner may mend the disk meanwhile. */
 static void disk_wait(void)
 {
-    const struct timespec step = {.tv_nsec = WAIT_STEP_US * 1000};
     const int64_t began_us = true_us(CLOCK_MONOTONIC);
 
-    while (control != NULL && true_us(CLOCK_MONOTONIC) - began_us < setting().sync_wait_us) {
+    while (control != NULL) {
+        const int64_t left_us = began_us + setting().sync_wait_us - true_us(CLOCK_MONOTONIC);
+        if (left_us <= 0) {
+            return;
+        }
+        const int64_t step_us = left_us < WAIT_STEP_US ? left_us : WAIT_STEP_US;
+        const struct timespec step = {.tv_nsec = step_us * 1000};
         (void)clock_nanosleep(CLOCK_MONOTONIC, 0, &step, NULL);
     }
 }

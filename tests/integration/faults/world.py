@@ -156,6 +156,7 @@ class World(Cluster):
 
     def __init__(self, directory, program, preload, voters, spares, flags):
         self.preload = preload
+        self.sync_us = 0
         ip("link", "add", "hub", "type", "bridge")
         ip("addr", "add", NET + ".254/24", "dev", "hub")
         ip("link", "set", "hub", "up")
@@ -167,6 +168,12 @@ class World(Cluster):
 
     def make_node(self, number):
         return Place(number, self)
+
+    def slow_down_syncs(self, sync_ms):
+        """Delays every sync of every node. heal() keeps this delay."""
+        self.sync_us = sync_ms * 1000
+        for place in self.nodes:
+            place.shim.sync_wait(self.sync_us)
 
     def leader(self):
         """The place whose node leads in the greatest term, or None."""
@@ -186,7 +193,7 @@ class World(Cluster):
         return None
 
     def heal(self):
-        """The network is whole, clocks go right, disks are quick, everybody is awake."""
+        """The network is whole, clocks go right, disks have their usual speed, everybody is awake."""
         for place in self.nodes:
             place.resume()
             place.link("up")
@@ -195,6 +202,6 @@ class World(Cluster):
             for other in self.nodes:
                 if other is not place:
                     place.unmute(other)
-            place.shim.sync_wait(0)
+            place.shim.sync_wait(self.sync_us)
             place.shim.steady(0, 0)
             place.shim.wall(0)
