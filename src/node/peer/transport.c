@@ -60,6 +60,10 @@ static enum rk_status post(struct transport *transport, struct outgoing *request
                                             timeout_ms, (uint64_t)(uintptr_t)outgoing);
     if (status == RK_OK) {
         request->items = (struct client_list){0};
+        if (request->is_repeated) {
+            link_expire(transport->link, (uint64_t)(uintptr_t)outgoing,
+                        outgoing->posted_ms + timeout_ms);
+        }
     } else {
         transport_finish(transport, outgoing);
     }
@@ -109,11 +113,14 @@ uint32_t transport_body_timeout_ms(const struct node_context *context)
 static uint32_t message_timeout_ms(const struct node_context *context,
                                    const struct raft_message *message, uint64_t bytes)
 {
+    const uint32_t timeout_ms = context->options->election_timeout_ms;
+
     if (message->type == RAFT_APPEND_REQUEST) {
-        return transport_append_timeout_ms(context, bytes);
+        const uint32_t disk_ms = (uint32_t)(context->view.sync_timeout_ms - timeout_ms);
+        return transport_append_timeout_ms(context, bytes) + disk_ms;
     }
     const bool is_vote = message->type == RAFT_VOTE_REQUEST && !message->vote_request.pre_vote;
-    return (is_vote ? VOTE_TIMEOUTS : 1) * context->options->election_timeout_ms;
+    return (is_vote ? VOTE_TIMEOUTS : 1) * timeout_ms;
 }
 
 enum rk_status transport_post_message(struct transport *transport, struct outgoing request,

@@ -41,6 +41,9 @@ struct outgoing {
     bool is_notice;           /* a heartbeat that is a commit notice (messages.h) */
     bool is_large;            /* OUTGOING_FORWARD: a batch of large writes */
     struct client_list items; /* the client requests that wait for the response */
+    /* It repeats an idempotent write, which must arrive while the cluster remembers the first attempt.
+     * Progress therefore does not extend its timeout. */
+    bool is_repeated;
     struct outgoing *previous;
     struct outgoing *next;
 };

@@ -20,10 +20,10 @@ static void put_back(struct client_list *queue, struct client_list *writes)
     client_list_move(queue, writes);
 }
 
-/* Moves writes from `queue` to `taken` until the batch is full. Rejects those that the leader is too old
+/* Moves writes from `queue` to `outgoing` until the batch is full. Rejects those that the leader is too old
  * to read. */
 static void fill_batch(struct proposals *proposals, struct client_list *queue,
-                       struct wire_forward *batch, struct client_list *taken)
+                       struct wire_forward *batch, struct outgoing *outgoing)
 {
     size_t bytes = 0;
 
@@ -43,7 +43,8 @@ static void fill_batch(struct proposals *proposals, struct client_list *queue,
             .size = frame.size - RK_FRAME_HEADER_SIZE,
         };
         bytes += frame.size;
-        client_list_push(taken, request);
+        outgoing->is_repeated |= request->is_repeated;
+        client_list_push(&outgoing->items, request);
     }
 }
 
@@ -61,7 +62,7 @@ static bool send_batch(struct forwards *forwards, bool is_large)
     struct rk_buf body;
 
     batch->envelope = transport_envelope(transport, request.peer);
-    fill_batch(forwards->proposals, queue_of(forwards, is_large), batch, &request.items);
+    fill_batch(forwards->proposals, queue_of(forwards, is_large), batch, &request);
     if (batch->count > 0) {
         rk_buf_init(&body, RK_PEER_BODY_SIZE_MAX);
         wire_encode_forward(batch, &body);
