@@ -80,9 +80,11 @@ void node_link_progress(void *context, uint64_t cookie)
 {
     struct node *node = context;
     const struct outgoing *outgoing = (const struct outgoing *)(uintptr_t)cookie;
+    struct peer *peer = peers_find(&node->peers, outgoing->peer);
 
     give_way_note_progress(&node->give_way, outgoing);
-    if (outgoing->type == OUTGOING_MESSAGE) {
+    if (outgoing->type == OUTGOING_MESSAGE && peer != NULL) {
+        appends_note_progress(&peer->appends, node->context.now_ms);
         const struct raft_event event = {.type = RAFT_EVENT_APPEND_PROGRESS,
                                          .peer = outgoing->peer};
         const enum rk_status status = consensus_step(&node->consensus, &event);

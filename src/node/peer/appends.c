@@ -17,6 +17,8 @@ enum {
     READ_PAUSE_FACTOR = 2,
     READ_PAUSE_MS_MAX = 50, /* the disk may have stalled for other reasons */
 
+    PROGRESS_PAUSE_MS = 5 * LINK_PROGRESS_MS, /* it outlasts the retransmission of a packet */
+
     SMALL_BYTES = 128 << 10,
     BYTES_MAX = RK_APPEND_BYTES_TARGET + RK_FRAME_SIZE_MAX, /* total size of entries in an append */
 };
@@ -31,6 +33,12 @@ void appends_add(struct appends *appends, const struct raft_message *message)
 static const struct raft_append_request *first_request(const struct peer *peer)
 {
     return &append_queue_first(&peer->appends.queue)->append_request;
+}
+
+/* It is 0 on a local network. */
+static uint64_t spacing_ms(const struct appends *appends)
+{
+    return appends->round_trip_us / 1000 / APPENDS_PER_ROUND_TRIP;
 }
 
 /* Sends `frames`, which are the first queued request's entries up to `last`. */
@@ -54,6 +62,9 @@ static void send_frames(struct transport *transport, struct peer *peer, uint64_t
         return;
     }
     peer->appends.bytes_in_flight += bytes;
+    peer->appends.requests_in_flight++;
+    const uint64_t pause_ms = bytes < SMALL_BYTES ? spacing_ms(&peer->appends) : 0;
+    peer->appends.send_due_ms = pause_ms > 0 ? context->now_ms + pause_ms : 0;
     peer_note_commit_sent(peer, rk_min_u64(context->view.commit_index, last.index),
                           context->now_ms);
     rk_meter_add(context->meter, RK_MEASURE_APPEND_ENTRIES, message.append_request.entries_count,
@@ -237,6 +248,13 @@ static bool send_next(struct transport *transport, struct peer *peer)
     return send_from_disk(transport, peer);
 }
 
+static bool has_room(const struct appends *appends, uint64_t now_ms)
+{
+    return appends->bytes_in_flight < NODE_PEER_BYTES_MAX &&
+           (appends->requests_in_flight == 0 || now_ms >= appends->send_due_ms) &&
+           (spacing_ms(appends) == 0 || appends->requests_in_flight < APPENDS_DISTANT_MAX);
+}
+
 void appends_pump(struct transport *transport, struct peer *peer)
 {
     const struct node_context *context = transport->context;
@@ -247,15 +265,27 @@ void appends_pump(struct transport *transport, struct peer *peer)
         appends->is_unreachable_due = true; /* a heartbeat response ends the backoff */
     }
     while (may_continue && appends->queue.count > 0 && !appends->is_reading &&
-           !appends->is_unreachable_due && appends->bytes_in_flight < NODE_PEER_BYTES_MAX) {
+           !appends->is_unreachable_due && has_room(appends, context->now_ms)) {
         may_continue = send_next(transport, peer);
     }
 }
 
-/* The count restarts at zero when a peer is removed and added again. */
+/* One late response must not make a nearby peer look distant. */
+void appends_note_round_trip(struct appends *appends, uint64_t round_trip_us)
+{
+    appends->round_trip_us = rk_min_u64(round_trip_us, 2 * appends->round_trip_us + 1000);
+}
+
+void appends_note_progress(struct appends *appends, uint64_t now_ms)
+{
+    appends->send_due_ms = now_ms + PROGRESS_PAUSE_MS;
+}
+
+/* The counts restart at zero when a peer is removed and added again. */
 void appends_returned(struct appends *appends, uint64_t bytes)
 {
     appends->bytes_in_flight -= bytes < appends->bytes_in_flight ? bytes : appends->bytes_in_flight;
+    appends->requests_in_flight -= appends->requests_in_flight > 0;
 }
 
 bool appends_give_up(struct appends *appends)
@@ -268,6 +298,20 @@ bool appends_give_up(struct appends *appends)
     return true;
 }
 
+static uint64_t pause_end_ms(uint64_t due_ms)
+{
+    return due_ms != 0 ? due_ms : UINT64_MAX;
+}
+
+static bool end_pause(uint64_t *due_ms, uint64_t now_ms)
+{
+    if (now_ms < pause_end_ms(*due_ms)) {
+        return false;
+    }
+    *due_ms = 0;
+    return true;
+}
+
 void appends_turn(struct transport *transport)
 {
     const struct node_context *context = transport->context;
@@ -275,8 +319,8 @@ void appends_turn(struct transport *transport)
 
     for (uint32_t i = 0; i < peers->count; i++) {
         struct peer *peer = &peers->items[i];
-        if (peer->appends.read_due_ms != 0 && context->now_ms >= peer->appends.read_due_ms) {
-            peer->appends.read_due_ms = 0;
+        if (end_pause(&peer->appends.read_due_ms, context->now_ms) ||
+            end_pause(&peer->appends.send_due_ms, context->now_ms)) {
             appends_pump(transport, peer);
         }
     }
@@ -287,10 +331,9 @@ uint64_t appends_deadline_ms(const struct node_peers *peers)
     uint64_t deadline_ms = UINT64_MAX;
 
     for (uint32_t i = 0; i < peers->count; i++) {
-        const uint64_t due_ms = peers->items[i].appends.read_due_ms;
-        if (due_ms != 0 && due_ms < deadline_ms) {
-            deadline_ms = due_ms;
-        }
+        const struct appends *appends = &peers->items[i].appends;
+        deadline_ms = rk_min_u64(deadline_ms, pause_end_ms(appends->read_due_ms));
+        deadline_ms = rk_min_u64(deadline_ms, pause_end_ms(appends->send_due_ms));
     }
     return deadline_ms;
 }
