@@ -1,0 +1,137 @@
+/* Elections and leadership when a write takes about as long as the election timeout, or longer. */
+#include "support/raft_cluster.h"
+#include "support/run.h"
+
+enum { TIMEOUT_MS = 400, VOTE_MS = 1500, PATIENCE_MS = 30000, SEEDS = 24 };
+
+static struct cluster *cluster;
+
+static raft_node_id start(int seed)
+{
+    cluster = cluster_new(&(struct cluster_options){.nodes_count = seed % 2 == 0 ? 3 : 5,
+                                                    .seed = (uint64_t)seed,
+                                                    .election_timeout_ms = TIMEOUT_MS,
+                                                    .heartbeat_interval_ms = 50,
+                                                    .append_patience_ms = 3600,
+                                                    .latency_ms_min = 1,
+                                                    .latency_ms_max = 2});
+    const raft_node_id leader = cluster_await_leader(cluster, PATIENCE_MS);
+    cluster_elapse(cluster, TIMEOUT_MS);
+    return leader;
+}
+
+static void tear_down(void)
+{
+    cluster_free(cluster);
+}
+
+static void writes_take(uint32_t ms)
+{
+    for (raft_node_id id = 1; id <= cluster->nodes_count; id++) {
+        cluster_node(cluster, id)->slow_ms = ms;
+    }
+}
+
+static raft_node_id next_after(raft_node_id id)
+{
+    return id % cluster->nodes_count + 1;
+}
+
+static raft_node_id replace(raft_node_id leader, uint64_t within_ms)
+{
+    cluster_crash(cluster, leader);
+    const raft_node_id successor = cluster_await_leader(cluster, within_ms);
+    ck_assert_uint_ne(successor, 0);
+    return successor;
+}
+
+START_TEST(equally_slow_disks_elect_a_leader_that_stays)
+{
+    const raft_node_id first = start(_i);
+
+    writes_take(VOTE_MS);
+    const raft_node_id leader = replace(first, PATIENCE_MS);
+    const raft_term term = cluster_view(cluster, leader).hard_state.term;
+    cluster_elapse(cluster, PATIENCE_MS);
+    ck_assert(cluster_view(cluster, leader).is_term_committed);
+    ck_assert_uint_eq(cluster_view(cluster, leader).hard_state.term, term);
+}
+END_TEST
+
+/* The fast node cannot tell from its own disk how long the others need. */
+START_TEST(fast_node_backs_off_until_slow_voters_can_answer)
+{
+    const raft_node_id first = start(_i);
+
+    writes_take(VOTE_MS);
+    cluster_node(cluster, next_after(first))->slow_ms = 0;
+    (void)replace(first, PATIENCE_MS);
+}
+END_TEST
+
+START_TEST(failover_is_quick_right_after_a_slow_episode)
+{
+    const raft_node_id first = start(_i);
+
+    writes_take(VOTE_MS);
+    cluster_node(cluster, next_after(first))->slow_ms = 0;
+    const raft_node_id second = replace(first, PATIENCE_MS);
+    writes_take(0);
+    cluster_start(cluster, first);
+    cluster_elapse(cluster, 2 * (uint64_t)VOTE_MS);
+    const raft_node_id third = replace(second, 4 * (uint64_t)TIMEOUT_MS); /* with a split vote */
+
+    /* A further vote must not inherit the backoff either. */
+    cluster_elapse(cluster, TIMEOUT_MS);
+    const raft_node_id voter = next_after(third) == second ? next_after(second) : next_after(third);
+    cluster_inject(cluster,
+                   &(struct raft_message){.type = RAFT_TIMEOUT_NOW,
+                                          .from = third,
+                                          .to = voter,
+                                          .term = cluster_view(cluster, third).hard_state.term});
+    cluster_persist(cluster, voter);
+    ck_assert_int_eq(cluster_view(cluster, voter).role, RAFT_CANDIDATE);
+    ck_assert_uint_lt(cluster_node(cluster, voter)->deadline_ms - cluster->now_ms,
+                      2 * (uint64_t)TIMEOUT_MS);
+}
+END_TEST
+
+START_TEST(transfer_under_load_reaches_its_slow_target)
+{
+    const raft_node_id leader = start(_i);
+
+    writes_take(500);
+    for (uint64_t value = 1; value <= 40; value++) {
+        (void)cluster_propose(cluster, leader, value);
+        if (value == 10) {
+            ck_assert_int_eq(cluster_transfer(cluster, leader, next_after(leader)), RK_OK);
+        }
+        cluster_elapse(cluster, 100);
+    }
+    ck_assert_uint_eq(cluster_leader(cluster), next_after(leader));
+}
+END_TEST
+
+/* The leader's write waits behind a checkpoint, as any other member's would. */
+START_TEST(leader_with_a_long_write_stays_if_the_others_are_slow_too)
+{
+    const raft_node_id leader = start(_i);
+    const raft_term term = cluster_view(cluster, leader).hard_state.term;
+
+    writes_take(250);
+    cluster_node(cluster, leader)->slow_ms = 8 * 250;
+    ck_assert_int_eq(cluster_propose(cluster, leader, 1), RK_OK);
+    cluster_elapse(cluster, PATIENCE_MS);
+    ck_assert_uint_eq(cluster_view(cluster, leader).hard_state.term, term);
+}
+END_TEST
+
+TEST_SUITE(raft_slow_disks)
+{
+    tcase_add_checked_fixture(tcase, NULL, tear_down);
+    tcase_add_loop_test(tcase, equally_slow_disks_elect_a_leader_that_stays, 0, SEEDS);
+    tcase_add_loop_test(tcase, fast_node_backs_off_until_slow_voters_can_answer, 0, SEEDS);
+    tcase_add_loop_test(tcase, failover_is_quick_right_after_a_slow_episode, 0, SEEDS);
+    tcase_add_loop_test(tcase, transfer_under_load_reaches_its_slow_target, 0, 2);
+    tcase_add_loop_test(tcase, leader_with_a_long_write_stays_if_the_others_are_slow_too, 0, 2);
+}
