@@ -3,13 +3,14 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/heap.h"
+#include "base/min.h"
 #include "node/common/completions.h"
 #include "node/peer/peer_trust.h"
 #include "node/peer/peers.h"
 #include "node/peer/replica_check.h"
 
 enum {
-    APPEND_TIMEOUTS = 4,        /* election timeouts, plus the time to transmit the append */
+    APPEND_TIMEOUTS = 3,        /* election timeouts, plus the time to transmit and store it */
     APPEND_BYTES_PER_MS = 1024, /* for links on which a proxy hides the progress */
     VOTE_TIMEOUTS = 12,         /* election timeouts; a vote takes several syncs */
     BODY_MS_MIN = 5 * 60 * 1000,
@@ -94,8 +95,11 @@ enum rk_status transport_post_to(struct transport *transport, struct outgoing *r
 
 uint32_t transport_append_timeout_ms(const struct node_context *context, uint64_t bytes)
 {
-    return APPEND_TIMEOUTS * context->options->election_timeout_ms +
-           (uint32_t)(bytes / APPEND_BYTES_PER_MS);
+    const uint64_t timeout_ms = context->options->election_timeout_ms;
+    /* The view is empty until the core has started. */
+    const uint64_t sync_ms = rk_max_u64(context->view.sync_timeout_ms, timeout_ms);
+
+    return (uint32_t)(APPEND_TIMEOUTS * timeout_ms + sync_ms + bytes / APPEND_BYTES_PER_MS);
 }
 
 uint32_t transport_timeout_ms(const struct node_context *context, uint64_t bytes, uint32_t min_ms)
@@ -113,14 +117,11 @@ uint32_t transport_body_timeout_ms(const struct node_context *context)
 static uint32_t message_timeout_ms(const struct node_context *context,
                                    const struct raft_message *message, uint64_t bytes)
 {
-    const uint32_t timeout_ms = context->options->election_timeout_ms;
-
     if (message->type == RAFT_APPEND_REQUEST) {
-        const uint32_t disk_ms = (uint32_t)(context->view.sync_timeout_ms - timeout_ms);
-        return transport_append_timeout_ms(context, bytes) + disk_ms;
+        return transport_append_timeout_ms(context, bytes);
     }
     const bool is_vote = message->type == RAFT_VOTE_REQUEST && !message->vote_request.pre_vote;
-    return (is_vote ? VOTE_TIMEOUTS : 1) * timeout_ms;
+    return (is_vote ? VOTE_TIMEOUTS : 1) * context->options->election_timeout_ms;
 }
 
 enum rk_status transport_post_message(struct transport *transport, struct outgoing request,
