@@ -225,6 +225,25 @@ void appends_read(struct transport *transport, struct peer *peer, const struct d
 
 /* -- flow control -- */
 
+/* After a failure, the core also resends the requests that are still in flight. On a thin link, those
+ * usually arrive before their copies can leave. Returns true if entries were removed from the queue. */
+static bool skip_acknowledged(const struct node_context *context, struct peer *peer)
+{
+    struct raft_peer_view progress;
+
+    if (raft_peer_view(context->raft, peer->id, &progress) != RK_OK) {
+        return false;
+    }
+    struct raft_entry_id last = {
+        .index = rk_min_u64(progress.match_index, first_request(peer)->entries_last)};
+    if (last.index <= first_request(peer)->previous.index ||
+        raft_term_at(context->raft, last.index, &last.term) != RK_OK) {
+        return false;
+    }
+    (void)append_queue_take(&peer->appends.queue, last);
+    return true;
+}
+
 /* Returns false if nothing more can be sent now. */
 static bool send_next(struct transport *transport, struct peer *peer)
 {
@@ -234,6 +253,9 @@ static bool send_next(struct transport *transport, struct peer *peer)
 
     if (!context_leads_in(context, append_queue_first(&peer->appends.queue)->term)) {
         append_queue_drop(&peer->appends.queue);
+        return true;
+    }
+    if (skip_acknowledged(context, peer)) {
         return true;
     }
     if (tail_has_next(tail, first_request(peer), &chain)) {

@@ -119,6 +119,34 @@ START_TEST(append_that_is_still_arriving_is_neither_repeated_nor_a_reason_to_giv
 }
 END_TEST
 
+START_TEST(failure_repeats_only_the_entries_that_did_not_arrive)
+{
+    struct fixture_post *appends[3];
+
+    for (int i = 0; i < 3; i++) {
+        write_value(HALF_MIB);
+        appends[i] = newest_post("n2");
+    }
+    node_link_progress(fixture.node, appends[0]->cookie);
+    fixture_lose(appends[2], RK_NOT_FOUND);
+    consensus_report_unreachable(&fixture.node->consensus);
+    for (int i = 0; i < 2; i++) {
+        fixture_decode(appends[i], &sent);
+        const struct raft_append_request *append = &sent.message.append_request;
+        fixture_reply(
+            "/raft/append", "n2",
+            &(struct raft_message){.type = RAFT_APPEND_RESPONSE,
+                                   .term = 1,
+                                   .append_response = {.accepted = true,
+                                                       .match = append->previous.index + 1,
+                                                       .sequence = append->sequence}});
+    }
+    fixture_decode(newest_post("n2"), &sent);
+    ck_assert_uint_eq(sent.message.append_request.previous.index, last_index() - 1);
+    ck_assert_uint_eq(fixture_peer("n2")->appends.requests_in_flight, 1);
+}
+END_TEST
+
 START_TEST(appends_to_a_distant_follower_share_a_few_connections)
 {
     struct appends *distant = &fixture_peer(names[_i])->appends;
@@ -146,6 +174,7 @@ TEST_SUITE(node_slow_links)
     tcase_add_loop_test(tcase, follower_learns_of_a_commit_once_it_has_acknowledged_the_entry, 0,
                         2);
     tcase_add_test(tcase, only_the_last_commit_of_a_burst_costs_a_notice);
+    tcase_add_test(tcase, failure_repeats_only_the_entries_that_did_not_arrive);
     tcase_add_test(tcase, deposed_leader_sends_no_notice);
     tcase_add_loop_test(
         tcase, append_that_is_still_arriving_is_neither_repeated_nor_a_reason_to_give_way, 0, 2);
