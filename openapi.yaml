@@ -6118,7 +6118,8 @@ paths:
       summary: Add a member
       description: |
         RaftKV extension. The new member joins as a learner, which receives the Raft log but does not vote. A
-        learner has caught up when a round of replication takes less than one election timeout. When the learner has
+        learner has caught up when a round of replication takes less than one election timeout, plus an allowance
+        for slow disks. When the learner has
         caught up, the leader promotes it to a voter through joint consensus. To keep the new member as a learner,
         set `learner` to `true`.
 
@@ -12204,7 +12205,8 @@ components:
           type: integer
           description: |
             The number of consecutive slow replication rounds for this learner. A round is slow if it takes longer
-            than an election timeout. In each round, the leader sends the log entries that existed when the round
+            than an election timeout, plus an allowance for slow disks.
+            In each round, the leader sends the log entries that existed when the round
             started. A value of 10 or more means that the learner will not catch up at the current write rate. This
             field is absent when the value is 0.
         progress:

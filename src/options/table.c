@@ -171,7 +171,8 @@ static const struct options_row rows[] = {
      RANGE(1, RK_INFLIGHT_MAX),
      AT(max_inflight),
      .help = "Maximum number of unacknowledged AppendEntries requests to one follower. A higher "
-             "value compensates for network latency but uses more memory per follower."},
+             "value compensates for network latency but uses more memory per follower. Requests to "
+             "a distant follower are merged, so that they need at most eight connections."},
     {.key = "default-read",
      .kind = OPTIONS_SWITCH,
      .value = "readindex",
