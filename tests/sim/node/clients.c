@@ -157,6 +157,7 @@ static void fill_operation(struct world *world, struct op *op)
     case OP_SERVICES:
     case OP_HEARTBEAT:
     case OP_HISTORY_CONFIG:
+    case OP_LOAD:
     case OP_APP:
         break; /* their own files fill them */
     }
@@ -391,7 +392,7 @@ void client_answered(struct op *op, const struct http_response *response)
     op->answers++;
     op->http_status = response->status;
     op->claimed = claim_of(op, response);
-    if (op->kind == OP_HISTORY_CONFIG) {
+    if (op->kind == OP_HISTORY_CONFIG || op->kind == OP_LOAD) {
         return;
     }
     if (op->kind == OP_ADMIN) {

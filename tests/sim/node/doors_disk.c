@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/heap.h"
+#include "base/min.h"
 #include "sim/node/world.h"
 #include "unit/storage/storage_vfs.h"
 
@@ -24,6 +25,11 @@ struct disk_thread {
     uint32_t jobs_capacity;
     uint32_t under_way; /* the first of them */
     uint64_t busy_since_ms;
+
+    /* On slow hardware. */
+    uint32_t executed; /* of under_way: jobs whose results are withheld until their syncs end */
+    uint64_t sync_us;
+    uint64_t idle_count; /* only the timer of the latest idle period acts */
 };
 
 struct disk_thread *disk_thread_start(struct log_store *store, struct high_water *water,
@@ -156,28 +162,136 @@ static void check_failure(const struct disk_thread *disk, const struct disk_job 
     }
 }
 
-/* All that is under way. What the store keeps outlives the process, what it read for it does not. */
-static void run_jobs(struct disk_thread *disk)
+/* Executes the next job, or the next group of writes. What the store keeps outlives the process, but what it reads does not. */
+static void run_next(struct disk_thread *disk)
 {
-    uint32_t done = 0;
+    const uint32_t done = disk->executed;
+    const bool is_write = disk->jobs[done]->type != DISK_READ;
+    struct sim_heap *before = sim_heap_use(is_write ? &disk->host->disk_heap : &disk->host->heap);
+    const uint32_t run = disk_work_run(&disk->work, disk->jobs + done, disk->under_way - done);
+    (void)sim_heap_use(before);
+    check_failure(disk, disk->jobs[done]);
+    finish_run(disk, disk->jobs + done, run);
+    disk->executed += run;
+}
 
-    arm_failure(disk);
-    while (done < disk->under_way) {
-        const bool is_write = disk->jobs[done]->type != DISK_READ;
-        struct sim_heap *before =
-            sim_heap_use(is_write ? &disk->host->disk_heap : &disk->host->heap);
-        const uint32_t run = disk_work_run(&disk->work, disk->jobs + done, disk->under_way - done);
-        (void)sim_heap_use(before);
-        check_failure(disk, disk->jobs[done]);
-        finish_run(disk, disk->jobs + done, run);
-        done += run;
-    }
+static void disarm_failure(const struct disk_thread *disk)
+{
     if (disk->host->world->knobs.has_sqlite) {
         test_vfs_fail_at(0, SQLITE_OK, false);
     }
 }
 
+static void run_jobs(struct disk_thread *disk)
+{
+    arm_failure(disk);
+    while (disk->executed < disk->under_way) {
+        run_next(disk);
+    }
+    disarm_failure(disk);
+}
+
+static void give_back(struct disk_thread *disk)
+{
+    const enum rk_status status = rk_queue_push(disk->results, disk->jobs, disk->executed);
+
+    RK_ASSERT(status == RK_OK);
+    disk->jobs_count -= disk->executed;
+    memmove(disk->jobs, disk->jobs + disk->executed, disk->jobs_count * sizeof(disk->jobs[0]));
+    disk->under_way -= disk->executed;
+    disk->executed = 0;
+}
+
 static void begin(struct disk_thread *disk);
+
+/* -- slow hardware: the steps of node/log/disk_thread.c, each of which lasts as long as its syncs -- */
+
+static event_function on_flush;
+static event_function on_next;
+
+static void on_flush_due(struct world *world, struct host *host, void *context, uint64_t number)
+{
+    const struct disk_thread *disk = context;
+
+    if (disk->busy_since_ms == 0 && number == disk->idle_count) {
+        on_flush(world, host, context, false);
+    }
+}
+
+static void on_idle(struct world *world, struct host *host, void *context, uint64_t number)
+{
+    struct disk_thread *disk = context;
+    const struct place before = host_enter(host);
+    const uint64_t due_ms = disk_work_deadline_ms(&disk->work);
+
+    (void)number;
+    disk->busy_since_ms = 0;
+    disk->idle_count++;
+    if (disk->jobs_count > 0) {
+        begin(disk);
+    } else if (due_ms != UINT64_MAX) {
+        const uint64_t wait_ms = due_ms - rk_min_u64(due_ms, rk_monotonic_ms());
+        world_at(world, world->now_us + wait_ms * MS + 1, on_flush_due, host, disk,
+                 disk->idle_count);
+    }
+    host_leave(before);
+}
+
+static void on_flush(struct world *world, struct host *host, void *context, uint64_t is_in_batch)
+{
+    struct disk_thread *disk = context;
+    const struct place before = host_enter(host);
+
+    disk->busy_since_ms = rk_monotonic_ms();
+    hardware_begin_work(host, world->now_us, disk->sync_us);
+    world->hardware.is_flushing = true;
+    disk_work_flush(&disk->work, false);
+    world->hardware.is_flushing = false;
+    world_at(world, hardware_end_work(host), is_in_batch ? on_next : on_idle, host, disk, 0);
+    host_leave(before);
+}
+
+static void on_executed(struct world *world, struct host *host, void *context, uint64_t number)
+{
+    (void)number;
+    give_back(context);
+    host_wake(host, 0);
+    on_flush(world, host, context, true);
+}
+
+static void on_execute(struct world *world, struct host *host, void *context, uint64_t began_us)
+{
+    struct disk_thread *disk = context;
+    const struct place before = host_enter(host);
+
+    arm_failure(disk);
+    hardware_begin_work(host, began_us, disk->sync_us);
+    run_next(disk);
+    world_at(world, hardware_end_work(host), on_executed, host, disk, 0);
+    disarm_failure(disk);
+    host_leave(before);
+}
+
+static void on_next(struct world *world, struct host *host, void *context, uint64_t number)
+{
+    struct disk_thread *disk = context;
+    const struct place before = host_enter(host);
+
+    (void)number;
+    disk->sync_us = hardware_draw_sync_us(host);
+    if (disk->under_way > 0) {
+        /* A write executes at the end of its first sync, so that an earlier crash can lose it. */
+        const uint64_t wait_us = disk->jobs[0]->type == DISK_WRITE ? disk->sync_us : 0;
+        world_at(world, world->now_us + wait_us, on_execute, host, disk, world->now_us);
+    } else {
+        hardware_begin_work(host, world->now_us, disk->sync_us);
+        disk_work_maintain(&disk->work);
+        world_at(world, hardware_end_work(host), on_flush, host, disk, false);
+    }
+    host_leave(before);
+}
+
+/* -- batches; on fast hardware, each completes in one event -- */
 
 static void on_done(struct world *world, struct host *host, void *context, uint64_t number)
 {
@@ -191,11 +305,7 @@ static void on_done(struct world *world, struct host *host, void *context, uint6
     run_jobs(disk);
     disk_work_maintain(&disk->work);
     disk_work_flush(&disk->work, false);
-    const enum rk_status status = rk_queue_push(disk->results, disk->jobs, disk->under_way);
-    RK_ASSERT(status == RK_OK);
-    disk->jobs_count -= disk->under_way;
-    memmove(disk->jobs, disk->jobs + disk->under_way, disk->jobs_count * sizeof(disk->jobs[0]));
-    disk->under_way = 0;
+    give_back(disk);
     disk->busy_since_ms = 0;
     if (disk->jobs_count > 0) {
         begin(disk);
@@ -224,8 +334,10 @@ static void begin(struct disk_thread *disk)
     struct world *world = sim_world;
 
     disk->under_way = disk->jobs_count < DISK_WORK_MAX ? disk->jobs_count : DISK_WORK_MAX;
+    disk_work_join_writes(disk->jobs, disk->under_way);
     disk->busy_since_ms = rk_monotonic_ms();
-    world_at(world, world->now_us + latency_us(world, disk->host), on_done, disk->host, disk, 0);
+    world_at(world, world->now_us + latency_us(world, disk->host),
+             world->hardware.is_slow ? on_next : on_done, disk->host, disk, 0);
 }
 
 void disk_submit(struct disk_thread *disk, struct disk_job *job)
@@ -239,7 +351,7 @@ void disk_submit(struct disk_thread *disk, struct disk_job *job)
     }
     disk->jobs[disk->jobs_count] = job;
     disk->jobs_count++;
-    if (disk->under_way == 0) {
+    if (disk->busy_since_ms == 0) {
         begin(disk);
     }
 }
@@ -285,7 +397,7 @@ void sim_disk_crash(struct disk_thread *disk)
             host->open_truncation = from;
         }
     }
-    if (disk->under_way > 0 && disk->work.failed == RK_OK) {
+    if (disk->under_way > disk->executed && disk->work.failed == RK_OK) {
         if (world->knobs.has_sqlite) {
             world->counts->torn_transactions++;
             host->store_fails_at = 1 + tape_draw(&world->tape, TAPE_DISK, 60);

@@ -6,9 +6,11 @@
 
 #include "base/assert.h"
 #include "base/heap.h"
+#include "base/min.h"
 #include "sim/node/world.h"
 
 enum { RESET_US_MAX = 20 * MS, LATE_MS_MAX = 8000, FIREWALL_LOOK_US = 100 * MS };
+enum { TRANSIT_LOOK_US = 100 * MS };
 
 struct ready {
     struct rpc *rpc;
@@ -78,6 +80,13 @@ static uint32_t position_of(const struct link *link, uint64_t cookie)
 void link_run(struct link *link, uint64_t now_ms)
 {
     (void)now_ms;
+    for (uint32_t i = 0; i < link->in_flight; i++) {
+        struct rpc *rpc = link->posted[i];
+        if (rpc->has_progressed && link->options.on_progress != NULL) {
+            rpc->has_progressed = false;
+            link->options.on_progress(link->options.context, rpc->cookie);
+        }
+    }
     while (link->ready_first < link->ready_count) {
         struct ready ready = link->ready[link->ready_first];
         link->ready_first++;
@@ -203,6 +212,17 @@ static void fail_after(struct rpc *rpc, uint64_t delay_us, enum rk_status status
     world_at(sim_world, sim_world->now_us + delay_us, on_failure, NULL, rpc, status);
 }
 
+static void on_timeout(struct world *world, struct host *host, void *context, uint64_t number)
+{
+    struct rpc *rpc = context;
+
+    if (is_wanted(rpc) && world->now_us < rpc->deadline_us) {
+        world_at(world, rpc->deadline_us, on_timeout, NULL, rpc, number);
+    } else {
+        on_failure(world, host, rpc, number);
+    }
+}
+
 void link_expire(struct link *link, uint64_t cookie, uint64_t at_ms)
 {
     const uint64_t now_ms = host_clock_us(link->host) / MS;
@@ -222,6 +242,11 @@ uint64_t net_delay_us(struct world *world)
         return (uint64_t)tape_log_between(&world->tape, TAPE_NETWORK, 1, LATE_MS_MAX) * MS;
     }
     return tape_around(&world->tape, TAPE_NETWORK, knobs->delay_us);
+}
+
+static uint64_t peer_delay_us(struct world *world, const struct rpc *rpc)
+{
+    return net_delay_us(world) + hardware_distance_us(rpc->from, rpc->to);
 }
 
 static bool is_lost(struct world *world, const struct host *from, const struct host *to)
@@ -264,7 +289,7 @@ void rpc_answer(struct rpc *rpc, uint32_t http_status, struct rk_bytes body)
     rk_buf_append(&answer->body, body.data, body.size);
     (void)sim_heap_use(before);
     rpc->references++;
-    world_at(world, world->now_us + net_delay_us(world), on_answer, NULL, rpc,
+    world_at(world, world->now_us + peer_delay_us(world, rpc), on_answer, NULL, rpc,
              (uint64_t)(uintptr_t)answer);
 }
 
@@ -292,7 +317,7 @@ static void on_request(struct world *world, struct host *host, void *context, ui
     } else if (number == 0 && is_wanted(rpc)) {
         /* Nobody listens: a new connection is refused, an old one turns out to be dead. */
         rpc->is_refused = !rpc->is_sent;
-        fail_after(rpc, net_delay_us(world), rpc->is_sent ? RK_UNKNOWN : RK_NOT_FOUND);
+        fail_after(rpc, peer_delay_us(world, rpc), rpc->is_sent ? RK_UNKNOWN : RK_NOT_FOUND);
     }
     rpc_release(rpc);
 }
@@ -307,7 +332,7 @@ static bool may_repeat(const struct rpc *rpc)
 
 static void send_once(struct world *world, struct rpc *rpc, enum link_class class, bool is_repeat)
 {
-    uint64_t at_us = world->now_us + net_delay_us(world);
+    uint64_t at_us = world->now_us + peer_delay_us(world, rpc);
     uint64_t *ordered_us = &world->ordered_us[rpc->from->number][rpc->to->number][class];
 
     if (world->knobs.is_ordered) {
@@ -317,6 +342,120 @@ static void send_once(struct world *world, struct rpc *rpc, enum link_class clas
     rpc->references++;
     world_at(world, at_us, on_request, NULL, rpc, is_repeat);
 }
+
+/* -- thin links -- */
+
+/* Credits each request with its share of the elapsed time, and removes those that are complete or abandoned. */
+static void transit_advance(struct world *world, struct thin_link *thin)
+{
+    const uint64_t share_us =
+        thin->count > 0 ? (world->now_us - thin->updated_us) / thin->count : 0;
+    struct rpc **place = &thin->first;
+
+    thin->updated_us = world->now_us;
+    while (*place != NULL) {
+        struct rpc *rpc = *place;
+        if (!world->is_cut[rpc->from->number][rpc->to->number]) {
+            rpc->left_us -= rk_min_u64(rpc->left_us, share_us);
+        }
+        if (rpc->left_us > 0 && is_wanted(rpc)) {
+            place = &rpc->next_in_transit;
+            continue;
+        }
+        if (rpc->left_us == 0) {
+            send_once(world, rpc, rpc->class, false);
+        }
+        *place = rpc->next_in_transit;
+        thin->count--;
+        rpc_release(rpc);
+    }
+}
+
+static event_function on_transit;
+
+static void transit_schedule(struct world *world, struct thin_link *thin)
+{
+    uint64_t wait_us = TRANSIT_LOOK_US;
+
+    for (const struct rpc *rpc = thin->first; rpc != NULL; rpc = rpc->next_in_transit) {
+        if (!world->is_cut[rpc->from->number][rpc->to->number]) {
+            wait_us = rk_min_u64(wait_us, rpc->left_us * thin->count);
+        }
+    }
+    thin->generation++;
+    if (thin->count > 0) {
+        world_at(world, world->now_us + wait_us, on_transit, NULL, thin, thin->generation);
+    }
+}
+
+static void on_transit(struct world *world, struct host *host, void *context, uint64_t number)
+{
+    struct thin_link *thin = context;
+
+    (void)host;
+    if (number == thin->generation) {
+        transit_advance(world, thin);
+        transit_schedule(world, thin);
+    }
+}
+
+static void note_progress(struct world *world, struct rpc *rpc)
+{
+    const struct link *link = rpc->from->link;
+
+    for (uint32_t i = 0; i < link->in_flight; i++) {
+        struct rpc *later = link->posted[i];
+        if (later->to == rpc->to && later->class == rpc->class &&
+            later->posted_us >= rpc->posted_us) {
+            later->deadline_us = world->now_us + later->timeout_us;
+        }
+    }
+    rpc->measured_left_us = rpc->left_us;
+    rpc->has_progressed = true;
+    host_wake(rpc->from, 0);
+}
+
+/* As in network/link_curl.c, the first measurement is only a baseline. */
+static void on_measure(struct world *world, struct host *host, void *context, uint64_t number)
+{
+    struct rpc *rpc = context;
+    const uint64_t progress_us =
+        (uint64_t)LINK_PROGRESS_BYTES * hardware_byte_us(rpc->from, rpc->to);
+    struct thin_link *thin = &world->thin_links[rpc->from->number][rpc->to->number];
+
+    on_transit(world, host, thin, thin->generation);
+    if (rpc->measured_left_us == 0) {
+        rpc->measured_left_us = rpc->left_us;
+    }
+    if (is_wanted(rpc) && rpc->measured_left_us >= rpc->left_us + progress_us) {
+        note_progress(world, rpc);
+    }
+    if (is_wanted(rpc) && rpc->left_us > 0) {
+        world_at(world, world->now_us + LINK_PROGRESS_MS * MS, on_measure, NULL, rpc, number);
+    } else {
+        rpc_release(rpc);
+    }
+}
+
+static void transit_begin(struct world *world, struct rpc *rpc)
+{
+    struct thin_link *thin = &world->thin_links[rpc->from->number][rpc->to->number];
+    struct rpc **place = &thin->first;
+
+    transit_advance(world, thin);
+    while (*place != NULL) {
+        place = &(*place)->next_in_transit;
+    }
+    *place = rpc;
+    thin->count++;
+    rpc->references++;
+    rpc->left_us = (uint64_t)rpc->body.size * hardware_byte_us(rpc->from, rpc->to);
+    transit_schedule(world, thin);
+    rpc->references++;
+    world_at(world, world->now_us + LINK_PROGRESS_MS * MS, on_measure, NULL, rpc, 0);
+}
+
+/* -- sending -- */
 
 /* A firewall also resets a connection that was opened before it. */
 static void on_firewall_look(struct world *world, struct host *host, void *context, uint64_t number)
@@ -361,13 +500,18 @@ static void send(struct world *world, struct rpc *rpc, enum link_class class, ui
                    rpc->is_sent ? RK_UNKNOWN : RK_NOT_FOUND);
         return;
     }
-    send_once(world, rpc, class, false);
+    if (class != LINK_CONTROL && hardware_byte_us(rpc->from, rpc->to) > 0) {
+        transit_begin(world, rpc);
+    } else {
+        send_once(world, rpc, class, false);
+    }
     if (!world->is_healing && may_repeat(rpc) &&
         tape_chance(&world->tape, TAPE_NETWORK, world->knobs.repeat)) {
         world->counts->requests_repeated++;
         send_once(world, rpc, class, true);
     }
-    fail_after(rpc, timeout_us, RK_UNKNOWN);
+    rpc->references++;
+    world_at(world, rpc->deadline_us, on_timeout, NULL, rpc, RK_UNKNOWN);
 }
 
 enum rk_status link_post(struct link *link, enum link_class class, const char *address,
@@ -394,13 +538,16 @@ enum rk_status link_post(struct link *link, enum link_class class, const char *a
     rpc->cookie = cookie;
     rpc->connect_timeout_us = (uint64_t)link->options.connect_timeout_ms * MS;
     rpc->posted_us = world->now_us;
+    rpc->class = class;
+    rpc->timeout_us = (uint64_t)timeout_ms * MS;
+    rpc->deadline_us = world->now_us + rpc->timeout_us;
     rpc->references = 1;
     world->counts->forwarded_writes += strcmp(path, "/raft/forward") == 0;
     world->counts->read_indexes_asked += strcmp(path, "/raft/read-index") == 0;
     if (world->has_messages) {
         tell_message(rpc, "asks", "", 0, rk_buf_bytes(&rpc->body));
     }
-    send(world, rpc, class, (uint64_t)timeout_ms * MS);
+    send(world, rpc, class, rpc->timeout_us);
     rpc_release(rpc);
     return RK_OK;
 }

@@ -17,8 +17,10 @@ struct snap_thread {
     struct rk_queue *jobs;
     struct rk_queue *results;
     bool is_working;
-    struct rk_buf records; /* of a backup: read, and not handed over yet */
-    uint64_t slow_us;      /* so much longer the next job takes */
+    bool is_syncing;
+    struct snap_job *finished; /* withheld until its syncs end */
+    struct rk_buf records;     /* of a backup: read, and not handed over yet */
+    uint64_t slow_us;          /* so much longer the next job takes */
 };
 
 struct snap_thread *snap_thread_start(struct snap_store *store)
@@ -107,20 +109,16 @@ static void count(struct world *world, const struct snap_job *job)
 
 static void begin(struct snap_thread *snaps);
 
-static void on_done(struct world *world, struct host *host, void *context, uint64_t number)
+static void on_synced(struct world *world, struct host *host, void *context, uint64_t number)
 {
     struct snap_thread *snaps = context;
-
-    if (!world->is_healing && tape_chance(&world->tape, TAPE_DISK, world->knobs.snap_crash)) {
-        host_crash(host, "in a job on a snapshot");
-        fault_start_later(host, 800);
-        return;
-    }
+    struct snap_job *job = snaps->finished;
     const struct place before = host_enter(host);
-    struct snap_job *job = work(snaps);
 
     (void)number;
     snaps->is_working = false;
+    snaps->is_syncing = false;
+    snaps->finished = NULL;
     if (job != NULL) {
         cut_piece(world, job);
         count(world, job);
@@ -132,6 +130,28 @@ static void on_done(struct world *world, struct host *host, void *context, uint6
         begin(snaps);
     }
     host_leave(before);
+}
+
+static void on_done(struct world *world, struct host *host, void *context, uint64_t number)
+{
+    struct snap_thread *snaps = context;
+
+    if (!world->is_healing && tape_chance(&world->tape, TAPE_DISK, world->knobs.snap_crash)) {
+        host_crash(host, "in a job on a snapshot");
+        fault_start_later(host, 800);
+        return;
+    }
+    const struct place before = host_enter(host);
+    hardware_begin_work(host, world->now_us, hardware_draw_sync_us(host));
+    snaps->finished = work(snaps);
+    const uint64_t end_us = hardware_end_work(host);
+    host_leave(before);
+    snaps->is_syncing = end_us > world->now_us;
+    if (snaps->is_syncing) {
+        world_at(world, end_us, on_synced, host, snaps, number);
+    } else {
+        on_synced(world, host, snaps, number);
+    }
 }
 
 static void begin(struct snap_thread *snaps)
@@ -170,7 +190,7 @@ void sim_snap_crash(struct snap_thread *snaps)
 {
     struct host *host = snaps->host;
 
-    if (snaps->is_working) {
+    if (snaps->is_working && !snaps->is_syncing) {
         const uint32_t at = 1 + tape_draw(&host->world->tape, TAPE_DISK, OPERATIONS_MAX);
         simfs_arm(host->files, at, EIO, true);
         (void)work(snaps);
@@ -185,6 +205,9 @@ void snap_thread_stop(struct snap_thread *snaps)
 
     if (snaps == NULL) {
         return;
+    }
+    if (snaps->finished != NULL) {
+        snap_job_free(snaps->finished);
     }
     while (rk_queue_count(snaps->jobs) > 0) {
         job = work(snaps);

@@ -398,7 +398,8 @@ static void on_look(struct world *world, struct host *host, void *context, uint6
     if (world->is_healing) {
         return;
     }
-    world_at(world, world->now_us + LOOK_US, on_look, NULL, NULL, 0);
+    /* A slow cluster needs more time between faults to get anything done. */
+    world_at(world, world->now_us + LOOK_US + hardware_step_us(world) / 8, on_look, NULL, NULL, 0);
     strike(world, MILLION - 1 - tape_draw(&world->tape, TAPE_FAULT, MILLION));
     for (uint32_t i = 0; i < world->hosts_count; i++) {
         struct host *down = &world->hosts[i];

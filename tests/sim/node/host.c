@@ -23,7 +23,7 @@ void host_leave(struct place before)
 
 uint64_t host_clock_us(const struct host *host)
 {
-    const int64_t now_us = (int64_t)host->world->now_us;
+    const int64_t now_us = (int64_t)hardware_now_us(host->world);
 
     return (uint64_t)(now_us + now_us / 1000000 * host->drift_ppm +
                       now_us % 1000000 * host->drift_ppm / 1000000) +

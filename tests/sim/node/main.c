@@ -1,6 +1,8 @@
 /* raftkv-sim-node -- runs the simulator of whole nodes.
  *
- *   raftkv-sim-node [--apps] [--seed N] [--runs M] [--trace] [--messages] [--hash]     seeds N .. N + M - 1
+ *   raftkv-sim-node [--apps | --fast | --slow] [--seed N] [--runs M] [--trace] [--messages] [--hash]
+ *
+ * It runs the seeds N .. N + M - 1. --fast and --slow override the kind of hardware that a seed draws.
  */
 #include <inttypes.h>
 #include <malloc.h>
@@ -16,6 +18,7 @@ enum { APP_ZEROS_MAX = 4 }; /* a small batch may miss the rarest situations */
 struct arguments {
     uint64_t seed;
     uint64_t runs;
+    enum nodesim_hardware hardware;
     bool is_traced;
     bool is_hashed;
     bool has_messages;
@@ -33,6 +36,10 @@ static bool parse(int argc, char **argv, struct arguments *ret)
             ret->has_messages = true;
         } else if (strcmp(argv[i], "--apps") == 0) {
             ret->has_apps = true;
+        } else if (strcmp(argv[i], "--fast") == 0) {
+            ret->hardware = NODESIM_FAST;
+        } else if (strcmp(argv[i], "--slow") == 0) {
+            ret->hardware = NODESIM_SLOW;
         } else if (strcmp(argv[i], "--hash") == 0) {
             ret->is_hashed = true;
         } else if (has_value && strcmp(argv[i], "--seed") == 0) {
@@ -71,6 +78,7 @@ static void run_seed(const struct arguments *arguments, uint64_t seed,
 {
     const struct nodesim_options options = {
         .seed = seed,
+        .hardware = arguments->hardware,
         .trace = arguments->is_traced ? stdout : NULL,
         .has_apps = arguments->has_apps,
         .is_hashed = arguments->is_hashed,
@@ -97,7 +105,9 @@ static bool run_kept(const struct arguments *arguments, struct nodesim_counts *c
     }
     while (fgets(line, sizeof(line), file) != NULL) {
         if (line[0] >= '0' && line[0] <= '9') {
-            run_seed(arguments, strtoull(line, NULL, 10), counts);
+            struct arguments kept = *arguments;
+            kept.hardware = strstr(line, " --slow ") != NULL ? NODESIM_SLOW : NODESIM_FAST;
+            run_seed(&kept, strtoull(line, NULL, 10), counts);
         }
     }
     (void)fclose(file);
@@ -132,7 +142,7 @@ static int run_batch(const struct arguments *arguments, bool has_kept)
     (void)printf("node: %" PRIu64 " seeds from %" PRIu64 "\n", arguments->runs, arguments->seed);
     const uint32_t zeros = print_counts(&counts, arguments->has_apps);
     print_speed(&counts, began);
-    if (zeros > 0 && arguments->runs >= NOT_VACUOUS_RUNS) {
+    if (zeros > 0 && arguments->hardware == NODESIM_ANY && arguments->runs >= NOT_VACUOUS_RUNS) {
         (void)fputs("something never came to pass: the runs prove nothing\n", stderr);
         return 1;
     }
@@ -152,8 +162,8 @@ int main(int argc, char **argv)
     struct arguments arguments = {.seed = 1, .runs = RUNS_DEFAULT};
 
     if (!parse(argc, argv, &arguments)) {
-        (void)fputs("usage: raftkv-sim-node [--apps] [--seed N] [--runs M] [--trace] [--messages] "
-                    "[--hash]\n",
+        (void)fputs("usage: raftkv-sim-node [--apps | --fast | --slow] [--seed N] [--runs M] "
+                    "[--trace] [--messages] [--hash]\n",
                     stderr);
         return 2;
     }

@@ -34,6 +34,9 @@
     X(true_hints)               \
     X(false_hints)              \
     X(full_disks)               \
+    X(slow_disk_runs)           \
+    X(distant_runs)             \
+    X(thin_link_runs)           \
     X(disk_stalls)              \
     X(requests_lost)            \
     X(requests_late)            \
@@ -136,9 +139,16 @@ struct nodesim_counts {
     uint64_t schedules_of_200; /* runs with at least 200 client operations */
 };
 
+enum nodesim_hardware {
+    NODESIM_ANY, /* the seed decides */
+    NODESIM_FAST,
+    NODESIM_SLOW,
+};
+
 struct nodesim_options {
     uint64_t seed;
-    FILE *trace; /* receives the trace; may be NULL */
+    enum nodesim_hardware hardware; /* always fast with has_apps */
+    FILE *trace;                    /* receives the trace; may be NULL */
     bool is_hashed;
     bool has_apps;     /* run the workload of apps/apps.h */
     bool has_messages; /* also trace every message between nodes */

@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "sim/node/apps/apps.h"
+#include "sim/node/endurance.h"
 #include "sim/node/oracles.h"
 #include "statemachine/command.h"
 
@@ -62,6 +63,12 @@ static bool txn_parts(const struct sm_command *command, struct txn_parts *ret)
 static bool is_put(const struct sm_command *command)
 {
     return command->type == SM_COMMAND_KV_PUT || command->type == SM_COMMAND_KV_PUT_TTL;
+}
+
+static bool is_load(const struct sm_command *command)
+{
+    return is_put(command) && command->put.key.size == strlen(ENDURANCE_KEY) &&
+           memcmp(command->put.key.data, ENDURANCE_KEY, command->put.key.size) == 0;
 }
 
 static uint32_t uid_of(const struct sm_command *command)
@@ -296,7 +303,9 @@ static void commit_first(struct host *host, raft_index index)
     }
     world->time_ms = frame.time_ms;
     world->counts->commits++;
-    if (is_command && committed_operation(world, index, uid_of(&command))) {
+    if (is_command && is_load(&command)) {
+        world->loads_committed++;
+    } else if (is_command && committed_operation(world, index, uid_of(&command))) {
         /* These models do not know the keys and services of apps. */
         if (world->apps == NULL || uid_of(&command) != 0) {
             fold(world, &frame, &command);

@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "node/snapshot/sending.h"
 #include "sim/node/apps/apps.h"
+#include "sim/node/endurance.h"
 #include "sim/node/liveness.h"
 #include "sim/node/oracles.h"
 #include "unit/storage/storage_vfs.h"
@@ -18,6 +19,8 @@ enum {
     SLICE_US = 20 * MS,
     HEAL_TIMEOUTS = 20,
     PROBE_TIMEOUTS = 10,
+    SLOW_STEPS = 100, /* on slow hardware, each bound grows by this many syncs and round trips, */
+    SLOW_BYTES = 1 << 20, /* and by the time for this many bytes */
     QUIET_US = 14000 * MS,
     RESTORE_US = 90000 * MS,
     ROLLOUT_US = 180000 * MS,
@@ -295,6 +298,7 @@ static void world_open(struct world *world, const struct nodesim_options *option
     if (options->has_apps) {
         sim_apps_open(world);
     }
+    hardware_draw(world, options->has_apps ? NODESIM_FAST : options->hardware);
 }
 
 static void world_close(struct world *world)
@@ -417,9 +421,16 @@ static void tell_hosts(struct world *world)
     }
 }
 
+static uint64_t slowness_us(const struct world *world)
+{
+    return SLOW_STEPS * hardware_step_us(world) +
+           (uint64_t)SLOW_BYTES * world->hardware.worst.byte_us;
+}
+
 static void await(struct world *world, bool (*condition)(struct world *world), uint64_t patience_us,
                   const char *what)
 {
+    patience_us += slowness_us(world);
     const uint64_t until_us = world->now_us + patience_us;
 
     while (!condition(world)) {
@@ -547,7 +558,7 @@ static bool heal(struct world *world)
     faults_heal(world);
     run_until(world, world->stall_until_us > world->now_us ? world->stall_until_us : world->now_us);
     if (is_formation_stuck(world)) {
-        run_until(world, world->now_us + HEAL_TIMEOUTS * timeout_us);
+        run_until(world, world->now_us + HEAL_TIMEOUTS * timeout_us + slowness_us(world));
         if (world->committed_last == 0) {
             world->counts->formations_stuck++;
             return false;
@@ -568,7 +579,9 @@ static bool heal(struct world *world)
     }
     await(world, history_has_settled, HEAL_TIMEOUTS * timeout_us, "key history is not enabled");
     await(world, is_at_rest, quiet_us(world), "the work does not end");
-    if (world->apps == NULL) {
+    if (world->hardware.is_slow) {
+        endurance_play(world);
+    } else if (world->apps == NULL) {
         liveness_play(world);
         faults_heal(world);
         await(world, is_at_rest, quiet_us(world), "the faulty minority does not catch up");
@@ -592,6 +605,15 @@ static void stop_all(struct world *world)
     }
 }
 
+/* On slow hardware, faults would otherwise interrupt so many bootstraps that little else is tested. */
+static void bootstrap_without_faults(struct world *world)
+{
+    world->is_healing = true;
+    await(world, has_settled, HEAL_TIMEOUTS * (uint64_t)world->knobs.election_ms * MS,
+          "no first leader");
+    world->is_healing = false;
+}
+
 uint64_t nodesim_run(const struct nodesim_options *options, struct nodesim_counts *counts)
 {
     static struct world world;
@@ -599,6 +621,9 @@ uint64_t nodesim_run(const struct nodesim_options *options, struct nodesim_count
     world_open(&world, options, counts);
     for (uint32_t i = 0; i < world.hosts_count; i++) {
         host_start(&world.hosts[i]);
+    }
+    if (world.hardware.is_slow && tape_draw(&world.tape, TAPE_KNOB, 8) > 0) {
+        bootstrap_without_faults(&world);
     }
     clients_open(&world);
     watchers_open(&world);
@@ -609,7 +634,7 @@ uint64_t nodesim_run(const struct nodesim_options *options, struct nodesim_count
     restorer_open(&world);
     faults_open(&world);
     oracle_history_open(&world);
-    run_until(&world, (uint64_t)world.knobs.duration_ms * MS);
+    run_until(&world, world.now_us + (uint64_t)world.knobs.duration_ms * MS);
     if (heal(&world)) {
         oracle_end(&world);
         stop_all(&world);

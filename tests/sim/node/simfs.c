@@ -409,6 +409,7 @@ int simfs_fsync(int fd)
     if (handle == NULL) {
         return fsync(fd);
     }
+    hardware_sync(sim_world);
     struct file *file = handle->file;
     if (fails(handle->files)) {
         if (file != NULL && !handle->files->is_dead) {

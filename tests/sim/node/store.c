@@ -33,7 +33,41 @@ static void close_nothing(struct log_store *store)
     RK_ASSERT(store->ops != NULL);
 }
 
+static const struct log_store_ops *memory_ops;
 static struct log_store_ops lasting_ops;
+
+/* A store in memory costs a sync wherever SQLite syncs a commit. */
+static enum rk_status synced_write(struct log_store *store, const struct raft_write *const *writes,
+                                   uint32_t writes_count)
+{
+    const uint64_t began_us = rk_monotonic_us();
+
+    hardware_sync(sim_world);
+    store->commit_us = rk_monotonic_us() - began_us;
+    return memory_ops->write(store, writes, writes_count);
+}
+
+static enum rk_status synced_compact(struct log_store *store, struct raft_entry_id base,
+                                     uint64_t base_chain, bool is_last)
+{
+    if (is_last) {
+        hardware_sync(sim_world);
+    }
+    return memory_ops->compact(store, base, base_chain, is_last);
+}
+
+static enum rk_status synced_add_snapshot(struct log_store *store,
+                                          const struct log_snapshot *snapshot)
+{
+    hardware_sync(sim_world);
+    return memory_ops->add_snapshot(store, snapshot);
+}
+
+static enum rk_status synced_remove_snapshot(struct log_store *store, raft_index index)
+{
+    hardware_sync(sim_world);
+    return memory_ops->remove_snapshot(store, index);
+}
 
 static void make_in_memory(struct host *host)
 {
@@ -43,7 +77,12 @@ static void make_in_memory(struct host *host)
     };
 
     host->store = log_store_mem_new(&options);
-    lasting_ops = *host->store->ops;
+    memory_ops = host->store->ops;
+    lasting_ops = *memory_ops;
+    lasting_ops.write = synced_write;
+    lasting_ops.compact = synced_compact;
+    lasting_ops.add_snapshot = synced_add_snapshot;
+    lasting_ops.remove_snapshot = synced_remove_snapshot;
     lasting_ops.close = close_nothing;
     host->store->ops = &lasting_ops;
 }

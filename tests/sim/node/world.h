@@ -9,6 +9,7 @@
 #include "node/internal.h"
 #include "server/gateway.h"
 #include "sim/node/beaters.h"
+#include "sim/node/hardware.h"
 #include "sim/node/heap.h"
 #include "sim/node/nodesim.h"
 #include "sim/node/simfs.h"
@@ -86,6 +87,9 @@ struct host {
     struct world *world;
     uint32_t number; /* from 0; its name is n<number + 1> */
     struct options options;
+    struct host_hardware hardware;
+    uint64_t mark_synced_us; /* when the background sync of its high-water mark ends */
+    uint64_t synced_us;      /* when its latest sync ends */
 
     /* Process state, lost in a crash. */
     bool is_running;
@@ -169,6 +173,23 @@ struct rpc {
     bool is_refused; /* its connection was refused, if it fails with RK_NOT_FOUND */
     bool is_over;    /* the result is scheduled or no longer wanted */
     uint32_t references;
+    enum link_class class;
+    uint64_t timeout_us;
+    uint64_t deadline_us;
+
+    /* While it crosses a thin link. */
+    struct rpc *next_in_transit;
+    uint64_t measured_left_us; /* left_us at the latest progress; 0: not measured yet */
+    bool has_progressed;       /* since the last link_run() */
+    uint64_t left_us; /* the time that its remaining bytes need on an otherwise idle link */
+};
+
+/* One direction between two hosts. The requests in transit get equal shares of its bandwidth. */
+struct thin_link {
+    struct rpc *first;
+    uint32_t count;
+    uint64_t updated_us;
+    uint64_t generation; /* only the newest event acts */
 };
 
 /* -- clients -- */
@@ -192,6 +213,7 @@ enum op_kind {
     OP_SERVICES,
     OP_HEARTBEAT,
     OP_HISTORY_CONFIG,
+    OP_LOAD, /* a write of endurance.c */
     OP_APP
 };
 enum op_state { OP_OPEN, OP_DONE, OP_NOT_DONE, OP_UNKNOWN };
@@ -464,6 +486,7 @@ struct world {
     bool has_messages; /* include messages in the trace */
     uint64_t story;    /* hash of the trace */
     struct knobs knobs;
+    struct hardware hardware;
     struct event_heap events;
     struct sim_heap heap; /* for allocations that belong to no host */
     uint64_t now_us;
@@ -479,6 +502,7 @@ struct world {
     bool is_client_cut[HOSTS_MAX];
     uint64_t partitions; /* generation; only the newest partition's heal event acts */
     uint64_t ordered_us[HOSTS_MAX][HOSTS_MAX][LINK_CLASSES];
+    struct thin_link thin_links[HOSTS_MAX][HOSTS_MAX];
 
     struct client clients[CLIENTS_MAX];
     struct watcher watchers[WATCHERS_MAX];
@@ -498,6 +522,7 @@ struct world {
 
     struct committed *committed; /* [index] */
     raft_index committed_last;
+    uint32_t loads_committed;          /* writes of OP_LOAD */
     raft_index leader_commit;          /* highest commit index of any leader */
     raft_index key_changed[KEYS_MAX];  /* latest committed change */
     raft_index key_modified[KEYS_MAX]; /* its modify index; 0: there is no such key */
