@@ -32,6 +32,8 @@ static bool is_recent(const struct node_context *context, struct clock_reading r
 static bool has_majority(const struct node_peers *peers, const struct node_context *context,
                          struct clock_reading reading)
 {
+    /* Jitter must not break up a majority again and again, because each change of the time costs a log entry. */
+    const int64_t limit_ms = is_recent(context, peers->majority_clock) ? DIFFER_MS : AGREE_MS;
     uint32_t voters_count = 0;
     uint32_t agreeing_count = 0;
 
@@ -41,7 +43,7 @@ static bool has_majority(const struct node_peers *peers, const struct node_conte
         voters_count += member->is_voter;
         agreeing_count += member->is_voter && peer != NULL &&
                           is_recent(context, peer->clock.reading) &&
-                          magnitude(peer->clock.reading.base_ms - reading.base_ms) < AGREE_MS;
+                          magnitude(peer->clock.reading.base_ms - reading.base_ms) < limit_ms;
     }
     return 2 * agreeing_count > voters_count;
 }

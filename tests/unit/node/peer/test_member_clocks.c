@@ -65,10 +65,23 @@ START_TEST(majority_overrules_the_clock_of_the_leader)
 }
 END_TEST
 
+START_TEST(jitter_does_not_break_up_a_majority)
+{
+    fixture.wall_ms = NOW_MS + HOUR_MS;
+    hear("n2", 0, 0);
+    hear("n3", 900, 0);
+    hear("n3", 1200, 60);
+    ck_assert_int_lt(error_ms(), 2000);
+    hear("n3", 3000, 60);
+    ck_assert_int_eq(error_ms(), HOUR_MS);
+}
+END_TEST
+
 TEST_SUITE(member_clocks)
 {
     tcase_add_checked_fixture(tcase, setup, fixture_close);
     tcase_add_loop_test(tcase, furthest_clock_is_reported_until_it_agrees, 0, 2);
     tcase_add_test(tcase, late_response_and_older_member_say_nothing_about_the_clock);
     tcase_add_test(tcase, majority_overrules_the_clock_of_the_leader);
+    tcase_add_test(tcase, jitter_does_not_break_up_a_majority);
 }
