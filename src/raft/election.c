@@ -238,6 +238,15 @@ static void stand_sooner(struct raft *raft, const struct raft_message *message)
     }
 }
 
+/* Two nodes whose pre-votes cross would both campaign and split the votes, which is likely over a
+ * distance and expensive on slow disks. The one with the higher ID ignores the responses to its own. */
+static void yield_to_rival(struct raft *raft, raft_node_id rival)
+{
+    if (raft->role == RAFT_PRE_CANDIDATE && rival < raft->options.id) {
+        raft->campaign++;
+    }
+}
+
 /* A pre-vote changes neither term nor vote, and never puts the clock back (9.6, pitfall 9). */
 void raft_election_request(struct raft *raft, const struct raft_message *message)
 {
@@ -254,6 +263,7 @@ void raft_election_request(struct raft *raft, const struct raft_message *message
         stand_sooner(raft, message);
     }
     if (is_granted) {
+        yield_to_rival(raft, message->from);
         raft_loss_hint_postpone(raft);
     } else if (is_pre_vote && !is_up_to_date(raft, message->vote_request.last)) {
         raft_loss_hint_skip_turn(raft, message->from);

@@ -96,6 +96,24 @@ START_TEST(failover_is_quick_right_after_a_slow_episode)
 }
 END_TEST
 
+/* Both survivors ask for pre-votes before either hears of the other. */
+START_TEST(distant_survivors_need_one_election)
+{
+    const raft_node_id first = start(2 * _i);
+    const raft_term term = cluster_view(cluster, first).hard_state.term;
+
+    cluster_crash(cluster, first);
+    cluster_elapse(cluster, 5);
+    cluster->options.latency_ms_min = cluster->options.latency_ms_max = 35;
+    for (raft_node_id id = next_after(first); id != first; id = next_after(id)) {
+        const struct raft_event lost = {.type = RAFT_EVENT_LEADER_LOST, .peer = first};
+        ck_assert_int_eq(cluster_step(cluster, id, lost), RK_OK);
+    }
+    const raft_node_id leader = cluster_await_leader(cluster, PATIENCE_MS);
+    ck_assert_uint_eq(cluster_view(cluster, leader).hard_state.term, term + 1);
+}
+END_TEST
+
 START_TEST(transfer_under_load_reaches_its_slow_target)
 {
     const raft_node_id leader = start(_i);
@@ -132,6 +150,7 @@ TEST_SUITE(raft_slow_disks)
     tcase_add_loop_test(tcase, equally_slow_disks_elect_a_leader_that_stays, 0, SEEDS);
     tcase_add_loop_test(tcase, fast_node_backs_off_until_slow_voters_can_answer, 0, SEEDS);
     tcase_add_loop_test(tcase, failover_is_quick_right_after_a_slow_episode, 0, SEEDS);
+    tcase_add_loop_test(tcase, distant_survivors_need_one_election, 0, SEEDS);
     tcase_add_loop_test(tcase, transfer_under_load_reaches_its_slow_target, 0, 2);
     tcase_add_loop_test(tcase, leader_with_a_long_write_stays_if_the_others_are_slow_too, 0, 2);
 }
