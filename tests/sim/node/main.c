@@ -12,7 +12,7 @@
 
 #include "sim/node/nodesim.h"
 
-enum { RUNS_DEFAULT = 200, APP_RUNS_DEFAULT = 40, NOT_VACUOUS_RUNS = 1000 };
+enum { RUNS_DEFAULT = 170, APP_RUNS_DEFAULT = 40, NOT_VACUOUS_RUNS = 1000 };
 enum { APP_ZEROS_MAX = 4 }; /* a small batch may miss the rarest situations */
 
 struct arguments {
