@@ -270,9 +270,6 @@ static bool handle_response(struct receiver *receiver, struct peer *peer,
     if (outgoing->sent_us != 0) {
         rk_meter_since(context->meter, RK_MEASURE_APPEND, outgoing->sent_us, rk_monotonic_us(), 1);
     }
-    if (outgoing->message_type == RAFT_HEARTBEAT_REQUEST) {
-        appends_note_round_trip(&peer->appends, result->round_trip_us);
-    }
     if (outgoing->message_type == RAFT_TIMEOUT_NOW) { /* its response is empty */
         peer_answered(peer, context->now_ms);
         return true;

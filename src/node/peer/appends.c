@@ -36,9 +36,9 @@ static const struct raft_append_request *first_request(const struct peer *peer)
 }
 
 /* It is 0 on a local network. */
-static uint64_t spacing_ms(const struct appends *appends)
+static uint64_t spacing_ms(const struct peer *peer)
 {
-    return appends->round_trip_us / 1000 / APPENDS_PER_ROUND_TRIP;
+    return member_clock_distance_ms(&peer->clock) / APPENDS_PER_ROUND_TRIP;
 }
 
 /* Sends `frames`, which are the first queued request's entries up to `last`. */
@@ -63,7 +63,7 @@ static void send_frames(struct transport *transport, struct peer *peer, uint64_t
     }
     peer->appends.bytes_in_flight += bytes;
     peer->appends.requests_in_flight++;
-    const uint64_t pause_ms = bytes < SMALL_BYTES ? spacing_ms(&peer->appends) : 0;
+    const uint64_t pause_ms = bytes < SMALL_BYTES ? spacing_ms(peer) : 0;
     peer->appends.send_due_ms = pause_ms > 0 ? context->now_ms + pause_ms : 0;
     peer_note_commit_sent(peer, rk_min_u64(context->view.commit_index, last.index),
                           context->now_ms);
@@ -270,11 +270,13 @@ static bool send_next(struct transport *transport, struct peer *peer)
     return send_from_disk(transport, peer);
 }
 
-static bool has_room(const struct appends *appends, uint64_t now_ms)
+static bool has_room(const struct peer *peer, uint64_t now_ms)
 {
+    const struct appends *appends = &peer->appends;
+
     return appends->bytes_in_flight < NODE_PEER_BYTES_MAX &&
            (appends->requests_in_flight == 0 || now_ms >= appends->send_due_ms) &&
-           (spacing_ms(appends) == 0 || appends->requests_in_flight < APPENDS_DISTANT_MAX);
+           (spacing_ms(peer) == 0 || appends->requests_in_flight < APPENDS_DISTANT_MAX);
 }
 
 void appends_pump(struct transport *transport, struct peer *peer)
@@ -287,15 +289,9 @@ void appends_pump(struct transport *transport, struct peer *peer)
         appends->is_unreachable_due = true; /* a heartbeat response ends the backoff */
     }
     while (may_continue && appends->queue.count > 0 && !appends->is_reading &&
-           !appends->is_unreachable_due && has_room(appends, context->now_ms)) {
+           !appends->is_unreachable_due && has_room(peer, context->now_ms)) {
         may_continue = send_next(transport, peer);
     }
-}
-
-/* One late response must not make a nearby peer look distant. */
-void appends_note_round_trip(struct appends *appends, uint64_t round_trip_us)
-{
-    appends->round_trip_us = rk_min_u64(round_trip_us, 2 * appends->round_trip_us + 1000);
 }
 
 void appends_note_progress(struct appends *appends, uint64_t now_ms)

@@ -25,7 +25,6 @@ struct appends {
     struct append_queue queue; /* not sent yet */
     uint64_t bytes_in_flight;
     uint32_t requests_in_flight;
-    uint64_t round_trip_us;  /* of the network alone; 0: unknown */
     uint64_t send_due_ms;    /* until then, nothing joins the requests in flight; 0: no pause */
     bool is_unreachable_due; /* sending stops until appends_give_up() is called */
     bool is_reading;         /* the disk thread is reading entries for the first request */
@@ -44,9 +43,6 @@ void appends_pump(struct transport *transport, struct peer *peer);
 /* Takes the result of a DISK_READ (RK_OK or RK_COMPACTED) and sends the entries if they are still wanted.
  * Call appends_pump() afterwards. */
 void appends_read(struct transport *transport, struct peer *peer, const struct disk_job *job);
-
-/* Records how long the peer took to respond to a heartbeat. */
-void appends_note_round_trip(struct appends *appends, uint64_t round_trip_us);
 
 /* Records that a request is still being transmitted. The link is full, so further requests wait. They
  * would only crowd out the heartbeats, and after a failure they would repeat what is on its way. */

@@ -92,6 +92,13 @@ static void measure_round_trip(struct member_clock *clock, uint64_t sent_ms, uin
     clock->round_trip_ms = rk_min_u64(clock->round_trip_ms, now_ms - sent_ms);
 }
 
+uint64_t member_clock_distance_ms(const struct member_clock *clock)
+{
+    enum { SAMPLES_MIN = 4 };
+
+    return clock->window.count >= SAMPLES_MIN ? clock->window.fastest_ms : clock->round_trip_ms;
+}
+
 void member_clocks_on_response(struct node_peers *peers, struct node_context *context,
                                struct peer *peer, uint64_t sent_ms, uint64_t wall_ms)
 {

@@ -51,4 +51,7 @@ uint64_t member_clocks_confirmed_ms(const struct node_peers *peers,
 const struct peer *member_clocks_furthest(const struct node_peers *peers,
                                           const struct node_context *context);
 
+/* The shortest recent round trip to the member, or 0. Unlike round_trip_ms, it is known soon after an election. */
+uint64_t member_clock_distance_ms(const struct member_clock *clock);
+
 #endif

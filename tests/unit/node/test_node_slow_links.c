@@ -147,15 +147,24 @@ START_TEST(failure_repeats_only_the_entries_that_did_not_arrive)
 }
 END_TEST
 
+static void note_late_heartbeats(const char *name, int count)
+{
+    struct peer *peer = fixture_peer(name);
+
+    peer->clock.window.count = 0;
+    for (int i = 0; i < count; i++) {
+        member_clocks_on_response(&fixture.node->peers, context, peer,
+                                  context->now_ms - ROUND_TRIP_MS, 0);
+    }
+}
+
 START_TEST(appends_to_a_distant_follower_share_a_few_connections)
 {
     struct appends *distant = &fixture_peer(names[_i])->appends;
     struct appends *nearby = &fixture_peer(names[1 - _i])->appends;
 
-    appends_note_round_trip(nearby, (uint64_t)ROUND_TRIP_MS * 1000); /* one late response */
-    for (int i = 0; i < 10; i++) {
-        appends_note_round_trip(distant, (uint64_t)ROUND_TRIP_MS * 1000);
-    }
+    note_late_heartbeats(names[_i], 4);
+    note_late_heartbeats(names[1 - _i], 1);
     for (uint32_t step = 0; step < 2 * APPENDS_DISTANT_MAX + 8; step++) {
         write_value(SMALL);
         ck_assert_uint_eq(distant->requests_in_flight,
