@@ -66,7 +66,7 @@ struct link_result {
 
 struct link_options {
     void (*on_result)(void *context, const struct link_result *result); /* once per request */
-    /* Optional. Reports that a request which is still in flight has made progress. */
+    /* Optional. Reports that a request which is still being transmitted has made progress. */
     void (*on_progress)(void *context, uint64_t cookie);
     /* Optional. Lists the peers, ending with NULL. Their names are kept resolved even without requests:
      * an election must not wait for a lookup. */

@@ -486,7 +486,8 @@ static void run_unresolved(struct link *link)
 
 static void measure_progress(struct link *link, struct request *request, uint64_t now_ms)
 {
-    const uint64_t delivered = link_sockets_delivered(request->socket);
+    bool is_sending = false;
+    const uint64_t delivered = link_sockets_delivered(request->socket, &is_sending);
 
     request->measure_at_ms = now_ms + LINK_PROGRESS_MS;
     /* The first measurement is only a baseline. Most requests end before it, and cost no system call. */
@@ -503,7 +504,7 @@ static void measure_progress(struct link *link, struct request *request, uint64_
             set_expiry(later, now_ms + later->timeout_ms);
         }
     }
-    if (link->options.on_progress != NULL) {
+    if (is_sending && link->options.on_progress != NULL) {
         link->options.on_progress(link->options.context, request->cookie);
     }
 }

@@ -115,12 +115,12 @@ bool link_sockets_drop_idle(struct link_sockets *sockets, curl_socket_t socket)
 }
 
 /* libcurl's own count includes the bytes in the socket's buffer, which can hold a whole request. */
-uint64_t link_sockets_delivered(curl_socket_t socket)
+uint64_t link_sockets_delivered(curl_socket_t socket, bool *ret_is_sending)
 {
     struct tcp_info info = {.tcpi_bytes_acked = 0};
     socklen_t size = sizeof info;
 
-    return getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size) == 0
-               ? info.tcpi_bytes_acked + info.tcpi_bytes_received
-               : 0;
+    (void)getsockopt(socket, IPPROTO_TCP, TCP_INFO, &info, &size); /* a failure leaves zeros */
+    *ret_is_sending = info.tcpi_unacked > 0 || info.tcpi_notsent_bytes > 0;
+    return info.tcpi_bytes_acked + info.tcpi_bytes_received;
 }
