@@ -10,10 +10,10 @@
 #include "node/peer/replica_check.h"
 
 enum {
-    APPEND_TIMEOUTS = 3,        /* election timeouts, plus the time to transmit and store it */
-    APPEND_BYTES_PER_MS = 1024, /* for links on which a proxy hides the progress */
-    VOTE_TIMEOUTS = 12,         /* election timeouts; a vote takes several syncs */
-    BODY_MS_MIN = 5 * 60 * 1000,
+    APPEND_TIMEOUTS = 3,         /* election timeouts, plus the time to transmit and store it */
+    APPEND_BYTES_PER_MS = 1024,  /* for links on which a proxy hides the progress */
+    VOTE_TIMEOUTS = 12,          /* election timeouts; a vote takes several syncs */
+    BODY_MS_MIN = 2 * 60 * 1000, /* a dead connection also stays for up to this long */
     REASON_SIZE_MAX = 4096,
 };
 
