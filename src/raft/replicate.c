@@ -142,6 +142,11 @@ static bool has_lost_quorum(const struct raft *raft)
 
 /* Maintenance can put several syncs before a write, so a disk that needs a quarter of the election
  * timeout for each of them sometimes looks stalled. */
+static bool is_own_disk_slow(const struct raft *raft)
+{
+    return raft->write_took_ms >= raft->options.election_timeout_ms / 4;
+}
+
 static void time_commits(struct raft *raft)
 {
     const uint64_t timeout_ms = raft->options.election_timeout_ms;
@@ -149,7 +154,8 @@ static void time_commits(struct raft *raft)
     if (raft->commit_index >= raft->timed_index) {
         raft->timed_index = raft->trail.last_index;
         raft->timed_since_ms = raft->now_ms;
-    } else if (raft->now_ms - raft->timed_since_ms >= timeout_ms / 4) {
+    } else if (raft->now_ms - raft->timed_since_ms >=
+               timeout_ms / (is_own_disk_slow(raft) ? 4 : 1)) {
         raft->slow_until_ms = raft->now_ms + 2 * timeout_ms;
     }
 }
@@ -159,7 +165,8 @@ static void time_commits(struct raft *raft)
 static bool should_leave_to_better_disks(const struct raft *raft)
 {
     const uint64_t age_ms = writes_age_ms(&raft->writes, raft->now_ms);
-    const bool are_others_slow = raft->slow_until_ms > raft->now_ms - age_ms;
+    const uint64_t since_ms = raft->now_ms - (is_own_disk_slow(raft) ? age_ms : 0);
+    const bool are_others_slow = raft->slow_until_ms > since_ms;
 
     return (raft_is_storage_stalled(raft) && !are_others_slow) ||
            age_ms > (uint64_t)HUNG_TIMEOUTS * raft->options.election_timeout_ms;

@@ -137,10 +137,24 @@ START_TEST(leader_with_a_long_write_stays_if_the_others_are_slow_too)
     const raft_term term = cluster_view(cluster, leader).hard_state.term;
 
     writes_take(250);
+    ck_assert_int_eq(cluster_propose(cluster, leader, 2), RK_OK);
+    cluster_elapse(cluster, PATIENCE_MS);
     cluster_node(cluster, leader)->slow_ms = 8 * 250;
     ck_assert_int_eq(cluster_propose(cluster, leader, 1), RK_OK);
     cluster_elapse(cluster, PATIENCE_MS);
     ck_assert_uint_eq(cluster_view(cluster, leader).hard_state.term, term);
+}
+END_TEST
+
+START_TEST(leader_whose_fast_disk_hangs_leaves_to_distant_followers)
+{
+    const raft_node_id leader = start(_i);
+
+    cluster->options.latency_ms_min = cluster->options.latency_ms_max = 90;
+    cluster_node(cluster, leader)->slow_ms = PATIENCE_MS;
+    ck_assert_int_eq(cluster_propose(cluster, leader, 1), RK_OK);
+    cluster_elapse(cluster, 3 * (uint64_t)TIMEOUT_MS);
+    ck_assert_int_ne(cluster_view(cluster, leader).role, RAFT_LEADER);
 }
 END_TEST
 
@@ -151,6 +165,7 @@ TEST_SUITE(raft_slow_disks)
     tcase_add_loop_test(tcase, fast_node_backs_off_until_slow_voters_can_answer, 0, SEEDS);
     tcase_add_loop_test(tcase, failover_is_quick_right_after_a_slow_episode, 0, SEEDS);
     tcase_add_loop_test(tcase, distant_survivors_need_one_election, 0, SEEDS);
+    tcase_add_loop_test(tcase, leader_whose_fast_disk_hangs_leaves_to_distant_followers, 0, 2);
     tcase_add_loop_test(tcase, transfer_under_load_reaches_its_slow_target, 0, 2);
     tcase_add_loop_test(tcase, leader_with_a_long_write_stays_if_the_others_are_slow_too, 0, 2);
 }
