@@ -10,6 +10,7 @@ enum {
     OVERLOADED_MS = 1000,
     SYNC_NOTICE_US = 5000, /* the disk limits the rate of writes */
     SYNC_WARNING_US = 50000,
+    SYNCS_PER_VOTE = 3,
     DISK_FILLING_LIMITS = 4, /* multiples of the soft limit */
     STATE_FILLING_PERCENT = 80,
     CERTIFICATE_EXPIRING_S = 14 * 24 * 3600, /* if its lifetime is unknown */
@@ -65,6 +66,19 @@ static void check_disk_space(const struct node_view *node, struct findings *find
     }
 }
 
+/* The checks behind is_cut_off do not wait for a disk, so they distinguish it from a network fault or a dead member. */
+static bool is_disk_the_cause(const struct node_view *node)
+{
+    const uint64_t vote_ms = SYNCS_PER_VOTE * node->vitals.sync_us / 1000;
+
+    for (uint32_t i = 0; i < node->members_count; i++) {
+        if (node->members[i].is_voter && node->members[i].is_cut_off) {
+            return false;
+        }
+    }
+    return !node->is_current && vote_ms >= node->vitals.election_timeout_ms;
+}
+
 static void check_disk_speed(const struct node_view *node, struct findings *findings)
 {
     const struct node_vitals *vitals = &node->vitals;
@@ -74,7 +88,14 @@ static void check_disk_speed(const struct node_view *node, struct findings *find
             FINDING_SLOW_DISK, node->node_name,
             "the median of its latest %llu syncs is %llu ms, and a good disk takes less than 1 ms",
             (unsigned long long)vitals->syncs_count, (unsigned long long)(vitals->sync_us / 1000));
+        if (vitals->syncs_count == 1) {
+            FINDING_SET(finding.evidence, "a sync during an election took %llu ms",
+                        (unsigned long long)(vitals->sync_us / 1000));
+        }
         finding.severity = vitals->sync_us >= SYNC_WARNING_US ? FINDING_WARNING : FINDING_NOTICE;
+        if (finding.severity == FINDING_WARNING && is_disk_the_cause(node)) {
+            finding.severity = FINDING_CRITICAL;
+        }
         findings_add(findings, finding);
     }
 }

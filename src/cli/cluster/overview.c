@@ -209,15 +209,33 @@ static bool is_outsider(const json_t *status)
     return rk_bytes_equal_text(role, "waiting") || rk_bytes_equal_text(role, "removed");
 }
 
+static bool are_disks_the_cause(const struct findings *findings)
+{
+    bool is_any_too_slow = false;
+
+    for (uint32_t i = 0; i < findings->count; i++) {
+        const struct finding *it = &findings->items[i];
+        if (finding_is(it, FINDING_NO_ANSWER)) {
+            return false;
+        }
+        is_any_too_slow |= finding_is(it, FINDING_SLOW_DISK) && it->severity == FINDING_CRITICAL;
+    }
+    return is_any_too_slow;
+}
+
 /* Without a leader, a member can send a backup only until it restarts. The file gets a new name, because `snapshot save`
  * replaces an existing one. */
 static void add_no_leader(const struct survey *survey, uint64_t now_s, struct finding finding,
                           struct findings *findings)
 {
     const struct survey_row *best = NULL;
-    const size_t used = strlen(finding.remedy);
     char url[SURVEY_URL_SIZE];
 
+    if (are_disks_the_cause(findings)) {
+        FINDING_SET(finding.remedy, "Speed up the slow disks, because every vote waits for them. "
+                                    "Do not empty any data directory.");
+    }
+    const size_t used = strlen(finding.remedy);
     for (uint32_t i = 0; i < survey->rows_count; i++) {
         const struct survey_row *row = &survey->rows[i];
         if (row->why[0] == '\0' && row->differs_at == 0 &&
@@ -308,12 +326,29 @@ static void checks_aggregate(const struct reports *reports, struct findings *fin
 
 /* -- the overview -- */
 
+/* Within a severity, these causes precede their symptoms, such as no-leader, not-ready and overloaded. */
+static int rank_of(const struct finding *finding)
+{
+    static const enum finding_kind causes[] = {
+        FINDING_CERTIFICATE_EXPIRED, FINDING_DISK_FULL, FINDING_KEY_MISSING,
+        FINDING_NO_ANSWER,           FINDING_CUT_OFF,   FINDING_SLOW_LINK,
+        FINDING_SLOW_DISK,           FINDING_STALLED};
+    const int count = sizeof(causes) / sizeof(causes[0]);
+    int rank = 0;
+
+    while (rank < count && !finding_is(finding, causes[rank])) {
+        rank++;
+    }
+    return rank;
+}
+
 static int finding_compare(const void *left_finding, const void *right_finding)
 {
     const struct finding *left = left_finding;
     const struct finding *right = right_finding;
     int order = (int)right->severity - (int)left->severity;
 
+    order = order != 0 ? order : rank_of(left) - rank_of(right);
     order = order != 0 ? order : strcmp(left->kind, right->kind);
     order = order != 0 ? order : strcmp(left->member, right->member);
     return order != 0 ? order : strcmp(left->subject, right->subject);

@@ -6,22 +6,40 @@
 #include "acl/store.h"
 #include "statemachine/sm.h"
 
-enum { SYNCS_MIN = 7 }; /* enough that a few slow syncs do not move the median */
+enum {
+    SYNCS_MIN = 7, /* enough that a few slow syncs do not move the median */
+    /* A quiet or leaderless cluster syncs too rarely for that, so a streak of very slow syncs also counts. */
+    STREAK_SYNCS_MIN = 2,
+    STREAK_SYNC_US = 100000,
+};
 
 /* A window ends after a number of syncs, not after a time, so that a slow disk stays known while the cluster is idle. */
-static void sample_syncs(struct vitals_sampler *sampler, struct rk_meters *meters)
+static void sample_syncs(struct vitals_sampler *sampler, const struct node_context *context,
+                         struct rk_meters *meters)
 {
     const struct rk_meter *disk = rk_meter_of(meters, RK_METER_DISK, 0);
     struct rk_histogram_values total = {.count = 0};
 
     rk_histogram_collect(&disk->histograms[RK_MEASURE_DISK_SYNC - disk->first], &total);
-    if (total.count >= sampler->syncs.count + SYNCS_MIN) {
-        struct rk_histogram_values window = total;
-        rk_histogram_since(&window, &sampler->syncs);
-        sampler->vitals.sync_us = rk_histogram_percentile(&window, 5000);
-        sampler->vitals.syncs_count = window.count;
-        sampler->syncs = total;
+    struct rk_histogram_values window = total;
+    rk_histogram_since(&window, &sampler->syncs);
+    if (window.count < SYNCS_MIN) {
+        window = total;
+        rk_histogram_since(&window, &sampler->before_streak);
+        if (rk_histogram_least(&window) < STREAK_SYNC_US) {
+            sampler->before_streak = total;
+            return;
+        }
+        const bool delays_election =
+            context->view.leader == 0 && window.sum / 1000 >= context->options->election_timeout_ms;
+        if (window.count < STREAK_SYNCS_MIN && !delays_election) {
+            return;
+        }
     }
+    sampler->vitals.sync_us = rk_histogram_percentile(&window, 5000);
+    sampler->vitals.syncs_count = window.count;
+    sampler->syncs = total;
+    sampler->before_streak = total;
 }
 
 /* A node that has applied nothing yet cannot know whether the cluster has tokens. */
@@ -59,7 +77,7 @@ void vitals_sample(struct vitals_sampler *sampler, const struct node_context *co
     const struct sm_root root = sm_view(context->sm);
     struct node_vitals *vitals = &sampler->vitals;
 
-    sample_syncs(sampler, meters);
+    sample_syncs(sampler, context, meters);
     vitals->disk_free = atomic_load(&meters->figures[RK_FIGURE_DISK_FREE_BYTES]);
     vitals->disk_limit = atomic_load(&meters->figures[RK_FIGURE_DISK_LIMIT_BYTES]);
     vitals->data_size = context->data_size;

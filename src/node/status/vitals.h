@@ -10,7 +10,8 @@
 /* Starts zeroed. */
 struct vitals_sampler {
     struct node_vitals vitals;
-    struct rk_histogram_values syncs; /* the totals when vitals.sync_us was last set */
+    struct rk_histogram_values syncs;         /* the totals when vitals.sync_us was last set */
+    struct rk_histogram_values before_streak; /* all later syncs were very slow */
 };
 
 void vitals_sample(struct vitals_sampler *sampler, const struct node_context *context,

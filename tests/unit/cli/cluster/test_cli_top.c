@@ -1,6 +1,7 @@
 /* The problems that raftkv top and doctor report, and the progress line. */
 #include <string.h>
 
+#include "api/findings/rules.h"
 #include "cli/cluster/overview.h"
 #include "cli/progress.h"
 #include "unit/cli/cli_process.h"
@@ -44,6 +45,79 @@ START_TEST(follower_of_an_older_leader_is_judged_by_the_member_list)
                      followers[_i].problem);
     ck_assert_int_eq(overview.spare_voters, followers[_i].spare_voters);
     json_decref(all);
+}
+END_TEST
+
+/* Returns what a node with this view serves. */
+static json_t *findings_of(const struct node_view *view)
+{
+    static struct findings findings;
+    json_t *list = json_array();
+
+    findings_clear(&findings);
+    rules_check_condition(view, 0, &findings);
+    for (uint32_t i = 0; i < findings.count; i++) {
+        const struct finding *it = &findings.items[i];
+        json_array_append_new(list, json_pack("{ssssss}", "kind", it->kind, "member", it->member,
+                                              "severity", finding_severity_names[it->severity]));
+    }
+    return json_pack("{so}", "findings", list);
+}
+
+static const struct {
+    uint64_t sync_ms;
+    bool is_n2_cut_off;
+    const char *n2_error;
+    const char *first;
+    const char *advice;
+} outages[] = {
+    {140, false, "", "slow-disk", "Speed up the slow disks"},
+    {80, false, "", "no-leader", "repair the network"},
+    {500, true, "", "no-leader", "repair the network"},
+    {500, false, "refused", "no-answer", "Start a majority"}, /* n1 has yet to notice */
+};
+
+START_TEST(slow_disk_comes_first_only_if_it_explains_the_outage)
+{
+    static struct survey survey = {.rows = {{.id = 1, .name = "n1"}, {.id = 2, .name = "n2"}},
+                                   .rows_count = 2};
+    static struct overview overview;
+    const struct node_view view = {
+        .node_name = "n1",
+        .not_ready_reason = "no leader is known",
+        .vitals = {.sync_us = outages[_i].sync_ms * 1000, .election_timeout_ms = 400},
+        .members = {{.is_voter = true},
+                    {.is_voter = true, .is_cut_off = outages[_i].is_n2_cut_off}},
+        .members_count = 2};
+    struct reports reports = {.members = {{.findings = findings_of(&view)}},
+                              .status = json_object()};
+
+    FINDING_SET(survey.rows[1].why, "%s", outages[_i].n2_error);
+    overview_assess(&survey, &reports, 0, &overview);
+    const struct finding *it = overview.findings.items;
+    ck_assert_str_eq(it->kind, outages[_i].first);
+    while (!finding_is(it, FINDING_NO_LEADER)) {
+        ck_assert(++it < overview.findings.items + overview.findings.count);
+    }
+    ck_assert_contains(it->remedy, outages[_i].advice);
+    reports_done(&reports);
+}
+END_TEST
+
+START_TEST(slow_disk_of_a_ready_member_is_the_first_warning)
+{
+    static struct overview overview;
+    const struct node_view view = {
+        .is_current = true,
+        .vitals = {.sync_us = 500000, .delay_ms = 2000, .election_timeout_ms = 400}};
+
+    findings_clear(&overview.findings);
+    rules_check_condition(&view, 0, &overview.findings);
+    findings_add(&overview.findings, finding_of(FINDING_UNREACHABLE, "n2", "evidence"));
+    overview_sort(&overview);
+    ck_assert_str_eq(overview.findings.items[0].kind, "unreachable");
+    ck_assert_str_eq(overview.findings.items[1].kind, "slow-disk");
+    ck_assert_str_eq(overview.findings.items[2].kind, "overloaded");
 }
 END_TEST
 
@@ -147,6 +221,9 @@ void top_tests_add(TCase *tcase)
 {
     tcase_add_loop_test(tcase, follower_of_an_older_leader_is_judged_by_the_member_list, 0,
                         sizeof(followers) / sizeof(followers[0]));
+    tcase_add_loop_test(tcase, slow_disk_comes_first_only_if_it_explains_the_outage, 0,
+                        sizeof(outages) / sizeof(outages[0]));
+    tcase_add_test(tcase, slow_disk_of_a_ready_member_is_the_first_warning);
     tcase_add_test(tcase, worst_comes_first_and_maintenance_is_no_problem);
     tcase_add_test(tcase, doctor_shows_unknown_kinds_and_keeps_their_text_harmless);
     tcase_add_test(tcase, full_list_drops_the_least_severe_findings);
