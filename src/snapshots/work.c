@@ -102,7 +102,7 @@ bool snap_work_is_behind(const struct snap_work *work)
 {
     const _Atomic uint64_t *growth = work->taking->log_growth_bytes;
 
-    return growth != NULL && atomic_load(growth) > 2 * work->store->size[SNAP_TAKEN];
+    return growth != NULL && atomic_load(growth) > work->store->size[SNAP_TAKEN];
 }
 
 struct snap_job *snap_work_slice(struct snap_work *work)

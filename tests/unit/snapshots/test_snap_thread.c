@@ -150,7 +150,7 @@ END_TEST
 
 START_TEST(snapshot_behind_the_log_neither_pauses_nor_syncs)
 {
-    atomic_store(&log_growth_bytes, 5 << 20); /* takes three slices to catch up with */
+    atomic_store(&log_growth_bytes, 5 << 19); /* takes three slices to catch up with */
     ck_assert_uint_eq(take(500), 4);
     ck_assert_uint_eq(atomic_load(&waited_ms), 500);
     ck_assert_uint_eq(atomic_load(&deferred_syncs), 4); /* publishing syncs the last slice */
