@@ -411,7 +411,7 @@ static void note_progress(struct world *world, struct rpc *rpc)
         }
     }
     rpc->measured_left_us = rpc->left_us;
-    rpc->has_progressed = true;
+    rpc->has_progressed = rpc->left_us > 0;
     host_wake(rpc->from, 0);
 }
 
