@@ -2,11 +2,22 @@
 
 #include "base/frame.h"
 #include "base/heap.h"
+#include "base/min.h"
 #include "node/common/command_frame.h"
 #include "node/common/completions.h"
 #include "node/propose/forward_response.h"
 
 /* -- the follower's request -- */
+
+/* The commit waits for the disks of other members, which may be slow although this node's is not. */
+static uint32_t batch_timeout_ms(const struct node_context *context, uint64_t bytes)
+{
+    enum { COMMIT_TIMEOUTS = 12 };
+    const uint64_t commit_ms = (uint64_t)COMMIT_TIMEOUTS * context->options->election_timeout_ms;
+
+    return transport_timeout_ms(context, bytes,
+                                (uint32_t)rk_max_u64(commit_ms, NODE_FORWARD_TIMEOUT_MS));
+}
 
 static struct client_list *queue_of(struct forwards *forwards, bool is_large)
 {
@@ -66,8 +77,7 @@ static bool send_batch(struct forwards *forwards, bool is_large)
     if (batch->count > 0) {
         rk_buf_init(&body, RK_PEER_BODY_SIZE_MAX);
         wire_encode_forward(batch, &body);
-        const uint32_t timeout_ms =
-            transport_timeout_ms(context, body.size, NODE_FORWARD_TIMEOUT_MS) + held_ms;
+        const uint32_t timeout_ms = batch_timeout_ms(context, body.size) + held_ms;
         status = transport_post(transport, &request, LINK_BULK, "/raft/forward", &body, timeout_ms);
         if (status == RK_OK) {
             forwards->in_flight[is_large]++;
@@ -126,8 +136,7 @@ static bool is_certainly_not_appended(const struct link_result *result)
 static bool may_repeat(const struct node_context *context, const struct client_request *request)
 {
     const uint64_t attempts_ms =
-        2 * context_leader_wait_ms(context) +
-        transport_timeout_ms(context, request->frame.size, NODE_FORWARD_TIMEOUT_MS);
+        2 * context_leader_wait_ms(context) + batch_timeout_ms(context, request->frame.size);
 
     return command_frame_type(&request->frame) == SM_COMMAND_ONCE &&
            context->now_ms < request->give_up_ms &&

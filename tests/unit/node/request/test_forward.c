@@ -383,7 +383,7 @@ START_TEST(timeout_grows_with_the_election_timeout)
     fixture.options.election_timeout_ms = 3000;
     (void)put(1, SMALL);
     turn();
-    ck_assert_uint_eq(sent.timeout_ms, 12000);
+    ck_assert_uint_eq(sent.timeout_ms, 36000);
 }
 END_TEST
 
