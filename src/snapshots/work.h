@@ -89,7 +89,7 @@ RK_MUST_USE bool snap_work_run(struct snap_work *work, struct snap_job *job);
 struct snap_job *snap_work_slice(struct snap_work *work);
 
 /* Whether the log has grown by more than what is written of work->taking, which must be set. The next slice should
- * then follow without a pause, and is not synced. This bounds the log's growth by the snapshot's size on any disk. */
+ * then follow without a pause, and is rarely synced. This bounds the log's growth by the snapshot's size on any disk. */
 bool snap_work_is_behind(const struct snap_work *work);
 
 /* Cancels the snapshot being taken. Returns its job, or NULL if there is none. */

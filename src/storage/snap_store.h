@@ -44,9 +44,8 @@ struct snap_store_ops {
 struct snap_store {
     const struct snap_store_ops *ops;
     bool is_open[SNAP_PARTS];
-    uint64_t size[SNAP_PARTS]; /* bytes in each open part */
-    bool defers_sync
-        [SNAP_PARTS]; /* set by the caller: appends leave their periodic sync to a later call */
+    uint64_t size[SNAP_PARTS];    /* bytes in each open part */
+    bool defers_sync[SNAP_PARTS]; /* set by the caller: appends sync much less often */
 };
 
 /* Opens the directory, creating it (0700) if needed, and removes unfinished local snapshots. Errors:

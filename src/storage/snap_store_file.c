@@ -26,7 +26,8 @@
 enum {
     NAME_SIZE = 128,
     SYNC_SIZE = 2 << 20,
-    FILES_MAX = 4096, /* looked at in one walk; those past it wait for the next */
+    DEFERRED_SYNC_SIZE = 32 << 20, /* on a throttled volume, the log waits behind this much */
+    FILES_MAX = 4096,              /* looked at in one walk; those past it wait for the next */
     DIGITS = 16,
 };
 
@@ -201,7 +202,8 @@ static enum rk_status file_append(struct snap_store *store, enum snap_part which
         return status;
     }
     part->size += bytes.size;
-    if (part->size - part->synced_size < SYNC_SIZE || store->defers_sync[which]) {
+    if (part->size - part->synced_size <
+        (store->defers_sync[which] ? DEFERRED_SYNC_SIZE : SYNC_SIZE)) {
         return RK_OK;
     }
     part->synced_size = part->size;
