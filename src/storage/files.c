@@ -69,15 +69,11 @@ bool files_exists(const char *path)
 
 bool files_set_marker(const char *path, bool exists)
 {
-    if (exists) {
-        const int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-        if (fd < 0 || close(fd) != 0) {
-            return false;
-        }
-    } else if (unlink(path) != 0 && errno != ENOENT) {
-        return false;
+    if (!exists) {
+        return unlink(path) == 0 || errno == ENOENT;
     }
-    return files_sync_directory_of(path);
+    const int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+    return fd >= 0 && close(fd) == 0 && files_sync_directory_of(path);
 }
 
 static enum rk_status copy_bytes(int from, int to)

@@ -41,7 +41,8 @@ static uint64_t wall_ms(const struct history_upkeep *upkeep)
 
 /* -- new clusters -- */
 
-/* This syncs on the node thread, but only twice in the life of a data directory. */
+/* Creating the marker syncs on the node thread, before there is a leader. Removing it must not, because a slow sync
+ * would cause an election. A marker that returns after a power failure is removed again. */
 static void marker_update(struct history_upkeep *upkeep)
 {
     struct node_context *context = upkeep->proposals->context;
