@@ -134,7 +134,8 @@ const struct progress *raft_voter(const struct raft *raft, raft_node_id id);
 /* Updates `peers` after a configuration change. Remaining peers keep their progress. */
 void raft_update_peers(struct raft *raft);
 bool raft_is_storage_stalled(const struct raft *raft);
-/* The time to allow a peer for `count` writes, assuming that its disk is like this node's. */
+/* The time to allow a peer for `count` writes, assuming that its disk is like this node's. During a
+ * leadership transfer, the target's acknowledgments count too. */
 uint64_t raft_writes_allowance_ms(const struct raft *raft, uint32_t count);
 uint64_t raft_sync_timeout_ms(const struct raft *raft); /* see raft_view.sync_timeout_ms */
 

@@ -31,6 +31,7 @@ void progress_reset(struct progress *progress, raft_index next_index, uint64_t n
     progress->loss_sequence = 0;
     progress->snapshot_index = 0;
     progress->moved_ms = now_ms;
+    progress->ack_took_ms = 0;
     progress->contact_ms = 0;
     progress->round_acked = 0;
     progress->anchor_round = 0;
@@ -147,6 +148,10 @@ bool progress_accepted(struct progress *progress, uint64_t sequence, raft_index 
     const bool has_risen = match > progress->match_index;
     if (has_risen) {
         progress->match_index = match;
+        /* Appends that shared a sync are acknowledged together, so the figure fades with time. */
+        const uint64_t took_ms = now_ms - progress->moved_ms;
+        progress->ack_took_ms =
+            progress->ack_took_ms > 2 * took_ms ? progress->ack_took_ms - took_ms : took_ms;
         progress->moved_ms = now_ms;
         if (progress->next_index <= match) {
             progress->next_index = match + 1;

@@ -41,6 +41,7 @@ struct progress {
     raft_index snapshot_index;  /* SNAPSHOT: the last entry it covers; else 0 */
     /* Last time that match_index or a transfer advanced, or that sending began with an empty window. */
     uint64_t moved_ms;
+    uint64_t ack_took_ms; /* how long the recent increases of match_index took */
 
     uint64_t contact_ms;  /* time of the last response in this term, or 0 */
     uint64_t round_acked; /* highest heartbeat round acknowledged (6.4) */

@@ -157,7 +157,11 @@ bool raft_is_storage_stalled(const struct raft *raft)
 
 uint64_t raft_writes_allowance_ms(const struct raft *raft, uint32_t count)
 {
-    return rk_min_u64(count * raft->write_took_ms,
+    const struct progress *target = find_peer(raft, raft->transfer_peer);
+    const uint64_t took_ms =
+        rk_max_u64(raft->write_took_ms, target != NULL ? target->ack_took_ms : 0);
+
+    return rk_min_u64(count * took_ms,
                       (uint64_t)ALLOWANCE_TIMEOUTS_MAX * raft->options.election_timeout_ms);
 }
 

@@ -67,8 +67,9 @@ void disk_handover_turn(struct disk_handover *handover, struct consensus *consen
         return;
     }
     const struct raft_event event = {.type = RAFT_EVENT_TRANSFER, .peer = target->id};
+    const enum rk_status status = consensus_step(consensus, &event);
     handover->retry_ms = context->now_ms + RETRY_TIMEOUTS * context->view.sync_timeout_ms;
-    if (consensus_step(consensus, &event) == RK_OK) {
+    if (status == RK_OK) {
         rk_log(RK_LOG_WARN, "disk", "leader_hands_over", RK_TEXT("peer", target->name), RK_END);
     }
 }

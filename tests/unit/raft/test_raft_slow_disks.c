@@ -118,7 +118,8 @@ START_TEST(transfer_under_load_reaches_its_slow_target)
 {
     const raft_node_id leader = start(_i);
 
-    writes_take(500);
+    writes_take(_i < 2 ? 500 : 0);
+    cluster_node(cluster, next_after(leader))->slow_ms = 500;
     for (uint64_t value = 1; value <= 40; value++) {
         (void)cluster_propose(cluster, leader, value);
         if (value == 10) {
@@ -166,6 +167,6 @@ TEST_SUITE(raft_slow_disks)
     tcase_add_loop_test(tcase, failover_is_quick_right_after_a_slow_episode, 0, SEEDS);
     tcase_add_loop_test(tcase, distant_survivors_need_one_election, 0, SEEDS);
     tcase_add_loop_test(tcase, leader_whose_fast_disk_hangs_leaves_to_distant_followers, 0, 2);
-    tcase_add_loop_test(tcase, transfer_under_load_reaches_its_slow_target, 0, 2);
+    tcase_add_loop_test(tcase, transfer_under_load_reaches_its_slow_target, 0, 4);
     tcase_add_loop_test(tcase, leader_with_a_long_write_stays_if_the_others_are_slow_too, 0, 2);
 }
