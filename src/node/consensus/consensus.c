@@ -278,9 +278,11 @@ static void leave_former_leader(struct consensus *consensus, const struct raft_v
     const uint64_t timeout_ms = context->options->election_timeout_ms;
     /* The voters that elected the new leader may have missed one heartbeat more than this node. */
     const uint64_t silence_ms = timeout_ms - context->options->heartbeat_interval_ms;
-    const bool is_gone = before->is_leader_lost ||
-                         context->now_ms < consensus->contested_until_ms ||
-                         context->now_ms >= before->leader_contact_ms + silence_ms;
+    /* On slow disks, a transfer itself takes longer than that. */
+    const bool is_silent = context->now_ms >= before->leader_contact_ms + silence_ms &&
+                           context->view.hard_state.term != consensus->transfer_term;
+    const bool is_gone =
+        before->is_leader_lost || context->now_ms < consensus->contested_until_ms || is_silent;
 
     transport_leave_former_leaders(consensus->transport,
                                    context->now_ms + (is_gone ? 0 : 2 * timeout_ms));
@@ -365,6 +367,8 @@ void consensus_receive(struct consensus *consensus, const struct wire_message *d
     } else if (decoded->message.type == RAFT_VOTE_REQUEST ||
                decoded->message.type == RAFT_TIMEOUT_NOW) {
         consensus->contested_until_ms = 0;
+        consensus->transfer_term =
+            decoded->message.term + (decoded->message.type == RAFT_TIMEOUT_NOW);
     }
     const enum rk_status status =
         step(consensus, event, &(struct attachments){.received = decoded, .received_block = block});

@@ -67,6 +67,7 @@ struct consensus {
     struct outbox outbox;            /* messages that wait for a write to become durable */
     struct lease lease;              /* read by other threads */
     uint64_t contested_until_ms; /* until then, a new leader counts as elected without a transfer */
+    raft_term transfer_term;     /* the latest term that is known to begin with a transfer */
     struct consensus_results results;
 };
 

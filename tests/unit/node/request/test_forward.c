@@ -401,6 +401,24 @@ START_TEST(former_leader_is_awaited_only_if_it_was_heard_recently)
 }
 END_TEST
 
+START_TEST(former_leader_is_awaited_after_a_slow_transfer)
+{
+    struct http_exchange vote;
+
+    (void)forward_writes(1, SMALL);
+    fixture_receive(
+        &vote, "n3",
+        &(struct raft_message){.type = RAFT_VOTE_REQUEST,
+                               .term = 3,
+                               .vote_request = {.transfer = true, .last = context->view.last}});
+    fixture_advance(1500);
+    fixture_persist();
+    fixture_follow("n3", 3);
+    ck_assert_uint_eq(fixture_post_to("/raft/forward", "n2")->expires_ms, fixture.now_ms + 800);
+    fixture_exchange_done(&vote);
+}
+END_TEST
+
 /* Forwards a plain write and two with idempotency keys, and loses the response. Returns the first of those two. */
 static const struct client_request *lose_writes_with_keys(uint32_t window_ms)
 {
@@ -473,6 +491,7 @@ TEST_SUITE(forward)
     tcase_add_test(tcase, batch_from_another_cluster_is_refused);
     tcase_add_test(tcase, malformed_batch_is_refused);
     tcase_add_test(tcase, timeout_grows_with_the_election_timeout);
+    tcase_add_test(tcase, former_leader_is_awaited_after_a_slow_transfer);
     tcase_add_loop_test(tcase, former_leader_is_awaited_only_if_it_was_heard_recently, 0, 2);
     tcase_add_test(tcase, write_with_a_key_is_repeated_and_a_refusal_leaves_it_unknown);
     tcase_add_test(tcase, repeated_write_that_times_out_is_unknown);
