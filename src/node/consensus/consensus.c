@@ -271,7 +271,7 @@ static void log_role(const struct node_context *context)
 }
 
 /* A leader that fell silent, exited or was voted out is not waited for. One that has just handed over is about to respond, and
- * within an election timeout at the latest (outcomes_await()). Giving up on it would make the outcome of its last writes unknown. */
+ * within its sync_timeout_ms at the latest (outcomes_await()). Giving up on it would make the outcome of its last writes unknown. */
 static void leave_former_leader(struct consensus *consensus, const struct raft_view *before)
 {
     const struct node_context *context = consensus->context;
@@ -284,8 +284,8 @@ static void leave_former_leader(struct consensus *consensus, const struct raft_v
     const bool is_gone =
         before->is_leader_lost || context->now_ms < consensus->contested_until_ms || is_silent;
 
-    transport_leave_former_leaders(consensus->transport,
-                                   context->now_ms + (is_gone ? 0 : 2 * timeout_ms));
+    transport_leave_former_leaders(
+        consensus->transport, context->now_ms + (is_gone ? 0 : 2 * context->view.sync_timeout_ms));
 }
 
 static void report_role(struct consensus *consensus, const struct raft_view *before)

@@ -84,7 +84,7 @@ static bool enable_in_new_cluster(struct history_upkeep *upkeep, const struct sm
                                                                .wall_ms = wall_ms(upkeep)}};
         upkeep->proposed = proposals_add_own(upkeep->proposals, &command);
     }
-    const uint64_t until_ms = context->led_since_ms + context->options->election_timeout_ms;
+    const uint64_t until_ms = context->led_since_ms + context->view.sync_timeout_ms;
     if (context->now_ms >= until_ms) {
         return false;
     }

@@ -83,8 +83,7 @@ void outcomes_truncate(struct outcomes *outcomes, raft_index from)
  * transfer. Beyond that, a prompt "unknown" is more useful to a client than a longer wait. */
 void outcomes_await(struct outcomes *outcomes)
 {
-    outcomes->expire_ms =
-        outcomes->context->now_ms + outcomes->context->options->election_timeout_ms;
+    outcomes->expire_ms = outcomes->context->now_ms + outcomes->context->view.sync_timeout_ms;
 }
 
 void outcomes_expire(struct outcomes *outcomes)

@@ -414,7 +414,7 @@ START_TEST(former_leader_is_awaited_after_a_slow_transfer)
     fixture_advance(1500);
     fixture_persist();
     fixture_follow("n3", 3);
-    ck_assert_uint_eq(fixture_post_to("/raft/forward", "n2")->expires_ms, fixture.now_ms + 800);
+    ck_assert_uint_eq(fixture_post_to("/raft/forward", "n2")->expires_ms, fixture.now_ms + 7200);
     fixture_exchange_done(&vote);
 }
 END_TEST
