@@ -87,9 +87,18 @@ class Tap:
             print(f"ok {text}", flush=True)
 
 
+def destroy_expiring_sessions(site):
+    """Otherwise they would expire during a later case, change its indexes and wake its blocking reads."""
+    for session in site.ask("GET", "session/list").json():
+        if session["TTL"]:
+            site.ask("PUT", f"session/destroy/{session['ID']}").is_true()
+
+
 def outcome_of(case, subject):
     try:
         case.run(subject)
+        if case.kind == "node":
+            destroy_expiring_sessions(subject)
         return "passed", ""
     except wire.Left as why:
         return "skipped", str(why)

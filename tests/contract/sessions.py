@@ -97,9 +97,6 @@ def lists(site):
     watch.sleeps_for(0.05)
     site.ask("PUT", f"session/destroy/{session}").is_true()
     after = watch.result()
-    if session in [shown["ID"] for shown in after.json()]:  # another case's session may have expired first
-        check(after.json() != before.json(), "a response without a change")
-        after = site.watch(f"session/list?index={after.index}&wait=10m").result()
     check(session not in [shown["ID"] for shown in after.json()], "a session that is destroyed")
 
 
