@@ -60,7 +60,7 @@ enum admin_refusal {
     ADMIN_QUORUM_LOST,       /* numbers: available voters, all voters, quorum size */
     ADMIN_NOT_TRANSFERABLE,  /* `who` cannot lead, or there is no eligible target */
     ADMIN_DOES_NOT_DIFFER,   /* `who` has not diverged, or is unreachable */
-    ADMIN_TRANSFER_FAILED,   /* the target did not take over within an election timeout */
+    ADMIN_TRANSFER_FAILED,   /* the target did not take over in time */
 };
 
 struct admin_outcome {

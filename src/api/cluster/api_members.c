@@ -420,8 +420,8 @@ static void append_refusal(const struct admin_outcome *outcome, struct rk_buf *t
         append_about("nothing to repair: no divergence has been detected on ", outcome, text);
         return;
     case ADMIN_TRANSFER_FAILED:
-        rk_buf_append_text(text, "leadership transfer failed: the target did not become leader "
-                                 "within an election timeout");
+        rk_buf_append_text(text,
+                           "leadership transfer failed: the target did not become leader in time");
         return;
     case ADMIN_ALLOWED:
         break;
