@@ -103,6 +103,22 @@ START_TEST(writes_wait_for_an_election_timeout_after_leadership_is_lost)
 }
 END_TEST
 
+/* The next leader needs several syncs to be elected and to commit the entry. */
+START_TEST(write_gets_its_result_after_an_election_on_slow_disks)
+{
+    const uint64_t sync_ms = _i == 0 ? 150 : 500;
+
+    propose(1);
+    fixture_advance(sync_ms);
+    fixture_persist();
+    step_down();
+    fixture_advance(6 * sync_ms);
+    outcomes_expire(&proposals->outcomes);
+    report_applied(1, first);
+    ck_assert_int_eq(requests[0].status, RK_OK);
+}
+END_TEST
+
 START_TEST(regained_leadership_cancels_the_timeout)
 {
     propose(1);
@@ -271,6 +287,7 @@ TEST_SUITE(proposals)
     tcase_add_test(tcase, pitfall_114_entry_of_another_term_gives_an_unknown_outcome);
     tcase_add_test(tcase, pitfall_113_truncated_write_has_an_unknown_outcome);
     tcase_add_test(tcase, writes_wait_for_an_election_timeout_after_leadership_is_lost);
+    tcase_add_loop_test(tcase, write_gets_its_result_after_an_election_on_slow_disks, 0, 2);
     tcase_add_test(tcase, regained_leadership_cancels_the_timeout);
     tcase_add_test(tcase, write_that_the_core_rejects_is_returned_with_its_frame);
     tcase_add_test(tcase, forwarded_write_that_the_core_rejects_is_reported_as_not_appended);
