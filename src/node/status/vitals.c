@@ -13,7 +13,8 @@ enum {
     STREAK_SYNC_US = 100000,
 };
 
-/* A window ends after a number of syncs, not after a time, so that a slow disk stays known while the cluster is idle. */
+/* A window ends after a number of syncs, not after a time, so that a slow disk stays known while the cluster is idle.
+ * A streak counts only while it lasts, so that a short stall leaves no warning behind. */
 static void sample_syncs(struct vitals_sampler *sampler, const struct node_context *context,
                          struct rk_meters *meters)
 {
@@ -21,25 +22,27 @@ static void sample_syncs(struct vitals_sampler *sampler, const struct node_conte
     struct rk_histogram_values total = {.count = 0};
 
     rk_histogram_collect(&disk->histograms[RK_MEASURE_DISK_SYNC - disk->first], &total);
-    struct rk_histogram_values window = total;
-    rk_histogram_since(&window, &sampler->syncs);
-    if (window.count < SYNCS_MIN) {
-        window = total;
-        rk_histogram_since(&window, &sampler->before_streak);
-        if (rk_histogram_least(&window) < STREAK_SYNC_US) {
-            sampler->before_streak = total;
-            return;
-        }
-        const bool delays_election =
-            context->view.leader == 0 && window.sum / 1000 >= context->options->election_timeout_ms;
-        if (window.count < STREAK_SYNCS_MIN && !delays_election) {
-            return;
-        }
+    if (total.count >= sampler->syncs.count + SYNCS_MIN) {
+        struct rk_histogram_values window = total;
+        rk_histogram_since(&window, &sampler->syncs);
+        sampler->window_median_us = rk_histogram_percentile(&window, 5000);
+        sampler->window_count = window.count;
+        sampler->syncs = total;
     }
-    sampler->vitals.sync_us = rk_histogram_percentile(&window, 5000);
-    sampler->vitals.syncs_count = window.count;
-    sampler->syncs = total;
-    sampler->before_streak = total;
+    sampler->vitals.sync_us = sampler->window_median_us;
+    sampler->vitals.syncs_count = sampler->window_count;
+
+    struct rk_histogram_values streak = total;
+    rk_histogram_since(&streak, &sampler->before_streak);
+    const bool delays_election =
+        context->view.leader == 0 && streak.sum / 1000 >= context->options->election_timeout_ms;
+    if (rk_histogram_least(&streak) < STREAK_SYNC_US) {
+        sampler->before_streak = total;
+    } else if (sampler->window_median_us < STREAK_SYNC_US &&
+               (streak.count >= STREAK_SYNCS_MIN || delays_election)) {
+        sampler->vitals.sync_us = rk_histogram_percentile(&streak, 5000);
+        sampler->vitals.syncs_count = streak.count;
+    }
 }
 
 /* A node that has applied nothing yet cannot know whether the cluster has tokens. */

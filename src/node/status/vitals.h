@@ -10,7 +10,9 @@
 /* Starts zeroed. */
 struct vitals_sampler {
     struct node_vitals vitals;
-    struct rk_histogram_values syncs;         /* the totals when vitals.sync_us was last set */
+    struct rk_histogram_values syncs; /* the totals at the end of the last full window */
+    uint64_t window_median_us;
+    uint64_t window_count;
     struct rk_histogram_values before_streak; /* all later syncs were very slow */
 };
 
