@@ -209,10 +209,17 @@ static bool is_outsider(const json_t *status)
     return rk_bytes_equal_text(role, "waiting") || rk_bytes_equal_text(role, "removed");
 }
 
-static bool are_disks_the_cause(const struct findings *findings)
+/* Faster disks do not help a member that is down or has lost its log, because it cannot vote. */
+static bool are_disks_the_cause(const struct survey *survey, const struct findings *findings)
 {
     bool is_any_too_slow = false;
 
+    for (uint32_t i = 0; i < survey->rows_count; i++) {
+        const char *role = survey->rows[i].role;
+        if (strcmp(role, "recovering") == 0 || strcmp(role, "waiting") == 0) {
+            return false;
+        }
+    }
     for (uint32_t i = 0; i < findings->count; i++) {
         const struct finding *it = &findings->items[i];
         if (finding_is(it, FINDING_NO_ANSWER)) {
@@ -231,7 +238,7 @@ static void add_no_leader(const struct survey *survey, uint64_t now_s, struct fi
     const struct survey_row *best = NULL;
     char url[SURVEY_URL_SIZE];
 
-    if (are_disks_the_cause(findings)) {
+    if (are_disks_the_cause(survey, findings)) {
         FINDING_SET(finding.remedy, "Speed up the slow disks, because every vote waits for them. "
                                     "Do not empty any data directory.");
     }

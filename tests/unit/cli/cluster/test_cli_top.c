@@ -68,13 +68,16 @@ static const struct {
     uint64_t sync_ms;
     bool is_n2_cut_off;
     const char *n2_error;
+    const char *n2_role;
     const char *first;
     const char *advice;
 } outages[] = {
-    {140, false, "", "slow-disk", "Speed up the slow disks"},
-    {80, false, "", "no-leader", "repair the network"},
-    {500, true, "", "no-leader", "repair the network"},
-    {500, false, "refused", "no-answer", "Start a majority"}, /* n1 has yet to notice */
+    {140, false, "", "follower", "slow-disk", "Speed up the slow disks"},
+    {140, false, "", "recovering", "slow-disk", "Disaster recovery"},
+    {140, false, "", "waiting", "slow-disk", "Disaster recovery"},
+    {80, false, "", "follower", "no-leader", "repair the network"},
+    {500, true, "", "follower", "no-leader", "repair the network"},
+    {500, false, "refused", "", "no-answer", "Start a majority"}, /* n1 has yet to notice */
 };
 
 START_TEST(slow_disk_comes_first_only_if_it_explains_the_outage)
@@ -93,6 +96,7 @@ START_TEST(slow_disk_comes_first_only_if_it_explains_the_outage)
                               .status = json_object()};
 
     FINDING_SET(survey.rows[1].why, "%s", outages[_i].n2_error);
+    FINDING_SET(survey.rows[1].role, "%s", outages[_i].n2_role);
     overview_assess(&survey, &reports, 0, &overview);
     const struct finding *it = overview.findings.items;
     ck_assert_str_eq(it->kind, outages[_i].first);
