@@ -52,7 +52,8 @@ EVENTS = {  # name: title, and the aim of each run
     "uploads": ("Unfinished uploads", loses_nothing),
     "idempotency-keys": ("Too many idempotency keys", loses_nothing),
 }
-ETCD_HEARTBEATS_MS = {400: 50, 1000: 100}  # by election timeout: RaftKV's defaults, and etcd's
+# By election timeout: RaftKV's defaults, and etcd's.
+ETCD_FLAGS = {400: ["--election-timeout=400", "--heartbeat-interval=50", "--pre-vote"], 1000: []}
 COLUMNS = ["event", "system", "election timeout ms", "runs", "requests", "failed reads",
            "failed plain writes", "failed idempotent writes", "longest gap ms", "election ms",
            "lock and check", "aim met"]
@@ -93,10 +94,10 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--raftkvd", required=True, type=os.path.abspath)
     parser.add_argument("--events", nargs="+", choices=EVENTS, default=list(EVENTS))
-    parser.add_argument("--runs", type=int, default=3, help="of each restart and fault (default: 3)")
+    parser.add_argument("--runs", type=int, default=9, help="of each restart and fault (default: 9)")
     parser.add_argument("--etcd-runs", type=int, help="0 leaves out etcd (default: as --runs)")
-    parser.add_argument("--etcd-timeouts", type=int, nargs="+", choices=ETCD_HEARTBEATS_MS,
-                        default=list(ETCD_HEARTBEATS_MS), help="election timeouts in ms (default: both)")
+    parser.add_argument("--etcd-timeouts", type=int, nargs="+", choices=ETCD_FLAGS,
+                        default=list(ETCD_FLAGS), help="election timeouts in ms (default: both)")
     options = parser.parse_args()
     if options.etcd_runs is None:
         options.etcd_runs = options.runs
@@ -115,8 +116,7 @@ def main():
         are_aims_met &= all(map(EVENTS[event][1], results))
         rows.append(row("RaftKV", 400, event, results))
         for timeout in options.etcd_timeouts if is_fault and options.etcd_runs else []:
-            flags = [f"--election-timeout={timeout}", f"--heartbeat-interval={ETCD_HEARTBEATS_MS[timeout]}"]
-            results = [measure("etcd", "etcd", event, *flags) for _ in range(options.etcd_runs)]
+            results = [measure("etcd", "etcd", event, *ETCD_FLAGS[timeout]) for _ in range(options.etcd_runs)]
             rows.append(row("etcd", timeout, event, results))
     print("\n".join(table(COLUMNS, rows)))
     sys.exit(0 if are_aims_met else TARGET_MISSED)
