@@ -28,10 +28,13 @@ void raft_election_heard(struct raft *raft, raft_node_id leader)
 
 /* The other voters still have to store their votes, and a new campaign would discard those. Their
  * disks may be slower than this node's, so the wait doubles with each election that fails. Timers
- * only get longer here, which cannot break a lease. */
+ * only get longer here, which cannot break a lease.
+ *
+ * A failure suggests slow disks only if a majority had granted its pre-votes. Without Pre-Vote, it
+ * usually means that the candidate is cut off or has a stale log. */
 void raft_election_voted(struct raft *raft)
 {
-    const uint32_t failed = raft->elections > 0 ? raft->elections - 1 : 0;
+    const uint32_t failed = raft->options.pre_vote && raft->elections > 0 ? raft->elections - 1 : 0;
 
     raft->election_deadline_ms = raft->now_ms + raft_writes_allowance_ms(raft, VOTER_WRITES) +
                                  (raft->election_timeout_ms << rk_min_u64(failed, DOUBLINGS_MAX));
