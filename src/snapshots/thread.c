@@ -2,8 +2,6 @@
 
 #include <pthread.h>
 #include <stdatomic.h>
-#include <sys/resource.h>
-#include <unistd.h>
 
 #include "base/assert.h"
 #include "base/clock.h"
@@ -15,7 +13,6 @@ enum {
     SLICE_EVERY_MS = 20, /* some 50 MiB/s: a snapshot as fast as the disk takes it holds the log's
                             own writes up for seconds */
     PAUSE_MS_MAX = 1000, /* after a disk that hung */
-    NICENESS = 10,       /* building a state of a million keys takes a core for seconds */
 };
 
 struct snap_thread {
@@ -78,14 +75,11 @@ static void work_on(struct snap_thread *snaps)
     }
 }
 
+/* Runs at the normal priority. At a lower one, the log would outgrow a snapshot many times over on a busy CPU. */
 static void *snap_main(void *context)
 {
     struct snap_thread *snaps = context;
 
-    const id_t self = (id_t)gettid();
-    if (getpriority(PRIO_PROCESS, self) < NICENESS) {    /* the node may be nicer than that */
-        (void)setpriority(PRIO_PROCESS, self, NICENESS); /* of this thread; else it does without */
-    }
     while (!atomic_load(&snaps->stopping) || rk_queue_count(snaps->jobs) > 0) {
         work_on(snaps);
     }

@@ -3,6 +3,7 @@
 #include <check.h>
 #include <stdatomic.h>
 #include <stdio.h>
+#include <sys/resource.h>
 
 #include "base/clock.h"
 #include "snapshots/thread.h"
@@ -28,6 +29,7 @@ static _Atomic uint64_t waited_ms;
 static _Atomic uint64_t slice_ms; /* what appending one takes */
 static _Atomic uint64_t log_growth_bytes;
 static _Atomic uint32_t deferred_syncs;
+static _Atomic int niceness; /* of the thread that appends */
 static struct snap_thread *snaps;
 static struct sm *sm;
 
@@ -56,6 +58,7 @@ enum rk_status __wrap_snap_store_append(struct snap_store *store, enum snap_part
         atomic_fetch_add(&now_ms, atomic_load(&slice_ms));
     }
     atomic_fetch_add(&deferred_syncs, store->defers_sync[part]);
+    atomic_store(&niceness, getpriority(PRIO_PROCESS, 0));
     return __real_snap_store_append(store, part, bytes);
 }
 
@@ -157,6 +160,13 @@ START_TEST(snapshot_behind_the_log_neither_pauses_nor_syncs)
 }
 END_TEST
 
+START_TEST(snapshot_is_written_at_the_priority_of_the_node)
+{
+    (void)take(0);
+    ck_assert_int_eq(atomic_load(&niceness), getpriority(PRIO_PROCESS, 0));
+}
+END_TEST
+
 START_TEST(without_a_snapshot_to_take_nobody_looks_at_the_clock)
 {
     for (uint32_t i = 0; i < 3; i++) {
@@ -174,5 +184,6 @@ TEST_SUITE(snap_thread)
     tcase_add_test(tcase, after_a_slow_slice_the_pause_is_as_long);
     tcase_add_test(tcase, after_a_disk_that_hung_the_pause_is_a_second);
     tcase_add_test(tcase, snapshot_behind_the_log_neither_pauses_nor_syncs);
+    tcase_add_test(tcase, snapshot_is_written_at_the_priority_of_the_node);
     tcase_add_test(tcase, without_a_snapshot_to_take_nobody_looks_at_the_clock);
 }
