@@ -111,9 +111,6 @@ void snapshot_create_turn(struct snapshot_create *create)
     const struct membership *membership =
         identity_applied_configuration(create->env->transport->identity, context, &config_index);
 
-    if (create->is_busy) {
-        atomic_store(&create->log_growth_bytes, create->applied_bytes);
-    }
     if (!create->is_busy && !create->env->list->is_recording) {
         create->env->log->unreserved_until_bytes = 0;
     }
@@ -133,8 +130,7 @@ void snapshot_create_turn(struct snapshot_create *create)
     create->id = job->info.ref.id;
     create->root_version = job->root.version;
     create->applied_bytes = 0;
-    atomic_store(&create->log_growth_bytes, 0);
-    job->log_growth_bytes = &create->log_growth_bytes;
+    job->log_growth_bytes = &create->applied_bytes;
     snap_submit(create->env->thread, job);
 }
 

@@ -25,8 +25,8 @@ struct snapshot_create {
     uint64_t root_version;   /* the version of its pinned root */
     uint64_t retry_ms;       /* the earliest time for the next snapshot */
     uint64_t warn_ms;        /* the earliest time at which a lack of room is logged again */
-    uint64_t applied_bytes;  /* the size of the entries applied since the last snapshot */
-    _Atomic uint64_t log_growth_bytes; /* a copy of applied_bytes for the snapshot thread */
+    /* The size of the entries applied since the last snapshot began. The snapshot thread reads it. */
+    _Atomic uint64_t applied_bytes;
 };
 
 /* The limits of the number of entries between two snapshots. They are equal if `snapshot-entries` is set. */
