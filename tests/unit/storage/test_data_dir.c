@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "storage/data_dir.h"
+#include "storage/files.h"
 #include "support/run.h"
 #include "unit/storage/storage_support.h"
 
@@ -460,6 +461,18 @@ START_TEST(moved_directory_is_missed)
 }
 END_TEST
 
+/* The node thread removes the marker of a new cluster, and a slow sync there would cause an election. */
+START_TEST(marker_is_created_durably_and_removed_without_a_sync)
+{
+    ck_assert(files_set_marker(path, true));
+    ck_assert(was_synced(parent));
+    synced_count = 0;
+    ck_assert(files_set_marker(path, false));
+    ck_assert(!files_exists(path));
+    ck_assert_uint_eq(synced_count, 0);
+}
+END_TEST
+
 START_TEST(close_takes_null)
 {
     data_dir_close(NULL);
@@ -495,5 +508,6 @@ TEST_SUITE(data_dir)
     tcase_add_loop_test(tcase, removed_file_is_missed_and_named, 0, NODE_FILES_COUNT);
     tcase_add_test(tcase, replaced_file_is_missed_for_good);
     tcase_add_test(tcase, moved_directory_is_missed);
+    tcase_add_test(tcase, marker_is_created_durably_and_removed_without_a_sync);
     tcase_add_test(tcase, close_takes_null);
 }
