@@ -427,7 +427,9 @@ void faults_heal(struct world *world)
         struct host *host = &world->hosts[i];
         host->is_disk_full = false;
         simfs_set_full(host->files, false);
-        simfs_arm(host->files, 0, 0, false);
+        if (!simfs_has_failed(host->files)) { /* a slow job may not have reported its error yet */
+            simfs_arm(host->files, 0, 0, false);
+        }
         if (world->knobs.has_snapshots) {
             host->options.snapshot_entries = HEALED_SNAPSHOT_ENTRIES;
             world->knobs.piece_size = HEALED_PIECE_SIZE;
