@@ -8,6 +8,8 @@
 enum {
     POLLS_PER_STEP = 4,
     ELECTION_STEPS = 100,
+    HANDOVER_STEPS = 12,        /* the votes and the first commit take 7 syncs and 3 round trips */
+    HANDOVER_SYNC_MS_MAX = 500, /* the votes must fit in the time limit of a stop */
     YIELDS_MAX = 2,
     WRITE_STEPS = 40,
     IDLE_STEPS = 100,
@@ -21,6 +23,12 @@ enum {
     TRAILING_ENTRIES = 20,
     SMALL_SIZE = 8,
     MESSAGE_SIZE = 512, /* a generous size of a small write between peers */
+
+    HEAVY_SIZE = COMPACTION_SLICE_BYTES / 2,
+    HEAVY_PER_SYNC = 5,
+    HEAVY_WRITES = 400,
+    HEAVY_SNAPSHOT_ENTRIES = 10,
+    HEAVY_BACKLOG_SYNCS = 46, /* the log may hold the writes of this many syncs */
 
     LARGE_WRITERS = 12,
     LARGE_US = 8000 * MS, /* the time that all large values need on the thinnest link */
@@ -52,24 +60,37 @@ static bool is_member(const struct host *leader, const struct host *host)
            membership_by_name(&leader->node->context.membership, host->options.node_id) != NULL;
 }
 
-/* A leader with a slow disk may leave its role to a majority with fast ones. */
-static bool may_yield(const struct host *leader)
+/* Whether the running followers whose syncs take `sync_us` are a majority of the voters. */
+static bool has_majority_with(const struct host *leader, uint32_t sync_us)
 {
     const struct world *world = leader->world;
-    uint32_t fast = 0;
-
-    if (!leader->is_running || leader->hardware.sync_us == 0) {
-        return false;
-    }
     const struct node_context *context = &leader->node->context;
+    uint32_t count = 0;
+
     for (uint32_t i = 0; i < world->hosts_count; i++) {
         const struct host *host = &world->hosts[i];
         const struct member *member =
             membership_by_name(&context->membership, host->options.node_id);
-        fast +=
-            host->is_running && member != NULL && member->is_voter && host->hardware.sync_us == 0;
+        count += host != leader && host->is_running && member != NULL && member->is_voter &&
+                 host->hardware.sync_us == sync_us;
     }
-    return fast > context->view.config->voters_count / 2;
+    return count > context->view.config->voters_count / 2;
+}
+
+/* A leader with a slow disk may leave its role to a majority with fast ones. */
+static bool may_yield(const struct host *leader)
+{
+    return leader->is_running && leader->hardware.sync_us > 0 && has_majority_with(leader, 0);
+}
+
+static bool has_equal_disks(const struct world *world)
+{
+    for (uint32_t i = 0; i < world->hosts_count; i++) {
+        if (world->hosts[i].hardware.sync_us != world->hardware.worst.sync_us) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static void elapse(struct phase *phase, uint64_t duration_us)
@@ -129,6 +150,32 @@ static const struct host *find_lagging(struct phase *phase)
     return NULL;
 }
 
+static const struct host *find_no_successor(struct phase *phase)
+{
+    const struct host *leader = host_leader(phase->world);
+    const bool has_successor = leader != NULL && leader->term_seen > phase->term &&
+                               leader->node->context.view.is_term_committed;
+
+    return has_successor ? NULL : &phase->world->hosts[0];
+}
+
+/* A handover needs one election, unless the stopping leader's vote is needed or a fast node times out on slow ones.
+ * If a sync outlasts the election timeout, the restarted leader may depose its successor before the first commit. */
+static void stop_leader(struct phase *phase)
+{
+    struct world *world = phase->world;
+    struct host *leader = host_leader(world);
+    const uint32_t sync_us = leader->hardware.sync_us;
+
+    phase->term = leader->term_seen;
+    host_stop(leader);
+    if (has_equal_disks(world) && has_majority_with(leader, sync_us) &&
+        sync_us <= rk_min_u64(world->knobs.election_ms, HANDOVER_SYNC_MS_MAX) * MS) {
+        await(phase, find_no_successor, HANDOVER_STEPS * phase->step_us, "O26",
+              "sees no successor of the stopped leader");
+    }
+}
+
 static void restart_leader(struct phase *phase)
 {
     struct world *world = phase->world;
@@ -138,7 +185,7 @@ static void restart_leader(struct phase *phase)
         world->hosts[i].store_fails_at = 0; /* an idle disk may not have met its fault yet */
     }
     if (draw(phase, 2) == 0) {
-        host_stop(host_leader(world));
+        stop_leader(phase);
     } else {
         host_crash(host_leader(world), "killed");
     }
@@ -185,24 +232,27 @@ static const struct host *find_unanswered(struct phase *phase)
     return found;
 }
 
-static void send_writes(struct phase *phase, struct host *host, uint32_t count, uint32_t size)
+static void send_write(struct phase *phase, struct op *op, struct host *host, uint32_t size)
 {
     static uint8_t zeros[RK_VALUE_SIZE_MAX];
 
+    *op = (struct op){.kind = OP_LOAD, .client = CLIENTS_MAX, .target = "/v1/kv/" ENDURANCE_KEY};
+    op->request = (struct http_request){
+        .method = HTTP_PUT,
+        .method_name = "PUT",
+        .target = op->target,
+        .body = {.data = zeros, .size = size},
+    };
+    phase->writes_total++;
+    op_send(phase->world, op, host);
+}
+
+static void send_writes(struct phase *phase, struct host *host, uint32_t count, uint32_t size)
+{
     /* Leave room for the leader's own proposals. */
     phase->writes_count = (uint32_t)rk_min_u64(count, phase->world->knobs.max_pending / 2);
-    phase->writes_total += phase->writes_count;
     for (uint32_t i = 0; i < phase->writes_count; i++) {
-        struct op *op = &phase->writes[i];
-        *op =
-            (struct op){.kind = OP_LOAD, .client = CLIENTS_MAX, .target = "/v1/kv/" ENDURANCE_KEY};
-        op->request = (struct http_request){
-            .method = HTTP_PUT,
-            .method_name = "PUT",
-            .target = op->target,
-            .body = {.data = zeros, .size = size},
-        };
-        op_send(phase->world, op, host);
+        send_write(phase, &phase->writes[i], host, size);
     }
 }
 
@@ -216,6 +266,24 @@ static const struct host *find_log_above(const struct phase *phase, uint64_t ent
         }
     }
     return NULL;
+}
+
+static void check_logs(const struct phase *phase, uint32_t entries_max, const char *load)
+{
+    const struct host *host = phase->has_yielded ? NULL : find_log_above(phase, entries_max);
+
+    if (host != NULL) {
+        world_fail("O27", "the log of n%u exceeds %u entries under %s writes", host->number + 1,
+                   entries_max, load);
+    }
+}
+
+static void set_snapshot_interval(struct world *world, uint32_t entries)
+{
+    for (uint32_t i = 0; i < world->hosts_count; i++) {
+        world->hosts[i].options.snapshot_entries = entries;
+        world->hosts[i].options.trailing_entries = TRAILING_ENTRIES;
+    }
 }
 
 /* A node takes no snapshot for a while after its disk was full. */
@@ -235,28 +303,53 @@ static void write_steadily(struct phase *phase)
 {
     struct world *world = phase->world;
     const uint64_t link_us = (uint64_t)WRITERS * MESSAGE_SIZE * world->hardware.worst.byte_us;
-    const uint32_t entries_max = SNAPSHOT_ENTRIES + TRAILING_ENTRIES + (BACKLOG_ROUNDS * WRITERS);
+    const uint32_t writers = (uint32_t)rk_min_u64(WRITERS, world->knobs.max_pending / 2);
+    const uint32_t interval = SNAPSHOT_ENTRIES * writers / WRITERS;
+    const uint32_t entries_max = interval + TRAILING_ENTRIES + (BACKLOG_ROUNDS * writers);
 
     world_tell(world, NULL, "-- steady writes --");
     world->knobs.piece_size = UINT32_MAX;
-    for (uint32_t i = 0; i < world->hosts_count; i++) {
-        world->hosts[i].options.snapshot_entries = SNAPSHOT_ENTRIES;
-        world->hosts[i].options.trailing_entries = TRAILING_ENTRIES;
-    }
-    for (uint32_t round = 0; round < ROUNDS || phase->writes_total <= SNAPSHOT_ENTRIES; round++) {
-        send_writes(phase, draw_member(phase), WRITERS, SMALL_SIZE);
+    set_snapshot_interval(world, interval);
+    for (uint32_t round = 0; round < ROUNDS && !phase->has_yielded; round++) {
+        send_writes(phase, draw_member(phase), writers, SMALL_SIZE);
         elapse(phase, (ROUND_STEPS * phase->step_us) + link_us);
         await(phase, find_unanswered, WRITE_STEPS * phase->step_us, "O26", "still holds a write");
-        if (phase->has_yielded) {
-            return;
-        }
-        const struct host *host = find_log_above(phase, entries_max);
-        if (round >= BACKLOG_ROUNDS && host != NULL) {
-            world_fail("O27", "the log of n%u exceeds %u entries under steady writes",
-                       host->number + 1, entries_max);
+        if (round >= BACKLOG_ROUNDS) {
+            check_logs(phase, entries_max, "steady");
         }
     }
     await(phase, find_lagging, WRITE_STEPS * phase->step_us, "O26", "lacks small writes");
+}
+
+/* Heavy writes cost much CPU time, so they run only where equally slow disks are the bottleneck. */
+static bool suits_heavy_writes(const struct phase *phase)
+{
+    const struct world *world = phase->world;
+
+    return has_equal_disks(world) && world->hardware.worst.sync_us >= phase->step_us / 2 &&
+           world->hardware.worst.distance_us == 0 && phase->writes_count == WRITERS;
+}
+
+/* The log gains more than a minimal slice of compaction during each sync, and the disk has no pause to catch up in. */
+static void write_heavily(struct phase *phase)
+{
+    struct world *world = phase->world;
+    const uint32_t entries_max =
+        HEAVY_SNAPSHOT_ENTRIES + TRAILING_ENTRIES + (HEAVY_BACKLOG_SYNCS * HEAVY_PER_SYNC);
+
+    world_tell(world, NULL, "-- heavy writes --");
+    set_snapshot_interval(world, HEAVY_SNAPSHOT_ENTRIES);
+    for (uint32_t i = 0; i < HEAVY_WRITES && !phase->has_yielded; i++) {
+        struct op *op = &phase->writes[i % WRITERS];
+        if (op->claimed != OP_OPEN) {
+            send_write(phase, op, phase->leader, HEAVY_SIZE);
+        }
+        elapse(phase, world->hardware.worst.sync_us / HEAVY_PER_SYNC);
+        if (i >= HEAVY_WRITES / 2) {
+            check_logs(phase, entries_max, "heavy");
+        }
+    }
+    await(phase, find_lagging, WRITE_STEPS * phase->step_us, "O26", "lacks heavy writes");
 }
 
 static void write_large_values(struct phase *phase)
@@ -302,6 +395,8 @@ static void play_stages(struct phase *phase)
     write_steadily(phase);
     if (!phase->has_yielded && phase->world->hardware.worst.byte_us > 0) {
         write_large_values(phase);
+    } else if (suits_heavy_writes(phase)) {
+        write_heavily(phase);
     }
     world_tell(phase->world, NULL, "-- no more writes --");
     await(phase, find_uncompacted, IDLE_STEPS * phase->step_us, "O27", "has not compacted its log");
