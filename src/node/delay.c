@@ -64,6 +64,7 @@ void node_delay_turn(struct node *node)
                                             age_ms(node, delay->mailbox_since_ms));
 
     if (measured_ms > NEGLIGIBLE_MS) {
+        context->delayed_at_ms = context->now_ms;
         delay->faded_at_ms = rk_max_u64(
             delay->faded_at_ms, context->now_ms + rk_min_u64(measured_ms, NODE_DELAY_MS_MAX));
     }

@@ -46,6 +46,7 @@ struct node_context {
 
     /* Written by delay.h. */
     uint64_t delay_ms;         /* how long requests wait in this node's queues */
+    uint64_t delayed_at_ms;    /* when a delay was last measured; delay_ms has faded since */
     uint64_t cluster_delay_ms; /* on the leader: the longest delay of any member */
 
     /* Written by identity.h and bootstrap/. */

@@ -107,8 +107,11 @@ static void assess(const struct consensus *consensus, struct peer *peer)
         service->position = position;
         service->moved_ms = context->now_ms;
     }
-    /* Requests that wait in this node's own queues have arrived, and would wait at another leader too. */
-    const bool is_overloaded = context->delay_ms >= context->options->election_timeout_ms;
+    /* Requests that wait in this node's own queues have arrived, and would wait at another leader too.
+     * A delay takes seconds to fade, which can be longer than any request waits. */
+    const bool is_overloaded =
+        context->delay_ms >= context->options->election_timeout_ms &&
+        context->now_ms - context->delayed_at_ms < context_leader_wait_ms(context);
     const bool is_stalled = service->stall == WIRE_STALL_DISK ||
                             (service->stall == WIRE_STALL_LEADER && !is_overloaded);
     service->is_served = responds && !is_stalled &&

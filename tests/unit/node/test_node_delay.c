@@ -41,6 +41,7 @@ START_TEST(follower_reports_its_slowest_http_thread_until_the_delay_has_faded)
     rk_meter_waiting(rk_meter_of(meters, RK_METER_HTTP, 1), 0);
     ck_assert_uint_eq(delay_after(NODE_DELAY_MS_MAX - 1), 1);
     ck_assert_uint_eq(delay_after(1), 0);
+    ck_assert_uint_eq(context->delayed_at_ms, context->now_ms - NODE_DELAY_MS_MAX);
     ck_assert_uint_eq(reported_ms(), 0);
     fixture.node->status.meters = original;
     rk_meters_free(meters);

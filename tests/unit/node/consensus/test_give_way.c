@@ -1,11 +1,14 @@
 /* When a leader gives way, and what its followers tell it. */
 #include "unit/node/request/write_fixture.h"
 
+#include "base/min.h"
 #include "support/run.h"
 
 enum { TIMEOUT_MS = 400, STEP_MS = 100, DUE_MS = 5 * TIMEOUT_MS, NEVER_MS = 10 * TIMEOUT_MS };
 
 enum condition { WELL, DEAD, GETS_NO_ENTRIES, CANNOT_CONNECT, HAS_SLOW_DISK };
+
+static uint64_t overloaded_until_ms;
 
 static void answer_heartbeat(const char *name)
 {
@@ -42,6 +45,7 @@ static uint64_t lead_with(enum condition second, enum condition third, uint32_t 
         fixture_wait(STEP_MS);
         act("n2", second);
         act("n3", third);
+        context->delayed_at_ms = rk_min_u64(context->now_ms, overloaded_until_ms);
         give_way_turn(&fixture.node->give_way);
     }
     return led_ms;
@@ -78,7 +82,18 @@ START_TEST(overloaded_leader_stays_while_it_replicates)
 {
     lead();
     context->delay_ms = TIMEOUT_MS;
+    overloaded_until_ms = UINT64_MAX;
     ck_assert_uint_eq(lead_with(CANNOT_CONNECT, CANNOT_CONNECT, SMALL), NEVER_MS);
+}
+END_TEST
+
+START_TEST(past_overload_is_no_reason_to_stay)
+{
+    lead();
+    context->delay_ms = NODE_DELAY_MS_MAX;
+    overloaded_until_ms = context->now_ms;
+    ck_assert_uint_gt(lead_with(CANNOT_CONNECT, CANNOT_CONNECT, SMALL), DUE_MS);
+    ck_assert(!context_is_leader(context));
 }
 END_TEST
 
@@ -148,6 +163,7 @@ TEST_SUITE(give_way)
     tcase_add_loop_test(tcase, leader_gives_way_only_to_a_majority_that_it_does_not_serve, 0,
                         2 * (sizeof(cases) / sizeof(cases[0])));
     tcase_add_test(tcase, overloaded_leader_stays_while_it_replicates);
+    tcase_add_test(tcase, past_overload_is_no_reason_to_stay);
     tcase_add_test(tcase, large_entry_may_take_longer);
     tcase_add_test(tcase, node_that_gave_way_recently_waits_longer);
     tcase_add_test(tcase, follower_without_clients_reports_that_it_cannot_connect);
