@@ -146,7 +146,7 @@ make_tests() {
 make_reporting() {
     local status=0
     quietly "$1.log" make -s "$@" || status=1
-    grep -iE '^skip|[1-9][0-9]* skipped\)' "$1.log"
+    grep -iE '^skip|^repeated|[1-9][0-9]* skipped\)' "$1.log"
     times_in <"$1.log" >>"$times"
     counts_in "$1.log" | tail -n 1 | counts_report $status | counts_in >>"$counts"
 }
@@ -197,7 +197,7 @@ workflows_lint() {
 # the history lacks that release.
 changed_files_are_analyzed() {
     local release files
-    release=$(grep -oEm 1 '[0-9a-f]{40}' "$source/tests/integration/upgrade/release.sh")
+    release=$(grep -oEm 1 '[0-9a-f]{40}' "$source/tests/releases.txt")
     git --git-dir="$RK_GIT_DIR" diff --name-only --diff-filter=d "$release" "$commit" -- >changed ||
         cp "$tmp/committed" changed
     mapfile -t files < <(grep '\.c$' changed | grep -vxFf "$source/scripts/unlinted")
@@ -363,6 +363,11 @@ stage_rollouts() {
 stage_releases() {
     local runs=(level_{9,8,4}_cluster_is_upgraded {rollouts_survive,wrapper_follows}_the_upgrade_from_0_{5,4,3})
     gcc_build all && REAL_RELEASES=1 make_reporting check-integration ONLY="${runs[*]}"
+}
+
+# The previous release's own tests, against today's programs. PROMISES selects tests and topics.
+stage_promises() {
+    gcc_build all && make_reporting check-promises ONLY="${PROMISES:-}"
 }
 
 # ---- Other stages ----

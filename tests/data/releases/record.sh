@@ -1,5 +1,5 @@
 #!/bin/bash
-# RK_BUILD=DIR record.sh VERSION [encrypted] -- builds a release that integration/upgrade/release.sh lists, and records
+# RK_BUILD=DIR record.sh VERSION [encrypted] -- builds a release that tests/releases.txt lists, and records
 # VERSION.tar.gz or VERSION-encrypted.tar.gz with it. The archive holds:
 #
 #   data/           the data directory of a single node, with a snapshot and later log entries

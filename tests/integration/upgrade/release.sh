@@ -2,17 +2,8 @@
 # into OLD_RELEASE, or skips the test.
 # shellcheck shell=bash disable=SC2034 # the variables are for the tests
 
-# Newest first: .ci/stages.sh takes the first commit in this file as the previous release.
-case ${OLD_VERSION:=0.6.0} in
-0.6.0) OLD_COMMIT=39aa53c1a21e1e8e0b8135ee5d38ecb766ff2efd OLD_LEVEL=12 ;;
-0.5.0) OLD_COMMIT=4ea34e436353e13ebf85c3076357babf092e1dda OLD_LEVEL=11 ;;
-0.4.0) OLD_COMMIT=f24303a6ddf19b7dec70ae7f9ca4d0444003e666 OLD_LEVEL=10 ;;
-0.3.0) OLD_COMMIT=9cf4c7c2767dea0e38782cf67cae654a78749dff OLD_LEVEL=9 ;;
-0.2.0) OLD_COMMIT=6522534b7a620433b408d99a0719d9511e3342f4 OLD_LEVEL=8 ;;
-0.1.0-level-4) OLD_COMMIT=cffbc2045a85002dd5eb4ca103855fe9553340ed OLD_LEVEL=4 ;;
-0.1.0) OLD_COMMIT=ba994c3cf3406276c368b829cb3d79d292cc5cad OLD_LEVEL=2 ;;
-*) fail "unknown release: $OLD_VERSION" ;;
-esac
+release_row=$(grep -m 1 "^${OLD_VERSION:-[0-9.]*} " "$TESTS_DIR/releases.txt") || fail "unknown release: $OLD_VERSION"
+read -r OLD_VERSION OLD_COMMIT OLD_LEVEL <<<"$release_row"
 
 # The programs are cached for as long as the recipe and the system, whose libraries they load, stay the same.
 release_directory() (

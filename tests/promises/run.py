@@ -1,0 +1,118 @@
+#!/usr/bin/env python3
+"""run.py BUILD [NAME...] -- runs a release's own tests, unchanged, against the programs in BUILD and today's libraries.
+
+The release is OLD_VERSION, by default the previous one. A NAME is an integration test, a topic, or "libraries".
+exceptions.txt lists the failures that break no promise. The logs are left in BUILD/tests/promises.
+"""
+import collections
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+
+HERE = pathlib.Path(__file__).resolve().parent
+TOP = HERE.parents[1]
+PRODUCTS = ("clients", "deploy")  # folders that are under test, like the programs
+LIBRARIES = "libraries"
+
+
+def rows(path: pathlib.Path) -> list[list[str]]:
+    return [line.split(maxsplit=2) for line in path.read_text().splitlines() if line and line[0] != "#"]
+
+
+def export(commit: str, tree: pathlib.Path) -> bool:
+    """Writes the release's files, with today's products. Returns False if the history lacks the release."""
+    repository = os.environ.setdefault("RK_GIT_DIR", str(TOP / ".git"))
+    git = ["git", f"--git-dir={repository}"]
+    # git exits with 1 for a missing commit. Any other failure must not turn into a skipped test.
+    if not os.path.exists(repository) or subprocess.run(
+            [*git, "rev-parse", "-q", "--verify", commit + "^{commit}"], capture_output=True).returncode == 1:
+        return False
+    subprocess.run(["tar", "-xC", tree], input=subprocess.check_output([*git, "archive", commit]), check=True)
+    for name in PRODUCTS:
+        shutil.rmtree(tree / name)
+        shutil.copytree(TOP / name, tree / name, symlinks=True)
+    return True
+
+
+def run_tests(tree: pathlib.Path, names: list[str]) -> dict[str, str]:
+    """Returns the verdict of each test, and leaves its log in the current directory."""
+    verdicts = {}
+    if names != [LIBRARIES]:
+        makefile = (tree / "tests/integration/module.am").read_text().replace("\\\n", " ")
+        scripts = re.findall(r"^INTEGRATION_RUNS =(.*)", makefile, re.MULTILINE)[0].split()
+        only = " ".join(name for name in names if name != LIBRARIES)
+        output = subprocess.run([tree / "tests/integration/run", *scripts], env={**os.environ, "ONLY": only},
+                                stdout=subprocess.PIPE, errors="replace").stdout
+        if not output.endswith(" skipped\n"):
+            sys.exit(f"the release's tests did not finish: {output[-2000:]}")
+        verdicts = {name: verdict for verdict, name in re.findall(r"^(PASS|FAIL|SKIP): (\w+)", output, re.MULTILINE)}
+    if not names or LIBRARIES in names:
+        variables = {"RK_DEADLINE_FACTOR": "4", **os.environ, "PYTHONDONTWRITEBYTECODE": "1",
+                     "PYTHONPATH": f"{tree}/tests/support:{tree}/clients/python"}
+        with open(f"{LIBRARIES}.log", "w") as log:
+            status = subprocess.run([tree / "tests/libraries/run.py", os.environ["RK_BUILD"]], env=variables,
+                                    stdout=log, stderr=log).returncode
+        verdicts[LIBRARIES] = "FAIL" if status else "PASS"
+    return verdicts
+
+
+def log_of(name: str) -> str:
+    return pathlib.Path(f"{name}.log").read_text(errors="replace")
+
+
+def is_excepted(version: str, name: str) -> bool:
+    """Tells whether the list has every failed case of a test, or else the assertion at which the test stopped."""
+    log = log_of(name)
+    failures = re.findall(r"^ *(?:FAIL|not ok)\b.*", log, re.MULTILINE) or re.findall(r"^FAILED.*", log, re.MULTILINE)[:1]
+    texts = [row[2] for row in rows(HERE / "exceptions.txt") if row[:2] == [version, name]]
+    return bool(failures) and all(any(text in failure for text in texts) for failure in failures)
+
+
+def judge(version: str, tree: pathlib.Path, names: list[str]) -> None:
+    verdicts = run_tests(tree, names)
+    # A race in a released test cannot be repaired, so a test must fail twice.
+    repeated = [name for name, verdict in verdicts.items() if verdict == "FAIL" and not is_excepted(version, name)]
+    for name in repeated:
+        os.rename(f"{name}.log", f"{name}.first.log")
+        print(f"REPEATED: {name}", flush=True)
+    if repeated:
+        verdicts |= run_tests(tree, repeated)
+    counts: collections.Counter[str] = collections.Counter()
+    for name, verdict in sorted(verdicts.items()):
+        if verdict == "FAIL" and is_excepted(version, name):
+            counts["SKIP"] += 1
+            print(f"SKIP: {name}: fails as tests/promises/exceptions.txt describes")
+        else:
+            counts[verdict] += 1
+            print(f"{verdict}: {name}")
+            if verdict != "PASS":
+                print(re.sub(r"(?m)^", "  | ", log_of(name).rstrip()))
+    print(f"{counts['PASS']} passed, {counts['FAIL']} failed, {counts['SKIP']} skipped")
+    sys.exit(1 if counts["FAIL"] else 0)
+
+
+def main() -> None:
+    build, *names = sys.argv[1:]
+    commits = {version: commit for version, commit, _ in rows(TOP / "tests/releases.txt")}
+    # The release's upgrade tests read the same variable.
+    version = os.environ.pop("OLD_VERSION", "") or next(iter(commits))
+    if version not in commits:
+        sys.exit(f"unknown release: {version}")
+    os.environ["RK_BUILD"] = os.path.abspath(build)
+    logs = pathlib.Path(build, "tests/promises", version)
+    logs.mkdir(parents=True, exist_ok=True)
+    with tempfile.TemporaryDirectory() as tree:
+        os.chmod(tree, 0o755)  # some tests run as another user
+        if export(commits[version], pathlib.Path(tree)):
+            os.chdir(logs)
+            judge(version, pathlib.Path(tree), names)
+        else:
+            print(f"SKIP: the git history lacks release {version}\n0 passed, 0 failed, 1 skipped")
+
+
+if __name__ == "__main__":
+    main()
