@@ -1738,8 +1738,8 @@ paths:
       summary: Freeze apps
       description: |
         Keeps the apps whose names begin with the prefix from getting new versions and from taking further steps. It replaces
-        a freeze with the same prefix, unless that would last longer. `X-Raftkv-Message` gives the reason, and is required. The token
-        needs `app:write` on all names with the prefix.
+        a freeze with the same prefix, unless another caller set it and it would last longer. `X-Raftkv-Message` gives the reason, and
+        is required. The token needs `app:write` on all names with the prefix.
       parameters:
         - $ref: "#/components/parameters/app-prefix"
         - $ref: "#/components/parameters/ttl_in_freeze"

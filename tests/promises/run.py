@@ -67,7 +67,7 @@ def log_of(name: str) -> str:
 def is_excepted(version: str, name: str) -> bool:
     """Tells whether the list has every failed case of a test, or else the assertion at which the test stopped."""
     log = log_of(name)
-    failures = re.findall(r"^ *(?:FAIL|not ok)\b.*", log, re.MULTILINE) or re.findall(r"^FAILED.*", log, re.MULTILINE)[:1]
+    failures = re.findall(r"(?m)^ *(?:FAIL|not ok)\b.*", log) or re.findall(r"(?m)^FAILED.*", log)[:1]
     texts = [row[2] for row in rows(HERE / "exceptions.txt") if row[:2] == [version, name]]
     return bool(failures) and all(any(text in failure for text in texts) for failure in failures)
 

@@ -91,6 +91,42 @@ static void list_finish(struct api_call *call, const struct sm_root *root,
 
 /* -- writes -- */
 
+/* People often share a token, so it does not identify a caller by itself. The steps of a job may run on different machines, but
+ * they give the same reason. */
+static bool is_own(const struct api_call *call, const struct sm_author *author)
+{
+    char address[RK_IP_TEXT_SIZE];
+    const struct sm_author caller = attribution_author(call, SIZE_MAX, address);
+    const bool has_token = call->access != NULL && call->access->secret != NULL;
+
+    return caller.has_accessor == author->has_accessor &&
+           (!caller.has_accessor || rk_uuid_equal(&caller.accessor, &author->accessor)) &&
+           (rk_bytes_equal(caller.address, author->address) ||
+            (has_token && rk_bytes_equal(caller.message, author->message)));
+}
+
+/* Returns the index of the caller's own freeze if `wanted` would shorten it, and otherwise 0. */
+static raft_index own_longer_index(struct api_call *call,
+                                   const struct sm_command_app_freeze *wanted)
+{
+    const struct sm_root *root = call->root;
+    struct sm_freeze old = {.cause.index = 0};
+
+    while (root->feature_level >= SM_LASTING_FREEZES_LEVEL && sm_freeze_next(root, &old)) {
+        if (rk_bytes_equal(old.prefix, wanted->prefix) && is_own(call, &old.cause.author) &&
+            (old.ends_ms == 0 || (old.duration_ms > wanted->duration_ms &&
+                                  old.ends_ms > root->time_ms + wanted->duration_ms))) {
+            if (!rk_bytes_equal(old.cause.author.message, rk_buf_bytes(&call->message))) {
+                warning_add(
+                    call,
+                    "this replaces a longer freeze that the same caller set for another reason");
+            }
+            return old.cause.index;
+        }
+    }
+    return 0;
+}
+
 static enum api_action freeze_propose(struct api_call *call, struct sm_command_app_freeze freeze,
                                       struct http_response *response)
 {
@@ -105,6 +141,12 @@ static enum api_action freeze_propose(struct api_call *call, struct sm_command_a
     if (will_set && call->message.size == 0) {
         return answer_text(response, 400,
                            "A freeze needs a reason: send it in the header X-Raftkv-Message");
+    }
+    if (will_set && call->root != NULL && freeze.duration_ms > 0 && freeze.index == 0) {
+        if (api_waits_for_refresh(call)) {
+            return API_READ;
+        }
+        command.app_freeze.index = own_longer_index(call, &command.app_freeze);
     }
     if (will_set && call->root != NULL &&
         !first_covered(call->root, command.app_freeze.prefix, &app)) {

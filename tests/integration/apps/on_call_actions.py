@@ -157,24 +157,51 @@ def reason_of(prefix: str) -> str | None:
     return {it["Prefix"]: it["Message"] for it in json.loads(run("app freezes --json"))}.get(prefix)
 
 
+def freezer(name: str) -> str:
+    return "--token " + token_with(name, 'app_prefix "" { policy = "write" }')
+
+
 def test_freeze_shortens_another_only_on_request():
+    other = freezer("deployer")
     for prefix in "long", "":
-        run(f"app freeze {prefix} -m first --for 2h --overwrite")
+        run(f"app freeze {prefix} -m first --for 2h --overwrite {other}")
         for flags in "--for 2h", "--for 3h", "":
             run(f"app freeze {prefix} -m 'incident{flags}' {flags}")
-            run(f"app freeze {prefix} -m deploy --for 1h", 1, "already frozen for longer")
+            for reason in "deploy", f"incident{flags}":
+                run(f"app freeze {prefix} -m '{reason}' --for 1h {other}", 1, "already frozen for longer")
             same(reason_of(prefix), f"incident{flags}")
-        run(f"app freeze {prefix} -m deploy --for 1h --overwrite")
+        run(f"app freeze {prefix} -m deploy --for 1h --overwrite {other}")
         same(reason_of(prefix), "deploy")
         run(f"app unfreeze {prefix}")
 
 
+def test_caller_shortens_its_own_freeze():
+    def status_elsewhere(reason: str) -> str:
+        return subprocess.check_output(
+            ["curl", "-so", "/dev/null", "-w", "%{http_code}", "--interface", "127.0.0.7", "-XPUT",
+             "-H", f"X-Consul-Token: {own.split()[1]}", "-H", f"X-Raftkv-Message: {reason}",
+             os.environ["RAFTKV_ADDR"].split(",")[0] + "/v1/apps/freeze/own-b?ttl=1s"], text=True)
+
+    own = freezer("migrator")
+    run("app freeze own-a -m migration")
+    run(f"app freeze own-b -m migration {own}")
+    run(f"app freeze own-a -m migration --for 2h {own}", 1, "already frozen for longer")
+    run(f"app freeze own-b -m migration --for 2h {own}")
+    run(f"app freeze own-b -m settling --for 1h {own}", 0, "replaces a longer freeze")
+    same([status_elsewhere("other"), status_elsewhere("settling")], ["409", "200"])
+    wait_for("the end of the freeze", lambda: reason_of("own-b") is None)
+    run("app unfreeze own-a")
+
+
 def test_longest_of_simultaneous_freezes_stays():
+    tokens = {hours: freezer(f"racer{hours}") for hours in range(6, 0, -1)}
+
     def freeze(hours: int) -> None:
-        subprocess.run(shlex.split(f"raftkv app freeze race -m {hours} --for {hours}h"), capture_output=True)
+        subprocess.run(shlex.split(f"raftkv app freeze race -m {hours} --for {hours}h {tokens[hours]}"),
+                       capture_output=True)
 
     with ThreadPoolExecutor(6) as pool:
-        list(pool.map(freeze, range(6, 0, -1)))
+        list(pool.map(freeze, tokens))
     same(reason_of("race"), "6")
     run("app unfreeze race")
 
@@ -191,7 +218,7 @@ def test_restore_during_a_timed_freeze_keeps_its_end():
     wait_for("the end", lambda: reason_of("soon") is None)
     same(settings("thaw"), (1, 1, "revoked"))
     for prefix in "thaw", "saved":
-        run(f"app freeze {prefix} -m why --for 1h", 1, "already frozen for longer")
+        run(f"app freeze {prefix} -m why --for 1h {freezer(prefix)}", 1, "already frozen for longer")
         run(f"app freeze {prefix} -m why --for 121m")
         run(f"app unfreeze {prefix}")
 
