@@ -87,7 +87,7 @@ uint64_t backup_reader_decrypted_size(const struct backup_reader *reader);
 
 struct backup_summary {
     struct backup_about about;
-    bool is_opaque; /* not decrypted: only `about`, the sizes and the file digest are known */
+    bool is_opaque; /* records not read: only `about`, the sizes and the file digest are known */
     uint64_t packed_size;
     uint64_t unpacked_size;
     uint64_t decrypted_size;
@@ -114,6 +114,10 @@ struct backup_summary {
  * *ret_why is NULL. */
 RK_MUST_USE enum rk_status backup_verify(snap_read *read, void *context, uint64_t unpacked_max,
                                          struct backup_summary *ret, const char **ret_why);
+
+/* Whether the backup has intact checksums, and a feature level that this version does not know. If so, *ret is an opaque summary
+ * with that level. */
+bool backup_is_from_newer_version(snap_read *read, void *context, struct backup_summary *ret);
 
 /* Verifies the checksums of an encrypted backup without decrypting it. Errors: as above. */
 RK_MUST_USE enum rk_status backup_verify_opaque(snap_read *read, void *context,

@@ -2,7 +2,9 @@
 #include <string.h>
 
 #include "backup/backup_file.h"
+#include "base/le.h"
 #include "omap/omap.h"
+#include "statemachine/feature.h"
 #include "statemachine/image/image.h"
 #include "statemachine/image/restore.h"
 
@@ -186,4 +188,28 @@ enum rk_status backup_verify(snap_read *read, void *context, uint64_t unpacked_m
     }
     backup_reader_free(reader);
     return status;
+}
+
+bool backup_is_from_newer_version(snap_read *read, void *context, struct backup_summary *ret)
+{
+    struct sm_image_summary image = {.feature_level = 0};
+    struct backup_reader *reader = NULL;
+    const char *why = NULL;
+    struct rk_bytes body;
+    uint8_t type = 0;
+    enum rk_status status = backup_open(read, context, UINT64_MAX, &reader, &why);
+
+    while (status == RK_OK) {
+        status = backup_next(reader, &type, &body, &why);
+        if (status == RK_OK && type == SM_IMAGE_FEATURE_LEVEL && body.size >= sizeof(uint32_t)) {
+            image.feature_level = rk_le_u32(body.data);
+        }
+    }
+    const bool is_newer = status == RK_NOT_FOUND && image.feature_level > RK_FEATURE_LEVEL_MAX;
+    if (is_newer) {
+        *ret = (struct backup_summary){.is_opaque = true};
+        sum_up(reader, &image, ret);
+    }
+    backup_reader_free(reader);
+    return is_newer;
 }

@@ -22,6 +22,10 @@
 
 enum { REPORT_SIZE_MAX = 64 * 1024 };
 
+static const char too_new[] =
+    "the backup's checksums are intact, but its records could not be checked, "
+    "because it comes from a newer version; upgrade raftkv";
+
 static enum cli_exit cannot(const struct cli *cli, const char *what, const char *path,
                             const char *why)
 {
@@ -210,7 +214,8 @@ static enum cli_exit verify(const struct cli *cli, const struct args *args, cons
     if (backup_disk_open(&disk, args->words[2], cli->in) != RK_OK) {
         result = cannot(cli, what, args->words[2], strerror(errno));
     } else if (disk_verify(cli, args, &disk, &summary, &why) != RK_OK) {
-        result = cannot(cli, what, args->words[2], why);
+        const bool is_newer = backup_is_from_newer_version(backup_disk_read, &disk, &summary);
+        result = cannot(cli, what, args->words[2], is_newer ? too_new : why);
     } else {
         report(cli, args, verdict, &summary);
     }
@@ -237,7 +242,10 @@ static enum cli_exit keep(const struct cli *cli, const struct args *args, struct
     const char *why = NULL;
 
     if (disk_verify(cli, args, disk, &summary, &why) != RK_OK) {
-        return cannot(cli, "save", "the download is not a valid backup and was discarded", why);
+        if (!backup_is_from_newer_version(backup_disk_read, disk, &summary)) {
+            return cannot(cli, "save", "the download is not a valid backup and was discarded", why);
+        }
+        cli_note(cli, "warning: %s", too_new);
     }
     if (backup_disk_publish(disk) != RK_OK) {
         return cannot(cli, "save", args->words[2], strerror(errno));

@@ -7,6 +7,7 @@
 
 #include "backup/backup_file.h"
 #include "omap/omap.h"
+#include "statemachine/feature.h"
 #include "support/backup_bytes.h"
 #include "support/bytes.h"
 #include "support/quick.h"
@@ -131,6 +132,30 @@ START_TEST(summary_is_that_of_the_state_that_was_written)
     ck_assert_uint_eq(summary.state_digest, sm_digest(&root));
     ck_assert_uint_eq(summary.packed_size, file.size);
     ck_assert_uint_gt(summary.unpacked_size, 3000 * 40);
+}
+END_TEST
+
+START_TEST(only_an_intact_backup_of_a_higher_level_counts_as_newer)
+{
+    struct backup_summary summary;
+
+    put_keys(10, "value");
+    struct sm_root root = sm_publish(sm);
+    root.feature_level = RK_FEATURE_LEVEL_MAX;
+    write_root(&root, BLOCK_SIZE);
+    ck_assert(!backup_is_from_newer_version(read_from_buf, &file, &summary));
+
+    rk_buf_reset(&file);
+    root.feature_level++;
+    root.apps.rows = root.kv; /* records that this version cannot read */
+    write_root(&root, BLOCK_SIZE);
+    ck_assert_int_eq(verify(&summary, &(const char *){NULL}), RK_CORRUPT);
+    ck_assert(backup_is_from_newer_version(read_from_buf, &file, &summary));
+    ck_assert(summary.is_opaque && summary.about.id.index == 10 &&
+              summary.packed_size == file.size);
+    while (--file.size > 0) {
+        ck_assert(!backup_is_from_newer_version(read_from_buf, &file, &summary));
+    }
 }
 END_TEST
 
@@ -536,6 +561,7 @@ TEST_SUITE(backup_file)
     tcase_add_test(tcase, snapshot_of_consul_is_refused_with_advice);
     tcase_add_test(tcase, summary_is_that_of_the_state_that_was_written);
     tcase_add_test(tcase, what_is_whole_has_no_reason_against_it);
+    tcase_add_test(tcase, only_an_intact_backup_of_a_higher_level_counts_as_newer);
     tcase_add_test(tcase, memory_that_has_changed_is_noticed_while_it_is_written);
     tcase_add_test(tcase, equal_states_give_equal_bytes);
     tcase_add_test(tcase, a_byte_at_a_time_is_whole_too);
