@@ -126,6 +126,8 @@ static enum cli_exit command_run(struct cli *cli, const char *addr, struct args 
     char name[COMMAND_NAME_SIZE];
 
     if (args->words_count == 0) {
+        help_print(cli->err, args->words, false);
+        fputc('\n', cli->err);
         return usage(cli, args, "no command", "");
     }
     if (command == NULL) {
@@ -144,9 +146,13 @@ static enum cli_exit command_run(struct cli *cli, const char *addr, struct args 
         return usage(cli, args, message, "");
     }
     if (!args_list_contains(command->flags, ARGS_OFFLINE)) {
-        if (!defaults_load(args->addr != NULL ? args->addr : addr, &defaults)) {
+        const char *chosen = args->addr != NULL ? args->addr : addr;
+        if (!defaults_load(chosen, &defaults)) {
             return cli_fail(cli, CLI_USAGE, "RAFTKV_CLIENT_ENV: %s: %s", defaults.source,
                             strerror(errno));
+        }
+        if (defaults.is_unlisted && args->ca == NULL && getenv("RAFTKV_CA") == NULL) {
+            defaults_extend(cli, chosen, &defaults);
         }
         if (!credentials_load(cli, args, &defaults,
                               !args_list_contains(command->flags, ARGS_NO_TOKEN))) {

@@ -5,7 +5,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/net/origin.h"
 #include "cli/input.h"
+#include "cli/output.h"
 #include "cli/settings_text.h"
 
 const char *defaults_directory(void)
@@ -17,20 +19,24 @@ const char *defaults_directory(void)
     return is_local ? "/usr/local/etc/raftkv" : "/etc/raftkv";
 }
 
-static bool are_listed(const char *addr, const char *list)
+bool defaults_are_listed(const char *addr, const char *list)
 {
     struct nodes chosen;
-    struct nodes listed;
+    struct nodes listed = {.count = 0};
 
-    if (nodes_parse(addr, true, &chosen) != RK_OK || nodes_parse(list, true, &listed) != RK_OK) {
+    if (nodes_parse(addr, true, &chosen) != RK_OK ||
+        (*list != '\0' && nodes_parse(list, true, &listed) != RK_OK)) {
         return false;
     }
     for (uint32_t i = 0; i < chosen.count; i++) {
-        uint32_t at = 0;
-        while (at < listed.count && strcmp(chosen.urls[i], listed.urls[at]) != 0) {
-            at++;
+        struct rk_origin origin;
+        bool is_listed = listed.count == 0 &&
+                         rk_origin_parse(output_text(chosen.urls[i]), &origin) &&
+                         rk_host_is_loopback(origin.authority.host);
+        for (uint32_t at = 0; at < listed.count; at++) {
+            is_listed |= strcmp(chosen.urls[i], listed.urls[at]) == 0;
         }
-        if (at == listed.count) {
+        if (!is_listed) {
             return false;
         }
     }
@@ -49,8 +55,11 @@ bool defaults_load(const char *addr, struct defaults *ret)
     rk_buf_init(&text, SETTINGS_TEXT_SIZE_MAX);
     const bool is_read = input_try_text(ret->source, &text);
     const struct rk_bytes bytes = rk_buf_bytes(&text);
-    if (is_read && settings_text_get(bytes, "RAFTKV_ADDR", ret->addr, sizeof(ret->addr)) &&
-        (addr == NULL || *addr == '\0' || are_listed(addr, ret->addr))) {
+    if (is_read) {
+        (void)settings_text_get(bytes, "RAFTKV_ADDR", ret->addr, sizeof(ret->addr));
+        ret->is_unlisted = addr != NULL && *addr != '\0' && !defaults_are_listed(addr, ret->addr);
+    }
+    if (is_read && !ret->is_unlisted) {
         (void)settings_text_get(bytes, "RAFTKV_CA", ret->ca, sizeof(ret->ca));
         (void)settings_text_get(bytes, "RAFTKV_TOKEN_FILE", ret->token_file,
                                 sizeof(ret->token_file));

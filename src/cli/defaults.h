@@ -15,10 +15,14 @@ struct defaults {
     char token_file[PATH_MAX];
     char source[PATH_MAX];    /* the path of client.env */
     bool is_token_unreadable; /* it names a token file that this user may not read */
+    bool is_unlisted;         /* the user chose a node that the file does not list */
 };
 
 /* Returns the directory of the installed raftkv.conf. The result is static. */
 const char *defaults_directory(void);
+
+/* Whether `list` has all nodes of `addr`. An empty list stands for the loopback addresses. */
+bool defaults_are_listed(const char *addr, const char *list);
 
 /* Reads RAFTKV_CLIENT_ENV, or else the installed client.env. `addr` is the user's choice of nodes, or NULL. If it has a
  * node that the file does not list, there are no defaults, so that the token is never sent to another cluster.

@@ -12,7 +12,12 @@
 #include "cli/output.h"
 #include "cli/settings_text.h"
 
-enum { DAY_S = 24 * 3600, TIMEOUT_MS = 3000, LIST_SIZE = NODES_MAX * NODES_URL_SIZE };
+enum {
+    DAY_S = 24 * 3600,
+    TIMEOUT_MS = 3000,
+    LOOKUP_MS = 1000,
+    LIST_SIZE = NODES_MAX * NODES_URL_SIZE
+};
 
 /* The file's time records the attempt, so that an outage does not delay every command. */
 static bool is_due(const char *path, const char *command)
@@ -85,6 +90,22 @@ static void list_store(const struct defaults *defaults, const char *list)
     rk_buf_done(&text);
 }
 
+/* Asks cli->nodes for the members' addresses. A node that is not ready may have an outdated list. */
+static bool list_fetch(const struct cli *cli, uint64_t timeout_ms, bool needs_ready,
+                       struct rk_buf *list)
+{
+    struct call call = call_begin(cli, "GET", "/v1/status/node", NULL);
+
+    client_set_deadline(rk_monotonic_ms() + timeout_ms);
+    const json_t *status = call_send(&call) ? call_json(&call) : NULL;
+    client_clear_deadline();
+    const bool is_made = (!needs_ready || reply_is_true(status, "ready")) &&
+                         list_make(json_object_get(status, "client_addresses"), cli->nodes.urls[0],
+                                   call.response.node, list);
+    call_done(&call);
+    return is_made;
+}
+
 void defaults_refresh(struct cli *cli, const struct defaults *defaults, const char *command)
 {
     struct nodes members;
@@ -92,22 +113,36 @@ void defaults_refresh(struct cli *cli, const struct defaults *defaults, const ch
 
     /* Only the file's own CA proves that the response comes from the file's cluster. */
     if (cli->credentials.ca == NULL || strcmp(cli->credentials.ca, defaults->ca) != 0 ||
-        !is_due(defaults->source, command)) {
+        defaults->addr[0] == '\0' || !is_due(defaults->source, command)) {
         return;
     }
-    struct call call = call_begin(cli, "GET", "/v1/status/node", NULL);
-    client_set_deadline(rk_monotonic_ms() + TIMEOUT_MS);
-    const json_t *status = call_send(&call) ? call_json(&call) : NULL;
-    client_clear_deadline();
     rk_buf_init(&list, LIST_SIZE);
-    if (reply_is_true(status, "ready") &&
-        list_make(json_object_get(status, "client_addresses"), cli->nodes.urls[0],
-                  call.response.node, &list) &&
+    if (list_fetch(cli, TIMEOUT_MS, true, &list) &&
         strcmp((const char *)list.data, defaults->addr) != 0 &&
         nodes_parse((const char *)list.data, true, &members) == RK_OK) {
         cli->nodes = members;
         list_store(defaults, (const char *)list.data);
     }
     rk_buf_done(&list);
-    call_done(&call);
+}
+
+void defaults_extend(struct cli *cli, const char *addr, struct defaults *defaults)
+{
+    static struct defaults all; /* the credentials point into it */
+    struct rk_buf list;
+
+    /* A command for the local proxy must not wait for members that are down. */
+    if (strstr(addr, "http://") != NULL || defaults_are_listed(addr, "localhost,127.0.0.1") ||
+        !defaults_load(NULL, &all) || all.ca[0] == '\0' ||
+        nodes_parse(all.addr, true, &cli->nodes) != RK_OK) {
+        return;
+    }
+    cli->credentials = (struct credentials){.ca = all.ca};
+    client_choose(&cli->nodes, &cli->credentials);
+    rk_buf_init(&list, LIST_SIZE);
+    if (list_fetch(cli, LOOKUP_MS, false, &list) &&
+        defaults_are_listed(addr, (const char *)list.data)) {
+        *defaults = all;
+    }
+    rk_buf_done(&list);
 }

@@ -21,12 +21,23 @@ static struct rk_bytes line_take(struct rk_bytes *rest)
     return line;
 }
 
+static struct rk_bytes export_skip(struct rk_bytes line)
+{
+    const struct rk_bytes text = input_trim(line);
+    const uint32_t size = sizeof("export") - 1;
+
+    return text.size > size && memcmp(text.data, "export", size) == 0 &&
+                   (text.data[size] == ' ' || text.data[size] == '\t')
+               ? bytes_between(text.data + size, line.data + line.size)
+               : line;
+}
+
 static bool line_sets(struct rk_bytes line, const char *name, struct rk_bytes *ret_value)
 {
     const uint8_t *equals = memchr(line.data, '=', line.size);
 
     if (equals == NULL ||
-        !rk_bytes_equal_text(input_trim(bytes_between(line.data, equals)), name)) {
+        !rk_bytes_equal_text(input_trim(export_skip(bytes_between(line.data, equals))), name)) {
         return false;
     }
     *ret_value = input_trim(bytes_between(equals + 1, line.data + line.size));
@@ -70,11 +81,14 @@ void settings_text_set(struct rk_buf *text, const char *name, const char *equals
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.,:/";
     struct rk_bytes rest = rk_buf_bytes(text);
     struct rk_bytes old;
+    bool is_exported = false;
 
     text->size = 0;
     while (rest.size > 0) {
         const struct rk_bytes line = line_take(&rest);
-        if (!line_sets(line, name, &old)) {
+        if (line_sets(line, name, &old)) {
+            is_exported |= export_skip(line).size < line.size;
+        } else {
             memmove(text->data + text->size, line.data, line.size);
             text->size += line.size;
         }
@@ -82,7 +96,7 @@ void settings_text_set(struct rk_buf *text, const char *name, const char *equals
     if (value != NULL) {
         const char *quote = value[strspn(value, plain)] != '\0' ? "'" : "";
         const bool is_line_open = text->size > 0 && text->data[text->size - 1] != '\n';
-        rk_buf_printf(text, "%s%s%s%s%s%s\n", is_line_open ? "\n" : "", name, equals, quote, value,
-                      quote);
+        rk_buf_printf(text, "%s%s%s%s%s%s%s\n", is_line_open ? "\n" : "",
+                      is_exported ? "export " : "", name, equals, quote, value, quote);
     }
 }

@@ -1,4 +1,5 @@
-/* settings_text.h -- reads and edits the NAME=VALUE lines of raftkv.conf and of environment files.
+/* settings_text.h -- reads and edits the NAME=VALUE lines of raftkv.conf and of environment files. A line may begin
+ * with `export`, which an edit keeps.
  *
  * Thread: any; no state. */
 #ifndef RK_CLI_SETTINGS_TEXT_H

@@ -219,7 +219,9 @@ RAFTKV_ADDR=http://127.0.0.1:1 says "nobody listens: a write was not done" 1 "(n
 says "an address that is none" 2 "invalid address" status --addr ftp://x
 says "an unknown command" 2 "unknown command: nope" nope
 says "an unknown flag" 2 "--nope" status --nope
-says "no command" 2 "no command"
+ERR=$("$raftkv" 2>&1 >/dev/null)
+[[ $? = 2 && $ERR == "$("$raftkv" help)"*"no command"* ]] || fail "no overview without a command: $ERR"
+says "kv history" 2 "raftkv kv log" kv history a
 says "too few words" 2 "usage: raftkv kv get KEY" kv get
 says "too many words" 2 "usage: raftkv kv get KEY" kv get a b
 says "flags that exclude each other" 2 "--stale and --consistent" kv get in --stale --consistent

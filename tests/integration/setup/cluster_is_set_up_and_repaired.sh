@@ -40,6 +40,14 @@ for group in 2 '3 4' 5; do # n3 and n4 join at the same time
 done
 expect_voters m1 "n1 n2 n3 n4 n5"
 
+note "defaults"
+wait_for 15 "a member that joined later" on m2 kv put load/x y --addr "$NET.5"
+mkdir shell
+sed "s/^RAFTKV_ADDR=.*/RAFTKV_ADDR=$NET.1/; s/^R/export R/" m1/client.env >shell/client.env
+wait_for 15 "the refreshed addresses" eval "on shell member list >/dev/null && grep -q '^export .*$NET.5' shell/client.env"
+sed -i /^export.RAFTKV_ADDR/d shell/client.env
+on shell acl policy list --addr "$NET.1" >/dev/null || fail "a file without an address is ignored"
+
 note "secrets"
 for secret in "$admin" "$(sed -n 2p copy/ca-key.pem)"; do
     ! grep -rqF -- "$secret" invitation m[2-5] m1/{*.token,*.env,*.pem,*.conf} || fail "a secret has left the folder"
