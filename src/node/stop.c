@@ -33,6 +33,11 @@ static void answer_the_rest(struct node *node)
     completions_flush(&node->completions);
 }
 
+static bool has_other_voters(const struct raft_config *config, raft_node_id id)
+{
+    return config->voters_count > 1 || config->old_voters_count > 0 || config->voters[0] != id;
+}
+
 /* A transfer blocks writes until it times out. If it fails, they get as long before the next attempt. */
 static void hand_over(struct node *node)
 {
@@ -59,7 +64,8 @@ bool node_stop_turn(struct node *node)
     if (clients != STOP_CLIENTS_ARRIVING) {
         blocking_queries_end_waits(&node->blocking_queries);
     }
-    if (context_is_leader(&node->context) && node->peers.count > 0) {
+    if (context_is_leader(&node->context) &&
+        has_other_voters(node->context.view.config, node->context.id)) {
         node->linger_until_ms = now_ms + linger_ms(&node->context);
         hand_over(node);
     }

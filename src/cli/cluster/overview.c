@@ -216,7 +216,8 @@ static bool are_disks_the_cause(const struct survey *survey, const struct findin
 
     for (uint32_t i = 0; i < survey->rows_count; i++) {
         const char *role = survey->rows[i].role;
-        if (strcmp(role, "recovering") == 0 || strcmp(role, "waiting") == 0) {
+        if ((strcmp(role, "recovering") == 0 || strcmp(role, "waiting") == 0) &&
+            strcmp(survey->rows[i].membership, "learner") != 0) {
             return false;
         }
     }
