@@ -34,6 +34,7 @@ type follower struct {
 	hasOffer  bool
 	offeredAt time.Time
 	revert    revert
+	warning   string // of the last response
 
 	basicUntil time.Time // until then, heartbeats have only the counts that release 0.4.0 knows
 

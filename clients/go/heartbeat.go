@@ -81,7 +81,12 @@ func (f *follower) sendHeartbeat(ctx context.Context, token string, waits bool) 
 		if counts := f.request.Traffic; counts != nil && time.Now().Before(f.basicUntil) {
 			body = basicHeartbeat{f.request, basicTraffic{counts.Requests, counts.Errors, counts.Seconds}}
 		}
-		_, err := f.cluster.send(ctx, request{http.MethodPut, target.String(), token, header, body}, &result)
+		response, err := f.cluster.send(ctx, request{http.MethodPut, target.String(), token, header, body}, &result)
+		if warning := response.Get("X-Raftkv-Warning"); err == nil && warning != f.warning {
+			if f.warning = warning; warning != "" {
+				f.instance.log(errors.New(warning))
+			}
+		}
 		return err
 	}
 	hasNewCounts := f.request.Traffic != nil && !time.Now().Before(f.basicUntil)

@@ -3,6 +3,7 @@ package raftkv
 import (
 	"bufio"
 	"fmt"
+	"net"
 	"os"
 	"strconv"
 	"strings"
@@ -16,14 +17,29 @@ const (
 )
 
 // portWait is limited, because the port may be one that a container engine forwards.
-func portWait() time.Duration {
+func portWait(address string) time.Duration {
 	if _, err := os.Stat(socketTables + "tcp"); err != nil {
 		return 0
 	}
 	if seconds, err := strconv.ParseUint(os.Getenv("RAFTKV_PORT_WAIT"), 10, 32); err == nil {
 		return time.Duration(seconds) * time.Second
 	}
+	if address != "" && !isHere(address) {
+		return 0
+	}
 	return defaultPortWait
+}
+
+// isHere relies on the fact that only an address of this machine can be bound.
+func isHere(address string) bool {
+	found, _ := net.LookupIP(address)
+	for _, ip := range found {
+		if trial, err := net.ListenUDP("udp", &net.UDPAddr{IP: ip}); err == nil {
+			trial.Close()
+			return true
+		}
+	}
+	return false
 }
 
 // tableHas reads rows such as "0: 0100007F:1F90 00000000:0000 0A".
@@ -55,8 +71,12 @@ func isOpen(port int) bool {
 // holdUntilListening keeps an instance without checks critical until its port is open.
 // It must precede the first heartbeat.
 func (i *Instance) holdUntilListening() {
-	port, limit := i.config.Port, portWait()
-	if port == 0 || len(i.config.Checks) > 0 || limit == 0 || isOpen(port) {
+	port := i.config.Port
+	if port == 0 || len(i.config.Checks) > 0 || isOpen(port) {
+		return
+	}
+	limit := portWait(i.config.Address)
+	if limit == 0 {
 		return
 	}
 	i.awaitsPort = true

@@ -382,7 +382,8 @@
       "List the instances of a service with their addresses and health.")                          \
     X("service", "list", 0, 0, ARGS_LIST(ARGS_STALE, ARGS_CONSISTENT), cmd_service_list,           \
       "[--stale | --consistent]", "List all services and their tags.")                             \
-    X("service", "maintenance", 1, 3, ARGS_LIST(ARGS_NODE, ARGS_HOST, ARGS_ALL, ARGS_FOR),         \
+    X("service", "maintenance", 1, 3,                                                              \
+      ARGS_LIST(ARGS_NODE, ARGS_HOST, ARGS_ALL, ARGS_FOR, ARGS_UNTIL_RESTART),                     \
       cmd_service_maintenance,                                                                     \
       "{ID | --host | --all NAME} {on [REASON] [--for TIME] | off} [--node NODE]",                 \
       "Turn maintenance mode on or off for an instance, a host or a whole service.")               \

@@ -330,7 +330,7 @@
         OVERWRITE, "overwrite",                                                                    \
         "Replace data in the target that differs from the source. With `--follow`, this "          \
         "applies only to the initial copy.",                                                       \
-        USES(IN("app freeze", "Replace the freeze of this prefix even if it would last longer."))) \
+        USES(IN("app freeze", "Replace another caller's freeze even if it would last longer.")))   \
     SWITCH(PASSING, "passing", "Include only instances whose health checks are all passing.")      \
     VALUE(POINTER, "pointer", "POINTER", UTF8, pointer,                                            \
           "Print one setting of a settings file. POINTER is a JSON pointer, such as "              \
@@ -457,6 +457,9 @@
                   .default_value = "15s"),                                                         \
                IN("app run, service run", "TTL of the instance's TTL check.",                      \
                   .default_value = "15s", .minimum = "1s")))                                       \
+    SWITCH(UNTIL_RESTART, "until-restart",                                                         \
+           "End the maintenance when the instance deregisters, as it does for a restart.",         \
+           .conflicts = ARGS_LIST(ARGS_HOST, ARGS_ALL))                                            \
     SWITCH(UPCASE, "upcase", "Convert variable names to upper case.")                              \
     VALUE(VALIDATE, "validate", "COMMAND", SHELL_COMMAND, validate,                                \
           "Shell command that checks new settings, which it receives as its environment. The "     \

@@ -97,6 +97,22 @@ bool registry_kept_has(const struct registry *registry,
            omap_find(registry->rows.root, row_key(&key, check.node, instance_of(&check))) != NULL;
 }
 
+bool registry_kept_applies(const struct registry_root *root, uint64_t time_ms, struct rk_bytes node,
+                           struct rk_bytes id, struct rk_bytes service)
+{
+    struct registry_key key;
+    struct omap_entry row;
+    struct rk_bytes saved;
+    const struct omap_item *item = omap_find(root->rows, row_key(&key, node, id));
+
+    if (item == NULL) {
+        return false;
+    }
+    omap_item_read(item, &row);
+    return !registry_part_take(&row.value, &saved) ||
+           (rk_bytes_equal(saved, service) && (row.flags == 0 || row.flags > time_ms));
+}
+
 void registry_kept_remove(struct registry *registry, const struct registry_item *check)
 {
     const struct rk_bytes id = instance_of(check);

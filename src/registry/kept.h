@@ -17,6 +17,10 @@ void registry_kept_add(struct registry *registry, raft_index index, struct rk_by
 /* Whether the first check of the registration exists and is kept. */
 bool registry_kept_has(const struct registry *registry,
                        const struct registry_registration *registration);
+/* Whether the instance has kept maintenance, or would get it back if it registered for `service`. The names must be valid.
+ * Thread: any, on a held root. */
+bool registry_kept_applies(const struct registry_root *root, uint64_t time_ms, struct rk_bytes node,
+                           struct rk_bytes id, struct rk_bytes service);
 /* Call before a check is removed on its own. */
 void registry_kept_remove(struct registry *registry, const struct registry_item *check);
 

@@ -52,9 +52,10 @@ class Subject(Program):
 class Wrapper(Subject):
     def start(self, ttl_s: int = 3) -> None:
         checks = ["--check=cmd:! grep -qs critical health", "--interval=1s"] if self.text("health") else []
+        address = ["--address", self.environment["ADDRESS"]] if "ADDRESS" in self.environment else []
         self.spawn("raftkv", "app", "run", self.name, f"--port={self.port}", f"--ttl={ttl_s}s", "--tag=blue",
                    "--cache=cache", "--validate=test ! -e refuse-$V", "--no-restart", "--debounce=10ms",
-                   "--drain=0s", "--min-uptime=200ms", *checks, "--", "sh", "-c", WRAPPED)
+                   "--drain=0s", "--min-uptime=200ms", *checks, *address, "--", "sh", "-c", WRAPPED)
 
     def tell(self, command: str) -> None:
         (self.directory / "health").write_text(command)
@@ -188,6 +189,18 @@ def test_instance_waits_for_its_port(world: World) -> None:
             it.stop()
 
 
+def test_port_of_another_machine_is_not_awaited(world: World) -> None:
+    subjects = prepare(world)
+    for wait, warns in ("", False), ("1", True):
+        for it in subjects:
+            it.environment.update(ADDRESS="192.0.2.7", RAFTKV_PORT_WAIT=wait)
+            it.start(NO_HEARTBEAT_S)
+        for it in subjects:
+            it.expect(it.state, "passing 1")
+            it.stop()
+            same("nothing listens" in it.text("log"), warns, it.name)
+
+
 def test_wait_for_the_port_is_limited(world: World) -> None:
     subjects = prepare(world)
     for it in subjects:
@@ -204,6 +217,7 @@ def test_maintenance_survives_a_restart(world: World) -> None:
         it.stop()
         it.start(NO_HEARTBEAT_S)
         it.expect(it.state, "maintenance 1")
+        it.expect_log("starts in maintenance")
         world.api("PUT", path + "&enable=false")
         it.expect(it.state, "passing 1")
 

@@ -89,7 +89,8 @@ options: dict[str, Any] = {"apply": apply, "cache_file": "cache", "restart": res
                            "apply_timeout": float(os.environ.get("APPLY_TIMEOUT", 30)),
                            "local": "local.json" if mode == "local" else None}
 with (raftkv.follow(app, **options) if mode == "follow" else
-      raftkv.start(app, port=int(port), ttl=int(ttl), tags=["blue"], **options)) as instance:
+      raftkv.start(app, port=int(port), ttl=int(ttl), tags=["blue"], address=os.environ.get("ADDRESS", ""),
+                   **options)) as instance:
     has_started = True
     if os.environ.get("COUNTS"):
         server = make_server("127.0.0.1", int(port), raftkv.WSGIMiddleware(handle), Server)

@@ -23,6 +23,7 @@ class Heartbeats(Session):
         self._revert_after_s = self._leaderless_since = math.inf
         self._has_sent_revert = self._has_sent_counts = False
         self._basic_until = -math.inf
+        self._warning = ""
 
     def stop(self, failure: str = "") -> None:
         """After a failure, the instance stays listed as critical, so that a rollout notices it."""
@@ -36,10 +37,11 @@ class Heartbeats(Session):
         super().stop()
 
     def _run(self) -> None:
-        service, limit_s = self._options.service, _port.wait_s()
+        service = self._options.service
         port = service["Port"]
         # An instance that continues an earlier session may already have callers.
-        if port and limit_s and not (service["Checks"] or self._workers.applied or _port.is_open(port)):
+        is_starting = port and not (service["Checks"] or self._workers.applied or _port.is_open(port))
+        if is_starting and (limit_s := _port.wait_s(service["Address"])):
             self._workers.awaits_port = True
             threading.Thread(target=self._await_port, args=(port, limit_s), name="raftkv-port",
                              daemon=True).start()
@@ -107,6 +109,9 @@ class Heartbeats(Session):
         content, headers = response.json(), response.headers
         if "X-Raftkv-Heartbeat" not in headers:
             raise ValueError("the response is not from RaftKV")
+        if (warning := headers.get("X-Raftkv-Warning", "")) not in ("", self._warning):
+            log.warning("%s: %s", self._options.app, warning)
+        self._warning = warning
         cluster = headers.get("X-Raftkv-Cluster", "")
         version = parse_version(content, cluster) if "Version" in content else None
         revert_after_ms = content.get("RevertAfterMs")

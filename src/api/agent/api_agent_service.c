@@ -11,6 +11,7 @@
 #include "api/body.h"
 #include "api/catalog/catalog_list.h"
 #include "api/catalog/filter_shapes.h"
+#include "api/catalog/kept_maintenance.h"
 #include "api/propose.h"
 #include "api/read_options.h"
 #include "api/request.h"
@@ -42,6 +43,18 @@ static bool name_check(const struct rk_json_value *body, struct http_response *r
     return false;
 }
 
+static void maintenance_warn(struct api_call *call, const struct registration *registration)
+{
+    struct registry_record service;
+
+    if (registry_record_read(REGISTRY_SERVICE, rk_buf_bytes(&registration->service_record),
+                             &service)) {
+        kept_maintenance_warn(call, rk_buf_bytes(&registration->node),
+                              rk_buf_bytes(&registration->service_id),
+                              registry_text(&service, REGISTRY_SERVICE_NAME));
+    }
+}
+
 static enum api_action service_register_begin(struct api_call *call, const struct node_view *node,
                                               struct http_response *response)
 {
@@ -68,6 +81,7 @@ static enum api_action service_register_begin(struct api_call *call, const struc
         const struct rk_json_value connect = record_pick(&body, "Connect", NULL);
         const struct rk_json_value sidecar =
             record_pick(&connect, "SidecarService", "sidecar_service");
+        maintenance_warn(call, &registration);
         action = sidecar.kind == RK_JSON_NULL
                      ? registration_propose(call, &registration, &options)
                      : agent_sidecar_propose(call, &registration, &sidecar, &options);

@@ -5,6 +5,7 @@
 #include "api/apps/app_runs.h"
 #include "api/apps/heartbeat_form.h"
 #include "api/caller.h"
+#include "api/catalog/kept_maintenance.h"
 #include "api/catalog/registration.h"
 #include "api/propose.h"
 #include "api/router.h"
@@ -206,6 +207,10 @@ static enum api_action form_propose(const struct heartbeat_form *form, const str
     if (match.needs_registration && propose_is_authorized(call, &command) &&
         !heartbeat_registration_encode(form, node, match.app.definition.service, registration)) {
         return API_RESPOND;
+    }
+    if (match.has_app && (match.needs_registration || !sm_app_id_is_set(&beat->report.applied))) {
+        kept_maintenance_warn(call, beat->report.node, beat->report.service_id,
+                              match.app.definition.service);
     }
     command.heartbeat.registration = rk_buf_bytes(registration);
     call->token = NULL; /* a retry must also renew the TTL */

@@ -3,6 +3,7 @@
 
 #include "api/access.h"
 #include "api/answer.h"
+#include "api/catalog/kept_maintenance.h"
 #include "api/cluster/api_members.h"
 #include "api/cluster/idempotency_finding.h"
 #include "api/extra.h"
@@ -113,6 +114,7 @@ static void respond(struct api_call *call, const struct node_view *node, bool is
     if (is_local && node->meters != NULL) {
         apps_check(node->meters, call->access, findings);
         idempotency_finding_check(call->root, findings);
+        kept_maintenance_check(call, findings);
         rk_json_member_u64(&json, "time_ms", rk_wall_ms());
         rk_json_member_u64(&json, "uptime_ms",
                            (rk_monotonic_us() - node->meters->started_us) / 1000);

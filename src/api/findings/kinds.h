@@ -94,7 +94,10 @@
       "Free up space for its audit-log, or move that to a faster disk. This ends 10 minutes after the last loss.") \
     X(DNS_TOKEN_INVALID, "dns-token-invalid", CRITICAL, MEMBER, "fails all DNS queries", \
       "Put a valid token into its dns-token-file.") \
-    X(PRIVATE_KEYS, "private-keys", WARNING, CLUSTER, "The private folder cannot open new backups", "")
+    X(PRIVATE_KEYS, "private-keys", WARNING, CLUSTER, "The private folder cannot open new backups", "") \
+    X(ALL_IN_MAINTENANCE, "all-in-maintenance", NOTICE, CLUSTER, "A service has no instance to offer", \
+      "Unless that is intended, run `raftkv service maintenance ID off` on each host. To drain an instance for a " \
+      "restart, use --until-restart.")
 /* clang-format on */
 
 #endif

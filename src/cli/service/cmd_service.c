@@ -92,7 +92,8 @@ enum cli_exit cmd_service_maintenance(struct cli *cli, const struct args *args)
     const uint32_t at = args_has(args, ARGS_HOST) ? 2 : 3; /* position of "on" or "off" */
     const bool is_on = at < args->words_count && strcmp(args->words[at], "on") == 0;
 
-    if (args->words_count <= at || args->words_count > at + 2 || (!is_on && args->for_ms != 0)) {
+    if (args->words_count <= at || args->words_count > at + 2 ||
+        (!is_on && (args->for_ms != 0 || args_has(args, ARGS_UNTIL_RESTART)))) {
         return cli_usage(cli, args);
     }
     if (!is_on && strcmp(args->words[at], "off") != 0) {
@@ -112,8 +113,16 @@ enum cli_exit cmd_service_maintenance(struct cli *cli, const struct args *args)
         url_query(&call.url, "for=");
         rk_duration_append(args->for_ms, &call.url);
     }
-    if (is_on && !args_has_any(args, ARGS_LIST(ARGS_HOST, ARGS_ALL))) {
+    const bool is_kept =
+        is_on && !args_has_any(args, ARGS_LIST(ARGS_HOST, ARGS_ALL, ARGS_UNTIL_RESTART));
+    if (is_kept) {
         url_query(&call.url, "keep");
     }
-    return service_run(call, args);
+    const enum cli_exit result = service_run(call, args);
+    if (is_kept && result == CLI_DONE) {
+        cli_note(cli,
+                 "the maintenance lasts even if the instance restarts; to drain an instance for a "
+                 "restart, use --until-restart");
+    }
+    return result;
 }

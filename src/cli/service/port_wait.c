@@ -1,5 +1,6 @@
 #include "cli/service/port_wait.h"
 
+#include <netdb.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -33,16 +34,38 @@ static bool table_has(const char *path, uint64_t port)
     return is_found;
 }
 
+/* Only an address of this machine can be bound. A name that does not resolve here is not known to be one. */
+static bool is_here(const char *address)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_DGRAM};
+    struct addrinfo *found = NULL;
+    bool is_bound = address == NULL || address[0] == '\0';
+
+    if (is_bound || getaddrinfo(address, NULL, &hints, &found) != 0) {
+        return is_bound;
+    }
+    for (const struct addrinfo *it = found; it != NULL && !is_bound; it = it->ai_next) {
+        const int trial = socket(it->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+        if (trial >= 0) {
+            is_bound = bind(trial, it->ai_addr, it->ai_addrlen) == 0;
+            (void)close(trial);
+        }
+    }
+    freeaddrinfo(found);
+    return is_bound;
+}
+
 struct port_wait port_wait_begin(const struct args *args)
 {
     const char *text = getenv("RAFTKV_PORT_WAIT");
     uint64_t seconds = 0;
+    const bool is_set =
+        text != NULL && rk_parse_u64(text, &seconds) == RK_OK && seconds <= UINT32_MAX;
 
-    if (text == NULL || rk_parse_u64(text, &seconds) != RK_OK || seconds > UINT32_MAX) {
-        seconds = DEFAULT_S;
-    }
+    seconds = is_set ? seconds : DEFAULT_S;
     const bool waits = seconds > 0 && args->port != 0 && args->checks.count == 0 &&
-                       access("/proc/self/net/tcp", R_OK) == 0;
+                       access("/proc/self/net/tcp", R_OK) == 0 &&
+                       (is_set || is_here(args->address));
     return (struct port_wait){.port = args->port,
                               .until_ms = waits ? rk_boottime_ms() + seconds * 1000 : 0};
 }

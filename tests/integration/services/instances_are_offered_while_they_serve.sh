@@ -24,6 +24,10 @@ is_beating() {
     fetch 1 /v1/health/state/passing | grep -q "service:$1:heartbeat"
 }
 
+held_services() {
+    raftkv doctor --json | jq -r '.findings[] | select(.kind == "all-in-maintenance").subject'
+}
+
 cluster_new 1
 EXTRA[1]='--feature-level-max 11'
 cluster_start
@@ -53,7 +57,7 @@ node_stop 1
 EXTRA[1]=
 node_start 1
 cluster_wait
-must service maintenance forwarded on --for 1h
+raftkv service maintenance forwarded on --for 1h 2>&1 | grep -q until-restart || fail "no note that it lasts"
 kill "$RUN"
 wait "$RUN"
 must snapshot save "$WORK/backup"
@@ -61,8 +65,25 @@ must snapshot restore "$WORK/backup" --yes
 run_start forwarded $((PORT + 2)) 0
 wait_for 20 "the new process" is_beating forwarded
 offered_are udp || fail "the restart has ended the maintenance"
+grep -q 'starts in maintenance' "$WORK/forwarded.err" || fail "the instance does not log its maintenance"
+must service register api --port 1
+[ -z "$(held_services)" ] || fail "doctor names a service that has an instance to offer"
+must service maintenance udp on
+[ "$(held_services)" = web ] || fail "doctor names: $(held_services)"
 must service maintenance forwarded off
+[ -z "$(held_services)" ] || fail "doctor overlooks the first instance"
+must service maintenance udp off
 offered_are 'forwarded udp' || fail "the maintenance does not end"
+
+must service maintenance forwarded on --until-restart
+offered_are udp || fail "the instance is not drained"
+kill "$RUN"
+wait "$RUN"
+run_start local $((PORT + 2)) '' --address localhost
+run_start forwarded $((PORT + 2)) '' --address 192.0.2.7
+wait_for 20 "the restarted instance" is_beating forwarded
+offered_are 'forwarded udp' || fail "only the instance on this machine should wait"
+[ ! -s "$WORK/forwarded.err" ] || fail "the instance logged: $(<"$WORK/forwarded.err")"
 
 kill -0 "$(cat "$WORK/tcp.pid")" || fail "the command was stopped while it drained"
 kill "$draining"

@@ -109,7 +109,7 @@ func obey(instance *raftkv.Instance, line string) {
 func main() {
 	config := raftkv.Config{
 		App: os.Args[1], Port: must(strconv.Atoi(os.Args[2])), TTL: must(time.ParseDuration(os.Args[3] + "s")),
-		CacheFile: "cache", Tags: []string{"blue"}, Counts: os.Getenv("COUNTS") != "",
+		CacheFile: "cache", Tags: []string{"blue"}, Counts: os.Getenv("COUNTS") != "", Address: os.Getenv("ADDRESS"),
 		ApplyTimeout: must(time.ParseDuration("0" + os.Getenv("APPLY_TIMEOUT") + "s")),
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGTERM)
