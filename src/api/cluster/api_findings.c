@@ -8,6 +8,7 @@
 #include "api/cluster/idempotency_finding.h"
 #include "api/extra.h"
 #include "api/findings/rules.h"
+#include "api/kv/session_share.h"
 #include "api/router.h"
 #include "base/clock.h"
 #include "base/crc32c.h"
@@ -114,6 +115,7 @@ static void respond(struct api_call *call, const struct node_view *node, bool is
     if (is_local && node->meters != NULL) {
         apps_check(node->meters, call->access, findings);
         idempotency_finding_check(call->root, findings);
+        session_share_check(call->root, findings);
         kept_maintenance_check(call, findings);
         rk_json_member_u64(&json, "time_ms", rk_wall_ms());
         rk_json_member_u64(&json, "uptime_ms",

@@ -97,7 +97,9 @@
     X(PRIVATE_KEYS, "private-keys", WARNING, CLUSTER, "The private folder cannot open new backups", "") \
     X(ALL_IN_MAINTENANCE, "all-in-maintenance", NOTICE, CLUSTER, "A service has no instance to offer", \
       "Unless that is intended, run `raftkv service maintenance ID off` on each host. To drain an instance for a " \
-      "restart, use --until-restart.")
+      "restart, use --until-restart.") \
+    X(SESSIONS, "sessions", WARNING, CLUSTER, "Sessions are running short", \
+      "Make their client destroy the sessions that it no longer needs, or shorten their TTL. `raftkv session list` shows them.")
 /* clang-format on */
 
 #endif

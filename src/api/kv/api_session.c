@@ -5,6 +5,7 @@
 #include "api/answer.h"
 #include "api/body.h"
 #include "api/catalog/host.h"
+#include "api/kv/session_share.h"
 #include "api/propose.h"
 #include "api/request.h"
 #include "api/router.h"
@@ -423,6 +424,23 @@ static enum sm_command_type ties_settle(const struct creation *creation, const s
     return is_detached ? SM_COMMAND_SESSION_CREATE_REMOTE : SM_COMMAND_SESSION_CREATE_TIED;
 }
 
+static enum api_action too_many(struct http_response *response)
+{
+    answer_text(response, 429, "Too many sessions");
+    http_response_header_static(response, "Retry-After", "1");
+    return API_RESPOND;
+}
+
+static enum api_action creation_propose(struct api_call *call, const struct sm_command *command,
+                                        struct http_response *response)
+{
+    if (session_share_admits(call) || propose_is_retry(call) ||
+        !propose_is_authorized(call, command)) {
+        return propose(call, command, SESSION_RECORD_SIZE_MAX);
+    }
+    return api_waits_for_refresh(call) ? API_READ : too_many(response);
+}
+
 static enum api_action session_create_begin(struct api_call *call, const struct node_view *node,
                                             struct http_response *response)
 {
@@ -440,8 +458,9 @@ static enum api_action session_create_begin(struct api_call *call, const struct 
         struct host host;
         host_of(call, node, &host);
         command.type = ties_settle(&creation, &host);
-        command.session.id = rk_random_uuid(); /* here, so that every node stores the same ID */
-        action = propose(call, &command, SESSION_RECORD_SIZE_MAX);
+        command.session.id =
+            session_share_new_id(call); /* here, so that every node stores the same ID */
+        action = creation_propose(call, &command, response);
     }
     rk_buf_done(&creation.texts);
     return action;
@@ -489,8 +508,7 @@ static void creation_refused(const struct sm_result *result, struct http_respons
         answer_text(response, 500, "Missing node registration");
     } else {
         RK_ASSERT(result->reason == SM_TOO_MANY_SESSIONS);
-        answer_text(response, 429, "Too many sessions");
-        http_response_header_static(response, "Retry-After", "1");
+        (void)too_many(response);
     }
 }
 

@@ -196,7 +196,7 @@ static void findings_redact(const json_t *report)
         json_t *finding = json_array_get(findings, i);
         reply_take_text(finding, "kind", taken.kind, sizeof(taken.kind));
         if (finding_is(&taken, FINDING_HEAVY_CLIENT) || finding_is(&taken, FINDING_SHORTAGE) ||
-            finding_is(&taken, FINDING_CHECKS_FAILING) ||
+            finding_is(&taken, FINDING_CHECKS_FAILING) || finding_is(&taken, FINDING_SESSIONS) ||
             finding_is(&taken, FINDING_ALL_IN_MAINTENANCE) ||
             finding_is(&taken, FINDING_IDEMPOTENCY_KEYS)) {
             (void)json_object_set_new(finding, "subject", json_string(""));

@@ -67,4 +67,5 @@ def test_token_is_refused_in_an_upgraded_cluster():
         check(root["AccessorID"] not in bundle, "the bundle names the token")
 
 
-run_cases(cases_in(globals()))
+if __name__ == "__main__":
+    run_cases(cases_in(globals()))
