@@ -3123,7 +3123,7 @@ paths:
       summary: List locked keys
       description: |
         RaftKV extension. Returns the locked keys in byte order. `AcquireIndex` is the log index at which the
-        session acquired the lock.
+        session acquired the lock. `SessionName` is present if the session has a name and the token may read the session.
       parameters:
         - $ref: "#/components/parameters/stale"
         - $ref: "#/components/parameters/consistent"
@@ -3147,6 +3147,7 @@ paths:
                     Key: {type: string}
                     KeyBytes: {type: string, format: byte}
                     Session: {type: string}
+                    SessionName: {type: string}
                     AcquireIndex: {$ref: "#/components/schemas/Unsigned"}
               example: [{"Key": "jobs/leader", "Session": "d9e8c5b2-7a41-4f0e-9c3b-6a1f2e8d7c50", "AcquireIndex": 9}]
         "400":

@@ -19,6 +19,7 @@ from run import BEGIN, WORLD, why_not
 CASES = {  # load: sync ms, round trip ms, and the titles of its figures
     "occasional": (10, 0, ["Occasional write, ms"]),
     "watcher": (0, 2, ["Write until a watcher at a follower has it, ms"]),
+    "lock": (1, 0, ["Hand-over of a lock between commands, ms"]),
     "distant": (0, 70, [f"64 writers, TLS, {figure} in round trips" for figure in ("median", "p99")]),
     "restart": (140, 0, ["Next write after the leader restarts, ms"]),
     "puts": (4, 0, [f"Puts/s, {count} client{'s' * (count > 1)}" for count in loads.CLIENTS]),
@@ -72,7 +73,7 @@ def main() -> None:
     programs = {"RaftKV": f"{options.build}/raftkvd", "etcd": "etcd"}
     if options.baseline:
         programs["baseline"] = f"{options.baseline}/raftkvd"
-    for program in [] if options.sizing else [*programs.values(), "wrk", "go"]:
+    for program in [] if options.sizing else [*programs.values(), "etcdctl", "wrk", "go"]:
         if not shutil.which(program):
             sys.exit(f"{program} is not installed: see scripts/bootstrap.sh")
     if reason := why_not():

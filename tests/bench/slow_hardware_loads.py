@@ -88,6 +88,18 @@ def watcher(leader: Place, _: Place) -> list[float]:
     return [max(medians)]
 
 
+def lock(leader: Place, _: Place) -> list[float]:
+    """The idle processes stand for a busy machine, on which a scan of /proc takes long."""
+    tool = (["etcdctl", "--endpoints"] if isinstance(leader, Etcd) else
+            [str(Path(leader.program).with_name("raftkv")), "--addr"])
+    job = f"date +%s.%N >>{WORK}/times; sleep 0.2; date +%s.%N >>{WORK}/times"
+    subprocess.run("for i in $(seq 1000); do sleep 600 & done >/dev/null 2>&1", shell=True, check=True)
+    with ThreadPoolExecutor(4) as pool:
+        list(pool.map(subprocess.check_call, [[*tool, leader.client, "lock", "job", "--", "sh", "-c", job]] * 32))
+    times = [float(line) for line in Path(WORK, "times").read_text().split()]
+    return [statistics.median(began - ended for ended, began in zip(times[1::2], times[2::2])) * 1000]
+
+
 def distant(leader: Place, _: Place) -> list[float]:
     """In round trips. The first writes of each client are a warm-up."""
     trip_ms = leader.world.round_trip_ms
@@ -136,7 +148,7 @@ def restart(node: Place) -> None:
     node.start()
 
 
-LOADS = {"occasional": occasional, "watcher": watcher, "distant": distant, "puts": puts,
+LOADS = {"occasional": occasional, "watcher": watcher, "lock": lock, "distant": distant, "puts": puts,
          "restart": partial(failover, restart), "killed": partial(failover, Place.kill),
          "frozen": partial(failover, Place.pause)}
 

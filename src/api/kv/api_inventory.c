@@ -16,8 +16,10 @@ struct lock_list {
     struct sm_held_lock last;
 };
 
-static void lock_render(struct rk_json *json, const struct sm_held_lock *lock)
+static void lock_render(struct rk_json *json, const struct lock_list *list)
 {
+    const struct sm_held_lock *lock = &list->last;
+    struct sm_session session;
     char id[RK_UUID_TEXT_SIZE];
 
     rk_uuid_format(&lock->session, id);
@@ -25,6 +27,12 @@ static void lock_render(struct rk_json *json, const struct sm_held_lock *lock)
     kv_key_render(json, lock->key);
     rk_json_member_text(json, "Session", id);
     rk_json_member_u64(json, "AcquireIndex", lock->acquire_index);
+    if (sm_session_get(&list->root, &lock->session, &session) && session.record.name.size > 0 &&
+        (list->access == NULL ||
+         acl_allows(&list->access->token.rights, ACL_SESSION, session.record.node, ACL_READ))) {
+        rk_json_name(json, "SessionName");
+        (void)rk_json_bytes(json, session.record.name);
+    }
     rk_json_object_end(json);
 }
 
@@ -37,7 +45,7 @@ static bool locks_step(struct answer_list *base)
         return false;
     }
     if (access_shows(list->access, ACL_KEY, list->last.key)) {
-        lock_render(&base->json, &list->last);
+        lock_render(&base->json, list);
     }
     return true;
 }

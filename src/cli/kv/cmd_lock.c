@@ -25,6 +25,7 @@ struct waiting {
     struct signals signals;
     const char *ttl; /* for people */
     bool is_try;
+    bool was_free;     /* the key was free after the last failed attempt to lock it */
     uint64_t until_ms; /* UINT64_MAX: as long as it takes */
     int signal;        /* that came meanwhile; 0: none */
     bool is_unguarded; /* something may run on: the lock ends with its session */
@@ -59,13 +60,20 @@ static int session_refused(const struct waiting *waiting)
     return CLI_REFUSED;
 }
 
+static bool is_unreachable(const struct client_response *answer)
+{
+    return answer->status == 0 && answer->outcome == CLIENT_OUTCOME_NOT_DONE;
+}
+
+/* The first session has a time limit, so that a wrong address or a cluster that is down is reported. */
 static int session_open(struct waiting *waiting)
 {
     struct lock *lock = &waiting->lock;
     const uint64_t until_ms = rk_min_u64(rk_boottime_ms() + lock->ttl_ms, waiting->until_ms);
     enum lock_answer answer = lock_open(lock);
 
-    while (answer == LOCK_UNCLEAR && rk_boottime_ms() < until_ms && !is_signalled(waiting)) {
+    while (answer == LOCK_UNCLEAR && !is_unreachable(&lock->call.response) &&
+           rk_boottime_ms() < until_ms && !is_signalled(waiting)) {
         (void)lock_rest(lock, jitter_ms(RETRY_MS));
         answer = lock_open(lock);
     }
@@ -75,30 +83,46 @@ static int session_open(struct waiting *waiting)
     return is_signalled(waiting) ? BY_SIGNAL + waiting->signal : session_refused(waiting);
 }
 
-/* Somebody else holds it, or nobody can say. Returns when it is worth to ask again. */
-static void turn_await(const struct waiting *waiting, struct lock *lock, enum lock_answer answer)
+/* Returns when another attempt may succeed. A key that is free after a refusal has just been released, or is in its lock delay. */
+static void turn_await(struct waiting *waiting, struct lock *lock, enum lock_answer answer)
 {
-    const uint64_t until_ms = rk_min_u64(lock_renewal_due_ms(lock), waiting->until_ms);
+    const bool was_free = waiting->was_free;
 
     lock->index = 0;
-    const bool is_held = answer == LOCK_NO && lock_look(lock, 0) == LOCK_NO && !lock->is_free;
+    const bool is_seen = answer == LOCK_NO && lock_look(lock, 0) == LOCK_NO;
+    const uint64_t until_ms =
+        rk_min_u64(is_seen ? lock_renewal_due_ms(lock) : UINT64_MAX, waiting->until_ms);
     const uint64_t now_ms = rk_boottime_ms();
     const uint64_t left_ms = until_ms > now_ms ? until_ms - now_ms : 0;
-    if (!is_held || lock_look(lock, left_ms) == LOCK_UNCLEAR) {
+    waiting->was_free = is_seen && lock->is_free;
+    if (!is_seen || (lock->is_free ? was_free : lock_look(lock, left_ms) == LOCK_UNCLEAR)) {
         (void)lock_rest(lock, rk_min_u64(jitter_ms(RETRY_MS), left_ms));
     }
 }
 
-/* Renews the session when that is due. While it waits nothing is at stake: it goes on for as long as
- * the cluster may know the session. */
+/* Renews the session when that is due. A waiter has nothing to lose, so it replaces a session that has ended. Never returns LOCK_NO. */
 static enum lock_answer session_keep(struct lock *lock)
 {
-    if (rk_boottime_ms() < lock_renewal_due_ms(lock)) {
-        return LOCK_YES;
+    enum lock_answer answer = lock->session[0] != '\0' ? LOCK_YES : lock_open(lock);
+
+    if (answer == LOCK_YES && rk_boottime_ms() >= lock_renewal_due_ms(lock)) {
+        answer = lock_renew(lock);
     }
-    const enum lock_answer answer = lock_renew(lock);
-    const bool is_over = rk_boottime_ms() >= lock->renewed_ms + 2 * lock->ttl_ms;
-    return answer == LOCK_UNCLEAR && is_over ? LOCK_NO : answer;
+    if (answer == LOCK_NO) {
+        lock_forget_session(lock);
+        return LOCK_UNCLEAR;
+    }
+    return answer;
+}
+
+static int busy_report(struct waiting *waiting)
+{
+    char holder[LOCK_HOLDER_SIZE];
+
+    lock_holder_name(&waiting->lock, holder);
+    fprintf(waiting->cli->err, "raftkv: lock: another session holds %s%s%s\n", waiting->lock.name,
+            holder[0] != '\0' ? ": " : "", holder);
+    return CLI_BUSY;
 }
 
 /* Until it is held, by a session that was renewed just before. */
@@ -110,7 +134,7 @@ static int lock_await(struct waiting *waiting)
 
     for (;;) {
         const enum lock_answer alive = session_keep(lock);
-        const enum lock_answer answer = alive == LOCK_YES ? lock_take(lock) : LOCK_UNCLEAR;
+        const enum lock_answer answer = alive == LOCK_YES ? lock_take(lock) : alive;
         const bool is_late = rk_boottime_ms() >= waiting->until_ms;
         if (is_signalled(waiting)) {
             return BY_SIGNAL + waiting->signal;
@@ -118,14 +142,8 @@ static int lock_await(struct waiting *waiting)
         if (answer == LOCK_YES) {
             return CLI_DONE;
         }
-        if (alive == LOCK_NO) {
-            return (int)cli_refused(waiting->cli,
-                                    "lock: the session was invalidated while waiting for the lock",
-                                    &lock->call.response);
-        }
         if (answer == LOCK_NO && (waiting->is_try || is_late)) {
-            fprintf(waiting->cli->err, "raftkv: lock: another session holds %s\n", lock->name);
-            return CLI_BUSY;
+            return busy_report(waiting);
         }
         const bool is_denied = lock->call.response.is_denied;
         const bool is_rotating =
@@ -196,6 +214,9 @@ static bool is_usable(const struct args *args)
 
 static uint64_t wait_until(const struct args *args)
 {
+    if (args_has(args, ARGS_TRY)) { /* it outlasts an election, but not an outage */
+        return rk_boottime_ms() + 2 * args->ttl_ms;
+    }
     return args_has(args, ARGS_WAIT) ? rk_boottime_ms() + args->wait_ms : UINT64_MAX;
 }
 

@@ -2,6 +2,8 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/utsname.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/limits.h"
@@ -22,11 +24,19 @@ enum {
 /* Consul's client libraries recognize a lock by these flags. */
 static const uint64_t LOCK_FLAGS = 3304740253564472344;
 
+void lock_forget_session(struct lock *lock)
+{
+    lock->session[0] = '\0';
+    lock->renewed_ms =
+        rk_boottime_ms(); /* a retried creation may return the session of its first attempt */
+    (void)snprintf(lock->token, sizeof(lock->token), "raftkv-lock-%016llx%016llx",
+                   (unsigned long long)rk_random_u64(), (unsigned long long)rk_random_u64());
+}
+
 void lock_init(struct lock *lock, const struct cli *cli, const char *name, uint64_t ttl_ms)
 {
     *lock = (struct lock){.name = name, .ttl_ms = ttl_ms};
-    (void)snprintf(lock->token, sizeof(lock->token), "raftkv-lock-%016llx%016llx",
-                   (unsigned long long)rk_random_u64(), (unsigned long long)rk_random_u64());
+    lock_forget_session(lock);
     lock->call = call_begin(cli, "GET", "", NULL);
 }
 
@@ -55,29 +65,38 @@ static enum lock_answer answer_of(const struct client_response *answer)
     return client_may_pass(answer) ? LOCK_UNCLEAR : LOCK_REFUSED;
 }
 
+/* The name says where the holder runs, because the session's node is the member that created it. */
+static void session_write(const struct lock *lock, struct rk_buf *body)
+{
+    struct utsname host;
+    struct rk_json json;
+    char text[LOCK_HOLDER_SIZE];
+
+    (void)uname(&host); /* fails only for a bad pointer */
+    rk_json_init(&json, body, false);
+    rk_json_object_begin(&json);
+    (void)snprintf(text, sizeof(text), "raftkv lock on %s, pid %d", host.nodename, (int)getpid());
+    rk_json_member_text(&json, "Name", text);
+    (void)snprintf(text, sizeof(text), "%llums", (unsigned long long)lock->ttl_ms);
+    rk_json_member_text(&json, "TTL", text);
+    rk_json_member_text(&json, "LockDelay", "1s");
+    rk_json_name(&json, "Checks");
+    rk_json_array_begin(&json);
+    rk_json_array_end(&json);
+    rk_json_object_end(&json);
+}
+
 enum lock_answer lock_open(struct lock *lock)
 {
-    char body[256];
-    const uint64_t sent_ms = rk_boottime_ms();
-    const int size = snprintf(body, sizeof(body),
-                              "{\"Name\":\"raftkv lock\",\"TTL\":\"%llums\",\"LockDelay\":\"1s\","
-                              "\"Checks\":[]}",
-                              (unsigned long long)lock->ttl_ms);
+    struct rk_buf body;
 
+    rk_buf_init(&body, BODY_SIZE_MAX);
+    session_write(lock, &body);
     call_next(&lock->call, "PUT", "/v1/session/create", NULL);
-    request_send(lock, (struct client_request){
-                           .body = {.data = (const uint8_t *)body, .size = (uint32_t)size},
-                           .token = lock->token});
-    const json_t *answer = call_json(&lock->call);
-    reply_take_text(answer, "ID", lock->session, sizeof(lock->session));
-    if (lock->session[0] == '\0') {
-        return lock->call.response.outcome == CLIENT_OUTCOME_NOT_DONE &&
-                       lock->call.response.status == 0
-                   ? LOCK_REFUSED /* no node is reachable */
-                   : answer_of(&lock->call.response);
-    }
-    lock->renewed_ms = sent_ms;
-    return LOCK_YES;
+    request_send(lock, (struct client_request){.body = rk_buf_bytes(&body), .token = lock->token});
+    rk_buf_done(&body);
+    reply_take_text(call_json(&lock->call), "ID", lock->session, sizeof(lock->session));
+    return lock->session[0] != '\0' ? LOCK_YES : answer_of(&lock->call.response);
 }
 
 uint64_t lock_renewal_due_ms(const struct lock *lock)
@@ -260,6 +279,21 @@ enum lock_answer lock_look(struct lock *lock, uint64_t wait_ms)
     return holder_read(lock);
 }
 
+void lock_holder_name(struct lock *lock, char ret[LOCK_HOLDER_SIZE])
+{
+    char holder[LOCK_ID_SIZE];
+
+    ret[0] = '\0';
+    lock->index = 0;
+    if (lock_look(lock, 0) == LOCK_NO && !lock->is_free) {
+        reply_take_text(json_array_get(call_json(&lock->call), 0), "Session", holder,
+                        sizeof(holder));
+        call_next(&lock->call, "GET", "/v1/session/info/", holder);
+        request_send(lock, (struct client_request){0});
+        reply_take_text(json_array_get(call_json(&lock->call), 0), "Name", ret, LOCK_HOLDER_SIZE);
+    }
+}
+
 bool lock_rest(const struct lock *lock, uint64_t rest_ms)
 {
     return client_rest(lock->interrupts, rest_ms);
@@ -279,6 +313,9 @@ bool lock_give_back(struct lock *lock)
     const uint64_t until_ms = rk_boottime_ms() + lock->ttl_ms;
     bool is_released = false;
 
+    if (lock->session[0] == '\0') {
+        return true;
+    }
     do {
         is_released = is_released || key_write(lock, "unlock") != LOCK_UNCLEAR;
         if (is_released && session_end(lock) != LOCK_UNCLEAR) {

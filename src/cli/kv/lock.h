@@ -13,7 +13,7 @@
 
 #include "cli/call.h"
 
-enum { LOCK_ID_SIZE = 64 };
+enum { LOCK_ID_SIZE = 64, LOCK_HOLDER_SIZE = 128 };
 
 enum lock_answer {
     LOCK_YES,
@@ -40,6 +40,8 @@ void lock_done(struct lock *lock);
 
 /* Creates the session. A retry after LOCK_UNCLEAR does not create a second one. Never returns LOCK_NO. */
 enum lock_answer lock_open(struct lock *lock);
+/* Makes the next lock_open() create another session. */
+void lock_forget_session(struct lock *lock);
 
 /* Renews the session. Returns LOCK_NO if it no longer exists, and never LOCK_REFUSED. */
 enum lock_answer lock_renew(struct lock *lock);
@@ -51,6 +53,9 @@ enum lock_answer lock_take(struct lock *lock);
 
 /* Waits up to `wait_ms` for the key to change, and returns whether the session holds it. Never returns LOCK_REFUSED. */
 enum lock_answer lock_look(struct lock *lock, uint64_t wait_ms);
+
+/* Gets the name of the session that holds the key, or "" if there is none or the token may not read it. */
+void lock_holder_name(struct lock *lock, char ret[LOCK_HOLDER_SIZE]);
 
 /* Unlocks the key and destroys the session. Returns false after an interrupt, or after a TTL without a response.
  * The session then expires by itself. */

@@ -1,8 +1,12 @@
 #include "cli/kv/lock_hold.h"
 
+#include <sys/prctl.h>
+#include <sys/wait.h>
+
 #include "base/clock.h"
 #include "base/min.h"
 #include "cli/backoff.h"
+#include "cli/process/descendants.h"
 
 enum {
     REST_MS = 500,      /* pause after a failed request */
@@ -84,14 +88,30 @@ static void keep(struct holding *holding)
     (void)lock_rest(lock, answer == LOCK_YES ? TURN_MS : jitter_ms(REST_MS));
 }
 
+/* The processes of a killed guard have become this one's. That includes daemons, which now look like any other orphan.
+ * The session is kept for as long as one of them cannot be killed. */
+static void orphans_kill(struct lock *lock, const struct descendants *orphans)
+{
+    while (descendants_signal(orphans, SIGKILL) > 0 && lock_rest(lock, TURN_MS)) {
+        while (waitpid(-1, NULL, WNOHANG) > 0) {
+        }
+        if (rk_boottime_ms() >= lock_renewal_due_ms(lock)) {
+            (void)lock_renew(lock);
+        }
+    }
+}
+
 enum rk_status lock_hold(struct lock *lock, const struct signals *signals, char **argv,
                          struct lock_held *ret)
 {
     struct holding holding = {.lock = lock, .signals = signals, .stop_until_ms = UINT64_MAX};
     const struct guard_order order = order_make(&holding, 0, false);
     const struct guard_command command = {.what = "lock", .argv = argv, .leftovers = GUARD_AWAIT};
-    enum rk_status status = guard_start(&holding.guard, &command, &signals->before, &order);
+    struct descendants orphans = {.first = 0};
 
+    descendants_exclude_present(&orphans); /* those of a shell that ran raftkv with exec */
+    (void)prctl(PR_SET_CHILD_SUBREAPER, 1);
+    enum rk_status status = guard_start(&holding.guard, &command, &signals->before, &order);
     if (status != RK_OK) {
         return status;
     }
@@ -110,5 +130,10 @@ enum rk_status lock_hold(struct lock *lock, const struct signals *signals, char 
     lock->interrupts[1] = 0;
     ret->advice = holding.advice;
     ret->signal = holding.signal;
-    return guard_end(&holding.guard, &ret->report);
+    status = guard_end(&holding.guard, &ret->report);
+    if (status != RK_OK) {
+        orphans_kill(lock, &orphans);
+    }
+    (void)prctl(PR_SET_CHILD_SUBREAPER, 0);
+    return status;
 }

@@ -1,10 +1,12 @@
 #include "cli/process/descendants.h"
 
 #include <dirent.h>
+#include <errno.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 enum { STAT_SIZE = 512, CLIMBS_MAX = 16 };
@@ -81,14 +83,22 @@ static bool counts(const struct descendants *descendants, pid_t pid)
     return branch != 0 && !is_daemon(descendants, branch);
 }
 
-void descendants_close(struct descendants *descendants)
+/* Saves a scan of /proc, which takes long on a busy machine. */
+static bool has_children(void)
 {
-    DIR *processes = opendir("/proc");
+    siginfo_t info;
+
+    return waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == 0 || errno != ECHILD;
+}
+
+static void children_exclude(struct descendants *descendants, bool only_daemons)
+{
+    DIR *processes = has_children() ? opendir("/proc") : NULL;
 
     for (pid_t pid = pid_next(processes);
          pid != 0 && descendants->daemons_count < DESCENDANTS_DAEMONS_MAX;
          pid = pid_next(processes)) {
-        if (branch_of(pid) == pid && is_daemon(descendants, pid)) {
+        if (branch_of(pid) == pid && (!only_daemons || is_daemon(descendants, pid))) {
             descendants->daemons[descendants->daemons_count++] = pid;
         }
     }
@@ -98,13 +108,26 @@ void descendants_close(struct descendants *descendants)
     }
 }
 
+void descendants_close(struct descendants *descendants)
+{
+    children_exclude(descendants, true);
+}
+
+void descendants_exclude_present(struct descendants *descendants)
+{
+    children_exclude(descendants, false);
+}
+
 uint32_t descendants_signal(const struct descendants *descendants, int signal)
 {
+    if (!has_children()) {
+        return 0;
+    }
     DIR *processes = opendir("/proc");
     uint32_t count = 0;
 
     if (processes == NULL) { /* without /proc, only the original child is known */
-        return kill(descendants->first, signal) == 0;
+        return descendants->first > 0 && kill(descendants->first, signal) == 0;
     }
     for (pid_t pid = pid_next(processes); pid != 0; pid = pid_next(processes)) {
         if (counts(descendants, pid)) {

@@ -24,6 +24,8 @@ struct descendants {
 /* Freezes the list of daemons, so that processes orphaned by the coming shutdown are not mistaken for
  * them. */
 void descendants_close(struct descendants *descendants);
+/* The same, but treats all current children as daemons. */
+void descendants_exclude_present(struct descendants *descendants);
 
 /* Sends `signal` to each descendant and returns their number, including zombies. Signal 0 only counts. */
 uint32_t descendants_signal(const struct descendants *descendants, int signal);

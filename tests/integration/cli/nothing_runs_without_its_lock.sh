@@ -89,12 +89,20 @@ wait "$LOCK_PID"
 cluster_wait
 
 lock_start taken
-"$raftkv" lock taken --try -- true
+said=$("$raftkv" lock taken --try -- true 2>&1)
 [ $? = 75 ] || fail "--try of a lock that is held: another status than 75"
+for text in "$said" "$("$raftkv" session list)" "$(fetch 1 /v1/locks)"; do
+    [[ $text == *"on $(uname -n), pid $LOCK_PID"* ]] || fail "the holder is not named in: $text"
+done
 "$raftkv" session destroy "$(curl -s "$(url 1)/v1/kv/taken" | jq -r '.[0].Session')"
 wait "$LOCK_PID"
 [ $? = 1 ] || fail "a lost lock: another status than 1"
 worker_ended || fail "the worker goes on without the lock"
+
+lock_start unguarded
+kill -KILL "$(pgrep -P "$LOCK_PID")"
+wait "$LOCK_PID"
+worker_ended || fail "the worker outlives its killed guard"
 
 lock_start killed 6s
 kill -KILL "$LOCK_PID"
