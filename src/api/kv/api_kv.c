@@ -156,15 +156,19 @@ static enum api_action put_begin(struct api_call *call, const struct node_view *
     if (!value_check(call, response)) {
         return API_RESPOND;
     }
-    if (call->request->body.size >= DEFERRED_PUT_SIZE_MIN &&
-        key_format_is_parsed(call->root, request_key(call), call->request->body) &&
-        api_defers(call)) {
+    const bool is_large = call->request->body.size >= DEFERRED_PUT_SIZE_MIN;
+    command.put = (struct sm_command_put){.key = request_key(call)};
+    const bool is_parsed =
+        (is_large ? key_format_is_parsed(call->root, command.put.key, call->request->body)
+                  : settings_format_of(command.put.key) != SETTINGS_NONE) &&
+        propose_is_authorized(call, &command);
+    if (is_parsed && is_large && api_defers(call)) {
         return API_READ;
     }
     const char *coding = http_request_header(call->request, "Content-Encoding");
     if (coding != NULL && strcmp(coding, "identity") != 0) {
         warning_add(call, "header \"Content-Encoding\" is ignored, so the value is stored as sent");
-    } else {
+    } else if (is_parsed) {
         key_format_warn(call, request_key(call), call->request->body);
     }
     command.put = (struct sm_command_put){
