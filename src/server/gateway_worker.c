@@ -1,6 +1,7 @@
 #include "server/gateway_worker.h"
 
 #include <pthread.h>
+#include <string.h>
 
 #include "api/request.h"
 #include "api/value_cache.h"
@@ -35,7 +36,8 @@ struct gateway_worker {
     pthread_cond_t has_news;
     bool is_started;
     bool is_stopping;
-    struct job_queue jobs;
+    struct job_queue jobs; /* sorted by round */
+    uint64_t round;        /* of the job that started last */
     struct gateway_lane lanes[LANES_COUNT];
 };
 
@@ -116,6 +118,7 @@ static void *run(void *context)
             (void)pthread_cond_wait(&worker->has_news, &worker->mutex);
             continue;
         }
+        worker->round = job->round;
         (void)pthread_mutex_unlock(&worker->mutex);
         job_run(worker, job);
         (void)pthread_mutex_lock(&worker->mutex);
@@ -168,12 +171,32 @@ static void lane_pass(const struct gateway_job *job)
 
 /* --- jobs --- */
 
+/* Puts the job at the end of the first future round in which its client has none. */
+static void job_insert(struct gateway_worker *worker, struct gateway_job *job)
+{
+    struct gateway_job *own = TAILQ_LAST(&worker->jobs, job_queue);
+
+    while (own != NULL && memcmp(&own->client, &job->client, sizeof(job->client)) != 0) {
+        own = TAILQ_PREV(own, job_queue, in_queue);
+    }
+    job->round = (own != NULL ? own->round : worker->round) + 1;
+    struct gateway_job *next = own != NULL ? own : TAILQ_FIRST(&worker->jobs);
+    while (next != NULL && next->round <= job->round) {
+        next = TAILQ_NEXT(next, in_queue);
+    }
+    if (next != NULL) {
+        TAILQ_INSERT_BEFORE(next, job, in_queue);
+    } else {
+        TAILQ_INSERT_TAIL(&worker->jobs, job, in_queue);
+    }
+}
+
 static void job_enqueue(struct gateway_worker *worker, struct gateway_job *job)
 {
     worker->is_started =
         worker->is_started || rk_thread_start(&worker->thread, "rk-worker", run, worker) == RK_OK;
     if (worker->is_started) {
-        TAILQ_INSERT_TAIL(&worker->jobs, job, in_queue);
+        job_insert(worker, job);
         (void)pthread_cond_signal(&worker->has_news);
     } else {
         job_run(worker, job); /* the process is at its limit of threads */
@@ -187,6 +210,7 @@ void gateway_job_submit(struct call *call, struct cached_response *placeholder)
     if (call->job == NULL) {
         call->job = rk_heap_zalloc(1, sizeof(*call->job));
         call->job->call = call;
+        call->job->client = gateway_client_of(call).identity;
         call->job->until_ms = rk_monotonic_ms() + QUEUED_MS_MAX;
     }
     struct gateway_job *job = call->job;

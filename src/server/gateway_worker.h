@@ -10,6 +10,7 @@
 #ifndef RK_SERVER_GATEWAY_WORKER_H
 #define RK_SERVER_GATEWAY_WORKER_H
 
+#include "api/cluster/client_load.h"
 #include "server/gateway_internal.h"
 
 enum gateway_job_state {
@@ -25,6 +26,8 @@ struct gateway_job {
     TAILQ_ENTRY(gateway_job) in_queue; /* of its lane, or of the worker */
     struct gateway_lane *lane;         /* the lane that it holds, or NULL */
     uint64_t until_ms;                 /* it is rejected if it has not run by then */
+    struct client_identity client;
+    uint64_t round; /* the worker runs one job of each client in a round */
     uint64_t spent_us;
     struct http_response response;
 

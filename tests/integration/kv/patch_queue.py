@@ -1,5 +1,6 @@
 """patch_queue.py RAFTKVD -- the cases of patches_wait_their_turn.sh."""
 import http.client
+import itertools
 import json
 import sys
 
@@ -17,8 +18,8 @@ def document(count=500, pool=0):
     return "".join(f"s{number}:\n  pool: {pool}\n" for number in range(count))
 
 
-def send(node, method, path, body=None, headers=None):
-    connection = http.client.HTTPConnection(node.client, timeout=TIMEOUT_S)
+def send(node, method, path, body=None, headers=None, source="127.0.0.1"):
+    connection = http.client.HTTPConnection(node.client, timeout=TIMEOUT_S, source_address=(source, 0))
     connection.request(method, path, body, headers or {})
     return connection
 
@@ -84,6 +85,27 @@ def test_hangups_refusals_and_shutdown():
         node.stop()
 
 
+def test_worker_serves_clients_in_turn():
+    with Cluster(sys.argv[1], 1, FLAGS) as cluster:
+        node = cluster.nodes[0]
+        keys = [f"/v1/kv/large{number}" for number in range(COUNT)]
+        for key in keys:
+            node.request("PUT", key, document(3000))
+        node.request("PUT", KEY, document(1))
+
+        def overtakes():
+            patch = json.dumps({"n": next(rounds)})
+            large = [send(node, "PATCH", key, patch) for key in keys]
+            large.pop(0).getresponse()  # the others are queued by now
+            small = send(node, "PATCH", KEY, patch, source="127.0.0.9")
+            own, *others = [int(each.getresponse().headers["X-Consul-Index"]) for each in [small, *large]]
+            return sum(index > own for index in others) >= COUNT // 4
+
+        rounds = itertools.count()
+        wait_for("another client's patch to overtake the queue", overtakes, 60)
+        node.stop()
+
+
 def test_worker_parses_current_values_for_permitted_clients():
     with Cluster(sys.argv[1], 1, FLAGS + ["--acl", "on"]) as cluster:
         node = cluster.nodes[0]
@@ -94,6 +116,9 @@ def test_worker_parses_current_values_for_permitted_clients():
             same([json.load(reader.getresponse()) for reader in readers], [pool] * 3)
         same(node.request("GET", KEY + "?pointer=/s1/pool").status, 403)
         same(node.request("PATCH", KEY, {"a": 1}).status, 403)
+        for text in "a: [", document(2000) + "a: [":
+            denied = node.request("PUT", KEY, text)
+            same((denied.status, denied.headers.get("X-Raftkv-Warning")), (403, None))
 
         broken = node.request("PUT", KEY, document(12000) + "a: [", token=token)
         check("line" in broken.headers["X-Raftkv-Warning"], "a large broken file got no warning")
