@@ -91,8 +91,12 @@ function fileOf(format, names, json, patch) {
     throw new Error('The first setting of this file must be a string, a number or a boolean.');
   }
   if (format === 'env') {
-    // Readers agree on what `$` means only in single quotes.
-    return `${names.join('.')}=${/['\\]/.test(json) ? json.replace(/\$/g, '\\$') : json.replace(/"/g, "'")}\n`;
+    // Only the server knows the rules for escapes and references, and it patches only a key that exists.
+    const text = json.startsWith('"') ? JSON.parse(json) : json;
+    if (/['\\\p{Cc}]|\$\{/u.test(text)) {
+      throw new Error('Readers of .env files disagree about this value. Create the key first, and then change the setting.');
+    }
+    return `${names.join('.')}=${/^[\w.,:/@%+=-]*$/.test(text) ? text : `'${text}'`}\n`;
   }
   return `${names.join('.').replace(/[\\ =:#!]/g, '\\$&')}=${json.replace(/^"|"$/g, '').replace(/^ /, '\\ ')}\n`;
 }
