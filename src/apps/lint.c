@@ -8,15 +8,9 @@
 #include "base/equal.h"
 #include "schema/report.h"
 #include "schema/text.h"
+#include "settings/spelling.h"
 
 enum { NAME_STEPS = 40, WARNING_STEPS = 400 };
-
-/* The ways in which programs match names. Both ignore case, and do not tell dotted names from nested ones. */
-enum matching {
-    MATCHING_RELAXED,  /* max-pool, maxPool and max_pool */
-    MATCHING_VARIABLE, /* db.url, DB_URL and DB__URL */
-    MATCHINGS_COUNT,
-};
 
 struct name {
     struct patch_entry entry;
@@ -67,33 +61,6 @@ static void name_warn(const struct merger *merger, const struct name *name, stru
 
 /* ---- spellings ---- */
 
-static bool is_letter(uint8_t byte)
-{
-    return rk_ascii_lower(byte) >= 'a' && rk_ascii_lower(byte) <= 'z';
-}
-
-/* A dash or underscore is only a matter of style between words, unlike in `-1`, `1-10` and `_id`. */
-static struct rk_bytes form_of(struct arena *arena, struct rk_bytes text, enum matching matching)
-{
-    uint8_t *form = arena_alloc(arena, text.size);
-    uint32_t size = 0;
-
-    for (uint32_t i = 0; i < text.size; i++) {
-        const uint8_t byte = text.data[i];
-        const bool is_inner = size > 0 && form[size - 1] != '.' && i + 1 < text.size;
-        const bool joins_words = is_inner && (byte == '-' || byte == '_');
-        if (joins_words && byte == '_' && text.data[i + 1] == '_') {
-            form[size++] = '.';
-            i++;
-        } else if (byte == ':' || (joins_words && matching == MATCHING_VARIABLE)) {
-            form[size++] = '.';
-        } else if (!joins_words || !(is_letter(form[size - 1]) || is_letter(text.data[i + 1]))) {
-            form[size++] = rk_ascii_lower(byte);
-        }
-    }
-    return (struct rk_bytes){.data = form, .size = size};
-}
-
 static struct name name_of(struct merger *merger, const struct schema_path *path,
                            const struct patch_entry *entry)
 {
@@ -109,7 +76,7 @@ static struct name name_of(struct merger *merger, const struct schema_path *path
     name.text = arena_copy(&merger->arena, rk_buf_bytes(&text));
     rk_buf_done(&text);
     for (uint32_t i = 0; i < MATCHINGS_COUNT; i++) {
-        name.forms[i] = form_of(&merger->arena, name.text, (enum matching)i);
+        name.forms[i] = spelling_normalize(&merger->arena, name.text, (enum matching)i);
     }
     (void)spend(merger, NAME_STEPS + 2 * (uint64_t)name.text.size);
     return name;
@@ -214,7 +181,7 @@ static void activation_check(struct merger *merger, const struct name *name)
         (profile.size == 0 &&
          (rk_bytes_equal_text(rest, "active") || rk_bytes_equal_text(rest, "default"))) ||
         (text_take(&rest, "group.") &&
-         rk_bytes_equal(rest, form_of(&merger->arena, profile, MATCHING_RELAXED)))) {
+         rk_bytes_equal(rest, spelling_normalize(&merger->arena, profile, MATCHING_RELAXED)))) {
         name_warn(merger, name, (struct app_place){.line = 0},
                   "is an ordinary setting here, and selects no document; use --merge spring");
     }

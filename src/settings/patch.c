@@ -9,9 +9,12 @@
 #include "settings/formats.h"
 #include "settings/patch_edit.h"
 #include "settings/patch_flat.h"
+#include "settings/patch_review.h"
 #include "settings/patch_split.h"
 
 static const struct document_node nowhere = {.line = 0};
+static const char gap_reason[] =
+    "the numbers of a list would have a gap, which Spring Boot rejects; set the whole list instead";
 
 static enum rk_status fail_unicode_break(struct rk_bytes text, struct schema_violation *violation)
 {
@@ -24,9 +27,10 @@ static enum rk_status fail_unicode_break(struct rk_bytes text, struct schema_vio
     return RK_INVALID;
 }
 
-/* Whether `edited` is a text of the patched documents. The answer is meaningless once the budget is exhausted. */
+/* Whether `edited` is a usable text of the patched documents. The answer is meaningless once the budget is exhausted. */
 static bool is_verified(const struct settings_value *value, const struct document_node *parts,
-                        struct rk_bytes edited, struct schema_budget *budget)
+                        struct rk_bytes edited, const struct patch_listener *listener,
+                        struct schema_budget *budget, struct patch_obstacle *obstacle)
 {
     static const struct document_node empty = {.kind = DOCUMENT_OBJECT};
     const bool is_flat = settings_format_is_flat(value->format);
@@ -43,8 +47,16 @@ static bool is_verified(const struct settings_value *value, const struct documen
         if (parts[i].kind != DOCUMENT_OBJECT) {
             is_exact = at < count && compare_nodes(old, &result.documents[at++], budget) == 0;
         } else if (!is_flat || !patch_is_result(old, &parts[i], &empty, budget)) {
-            is_exact =
-                at < count && patch_is_result(old, &parts[i], &result.documents[at++], budget);
+            const struct document_node *now = &result.documents[at];
+            is_exact = at++ < count && patch_is_result(old, &parts[i], now, budget);
+            if (is_exact && value->format == SETTINGS_PROPERTIES &&
+                patch_opens_gap(old, now, budget, listener)) {
+                *obstacle = (struct patch_obstacle){.node = &nowhere, .reason = gap_reason};
+                is_exact = false;
+            }
+            if (is_exact && listener->warn != NULL) {
+                patch_review_names(old, now, value->format, listener);
+            }
         }
     }
     settings_value_done(&result);
@@ -59,39 +71,50 @@ static enum rk_status fail_size(struct schema_violation *violation, size_t size_
     return RK_TOO_LARGE;
 }
 
+struct request {
+    const struct document_node *patch;
+    uint32_t document;
+    const struct patch_listener *listener;
+};
+
 static enum rk_status value_patch(struct settings_value *value,
-                                  const struct settings_notation *notation, uint32_t document,
-                                  struct document_node patch, struct rk_buf *edited,
-                                  struct schema_violation *violation)
+                                  const struct settings_notation *notation, struct request request,
+                                  struct rk_buf *edited, struct schema_violation *violation)
 {
+    const struct patch_listener *listener = request.listener;
     const bool is_flat = settings_format_is_flat(value->format);
-    const struct document_node nested = patch;
+    struct document_node patch = *request.patch;
     struct schema_budget *budget = notation->layout.budget;
     struct patch_obstacle obstacle = {.node = NULL};
 
     if (!is_flat && layout_count(&notation->layout) == 0) {
         return fail_unicode_break(notation->layout.text, violation);
     }
-    if (is_flat && !patch_flatten(value, &nested, budget, &patch, violation)) {
+    if (is_flat && !patch_flatten(value, request.patch, budget, &patch, violation)) {
         return report_status(violation);
     }
-    const struct document_node *parts = patch_split(value, document, &patch, budget, violation);
+    const struct document_node *parts =
+        patch_split(value, request.document, &patch, budget, violation);
     if (parts == NULL) {
         return report_status(violation);
     }
-    if (is_flat) {
-        patch_flat_edit(notation, value, parts, edited);
-    } else {
+    if (!is_flat) {
         obstacle = patch_edit(&notation->layout, value, parts, budget, edited);
+    } else if (!patch_flat_edit(notation, value, parts, listener, edited, violation)) {
+        return RK_INVALID;
     }
     if (edited->overflowed) {
         return RK_TOO_LARGE;
     }
-    const bool is_exact = is_verified(value, parts, rk_buf_bytes(edited), budget);
+    const bool is_exact =
+        is_verified(value, parts, rk_buf_bytes(edited), listener, budget, &obstacle);
     if (budget->steps < 0) {
         return RK_TOO_LARGE;
     }
     if (is_exact) {
+        if (listener->applied != NULL) {
+            listener->applied(listener->context, value, parts);
+        }
         return RK_OK;
     }
     if (obstacle.node == NULL) {
@@ -107,9 +130,11 @@ static enum rk_status value_patch(struct settings_value *value,
     return RK_INVALID;
 }
 
-enum rk_status settings_patch(const struct settings_source *source,
-                              const struct document_node *patch, struct schema_budget *budget,
-                              struct rk_buf *ret, struct schema_violation *violation)
+enum rk_status settings_patch_with(const struct settings_source *source,
+                                   const struct document_node *patch,
+                                   const struct patch_listener *listener,
+                                   struct schema_budget *budget, struct rk_buf *ret,
+                                   struct schema_violation *violation)
 {
     const size_t room = ret->overflowed ? 0 : ret->size_max - ret->size;
     struct rk_bytes text = source->text;
@@ -135,7 +160,8 @@ enum rk_status settings_patch(const struct settings_source *source,
     (void)text_take(&text, "\xef\xbb\xbf");
     rk_buf_append(&edited, source->text.data,
                   source->text.size - text.size); /* the byte-order mark */
-    status = value_patch(&value, &notation, source->document, *patch, &edited, violation);
+    status = value_patch(&value, &notation, (struct request){patch, source->document, listener},
+                         &edited, violation);
     if (edited.overflowed ? room <= affordable : status == RK_OK && edited.size > room) {
         status = fail_size(violation, ret->size_max);
     } else if (status == RK_TOO_LARGE) {
@@ -149,6 +175,14 @@ enum rk_status settings_patch(const struct settings_source *source,
     settings_value_done(&value);
     settings_notation_done(&notation);
     return status;
+}
+
+enum rk_status settings_patch(const struct settings_source *source,
+                              const struct document_node *patch, struct schema_budget *budget,
+                              struct rk_buf *ret, struct schema_violation *violation)
+{
+    return settings_patch_with(source, patch, &(struct patch_listener){.warn = NULL}, budget, ret,
+                               violation);
 }
 
 bool settings_patch_gives(const struct settings_source *source, const struct document_node *patch,

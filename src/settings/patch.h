@@ -14,7 +14,7 @@
 #define RK_SETTINGS_PATCH_H
 
 #include "base/buf.h"
-#include "settings/value.h"
+#include "settings/patch_listener.h"
 
 /* Enough for settings_patch() on a typical value of 512 KiB, which it parses twice. */
 enum { SETTINGS_PATCH_STEPS = 3 * SCHEMA_BUDGET_STEPS };
@@ -25,6 +25,11 @@ RK_MUST_USE enum rk_status settings_patch(const struct settings_source *source,
                                           const struct document_node *patch,
                                           struct schema_budget *budget, struct rk_buf *ret,
                                           struct schema_violation *violation);
+RK_MUST_USE enum rk_status settings_patch_with(const struct settings_source *source,
+                                               const struct document_node *patch,
+                                               const struct patch_listener *listener,
+                                               struct schema_budget *budget, struct rk_buf *ret,
+                                               struct schema_violation *violation);
 
 /* Whether the patch turns the text into exactly `result`. */
 bool settings_patch_gives(const struct settings_source *source, const struct document_node *patch,

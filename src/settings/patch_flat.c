@@ -3,6 +3,7 @@
 #include "base/equal.h"
 #include "schema/report.h"
 #include "schema/text.h"
+#include "settings/env_quote.h"
 #include "settings/formats.h"
 #include "settings/patch_text.h"
 #include "settings/quote.h"
@@ -68,17 +69,24 @@ static bool node_flatten(struct reading *reading, const struct document_node *no
     return true;
 }
 
-/* If `old` has both page and page[404], a new string for the first leaves the second alone. */
+/* If `old` has both page and page[404], a new string for the first leaves the second alone. Removing routes[1] removes routes[1].id. */
 static bool is_replaced_item(const struct document_node *flat, const struct document_node *old,
                              struct rk_bytes name)
 {
+    bool is_in_list = false;
+
     for (uint32_t i = 1; i + 1 < name.size; i++) {
-        if (name.data[i] != '[' || name.data[i + 1] < '0' || name.data[i + 1] > '9') {
+        const bool ends_item = is_in_list && name.data[i - 1] == ']' && name.data[i] == '.';
+        if (!ends_item &&
+            (name.data[i] != '[' || name.data[i + 1] < '0' || name.data[i + 1] > '9')) {
             continue;
         }
+        is_in_list = true;
         const struct rk_bytes list = {name.data, i};
         const struct document_member *change = document_find(flat, list);
-        if (change != NULL && (change->value.text.size == 0 || document_find(old, list) == NULL)) {
+        if (change != NULL &&
+            (ends_item ? change->value.kind == DOCUMENT_NULL
+                       : change->value.text.size == 0 || document_find(old, list) == NULL)) {
             return document_find(flat, name) == NULL;
         }
     }
@@ -156,39 +164,29 @@ static void property_write(struct rk_buf *out, struct rk_bytes text, bool is_nam
     }
 }
 
-/* Keeps the old `quote`, which may be 0, if shells, Docker Compose and dotenv agree about the result. */
-static void variable_write(struct rk_buf *out, struct rk_bytes text, uint8_t quote)
-{
-    const struct layout contents = {.text = text};
-    const bool fits_single = layout_seek(&contents, 0, "'\r\n") == text.size &&
-                             !text_contains(text, "\\\\") && !text_ends_with(text, "\\");
-    const bool fits_double = layout_seek(&contents, 0, "\"\\$`") == text.size;
-
-    if (quote == 0 && has_only(text, CURSOR_LETTERS CURSOR_DIGITS "_.,:/@%+=-")) {
-        rk_buf_append(out, text.data, text.size);
-        return;
-    }
-    quote = !fits_single || (quote == '"' && fits_double) ? '"' : '\'';
-    rk_buf_append_byte(out, quote);
-    for (uint32_t i = 0; i < text.size; i++) {
-        if (layout_is_at(&contents, i, "\r\n")) {
-            rk_buf_append_text(out, text.data[i] == '\n' ? "\\n" : "\\r");
-        } else {
-            rk_buf_append_text(out,
-                               quote == '"' && layout_is_at(&contents, i, "\"\\$") ? "\\" : "");
-            rk_buf_append_byte(out, text.data[i]);
-        }
-    }
-    rk_buf_append_byte(out, quote);
-}
-
 /* ---- editing ---- */
 
 struct editor {
     struct patch_text text;
     bool is_env;
     bool is_latin1;
+    bool is_refused;
+    const struct patch_listener *listener;
+    struct schema_violation *violation;
 };
+
+static void variable_write(struct editor *editor, struct rk_bytes name, struct rk_bytes value,
+                           struct rk_bytes old)
+{
+    const char *fault = env_quote(editor->text.out, value, old, editor->listener);
+
+    if (fault != NULL && !editor->is_refused) {
+        report_violation(editor->violation, &(struct document_node){.line = 0}, "patch",
+                         "%s; write the whole value instead", fault);
+        report_path_key(editor->violation, name);
+        editor->is_refused = true;
+    }
+}
 
 static uint32_t offset_of(const struct editor *editor, const uint8_t *at)
 {
@@ -235,9 +233,11 @@ static void assignment_edit(struct editor *editor, const struct reading_place *p
     const bool has_comment = layout_is_at(layout, layout_skip(layout, end, CURSOR_BLANKS), "#");
     const uint32_t from =
         has_comment && start == end ? layout_skip_back(layout, start, CURSOR_BLANKS) : start;
-    const uint8_t quote = has_comment && wanted->text.size == 0 ? '"' : 0;
+    const struct rk_bytes written = {place->value, end - start};
+    const bool needs_quotes =
+        has_comment && wanted->text.size == 0 && !layout_is_at(layout, start, "'");
     range_cut(editor, from, start == end ? from : end);
-    variable_write(out, wanted->text, layout_is_at(layout, start, "\"'") ? *place->value : quote);
+    variable_write(editor, place->name, wanted->text, needs_quotes ? text_of("\"\"") : written);
 }
 
 /* Writes the new settings below `last`, and in its style. `last` is NULL if the file has no assignment. */
@@ -266,7 +266,11 @@ static void additions_write(struct editor *editor, const struct reading_place *l
         property_write(text->out, member->key.text, true);
         rk_buf_append_text(text->out, text_ends_with(head, " = ") ? " = " : "=");
         if (editor->is_env) {
-            variable_write(text->out, member->value.text, 0);
+            variable_write(editor, member->key.text, member->value.text, text_of(""));
+            if (!has_only(member->key.text, CURSOR_LETTERS CURSOR_DIGITS "_")) {
+                patch_warn(editor->listener,
+                           "a new name has characters that a shell does not allow in a variable");
+            }
         } else {
             property_write(text->out, member->value.text, false);
         }
@@ -274,13 +278,16 @@ static void additions_write(struct editor *editor, const struct reading_place *l
     }
 }
 
-void patch_flat_edit(const struct settings_notation *notation, const struct settings_value *value,
-                     const struct document_node *parts, struct rk_buf *out)
+bool patch_flat_edit(const struct settings_notation *notation, const struct settings_value *value,
+                     const struct document_node *parts, const struct patch_listener *listener,
+                     struct rk_buf *out, struct schema_violation *violation)
 {
     const struct reading_place *places = (const void *)notation->places.data;
     const size_t count = notation->places.size / sizeof(*places);
     struct editor editor = {.is_env = value->format == SETTINGS_ENV,
-                            .is_latin1 = notation->is_latin1};
+                            .is_latin1 = notation->is_latin1,
+                            .listener = listener,
+                            .violation = violation};
 
     patch_text_begin(&editor.text, &notation->layout, out);
     if (count == 0) {
@@ -301,4 +308,5 @@ void patch_flat_edit(const struct settings_notation *notation, const struct sett
         }
     }
     range_cut(&editor, notation->layout.text.size, notation->layout.text.size);
+    return !editor.is_refused;
 }

@@ -4,17 +4,40 @@
 #include "schema/report.h"
 #include "settings/profiles.h"
 
-#define NO_DOCUMENT UINT32_MAX
-
 enum { MEMBER_STEPS = 64 };
 
 struct splitter {
     struct settings_value *value;
     const struct document_node *patch;
-    bool *is_common; /* for each document: it may get new settings */
     struct schema_budget *budget;
     struct schema_violation *violation;
 };
+
+struct patch_choice patch_choice_begin(struct settings_value *value, uint32_t document)
+{
+    bool *is_common = arena_alloc(&value->arena, value->count * sizeof(bool));
+
+    for (uint32_t i = 0; i < value->count; i++) {
+        const struct document_node *root = &value->documents[i];
+        is_common[i] = document > 0 || value->count == 1 ||
+                       (root->kind == DOCUMENT_OBJECT && !profiles_has_condition(root));
+    }
+    return (struct patch_choice){.is_common = is_common};
+}
+
+bool patch_choice_offer(struct patch_choice *choice, uint32_t index, size_t fit, bool is_parent)
+{
+    if (is_parent && !choice->is_common[index]) {
+        return false;
+    }
+    if (choice->count == 0 || fit > choice->fit) {
+        *choice = (struct patch_choice){.is_common = choice->is_common, .fit = fit, .index = index};
+    }
+    /* A mere parent does not compete with an equal one in an earlier document. */
+    const bool is_best = fit == choice->fit && (!is_parent || index == choice->index);
+    choice->count += is_best;
+    return is_best;
+}
 
 /* Returns a zeroed element for each document. */
 static void *elements_make(const struct splitter *it, size_t size)
@@ -69,31 +92,28 @@ static void list_find(const struct splitter *it, struct rk_bytes name,
 }
 
 static bool leaf_place(const struct splitter *it, const struct document_node *leaf,
-                       const struct document_node **olds, uint32_t home,
+                       const struct document_node **olds, struct patch_choice choice,
                        struct document_node *parts)
 {
-    uint32_t count = 0;
-
     for (uint32_t i = 0; i < it->value->count; i++) {
         if (olds[i] != NULL) {
-            parts[i] = *leaf;
-            count++;
+            (void)patch_choice_offer(&choice, i, PATCH_FIT_WHOLE, false);
         }
     }
-    if (count == 1 || (count == 0 && leaf->kind == DOCUMENT_NULL)) {
+    if (choice.fit != PATCH_FIT_WHOLE && leaf->kind == DOCUMENT_NULL) {
         return true;
     }
-    if (count == 0 && home != NO_DOCUMENT) {
-        parts[home] = *leaf;
+    if (choice.count == 1) {
+        parts[choice.index] = *leaf;
         return true;
     }
-    for (uint32_t i = 0; count == 0 && i < it->value->count; i++) {
+    for (uint32_t i = 0; choice.count == 0 && i < it->value->count; i++) {
         olds[i] = &it->value->documents[i];
     }
     settings_value_report_choice(
         it->value, olds,
-        count > 0 ? "several documents have the setting"
-                  : "the setting is new, and no document is common to all profiles",
+        choice.count > 0 ? "several documents have the setting"
+                         : "the setting is new, and no document is common to all profiles",
         it->violation);
     report_path_to(it->violation, it->patch, leaf);
     return false;
@@ -126,19 +146,23 @@ static struct document_node part_join(struct arena *arena, const struct document
     return part.count > 0 ? part : (struct document_node){.line = 0};
 }
 
-/* `olds` has what each document has in the place of `patch`. New settings go to `home`, unless a better one is found. */
+/* `olds` has what each document has in the place of `patch`. `choice` has the best parent so far. */
 static struct document_node *node_split(const struct splitter *it,
                                         const struct document_node *patch,
-                                        const struct document_node **olds, uint32_t home)
+                                        const struct document_node **olds,
+                                        struct patch_choice choice)
 {
     const uint32_t count = it->value->count;
     struct document_node *parts = elements_make(it, sizeof(*parts));
 
     if (patch != it->patch && (patch->kind != DOCUMENT_OBJECT || patch->count == 0)) {
-        return leaf_place(it, patch, olds, home, parts) ? parts : NULL;
+        return leaf_place(it, patch, olds, choice, parts) ? parts : NULL;
     }
-    for (uint32_t i = count; i-- > 0;) {
-        home = olds[i] != NULL && it->is_common[i] ? i : home;
+    const size_t fit = choice.fit + 1;
+    for (uint32_t i = 0; i < count; i++) {
+        if (olds[i] != NULL) {
+            (void)patch_choice_offer(&choice, i, fit, true);
+        }
     }
     struct document_node **children =
         arena_alloc(&it->value->arena, patch->count * sizeof(struct document_node *));
@@ -156,7 +180,7 @@ static struct document_node *node_split(const struct splitter *it,
         if (it->value->format == SETTINGS_PROPERTIES) {
             list_find(it, member->key.text, inner);
         }
-        children[k] = node_split(it, &member->value, inner, home);
+        children[k] = node_split(it, &member->value, inner, choice);
         if (children[k] == NULL) {
             return NULL;
         }
@@ -180,7 +204,7 @@ const struct document_node *patch_split(struct settings_value *value, uint32_t d
     if (document > 0 || value->count == 1) {
         const uint32_t index = document > 0 ? document - 1 : 0;
         const struct document_node *root = &value->documents[index];
-        if (root->kind != DOCUMENT_OBJECT && (root->kind != DOCUMENT_NULL || root->text.size > 0)) {
+        if (!patch_is_mapping(root)) {
             report_violation(violation, root, "patch",
                              "the document is not a mapping of names to values, so a patch would "
                              "replace it; write the whole value instead");
@@ -191,10 +215,8 @@ const struct document_node *patch_split(struct settings_value *value, uint32_t d
         return parts;
     }
     const struct document_node **olds = elements_make(&it, sizeof(const struct document_node *));
-    it.is_common = elements_make(&it, sizeof(bool));
     for (uint32_t i = 0; i < value->count; i++) {
         olds[i] = value->documents[i].kind == DOCUMENT_OBJECT ? &value->documents[i] : NULL;
-        it.is_common[i] = !profiles_has_condition(&value->documents[i]);
     }
-    return node_split(&it, patch, olds, NO_DOCUMENT);
+    return node_split(&it, patch, olds, patch_choice_begin(value, 0));
 }

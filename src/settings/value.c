@@ -9,6 +9,7 @@
 #include "schema/pointer.h"
 #include "schema/report.h"
 #include "schema/text.h"
+#include "settings/formats.h"
 
 static const struct document_node nowhere = {.line = 0};
 
@@ -28,18 +29,55 @@ static const char *foreign_extension(struct rk_bytes key)
     return NULL;
 }
 
-/* YAML would accept much broken JSON, with another meaning. */
-static enum settings_format format_guess(struct rk_bytes text)
+/* Matches names such as .env.local, shop.env.example, env.list and .flaskenv, unless the key holds JSON or YAML. */
+static bool is_env_file(struct rk_bytes key, const struct layout *layout, uint32_t at)
+{
+    const uint32_t end = layout_skip(layout, at, FORMAT_ENV_NAME_BYTES CURSOR_BLANKS);
+    bool has_name = false;
+
+    for (; key.size > 0; key.data++, key.size--) {
+        struct text_cursor cursor = {.rest = key};
+        has_name = (has_name && *key.data != '/') ||
+                   (cursor_accept(&cursor, "env") && !cursor_is_at(&cursor, CURSOR_LETTERS));
+    }
+    return has_name && (at == layout->text.size ||
+                        (!layout_is_at(layout, at, "-") && layout_is_at(layout, end, "=")));
+}
+
+/* YAML would accept much broken JSON, with another meaning. Text in brackets is YAML only if it begins like {a: 1} or [a]. */
+static bool is_flow_yaml(const struct layout *layout, uint32_t at)
+{
+    bool is_mapping = false;
+
+    for (; layout_is_at(layout, at, "[{"); at = layout_next_token(layout, at + 1)) {
+        is_mapping = layout_is_at(layout, at, "{");
+    }
+    if (is_mapping) {
+        const uint32_t end = layout_seek(layout, at, ":\"}");
+        return !layout_is_at(layout, at, "/") && layout_is_at(layout, end, ":") &&
+               layout_is_at(layout, end + 1, " \t\r\n");
+    }
+    struct rk_bytes item = {layout->text.data + at, layout->text.size - at};
+    return layout_is_at(layout, at, CURSOR_LETTERS "'") && !text_take(&item, "true") &&
+           !text_take(&item, "false") && !text_take(&item, "null");
+}
+
+static enum settings_format format_guess(struct rk_bytes key, struct rk_bytes text)
 {
     struct rk_json_fault fault;
 
     (void)text_take(&text, "\xef\xbb\xbf");
     const struct layout layout = {.text = text};
     const uint32_t at = layout_next_token(&layout, 0);
-    const bool is_json = layout_is_at(&layout, at, "[{") ||
-                         (layout_is_at(&layout, at, "/") && layout_is_at(&layout, at + 1, "/*")) ||
-                         rk_json_check(text, DOCUMENT_DEPTH_MAX, &text, &fault) == RK_OK;
-    return is_json ? SETTINGS_JSON : SETTINGS_YAML;
+    if (layout_is_at(&layout, at, "[{")) {
+        return layout_is_at(&layout, 0, "#") || is_flow_yaml(&layout, at) ? SETTINGS_YAML
+                                                                          : SETTINGS_JSON;
+    }
+    if ((layout_is_at(&layout, at, "/") && layout_is_at(&layout, at + 1, "/*")) ||
+        rk_json_check(text, DOCUMENT_DEPTH_MAX, &text, &fault) == RK_OK) {
+        return SETTINGS_JSON;
+    }
+    return is_env_file(key, &layout, at) ? SETTINGS_ENV : SETTINGS_YAML;
 }
 
 enum rk_status settings_value_read(struct rk_bytes text, enum settings_format format,
@@ -84,7 +122,7 @@ enum rk_status settings_value_parse_with(const struct settings_source *source,
             extension);
     } else {
         status = settings_value_read(
-            source->text, known != SETTINGS_NONE ? known : format_guess(source->text),
+            source->text, known != SETTINGS_NONE ? known : format_guess(source->key, source->text),
             (struct settings_mode){.notation = notation}, budget, ret, violation);
     }
     /* Almost any text is a YAML scalar. */

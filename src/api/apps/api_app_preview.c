@@ -15,7 +15,7 @@
 enum { PAGE_MS = 25, PAGE_SIZE_MAX = 1 << 20, APPS_MAX = 1000 };
 
 struct form {
-    const struct api_call *call;
+    struct api_call *call;
     const struct sm_root *root;
     struct http_response *response;
     struct rk_buf texts;   /* never moves, because decoding makes no string longer */

@@ -8,6 +8,7 @@
 #include "api/kv/kv_etag.h"
 #include "api/propose.h"
 #include "api/schema/validator.h"
+#include "api/warning.h"
 #include "base/net/http_status.h"
 #include "settings/patch.h"
 
@@ -132,13 +133,20 @@ enum api_action kv_derived_delete(struct api_call *call, const struct node_view 
 
 /* --- PATCH --- */
 
-bool kv_derived_value_patch(const struct api_call *call, const struct settings_source *source,
+static void patch_warning_add(void *call, const char *text)
+{
+    warning_add(call, text);
+}
+
+bool kv_derived_value_patch(struct api_call *call, const struct settings_source *source,
                             const struct document_node *patch, struct rk_buf *ret,
                             struct http_response *response)
 {
     struct validator failure = {.key = source->key, .budget = {SETTINGS_PATCH_STEPS}};
+    const struct patch_listener listener = {.context = call, .warn = patch_warning_add};
 
-    failure.status = settings_patch(source, patch, &failure.budget, ret, &failure.violation);
+    failure.status =
+        settings_patch_with(source, patch, &listener, &failure.budget, ret, &failure.violation);
     if (failure.status == RK_TOO_LARGE && failure.budget.steps >= 0) {
         answer_text_begin(response, HTTP_STATUS_CONTENT_TOO_LARGE);
         rk_buf_printf(&response->body,

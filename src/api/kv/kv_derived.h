@@ -25,7 +25,7 @@ bool kv_derived_skip_put(struct api_call *call);
 enum api_action kv_derived_patch(struct api_call *call, const struct node_view *node,
                                  const struct document_node *patch, struct http_response *response);
 /* Appends the value that a PATCH would store. Returns false after it has built the error response. Any handler may call it. */
-bool kv_derived_value_patch(const struct api_call *call, const struct settings_source *source,
+bool kv_derived_value_patch(struct api_call *call, const struct settings_source *source,
                             const struct document_node *patch, struct rk_buf *ret,
                             struct http_response *response);
 

@@ -6,6 +6,7 @@
 #include "cli/kv/hotfix.h"
 #include "cli/kv/kv_write.h"
 #include "cli/kv/merge_patch.h"
+#include "cli/kv/patch_changes.h"
 #include "cli/output.h"
 #include "cli/secrets.h"
 #include "settings/patch.h"
@@ -20,7 +21,8 @@ struct patching {
     struct settings_source source;  /* without the text */
     bool is_masked;
     struct merge_patch patch;
-    uint64_t index; /* of the value that the assignments were resolved against */
+    struct rk_buf text; /* the value that the assignments were resolved against */
+    uint64_t index;     /* of that value */
 };
 
 static bool is_whole_patch(const char *operand)
@@ -91,10 +93,11 @@ static enum cli_exit assignments_resolve(struct patching *it)
     }
     it->index = call.response.index;
     source.text = rk_buf_bytes(&call.response.body);
+    rk_buf_reset(&it->text);
+    rk_buf_append(&it->text, source.text.data, source.text.size);
     if (settings_value_parse(&source, &budget, &value, &violation) == RK_OK &&
         settings_value_has_document(&value, source.document, &violation)) {
-        result =
-            merge_patch_build(it->cli, it->assignments, &source, &value, it->is_masked, &it->patch);
+        result = merge_patch_build(it->cli, it->assignments, &source, &value, &it->patch);
     } else {
         dry_run_patch_fail(it->cli, it->args, &violation);
     }
@@ -133,14 +136,18 @@ static enum cli_exit patch_write(struct patching *it)
         bool is_written = false;
         if (result == CLI_DONE && args_has(it->args, ARGS_DRY_RUN)) {
             it->source.document = it->patch.document;
+            output_bytes(it->cli->err, rk_buf_bytes(&it->patch.warnings));
             return dry_run_patch(it->cli, it->args, it->source, rk_buf_bytes(&it->patch.body));
         }
         result = result == CLI_DONE ? patch_send(it, &is_written) : result;
-        if (result != CLI_DONE) {
+        if (result != CLI_DONE || it->assignments == NULL) {
             return result;
         }
         if (is_written) {
-            output_bytes(it->cli->err, rk_buf_bytes(&it->patch.changes));
+            output_bytes(it->cli->err, rk_buf_bytes(&it->patch.warnings));
+            const struct settings_source source = {it->source.key, rk_buf_bytes(&it->text),
+                                                   it->source.format, it->patch.document};
+            patch_changes_print(it->cli, &source, rk_buf_bytes(&it->patch.body), it->is_masked);
             return CLI_DONE;
         }
     }
@@ -184,9 +191,11 @@ enum cli_exit cmd_kv_patch(struct cli *cli, const struct args *args)
     }
     it.patch.document = it.source.document = (uint32_t)args->document;
     rk_buf_init(&it.patch.body, INPUT_SIZE_MAX);
-    rk_buf_init(&it.patch.changes, SIZE_MAX); /* the value and the arguments limit it */
+    rk_buf_init(&it.patch.warnings, SIZE_MAX); /* the arguments limit it */
+    rk_buf_init(&it.text, SIZE_MAX);
     const enum cli_exit result = operands_read(&it) ? patch_run(&it) : CLI_USAGE;
     rk_buf_done(&it.patch.body);
-    rk_buf_done(&it.patch.changes);
+    rk_buf_done(&it.patch.warnings);
+    rk_buf_done(&it.text);
     return result;
 }

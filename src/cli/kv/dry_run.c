@@ -13,6 +13,7 @@
 #include "cli/preview/key_plan.h"
 #include "cli/schema/precheck.h"
 #include "cli/violation.h"
+#include "cli/warning.h"
 #include "settings/patch.h"
 #include "statemachine/command.h"
 
@@ -301,6 +302,12 @@ void dry_run_patch_fail(const struct cli *cli, const struct args *args,
     patch_fault_report(cli, key, violation);
 }
 
+static void patch_warning_print(void *context, const char *text)
+{
+    (void)context;
+    warning_print(output_text(text));
+}
+
 static bool patch_apply(struct dry_run *run, struct settings_source source,
                         const struct document_node *patch)
 {
@@ -311,7 +318,9 @@ static bool patch_apply(struct dry_run *run, struct settings_source source,
 
     rk_buf_init(&value, RK_VALUE_SIZE_MAX);
     source.text = record.value;
-    bool is_applied = settings_patch(&source, patch, &budget, &value, &violation) == RK_OK;
+    const struct patch_listener listener = {.warn = patch_warning_print};
+    bool is_applied =
+        settings_patch_with(&source, patch, &listener, &budget, &value, &violation) == RK_OK;
     if (is_applied) {
         record.value = rk_buf_bytes(&value);
         is_applied = key_add(run, &run->writes, &record, "");

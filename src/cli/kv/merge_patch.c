@@ -8,7 +8,6 @@
 #include "base/utf8.h"
 #include "cli/kv/setting_name.h"
 #include "cli/output.h"
-#include "cli/secrets.h"
 #include "settings/cursor.h"
 #include "settings/quote.h"
 
@@ -120,28 +119,26 @@ static bool is_removal(const struct edit *edit)
     return rk_bytes_equal_text(edit->json, "null");
 }
 
-static void change_write(struct rk_buf *out, struct rk_bytes name, const struct edit *edit,
-                         bool is_masked)
+static void warning_write(struct merge_patch *patch, const char *assignment, const char *text)
 {
-    const struct document_node *old = edit->step.old;
-    struct rk_bytes json = is_masked ? output_text(SECRETS_MASK) : edit->json;
-
-    rk_buf_append(out, name.data, name.size);
-    rk_buf_append_text(out, ": ");
-    if (old == NULL) {
-        rk_buf_append_text(out, is_removal(edit) ? "(not set)" : "(new)");
-    } else if (is_masked) {
-        rk_buf_append_text(out, SECRETS_MASK);
-    } else if (old->kind == DOCUMENT_NUMBER) {
-        rk_buf_append(out, old->text.data, old->text.size);
-    } else if (app_json_convert(out, old, &(struct schema_budget){SCHEMA_BUDGET_STEPS}) != NULL) {
-        rk_buf_append_text(out, "...");
-    }
-    json = is_removal(edit) ? output_text("(not set)") : json;
-    rk_buf_printf(out, " -> %.*s\n", (int)json.size, json.data);
+    rk_buf_printf(&patch->warnings, "raftkv: kv patch: %.*s: warning: %s\n",
+                  (int)name_of(assignment).size, assignment, text);
 }
 
 /* ---- the tree ---- */
+
+/* A merge patch that removes such a setting would replace the parent's value with {}. */
+static bool is_below_value(const struct setting_place *place)
+{
+    for (uint32_t i = 0; i + 1 < place->count; i++) {
+        const struct document_node *old = place->steps[i].old;
+        if (old != NULL && old->count == 0 && old->kind != DOCUMENT_OBJECT &&
+            old->kind != DOCUMENT_NULL) {
+            return true;
+        }
+    }
+    return false;
+}
 
 /* Returns NULL if the place overlaps an earlier one. */
 static struct edit *edit_add(struct edit *edit, const struct setting_place *place,
@@ -184,7 +181,7 @@ static const char *entry_write(struct rk_buf *out, const struct edit *edit, bool
 static const char *edit_write(struct rk_buf *out, const struct edit *edit, bool is_whole)
 {
     const struct document_node *old = edit->step.old;
-    const bool is_list = old != NULL && old->kind == DOCUMENT_ARRAY;
+    const bool is_list = old != NULL && old->kind == DOCUMENT_ARRAY && old->count > 0;
     const char *fault = NULL;
 
     if (edit->first == NULL) {
@@ -216,18 +213,24 @@ static const char *edit_write(struct rk_buf *out, const struct edit *edit, bool 
 
 enum cli_exit merge_patch_build(const struct cli *cli, const char *const *assignments,
                                 const struct settings_source *source, struct settings_value *value,
-                                bool is_masked, struct merge_patch *patch)
+                                struct merge_patch *patch)
 {
     struct rk_buf *scratch = &patch->body;
     struct edit root = {.first = NULL};
 
-    rk_buf_reset(&patch->changes);
+    rk_buf_reset(&patch->warnings);
     for (uint32_t i = 0; assignments[i] != NULL; i++) {
         const char *text = setting_name_seek(assignments[i], "=") + 1;
         struct setting_place place;
         rk_buf_reset(scratch);
         if (!setting_name_resolve(value, source->document, assignments[i], &place, scratch)) {
             name_report(cli, assignments[i], rk_buf_bytes(scratch));
+            return CLI_REFUSED;
+        }
+        if (strcmp(text, "null") == 0 && is_below_value(&place)) {
+            name_report(
+                cli, assignments[i],
+                output_text("there is no such setting, and the value of its parent would be lost"));
             return CLI_REFUSED;
         }
         struct edit *edit = edit_add(&root, &place, &value->arena);
@@ -238,12 +241,21 @@ enum cli_exit merge_patch_build(const struct cli *cli, const char *const *assign
                     "an earlier argument sets the same setting, its parent or a part of it"));
             return CLI_USAGE;
         }
-        if (!is_json(text, &edit->json) ||
-            stays_string(source->text, value->format, edit->step.old, edit->json)) {
+        const bool is_typed = is_json(text, &edit->json);
+        if (!is_typed || stays_string(source->text, value->format, edit->step.old, edit->json)) {
             quote_json(scratch, output_text(text));
             edit->json = arena_copy(&value->arena, rk_buf_bytes(scratch));
+            if (is_typed && !settings_format_is_flat(value->format)) {
+                warning_write(patch, assignments[i],
+                              "the value is stored as a string, like the old one; for a number or "
+                              "a boolean, pass a whole patch such as '{\"port\": 8080}'");
+            }
         }
-        change_write(&patch->changes, name_of(assignments[i]), edit, is_masked);
+        if (place.nests_at_bracket && *assignments[i] != '[') {
+            warning_write(patch, assignments[i],
+                          "the brackets create a nested setting; to make them part of the name, "
+                          "write 'a\\[b]'");
+        }
         patch->document =
             value->count > 1 && (i == 0 || patch->document == place.document) ? place.document : 0;
     }

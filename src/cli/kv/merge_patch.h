@@ -10,7 +10,7 @@
 
 struct merge_patch {
     struct rk_buf body;
-    struct rk_buf changes; /* a line `name: old -> new` for each argument */
+    struct rk_buf warnings; /* lines for standard error */
     uint32_t
         document; /* the one that has all the settings, if the value has several; otherwise 0 */
 };
@@ -19,10 +19,9 @@ struct merge_patch {
  * a failure on cli->err. No such message quotes a value, which may be secret. */
 RK_MUST_USE bool merge_patch_check(const struct cli *cli, const char *const *assignments);
 
-/* Resolves checked assignments against `value`, which was parsed from `source`, and replaces the contents of *patch.
- * `is_masked` keeps the values out of patch->changes. */
+/* Resolves checked assignments against `value`, which was parsed from `source`, and replaces the contents of *patch. */
 enum cli_exit merge_patch_build(const struct cli *cli, const char *const *assignments,
                                 const struct settings_source *source, struct settings_value *value,
-                                bool is_masked, struct merge_patch *patch);
+                                struct merge_patch *patch);
 
 #endif

@@ -1,20 +1,17 @@
 #include "cli/kv/setting_name.h"
 
 #include "settings/cursor.h"
-#include "settings/profiles.h"
-
-#define WHOLE_NAME SIZE_MAX
+#include "settings/patch_split.h"
 
 /* The best places so far: the setting itself, or else the existing parent that accounts for most of the name. */
 struct search {
     struct settings_value *value;
     const char *name;
-    bool is_chosen; /* only one document is searched */
-    bool is_common; /* the current document may get new settings */
+    bool is_chosen;        /* only one document is searched */
+    bool splits_at_colons; /* as in .NET; this finds only existing settings */
     struct setting_place at;
     struct setting_place best;
-    size_t best_size; /* of the part of the name that it accounts for */
-    uint32_t best_count;
+    struct patch_choice choice; /* its fit is the size of that part of the name */
     struct rk_buf candidates;
 };
 
@@ -48,16 +45,16 @@ static const char *key_take(const char *name, struct rk_bytes key)
 }
 
 /* Takes .key or [key]. */
-static const char *step_take(const char *name, struct rk_bytes key)
+static const char *step_take(const char *name, struct rk_bytes key, bool splits_at_colons)
 {
-    name += *name == '.';
+    name += *name == '.' || (splits_at_colons && *name == ':');
     const char *rest = key.size > 0 ? key_take(name, key) : NULL;
 
     if (rest == NULL && *name == '[') {
         rest = key_take(name + 1, key);
         rest = rest != NULL && *rest == ']' ? rest + 1 : NULL;
     }
-    return rest != NULL && strchr(".[=", *rest) != NULL ? rest : NULL;
+    return rest != NULL && strchr(splits_at_colons ? ".[=:" : ".[=", *rest) != NULL ? rest : NULL;
 }
 
 static const struct document_node *node_at(const struct settings_value *value,
@@ -89,39 +86,35 @@ static void candidate_write(struct search *it, const char *rest)
     rk_buf_printf(out, " (line %u)", node_at(it->value, &it->at, it->at.count)->line);
 }
 
-/* A mere parent does not compete with an equal one in an earlier document. */
 static void candidate_add(struct search *it, const char *rest, bool is_parent)
 {
-    const size_t size = *rest == '=' ? WHOLE_NAME : (size_t)(rest - it->name);
+    const size_t fit = *rest == '=' ? PATCH_FIT_WHOLE : (size_t)(rest - it->name);
 
-    if (it->best_count == 0 || size > it->best_size) {
+    if ((it->splits_at_colons && *rest != '=') ||
+        !patch_choice_offer(&it->choice, it->at.document - 1, fit, is_parent)) {
+        return;
+    }
+    if (it->choice.count == 1) {
         it->best = it->at;
-        it->best_size = size;
-        it->best_count = 0;
         rk_buf_reset(&it->candidates);
     }
-    if (size == it->best_size && (!is_parent || it->best.document == it->at.document)) {
-        it->best_count++;
-        candidate_write(it, rest);
-    }
+    candidate_write(it, rest);
 }
 
 static void node_search(struct search *it, const struct document_node *node, const char *rest,
                         bool is_in_list)
 {
-    const bool is_list = node->kind == DOCUMENT_ARRAY;
+    const bool is_list = node->kind == DOCUMENT_ARRAY && node->count > 0;
     const bool is_parent = *rest != '=' && !is_in_list && !is_list;
 
-    if (!is_parent || it->is_common) {
-        candidate_add(it, rest, is_parent);
-    }
+    candidate_add(it, rest, is_parent);
     for (uint32_t i = 0; *rest != '=' && i < node->count; i++) {
         char digits[RK_U64_DIGITS_MAX];
         const struct rk_bytes index = {(const uint8_t *)digits, rk_u64_write(i, digits)};
         const struct setting_step step =
             is_list ? (struct setting_step){.old = &node->items[i]}
                     : (struct setting_step){node->members[i].key.text, &node->members[i].value};
-        const char *after = step_take(rest, is_list ? index : step.name);
+        const char *after = step_take(rest, is_list ? index : step.name, it->splits_at_colons);
         /* com.shop.db is a neighbor of the log level com.shop, and not a part of it. */
         if (after == NULL ||
             (*after != '=' && step.old->kind < DOCUMENT_ARRAY &&
@@ -131,6 +124,16 @@ static void node_search(struct search *it, const struct document_node *node, con
         it->at.steps[it->at.count++] = step;
         node_search(it, step.old, after, is_in_list || is_list);
         it->at.count--;
+    }
+}
+
+static void documents_search(struct search *it, uint32_t document)
+{
+    for (it->at.document = 1; it->at.document <= it->value->count; it->at.document++) {
+        const struct document_node *root = node_at(it->value, &it->at, 0);
+        if ((document == 0 || document == it->at.document) && patch_is_mapping(root)) {
+            node_search(it, root, it->name, false);
+        }
     }
 }
 
@@ -164,15 +167,22 @@ static struct rk_bytes unescape(struct arena *arena, const char *start, const ch
     return (struct rk_bytes){name, size};
 }
 
+bool setting_name_is_list(const struct document_node *properties, struct rk_bytes name)
+{
+    for (uint32_t i = 0; i < properties->count; i++) {
+        const struct rk_bytes key = properties->members[i].key.text;
+        if (key.size > name.size && key.data[name.size] == '[' && rk_bytes_has_prefix(key, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool has_list(const struct settings_value *value, struct rk_bytes name)
 {
     for (uint32_t i = 0; i < value->count; i++) {
-        for (uint32_t k = 0; k < value->documents[i].count; k++) {
-            const struct rk_bytes key = value->documents[i].members[k].key.text;
-            if (key.size > name.size && key.data[name.size] == '[' &&
-                rk_bytes_has_prefix(key, name)) {
-                return true;
-            }
+        if (setting_name_is_list(&value->documents[i], name)) {
+            return true;
         }
     }
     return false;
@@ -211,13 +221,10 @@ static const char *steps_create(struct settings_value *value, struct setting_pla
 {
     const struct document_node *parent = node_at(value, place, place->count);
 
-    if (parent->kind == DOCUMENT_ARRAY) {
+    if (parent->kind == DOCUMENT_ARRAY &&
+        (parent->count > 0 || strspn(rest + (*rest == '.'), CURSOR_DIGITS) > 0)) {
         return "the list has no such item; items are numbered from 0, and to add one, set the "
                "whole list";
-    }
-    if (parent->kind != DOCUMENT_OBJECT && parent->kind != DOCUMENT_NULL) {
-        return "its parent has a value, which would be lost; to replace it, set the parent to a "
-               "JSON object";
     }
     const char *ends = has_dotted_names(parent, place->count == 0, rest) ? "[=" : ".[=";
     ends = settings_format_is_flat(value->format) ? "=" : ends;
@@ -235,6 +242,7 @@ static const char *steps_create(struct settings_value *value, struct setting_pla
         const struct rk_bytes name = unescape(&value->arena, rest, end);
         place->steps[place->count++] = (struct setting_step){
             .name = value->format == SETTINGS_PROPERTIES ? indexes_respell(value, name) : name};
+        place->nests_at_bracket |= has_brackets && place->count > 1;
         rest = end + has_brackets;
     }
     return NULL;
@@ -270,29 +278,28 @@ static bool is_in_shared_list(const struct settings_value *value, const struct s
 bool setting_name_resolve(struct settings_value *value, uint32_t document, const char *name,
                           struct setting_place *ret, struct rk_buf *why)
 {
-    struct search it = {
-        .value = value, .name = name, .is_chosen = document > 0 || value->count == 1};
+    struct search it = {.value = value,
+                        .name = name,
+                        .is_chosen = document > 0 || value->count == 1,
+                        .choice = patch_choice_begin(value, document)};
     const char *fault = NULL;
 
     rk_buf_init(&it.candidates, why->size_max / 2);
-    for (it.at.document = 1; it.at.document <= value->count; it.at.document++) {
-        const struct document_node *root = node_at(value, &it.at, 0);
-        if ((document == 0 || document == it.at.document) &&
-            (root->kind == DOCUMENT_OBJECT || root->kind == DOCUMENT_NULL)) {
-            it.is_common = it.is_chosen || !profiles_has_condition(root);
-            node_search(&it, root, name, false);
-        }
+    documents_search(&it, document);
+    if (it.choice.fit != PATCH_FIT_WHOLE && *name != ':' && *setting_name_seek(name, ":=") == ':') {
+        it.splits_at_colons = true;
+        documents_search(&it, document);
     }
     *ret = it.best;
-    if (it.best_count == 0) {
+    if (it.choice.count == 0) {
         fault = it.is_chosen ? "the stored value is not a mapping of names to values; write the "
                                "whole value instead"
                              : "the setting is new, and no document is common to all profiles; "
                                "choose one with --document N";
-    } else if (it.best_count > 1) {
+    } else if (it.choice.count > 1) {
         fault = "the name is ambiguous; write one of: ";
-    } else if (it.best_size != WHOLE_NAME) {
-        fault = steps_create(value, ret, name + it.best_size);
+    } else if (it.choice.fit != PATCH_FIT_WHOLE) {
+        fault = steps_create(value, ret, name + it.choice.fit);
         /* The server knows which document has the list of a new item. */
         ret->document = value->format == SETTINGS_PROPERTIES ? document : ret->document;
     }
@@ -301,7 +308,7 @@ bool setting_name_resolve(struct settings_value *value, uint32_t document, const
                 "write the whole value instead";
     }
     rk_buf_append_text(why, fault != NULL ? fault : "");
-    rk_buf_append(why, it.candidates.data, it.best_count > 1 ? it.candidates.size : 0);
+    rk_buf_append(why, it.candidates.data, it.choice.count > 1 ? it.candidates.size : 0);
     rk_buf_done(&it.candidates);
     return fault == NULL;
 }

@@ -13,13 +13,17 @@ struct setting_step {
 };
 
 struct setting_place {
-    uint32_t document; /* from 1; 0 if the server chooses */
+    uint32_t document;     /* from 1; 0 if the server chooses */
+    bool nests_at_bracket; /* a[b] creates b inside a */
     uint32_t count;
     struct setting_step steps[DOCUMENT_DEPTH_MAX];
 };
 
 /* Returns the first of the characters in `ends` that has no backslash before it, or the end of the text. */
 const char *setting_name_seek(const char *text, const char *ends);
+
+/* Whether a document of properties has items such as name[0]. */
+bool setting_name_is_list(const struct document_node *properties, struct rk_bytes name);
 
 /* `document` is 0 or exists. New names are stored in value->arena. Returns false after appending the reason to `why`. */
 bool setting_name_resolve(struct settings_value *value, uint32_t document, const char *name,

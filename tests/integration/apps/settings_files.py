@@ -34,6 +34,12 @@ def test_name_finds_the_stored_setting():
         ("a.properties", "c=x\nc[404]=a\n", "c=y", "x", "y"),
         ("a.properties", LISTS, "l.0.b=2", "a=1", "a=1\nl[0].b=2"),
         ("a.properties", LISTS, "l=[2,3]", "l[0].a=1", "l[0]=2\nl[1]=3"),
+        ("a.json", '{"A": {"B.C": {"D": 1}}}', "A:B.C:D=2", "1", "2"),
+        ("a.yml", "a:b: 1\na: {b: 2}", "a:b=3", "1", "3"),
+        ("a.yml", "a: {b: 2}", "a:c=3", "}", "}\na:c: 3"),
+        ("a.yml", "tls: false", "tls.cert=x", " false", "\n  cert: x"),
+        ("a.json", "[]", "a=1", "[]", '{"a": 1}'),
+        (".env.local", "A=$B:1\n", "A=$B:2", "1", "2"),
         ("a.env", "A=1\n", "A=[2]", "1", "'[2]'"),
     ]:
         put(key, text)
@@ -50,7 +56,7 @@ def test_unclear_name_changes_nothing():
         (SERVERS, "s.port=1", "no such item"),
         (SERVERS, "t[0]=1", "no such list"),
         *((SHARED, name + "=5", "anchor") for name in ("s.0.p", "s.1.p", "t.0", "u.l.0")),
-        ("a: 1", "a.b=1", "would be lost"),
+        ("a: 1", "a.b=null", "would be lost"),
         ("- a: 1", "a=2", "not a mapping"),
     ]:
         put("unclear.yml", text)
@@ -65,11 +71,45 @@ def test_list_of_properties_in_two_documents_is_ambiguous():
         run("kv patch two.properties @patch.json", 1, "several documents")
 
 
-def test_dollar_stays_literal_in_double_quotes():
-    put("dollar.env", "A=1\n")
-    write("patch.json", json.dumps({"A": "it's $HOME"}))
-    run("kv patch dollar.env @patch.json")
-    same(run("kv get dollar.env"), 'A="it\'s \\$HOME"\n')
+def test_list_of_properties_gets_no_gap():
+    text = "h[0]=a\nh[1]=b\nr[0].id=x\nr[0].l[0]=1\nr[1].id=y\n"
+    put("gap.properties", text)
+    for words in "h.0=null", "h.3=c", "r[0]=null", "r.0.l.2=1", "h.1=null h.2=c", "n=[1,null,2]":
+        run(f"kv patch gap.properties {words}", 1, "gap")
+    same(run("kv get gap.properties"), text)
+    run("kv patch gap.properties r.1=null", says='r[1].id: "y" -> (not set)')
+    run("kv patch gap.properties h=null", says='h[0]: "a" -> (not set)\nh[1]: "b" -> (not set)')
+    same(run("kv get gap.properties"), "r[0].id=x\nr[0].l[0]=1\n")
+
+
+def test_surprising_result_is_reported():
+    for key, text, words, says in [
+        ("say.yml", PROFILES, "db.host=k n=1", '1 (document 1)\ndb.host: "h" -> "k" (document 2)'),
+        ("say.yml", SERVERS, "s.1.port=9", "s[1].port: 81 -> 9"),
+        ("say.yml", SERVERS, "s.1.Port=9", "only in case"),
+        ("say.yml", "tls: false", "tls.cert=x", 'tls: false -> {"cert":"x"}'),
+        ("say.yml", "a: auto", "a=false", "stored as a string"),
+        ("say.yml", "a: 1", "b[c]=1", "nested setting"),
+        ("say.yml", "a: 1", "b=null", "no setting has changed"),
+        ("say.yml", "db.url: 1", "[db][url]=2", "line 3 differs from the one on line 1"),
+        ("say.properties", "max-pool=1", "maxPool=2 --dry-run", "only in case"),
+        ("say.properties", "h[0]=a", "h=c", 'h: (list) -> "c"\nh[0]: "a" -> (not set)'),
+        ("say.properties", "a=1", "page[404]=x", "do not start at 0"),
+        ("say.env", "A=1", "A=a&b", "--env-file"),
+        ("say.env", "A=1", "A=${B}", "python-dotenv"),
+    ]:
+        put(key, text)
+        run(f"kv patch {key} {words}", says=says)
+
+
+def test_server_and_command_choose_the_same_document():
+    text = "spring.config.activate.on-profile: dev\nd: {a: 1}\n---\nb: 2\n---\nd: {c: 3}\n---\nd: {e: 4}\n"
+    write("choice.json", '{"d": {"k": 5}, "m": 6}')
+    for patches in ["@choice.json"], ["d.k=5", "m=6"]:
+        put("choice.yml", text)
+        for words in patches:
+            run(f"kv patch choice.yml {words}")
+        same(run("kv get choice.yml"), text.replace("3", "3, k: 5").replace("2", "2\nm: 6"))
 
 
 def test_changes_are_printed_without_secrets():

@@ -64,14 +64,17 @@ static struct rk_bytes fragment_write(struct rk_buf *out, const char *fragment, 
     return (struct rk_bytes){out->data + start, (uint32_t)(out->size - start)};
 }
 
-static struct rk_bytes string_write(struct rk_buf *out)
+static struct rk_bytes string_write(struct rk_buf *out, bool is_env)
 {
     static const char *const parts[] = {"a",  " ",  "\\", "'", "\"", "#",  "=", ":",
                                         "\n", "\t", "$",  "é", "😀",  "/*", "1"};
     const size_t start = out->size;
 
+    /* A .env file cannot hold a value that needs an escape. */
+    const char *omitted = !is_env ? "" : below(2) == 0 ? "\\'" : "\\\"$";
     for (uint32_t count = below(5); count > 0; count--) {
-        rk_buf_append_text(out, parts[below(sizeof(parts) / sizeof(parts[0]))]);
+        const char *part = parts[below(sizeof(parts) / sizeof(parts[0]))];
+        rk_buf_append_text(out, strchr(omitted, *part) == NULL ? part : "");
     }
     return (struct rk_bytes){out->data + start, (uint32_t)(out->size - start)};
 }
@@ -101,8 +104,9 @@ static void round_make(struct round *it, const struct format *format)
             continue;
         }
         it->kept[i].size = 0;
-        it->values[i] =
-            below(3) == 0 ? (struct rk_bytes){.data = NULL} : string_write(&it->strings);
+        it->values[i] = below(3) == 0
+                            ? (struct rk_bytes){.data = NULL}
+                            : string_write(&it->strings, strcmp(format->key, "a.env") == 0);
         (void)fragment_write(&it->patch, it->values[i].data == NULL ? ",\"@\":null" : ",\"@\":", i,
                              false);
         if (it->values[i].data != NULL) {

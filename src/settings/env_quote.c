@@ -1,0 +1,181 @@
+#include "settings/env_quote.h"
+
+#include "base/equal.h"
+#include "schema/text.h"
+#include "settings/cursor.h"
+#include "settings/quote.h"
+
+#define NAME_BYTES      CURSOR_LETTERS CURSOR_DIGITS "_"
+#define PLAIN_BYTES     NAME_BYTES ".,:/@%+=-*?!^"
+#define SHELL_OPERATORS " \t;&|<>()"
+
+enum { ASCII_COUNT = 128 };
+
+/* A pass over a value without quotes or in double quotes, which collects the notations that readers disagree about. */
+struct scan {
+    struct text_cursor cursor;
+    uint8_t quote;
+    uint32_t open_braces;
+    bool has_special[ASCII_COUNT]; /* outside quotes and expansions */
+    bool has_escape[ASCII_COUNT];  /* by the character after the backslash */
+};
+
+/* Takes a whole command, or a reference without its default, so that a patch can change the 80 in ${PORT:-80}. */
+static struct rk_bytes expansion_take(struct scan *scan)
+{
+    struct text_cursor *cursor = &scan->cursor;
+    const struct rk_bytes all = cursor->rest;
+
+    if (cursor_take(cursor) == '`' || cursor_accept(cursor, "(")) {
+        const uint8_t *last = memrchr(all.data + 1, *all.data == '`' ? '`' : ')', all.size - 1);
+        const uint32_t size = last != NULL ? (uint32_t)(last + 1 - all.data) : all.size;
+        cursor->rest = (struct rk_bytes){all.data + size, all.size - size};
+    } else if (cursor_accept(cursor, "{")) {
+        (void)cursor_span(cursor, NAME_BYTES ".");
+        (void)cursor_accept(cursor, ":");
+        scan->open_braces += cursor_take(cursor) != '}';
+    } else if (cursor_span(cursor, NAME_BYTES).size == 0 && !cursor_is_at(cursor, "\\`")) {
+        (void)cursor_take(cursor);
+    }
+    return (struct rk_bytes){all.data, all.size - cursor->rest.size};
+}
+
+/* Returns the next expansion, which is empty at the end of the value. */
+static struct rk_bytes scan_next(struct scan *scan)
+{
+    struct text_cursor *cursor = &scan->cursor;
+
+    for (uint8_t previous = ':'; cursor->rest.size > 0;) {
+        if (cursor_is_at(cursor, "$`")) {
+            return expansion_take(scan);
+        }
+        const uint8_t byte = cursor_take(cursor);
+        if (byte == '\\' && (scan->quote != 0 || cursor_is_at(cursor, "\\$`"))) {
+            const uint8_t next = cursor_take(cursor);
+            scan->has_escape[next < ASCII_COUNT ? next : 0] = true;
+        } else if (scan->open_braces > 0 && strchr("'\"\\#", byte) == NULL) {
+            scan->open_braces -= byte == '}';
+        } else if (scan->quote == 0 && byte < ASCII_COUNT && strchr(PLAIN_BYTES, byte) == NULL) {
+            scan->has_special[byte] |= byte != '~' || previous == ':';
+        }
+        previous = byte;
+    }
+    return cursor->rest;
+}
+
+/* Whether `now` has only notations and expansions that `old` has too, the latter in the same order. */
+static bool adds_no_notation(struct scan now, struct scan old)
+{
+    bool expands = false;
+
+    for (struct rk_bytes wanted = scan_next(&now); wanted.size > 0; wanted = scan_next(&now)) {
+        expands = true;
+        while (!rk_bytes_equal(scan_next(&old), wanted)) {
+            if (old.cursor.rest.size == 0) {
+                return false;
+            }
+        }
+    }
+    while (scan_next(&old).size > 0) {
+    }
+    /* In a"b c", the space does not start a command. */
+    const bool hides = old.has_special['"'] || old.has_special['\''] || old.has_special['\\'];
+    for (int i = 1; i < ASCII_COUNT; i++) {
+        const bool was_special =
+            old.has_special[i] && !(hides && strchr(SHELL_OPERATORS, i) != NULL);
+        const bool was_escaped = old.has_escape[i] && old.quote == now.quote;
+        if ((now.has_special[i] && !was_special) || (now.has_escape[i] && !was_escaped)) {
+            return false;
+        }
+    }
+    /* If the old value also had a literal $, the new value does not show which is which. */
+    return now.open_braces == 0 && !(expands && (old.has_escape['$'] || old.has_special['\'']));
+}
+
+/* Readers end an unquoted value at a comment, and trim whitespace, including that of Unicode. */
+static bool fits_unquoted(struct rk_bytes value)
+{
+    for (struct rk_bytes rest = value; rest.size > 0;) {
+        const uint32_t code = quote_take_character(&rest);
+        if (code < ' ' || (code >= 0x7f && code <= 0xa0) || code == 0x1680 ||
+            (code >= 0x2000 && code <= 0x205f) || code == 0x3000 || code == 0xfeff) {
+            return false;
+        }
+    }
+    return !cursor_is_at(&(struct text_cursor){.rest = value}, " '\"#") &&
+           !text_contains(value, " #") && !text_ends_with(value, " ");
+}
+
+/* Appends the value in these quotes, which may be 0. Returns whether the readers of `old` understand that. */
+static bool value_write(struct rk_buf *out, struct rk_bytes value, uint8_t quote, struct scan old,
+                        bool expands)
+{
+    const uint32_t quote_size = quote != 0 ? 1 : 0;
+    const bool escapes_lines = old.quote == '"' && text_contains(old.cursor.rest, "\\n");
+
+    rk_buf_append(out, &quote, quote_size);
+    const size_t start = out->size;
+    for (uint32_t i = 0; i < value.size; i++) {
+        const uint8_t byte = value.data[i];
+        const bool is_escaped =
+            quote == '"' && (strchr(expands ? "\"\\\r" : "\"\\\r$", byte) != NULL ||
+                             (byte == '\n' && escapes_lines));
+        rk_buf_append_text(out, is_escaped ? "\\" : "");
+        rk_buf_append_byte(out, is_escaped && byte == '\n' ? 'n' : byte == '\r' ? 'r' : byte);
+    }
+    rk_buf_append(out, &quote, quote_size);
+    if (out->overflowed || value.size == 0) {
+        return true;
+    }
+    if (quote == '\'') { /* python-dotenv reads two backslashes as one */
+        return !expands && !text_contains(value, "'") && !text_contains(value, "\r") &&
+               (!text_contains(value, "\\\\") ||
+                (old.quote == quote && text_contains(old.cursor.rest, "\\\\")));
+    }
+    const struct rk_bytes written = {out->data + start, (uint32_t)(out->size - start) - quote_size};
+    old.cursor.rest.size = old.quote == '\'' ? 0 : old.cursor.rest.size;
+    return (quote != 0 || fits_unquoted(value)) &&
+           adds_no_notation((struct scan){.cursor.rest = written, .quote = quote}, old);
+}
+
+const char *env_quote(struct rk_buf *out, struct rk_bytes value, struct rk_bytes old,
+                      const struct patch_listener *listener)
+{
+    const size_t start = out->size;
+    struct scan before = {.cursor.rest = old};
+
+    if (cursor_is_at(&before.cursor, "'\"")) {
+        before.quote = cursor_take(&before.cursor);
+        before.cursor.rest.size--;
+    }
+    struct scan probe = before;
+    const bool expands = before.quote != '\'' && scan_next(&probe).size > 0 &&
+                         (text_contains(value, "$") || text_contains(value, "`"));
+    const uint8_t quotes[] = {before.quote, '\'', '"'};
+    /* For some readers, a final backslash escapes the closing quote or the line break. */
+    const size_t count =
+        !text_ends_with(value, "\\") ? sizeof(quotes) : text_ends_with(before.cursor.rest, "\\");
+
+    for (size_t i = 0; i < count && !out->overflowed; i++) {
+        out->size = start;
+        if (!value_write(out, value, quotes[i], before, expands)) {
+            continue;
+        }
+        const bool adds_lines = out->size > start &&
+                                memchr(out->data + start, '\n', out->size - start) != NULL &&
+                                !text_contains(old, "\n");
+        if ((before.quote == 0 && i > 0) || adds_lines) {
+            patch_warn(listener, "a value needs quotes or several lines, which docker run "
+                                 "--env-file does not support");
+        }
+        if (!expands && text_contains(value, "${")) {
+            patch_warn(listener, "${NAME} is written as literal text, but python-dotenv expands it "
+                                 "by default: to add a reference, write the whole file");
+        }
+        return NULL;
+    }
+    return expands ? "the old value has a $ or backtick that a shell expands, and the new value "
+                     "cannot keep it without adding another one or an escape"
+                   : "the new value needs an escape, which the readers of .env files interpret "
+                     "differently";
+}

@@ -1,0 +1,16 @@
+/* patch_review.h -- finds patches that are exact, but whose result a framework would misread. Thread: any. */
+#ifndef RK_SETTINGS_PATCH_REVIEW_H
+#define RK_SETTINGS_PATCH_REVIEW_H
+
+#include "settings/patch_listener.h"
+
+/* Warns if `now` has a new name that is another spelling of one that it keeps from the document `old`. */
+void patch_review_names(const struct document_node *old, const struct document_node *now,
+                        enum settings_format format, const struct patch_listener *listener);
+
+/* Whether a list in the properties `now` has a gap that it does not have in `old`. The answer is meaningless once the budget is
+ * exhausted. */
+bool patch_opens_gap(const struct document_node *old, const struct document_node *now,
+                     struct schema_budget *budget, const struct patch_listener *listener);
+
+#endif
