@@ -1,30 +1,31 @@
 #!/usr/bin/env python3
 """Applies random patches to the settings files in a folder, through HTTP and through `raftkv kv patch`.
 
-Java's Properties, python-dotenv, PyYAML and json5 judge the results. A patch is wrong if they read anything
+Java's Properties, PyYAML and json5 judge the results. A patch is wrong if they read anything
 but the expected settings, or if a comment line is lost. The trial fails if one is wrong or 3% are refused.
 If the server or the command asks which document is meant, the patch is repeated with its number.
+env_trial.py judges .env files, and adds samples of its own.
 """
 import argparse
 import collections
 import copy
-import io
 import json
 import random
 import re
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
 
-import dotenv
 import json5
 import yaml
+from env_readers import Readers
+from env_trial import SAMPLES, try_env
 from harness.cluster import Cluster
 
 STRINGS = ["plain", "two words", "", "8080", "1.10", "true", "no", "Zürich 😀", "a#b # c", "it's", 'say "hi"',
            "C:\\temp\\new", "http://h:1/p?a=b&c", "${HOME}/x", " padded ", "one\ntwo", "a: b", "/* c */",
            "=x"]
-FLAT = (".properties", ".env")
 JAVA = subprocess.Popen(["java", Path(__file__).with_name("Judge.java")], text=True,
                         stdin=subprocess.PIPE, stdout=subprocess.PIPE)
 
@@ -42,8 +43,6 @@ def documents_of(data, suffix):
         print(text.encode().hex(), file=JAVA.stdin, flush=True)
         pairs = [pair.split(":") for pair in JAVA.stdout.readline().split()]
         return [dict(sorted([bytes.fromhex(part).decode() for part in pair] for pair in pairs))]
-    if suffix == ".env":
-        return [dict(dotenv.dotenv_values(stream=io.StringIO(text), interpolate=False))]
     if suffix == ".json":
         return [json5.loads(text)]
     # JSON makes the names strings, and separates aliases from their anchors.
@@ -126,7 +125,7 @@ def try_file(node, file, documents, options, counts):
 
         assert node.request("PUT", f"/v1/kv/{key}", before).status == 200
         refusal = send(path[0] + 1 if len(documents) > 1 and path not in leaves(documents) else 0)
-        if "--document" in refusal and file.suffix not in FLAT:
+        if "--document" in refusal and file.suffix != ".properties":
             counts["asked for the document"] += 1
             refusal = send(path[0] + 1)
         after = node.request("GET", f"/v1/kv/{key}?raw").body
@@ -144,9 +143,16 @@ def main():
     parser.add_argument("--count", type=int, default=10, help="patches for each file and each way")
     options = parser.parse_args()
     counts = collections.defaultdict(collections.Counter)
-    with Cluster(str(options.build / "raftkvd"), 1) as cluster:
+    with Cluster(str(options.build / "raftkvd"), 1) as cluster, tempfile.TemporaryDirectory() as scratch:
+        readers = Readers(Path(scratch))
+        command = ["env", f"RAFTKV_ADDR={cluster.nodes[0].client}", str(options.build / "raftkv")]
+        files = {str(file.relative_to(options.folder)): file.read_bytes()
+                 for file in sorted(options.folder.rglob("*"))
+                 if file.is_file() and (file.name.endswith(".env") or file.name.startswith(".env."))}
+        for title, data in {**SAMPLES, **files}.items():
+            counts[".env"] += try_env(command, readers, title, data, options.seed, 2 * options.count)
         for file in sorted(options.folder.rglob("*")):
-            if file.suffix not in (*FLAT, ".json", ".yml", ".yaml"):
+            if file.suffix not in (".properties", ".json", ".yml", ".yaml"):
                 continue
             try:
                 documents = documents_of(file.read_bytes(), file.suffix)
@@ -160,7 +166,9 @@ def main():
     for suffix, count in sorted(counts.items()):
         print(suffix, dict(count))
     has_failed = any(it["wrong"] or it["refused"] >= 0.03 * it["patches"] for it in counts.values())
-    sys.exit(has_failed or not counts)
+    if not files and len(counts) == 1:
+        sys.exit(f"there are no settings files in {options.folder}")
+    sys.exit(has_failed)
 
 
 if __name__ == "__main__":
