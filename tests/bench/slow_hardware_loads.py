@@ -92,8 +92,8 @@ def lock(leader: Place, _: Place) -> list[float]:
     """The idle processes stand for a busy machine, on which a scan of /proc takes long."""
     tool = (["etcdctl", "--endpoints"] if isinstance(leader, Etcd) else
             [str(Path(leader.program).with_name("raftkv")), "--addr"])
-    job = f"date +%s.%N >>{WORK}/times; sleep 0.2; date +%s.%N >>{WORK}/times"
-    subprocess.run("for i in $(seq 1000); do sleep 600 & done >/dev/null 2>&1", shell=True, check=True)
+    job = f"date +%s.%N >>{WORK}/times; timeout 0.2 tail -f /dev/null; date +%s.%N >>{WORK}/times"
+    subprocess.run("for i in $(seq 1000); do sleep infinity & done >/dev/null 2>&1", shell=True, check=True)
     with ThreadPoolExecutor(4) as pool:
         list(pool.map(subprocess.check_call, [[*tool, leader.client, "lock", "job", "--", "sh", "-c", job]] * 32))
     times = [float(line) for line in Path(WORK, "times").read_text().split()]

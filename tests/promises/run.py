@@ -8,14 +8,13 @@ import collections
 import os
 import pathlib
 import re
-import shutil
 import subprocess
 import sys
 import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
 TOP = HERE.parents[1]
-PRODUCTS = ("clients", "deploy")  # folders that are under test, like the programs
+PRODUCTS = ("clients", "deploy", "openapi.yaml")  # under test, like the programs
 LIBRARIES = "libraries"
 
 
@@ -31,10 +30,9 @@ def export(commit: str, tree: pathlib.Path) -> bool:
     if not os.path.exists(repository) or subprocess.run(
             [*git, "rev-parse", "-q", "--verify", commit + "^{commit}"], capture_output=True).returncode == 1:
         return False
-    subprocess.run(["tar", "-xC", tree], input=subprocess.check_output([*git, "archive", commit]), check=True)
-    for name in PRODUCTS:
-        shutil.rmtree(tree / name)
-        shutil.copytree(TOP / name, tree / name, symlinks=True)
+    subprocess.run(["tar", "-xC", tree, "--anchored", *(f"--exclude={name}" for name in PRODUCTS)],
+                   input=subprocess.check_output([*git, "archive", commit]), check=True)
+    subprocess.run(["cp", "-r", *PRODUCTS, tree], cwd=TOP, check=True)
     return True
 
 
