@@ -18,6 +18,7 @@ static int command_run(struct heartbeat *heartbeat, struct child *child)
             if (port_wait_is_over(&port, child->cli)) {
                 (void)ttl_update_send(heartbeat);
             } else {
+                heartbeat_take_over(heartbeat);
                 heartbeat->due_ms = rk_boottime_ms() + PORT_WAIT_POLL_MS;
             }
         } else if (child_signal_take(child) && child->stop_signal == 0) {

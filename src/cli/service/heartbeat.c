@@ -81,6 +81,13 @@ static bool is_waiting_to_take_over(struct heartbeat *heartbeat)
     return true;
 }
 
+void heartbeat_take_over(struct heartbeat *heartbeat)
+{
+    if (heartbeat->takeover_ms != 0 && !is_waiting_to_take_over(heartbeat)) {
+        (void)instance_register(&heartbeat->instance); /* the first TTL update retries */
+    }
+}
+
 /* An interrupted request is not an outage. */
 void heartbeat_record(struct heartbeat *heartbeat, uint64_t sent_ms, bool is_taken)
 {

@@ -27,6 +27,8 @@ struct heartbeat {
  * during an outage. Otherwise returns the exit status. Call heartbeat_end() in either case. */
 int heartbeat_begin(struct heartbeat *heartbeat, struct child *child);
 
+/* Takes the instance over if that is due, without reporting it healthy. ttl_update_send() includes this. */
+void heartbeat_take_over(struct heartbeat *heartbeat);
 /* Sends a TTL update unless another process owns the instance, and sets due_ms. Returns false if a request failed. */
 bool ttl_update_send(struct heartbeat *heartbeat);
 /* Handles the response to a TTL update in instance.call: sets due_ms, reports the start and end of an outage, and follows

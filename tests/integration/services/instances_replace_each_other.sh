@@ -49,7 +49,7 @@ handover_check() {
     old=$RUN
     wait_for 20 "the old run to pass" field_is 'health/service/web?passing' length 1
     created=$(field catalog/service/web '.[0].CreateIndex')
-    run_start new
+    RAFTKV_PORT_WAIT=3600 run_start new # the takeover does not wait for the port
     run_stop "$old"
     wait_for 20 "the new run to take over" field_is catalog/service/web '.[0].ServiceTags[0]' new
     field_is catalog/service/web '.[0].CreateIndex' "$created" || fail "the instance vanished in between"
