@@ -94,8 +94,9 @@ def lock(leader: Place, _: Place) -> list[float]:
             [str(Path(leader.program).with_name("raftkv")), "--addr"])
     job = f"date +%s.%N >>{WORK}/times; timeout 0.2 tail -f /dev/null; date +%s.%N >>{WORK}/times"
     subprocess.run("for i in $(seq 1000); do sleep infinity & done >/dev/null 2>&1", shell=True, check=True)
+    command = [*tool, leader.client, "lock", "job", "--", "sh", "-c", job]
     with ThreadPoolExecutor(4) as pool:
-        list(pool.map(subprocess.check_call, [[*tool, leader.client, "lock", "job", "--", "sh", "-c", job]] * 32))
+        list(pool.map(subprocess.check_call, [command] * 32))
     times = [float(line) for line in Path(WORK, "times").read_text().split()]
     return [statistics.median(began - ended for ended, began in zip(times[1::2], times[2::2])) * 1000]
 

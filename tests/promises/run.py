@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
-"""run.py BUILD [NAME...] -- runs a release's own tests, unchanged, against the programs in BUILD and today's libraries.
+"""run.py BUILD [NAME...] -- runs a release's own tests, unchanged, against today's programs and libraries.
 
-The release is OLD_VERSION, by default the previous one. A NAME is an integration test, a topic, or "libraries".
-exceptions.txt lists the failures that break no promise. The logs are left in BUILD/tests/promises.
+The release is OLD_VERSION, by default the previous one. A NAME is an integration test, a topic, or
+"libraries". exceptions.txt lists the failures that break no promise. The logs are in BUILD/tests/promises.
 """
 import collections
 import os
@@ -47,7 +47,7 @@ def run_tests(tree: pathlib.Path, names: list[str]) -> dict[str, str]:
                                 stdout=subprocess.PIPE, errors="replace").stdout
         if not output.endswith(" skipped\n"):
             sys.exit(f"the release's tests did not finish: {output[-2000:]}")
-        verdicts = {name: verdict for verdict, name in re.findall(r"^(PASS|FAIL|SKIP): (\w+)", output, re.MULTILINE)}
+        verdicts = {name: verdict for verdict, name in re.findall(r"(?m)^(PASS|FAIL|SKIP): (\w+)", output)}
     if not names or LIBRARIES in names:
         variables = {"RK_DEADLINE_FACTOR": "4", **os.environ, "PYTHONDONTWRITEBYTECODE": "1",
                      "PYTHONPATH": f"{tree}/tests/support:{tree}/clients/python"}
@@ -63,7 +63,7 @@ def log_of(name: str) -> str:
 
 
 def is_excepted(version: str, name: str) -> bool:
-    """Tells whether the list has every failed case of a test, or else the assertion at which the test stopped."""
+    """Tells whether the list has every failed case of a test, or else the assertion that stopped it."""
     log = log_of(name)
     failures = re.findall(r"(?m)^ *(?:FAIL|not ok)\b.*", log) or re.findall(r"(?m)^FAILED.*", log)[:1]
     texts = [row[2] for row in rows(HERE / "exceptions.txt") if row[:2] == [version, name]]
@@ -73,7 +73,8 @@ def is_excepted(version: str, name: str) -> bool:
 def judge(version: str, tree: pathlib.Path, names: list[str]) -> None:
     verdicts = run_tests(tree, names)
     # A race in a released test cannot be repaired, so a test must fail twice.
-    repeated = [name for name, verdict in verdicts.items() if verdict == "FAIL" and not is_excepted(version, name)]
+    repeated = [name for name, verdict in verdicts.items()
+                if verdict == "FAIL" and not is_excepted(version, name)]
     for name in repeated:
         os.rename(f"{name}.log", f"{name}.first.log")
         print(f"REPEATED: {name}", flush=True)

@@ -17,7 +17,8 @@ def create(node, address, **headers):
 def is_refused_after_more(nodes):
     subprocess.run(["curl", "-sZ", "--parallel-immediate", "--noproxy", "*", "-XPUT", "-d", BODY,
                     "-H", f"X-Forwarded-For: {GREEDY}",
-                    *(f"http://{node.client}/v1/session/create#[1-4000]" for node in nodes)], capture_output=True)
+                    *(f"http://{node.client}/v1/session/create#[1-4000]" for node in nodes)],
+                   capture_output=True)
     return create(nodes[0], GREEDY).status == 429
 
 
