@@ -100,7 +100,8 @@ static void turn_await(struct waiting *waiting, struct lock *lock, enum lock_ans
     }
 }
 
-/* Renews the session when that is due. A waiter has nothing to lose, so it replaces a session that has ended. Never returns LOCK_NO. */
+/* Renews the session when that is due. A waiter has nothing to lose, so it replaces a session that has expired in an outage.
+ * Returns LOCK_NO if the session has ended too early for that, because destroying it is a way to cancel the wait. */
 static enum lock_answer session_keep(struct lock *lock)
 {
     enum lock_answer answer = lock->session[0] != '\0' ? LOCK_YES : lock_open(lock);
@@ -108,7 +109,7 @@ static enum lock_answer session_keep(struct lock *lock)
     if (answer == LOCK_YES && rk_boottime_ms() >= lock_renewal_due_ms(lock)) {
         answer = lock_renew(lock);
     }
-    if (answer == LOCK_NO) {
+    if (answer == LOCK_NO && rk_boottime_ms() >= lock->renewed_ms + lock->ttl_ms) {
         lock_forget_session(lock);
         return LOCK_UNCLEAR;
     }
@@ -141,6 +142,11 @@ static int lock_await(struct waiting *waiting)
         }
         if (answer == LOCK_YES) {
             return CLI_DONE;
+        }
+        if (alive == LOCK_NO) {
+            return (int)cli_refused(waiting->cli,
+                                    "lock: the session was invalidated while waiting for the lock",
+                                    &lock->call.response);
         }
         if (answer == LOCK_NO && (waiting->is_try || is_late)) {
             return busy_report(waiting);

@@ -262,6 +262,20 @@ START_TEST(lock_goes_on_when_nobody_can_say)
 }
 END_TEST
 
+START_TEST(lock_gives_up_waiting_when_its_session_has_ended)
+{
+    struct http_stub *node =
+        lock_node_start((const struct rule[]){{.part = "\"lock\"", .answer = HELD},
+                                              {.part = "/session/renew/", .answer = GONE},
+                                              {.part = NULL}});
+
+    ck_assert_int_eq(RUN("lock", "job", "--ttl", "2s", "--", "true"), CLI_REFUSED);
+    ck_assert_contains(err_text, "the session was invalidated while waiting");
+    lock_node_stop(node);
+}
+END_TEST
+
+/* Retries are at least 250 ms apart, so the outage lasts longer than the TTL. */
 START_TEST(waiter_replaces_its_session_but_does_not_outlast_a_refusal)
 {
     struct http_stub *node = lock_node_start((const struct rule[]){
@@ -270,6 +284,7 @@ START_TEST(waiter_replaces_its_session_but_does_not_outlast_a_refusal)
         {.part = "/session/create",
          .answer = _i == 0 ? CREATED : "HTTP/1.1 400 Bad\r\nConnection: close\r\n\r\nno"},
         {.part = "\"Session\":\"old\"", .answer = HELD},
+        {.part = "/session/renew/old", .answer = LEADERLESS, .times = 10},
         {.part = "/session/renew/old", .answer = GONE},
         {.part = NULL}});
 
@@ -642,6 +657,7 @@ TEST_SUITE(lock)
     tcase_add_test(tcase, lock_that_is_not_to_be_had_in_time_has_a_status_of_its_own);
     tcase_add_test(tcase, lock_leaves_the_key_what_it_holds);
     tcase_add_test(tcase, lock_goes_on_when_nobody_can_say);
+    tcase_add_test(tcase, lock_gives_up_waiting_when_its_session_has_ended);
     tcase_add_loop_test(tcase, waiter_replaces_its_session_but_does_not_outlast_a_refusal, 0, 2);
     tcase_add_loop_test(tcase, lost_lock_ends_all_that_the_command_started, 0,
                         sizeof(losses) / sizeof(losses[0]));
