@@ -60,7 +60,10 @@ bool defaults_load(const char *addr, struct defaults *ret)
         ret->is_unlisted = addr != NULL && *addr != '\0' && !defaults_are_listed(addr, ret->addr);
     }
     if (is_read && !ret->is_unlisted) {
-        (void)settings_text_get(bytes, "RAFTKV_CA", ret->ca, sizeof(ret->ca));
+        /* A CA selects TLS, which nothing says of a node that the file does not name. */
+        if (ret->addr[0] != '\0' || (addr != NULL && strstr(addr, "https://") == addr)) {
+            (void)settings_text_get(bytes, "RAFTKV_CA", ret->ca, sizeof(ret->ca));
+        }
         (void)settings_text_get(bytes, "RAFTKV_TOKEN_FILE", ret->token_file,
                                 sizeof(ret->token_file));
     }

@@ -113,7 +113,7 @@ void defaults_refresh(struct cli *cli, const struct defaults *defaults, const ch
 
     /* Only the file's own CA proves that the response comes from the file's cluster. */
     if (cli->credentials.ca == NULL || strcmp(cli->credentials.ca, defaults->ca) != 0 ||
-        defaults->addr[0] == '\0' || !is_due(defaults->source, command)) {
+        !is_due(defaults->source, command)) {
         return;
     }
     rk_buf_init(&list, LIST_SIZE);

@@ -46,7 +46,7 @@ mkdir shell
 sed "s/^RAFTKV_ADDR=.*/RAFTKV_ADDR=$NET.1/; s/^R/export R/" m1/client.env >shell/client.env
 wait_for 15 "the refreshed addresses" eval "on shell member list >/dev/null && grep -q '^export .*$NET.5' shell/client.env"
 sed -i /^export.RAFTKV_ADDR/d shell/client.env
-on shell acl policy list --addr "$NET.1" >/dev/null || fail "a file without an address is ignored"
+on shell acl policy list --addr "https://$NET.1:8500" >/dev/null || fail "a file without an address is ignored"
 
 note "secrets"
 for secret in "$admin" "$(sed -n 2p copy/ca-key.pem)"; do
