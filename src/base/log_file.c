@@ -12,6 +12,7 @@
 #include "base/log_line.h"
 #include "base/log_queue.h"
 #include "base/log_rotation.h"
+#include "base/min.h"
 #include "base/thread.h"
 
 enum { BATCH_SIZE = 64 * 1024, RECENT_MS = 10 * 60 * 1000 };
@@ -26,9 +27,10 @@ struct rk_log_file {
     pthread_t thread;
     pthread_mutex_t mutex;
     pthread_cond_t has_work;
-    bool wants_reopen; /* the mutex protects this field and the next two */
+    bool wants_reopen; /* the mutex protects this field and the next three */
     bool is_closing;
     struct log_queue queue;
+    uint64_t minor_room; /* bytes that minor lines may still take */
 
     /* Used only by the writer thread. */
     int fd;
@@ -124,7 +126,7 @@ static bool notice_deletion(struct rk_log_file *file)
 
 static void rotate(struct rk_log_file *file)
 {
-    const bool has_failed = file->size_max > 0 && !rk_log_rotate(file->fd, NULL, file->size_max);
+    const bool has_failed = !rk_log_rotate(file->fd, NULL, file->size_max);
 
     if (has_failed && !file->cannot_rotate) {
         log_failure(file, "rotation_failed");
@@ -191,8 +193,12 @@ struct rk_log_file *rk_log_file_open(const char *path, const char *subsystem, ui
     file->subsystem = subsystem;
     file->size_max = size_max;
     file->fd = fd;
+    struct stat status;
+    const uint64_t size = fstat(fd, &status) == 0 ? (uint64_t)status.st_size : 0;
+    file->minor_room = (size < size_max ? size_max - size : size_max) / 2;
     (void)pthread_mutex_init(&file->mutex, NULL);
     (void)pthread_cond_init(&file->has_work, NULL);
+    rotate(file);
     rk_thread_need(&file->thread, "rk-log-file", writer_main, file);
     return file;
 }
@@ -235,14 +241,20 @@ bool rk_log_file_is_behind(struct rk_log_file *file)
     return is_behind;
 }
 
-void rk_log_file_write(struct rk_log_file *file, const char *event,
-                       const struct rk_log_field *fields)
+bool rk_log_file_write(struct rk_log_file *file, const char *event,
+                       const struct rk_log_field *fields, bool is_minor)
 {
     char line[LOG_LINE_SIZE_MAX];
     const size_t size = line_make(file, line, event, fields);
 
     (void)pthread_mutex_lock(&file->mutex);
-    log_queue_put(&file->queue, line, size, false);
-    (void)pthread_cond_signal(&file->has_work);
+    const bool fits = !is_minor || file->size_max == 0 || size <= file->minor_room;
+    if (fits) {
+        file->minor_room = is_minor ? file->minor_room - rk_min_u64(size, file->minor_room)
+                                    : rk_min_u64(file->minor_room + size, file->size_max / 2);
+        log_queue_put(&file->queue, line, size, false);
+        (void)pthread_cond_signal(&file->has_work);
+    }
     (void)pthread_mutex_unlock(&file->mutex);
+    return fits;
 }

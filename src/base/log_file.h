@@ -17,9 +17,10 @@ struct rk_log_file *rk_log_file_open(const char *path, const char *subsystem, ui
 /* Flushes the queue and closes the file. NULL is allowed. */
 void rk_log_file_close(struct rk_log_file *file);
 
-/* `fields` as for rk_log_write(). */
-void rk_log_file_write(struct rk_log_file *file, const char *event,
-                       const struct rk_log_field *fields);
+/* `fields` as for rk_log_write(). Minor lines may take half of the room that the file had when it was opened, and then
+ * only as much as the other lines, so that they alone never rotate those away. Returns false for one beyond that. */
+bool rk_log_file_write(struct rk_log_file *file, const char *event,
+                       const struct rk_log_field *fields, bool is_minor);
 /* Whether the queue is a quarter full. Callers should then skip less important lines. */
 bool rk_log_file_is_behind(struct rk_log_file *file);
 /* Returns the number of all lost lines if the latest write failed or a line was lost in the last 10 minutes, else 0. */

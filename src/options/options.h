@@ -87,6 +87,7 @@ struct options {
     char backup_dir[OPTIONS_PATH_SIZE]; /* "": the node stores no backups */
     uint32_t backup_interval_ms;
     uint32_t backup_keep;
+    uint64_t log_max_size;       /* 0: no limit */
     uint64_t audit_log_max_size; /* 0: no limit */
     uint64_t max_state_size;     /* this member's; the smallest of all voters is in force */
     uint32_t max_connections;

@@ -638,6 +638,13 @@ static const struct options_row rows[] = {
      .words = "debug|info|warn|error",
      AT(log_level),
      .help = "Lowest severity of the messages that the node logs to standard error."},
+    {.key = "log-max-size",
+     .kind = OPTIONS_SIZE,
+     .value = "16MiB",
+     RANGE(0, UINT64_C(1) << 40),
+     AT(log_max_size),
+     .help = "Size at which the node rotates standard error, if that is a file named "
+             "`raftkvd.log`. A value of `0` leaves the rotation to another program."},
     {.key = "log-format",
      .kind = OPTIONS_CHOICE,
      .value = "logfmt",

@@ -624,6 +624,7 @@ void gateway_free(struct gateway *gateway)
         rk_heap_free(gateway->loops[i].guard);
         gateway_reads_done(&gateway->loops[i]);
     }
+    gateway->refusals_due_ms = 0;
     gateway_audit_tick(gateway);
     read_summaries_free(gateway->secret_reads);
     rk_log_file_close(gateway->audit_file);

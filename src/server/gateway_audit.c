@@ -11,6 +11,7 @@
 #include "api/router.h"
 #include "api/secret_reads.h"
 #include "base/clock.h"
+#include "base/crc32c.h"
 #include "base/frame.h"
 #include "base/log_file.h"
 #include "base/text/json_read.h"
@@ -20,7 +21,13 @@
 #include "statemachine/access/subjects.h"
 
 /* Rejected requests are logged at a limited rate, so that anonymous clients cannot fill the disk. */
-enum { REFUSALS_PER_TICK_MAX = 100 };
+enum {
+    REFUSALS_PER_TICK_MAX = 100,
+    REFUSALS_PERIOD_MS = 60 * 60 * 1000,
+    REFUSALS_EQUAL_MAX = 10, /* in a period, like the next */
+    REFUSALS_OF_CLIENT_MAX = 1000,
+    REFUSALS_REPORT_MS = 60 * 1000,
+};
 
 static read_summaries_report secret_read_write;
 
@@ -52,18 +59,18 @@ void gateway_audit_reopen(struct gateway *gateway)
 }
 
 static void line_write(const struct gateway *gateway, const char *event,
-                       const struct rk_log_field *fields)
+                       const struct rk_log_field *fields, bool is_refusal)
 {
-    if (gateway->audit_file != NULL) {
-        rk_log_file_write(gateway->audit_file, event, fields);
-    } else {
+    if (gateway->audit_file == NULL ||
+        !rk_log_file_write(gateway->audit_file, event, fields, is_refusal)) {
         rk_log_write_untapped(RK_LOG_INFO, "audit", event, fields);
     }
 }
 
 void gateway_audit_tick(struct gateway *gateway)
 {
-    const uint64_t count = atomic_exchange(&gateway->refusals_left_out, 0);
+    const bool is_due = rk_monotonic_ms() >= gateway->refusals_due_ms;
+    const uint64_t count = is_due ? atomic_exchange(&gateway->refusals_left_out, 0) : 0;
     const struct rk_log_field fields[] = {RK_U64("count", count), RK_END};
 
     if (gateway->secret_reads != NULL) {
@@ -75,7 +82,8 @@ void gateway_audit_tick(struct gateway *gateway)
     }
     gateway->refusals_count = 0;
     if (count > 0) {
-        line_write(gateway, "refusals_left_out", fields);
+        line_write(gateway, "refusals_left_out", fields, true);
+        gateway->refusals_due_ms = rk_monotonic_ms() + REFUSALS_REPORT_MS;
     }
 }
 
@@ -227,7 +235,7 @@ static void lines_write(const struct call *call, struct rk_log_field *fields, ui
 
     for (const char *next = first; next < first + call->subjects.size;) {
         next = subject_take(next, fields + count);
-        line_write(call->loop->gateway, "request", fields);
+        line_write(call->loop->gateway, "request", fields, false);
     }
 }
 
@@ -243,21 +251,49 @@ static uint32_t subjects_count(const struct rk_buf *texts)
     return count;
 }
 
-static void refusal_write(const struct call *call, struct rk_log_field *fields, uint32_t count)
+/* Adds to the count of `hash` and returns it. A collision or a race lowers a count, which only causes more records. */
+static uint32_t tally_add(struct gateway *gateway, uint32_t hash, uint32_t amount)
+{
+    _Atomic uint64_t *place = &gateway->refusal_tallies[hash % REFUSAL_TALLIES_COUNT];
+    const uint64_t tally = *place;
+    const uint32_t count = (tally >> 32 == hash ? (uint32_t)tally : 0) + amount;
+
+    if (amount > 0) {
+        *place = (uint64_t)hash << 32 | count;
+    }
+    return count;
+}
+
+static uint32_t hash_add(uint32_t hash, const char *text)
+{
+    return rk_crc32c(hash, text, strlen(text) + 1);
+}
+
+/* `client` is a hash of the token, the address and the status. */
+static void refusal_write(const struct call *call, uint32_t client, struct rk_log_field *fields,
+                          uint32_t count)
 {
     struct gateway *gateway = call->loop->gateway;
+    const uint64_t period = rk_monotonic_ms() / REFUSALS_PERIOD_MS;
+    const uint32_t sender = rk_crc32c(client, &period, sizeof(period));
+    const uint32_t route = hash_add(sender + call->api.route->method, call->api.route->path);
+    const uint32_t request = rk_crc32c(route, call->subjects.data, call->subjects.size);
 
-    if (gateway->refusals_count++ >= REFUSALS_PER_TICK_MAX ||
+    if (tally_add(gateway, request, 0) >= REFUSALS_EQUAL_MAX ||
+        tally_add(gateway, sender, 0) >= REFUSALS_OF_CLIENT_MAX ||
+        gateway->refusals_count++ >= REFUSALS_PER_TICK_MAX ||
         (gateway->audit_file != NULL && rk_log_file_is_behind(gateway->audit_file))) {
         gateway->refusals_left_out++;
         return;
     }
+    (void)tally_add(gateway, request, 1);
+    (void)tally_add(gateway, sender, 1);
     const uint32_t operations = subjects_count(&call->subjects);
     if (operations > 1) {
         fields[count++] = RK_U64("operations", operations);
     }
     (void)subject_take((const char *)call->subjects.data, fields + count);
-    line_write(gateway, "request", fields);
+    line_write(gateway, "request", fields, true);
 }
 
 /* -- reads of secrets -- */
@@ -278,7 +314,7 @@ static void secret_read_write(void *context, struct rk_bytes read, uint64_t coun
     }
     field[0] = RK_U64("count", count);
     field[1] = RK_END;
-    line_write(context, "secret_read", fields);
+    line_write(context, "secret_read", fields, false);
 }
 
 static void secrets_report(const struct call *call)
@@ -378,6 +414,7 @@ void gateway_audit_end(struct call *call, const struct http_response *response)
     if (strcmp(outcome, "done") == 0 || strcmp(outcome, "unknown") == 0) {
         lines_write(call, fields, count);
     } else {
-        refusal_write(call, fields, count);
+        const uint32_t token = hash_add(response->status, accessor_of(call->api.access, accessor));
+        refusal_write(call, hash_add(token, from), fields, count);
     }
 }

@@ -114,6 +114,8 @@ struct gateway_loop {
     uint32_t local_count; /* reads served without the node thread in this iteration */
 };
 
+enum { REFUSAL_TALLIES_COUNT = 4096 };
+
 struct gateway {
     const struct options *options;
     struct node *node;
@@ -134,6 +136,8 @@ struct gateway {
     struct rk_log_file *audit_file;      /* owned; NULL: use the main log */
     _Atomic uint64_t refusals_count;     /* these two are reset by gateway_audit_tick() */
     _Atomic uint64_t refusals_left_out;
+    uint64_t refusals_due_ms; /* when refusals_left_out may be logged again; monotonic */
+    _Atomic uint64_t refusal_tallies[REFUSAL_TALLIES_COUNT]; /* a hash above a 32-bit count */
     _Atomic uint64_t warning_due_ms[GATEWAY_WARNING_SLOTS]; /* when each may be logged again */
     uint32_t loops_count;
     struct gateway_loop *loops;

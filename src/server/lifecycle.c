@@ -509,6 +509,12 @@ static void poll_dns_token(const struct lifecycle *life)
     }
 }
 
+static void log_rotate(const struct options *options)
+{
+    (void)rk_log_rotate(STDERR_FILENO, "raftkvd.log",
+                        options->log_max_size); /* tried each second */
+}
+
 static void wait_for_stop(const struct lifecycle *life, const sigset_t *signals)
 {
     const struct timespec second = {.tv_sec = 1};
@@ -524,7 +530,7 @@ static void wait_for_stop(const struct lifecycle *life, const sigset_t *signals)
             tls_report_expiry(tls_modes(life->options->tls), &next_warning_s);
             gateway_audit_tick(life->gateway);
             log_taps_wake();
-            rk_log_rotate_stderr("raftkvd.log");
+            log_rotate(life->options);
             poll_dns_token(life);
             give_memory_back(&burst);
             heap_trim_start(heap_trim_due(&trim, node_state_bytes(life->node)));
@@ -585,6 +591,7 @@ enum rk_status lifecycle_run(struct options *options, char *message, size_t mess
     (void)umask(077);
     block_signals(&signals);
     rk_log_setup(options->log_level, options->log_format, options->node_id);
+    log_rotate(options);
     notifier_start();
     (void)curl_global_init(CURL_GLOBAL_DEFAULT);
     enum rk_status status =
