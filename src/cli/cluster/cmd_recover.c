@@ -1,8 +1,8 @@
 /* raftkv recover: one node's directory becomes a cluster of its own, when the others are gone for good. */
-#include "backup/recover.h"
 #include "base/text/json_write.h"
 #include "cli/cli.h"
 #include "cli/output.h"
+#include "snapshots/recover.h"
 
 enum { REPORT_SIZE_MAX = 64 * 1024 };
 
@@ -60,7 +60,8 @@ enum cli_exit cmd_recover(struct cli *cli, const struct args *args)
         fputs("raftkv: recover needs --data-dir and --cluster-id\n", cli->err);
         return CLI_USAGE;
     }
-    if (recover(args->data_dir, args->cluster_id, &recovered, message, sizeof(message)) != RK_OK) {
+    if (recover(args->data_dir, args->cluster_id, 0, &recovered, message, sizeof(message)) !=
+        RK_OK) {
         fprintf(cli->err, "raftkv: recover: %s\n", message);
         return CLI_REFUSED;
     }

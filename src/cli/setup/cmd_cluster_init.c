@@ -22,6 +22,7 @@ struct init {
     struct path folder; /* the private one */
     const char *source; /* that folder, or the copy in --private */
     bool restores;
+    uint64_t backup_index;
     bool keeps_data;
     struct path ca;
     struct invitation own; /* its token is the management token */
@@ -133,7 +134,7 @@ static bool member_prepare(struct init *init)
                                                            {NULL, NULL}});
 }
 
-static bool restore_check(const struct init *init, const char *backup)
+static bool restore_check(struct init *init, const char *backup)
 {
     const struct site *site = &init->site;
     const struct path marker = site_path(site, restore_marker);
@@ -157,7 +158,7 @@ static bool restore_check(const struct init *init, const char *backup)
                  site->data.text);
         return false;
     }
-    return first_data_check(site, backup, init->source);
+    return first_data_check(site, backup, init->source, &init->backup_index);
 }
 
 /* The copy does not get the original's addresses until the cluster exists. */
@@ -314,8 +315,9 @@ static bool node_configure(struct init *init, const struct args *args)
                                 ? renewal_run(site, &init->own, expires)
                                 : node_process_start(site);
     if (!is_started || !node_wait(init, is_bootstrapping) ||
-        (init->restores && !first_data_restore(site, args)) || (wants_dns && !dns_enable(init)) ||
-        (could_bootstrap && !bootstrap_end(init))) {
+        (init->restores && !(first_data_raise_index(site, init->backup_index) &&
+                             node_wait(init, true) && first_data_restore(site, args))) ||
+        (wants_dns && !dns_enable(init)) || (could_bootstrap && !bootstrap_end(init))) {
         return false;
     }
     return (!node_process_needs_restart(site) ||

@@ -1,15 +1,20 @@
 #include "cli/setup/first_data.h"
 
+#include <unistd.h>
+
 #include "backup/backup_file.h"
 #include "backup/backup_token.h"
 #include "base/clock.h"
 #include "base/heap.h"
 #include "cli/backup_disk.h"
+#include "cli/setup/node_process.h"
+#include "snapshots/recover.h"
 
-bool first_data_check(const struct site *site, const char *backup, const char *folder)
+bool first_data_check(const struct site *site, const char *backup, const char *folder,
+                      uint64_t *ret_index)
 {
     const struct path keys = path_join(folder, "encryption.keys");
-    struct backup_summary summary;
+    struct backup_summary summary = {.is_opaque = false};
     struct backup_disk disk;
     char message[1024];
     const char *why = "expected a regular file";
@@ -36,7 +41,41 @@ bool first_data_check(const struct site *site, const char *backup, const char *f
         }
     }
     backup_disk_close(&disk);
+    *ret_index = summary.about.id.index;
     return status == RK_OK;
+}
+
+bool first_data_raise_index(struct site *site, uint64_t backup_index)
+{
+    char message[RECOVER_MESSAGE_SIZE];
+    struct recovered recovered;
+    struct path keys;
+    struct path data;
+    enum rk_status status = RK_OK;
+
+    if (!node_process_stop(site)) {
+        return false;
+    }
+    if (site->uses_systemd || !site_setting(site, "raftkv.conf", "data-dir", data.text, PATH_MAX)) {
+        data = site->data;
+    }
+    if (site_setting(site, "raftkv.conf", "encryption-key-file", keys.text, PATH_MAX)) {
+        status = keyring_load(keys.text, true, message, sizeof(message));
+    }
+    /* The node's user must own the new files. */
+    if (site->uses_systemd && (setegid(site->node_gid) != 0 || seteuid(site->node_uid) != 0)) {
+        return site_fail(site, "switching to the user raftkv");
+    }
+    if (status == RK_OK) {
+        status = recover(data.text, NULL, backup_index, &recovered, message, sizeof(message));
+    }
+    if (site->uses_systemd && (seteuid(0) != 0 || setegid(getgid()) != 0)) {
+        return site_fail(site, "switching back to root");
+    }
+    if (status != RK_OK) {
+        cli_note(site->cli, "%s", message);
+    }
+    return status == RK_OK && node_process_start(site);
 }
 
 static bool would_lock_out(const struct cli *cli, const char *backup)

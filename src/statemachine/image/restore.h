@@ -45,4 +45,8 @@ struct sm *sm_take_successor(struct sm *sm);
 /* Returns the partial state of an aborted restore, or NULL. The caller frees it, which may be slow. */
 struct sm *sm_take_discarded(struct sm *sm);
 
+/* For an offline recovery, in which no root is held: skips to `place`, and empties the event buffer, so that no stream
+ * resumes from an entry that was lost. */
+void sm_restart_at(struct sm *sm, const struct sm_place *place);
+
 #endif

@@ -232,6 +232,14 @@ void sm_restore_apply_end(struct sm *sm, const struct sm_place *place, struct sm
     rk_heap_free((void *)(uintptr_t)restore);
 }
 
+void sm_restart_at(struct sm *sm, const struct sm_place *place)
+{
+    sm_skip(sm, place);
+    sm_history_done(&sm->history);
+    sm_history_init(&sm->history, &sm->heap);
+    sm_history_begin_after(&sm->history, place->index);
+}
+
 /* ---- the entries of the image ---- */
 
 /* In this cluster's time, with what was left of it. Never 0, which would be never. */

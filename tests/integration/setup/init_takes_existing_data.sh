@@ -26,6 +26,13 @@ init 1 --dns >said && on m1 kv put a 1 && on m1 kv put b 2 || fail "the first cl
 ! grep 'the process that uses' said || fail "init took its own node for another process"
 on m1 acl token create --policy global-management >own.token && on m1 snapshot save old.rkb >/dev/null || fail "no backup"
 cp -a m1/private copy
+fence=0
+expect_higher_fence() {
+    local before=$fence
+    fence=$(on "$1" lock job -- printenv RAFTKV_FENCE) && [ "$fence" -gt "$before" ] ||
+        fail "the fencing token went from $before to $fence"
+}
+for _ in $(seq 10); do expect_higher_fence m1; done
 
 note "refusals"
 head -c 200 old.rkb >short.rkb
@@ -54,6 +61,7 @@ expect_restored_backups m2/backups
 expect_keys m3 --token-file own.token
 on m3 acl token read --token-file m3/dns.token >/dev/null || fail "n3 has no DNS token"
 ! grep -F "$NET.1:" m2/client.env m2/private/addresses || fail "the lost member is still listed"
+expect_higher_fence m2
 machine_kill m2
 machine_kill m3
 
@@ -66,6 +74,7 @@ refused 'a restore was interrupted' init 1
 init 1 --restore old.rkb >/dev/null || fail "the restore"
 expect_keys m1
 expect_restored_backups "$WORK/elsewhere"
+expect_higher_fence m1
 machine_kill m1
 
 note "a backup with only the encryption key"

@@ -1,8 +1,8 @@
 /* Recovery of a node's data directory after its cluster has permanently lost quorum. */
 #include <string.h>
 
-#include "backup/recover.h"
 #include "base/frame.h"
+#include "snapshots/recover.h"
 #include "storage/high_water.h"
 #include "storage/log_store_sqlite.h"
 #include "support/run.h"
@@ -92,33 +92,24 @@ static void mark_write(void)
     high_water_close(water);
 }
 
-static enum rk_status last_membership(void *context, const struct raft_entry *entry)
-{
-    struct rk_frame frame;
-    uint32_t size = 0;
-
-    ck_assert_int_eq(rk_frame_read(entry->frame, &frame, &size), RK_OK);
-    return membership_decode(frame.body, context);
-}
-
 START_TEST(node_is_alone_in_a_term_above_all_that_it_knows)
 {
     struct membership membership;
     struct recovered recovered;
     char text[CLUSTER_ID_TEXT_SIZE];
-    raft_index bad_index = 0;
 
     log_write();
     mark_write();
     cluster_id_format(cluster, text);
-    const enum rk_status status = recover(dir, text, &recovered, message, sizeof(message));
+    const enum rk_status status =
+        recover(dir, text, 70000000000000, &recovered, message, sizeof(message));
     ck_assert_msg(status == RK_OK, "%s", message);
-    ck_assert_uint_eq(recovered.entry.index, 2);
+    ck_assert_uint_gt(recovered.entry.index, 70000000000000);
     ck_assert_uint_eq(recovered.entry.term, VOTE_TERM + 1);
 
     struct log_store *store = store_open();
     ck_assert_uint_eq(store->hard_state.term, VOTE_TERM + 1);
-    ck_assert_int_eq(log_store_scan(store, last_membership, &membership, &bad_index), RK_OK);
+    ck_assert_int_eq(membership_decode(store->snapshots[0].config, &membership), RK_OK);
     log_store_close(store);
     ck_assert(!cluster_id_equal(membership.cluster, cluster));
     ck_assert(!membership.is_joint);

@@ -1,12 +1,14 @@
-#include "backup/recover.h"
+#include "snapshots/recover.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/clock.h"
 #include "base/frame.h"
 #include "base/heap.h"
+#include "base/min.h"
+#include "snapshots/work.h"
+#include "statemachine/image/restore.h"
 #include "storage/data_dir.h"
 #include "storage/differs.h"
 #include "storage/files.h"
@@ -16,6 +18,9 @@
 
 enum { PATH_SIZE = 4096 };
 
+#define INDEX_GAP UINT64_C(10000000000)   /* more than a day of 100,000 lost entries per second */
+#define EPOCH_MS  UINT64_C(1767225600000) /* 2026-01-01 */
+
 struct recovering {
     struct complaint complaint;
     const char *cluster_id; /* as it was given */
@@ -23,13 +28,33 @@ struct recovering {
     struct log_store *store;
     struct high_water *water;
     struct membership membership; /* the latest */
-    raft_index config_index;
+    struct snap_store *snaps;
+    struct snap_info loaded; /* the snapshot that the log is applied to; zeros: none */
+    bool is_log_outdated;    /* a crash left the log that this snapshot replaces */
+    struct sm *sm;
+    raft_index known_index;
     struct member self; /* of it; known once it was checked */
-    uint64_t time_ms;   /* of the last entry */
     struct recovered *ret;
 };
 
 /* ---- what is there ---- */
+
+static enum rk_status apply(struct recovering *recovering, const struct sm_place *place,
+                            struct rk_bytes command)
+{
+    struct sm_result result;
+
+    sm_result_init(&result);
+    const enum rk_status status = sm_apply(recovering->sm, place, command, &result);
+    sm_result_done(&result);
+    struct sm *restored = sm_take_successor(recovering->sm);
+    if (restored != NULL) {
+        sm_free(recovering->sm);
+        recovering->sm = restored;
+    }
+    (void)sm_reclaim(recovering->sm, sm_publish(recovering->sm).version, UINT32_MAX);
+    return status;
+}
 
 static enum rk_status on_entry(void *context, const struct raft_entry *entry)
 {
@@ -40,12 +65,19 @@ static enum rk_status on_entry(void *context, const struct raft_entry *entry)
     if (rk_frame_read(entry->frame, &frame, &size) != RK_OK) {
         return RK_CORRUPT;
     }
-    recovering->time_ms = frame.time_ms;
-    if (entry->type != RAFT_ENTRY_CONFIG) {
+    if (frame.index == recovering->loaded.ref.id.index) {
+        recovering->is_log_outdated = frame.chain != recovering->loaded.chain;
+    }
+    if (frame.index <= recovering->loaded.ref.id.index || recovering->is_log_outdated) {
         return RK_OK;
     }
-    recovering->config_index = entry->id.index;
-    return membership_decode(frame.body, &recovering->membership);
+    const struct sm_place place = {frame.term, frame.index, frame.time_ms};
+    if (entry->type == RAFT_ENTRY_COMMAND) {
+        return apply(recovering, &place, frame.body);
+    }
+    sm_skip(recovering->sm, &place);
+    return entry->type == RAFT_ENTRY_CONFIG ? membership_decode(frame.body, &recovering->membership)
+                                            : RK_OK;
 }
 
 static enum rk_status read_log(struct recovering *recovering)
@@ -67,30 +99,30 @@ static enum rk_status read_log(struct recovering *recovering)
 static enum rk_status read_snapshot(struct recovering *recovering)
 {
     const struct log_store *store = recovering->store;
-    struct snap_store *snaps = NULL;
-    struct snap_ref ref;
-    char text[PATH_SIZE];
+    enum rk_status status =
+        snap_store_file_open(data_dir_path(recovering->dir, "snapshots"), &recovering->snaps,
+                             recovering->complaint.text, recovering->complaint.text_size);
 
-    if (store->snapshots_count == 0) {
-        return RK_OK;
+    recovering->sm = sm_new();
+    if (status != RK_OK || (store->snapshots_count == 0 && store->bounds.base.index == 0)) {
+        return status;
     }
-    const struct log_snapshot *newest = &store->snapshots[store->snapshots_count - 1];
-    enum rk_status status = snap_store_file_open(data_dir_path(recovering->dir, "snapshots"),
-                                                 &snaps, text, sizeof(text));
+    const struct log_snapshot *newest =
+        &store->snapshots[store->snapshots_count > 0 ? store->snapshots_count - 1 : 0];
+    struct sm *sm = NULL;
+    status = snap_load(recovering->snaps, newest->id, &sm, &recovering->loaded);
     if (status == RK_OK) {
-        status = snap_store_load(snaps, newest->id, NULL, NULL, &ref);
+        sm_free(recovering->sm);
+        recovering->sm = sm;
+        recovering->membership = recovering->loaded.membership;
     }
-    snap_store_close(snaps);
-    if (status != RK_OK && store->bounds.base.index > 0) {
+    if (recovering->loaded.ref.id.index < store->bounds.base.index) {
         return complaint_refuse(
             &recovering->complaint, RK_CORRUPT,
             "the snapshot at entry %llu: %s; restore a backup into a new cluster "
             "instead",
-            (unsigned long long)newest->id.index, rk_status_text(status));
-    }
-    if (newest->config_index > recovering->config_index) {
-        recovering->config_index = newest->config_index;
-        return membership_decode(newest->config, &recovering->membership);
+            (unsigned long long)newest->id.index,
+            status == RK_OK ? "older than the log" : rk_status_text(status));
     }
     return RK_OK;
 }
@@ -161,7 +193,8 @@ static enum rk_status check(struct recovering *recovering)
             "this node never joined a cluster: its log has no cluster configuration");
     }
     cluster_id_format(recovering->membership.cluster, ret->former_cluster);
-    if (strcmp(ret->former_cluster, recovering->cluster_id) != 0) {
+    if (recovering->cluster_id != NULL &&
+        strcmp(ret->former_cluster, recovering->cluster_id) != 0) {
         return complaint_refuse(
             &recovering->complaint, RK_CONFLICT,
             "the data directory belongs to cluster %s, which does not match --cluster-id",
@@ -183,7 +216,7 @@ static enum rk_status check(struct recovering *recovering)
     return RK_OK;
 }
 
-/* ---- the entry ---- */
+/* ---- the snapshot ---- */
 
 static struct membership alone(const struct recovering *recovering)
 {
@@ -218,55 +251,73 @@ static raft_term next_term(const struct recovering *recovering)
     return greatest + 1;
 }
 
-static void make_frame(const struct recovering *recovering, struct raft_entry_id id,
-                       struct rk_buf *frame)
+/* The clock makes a later recovery from the same data start above an earlier one. */
+static raft_index next_index(const struct recovering *recovering)
 {
-    const struct membership next = alone(recovering);
-    const struct rk_frame_place place = {
-        .term = id.term,
-        .index = id.index,
-        .time_ms = recovering->time_ms,
-        .chain_previous = recovering->store->bounds.last_chain,
-    };
-    const size_t begin = rk_frame_begin(frame, RAFT_ENTRY_CONFIG);
+    const raft_index last =
+        rk_max_u64(sm_view(recovering->sm).last_applied, recovering->ret->lost_index);
 
-    membership_encode(&next, frame);
-    rk_frame_end(frame, begin);
-    RK_ASSERT(rk_buf_status(frame) == RK_OK);
-    (void)rk_frame_seal(frame->data, (uint32_t)frame->size, &place);
+    return rk_max_u64(last, recovering->known_index) + INDEX_GAP +
+           rk_max_u64(rk_wall_ms(), EPOCH_MS) - EPOCH_MS;
 }
 
-static enum rk_status write_entry(struct recovering *recovering)
+static enum rk_status snapshot_write(struct recovering *recovering, struct snap_info *ret)
 {
-    struct log_store *store = recovering->store;
     const struct raft_entry_id id = {.term = next_term(recovering),
-                                     .index = store->bounds.last.index + 1};
-    struct rk_buf frame;
+                                     .index = next_index(recovering)};
+    struct snap_work work = {.store = recovering->snaps};
+    struct snap_job *job = snap_job_new(SNAP_TAKE);
 
-    rk_buf_init(&frame, RK_FRAME_SIZE_MAX);
-    make_frame(recovering, id, &frame);
-    const struct raft_entry entry = {
-        .id = id, .type = RAFT_ENTRY_CONFIG, .frame = rk_buf_bytes(&frame)};
-    const struct raft_write write = {.has_hard_state = true,
-                                     .hard_state = {.term = id.term},
-                                     .entries = &entry,
-                                     .entries_count = 1};
-    const struct raft_write *const writes[] = {&write};
-    const enum rk_status status = log_store_write(store, writes, 1);
-    rk_buf_done(&frame);
-    recovering->ret->entry = id;
+    sm_restart_at(recovering->sm, &(struct sm_place){.term = id.term, .index = id.index});
+    job->root = sm_publish(recovering->sm);
+    job->info = (struct snap_info){.ref.id = id,
+                                   .chain = rk_random_u64(),
+                                   .config_index = id.index,
+                                   .membership = alone(recovering)};
+    for (bool is_done = snap_work_run(&work, job); !is_done;) {
+        is_done = snap_work_slice(&work) != NULL;
+    }
+    const enum rk_status status = job->status;
+    *ret = job->info;
+    snap_job_free(job);
     return status;
+}
+
+/* Recording the snapshot commits the recovery: after a crash, the node itself would drop the log. */
+static enum rk_status log_replace(struct log_store *store, const struct snap_info *info)
+{
+    struct raft_snapshot snapshot = {.id = info->ref.id, .config_index = info->config_index};
+    struct raft_write write = {.has_hard_state = true, .hard_state = {.term = info->ref.id.term}};
+    const struct raft_write *const writes[] = {&write};
+    struct rk_buf config;
+
+    rk_buf_init(&config, LOG_SNAPSHOT_CONFIG_SIZE_MAX);
+    membership_encode(&info->membership, &config);
+    membership_to_raft(&info->membership, &snapshot.config);
+    const struct log_snapshot record = {info->ref.id,          info->chain,    info->config_index,
+                                        rk_buf_bytes(&config), info->ref.size, info->ref.digest};
+    enum rk_status status = log_store_write(store, writes, 1);
+    if (status == RK_OK && store->snapshots_count == LOG_SNAPSHOTS_MAX) {
+        status = log_store_remove_snapshot(store, store->snapshots[0].id.index);
+    }
+    status = status == RK_OK ? log_store_add_snapshot(store, &record) : status;
+    rk_buf_done(&config);
+    write = (struct raft_write){.snapshot = &snapshot};
+    return status == RK_OK ? log_store_write(store, writes, 1) : status;
 }
 
 static enum rk_status change(struct recovering *recovering)
 {
-    const struct log_store *store = recovering->store;
+    struct log_store *store = recovering->store;
+    struct snap_info info;
 
-    enum rk_status status = write_entry(recovering);
+    enum rk_status status = snapshot_write(recovering, &info);
+    status = status == RK_OK ? log_replace(store, &info) : status;
     if (status != RK_OK) {
-        return complaint_refuse(&recovering->complaint, status, "raft.db: %s",
+        return complaint_refuse(&recovering->complaint, status, "cannot store the new snapshot: %s",
                                 rk_status_text(status));
     }
+    recovering->ret->entry = info.ref.id;
     status = high_water_vote(recovering->water, &store->hard_state);
     if (status == RK_OK) {
         status =
@@ -283,8 +334,8 @@ static enum rk_status change(struct recovering *recovering)
     return RK_OK;
 }
 
-enum rk_status recover(const char *data_dir, const char *cluster_id, struct recovered *ret,
-                       char *message, size_t message_size)
+enum rk_status recover(const char *data_dir, const char *cluster_id, raft_index known_index,
+                       struct recovered *ret, char *message, size_t message_size)
 {
     struct recovering *recovering = rk_heap_zalloc(1, sizeof(*recovering));
 
@@ -293,12 +344,13 @@ enum rk_status recover(const char *data_dir, const char *cluster_id, struct reco
         (struct complaint){.path = data_dir, .text = message, .text_size = message_size};
     recovering->cluster_id = cluster_id;
     recovering->ret = ret;
+    recovering->known_index = known_index;
     enum rk_status status = open_all(recovering, data_dir);
     if (status == RK_OK) {
-        status = read_log(recovering);
+        status = read_snapshot(recovering);
     }
     if (status == RK_OK) {
-        status = read_snapshot(recovering);
+        status = read_log(recovering);
     }
     if (status == RK_OK) {
         status = check(recovering);
@@ -309,6 +361,8 @@ enum rk_status recover(const char *data_dir, const char *cluster_id, struct reco
     if (status == RK_OK) {
         status = change(recovering);
     }
+    sm_free(recovering->sm);
+    snap_store_close(recovering->snaps);
     high_water_close(recovering->water);
     log_store_close(recovering->store);
     data_dir_close(recovering->dir);

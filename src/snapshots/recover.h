@@ -1,13 +1,14 @@
 /* recover.h -- turns one node into a new single-node cluster after a permanent loss of quorum.
  *
- * Recovery appends a configuration entry with only this node and a new cluster ID, in a term above every
- * term that the node knows. At its next start, the node elects itself and commits its whole log, including
- * entries that never reached a majority. Entries that it never received are lost. The node and its former
+ * Recovery applies the whole log, including entries that never reached a majority, and replaces it with a snapshot
+ * that has only this node and a new cluster ID. Its term is above every term that the node knows, and its index is
+ * far above the log's, so that fencing tokens keep rising.
+ * Entries that it never received are lost. The node and its former
  * peers reject each other, because their cluster IDs differ.
  *
  * The node must be stopped: recovery locks the data directory. Thread: the main one. */
-#ifndef RK_BACKUP_RECOVER_H
-#define RK_BACKUP_RECOVER_H
+#ifndef RK_SNAPSHOTS_RECOVER_H
+#define RK_SNAPSHOTS_RECOVER_H
 
 #include <stddef.h>
 
@@ -25,15 +26,18 @@ struct recovered {
     char cluster[CLUSTER_ID_TEXT_SIZE];
     uint32_t members_lost;      /* other members of the old configuration */
     struct raft_entry_id last;  /* last log entry before the recovery */
-    struct raft_entry_id entry; /* the appended configuration entry */
+    struct raft_entry_id entry; /* the position of the snapshot */
     raft_index lost_index;      /* former last index, if the log has lost entries; else 0 */
 };
 
-/* `cluster_id` must match the directory's, to guard against recovering the wrong one. Errors: RK_BUSY (a
+/* `cluster_id` must be NULL or match the directory's, to guard against recovering the wrong one. The new index is also
+ * far above `known_index`.
+ * Errors: RK_BUSY (a
  * node is using it), RK_CONFLICT (wrong cluster, or the node is not a member), RK_CORRUPT (log or newest
- * snapshot), RK_INVALID, RK_IO, RK_FULL. `message` gives the reason. Nothing changes until the entry is
+ * snapshot), RK_INVALID, RK_IO, RK_FULL. `message` gives the reason. Nothing changes until the snapshot is
  * durable; the message of a later error says that it was written. */
 RK_MUST_USE enum rk_status recover(const char *data_dir, const char *cluster_id,
-                                   struct recovered *ret, char *message, size_t message_size);
+                                   raft_index known_index, struct recovered *ret, char *message,
+                                   size_t message_size);
 
 #endif
