@@ -9,6 +9,7 @@
 #include "node/propose/clock_guard.h"
 #include "node/propose/disk_room.h"
 #include "statemachine/feature.h"
+#include "statemachine/image/restore.h"
 
 enum { SHARED_BLOCK_SIZE = 32 << 10, SHARED_FRAME_SIZE_MAX = 2 << 10 };
 
@@ -17,6 +18,7 @@ void proposals_open(struct proposals *proposals, struct consensus *consensus)
     proposals->consensus = consensus;
     proposals->context = consensus->context;
     proposals->peers = consensus->transport->peers;
+    lost_locks_open(&proposals->lost_locks);
     outcomes_open(&proposals->outcomes, consensus->context);
 }
 
@@ -24,6 +26,7 @@ void proposals_close(struct proposals *proposals)
 {
     RK_ASSERT(proposals->count == 0);
     block_unref(proposals->shared_block);
+    lost_locks_close(&proposals->lost_locks);
     outcomes_close(&proposals->outcomes);
 }
 
@@ -242,6 +245,34 @@ static bool is_backlog_full(const struct proposals *proposals, const struct rk_b
            (count >= limit * TTL_UPDATES_FACTOR || !command_frame_is_renewal(frame));
 }
 
+/* Returns true and sets *ret if the command must not acquire its locks now. While the unapplied entries may end a
+ * restore, the lost locks are not known yet. */
+static bool withhold_locks(struct proposals *proposals, struct rk_buf *frame, struct origin origin,
+                           enum rk_status *ret)
+{
+    const struct node_context *context = proposals->context;
+    const uint64_t now_ms = cluster_time_ms(&proposals->consensus->log->time, context->now_ms);
+    const bool is_known = context_has_applied_earlier_terms(context) &&
+                          (!sm_is_restoring(context->sm) ||
+                           restore_gate_is_closed(&proposals->restore_gate, context));
+    struct sm_result result;
+
+    if (is_known && now_ms >= proposals->lost_locks.until_ms) {
+        return false;
+    }
+    sm_result_init(&result);
+    const bool is_refused = lost_locks_refuse(is_known ? &proposals->lost_locks : NULL, context->sm,
+                                              now_ms, rk_frame_body(rk_buf_bytes(frame)), &result);
+    if (is_refused && is_known) {
+        result.index = context->last_applied;
+        rk_buf_done(frame);
+        origin_done(context, origin, RK_OK, &result);
+    }
+    sm_result_done(&result);
+    *ret = is_known ? RK_OK : RK_NOT_LEADER;
+    return is_refused;
+}
+
 enum rk_status proposals_add(struct proposals *proposals, struct rk_buf *frame,
                              struct origin origin)
 {
@@ -251,7 +282,7 @@ enum rk_status proposals_add(struct proposals *proposals, struct rk_buf *frame,
         quota_admit(&proposals->quota, context, proposals->growth + proposals->outcomes.growth,
                     rk_frame_body(rk_buf_bytes(frame)), &charge);
 
-    if (status != RK_OK) {
+    if (status != RK_OK || withhold_locks(proposals, frame, origin, &status)) {
         return status;
     }
     if (context->awaits_history) {

@@ -9,6 +9,7 @@
 #include "node/log/block.h"
 #include "node/peer/peers.h"
 #include "node/propose/feature_level.h"
+#include "node/propose/lost_locks.h"
 #include "node/propose/outcomes.h"
 #include "node/propose/pending.h"
 #include "node/propose/quota.h"
@@ -34,6 +35,7 @@ struct proposals {
     struct node_feature feature;
     struct node_quota quota;
     struct restore_gate restore_gate;
+    struct lost_locks lost_locks;
 };
 
 void proposals_open(struct proposals *proposals, struct consensus *consensus); /* must be zeroed */
@@ -41,6 +43,7 @@ void proposals_close(struct proposals *proposals);
 
 /* Admits the command in `frame` to the next batch and takes over the frame. On error the frame stays
  * the caller's, who passes the status to proposals_reject().
+ * A command that lost_locks.h refuses gets its result at once, which counts as RK_OK.
  * Errors: RK_NOT_LEADER (retry later), RK_BEHIND (a member cannot read the command, or see clock_guard.h),
  * RK_QUOTA, RK_BUSY, RK_FULL, and those of restore_gate_admit(). */
 RK_MUST_USE enum rk_status proposals_add(struct proposals *proposals, struct rk_buf *frame,

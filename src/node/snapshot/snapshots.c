@@ -112,6 +112,7 @@ void snapshots_applied(struct node_snapshots *snaps, const struct rk_frame *fram
         replaced_add(&snaps->replaced, discarded, 0);
     }
     if (restored != NULL) {
+        lost_locks_note(&snaps->restore.writes->proposals->lost_locks, context->sm, restored);
         replace_state(snaps, restored);
         rk_log(RK_LOG_WARN, "restore", "restored", RK_U64("index", context->last_applied), RK_END);
     }

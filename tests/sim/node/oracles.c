@@ -612,7 +612,8 @@ void oracle_returned(struct op *op)
         counts->txns_that_failed += op->state == OP_DONE && op->kind == OP_TXN && !op->accepted;
         counts->cas_that_failed += op->state == OP_DONE && !op->accepted;
     }
-    if (op->state != OP_DONE || op->kind == OP_STALE || op->is_session_gone) {
+    const bool has_no_entry = op->kind == OP_ACQUIRE && !op->accepted && op->log_index == 0;
+    if (op->state != OP_DONE || op->kind == OP_STALE || op->is_session_gone || has_no_entry) {
         return;
     }
     if (!is_read && op->witness <= op->floor) {

@@ -239,6 +239,9 @@ void oracle_lock_claimed(struct op *op)
         return;
     }
     const raft_index index = op->accepted ? op->witness : op->log_index;
+    if (index == 0 && op->kind == OP_ACQUIRE && !op->accepted && world->has_lost_lock) {
+        return; /* the leader enforces that delay without an entry */
+    }
     if (index == 0 || index > world->committed_last) {
         world_fail("O14", "operation %u was acknowledged at %" PRIu64 " and is not committed",
                    op->number, index);

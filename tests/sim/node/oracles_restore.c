@@ -97,6 +97,8 @@ static void put_sessions_back(struct world *world, raft_index index)
         session->renewed_index = index;
         session->renewed_ms = world->restorer.parts.sessions_ms;
     }
+    world->has_lost_lock |= world->lock_delay_ms > 0 || (world->lock_holder != NULL &&
+                                                         world->lock_holder != backup->lock_holder);
     world->lock_holder = backup->lock_holder;
     world->lock_fence = index;
     world->lock_delay_ms =

@@ -535,6 +535,7 @@ struct world {
     struct session_model *lock_holder;
     raft_index lock_fence;
     uint64_t lock_delay_ms; /* end of the lock delay, in cluster time */
+    bool has_lost_lock;     /* a restore has replaced a holder or a delay */
     uint64_t fence;         /* highest fencing token issued */
     struct ttl_model ttl;
     struct history_model history;
