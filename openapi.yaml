@@ -12620,6 +12620,10 @@ components:
         Omitted:
           type: integer
           description: The number of warnings that did not fit in 4 MiB.
+        Notes:
+          type: array
+          description: Sentences about the removed instances, held locks and tokens, and about undoing the restore.
+          items: {type: string}
 
     AgentSelf:
       type: object

@@ -11,7 +11,7 @@
 #include "statemachine/schemas.h"
 #include "statemachine/versions/versions.h"
 
-enum { TEXT_SIZE_MAX = OMAP_KEY_SIZE_MAX };
+enum { TEXT_SIZE_MAX = OMAP_KEY_SIZE_MAX, LOSSES_LISTED_MAX = 20 };
 
 enum kind {
     SECRET_PREFIX,
@@ -28,6 +28,8 @@ enum kind {
     AUTH_METHOD,
     BINDING_RULE,
     TOKEN,
+    INSTANCE, /* these two protect nothing, but their loss is reported */
+    LOCK,
     KINDS_COUNT
 };
 
@@ -53,6 +55,8 @@ static const struct {
     [AUTH_METHOD] = {"the auth method ", NULL, "was replaced", "was added"},
     [BINDING_RULE] = {"the binding rule ", "was removed", "was replaced", "was added"},
     [TOKEN] = {"the token with accessor ", NULL, "has other permissions", "has become valid"},
+    [INSTANCE] = {"the instance ", NULL, NULL, NULL},
+    [LOCK] = {"the held lock ", NULL, NULL, NULL},
 };
 
 struct protections {
@@ -161,6 +165,29 @@ static void acl_table_add(struct protections *list, enum kind kind, const struct
     }
 }
 
+static void clients_add(struct protections *list, const struct sm_root *root)
+{
+    struct sm_held_lock lock = {.acquire_index = 0};
+    struct rk_bytes service = {.size = 0};
+    struct registry_walk walk;
+    struct registry_item item;
+    char name[TEXT_SIZE_MAX];
+
+    while (sm_lock_next(root, lock.key, &lock)) {
+        add(list, LOCK, lock.key, rk_crc32c(0, lock.session.bytes, RK_UUID_SIZE));
+    }
+    while (registry_service_next(&root->registry, service, &service)) {
+        registry_walk_service(&walk, &root->registry, service);
+        while (registry_walk_next(&walk, &item)) {
+            (void)snprintf(name, sizeof(name), "%.*s on %.*s", (int)item.id.size,
+                           (const char *)item.id.data, (int)item.node.size,
+                           (const char *)item.node.data);
+            add(list, INSTANCE, (struct rk_bytes){(const uint8_t *)name, (uint32_t)strlen(name)},
+                0);
+        }
+    }
+}
+
 struct protections *protections_new(const struct sm_root *root, uint64_t wall_ms)
 {
     struct protections *list = rk_heap_zalloc(1, sizeof(*list));
@@ -172,6 +199,7 @@ struct protections *protections_new(const struct sm_root *root, uint64_t wall_ms
         omap_init(&list->maps[kind], &list->heap);
     }
     settings_add(list, root);
+    clients_add(list, root);
     while (sm_app_next(root, app.definition.name, &app)) {
         app_add(list, root, &app);
     }
@@ -202,6 +230,7 @@ struct reporter {
     void (*report)(void *context, const char *sentence);
     void *context;
     const char *subject;
+    uint64_t listed_max;
 };
 
 /* Reports the entries of `map` that `other` lacks, and those that differ there. Either predicate may be NULL. */
@@ -213,6 +242,7 @@ static void differences_report(const struct reporter *reporter, const struct oma
     char sentence[TEXT_SIZE_MAX];
     struct omap_entry entry;
     struct omap_entry counterpart;
+    uint64_t count = 0;
 
     for (struct omap_place at = omap_first_after(map, start); at.item != NULL;
          at = omap_next(map, at)) {
@@ -223,11 +253,16 @@ static void differences_report(const struct reporter *reporter, const struct oma
             omap_item_read(found, &counterpart);
             predicate = counterpart.flags != entry.flags ? if_different : NULL;
         }
-        if (predicate != NULL) {
+        if (predicate != NULL && count++ < reporter->listed_max) {
             (void)snprintf(sentence, sizeof(sentence), "%s%.*s %s", reporter->subject,
                            (int)entry.key.size, (const char *)entry.key.data, predicate);
             reporter->report(reporter->context, sentence);
         }
+    }
+    if (count > reporter->listed_max) {
+        (void)snprintf(sentence, sizeof(sentence), "and %llu more",
+                       (unsigned long long)(count - reporter->listed_max));
+        reporter->report(reporter->context, sentence);
     }
 }
 
@@ -235,14 +270,25 @@ void protections_compare(const struct protections *before, const struct protecti
                          void (*report)(void *context, const char *sentence), void *context)
 {
     /* A cluster without ACL objects has revoked nothing. */
-    const enum kind end = before->has_acls ? KINDS_COUNT : POLICY;
+    const enum kind end = before->has_acls ? INSTANCE : POLICY;
 
     for (enum kind kind = 0; kind < end; kind++) {
-        const struct reporter reporter = {report, context, wordings[kind].subject};
+        const struct reporter reporter = {report, context, wordings[kind].subject, UINT64_MAX};
         const struct omap_node *former = before->maps[kind].root;
         const struct omap_node *current = after->maps[kind].root;
         differences_report(&reporter, former, current, wordings[kind].removed,
                            wordings[kind].replaced);
         differences_report(&reporter, current, former, wordings[kind].added, NULL);
+    }
+}
+
+void protections_list_losses(const struct protections *before, const struct protections *after,
+                             void (*report)(void *context, const char *sentence), void *context)
+{
+    for (enum kind kind = TOKEN; kind <= LOCK; kind++) {
+        const struct reporter reporter = {report, context, wordings[kind].subject,
+                                          LOSSES_LISTED_MAX};
+        differences_report(&reporter, before->maps[kind].root, after->maps[kind].root,
+                           "was removed", kind == LOCK ? "returned to an earlier holder" : NULL);
     }
 }

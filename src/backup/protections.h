@@ -18,4 +18,8 @@ void protections_free(struct protections *list); /* NULL is allowed */
 void protections_compare(const struct protections *before, const struct protections *after,
                          void (*report)(void *context, const char *sentence), void *context);
 
+/* The same for the first few instances, held locks and tokens that are gone, with a count of the others. */
+void protections_list_losses(const struct protections *before, const struct protections *after,
+                             void (*report)(void *context, const char *sentence), void *context);
+
 #endif

@@ -11,10 +11,11 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/log.h"
 #include "base/min.h"
 #include "storage/files.h"
 
-#define NAME_START "raftkv-%Y%m%dT%H%M%SZ"
+#define NAME_TIME "%Y%m%dT%H%M%SZ"
 
 enum {
     BLOCK_SIZE = 64 << 10,
@@ -22,19 +23,22 @@ enum {
     /* The margin below which `raftkv doctor` reports disk-filling. */
     MARGIN_MAX = 256 << 20,
     MARGIN_DIVISOR = 4,
+    DISPLACED_MAX = 2, /* by one backup, for lack of space */
+    EXTRAS_MAX = 16,   /* backups that restores may add, of each kind */
 };
 
 /* -- names -- */
 
-static const char *path_of(const struct backup_folder *folder, uint64_t made_ms, char ret[PATH_MAX])
+const char *backup_folder_path(const struct backup_folder *folder, uint64_t made_ms, char *ret)
 {
     const time_t made_s = (time_t)(made_ms / 1000);
     struct tm parts = {0};
     char start[64] = "";
 
     (void)gmtime_r(&made_s, &parts);
-    (void)strftime(start, sizeof(start), NAME_START, &parts);
-    if (snprintf(ret, PATH_MAX, "%s/%s-%s-%.8s.rkb", folder->path, start, folder->about.node,
+    (void)strftime(start, sizeof(start), NAME_TIME, &parts);
+    if (snprintf(ret, PATH_MAX, "%s/%s-%s-%s-%.8s.rkb", folder->path,
+                 folder->is_undo ? "before-restore" : "raftkv", start, folder->about.node,
                  folder->about.cluster_id) >= PATH_MAX) {
         ret[0] = '\0';
     }
@@ -47,17 +51,16 @@ static uint64_t time_of(const struct backup_folder *folder, const char *name)
     struct tm parts = {0};
     char path[PATH_MAX];
 
-    if (strptime(name, NAME_START, &parts) == NULL) {
+    if (strptime(name + strcspn(name, "0123456789"), NAME_TIME, &parts) == NULL) {
         return 0;
     }
     const uint64_t made_ms = (uint64_t)timegm(&parts) * 1000;
-    const char *slash = strrchr(path_of(folder, made_ms, path), '/');
+    const char *slash = strrchr(backup_folder_path(folder, made_ms, path), '/');
     return slash != NULL && strcmp(slash + 1, name) == 0 ? made_ms : 0;
 }
 
 struct listing {
     uint32_t count;
-    uint64_t size;
     uint64_t oldest_ms;
     uint64_t newest_ms;       /* that is not from the future */
     uint64_t first_future_ms; /* 0: none */
@@ -80,7 +83,6 @@ static struct listing list(const struct backup_folder *folder, uint64_t except_m
             continue;
         }
         listing.count++;
-        listing.size += (uint64_t)file.st_size;
         listing.oldest_ms = rk_min_u64(listing.oldest_ms, made_ms);
         if (made_ms <= folder->about.made_ms) {
             listing.newest_ms = rk_max_u64(listing.newest_ms, made_ms);
@@ -113,53 +115,48 @@ static uint64_t shortfall(const struct backup_folder *folder, uint64_t size)
     return needed - rk_min_u64(needed, (uint64_t)space.f_bavail * space.f_frsize);
 }
 
-/* Deletes backups until those besides the newest intact one are within both limits: first the damaged ones after it,
- * and then the oldest. Those from the future predate a change of the clock, and would hold their places for ever if
- * they did not count as the oldest. */
-static int prune(const struct backup_folder *folder, uint64_t intact_ms, uint32_t count_max,
-                 uint64_t size_max)
+/* The space that is still `missing` is computed, because a file system may show freed space late. Backups from the
+ * future predate a change of the clock, and would hold their places for ever if they did not count as the oldest. */
+static int prune(const struct backup_folder *folder, uint64_t missing)
 {
+    const uint64_t now_ms = folder->about.made_ms;
+    const uint32_t others_max = folder->is_undo ? 0 : folder->keep_count - 1;
+    const uint64_t life_ms = folder->keep_count * folder->interval_ms;
     char path[PATH_MAX];
 
-    for (struct listing old = list(folder, intact_ms); old.count > count_max || old.size > size_max;
-         old = list(folder, intact_ms)) {
-        const bool takes_future = old.count > count_max && old.first_future_ms != 0;
-        const uint64_t oldest_ms = takes_future ? old.first_future_ms : old.oldest_ms;
-        if (unlink(path_of(folder, old.newest_ms > intact_ms ? old.newest_ms : oldest_ms, path)) !=
-            0) {
+    for (uint32_t displaced_count = 0;;) {
+        const struct listing old = list(folder, now_ms - now_ms % 1000);
+        const bool takes_future = old.count > others_max && old.first_future_ms != 0;
+        const bool is_expired = old.count > others_max + EXTRAS_MAX ||
+                                (old.count > others_max && !folder->is_extra &&
+                                 (takes_future || old.oldest_ms + life_ms <= now_ms));
+        if (!is_expired && (old.count == 0 || missing == 0 || displaced_count++ == DISPLACED_MAX)) {
+            return 0;
+        }
+        struct stat file;
+        (void)backup_folder_path(folder, takes_future ? old.first_future_ms : old.oldest_ms, path);
+        if (lstat(path, &file) != 0 || unlink(path) != 0) {
             return errno;
         }
+        missing -= rk_min_u64(missing, (uint64_t)file.st_size);
+        rk_log(is_expired ? RK_LOG_INFO : RK_LOG_WARN, "backup", "deleted", RK_TEXT("path", path),
+               RK_TEXT("reason", is_expired ? "backup-keep" : "space"), RK_END);
     }
-    return 0;
 }
 
-/* Backups are given up only if that makes enough room and leaves an intact one. */
-static int make_room(const struct backup_folder *folder, uint64_t size)
+/* The room for the next backup. If the data grows by half, that and the snapshot each need half a state more. */
+static uint64_t next_size(const struct backup_folder *folder)
 {
-    const uint64_t missing = shortfall(folder, size);
-    struct backup_about about;
-
-    for (struct backup_folder earlier = *folder; missing > 0;) {
-        const uint64_t kept_ms = backup_folder_newest_ms(&earlier);
-        const uint64_t spare = kept_ms != 0 ? list(folder, kept_ms).size : 0;
-        if (missing > spare) {
-            return ENOSPC;
-        }
-        if (backup_folder_verify(folder, kept_ms, &about)) {
-            return prune(folder, kept_ms, UINT32_MAX, spare - missing);
-        }
-        earlier.about.made_ms = kept_ms - 1;
-    }
-    return 0;
+    return 2 * folder->state_size + BLOCK_SIZE;
 }
 
 int backup_folder_prune(const struct backup_folder *folder)
 {
-    const int error =
-        prune(folder, backup_folder_newest_ms(folder), folder->keep_count - 1, UINT64_MAX);
+    struct backup_folder undos = *folder;
+    const int error = prune(folder, folder->is_extra ? 0 : shortfall(folder, next_size(folder)));
 
-    (void)make_room(folder, 0); /* a lack of space is an error only when a backup is due */
-    return error;
+    undos.is_undo = true;
+    return error != 0 ? error : prune(&undos, 0);
 }
 
 /* -- files -- */
@@ -178,6 +175,7 @@ static enum rk_status source_read(void *context, uint64_t offset, uint8_t *to, s
     if (count < 0 || *source->folder->is_stopping) {
         return RK_IO;
     }
+    ++*source->folder->progress;
     *ret_size = (size_t)count;
     return RK_OK;
 }
@@ -203,7 +201,7 @@ bool backup_folder_verify(const struct backup_folder *folder, uint64_t made_ms,
 {
     char path[PATH_MAX];
 
-    return verify(folder, path_of(folder, made_ms, path), ret);
+    return verify(folder, backup_folder_path(folder, made_ms, path), ret);
 }
 
 static int contents_write(const struct backup_folder *folder, struct backup_writer *writer,
@@ -220,6 +218,7 @@ static int contents_write(const struct backup_folder *folder, struct backup_writ
         if (fwrite(block, 1, size, file) != size) {
             return errno;
         }
+        ++*folder->progress;
         unsynced += size;
         if (size == 0 || unsynced >= SYNC_SIZE) {
             unsynced = 0;
@@ -257,8 +256,8 @@ int backup_folder_store(const struct backup_folder *folder, const struct sm_root
     char draft[PATH_MAX];
     char path[PATH_MAX];
 
-    if (snprintf(draft, sizeof(draft), "%s/.%s.part", folder->path, folder->about.node) >=
-        PATH_MAX) {
+    if (snprintf(draft, sizeof(draft), "%s/.%s-%.8s.part", folder->path, folder->about.node,
+                 folder->about.cluster_id) >= PATH_MAX) {
         return ENAMETOOLONG;
     }
     if (!files_exists(folder->path) &&
@@ -266,10 +265,11 @@ int backup_folder_store(const struct backup_folder *folder, const struct sm_root
         return errno;
     }
     (void)unlink(draft); /* a crash may have left it */
-    int error = make_room(folder, folder->state_size);
-    error = error != 0 ? error : file_write(folder, root, draft);
-    if (error == 0 && (rename(draft, path_of(folder, folder->about.made_ms, path)) != 0 ||
-                       !files_sync_directory_of(path))) {
+    const uint64_t size = folder->state_size + (folder->is_extra ? next_size(folder) : 0);
+    int error = shortfall(folder, size) > 0 ? ENOSPC : file_write(folder, root, draft);
+    if (error == 0 &&
+        (rename(draft, backup_folder_path(folder, folder->about.made_ms, path)) != 0 ||
+         !files_sync_directory_of(path))) {
         error = errno;
     }
     if (error != 0) {

@@ -12,7 +12,12 @@
 struct backup_folder {
     const char *path;
     uint32_t keep_count;
-    struct backup_about about; /* of a backup that would be taken now */
+    uint64_t interval_ms;
+    bool is_undo; /* selects the files before-restore-TIME-NODE-CLUSTER.rkb instead */
+    bool
+        is_extra; /* a restore causes this backup, so it displaces none and leaves room for the next */
+    _Atomic uint64_t *progress; /* rises with each block that is written or verified */
+    struct backup_about about;  /* of a backup that would be taken now */
     uint64_t state_size;
     const _Atomic bool *is_stopping; /* ends the work with ECANCELED */
 };
@@ -20,15 +25,18 @@ struct backup_folder {
 /* Returns the Unix time of the newest backup that is not from the future, or 0. */
 uint64_t backup_folder_newest_ms(const struct backup_folder *folder);
 
+/* Returns `ret`, which has PATH_MAX bytes. */
+const char *backup_folder_path(const struct backup_folder *folder, uint64_t made_ms, char *ret);
+
 /* Whether the backup of that time is intact. */
 bool backup_folder_verify(const struct backup_folder *folder, uint64_t made_ms,
                           struct backup_about *ret);
 
 /* Stores a backup durably. Returns 0 or an errno: ENOSPC if the backup would take space that the node
- * needs, and EBADMSG if it fails verification. The newest intact backup survives any failure. */
+ * needs, and EBADMSG if it fails verification. It deletes no backup. */
 int backup_folder_store(const struct backup_folder *folder, const struct sm_root *root);
 
-/* Deletes the backups beyond keep_count, and old ones whose space the node needs. Call it only if the newest is intact.
+/* Deletes expired backups, and up to two more if the next one would lack room. Call it after a backup was stored.
  * Returns 0 or an errno. */
 int backup_folder_prune(const struct backup_folder *folder);
 

@@ -37,10 +37,13 @@ void gateway_stop_worker(struct gateway *gateway);
 /* Fails the logins that wait for a key set. Must be called before the loops stop. */
 void gateway_stop_logins(struct gateway *gateway);
 
-/* Call once a second. Logs how many rejections the audit rate limit dropped, and resets it. Thread: any. */
+/* Call once a second. Logs how many rejections the audit rate limit dropped, and resets it. Thread: the main one. */
 void gateway_audit_tick(struct gateway *gateway);
 /* Reopens the audit log after a rotation. Thread: any. */
 void gateway_audit_reopen(struct gateway *gateway);
+
+/* For the thread that stores backups. The result is valid as long as the gateway. */
+struct restore_undo *gateway_restore_undo(struct gateway *gateway);
 
 /* The Unix time at which the last complete backup was passed to a connection, or 0. Thread: any. */
 uint64_t gateway_backup_sent_ms(const struct gateway *gateway);

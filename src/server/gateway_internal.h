@@ -138,6 +138,7 @@ struct gateway {
     _Atomic uint64_t refusals_left_out;
     uint64_t refusals_due_ms; /* when refusals_left_out may be logged again; monotonic */
     _Atomic uint64_t refusal_tallies[REFUSAL_TALLIES_COUNT]; /* a hash above a 32-bit count */
+    struct restore_undo undo;
     _Atomic uint64_t warning_due_ms[GATEWAY_WARNING_SLOTS]; /* when each may be logged again */
     uint32_t loops_count;
     struct gateway_loop *loops;

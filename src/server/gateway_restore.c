@@ -1,5 +1,8 @@
 /* gateway_restore.c -- PUT /v1/snapshot: the body goes into a file without a name, beside the data, until
  * it is there whole; then the node works on it. */
+#include <stdio.h>
+#include <string.h>
+
 #include "api/answer.h"
 #include "api/cluster/api_snapshot.h"
 #include "backup/protections.h"
@@ -101,6 +104,11 @@ struct http_sink *gateway_restore_sink(void *context, const struct http_request 
     return &restore->sink;
 }
 
+struct restore_undo *gateway_restore_undo(struct gateway *gateway)
+{
+    return &gateway->undo;
+}
+
 bool gateway_restore_begin(struct call *call, struct http_sink *sink)
 {
     struct restore_sink *restore = (struct restore_sink *)(void *)sink;
@@ -112,6 +120,9 @@ bool gateway_restore_begin(struct call *call, struct http_sink *sink)
     call->request.restore = &state->request;
     call->request.restore->spool = restore->spool;
     call->request.restore->keeps_tokens = call->api.parameters.keep_tokens;
+    if (call->loop->gateway->options->backup_dir[0] != '\0') {
+        call->request.restore->undo = &call->loop->gateway->undo;
+    }
     restore->spool = NULL;
     return !restore->is_refused;
 }
@@ -125,6 +136,7 @@ struct report {
     struct rk_json json; /* zeroed if the response has no body */
     uint64_t count;
     uint64_t omitted_count;
+    struct protections *after; /* NULL if this node has not applied the restore */
 };
 
 static void report_add(void *context, const char *sentence)
@@ -156,9 +168,47 @@ static void report_fill(struct report *report, const struct call *call, const st
         report_add(report,
                    "any ACLs in the backup were dropped, and the cluster has none of its own");
     }
-    struct protections *after = protections_new(root, rk_wall_ms());
-    protections_compare(restore->before, after, report_add, report);
-    protections_free(after);
+    report->after = protections_new(root, rk_wall_ms());
+    protections_compare(restore->before, report->after, report_add, report);
+}
+
+static void note_add(void *context, const char *sentence)
+{
+    struct report *report = context;
+
+    rk_log(RK_LOG_WARN, "restore", "note", RK_TEXT("what", sentence), RK_END);
+    if (report->json.buf != NULL) {
+        rk_json_text(&report->json, sentence);
+    }
+}
+
+static void notes_fill(struct report *report, const struct call *call)
+{
+    const struct options *options = call->loop->gateway->options;
+    const struct client_restore *request = call->request.restore;
+    char sentence[OPTIONS_PATH_SIZE + 512];
+    char cause[128];
+
+    if (report->after != NULL) {
+        protections_list_losses(restore_of(call)->before, report->after, note_add, report);
+    }
+    if (request->backup_index > request->index) {
+        note_add(report, "this cluster's fencing tokens are lower than the backup's; see \"Fencing "
+                         "tokens after a recovery\" in the manual");
+    }
+    if (request->undo_file[0] != '\0') {
+        (void)snprintf(sentence, sizeof(sentence), "to undo this, restore %s/%s from node %s",
+                       options->backup_dir, request->undo_file, options->node_id);
+        note_add(report, sentence);
+    } else if (request->undo != NULL) {
+        (void)snprintf(sentence, sizeof(sentence),
+                       "warning: node %s could not store the replaced state in %s: %s",
+                       options->node_id, options->backup_dir,
+                       request->undo_error != 0
+                           ? strerror_r(request->undo_error, cause, sizeof(cause))
+                           : "the disk does not respond");
+        note_add(report, sentence);
+    }
 }
 
 static void report_write(const struct call *call, struct http_response *response)
@@ -178,6 +228,13 @@ static void report_write(const struct call *call, struct http_response *response
     if (has_body) {
         rk_json_array_end(&report.json);
         rk_json_member_u64(&report.json, "Omitted", report.omitted_count);
+        rk_json_name(&report.json, "Notes");
+        rk_json_array_begin(&report.json);
+    }
+    notes_fill(&report, call);
+    protections_free(report.after);
+    if (has_body) {
+        rk_json_array_end(&report.json);
         rk_json_object_end(&report.json);
     }
 }

@@ -316,7 +316,8 @@ static enum rk_status start_all(struct lifecycle *life)
     }
     if (status == RK_OK) {
         life->backups = scheduled_backups_start(life->options, life->node, life->board,
-                                                slots_of_loops(life->options) + SLOT_BACKUPS);
+                                                slots_of_loops(life->options) + SLOT_BACKUPS,
+                                                gateway_restore_undo(life->gateway));
     }
     return status;
 }

@@ -1,5 +1,7 @@
 #include "server/scheduled_backups.h"
 
+#include <limits.h>
+#include <stdio.h>
 #include <string.h>
 #include <time.h>
 
@@ -24,7 +26,11 @@ struct scheduled_backups {
     pthread_t thread;
     _Atomic bool is_stopping;
     struct node_view view;
-    struct backup_about newest; /* the latest one that was verified; zero: none */
+    struct backup_about newest;  /* the latest one that was verified; zero: none */
+    struct backup_folder stored; /* as of the latest backup that this process took */
+    bool is_prune_due;
+    struct restore_undo *undo;
+    uint64_t undo_made_ms;
 };
 
 static struct backup_folder folder_of(const struct scheduled_backups *backups)
@@ -32,6 +38,8 @@ static struct backup_folder folder_of(const struct scheduled_backups *backups)
     struct backup_folder folder = {
         .path = backups->options->backup_dir,
         .keep_count = backups->options->backup_keep,
+        .interval_ms = backups->options->backup_interval_ms,
+        .progress = &backups->undo->progress,
         .about = {.made_ms = rk_wall_ms(),
                   .key = keyring_wanted(),
                   .is_wrapped = backups->options->backup_format == OPTIONS_BACKUP_CONSUL},
@@ -55,14 +63,13 @@ static void newest_find(struct scheduled_backups *backups, const struct backup_f
     }
 }
 
-/* After a restore, the newest backup has other data. After a rotation, its key may soon be deleted. */
-static bool is_due(const struct scheduled_backups *backups, const struct backup_about *now,
-                   const struct sm_root *root)
+/* After a rotation, the key of the newest backup may soon be deleted. */
+static bool is_due(const struct scheduled_backups *backups, const struct backup_about *now)
 {
     const struct backup_about *newest = &backups->newest;
 
     return now->made_ms >= newest->made_ms + backups->options->backup_interval_ms ||
-           root->restored_index > newest->id.index || !key_id_equal(now->key, newest->key);
+           !key_id_equal(now->key, newest->key);
 }
 
 static int take(struct scheduled_backups *backups, const struct backup_folder *folder,
@@ -72,6 +79,8 @@ static int take(struct scheduled_backups *backups, const struct backup_folder *f
 
     if (error == 0) {
         backups->newest = folder->about;
+        backups->stored = *folder;
+        backups->is_prune_due = true;
         rk_log(RK_LOG_INFO, "backup", "stored", RK_TEXT("directory", folder->path),
                RK_U64("index", root->last_applied), RK_END);
     }
@@ -102,13 +111,43 @@ static uint64_t check(struct scheduled_backups *backups)
     newest_find(backups, &folder);
     const struct sm_root *root = root_acquire(backups->board, backups->slot);
     folder.about.id = (struct raft_entry_id){.term = root->last_term, .index = root->last_applied};
-    const int error = is_due(backups, &folder.about, root) ? take(backups, &folder, root) : 0;
+    folder.is_extra = !is_due(backups, &folder.about);
+    const bool takes = !folder.is_extra || root->restored_index > backups->newest.id.index;
+    const int error = takes ? take(backups, &folder, root) : 0;
     root_release(backups->board, backups->slot);
-    const int prune_error = backups->newest.made_ms != 0 ? backup_folder_prune(&folder) : 0;
+    const int prune_error =
+        error == 0 && backups->is_prune_due ? backup_folder_prune(&backups->stored) : 0;
+    backups->is_prune_due = prune_error != 0;
     report(backups, &folder, error != 0 ? error : prune_error);
     backups->upkeep->backup_stored_ms = backups->newest.made_ms;
     return CHECK_INTERVAL_MS +
            (backups->upkeep->backup_error != 0 ? RETRY_FACTOR * (rk_monotonic_ms() - began_ms) : 0);
+}
+
+/* Stores the current state if a restore waits for that. Two files of the same second would have the same name. */
+static void undo_store(struct scheduled_backups *backups)
+{
+    struct restore_undo *undo = backups->undo;
+    const uint64_t id = undo->wanted;
+    char path[PATH_MAX];
+
+    if (id == 0 || id == undo->done || rk_wall_ms() / 1000 == backups->undo_made_ms / 1000) {
+        return;
+    }
+    node_view_copy(backups->node, &backups->view);
+    struct backup_folder folder = folder_of(backups);
+    folder.is_undo = folder.is_extra = true;
+    backups->undo_made_ms = folder.about.made_ms;
+    const struct sm_root *root = root_acquire(backups->board, backups->slot);
+    folder.about.id = (struct raft_entry_id){.term = root->last_term, .index = root->last_applied};
+    undo->error = backup_folder_store(&folder, root);
+    root_release(backups->board, backups->slot);
+    if (undo->error == 0) {
+        (void)backup_folder_path(&folder, folder.about.made_ms, path);
+        (void)snprintf(undo->file, sizeof(undo->file), "%s", strrchr(path, '/') + 1);
+        (void)backup_folder_prune(&folder); /* the next backup reports a failure */
+    }
+    undo->done = id;
 }
 
 static void *run(void *context)
@@ -118,6 +157,7 @@ static void *run(void *context)
 
     while (!backups->is_stopping) {
         backups->upkeep->backup_turned_ms = rk_monotonic_ms();
+        undo_store(backups);
         if (rk_monotonic_ms() >= due_ms) {
             const uint64_t pause_ms = check(backups);
             due_ms = rk_monotonic_ms() + pause_ms;
@@ -128,7 +168,8 @@ static void *run(void *context)
 }
 
 struct scheduled_backups *scheduled_backups_start(const struct options *options, struct node *node,
-                                                  struct root_board *board, uint32_t slot)
+                                                  struct root_board *board, uint32_t slot,
+                                                  struct restore_undo *undo)
 {
     if (options->backup_dir[0] == '\0') {
         return NULL;
@@ -139,6 +180,7 @@ struct scheduled_backups *scheduled_backups_start(const struct options *options,
     backups->upkeep = &node_meters(node)->upkeep;
     backups->board = board;
     backups->slot = slot;
+    backups->undo = undo;
     rk_thread_need(&backups->thread, "rk-backups", run, backups);
     return backups;
 }

@@ -6,6 +6,7 @@
 #ifndef RK_SERVER_SCHEDULED_BACKUPS_H
 #define RK_SERVER_SCHEDULED_BACKUPS_H
 
+#include "node/common/restore_undo.h"
 #include "node/common/root.h"
 #include "node/node.h"
 #include "options/options.h"
@@ -14,7 +15,8 @@ struct scheduled_backups;
 
 /* Returns NULL without backup-dir. All arguments are borrowed, and nothing else may use `slot` of the board. */
 struct scheduled_backups *scheduled_backups_start(const struct options *options, struct node *node,
-                                                  struct root_board *board, uint32_t slot);
+                                                  struct root_board *board, uint32_t slot,
+                                                  struct restore_undo *undo);
 /* Abandons a backup in progress, and frees `backups`. NULL is allowed. */
 void scheduled_backups_stop(struct scheduled_backups *backups);
 

@@ -233,6 +233,10 @@ static void text_print(const struct preview *preview, FILE *file)
         fprintf(file, "\nThe changes are UNKNOWN: %s.\nAny of the cluster's data may be lost.\n",
                 preview->why);
     }
+    fputs("\nA restore also removes the instances, held locks and tokens that are newer than the "
+          "backup.\n"
+          "To get back only some keys, see \"Recovering a prefix\" in the manual.\n",
+          file);
     fprintf(file, "\n%s\n", fates[preview->fate].text);
 }
 

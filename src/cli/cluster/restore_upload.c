@@ -135,6 +135,7 @@ static void warnings_print(const struct upload *upload)
     FILE *err = upload->cli->err;
     json_t *report = reply_parse(&upload->response);
     const json_t *warnings = json_object_get(report, "Warnings");
+    const json_t *notes = json_object_get(report, "Notes");
     const uint64_t omitted_count = reply_take_number(report, "Omitted");
 
     if (warnings == NULL) {
@@ -154,6 +155,15 @@ static void warnings_print(const struct upload *upload)
         fputs(PREFIX
               "if the backup contains ACL tokens, they replace the current ones: tokens created "
               "after the backup are gone, and tokens deleted after it are valid again\n",
+              err);
+    }
+    for (size_t i = 0; i < json_array_size(notes); i++) {
+        fputs(PREFIX, err);
+        output_escaped(err, output_text(json_string_value(json_array_get(notes, i))));
+        fputc('\n', err);
+    }
+    if (json_array_size(notes) > 0) {
+        fputs(PREFIX "to get back only some keys, see \"Recovering a prefix\" in the manual\n",
               err);
     }
     json_decref(report);

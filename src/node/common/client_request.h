@@ -13,6 +13,7 @@
 #include "base/deadlines.h"
 #include "base/meter.h"
 #include "base/status.h"
+#include "node/common/restore_undo.h"
 #include "statemachine/result.h"
 #include "statemachine/watch/watch.h"
 
@@ -37,6 +38,10 @@ struct client_admin {
 
 /* CLIENT_RESTORE: the backup to restore, and the result. */
 struct client_restore {
+    struct restore_undo *undo;              /* borrowed; NULL without backup-dir */
+    char undo_file[RESTORE_UNDO_NAME_SIZE]; /* the name of the stored state, or empty */
+    int undo_error; /* an errno if it was not stored; 0 if the disk did not respond */
+    raft_index backup_index;
     struct spool *spool; /* the node takes ownership and sets this to NULL */
     char why[160];       /* why the backup was rejected; if empty, see the status */
     raft_index index;    /* log index of the restore */

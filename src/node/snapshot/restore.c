@@ -1,6 +1,7 @@
 #include "node/snapshot/restore.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "base/heap.h"
 #include "node/common/command_frame.h"
@@ -8,6 +9,8 @@
 #include "node/propose/proposals.h"
 #include "node/propose/quota.h"
 #include "node/propose/restore_gate.h"
+
+enum { UNDO_STALL_MS = 10000, UNDO_POLL_MS = 20 };
 
 /* One write of a restore. */
 struct restore_part {
@@ -129,7 +132,6 @@ static void send_begin(struct node_restore *restore)
     struct sm_command command = {.type =
                                      begin_type(summary, progress->request->restore->keeps_tokens)};
 
-    progress->id = rk_prng_next(restore->env->consensus->prng) | 1;
     progress->records_count = summary->restored_count;
     command.restore = (struct sm_command_restore){.id = progress->id,
                                                   .number = summary->restored_count,
@@ -139,6 +141,30 @@ static void send_begin(struct node_restore *restore)
            RK_U64("keys", summary->keys_count), RK_TEXT("from_node", summary->about.node),
            RK_U64("of_index", summary->about.id.index), RK_END);
     send_part(restore, &command);
+}
+
+/* A backup directory that fails or hangs does not prevent the restore. */
+static void undo_await(struct node_restore *restore)
+{
+    struct restore_progress *progress = &restore->progress;
+    struct client_restore *request = progress->request->restore;
+    struct restore_undo *undo = request->undo;
+    const uint64_t now_ms = restore->env->context->now_ms;
+
+    if (progress->undo_until_ms == 0 || progress->undo_progress != undo->progress) {
+        progress->undo_progress = undo->progress;
+        progress->undo_until_ms = now_ms + UNDO_STALL_MS;
+        undo->wanted = progress->id;
+    }
+    if (undo->done == progress->id) {
+        request->undo_error = undo->error;
+        memcpy(request->undo_file, undo->file, undo->error == 0 ? sizeof(undo->file) : 0);
+    } else if (now_ms < progress->undo_until_ms) {
+        return;
+    }
+    undo->wanted = 0;
+    progress->undo_until_ms = 0;
+    send_begin(restore);
 }
 
 void restore_checked(struct node_restore *restore, const struct snap_job *job)
@@ -152,8 +178,12 @@ void restore_checked(struct node_restore *restore, const struct snap_job *job)
     }
     source->why = quota_restore_refusal(&restore->writes->proposals->quota, restore->env->context,
                                         source->summary.state_size);
+    restore->progress.id = rk_prng_next(restore->env->consensus->prng) | 1;
+    restore->progress.request->restore->backup_index = source->summary.about.id.index;
     if (source->why != NULL) {
         finish(restore, RK_TOO_LARGE);
+    } else if (restore->progress.request->restore->undo != NULL) {
+        undo_await(restore);
     } else {
         send_begin(restore);
     }
@@ -186,7 +216,9 @@ static void continue_restore(struct node_restore *restore)
 {
     struct restore_progress *progress = &restore->progress;
 
-    if (progress->status == RK_UNKNOWN && !progress->is_ending) {
+    if (progress->undo_until_ms != 0) {
+        undo_await(restore);
+    } else if (progress->status == RK_UNKNOWN && !progress->is_ending) {
         finish(restore, RK_CONFLICT); /* without the final write, nothing has changed */
     } else if (progress->status != RK_OK || progress->is_ending) {
         finish(restore, progress->status);
@@ -234,7 +266,8 @@ uint64_t restore_deadline_ms(const struct node_restore *restore)
     const struct proposals *proposals = restore->writes->proposals;
 
     return can_continue(&restore->progress)
-               ? proposals->context->now_ms
+               ? proposals->context->now_ms +
+                     (restore->progress.undo_until_ms != 0 ? UNDO_POLL_MS : 0)
                : restore_gate_deadline_ms(&proposals->restore_gate, proposals->context);
 }
 

@@ -18,6 +18,8 @@ struct restore_progress {
     struct restore_source *source;
     bool is_job_running; /* a job of the snapshot thread is using `source` */
     uint64_t id;
+    uint64_t undo_until_ms; /* when the wait for restore_undo.h ends; 0: it does not wait */
+    uint64_t undo_progress;
     uint64_t records_count;
     uint64_t sent_count;
     uint32_t parts_pending; /* submitted writes that have not completed */

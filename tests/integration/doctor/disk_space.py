@@ -32,31 +32,26 @@ with Patient(1, ["--data-dir", str(Path("disk/data").resolve())]) as cluster:
     first = wait_for("a backup", lambda: min(folder.glob("*.rkb"), default=None))
     wait_for("it to make room", lambda: not first.exists())
     check(shutil.disk_usage("disk").free > 8 << 20, "the backups have taken the margin")
+    wait_for("the log", lambda: f"event=deleted path={first} reason=space" in node.log())
 
-    # Old backups yield to other files, although no new one is due.
-    cluster.restart(node, "--backup-dir", str(folder))
-    leave_free(8 << 20)
-    wait_for("the margin", lambda: shutil.disk_usage("disk").free > 17 << 19)
-
-    # Deleting the older of two would not make enough room.
+    # Without room for a new backup, none is deleted, even if that would make room.
     node.stop()
-    for path in sorted(folder.iterdir())[:-2]:
-        path.unlink()
+    tiny = [first.with_name(f"raftkv-{year}{first.name[len('raftkv-YYYY'):]}") for year in range(2000, 2005)]
+    for path in tiny:
+        path.touch()
     kept = sorted(folder.iterdir())
-    leave_free(4 << 20)
+    leave_free(9 << 20)
     cluster.restart(node, "--backup-dir", str(folder), "--backup-interval", "1s")
     cluster.finds("backup-failed", "warning", "n1", "No space")
     same(sorted(folder.iterdir()), kept)
     cluster.must("kv put still writable")
 
-    # If the newer of the two is damaged, it goes first.
+    # Each new backup displaces at most two, although these free nothing.
+    os.truncate("disk/filler", os.path.getsize("disk/filler") - (2 << 20))
+    wait_for("two deletions", lambda: not tiny[1].exists())
     node.stop()
-    kept[1].write_bytes(bytes(3 << 20))
-    os.remove("disk/filler")
-    leave_free(9 << 20)
+    same([part.count("event=deleted") for part in node.log().split("event=stored")[:2]], [0, 2])
     cluster.restart(node, "--backup-dir", str(folder))
-    wait_for("a new backup", lambda: max(folder.glob("*.rkb")) > kept[1])
-    same([path.exists() for path in kept], [True, False])
 
     # The free space is above the soft limit, but a snapshot would not fit beside that.
     leave_free(5 << 19)

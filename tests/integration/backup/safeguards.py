@@ -1,0 +1,191 @@
+"""The cases of recovery_makes_nothing_worse.sh."""
+import contextlib
+import json
+import os
+import re
+import subprocess
+from pathlib import Path
+
+from harness.cases import cases_in, check, run_cases, same
+from harness.cluster import Cluster, Node
+from harness.waiting import wait_for
+
+
+def run(line: str) -> str:
+    done = subprocess.run(["raftkv", *line.split()], input="", capture_output=True, text=True, timeout=120)
+    assert done.returncode == 0, done
+    return done.stdout + done.stderr
+
+
+def put(node: Node, path: str, body: str | bytes = "") -> bytes:
+    response = node.request("PUT", f"/v1/{path}", body)
+    assert response.status == 200, response.body
+    return bytes(response.body).strip()
+
+
+def session(node: Node, delay: str = "60s") -> str:
+    return str(json.loads(put(node, "session/create", json.dumps({"LockDelay": delay, "Checks": []})))["ID"])
+
+
+def acquires(node: Node, key: str, holder: str) -> bool:
+    return put(node, f"kv/{key}?acquire={holder}") == b"true"
+
+
+def restart(node: Node, *flags: str) -> None:
+    node.stop()
+    node.flags += flags
+    node.start()
+    wait_for("the node", node.is_ready)
+
+
+def test_restores_name_their_losses_keep_the_backups_and_can_be_undone() -> None:
+    with Cluster("raftkvd", 1, ["--backup-dir", "undone", "--backup-keep", "1", "--acl", "off"]) as cluster:
+        node, = cluster.nodes
+        first, = wait_for("a backup", lambda: list(Path("undone").glob("*.rkb")))
+        foreign = Path("undone/.n1.part")  # another cluster is writing it
+        foreign.touch()
+        undos = {}
+        for name in "one", "two":
+            put(node, "kv/work", name)
+            check(acquires(node, name, session(node)), "no lock")
+            for number in range(23):
+                put(node, "agent/service/register", json.dumps({"Name": f"{name}{number}"}))
+            said = run(f"snapshot restore {first} --addr {node.client}")
+            for part in (f"held lock {name} was removed", f"instance {name}0 on", "and 3 more",
+                         "Recovering a prefix"):
+                check(part in said, said)
+            undos[name], = re.findall(r"restore (\S+) from node n1", said)
+        wait_for("a backup of the restored state", lambda: node.log().count("event=stored") > 1)
+        for name, file in undos.items():
+            run(f"snapshot restore {file} --addr {node.client}")
+            same(node.request("GET", "/v1/kv/work?raw").body.decode(), name)
+        check(first.exists() and foreign.exists(), "a file was deleted")
+        restart(node, "--backup-interval", "1s")
+        wait_for("the files to expire", lambda: len(list(Path("undone").glob("*.rkb"))) == 1)
+
+
+def test_restore_goes_on_if_the_replaced_state_cannot_be_stored() -> None:
+    Path("blocked").touch()
+    with Cluster("raftkvd", 1, ["--backup-dir", "blocked"]) as cluster:
+        node, = cluster.nodes
+        said = put(node, "snapshot/restore", node.request("GET", "/v1/snapshot").body).decode()
+        check("could not store the replaced state in blocked: Not a directory" in said, said)
+
+
+def test_lost_locks_are_delayed_on_every_leader() -> None:
+    with Cluster("raftkvd", 3, ["--election-timeout", "2s"]) as cluster:
+        leader = cluster.wait_for_leader()
+        node = next(it for it in cluster.nodes if it is not leader)
+        early = session(node)
+        check(acquires(node, "kept", early) and acquires(node, "moved", early), "no locks")
+        backup = node.request("GET", "/v1/snapshot").body
+        put(node, f"kv/moved?release={early}")
+        late, ended = session(node), session(node)
+        for key, holder in ("moved", late), ("new", late), ("ended", ended), ("brief", session(node, "1s")):
+            check(acquires(node, key, holder), key)
+        put(node, f"session/destroy/{ended}")
+        for _ in range(2):
+            put(node, "snapshot", backup)
+        for target in node, leader:
+            same([key for key in ("kept", "moved", "new", "ended", "free") if acquires(node, key, early)],
+                 ["kept", "free"])
+            operations = [{"KV": {"Verb": "lock", "Key": key, "Session": early}} for key in ("free", "new")]
+            refusal = node.request("PUT", "/v1/txn", json.dumps(operations),
+                                   headers={"Idempotency-Key": target.name})
+            same(json.loads(refusal.body)["Errors"],
+                 [{"OpIndex": 1, "What": 'failed to lock key "new" due to lock delay'}])
+            run(f"leader transfer {target.name} --addr {node.client}")
+        wait_for("the end of a delay", lambda: acquires(node, "brief", early))
+
+
+def test_recovery_of_a_lagging_member_raises_the_fencing_tokens() -> None:
+    def fence(node: Node) -> int:
+        return int(run(f"lock job --addr {node.client} -- printenv RAFTKV_FENCE").split()[0])
+
+    with Cluster("raftkvd", 3, ["--election-timeout", "2s"]) as cluster:
+        leader = cluster.wait_for_leader()
+        node = next(it for it in cluster.nodes if it is not leader)
+        put(node, "kv/a", "restored")
+        backup = node.request("GET", "/v1/snapshot").body
+        put(node, "kv/a", "replaced")
+        put(node, "snapshot", backup)
+        node.stop()
+        highest = max(fence(leader) for _ in range(5))
+        node.flags += ["--initial-cluster", f"{node.name}={node.peer}"]
+        for _ in range(2):
+            for each in cluster.running():
+                each.kill()
+            identity = json.loads(run(f"inspect --data-dir {node.data_dir}"))["configuration"]["cluster_id"]
+            run(f"recover --data-dir {node.data_dir} --cluster-id {identity}")
+            node.start()
+            wait_for("the node", node.is_ready)
+            same(node.request("GET", "/v1/kv/a?raw").body, b"restored")
+            before, highest = highest, fence(node)
+            check(highest > before, f"{highest} follows {before}")
+
+
+def logs(folder: str) -> str:
+    text = ""
+    for path in Path(folder).iterdir():
+        with contextlib.suppress(FileNotFoundError):
+            text += path.read_text()
+    return text
+
+
+def test_rotation_keeps_foreign_files_and_leaves_no_deleted_file_open() -> None:
+    Path("rotated").mkdir()
+    Path("rotated/audit").write_text("earlier\n")
+    Path("rotated/audit.old").write_text("archived\n")
+
+    def write(key: str) -> None:
+        put(node, f"kv/{key}")
+        wait_for("the record", lambda: f"name={key}\n" in logs("rotated"))
+
+    with Cluster("raftkvd", 1, ["--audit-log", "rotated/audit", "--audit-log-max-size", "1KiB"]) as cluster:
+        node, = cluster.nodes
+        for start in range(3):
+            restart(node)
+            for number in range(20):
+                write(f"{start}-{number}")
+            if start == 0:
+                Path("rotated/audit.old").write_text("overwritten\n")
+        same([path.read_text().split()[0] for path in sorted(Path("rotated").glob("*.kept-*"))],
+             ["archived", "earlier", "overwritten"])
+        files = [os.path.realpath(link) for link in Path(f"/proc/{node.pid}/fd").iterdir() if link.is_file()]
+        same([Path(file).name for file in files if "/rotated/" in file], ["audit"])
+
+
+def test_rotation_of_the_server_log_can_be_turned_off() -> None:
+    log = Path("raftkvd.log")
+    log.touch()
+    os.truncate(log, 17 << 20)
+    node = Node("raftkvd", ".")
+    for flags in ["--log-max-size", "0"], []:
+        with log.open("a") as file, subprocess.Popen([*node.command(), *flags], stderr=file) as process:
+            try:
+                wait_for("the node", node.is_ready)
+            finally:
+                process.terminate()
+        same(Path("raftkvd.log.old").exists(), not flags)
+
+
+def test_refusals_are_counted_and_rotate_no_change_away() -> None:
+    Path("refused").mkdir()
+    with Cluster("raftkvd", 1, ["--audit-log", "refused/audit", "--audit-log-max-size", "8KiB"]) as cluster:
+        node, = cluster.nodes
+        put(node, "kv/precious")
+        for _ in range(60):
+            put(node, "kv/repeated?cas=1")
+        restart(node)
+        recorded = logs("refused").count("name=repeated")
+        check(recorded <= 20, f"{recorded} equal records")
+        same(recorded + sum(map(int, re.findall(r"left_out count=(\d+)", logs("refused")))), 60)
+        for _ in range(3):
+            for number in range(80):
+                put(node, f"kv/varied{number}?cas=1")
+            restart(node)
+        check("name=precious" in Path("refused/audit").read_text(), "the file was rotated")
+        check("name=varied79" in Path(node.log_path).read_text(), "the regular log lacks the other refusals")
+
+
+run_cases(cases_in(globals()))
