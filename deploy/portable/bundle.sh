@@ -27,7 +27,8 @@ if [ -n "$server" ]; then
     program_add "$server" raftkvd
     install "$here/install.sh" "$folder"
     install -D -t "$folder/system" "$here/../raftkv-backup"
-    install -m 644 "$here"/../raftkv*.service "$here"/../raftkv*.timer "$here/../../etc/raftkv.conf" "$folder/system"
+    install -m 644 "$here"/../raftkv*.service "$here"/../raftkv*.timer "$here/../00-dynamic-user.conf" \
+        "$here/../../etc/raftkv.conf" "$folder/system"
 fi
 set --
 for library in $(echo "$needed" | awk '$2 == "=>" { print $3 }' | sort -u); do

@@ -4,6 +4,9 @@
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 target=/usr/local/lib/raftkv
+units=/usr/local/lib/systemd/system
+folders='/var/lib/raftkv /var/lib/raftkv-backups /var/log/raftkv'
+stopped=$target.stopped # lists the units that this script has stopped, so that a repetition starts them too
 
 die() {
     echo "install.sh: $*" >&2
@@ -27,6 +30,50 @@ wait_until_ready() {
     die "installed, but the node is not ready after a minute (${status#*=}); do not upgrade the next one yet"
 }
 
+user_create() {
+    id raftkv >/dev/null 2>&1 || useradd --system --user-group --home-dir /var/lib/raftkv --shell /sbin/nologin raftkv
+}
+
+# Sets $private to the place where a unit with DynamicUser keeps the folder. Fails if the folder is not kept there.
+is_private() { # FOLDER
+    private=${1%/*}/private/${1##*/}
+    [ -d "$private" ] && { [ ! -e "$1" ] || [ "$(readlink -f "$1")" = "$(readlink -f "$private")" ]; }
+}
+
+# Only a rename is safe to interrupt, and it cannot move a mount or leave one.
+folders_are_movable() {
+    for folder in $folders; do
+        if is_private "$folder" && { mountpoint -q "$private" || mountpoint -q "${private%/*}"; }; then
+            echo "install.sh: $private is mounted, so the folders remain links; mount it at $folder instead" >&2
+            return 1
+        fi
+    done
+}
+
+units_stop() {
+    for unit in raftkv-backup.timer raftkvd.service; do
+        case $(systemctl is-active $unit) in
+        active | activating) echo $unit >>"$stopped" ;;
+        esac
+    done
+    for unit in raftkv-backup.timer raftkv-backup.service raftkvd.service; do
+        [ ! -e "$units/$unit" ] || systemctl stop $unit
+    done
+}
+
+# This precedes the new units, because the former ones find their folders in either place.
+folders_move() {
+    for folder in $folders; do
+        is_private "$folder" || continue
+        [ ! -d /run/systemd/system ] || units_stop
+        user_create
+        chown -hR raftkv: "$private"
+        rm -f "$folder"
+        mv -T "$private" "$folder"
+        sync "${folder%/*}"
+    done
+}
+
 [ $# -eq 0 ] || die "takes no arguments"
 [ "$(id -u)" = 0 ] || die "run it as root"
 [ ! -e /usr/bin/raftkvd ] || die "RaftKV is already installed in /usr/bin; upgrade that package instead"
@@ -36,7 +83,7 @@ if has_config /etc/raftkv && [ ! -e "$target" ]; then
 fi
 
 umask 022
-mkdir -p /usr/local/bin /usr/local/etc/raftkv /usr/local/lib/systemd/system /usr/local/libexec/raftkv
+mkdir -p /usr/local/bin /usr/local/etc/raftkv "$units" /usr/local/libexec/raftkv
 # The old programs stay in place until the new ones are complete and have run.
 rm -rf "$target.new" "$target.old"
 cp -R "$here/." "$target.new"
@@ -48,12 +95,27 @@ rm -rf "$target.old"
 
 ln -sf "$target/raftkv" "$target/raftkvd" /usr/local/bin
 cp "$target/system/raftkv-backup" /usr/local/libexec/raftkv
-cp "$target"/system/*.service "$target"/system/*.timer /usr/local/lib/systemd/system
+if folders_are_movable; then
+    folders_move
+    rm -f "$units/raftkvd.service.d/00-dynamic-user.conf" "$units/raftkv-backup.service.d/00-dynamic-user.conf"
+else
+    for unit in raftkvd raftkv-backup; do
+        install -D -m 644 -t "$units/$unit.service.d" "$target/system/00-dynamic-user.conf"
+    done
+fi
+cp "$target"/system/*.service "$target"/system/*.timer "$units"
 has_config /usr/local/etc/raftkv || cp "$target/system/raftkv.conf" /usr/local/etc/raftkv
+# An image that is being built has systemd, but does not run it.
+if [ -d /run/systemd/system ] || [ -e /lib/systemd/systemd ]; then
+    user_create
+fi
 if [ -d /run/systemd/system ]; then
-    id raftkv >/dev/null 2>&1 || useradd --system --user-group --home-dir /var/lib/raftkv --shell /sbin/nologin raftkv
     systemctl daemon-reload
     systemctl try-restart raftkvd.service raftkv-proxy.service
+    if [ -e "$stopped" ]; then
+        while read -r unit; do systemctl start "$unit"; done <"$stopped"
+        rm "$stopped"
+    fi
     case $(systemctl is-active raftkvd.service) in
     active | activating) wait_until_ready ;;
     esac
