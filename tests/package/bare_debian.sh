@@ -1,5 +1,5 @@
 #!/bin/bash
-# bare_debian.sh [--release 12|13] [--http|--check[-all]|--arm64|--tarball FILE] [--folder DIR] -- tests this tree on a
+# bare_debian.sh [--release 12|13] [--http|--check[-all]|--arm64|--tarball FILE|--drill DIR] [--folder DIR] -- tests this tree on a
 # minimal Debian system, which debootstrap installs from the host's mirror. Ends with "N passed, N failed, N skipped".
 #
 # One copy of the system, "builder", runs scripts/simulate_cluster.sh, plain and with TLS, and builds the package.
@@ -12,6 +12,7 @@
 #   --check-all     also runs scripts/check.sh --all
 #   --arm64         instead cross-compiles for arm64 and runs the unit tests under qemu-user
 #   --tarball FILE  builds FILE instead of this tree, and applies the checks of `make distcheck` to that build
+#   --drill DIR     instead runs drill.sh with old.deb, new.deb, old.tar.gz and new.tar.gz (portable) from DIR
 #   --folder DIR    keeps the systems in DIR/CODENAME and reuses them; by default they take about 2.5 GB of memory
 #
 # CONFIGURE_FLAGS are passed to configure. The test is skipped without root, a mirror, debootstrap or
@@ -21,8 +22,8 @@ here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source-path=SCRIPTDIR source=../../scripts/lib.sh
 . "$here/../../scripts/lib.sh"
 
-usage="usage: bare_debian.sh [--release 12|13] [--http|--check[-all]|--arm64|--tarball FILE] [--folder DIR]"
-export CODENAME=bookworm CACHE='' MODE='' TARBALL='' FOLDER='' MIRROR='' CGROUP='' WORK=''
+usage="usage: bare_debian.sh [--release 12|13] [--http|--check[-all]|--arm64|--tarball FILE|--drill DIR] [--folder DIR]"
+export CODENAME=bookworm CACHE='' MODE='' TARBALL='' DRILL='' FOLDER='' MIRROR='' CGROUP='' WORK=''
 while [ $# -gt 0 ]; do
     case $1 in
     --release)
@@ -38,12 +39,14 @@ while [ $# -gt 0 ]; do
         MODE=${1#--}
         ;;
     --tarball) TARBALL=$(realpath -e -- "${2:?--tarball needs a file}") && shift || exit 1 ;;
+    --drill) DRILL=$(realpath -e -- "${2:?--drill needs a directory}") && shift || exit 1 ;;
     --folder) FOLDER=$(realpath -e -- "${2:?--folder needs a directory}") && shift || exit 1 ;;
     *) die "$usage" ;;
     esac
     shift
 done
 [ -z "$MODE" ] || [ -z "$TARBALL" ] || die "$usage"
+[ -z "$DRILL" ] || [ -z "$MODE$TARBALL" ] || die "$usage"
 CACHE=$(cache_directory)/debian/$CODENAME
 
 skip() {

@@ -1,6 +1,6 @@
 #!/bin/bash
 # machines.sh -- the steps of bare_debian.sh, which starts this as the first process of new namespaces and sets
-# WORK, CACHE, FOLDER, TARBALL, MIRROR, CGROUP, CODENAME and MODE.
+# WORK, CACHE, FOLDER, TARBALL, DRILL, MIRROR, CGROUP, CODENAME and MODE.
 # shellcheck disable=SC2317 # step calls them
 set -u
 [ $$ -eq 1 ] || { echo "machines.sh: run bare_debian.sh instead" >&2; exit 1; }
@@ -172,7 +172,7 @@ target_boots_and_ends() {
 cluster_image_is_prepared() {
     local image=$WORK/image
     cp -a target "$image"
-    inside "$image" "${APT[@]}" satisfy "sudo, openssh-server, $(dpkg-deb --field target/srv/old.deb Depends)"
+    inside "$image" "${APT[@]}" satisfy "sudo, ${DRILL:+rsync, }openssh-server, $(dpkg-deb --field target/srv/old.deb Depends)"
     inside "$image" useradd --create-home --shell /bin/bash admin
     inside "$image" runuser -u admin -- ssh-keygen -q -t ed25519 -N '' -f /home/admin/.ssh/id_ed25519
     cp -p "$image"/home/admin/.ssh/{id_ed25519.pub,authorized_keys}
@@ -182,10 +182,15 @@ cluster_image_is_prepared() {
     rm "$image"/{usr/sbin/policy-rc.d,etc/resolv.conf}
 }
 
-# cluster.sh records the results of its own steps.
-cluster_test() {
-    unshare --mount --net --pid --fork --mount-proc "$top/tests/package/cluster.sh" "$WORK/image" ||
-        echo "FAIL cluster.sh" | tee -a "$RESULTS"
+# The script records the results of its own steps.
+cluster_test() { # SCRIPT [ARGUMENT]
+    unshare --mount --net --pid --fork --mount-proc "$top/tests/package/$1" "$WORK/image" "${@:2}" ||
+        echo "FAIL $*" | tee -a "$RESULTS"
+}
+
+releases_are_copied() {
+    [ -n "$CGROUP" ]
+    cp "$DRILL"/{old,new}.{deb,tar.gz} target/srv
 }
 
 finish() {
@@ -201,6 +206,13 @@ needed() {
 }
 
 needed debian_is_bootstrapped
+if [ -n "$DRILL" ]; then
+    needed releases_are_copied
+    needed cluster_image_is_prepared
+    cluster_test drill.sh package
+    cluster_test drill.sh tarball
+    finish
+fi
 needed source_is_copied
 if [ "$MODE" = arm64 ]; then
     needed arm64_tools_are_installed
@@ -221,7 +233,7 @@ if [ -n "$CGROUP" ]; then
     step target_boots_and_ends
     tee -a "$RESULTS" <"$WORK/booted/srv/log"
     needed cluster_image_is_prepared
-    cluster_test
+    cluster_test cluster.sh
 else
     echo "skipped the installation: systemd needs a cgroup2, and none can be made here" | tee -a "$RESULTS"
 fi
