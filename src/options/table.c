@@ -2,11 +2,8 @@
 
 #include <string.h>
 
-#include "base/ascii.h"
 #include "base/limits.h"
-#include "base/text/typed.h"
 
-enum { KEY_SIZE_MAX = 64 };
 enum { SECOND_MS = 1000, MINUTE_MS = 60 * SECOND_MS, DAY_MS = 24 * 60 * MINUTE_MS };
 
 _Static_assert(sizeof(enum rk_log_level) == sizeof(uint32_t), "a choice is stored as 32 bits");
@@ -668,40 +665,4 @@ const struct options_row *options_row_find(const char *key, size_t key_size)
         }
     }
     return NULL;
-}
-
-const char *options_nearest(const char *text, const char *const *others)
-{
-    char key[KEY_SIZE_MAX] = "";
-    const char *found = NULL;
-    uint32_t found_distance = 0;
-    const size_t rows_count = sizeof(rows) / sizeof(rows[0]);
-
-    for (size_t i = 0; text[i] != '\0' && i < sizeof(key) - 1; i++) {
-        const char byte = text[i];
-        key[i] = byte == '_' ? '-' : (char)rk_ascii_lower((uint8_t)byte);
-    }
-    found_distance = (uint32_t)strlen(text) / 4 + 1; /* this far away, it is not a typo */
-    for (size_t i = 0; i < rows_count || *others != NULL; i++) {
-        const char *name = i < rows_count ? rows[i].key : *others++;
-        const uint32_t distance = rk_typed_distance(key, name);
-        if (distance < found_distance) {
-            found = name;
-            found_distance = distance;
-        }
-    }
-    return found;
-}
-
-void options_say_unknown(const char *what, const char *prefix, const char *text,
-                         const char *const *others, char *why, size_t why_size)
-{
-    const char *nearest = options_nearest(text, others);
-
-    if (nearest != NULL) {
-        snprintf(why, why_size, "%s; did you mean %s%s? `raftkvd --help` lists all", what, prefix,
-                 nearest);
-    } else {
-        snprintf(why, why_size, "%s; `raftkvd --help` lists what is allowed", what);
-    }
 }
