@@ -3309,6 +3309,9 @@ paths:
         `Config.Version` is the version of the Consul API that RaftKV implements, because clients such as Nomad
         check it. `Config.RaftKVVersion` is the version of RaftKV. `DebugConfig` contains only the fields in the
         example. A port of -1 means that the listener is disabled.
+
+        Through a `raftkv proxy` that has a name, `Config` and `Member` describe the proxy's machine. For a token that
+        has only the rule `agent "/self"`, `DebugConfig` and `Stats` are empty.
       parameters:
         - $ref: "#/components/parameters/pretty"
         - $ref: "#/components/parameters/dc"
@@ -7631,6 +7634,64 @@ paths:
           $ref: "#/components/responses/AclDisabled"
         "403":
           $ref: "#/components/responses/Denied"
+        "500":
+          $ref: "#/components/responses/AclInvalid"
+
+  /v1/acl/machine:
+    put:
+      tags: [acl]
+      operationId: aclMachine
+      summary: Bind an invitation's token to a machine
+      description: |
+        `raftkv cluster join` sends this request. A token with the policy `raftkv-unnamed-machine` exchanges it for one
+        that allows writes to the named catalog node and its sessions. Any other token needs `node:write`, and is not
+        changed. Repeat the request while the status is 202.
+      parameters:
+        - $ref: "#/components/parameters/dc"
+        - $ref: "#/components/parameters/token"
+        - $ref: "#/components/parameters/pretty"
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              properties:
+                Node:
+                  type: string
+                  description: The name. The default is the caller's address.
+                PreviousToken:
+                  type: string
+                  description: The secret of a token that is bound to this name. The name may then be at another address.
+            example: {"Node": "worker7"}
+      responses:
+        "200":
+          description: The token may use the name.
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [Node]
+                properties:
+                  Node:
+                    type: string
+        "202":
+          description: One step is done.
+          content:
+            text/plain:
+              schema:
+                type: string
+        "400":
+          $ref: "#/components/responses/BadWrite"
+        "401":
+          $ref: "#/components/responses/AclDisabled"
+        "403":
+          $ref: "#/components/responses/Denied"
+        "409":
+          description: A member or a live catalog node at another address has the name.
+          content:
+            text/plain:
+              schema:
+                type: string
         "500":
           $ref: "#/components/responses/AclInvalid"
 
@@ -12646,7 +12707,6 @@ components:
         Coord: {type: object, nullable: true}
         DebugConfig:
           type: object
-          required: [ACLsEnabled, ConnectEnabled, DNSAddrs, DNSDomain, DNSPort, Datacenter, EnableDebug, GRPCPort, GRPCTLSPort]
           properties:
             ACLsEnabled: {type: boolean}
             ConnectEnabled: {type: boolean}

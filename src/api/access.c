@@ -9,6 +9,7 @@
 #include "api/router.h"
 #include "base/clock.h"
 #include "base/le.h"
+#include "base/net/local_proxy.h"
 #include "statemachine/access/authorize.h"
 
 enum { SECRET_SIZE = RK_UUID_TEXT_SIZE - 1, PLACES_TRIED = 8 };
@@ -152,6 +153,16 @@ static bool token_is_alive(struct api_access *access)
            refuse(access, ERROR_TOKEN_NOT_FOUND, ACL_NOT_FOUND);
 }
 
+/* The rule must be explicit, so that a general rule does not override the denial for one member. */
+static bool allows_self(const struct api_call *call)
+{
+    const struct acl_rights *rights = &call->access->token.rights;
+
+    return strcmp(call->route->path, "/v1/agent/self") == 0 &&
+           acl_allows(rights, ACL_AGENT, extra_bytes(PROXY_SELF_AGENT), ACL_READ) &&
+           !acl_allows(rights, ACL_AGENT, extra_bytes("/"), ACL_READ);
+}
+
 static bool route_allows(struct api_call *call, const struct node_view *node)
 {
     const struct api_needs *needs = &call->route->needs;
@@ -161,7 +172,8 @@ static bool route_allows(struct api_call *call, const struct node_view *node)
         return true;
     }
     if (needs->scope == API_SCOPE_UNNAMED) {
-        return demand(call->access, needs->resource,
+        return allows_self(call) ||
+               demand(call->access, needs->resource,
                       extra_bytes(needs->resource == ACL_AGENT ? node->node_name : NULL),
                       needs->level);
     }

@@ -13,6 +13,7 @@
 #include "api/field_hints.h"
 #include "api/guards.h"
 #include "api/head.h"
+#include "api/idempotency_key.h"
 #include "api/methods.h"
 #include "api/paging.h"
 #include "api/read_options.h"
@@ -22,7 +23,9 @@
 #include "auth/jwks_cache.h"
 #include "base/assert.h"
 #include "base/heap.h"
+#include "base/min.h"
 #include "base/net/http_status.h"
+#include "base/net/local_proxy.h"
 #include "statemachine/command.h"
 
 /* Member by member: zeroing the fields would cost more than parsing most queries. */
@@ -50,6 +53,7 @@ static void call_init(struct api_call *call, const struct api_options *options,
     call->fields_count = 0;
     call->admin = NULL;
     call->token = NULL;
+    call->has_proxy_key = false;
     call->validated_index = 0;
     call->events = NULL;
     call->memo = NULL;
@@ -85,33 +89,6 @@ static void seal(const struct api_call *call, struct http_response *response)
     if (call->warnings.size > 0) {
         http_response_header(response, "X-Raftkv-Warning", (const char *)call->warnings.data);
     }
-}
-
-/* What cannot be done once only is refused: who sends a token relies on it. */
-static bool token_check(struct api_call *call, struct http_response *response)
-{
-    const char *token = methods_is_safe(call->request->method)
-                            ? NULL
-                            : http_request_header(call->request, "Idempotency-Key");
-
-    if (token == NULL) {
-        return true;
-    }
-    if (call->route->finish_write == NULL || call->route->is_of_acl) {
-        answer_text(response, 400, "Idempotency-Key is not supported here");
-        return false;
-    }
-    size_t size = 0;
-    while (token[size] > 0x20 && token[size] < 0x7f && size <= SM_TOKEN_SIZE_MAX) {
-        size++;
-    }
-    if (size == 0 || size > SM_TOKEN_SIZE_MAX || token[size] != '\0') {
-        answer_text(response, 400,
-                    "Idempotency-Key must be 1 to 128 printable characters without spaces");
-        return false;
-    }
-    call->token = token;
-    return true;
 }
 
 static bool rest_check(const struct api_call *call, struct http_response *response)
@@ -217,7 +194,7 @@ static enum api_action route_begin(struct api_call *call, const struct node_view
 
     parameters_take(call);
     if (!is_admitted(call, node, response) || !browser_check(call, response) ||
-        !token_check(call, response) || !parameters_are_good(call, response) ||
+        !idempotency_key_take(call, node, response) || !parameters_are_good(call, response) ||
         !conditions_check_head(call, response) || !filter_check(call, response) ||
         !attribution_message_take(call, response)) {
         return API_RESPOND;
@@ -512,6 +489,10 @@ void api_finish_write(struct api_call *call, enum rk_status status, const struct
 {
     RK_ASSERT(call->action == API_PROPOSE);
     (void)node;
+    if (proxy_key_finish(call, status, result, response)) {
+        seal(call, response);
+        return;
+    }
     if (status != RK_OK) {
         char text[WRITE_TEXT_SIZE];
         http_response_header_static(response, "X-Raftkv-Outcome", error_outcome(status));
@@ -550,6 +531,17 @@ bool api_is_still_allowed(struct api_call *call, const struct sm_root *root,
             !(call->consistency == API_STALE && access_is_too_stale(call, node)));
 }
 
+/* Lets a proxy tell a registration that a restore has removed from one that was deregistered. */
+static void restored_header(const struct api_call *call, const struct sm_root *root,
+                            struct http_response *response)
+{
+    const raft_index index = rk_max_u64(root->restored_index, root->versions.state.restored_index);
+
+    if (index != 0 && call->route->needs.resource == ACL_SERVICE) {
+        http_response_header_u64(response, PROXY_RESTORED_HEADER, index);
+    }
+}
+
 void api_finish_read(struct api_call *call, const struct sm_root *root,
                      const struct node_view *node, struct http_response *response,
                      bool *ret_streams)
@@ -560,6 +552,7 @@ void api_finish_read(struct api_call *call, const struct sm_root *root,
     if (api_is_still_allowed(call, root, node)) {
         call->route->finish_read(call, root, node, response, ret_streams);
         cached_headers(call, node, response);
+        restored_header(call, root, response);
     } else {
         answer_error(response, error_http_status(RK_NO_LEADER), ERROR_NO_LEADER,
                      error_read_text(RK_NO_LEADER));

@@ -100,6 +100,7 @@ struct api_call {
     enum api_consistency consistency;
     uint64_t cached_age_max_ms; /* ?cached: staleness limit; 0 forbids stale reads */
     bool is_cache_hit;
+    bool has_proxy_key;    /* api/idempotency_key.h */
     struct sm_topic topic; /* API_READ: what a blocking query watches, or SM_TOPIC_NONE */
     raft_index after;      /* block until the topic's index exceeds this */
     uint64_t wait_us;      /* the longest time to block */

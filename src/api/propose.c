@@ -1,17 +1,22 @@
 #include "api/propose.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "api/access.h"
 #include "api/attribution.h"
 #include "api/conditions.h"
+#include "api/extra.h"
 #include "api/head.h"
+#include "api/idempotency_key.h"
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/frame.h"
 #include "base/hash.h"
 #include "base/le.h"
 #include "base/net/ledger_id.h"
+#include "base/net/local_proxy.h"
 #include "statemachine/apps/apps.h"
 #include "statemachine/once.h"
 #include "statemachine/versions/versions.h"
@@ -46,11 +51,11 @@ static void once_confine(const struct api_access *access, struct sm_command_once
 {
     uint8_t both[RK_UUID_SIZE + SM_TOKEN_SIZE_MAX];
 
+    memcpy(both, access->token.rights.accessor.bytes, RK_UUID_SIZE);
+    rk_bytes_copy(both + RK_UUID_SIZE, once->token);
     access->guard->sha256(
         (struct rk_bytes){.data = once->fingerprint, .size = sizeof(once->fingerprint)}, key);
     memcpy(once->fingerprint, key, sizeof(once->fingerprint));
-    memcpy(both, access->token.rights.accessor.bytes, RK_UUID_SIZE);
-    rk_bytes_copy(both + RK_UUID_SIZE, once->token);
     key[0] = 0;
     access->guard->sha256((struct rk_bytes){.data = both, .size = RK_UUID_SIZE + once->token.size},
                           key + 1);
@@ -80,11 +85,25 @@ static struct sm_command_once once_of(const struct api_call *call, uint8_t key[1
         .token = {.data = (const uint8_t *)call->token, .size = (uint32_t)strlen(call->token)},
         .window_ms = call->options->idempotency_window_ms,
     };
+    struct proxy_key of_proxy;
+    const bool is_of_proxy = proxy_key_parse(call->token, &of_proxy);
 
     rk_le_put_u64(once.fingerprint, hash_request(conditions_hash(call, 1), call->request));
     rk_le_put_u64(once.fingerprint + 8, hash_request(conditions_hash(call, 2), call->request));
+    if (is_of_proxy) { /* the hash moves to the token, to make room for the deadline */
+        key[0] = 2;
+        memcpy(key + 1, once.fingerprint, sizeof(once.fingerprint));
+        rk_le_put_u64(key + 17, rk_hash(1, of_proxy.id));
+        rk_le_put_u64(key + 25, rk_hash(2, of_proxy.id));
+        once.token = (struct rk_bytes){.data = key, .size = 1 + ACL_DIGEST_SIZE};
+    }
     if (call->access != NULL && call->access->secret != NULL) {
         once_confine(call->access, &once, key);
+    }
+    if (is_of_proxy) {
+        once.window_ms = PROXY_KEY_WINDOW_MS;
+        rk_bytes_copy(once.fingerprint, extra_bytes(PROXY_KEY_MARK));
+        rk_le_put_u64(once.fingerprint + 8, of_proxy.deadline_ms);
     }
     if (call->is_derived) {
         once_skip_conflicts(call->root, &once, key);
@@ -113,7 +132,8 @@ static void once_encode(const struct api_call *call, const struct sm_command *co
     rk_buf_init(&inner, RK_COMMAND_SIZE_MAX);
     sm_command_encode(command, &inner);
     outer.once = once_of(call, key);
-    if (call->root->feature_level >= SM_ONCE_CLIENT_LEVEL) {
+    /* proxy_key_admit() limits a proxy's first copies, so they do not use up the client's share. */
+    if (call->root->feature_level >= SM_ONCE_CLIENT_LEVEL && !proxy_key_is_first(call)) {
         outer.once.client = once_client(call, client);
     }
     outer.once.command = rk_buf_bytes(&inner);
@@ -197,11 +217,10 @@ static size_t plain_frame_begin(struct api_call *call, size_t frame_size)
     return rk_frame_begin(&call->frame, RAFT_ENTRY_COMMAND);
 }
 
-enum api_action propose(struct api_call *call, const struct sm_command *command, size_t bytes_size)
+static enum api_action frame_make(struct api_call *call, const struct sm_command *command,
+                                  size_t bytes_size, bool is_guarded)
 {
     const size_t token_size = call->token == NULL ? 0 : strlen(call->token) + ONCE_FIXED_SIZE;
-    const bool is_guarded = call->access != NULL && command->type != SM_COMMAND_ACL_BOOTSTRAP &&
-                            command->type != SM_COMMAND_ACL_LOGIN;
     const size_t frame_size =
         bytes_size + FRAME_FIXED_SIZE + token_size + (is_guarded ? SM_GUARDED_FIXED_SIZE : 0);
     const size_t offset = needs_annotation(call, command)
@@ -220,4 +239,39 @@ enum api_action propose(struct api_call *call, const struct sm_command *command,
     RK_ASSERT(rk_buf_status(&call->frame) == RK_OK);
     call->is_proposal = true;
     return API_PROPOSE;
+}
+
+enum api_action propose(struct api_call *call, const struct sm_command *command, size_t bytes_size)
+{
+    return frame_make(call, command, bytes_size,
+                      call->access != NULL && command->type != SM_COMMAND_ACL_BOOTSTRAP &&
+                          command->type != SM_COMMAND_ACL_LOGIN);
+}
+
+enum api_action propose_unguarded(struct api_call *call, const struct sm_command *command,
+                                  size_t bytes_size)
+{
+    return frame_make(call, command, bytes_size, false);
+}
+
+/* The refusal of the preferred command is recorded under the request's key, so every copy derives the same second one. */
+void propose_fallback(struct api_call *call, const struct sm_command *command, size_t bytes_size,
+                      const char *warning)
+{
+    const char *token = call->token;
+    char derived[SM_TOKEN_SIZE_MAX];
+    struct proxy_key key = {.id = extra_bytes(token)};
+    const bool is_of_proxy = proxy_key_parse(token, &key);
+
+    if (token != NULL) {
+        (void)snprintf(derived, sizeof(derived), "%s%" PRIx64 "-%" PRIx64 " %" PRIu64,
+                       is_of_proxy ? PROXY_KEY_AGAIN : "", rk_hash(1, key.id), rk_hash(2, key.id),
+                       key.deadline_ms);
+        call->token = derived;
+    }
+    (void)propose(call, command, bytes_size);
+    call->token = token;
+    call->fallback_frame = call->frame;
+    call->fallback_warning = warning;
+    rk_buf_init(&call->frame, RK_FRAME_SIZE_MAX);
 }

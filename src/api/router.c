@@ -18,6 +18,7 @@ static const struct api_route *const tables[] = {
     agent_service_routes,
     agent_check_routes,
     agent_maintenance_routes,
+    acl_machine_routes,
     agent_health_routes,
     agent_monitor_routes,
     catalog_routes,

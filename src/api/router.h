@@ -75,6 +75,7 @@ struct api_route {
 extern const struct api_route absent_routes[];
 extern const struct api_route acl_routes[];
 extern const struct api_route acl_read_routes[];
+extern const struct api_route acl_machine_routes[];
 extern const struct api_route agent_routes[];
 extern const struct api_route agent_check_routes[];
 extern const struct api_route agent_cluster_routes[];

@@ -180,6 +180,8 @@ void node_turn(struct node *node)
     node_log_turn(&node->log);
     quota_turn(&node->proposals.quota, context, &node->peers);
     rk_figure_set(node->status.meters, RK_FIGURE_WATCHERS, node->blocking_queries.deadlines.count);
+    status_set_time(&node->status, cluster_time_ms(&node->log.time, node->context.now_ms),
+                    node->context.now_ms);
     status_turn(&node->status);
     completions_flush(&node->completions);
     node_sockets_run(node);

@@ -445,6 +445,15 @@ void gateway_request_reset(struct call *call, struct http_exchange *exchange)
     sm_result_init(&call->request.result);
 }
 
+/* A member is too old for the command, or a session cannot be tied to a check. */
+static bool may_fall_back(const struct client_request *request)
+{
+    return request->status == RK_BEHIND ||
+           (request->kind == CLIENT_WRITE && request->status == RK_OK &&
+            (request->result.reason == SM_CHECK_UNKNOWN ||
+             request->result.reason == SM_TOO_MANY_SESSIONS));
+}
+
 static void submit_fallback(struct call *call, struct http_exchange *exchange)
 {
     gateway_request_reset(call, exchange);
@@ -540,7 +549,7 @@ static void on_complete(void *context, struct http_exchange *exchange, void *com
         validate_again(call, exchange);
     } else if (must_race_again(call)) {
         race_again(call, exchange);
-    } else if (call->request.status == RK_BEHIND && api_fall_back(&call->api)) {
+    } else if (may_fall_back(&call->request) && api_fall_back(&call->api)) {
         submit_fallback(call, exchange);
     } else if (call->api.waits_after_write) {
         if (!gateway_heartbeat_wait(call)) {

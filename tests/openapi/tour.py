@@ -176,6 +176,7 @@ class Tour:
         rule = self.acl_object("binding-rule", {"AuthMethod": "ci", "BindType": "role", "BindName": "job"})
         token = self.send("POST", "acl/login", {"AuthMethod": "ci", "BearerToken": jwt.decode()})
         self.get(f"acl/token/{token['AccessorID']}?expanded", "acl/policy/name/global-management")
+        self.send("PUT", "acl/machine", {"Node": "worker7"})
         self.send("POST", "acl/logout", token=token["SecretID"])
         for path in rule, method, role:
             self.send("DELETE", path)

@@ -37,6 +37,7 @@ bool acl_form_first_token(struct acl_form *form);
 bool acl_form_clone(struct acl_form *form, const struct acl_item *original);
 bool acl_form_role(struct acl_form *form);
 bool acl_form_policy(struct acl_form *form);
+bool acl_form_compile_policy(struct acl_form *form); /* from the fields, not from the body */
 void acl_form_management(struct acl_form *form);
 
 /* Helpers for the functions above. acl_form_fault() responds with status 500, as Consul does. */

@@ -79,7 +79,7 @@ static void asterisk_check(struct acl_form *form)
 }
 
 /* A policy that is restricted to other datacenters compiles to an empty rule set. */
-static bool compile(struct acl_form *form)
+bool acl_form_compile_policy(struct acl_form *form)
 {
     const struct rk_bytes datacenters = rk_buf_bytes(&form->fields[ACL_POLICY_DATACENTERS]);
     struct acl_fault fault;
@@ -105,7 +105,7 @@ bool acl_form_policy(struct acl_form *form)
            acl_form_text(form, "Name", ACL_HANDLE, ACL_NAME_SIZE_MAX) && name_check(form) &&
            acl_form_text(form, "Rules", ACL_POLICY_TEXT, ACL_TEXT_SIZE_MAX) &&
            acl_form_datacenters(form, &form->body, &form->fields[ACL_POLICY_DATACENTERS]) &&
-           builtin_check(form) && compile(form);
+           builtin_check(form) && acl_form_compile_policy(form);
 }
 
 void acl_form_management(struct acl_form *form)
@@ -114,7 +114,7 @@ void acl_form_management(struct acl_form *form)
     rk_buf_append_text(&form->fields[ACL_DESCRIPTION],
                        "Builtin Policy that grants unlimited access");
     rk_buf_append_text(&form->fields[ACL_POLICY_TEXT], management_rules);
-    const bool is_compiled = compile(form);
+    const bool is_compiled = acl_form_compile_policy(form);
     RK_ASSERT(is_compiled);
 }
 

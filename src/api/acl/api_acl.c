@@ -118,6 +118,22 @@ static enum sm_command_type put_type(const struct sm_root *root, const struct ac
                                                                    : SM_COMMAND_ACL_SET;
 }
 
+enum api_action acl_propose_unguarded(struct api_call *call, const struct acl_item *item)
+{
+    struct rk_buf record;
+
+    rk_buf_init(&record, ACL_RECORD_SIZE_MAX);
+    acl_record_write(item, &record);
+    const struct sm_command command = {.type = put_type(call->root, item),
+                                       .acl = {.table = item->table,
+                                               .id = item->id,
+                                               .index = item->create_index,
+                                               .record = rk_buf_bytes(&record)}};
+    const enum api_action action = propose_unguarded(call, &command, record.size);
+    rk_buf_done(&record);
+    return action;
+}
+
 static void login_fill(struct acl_form *form, const struct acl_login *login)
 {
     const struct acl_item *method = login->method;

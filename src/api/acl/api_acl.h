@@ -32,6 +32,8 @@ struct acl_login {
  * exceeded. */
 enum api_action acl_login_propose(struct api_call *call, const struct acl_login *login,
                                   struct http_response *response);
+/* Stores the object, whatever the caller's rights. */
+enum api_action acl_propose_unguarded(struct api_call *call, const struct acl_item *item);
 /* The `finish_write` function of the routes that store an object. */
 void acl_put_finish(struct api_call *call, const struct sm_result *result,
                     struct http_response *response);

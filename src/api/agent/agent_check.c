@@ -109,6 +109,37 @@ void agent_host_take(struct registration *registration, const struct host *host)
     RK_ASSERT(fits);
 }
 
+static bool text_pick(const struct rk_json_value *body, const char *name, const char *other_name,
+                      struct rk_json_value *ret)
+{
+    *ret = record_pick(body, name, other_name);
+    return ret->kind != RK_JSON_NULL && ret->text.size > sizeof("\"\"") - 1;
+}
+
+void agent_machine_take(struct api_call *call, const struct node_view *node,
+                        struct registration *registration, enum registry_kind kind,
+                        const struct rk_json_value *body)
+{
+    struct rk_json_value id = {.kind = RK_JSON_NULL};
+    struct rk_buf text;
+    struct host host;
+
+    if (kind == REGISTRY_CHECK && text_pick(body, "ServiceID", "service_id", &id)) {
+        kind = REGISTRY_SERVICE;
+    } else if (!(kind == REGISTRY_CHECK && text_pick(body, "CheckID", NULL, &id)) &&
+               !text_pick(body, "ID", NULL, &id)) {
+        (void)text_pick(body, "Name", NULL, &id);
+    }
+    host_of(call, node, &host);
+    rk_buf_init(&text, REGISTRY_CHECK_ID_SIZE_MAX);
+    if (rk_json_read_text(&id, &text) == RK_OK) {
+        machine_locate(call, call->root, node, kind, rk_buf_bytes(&text), &host);
+    }
+    rk_buf_done(&text);
+    machine_check_address(call, &host);
+    agent_host_take(registration, &host);
+}
+
 static void unknown(const struct api_call *call, const char *what, struct http_response *response)
 {
     const struct rk_bytes id = request_key(call);

@@ -4,7 +4,7 @@
 #ifndef RK_API_AGENT_AGENT_CHECK_H
 #define RK_API_AGENT_AGENT_CHECK_H
 
-#include "api/catalog/host.h"
+#include "api/catalog/machine.h"
 #include "api/catalog/registration.h"
 
 /* Parses a check, validates it by the agent's rules (one target, an interval or a TTL) and adds it to the
@@ -17,6 +17,14 @@ bool agent_service_checks_take(struct registration *registration, const struct r
 
 /* Makes `host` the registration's catalog node. */
 void agent_host_take(struct registration *registration, const struct host *host);
+
+/* The same for whichever host of the machine has the item that `body` defines. */
+void agent_machine_take(struct api_call *call, const struct node_view *node,
+                        struct registration *registration, enum registry_kind kind,
+                        const struct rk_json_value *body);
+
+/* Adds a maintenance check to the registered instance if the request has PROXY_MAINTENANCE_HEADER. */
+bool agent_maintenance_take(const struct api_call *call, struct registration *registration);
 
 /* Respond to a registration. The second is for requests about an existing service, which may turn out
  * unknown. */

@@ -6,6 +6,7 @@
 #include "api/answer.h"
 #include "api/catalog/catalog_list.h"
 #include "api/catalog/filter_shapes.h"
+#include "api/catalog/host.h"
 #include "api/extra.h"
 #include "api/request.h"
 #include "api/router.h"
@@ -61,7 +62,7 @@ static void tags_render(const struct api_call *call, struct rk_json *json,
                         const struct node_view_member *member, uint64_t port)
 {
     rk_json_object_begin(json);
-    rk_json_member_text(json, "role", "consul");
+    rk_json_member_text(json, "role", port > 0 || host_of_proxy(call) == NULL ? "consul" : "node");
     rk_json_member_text(json, "dc", call->options->datacenter);
     rk_json_member_text(json, "segment", "");
     put_number_text(json, "id", member->id);
@@ -142,6 +143,14 @@ static void own_member_render(const struct api_call *call, const struct node_vie
             own = node->members[i];
         }
     }
+    if (host_of_proxy(call) != NULL) {
+        char address[RK_ADDRESS_SIZE_MAX + 1];
+        host_origin(call, node, address);
+        own.id = 0;
+        (void)snprintf(own.name, sizeof(own.name), "%s", host_of_proxy(call));
+        (void)snprintf(own.peer_address, sizeof(own.peer_address), "[%.*s]:0",
+                       RK_ADDRESS_SIZE_MAX - 4, address);
+    }
     member_render(call, node, json, &own, false);
 }
 
@@ -150,16 +159,18 @@ static void own_member_render(const struct api_call *call, const struct node_vie
 static void config_render(const struct api_call *call, const struct node_view *node,
                           struct rk_json *json)
 {
+    const char *machine = host_of_proxy(call);
+
     rk_json_object_begin(json);
     rk_json_member_text(json, "Datacenter", call->options->datacenter);
     rk_json_member_text(json, "PrimaryDatacenter", call->options->datacenter);
-    rk_json_member_text(json, "NodeName", node->node_name);
+    rk_json_member_text(json, "NodeName", machine != NULL ? machine : node->node_name);
     rk_json_name(json, "NodeID");
     char id[NUMBER_SIZE];
     (void)snprintf(id, sizeof(id), "%llu", (unsigned long long)node->node_id);
-    rk_json_text(json, id);
+    rk_json_text(json, machine != NULL ? "" : id);
     rk_json_member_text(json, "Revision", "");
-    rk_json_member_bool(json, "Server", true);
+    rk_json_member_bool(json, "Server", machine == NULL);
     rk_json_member_text(json, "Version", consul_api_level);
     rk_json_member_text(json, "RaftKVVersion", PACKAGE_VERSION);
     rk_json_member_text(json, "BuildDate", build_date);
@@ -248,9 +259,16 @@ static void stats_render(const struct node_view *node, struct rk_json *json)
     rk_json_object_end(json);
 }
 
+static void empty_render(struct rk_json *json)
+{
+    rk_json_object_begin(json);
+    rk_json_object_end(json);
+}
+
 static enum api_action agent_self_begin(struct api_call *call, const struct node_view *node,
                                         struct http_response *response)
 {
+    const bool shows_member = access_shows(call->access, ACL_AGENT, extra_bytes(node->node_name));
     struct rk_json json;
 
     answer_json_begin(call, response, &json);
@@ -260,14 +278,21 @@ static enum api_action agent_self_begin(struct api_call *call, const struct node
     rk_json_name(&json, "Coord");
     rk_json_null(&json);
     rk_json_name(&json, "DebugConfig");
-    debug_config_render(call, &json);
+    if (shows_member) {
+        debug_config_render(call, &json);
+    } else {
+        empty_render(&json);
+    }
     rk_json_name(&json, "Member");
     own_member_render(call, node, &json);
     rk_json_name(&json, "Meta");
-    rk_json_object_begin(&json);
-    rk_json_object_end(&json);
+    empty_render(&json);
     rk_json_name(&json, "Stats");
-    stats_render(node, &json);
+    if (shows_member) {
+        stats_render(node, &json);
+    } else {
+        empty_render(&json);
+    }
     rk_json_object_end(&json);
     return API_RESPOND;
 }

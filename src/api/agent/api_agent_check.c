@@ -8,6 +8,7 @@
 #include "api/catalog/catalog_list.h"
 #include "api/catalog/filter_shapes.h"
 #include "api/catalog/sequence_header.h"
+#include "api/idempotency_key.h"
 #include "api/propose.h"
 #include "api/request.h"
 #include "api/router.h"
@@ -79,7 +80,7 @@ static enum api_action check_register_begin(struct api_call *call, const struct 
     const struct registration_check with = {.definition = &body};
     registration_init(&registration, response);
     registration_set_caller(&registration, call, node);
-    agent_host_take(&registration, &host);
+    agent_machine_take(call, node, &registration, REGISTRY_CHECK, &body);
     if (agent_check_take(&registration, &body, &with)) {
         action = registration_propose(call, &registration, &options);
     }
@@ -126,6 +127,7 @@ static enum api_action check_deregister_begin(struct api_call *call, const struc
     if (!host_find(call, node, response, &host) || !id_check(call, response)) {
         return API_RESPOND;
     }
+    machine_locate(call, call->root, node, REGISTRY_CHECK, request_key(call), &host);
     const struct sm_command command = {.type = SM_COMMAND_DEREGISTER,
                                        .deregister = {.kind = REGISTRY_CHECK,
                                                       .must_exist = true,
@@ -146,7 +148,11 @@ static enum api_action set_begin(struct api_call *call, const struct node_view *
         return API_RESPOND;
     }
     output.size = rk_utf8_prefix_size(output.data, output.size, REGISTRY_TEXT_SIZE_MAX);
-    call->token = NULL; /* no deduplication: a retried TTL update must also renew the TTL */
+    /* A key would cost a log entry. But a proxy's abandoned copy must not undo a later update. */
+    if (!proxy_key_may_have_copy(call, node)) {
+        call->token = NULL;
+    }
+    machine_locate(call, call->root, node, REGISTRY_CHECK, request_key(call), &host);
     const struct sm_command command = {.type = SM_COMMAND_CHECK_SET,
                                        .check = {.status = status,
                                                  .node = host_name(&host),
@@ -263,6 +269,9 @@ static void check_render(const struct catalog_list *list, struct rk_json *json,
 
     check->create_index = 0;
     check->modify_index = 0;
+    if (list->is_for_proxy && registry_check_is_maintenance(check)) {
+        check->record.fields[REGISTRY_CHECK_TIMEOUT] = check->record.fields[REGISTRY_CHECK_LASTS];
+    }
     const bool has_service =
         registry_get(&list->root.registry, REGISTRY_SERVICE, check->node, id, &service);
     catalog_check_render(json, check, has_service ? &service : NULL);
@@ -273,7 +282,7 @@ static bool checks_step(struct answer_list *base)
     struct catalog_list *list = (struct catalog_list *)base;
     struct registry_item check;
 
-    if (!registry_walk_next(&list->walk, &check)) {
+    if (!machine_list_next(list, &check)) {
         rk_json_object_end(&base->json);
         return false;
     }
@@ -296,11 +305,11 @@ static void checks_finish(struct api_call *call, const struct sm_root *root,
                           bool *ret_streams)
 {
     struct catalog_list *list = catalog_list_new(call, root, response, checks_step);
-    struct host host;
 
-    host_of(call, node, &host);
     answer_standing_headers(response, node);
-    registry_walk_all(&list->walk, &list->root.registry, REGISTRY_CHECK, host_name(&host));
+    host_source_header(call, response);
+    list->is_for_proxy = host_of_proxy(call) != NULL;
+    machine_list_begin(list, call, node, REGISTRY_CHECK);
     rk_json_object_begin(&list->list.json);
     answer_list_finish(&list->list, response, ret_streams);
 }

@@ -5,6 +5,7 @@
 #include "api/answer.h"
 #include "api/catalog/catalog_list.h"
 #include "api/catalog/host.h"
+#include "api/catalog/machine.h"
 #include "api/request.h"
 #include "api/router.h"
 #include "registry/check.h"
@@ -84,7 +85,7 @@ static bool aggregated_step(struct answer_list *base)
     struct catalog_list *list = (struct catalog_list *)base;
     struct registry_item service;
 
-    if (!registry_walk_next(&list->walk, &service)) {
+    if (!machine_list_next(list, &service)) {
         rk_json_array_end(&base->json);
         return false;
     }
@@ -124,6 +125,7 @@ static void health_id_finish(struct api_call *call, const struct sm_root *root,
 
     (void)ret_streams;
     host_of(call, node, &host);
+    machine_locate(call, root, node, REGISTRY_SERVICE, request_key(call), &host);
     answer_standing_headers(response, node);
     if (!access_may_look_up(call->access, ACL_SERVICE, request_key(call))) {
         return;
@@ -167,7 +169,14 @@ static void health_name_finish(struct api_call *call, const struct sm_root *root
     access_note_name(call->access, ACL_NODE, host_name(&host));
     registry_walk_on_node(&walk, &root->registry, request_key(call), host_name(&host));
     list->walk = walk;
-    while (registry_walk_next(&walk, &service)) {
+    list->has_other_walk = machine_other_host(call, root, node, &host);
+    if (list->has_other_walk) {
+        registry_walk_on_node(&list->other_walk, &root->registry, request_key(call),
+                              host_name(&host));
+    }
+    struct registry_walk other = list->other_walk;
+    while (registry_walk_next(&walk, &service) ||
+           (list->has_other_walk && registry_walk_next(&other, &service))) {
         const uint64_t state = checks_aggregate(&root->registry, &service, NULL, NULL);
         worst = state > worst ? state : worst;
     }

@@ -7,6 +7,10 @@
 #include "api/propose.h"
 #include "api/request.h"
 #include "api/router.h"
+#include "api/warning.h"
+#include "base/heap.h"
+#include "base/net/local_proxy.h"
+#include "base/text/parse.h"
 #include "registry/check.h"
 
 #define DEFAULT_REASON(of)                     \
@@ -105,6 +109,30 @@ static enum api_action maintenance_start(struct api_call *call, const struct hos
     return action;
 }
 
+/* One command changes one host. A proxy repeats the request for the other, and any other caller is told to. */
+static void other_host_note(struct api_call *call, const struct node_view *node,
+                            const struct host *host)
+{
+    struct host other;
+
+    if (machine_other_host(call, call->root, node, &other) && strcmp(other.name, host->name) != 0) {
+        call->memo = rk_heap_text(other.name);
+    }
+    if (call->memo != NULL && host_of_proxy(call) == NULL) {
+        warning_add(call, "the machine has a second host: repeat the request for the one "
+                          "in " PROXY_OTHER_HOST_HEADER);
+    }
+}
+
+static void node_maintenance_finish(struct api_call *call, const struct sm_result *result,
+                                    struct http_response *response)
+{
+    agent_registered_finish(call, result, response);
+    if (result->accepted && call->memo != NULL) {
+        http_response_header(response, PROXY_OTHER_HOST_HEADER, call->memo);
+    }
+}
+
 static enum api_action maintenance_begin(struct api_call *call, const struct node_view *node,
                                          const struct maintenance *maintenance,
                                          struct http_response *response)
@@ -115,8 +143,19 @@ static enum api_action maintenance_begin(struct api_call *call, const struct nod
     if (!host_find(call, node, response, &host) || !enable_take(call, response, &is_on)) {
         return API_RESPOND;
     }
+    machine_locate(call, call->root, node, REGISTRY_SERVICE, maintenance->service, &host);
+    if (maintenance->service.size == 0) {
+        other_host_note(call, node, &host);
+    }
     return is_on ? maintenance_start(call, &host, maintenance, response)
                  : maintenance_end(call, &host, maintenance);
+}
+
+static void service_check_id_init(struct maintenance *maintenance)
+{
+    rk_buf_init(&maintenance->check_id, REGISTRY_CHECK_ID_SIZE_MAX);
+    rk_buf_append_text(&maintenance->check_id, REGISTRY_SERVICE_MAINTENANCE ":");
+    rk_buf_append(&maintenance->check_id, maintenance->service.data, maintenance->service.size);
 }
 
 static enum api_action service_maintenance_begin(struct api_call *call,
@@ -132,12 +171,38 @@ static enum api_action service_maintenance_begin(struct api_call *call,
         agent_service_unknown(call, response);
         return API_RESPOND;
     }
-    rk_buf_init(&maintenance.check_id, REGISTRY_CHECK_ID_SIZE_MAX);
-    rk_buf_append_text(&maintenance.check_id, REGISTRY_SERVICE_MAINTENANCE ":");
-    rk_buf_append(&maintenance.check_id, maintenance.service.data, maintenance.service.size);
+    service_check_id_init(&maintenance);
     const enum api_action action = maintenance_begin(call, node, &maintenance, response);
     rk_buf_done(&maintenance.check_id);
     return action;
+}
+
+bool agent_maintenance_take(const struct api_call *call, struct registration *registration)
+{
+    const char *header = http_request_header(call->request, PROXY_MAINTENANCE_HEADER);
+    struct maintenance maintenance = {.service = rk_buf_bytes(&registration->service_id),
+                                      OF_SERVICE};
+    struct rk_buf reason;
+    struct rk_buf record;
+
+    if (header == NULL) {
+        return true;
+    }
+    rk_buf_init(&reason, REGISTRY_TEXT_SIZE_MAX + 1);
+    rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
+    const bool is_decoded = rk_percent_decode(text_bytes(header), false, &reason) == RK_OK;
+    rk_buf_append_byte(&reason, '\0');
+    if (is_decoded && reason.size > 1 && !reason.overflowed) {
+        maintenance.default_reason = (const char *)reason.data;
+    }
+    service_check_id_init(&maintenance);
+    const bool is_written = check_write(call, &maintenance, &record, registration->response);
+    registry_check_put(&registration->checks, rk_buf_bytes(&maintenance.check_id),
+                       rk_buf_bytes(&record));
+    rk_buf_done(&maintenance.check_id);
+    rk_buf_done(&record);
+    rk_buf_done(&reason);
+    return is_written;
 }
 
 static enum api_action node_maintenance_begin(struct api_call *call, const struct node_view *node,
@@ -221,7 +286,7 @@ const struct api_route agent_maintenance_routes[] = {
      .body_limit = BODY_IGNORED,
      .parameters = PARAMETERS_MAINTENANCE | PARAMETER(host),
      .begin = node_maintenance_begin,
-     .finish_write = agent_registered_finish},
+     .finish_write = node_maintenance_finish},
     {.method = HTTP_PUT,
      .path = "/v1/catalog/maintenance/",
      .needs = NEEDS_TO_WRITE(SERVICE),

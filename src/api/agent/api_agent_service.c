@@ -74,10 +74,11 @@ static enum api_action service_register_begin(struct api_call *call, const struc
     }
     registration_init(&registration, response);
     registration_set_caller(&registration, call, node);
-    agent_host_take(&registration, &host);
+    agent_machine_take(call, node, &registration, REGISTRY_SERVICE, &body);
     if (registration_take_service(&registration, &body, "Name") &&
         agent_address_default(call, &registration) && agent_addresses_take(&registration) &&
-        agent_service_checks_take(&registration, &body)) {
+        agent_service_checks_take(&registration, &body) &&
+        agent_maintenance_take(call, &registration)) {
         const struct rk_json_value connect = record_pick(&body, "Connect", NULL);
         const struct rk_json_value sidecar =
             record_pick(&connect, "SidecarService", "sidecar_service");
@@ -130,6 +131,7 @@ static enum api_action service_deregister_begin(struct api_call *call, const str
         agent_service_unknown(call, response);
         return API_RESPOND;
     }
+    machine_locate(call, call->root, node, REGISTRY_SERVICE, request_key(call), &host);
     struct sm_command command = {.type = SM_COMMAND_DEREGISTER,
                                  .deregister = {.kind = REGISTRY_SERVICE,
                                                 .must_exist = true,
@@ -168,7 +170,7 @@ static bool services_step(struct answer_list *base)
     struct catalog_list *list = (struct catalog_list *)base;
     struct registry_item service;
 
-    if (!registry_walk_next(&list->walk, &service)) {
+    if (!machine_list_next(list, &service)) {
         rk_json_object_end(&base->json);
         return false;
     }
@@ -187,11 +189,9 @@ static void services_finish(struct api_call *call, const struct sm_root *root,
                             bool *ret_streams)
 {
     struct catalog_list *list = catalog_list_new(call, root, response, services_step);
-    struct host host;
 
-    host_of(call, node, &host);
     answer_standing_headers(response, node);
-    registry_walk_all(&list->walk, &list->root.registry, REGISTRY_SERVICE, host_name(&host));
+    machine_list_begin(list, call, node, REGISTRY_SERVICE);
     rk_json_object_begin(&list->list.json);
     answer_list_finish(&list->list, response, ret_streams);
 }
@@ -220,6 +220,7 @@ static bool service_is_unchanged(struct api_call *call, const struct sm_root *ro
     struct host host;
 
     host_of(call, node, &host);
+    machine_locate(call, root, node, REGISTRY_SERVICE, request_key(call), &host);
     if (!registry_get(&root->registry, REGISTRY_SERVICE, host_name(&host), request_key(call),
                       &service) ||
         !access_shows_service(call->access, &service)) {
@@ -242,6 +243,7 @@ static void service_finish(struct api_call *call, const struct sm_root *root,
 
     (void)ret_streams;
     host_of(call, node, &host);
+    machine_locate(call, root, node, REGISTRY_SERVICE, request_key(call), &host);
     answer_standing_headers(response, node);
     if (!access_may_look_up(call->access, ACL_SERVICE, id)) {
         return;

@@ -31,6 +31,9 @@ struct catalog_list {
     bool is_object;        /* the result is an object keyed by ID, not an array */
     struct catalog_instances instances;
     struct registry_walk walk;
+    struct registry_walk other_walk; /* for the agent's listings: see machine_list_begin() */
+    bool has_other_walk;
+    bool is_for_proxy; /* a maintenance check shows its duration as Timeout */
 
     /* For check listings: after the checks, `walk` visits the instances whose service may be in
      * maintenance. */

@@ -1,11 +1,13 @@
 #include "api/catalog/host.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "api/answer.h"
 #include "api/caller.h"
 #include "api/name.h"
 #include "base/assert.h"
+#include "base/net/local_proxy.h"
 
 static bool is_loopback(const uint8_t address[RK_IP_SIZE])
 {
@@ -100,8 +102,26 @@ void host_of(const struct api_call *call, const struct node_view *node, struct h
     host_named(call, node, call->parameters.host, ret);
 }
 
+const char *host_of_proxy(const struct api_call *call)
+{
+    const char *name = http_request_header(call->request, PROXY_NODE_HEADER);
+
+    return name != NULL && proxy_name_is_valid(name) ? name : NULL;
+}
+
+void host_name_apart(const char *name, char ret[RK_NODE_NAME_SIZE_MAX + 1])
+{
+    (void)snprintf(ret, RK_NODE_NAME_SIZE_MAX + 1, "proxy/%.58s", name);
+}
+
 void host_named(const struct api_call *call, const struct node_view *node, const char *named,
                 struct host *ret)
+{
+    host_by_address(call, node, named != NULL ? named : host_of_proxy(call), ret);
+}
+
+void host_by_address(const struct api_call *call, const struct node_view *node, const char *named,
+                     struct host *ret)
 {
     uint8_t caller[RK_IP_SIZE];
 

@@ -1,7 +1,7 @@
 /* host.h -- determines the host (catalog node) that an agent request belongs to, whichever member receives
  * it.
  *
- * `?node=` names the host. Otherwise the caller's address identifies it; behind trusted-proxies, that is
+ * `?node=` or the caller's proxy names the host. Otherwise the caller's address identifies it; behind trusted-proxies, that is
  * the last non-proxy address in X-Forwarded-For. A caller at a member's address or on its machine belongs
  * to that member's node. If several members share a machine, the first by name is used, so that all
  * members agree.
@@ -28,6 +28,15 @@ void host_of(const struct api_call *call, const struct node_view *node, struct h
 /* The same, with a valid name or NULL in place of `?node=`. */
 void host_named(const struct api_call *call, const struct node_view *node, const char *named,
                 struct host *ret);
+/* The same, but ignores the name of the caller's proxy. */
+void host_by_address(const struct api_call *call, const struct node_view *node, const char *named,
+                     struct host *ret);
+
+/* Returns the name of the caller's proxy, or NULL. */
+const char *host_of_proxy(const struct api_call *call);
+/* Returns the node for the sessions of a proxy that has a member's name. The sessions of all machines without a named proxy
+ * are on the members, so a rule for the name itself would cover those too. */
+void host_name_apart(const char *name, char ret[RK_NODE_NAME_SIZE_MAX + 1]);
 
 /* Returns the caller's address as other machines see it, regardless of `?node=`. */
 void host_origin(const struct api_call *call, const struct node_view *node,

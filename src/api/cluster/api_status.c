@@ -6,6 +6,7 @@
 #include "api/router.h"
 #include "base/assert.h"
 #include "base/clock.h"
+#include "base/net/local_proxy.h"
 #include "encryption/keyring.h"
 #include "tls/issuers.h"
 #include "tls/report.h"
@@ -198,6 +199,9 @@ static enum api_action status_node_begin(struct api_call *call, const struct nod
     condition_render(&json, node);
     client_addresses_render(&json, node);
     rk_json_object_end(&json);
+    if (http_request_header(call->request, PROXY_HEADER) != NULL) {
+        http_response_header_u64(response, PROXY_TIME_HEADER, node->cluster_time_ms);
+    }
     return API_RESPOND;
 }
 

@@ -4,8 +4,8 @@
 
 #include "api/answer.h"
 #include "api/body.h"
-#include "api/catalog/host.h"
 #include "api/kv/session_share.h"
+#include "api/kv/session_ties.h"
 #include "api/propose.h"
 #include "api/request.h"
 #include "api/router.h"
@@ -375,55 +375,6 @@ static void record_begin(struct session_record *record, const struct node_view *
     record->checks[0] = REGISTRY_BYTES(REGISTRY_HOST_CHECK);
 }
 
-static bool is_node_health(const struct session_record *record, uint32_t i)
-{
-    return !session_set_has(record->of_services, i) &&
-           strcmp((const char *)record->checks[i].data, REGISTRY_HOST_CHECK) == 0;
-}
-
-/* Consul's clients name serfHealth, explicitly or by default, and mean the agent on their own machine. The health of a
- * member elsewhere says nothing about them. The check is kept only if nothing else would ever end the session. */
-static void member_check_drop(struct session_record *record)
-{
-    struct session_record kept = *record;
-
-    kept.checks_count = 0;
-    kept.of_services = 0;
-    for (uint32_t i = 0; i < record->checks_count; i++) {
-        if (!is_node_health(record, i)) {
-            kept.of_services |=
-                (uint16_t)(session_set_has(record->of_services, i) << kept.checks_count);
-            kept.checks[kept.checks_count++] = record->checks[i];
-        }
-    }
-    if (kept.ttl_ms > 0 || kept.checks_count > 0) {
-        *record = kept;
-    }
-}
-
-/* A session that has nothing but a member's serfHealth stays a command that every version reads. */
-static enum sm_command_type ties_settle(const struct creation *creation, const struct host *host)
-{
-    struct session_record *record = &creation->session->record;
-    const bool is_detached =
-        !creation->names_node && host_is_remote(creation->call, creation->node);
-
-    /* record->node remains the member's name, because ACL rules for sessions refer to it. */
-    if (is_detached) {
-        member_check_drop(record);
-    }
-    for (uint32_t i = 0; i < record->checks_count; i++) {
-        if (creation->session->needs_node || !is_node_health(record, i)) {
-            record->in_registry |= (uint16_t)(1U << i);
-        }
-    }
-    if (record->in_registry == 0 && !creation->session->needs_node) {
-        return SM_COMMAND_SESSION_CREATE;
-    }
-    record->host = host_name(host);
-    return is_detached ? SM_COMMAND_SESSION_CREATE_REMOTE : SM_COMMAND_SESSION_CREATE_TIED;
-}
-
 static enum api_action too_many(struct http_response *response)
 {
     answer_text(response, 429, "Too many sessions");
@@ -455,11 +406,10 @@ static enum api_action session_create_begin(struct api_call *call, const struct 
     (void)rk_buf_extend(&creation.texts, TEXTS_SIZE_MAX);
     rk_buf_reset(&creation.texts);
     if (body_take(&creation)) {
-        struct host host;
-        host_of(call, node, &host);
-        command.type = ties_settle(&creation, &host);
+        struct session_names names;
         command.session.id =
             session_share_new_id(call); /* here, so that every node stores the same ID */
+        session_ties_settle(call, node, &command, creation.names_node, &names);
         action = creation_propose(call, &command, response);
     }
     rk_buf_done(&creation.texts);

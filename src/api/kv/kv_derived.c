@@ -4,6 +4,7 @@
 
 #include "api/answer.h"
 #include "api/conditions.h"
+#include "api/idempotency_key.h"
 #include "api/key_format.h"
 #include "api/kv/kv_etag.h"
 #include "api/propose.h"
@@ -175,7 +176,7 @@ static enum api_action patched_propose(struct api_call *call, const struct node_
     };
 
     /* With an idempotency key, the result may be that of another copy of the request, which patched another value. */
-    if (call->token == NULL) {
+    if (call->token == NULL || proxy_key_is_first(call)) {
         call->written_hash = kv_etag_hash(
             call->root, node,
             &(struct sm_kv_entry){.key = entry->key, .value = value, .flags = entry->flags});

@@ -2,8 +2,10 @@
 
 #include <stddef.h>
 
+#include "base/equal.h"
 #include "base/heap.h"
 #include "base/min.h"
+#include "base/net/local_proxy.h"
 #include "registry/report.h"
 
 #define EXPIRED REGISTRY_TTL_EXPIRED_TEXT
@@ -132,6 +134,18 @@ bool check_timer_read(const struct check_timer *timer, const struct registry_roo
 static uint64_t duration_ms(const struct registry_item *check, uint8_t tag)
 {
     return (registry_number(&check->record, tag) + NS_PER_MS - 1) / NS_PER_MS;
+}
+
+/* A proxy registers a very long TTL, because an older leader would make the check, and thus all instances of the host,
+ * critical. This version removes the check instead, which ends only its sessions. */
+static bool is_of_proxy(const struct registry_item *check)
+{
+    return rk_bytes_equal_text(check->id, PROXY_CHECK);
+}
+
+static uint64_t ttl_ms(const struct registry_item *check)
+{
+    return is_of_proxy(check) ? PROXY_CHECK_TTL_MS : duration_ms(check, REGISTRY_CHECK_TTL);
 }
 
 static struct rk_bytes output_of(const struct registry_item *check)
@@ -267,8 +281,7 @@ static uint64_t silence_left_ms(const struct timed_check *check, uint64_t lasts_
 
 bool check_is_updated_within(const struct timed_check *check, uint64_t limit_ms)
 {
-    return silence_left_ms(check,
-                           rk_min_u64(duration_ms(check->item, REGISTRY_CHECK_TTL), limit_ms)) > 0;
+    return silence_left_ms(check, rk_min_u64(ttl_ms(check->item), limit_ms)) > 0;
 }
 
 uint64_t check_ttl_left_ms(const struct timed_check *check)
@@ -276,7 +289,7 @@ uint64_t check_ttl_left_ms(const struct timed_check *check)
     if (check->timer->is_reported || !check_may_expire(check->item)) {
         return UINT64_MAX;
     }
-    return silence_left_ms(check, duration_ms(check->item, REGISTRY_CHECK_TTL));
+    return silence_left_ms(check, ttl_ms(check->item));
 }
 
 uint64_t check_removal_after_ms(const struct timed_check *check)
@@ -330,7 +343,8 @@ void check_report_expired(const struct timed_check *check, struct rk_buf *items)
                        last.size > 0 ? EXPIRED " (last output before timeout follows): " : EXPIRED);
     const size_t room = REGISTRY_TEXT_SIZE_MAX - output.size;
     rk_buf_append(&output, last.data, last.size < room ? last.size : room);
-    report(check->item, REGISTRY_REPORT_STATUS, rk_buf_bytes(&output), items);
+    report(check->item, is_of_proxy(check->item) ? REGISTRY_REPORT_OVER : REGISTRY_REPORT_STATUS,
+           rk_buf_bytes(&output), items);
     rk_buf_done(&output);
 }
 

@@ -3,6 +3,8 @@
 #include <stdio.h>
 
 #include "base/clock.h"
+#include "base/le.h"
+#include "base/net/local_proxy.h"
 #include "node/common/command_frame.h"
 #include "node/log/log.h"
 #include "node/peer/transport.h"
@@ -221,11 +223,28 @@ static void correct_write_time(const struct proposals *proposals, struct rk_buf 
     }
 }
 
+/* The entry gets this same time, so an admitted copy always finds the result of an earlier one. */
+static bool has_missed_deadline(const struct proposals *proposals, const struct rk_buf *frame)
+{
+    enum { MARK_SIZE = sizeof(PROXY_KEY_MARK) - 1 };
+    const struct rk_bytes bytes = sm_command_unguarded(rk_frame_body(rk_buf_bytes(frame)));
+    struct sm_command command;
+
+    return *bytes.data == SM_COMMAND_ONCE && sm_command_decode(bytes, &command) == RK_OK &&
+           memcmp(command.once.fingerprint, PROXY_KEY_MARK, MARK_SIZE) == 0 &&
+           !proxy_deadline_admits(
+               rk_le_u64(command.once.fingerprint + MARK_SIZE),
+               cluster_time_ms(&proposals->consensus->log->time, proposals->context->now_ms));
+}
+
 /* RK_BEHIND is the only status whose text all versions relay to the client. */
 static enum rk_status admit_time(struct proposals *proposals, const struct rk_buf *frame)
 {
-    const char *refusal = clock_guard_refusal(proposals->context, proposals->peers,
-                                              proposals->count, rk_frame_body(rk_buf_bytes(frame)));
+    const char *refusal =
+        has_missed_deadline(proposals, frame)
+            ? "the write has missed its deadline"
+            : clock_guard_refusal(proposals->context, proposals->peers, proposals->count,
+                                  rk_frame_body(rk_buf_bytes(frame)));
 
     if (refusal == NULL) {
         return RK_OK;

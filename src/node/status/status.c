@@ -396,6 +396,11 @@ static void store_numbers(struct node_status *status, const struct node_context 
     atomic_store(&numbers->state_size, context->state_size);
 }
 
+void status_set_time(struct node_status *status, uint64_t cluster_ms, uint64_t now_ms)
+{
+    atomic_store(&status->numbers.time_offset_ms, cluster_ms - now_ms);
+}
+
 static void count_leader_change(struct node_status *status, const struct raft_view *view)
 {
     if (view->leader != 0 && view->hard_state.term != status->led_term) {

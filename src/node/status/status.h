@@ -26,6 +26,7 @@ struct node_numbers {
     _Atomic uint64_t turned_at_ms;
     _Atomic uint64_t state_bytes;
     _Atomic uint64_t state_size;
+    _Atomic uint64_t time_offset_ms; /* cluster time minus monotonic time, modulo 2^64 */
     _Atomic uint64_t current_as_of_ms;
     _Atomic bool is_listed;     /* this node has appeared in the catalog, or timed out */
     _Atomic bool has_caught_up; /* since startup; false if diverged or removed */
@@ -58,6 +59,8 @@ void status_open(struct node_status *status, struct transport *transport,
 void status_close(struct node_status *status);
 /* Publishes the numbers, and the view if context->is_status_stale is set. */
 void status_turn(struct node_status *status);
+/* Publishes the cluster time that applies at the monotonic time `now_ms`. */
+void status_set_time(struct node_status *status, uint64_t cluster_ms, uint64_t now_ms);
 
 /* Updates the numbers in *view, and the rest only if *version is out of date. Thread: any. */
 void view_refresh(struct node_status *status, struct node_view *view, uint64_t *version);

@@ -1,0 +1,238 @@
+/* PUT /v1/acl/machine binds the token of an invitation to the name of its machine, which the inviter does not know.
+ *
+ * The token trades PROXY_UNNAMED_POLICY for an ordinary policy with rules for that name. This takes two log entries, and a
+ * request makes one, so the caller repeats its request until the status is 200. */
+#include <stdio.h>
+
+#include "api/acl/api_acl.h"
+#include "api/answer.h"
+#include "api/catalog/machine.h"
+#include "api/extra.h"
+#include "api/propose.h"
+#include "api/router.h"
+#include "base/clock.h"
+#include "base/crc32c.h"
+#include "base/equal.h"
+#include "base/net/http_status.h"
+#include "base/net/local_proxy.h"
+#include "base/net/origin.h"
+#include "registry/check.h"
+
+enum {
+    POLICIES_MAX = ACL_POLICIES_MAX * 3 / 4, /* leaves room for the operators' */
+};
+
+struct claim {
+    struct acl_form form; /* of the policy */
+    const struct node_view *node;
+    struct host unnamed; /* the caller's host without a name */
+    char address[RK_ADDRESS_SIZE_MAX + 1];
+    const char *name;
+};
+
+/* A machine that is invited again keeps its name at any address. */
+static bool had_name(const struct claim *claim)
+{
+    const struct api_call *call = claim->form.call;
+    const struct rk_json_value value = record_pick(&claim->form.body, "PreviousToken", NULL);
+    const struct omap_node *rows = call->root->registry.rows;
+    char secret[ACL_WORD_SIZE];
+    uint8_t digest[ACL_DIGEST_SIZE];
+    struct acl_rights rights;
+    struct acl_item token;
+
+    call->access->guard->sha256(extra_bytes(acl_word_of(&value, secret)), digest);
+    return acl_find(rows, ACL_TOKENS, (struct rk_bytes){digest, sizeof(digest)}, &token) &&
+           acl_token_is_valid(rows, &token, rk_wall_ms()) &&
+           acl_rights_of(rows, token.id, false, &rights) &&
+           acl_allows(&rights, ACL_NODE, extra_bytes(claim->name), ACL_WRITE) &&
+           acl_allows(&rights, ACL_SESSION, extra_bytes(claim->name), ACL_WRITE);
+}
+
+static bool is_member(const struct claim *claim, const char *name)
+{
+    for (uint32_t i = 0; i < claim->node->members_count; i++) {
+        if (rk_host_equal(extra_bytes(claim->node->members[i].name), extra_bytes(name))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_dead(const struct sm_root *root, struct rk_bytes name)
+{
+    struct registry_item check;
+
+    return !machine_has_proxy(root, name) &&
+           registry_host_check_get(&root->registry, name, &check) &&
+           registry_check_status(&check) == REGISTRY_CRITICAL;
+}
+
+static bool is_free(const struct claim *claim)
+{
+    const struct sm_root *root = claim->form.call->root;
+    uint8_t ip[RK_IP_SIZE];
+    struct registry_walk walk;
+    struct registry_item item;
+
+    if (is_member(claim, claim->name)) {
+        return strcmp(claim->name, claim->unnamed.name) == 0;
+    }
+    if (rk_ip_parse(claim->name, strlen(claim->name), ip)) {
+        return strcmp(claim->name, claim->address) == 0;
+    }
+    registry_walk_all(&walk, &root->registry, REGISTRY_NODE, REGISTRY_BYTES(""));
+    while (registry_walk_next(&walk, &item)) {
+        if (rk_host_equal(item.node, extra_bytes(claim->name)) && !is_dead(root, item.node) &&
+            !rk_bytes_equal_text(registry_text(&item.record, REGISTRY_NODE_ADDRESS),
+                                 claim->address)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void policy_fill(struct claim *claim)
+{
+    static const char rule[] = "%s \"%s\" { policy = \"write\" }\n";
+    const struct sm_root *root = claim->form.call->root;
+    const struct rk_bytes unnamed = host_name(&claim->unnamed);
+    struct rk_buf *fields = claim->form.fields;
+    struct rk_buf *text = &fields[ACL_POLICY_TEXT];
+    char apart[RK_NODE_NAME_SIZE_MAX + 1];
+    struct registry_item item;
+
+    host_name_apart(claim->name, apart);
+    rk_buf_printf(text, rule, "node", claim->name);
+    rk_buf_printf(text, rule, "session", is_member(claim, claim->name) ? apart : claim->name);
+    /* Maintenance of the machine includes its earlier registrations. */
+    if (!rk_bytes_equal_text(unnamed, claim->name) && !machine_has_proxy(root, unnamed) &&
+        registry_get(&root->registry, REGISTRY_NODE, unnamed, REGISTRY_BYTES(""), &item)) {
+        rk_buf_printf(text, rule, "node", claim->unnamed.name);
+    }
+    rk_buf_printf(&fields[ACL_HANDLE], "raftkv-machine-%.*s-%08x", (int)strcspn(claim->name, ".:"),
+                  claim->name, rk_crc32c(0, text->data, text->size));
+    rk_buf_printf(&fields[ACL_DESCRIPTION], "Lets a proxy stand for %s", claim->name);
+}
+
+static enum api_action token_bind(struct claim *claim, struct acl_item token,
+                                  const struct acl_item *unnamed, const struct acl_item *policy)
+{
+    const struct omap_node *rows = claim->form.call->root->registry.rows;
+    struct rk_bytes rest = token.fields[ACL_POLICY_LINKS];
+    struct rk_uuid links[ACL_LINKS_MAX] = {policy->id};
+    uint32_t count = 1;
+
+    for (struct acl_item old; acl_link_next(rows, ACL_POLICIES, &rest, &old);) {
+        if (!rk_uuid_equal(&old.id, &unnamed->id) && !rk_uuid_equal(&old.id, &policy->id)) {
+            links[count++] = old.id;
+        }
+    }
+    token.fields[ACL_POLICY_LINKS] =
+        (struct rk_bytes){(const uint8_t *)links, count * RK_UUID_SIZE};
+    return acl_propose_unguarded(claim->form.call, &token);
+}
+
+static enum api_action grant(struct claim *claim, const struct acl_item *token,
+                             const struct acl_item *unnamed)
+{
+    struct acl_form *form = &claim->form;
+    const struct omap_node *rows = form->call->root->registry.rows;
+    struct acl_item policy;
+
+    policy_fill(claim);
+    if (acl_find(rows, ACL_POLICIES, rk_buf_bytes(&form->fields[ACL_HANDLE]), &policy)) {
+        return rk_bytes_equal(policy.fields[ACL_POLICY_TEXT],
+                              rk_buf_bytes(&form->fields[ACL_POLICY_TEXT]))
+                   ? token_bind(claim, *token, unnamed, &policy)
+                   : answer_text(form->response, HTTP_STATUS_FORBIDDEN,
+                                 "This machine's policy has been changed; rename or delete it");
+    }
+    form->item.id = token->id; /* so a token creates at most one */
+    if (acl_get(rows, ACL_POLICIES, token->id, &policy)) {
+        return answer_text(form->response, HTTP_STATUS_FORBIDDEN,
+                           "The token has begun to claim another name; use a new invitation");
+    }
+    if (acl_count(rows, ACL_POLICIES) >= POLICIES_MAX) {
+        return answer_text(form->response, HTTP_STATUS_FORBIDDEN,
+                           "Too many policies; delete the raftkv-machine ones of former machines");
+    }
+    if (!acl_form_compile_policy(form)) {
+        return API_RESPOND;
+    }
+    acl_form_seal(form);
+    return acl_propose_unguarded(form->call, &form->item);
+}
+
+static enum api_action claim_run(struct claim *claim)
+{
+    struct api_call *call = claim->form.call;
+    struct http_response *response = claim->form.response;
+    const struct acl_rights *rights = &call->access->token.rights;
+    const struct omap_node *rows = call->root->registry.rows;
+    struct acl_item token;
+    struct acl_item unnamed;
+    struct rk_json json;
+    const bool may_claim =
+        call->access->secret != NULL && acl_get(rows, ACL_TOKENS, rights->accessor, &token) &&
+        acl_find(rows, ACL_POLICIES, extra_bytes(PROXY_UNNAMED_POLICY), &unnamed) &&
+        acl_links_have(token.fields[ACL_POLICY_LINKS], &unnamed.id);
+
+    if (!proxy_name_is_valid(claim->name)) {
+        return answer_text(response, HTTP_STATUS_BAD_REQUEST, "Node must have " PROXY_NAME_RULE);
+    }
+    if (!may_claim && !acl_allows(rights, ACL_NODE, extra_bytes(claim->name), ACL_WRITE)) {
+        (void)acl_refuse(rights, ACL_NODE, extra_bytes(claim->name), ACL_WRITE, &call->access->why);
+        return API_RESPOND;
+    }
+    if (!had_name(claim) && !is_free(claim)) {
+        return answer_text(response, HTTP_STATUS_CONFLICT, "Another machine has this name");
+    }
+    if (may_claim) {
+        return grant(claim, &token, &unnamed);
+    }
+    answer_json_begin(call, response, &json);
+    rk_json_object_begin(&json);
+    rk_json_member_text(&json, "Node", claim->name);
+    rk_json_object_end(&json);
+    return API_RESPOND;
+}
+
+static enum api_action claim_begin(struct api_call *call, const struct node_view *node,
+                                   struct http_response *response)
+{
+    struct claim claim = {.node = node};
+    enum api_action action = API_RESPOND;
+    char name[ACL_WORD_SIZE];
+
+    host_by_address(call, node, NULL, &claim.unnamed);
+    host_origin(call, node, claim.address);
+    acl_form_init(&claim.form, call, ACL_POLICIES, response);
+    if (acl_form_body(&claim.form)) {
+        const struct rk_json_value value = record_pick(&claim.form.body, "Node", NULL);
+        claim.name = acl_value_is_empty(&value) ? claim.address : acl_word_of(&value, name);
+        action = claim_run(&claim);
+    }
+    acl_form_done(&claim.form);
+    return action;
+}
+
+/* A step that lost a race is decided anew by the next request. */
+static void claim_finish(struct api_call *call, const struct sm_result *result,
+                         struct http_response *response)
+{
+    (void)call;
+    (void)result;
+    answer_text(response, PROXY_CLAIM_CONTINUES, "Repeat the request");
+}
+
+const struct api_route acl_machine_routes[] = {
+    {.method = HTTP_PUT,
+     .path = "/v1/acl/machine",
+     .needs = NEEDS_TO_WRITE(NODE),
+     .is_of_acl = true,
+     .parameters = PARAMETERS_LOCAL | PARAMETER(pretty),
+     .begin = claim_begin,
+     .finish_write = claim_finish},
+    {.path = NULL},
+};

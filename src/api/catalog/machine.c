@@ -1,0 +1,122 @@
+#include "api/catalog/machine.h"
+
+#include "api/warning.h"
+#include "base/equal.h"
+#include "base/net/local_proxy.h"
+#include "registry/check.h"
+
+static bool has(const struct sm_root *root, enum registry_kind kind, struct rk_bytes node,
+                struct rk_bytes id)
+{
+    struct registry_item item;
+
+    return registry_get(&root->registry, kind, node, id, &item);
+}
+
+bool machine_has_proxy(const struct sm_root *root, struct rk_bytes name)
+{
+    return has(root, REGISTRY_CHECK, name, REGISTRY_BYTES(PROXY_CHECK));
+}
+
+static bool is_own(const struct api_call *call)
+{
+    const char *name = host_of_proxy(call);
+
+    return name != NULL &&
+           (call->parameters.host == NULL || strcmp(call->parameters.host, name) == 0);
+}
+
+/* An address that several machines share stands for none of them. */
+static bool name_at(const struct sm_root *root, const char *address,
+                    char ret[REGISTRY_NAME_SIZE_MAX + 1])
+{
+    uint8_t ip[RK_IP_SIZE];
+    struct registry_walk walk;
+    struct registry_item item;
+    uint32_t count = 0;
+
+    if (address == NULL || !rk_ip_parse(address, strlen(address), ip)) {
+        return false;
+    }
+    registry_walk_all(&walk, &root->registry, REGISTRY_NODE, REGISTRY_BYTES(""));
+    while (registry_walk_next(&walk, &item)) {
+        if (rk_bytes_equal_text(registry_text(&item.record, REGISTRY_NODE_ADDRESS), address) &&
+            machine_has_proxy(root, item.node)) {
+            rk_bytes_copy(ret, item.node);
+            ret[item.node.size] = '\0';
+            count++;
+        }
+    }
+    return count == 1 && strcmp(ret, address) != 0;
+}
+
+bool machine_other_host(const struct api_call *call, const struct sm_root *root,
+                        const struct node_view *node, struct host *ret)
+{
+    char name[REGISTRY_NAME_SIZE_MAX + 1];
+
+    if (is_own(call)) {
+        host_by_address(call, node, NULL, ret);
+        return strcmp(ret->name, host_of_proxy(call)) != 0 &&
+               has(root, REGISTRY_NODE, host_name(ret), REGISTRY_BYTES("")) &&
+               !machine_has_proxy(root, host_name(ret));
+    }
+    if (!name_at(root, call->parameters.host, name)) {
+        return false;
+    }
+    host_named(call, node, name, ret);
+    return true;
+}
+
+void machine_locate(const struct api_call *call, const struct sm_root *root,
+                    const struct node_view *node, enum registry_kind kind, struct rk_bytes id,
+                    struct host *host)
+{
+    struct host other;
+
+    if (!has(root, kind, host_name(host), id) && machine_other_host(call, root, node, &other) &&
+        ((id.size > 0 && has(root, kind, host_name(&other), id)) ||
+         (!is_own(call) && !has(root, REGISTRY_NODE, host_name(host), REGISTRY_BYTES(""))))) {
+        *host = other;
+    }
+}
+
+void machine_list_begin(struct catalog_list *list, const struct api_call *call,
+                        const struct node_view *node, enum registry_kind kind)
+{
+    struct host host;
+
+    host_of(call, node, &host);
+    registry_walk_all(&list->walk, &list->root.registry, kind, host_name(&host));
+    list->has_other_walk = machine_other_host(call, &list->root, node, &host);
+    if (list->has_other_walk) {
+        registry_walk_all(&list->other_walk, &list->root.registry, kind, host_name(&host));
+    }
+}
+
+bool machine_list_next(struct catalog_list *list, struct registry_item *ret)
+{
+    if (registry_walk_next(&list->walk, ret)) {
+        list->after = ret->node;
+        return true;
+    }
+    while (list->has_other_walk && registry_walk_next(&list->other_walk, ret)) {
+        if (!has(&list->root, ret->record.kind, list->after, ret->id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void machine_check_address(struct api_call *call, const struct host *host)
+{
+    struct registry_item item;
+
+    if (is_own(call) && host->address[0] != '\0' &&
+        registry_get(&call->root->registry, REGISTRY_NODE, host_name(host), REGISTRY_BYTES(""),
+                     &item) &&
+        !rk_bytes_equal_text(registry_text(&item.record, REGISTRY_NODE_ADDRESS), host->address)) {
+        warning_add(call, "the catalog has this machine's name at another address: unless the "
+                          "machine has moved, two machines share the name");
+    }
+}

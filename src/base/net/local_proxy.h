@@ -1,0 +1,55 @@
+/* local_proxy.h -- the names and times on which `raftkv proxy` and the members agree. See docs/internals/proxy.md. */
+#ifndef RK_BASE_NET_LOCAL_PROXY_H
+#define RK_BASE_NET_LOCAL_PROXY_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <string.h>
+
+#include "base/limits.h"
+
+/* Request headers. */
+#define PROXY_HEADER             "X-Raftkv-Proxy" /* also keeps a proxy from calling itself in a loop */
+#define PROXY_NODE_HEADER        "X-Raftkv-Node"        /* the name of the caller's machine */
+#define PROXY_MAINTENANCE_HEADER "X-Raftkv-Maintenance" /* registers an instance in maintenance */
+
+/* Response headers. */
+#define PROXY_TIME_HEADER       "X-Raftkv-Cluster-Time"
+#define PROXY_RESTORED_HEADER   "X-Raftkv-Restored"   /* the index of the last restore */
+#define PROXY_OTHER_HOST_HEADER "X-Raftkv-Other-Host" /* the machine also has instances there */
+
+#define PROXY_CHECK "_raftkv_proxy" /* the check that exists while the machine's proxy is alive */
+
+#define PROXY_UNNAMED_POLICY "raftkv-unnamed-machine" /* its tokens may claim one name */
+#define PROXY_SELF_AGENT     "/self" /* an agent rule with this name allows only /v1/agent/self */
+
+/* A proxy's Idempotency-Key is one of these prefixes, followed by "ID DEADLINE". Older members refuse the spaces. */
+#define PROXY_KEY_FIRST "proxy first "
+#define PROXY_KEY_AGAIN "proxy again " /* another copy may be under way */
+/* Begins the fingerprint of the command. The other half is the deadline. */
+#define PROXY_KEY_MARK "deadline"
+
+enum {
+    PROXY_CLAIM_CONTINUES = 202, /* the status of a step of /v1/acl/machine */
+    PROXY_CHECK_TTL_MS = 18000,
+    PROXY_KEY_LIFE_MS = 10000,   /* from the first attempt to the deadline */
+    PROXY_KEY_WINDOW_MS = 15000, /* for which the result is kept */
+};
+
+/* A deadline beyond the window would outlast the recorded result. That occurs when a restart sets cluster time back. */
+static inline bool proxy_deadline_admits(uint64_t deadline_ms, uint64_t time_ms)
+{
+    return time_ms < deadline_ms && deadline_ms - time_ms < PROXY_KEY_WINDOW_MS;
+}
+
+#define PROXY_NAME_RULE "up to 64 letters, digits and the characters . _ - :"
+
+static inline bool proxy_name_is_valid(const char *name)
+{
+    const size_t size =
+        strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-:");
+
+    return size > 0 && size <= RK_NODE_NAME_SIZE_MAX && name[size] == '\0';
+}
+
+#endif
