@@ -192,8 +192,9 @@
       "[--machine NAME] [--private DIR] [--dir DIR]",                                              \
       "Write an invitation that adds a member, replaces a dead one, renews a certificate, or "     \
       "lets a machine run an app or services.")                                                    \
-    X("cluster", "join", 0, 0, ARGS_LIST(ARGS_OFFLINE, ARGS_DIR, ARGS_PORT, ARGS_TIMEOUT),         \
-      cmd_cluster_join, "[--dir DIR] [--port N] [--timeout TIME]",                                 \
+    X("cluster", "join", 0, 0,                                                                     \
+      ARGS_LIST(ARGS_OFFLINE, ARGS_DIR, ARGS_NODE, ARGS_PORT, ARGS_TIMEOUT), cmd_cluster_join,     \
+      "[--dir DIR] [--node NODE] [--port N] [--timeout TIME]",                                     \
       "Set this machine up from the invitation on standard input, and wait until it is ready.")    \
     X("completion", NULL, 1, 1, ARGS_LIST(ARGS_OFFLINE), cmd_completion, "bash | zsh | fish",      \
       "Print a shell completion script for raftkv.")                                               \
@@ -345,8 +346,10 @@
       cmd_migrate_consul, "--from {URL | FILE} [--dry-run | --follow] [--overwrite]",              \
       "Copy keys, ACLs, prepared queries and external services from Consul.")                      \
     X("proxy", NULL, 0, 0,                                                                         \
-      ARGS_LIST(ARGS_NO_TOKEN, ARGS_LISTEN, ARGS_DEFAULT_TOKEN_FILE, ARGS_MEMBERS_FILE),           \
-      cmd_proxy, "[--listen ADDRESS] [--default-token-file FILE] [--members-file FILE]",           \
+      ARGS_LIST(ARGS_NO_TOKEN, ARGS_NODE, ARGS_LISTEN, ARGS_DEFAULT_TOKEN_FILE,                    \
+                ARGS_MEMBERS_FILE),                                                                \
+      cmd_proxy,                                                                                   \
+      "[--node NODE] [--listen ADDRESS] [--default-token-file FILE] [--members-file FILE]",        \
       "Serve the API on this machine, with failover between nodes and lookups that outlast an "    \
       "outage.")                                                                                   \
     X("recover", NULL, 0, 0,                                                                       \

@@ -312,6 +312,10 @@
     SWITCH(NO_ROLES, "no-roles", "Detach all roles.")                                              \
     VALUE(NODE, "node", "NODE", NODE, node,                                                        \
           "Catalog node that the instance belongs to (default: the local host name).",             \
+          USES(IN("proxy",                                                                         \
+                  "Name of this machine in the catalog (default: `RAFTKV_PROXY_NODE`, or none)."), \
+               IN("cluster join", "Name for the proxy of this machine (default: its current "      \
+                                  "name, or the host name for a new proxy).")),                    \
           .conflicts = ARGS_LIST(ARGS_ALL))                                                        \
     VALUE(NODE_IDENTITY, "node-identity", "NAME:DC", IDENTITIES, node_identities,                  \
           "Grant the permissions that the catalog node NAME needs in datacenter DC. May be "       \

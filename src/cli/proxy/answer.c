@@ -4,6 +4,7 @@
 #include <strings.h>
 
 #include "base/heap.h"
+#include "base/net/http_status.h"
 #include "base/text/parse.h"
 #include "cli/input.h"
 #include "cli/output.h"
@@ -117,6 +118,36 @@ enum error_code proxy_answer_code(const struct proxy_answer *answer)
 
     return *name != '\0' ? error_code_of_name(output_text(name))
                          : error_code_of_text(answer->status, rk_buf_bytes(&answer->body));
+}
+
+json_t *proxy_answer_json(const struct proxy_answer *answer)
+{
+    return answer->status != HTTP_STATUS_OK
+               ? NULL
+               : json_loadb((const char *)answer->body.data, answer->body.size,
+                            JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
+}
+
+int proxy_answer_line_size(const struct proxy_answer *answer)
+{
+    size_t size = 0;
+
+    while (size < answer->body.size && size < 300 && answer->body.data[size] >= ' ') {
+        size++;
+    }
+    return (int)size;
+}
+
+const char *proxy_text(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+
+    return text != NULL ? text : "";
+}
+
+uint64_t proxy_number(const json_t *object, const char *name)
+{
+    return (uint64_t)json_integer_value(json_object_get(object, name));
 }
 
 void proxy_answer_render(struct proxy_answer *answer, struct http_response *response)

@@ -1,6 +1,7 @@
 /* cmd_proxy.c -- `raftkv proxy`: its arguments, and the event loop that serves clients and members in one thread. */
 #include <errno.h>
 #include <poll.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 
@@ -11,7 +12,10 @@
 #include "base/min.h"
 #include "base/net/origin.h"
 #include "cli/output.h"
+#include "cli/proxy/presence.h"
 #include "cli/proxy/relay.h"
+#include "cli/proxy/repair.h"
+#include "cli/proxy/writes.h"
 #include "cli/signals.h"
 #include "http/budget.h"
 #include "http/listener.h"
@@ -27,6 +31,8 @@ enum {
 
 struct loop {
     struct proxy proxy;
+    struct proxy_presence presence;
+    struct proxy_repair repair;
     struct signals signals;
     struct http_listener *listener; /* NULL once the proxy is stopping */
     struct http_server *server;
@@ -53,6 +59,8 @@ static void signal_handle(struct loop *loop)
     if (number != 0 && number != SIGHUP && !loop->proxy.is_stopping) {
         http_listener_close(loop->listener);
         http_server_drain(loop->server);
+        proxy_errand_cancel(&loop->presence.errand);
+        proxy_repair_done(&loop->repair);
         loop->listener = NULL;
         loop->proxy.is_stopping = true;
         loop->exit_ms = rk_monotonic_ms() + STOP_MS;
@@ -86,9 +94,14 @@ static void loop_turn(struct loop *loop)
     if (now_ms >= proxy->tick_ms) {
         proxy_members_tick(&proxy->members, now_ms);
         proxy_relays_tick(proxy, now_ms);
+        if (proxy->name != NULL && !proxy->is_stopping) {
+            proxy_presence_tick(&loop->presence, now_ms);
+            proxy_repair_tick(&loop->repair, now_ms);
+        }
         rk_log_rotate_stderr("proxy.log");
     }
     http_server_run(loop->server, now_ms);
+    proxy_writes_advance(proxy, now_ms);
 }
 
 static uint32_t connections_max(void)
@@ -100,6 +113,13 @@ static uint32_t connections_max(void)
         limit.rlim_cur = limit.rlim_max;
     }
     return (uint32_t)rk_min_u64(CONNECTIONS_MAX, limit.rlim_cur / DESCRIPTORS_PER_CONNECTION);
+}
+
+static const char *name_of(const struct args *args)
+{
+    const char *name = args->node != NULL ? args->node : getenv("RAFTKV_PROXY_NODE");
+
+    return name != NULL && *name != '\0' ? name : NULL;
 }
 
 static enum cli_exit serve(struct loop *loop, struct cli *cli, const struct args *args)
@@ -116,11 +136,19 @@ static enum cli_exit serve(struct loop *loop, struct cli *cli, const struct args
         http_budget_free(options.budget);
         return cli_fail(cli, CLI_REFUSED, "too many open files");
     }
+    rk_log_rotate_stderr("proxy.log"); /* it must see the file before the first line */
     proxy->cli = cli;
     proxy->waits_max = options.connections_max / 2; /* leaked watches leave room for lookups */
     proxy_fetcher_init(&proxy->fetcher, &cli->credentials);
     proxy_members_init(&proxy->members, cli, &proxy->fetcher, args->members_file);
     proxy_lookups_init(&proxy->lookups);
+    TAILQ_INIT(&proxy->writes);
+    proxy->name = name_of(args);
+    if (proxy->name != NULL) {
+        proxy_registrations_init(&proxy->registrations, cli, proxy->name, args->members_file);
+        proxy_presence_init(&loop->presence, proxy);
+        proxy_repair_init(&loop->repair, proxy);
+    }
     cli_note(cli, "listening on %s", args->listen);
     while (!proxy->is_stopping ||
            (!LIST_EMPTY(&proxy->relays) && rk_monotonic_ms() < loop->exit_ms)) {
@@ -129,6 +157,7 @@ static enum cli_exit serve(struct loop *loop, struct cli *cli, const struct args
     http_server_abandon(loop->server);
     http_server_free(loop->server);
     http_budget_free(options.budget);
+    proxy_registrations_done(&proxy->registrations);
     proxy_lookups_done(&proxy->lookups);
     proxy_members_done(&proxy->members);
     proxy_fetcher_done(&proxy->fetcher);
@@ -145,6 +174,9 @@ static enum cli_exit arguments_take(struct cli *cli, const struct args *args)
             cli, CLI_USAGE,
             "--listen: expected a loopback address with a port, such as 127.0.0.1:8500. "
             "Each machine needs its own proxy");
+    }
+    if (name_of(args) != NULL && !proxy_name_is_valid(name_of(args))) {
+        return cli_fail(cli, CLI_USAGE, "--node or RAFTKV_PROXY_NODE: expected " PROXY_NAME_RULE);
     }
     if (cli->uses_default_addr) {
         return cli_fail(cli, CLI_USAGE, "name the cluster's nodes with --addr or RAFTKV_ADDR");

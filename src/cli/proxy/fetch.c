@@ -117,7 +117,7 @@ static int on_send(void *context, char *remote_ip, char *local_ip, int remote_po
     struct proxy_fetch *fetch = context;
 
     (void)remote_ip;
-    (void)local_ip;
+    (void)snprintf(fetch->answer->local_address, RK_IP_TEXT_SIZE, "%s", local_ip);
     (void)remote_port;
     (void)local_port;
     if (fetch->is_sent && fetch->is_write) {
@@ -176,6 +176,9 @@ static void connection_set(struct proxy_fetcher *fetcher, CURL *easy)
     curl_easy_setopt(easy, CURLOPT_OPENSOCKETDATA, &fetcher->sockets);
     curl_easy_setopt(easy, CURLOPT_CLOSESOCKETFUNCTION, link_sockets_close);
     curl_easy_setopt(easy, CURLOPT_CLOSESOCKETDATA, &fetcher->sockets);
+#if LIBCURL_VERSION_NUM >= 0x075700
+    curl_easy_setopt(easy, CURLOPT_CA_CACHE_TIMEOUT, (long)IDLE_S_MAX);
+#endif
     /* libcurl reuses a connection only if these files have not changed. */
     (void)transfer_tls_set(easy, fetcher->credentials);
 }
@@ -206,7 +209,7 @@ bool proxy_fetch_start(struct proxy_fetcher *fetcher, struct proxy_fetch *fetch,
     CURL *easy = fetch->easy = curl_easy_init();
     RK_ASSERT(easy != NULL);
     fetch->answer = proxy_answer_new();
-    fetch->is_write = request != NULL && request->is_write;
+    fetch->is_write = request != NULL && (request->is_write || request->own_key[0] != '\0');
     fetch->headers = curl_slist_append(request != NULL ? proxy_request_headers(request) : NULL,
                                        PROXY_HEADER ": " PACKAGE_VERSION);
     rk_buf_init(&url, UINT32_MAX);
@@ -214,6 +217,9 @@ bool proxy_fetch_start(struct proxy_fetcher *fetcher, struct proxy_fetch *fetch,
     curl_easy_setopt(easy, CURLOPT_URL, (const char *)url.data);
     rk_buf_done(&url);
     connection_set(fetcher, easy);
+    if (!fetch->uses_ca_directory) { /* only then does libcurl keep the parsed CAs */
+        curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
+    }
     if (request != NULL) {
         method_set(easy, request->http);
     }

@@ -24,6 +24,7 @@ struct proxy_fetch {
     /* Optional. Called when the head or a part of the body has arrived, or has found no room. It must not end a fetch. */
     void (*on_progress)(void *context);
     void *context;
+    bool uses_ca_directory; /* the system's, besides its bundle; slow */
 
     struct proxy_answer *answer;
     bool is_sent;     /* the member may have received the request */

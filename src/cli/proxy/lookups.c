@@ -10,6 +10,8 @@
 #include "base/net/http_status.h"
 
 enum {
+    OUTAGE_MS_MIN = 5000,
+    RECOVERY_MS = 30000,
     CACHE_SIZE_MAX = 32 << 20,
     ENTRY_SIZE_MIN = CACHE_SIZE_MAX / 4096, /* limits the length of the list */
 };
@@ -48,8 +50,8 @@ static void shrink(struct proxy_lookups *lookups, size_t size)
 
 void proxy_lookups_init(struct proxy_lookups *lookups)
 {
+    *lookups = (struct proxy_lookups){.ready_ms = rk_boottime_ms()};
     TAILQ_INIT(&lookups->entries);
-    lookups->size = 0;
 }
 
 void proxy_lookups_done(struct proxy_lookups *lookups)
@@ -124,6 +126,64 @@ static void token_forget(struct proxy_lookups *lookups, const struct proxy_reque
     }
 }
 
+void proxy_lookups_note_ready(struct proxy_lookups *lookups)
+{
+    const uint64_t now_ms = rk_boottime_ms();
+
+    lookups->recovered_ms =
+        now_ms >= lookups->ready_ms + OUTAGE_MS_MIN ? now_ms : lookups->recovered_ms;
+    lookups->ready_ms = now_ms;
+}
+
+/* An answer can arrive before the probe that ends the outage. */
+static uint64_t recovered_ms(const struct proxy_lookups *lookups)
+{
+    const uint64_t now_ms = rk_boottime_ms();
+
+    return now_ms >= lookups->ready_ms + OUTAGE_MS_MIN ? now_ms : lookups->recovered_ms;
+}
+
+bool proxy_lookups_are_recovering(const struct proxy_lookups *lookups)
+{
+    return recovered_ms(lookups) != 0 && rk_boottime_ms() < recovered_ms(lookups) + RECOVERY_MS;
+}
+
+/* Whether the answer lists no instance, or only ones with a failed check. Some clients filter those out themselves. */
+static bool offers_nothing(const struct proxy_answer *answer)
+{
+    json_t *body = proxy_answer_json(answer);
+    const json_t *instances = json_is_object(body) ? json_object_get(body, "Nodes") : body;
+    bool has_failed = instances != NULL;
+
+    for (size_t i = 0; has_failed && i < json_array_size(instances); i++) {
+        const json_t *checks = json_object_get(json_array_get(instances, i), "Checks");
+        has_failed = false;
+        for (size_t j = 0; j < json_array_size(checks); j++) {
+            const json_t *check = json_array_get(checks, j);
+            has_failed |= strcmp(proxy_text(check, "Status"), "critical") == 0 &&
+                          strcmp(proxy_text(check, "Type"), "maintenance") != 0;
+        }
+    }
+    json_decref(body);
+    return has_failed;
+}
+
+static bool is_premature(struct proxy_lookups *lookups, const struct proxy_lookup *old,
+                         const struct proxy_request *request, const struct proxy_answer *answer)
+{
+    const uint64_t restored = proxy_answer_number(answer, PROXY_RESTORED_HEADER);
+
+    if (request->machine != NULL && restored > lookups->restored_index &&
+        restored > proxy_answer_number(old->answer, PROXY_RESTORED_HEADER)) {
+        lookups->restored_index = restored;
+        lookups->recovered_ms = rk_boottime_ms();
+    }
+    return proxy_lookups_are_recovering(lookups) && old->stored_ms < recovered_ms(lookups) &&
+           age_ms(old) < request->age_max_ms &&
+           (request->is_prepared_query || strstr(request->target, "/service/") != NULL) &&
+           offers_nothing(answer) && !offers_nothing(old->answer);
+}
+
 bool proxy_lookups_update(struct proxy_lookups *lookups, const struct proxy_request *request,
                           struct proxy_answer *answer)
 {
@@ -138,6 +198,9 @@ bool proxy_lookups_update(struct proxy_lookups *lookups, const struct proxy_requ
     /* The index alone does not decide, because a cluster that was rebuilt from a backup has lower ones. */
     if (is_good && old != NULL && answer_age_ms(answer) > age_ms(old) &&
         proxy_answer_number(answer, "X-Consul-Index") < proxy_lookup_index(old)) {
+        return false;
+    }
+    if (is_good && old != NULL && is_premature(lookups, old, request, answer)) {
         return false;
     }
     if (is_good) {

@@ -14,13 +14,21 @@ struct proxy_lookup;
 struct proxy_lookups {
     TAILQ_HEAD(proxy_lookup_list, proxy_lookup) entries; /* the most recently used is first */
     size_t size;
+    uint64_t ready_ms;     /* when a member was last ready */
+    uint64_t recovered_ms; /* when the last outage ended or a restore was noticed, or 0 */
+    uint64_t restored_index;
 };
 
 void proxy_lookups_init(struct proxy_lookups *lookups);
 void proxy_lookups_done(struct proxy_lookups *lookups);
 
+/* Call regularly while a member is ready. */
+void proxy_lookups_note_ready(struct proxy_lookups *lookups);
+/* Whether an outage or a restore was so recent that the catalog may lack instances that are running. */
+bool proxy_lookups_are_recovering(const struct proxy_lookups *lookups);
+
 /* Learns from a member's complete answer to any request: stores a good lookup, or removes what a refusal covers.
- * Returns false if the answer is a stale one, and the stored answer is newer. */
+ * Returns false if the stored answer is better: it is newer, or has instances that the catalog has yet to recover. */
 bool proxy_lookups_update(struct proxy_lookups *lookups, const struct proxy_request *request,
                           struct proxy_answer *answer);
 

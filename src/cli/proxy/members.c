@@ -161,7 +161,7 @@ void proxy_members_done(struct proxy_members *members)
 /* An address that is not a member's may be a load balancer, where a probe and a request can reach different nodes. */
 static uint32_t rank_of(const struct proxy_member *member)
 {
-    return (2 * member->health) + member->is_listed;
+    return (4 * member->health) + (2U * member->is_listed) + member->has_time;
 }
 
 struct proxy_member *proxy_members_choose(struct proxy_members *members, uint64_t excluded)
@@ -268,6 +268,9 @@ static void status_take(struct proxy_member *member, const json_t *status)
     }
     member->has_failed = false;
     member->heard_ms = rk_monotonic_ms();
+    member->has_time = *proxy_answer_header(member->probe.answer, PROXY_TIME_HEADER) != '\0';
+    member->time_offset_ms =
+        proxy_answer_number(member->probe.answer, PROXY_TIME_HEADER) - member->heard_ms;
     health_set(member, is_ready ? PROXY_READY : PROXY_UNREADY);
     if (is_ready && member == members->current && list_take(members, status) &&
         members->file != NULL) {
@@ -283,6 +286,7 @@ static void on_probe_done(void *context, CURLcode code)
     json_t *status = json_loadb(body, answer->body.size, JSON_DECODE_INT_AS_REAL, NULL);
 
     if (code != CURLE_OK) {
+        member->probe.uses_ca_directory ^= code == CURLE_PEER_FAILED_VERIFICATION;
         probe_fail(member, member->probe.error);
     } else if (answer->status == HTTP_STATUS_TOO_MANY_REQUESTS) {
         member->heard_ms = rk_monotonic_ms(); /* this machine is over its rate limit */

@@ -31,6 +31,8 @@ struct proxy_member {
     bool has_failed;                            /* its last probe did; false before the first */
     char other_cluster[CLIENT_CLUSTER_ID_SIZE]; /* the ID for which it was refused, or "" */
     bool is_stranger; /* our cluster has been ready since then, so that one is not its successor */
+    bool has_time;    /* it reports the cluster time, and so understands this version's proxy */
+    uint64_t time_offset_ms; /* from the monotonic time to that, modulo 2^64 */
     uint32_t requests_count;
     uint64_t heard_ms;
     uint64_t probed_ms; /* 0 asks for a probe now */

@@ -1,11 +1,14 @@
 #include "cli/proxy/relay.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/min.h"
 #include "base/net/http_status.h"
+#include "cli/output.h"
+#include "cli/proxy/relay_internal.h"
 
 enum {
     PATIENCE_MS = 2400,       /* without a usable member; as long as a node waits for a leader */
@@ -14,6 +17,8 @@ enum {
     STREAM_SILENCE_MS = 1000, /* the same for a stream that could resume at a ready member */
     STALE_ANSWER_MS = 500,    /* for a member without a leader, before the cache answers instead */
     SETTLED_MS = 1000,        /* a blocking query that has lasted this long was accepted */
+    DEADLINE_MARGIN_MS = 500, /* a new leader's clock can be behind */
+    TOKEN_NOTE_MS = 60000,
     TICK_MS = 50,
     RECONNECT_TICK_MS = 2,
     RECONNECTS_MAX = 8,
@@ -22,40 +27,25 @@ enum {
 
 static const char outcome_header[] = "X-Raftkv-Outcome";
 
-struct relay {
-    struct http_stream stream; /* first, so that its functions can find the relay */
-    LIST_ENTRY(relay) link;
-    struct proxy *proxy;
-    struct http_exchange *exchange;
-    struct proxy_request request;
-    uint64_t began_ms;
-    uint64_t served_ms; /* when a member last had it waiting in good order, or began_ms */
-
-    /* The running attempt. */
-    struct proxy_member *member; /* NULL: there is none */
-    struct proxy_fetch fetch;
-    uint64_t active_ms; /* its start, or its latest data */
-
-    /* The earlier attempts. */
-    uint64_t failed_members;
-    uint64_t next_round_ms;       /* 0 unless all members have failed */
-    struct proxy_answer *refusal; /* the last error that a member sent, or NULL */
-    bool may_be_applied;
-    bool is_degraded; /* the lookup now accepts a member's stale answer */
-
-    /* The client's side. */
-    struct http_response response;
-    bool is_answered;  /* `response` is final */
-    bool is_sending;   /* the server has taken it */
-    bool is_suspended; /* the exchange waits for http_server_complete() */
-    bool is_whole;     /* the member has sent all of a stream */
-    size_t stream_offset;
-    uint32_t references; /* the exchange and the stream, which end in either order */
-};
-
 static enum proxy_health best_health(const struct relay *relay)
 {
     return relay->proxy->members.current->health;
+}
+
+static bool has_own_key(const struct relay *relay)
+{
+    return relay->request.own_key[0] != '\0';
+}
+
+static bool is_repeatable(const struct relay *relay)
+{
+    return relay->request.is_repeatable || has_own_key(relay);
+}
+
+/* Such a write gets no error before its deadline, because its client would go on while a copy can still be applied. */
+static bool is_undecided(const struct relay *relay)
+{
+    return has_own_key(relay) && relay->may_be_applied;
 }
 
 static void member_leave(struct relay *relay)
@@ -99,6 +89,21 @@ static void client_wake(struct relay *relay)
 /* Sends relay->response, or breaks off the stream if one has begun. */
 static void finish(struct relay *relay)
 {
+    struct proxy *proxy = relay->proxy;
+    const struct proxy_request *request = &relay->request;
+
+    if (relay->exchange == NULL) {
+        proxy->tick_ms = 0;
+    } else if (proxy->name != NULL && relay->is_ordered && request->takes_node &&
+               !relay->is_answered &&
+               (request->node == NULL || strcmp(request->node, proxy->name) == 0)) {
+        proxy_registrations_record(&proxy->registrations, request, relay->response.status);
+        if (proxy->is_name_taken && relay->response.status == HTTP_STATUS_OK) {
+            http_response_header_static(
+                &relay->response, "X-Raftkv-Warning",
+                "another machine has the proxy's name, so this one goes by its address");
+        }
+    }
     attempt_cancel(relay);
     relay->is_answered = true;
     client_wake(relay);
@@ -124,6 +129,11 @@ static void fail(struct relay *relay, uint32_t status, enum error_code code, con
         }
     }
     finish(relay);
+}
+
+void relay_drop(struct relay *relay)
+{
+    fail(relay, HTTP_STATUS_CLIENT_CLOSED_REQUEST, ERROR_NONE, "");
 }
 
 /* The texts begin as a node's do, because released clients and Consul's recognize them. */
@@ -198,7 +208,7 @@ static void on_progress(void *context)
     const bool is_endless = relay->request.is_stream && fetch->answer->status == HTTP_STATUS_OK;
 
     relay->active_ms = relay->member->heard_ms = rk_monotonic_ms();
-    if (!fetch->is_streamed && (is_endless || fetch->is_paused)) {
+    if (relay->exchange != NULL && !fetch->is_streamed && (is_endless || fetch->is_paused)) {
         fetch->is_streamed = relay->is_answered = true;
         relay->references++;
         relay->stream = (struct http_stream){
@@ -213,10 +223,36 @@ static void on_progress(void *context)
 
 /* --- attempts --- */
 
+/* All copies that may be applied are the same request with the same key. Until there is one, each attempt starts afresh. */
+static void request_prepare(struct relay *relay, const struct proxy_member *member, uint64_t now_ms)
+{
+    const struct proxy *proxy = relay->proxy;
+    struct proxy_request *request = &relay->request;
+
+    request->is_inspected = request->is_lookup && proxy_lookups_are_recovering(&proxy->lookups);
+    if (is_undecided(relay)) {
+        rk_bytes_copy(request->own_key, output_text(PROXY_KEY_AGAIN));
+    }
+    if (relay->may_be_applied) {
+        return;
+    }
+    request->machine = proxy->is_name_taken && relay->exchange != NULL ? NULL : proxy->name;
+    request->own_key[0] = '\0';
+    if (request->is_ordinary && member->has_time && !relay->is_key_refused &&
+        http_request_header(request->http, "Idempotency-Key") == NULL) {
+        relay->deadline_ms = now_ms + PROXY_KEY_LIFE_MS;
+        (void)snprintf(request->own_key, sizeof(request->own_key),
+                       PROXY_KEY_FIRST "%016" PRIx64 " %" PRIu64, rk_random_u64(),
+                       relay->deadline_ms + member->time_offset_ms);
+    }
+}
+
 static void attempt_start(struct relay *relay, struct proxy_member *member, uint64_t now_ms)
 {
     const struct proxy_request *request = &relay->request;
 
+    request_prepare(relay, member, now_ms);
+    relay->fetch.uses_ca_directory = member->probe.uses_ca_directory;
     /* Unlike ?stale, ?cached makes the node state the age of its answer, and obey the request's limits for it. */
     relay->is_degraded |= request->is_lookup && member->health != PROXY_READY;
     char *target = proxy_request_target(request, now_ms - relay->began_ms,
@@ -232,16 +268,17 @@ static void attempt_start(struct relay *relay, struct proxy_member *member, uint
     rk_heap_free(target);
 }
 
-/* Starts the next attempt, answers, or leaves the request for a later tick. */
-static void advance(struct relay *relay, uint64_t now_ms)
+void relay_advance(struct relay *relay, uint64_t now_ms)
 {
     const struct proxy_request *request = &relay->request;
     /* Of a node's errors, only a missing leader and the like are worth waiting for. */
     const bool is_patient =
-        now_ms < relay->served_ms + PATIENCE_MS &&
-        (relay->refusal == NULL || relay->refusal->status == HTTP_STATUS_INTERNAL_SERVER_ERROR);
+        is_undecided(relay) ||
+        (now_ms < relay->served_ms + PATIENCE_MS &&
+         (relay->refusal == NULL || relay->refusal->status == HTTP_STATUS_INTERNAL_SERVER_ERROR));
 
-    if (relay->may_be_applied && !request->is_repeatable) {
+    if (is_undecided(relay) ? now_ms >= relay->deadline_ms + DEADLINE_MARGIN_MS
+                            : relay->may_be_applied && !request->is_repeatable) {
         give_up(relay);
         return;
     }
@@ -252,7 +289,7 @@ static void advance(struct relay *relay, uint64_t now_ms)
         proxy_members_choose(&relay->proxy->members, relay->failed_members);
     const enum proxy_health needed =
         is_patient || request->is_lookup || request->allows_stale ? PROXY_UNREADY : PROXY_READY;
-    if (member != NULL && member->health >= needed) {
+    if (member != NULL && member->health >= needed && !relay->is_held) {
         relay->next_round_ms = 0;
         attempt_start(relay, member, now_ms);
     } else if (!fall_back(relay, now_ms) && !is_patient) {
@@ -269,7 +306,12 @@ static bool is_member_failure(const struct relay *relay, const struct proxy_answ
     const enum error_code code = proxy_answer_code(answer);
     const char *outcome = proxy_answer_header(answer, outcome_header);
 
-    if (!relay->request.is_repeatable && strcmp(outcome, "not-done") != 0) {
+    if (is_undecided(relay) && (answer->status == HTTP_STATUS_BAD_REQUEST ||
+                                answer->status == HTTP_STATUS_TOO_MANY_REQUESTS ||
+                                answer->status > HTTP_STATUS_INTERNAL_SERVER_ERROR)) {
+        return true;
+    }
+    if (!is_repeatable(relay) && strcmp(outcome, "not-done") != 0) {
         return false;
     }
     return code == ERROR_NO_LEADER || code == ERROR_NODE_UNAVAILABLE ||
@@ -278,12 +320,50 @@ static bool is_member_failure(const struct relay *relay, const struct proxy_answ
             proxy_answer_number(answer, "Retry-After") == 1);
 }
 
+static void token_watch(struct proxy *proxy, const struct proxy_request *request,
+                        const struct proxy_answer *answer)
+{
+    const uint64_t now_ms = rk_monotonic_ms();
+
+    if (request->has_default_token && !request->is_prepared_query &&
+        now_ms >= proxy->token_note_ms && proxy_answer_code(answer) == ERROR_TOKEN_NOT_FOUND) {
+        proxy->token_note_ms = now_ms + TOKEN_NOTE_MS;
+        cli_note(proxy->cli,
+                 "the cluster does not know the default token, which was deleted or lost in a "
+                 "restore; invite this machine again, or replace the token");
+    }
+}
+
+/* Whether the answer calls for another request: without the proxy's key, or for the machine's other host. */
+static bool begins_again(struct relay *relay, const struct proxy_answer *answer)
+{
+    struct proxy_request *request = &relay->request;
+    const char *other_host = proxy_answer_header(answer, PROXY_OTHER_HOST_HEADER);
+
+    if (has_own_key(relay) && answer->status == HTTP_STATUS_BAD_REQUEST) {
+        relay->is_key_refused = true;
+        return true;
+    }
+    if (*other_host == '\0' || request->machine == NULL || request->other_host != NULL) {
+        return false;
+    }
+    request->other_host = rk_heap_text(other_host);
+    return true;
+}
+
 static void answer_deliver(struct relay *relay, struct proxy_answer *answer)
 {
+    if (best_health(relay) == PROXY_READY) {
+        proxy_lookups_note_ready(&relay->proxy->lookups);
+    }
     const bool is_usable = proxy_lookups_update(&relay->proxy->lookups, &relay->request, answer) &&
                            answer->status < HTTP_STATUS_INTERNAL_SERVER_ERROR &&
                            answer->status != HTTP_STATUS_TOO_MANY_REQUESTS;
 
+    token_watch(relay->proxy, &relay->request, answer);
+    if (relay->exchange == NULL) {
+        relay->result = proxy_answer_retain(answer);
+    }
     if (is_usable || !fall_back(relay, rk_monotonic_ms())) {
         answer_render(relay, answer);
         finish(relay);
@@ -305,16 +385,21 @@ static void on_done(void *context, CURLcode code)
     relay->failed_members |= member->bit;
     if (code != CURLE_OK) {
         relay->may_be_applied |= relay->fetch.is_sent;
+        relay->is_delayed = true;
         proxy_member_suspect(member, relay->fetch.error);
     } else if (is_member_failure(relay, answer)) {
         relay->may_be_applied |=
             strcmp(proxy_answer_header(answer, outcome_header), "unknown") == 0;
+        relay->is_delayed |= answer->status == HTTP_STATUS_INTERNAL_SERVER_ERROR;
         refusal_set(relay, answer);
         proxy_member_suspect(member, "it cannot serve the request");
         if (relay->request.is_lookup && !relay->is_degraded && member->health != PROXY_READY) {
             relay->is_degraded = true;
             relay->failed_members = 0;
         }
+    } else if (begins_again(relay, answer)) {
+        relay->may_be_applied = false;
+        relay->failed_members = 0;
     } else {
         answer_deliver(relay, answer);
     }
@@ -336,7 +421,7 @@ static bool should_leave(const struct relay *relay, uint64_t now_ms)
         proxy_members_choose(&relay->proxy->members, relay->failed_members);
     const bool has_better =
         other != NULL && other->health > member->health && other->health >= PROXY_UNREADY;
-    if (has_better && !relay->is_answered && (request->is_repeatable || !relay->fetch.is_sent)) {
+    if (has_better && !relay->is_answered && (is_repeatable(relay) || !relay->fetch.is_sent)) {
         return true;
     }
     if (member->health == PROXY_UNREADY) { /* a lookup need not wait for a leader */
@@ -367,8 +452,12 @@ static void relay_tick(struct relay *relay, uint64_t now_ms)
     if (relay->proxy->is_stopping && relay->request.is_open_ended) {
         fail(relay, HTTP_STATUS_INTERNAL_SERVER_ERROR, ERROR_NONE, "The proxy is stopping");
     }
+    if (relay->exchange == NULL && relay->fetch.is_paused) {
+        relay_drop(relay); /* the answer is too large */
+    }
     if (relay->member != NULL && should_leave(relay, now_ms)) {
         proxy_member_suspect(relay->member, "it does not respond");
+        relay->is_delayed = true;
         attempt_cancel(relay);
         if (relay->is_answered) {
             finish(relay);
@@ -395,18 +484,21 @@ void proxy_relays_tick(struct proxy *proxy, uint64_t now_ms)
     uint32_t connecting_count = 0;
 
     proxy->tick_ms = now_ms + TICK_MS;
+    if (proxy->members.current->health == PROXY_READY) {
+        proxy_lookups_note_ready(&proxy->lookups);
+    }
     for (struct relay *at = LIST_FIRST(&proxy->relays); at != NULL; at = LIST_NEXT(at, link)) {
         relay_tick(at, now_ms);
         connecting_count += is_connecting(at) && at->member->health >= PROXY_UNREADY;
     }
     for (struct relay *at = LIST_FIRST(&proxy->relays); at != NULL; at = LIST_NEXT(at, link)) {
-        if (at->is_answered || at->member != NULL) {
+        if (at->is_answered || at->member != NULL || at->is_ordered) {
             continue;
         }
         if (at->request.is_blocking && connecting_count >= RECONNECTS_MAX) {
             proxy->tick_ms = now_ms + RECONNECT_TICK_MS;
         } else {
-            advance(at, now_ms);
+            relay_advance(at, now_ms);
             connecting_count += is_connecting(at);
         }
     }
@@ -432,8 +524,11 @@ static void relay_begin(struct relay *relay)
         http_response_header_static(&relay->response, "Retry-After", "1");
         fail(relay, HTTP_STATUS_TOO_MANY_REQUESTS, ERROR_NONE,
              "The proxy has too many blocking queries and streams; retry with backoff");
+    } else if (request->is_ordinary) {
+        relay->is_ordered = true;
+        TAILQ_INSERT_TAIL(&relay->proxy->writes, relay, order);
     } else {
-        advance(relay, relay->began_ms);
+        relay_advance(relay, relay->began_ms);
     }
 }
 
@@ -448,10 +543,9 @@ static void on_complete(void *context, struct http_exchange *exchange, void *com
     }
 }
 
-static void on_request(void *context, struct http_exchange *exchange,
-                       const struct http_request *request)
+struct relay *relay_new(struct proxy *proxy, struct http_exchange *exchange,
+                        const struct http_request *request)
 {
-    struct proxy *proxy = context;
     struct relay *relay = rk_heap_alloc(sizeof(*relay));
     const uint64_t now_ms = rk_monotonic_ms();
 
@@ -467,6 +561,15 @@ static void on_request(void *context, struct http_exchange *exchange,
     http_response_init(&relay->response, TEXT_SIZE_MAX);
     LIST_INSERT_HEAD(&proxy->relays, relay, link);
     proxy->waits_count += relay->request.is_open_ended;
+    return relay;
+}
+
+static void on_request(void *context, struct http_exchange *exchange,
+                       const struct http_request *request)
+{
+    struct proxy *proxy = context;
+    struct relay *relay = relay_new(proxy, exchange, request);
+
     *http_exchange_user(exchange) = relay;
     relay_begin(relay);
     if (relay->is_answered) {
@@ -475,22 +578,30 @@ static void on_request(void *context, struct http_exchange *exchange,
     }
     relay->is_suspended = true;
     http_exchange_suspend(exchange);
-    if (relay->request.is_open_ended) {
+    if (relay->request.is_open_ended || relay->is_ordered) {
         http_exchange_watch_hangup(exchange);
     }
 }
 
 static void on_hangup(void *context, struct http_exchange *exchange)
 {
-    (void)context;
-    fail(*http_exchange_user(exchange), HTTP_STATUS_CLIENT_CLOSED_REQUEST, ERROR_NONE, "");
-}
-
-static void on_end(void *context, struct http_exchange *exchange)
-{
-    struct proxy *proxy = context;
     struct relay *relay = *http_exchange_user(exchange);
 
+    (void)context;
+    relay->is_abandoned = true;
+    if (!relay->is_ordered) {
+        relay_drop(relay);
+    }
+}
+
+void relay_end(struct relay *relay)
+{
+    struct proxy *proxy = relay->proxy;
+
+    if (relay->is_ordered) {
+        TAILQ_REMOVE(&proxy->writes, relay, order);
+    }
+    proxy_answer_release(relay->result);
     attempt_cancel(relay);
     refusal_set(relay, NULL);
     LIST_REMOVE(relay, link);
@@ -500,6 +611,12 @@ static void on_end(void *context, struct http_exchange *exchange)
         http_response_done(&relay->response);
     }
     relay_release(relay);
+}
+
+static void on_end(void *context, struct http_exchange *exchange)
+{
+    (void)context;
+    relay_end(*http_exchange_user(exchange));
 }
 
 static void on_refusal(enum http_method method, struct http_response *response)

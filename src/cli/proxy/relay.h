@@ -7,21 +7,8 @@
 #ifndef RK_CLI_PROXY_RELAY_H
 #define RK_CLI_PROXY_RELAY_H
 
-#include "cli/proxy/lookups.h"
-#include "cli/proxy/members.h"
+#include "cli/proxy/proxy.h"
 #include "http/server.h"
-
-struct proxy {
-    struct cli *cli;
-    struct proxy_fetcher fetcher;
-    struct proxy_members members;
-    struct proxy_lookups lookups;
-    LIST_HEAD(, relay) relays;
-    uint64_t tick_ms;     /* when proxy_relays_tick() is due */
-    uint32_t waits_count; /* blocking queries and streams */
-    uint32_t waits_max;
-    bool is_stopping; /* ends those */
-};
 
 /* Returns the options of a server whose requests go to `proxy`. The caller adds the limits. */
 struct http_server_options proxy_server_options(struct proxy *proxy);

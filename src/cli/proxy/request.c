@@ -97,6 +97,9 @@ static void query_read(struct proxy_request *request)
         if (query_is(&query, "token") && request->token == NULL) {
             request->token = rk_heap_text(query.value);
         }
+        if (query_is(&query, "node") && request->node == NULL) {
+            request->node = rk_heap_text(query.value);
+        }
         if (query_is(&query, "index")) {
             request->is_blocking |=
                 rk_parse_u64(query.value, &request->index) == RK_OK && request->index > 0;
@@ -118,7 +121,68 @@ static void query_read(struct proxy_request *request)
     }
 }
 
+json_t *proxy_request_parameters(const struct proxy_request *request)
+{
+    json_t *parameters = json_object();
+
+    for (struct query query = query_begin(request->target); query_next(&query);) {
+        if (json_object_get(parameters, (const char *)query.text.data) == NULL) {
+            json_object_set_new(parameters, (const char *)query.text.data,
+                                json_string(query.value));
+        }
+    }
+    return parameters;
+}
+
+json_t *proxy_encode(const char *text)
+{
+    struct rk_buf encoded;
+
+    rk_buf_init(&encoded, UINT32_MAX);
+    rk_percent_encode(output_text(text), "", &encoded);
+    json_t *string = json_string(text_end(&encoded));
+    rk_buf_done(&encoded);
+    return string;
+}
+
 /* --- reading a request --- */
+
+static void route_classify(struct proxy_request *request)
+{
+    enum { ORDINARY = 1, NODE = 2, TTL = 4, ALSO_GET = 8 };
+    static const struct {
+        const char *prefix;
+        unsigned traits;
+    } routes[] = {
+        {"/v1/kv/", ORDINARY},
+        {"/v1/txn", ORDINARY},
+        {"/v1/session/create", ORDINARY},
+        {"/v1/session/destroy/", ORDINARY},
+        {"/v1/catalog/", ORDINARY},
+        {"/v1/coordinate/", ORDINARY},
+        {"/v1/event/", ORDINARY},
+        {"/v1/query", ORDINARY},
+        {"/v1/agent/service", ORDINARY | NODE},
+        {"/v1/agent/check", ORDINARY | NODE},
+        {"/v1/agent/maintenance", ORDINARY | NODE},
+        {"/v1/agent/health/", NODE},
+        {"/v1/agent/check/pass/", TTL | ALSO_GET},
+        {"/v1/agent/check/warn/", TTL | ALSO_GET},
+        {"/v1/agent/check/fail/", TTL | ALSO_GET},
+        {"/v1/agent/check/update/", TTL},
+        {"/v1/agent/check/deregister/", ALSO_GET},
+        {"/v1/agent/service/deregister/", ALSO_GET},
+    };
+    unsigned traits = 0;
+
+    for (size_t i = 0; i < sizeof(routes) / sizeof(routes[0]); i++) {
+        traits |= starts_with(request->target, routes[i].prefix) ? routes[i].traits : 0;
+    }
+    request->is_ordinary = (request->is_write && (traits & ORDINARY) != 0) ||
+                           (request->http->method == HTTP_GET && (traits & ALSO_GET) != 0);
+    request->takes_node = (traits & NODE) != 0;
+    request->is_ttl_update = (traits & TTL) != 0;
+}
 
 /* A target can be a whole URL. It must not be able to change the host to which it is appended. */
 static const char *without_authority(const char *target)
@@ -187,6 +251,7 @@ void proxy_request_init(struct proxy_request *request, const struct http_request
                       header_of(http, "Accept-Encoding"), header_of(http, "Origin"));
     }
     query_read(request);
+    route_classify(request);
     request->is_blocking &= is_get && !request->is_stream && !request->is_prepared_query;
     request->wait_ms = request->is_blocking ? request->wait_ms : 0;
     request->is_open_ended =
@@ -197,6 +262,8 @@ void proxy_request_init(struct proxy_request *request, const struct http_request
 void proxy_request_done(struct proxy_request *request)
 {
     rk_heap_free(request->token);
+    rk_heap_free(request->node);
+    rk_heap_free(request->other_host);
     rk_buf_done(&request->key);
 }
 
@@ -239,14 +306,22 @@ char *proxy_request_target(const struct proxy_request *request, uint64_t elapsed
 {
     const char *original = request->target;
     const bool shortens_wait = request->is_blocking && elapsed_ms > 0;
+    const char *node = request->takes_node && request->node == NULL ? request->machine : NULL;
     char separator = '?';
     struct rk_buf target;
 
     rk_buf_init(&target, TEXT_SIZE_MAX);
     target_append(&target,
                   (struct rk_bytes){(const uint8_t *)original, (uint32_t)strcspn(original, "?")});
+    node = request->other_host != NULL ? request->other_host : node;
+    if (node != NULL) { /* an older member ignores PROXY_NODE_HEADER */
+        rk_buf_append_text(&target, "?node=");
+        rk_percent_encode(output_text(node), "", &target);
+        separator = '&';
+    }
     for (struct query query = query_begin(original); query_next(&query);) {
-        if (!shortens_wait || !query_is(&query, "wait")) {
+        if (!(shortens_wait && query_is(&query, "wait")) &&
+            !(node != NULL && query_is(&query, "node"))) {
             rk_buf_append_byte(&target, (uint8_t)separator);
             target_append(&target, query.raw);
             separator = '&';
@@ -266,9 +341,11 @@ bool proxy_is_hop_header(const char *name)
 {
     /* Without the headers of other proxies, a node attributes every request to this machine. */
     static const char *const names[] = {
-        "Connection",      "Content-Length",   "Date", "Expect",  "Forwarded",         "Host",
-        "HTTP2-Settings",  "Keep-Alive",       "TE",   "Trailer", "Transfer-Encoding", "Upgrade",
-        "X-Forwarded-For", "X-Forwarded-Host",
+        "Connection",      "Content-Length",    "Date",
+        "Expect",          "Forwarded",         "Host",
+        "HTTP2-Settings",  "Keep-Alive",        "TE",
+        "Trailer",         "Transfer-Encoding", "Upgrade",
+        "X-Forwarded-For", "X-Forwarded-Host",  PROXY_NODE_HEADER,
     };
 
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
@@ -297,12 +374,20 @@ struct curl_slist *proxy_request_headers(const struct proxy_request *request)
     for (uint32_t i = 0; i < http->headers_count; i++) {
         const char *name = http->headers[i].name;
         if (!proxy_is_hop_header(name) &&
+            !(request->other_host != NULL && strcasecmp(name, "Idempotency-Key") == 0) &&
+            !(request->is_inspected && strcasecmp(name, "Accept-Encoding") == 0) &&
             !(request->has_default_token && strcasecmp(name, "X-Consul-Token") == 0)) {
             header_add(&headers, name, http->headers[i].value);
         }
     }
     if (request->has_default_token) {
         header_add(&headers, "X-Consul-Token", request->token);
+    }
+    if (request->machine != NULL) {
+        header_add(&headers, PROXY_NODE_HEADER, request->machine);
+    }
+    if (request->own_key[0] != '\0') {
+        header_add(&headers, "Idempotency-Key", request->own_key);
     }
     if (http_request_is_from_browser(http)) { /* the node compares it with Origin */
         header_add(&headers, "X-Forwarded-Host", header_of(http, "Host"));

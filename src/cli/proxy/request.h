@@ -5,12 +5,11 @@
 #define RK_CLI_PROXY_REQUEST_H
 
 #include <curl/curl.h>
+#include <jansson.h>
 
 #include "base/net/http.h"
+#include "base/net/local_proxy.h"
 #include "cli/credentials.h"
-
-/* Marks the requests of a proxy, so that one that is given its own address does not call itself in a loop. */
-#define PROXY_HEADER "X-Raftkv-Proxy"
 
 struct proxy_request {
     const struct http_request *http; /* borrowed */
@@ -22,6 +21,9 @@ struct proxy_request {
     bool is_blocking;   /* a read that waits for a change */
     bool is_stream;     /* its response has no end */
     bool is_open_ended; /* one of those two, or a heartbeat, which a node also holds */
+    bool is_ordinary;   /* a write to keys, sessions or the catalog, which can take a key */
+    bool is_ttl_update;
+    bool takes_node; /* an agent route with ?node= */
     bool is_prepared_query;
     bool allows_stale;   /* it has ?stale or ?cached */
     bool is_lookup;      /* a lookup of services that may get an old answer in an outage */
@@ -29,6 +31,13 @@ struct proxy_request {
     uint64_t wait_ms;    /* how long it may block */
     uint64_t age_max_ms; /* of an old answer */
     struct rk_buf key;   /* of a lookup: everything except the token that selects its answer */
+    char *node;          /* its own ?node=, or NULL */
+
+    /* What the relay adds. */
+    const char *machine; /* the proxy's name, or NULL */
+    char *other_host;    /* owned; replaces ?node=; usually NULL */
+    bool is_inspected;   /* the answer must not be compressed */
+    char own_key[80];    /* or "" */
 };
 
 /* The token in `credentials` is the default token. */
@@ -37,6 +46,10 @@ void proxy_request_init(struct proxy_request *request, const struct http_request
 void proxy_request_done(struct proxy_request *request);
 
 bool proxy_request_has_path(const struct proxy_request *request, const char *path);
+
+/* These return new values: an object of the query parameters, and a percent-encoded string. */
+json_t *proxy_request_parameters(const struct proxy_request *request);
+json_t *proxy_encode(const char *text);
 
 /* Returns the static text of a 403 if the request must not be passed on, and otherwise NULL. */
 const char *proxy_request_refusal(const struct proxy_request *request,

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/equal.h"
 #include "base/net/http_status.h"
+#include "base/net/local_proxy.h"
 #include "cli/defaults.h"
 #include "cli/input.h"
 #include "cli/output.h"
@@ -22,6 +23,7 @@
 #include "cli/terminal.h"
 
 enum { SERVICE_NAME_SIZE_MAX = 100 }; /* it becomes part of a policy's name */
+enum { TOKEN_POLICIES_MAX = 32 };
 
 struct policy {
     const char *name;
@@ -34,6 +36,8 @@ static const struct policy join_policy = {"raftkv-cluster-join", "Lets an invite
 static const struct policy lookup_policy = {
     "raftkv-cluster-lookup", "Lets an invited machine look up services",
     "service_prefix \"\" { policy = \"read\" }\nnode_prefix \"\" { policy = \"read\" }\n"};
+static const struct policy unnamed_policy = {PROXY_UNNAMED_POLICY,
+                                             "Lets an invited machine claim one name", ""};
 
 struct invite {
     struct site site;
@@ -332,21 +336,24 @@ static bool service_grant(struct site *site, const char *service, json_t *token)
     char name[SERVICE_NAME_SIZE_MAX + 32];
     char rules[1024];
 
-    (void)snprintf(name, sizeof(name), "raftkv-service-%s", service);
+    (void)snprintf(name, sizeof(name), "raftkv-invited-%s", service);
     const int size = snprintf(rules, sizeof(rules),
                               "key_prefix \"config/application/\" { policy = \"read\" }\n"
                               "key_prefix \"config/application,\" { policy = \"read\" }\n"
                               "key_prefix \"config/%s/\" { policy = \"read\" }\n"
-                              "key_prefix \"config/%s,\" { policy = \"read\" }\n",
-                              service, service);
+                              "key_prefix \"config/%s,\" { policy = \"read\" }\n"
+                              "key_prefix \"locks/%s/\" { policy = \"write\" }\n"
+                              "agent \"" PROXY_SELF_AGENT "\" { policy = \"read\" }\n",
+                              service, service, service);
     if (strcmp(service, "config") != 0) {
         (void)snprintf(rules + size, sizeof(rules) - (size_t)size,
                        "key_prefix \"%s/\" { policy = \"read\" }\n", service);
     }
     (void)json_array_append_new(json_object_get(token, "ServiceIdentities"),
                                 json_pack("{ss}", "ServiceName", service));
-    return policy_attach(site, &(struct policy){name, "Lets a service read its settings", rules},
-                         token);
+    return policy_attach(
+        site, &(struct policy){name, "Lets a service read its settings and take locks", rules},
+        token);
 }
 
 static bool services_grant(struct invite *invite, const struct args *args, json_t *token)
@@ -364,7 +371,8 @@ static bool services_grant(struct invite *invite, const struct args *args, json_
     }
     invitation_set(&invite->invitation, INVITATION_GRANTS, rk_buf_bytes(&grants));
     rk_buf_done(&grants);
-    return is_done;
+    return is_done && (json_array_size(json_object_get(token, "Policies")) >= TOKEN_POLICIES_MAX ||
+                       policy_attach(&invite->site, &unnamed_policy, token));
 }
 
 static bool programs_invite(struct invite *invite, const struct args *args)

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "base/equal.h"
+#include "base/net/local_proxy.h"
 #include "cli/output.h"
 #include "cli/setup/admission.h"
 #include "cli/setup/backups.h"
@@ -300,6 +301,12 @@ static bool join_run(struct join *join, const struct args *args)
         cli_note(site->cli, "--port is the proxy's port, and needs an invitation with --service");
         return false;
     }
+    if (args->node != NULL &&
+        (kind != INVITATION_FOR_SERVICES || !proxy_name_is_valid(args->node))) {
+        cli_note(site->cli,
+                 "--node needs an invitation with --service, and takes " PROXY_NAME_RULE);
+        return false;
+    }
     if ((kind != INVITATION_FOR_APP && !site_find_user(site)) || !site_lock(site) ||
         !private_folder_protect(site) || !member_files_check_cluster(site, invitation)) {
         return false;
@@ -309,7 +316,7 @@ static bool join_run(struct join *join, const struct args *args)
     }
     if (kind == INVITATION_FOR_SERVICES) {
         return local_proxy_check(site, invitation) && client_prepare(join) &&
-               local_proxy_set_up(site, invitation, (uint16_t)args->port);
+               local_proxy_set_up(site, invitation, (uint16_t)args->port, args->node);
     }
     if (!member_files_check_member(site, invitation)) {
         return false;

@@ -10,6 +10,7 @@
 
 #include "base/text/parse.h"
 #include "cli/output.h"
+#include "cli/setup/machine_name.h"
 #include "cli/setup/member_files.h"
 #include "cli/setup/node_process.h"
 #include "cli/setup/requests.h"
@@ -23,7 +24,8 @@ struct local_proxy {
     struct site *site;
     struct path token;
     char address[32];
-    pid_t child; /* that this process started, or 0 */
+    char name[RK_NODE_NAME_SIZE_MAX + 1]; /* or "" */
+    pid_t child;                          /* that this process started, or 0 */
 };
 
 static bool has_word(const char *words, const char *word, size_t size)
@@ -136,7 +138,8 @@ static bool restart(struct local_proxy *proxy, const char *addresses)
         (const char *const[]){"/bin/sh", "-c", "echo $$ >\"$0\" && exec \"$@\"", pid.text,
                               program.text, "proxy", "--default-token-file", proxy->token.text,
                               "--listen", proxy->address, "--members-file", members.text, "--ca",
-                              ca.text, "--addr", addresses, NULL},
+                              ca.text, "--addr", addresses,
+                              proxy->name[0] != '\0' ? "--node" : NULL, proxy->name, NULL},
         site_path(site, "proxy.log").text, &proxy->child);
     return errno == 0 || site_fail(site, "/bin/sh");
 }
@@ -200,7 +203,8 @@ static bool client_configure(const struct local_proxy *proxy, const char *addres
     return member_files_set_client(site, list, has_token ? NULL : proxy->token.text);
 }
 
-bool local_proxy_set_up(struct site *site, const struct invitation *invitation, uint16_t port)
+bool local_proxy_set_up(struct site *site, const struct invitation *invitation, uint16_t port,
+                        const char *name)
 {
     struct local_proxy proxy = {.site = site, .token = site_path(site, "proxy.token")};
     char *const *fields = invitation->fields;
@@ -218,9 +222,17 @@ bool local_proxy_set_up(struct site *site, const struct invitation *invitation, 
                  proxy.address, strerror(error));
         return false;
     }
-    const char *const settings[][2] = {{"PROXY_PORT", strchr(proxy.address, ':') + 1},
-                                       {"PROXY_GRANTS", fields[INVITATION_GRANTS]},
-                                       {NULL, NULL}};
+    char old_name[sizeof(proxy.name)];
+    (void)site_setting(site, settings_name, "RAFTKV_PROXY_NODE", old_name, sizeof(old_name));
+    (void)snprintf(proxy.name, sizeof(proxy.name), "%s", name != NULL ? name : old_name);
+    if (!machine_name_claim(site, invitation, proxy.name)) {
+        return false;
+    }
+    const char *const settings[][2] = {
+        {"PROXY_PORT", strchr(proxy.address, ':') + 1},
+        {"PROXY_GRANTS", fields[INVITATION_GRANTS]},
+        {proxy.name[0] != '\0' ? "RAFTKV_PROXY_NODE" : NULL, proxy.name},
+        {NULL, NULL}};
     if (!site_edit(site, settings_name, SITE_PUBLIC, settings) ||
         !site_write(site, proxy.token.text, SITE_NODE_SECRET,
                     output_text(fields[INVITATION_TOKEN])) ||
@@ -229,12 +241,17 @@ bool local_proxy_set_up(struct site *site, const struct invitation *invitation, 
         return false;
     }
     /* A running proxy follows the token file. Only one that has lost all members needs the new addresses. */
-    const bool is_working = is_there && responds(&proxy, "/readyz", reason);
+    const bool is_working = is_there && strcmp(old_name, proxy.name) == 0 &&
+                            responds(&proxy, "/readyz", reason) &&
+                            (!site->uses_systemd || systemctl(site, "reload", unit_name));
     if (!(is_working || restart(&proxy, fields[INVITATION_ADDRESSES])) || !lookup_wait(&proxy)) {
         return false;
     }
     fprintf(site->cli->out,
             "The proxy serves http://%s. Every user of this machine has the rights of %s there.\n",
             proxy.address, fields[INVITATION_GRANTS]);
+    if (proxy.name[0] != '\0') {
+        fprintf(site->cli->out, "This machine is %s in the catalog.\n", proxy.name);
+    }
     return true;
 }

@@ -12,7 +12,8 @@
 bool local_proxy_check(const struct site *site, const struct invitation *invitation);
 
 /* Writes the token and client.env, and returns when the proxy reaches the cluster. Needs ca.pem. With `port` 0, the
- * proxy keeps its port. A proxy that works is not restarted. */
-bool local_proxy_set_up(struct site *site, const struct invitation *invitation, uint16_t port);
+ * proxy keeps its port, and with `name` NULL its name. A proxy that works is not restarted. */
+bool local_proxy_set_up(struct site *site, const struct invitation *invitation, uint16_t port,
+                        const char *name);
 
 #endif

@@ -1,0 +1,28 @@
+/* proxy.h -- the state of `raftkv proxy`. Thread: the main one. */
+#ifndef RK_CLI_PROXY_PROXY_H
+#define RK_CLI_PROXY_PROXY_H
+
+#include "cli/proxy/lookups.h"
+#include "cli/proxy/members.h"
+#include "cli/proxy/registrations.h"
+
+struct proxy {
+    struct cli *cli;
+    struct proxy_fetcher fetcher;
+    struct proxy_members members;
+    struct proxy_lookups lookups;
+    struct proxy_registrations registrations;
+    LIST_HEAD(, relay) relays;
+    TAILQ_HEAD(, relay) writes; /* the ordinary ones, oldest first */
+    uint64_t tick_ms;           /* when proxy_relays_tick() is due */
+    uint32_t waits_count;       /* blocking queries and streams */
+    uint32_t waits_max;
+    bool is_stopping;       /* ends those */
+    uint64_t token_note_ms; /* until then, an unknown default token is not logged again */
+
+    const char *name;          /* of the machine, or NULL */
+    bool is_name_taken;        /* by another machine, so requests go without it */
+    uint64_t present_until_ms; /* until then, the machine's state in the catalog is known */
+};
+
+#endif

@@ -1,0 +1,57 @@
+/* relay_internal.h -- one request on its way through the proxy, for relay.c, writes.c and errand.c. Thread: the main one. */
+#ifndef RK_CLI_PROXY_RELAY_INTERNAL_H
+#define RK_CLI_PROXY_RELAY_INTERNAL_H
+
+#include "cli/proxy/relay.h"
+
+struct relay {
+    struct http_stream stream; /* first, so that its functions can find the relay */
+    LIST_ENTRY(relay) link;
+    struct proxy *proxy;
+    struct http_exchange *exchange;
+    struct proxy_request request;
+    uint64_t began_ms;
+    uint64_t served_ms; /* when a member last had it waiting in good order, or began_ms */
+
+    /* The running attempt. */
+    struct proxy_member *member; /* NULL: there is none */
+    struct proxy_fetch fetch;
+    uint64_t active_ms; /* its start, or its latest data */
+
+    /* The earlier attempts. */
+    uint64_t failed_members;
+    uint64_t next_round_ms;       /* 0 unless all members have failed */
+    struct proxy_answer *refusal; /* the last error that a member sent, or NULL */
+    bool may_be_applied;
+    bool is_degraded; /* the lookup now accepts a member's stale answer */
+
+    /* Of an ordinary write. */
+    TAILQ_ENTRY(relay) order;
+    bool is_ordered;   /* it is in proxy->writes */
+    bool is_delayed;   /* by a fault */
+    bool is_held;      /* behind another one */
+    bool is_abandoned; /* its client has left */
+    bool is_key_refused;
+    uint64_t deadline_ms; /* of request.own_key, in monotonic time */
+
+    /* The client's side. */
+    struct proxy_answer *result; /* for an errand, or NULL */
+    struct http_response response;
+    bool is_answered;  /* `response` is final */
+    bool is_sending;   /* the server has taken it */
+    bool is_suspended; /* the exchange waits for http_server_complete() */
+    bool is_whole;     /* the member has sent all of a stream */
+    size_t stream_offset;
+    uint32_t references; /* the exchange and the stream, which end in either order */
+};
+
+/* `exchange` is NULL for a request of the proxy itself. `request` is borrowed until relay_end(). */
+struct relay *relay_new(struct proxy *proxy, struct http_exchange *exchange,
+                        const struct http_request *request);
+void relay_end(struct relay *relay);
+/* Starts the next attempt, answers, or leaves the request for a later tick. */
+void relay_advance(struct relay *relay, uint64_t now_ms);
+/* Ends a request whose client has left. */
+void relay_drop(struct relay *relay);
+
+#endif

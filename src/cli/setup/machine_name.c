@@ -1,0 +1,120 @@
+#include "cli/setup/machine_name.h"
+
+#include <sys/utsname.h>
+
+#include "base/net/http_status.h"
+#include "cli/setup/node_process.h"
+#include "cli/setup/requests.h"
+
+struct claim {
+    struct site *site;
+    char previous[CREDENTIALS_TOKEN_SIZE];
+    char name[RK_NODE_NAME_SIZE_MAX + 1]; /* that was granted */
+    char reason[400];
+};
+
+static long claim_send(struct claim *claim, const char *node, const char *wanted)
+{
+    char url[NODES_URL_SIZE + 32];
+
+    (void)snprintf(url, sizeof(url), "%s/v1/acl/machine", node);
+    struct call call = call_begin(claim->site->cli, "PUT", url, NULL);
+    (void)requests_send(&call,
+                        json_pack("{ssss}", "Node", wanted, "PreviousToken", claim->previous));
+    const long status = call.response.status;
+    json_t *reply = reply_parse(&call.response);
+    reply_take_text(reply, "Node", claim->name, sizeof(claim->name));
+    json_decref(reply);
+    requests_describe(&call, claim->reason, sizeof(claim->reason));
+    call_done(&call);
+    return status;
+}
+
+/* "" asks for the machine's address. Returns the final status, or 0 after an error. An older member responds with 400. */
+static long claim_run(struct claim *claim, const char *wanted)
+{
+    const struct nodes *nodes = &claim->site->cli->nodes;
+
+    if (*wanted != '\0' && !proxy_name_is_valid(wanted)) {
+        (void)snprintf(claim->reason, sizeof(claim->reason), "a name has " PROXY_NAME_RULE);
+        return HTTP_STATUS_CONFLICT;
+    }
+    do {
+        bool has_old = false;
+        bool has_new = false;
+        for (uint32_t i = 0; i < nodes->count; i++) {
+            long status = PROXY_CLAIM_CONTINUES;
+            for (int step = 0; step < 3 && status == PROXY_CLAIM_CONTINUES; step++) {
+                status = claim_send(claim, nodes->urls[i], wanted);
+            }
+            if (status == HTTP_STATUS_BAD_REQUEST) {
+                has_old = true;
+            } else if (status == PROXY_CLAIM_CONTINUES || status >= HTTP_STATUS_TOO_MANY_REQUESTS) {
+                has_new = true;
+            } else if (status != 0) {
+                return status;
+            }
+        }
+        if (has_old && !has_new) {
+            (void)snprintf(claim->reason, sizeof(claim->reason),
+                           "the members run an older version");
+            return HTTP_STATUS_BAD_REQUEST;
+        }
+    } while (site_wait(claim->site, "the cluster to accept the machine's name: %s", claim->reason));
+    return 0;
+}
+
+static bool choose(struct claim *claim, bool is_new, char name[RK_NODE_NAME_SIZE_MAX + 1])
+{
+    const struct cli *cli = claim->site->cli;
+    const bool uses_host_name = is_new && *name == '\0';
+    struct utsname host;
+
+    (void)uname(&host);
+    /* A proxy that stays without a name claims its address, so that its users cannot claim anything else. */
+    long status = claim_run(claim, uses_host_name ? host.nodename : name);
+    if (uses_host_name && status == HTTP_STATUS_CONFLICT) {
+        cli_note(cli,
+                 "warning: cannot use the host name %s (%s), so this machine is named after its "
+                 "address. To choose a name, repeat the pipe with `cluster join --node NAME`",
+                 host.nodename, claim->reason);
+        status = claim_run(claim, "");
+    }
+    if (status == HTTP_STATUS_CONFLICT && *name != '\0') {
+        cli_note(
+            cli,
+            "another machine has the name %s; pass another --node, or deregister that catalog node",
+            name);
+        return false;
+    }
+    if (!is_new && *name == '\0') {
+        cli_note(cli,
+                 "this proxy has no name. For locks that follow the machine and services that "
+                 "return by themselves, repeat the pipe with `cluster join --node %s`",
+                 host.nodename);
+    } else if (status == HTTP_STATUS_OK) {
+        memcpy(name, claim->name, sizeof(claim->name));
+    } else if (status != 0) {
+        cli_note(cli,
+                 "warning: the token gets no rights for this machine's name and sessions (%s). "
+                 "Repeat the pipe later, with a new invitation and `cluster join --node NAME`",
+                 claim->reason);
+    }
+    return status != 0;
+}
+
+bool machine_name_claim(struct site *site, const struct invitation *invitation,
+                        char name[RK_NODE_NAME_SIZE_MAX + 1])
+{
+    const struct credentials before = site->cli->credentials;
+    const struct path ca = site_path(site, "ca.pem");
+    struct claim claim = {.site = site};
+    const bool is_new = !process_read_line(site_path(site, "proxy.token").text, claim.previous,
+                                           sizeof(claim.previous));
+    const bool is_done = requests_connect(site->cli, invitation->fields[INVITATION_ADDRESSES],
+                                          ca.text, invitation->fields[INVITATION_TOKEN]) &&
+                         choose(&claim, is_new, name);
+
+    site->cli->credentials = before;
+    return is_done;
+}

@@ -1,0 +1,14 @@
+/* machine_name.h -- chooses the name of a machine with a proxy, and binds the invitation's token to it. Thread: the main one. */
+#ifndef RK_CLI_SETUP_MACHINE_NAME_H
+#define RK_CLI_SETUP_MACHINE_NAME_H
+
+#include "base/net/local_proxy.h"
+#include "cli/setup/invitation.h"
+#include "cli/setup/site.h"
+
+/* `name` holds the name that the machine must have, or "". It receives the proxy's name, or "" if that gets none. Needs ca.pem,
+ * and the old proxy.token if there is one. Returns false after printing an error. */
+bool machine_name_claim(struct site *site, const struct invitation *invitation,
+                        char name[RK_NODE_NAME_SIZE_MAX + 1]);
+
+#endif
