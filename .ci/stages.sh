@@ -315,6 +315,7 @@ stage_slow-hardware() {
     gcc_build all || return 1
     make_reporting check-slow-hardware
     make_reporting check-faults SYNC_MS=4
+    make_reporting check-faults PROXIES=3
     make_reporting check-faults SYNC_MS=150 JOBS=4
 }
 

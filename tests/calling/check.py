@@ -2,19 +2,22 @@
 """Runs the services of docs/guides/calling-services.md on a secured cluster. Each has a machine of its own,
 and calls the next. No call may fail, whatever happens to the cluster.
 
-The trial has its own namespaces, so its traffic stays inside, and all its processes end with it."""
+The trial has its own namespaces, so its traffic stays inside, and all its processes end with it.
+CASE selects cases by a part of their names. Those named test_slow_ need an outage of 60 s."""
 import argparse
 import json
 import os
+import shutil
 import signal
 import subprocess
 import sys
 import tempfile
 import threading
 import time
+import unittest
 from pathlib import Path
 
-from harness.cases import cases_in, check, run_cases, same
+from harness.cases import cases_in, check, run_cases, same, setting
 from harness.client import try_request
 from harness.waiting import pause, wait_for
 from programs import BUILDERS
@@ -46,19 +49,47 @@ class Member:
         return try_request(f"{self.host}:8500", "GET", "/readyz").status == 200
 
 
+def machine_join(number: int, service: str, flags: str = "") -> str:
+    """Returns the prefix that runs a command on the new machine, whose host name is m`number`."""
+    pid = subprocess.Popen(["unshare", "--net", "--uts", "tail", "-f", "/dev/null"]).pid
+    wait_for("the machine", lambda: Path(f"/proc/{pid}/comm").read_text() == "tail\n")
+    on = f"nsenter -t {pid} -n -u"
+    sh(f"""ip link add m{number} up master switch type veth peer name eth0 netns {pid}
+        {on} hostname m{number}
+        {on} ip link set lo up
+        {on} ip link set eth0 up
+        {on} ip address add 10.0.0.{number}/24 dev eth0
+        raftkv cluster invite --service {service} {flags} --dir n1 |
+            {on} raftkv cluster join --dir m{number}""")
+    return on
+
+
+class Holder:
+    """A machine that registers once, and holds a lock with a session that has no TTL."""
+
+    def __init__(self) -> None:
+        self.put = f"{machine_join(40, 'job')} curl -sSf -X PUT localhost:8500/v1"
+        self.session = json.loads(sh(f"{self.put}/session/create"))["ID"]
+        sh(f"{self.put}/kv/locks/job/leader?acquire={self.session}")
+
+    def holds(self) -> bool:
+        return self.session in sh("raftkv kv get locks/job/leader --json")
+
+    def register(self, name: str, ttl: str) -> None:
+        body = {"Name": "job", "ID": name,
+                "Check": {"TTL": ttl, "Status": "passing", "DeregisterCriticalServiceAfter": "1m"}}
+        sh(f"{self.put}/agent/service/register -d '{json.dumps(body)}'")
+
+    def is_listed(self, name: str) -> bool:
+        return name in sh("raftkv service instances job || true")
+
+
 class Service:
     def __init__(self, number, name, callee, command):
         self.name, self.callee, self.command, self.host = name, callee, command, f"10.0.0.{number}"
         self.port, self.process, self.calls, self.failures, self.slowest = 8079, None, 0, [], 0
-        pid = subprocess.Popen(["unshare", "--net", "tail", "-f", "/dev/null"]).pid
-        wait_for("the machine", lambda: Path(f"/proc/{pid}/comm").read_text() == "tail\n")
-        self.on = f"nsenter -t {pid} -n"
-        sh(f"""ip link add m{number} up master switch type veth peer name eth0 netns {pid}
-            {self.on} ip link set lo up
-            {self.on} ip link set eth0 up
-            {self.on} ip address add {self.host}/24 dev eth0
-            raftkv cluster invite --service {name} --dir n1 | {self.on} raftkv cluster join --dir {name}
-            raftkv kv put config/{name}/greeting 'hello from {name}'""")
+        self.on = machine_join(number, name)
+        sh(f"raftkv kv put config/{name}/greeting 'hello from {name}'")
 
     def instances(self, query):
         found = json.loads(sh(f"{self.on} curl -sSf localhost:8500/v1/health/service/{self.name}{query}"))
@@ -97,6 +128,7 @@ class World:
         os.environ["RAFTKV_CLIENT_ENV"] = os.path.abspath("n1/client.env")
         self.add_member(2)
         self.add_member(3)
+        self.holder = Holder()
         names = list(commands)
         self.services = [Service(20 + i, name, names[i - 1], commands[name]) for i, name in enumerate(names)]
         for service in self.services:
@@ -164,6 +196,77 @@ def test_the_services_are_deployed(world):
         world.observe(f"the deployment of {service.name}", 1)
 
 
+def test_the_lock_has_outlasted_all_that(world):
+    check(world.holder.holds(), "the live holder has lost its lock")
+
+
+def test_slow_cut_frees_the_lock_and_loses_no_service(world):
+    world.holder.register("cut-off", "5s")
+    sh("ip link set m40 nomaster")
+    wait_for("the release", lambda: not world.holder.holds(), 30, 0.5)
+    wait_for("the removal", lambda: not world.holder.is_listed("cut-off"), 120, 1)
+    sh("ip link set m40 master switch")
+    wait_for("the return", lambda: world.holder.is_listed("cut-off"), 30, 0.5)
+    world.observe("the cut")
+
+
+def test_a_restore_loses_no_service(world):
+    sh("raftkv snapshot save before.rkb")
+    world.holder.register("newer", "1h")
+    sh("raftkv snapshot restore before.rkb --yes")
+    wait_for("the return", lambda: world.holder.is_listed("newer"), 30, 0.5)
+    world.observe("the restore")
+
+
+def need(program: str) -> str:
+    if not shutil.which(program):
+        raise unittest.SkipTest(f"cannot find {program}")
+    return program
+
+
+def test_slow_consul_command_works_with_its_defaults(_):
+    consul = need("consul")
+    consul = f"{machine_join(41, 'tool')} timeout 60 {consul}"
+    sh(f"{consul} services register -name tool")
+    check("held" in sh(f"{consul} lock locks/tool/nightly echo held"), "the command did not run")
+    for switch, nodes in ("-enable", []), ("-disable", ["m41"]):
+        sh(f"{consul} maint {switch} -service tool")
+        found = json.loads(sh(f"{consul} watch -type service -service tool -passingonly true"))
+        same([each["Node"]["Node"] for each in found], nodes)
+
+
+def test_slow_prometheus_finds_the_services(world):
+    program, on = need("prometheus"), machine_join(42, "prometheus")
+    Path("prometheus.yml").write_text("scrape_configs: [{job_name: all, consul_sd_configs: [{}]}]")
+    sh(f"{on} {program} --config.file prometheus.yml >prometheus.log 2>&1 &")
+    log = wait_for("Prometheus", Path("prometheus.log").read_text, ignore=OSError)
+    if "consul_sd_configs not found" in log:
+        raise unittest.SkipTest("Debian's Prometheus lacks Consul discovery")
+    for each in world.services:
+        wait_for("the target", lambda each=each: f"{each.host}:{each.port}"
+                 in sh(f"{on} curl -s localhost:9090/api/v1/targets || true"), 120, 1)
+
+
+def test_slow_rabbitmq_brokers_form_a_cluster(_):
+    folder = Path(need("/usr/lib/rabbitmq/bin/rabbitmq-server")).parent
+    Path("hosts").write_text("127.0.0.1 localhost\n10.0.0.43 m43\n10.0.0.44 m44\n")
+    Path("plugins").write_text("[rabbitmq_peer_discovery_consul].")
+    Path("rabbitmq.conf").write_text("cluster_formation.peer_discovery_backend = consul\n"
+                                     "cluster_formation.consul.host = localhost\n")
+    Path("rules.hcl").write_text('key_prefix "rabbitmq/" { policy = "write" }')
+    sh("mount --bind hosts /etc/hosts; raftkv acl policy create rabbitmq rules.hcl")
+    for number in 43, 44:
+        run = (f"{machine_join(number, 'rabbitmq', '--policy rabbitmq')} env HOME=$PWD RABBITMQ_LOGS=- "
+               "RABBITMQ_MNESIA_BASE=$PWD/mnesia RABBITMQ_LOG_BASE=$PWD "
+               f"RABBITMQ_CONFIG_FILE=$PWD/rabbitmq.conf RABBITMQ_ENABLED_PLUGINS_FILE=$PWD/plugins {folder}")
+        log = Path(f"rabbit{number}.log")
+        sh(f"touch {log}; ({run}/rabbitmq-server || echo EXITED) >{log} 2>&1 &")
+        wait_for("the broker", lambda log=log: check("EXITED" not in (text := log.read_text()), text[-3000:])
+                 or "Server startup complete" in text, 300, 1)
+    status = json.loads(sh(f"{run}/rabbitmqctl cluster_status --formatter json 2>/dev/null"))
+    same(sorted(status["running_nodes"]), ["rabbit@m43", "rabbit@m44"])
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path, help="the absolute path of the build directory")
@@ -176,7 +279,9 @@ def main():
         with tempfile.TemporaryDirectory() as folder:
             os.chdir(folder)
             try:
-                run_cases(cases_in(globals()), World(options.commands, options.outage))
+                cases = [case for case in cases_in(globals()) if setting("CASE", "") in case.__name__
+                         and (options.outage >= 60 or not case.__name__.startswith("test_slow_"))]
+                run_cases(cases, World(options.commands, options.outage))
             finally:
                 sh("kill -9 $(cat n?/data/LOCK) || true")
     elif subprocess.run([*UNSHARE, "true"]).returncode != 0:

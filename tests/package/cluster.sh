@@ -228,6 +228,8 @@ machine_for_services_gets_a_proxy() {
     not on 2 'systemctl is-enabled raftkv-proxy || systemctl is-active raftkv-proxy'
     eventually says shop on $APP 'curl --silent --fail localhost:8500/v1/catalog/services'
     eventually on $APP 'sudo test -s /var/lib/raftkv-proxy/members'
+    says '^raftkv-proxy$' on $APP 'systemctl show --value --property=User raftkv-proxy'
+    on $APP 'curl --silent --fail -X PUT localhost:8500/v1/session/create'
 }
 
 node_with_a_key_is_refused_and_its_data_can_be_kept() {

@@ -18,6 +18,7 @@ import traceback
 
 import nemesis
 from harness.cases import Failure
+from harness.proxy import Proxy
 from harness.waiting import wait_for
 from world import DEADLINE_FACTOR, World, now
 
@@ -73,6 +74,8 @@ class Round:
         player.start()
         self.load_wait(load)
         player.finish()
+        for proxy in self.proxies:
+            proxy.stop()
         self.settle()
         self.judge()
 
@@ -86,6 +89,11 @@ class Round:
         joins = any(f["kind"] in nemesis.MEMBERSHIP for f in self.drawn["faults"])
         nodes = ",".join("http://%s:8500" % p.host
                          for p in self.world.nodes[:self.drawn["voters"] + joins])
+        self.proxies = [Proxy(self.options["raftkv"], self.directory, [nodes], ["--node", f"m{number}"])
+                        for number in range(self.options["proxies"])]
+        for proxy in self.proxies:
+            wait_for("a proxy", proxy.start().is_ready, 10 * self.slow)
+        nodes = ",".join(f"http://{proxy.client}" for proxy in self.proxies) or nodes
         seconds = round(nemesis.ROUND_SECONDS) * nemesis.stretch(self.world.sync_us)
         command = [self.options["load"], "--nodes", nodes, "--clients", str(CLIENTS),
                    "--seconds", str(seconds), "--seed",

@@ -3,7 +3,8 @@
 
 From the environment: RK_BUILD, the build directory; ROUNDS; SEED, the first round's, the others
 count on from it (none: drawn and printed); JOBS; KINDS, faults that every round has instead of those
-that its seed draws; RAFTKVD, another node program; SYNC_MS, a delay of every sync. Without that, first come the
+that its seed draws; RAFTKVD, another node program; SYNC_MS, a delay of every sync; PROXIES, the number of
+proxies through which the clients go. Without these two, first come the
 controls: rounds in which something is wrong on purpose, until the judge objects. A round
 that fails keeps its directory: plan (the faults), history, verdict, operators (what they were
 answered), the nodes' logs and data. SEED=N ROUNDS=1 plays the same faults again.
@@ -61,6 +62,7 @@ class Runner:
                         "judge": os.path.join(programs, "check-history"),
                         "shim": None if is_slow else os.path.join(programs, "shim.so"),
                         "kinds": setting("KINDS", "").split(), "is_slow": is_slow,
+                        "raftkv": os.path.join(build, "raftkv"), "proxies": int(setting("PROXIES", "0")),
                         "sync_ms": int(setting("SYNC_MS", "0"))}
         self.lock = threading.Lock()
         self.playing = set()
@@ -135,7 +137,7 @@ class Runner:
                            result.get("seconds", 0)))
         if failure:
             settings = "".join(" %s='%s'" % (name, os.environ[name])
-                               for name in ("KINDS", "SYNC_MS") if os.environ.get(name))
+                               for name in ("KINDS", "SYNC_MS", "PROXIES") if os.environ.get(name))
             print("  %s\n  kept: %s\n  again: make check-faults ROUNDS=1 SEED=%d%s" %
                   (failure.strip().replace("\n", "\n  "),
                    os.path.abspath("rounds/%d" % result["seed"]), result["seed"], settings))
@@ -197,7 +199,8 @@ def main():
     began = time.monotonic()
     print("seeds %d to %d" % (first, first + rounds - 1))
     is_replay = bool(os.environ.get("SEED")) and rounds == 1
-    failed = 0 if is_replay or runner.options["sync_ms"] else runner.controls(first)
+    is_special = runner.options["sync_ms"] or runner.options["proxies"]
+    failed = 0 if is_replay or is_special else runner.controls(first)
     runner.run(first, rounds, int(setting("JOBS", "2")))
     runner.summary()
     print("%d s" % (time.monotonic() - began))

@@ -70,7 +70,7 @@ class Clients:
         same(len(json.loads(self.ask("GET", LOOKUP + "db").body)), 1)
 
 
-def test_losing_one_node_fails_no_read_and_doubles_no_write():
+def test_losing_one_node_fails_no_request_and_doubles_no_write():
     seed = int(setting("SEED", 1))
     print(f"SEED={seed}")
     faults = [(fault, whom) for fault in ("kill", "pause", "stop") for whom in ("used", "leader")]
@@ -99,7 +99,7 @@ def test_losing_one_node_fails_no_read_and_doubles_no_write():
         runs[1].result()
         made = set(proxy.json("/v1/kv/made/?keys"))
         for key, outcome in clients.outcomes.items():
-            check(outcome in ("unknown", "true" if key in made else "not-done"), f"{key}: {outcome}")
+            same((outcome, key in made), ("true", True), key)
 
 
 def test_waits_leave_a_frozen_node():

@@ -270,6 +270,40 @@ def test_leaked_watches_leave_room_and_are_freed():
         wait_for("room", lambda: proxy.request("GET", "/v1/kv/a?index=1").status == 200)
 
 
+def test_finished_streams_free_their_places():
+    with World(1) as world:
+        proxy = world.proxy(wrapper=["prlimit", "--nofile=80"])
+        same({proxy.request("GET", "/v1/watch/a").status for _ in range(30)}, {200})
+
+
+def test_each_encoding_has_its_own_stored_answer():
+    with World() as world:
+        proxy = world.proxy()
+        world.respond = lambda seen: (200, seen.headers["Accept-Encoding"], {})
+        for _ in range(2):
+            for name in "gzip", "identity":
+                same(proxy.request("GET", LOOKUP + "db", headers={"Accept-Encoding": name})[1], name.encode())
+            world.go_down()
+
+
+def test_the_end_of_an_outage_empties_no_lookup():
+    healthy, failed, drained = (json.dumps([{"Checks": [{"Status": status, "Type": kind}]}]) for status, kind
+                                in [("passing", "ttl"), ("critical", "ttl"), ("critical", "maintenance")])
+    with World(1) as world:
+        proxy = world.proxy()
+        world.script((200, healthy, {}))
+        proxy.request("GET", LOOKUP + "db")
+        world.go_down()
+        wait_for("the outage", lambda: proxy.request("GET", "/readyz").status == 503)
+        proxy.request("GET", LOOKUP + "db?index=7&wait=5s")
+        world.nodes[0].is_down = False
+        wait_for("its end", proxy.is_ready)
+        for query, sent, expected in [("", "[]", healthy), ("", failed, healthy), ("?consistent", "[]", "[]"),
+                                      ("", drained, drained), ("", "[]", "[]")]:
+            world.script((200, sent, {}))
+            same(proxy.request("GET", LOOKUP + "db" + query).body.decode(), expected)
+
+
 def test_members_are_learned_and_kept_and_strangers_get_nothing():
     with World(3) as world:
         first, second, third = world.nodes
@@ -299,6 +333,7 @@ def test_mistakes_are_named():
         node = world.nodes[0].address
         for flags, status, text in [
             (["--listen=0.0.0.0:1"], 2, "loopback"), (["--token=x"], 2, "--default-token-file"),
+            (["--node=a b"], 2, "letters"),
             (["--default-token-file", world.file("empty", "")], 2, "empty"), ([], 1, "already in use"),
         ]:
             ran = subprocess.run([RAFTKV, "proxy", "--addr", node, "--listen", node, *flags],

@@ -54,6 +54,17 @@ expect 403 GET kv/config/web-admin/a
 expect 403 PUT kv/web/a -d 2
 expect 403 PUT agent/service/register -d '{"Name": "mail"}'
 
+note "the machine's name, and its locks"
+expect 200 GET agent/self
+[ "$(jq -c '[.Config.NodeName, .DebugConfig, .Stats]' <<<"$BODY")" = "[\"$(uname -n)\",{},{}]" ] || fail "self: $BODY"
+expect 403 GET agent/monitor
+expect 403 GET agent/metrics
+expect 200 PUT session/create
+session=$(jq -r .ID <<<"$BODY")
+expect 200 PUT "kv/locks/web/leader?acquire=$session"
+expect 403 PUT "kv/locks/mail/leader?acquire=$session"
+refused 'another machine has the name' pipe m2 --service=web --node 192.0.2.1
+
 note "a second service keeps the first, and the proxy"
 refused 'lacks --service=web' pipe m2 --service=web-admin
 expect 200 PUT agent/check/pass/service:web
@@ -70,6 +81,14 @@ kill -KILL "$pid"
 wait_for 20 "the proxy to exit" port_is_free "$PORT"
 pipe m2 "$all" || fail "cannot repeat the pipe"
 expect 200 GET kv/config/mail/a
+expect 200 PUT "session/renew/$session"
+
+note "a proxy without a name gets one only on request"
+sed -i /RAFTKV_PROXY_NODE/d m2/proxy.env
+pipe m2 "$all" || fail "cannot repeat the pipe"
+! grep RAFTKV_PROXY_NODE m2/proxy.env || fail "the proxy was named"
+pipe m2 "$all" --node renamed || fail "cannot name the proxy"
+wait_for 20 "the instance under the new name" gets 200 PUT agent/check/pass/service:web
 
 note "a port that is taken"
 refused 'cannot listen on' pipe m7 --service=web --port "$PORT"

@@ -1,10 +1,13 @@
 """Assertions, and a runner for test functions."""
 import collections
+import concurrent.futures
+import functools
 import os
 import sys
 import time
 import traceback
 import unittest
+from collections.abc import Callable
 
 
 class Failure(AssertionError):
@@ -46,3 +49,9 @@ def run_cases(cases, *arguments):
         print(f"{verdict}: {case.__name__}{detail}", flush=True)
     print(f"{counts['PASS']} passed, {counts['FAIL']} failed, {counts['SKIP']} skipped")
     sys.exit(1 if counts["FAIL"] or not counts else 0)
+
+
+def run_cases_together(cases: list[Callable[[], None]]) -> None:
+    """Like run_cases(), for independent cases that mostly wait."""
+    with concurrent.futures.ThreadPoolExecutor(len(cases)) as pool:
+        run_cases([functools.wraps(case)(functools.partial(pool.submit(case).result)) for case in cases])
