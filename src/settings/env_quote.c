@@ -8,14 +8,17 @@
 #define NAME_BYTES      CURSOR_LETTERS CURSOR_DIGITS "_"
 #define PLAIN_BYTES     NAME_BYTES ".,:/@%+=-*?!^"
 #define SHELL_OPERATORS " \t;&|<>()"
+#define SHELL_QUOTES    "'\"\\"
 
-enum { ASCII_COUNT = 128 };
+enum { ASCII_COUNT = 128, REFERENCES_COMPARED_MAX = 32 };
 
 /* A pass over a value without quotes or in double quotes, which collects the notations that readers disagree about. */
 struct scan {
     struct text_cursor cursor;
     uint8_t quote;
     uint32_t open_braces;
+    struct rk_bytes tail; /* from the first operator on, where a shell ends the assignment */
+    bool has_unsafe_default;
     bool has_special[ASCII_COUNT]; /* outside quotes and expansions */
     bool has_escape[ASCII_COUNT];  /* by the character after the backslash */
 };
@@ -34,7 +37,8 @@ static struct rk_bytes expansion_take(struct scan *scan)
         (void)cursor_span(cursor, NAME_BYTES ".");
         (void)cursor_accept(cursor, ":");
         scan->open_braces += cursor_take(cursor) != '}';
-    } else if (cursor_span(cursor, NAME_BYTES).size == 0 && !cursor_is_at(cursor, "\\`")) {
+    } else if (cursor_span(cursor, NAME_BYTES).size == 0 &&
+               !cursor_is_at(cursor, SHELL_OPERATORS SHELL_QUOTES "`")) {
         (void)cursor_take(cursor);
     }
     return (struct rk_bytes){all.data, all.size - cursor->rest.size};
@@ -49,11 +53,16 @@ static struct rk_bytes scan_next(struct scan *scan)
         if (cursor_is_at(cursor, "$`")) {
             return expansion_take(scan);
         }
+        if (scan->open_braces > 0) {
+            scan->has_unsafe_default |= cursor_is_at(cursor, SHELL_QUOTES "<>()");
+        } else if (scan->tail.size == 0 && cursor_is_at(cursor, SHELL_OPERATORS)) {
+            scan->tail = cursor->rest;
+        }
         const uint8_t byte = cursor_take(cursor);
         if (byte == '\\' && (scan->quote != 0 || cursor_is_at(cursor, "\\$`"))) {
             const uint8_t next = cursor_take(cursor);
             scan->has_escape[next < ASCII_COUNT ? next : 0] = true;
-        } else if (scan->open_braces > 0 && strchr("'\"\\#", byte) == NULL) {
+        } else if (scan->open_braces > 0 && byte != '#') {
             scan->open_braces -= byte == '}';
         } else if (scan->quote == 0 && byte < ASCII_COUNT && strchr(PLAIN_BYTES, byte) == NULL) {
             scan->has_special[byte] |= byte != '~' || previous == ':';
@@ -63,13 +72,80 @@ static struct rk_bytes scan_next(struct scan *scan)
     return cursor->rest;
 }
 
-/* Whether `now` has only notations and expansions that `old` has too, the latter in the same order. */
-static bool adds_no_notation(struct scan now, struct scan old)
+/* Finds the next variable or command. The $2 and $$ of a password are neither. */
+static bool reference_next(struct scan *scan, struct rk_bytes *ret_name)
 {
-    bool expands = false;
+    while (scan->cursor.rest.size > 0) {
+        struct text_cursor cursor = {.rest = scan_next(scan)};
+        (void)cursor_accept(&cursor, "$");
+        if (cursor_span(&cursor, "{(`").size > 0 || cursor_is_at(&cursor, CURSOR_LETTERS "_")) {
+            *ret_name = cursor_span(&cursor, NAME_BYTES);
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool shares_reference(struct rk_bytes value, struct scan old)
+{
+    struct rk_bytes wanted;
+    struct rk_bytes name;
+
+    for (int i = 0; i < REFERENCES_COMPARED_MAX && reference_next(&old, &wanted); i++) {
+        for (struct scan now = {.cursor.rest = value}; reference_next(&now, &name);) {
+            if (rk_bytes_equal(name, wanted)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Whether the texts differ only in their ordinary words, as {"a":1} and {"b":20} do. */
+static bool has_same_punctuation(struct text_cursor a, struct text_cursor b)
+{
+    while (a.rest.size > 0 || b.rest.size > 0) {
+        if ((cursor_span(&a, PLAIN_BYTES).size > 0) != (cursor_span(&b, PLAIN_BYTES).size > 0) ||
+            cursor_take(&a) != cursor_take(&b)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Whether the tail has only pieces such as &b=2, or options such as -b if the old tail began with one. */
+static bool names_no_command(struct rk_bytes tail, struct rk_bytes old_tail)
+{
+    const bool has_options = text_take(&old_tail, " -");
+    struct text_cursor cursor = {.rest = tail};
+
+    while (cursor.rest.size > 0) {
+        if (!(has_options && cursor_accept(&cursor, " -")) &&
+            (cursor_span(&cursor, " ;&").size != 1 || cursor_is_at(&cursor, CURSOR_DIGITS) ||
+             cursor_span(&cursor, NAME_BYTES).size == 0 || !cursor_accept(&cursor, "="))) {
+            return rk_bytes_equal(tail, text_of(";"));
+        }
+        (void)cursor_span(&cursor, PLAIN_BYTES "${}");
+        tail = cursor.rest;
+    }
+    return true;
+}
+
+static bool has_quoting(struct rk_bytes text)
+{
+    return text_contains(text, "'") || text_contains(text, "\"") || text_contains(text, "\\");
+}
+
+/* Whether `now` has only notations, commands and expansions that `old` has too, the latter in the same order. */
+static bool adds_no_notation(struct scan now, struct scan old, bool expands)
+{
+    const struct text_cursor now_text = now.cursor;
+    const struct text_cursor old_text = old.cursor;
 
     for (struct rk_bytes wanted = scan_next(&now); wanted.size > 0; wanted = scan_next(&now)) {
-        expands = true;
+        if (!expands) {
+            return false;
+        }
         while (!rk_bytes_equal(scan_next(&old), wanted)) {
             if (old.cursor.rest.size == 0) {
                 return false;
@@ -78,18 +154,24 @@ static bool adds_no_notation(struct scan now, struct scan old)
     }
     while (scan_next(&old).size > 0) {
     }
-    /* In a"b c", the space does not start a command. */
-    const bool hides = old.has_special['"'] || old.has_special['\''] || old.has_special['\\'];
     for (int i = 1; i < ASCII_COUNT; i++) {
-        const bool was_special =
-            old.has_special[i] && !(hides && strchr(SHELL_OPERATORS, i) != NULL);
         const bool was_escaped = old.has_escape[i] && old.quote == now.quote;
-        if ((now.has_special[i] && !was_special) || (now.has_escape[i] && !was_escaped)) {
+        if ((now.has_special[i] && !old.has_special[i]) || (now.has_escape[i] && !was_escaped)) {
             return false;
         }
     }
     /* If the old value also had a literal $, the new value does not show which is which. */
-    return now.open_braces == 0 && !(expands && (old.has_escape['$'] || old.has_special['\'']));
+    if (now.open_braces > 0 || now.has_unsafe_default ||
+        (expands && (old.has_escape['$'] || old.has_special['\'']))) {
+        return false;
+    }
+    if (now.quote != 0 ||
+        (rk_bytes_equal(now.tail, old.tail) && has_same_punctuation(now_text, old_text))) {
+        return true;
+    }
+    return !has_quoting(now_text.rest) &&
+           (now.tail.size == 0 ||
+            (!has_quoting(old_text.rest) && names_no_command(now.tail, old.tail)));
 }
 
 /* Readers end an unquoted value at a comment, and trim whitespace, including that of Unicode. */
@@ -135,7 +217,34 @@ static bool value_write(struct rk_buf *out, struct rk_bytes value, uint8_t quote
     const struct rk_bytes written = {out->data + start, (uint32_t)(out->size - start) - quote_size};
     old.cursor.rest.size = old.quote == '\'' ? 0 : old.cursor.rest.size;
     return (quote != 0 || fits_unquoted(value)) &&
-           adds_no_notation((struct scan){.cursor.rest = written, .quote = quote}, old);
+           adds_no_notation((struct scan){.cursor.rest = written, .quote = quote}, old, expands);
+}
+
+/* Tries the old quotes first. For some readers, a final backslash escapes the closing quote or the line break. */
+static bool quotes_try(struct rk_buf *out, struct rk_bytes value, struct scan old, bool expands)
+{
+    const size_t start = out->size;
+    const uint8_t quotes[] = {old.quote, '\'', '"'};
+    const size_t count =
+        !text_ends_with(value, "\\") ? sizeof(quotes) : text_ends_with(old.cursor.rest, "\\");
+
+    for (size_t i = 0; i < count; i++) {
+        if (value_write(out, value, quotes[i], old, expands)) {
+            return true;
+        }
+        out->size = start;
+    }
+    return false;
+}
+
+/* Two hashes share a prefix such as $argon2id$, which only looks like a reference. */
+static bool is_password_hash(struct rk_bytes value)
+{
+    struct text_cursor cursor = {.rest = value};
+
+    return cursor_accept(&cursor, "$") && !cursor_is_at(&cursor, CURSOR_CAPITALS) &&
+           cursor_span(&cursor, CURSOR_LETTERS CURSOR_DIGITS "-").size > 0 &&
+           cursor_accept(&cursor, "$");
 }
 
 const char *env_quote(struct rk_buf *out, struct rk_bytes value, struct rk_bytes old,
@@ -149,33 +258,31 @@ const char *env_quote(struct rk_buf *out, struct rk_bytes value, struct rk_bytes
         before.cursor.rest.size--;
     }
     struct scan probe = before;
-    const bool expands = before.quote != '\'' && scan_next(&probe).size > 0 &&
-                         (text_contains(value, "$") || text_contains(value, "`"));
-    const uint8_t quotes[] = {before.quote, '\'', '"'};
-    /* For some readers, a final backslash escapes the closing quote or the line break. */
-    const size_t count =
-        !text_ends_with(value, "\\") ? sizeof(quotes) : text_ends_with(before.cursor.rest, "\\");
+    const bool has_expanded = before.quote != '\'' && scan_next(&probe).size > 0;
+    const bool shares = has_expanded && shares_reference(value, before);
+    const bool expands = shares && quotes_try(out, value, before, true);
 
-    for (size_t i = 0; i < count && !out->overflowed; i++) {
-        out->size = start;
-        if (!value_write(out, value, quotes[i], before, expands)) {
-            continue;
-        }
-        const bool adds_lines = out->size > start &&
-                                memchr(out->data + start, '\n', out->size - start) != NULL &&
-                                !text_contains(old, "\n");
-        if ((before.quote == 0 && i > 0) || adds_lines) {
-            patch_warn(listener, "a value needs quotes or several lines, which docker run "
-                                 "--env-file does not support");
-        }
-        if (!expands && text_contains(value, "${")) {
-            patch_warn(listener, "${NAME} is written as literal text, but python-dotenv expands it "
-                                 "by default: to add a reference, write the whole file");
-        }
-        return NULL;
+    if (shares && !expands && !is_password_hash(value)) {
+        return "the old value has a $ or backtick that a shell expands, and the new value "
+               "cannot keep it without adding another one or other shell syntax";
     }
-    return expands ? "the old value has a $ or backtick that a shell expands, and the new value "
-                     "cannot keep it without adding another one or an escape"
-                   : "the new value needs an escape, which the readers of .env files interpret "
-                     "differently";
+    if (!expands && !quotes_try(out, value, before, false)) {
+        return "the new value needs an escape, which the readers of .env files interpret "
+               "differently";
+    }
+    if (out->size > start && ((before.quote == 0 && out->size - start > value.size) ||
+                              (memchr(out->data + start, '\n', out->size - start) != NULL &&
+                               !text_contains(old, "\n")))) {
+        patch_warn(listener, "a value needs quotes or several lines, which docker run "
+                             "--env-file does not support");
+    }
+    if (!expands && text_contains(value, "${")) {
+        patch_warn(listener, "${NAME} is written as literal text, but python-dotenv expands it "
+                             "by default: to add a reference, write the whole file");
+    } else if (!expands && has_expanded &&
+               (text_contains(value, "$") || text_contains(value, "`"))) {
+        patch_warn(listener, "a $ or backtick is now literal text, unlike in the old value: to add "
+                             "a reference, write the whole file");
+    }
+    return NULL;
 }

@@ -231,12 +231,15 @@ static void assignment_edit(struct editor *editor, const struct reading_place *p
     }
     /* The blanks of `A= # why` belong to the comment. Some readers take that comment for the value. */
     const bool has_comment = layout_is_at(layout, layout_skip(layout, end, CURSOR_BLANKS), "#");
-    const uint32_t from =
-        has_comment && start == end ? layout_skip_back(layout, start, CURSOR_BLANKS) : start;
+    /* A shell can read `A= `, but would run a value that follows the blank. */
+    const uint32_t blanks = layout_skip_back(layout, start, CURSOR_BLANKS);
+    const bool suits_shell =
+        layout_is_at(layout, blanks - 1, "=") && !layout_is_at(layout, blanks - 2, CURSOR_BLANKS);
+    const uint32_t from = start == end && (has_comment || suits_shell) ? blanks : start;
     const struct rk_bytes written = {place->value, end - start};
     const bool needs_quotes =
         has_comment && wanted->text.size == 0 && !layout_is_at(layout, start, "'");
-    range_cut(editor, from, start == end ? from : end);
+    range_cut(editor, from, start == end && has_comment ? from : end);
     variable_write(editor, place->name, wanted->text, needs_quotes ? text_of("\"\"") : written);
 }
 

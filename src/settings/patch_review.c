@@ -108,6 +108,13 @@ static int item_compare(const void *left, const void *right)
     return a->index != b->index ? (a->index < b->index ? -1 : 1) : text_compare(a->list, b->list);
 }
 
+static void items_sort(struct rk_buf *items)
+{
+    if (items->size > 0) {
+        qsort(items->data, items->size / sizeof(struct item), sizeof(struct item), item_compare);
+    }
+}
+
 /* Returns the sorted items. The name a[0].b[1] has two. */
 static struct rk_buf items_collect(const struct document_node *root, struct schema_budget *budget)
 {
@@ -131,9 +138,7 @@ static struct rk_buf items_collect(const struct document_node *root, struct sche
             }
         }
     }
-    if (items.size > 0) {
-        qsort(items.data, items.size / sizeof(struct item), sizeof(struct item), item_compare);
-    }
+    items_sort(&items);
     return items;
 }
 
@@ -151,26 +156,44 @@ static bool follows_gap(const struct rk_buf *items, struct item item)
            has_item(items, item.list, item.index);
 }
 
+/* Returns an item 0 for each name that has a gap. */
+static struct rk_buf maps_collect(const struct rk_buf *all)
+{
+    const struct item *items = (const void *)all->data;
+    struct rk_buf maps;
+
+    rk_buf_init(&maps, SIZE_MAX);
+    for (size_t i = 0; i < all->size / sizeof(*items); i++) {
+        if (follows_gap(all, items[i])) {
+            rk_buf_append(&maps, &(struct item){.list = items[i].list}, sizeof(*items));
+        }
+    }
+    items_sort(&maps);
+    return maps;
+}
+
 bool patch_opens_gap(const struct document_node *old, const struct document_node *now,
                      struct schema_budget *budget, const struct patch_listener *listener)
 {
     struct rk_buf before = items_collect(old, budget);
     struct rk_buf after = items_collect(now, budget);
+    struct rk_buf maps = maps_collect(&before);
     const struct item *items = (const void *)after.data;
     bool has_gap = false;
-    bool is_list = false; /* without an item 0, it may be a map such as page[404] */
+    bool is_list = false; /* with an old gap or no item 0, it may be a map such as page[404] */
 
     for (size_t i = 0; i < after.size / sizeof(*items); i++) {
         if (follows_gap(&after, items[i]) && !follows_gap(&before, items[i])) {
             has_gap = true;
-            is_list |= has_item(&before, items[i].list, 0) || has_item(&after, items[i].list, 0);
+            is_list |= !has_item(&maps, items[i].list, 0) &&
+                       (has_item(&before, items[i].list, 0) || has_item(&after, items[i].list, 0));
         }
     }
     if (has_gap && !is_list) {
-        patch_warn(
-            listener,
-            "the numbers in brackets do not start at 0, so Spring Boot cannot read them as a list");
+        patch_warn(listener, "the numbers in brackets have a gap or do not start at 0, so Spring "
+                             "Boot cannot read them as a list");
     }
+    rk_buf_done(&maps);
     rk_buf_done(&before);
     rk_buf_done(&after);
     return is_list;

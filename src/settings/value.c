@@ -11,6 +11,8 @@
 #include "schema/text.h"
 #include "settings/formats.h"
 
+#define SPACES " \t\r\n"
+
 static const struct document_node nowhere = {.line = 0};
 
 /* Returns the extension of `key` if it belongs to another format, and otherwise NULL. */
@@ -33,48 +35,90 @@ static const char *foreign_extension(struct rk_bytes key)
 static bool is_env_file(struct rk_bytes key, const struct layout *layout, uint32_t at)
 {
     const uint32_t end = layout_skip(layout, at, FORMAT_ENV_NAME_BYTES CURSOR_BLANKS);
+    const struct rk_bytes line = {end > 0 ? layout->text.data + end : layout->text.data,
+                                  layout_seek(layout, end, "'\"#\r\n") - end};
+    /* a=b: 1 is valid in both formats. */
+    const bool is_yaml = text_contains(line, ": ") || text_ends_with(line, ":");
+    const char *name = is_yaml ? ".env" : "env";
     bool has_name = false;
 
     for (; key.size > 0; key.data++, key.size--) {
         struct text_cursor cursor = {.rest = key};
         has_name = (has_name && *key.data != '/') ||
-                   (cursor_accept(&cursor, "env") && !cursor_is_at(&cursor, CURSOR_LETTERS));
+                   (cursor_accept(&cursor, name) && !cursor_is_at(&cursor, CURSOR_LETTERS));
     }
     return has_name && (at == layout->text.size ||
                         (!layout_is_at(layout, at, "-") && layout_is_at(layout, end, "=")));
 }
 
-/* YAML would accept much broken JSON, with another meaning. Text in brackets is YAML only if it begins like {a: 1} or [a]. */
+static bool is_json(const struct layout *layout, uint32_t at, uint32_t end)
+{
+    struct rk_json_fault fault;
+    struct rk_bytes value;
+
+    return at < end && rk_json_check((struct rk_bytes){layout->text.data + at, end - at},
+                                     DOCUMENT_DEPTH_MAX, &value, &fault) == RK_OK;
+}
+
+static bool is_json_comment(const struct layout *layout, uint32_t at)
+{
+    return layout_is_at(layout, at, "/") && layout_is_at(layout, at + 1, "/*");
+}
+
+/* Also skips the colon after a name. */
+static uint32_t string_skip(const struct layout *layout, uint32_t at)
+{
+    const uint8_t quote = layout->text.data[at++];
+
+    while (at < layout->text.size && layout->text.data[at] != quote) {
+        at += quote == '"' && layout->text.data[at] == '\\' ? 2 : 1;
+    }
+    return at < layout->text.size ? layout_skip(layout, at + 1, ":" SPACES) : layout->text.size;
+}
+
+/* YAML would accept much broken JSON, with another meaning. Text in brackets is YAML only if it has a word that JSON
+ * does not allow, no mapping like {"a": 1} or {a:1} before that word, and no JSON comment. */
 static bool is_flow_yaml(const struct layout *layout, uint32_t at)
 {
-    bool is_mapping = false;
+    bool has_word = false;
 
-    for (; layout_is_at(layout, at, "[{"); at = layout_next_token(layout, at + 1)) {
-        is_mapping = layout_is_at(layout, at, "{");
+    for (; at < layout->text.size; at = layout_next_token(layout, at)) {
+        if (is_json_comment(layout, at)) {
+            return false;
+        }
+        if (!has_word && layout_is_at(layout, at, "{")) {
+            const uint32_t end = layout_seek(layout, layout_next_token(layout, at + 1), ":\"{}");
+            if (!layout_is_at(layout, end, ":") || !layout_is_at(layout, end + 1, SPACES)) {
+                return false;
+            }
+        }
+        if (layout_is_at(layout, at, "[]{},")) {
+            at++;
+        } else if (layout_is_at(layout, at, "'\"")) {
+            has_word |= layout_is_at(layout, at, "'");
+            at = string_skip(layout, at);
+        } else {
+            const uint32_t end = layout_seek(layout, at, "[]{},/" SPACES);
+            const bool is_word = !is_json(layout, at, end);
+            has_word |= is_word;
+            at = is_word ? layout_seek(layout, at + 1, "[]{}," SPACES) : end;
+        }
     }
-    if (is_mapping) {
-        const uint32_t end = layout_seek(layout, at, ":\"}");
-        return !layout_is_at(layout, at, "/") && layout_is_at(layout, end, ":") &&
-               layout_is_at(layout, end + 1, " \t\r\n");
-    }
-    struct rk_bytes item = {layout->text.data + at, layout->text.size - at};
-    return layout_is_at(layout, at, CURSOR_LETTERS "'") && !text_take(&item, "true") &&
-           !text_take(&item, "false") && !text_take(&item, "null");
+    return has_word;
 }
 
 static enum settings_format format_guess(struct rk_bytes key, struct rk_bytes text)
 {
-    struct rk_json_fault fault;
-
     (void)text_take(&text, "\xef\xbb\xbf");
     const struct layout layout = {.text = text};
     const uint32_t at = layout_next_token(&layout, 0);
     if (layout_is_at(&layout, at, "[{")) {
-        return layout_is_at(&layout, 0, "#") || is_flow_yaml(&layout, at) ? SETTINGS_YAML
-                                                                          : SETTINGS_JSON;
+        const bool has_comment = at > layout_skip(&layout, 0, SPACES);
+        return (has_comment && is_json(&layout, at, text.size)) || is_flow_yaml(&layout, at)
+                   ? SETTINGS_YAML
+                   : SETTINGS_JSON;
     }
-    if ((layout_is_at(&layout, at, "/") && layout_is_at(&layout, at + 1, "/*")) ||
-        rk_json_check(text, DOCUMENT_DEPTH_MAX, &text, &fault) == RK_OK) {
+    if (is_json_comment(&layout, at) || is_json(&layout, 0, text.size)) {
         return SETTINGS_JSON;
     }
     return is_env_file(key, &layout, at) ? SETTINGS_ENV : SETTINGS_YAML;

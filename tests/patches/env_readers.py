@@ -56,6 +56,11 @@ class Readers:
                               capture_output=True, timeout=60, check=False)
         return done.stdout.decode(errors="replace") if done.returncode == 0 else ""
 
+    def runs_mark(self, data: bytes) -> bool:
+        """Whether bash runs the command `mark` when it reads the file."""
+        (self.folder / "trial.env").write_bytes(data)
+        return "MARK" in self.run("bash", "-c", "exec 3>&1; mark() { echo MARK >&3; }; . ./trial.env; true")
+
     def read(self, data: bytes) -> dict[str, Variables]:
         """Returns the variables for each reader that accepts the file."""
         file = self.folder / "trial.env"

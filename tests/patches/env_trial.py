@@ -14,8 +14,14 @@ VALUES = ["plain", "", "two words", "Zürich😀à", "a#b", "a # c", "it's", 'sa
 SUFFIX = ":6432"
 NOTATIONS = ["old", "", "'old'", '"old"', "old # why", "two words", "a#b", "a?b&c", '{"a":[2]}', "C:\\dir",
              "pg://${HOST}:1", '"pg://${HOST}:1"', '"$HOST x"', "${PORT:-80}", "'$HOST'", '"\\$HOST"',
-             "$(echo a)", '"a\\nb"', '"a\nb"', '"a \\"b\\""', '"a\\\\b"', "'a\\\\b'", '"it\'s"', "a\\ b"]
-SAMPLES = {f"the notation {each!r}": f"HOST=db1\nA={each}\nZ='z'\n".encode() for each in NOTATIONS}
+             "$(echo a)", '"a\\nb"', '"a\nb"', '"a \\"b\\""', '"a\\\\b"', "'a\\\\b'", '"it\'s"']
+# Old notations, each with a new value that has similar special characters. These are always tried.
+PAIRS = {"x;": "k;mark", "p;q=1": "k;mark", "u?a=1&b=2": "u?a=1&mark", "-a -b": "x mark",
+         "${U:-a}": "${U:-<(mark)}", "a'b'c": "it's", 'a"b"c': 'a"b', '"${U:-a}"': "${U:-it's}",
+         "a\\ b": "c\\d", "$2a$10$abc": "$2a$10$xyz", "$apr1$a$b": "$apr1$c$d", '"pa$word"': "new$pass",
+         '"cost 5$"': "6$ x", " ": "mark"}
+SAMPLES = {f"the notation {each!r}": f"HOST=db1\nA={each}\nZ='z'\n".encode()
+           for each in [*NOTATIONS, *PAIRS]}
 
 
 def misreaders(before: dict[str, Variables], after: dict[str, Variables], stored: Variables,
@@ -47,6 +53,7 @@ def try_env(command: list[str], readers: Readers, title: str, data: bytes, seed:
     chance, before = random.Random(f"{seed} {title}"), readers.read(data)
     counts = collections.Counter(files=1)
     values = chance.sample([*VALUES, None], len(VALUES) + 1)
+    values[:0] = [new for old, new in PAIRS.items() if f"\nA={old}\n".encode() in data]
     for number in range(count):
         name = "A" if title in SAMPLES else chance.choice([*stored, "TRIAL_ADDED"])
         value = values[number % len(values)]
@@ -59,7 +66,10 @@ def try_env(command: list[str], readers: Readers, title: str, data: bytes, seed:
             outcome = "unwritable" if set(value or "") & set("$`\\") else "refused"
             outcome = outcome if after == data else "wrong"
         else:
-            failed = list(misreaders(before, readers.read(after), stored, name, value))
+            seen = readers.read(after)
+            failed = list(misreaders(before, seen, stored, name, value))
+            if ("sh" in before and "sh" not in seen) or readers.runs_mark(after):
+                failed.append("sh")
             silent = [reader for reader in failed if reader == "sh" or f" {reader} " not in said]
             comments = [line for line in data.splitlines() if line.startswith(b"#")]
             is_wrong = silent or any(line not in after for line in comments)

@@ -14,6 +14,7 @@ struct printer {
     uint32_t document;                      /* 0 if there is only one */
     const struct document_node *properties; /* the old document, if it has that format */
     struct rk_buf name;
+    struct arena arena;
 };
 
 static void value_print(const struct printer *it, const struct document_node *node,
@@ -61,13 +62,32 @@ static bool is_untouched(const struct document_node *old, const struct document_
                             patch->count == 0;
 }
 
+/* Returns what a patch stores where there was no mapping. The result cannot be searched by name. */
+static struct document_node removals_drop(const struct document_node *patch, struct arena *arena)
+{
+    if (patch->kind != DOCUMENT_OBJECT || patch->count == 0) {
+        return *patch;
+    }
+    struct document_member *members = arena_alloc(arena, patch->count * sizeof(*members));
+    struct document_node stored = {.kind = DOCUMENT_OBJECT, .members = members};
+    for (uint32_t i = 0; i < patch->count; i++) {
+        if (patch->members[i].value.kind != DOCUMENT_NULL) {
+            members[stored.count] = patch->members[i];
+            members[stored.count++].value = removals_drop(&patch->members[i].value, arena);
+        }
+    }
+    return stored;
+}
+
 static void entries_print(struct printer *it, const struct document_node *old,
                           const struct document_node *patch, bool is_in_list);
 
 static void change_print(struct printer *it, const struct document_node *old,
                          const struct document_node *patch, bool is_in_list)
 {
-    const struct document_node *now = is_in_list || patch->kind != DOCUMENT_NULL ? patch : NULL;
+    const bool is_new = !is_in_list && (old == NULL || old->kind != DOCUMENT_OBJECT);
+    const struct document_node stored = is_new ? removals_drop(patch, &it->arena) : *patch;
+    const struct document_node *now = is_in_list || patch->kind != DOCUMENT_NULL ? &stored : NULL;
 
     if (old == NULL ? now == NULL : is_untouched(old, patch, is_in_list)) {
         return;
@@ -149,4 +169,5 @@ void patch_changes_print(const struct cli *cli, const struct settings_source *so
     document_free(patch);
     rk_buf_done(&text);
     rk_buf_done(&it.name);
+    arena_done(&it.arena);
 }

@@ -220,9 +220,11 @@ static const char *steps_create(struct settings_value *value, struct setting_pla
                                 const char *rest)
 {
     const struct document_node *parent = node_at(value, place, place->count);
+    const char *first = rest + (*rest == '.');
+    const size_t digits = strspn(first, CURSOR_DIGITS);
 
     if (parent->kind == DOCUMENT_ARRAY &&
-        (parent->count > 0 || strspn(rest + (*rest == '.'), CURSOR_DIGITS) > 0)) {
+        (parent->count > 0 || (digits > 0 && strchr(".[=", first[digits]) != NULL))) {
         return "the list has no such item; items are numbered from 0, and to add one, set the "
                "whole list";
     }

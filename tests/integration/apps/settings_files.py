@@ -38,6 +38,7 @@ def test_name_finds_the_stored_setting():
         ("a.yml", "a:b: 1\na: {b: 2}", "a:b=3", "1", "3"),
         ("a.yml", "a: {b: 2}", "a:c=3", "}", "}\na:c: 3"),
         ("a.yml", "tls: false", "tls.cert=x", " false", "\n  cert: x"),
+        ("a.json", '{"l": []}', "l.2fa=1", "[]", '{"2fa": 1}'),
         ("a.json", "[]", "a=1", "[]", '{"a": 1}'),
         (".env.local", "A=$B:1\n", "A=$B:2", "1", "2"),
         ("a.env", "A=1\n", "A=[2]", "1", "'[2]'"),
@@ -71,6 +72,12 @@ def test_list_of_properties_in_two_documents_is_ambiguous():
         run("kv patch two.properties @patch.json", 1, "several documents")
 
 
+def test_list_in_brackets_needs_no_extension():
+    for first in "10.0.0.1", "1", "/a", "nullable", '"a"', "80:80":
+        put("flow", f"[{first}, /b]")
+        same(run("kv get flow --pointer /1").strip('"\n'), "/b")
+
+
 def test_list_of_properties_gets_no_gap():
     text = "h[0]=a\nh[1]=b\nr[0].id=x\nr[0].l[0]=1\nr[1].id=y\n"
     put("gap.properties", text)
@@ -95,6 +102,10 @@ def test_surprising_result_is_reported():
         ("say.properties", "max-pool=1", "maxPool=2 --dry-run", "only in case"),
         ("say.properties", "h[0]=a", "h=c", 'h: (list) -> "c"\nh[0]: "a" -> (not set)'),
         ("say.properties", "a=1", "page[404]=x", "do not start at 0"),
+        ("say.properties", "c[0]=ok\nc[404]=x", "c[500]=y", "have a gap"),
+        ("say.yml", "a: 1", "b.c=null", "b: (new) -> {}"),
+        ("say.yml", "b:", "b.c.d=null", 'b: null -> {"c":{}}'),
+        ("say.env", "A=pa$word", "A=new$pass", "now literal"),
         ("say.env", "A=1", "A=a&b", "--env-file"),
         ("say.env", "A=1", "A=${B}", "python-dotenv"),
     ]:
