@@ -13,14 +13,14 @@
 
 enum { STDERR_SIZE_MAX = 16 << 20, NAME_SIZE = PATH_MAX + 32, STAMP_SIZE = 64 };
 
-/* The hidden file .NAME.rotation exists if the log was begun by a program that rotates it. It holds the stamp of the
+/* The file rotation-NAME.state exists if the log was begun by a program that rotates it. It holds the stamp of the
  * NAME.old that may be replaced. */
 static int record_open(const char *path, int flags)
 {
     const char *name = strrchr(path, '/') + 1;
     char record[NAME_SIZE];
 
-    (void)snprintf(record, sizeof(record), "%.*s.%s.rotation", (int)(name - path), path, name);
+    (void)snprintf(record, sizeof(record), "%.*srotation-%s.state", (int)(name - path), path, name);
     return open(record, flags | O_RDWR | O_CLOEXEC | O_NOFOLLOW, 0600);
 }
 
