@@ -131,6 +131,17 @@ static bool names_no_command(struct rk_bytes tail, struct rk_bytes old_tail)
     return true;
 }
 
+/* Whether the tail is like that of NAME=My Shop. No shell can read such a line, but quotes would change it for Docker. */
+static bool is_phrase(struct rk_bytes tail)
+{
+    for (uint32_t i = 0; i < tail.size; i++) {
+        if (strchr(";&|<>()", tail.data[i]) != NULL) {
+            return false;
+        }
+    }
+    return !names_no_command(tail, tail);
+}
+
 static bool has_quoting(struct rk_bytes text)
 {
     return text_contains(text, "'") || text_contains(text, "\"") || text_contains(text, "\\");
@@ -170,8 +181,8 @@ static bool adds_no_notation(struct scan now, struct scan old, bool expands)
         return true;
     }
     return !has_quoting(now_text.rest) &&
-           (now.tail.size == 0 ||
-            (!has_quoting(old_text.rest) && names_no_command(now.tail, old.tail)));
+           (now.tail.size == 0 || (!has_quoting(old_text.rest) &&
+                                   (is_phrase(old.tail) || names_no_command(now.tail, old.tail))));
 }
 
 /* Readers end an unquoted value at a comment, and trim whitespace, including that of Unicode. */
