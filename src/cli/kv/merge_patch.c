@@ -125,6 +125,21 @@ static void warning_write(struct merge_patch *patch, const char *assignment, con
                   (int)name_of(assignment).size, assignment, text);
 }
 
+static void nesting_warn(struct merge_patch *patch, const char *assignment,
+                         const struct setting_place *place)
+{
+    if (place->nests_at_bracket && *assignment != '[') {
+        warning_write(patch, assignment,
+                      "the brackets create a nested setting; to make them part of the name, "
+                      "write 'a\\[b]'");
+    } else if (place->count > 1 && place->steps[0].old == NULL &&
+               text_contains(place->steps[0].name, ":")) {
+        warning_write(patch, assignment,
+                      "a new name is nested at its dots, and not at its colons; for A:B:C.D in "
+                      ".NET, write '[A][B][C.D]'");
+    }
+}
+
 /* ---- the tree ---- */
 
 /* A merge patch that removes such a setting would replace the parent's value with {}. */
@@ -249,13 +264,13 @@ enum cli_exit merge_patch_build(const struct cli *cli, const char *const *assign
                 warning_write(patch, assignments[i],
                               "the value is stored as a string, like the old one; for a number or "
                               "a boolean, pass a whole patch such as '{\"port\": 8080}'");
+            } else if (is_typed && *text == '[' && value->format == SETTINGS_PROPERTIES) {
+                warning_write(
+                    patch, assignments[i],
+                    "the brackets are stored as text, because the old value is no numbered list");
             }
         }
-        if (place.nests_at_bracket && *assignments[i] != '[') {
-            warning_write(patch, assignments[i],
-                          "the brackets create a nested setting; to make them part of the name, "
-                          "write 'a\\[b]'");
-        }
+        nesting_warn(patch, assignments[i], &place);
         patch->document =
             value->count > 1 && (i == 0 || patch->document == place.document) ? place.document : 0;
     }

@@ -103,6 +103,8 @@ def test_surprising_result_is_reported():
         ("say.properties", "h[0]=a", "h=c", 'h: (list) -> "c"\nh[0]: "a" -> (not set)'),
         ("say.properties", "a=1", "page[404]=x", "do not start at 0"),
         ("say.properties", "c[0]=ok\nc[404]=x", "c[500]=y", "have a gap"),
+        ("say.properties", "c=a,b", 'c=[1]', "stored as text"),
+        ("say.json", '{"A": {"B": {}}}', "A:B:C.D=1", "not at its colons"),
         ("say.yml", "a: 1", "b.c=null", "b: (new) -> {}"),
         ("say.yml", "b:", "b.c.d=null", 'b: null -> {"c":{}}'),
         ("say.env", "A=pa$word", "A=new$pass", "now literal"),
