@@ -2,19 +2,38 @@
 
 #include "api/access.h"
 #include "api/warning.h"
+#include "registry/check.h"
 #include "registry/kept.h"
 
 enum { NAMED_SERVICES_MAX = 20 };
+
+/* Any maintenance of an instance outlasts a process that was killed before it could deregister. */
+static bool is_held(const struct sm_root *root, struct rk_bytes node, struct rk_bytes id,
+                    struct rk_bytes service)
+{
+    uint8_t name[REGISTRY_CHECK_ID_SIZE_MAX] = REGISTRY_SERVICE_MAINTENANCE ":";
+    const uint32_t prefix_size = sizeof(REGISTRY_SERVICE_MAINTENANCE);
+    struct registry_item check;
+
+    _Static_assert(sizeof(REGISTRY_SERVICE_MAINTENANCE) + REGISTRY_NAME_SIZE_MAX <= sizeof(name),
+                   "a valid ID fits");
+    rk_bytes_copy(name + prefix_size, id);
+    return registry_kept_applies(&root->registry, root->time_ms, node, id, service) ||
+           registry_get(&root->registry, REGISTRY_CHECK, node,
+                        (struct rk_bytes){name, prefix_size + id.size}, &check) ||
+           registry_get(&root->registry, REGISTRY_CHECK, node,
+                        REGISTRY_BYTES(REGISTRY_NODE_MAINTENANCE), &check);
+}
 
 void kept_maintenance_warn(struct api_call *call, struct rk_bytes node, struct rk_bytes id,
                            struct rk_bytes service)
 {
     if (registry_name_is_legal(node) && registry_name_is_legal(id) &&
-        registry_kept_applies(&call->root->registry, call->root->time_ms, node, id, service) &&
+        is_held(call->root, node, id, service) &&
         access_shows(call->access, ACL_SERVICE, service)) {
         warning_add(call,
                     "the instance starts in maintenance mode, and is not offered to callers until "
-                    "you run `raftkv service maintenance ID off`");
+                    "you run `raftkv service maintenance ID off`, or `--host off` for its host");
     }
 }
 
@@ -26,8 +45,7 @@ static bool are_all_kept(const struct sm_root *root, struct rk_bytes service)
 
     registry_walk_service(&walk, &root->registry, service);
     while (registry_walk_next(&walk, &instance)) {
-        if (!registry_kept_applies(&root->registry, root->time_ms, instance.node, instance.id,
-                                   service)) {
+        if (!is_held(root, instance.node, instance.id, service)) {
             return false;
         }
         has_any = true;
@@ -43,10 +61,9 @@ void kept_maintenance_check(const struct api_call *call, struct findings *findin
     while (count < NAMED_SERVICES_MAX &&
            registry_service_next(&call->root->registry, service, &service)) {
         if (are_all_kept(call->root, service) && access_shows(call->access, ACL_SERVICE, service)) {
-            struct finding finding = finding_of(
-                FINDING_ALL_IN_MAINTENANCE, "",
-                "every instance of %.*s is in maintenance mode, which a restart does not end",
-                (int)service.size, (const char *)service.data);
+            struct finding finding = finding_of(FINDING_ALL_IN_MAINTENANCE, "",
+                                                "every instance of %.*s is in maintenance mode",
+                                                (int)service.size, (const char *)service.data);
             FINDING_SET(finding.subject, "%.*s", (int)service.size, (const char *)service.data);
             findings_add(findings, finding);
             count++;

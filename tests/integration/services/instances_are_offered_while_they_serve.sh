@@ -77,6 +77,13 @@ offered_are 'forwarded udp' || fail "the maintenance does not end"
 
 must service maintenance forwarded on --until-restart
 offered_are udp || fail "the instance is not drained"
+for target in 'api on --until-restart' '--host on'; do
+    read -ra words <<<"$target"
+    must service maintenance "${words[@]}"
+    raftkv service register api --port 1 2>&1 | grep -q 'starts in maintenance' || fail "$target: no warning"
+    [[ $(held_services) == api* ]] || fail "$target: doctor names: $(held_services)"
+    must service maintenance "${words[0]}" off
+done
 kill "$RUN"
 wait "$RUN"
 run_start local $((PORT + 2)) '' --address localhost
