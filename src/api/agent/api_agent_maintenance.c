@@ -56,6 +56,14 @@ struct maintenance {
     const char *default_reason;
 };
 
+/* The state machine knows only the rule for the name, so the rule for the address is judged here, on an up-to-date root. */
+static bool skips_guard(struct api_call *call, const struct host *host,
+                        const struct maintenance *maintenance)
+{
+    return maintenance->service.size == 0 && machine_is_allowed_by_address(call, host) &&
+           !api_waits_for_refresh(call);
+}
+
 static enum api_action maintenance_end(struct api_call *call, const struct host *host,
                                        const struct maintenance *maintenance)
 {
@@ -64,9 +72,10 @@ static enum api_action maintenance_end(struct api_call *call, const struct host 
                                                       .node = host_name(host),
                                                       .id = rk_buf_bytes(&maintenance->check_id),
                                                       .service = maintenance->service}};
+    const size_t size = sizeof(host->name) + maintenance->check_id.size + maintenance->service.size;
 
-    return propose(call, &command,
-                   sizeof(host->name) + maintenance->check_id.size + maintenance->service.size);
+    return skips_guard(call, host, maintenance) ? propose_unguarded(call, &command, size)
+                                                : propose(call, &command, size);
 }
 
 /* Encodes the maintenance check. Returns false with an error response on failure. */
@@ -102,7 +111,10 @@ static enum api_action maintenance_start(struct api_call *call, const struct hos
     if (check_write(call, maintenance, &record, response)) {
         registry_check_put(&registration.checks, rk_buf_bytes(&maintenance->check_id),
                            rk_buf_bytes(&record));
-        action = registration_propose(call, &registration, &options);
+        const struct sm_command command = registration_command(&registration, &options);
+        action = skips_guard(call, host, maintenance)
+                     ? propose_unguarded(call, &command, sizeof(*host) + registration.checks.size)
+                     : registration_propose(call, &registration, &options);
     }
     registration_done(&registration);
     rk_buf_done(&record);

@@ -1,5 +1,7 @@
 #include "api/catalog/machine.h"
 
+#include <stdio.h>
+
 #include "api/warning.h"
 #include "base/equal.h"
 #include "base/net/local_proxy.h"
@@ -106,6 +108,32 @@ bool machine_list_next(struct catalog_list *list, struct registry_item *ret)
         }
     }
     return false;
+}
+
+bool machine_is_allowed_by_address(const struct api_call *call, const struct host *host)
+{
+    char name[REGISTRY_NAME_SIZE_MAX + 1];
+    char text[RK_IP_TEXT_SIZE];
+    struct registry_item item;
+
+    if (call->access == NULL || !registry_get(&call->root->registry, REGISTRY_NODE, host_name(host),
+                                              REGISTRY_BYTES(""), &item)) {
+        return false;
+    }
+    const struct rk_bytes address = registry_text(&item.record, REGISTRY_NODE_ADDRESS);
+    const struct acl_rights *rights = &call->access->token.rights;
+    struct acl_rights unless_denied = *rights;
+
+    unless_denied.allows_by_default = true;
+    /* A general rule must not override a stricter one for the name. */
+    if (address.size == 0 || !acl_allows(rights, ACL_NODE, address, ACL_WRITE) ||
+        acl_allows(rights, ACL_NODE, REGISTRY_BYTES(""), ACL_WRITE) ||
+        acl_allows(rights, ACL_NODE, item.node, ACL_WRITE) ||
+        !acl_allows(&unless_denied, ACL_NODE, item.node, ACL_READ)) {
+        return false;
+    }
+    (void)snprintf(text, sizeof(text), "%.*s", (int)address.size, (const char *)address.data);
+    return name_at(call->root, text, name) && strcmp(name, host->name) == 0;
 }
 
 void machine_check_address(struct api_call *call, const struct host *host)

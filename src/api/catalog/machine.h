@@ -27,6 +27,9 @@ void machine_list_begin(struct catalog_list *list, const struct api_call *call,
                         const struct node_view *node, enum registry_kind kind);
 bool machine_list_next(struct catalog_list *list, struct registry_item *ret);
 
+/* Whether the token lacks a write rule for the named machine, but has one for its address, as from before it had a name. */
+bool machine_is_allowed_by_address(const struct api_call *call, const struct host *host);
+
 /* Warns if the name of the caller's proxy belongs to a catalog node at another address. */
 void machine_check_address(struct api_call *call, const struct host *host);
 

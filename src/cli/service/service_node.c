@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "base/net/local_proxy.h"
+#include "base/net/network.h"
 #include "cli/call.h"
 #include "cli/service/registration.h"
 
@@ -64,6 +66,25 @@ void service_node_hint(const struct cli *cli, const struct args *args, const cha
     nodes_print(cli, ", but it is on ", rows);
 }
 
+/* The agent routes take the address of a machine with a named proxy for its name. */
+static bool is_address_of_proxy(const struct cli *cli, const char *node)
+{
+    uint8_t address[RK_IP_SIZE];
+
+    if (!rk_ip_parse(node, strlen(node), address)) {
+        return false;
+    }
+    struct call call = call_begin(cli, "GET", "/v1/agent/checks", NULL);
+    call.request.timeout_ms = ANSWER_MS;
+    url_parameter(&call.url, "node", node);
+    (void)call_send(&call);
+    json_t *checks = reply_parse(&call.response);
+    const bool has_proxy = json_object_get(checks, PROXY_CHECK) != NULL;
+    json_decref(checks);
+    call_done(&call);
+    return has_proxy;
+}
+
 bool service_node_is_unknown(const struct cli *cli, const struct args *args)
 {
     struct call call = call_begin(cli, "GET", "/v1/catalog/node/", registration_node(args));
@@ -71,7 +92,8 @@ bool service_node_is_unknown(const struct cli *cli, const struct args *args)
     call.request.timeout_ms = ANSWER_MS;
     const bool is_unknown = call_send(&call) && call.response.omission == NULL &&
                             call.response.body.size >= 4 &&
-                            memcmp(call.response.body.data, "null", 4) == 0;
+                            memcmp(call.response.body.data, "null", 4) == 0 &&
+                            !is_address_of_proxy(cli, registration_node(args));
     call_done(&call);
     if (is_unknown) {
         json_t *rows = fetch(cli, "/v1/catalog/nodes", "", NULL);
