@@ -104,9 +104,10 @@ proxy_is_named() {
     on 1 'sudo raftkv cluster invite --service web | ssh 10.0.0.20 sudo raftkv cluster join --node m20'
 }
 
-member_is_downgraded_and_upgraded() {
+member_and_proxy_are_downgraded_and_upgraded() {
     for release in old new; do
-        release_install $release 3
+        release_install $release 3 $APP
+        eventually on $APP 'curl --silent --fail localhost:8500/v1/catalog/services'
         has_data 3
         on 3 'sudo sha256sum --check sums'
     done
@@ -174,7 +175,7 @@ steps=(
     previous_release_is_set_up
     upgrade_is_interrupted
     upgrade_keeps_everything_in_real_folders
-    member_is_downgraded_and_upgraded
+    member_and_proxy_are_downgraded_and_upgraded
     node_starts_with_a_data_disk_and_without_its_backup_disk
     proxy_is_named
     backups_are_copied_away
