@@ -337,7 +337,7 @@ START_TEST(sessions_past_the_bound_are_refused_until_one_ends)
         (void)sm_do(
             harness.sm, ++harness.index,
             &(struct sm_command){.type = SM_COMMAND_SESSION_CREATE,
-                                 .session = {.id = {.bytes = {(uint8_t)i, (uint8_t)(i >> 8), 1}},
+                                 .session = {.id = {.bytes = {1, 1, (uint8_t)i, (uint8_t)(i >> 8)}},
                                              .record = record}});
     }
     expect("PUT", "/v1/session/create", "", 429, "Too many sessions");

@@ -286,6 +286,7 @@ START_TEST(waiter_replaces_its_session_but_does_not_outlast_a_refusal)
         {.part = "\"Session\":\"old\"", .answer = HELD},
         {.part = "/session/renew/old", .answer = LEADERLESS, .times = 10},
         {.part = "/session/renew/old", .answer = GONE},
+        {.part = "?index=", .answer = UNKNOWN}, /* the stub cannot block */
         {.part = NULL}});
 
     ck_assert_int_eq(RUN("lock", "job", "--ttl", "3s", "--", "sh", "-c", "exit 7"),
