@@ -240,17 +240,17 @@ stage_fleet() {
 
 stage_programs() {
     gcc_build all || return 1
-    make_reporting check-clients-discovery
-    make_reporting check-calling-quick
+    make_reporting check-clients
+    make_reporting check-calling QUICK=1
     make_reporting check-libraries
     make_reporting check-metrics
     make_reporting check-openapi
     make_reporting check-ui
     make_reporting check-site
-    make_reporting check-portable-client
-    make_reporting check-container
+    make_reporting check-containers ONLY=client
+    make_reporting check-containers ONLY=node
     conda_provide helm kubernetes-helm=4.2.0
-    make_reporting check-chart
+    make_reporting check-containers ONLY=chart
 }
 
 stage_debian12() {

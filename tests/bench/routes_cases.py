@@ -28,7 +28,7 @@ class Case(NamedTuple):
     is_empty: bool = False  # whether a response such as [] is expected
 
 
-MEMBERSHIP = "needs other nodes; bench-million measures how the state is copied to a new member"
+MEMBERSHIP = "needs other nodes; million_keys.py measures how the state is copied to a new member"
 EXCLUDED = {
     "POST /v1/cluster/members": MEMBERSHIP,
     "POST /v1/cluster/members/replace": MEMBERSHIP,

@@ -9,7 +9,7 @@
 # Needs RK_BUILD, the build directory, which `make check-integration` sets. RAFTKVD overrides the server binary.
 #
 # Results must not depend on the machine's load, so deadlines are generous and limits on speed and memory are
-# not enforced. RK_BENCH=1 (`make bench-integration`) enforces them, with the product's default timeouts.
+# not enforced. RK_BENCH=1 (`make bench ONLY=integration`) enforces them, with the product's default timeouts.
 set -u -o pipefail
 
 RK_BUILD=${RK_BUILD:-$(pwd)}

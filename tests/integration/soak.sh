@@ -3,7 +3,7 @@
 # alternately with SIGKILL and SIGTERM. Memory and disk use must stay flat, every read must be correct, and all
 # replicas must end up equal.
 #
-#   SOAK_MINUTES=30    how long (2; make soak MINUTES=30); below five a node is restarted every 10 s
+#   SOAK_MINUTES=30    how long (2; make bench ONLY=soak SOAK_MINUTES=30); below five a node is restarted every 10 s
 #   SOAK_CLIENTS=16    that write, each over 500 keys of its own
 #
 # Prints a line for each sample, taken just before a restart: resident memory and disk use of each

@@ -1,5 +1,5 @@
 #!/bin/bash
-# What TLS costs: make bench-tls.
+# What TLS costs: make bench ONLY=tls.
 # shellcheck source-path=SCRIPTDIR source=../integration/lib.sh
 . "$(dirname "$0")/../integration/lib.sh"
 

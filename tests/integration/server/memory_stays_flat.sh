@@ -1,5 +1,5 @@
 #!/bin/bash
-# Runs puts, gets and deletes on a fixed set of keys through every node for SOAK_SECONDS (20; make check-soak:
+# Runs puts, gets and deletes on a fixed set of keys through every node for SOAK_SECONDS (20; make bench ONLY=memory:
 # 300). After the first fifth, memory may grow only by the log cache (4 MiB) plus allocator slack, and every read
 # must be correct. There are ceilings for a fresh node, one with 256 clients, and one after they have left. Memory
 # depends on the machine's load, so only benchmarks enforce the ceilings; other runs last 3 s.
