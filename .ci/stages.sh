@@ -12,7 +12,7 @@ configure_flags=(--enable-werror)
 # Slow integration tests that run without a sanitizer only in `.ci/run full`. Those in the last line run under
 # AddressSanitizer for every change.
 slow_runs=(
-    doctor_admits_old_members level_10_cluster_is_upgraded level_9_cluster_is_upgraded level_8_cluster_is_upgraded
+    doctor_admits_old_members level_9_cluster_is_upgraded level_8_cluster_is_upgraded
     rollouts_outlive_killed_leaders recipes_protect_real_programs programs_are_supervised
     doctor_checks_a_secured_cluster sessions_are_shared tls_comes_without_a_failed_write
     traffic_reveals_bad_changes consul_is_migrated data_of_every_release_opens
@@ -71,7 +71,6 @@ asan_omitted_runs=(
     quorum_lost_is_recovered command_line_fills_a_terminal command_line_closes_a_cluster
     encrypted_files_are_repaired python_client_follows_rollouts rollouts_outlive_killed_leaders
     previous_release_is_upgraded level_8_cluster_is_upgraded level_9_cluster_is_upgraded rollouts_survive_the_upgrade
-    level_10_cluster_is_upgraded level_11_cluster_is_upgraded
 )
 
 # The programs of `make check` that run under AddressSanitizer only in `.ci/run full`.
@@ -362,8 +361,14 @@ stage_rollouts() {
 
 # Upgrades from the real programs of the releases before the previous one.
 stage_releases() {
-    local runs=(level_{9,8,4}_cluster_is_upgraded {rollouts_survive,wrapper_follows}_the_upgrade_from_0_{5,4,3})
-    gcc_build all && REAL_RELEASES=1 make_reporting check-integration ONLY="${runs[*]}"
+    local version level runs
+    gcc_build all || return 1
+    while read -r -u 3 version _ level; do
+        runs=(previous_release_is_upgraded)
+        [ "$level" -ge 10 ] || runs=("level_${level}_cluster_is_upgraded")
+        [ "$level" -lt 9 ] || runs+=({rollouts_survive,wrapper_follows}_the_upgrade)
+        [ "$level" -lt 4 ] || OLD_VERSION=$version REAL_RELEASES=1 make_reporting check-integration ONLY="${runs[*]}"
+    done 3< <(grep -v '^#' "$source/tests/releases.txt" | tail -n +2)
 }
 
 # The previous release's own tests, against today's programs. PROMISES selects tests and topics.

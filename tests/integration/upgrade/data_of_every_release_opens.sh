@@ -4,7 +4,7 @@
 # shellcheck source-path=SCRIPTDIR source=../lib.sh
 . "$(dirname "$0")/../lib.sh"
 
-RELEASES=(0.1.0 0.1.0-level-4 0.2.0 0.{3,4,5,6}.0{,-encrypted})
+mapfile -t RELEASES < <(awk '!/^#/ { print $1; if ($3 >= 9) print $1 "-encrypted" }' "$TESTS_DIR/releases.txt" | sort -V)
 OLD=$WORK/old
 export RAFTKV_TOKEN=11ba8095-5c03-5bf5-b00a-d0512eeaaeb7
 

@@ -5,7 +5,8 @@
 . "$(dirname "$0")/../lib.sh"
 
 command -v go >/dev/null || note "the Go library is not tested, because Go is not installed"
-for OLD_VERSION in 0.6.0 0.5.0; do
+mapfile -t versions < <(grep -om 2 '^[0-9][^ ]*' "$TESTS_DIR/releases.txt")
+for OLD_VERSION in "${versions[@]}"; do
     # shellcheck source-path=SCRIPTDIR source=release.sh
     . "$HERE/release.sh"
     CLI_LEVEL=$OLD_LEVEL python3 "$HERE/released_clients.py" "$RAFTKVD" "$OLD_RELEASE/raftkv" "$OLD_RELEASE/source" ||

@@ -1,3 +1,0 @@
-#!/bin/bash
-# previous_release_is_upgraded.sh with version 0.4.0, which must reject data of a higher feature level.
-OLD_VERSION=0.4.0 exec "$(dirname "$0")/previous_release_is_upgraded.sh" "$@"
