@@ -2,9 +2,9 @@
 # stages.sh -- the stages of .ci/run, which sources this file.
 #
 # A stage is a function stage_NAME. It starts in $source, builds below $tmp, and appends lines of the form
-# "PASSED FAILED SKIPPED" to the file $counts, and "SECONDS TEST" to the file $times. It fails if it counts a failure
-# or returns nonzero; `set -e` is not in effect.
-declare commit stage tmp source counts times
+# "PASSED FAILED SKIPPED" to the file $counts, "SECONDS TEST" to the file $times, and the reason for each skipped test
+# to the file $skips. It fails if it counts a failure or returns nonzero; `set -e` is not in effect.
+declare commit stage tmp source counts times skips
 jobs=$(cores)
 sanitized_jobs=6 # integration tests at a time under a sanitizer
 configure_flags=(--enable-werror)
@@ -131,23 +131,33 @@ as_one_test() { # COMMAND...
     echo "$((SECONDS - began)) ${command//$tmp\//}" >>"$times"
 }
 
+as_skipped() { # REASON
+    echo "$1" >>"$skips"
+    echo "0 0 1" >>"$counts"
+}
+
 # make_tests TARGET [MAKE_ARGUMENT...]: for a target that leaves a .trs file for each test.
 make_tests() {
     local status=0
     tests_forget .
     quietly "$1.log" make -s -k "$@" || status=1
-    grep -a '^SKIP' "$1.log"
+    tests_skips . >>"$skips"
     { tests_times . && times_in <"$1.log"; } >>"$times"
     tests_count . | counts_report $status | counts_in >>"$counts"
 }
 
-# make_reporting TARGET [MAKE_ARGUMENT...]: for a target that ends with "N passed, N failed, N skipped".
-make_reporting() {
+# reporting LOG COMMAND...: for a command that ends with "N passed, N failed, N skipped".
+reporting() {
     local status=0
-    quietly "$1.log" make -s "$@" || status=1
-    grep -iE '^skip|^repeated|[1-9][0-9]* skipped\)' "$1.log"
-    times_in <"$1.log" >>"$times"
-    counts_in "$1.log" | tail -n 1 | counts_report $status | counts_in >>"$counts"
+    quietly "$@" || status=1
+    grep -aiE '^skip|[1-9][0-9]* skipped\)' "$1" >>"$skips"
+    grep -a '^REPEATED' "$1"
+    times_in <"$1" >>"$times"
+    counts_in "$1" | tail -n 1 | counts_report $status | counts_in >>"$counts"
+}
+
+make_reporting() { # TARGET [MAKE_ARGUMENT...]
+    reporting "$1.log" make -s "$@"
 }
 
 # integration_except NAME...: prints a make expression for the names of all other integration tests.
@@ -161,6 +171,7 @@ stage_check() {
     local status=0
     CONFIGURE_FLAGS="${configure_flags[*]}" scripts/check.sh >"$tmp/check.log" 2>&1 || status=1
     grep -avE '^   (PASS:|[0-9]+ files compiled)' "$tmp/check.log" | sed 's/^/  /'
+    tests_skips build >>"$skips"
     counts_in "$tmp/check.log" | tail -n 1 >>"$counts"
     { tests_times build && times_in <build/check-quick.log; } >>"$times"
     return $status
@@ -187,17 +198,19 @@ workflows_lint() {
     if command -v actionlint >/dev/null; then
         as_one_test actionlint "$source"/.github/workflows/*.yml
     else
-        echo "SKIP: checking the hosted workflow needs actionlint"
-        echo "0 0 1" >>"$counts"
+        as_skipped "checking the hosted workflow needs actionlint"
     fi
+}
+
+previous_release() {
+    grep -oEm 1 '[0-9a-f]{40}' "$source/tests/releases.txt"
 }
 
 # Runs the static analyzer on the linted C files that have changed since the previous release, or on all of them if
 # the history lacks that release.
 changed_files_are_analyzed() {
-    local release files
-    release=$(grep -oEm 1 '[0-9a-f]{40}' "$source/tests/releases.txt")
-    git --git-dir="$RK_GIT_DIR" diff --name-only --diff-filter=d "$release" "$commit" -- >changed ||
+    local files
+    git --git-dir="$RK_GIT_DIR" diff --name-only --diff-filter=d "$(previous_release)" "$commit" -- >changed ||
         cp "$tmp/committed" changed
     mapfile -t files < <(grep '\.c$' changed | grep -vxFf "$source/scripts/unlinted")
     [ ${#files[@]} -eq 0 ] || "$source/scripts/check-lint" "${files[@]}"
@@ -207,8 +220,7 @@ format_lint() {
     if command -v clang-format-14 >/dev/null; then
         as_one_test scripts/check-format
     else
-        echo "SKIP: checking the format needs clang-format 14"
-        echo "0 0 1" >>"$counts"
+        as_skipped "checking the format needs clang-format 14"
     fi
 }
 

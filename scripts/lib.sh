@@ -143,6 +143,17 @@ tests_count() {
     done | awk '{ p += $1; f += $2; s += $3 } END { print p + 0, f + 0, s + 0 }'
 }
 
+# Prints "NAME: REASON" for each test or case that tests_count counts as skipped.
+tests_skips() {
+    find "$1" -name '*.trs' -print | sort | while read -r trs; do
+        if grep -q '^:global-test-result: SKIP' "$trs"; then
+            grep -asi -m 1 skip "${trs%.trs}.log" || echo "no reason given"
+        else
+            grep -as '^ok.*# SKIP' "${trs%.trs}.log.tap"
+        fi | sed "s/^/$(basename "$trs" .trs): /"
+    done
+}
+
 # Prints "SECONDS NAME" for each result on standard input that ends with a time, such as "PASS: NAME (1.5 s)" or
 # "ok NAME, 2 s".
 times_in() {

@@ -45,6 +45,7 @@ jobs:
           path: ${{ env.RK_CACHE }}
           key: ${{ matrix.stage }}-${{ github.sha }}
           restore-keys: ${{ matrix.stage }}-
+      - uses: ./.github/actions/tools
       - run: .ci/run ${{ matrix.stage }}
 
   # Without caches, as before a release.
@@ -60,4 +61,5 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
+      - uses: ./.github/actions/tools
       - run: .ci/run full

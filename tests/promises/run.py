@@ -87,8 +87,9 @@ def judge(version: str, tree: pathlib.Path, names: list[str]) -> None:
             print(f"SKIP: {name}: fails as tests/promises/exceptions.txt describes")
         else:
             counts[verdict] += 1
-            print(f"{verdict}: {name}")
-            if verdict != "PASS":
+            reasons = re.findall(r"(?m)^SKIPPED: (.*)", log_of(name))[:1] if verdict == "SKIP" else []
+            print(verdict, name, *reasons, sep=": ")
+            if verdict == "FAIL":
                 print(re.sub(r"(?m)^", "  | ", log_of(name).rstrip()))
     print(f"{counts['PASS']} passed, {counts['FAIL']} failed, {counts['SKIP']} skipped")
     sys.exit(1 if counts["FAIL"] else 0)

@@ -1,0 +1,93 @@
+#!/bin/bash
+# release.sh -- the stages that `.ci/run release` adds to `.ci/run full`. They follow the conventions of stages.sh.
+declare tmp source
+# shellcheck disable=SC2034 # for .ci/run
+release_stages=(distcheck bare12 bare13 arm64 long consul frameworks containers operators mutants patches coverage
+    benchmarks soak)
+
+# A resumed run omits the stage that would build what later, simultaneous stages share.
+stage_build() {
+    as_one_test gcc_build check TESTS=
+}
+
+stage_distcheck() {
+    configure_in "$tmp/distcheck" && as_one_test build distcheck
+}
+
+stage_bare12() {
+    reporting "$tmp/bare12.log" tests/package/bare_debian.sh --release 12 --check
+}
+
+stage_bare13() {
+    reporting "$tmp/bare13.log" tests/package/bare_debian.sh --release 13 --check-all
+}
+
+stage_arm64() {
+    configure_in "$tmp/arm64" && make_reporting check-arm64
+}
+
+# The long variants of tests that every change must pass.
+stage_long() {
+    gcc_build all || return 1
+    RK_ALL_STEPS=1 KILLS=10 CHANGES=10000 make_tests check-integration \
+        ONLY="interrupted_setup_is_repeated stock_clients_keep_their_recipes stock_clients_show_their_tokens"
+    make_reporting check-nth
+}
+
+stage_consul() {
+    gcc_build all && make_reporting check-consul
+}
+
+stage_frameworks() {
+    gcc_build all || return 1
+    as_one_test quietly spring.log make -s check-spring
+    as_one_test quietly traffic.log make -s check-traffic
+    make_reporting check-frameworks
+    make_reporting check-calling
+    make_reporting check-generators
+}
+
+stage_containers() {
+    gcc_build all || return 1
+    as_one_test quietly image.log make -s check-containers ONLY=image
+    make_reporting check-containers ONLY=docker
+    make_reporting check-containers ONLY=quorum
+    make_reporting check-containers ONLY=kubernetes
+}
+
+stage_operators() {
+    gcc_build all && make_reporting check-operators
+}
+
+stage_mutants() {
+    gcc_build all && as_one_test quietly mutants.log make -s check-mutants
+}
+
+stage_patches() {
+    gcc_build all && as_one_test quietly patches.log make -s check-patches FOLDER="${PATCH_FILES:-}"
+}
+
+stage_coverage() {
+    as_one_test quietly "$tmp/coverage.log" scripts/coverage.sh
+}
+
+# Builds the previous release like the stage `lto` builds this one.
+baseline_build() {
+    local release
+    release=$(previous_release)
+    local source=$tmp/baseline
+    mkdir -p "$source" && git --git-dir="$RK_GIT_DIR" archive "$release" | tar -xC "$source" &&
+        quietly "$source/autoreconf.log" autoreconf -fi "$source" &&
+        configure_in "$source/build" --enable-lto && build raftkvd raftkv
+}
+
+stage_benchmarks() {
+    scripts/bootstrap.sh bench && baseline_build && configure_in "$tmp/lto" --enable-lto && build all || return 1
+    make_reporting bench ONLY="routes availability shared-service folder-fill patches proxy acl tls-many"
+    cat bench.log
+    as_one_test make -s bench-compare BASELINE="$tmp/baseline/build"
+}
+
+stage_soak() {
+    configure_in "$tmp/lto" --enable-lto && build all && make_reporting bench ONLY="memory soak"
+}
