@@ -15,7 +15,7 @@ UndefinedBehaviorSanitizer. The last line of output is "N passed, N failed, N sk
   a unit test                     appends_follow_each_other (runs its whole file)
   a target of make help           check, check-libraries
 
-CONTRIBUTING.md lists the tests that cover each source folder. The logs are in build-asan/.
+docs/internals/testing.md lists the tests that cover each source folder. The logs are in build-asan/.
 CONFIGURE_FLAGS in the environment are passed to configure.'
 
 usage_fail() {

@@ -1,4 +1,4 @@
-"""The README's Docker commands and compose.yaml, on a real engine in private namespaces.
+"""The manual's Docker commands and compose.yaml, on a real engine in private namespaces.
 
 There is no network, so the Dockerfile's last stage gets the programs that are already built, and a base image
 of this machine's files. image.sh tests the first stage."""
@@ -15,9 +15,9 @@ from harness.cases import Failure, cases_in, check, run_cases, same
 from harness.waiting import wait_for
 from sandbox import BUILD, SOURCE, enter, run, spawn
 
-README = (SOURCE / "README.md").read_text()
-IMAGE = re.findall(r"docker build .*-t (\S+)", README)[0]
-TEMPORARY, LASTING = (flags.split() for flags in re.findall(r"^docker run ([^#\n]*)", README, re.M))
+PAGE = (SOURCE / "docs/operations/installing.md").read_text()
+IMAGE = re.findall(r"docker build .*-t (\S+)", PAGE)[0]
+TEMPORARY, LASTING = (flags.split() for flags in re.findall(r"^    docker run (.*)", PAGE, re.M))
 REGISTRATION = json.dumps({"Name": "web", "ID": "web-1", "Address": "web", "Port": 8080, "Check": {
     "HTTP": "http://web:8080/healthz", "Interval": "1s", "DeregisterCriticalServiceAfter": "1m"}})
 

@@ -187,8 +187,9 @@ def run_page(page: Path, work: Path, prefixes: dict[str, str], seconds: int) -> 
     for example in examples:
         if port := FIXED_PORT.search(example.command):
             raise PageError(example.line, f"{port[0]}: use a port that begins with one of {PORT_PREFIXES}")
-    # A reader may have a real node on the default ports, so a page that relies on them must fail.
-    ports = {"RAFTKV_ADDR": 8500, "RAFTKV_CLIENT_LISTEN": 8508, "RAFTKV_PEER_LISTEN": 8308}
+    # A reader may have a real node on the default ports, so only the README may rely on them.
+    client_port = 8500 if page.name == "README.md" else 8508
+    ports = {"RAFTKV_ADDR": 8500, "RAFTKV_CLIENT_LISTEN": client_port, "RAFTKV_PEER_LISTEN": 8308}
     defaults = {name: with_free_ports(f"127.0.0.1:{port}") for name, port in ports.items()}
     # With the default timeout, a busy machine causes elections in the middle of an example.
     defaults |= {"RAFTKV_ELECTION_TIMEOUT": "2s", "RAFTKV_BUSY_POLL": "off"}
