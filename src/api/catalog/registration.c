@@ -11,6 +11,7 @@
 #include "base/assert.h"
 #include "base/equal.h"
 #include "base/log.h"
+#include "base/net/local_proxy.h"
 #include "base/net/origin.h"
 #include "base/text/json_usage.h"
 #include "registry/check.h"
@@ -328,6 +329,11 @@ bool registration_parse_check(struct registration *registration, const struct rk
     }
     if (!registry_record_read(REGISTRY_CHECK, rk_buf_bytes(writer.buf), ret)) {
         return record_fault(response, "Check", "is too long");
+    }
+    /* Otherwise the right to register a service would suffice to take a machine's name, or to end its sessions. */
+    if (rk_bytes_equal_text(rk_buf_bytes(&registration->check_id), PROXY_CHECK) &&
+        registry_text(ret, REGISTRY_CHECK_SERVICE_ID).size > 0) {
+        return record_fault(response, "CheckID", "is reserved for the local proxy");
     }
     /* H2PingUseTLS defaults to false in the catalog API. Store that, as an absent field means true. */
     if (with->shows_definition && registry_text(ret, REGISTRY_CHECK_H2PING).size > 0 &&
