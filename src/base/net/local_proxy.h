@@ -31,8 +31,9 @@
 
 enum {
     PROXY_CLAIM_CONTINUES = 202, /* the status of a step of /v1/acl/machine */
-    PROXY_CHECK_TTL_MS = 18000,
-    PROXY_KEY_LIFE_MS = 10000,   /* from the first attempt to the deadline */
+    PROXY_CHECK_TTL_MS =
+        13000,                 /* an election can restart it, and twice this must stay below 30 s */
+    PROXY_KEY_LIFE_MS = 10000, /* from the first attempt to the deadline */
     PROXY_KEY_WINDOW_MS = 15000, /* for which the result is kept */
 };
 

@@ -174,3 +174,16 @@ void proxy_answer_render(struct proxy_answer *answer, struct http_response *resp
         http_response_share_body(response, &answer->body, &proxy_answer_retain(answer)->owner);
     }
 }
+
+const char *proxy_field(json_t *body, const char *name, const char *otherwise)
+{
+    const char *found = "";
+    const char *key = NULL;
+    json_t *value = NULL;
+
+    json_object_foreach(body, key, value)
+    {
+        found = strcasecmp(key, name) == 0 ? proxy_text(body, key) : found;
+    }
+    return *found != '\0' ? found : otherwise;
+}

@@ -42,6 +42,8 @@ int proxy_answer_line_size(const struct proxy_answer *answer);
 /* A missing field or object reads as "" or 0. */
 const char *proxy_text(const json_t *object, const char *name);
 uint64_t proxy_number(const json_t *object, const char *name);
+/* Reads a text of a request's body. As at a node, names have any case, and the last of several counts. */
+const char *proxy_field(json_t *body, const char *name, const char *otherwise);
 
 /* Fills in the status, the headers that *response does not have yet and, unless it has a stream, the body. */
 void proxy_answer_render(struct proxy_answer *answer, struct http_response *response);

@@ -173,7 +173,10 @@ static bool is_premature(struct proxy_lookups *lookups, const struct proxy_looku
 {
     const uint64_t restored = proxy_answer_number(answer, PROXY_RESTORED_HEADER);
 
-    if (request->machine != NULL && restored > lookups->restored_index &&
+    if (request->machine == NULL) {
+        return false;
+    }
+    if (restored > lookups->restored_index &&
         restored > proxy_answer_number(old->answer, PROXY_RESTORED_HEADER)) {
         lookups->restored_index = restored;
         lookups->recovered_ms = rk_boottime_ms();

@@ -72,8 +72,9 @@ static void check_judge(struct proxy_presence *presence, const struct proxy_answ
     const bool is_ours = strstr(notes, presence->boot) != NULL;
     char place[PLACE_SIZE];
 
-    (void)snprintf(place, sizeof(place), "%s via %.45s, ", answer->local_address,
+    (void)snprintf(proxy->address, sizeof(proxy->address), "%s",
                    proxy_answer_header(answer, "X-Raftkv-Source"));
+    (void)snprintf(place, sizeof(place), "%s via %s, ", answer->local_address, proxy->address);
     proxy_registrations_follow(&proxy->registrations, proxy->members.cluster, answer);
     const bool is_former =
         presence->epoch != proxy->registrations.epoch && strncmp(notes, place, strlen(place)) == 0;
@@ -126,6 +127,7 @@ static void answer_take(struct proxy_presence *presence, const struct proxy_answ
     }
     if (presence->errand.relay == NULL) {
         proxy->present_until_ms = now_ms + KNOWN_MS;
+        proxy->confirmed_ms = presence->began_ms;
     }
 }
 
@@ -138,9 +140,11 @@ void proxy_presence_tick(struct proxy_presence *presence, uint64_t now_ms)
         answer_take(presence, answer, now_ms);
         proxy_answer_release(answer);
     }
-    if (presence->errand.relay != NULL || now_ms < presence->due_ms) {
+    if (presence->errand.relay != NULL ||
+        (now_ms < presence->due_ms && proxy->session_ms <= presence->began_ms)) {
         return;
     }
+    presence->began_ms = now_ms;
     if (now_ms < presence->read_due_ms && presence->epoch == proxy->registrations.epoch) {
         check_renew(presence);
     } else {

@@ -14,6 +14,7 @@ struct proxy_presence {
     struct proxy_errand errand;
     enum { PRESENCE_READING, PRESENCE_REMOVING, PRESENCE_REGISTERING, PRESENCE_RENEWING } step;
     char boot[96];
+    uint64_t began_ms; /* of the latest renewal */
     uint64_t due_ms;
     uint64_t read_due_ms;
     uint64_t register_due_ms; /* 0 unless the check was refused */

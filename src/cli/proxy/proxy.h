@@ -20,9 +20,12 @@ struct proxy {
     bool is_stopping;       /* ends those */
     uint64_t token_note_ms; /* until then, an unknown default token is not logged again */
 
-    const char *name;          /* of the machine, or NULL */
-    bool is_name_taken;        /* by another machine, so requests go without it */
-    uint64_t present_until_ms; /* until then, the machine's state in the catalog is known */
+    const char *name;              /* of the machine, or NULL */
+    bool is_name_taken;            /* by another machine, so requests go without it */
+    uint64_t present_until_ms;     /* until then, the machine's state in the catalog is known */
+    uint64_t session_ms;           /* when a client last asked for a session */
+    uint64_t confirmed_ms;         /* when the last completed renewal of the proxy's check began */
+    char address[RK_IP_TEXT_SIZE]; /* of the machine, as the members see it */
 };
 
 #endif

@@ -2,10 +2,10 @@
 
 #include <fcntl.h>
 #include <stdlib.h>
-#include <strings.h>
 #include <sys/stat.h>
 
 #include "base/clock.h"
+#include "base/heap.h"
 #include "base/net/http_status.h"
 #include "base/text/parse.h"
 #include "cli/durable_file.h"
@@ -15,6 +15,7 @@ enum {
     STORE_SIZE_MAX = 4 << 20,
     ENTRY_SIZE_MIN = STORE_SIZE_MAX / 1024,
     KEY_SIZE_MAX = 1024,
+    GAP_MS = 10000, /* longer than a failover or a restart of the proxy */
     NS_PER_MS = 1000000,
 };
 
@@ -99,6 +100,25 @@ void proxy_registrations_save(struct proxy_registrations *store)
 
 /* --- entries --- */
 
+bool proxy_is_maintenance(const char *key)
+{
+    return strcmp(key, PROXY_NODE_MAINTENANCE) == 0 ||
+           strncmp(key, PROXY_SERVICE_MAINTENANCE, strlen(PROXY_SERVICE_MAINTENANCE)) == 0;
+}
+
+bool proxy_is_live(const json_t *entry)
+{
+    const uint64_t until_ms = proxy_number(entry, "until");
+
+    return entry != NULL && proxy_number(entry, "gone") == 0 &&
+           (until_ms == 0 || until_ms > rk_wall_ms());
+}
+
+bool proxy_registrations_have_gap(const struct proxy_registrations *store)
+{
+    return rk_wall_ms() - store->contact_ms > GAP_MS;
+}
+
 void proxy_registrations_set(struct proxy_registrations *store, json_t *entry, const char *field,
                              uint64_t value)
 {
@@ -166,7 +186,9 @@ void proxy_registrations_follow(struct proxy_registrations *store, const char *c
     proxy_registrations_set(store, store->state, "restored", restored);
     json_object_foreach(store->entries, key, entry)
     {
-        proxy_registrations_set(store, entry, "due", 1);
+        /* An old end of maintenance must not undo an operator's later drain. */
+        proxy_registrations_set(store, entry, "due",
+                                proxy_is_live(entry) || !proxy_is_maintenance(key));
     }
     store->is_changed = true;
     store->epoch++;
@@ -185,20 +207,6 @@ json_t *proxy_maintenance_new(const char *id, const char *reason, const char *du
 
 /* --- the clients' writes --- */
 
-/* As at a node, names have any case, and the last of several counts. */
-static const char *field_of(json_t *body, const char *name, const char *otherwise)
-{
-    const char *found = "";
-    const char *key = NULL;
-    json_t *value = NULL;
-
-    json_object_foreach(body, key, value)
-    {
-        found = strcasecmp(key, name) == 0 ? proxy_text(body, key) : found;
-    }
-    return *found != '\0' ? found : otherwise;
-}
-
 static json_t *registration_read(const struct proxy_request *request, bool is_check,
                                  struct rk_buf *key)
 {
@@ -207,15 +215,52 @@ static json_t *registration_read(const struct proxy_request *request, bool is_ch
     const char *text = (const char *)raw.data + mark;
     json_t *body =
         json_loadb(text, raw.size - mark, JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
-    const char *id = field_of(body, "ID", field_of(body, "Name", ""));
+    const char *id = proxy_field(body, "ID", proxy_field(body, "Name", ""));
     json_t *entry =
         json_pack("{ssss%ss+}", "target", request->target, "body", text, raw.size - mark, "service",
-                  "s/", field_of(body, "ServiceID", field_of(body, "service_id", "")));
+                  "s/", proxy_field(body, "ServiceID", proxy_field(body, "service_id", "")));
 
     rk_buf_printf(key, "%s%s", is_check ? "c/" : "s/",
-                  is_check ? field_of(body, "CheckID", id) : id);
+                  is_check ? proxy_field(body, "CheckID", id) : id);
     json_decref(body);
     return entry;
+}
+
+void proxy_registrations_complete(struct proxy_registrations *store, struct proxy_request *request)
+{
+    const char *key = NULL;
+    json_t *entry = NULL;
+    struct rk_buf id;
+
+    if (!proxy_request_has_path(request, "/v1/agent/service/register") ||
+        request->http->body.size == 0) {
+        return;
+    }
+    rk_buf_init(&id, KEY_SIZE_MAX);
+    json_decref(registration_read(request, false, &id));
+    rk_buf_append_byte(&id, '\0');
+    const char *service = id.overflowed ? "" : (const char *)id.data;
+    const json_t *old = json_object_get(store->entries, service);
+    const bool may_be_lost =
+        proxy_is_live(old) && (proxy_registrations_have_gap(store) ||
+                               proxy_number(old, "doubt") != 0 || proxy_number(old, "due") != 0);
+    json_object_foreach(store->entries, key, entry)
+    {
+        if (!may_be_lost || !proxy_is_live(entry) ||
+            strcmp(proxy_text(entry, "service"), service) != 0) {
+            continue;
+        }
+        if (proxy_is_maintenance(key) && request->maintenance == NULL) {
+            request->maintenance = rk_heap_text(proxy_text(entry, "reason"));
+        }
+        /* The header cannot carry a duration. */
+        if (proxy_is_maintenance(key)
+                ? proxy_number(entry, "until") != 0
+                : strstr(request->target, "replace-existing-checks") == NULL) {
+            proxy_registrations_set(store, entry, "due", 1);
+        }
+    }
+    rk_buf_done(&id);
 }
 
 /* If the path is /v1/agent/`route`ID, appends `prefix` and the ID to `key`. */

@@ -41,13 +41,21 @@ void proxy_registrations_done(struct proxy_registrations *store);
 /* Writes the file if is_changed is set. */
 void proxy_registrations_save(struct proxy_registrations *store);
 
+/* Whether the last comparison is so old that the cluster may have lost registrations. */
+bool proxy_registrations_have_gap(const struct proxy_registrations *store);
+/* Call before a client's write is sent. Registering a lost instance hides the loss from the next comparison, so this adds the
+ * instance's maintenance to the request, and makes its separate checks due. */
+void proxy_registrations_complete(struct proxy_registrations *store, struct proxy_request *request);
 /* Learns from a client's finished write to this machine, before the client gets the response. */
 void proxy_registrations_record(struct proxy_registrations *store,
                                 const struct proxy_request *request, uint32_t status);
-/* Makes every entry due if the listing shows a restore, or comes from another cluster. */
+/* Makes the entries due if the listing shows a restore, or comes from another cluster. */
 void proxy_registrations_follow(struct proxy_registrations *store, const char *cluster,
                                 const struct proxy_answer *listing);
 
+bool proxy_is_maintenance(const char *key);
+/* Whether the entry exists, and is neither gone nor expired. */
+bool proxy_is_live(const json_t *entry);
 /* Takes over `entry`, and adds `token` unless that is "". Other entries may be dropped. */
 void proxy_registrations_put(struct proxy_registrations *store, const char *key, json_t *entry,
                              const char *token);

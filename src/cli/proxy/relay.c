@@ -48,6 +48,17 @@ static bool is_undecided(const struct relay *relay)
     return has_own_key(relay) && relay->may_be_applied;
 }
 
+/* Whether it is a client's write to the named machine's own registrations. */
+static bool changes_machine(const struct relay *relay)
+{
+    const struct proxy *proxy = relay->proxy;
+    const char *node = relay->request.node;
+
+    return proxy->name != NULL && relay->exchange != NULL && relay->is_ordered &&
+           relay->request.takes_node &&
+           (node == NULL || strcmp(node, proxy->name) == 0 || strcmp(node, proxy->address) == 0);
+}
+
 static void member_leave(struct relay *relay)
 {
     if (relay->member != NULL) {
@@ -94,9 +105,7 @@ static void finish(struct relay *relay)
 
     if (relay->exchange == NULL) {
         proxy->tick_ms = 0;
-    } else if (proxy->name != NULL && relay->is_ordered && request->takes_node &&
-               !relay->is_answered &&
-               (request->node == NULL || strcmp(request->node, proxy->name) == 0)) {
+    } else if (changes_machine(relay) && !relay->is_answered) {
         proxy_registrations_record(&proxy->registrations, request, relay->response.status);
         if (proxy->is_name_taken && relay->response.status == HTTP_STATUS_OK) {
             http_response_header_static(
@@ -229,7 +238,8 @@ static void request_prepare(struct relay *relay, const struct proxy_member *memb
     const struct proxy *proxy = relay->proxy;
     struct proxy_request *request = &relay->request;
 
-    request->is_inspected = request->is_lookup && proxy_lookups_are_recovering(&proxy->lookups);
+    request->is_inspected =
+        proxy->name != NULL && request->is_lookup && proxy_lookups_are_recovering(&proxy->lookups);
     if (is_undecided(relay)) {
         rk_bytes_copy(request->own_key, output_text(PROXY_KEY_AGAIN));
     }
@@ -237,9 +247,14 @@ static void request_prepare(struct relay *relay, const struct proxy_member *memb
         return;
     }
     request->machine = proxy->is_name_taken && relay->exchange != NULL ? NULL : proxy->name;
+    if (changes_machine(relay) && !proxy->is_name_taken) {
+        proxy_registrations_complete(&relay->proxy->registrations, request);
+    }
     request->own_key[0] = '\0';
-    if (request->is_ordinary && member->has_time && !relay->is_key_refused &&
-        http_request_header(request->http, "Idempotency-Key") == NULL) {
+    /* A key would only delay the error if the member that takes over cannot use it. */
+    const struct proxy_member *spare = proxy_members_choose(member->members, member->bit);
+    if (request->is_ordinary && member->has_time && (spare == NULL || spare->has_time) &&
+        !relay->is_key_refused && http_request_header(request->http, "Idempotency-Key") == NULL) {
         relay->deadline_ms = now_ms + PROXY_KEY_LIFE_MS;
         (void)snprintf(request->own_key, sizeof(request->own_key),
                        PROXY_KEY_FIRST "%016" PRIx64 " %" PRIu64, rk_random_u64(),
@@ -363,6 +378,8 @@ static void answer_deliver(struct relay *relay, struct proxy_answer *answer)
     token_watch(relay->proxy, &relay->request, answer);
     if (relay->exchange == NULL) {
         relay->result = proxy_answer_retain(answer);
+    } else if (relay->request.may_drain && answer->status == HTTP_STATUS_OK) {
+        relay->proxy->lookups.recovered_ms = 0; /* an empty lookup may now be intended */
     }
     if (is_usable || !fall_back(relay, rk_monotonic_ms())) {
         answer_render(relay, answer);
@@ -527,6 +544,9 @@ static void relay_begin(struct relay *relay)
     } else if (request->is_ordinary) {
         relay->is_ordered = true;
         TAILQ_INSERT_TAIL(&relay->proxy->writes, relay, order);
+        if (proxy->name != NULL && proxy_request_has_path(request, "/v1/session/create")) {
+            relay->proxy->session_ms = relay->proxy->tick_ms = relay->began_ms;
+        }
     } else {
         relay_advance(relay, relay->began_ms);
     }

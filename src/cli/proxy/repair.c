@@ -8,7 +8,6 @@
 
 enum {
     ROUND_MS = 2000,
-    GAP_MS = 10000,   /* longer than a failover or a restart of the proxy */
     DOUBT_MS = 30000, /* in which a check that a cut has made critical can still cause a removal */
     KEY_SIZE = 1024,
 };
@@ -27,20 +26,6 @@ void proxy_repair_done(struct proxy_repair *repair)
     json_decref(repair->listings);
     json_decref(repair->queue);
     json_decref(repair->sent);
-}
-
-static bool is_maintenance(const char *key)
-{
-    return strcmp(key, PROXY_NODE_MAINTENANCE) == 0 ||
-           strncmp(key, PROXY_SERVICE_MAINTENANCE, strlen(PROXY_SERVICE_MAINTENANCE)) == 0;
-}
-
-static bool is_live(const json_t *entry)
-{
-    const uint64_t until_ms = proxy_number(entry, "until");
-
-    return entry != NULL && proxy_number(entry, "gone") == 0 &&
-           (until_ms == 0 || until_ms > rk_wall_ms());
 }
 
 static bool is_service_due(const struct proxy_repair *repair, const json_t *check)
@@ -74,7 +59,7 @@ static bool is_failing(json_t *checks, const char *service)
     return false;
 }
 
-/* A cut removes only instances, and checks with them. Returns whether the entry has become due. */
+/* Maintenance that is missing although no instance was lost has been ended on purpose. Returns whether the entry has become due. */
 static bool entry_judge(struct proxy_repair *repair, const char *key, json_t *entry, bool has_lost)
 {
     struct proxy_registrations *store = repair->store;
@@ -88,9 +73,12 @@ static bool entry_judge(struct proxy_repair *repair, const char *key, json_t *en
         return false;
     }
     if (is_gone) { /* the body of a lost instance may have this check */
-        is_due = has_lost && *key == 'c' && !is_maintenance(key);
+        is_due = has_lost && *key == 'c' && !proxy_is_maintenance(key);
     } else if (!is_listed) {
-        is_due = *key == 's' ? proxy_number(entry, "doubt") != 0 : is_service_due(repair, entry);
+        const bool is_of_machine = *key == 's' || strcmp(proxy_text(entry, "service"), "s/") == 0;
+        is_due = is_of_machine
+                     ? proxy_number(entry, "doubt") != 0 && (has_lost || !proxy_is_maintenance(key))
+                     : is_service_due(repair, entry);
         proxy_registrations_set(store, entry, "gone", !is_due);
     }
     if (proxy_number(entry, "doubt") < rk_wall_ms() ||
@@ -113,7 +101,7 @@ static void maintenance_learn(struct proxy_repair *repair, const char *token, js
     {
         (void)snprintf(key, sizeof(key), "c/%s", id);
         const json_t *old = json_object_get(store->entries, key);
-        if (!is_maintenance(key) || json_object_get(store->touched, key) != NULL ||
+        if (!proxy_is_maintenance(key) || json_object_get(store->touched, key) != NULL ||
             proxy_number(old, "due") != 0) {
             continue;
         }
@@ -121,9 +109,9 @@ static void maintenance_learn(struct proxy_repair *repair, const char *token, js
         json_t *entry = proxy_maintenance_new(service, proxy_text(check, "Notes"),
                                               proxy_text(check, "Timeout"), true);
         const json_t *owner = json_object_get(store->entries, proxy_text(entry, "service"));
-        if ((*service == '\0' || is_live(owner)) &&
+        if ((*service == '\0' || proxy_is_live(owner)) &&
             strcmp(proxy_text(owner, "token"), token) == 0 &&
-            (!is_live(old) || proxy_number(old, "lasts") != proxy_number(entry, "lasts"))) {
+            (!proxy_is_live(old) || proxy_number(old, "lasts") != proxy_number(entry, "lasts"))) {
             proxy_registrations_put(store, key, json_incref(entry), token);
         }
         json_decref(entry);
@@ -182,19 +170,21 @@ static void round_begin(struct proxy_repair *repair)
     }
 }
 
-static void contact_note(struct proxy_registrations *store)
+/* Returns whether this ends a gap. */
+static bool contact_note(struct proxy_registrations *store)
 {
-    const uint64_t wall_ms = rk_wall_ms();
+    const bool has_gap = proxy_registrations_have_gap(store);
     const char *key = NULL;
     json_t *entry = NULL;
 
-    if (wall_ms - store->contact_ms > GAP_MS) {
+    store->contact_ms = rk_wall_ms();
+    if (has_gap) {
         json_object_foreach(store->entries, key, entry)
         {
-            proxy_registrations_set(store, entry, "doubt", wall_ms + DOUBT_MS);
+            proxy_registrations_set(store, entry, "doubt", store->contact_ms + DOUBT_MS);
         }
     }
-    store->contact_ms = wall_ms;
+    return has_gap;
 }
 
 /* The default token can be replaced, and the tokens of a rebuilt cluster can still be restored. */
@@ -227,7 +217,11 @@ static void listing_take(struct proxy_repair *repair, const struct proxy_answer 
     if (proxy_answer_code(answer) == ERROR_TOKEN_NOT_FOUND) {
         token_forget(repair->store, json_object_iter_key(repair->reading));
     }
-    contact_note(repair->store);
+    if (contact_note(repair->store)) { /* the listings so far may be from before the loss */
+        json_decref(listing);
+        round_begin(repair);
+        return;
+    }
     if (json_array_append_new(pair, listing) != 0 || json_array_size(pair) == 2) {
         repair->reading = json_object_iter_next(repair->listings, repair->reading);
     }
@@ -240,19 +234,19 @@ static void listing_take(struct proxy_repair *repair, const struct proxy_answer 
 
 static json_t *target_of(const char *key, json_t *entry)
 {
-    if (is_live(entry) && json_object_get(entry, "target") != NULL) {
+    if (proxy_is_live(entry) && json_object_get(entry, "target") != NULL) {
         return json_string(proxy_text(entry, "target"));
     }
     const char *colon = strchr(key, ':');
     const char *instance = colon != NULL ? colon + 1 : "";
-    json_t *id = proxy_encode(is_live(entry) ? instance : key + 2);
+    json_t *id = proxy_encode(proxy_is_live(entry) ? instance : key + 2);
     char duration[40] = "";
 
     if (proxy_number(entry, "until") != 0) {
         (void)snprintf(duration, sizeof(duration), "&for=%" PRIu64 "ms",
                        proxy_number(entry, "until") + 1000 - rk_wall_ms());
     }
-    json_t *target = is_live(entry)
+    json_t *target = proxy_is_live(entry)
                          ? json_sprintf("/v1/agent/%s%s?enable=true&reason=%s%s%s",
                                         colon != NULL ? "service/maintenance/" : "maintenance",
                                         json_string_value(id), proxy_text(entry, "reason"),
@@ -277,12 +271,13 @@ static void entry_send(struct proxy_repair *repair, const char *key)
     const json_t *maintenance = json_object_get(repair->store->entries, other);
     repair->sent = json_incref(entry);
     repair->epoch = repair->store->epoch;
-    proxy_errand_start(repair->proxy, &repair->errand,
-                       json_pack("{sossssss*}", "target", target_of(key, entry), "token",
-                                 proxy_text(entry, "token"), "body",
-                                 is_live(entry) ? proxy_text(entry, "body") : "", "maintenance",
-                                 is_live(maintenance) ? proxy_text(maintenance, "reason") : NULL),
-                       true);
+    proxy_errand_start(
+        repair->proxy, &repair->errand,
+        json_pack("{sossssss*}", "target", target_of(key, entry), "token",
+                  proxy_text(entry, "token"), "body",
+                  proxy_is_live(entry) ? proxy_text(entry, "body") : "", "maintenance",
+                  proxy_is_live(maintenance) ? proxy_text(maintenance, "reason") : NULL),
+        true);
 }
 
 static void result_take(struct proxy_repair *repair, const struct proxy_answer *answer)
@@ -293,11 +288,11 @@ static void result_take(struct proxy_repair *repair, const struct proxy_answer *
     const bool is_done =
         answer->status == HTTP_STATUS_OK ||
         (answer->status == HTTP_STATUS_NOT_FOUND && !is_service_due(repair, entry)) ||
-        (answer->status == HTTP_STATUS_FORBIDDEN && (!is_live(entry) || id[-2] == 'c'));
+        (answer->status == HTTP_STATUS_FORBIDDEN && (!proxy_is_live(entry) || id[-2] == 'c'));
 
-    if (answer->status == HTTP_STATUS_OK && is_live(entry)) {
+    if (answer->status == HTTP_STATUS_OK && proxy_is_live(entry)) {
         cli_note(store->cli, "registered %s again", id);
-    } else if (answer->status != 0 && is_live(entry) &&
+    } else if (answer->status != 0 && proxy_is_live(entry) &&
                proxy_number(entry, "due") != answer->status) {
         cli_note(store->cli, "cannot register %s again: %.*s", id, proxy_answer_line_size(answer),
                  (const char *)answer->body.data);

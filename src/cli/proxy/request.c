@@ -12,6 +12,7 @@
 #include "base/net/origin.h"
 #include "base/text/parse.h"
 #include "cli/output.h"
+#include "cli/proxy/answer.h"
 
 enum {
     TEXT_SIZE_MAX = 1 << 20, /* far above the largest head that the server accepts */
@@ -147,9 +148,30 @@ json_t *proxy_encode(const char *text)
 
 /* --- reading a request --- */
 
+static bool txn_only_reads(struct rk_bytes body)
+{
+    json_t *ops =
+        json_loadb((const char *)body.data, body.size,
+                   JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL | JSON_REJECT_DUPLICATES, NULL);
+    bool only_reads = json_is_array(ops);
+    const char *kind = NULL;
+    json_t *op = NULL;
+
+    for (size_t i = 0; i < json_array_size(ops); i++) {
+        json_object_foreach(json_array_get(ops, i), kind, op)
+        {
+            const char *verb = proxy_field(op, "Verb", "");
+            only_reads &=
+                json_is_null(op) || starts_with(verb, "get") || starts_with(verb, "check-");
+        }
+    }
+    json_decref(ops);
+    return only_reads;
+}
+
 static void route_classify(struct proxy_request *request)
 {
-    enum { ORDINARY = 1, NODE = 2, TTL = 4, ALSO_GET = 8 };
+    enum { ORDINARY = 1, NODE = 2, TTL = 4, ALSO_GET = 8, DRAIN = 16 };
     static const struct {
         const char *prefix;
         unsigned traits;
@@ -164,14 +186,16 @@ static void route_classify(struct proxy_request *request)
         {"/v1/query", ORDINARY},
         {"/v1/agent/service", ORDINARY | NODE},
         {"/v1/agent/check", ORDINARY | NODE},
-        {"/v1/agent/maintenance", ORDINARY | NODE},
+        {"/v1/agent/maintenance", ORDINARY | NODE | DRAIN},
         {"/v1/agent/health/", NODE},
         {"/v1/agent/check/pass/", TTL | ALSO_GET},
         {"/v1/agent/check/warn/", TTL | ALSO_GET},
         {"/v1/agent/check/fail/", TTL | ALSO_GET},
         {"/v1/agent/check/update/", TTL},
         {"/v1/agent/check/deregister/", ALSO_GET},
-        {"/v1/agent/service/deregister/", ALSO_GET},
+        {"/v1/agent/service/deregister/", ALSO_GET | DRAIN},
+        {"/v1/agent/service/maintenance/", DRAIN},
+        {"/v1/catalog/deregister", DRAIN},
     };
     unsigned traits = 0;
 
@@ -182,6 +206,11 @@ static void route_classify(struct proxy_request *request)
                            (request->http->method == HTTP_GET && (traits & ALSO_GET) != 0);
     request->takes_node = (traits & NODE) != 0;
     request->is_ttl_update = (traits & TTL) != 0;
+    request->may_drain = (traits & DRAIN) != 0;
+    if (proxy_request_has_path(request, "/v1/txn") && txn_only_reads(request->http->body)) {
+        request->is_ordinary = false;
+        request->is_repeatable = true;
+    }
 }
 
 /* A target can be a whole URL. It must not be able to change the host to which it is appended. */
@@ -264,6 +293,7 @@ void proxy_request_done(struct proxy_request *request)
     rk_heap_free(request->token);
     rk_heap_free(request->node);
     rk_heap_free(request->other_host);
+    rk_heap_free(request->maintenance);
     rk_buf_done(&request->key);
 }
 
@@ -385,6 +415,9 @@ struct curl_slist *proxy_request_headers(const struct proxy_request *request)
     }
     if (request->machine != NULL) {
         header_add(&headers, PROXY_NODE_HEADER, request->machine);
+    }
+    if (request->maintenance != NULL) {
+        header_add(&headers, PROXY_MAINTENANCE_HEADER, request->maintenance);
     }
     if (request->own_key[0] != '\0') {
         header_add(&headers, "Idempotency-Key", request->own_key);

@@ -23,6 +23,7 @@ struct proxy_request {
     bool is_open_ended; /* one of those two, or a heartbeat, which a node also holds */
     bool is_ordinary;   /* a write to keys, sessions or the catalog, which can take a key */
     bool is_ttl_update;
+    bool may_drain;  /* it changes maintenance, or deregisters an instance */
     bool takes_node; /* an agent route with ?node= */
     bool is_prepared_query;
     bool allows_stale;   /* it has ?stale or ?cached */
@@ -36,6 +37,7 @@ struct proxy_request {
     /* What the relay adds. */
     const char *machine; /* the proxy's name, or NULL */
     char *other_host;    /* owned; replaces ?node=; usually NULL */
+    char *maintenance;   /* owned; for PROXY_MAINTENANCE_HEADER; usually NULL */
     bool is_inspected;   /* the answer must not be compressed */
     char own_key[80];    /* or "" */
 };

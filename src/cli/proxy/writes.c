@@ -7,13 +7,15 @@ enum {
     PRESENCE_WAIT_MS = 4000,
 };
 
-/* A session needs the proxy's check, and a registration needs to know whether the name is free. */
+/* A session needs the proxy's check, which a restore may just have removed. A registration needs to know whether the name is free. */
 static bool awaits_presence(const struct relay *relay, uint64_t now_ms)
 {
-    return relay->proxy->name != NULL && now_ms >= relay->proxy->present_until_ms &&
-           now_ms < relay->began_ms + PRESENCE_WAIT_MS &&
-           (relay->request.takes_node ||
-            proxy_request_has_path(&relay->request, "/v1/session/create"));
+    const struct proxy *proxy = relay->proxy;
+
+    return proxy->name != NULL && now_ms < relay->began_ms + PRESENCE_WAIT_MS &&
+           (proxy_request_has_path(&relay->request, "/v1/session/create")
+                ? proxy->confirmed_ms < relay->began_ms
+                : relay->request.takes_node && now_ms >= proxy->present_until_ms);
 }
 
 static void write_advance(struct relay *relay, bool is_behind, uint64_t now_ms)

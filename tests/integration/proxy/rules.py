@@ -33,8 +33,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
             answer = None
         elif self.path == "/v1/status/node":
             node.probes += 1
-            answer = 200, json.dumps({"ready": True, "leader": "n1", "cluster_id": node.cluster,
-                                      "client_addresses": [each.address for each in world.listed]}), {}
+            text = json.dumps({"ready": True, "leader": "n1", "cluster_id": node.cluster,
+                               "client_addresses": [each.address for each in world.listed]})
+            answer = 200, text, node.headers
         else:
             seen = Seen(node, self.command, self.path, self.headers, body)
             world.seen.append(seen)
@@ -61,6 +62,7 @@ class MockNode(http.server.ThreadingHTTPServer):
     def __init__(self, world):
         super().__init__(("127.0.0.1", 0), Handler)
         self.world, self.cluster, self.is_down, self.probes = world, "ours", False, 0
+        self.headers = {}  # of its status
         self.address = f"127.0.0.1:{self.server_port}"
         threading.Thread(target=self.serve_forever, daemon=True).start()
 
@@ -286,22 +288,55 @@ def test_each_encoding_has_its_own_stored_answer():
             world.go_down()
 
 
-def test_the_end_of_an_outage_empties_no_lookup():
+def test_the_end_of_an_outage_empties_no_lookup_of_a_named_proxy():
     healthy, failed, drained = (json.dumps([{"Checks": [{"Status": status, "Type": kind}]}]) for status, kind
                                 in [("passing", "ttl"), ("critical", "ttl"), ("critical", "maintenance")])
     with World(1) as world:
-        proxy = world.proxy()
+        proxies = proxy, draining, unnamed = [world.proxy("--node=a"), world.proxy("--node=b"), world.proxy()]
         world.script((200, healthy, {}))
-        proxy.request("GET", LOOKUP + "db")
+        for each in proxies:
+            each.request("GET", LOOKUP + "db")
         world.go_down()
-        wait_for("the outage", lambda: proxy.request("GET", "/readyz").status == 503)
+        wait_for("the outage", lambda: not any(each.is_ready() for each in proxies))
         proxy.request("GET", LOOKUP + "db?index=7&wait=5s")
         world.nodes[0].is_down = False
-        wait_for("its end", proxy.is_ready)
+        wait_for("its end", lambda: all(each.is_ready() for each in proxies))
         for query, sent, expected in [("", "[]", healthy), ("", failed, healthy), ("?consistent", "[]", "[]"),
                                       ("", drained, drained), ("", "[]", "[]")]:
             world.script((200, sent, {}))
             same(proxy.request("GET", LOOKUP + "db" + query).body.decode(), expected)
+        draining.request("PUT", "/v1/agent/service/maintenance/db?enable=true")
+        same([each.json(LOOKUP + "db") for each in (draining, unnamed)], [[], []])
+
+
+def test_a_transaction_that_only_reads_waits_for_no_write():
+    with concurrent.futures.ThreadPoolExecutor() as pool, World(1) as world:
+        proxy, release = world.proxy(), threading.Event()
+        world.callback(release.set)
+
+        def respond(seen):
+            if len(world.seen) == 1:
+                return error(500, "no-leader", "not-done")
+            if b"set" in seen.body:
+                release.wait(120)
+            return 200, "{}", {}
+        world.respond = respond
+        reads = [{"KV": {"verb": verb}, "Node": None} for verb in ("get-tree", "check-index")]
+        pool.submit(proxy.request, "PUT", "/v1/txn", [{"KV": {"Verb": "set"}}, *reads])
+        wait_for("the delayed write", lambda: len(world.seen) == 2)
+        same(proxy.request("PUT", "/v1/txn?stale", reads, timeout=40).status, 200)
+        release.set()
+
+
+def test_a_write_gets_a_key_only_if_the_next_member_can_use_it():
+    for upgraded in 1, 2:
+        with World(3) as world:
+            for node in world.nodes[:upgraded]:
+                node.headers = {"X-Raftkv-Cluster-Time": 1}
+            proxy = world.proxy()
+            wait_for("the probes", lambda: world.nodes[0].probes > 1 and world.nodes[1].probes)
+            wait_for(f"the write with {upgraded} upgraded", lambda: proxy.request("PUT", "/v1/kv/a", "x")
+                     and ("Idempotency-Key" in world.seen[-1].headers) == (upgraded == 2))
 
 
 def test_members_are_learned_and_kept_and_strangers_get_nothing():
