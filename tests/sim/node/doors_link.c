@@ -534,7 +534,7 @@ enum rk_status link_post(struct link *link, enum link_class class, const char *a
     memcpy(rpc->path, path, strlen(path) + 1);
     rpc->from = link->host;
     rpc->from_life = link->host->life;
-    rpc->to = host_by_address(world, address);
+    rpc->to = host_at_address(world, address);
     rpc->cookie = cookie;
     rpc->connect_timeout_us = (uint64_t)link->options.connect_timeout_ms * MS;
     rpc->posted_us = world->now_us;

@@ -50,7 +50,7 @@ struct host *host_leader(struct world *world)
     return leader;
 }
 
-struct host *host_by_address(struct world *world, const char *address)
+struct host *host_at_address(struct world *world, const char *address)
 {
     for (uint32_t i = 0; i < world->hosts_count; i++) {
         if (strcmp(world->hosts[i].options.peer_advertise, address) == 0) {

@@ -160,7 +160,7 @@ static void retire(struct world *world, struct host *host)
 
 static void add(struct world *world, struct host *host)
 {
-    const struct host *at = host_by_address(world, host->options.join);
+    const struct host *at = host_at_address(world, host->options.join);
 
     if (at == NULL || member_of(world, at) == NULL) {
         join_at(world, host, host_leader(world));

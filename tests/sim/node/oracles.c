@@ -291,6 +291,7 @@ static void commit_first(struct host *host, raft_index index)
     world->committed[index] = (struct committed){
         .term = frame.term,
         .chain = frame.chain,
+        .time_ms = frame.time_ms,
         .type = frame.type,
         .by_term = host->node->context.view.hard_state.term,
         .key = KEYS_MAX,
@@ -612,8 +613,7 @@ void oracle_returned(struct op *op)
         counts->txns_that_failed += op->state == OP_DONE && op->kind == OP_TXN && !op->accepted;
         counts->cas_that_failed += op->state == OP_DONE && !op->accepted;
     }
-    const bool has_no_entry = op->kind == OP_ACQUIRE && !op->accepted && op->log_index == 0;
-    if (op->state != OP_DONE || op->kind == OP_STALE || op->is_session_gone || has_no_entry) {
+    if (op->state != OP_DONE || op->kind == OP_STALE || op->is_session_gone || op->is_withheld) {
         return;
     }
     if (!is_read && op->witness <= op->floor) {
@@ -637,6 +637,9 @@ void oracle_end(struct world *world)
             (op->kind == OP_PUT || op->kind == OP_CAS || op->kind == OP_TXN)) {
             counts->unknown_that_committed += op->log_index != 0;
             counts->unknown_that_did_not += op->log_index == 0;
+        }
+        if (op->is_withheld && op->log_index != 0) {
+            world_fail("O14", "operation %u was refused and committed later", op->number);
         }
         if (op->is_inside) {
             world_fail("exactly once", "operation %u never was answered by n%u", op->number,

@@ -37,6 +37,7 @@ static void create(struct world *world, const struct rk_frame *frame,
     world->sessions[world->sessions_count] = (struct session_model){
         .id = command->id,
         .is_alive = true,
+        .withheld_until_ms = world->lost_until_ms,
         .ttl_ms = command->record.ttl_ms,
         .delay_ms = (command->record.lock_delay_ns + NS_PER_MS - 1) / NS_PER_MS,
         .renewed_index = frame->index,
@@ -230,6 +231,18 @@ static void claimed_gone(struct world *world, const struct op *op)
     }
 }
 
+/* The leader refuses an acquisition without an entry only during a delay that a restore imposed on that session. */
+static bool is_withheld(struct world *world, const struct op *op)
+{
+    struct rk_uuid id;
+    const struct session_model *session =
+        rk_uuid_parse(op->session, &id) == RK_OK ? find(world, &id) : NULL;
+
+    return op->kind == OP_ACQUIRE && !op->accepted && op->fence == 0 && op->log_index == 0 &&
+           session != NULL &&
+           world->committed[op->commit_floor].time_ms < session->withheld_until_ms;
+}
+
 void oracle_lock_claimed(struct op *op)
 {
     struct world *world = sim_world;
@@ -239,8 +252,9 @@ void oracle_lock_claimed(struct op *op)
         return;
     }
     const raft_index index = op->accepted ? op->witness : op->log_index;
-    if (index == 0 && op->kind == OP_ACQUIRE && !op->accepted && world->has_lost_lock) {
-        return; /* the leader enforces that delay without an entry */
+    op->is_withheld = is_withheld(world, op);
+    if (op->is_withheld) {
+        return;
     }
     if (index == 0 || index > world->committed_last) {
         world_fail("O14", "operation %u was acknowledged at %" PRIu64 " and is not committed",

@@ -86,6 +86,28 @@ static void put_keys_back(struct world *world, raft_index index)
     world->committed[index].restored = restored;
 }
 
+/* A running delay continues, except for the restored holder. A holder that loses the lock starts one for the others. */
+static void delay_lost_lock(struct world *world, uint64_t now_ms)
+{
+    const struct session_model *holder = world->lock_holder;
+    const struct session_model *restored = world->restorer.backup.lock_holder;
+    const bool is_taken = holder != NULL && holder != restored;
+    const struct session_model *exempt = is_taken ? holder : restored;
+    const uint64_t until_ms = is_taken ? now_ms + holder->delay_ms : world->lock_delay_ms;
+
+    if (until_ms <= now_ms) {
+        return;
+    }
+    world->lost_exempt =
+        now_ms < world->lost_until_ms && exempt != world->lost_exempt ? NULL : exempt;
+    world->lost_until_ms = until_ms > world->lost_until_ms ? until_ms : world->lost_until_ms;
+    for (uint32_t i = 0; i < world->sessions_count; i++) {
+        if (&world->sessions[i] != world->lost_exempt) {
+            world->sessions[i].withheld_until_ms = world->lost_until_ms;
+        }
+    }
+}
+
 /* Restored sessions get their full TTL again. Sessions created after the backup are dropped. */
 static void put_sessions_back(struct world *world, raft_index index)
 {
@@ -97,8 +119,6 @@ static void put_sessions_back(struct world *world, raft_index index)
         session->renewed_index = index;
         session->renewed_ms = world->restorer.parts.sessions_ms;
     }
-    world->has_lost_lock |= world->lock_delay_ms > 0 || (world->lock_holder != NULL &&
-                                                         world->lock_holder != backup->lock_holder);
     world->lock_holder = backup->lock_holder;
     world->lock_fence = index;
     world->lock_delay_ms =
@@ -140,6 +160,7 @@ static void end(struct world *world, const struct rk_frame *frame,
     if (goes_on(world, frame, command) && parts->records_seen == parts->records_count) {
         check_asked(world, frame->index);
         put_keys_back(world, frame->index);
+        delay_lost_lock(world, frame->time_ms);
         put_sessions_back(world, frame->index);
         put_ttl_back(world, frame->index);
         world->counts->restores++;

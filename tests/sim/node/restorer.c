@@ -170,7 +170,7 @@ bool restorer_may_prove(struct world *world)
     }
     const struct membership *members = &leader->node->context.membership;
     for (uint32_t i = 0; i < members->members_count; i++) {
-        const struct host *host = host_by_address(world, members->members[i].peer_address);
+        const struct host *host = host_at_address(world, members->members[i].peer_address);
         if (host == NULL || !host->is_running || host->is_wiped) {
             return false;
         }

@@ -1,4 +1,4 @@
-/* Tests how oracle O14 judges the response "the session is gone". Each test writes a committed log by hand,
+/* Tests how oracle O14 judges refusals, such as "the session is gone". Each test writes a committed log by hand,
  * because the simulator rarely delays a response across a restore. Loop tests run once for a renewal and once
  * for an acquisition of the lock. */
 #include <setjmp.h>
@@ -107,10 +107,8 @@ static void commit_request(struct op *op)
     }
 }
 
-/* Whether the oracle accepts the response that the operation's session is gone. */
-static bool may_be_told_gone(struct op *op)
+static bool may_be_refused(struct op *op)
 {
-    op->is_session_gone = true;
     is_judging = true;
     if (setjmp(on_violation) != 0) {
         is_judging = false;
@@ -121,7 +119,31 @@ static bool may_be_told_gone(struct op *op)
     return true;
 }
 
+static bool may_be_told_gone(struct op *op)
+{
+    op->is_session_gone = true;
+    return may_be_refused(op);
+}
+
 /* -- tests -- */
+
+START_TEST(refusal_needs_an_entry_except_during_the_delay_of_a_lost_lock)
+{
+    struct op holder = request(OP_ACQUIRE, &SESSION);
+    struct op other = request(OP_ACQUIRE, &OTHER_SESSION);
+    sim_world->sessions[0].delay_ms = 100;
+    commit_request(&holder);
+    ck_assert(!may_be_refused(&other));
+    commit_restore();
+    holder = request(OP_ACQUIRE, &SESSION);
+    other = request(OP_ACQUIRE, &OTHER_SESSION);
+    ck_assert(!may_be_refused(&holder));
+    sim_world->committed[other.commit_floor].time_ms = 99;
+    ck_assert(may_be_refused(&other));
+    sim_world->committed[other.commit_floor].time_ms = 100;
+    ck_assert(!may_be_refused(&other));
+}
+END_TEST
 
 START_TEST(gone_is_right_although_a_restore_precedes_the_response)
 {
@@ -201,5 +223,6 @@ TEST_SUITE(oracles_lock)
     tcase_add_loop_test(tcase, gone_is_wrong_if_the_session_ends_after_the_entry, 0, kinds);
     tcase_add_loop_test(tcase, gone_is_wrong_if_only_an_earlier_request_was_refused, 0, kinds);
     tcase_add_loop_test(tcase, gone_is_wrong_if_only_another_session_has_ended, 0, kinds);
+    tcase_add_test(tcase, refusal_needs_an_entry_except_during_the_delay_of_a_lost_lock);
     tcase_add_test(tcase, gone_is_wrong_if_another_session_holds_the_lock);
 }

@@ -253,6 +253,7 @@ struct op {
     struct beater *beater;       /* set for TTL check operations only */
     char session[RK_UUID_TEXT_SIZE];
     bool is_session_gone; /* according to the response */
+    bool is_withheld;     /* rightly refused without an entry, after a restore */
     uint64_t fence;
     uint64_t fence_floor; /* highest fencing token issued when the request was sent */
     struct http_exchange *exchange;
@@ -297,6 +298,7 @@ struct announcement {
 
 /* A session's state according to the committed log. */
 struct session_model {
+    uint64_t withheld_until_ms; /* restores keep it from acquiring the lock */
     struct rk_uuid id;
     bool is_alive;
     bool is_exact;
@@ -395,6 +397,7 @@ struct watcher {
 /* -- the oracles' model of the committed log and the resulting state -- */
 
 struct committed {
+    uint64_t time_ms;
     raft_term term;
     uint64_t chain;
     enum raft_entry_type type;
@@ -535,8 +538,9 @@ struct world {
     struct session_model *lock_holder;
     raft_index lock_fence;
     uint64_t lock_delay_ms; /* end of the lock delay, in cluster time */
-    bool has_lost_lock;     /* a restore has replaced a holder or a delay */
-    uint64_t fence;         /* highest fencing token issued */
+    uint64_t lost_until_ms; /* end of the delay of a lock that restores removed */
+    const struct session_model *lost_exempt;
+    uint64_t fence; /* highest fencing token issued */
     struct ttl_model ttl;
     struct history_model history;
     uint64_t time_ms; /* cluster time of the committed log */
@@ -573,7 +577,7 @@ void host_wake_loop(struct host *host, uint64_t delay_us);
 uint64_t host_clock_us(const struct host *host);
 bool host_is_leader(const struct host *host);
 struct host *host_leader(struct world *world); /* the one with the highest term, or NULL */
-struct host *host_by_address(struct world *world, const char *address);
+struct host *host_at_address(struct world *world, const char *address);
 
 /* doors_http.c */
 void sim_server_request(struct http_server *server, struct rpc *rpc, bool is_repeated);
