@@ -38,13 +38,21 @@ static struct omap_entry delay_of(const struct lost_locks *lost, struct rk_bytes
     return delay;
 }
 
+/* A session is exempt only if all running delays of the key exempt it. */
 static void delay_add(struct lost_locks *lost, struct rk_bytes key, struct rk_uuid exempt,
-                      uint64_t until_ms)
+                      uint64_t now_ms, uint64_t until_ms)
 {
-    omap_put(&lost->keys,
-             &(struct omap_entry){.key = key,
-                                  .value = {exempt.bytes, RK_UUID_SIZE},
-                                  .flags = rk_max_u64(until_ms, delay_of(lost, key).flags)});
+    const struct omap_entry earlier = delay_of(lost, key);
+
+    if (until_ms <= now_ms) {
+        return;
+    }
+    if (now_ms < earlier.flags && memcmp(earlier.value.data, exempt.bytes, RK_UUID_SIZE) != 0) {
+        exempt = (struct rk_uuid){{0}};
+    }
+    omap_put(&lost->keys, &(struct omap_entry){.key = key,
+                                               .value = {exempt.bytes, RK_UUID_SIZE},
+                                               .flags = rk_max_u64(until_ms, earlier.flags)});
     lost->until_ms = rk_max_u64(lost->until_ms, until_ms);
 }
 
@@ -64,13 +72,13 @@ void lost_locks_note(struct lost_locks *lost, const struct sm *replaced, const s
              omap_first_after(before.delays, (struct omap_cut){.side = OMAP_BEFORE});
          at.item != NULL && count++ < NOTED_MAX; at = omap_next(before.delays, at)) {
         omap_item_read(at.item, &delay);
-        delay_add(lost, delay.key, holder_of(&after, delay.key), delay.flags);
+        delay_add(lost, delay.key, holder_of(&after, delay.key), after.time_ms, delay.flags);
     }
     while (sm_lock_next(&before, lock.key, &lock) && count++ < NOTED_MAX) {
         const struct rk_uuid holder = holder_of(&after, lock.key);
         if (!rk_uuid_equal(&holder, &lock.session) &&
             sm_session_get(&before, &lock.session, &session)) {
-            delay_add(lost, lock.key, lock.session,
+            delay_add(lost, lock.key, lock.session, after.time_ms,
                       after.time_ms + session.record.lock_delay_ns / NS_PER_MS);
         }
     }
