@@ -27,13 +27,16 @@ struct rk_log_file {
     pthread_t thread;
     pthread_mutex_t mutex;
     pthread_cond_t has_work;
-    bool wants_reopen; /* the mutex protects this field and the next three */
+    bool wants_reopen; /* the mutex protects this field and the next five */
     bool is_closing;
     struct log_queue queue;
     uint64_t minor_room; /* bytes that minor lines may still take */
+    uint64_t size;       /* of the file, with the queued lines */
+    bool is_rotated;
 
     /* Used only by the writer thread. */
     int fd;
+    uint64_t measured_size;
     bool cannot_rotate;
     bool is_deleted;
     bool is_in_line; /* the last write ended in the middle of a line */
@@ -134,6 +137,23 @@ static void rotate(struct rk_log_file *file)
     file->cannot_rotate = has_failed;
 }
 
+/* A file that has shrunk was rotated, possibly by another program, and has new room for minor lines. */
+static void measure(struct rk_log_file *file)
+{
+    struct stat status;
+    const bool is_regular = fstat(file->fd, &status) == 0 && S_ISREG(status.st_mode);
+    const uint64_t size = is_regular ? (uint64_t)status.st_size : 0;
+
+    (void)pthread_mutex_lock(&file->mutex);
+    file->is_rotated = is_regular && file->size_max > 0 && !file->cannot_rotate;
+    file->size = size + file->queue.size;
+    if (size < file->measured_size) {
+        file->minor_room = (file->size_max - rk_min_u64(size, file->size_max)) / 2;
+    }
+    (void)pthread_mutex_unlock(&file->mutex);
+    file->measured_size = size;
+}
+
 struct work {
     size_t size;         /* bytes in the batch */
     uint64_t lost_count; /* lines dropped after the batch */
@@ -177,6 +197,7 @@ static void *writer_main(void *context)
             file->recent_until_ms = rk_monotonic_ms() + RECENT_MS;
         }
         gap_write(file);
+        measure(file);
     }
     return NULL;
 }
@@ -193,12 +214,11 @@ struct rk_log_file *rk_log_file_open(const char *path, const char *subsystem, ui
     file->subsystem = subsystem;
     file->size_max = size_max;
     file->fd = fd;
-    struct stat status;
-    const uint64_t size = fstat(fd, &status) == 0 ? (uint64_t)status.st_size : 0;
-    file->minor_room = (size < size_max ? size_max - size : size_max) / 2;
+    file->measured_size = UINT64_MAX;
     (void)pthread_mutex_init(&file->mutex, NULL);
     (void)pthread_cond_init(&file->has_work, NULL);
     rotate(file);
+    measure(file);
     rk_thread_need(&file->thread, "rk-log-file", writer_main, file);
     return file;
 }
@@ -248,8 +268,10 @@ bool rk_log_file_write(struct rk_log_file *file, const char *event,
     const size_t size = line_make(file, line, event, fields);
 
     (void)pthread_mutex_lock(&file->mutex);
-    const bool fits = !is_minor || file->size_max == 0 || size <= file->minor_room;
+    const bool fills = file->size < file->size_max && file->size + size >= file->size_max;
+    const bool fits = !is_minor || !file->is_rotated || (size <= file->minor_room && !fills);
     if (fits) {
+        file->size += size;
         file->minor_room = is_minor ? file->minor_room - rk_min_u64(size, file->minor_room)
                                     : rk_min_u64(file->minor_room + size, file->size_max / 2);
         log_queue_put(&file->queue, line, size, false);

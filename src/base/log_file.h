@@ -17,8 +17,8 @@ struct rk_log_file *rk_log_file_open(const char *path, const char *subsystem, ui
 /* Flushes the queue and closes the file. NULL is allowed. */
 void rk_log_file_close(struct rk_log_file *file);
 
-/* `fields` as for rk_log_write(). Minor lines may take half of the room that the file had when it was opened, and then
- * only as much as the other lines, so that they alone never rotate those away. Returns false for one beyond that. */
+/* `fields` as for rk_log_write(). In a file that is rotated, minor lines may take half of the room, and then only as
+ * much as the other lines. They never fill the file. Returns false for one beyond that. */
 bool rk_log_file_write(struct rk_log_file *file, const char *event,
                        const struct rk_log_field *fields, bool is_minor);
 /* Whether the queue is a quarter full. Callers should then skip less important lines. */
