@@ -9,6 +9,7 @@
 #include "base/min.h"
 #include "snapshots/work.h"
 #include "statemachine/image/restore.h"
+#include "statemachine/size.h"
 #include "storage/data_dir.h"
 #include "storage/differs.h"
 #include "storage/files.h"
@@ -16,7 +17,7 @@
 #include "storage/log_store_sqlite.h"
 #include "storage/snap_store.h"
 
-enum { PATH_SIZE = 4096 };
+enum { PATH_SIZE = 4096, INDEXES_PER_MS = 100 };
 
 #define INDEX_GAP UINT64_C(10000000000)   /* more than a day of 100,000 lost entries per second */
 #define EPOCH_MS  UINT64_C(1767225600000) /* 2026-01-01 */
@@ -251,14 +252,17 @@ static raft_term next_term(const struct recovering *recovering)
     return greatest + 1;
 }
 
-/* The clock makes a later recovery from the same data start above an earlier one. */
+/* No cluster sustains INDEXES_PER_MS, so the clock is ahead of every index, including those after another recovery.
+ * If it is not, some clock was wrong. */
 static raft_index next_index(const struct recovering *recovering)
 {
     const raft_index last =
-        rk_max_u64(sm_view(recovering->sm).last_applied, recovering->ret->lost_index);
+        rk_max_u64(rk_max_u64(sm_view(recovering->sm).last_applied, recovering->ret->lost_index),
+                   recovering->known_index);
+    const raft_index by_clock =
+        INDEX_GAP + (rk_max_u64(rk_wall_ms(), EPOCH_MS) - EPOCH_MS) * INDEXES_PER_MS;
 
-    return rk_max_u64(last, recovering->known_index) + INDEX_GAP +
-           rk_max_u64(rk_wall_ms(), EPOCH_MS) - EPOCH_MS;
+    return by_clock > last ? by_clock : last + INDEX_GAP;
 }
 
 static enum rk_status snapshot_write(struct recovering *recovering, struct snap_info *ret)
@@ -306,18 +310,64 @@ static enum rk_status log_replace(struct log_store *store, const struct snap_inf
     return status == RK_OK ? log_store_write(store, writes, 1) : status;
 }
 
+/* Needs almost no space, but cannot raise the index. */
+static enum rk_status entry_append(struct recovering *recovering)
+{
+    struct log_store *store = recovering->store;
+    const struct membership next = alone(recovering);
+    const struct rk_frame_place place = {.term = next_term(recovering),
+                                         .index = store->bounds.last.index + 1,
+                                         .time_ms = sm_view(recovering->sm).time_ms,
+                                         .chain_previous = store->bounds.last_chain};
+    struct rk_buf frame;
+
+    rk_buf_init(&frame, RK_FRAME_SIZE_MAX);
+    const size_t begin = rk_frame_begin(&frame, RAFT_ENTRY_CONFIG);
+    membership_encode(&next, &frame);
+    rk_frame_end(&frame, begin);
+    (void)rk_frame_seal(frame.data, (uint32_t)frame.size, &place);
+    const struct raft_entry entry = {.id = {.term = place.term, .index = place.index},
+                                     .type = RAFT_ENTRY_CONFIG,
+                                     .frame = rk_buf_bytes(&frame)};
+    const struct raft_write write = {.has_hard_state = true,
+                                     .hard_state = {.term = place.term},
+                                     .entries = &entry,
+                                     .entries_count = 1};
+    const struct raft_write *const writes[] = {&write};
+    const enum rk_status status = log_store_write(store, writes, 1);
+    rk_buf_done(&frame);
+    return status;
+}
+
+/* The snapshot must leave the node room to start. */
+static bool has_room(const struct recovering *recovering)
+{
+    const struct sm_root root = sm_view(recovering->sm);
+    struct data_dir_space space;
+
+    return data_dir_space(recovering->dir, sm_size(&root), &space) != RK_OK ||
+           !space.is_nearly_full;
+}
+
 static enum rk_status change(struct recovering *recovering)
 {
     struct log_store *store = recovering->store;
     struct snap_info info;
 
-    enum rk_status status = snapshot_write(recovering, &info);
-    status = status == RK_OK ? log_replace(store, &info) : status;
-    if (status != RK_OK) {
-        return complaint_refuse(&recovering->complaint, status, "cannot store the new snapshot: %s",
-                                rk_status_text(status));
+    const bool can_append =
+        !recovering->is_log_outdated && store->bounds.last.index >= recovering->loaded.ref.id.index;
+    enum rk_status status =
+        has_room(recovering) || !can_append ? snapshot_write(recovering, &info) : RK_FULL;
+    if (status == RK_OK) {
+        status = log_replace(store, &info);
+    } else if (status == RK_FULL && can_append) {
+        status = entry_append(recovering);
     }
-    recovering->ret->entry = info.ref.id;
+    if (status != RK_OK) {
+        return complaint_refuse(&recovering->complaint, status,
+                                "cannot store the new configuration: %s", rk_status_text(status));
+    }
+    recovering->ret->entry = store->bounds.last;
     status = high_water_vote(recovering->water, &store->hard_state);
     if (status == RK_OK) {
         status =

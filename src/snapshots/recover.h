@@ -2,7 +2,7 @@
  *
  * Recovery applies the whole log, including entries that never reached a majority, and replaces it with a snapshot
  * that has only this node and a new cluster ID. Its term is above every term that the node knows, and its index is
- * far above the log's, so that fencing tokens keep rising.
+ * far above the log's, so that fencing tokens keep rising. Without room for the snapshot, it appends an entry instead.
  * Entries that it never received are lost. The node and its former
  * peers reject each other, because their cluster IDs differ.
  *
@@ -26,12 +26,12 @@ struct recovered {
     char cluster[CLUSTER_ID_TEXT_SIZE];
     uint32_t members_lost;      /* other members of the old configuration */
     struct raft_entry_id last;  /* last log entry before the recovery */
-    struct raft_entry_id entry; /* the position of the snapshot */
+    struct raft_entry_id entry; /* the position of the snapshot or appended entry */
     raft_index lost_index;      /* former last index, if the log has lost entries; else 0 */
 };
 
 /* `cluster_id` must be NULL or match the directory's, to guard against recovering the wrong one. The new index is also
- * far above `known_index`.
+ * above `known_index`.
  * Errors: RK_BUSY (a
  * node is using it), RK_CONFLICT (wrong cluster, or the node is not a member), RK_CORRUPT (log or newest
  * snapshot), RK_INVALID, RK_IO, RK_FULL. `message` gives the reason. Nothing changes until the snapshot is

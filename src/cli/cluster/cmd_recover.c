@@ -39,6 +39,11 @@ static void warn(const struct cli *cli, const struct recovered *recovered)
             "held\nraftkv: WARNING: without a majority counts from now on.\n",
             recovered->node, (unsigned long long)recovered->last.index,
             (unsigned long long)recovered->last.term);
+    if (recovered->entry.index == recovered->last.index + 1) {
+        fputs("raftkv: WARNING: the disk has no room for a snapshot, so fencing tokens may fall.\n"
+              "raftkv: WARNING: to raise them, free up space and recover again with the new id.\n",
+              cli->err);
+    }
     if (recovered->lost_index > 0) {
         fprintf(cli->err,
                 "raftkv: WARNING: this log once reached to entry %llu: its end was lost before.\n",

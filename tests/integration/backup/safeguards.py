@@ -3,6 +3,8 @@ import contextlib
 import json
 import os
 import re
+import shutil
+import signal
 import subprocess
 from pathlib import Path
 
@@ -77,6 +79,7 @@ def test_lost_locks_are_delayed_on_every_leader() -> None:
         leader = cluster.wait_for_leader()
         node = next(it for it in cluster.nodes if it is not leader)
         early = session(node)
+        unlocked = node.request("GET", "/v1/snapshot").body
         check(acquires(node, "kept", early) and acquires(node, "moved", early), "no locks")
         backup = node.request("GET", "/v1/snapshot").body
         put(node, f"kv/moved?release={early}")
@@ -96,6 +99,8 @@ def test_lost_locks_are_delayed_on_every_leader() -> None:
                  [{"OpIndex": 1, "What": 'failed to lock key "new" due to lock delay'}])
             run(f"leader transfer {target.name} --addr {node.client}")
         wait_for("the end of a delay", lambda: acquires(node, "brief", early))
+        put(node, "snapshot", unlocked)
+        same([key for key in ("kept", "moved") if acquires(node, key, early)], ["kept"])
 
 
 def test_recovery_of_a_lagging_member_raises_the_fencing_tokens() -> None:
@@ -112,9 +117,13 @@ def test_recovery_of_a_lagging_member_raises_the_fencing_tokens() -> None:
         node.stop()
         highest = max(fence(leader) for _ in range(5))
         node.flags += ["--initial-cluster", f"{node.name}={node.peer}"]
-        for _ in range(2):
+        shutil.copytree(node.data_dir, "original")
+        for takes_original in False, False, True:
             for each in cluster.running():
                 each.kill()
+            if takes_original:
+                shutil.rmtree(node.data_dir)
+                shutil.move("original", node.data_dir)
             identity = json.loads(run(f"inspect --data-dir {node.data_dir}"))["configuration"]["cluster_id"]
             run(f"recover --data-dir {node.data_dir} --cluster-id {identity}")
             node.start()
@@ -151,7 +160,10 @@ def test_rotation_keeps_foreign_files_and_leaves_no_deleted_file_open() -> None:
                 Path("rotated/audit.old").write_text("overwritten\n")
         same([path.read_text().split()[0] for path in sorted(Path("rotated").glob("*.kept-*"))],
              ["archived", "earlier", "overwritten"])
-        files = [os.path.realpath(link) for link in Path(f"/proc/{node.pid}/fd").iterdir() if link.is_file()]
+        files = []
+        for link in Path(f"/proc/{node.pid}/fd").iterdir():
+            with contextlib.suppress(FileNotFoundError):
+                files.append(os.readlink(link))
         same([Path(file).name for file in files if "/rotated/" in file], ["audit"])
 
 
@@ -186,6 +198,35 @@ def test_refusals_are_counted_and_rotate_no_change_away() -> None:
             restart(node)
         check("name=precious" in Path("refused/audit").read_text(), "the file was rotated")
         check("name=varied79" in Path(node.log_path).read_text(), "the regular log lacks the other refusals")
+
+
+def test_refusals_never_fill_the_file_and_return_to_a_new_one() -> None:
+    audit = Path("filled")
+    with Cluster("raftkvd", 1, ["--audit-log", "filled", "--audit-log-max-size", "8KiB"]) as cluster:
+        node, = cluster.nodes
+        while (size := audit.stat().st_size) < 6000:
+            put(node, "kv/change")
+            wait_for("the record", lambda: audit.stat().st_size > size)
+        for number in range(40):
+            put(node, f"kv/varied{number}?cas=1")
+        wait_for("the regular log", lambda: "name=varied39" in node.log())
+        check(not Path("filled.old").exists(), "the file was rotated")
+        audit.rename("filled.1")
+        os.kill(node.pid, signal.SIGHUP)
+        wait_for("a new file", audit.exists)
+        wait_for("refusals in it",
+                 lambda: put(node, f"kv/{os.urandom(4).hex()}?cas=1") and audit.stat().st_size > 3000)
+
+
+def test_pipe_gets_refusals_beyond_the_size_limit() -> None:
+    os.mkfifo("pipe")
+    with open(os.open("pipe", os.O_RDONLY | os.O_NONBLOCK), "rb") as pipe:
+        with Cluster("raftkvd", 1, ["--audit-log", "pipe", "--audit-log-max-size", "1KiB"]) as cluster:
+            node, = cluster.nodes
+            for number in range(20):
+                put(node, f"kv/varied{number}?cas=1")
+            node.stop()
+        same(pipe.read().count(b"name=varied"), 20)
 
 
 run_cases(cases_in(globals()))
