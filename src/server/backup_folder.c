@@ -62,6 +62,7 @@ static uint64_t time_of(const struct backup_folder *folder, const char *name)
 struct listing {
     uint32_t count;
     uint64_t oldest_ms;
+    uint64_t second_oldest_ms;
     uint64_t newest_ms;       /* that is not from the future */
     uint64_t first_future_ms; /* 0: none */
 };
@@ -69,7 +70,7 @@ struct listing {
 /* Lists the node's backups other than that of `except_ms`. */
 static struct listing list(const struct backup_folder *folder, uint64_t except_ms)
 {
-    struct listing listing = {.oldest_ms = UINT64_MAX};
+    struct listing listing = {.oldest_ms = UINT64_MAX, .second_oldest_ms = UINT64_MAX};
     DIR *entries = opendir(folder->path);
 
     if (entries == NULL) {
@@ -83,6 +84,8 @@ static struct listing list(const struct backup_folder *folder, uint64_t except_m
             continue;
         }
         listing.count++;
+        listing.second_oldest_ms =
+            rk_min_u64(listing.second_oldest_ms, rk_max_u64(listing.oldest_ms, made_ms));
         listing.oldest_ms = rk_min_u64(listing.oldest_ms, made_ms);
         if (made_ms <= folder->about.made_ms) {
             listing.newest_ms = rk_max_u64(listing.newest_ms, made_ms);
@@ -101,8 +104,9 @@ uint64_t backup_folder_newest_ms(const struct backup_folder *folder)
 
 /* -- space -- */
 
-/* Returns how many bytes are missing to write `size` and still have room for a snapshot and the margin. */
-static uint64_t shortfall(const struct backup_folder *folder, uint64_t size)
+/* Returns how many bytes are missing to write `size` and still have room for a snapshot and the margin. Bytes that are
+ * `freed_later` count for up to half of the margin, of which the node's writes need a quarter. */
+static uint64_t shortfall(const struct backup_folder *folder, uint64_t size, uint64_t freed_later)
 {
     struct statvfs space;
 
@@ -111,8 +115,40 @@ static uint64_t shortfall(const struct backup_folder *folder, uint64_t size)
     }
     const uint64_t margin =
         rk_min_u64(MARGIN_MAX, (uint64_t)space.f_blocks * space.f_frsize / MARGIN_DIVISOR);
-    const uint64_t needed = size + folder->state_size + margin;
+    const uint64_t needed =
+        size + folder->state_size + margin - rk_min_u64(freed_later, margin / 2);
     return needed - rk_min_u64(needed, (uint64_t)space.f_bavail * space.f_frsize);
+}
+
+/* Selects the file that goes next for lack of space: an undo file between the first and the last, or else the oldest
+ * of either kind. Returns its time, or 0 if there is none. */
+static uint64_t displaced_next(const struct backup_folder *folder, uint64_t except_ms,
+                               char *ret_path)
+{
+    struct backup_folder kind = *folder;
+
+    kind.is_undo = true;
+    const struct listing undos = list(&kind, except_ms);
+    const uint64_t oldest_ms = list(folder, except_ms).oldest_ms;
+    const uint64_t undo_ms = undos.count > 2 ? undos.second_oldest_ms : undos.oldest_ms;
+    kind.is_undo = undos.count > 2 || undo_ms < oldest_ms;
+    const uint64_t made_ms = kind.is_undo ? undo_ms : oldest_ms;
+    (void)backup_folder_path(&kind, made_ms, ret_path);
+    return made_ms == UINT64_MAX ? 0 : made_ms;
+}
+
+static uint64_t displaceable_size(const struct backup_folder *folder)
+{
+    char path[PATH_MAX];
+    struct stat file;
+    uint64_t made_ms = 0;
+    uint64_t size = 0;
+
+    for (uint32_t i = 0; i < DISPLACED_MAX && !folder->is_extra; i++) {
+        made_ms = displaced_next(folder, made_ms, path);
+        size += made_ms != 0 && lstat(path, &file) == 0 ? (uint64_t)file.st_size : 0;
+    }
+    return size;
 }
 
 /* The space that is still `missing` is computed, because a file system may show freed space late. Backups from the
@@ -130,11 +166,14 @@ static int prune(const struct backup_folder *folder, uint64_t missing)
         const bool is_expired = old.count > others_max + EXTRAS_MAX ||
                                 (old.count > others_max && !folder->is_extra &&
                                  (takes_future || old.oldest_ms + life_ms <= now_ms));
-        if (!is_expired && (old.count == 0 || missing == 0 || displaced_count++ == DISPLACED_MAX)) {
+        if (is_expired) {
+            (void)backup_folder_path(folder, takes_future ? old.first_future_ms : old.oldest_ms,
+                                     path);
+        } else if (missing == 0 || displaced_count++ == DISPLACED_MAX ||
+                   displaced_next(folder, now_ms - now_ms % 1000, path) == 0) {
             return 0;
         }
         struct stat file;
-        (void)backup_folder_path(folder, takes_future ? old.first_future_ms : old.oldest_ms, path);
         if (lstat(path, &file) != 0 || unlink(path) != 0) {
             return errno;
         }
@@ -153,7 +192,7 @@ static uint64_t next_size(const struct backup_folder *folder)
 int backup_folder_prune(const struct backup_folder *folder)
 {
     struct backup_folder undos = *folder;
-    const int error = prune(folder, folder->is_extra ? 0 : shortfall(folder, next_size(folder)));
+    const int error = prune(folder, folder->is_extra ? 0 : shortfall(folder, next_size(folder), 0));
 
     undos.is_undo = true;
     return error != 0 ? error : prune(&undos, 0);
@@ -207,12 +246,13 @@ bool backup_folder_verify(const struct backup_folder *folder, uint64_t made_ms,
 static int contents_write(const struct backup_folder *folder, struct backup_writer *writer,
                           FILE *file)
 {
+    const uint64_t freed_later = displaceable_size(folder);
     uint8_t block[BLOCK_SIZE];
     size_t unsynced = 0;
 
     while (!*folder->is_stopping) {
         const size_t size = backup_write(writer, block, sizeof(block));
-        if (shortfall(folder, size) > 0) {
+        if (shortfall(folder, size, freed_later) > 0) {
             return ENOSPC;
         }
         if (fwrite(block, 1, size, file) != size) {
@@ -266,7 +306,9 @@ int backup_folder_store(const struct backup_folder *folder, const struct sm_root
     }
     (void)unlink(draft); /* a crash may have left it */
     const uint64_t size = folder->state_size + (folder->is_extra ? next_size(folder) : 0);
-    int error = shortfall(folder, size) > 0 ? ENOSPC : file_write(folder, root, draft);
+    int error = shortfall(folder, size, displaceable_size(folder)) > 0
+                    ? ENOSPC
+                    : file_write(folder, root, draft);
     if (error == 0 &&
         (rename(draft, backup_folder_path(folder, folder->about.made_ms, path)) != 0 ||
          !files_sync_directory_of(path))) {
