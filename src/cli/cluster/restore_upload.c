@@ -19,6 +19,7 @@ struct upload {
     const struct cli *cli;
     const char *url;
     bool keeps_tokens;
+    bool is_init; /* the cluster is new, so it has nothing to lose */
     uint64_t deadline_ms;
     snap_read *read;
     void *context;
@@ -135,7 +136,7 @@ static void warnings_print(const struct upload *upload)
     FILE *err = upload->cli->err;
     json_t *report = reply_parse(&upload->response);
     const json_t *warnings = json_object_get(report, "Warnings");
-    const json_t *notes = json_object_get(report, "Notes");
+    const json_t *notes = upload->is_init ? NULL : json_object_get(report, "Notes");
     const uint64_t omitted_count = reply_take_number(report, "Omitted");
 
     if (warnings == NULL) {
@@ -188,6 +189,7 @@ bool restore_upload(const struct cli *cli, const struct args *args, struct backu
 {
     struct upload upload = {.cli = cli,
                             .keeps_tokens = args_has(args, ARGS_KEEP_TOKENS),
+                            .is_init = args_has(args, ARGS_RESTORE),
                             .deadline_ms = rk_monotonic_ms() + args->timeout_ms};
 
     /* The members are queried first, because the restore may invalidate the caller's token. */

@@ -98,6 +98,7 @@ bool first_data_restore(struct site *site, const struct args *args)
     restore->words[2] = args->restore;
     restore->timeout_ms = args->timeout_ms;
     restore->given[ARGS_YES] = "";
+    restore->given[ARGS_RESTORE] = "";
     if (would_lock_out(site->cli, args->restore)) {
         restore->given[ARGS_KEEP_TOKENS] = "";
         cli_note(site->cli, "warning: the backup lacks the private folder's management token, so "

@@ -54,7 +54,8 @@ mkdir m2/raftkv.conf.part # stops the command after it has copied the folder
 refused raftkv.conf.part init 2 --restore old.rkb --private copy
 rmdir m2/raftkv.conf.part
 refused 'a restore was interrupted' init 2
-init 2 --restore old.rkb --private copy >/dev/null || fail "the restore"
+init 2 --restore old.rkb --private copy &>said || fail "the restore: $(<said)"
+! grep -E 'accessor .* was removed|Recovering a prefix' said || fail "init reports losses of the empty cluster"
 raftkv cluster invite "n3=$NET.3" --dir m2 --timeout 1m | raftkv cluster join --dir m3 >/dev/null || fail "the pipe"
 expect_voters m2 "n2 n3"
 expect_restored_backups m2/backups
