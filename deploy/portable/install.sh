@@ -44,7 +44,8 @@ is_private() { # FOLDER
 folders_are_movable() {
     for folder in $folders; do
         if is_private "$folder" && { mountpoint -q "$private" || mountpoint -q "${private%/*}"; }; then
-            echo "install.sh: $private is mounted, so the folders remain links; mount it at $folder instead" >&2
+            echo "install.sh: $private is mounted, so the folders remain links. To change that, stop the node," \
+                "unmount it, replace the link $folder with a folder, mount the data there, and repeat install.sh" >&2
             return 1
         fi
     done

@@ -540,7 +540,8 @@ static const struct options_row rows[] = {
      RANGE(0, UINT64_C(1) << 40),
      AT(audit_log_max_size),
      .help = "Size at which the node renames the audit log to `FILE.old`, which replaces the "
-             "previous such file. A value of `0` leaves the rotation to another program."},
+             "previous such file. Files of another origin are kept as `FILE.kept-N`. A value of "
+             "`0` leaves the rotation to another program."},
     {.section = "Storage settings",
      .key = "log-store",
      .kind = OPTIONS_SWITCH,
@@ -600,7 +601,8 @@ static const struct options_row rows[] = {
      .value = "28",
      RANGE(1, 10000),
      AT(backup_keep),
-     .help = "Number of backups to keep in `backup-dir`. A node keeps fewer if space is short."},
+     .help = "Number of backups to keep in `backup-dir`. A node keeps fewer if space is short, and "
+             "more after a restore."},
     {.key = "backup-format",
      .kind = OPTIONS_CHOICE,
      .value = "raftkv",
