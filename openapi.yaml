@@ -1183,7 +1183,7 @@ paths:
       operationId: appsPreview
       summary: Preview changes of keys
       description: |
-        Returns a [preview](docs/reference/previews.md) of each named app, and writes nothing. `GET /v1/apps?key` finds
+        Returns a [preview](docs/reference/apps.md#previews) of each named app, and writes nothing. `GET /v1/apps?key` finds
         the apps that use a key. Missing or hidden apps, and keys that the token may not read, are skipped.
 
         The work for one request is limited. If `Examined` is less than the number of names, repeat the request with
@@ -10495,7 +10495,7 @@ components:
         Outcome:
           type: string
           enum: [changed, unchanged, repaired, still-broken, broken, rejected]
-          description: The [outcome](docs/reference/previews.md#outcomes).
+          description: The [outcome](docs/reference/apps.md#outcomes).
         Fault:
           type: string
           description: The fault that the app would have, or an empty string.

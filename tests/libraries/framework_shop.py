@@ -1,4 +1,4 @@
-"""The package `shop` that the recipes of docs/guides/frameworks.md expect.
+"""The package `shop` that the recipes of docs/guides/programs.md expect.
 
 Each process appends its versions to the file runs-PID. It accepts the version `bad`, and is then unhealthy.
 """

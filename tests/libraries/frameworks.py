@@ -1,4 +1,4 @@
-"""Runs the recipes of docs/guides/frameworks.md with the real servers, as two instances of one app."""
+"""Runs the recipes of docs/guides/programs.md with the real servers, as two instances of one app."""
 import copy
 import os
 import re
@@ -14,7 +14,7 @@ from harness.processes import free_port
 from harness.waiting import wait_for
 from world import CLIENTS, HERE, Program, World, is_alive, need, run
 
-GUIDE = CLIENTS.parent / "docs/guides/frameworks.md"
+GUIDE = CLIENTS.parent / "docs/guides/programs.md"
 START_S = 90
 DJANGO = {"secret_key": "x" * 50,
           "databases": {"default": {"ENGINE": "django.db.backends.sqlite3", "NAME": "db"}}}
@@ -64,7 +64,8 @@ class Server(Program):
                                              "PYTHONPATH": f"{CLIENTS}/python:."}
         (package := it.directory / "shop").mkdir(parents=True)
         shutil.copyfile(HERE / "framework_shop.py", package / "__init__.py")
-        section = GUIDE.read_text().split(f"\n## {title}\n")[1].split("\n## ")[0].replace("shop/prod", "shop")
+        section = GUIDE.read_text().split(f"\n### {title}\n")[1].split("\n### ")[0]
+        section = section.replace("shop/prod", "shop")
         files = dict(re.findall(r"```python\n# shop/(\S+)\n(.*?)```", section, re.S))
         for name in {*files, "urls.py"}:
             (package / name).write_text(files.get(name, "") + ADDITIONS.get(name, ""))
