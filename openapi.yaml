@@ -2726,8 +2726,8 @@ paths:
         Changes the settings that the body names, and keeps the others. Disabling history discards it, and excluding
         a prefix discards the history of that prefix.
 
-        History is enabled in a new cluster. Until history has been enabled for the first
-        time, a request that changes other settings fails with status 409.
+        A new cluster enables history by itself. In a cluster that has never had it enabled, such as one upgraded
+        from 0.1.0, a request that changes other settings without enabling it fails with status 409.
       parameters:
         - $ref: "#/components/parameters/Idempotency-Key"
         - $ref: "#/components/parameters/pretty"
