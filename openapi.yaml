@@ -507,7 +507,7 @@ paths:
         [Pointers and patches](docs/reference/settings-files.md) describes the values that can be patched.
 
         Concurrent patches of different settings all take effect. If other writes keep changing the key, the request
-        [fails with status 429](docs/guides/keys-over-http.md#changing-one-setting).
+        [fails with status 429](docs/reference/settings-files.md#requests-and-errors).
 
         The key keeps its flags, its lock and its TTL, which starts again. Schemas, apps, the history, `cas`,
         `If-Match` and idempotency keys apply as they do to a `PUT`.
@@ -3648,7 +3648,7 @@ paths:
         [Health checks](docs/guides/health-checks.md). A check without a `Definition` keeps the status that it was
         registered with.
 
-        A new instance [displaces](docs/guides/service-discovery.md#reused-addresses) failed instances with the same
+        A new instance [displaces](docs/reference/services.md#reused-addresses) failed instances with the same
         address and port. [Limits](docs/reference/limits.md#service-discovery) has the sizes and numbers that a
         registration may have.
       parameters:
@@ -4766,7 +4766,7 @@ paths:
         A prepared query needs a unique `Name` or a `Session`. A query that has a session is deleted when the
         session is invalidated. Instances on the node in `Service.Near` come first. `DNS.TTL` sets the TTL of DNS
         responses for `NAME.query.consul`. `Service.Failover` is stored, but has no effect in a single datacenter.
-        [Prepared queries](docs/guides/prepared-queries.md) has examples.
+        [Prepared queries](docs/reference/services.md#prepared-queries) has examples.
 
         If `Template.Type` is `name_prefix_match`, the query matches every name that starts with its `Name`. The
         strings in `Service` may then contain `${name.full}`, `${name.prefix}`, `${name.suffix}`, `${agent.segment}`
@@ -4943,9 +4943,9 @@ paths:
       description: |
         Registers a service instance on the calling host, regardless of which member receives the request.
         `X-Raftkv-Warning` reports a registration that seems to
-        [replace another instance](docs/guides/service-discovery.md#instances-that-replace-each-other) by mistake.
+        [replace another instance](docs/reference/services.md#instances-that-replace-each-other) by mistake.
 
-        The default `Address` is the [host's address](docs/guides/health-checks.md#hosts-that-change-their-address).
+        The default `Address` is the [host's address](docs/reference/services.md#hosts-that-change-their-address).
         Names and IDs must be UTF-8 without control characters. An address is an IP address or a host name without a
         port.
 
@@ -4960,7 +4960,7 @@ paths:
         **Existing instances.** If the host already has an instance with the same ID, the registration replaces that
         instance. The instance keeps its existing checks unless the request has `replace-existing-checks`. A check
         that is registered again keeps its status and output. A new instance
-        [displaces](docs/guides/service-discovery.md#reused-addresses) failed instances with the same address and
+        [displaces](docs/reference/services.md#reused-addresses) failed instances with the same address and
         port.
 
         **Sidecars.** `Connect.SidecarService` registers a second instance, `ID-sidecar-proxy`, with the kind
@@ -8355,7 +8355,7 @@ components:
         expression, and only hosts with a matching name receive the event.
 
         The name must be 1 to 255 bytes long. By default, the client's IP address
-        [determines the host](docs/guides/service-discovery.md#hosts).
+        [determines the host](docs/reference/services.md#hosts).
       schema:
         type: string
     event:

@@ -6,7 +6,7 @@
 
 top=$TESTS_DIR/..
 [ $# -gt 0 ] || set -- "$top/README.md" "$top"/docs/guides/*.md "$top/docs/operations/on-call.md" \
-    "$top/docs/reference/schemas.md" "$top"/docs/reference/api/*.md
+    "$top"/docs/reference/{schemas,services}.md "$top"/docs/reference/api/*.md
 
 ranges=
 for _ in client peer dns service; do
