@@ -31,7 +31,7 @@ bench='etcd-client etcd-server golang-go golang-etcd-server-dev unbound dnsperf 
 command -v npm >/dev/null || clients="$clients nodejs npm"
 
 command -v dpkg-query >/dev/null || {
-    echo "bootstrap.sh: not Debian; docs/operations/installing.md lists the packages to install" >&2
+    echo "bootstrap.sh: not Debian; docs/operations/manual-setup.md lists the packages to install" >&2
     exit 0
 }
 # shellcheck disable=SC2086 # lists of words

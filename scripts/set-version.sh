@@ -9,7 +9,7 @@ cd "$(dirname "$0")/.."
 old=$(sed -n 's/^AC_INIT(\[raftkv\], \[\([^]]*\)\].*/\1/p' configure.ac | sed 's/\./\\./g')
 sed -i "/^AC_INIT/s/$old/$1/" configure.ac
 sed -i "s/raftkv:$old/raftkv:$1/g" deploy/Dockerfile deploy/*.yaml deploy/helm/values.yaml \
-    docs/guides/kubernetes.md docs/operations/installing.md
+    docs/guides/kubernetes.md docs/guides/programs.md docs/operations/installing.md
 sed -i "/ersion: /s/$old/$1/" deploy/helm/Chart.yaml
 sed -i "/^version = /s/$old/$1/" clients/python/pyproject.toml
 # Descriptions that mention a release must keep its number.

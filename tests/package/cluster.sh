@@ -31,9 +31,9 @@ systems_create() { # N...
 # ---- Checks ----
 
 # Prints the commands of a console block of the installed manual.
-manual_commands() { # NAME
-    on 1 'cat /usr/share/doc/raftkv/docs/operations/setup.md' |
-        awk -v name="<!-- block: $1 -->" '/^```/ { shown = last == name } { last = $0 } shown && sub(/^\$ /, "")' |
+manual_commands() { # PAGE NAME
+    on 1 "grep -v '^<!-- test:' /usr/share/doc/raftkv/docs/$1" |
+        awk -v name="<!-- block: $2 -->" '/^```/ { shown = last == name } { last = $0 } shown && sub(/^\$ /, "")' |
         grep .
 }
 
@@ -81,7 +81,7 @@ systems_boot_and_install_the_package() {
 
 three_commands_give_a_healthy_cluster() {
     local commands
-    commands=$(manual_commands create)
+    commands=$(manual_commands operations/setup.md create)
     on 1 "$commands"
     voters_are 'n1 n2 n3'
     cluster_is_healthy
@@ -119,7 +119,7 @@ machine_for_programs_runs_an_app() {
     local commands
     on 1 'sudo raftkv kv put config/shop.yaml "pool: 20"
         sudo raftkv app set shop/prod --layer config/shop.yaml --steps 1,100%'
-    commands=$(manual_commands invite-app)
+    commands=$(manual_commands guides/apps.md invite-app)
     on 1 "$commands"
     not on $APP 'systemctl is-active raftkvd || systemctl is-enabled raftkvd'
     refused $APP 'Permission denied' 'sudo raftkv kv get greeting'
@@ -181,7 +181,7 @@ first_machine_is_replaced() {
     local commands
     systems_create 1
     on $APP 'tar -c private | ssh 10.0.0.1 sudo tar -C /etc/raftkv -x --no-same-owner'
-    commands=$(manual_commands replace-first)
+    commands=$(manual_commands operations/membership.md replace-first)
     on 1 "$commands"
     voters_are 'n1 n2 n3 n4 n5'
     every_member_stores_backups
