@@ -13,7 +13,8 @@ from typing import Any
 
 from cmarkgfm import cmark  # type: ignore
 
-INDEXES = ("docs/README.md", "docs/internals/README.md")
+INDEXES = ("docs/README.md", "docs/operations/README.md", "docs/apps/README.md", "docs/reference/README.md",
+           "docs/internals/README.md")
 LUNR = "/usr/share/javascript/lunr/lunr.js"
 sections: list[dict[str, str]] = []
 

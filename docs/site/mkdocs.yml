@@ -1,4 +1,4 @@
-# Used by scripts/build-site. hooks.py takes the navigation from the tables in docs/README.md.
+# Used by scripts/build-site. hooks.py takes the navigation from the tables in docs/README.md and the four indexes.
 site_name: RaftKV
 docs_dir: !ENV MANUAL_DIR
 use_directory_urls: false  # so that the site also works without a web server
