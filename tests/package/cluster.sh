@@ -228,8 +228,20 @@ machine_for_services_gets_a_proxy() {
     not on 2 'systemctl is-enabled raftkv-proxy || systemctl is-active raftkv-proxy'
     eventually says shop on $APP 'curl --silent --fail localhost:8500/v1/catalog/services'
     eventually on $APP 'sudo test -s /var/lib/raftkv-proxy/members'
-    says '^raftkv-proxy$' on $APP 'systemctl show --value --property=User raftkv-proxy'
     on $APP 'curl --silent --fail -X PUT localhost:8500/v1/session/create'
+    on $APP 'cd /etc/raftkv && echo unknown | sudo install -b -o raftkv -m 600 /dev/stdin proxy.token'
+    says 'ACL not found' on $APP 'curl --silent -X PUT localhost:8500/v1/session/create'
+    on $APP 'sudo mv /etc/raftkv/proxy.token~ /etc/raftkv/proxy.token'
+}
+
+proxy_on_a_member_has_its_own_user() {
+    local service grants=
+    for service in web mail; do
+        grants+=" --service $service"
+        on 1 "sudo raftkv cluster invite $grants | ssh 10.0.0.2 sudo raftkv cluster join --port 8501"
+        says '^raftkv-proxy$' on 2 'systemctl show --value --property=User raftkv-proxy'
+        on 2 "curl --silent --fail -X PUT localhost:8501/v1/kv/locks/$service/a"
+    done
 }
 
 node_with_a_key_is_refused_and_its_data_can_be_kept() {
@@ -267,6 +279,7 @@ steps=(
     no_acknowledged_write_is_lost
     restarted_machine_for_programs_runs_only_its_app
     machine_for_services_gets_a_proxy
+    proxy_on_a_member_has_its_own_user
     node_with_a_key_is_refused_and_its_data_can_be_kept
 )
 for name in "${steps[@]}"; do

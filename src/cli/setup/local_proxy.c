@@ -5,10 +5,12 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/text/parse.h"
+#include "cli/durable_file.h"
 #include "cli/output.h"
 #include "cli/setup/machine_name.h"
 #include "cli/setup/member_files.h"
@@ -18,6 +20,7 @@
 enum { DEFAULT_PORT = 8500, REASON_SIZE = 400, COMMAND_LINE_SIZE = 4 * PATH_MAX };
 
 static const char unit_name[] = "raftkv-proxy.service";
+static const char drop_in_folder[] = "/etc/systemd/system/raftkv-proxy.service.d";
 static const char settings_name[] = "proxy.env";
 
 struct local_proxy {
@@ -144,6 +147,33 @@ static bool restart(struct local_proxy *proxy, const char *addresses)
     return errno == 0 || site_fail(site, "/bin/sh");
 }
 
+/* On a member, a named proxy gets its own user, which cannot read the node's secrets. The token keeps its owner, so each new
+ * file needs a reload. Clears *is_working if the proxy must restart. */
+static bool user_separate(const struct local_proxy *proxy, bool *is_working)
+{
+    static const char share[] =
+        "+/bin/sh -c 'chgrp --reference=/run/raftkv-proxy \"$$0\" && chmod g+r \"$$0\"'";
+    const struct site *site = proxy->site;
+    const struct path file = path_join(drop_in_folder, "00-own-user.conf");
+    char text[COMMAND_LINE_SIZE];
+
+    if (access(file.text, F_OK) == 0) {
+        *is_working = *is_working && systemctl(site, "reload", unit_name);
+        return true;
+    }
+    if (proxy->name[0] == '\0' || !member_files_exist(site)) {
+        return true;
+    }
+    *is_working = false;
+    (void)snprintf(text, sizeof(text),
+                   "[Service]\nDynamicUser=yes\nUser=raftkv-proxy\nRuntimeDirectory=raftkv-proxy\n"
+                   "ExecStartPre=%s %s\nExecReload=%s %s\n",
+                   share, proxy->token.text, share, proxy->token.text);
+    (void)mkdir(drop_in_folder, 0755);
+    errno = durable_file_write(file.text, 0644, (uid_t)-1, (gid_t)-1, output_text(text));
+    return errno == 0 || site_fail(site, file.text);
+}
+
 /* -- readiness -- */
 
 static bool responds(const struct local_proxy *proxy, const char *path, char ret_why[REASON_SIZE])
@@ -236,14 +266,17 @@ bool local_proxy_set_up(struct site *site, const struct invitation *invitation, 
     if (!site_edit(site, settings_name, SITE_PUBLIC, settings) ||
         !site_write(site, proxy.token.text, SITE_NODE_SECRET,
                     output_text(fields[INVITATION_TOKEN])) ||
-        !client_configure(&proxy, fields[INVITATION_ADDRESSES]) ||
-        (site->uses_systemd && !systemctl(site, "enable", unit_name))) {
+        !client_configure(&proxy, fields[INVITATION_ADDRESSES])) {
         return false;
     }
     /* A running proxy follows the token file. Only one that has lost all members needs the new addresses. */
-    const bool is_working = is_there && strcmp(old_name, proxy.name) == 0 &&
-                            responds(&proxy, "/readyz", reason) &&
-                            (!site->uses_systemd || systemctl(site, "reload", unit_name));
+    bool is_working =
+        is_there && strcmp(old_name, proxy.name) == 0 && responds(&proxy, "/readyz", reason);
+    /* `enable` also loads a new drop-in. */
+    if (site->uses_systemd &&
+        !(user_separate(&proxy, &is_working) && systemctl(site, "enable", unit_name))) {
+        return false;
+    }
     if (!(is_working || restart(&proxy, fields[INVITATION_ADDRESSES])) || !lookup_wait(&proxy)) {
         return false;
     }
