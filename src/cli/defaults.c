@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/net/local_proxy.h"
 #include "base/net/origin.h"
 #include "cli/input.h"
 #include "cli/output.h"
@@ -88,4 +89,23 @@ bool defaults_find_file(const char *addr, const char *name, char ret[PATH_MAX])
     const int directory_size = slash != NULL ? (int)(slash + 1 - defaults.source) : 0;
     return snprintf(ret, PATH_MAX, "%.*s%s", directory_size, defaults.source, name) < PATH_MAX &&
            access(ret, R_OK) == 0;
+}
+
+const char *defaults_machine_name(void)
+{
+    static char recorded[RK_NODE_NAME_SIZE_MAX + 1];
+    static bool is_read;
+    const char *name = getenv("RAFTKV_PROXY_NODE");
+    char path[PATH_MAX];
+    struct rk_buf text;
+
+    rk_buf_init(&text, SETTINGS_TEXT_SIZE_MAX);
+    if (!is_read && defaults_find_file("", "proxy.env", path) && input_try_text(path, &text)) {
+        (void)settings_text_get(rk_buf_bytes(&text), "RAFTKV_PROXY_NODE", recorded,
+                                sizeof(recorded));
+    }
+    rk_buf_done(&text);
+    is_read = true;
+    name = name != NULL && *name != '\0' ? name : recorded;
+    return proxy_name_is_valid(name) ? name : NULL;
 }

@@ -22,6 +22,7 @@ struct proxy {
 
     const char *name;              /* of the machine, or NULL */
     bool is_name_taken;            /* by another machine, so requests go without it */
+    bool has_noted_host_name;      /* that a client used instead */
     uint64_t present_until_ms;     /* until then, the machine's state in the catalog is known */
     uint64_t session_ms;           /* when a client last asked for a session */
     uint64_t confirmed_ms;         /* when the last completed renewal of the proxy's check began */

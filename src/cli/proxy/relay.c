@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <string.h>
+#include <sys/utsname.h>
 
 #include "base/clock.h"
 #include "base/heap.h"
@@ -57,6 +58,21 @@ static bool changes_machine(const struct relay *relay)
     return proxy->name != NULL && relay->exchange != NULL && relay->is_ordered &&
            relay->request.takes_node &&
            (node == NULL || strcmp(node, proxy->name) == 0 || strcmp(node, proxy->address) == 0);
+}
+
+/* The request is left as it is, because its client may mean another machine with the same host name. */
+static void host_name_watch(struct proxy *proxy, const char *node)
+{
+    struct utsname host;
+
+    if (proxy->name != NULL && node != NULL && !proxy->has_noted_host_name &&
+        strcmp(node, proxy->name) != 0 && uname(&host) == 0 && strcmp(node, host.nodename) == 0) {
+        proxy->has_noted_host_name = true;
+        cli_note(proxy->cli,
+                 "warning: a client wrote to the node %s, which is the host name but not this "
+                 "proxy's name. Set RAFTKV_PROXY_NODE=%s for `raftkv service`",
+                 node, proxy->name);
+    }
 }
 
 static void member_leave(struct relay *relay)
@@ -542,6 +558,7 @@ static void relay_begin(struct relay *relay)
         fail(relay, HTTP_STATUS_TOO_MANY_REQUESTS, ERROR_NONE,
              "The proxy has too many blocking queries and streams; retry with backoff");
     } else if (request->is_ordinary) {
+        host_name_watch(relay->proxy, request->node);
         relay->is_ordered = true;
         TAILQ_INSERT_TAIL(&relay->proxy->writes, relay, order);
         if (proxy->name != NULL && proxy_request_has_path(request, "/v1/session/create")) {

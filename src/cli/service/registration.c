@@ -4,6 +4,7 @@
 #include <sys/utsname.h>
 
 #include "base/text/json_write.h"
+#include "cli/defaults.h"
 #include "cli/service/health_check.h"
 
 enum { DNS_LABEL_SIZE = 63 };
@@ -11,9 +12,10 @@ enum { DNS_LABEL_SIZE = 63 };
 const char *registration_node(const struct args *args)
 {
     static struct utsname host;
+    const char *name = args->node != NULL ? args->node : defaults_machine_name();
 
     (void)uname(&host); /* fails only for a bad pointer */
-    return args->node != NULL ? args->node : host.nodename;
+    return name != NULL ? name : host.nodename;
 }
 
 bool registration_tag_next(const char **rest, struct rk_bytes *ret)

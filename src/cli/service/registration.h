@@ -30,7 +30,7 @@ RK_MUST_USE bool registration_write(const struct cli *cli, const struct args *ar
 /* Takes the next trimmed tag from *rest, the value of --tags or NULL. Returns false at the end. */
 bool registration_tag_next(const char **rest, struct rk_bytes *ret);
 
-/* Returns --node or else the host name, because a host's address may change and it may have several. */
+/* Returns --node, the proxy's name or the host name, because a host's address may change and it may have several. */
 const char *registration_node(const struct args *args);
 
 #endif

@@ -90,6 +90,18 @@ pipe m2 "$all" || fail "cannot repeat the pipe"
 pipe m2 "$all" --node renamed || fail "cannot name the proxy"
 wait_for 20 "the instance under the new name" gets 200 PUT agent/check/pass/service:web
 
+note "commands use the machine's name"
+for addr in "$NET.1" "127.0.0.1:$PORT"; do
+    on m2 service register web --id "at-$addr" --port 80 --addr "$addr" || fail "cannot register"
+    expect 200 GET "agent/service/at-$addr?node=renamed"
+    for state in on off; do
+        on m2 service maintenance --host "$state" --addr "$addr" || fail "no maintenance at $addr"
+    done
+done
+! grep RAFTKV_PROXY_NODE= m2/proxy.log || fail "a needless warning"
+RAFTKV_PROXY_NODE=$(uname -n) on m2 service register mail --port 25 --addr "127.0.0.1:$PORT"
+grep -q RAFTKV_PROXY_NODE=renamed m2/proxy.log || fail "no warning about the host name"
+
 note "a port that is taken"
 refused 'cannot listen on' pipe m7 --service=web --port "$PORT"
 [ ! -e m7/client.env ] || fail "client.env names a token that was not installed"
