@@ -8,8 +8,10 @@
 #include "base/clock.h"
 #include "base/limits.h"
 #include "base/net/http_status.h"
+#include "base/net/local_proxy.h"
 #include "base/text/json_write.h"
 #include "cli/backoff.h"
+#include "cli/defaults.h"
 #include "cli/kv/kv_file.h"
 #include "cli/reply.h"
 
@@ -86,14 +88,23 @@ static void session_write(const struct lock *lock, struct rk_buf *body)
     rk_json_object_end(&json);
 }
 
+/* The token of an invited machine may create sessions only under that machine's name. */
 enum lock_answer lock_open(struct lock *lock)
 {
+    const char *machine = defaults_machine_name();
+    char header[sizeof(PROXY_NODE_HEADER ": ") + RK_NODE_NAME_SIZE_MAX];
+    struct client_request options = {.token = lock->token};
     struct rk_buf body;
 
+    if (machine != NULL) {
+        (void)snprintf(header, sizeof(header), PROXY_NODE_HEADER ": %s", machine);
+        options.header = header;
+    }
     rk_buf_init(&body, BODY_SIZE_MAX);
     session_write(lock, &body);
     call_next(&lock->call, "PUT", "/v1/session/create", NULL);
-    request_send(lock, (struct client_request){.body = rk_buf_bytes(&body), .token = lock->token});
+    options.body = rk_buf_bytes(&body);
+    request_send(lock, options);
     rk_buf_done(&body);
     reply_take_text(call_json(&lock->call), "ID", lock->session, sizeof(lock->session));
     return lock->session[0] != '\0' ? LOCK_YES : answer_of(&lock->call.response);

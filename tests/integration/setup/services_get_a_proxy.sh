@@ -63,6 +63,7 @@ expect 200 PUT session/create
 session=$(jq -r .ID <<<"$BODY")
 expect 200 PUT "kv/locks/web/leader?acquire=$session"
 expect 403 PUT "kv/locks/mail/leader?acquire=$session"
+on m2 lock locks/web/job -- true || fail "cannot lock at a member"
 refused 'another machine has the name' pipe m2 --service=web --node 192.0.2.1
 
 note "a second service keeps the first, and the proxy"
