@@ -59,10 +59,20 @@ static bool is_member(const struct claim *claim, const char *name)
     return false;
 }
 
-static bool is_dead(const struct sm_root *root, struct rk_bytes name)
+/* An instance without a check would pass again as soon as another machine had the name of its host. */
+static bool is_reusable(const struct sm_root *root, struct rk_bytes name)
 {
+    struct registry_walk instances;
+    struct registry_walk checks;
     struct registry_item check;
 
+    registry_walk_all(&instances, &root->registry, REGISTRY_SERVICE, name);
+    for (struct registry_item instance; registry_walk_next(&instances, &instance);) {
+        registry_walk_checks(&checks, &root->registry, name, instance.id);
+        if (!registry_walk_next(&checks, &check)) {
+            return false;
+        }
+    }
     return !machine_has_proxy(root, name) &&
            registry_host_check_get(&root->registry, name, &check) &&
            registry_check_status(&check) == REGISTRY_CRITICAL;
@@ -83,7 +93,7 @@ static bool is_free(const struct claim *claim)
     }
     registry_walk_all(&walk, &root->registry, REGISTRY_NODE, REGISTRY_BYTES(""));
     while (registry_walk_next(&walk, &item)) {
-        if (rk_host_equal(item.node, extra_bytes(claim->name)) && !is_dead(root, item.node) &&
+        if (rk_host_equal(item.node, extra_bytes(claim->name)) && !is_reusable(root, item.node) &&
             !rk_bytes_equal_text(registry_text(&item.record, REGISTRY_NODE_ADDRESS),
                                  claim->address)) {
             return false;

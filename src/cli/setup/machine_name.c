@@ -81,10 +81,11 @@ static bool choose(struct claim *claim, bool is_new, char name[RK_NODE_NAME_SIZE
         status = claim_run(claim, "");
     }
     if (status == HTTP_STATUS_CONFLICT && *name != '\0') {
-        cli_note(
-            cli,
-            "another machine has the name %s; pass another --node, or deregister that catalog node",
-            name);
+        cli_note(cli,
+                 "another machine has the name %s; pass another --node, or deregister that catalog "
+                 "node. If that machine is dead, it is enough to run `raftkv service deregister ID "
+                 "--node %s` for its instances",
+                 name, name);
         return false;
     }
     if (!is_new && *name == '\0') {
