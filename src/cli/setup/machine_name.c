@@ -110,12 +110,21 @@ bool machine_name_claim(struct site *site, const struct invitation *invitation,
     const struct credentials before = site->cli->credentials;
     const struct path ca = site_path(site, "ca.pem");
     struct claim claim = {.site = site};
+    char old[sizeof(claim.name)];
     const bool is_new = !process_read_line(site_path(site, "proxy.token").text, claim.previous,
                                            sizeof(claim.previous));
     const bool is_done = requests_connect(site->cli, invitation->fields[INVITATION_ADDRESSES],
                                           ca.text, invitation->fields[INVITATION_TOKEN]) &&
                          choose(&claim, is_new, name);
 
+    if (is_done && site_setting(site, "proxy.env", "RAFTKV_PROXY_NODE", old, sizeof(old)) &&
+        strcmp(old, name) != 0) {
+        cli_note(site->cli,
+                 "warning: this machine was named %s. Sessions that depend on that name end in "
+                 "about 15 s, so restart the programs that hold locks. Its instances stay listed "
+                 "until you run `raftkv service deregister ID --node %s` for each",
+                 old, old);
+    }
     site->cli->credentials = before;
     return is_done;
 }

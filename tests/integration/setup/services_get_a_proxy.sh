@@ -103,6 +103,11 @@ done
 RAFTKV_PROXY_NODE=$(uname -n) on m2 service register mail --port 25 --addr "127.0.0.1:$PORT"
 grep -q RAFTKV_PROXY_NODE=renamed m2/proxy.log || fail "no warning about the host name"
 
+note "renaming says what remains under the old name"
+pipe m2 "$all" --node third 2>warning || fail "cannot rename the proxy"
+grep -q 'deregister ID --node renamed' warning || fail "no warning about the old name"
+on m2 service deregister "at-$NET.1" --node renamed || fail "the advice does not work"
+
 note "a port that is taken"
 refused 'cannot listen on' pipe m7 --service=web --port "$PORT"
 [ ! -e m7/client.env ] || fail "client.env names a token that was not installed"
