@@ -360,8 +360,8 @@ static void token_watch(struct proxy *proxy, const struct proxy_request *request
         now_ms >= proxy->token_note_ms && proxy_answer_code(answer) == ERROR_TOKEN_NOT_FOUND) {
         proxy->token_note_ms = now_ms + TOKEN_NOTE_MS;
         cli_note(proxy->cli,
-                 "the cluster does not know the default token, which was deleted or lost in a "
-                 "restore; invite this machine again, or replace the token");
+                 "the cluster does not know the default token. Unless a restore is about to bring "
+                 "it back, invite this machine again or replace the token");
     }
 }
 
