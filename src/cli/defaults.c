@@ -77,6 +77,15 @@ bool defaults_load(const char *addr, struct defaults *ret)
     return is_read || !is_named || access(named, R_OK) == 0;
 }
 
+static bool sibling_find(const char *path, const char *name, char ret[PATH_MAX])
+{
+    const char *slash = strrchr(path, '/');
+    const int directory_size = slash != NULL ? (int)(slash + 1 - path) : 0;
+
+    return snprintf(ret, PATH_MAX, "%.*s%s", directory_size, path, name) < PATH_MAX &&
+           access(ret, R_OK) == 0;
+}
+
 bool defaults_find_file(const char *addr, const char *name, char ret[PATH_MAX])
 {
     struct defaults defaults;
@@ -85,13 +94,10 @@ bool defaults_find_file(const char *addr, const char *name, char ret[PATH_MAX])
         defaults.ca[0] == '\0') {
         return false;
     }
-    const char *slash = strrchr(defaults.source, '/');
-    const int directory_size = slash != NULL ? (int)(slash + 1 - defaults.source) : 0;
-    return snprintf(ret, PATH_MAX, "%.*s%s", directory_size, defaults.source, name) < PATH_MAX &&
-           access(ret, R_OK) == 0;
+    return sibling_find(defaults.source, name, ret);
 }
 
-const char *defaults_machine_name(void)
+const char *defaults_machine_name(const char *beside)
 {
     static char recorded[RK_NODE_NAME_SIZE_MAX + 1];
     static bool is_read;
@@ -100,7 +106,10 @@ const char *defaults_machine_name(void)
     struct rk_buf text;
 
     rk_buf_init(&text, SETTINGS_TEXT_SIZE_MAX);
-    if (!is_read && defaults_find_file("", "proxy.env", path) && input_try_text(path, &text)) {
+    if (!is_read &&
+        (beside != NULL ? sibling_find(beside, "proxy.env", path)
+                        : defaults_find_file("", "proxy.env", path)) &&
+        input_try_text(path, &text)) {
         (void)settings_text_get(rk_buf_bytes(&text), "RAFTKV_PROXY_NODE", recorded,
                                 sizeof(recorded));
     }

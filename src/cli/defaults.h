@@ -33,8 +33,8 @@ bool defaults_load(const char *addr, struct defaults *ret);
  * the nodes of `addr`, which is the value of --addr or NULL. */
 bool defaults_find_file(const char *addr, const char *name, char ret[PATH_MAX]);
 
-/* Returns RAFTKV_PROXY_NODE from the environment, or else from the proxy.env beside client.env, or NULL. The result is
- * static, and does not change while the process runs. */
-const char *defaults_machine_name(void);
+/* Returns RAFTKV_PROXY_NODE from the environment, or else from the proxy.env next to the file `beside`, or NULL.
+ * If `beside` is NULL, that file is client.env. Only the first call reads proxy.env, and the result is static. */
+const char *defaults_machine_name(const char *beside);
 
 #endif

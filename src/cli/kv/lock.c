@@ -91,7 +91,7 @@ static void session_write(const struct lock *lock, struct rk_buf *body)
 /* The token of an invited machine may create sessions only under that machine's name. */
 enum lock_answer lock_open(struct lock *lock)
 {
-    const char *machine = defaults_machine_name();
+    const char *machine = defaults_machine_name(NULL);
     char header[sizeof(PROXY_NODE_HEADER ": ") + RK_NODE_NAME_SIZE_MAX];
     struct client_request options = {.token = lock->token};
     struct rk_buf body;

@@ -11,6 +11,7 @@
 #include "base/log_rotation.h"
 #include "base/min.h"
 #include "base/net/origin.h"
+#include "cli/defaults.h"
 #include "cli/output.h"
 #include "cli/proxy/presence.h"
 #include "cli/proxy/relay.h"
@@ -115,10 +116,14 @@ static uint32_t connections_max(void)
     return (uint32_t)rk_min_u64(CONNECTIONS_MAX, limit.rlim_cur / DESCRIPTORS_PER_CONNECTION);
 }
 
+/* `cluster join` passes the name in a file, so that 0.6.0 accepts the same command line. */
 static const char *name_of(const struct args *args)
 {
     const char *name = args->node != NULL ? args->node : getenv("RAFTKV_PROXY_NODE");
 
+    if (name == NULL && args->members_file != NULL) {
+        name = defaults_machine_name(args->members_file);
+    }
     return name != NULL && *name != '\0' ? name : NULL;
 }
 

@@ -12,7 +12,7 @@ enum { DNS_LABEL_SIZE = 63 };
 const char *registration_node(const struct args *args)
 {
     static struct utsname host;
-    const char *name = args->node != NULL ? args->node : defaults_machine_name();
+    const char *name = args->node != NULL ? args->node : defaults_machine_name(NULL);
 
     (void)uname(&host); /* fails only for a bad pointer */
     return name != NULL ? name : host.nodename;

@@ -137,12 +137,12 @@ static bool restart(struct local_proxy *proxy, const char *addresses)
     if (!stop(proxy)) {
         return false;
     }
+    (void)unsetenv("RAFTKV_PROXY_NODE"); /* it would override proxy.env */
     errno = process_spawn(
         (const char *const[]){"/bin/sh", "-c", "echo $$ >\"$0\" && exec \"$@\"", pid.text,
                               program.text, "proxy", "--default-token-file", proxy->token.text,
                               "--listen", proxy->address, "--members-file", members.text, "--ca",
-                              ca.text, "--addr", addresses,
-                              proxy->name[0] != '\0' ? "--node" : NULL, proxy->name, NULL},
+                              ca.text, "--addr", addresses, NULL},
         site_path(site, "proxy.log").text, &proxy->child);
     return errno == 0 || site_fail(site, "/bin/sh");
 }

@@ -40,6 +40,7 @@ note "one service"
 ports_choose 2
 pipe m2 --service=web --port "$PORT" || fail "cannot join"
 pid=$(cat m2/proxy.pid)
+! grep -zx -- --node "/proc/$pid/cmdline" || fail "0.6.0 would refuse the command line"
 [ "$(stat -c %a m2/proxy.token)" = 600 ] || fail "others can read the token"
 expect 200 PUT agent/service/register -d '{"Name": "web", "Port": 80, "Check": {"TTL": "1h"}}'
 expect 200 PUT agent/check/pass/service:web
