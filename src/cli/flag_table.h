@@ -311,7 +311,7 @@
            "If the command exits by itself, exit with its status instead of restarting it.")       \
     SWITCH(NO_ROLES, "no-roles", "Detach all roles.")                                              \
     VALUE(NODE, "node", "NODE", NODE, node,                                                        \
-          "Catalog node that the instance belongs to (default: the local host name).",             \
+          "Catalog node that the instance belongs to (default: this machine's name).",             \
           USES(IN("proxy",                                                                         \
                   "Name of this machine in the catalog (default: `RAFTKV_PROXY_NODE`, or none)."), \
                IN("cluster join", "Name for the proxy of this machine (default: its current "      \
