@@ -57,7 +57,7 @@ node_stop 1
 EXTRA[1]=
 node_start 1
 cluster_wait
-raftkv service maintenance forwarded on --for 1h 2>&1 | grep -q until-restart || fail "no note that it lasts"
+raftkv service maintenance forwarded on --for 1h 2>&1 | grep until-restart || fail "no note that it lasts"
 kill "$RUN"
 wait "$RUN"
 must snapshot save "$WORK/backup"
@@ -80,7 +80,7 @@ offered_are udp || fail "the instance is not drained"
 for target in 'api on --until-restart' '--host on'; do
     read -ra words <<<"$target"
     must service maintenance "${words[@]}"
-    raftkv service register api --port 1 2>&1 | grep -q 'starts in maintenance' || fail "$target: no warning"
+    raftkv service register api --port 1 2>&1 | grep 'starts in maintenance' || fail "$target: no warning"
     [[ $(held_services) == api* ]] || fail "$target: doctor names: $(held_services)"
     must service maintenance "${words[0]}" off
 done
