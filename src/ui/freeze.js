@@ -19,19 +19,25 @@ export async function askFreeze() {
   const time = h('input', { placeholder: 'Such as 2h. Empty until it is lifted', spellcheck: 'false' });
   const put = (query = '') => send('PUT', freezePath(prefix.value) + (time.value.trim() && `?ttl=${encodeURIComponent(time.value.trim())}${query}`),
     undefined, reason.value);
-  const submit = () => put().catch(async (error) => {
+  // The server lets a caller shorten its own freeze, so the question must come before the request.
+  const submit = async () => {
     /** @type {Freeze[]} */
-    const freezes = hasStatus(error, 409) && await readOptional('apps/freezes') || [];
-    const longer = freezes.find(({ Prefix }) => Prefix === prefix.value);
-    if (longer) {
-      const text = `These apps are already frozen until ${longer.Until ? dateTime(longer.Until) : 'further notice'}: ${visible(longer.Message)}`;
-      return await ask('Replace a longer freeze?', text, 'Replace') ? put(`&cas=${longer.Index}`) : STAY_OPEN;
+    const freezes = time.value.trim() && await readOptional('apps/freezes') || [];
+    const old = freezes.find(({ Prefix }) => Prefix === prefix.value);
+    if (old && !await ask('Replace the freeze?',
+      `These apps are already frozen until ${old.Until ? dateTime(old.Until) : 'further notice'}: ${visible(old.Message)}`, 'Replace')) {
+      return STAY_OPEN;
     }
-    if (isDenied(error) && !prefix.value) {
-      error.message += '. To freeze only your own apps, enter the beginning of their names.';
-    }
-    throw error;
-  });
+    return put().catch((error) => {
+      if (old && hasStatus(error, 409)) {
+        return put(`&cas=${old.Index}`);
+      }
+      if (isDenied(error) && !prefix.value) {
+        error.message += '. To freeze only your own apps, enter the beginning of their names.';
+      }
+      throw error;
+    });
+  };
   if (await openDialog({ title: 'Freeze rollouts', verb: 'Freeze', submit },
     h('p', {}, 'The apps get no new version, and their rollouts take no further step. A failing canary is still withdrawn, and you can still abort and roll back.'),
     labelled('Reason', reason), labelled('Apps whose names begin with', prefix), labelled('Duration', time))) {
