@@ -3,7 +3,6 @@
 #include "acl/rules.h"
 #include "base/assert.h"
 #include "base/list.h"
-#include "omap/omap.h"
 
 bool acl_identity_name_is_valid(struct rk_bytes name)
 {
@@ -39,8 +38,8 @@ bool acl_identity_add(struct rk_buf *list, const struct acl_identity *identity)
     uint32_t count = 0;
 
     for (; acl_identity_next(&rest, &other); count++) {
-        if (other.kind == identity->kind && omap_bytes_compare(other.name, identity->name) == 0 &&
-            omap_bytes_compare(other.datacenters, identity->datacenters) == 0) {
+        if (other.kind == identity->kind && rk_bytes_compare(other.name, identity->name) == 0 &&
+            rk_bytes_compare(other.datacenters, identity->datacenters) == 0) {
             return true;
         }
     }
@@ -62,7 +61,7 @@ static bool is_valid_in(struct rk_bytes datacenters, struct rk_bytes datacenter)
     struct rk_bytes name;
 
     while (!is_valid && rk_list_next(&datacenters, &name)) {
-        is_valid = omap_bytes_compare(name, datacenter) == 0;
+        is_valid = rk_bytes_compare(name, datacenter) == 0;
     }
     return is_valid;
 }

@@ -3,6 +3,7 @@
 #include <stddef.h>
 
 #include "acl/secret_prefixes.h"
+#include "base/array.h"
 #include "base/ascii.h"
 
 /* The objects that a token's rights come from. Changing or adding one raises `newest`, and deleting one lowers
@@ -273,7 +274,7 @@ struct rk_bytes acl_query_name(struct rk_bytes name, uint8_t *room)
 
 static bool is_before(struct rk_bytes name, struct omap_cut cut)
 {
-    return omap_bytes_compare(name, cut.key) < 0 ||
+    return rk_bytes_compare(name, cut.key) < 0 ||
            (cut.side == OMAP_AFTER_PREFIX && rk_bytes_has_prefix(name, cut.key));
 }
 
@@ -331,7 +332,7 @@ static bool refuse(const struct acl_rights *rights, enum acl_resource resource,
                                  "'"};
 
     rk_uuid_format(&rights->accessor, accessor);
-    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(parts); i++) {
         rk_buf_append_text(why, parts[i]);
     }
     if (acl_resource_is_named(resource)) {

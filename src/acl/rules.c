@@ -6,7 +6,6 @@
 
 #include "base/ascii.h"
 #include "base/le.h"
-#include "omap/omap.h"
 
 enum { HEAD_SIZE = 3 };
 
@@ -59,7 +58,7 @@ static inline int compare(const struct acl_rule *a, const struct acl_rule *b)
 {
     const int order = 2 * ((int)a->resource - (int)b->resource) + a->is_prefix - b->is_prefix;
 
-    return order != 0 ? order : omap_bytes_compare(a->name, b->name);
+    return order != 0 ? order : rk_bytes_compare(a->name, b->name);
 }
 
 int acl_rule_compare(const struct acl_rule *a, const struct acl_rule *b)

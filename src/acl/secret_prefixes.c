@@ -23,7 +23,7 @@ struct secret_prefixes secret_prefixes_get(const struct omap_node *rows)
 
 bool secret_prefixes_row_is_legal(const struct omap_entry *row)
 {
-    bool is_legal = omap_bytes_compare(row->key, row_key) == 0 && acl_rules_are_legal(row->value) &&
+    bool is_legal = rk_bytes_compare(row->key, row_key) == 0 && acl_rules_are_legal(row->value) &&
                     acl_rules_count(row->value) <= SECRET_PREFIXES_STORED_MAX;
 
     for (uint32_t i = 0; is_legal && i < acl_rules_count(row->value); i++) {
@@ -121,7 +121,7 @@ void secret_prefixes_remove(struct omap *rows, uint64_t index, struct rk_bytes p
 
     for (uint32_t i = 0; i < acl_rules_count(old); i++) {
         kept[count] = acl_rule_at(old, i);
-        count += omap_bytes_compare(kept[count].name, prefix) != 0;
+        count += rk_bytes_compare(kept[count].name, prefix) != 0;
     }
     store(rows, index, kept, count);
 }

@@ -250,7 +250,7 @@ bool acl_resolve_name(const struct omap_node *rows, enum acl_table table, struct
 {
     return acl_find(rows, table, name, ret) ||
            (table == ACL_POLICIES &&
-            omap_bytes_compare(name, acl_read_only_policy.fields[ACL_HANDLE]) == 0 &&
+            rk_bytes_compare(name, acl_read_only_policy.fields[ACL_HANDLE]) == 0 &&
             acl_resolve_id(rows, table, acl_read_only_policy.id, ret));
 }
 

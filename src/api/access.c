@@ -5,7 +5,6 @@
 #include <strings.h>
 
 #include "api/answer.h"
-#include "api/extra.h"
 #include "api/router.h"
 #include "base/clock.h"
 #include "base/le.h"
@@ -67,7 +66,7 @@ static void look_up(const struct api_guard *guard, const char *secret, const str
 
     *ret = (struct api_token){.lineage = root->lineage, .acl_index = root->acl_index};
     if (secret != NULL) {
-        guard->sha256(extra_bytes(secret), digest);
+        guard->sha256(rk_bytes_of(secret), digest);
     }
     ret->exists = (secret == NULL ||
                    acl_find(rows, ACL_TOKENS,
@@ -159,8 +158,8 @@ static bool allows_self(const struct api_call *call)
     const struct acl_rights *rights = &call->access->token.rights;
 
     return strcmp(call->route->path, "/v1/agent/self") == 0 &&
-           acl_allows(rights, ACL_AGENT, extra_bytes(PROXY_SELF_AGENT), ACL_READ) &&
-           !acl_allows(rights, ACL_AGENT, extra_bytes("/"), ACL_READ);
+           acl_allows(rights, ACL_AGENT, rk_bytes_of(PROXY_SELF_AGENT), ACL_READ) &&
+           !acl_allows(rights, ACL_AGENT, rk_bytes_of("/"), ACL_READ);
 }
 
 static bool route_allows(struct api_call *call, const struct node_view *node)
@@ -168,13 +167,13 @@ static bool route_allows(struct api_call *call, const struct node_view *node)
     const struct api_needs *needs = &call->route->needs;
 
     if (needs->or_agent && acl_allows(&call->access->token.rights, ACL_AGENT,
-                                      extra_bytes(node->node_name), needs->level)) {
+                                      rk_bytes_of(node->node_name), needs->level)) {
         return true;
     }
     if (needs->scope == API_SCOPE_UNNAMED) {
         return allows_self(call) ||
                demand(call->access, needs->resource,
-                      extra_bytes(needs->resource == ACL_AGENT ? node->node_name : NULL),
+                      rk_bytes_of(needs->resource == ACL_AGENT ? node->node_name : NULL),
                       needs->level);
     }
     if (needs->scope == API_SCOPE_REST && !call->parameters.keys && !call->parameters.recurse) {
@@ -186,8 +185,8 @@ static bool route_allows(struct api_call *call, const struct node_view *node)
 
 static bool is_of_catalog(const struct api_route *route)
 {
-    return rk_bytes_has_prefix(extra_bytes(route->path), extra_bytes("/v1/catalog/")) ||
-           rk_bytes_has_prefix(extra_bytes(route->path), extra_bytes("/v1/health/"));
+    return rk_bytes_has_prefix(rk_bytes_of(route->path), rk_bytes_of("/v1/catalog/")) ||
+           rk_bytes_has_prefix(rk_bytes_of(route->path), rk_bytes_of("/v1/health/"));
 }
 
 bool access_begin(struct api_call *call, const struct node_view *node)
@@ -271,7 +270,7 @@ uint64_t access_time_left_ms(const struct api_access *access, uint64_t limit_ms)
 
 static int rules_compare(const void *left, const void *right)
 {
-    return omap_bytes_compare(*(const struct rk_bytes *)left, *(const struct rk_bytes *)right);
+    return rk_bytes_compare(*(const struct rk_bytes *)left, *(const struct rk_bytes *)right);
 }
 
 /* A small rule set is identified by its content, because each token with a service identity has its own copy. A large
@@ -348,7 +347,7 @@ struct sm_topic access_topic(const struct api_access *access, enum sm_topic_kind
     struct sm_topic topic = {.kind = kind, .key = key};
 
     if ((kind == SM_TOPIC_PREFIX && !shows_all(access, ACL_KEY, key)) ||
-        (kind == SM_TOPIC_SERVICE_LOOKUP && !shows_all(access, ACL_SERVICE, extra_bytes(NULL)))) {
+        (kind == SM_TOPIC_SERVICE_LOOKUP && !shows_all(access, ACL_SERVICE, rk_bytes_of(NULL)))) {
         topic.reader = &access->token.rights;
     } else if (kind == SM_TOPIC_SERVICE && !access_shows(access, ACL_SERVICE, key)) {
         topic.key.size = 0;
@@ -395,7 +394,7 @@ void access_note_route(const struct api_call *call)
         if (it == needs->resource && call->route->rest_is_name) {
             access_note_name(call->access, it, request_key(call));
         } else if ((needs->filters & 1U << it) != 0) {
-            access_note_prefix(call->access, it, extra_bytes(NULL));
+            access_note_prefix(call->access, it, rk_bytes_of(NULL));
         }
     }
 }
@@ -403,7 +402,7 @@ void access_note_route(const struct api_call *call)
 bool access_may_look_up(struct api_access *access, enum acl_resource resource, struct rk_bytes id)
 {
     return access == NULL ||
-           acl_allows_some(&access->token.rights, resource, extra_bytes(NULL), ACL_READ) ||
+           acl_allows_some(&access->token.rights, resource, rk_bytes_of(NULL), ACL_READ) ||
            acl_refuse_id(&access->token.rights, resource, id, ACL_READ, &access->why);
 }
 

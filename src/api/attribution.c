@@ -3,7 +3,6 @@
 #include "api/access.h"
 #include "api/answer.h"
 #include "api/caller.h"
-#include "api/extra.h"
 #include "api/router.h"
 #include "api/timestamp.h"
 #include "api/warning.h"
@@ -17,7 +16,7 @@ _Static_assert(SM_AUTHOR_MESSAGE_SIZE_MAX == 1024, "an error message states this
 
 static const char *message_decode(const char *header, struct rk_buf *message)
 {
-    const enum rk_status status = rk_percent_decode(extra_bytes(header), false, message);
+    const enum rk_status status = rk_percent_decode(rk_bytes_of(header), false, message);
 
     if (status == RK_TOO_LARGE) {
         return "Invalid X-Raftkv-Message: the message is longer than 1024 bytes";
@@ -59,7 +58,7 @@ struct sm_author attribution_author(const struct api_call *call, size_t room,
     room -= author.message.size;
     caller_text(call, address);
     if (strlen(address) <= room) {
-        author.address = extra_bytes(address);
+        author.address = rk_bytes_of(address);
         room -= author.address.size;
     }
     if (call->access != NULL) {

@@ -2,14 +2,14 @@
 
 #include <string.h>
 
-#include "api/extra.h"
+#include "base/array.h"
 #include "base/net/origin.h"
 
 enum { HTTP_PORT = 80 }; /* browsers omit it from Host */
 
 static struct rk_bytes header_of(const struct http_request *request, const char *name)
 {
-    return extra_bytes(http_request_header(request, name));
+    return rk_bytes_of(http_request_header(request, name));
 }
 
 static bool is_allowed_origin(const struct api_options *options, const struct http_request *request)
@@ -95,7 +95,7 @@ static bool is_own_host(const struct api_options *options, struct rk_bytes host)
         }
     }
     return rk_host_is_loopback(host) || rk_ip_parse((const char *)host.data, host.size, address) ||
-           (rk_authority_parse(extra_bytes(options->client_advertise), &advertised) &&
+           (rk_authority_parse(rk_bytes_of(options->client_advertise), &advertised) &&
             rk_host_equal(advertised.host, host));
 }
 
@@ -104,7 +104,7 @@ static bool has_proxy_header(const struct http_request *request)
     static const char *const names[] = {"Forwarded",         "X-Forwarded-For", "X-Forwarded-Host",
                                         "X-Forwarded-Proto", "X-Real-IP",       "Via"};
 
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(names); i++) {
         if (http_request_header(request, names[i]) != NULL) {
             return true;
         }
@@ -119,7 +119,7 @@ static bool has_foreign_host(const struct api_options *options, const struct htt
     struct rk_authority listener;
     struct rk_authority host;
 
-    if (!rk_authority_parse(extra_bytes(options->client_listen), &listener) ||
+    if (!rk_authority_parse(rk_bytes_of(options->client_listen), &listener) ||
         !rk_host_is_loopback(listener.host)) {
         return false;
     }

@@ -5,8 +5,7 @@
 #include "api/router.h"
 #include "base/min.h"
 #include "base/net/cache_control.h"
-
-enum { NS_PER_MS = 1000000 };
+#include "base/time_units.h"
 
 static bool allows_age(const struct api_call *call, const struct node_view *node)
 {

@@ -4,7 +4,6 @@
 #include <strings.h>
 
 #include "api/answer.h"
-#include "api/extra.h"
 #include "api/router.h"
 #include "base/ascii.h"
 #include "base/hash.h"
@@ -182,8 +181,8 @@ uint64_t conditions_hash(const struct api_call *call, uint64_t state)
         const struct http_field *header = &request->headers[i];
         const bool is_match = strcasecmp(header->name, if_match) == 0;
         if (is_match || strcasecmp(header->name, if_none_match) == 0) {
-            state = rk_hash(rk_hash(state, extra_bytes(is_match ? if_match : if_none_match)),
-                            extra_bytes(header->value));
+            state = rk_hash(rk_hash(state, rk_bytes_of(is_match ? if_match : if_none_match)),
+                            rk_bytes_of(header->value));
         }
     }
     return state;

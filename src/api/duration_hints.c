@@ -5,14 +5,15 @@
 
 #include "api/router.h"
 #include "api/warning.h"
+#include "base/array.h"
 #include "base/text/typed.h"
+#include "base/time_units.h"
 #include "statemachine/apps/apps.h"
 
 enum {
     DEPTH_MAX = 5,        /* reaches the definition of a check in a transaction */
     NUMBER_SIZE_MAX = 20, /* with its NUL */
     PHRASE_SIZE = 64,
-    NS_PER_MS = 1000000,
 };
 
 /* The fields of request bodies that hold a duration, besides those of rollout policies. */
@@ -49,7 +50,7 @@ bool duration_hints_append(struct rk_bytes value, struct rk_buf *text)
 /* Returns the usual spelling of the field if it holds a duration, or NULL. */
 static const char *duration_name(struct rk_bytes quoted)
 {
-    for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(fields); i++) {
         if (rk_json_name_is(quoted, fields[i])) {
             return fields[i];
         }

@@ -9,18 +9,12 @@
 
 enum { BODY_SIZE_MAX = 32 * 1024 };
 
-struct rk_bytes extra_bytes(const char *text)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)text,
-                             .size = text == NULL ? 0 : (uint32_t)strlen(text)};
-}
-
 struct rk_bytes extra_id_generate(char text[RK_UUID_TEXT_SIZE])
 {
     const struct rk_uuid id = rk_random_uuid();
 
     rk_uuid_format(&id, text);
-    return extra_bytes(text);
+    return rk_bytes_of(text);
 }
 
 bool extra_body_take(const struct api_call *call, struct http_response *response,

@@ -12,9 +12,6 @@
 /* Writes a random UUID into `text` and returns it without the NUL. */
 struct rk_bytes extra_id_generate(char text[RK_UUID_TEXT_SIZE]);
 
-/* Wraps a C string as rk_bytes. NULL yields empty bytes. */
-struct rk_bytes extra_bytes(const char *text);
-
 /* Returns false, with an error response, unless the body is a JSON object of at most 32 KiB. */
 bool extra_body_take(const struct api_call *call, struct http_response *response,
                      struct rk_json_value *ret);
@@ -25,5 +22,8 @@ enum api_action extra_propose(struct api_call *call, enum sm_command_type type,
 
 /* X-Consul-Index of SM_TOPIC_COORDINATES or SM_TOPIC_QUERIES. */
 raft_index extra_index(const struct sm_root *root, enum sm_topic_kind table);
+
+/* For the files in scripts/unlinted. */
+#define extra_bytes rk_bytes_of
 
 #endif

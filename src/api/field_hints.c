@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "api/extra.h"
 #include "api/router.h"
+#include "base/array.h"
 #include "base/ascii.h"
 #include "base/net/http_status.h"
 #include "base/text/typed.h"
@@ -60,13 +60,13 @@ static const char *field_like(const char *letters)
     const char *best = NULL;
     char candidate[LETTERS_SIZE];
 
-    for (size_t i = 0; i < sizeof(synonyms) / sizeof(synonyms[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(synonyms); i++) {
         if (strcmp(letters, synonyms[i].letters) == 0) {
             return synonyms[i].meant;
         }
     }
-    for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
-        letters_of(extra_bytes(known[i]), candidate);
+    for (size_t i = 0; i < RK_COUNT_OF(known); i++) {
+        letters_of(rk_bytes_of(known[i]), candidate);
         const uint32_t distance = rk_typed_distance(letters, candidate);
         if (distance < limit) {
             limit = distance;
@@ -81,7 +81,7 @@ static const char *field_meant(const char *route, const struct rk_json_unused *f
 {
     char letters[LETTERS_SIZE];
 
-    letters_of(extra_bytes(field->path), letters);
+    letters_of(rk_bytes_of(field->path), letters);
     if (strcmp(route, "/v1/agent/service/register") == 0 && field->value.kind == RK_JSON_TEXT &&
         (strcmp(letters, "service") == 0 || strcmp(letters, "servicename") == 0)) {
         return "Name";

@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "api/answer.h"
-#include "api/extra.h"
 #include "api/router.h"
+#include "base/array.h"
 #include "base/ascii.h"
 #include "base/net/http_status.h"
 #include "base/text/json_usage.h"
@@ -46,7 +46,7 @@ static const struct guard *guard_like(const char *name)
     char letters[LETTERS_SIZE];
 
     letters_of(name, letters);
-    for (size_t i = 0; i < sizeof(guards) / sizeof(guards[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(guards); i++) {
         if (rk_typed_distance(letters, guards[i].letters) <= guards[i].typos_max) {
             return &guards[i];
         }
@@ -80,7 +80,7 @@ static void refuse(const struct api_route *route, const char *name, const struct
     struct rk_buf *text = &response->body;
 
     answer_text(response, HTTP_STATUS_BAD_REQUEST, "Unknown parameter \"");
-    rk_json_append_name(extra_bytes(name), text);
+    rk_json_append_name(rk_bytes_of(name), text);
     if (guard->kind == GUARD_HEADER) {
         rk_buf_printf(text, "\": %s is a header", guard->name);
     } else if (parameter_find(route->parameters, guard->name) != API_PARAMETERS_COUNT) {

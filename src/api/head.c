@@ -6,6 +6,7 @@
 #include "api/caller.h"
 #include "api/request.h"
 #include "api/router.h"
+#include "base/array.h"
 
 /* Requests that keep a session or a check alive, probes, and the requests of `raftkv doctor`. */
 static bool is_essential(const struct api_route *route)
@@ -28,7 +29,7 @@ static bool is_essential(const struct api_route *route)
         {HTTP_GET, "/v1/health/state/"},
     };
 
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(rows); i++) {
         if (route->method == rows[i].method &&
             strncmp(route->path, rows[i].prefix, strlen(rows[i].prefix)) == 0) {
             return true;

@@ -27,7 +27,7 @@ bool proxy_key_parse(const char *text, struct proxy_key *ret)
         return false;
     }
     text += PREFIX_SIZE;
-    key.id = (struct rk_bytes){(const uint8_t *)text, (uint32_t)strlen(text)};
+    key.id = rk_bytes_of(text);
     if (ret != NULL) {
         *ret = key;
     }

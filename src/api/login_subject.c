@@ -1,6 +1,5 @@
 #include "api/login_subject.h"
 
-#include "api/extra.h"
 #include "auth/jose.h"
 #include "base/text/json_write.h"
 #include "base/utf8.h"
@@ -52,7 +51,7 @@ void login_subject_of_description(struct rk_bytes description, char ret[LOGIN_SU
     struct rk_json_fault fault;
 
     *ret = '\0';
-    if (!rk_bytes_has_prefix(description, extra_bytes(CREATED AS "\""))) {
+    if (!rk_bytes_has_prefix(description, rk_bytes_of(CREATED AS "\""))) {
         return;
     }
     while (end < description.size && description.data[end] != '"') {

@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "api/answer.h"
-#include "api/extra.h"
 #include "api/redirect.h"
 #include "api/router.h"
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/net/http_status.h"
 
@@ -42,7 +42,7 @@ void methods_add_allow(const struct api_call *call, struct rk_bytes path,
 
     rk_buf_init(&allow, ALLOW_SIZE_MAX);
     rk_buf_append_text(&allow, "OPTIONS");
-    for (size_t i = 0; i < sizeof(methods) / sizeof(methods[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(methods); i++) {
         if (route_of(call, path, methods[i]) != NULL) {
             rk_buf_printf(&allow, ",%s", route_method_name(methods[i]));
         }
@@ -98,7 +98,7 @@ enum api_action methods_respond_other(const struct api_call *call, struct rk_byt
         rk_buf_printf(&response->body, "; use %s %s, without the trailing slash",
                       route_method_name(trimmed->method), trimmed->path);
     } else if (call->request->method == HTTP_DELETE &&
-               rk_bytes_has_prefix(path, extra_bytes("/v1/agent/service/"))) {
+               rk_bytes_has_prefix(path, rk_bytes_of("/v1/agent/service/"))) {
         rk_buf_append_text(&response->body, "; use PUT /v1/agent/service/deregister/ID");
     }
     return API_RESPOND;

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "api/answer.h"
-#include "api/extra.h"
 #include "api/router.h"
 #include "base/net/http_status.h"
 #include "base/text/parse.h"
@@ -47,12 +46,12 @@ bool paging_take(struct api_call *call, struct http_response *response)
     if (given->cursor == NULL || *given->cursor == '\0') {
         /* A position that is under the prefix only after a second decoding was encoded twice. */
         if (given->start_after != NULL &&
-            !rk_bytes_has_prefix(extra_bytes(given->start_after), request_key(call))) {
+            !rk_bytes_has_prefix(rk_bytes_of(given->start_after), request_key(call))) {
             (void)unescape(call, given->start_after, '%', request_key(call));
         }
         return true;
     }
-    if (!unescape(call, given->cursor, '~', extra_bytes(""))) {
+    if (!unescape(call, given->cursor, '~', rk_bytes_of(""))) {
         answer_text(
             response, HTTP_STATUS_BAD_REQUEST,
             strcmp(given->cursor, CURSOR_TOO_LONG) == 0
@@ -89,7 +88,7 @@ static void link_render(const struct api_call *call, raft_index at, struct rk_by
         if (parameter_find(call->route->parameters & ~dropped, field->name) !=
             API_PARAMETERS_COUNT) {
             rk_buf_printf(link, "%s%s", field->name, *field->value != '\0' ? "=" : "");
-            rk_percent_encode(extra_bytes(field->value), "", link);
+            rk_percent_encode(rk_bytes_of(field->value), "", link);
             rk_buf_append_byte(link, '&');
         }
     }

@@ -2,7 +2,6 @@
  * the Go error messages that Consul returns. */
 #include "api/answer.h"
 #include "api/duration_hints.h"
-#include "api/extra.h"
 #include "api/parameters.h"
 #include "api/request.h"
 #include "base/text/parse.h"
@@ -130,7 +129,7 @@ bool parameters_check(const struct api_call *call, parameter_set which,
                       parameter_name(first));
     }
     if (parameter_is_duration[first]) {
-        (void)duration_hints_append(extra_bytes(value), &response->body);
+        (void)duration_hints_append(rk_bytes_of(value), &response->body);
     }
     return false;
 }

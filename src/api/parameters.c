@@ -7,10 +7,11 @@
 #include "api/api.h"
 #include "api/request.h"
 #include "api/router.h"
+#include "base/array.h"
 #include "base/text/parse.h"
+#include "base/time_units.h"
 #include "statemachine/command.h"
 
-enum { NS_PER_MS = 1000000 };
 enum kind {
     KIND_FLAG,
     KIND_SWITCH,
@@ -87,10 +88,10 @@ static bool switch_take(const char *text, bool *ret)
     static const char *const yes[] = {"", "1", "t", "T", "true", "TRUE", "True"};
     static const char *const no[] = {"0", "f", "F", "false", "FALSE", "False"};
 
-    for (size_t i = 0; i < sizeof(yes) / sizeof(yes[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(yes); i++) {
         *ret = *ret || strcmp(text, yes[i]) == 0;
     }
-    for (size_t i = 0; i < sizeof(no) / sizeof(no[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(no); i++) {
         if (strcmp(text, no[i]) == 0) {
             return true;
         }
@@ -122,8 +123,7 @@ static bool only_take(const struct parameter *parameter, const char *text,
 
 static bool key_take(const char *text, const struct api_options *options, struct rk_bytes *ret)
 {
-    *ret = request_strip_slashes(
-        (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)});
+    *ret = request_strip_slashes(rk_bytes_of(text));
     return ret->size > 0 && request_key_fault(options, *ret) == REQUEST_OK;
 }
 
@@ -171,7 +171,7 @@ static parameter_set faults_together(const struct api_parameters *given)
     const parameter_set all = given->given | (given->max_stale_ns > 0 ? PARAMETER(stale) : 0);
     parameter_set faults = given->faults;
 
-    for (size_t i = 0; i < sizeof(exclusive) / sizeof(exclusive[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(exclusive); i++) {
         if ((all & exclusive[i].one) != 0 && (all & exclusive[i].others) != 0) {
             faults |= exclusive[i].one;
         }

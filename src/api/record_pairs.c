@@ -17,23 +17,15 @@ struct pairs {
     struct rk_buf text[PAIRS_MAX]; /* storage for each pair's key and value */
 };
 
-static int compare(struct rk_bytes a, struct rk_bytes b)
-{
-    const uint32_t common = a.size < b.size ? a.size : b.size;
-    const int order = common == 0 ? 0 : memcmp(a.data, b.data, common);
-
-    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
-}
-
 /* Inserts in sorted order. For duplicate keys, the last one wins. */
 static void pair_insert(struct pairs *pairs, struct pair pair)
 {
     uint32_t at = pairs->count;
 
-    while (at > 0 && compare(pairs->pair[at - 1].key, pair.key) > 0) {
+    while (at > 0 && rk_bytes_compare(pairs->pair[at - 1].key, pair.key) > 0) {
         at--;
     }
-    if (at > 0 && compare(pairs->pair[at - 1].key, pair.key) == 0) {
+    if (at > 0 && rk_bytes_compare(pairs->pair[at - 1].key, pair.key) == 0) {
         pairs->pair[at - 1] = pair;
         return;
     }

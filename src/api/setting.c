@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "api/answer.h"
-#include "api/extra.h"
 #include "api/value_cache.h"
 #include "apps/json.h"
 #include "base/net/http_status.h"
@@ -54,7 +53,7 @@ static void parsed_render(const struct api_call *call, const struct settings_sou
 {
     struct schema_violation violation = parsed->violation;
     const struct document_node *node = NULL;
-    struct rk_bytes pointer = extra_bytes(call->parameters.pointer);
+    struct rk_bytes pointer = rk_bytes_of(call->parameters.pointer);
 
     if (parsed->status != RK_OK || settings_value_find(&parsed->value, source->document, &pointer,
                                                        &node, &violation) != RK_OK) {

@@ -6,9 +6,8 @@
 #include "api/duration_hints.h"
 #include "api/request.h"
 #include "api/router.h"
+#include "base/array.h"
 #include "base/ascii.h"
-
-#define COUNT_OF(array) (sizeof(array) / sizeof((array)[0]))
 
 static const char separator[] = "; ";
 static const char omitted[] = "more warnings are omitted";
@@ -50,8 +49,7 @@ void warning_ignored_parameter(struct api_call *call, const char *name)
     struct rk_buf escaped;
 
     rk_buf_init(&escaped, WARNINGS_SIZE_MAX);
-    rk_json_append_name(
-        (struct rk_bytes){.data = (const uint8_t *)name, .size = (uint32_t)strlen(name)}, &escaped);
+    rk_json_append_name(rk_bytes_of(name), &escaped);
     rk_buf_append_byte(&escaped, '\0');
     add_ignored(call, "parameter", (const char *)escaped.data);
     rk_buf_done(&escaped);
@@ -91,7 +89,7 @@ static bool is_satisfied(const struct api_call *call, const struct http_field *f
         {"dc", ""},
     };
 
-    for (size_t i = 0; i < COUNT_OF(options); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(options); i++) {
         if (strcmp(field->name, options[i].name) == 0 &&
             (options[i].value == NULL || *field->value == '\0' ||
              strcmp(field->value, options[i].value) == 0)) {
@@ -223,7 +221,7 @@ static bool is_empty_body(struct rk_bytes body)
     while (body.size > 0 && body.data[body.size - 1] <= ' ') {
         body.size--;
     }
-    for (size_t i = 0; i < COUNT_OF(empty); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(empty); i++) {
         if (body.size == strlen(empty[i]) &&
             (body.size == 0 || memcmp(body.data, empty[i], body.size) == 0)) {
             return true;

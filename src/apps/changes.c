@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 
-#include "apps/json.h"
 #include "base/equal.h"
 
 void app_changes_init(struct app_changes *changes)
@@ -47,7 +46,7 @@ static int change_compare(const void *left, const void *right)
 {
     const struct app_change *a = left;
     const struct app_change *b = right;
-    const int order = app_name_compare(a->key, b->key);
+    const int order = rk_bytes_compare(a->key, b->key);
 
     return order != 0 ? order : (a->order > b->order) - (a->order < b->order);
 }
@@ -79,7 +78,7 @@ const struct app_change *app_changes_next(const struct app_changes *changes, str
 
     for (size_t high = previous != NULL ? low : count; low < high;) {
         const size_t middle = low + (high - low) / 2;
-        if (app_name_compare(keys[middle].key, prefix) < 0) {
+        if (rk_bytes_compare(keys[middle].key, prefix) < 0) {
             low = middle + 1;
         } else {
             high = middle;

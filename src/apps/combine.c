@@ -144,7 +144,7 @@ static int entry_compare(const void *left, const void *right)
 {
     const struct patch_entry *a = left;
     const struct patch_entry *b = right;
-    const int order = app_name_compare(a->member->key.text, b->member->key.text);
+    const int order = rk_bytes_compare(a->member->key.text, b->member->key.text);
 
     return order != 0 ? order : (a->patch > b->patch) - (a->patch < b->patch);
 }

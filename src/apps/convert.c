@@ -1,7 +1,6 @@
 #include "apps/convert.h"
 
 #include "base/ascii.h"
-#include "schema/text.h"
 
 /* `word` is in lower case. */
 static bool is_word(struct rk_bytes text, const char *word)
@@ -39,9 +38,9 @@ struct document *convert_string(const struct schema *schema, const struct schema
     }
     struct rk_bytes text = trimmed(string->text);
     if (is_word(text, "true") || is_word(text, "false")) {
-        text = text_of(is_word(text, "true") ? "true" : "false");
+        text = rk_bytes_of(is_word(text, "true") ? "true" : "false");
     } else if (text.size == 0 && (kinds & 1U << DOCUMENT_ARRAY) != 0) {
-        text = text_of("[]"); /* Spring's notation for an empty list */
+        text = rk_bytes_of("[]"); /* Spring's notation for an empty list */
     }
     if (document_parse(text, DOCUMENT_JSON, budget, &document, &violation) != RK_OK) {
         return NULL;

@@ -76,8 +76,7 @@ static bool setting_render(void *context, const struct sources_setting *setting)
         rk_json_member_bool(json, "Removed", true);
     }
     layer_render(explanation, setting->layer, setting);
-    rk_json_name(json, "Overrides");
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, "Overrides");
     while (sources_next_override(&overrides, explanation->layers, &layer, &value)) {
         rk_json_object_begin(json);
         layer_render(explanation, layer, setting);

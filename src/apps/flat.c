@@ -10,7 +10,6 @@
 #include "base/equal.h"
 #include "schema/pointer.h"
 #include "schema/report.h"
-#include "schema/text.h"
 #include "settings/quote.h"
 
 /* Indexes make a name up to eight times as long as the size that app_merge() limits. */
@@ -72,7 +71,7 @@ void render_warn(const struct rendering *rendering, const struct document_node *
     settings_visit(rendering, key_find, &search);
     report_path_to(&violation, rendering->root, value);
     (void)snprintf(message, sizeof(message), "the setting %s %s",
-                   excerpt_of(text_of(violation.path)).text, problem);
+                   excerpt_of(rk_bytes_of(violation.path)).text, problem);
     rendition->warn(rendition->context, search.layer, &search.path, message);
 }
 
@@ -218,7 +217,7 @@ static void variable_check(const struct listing *listing, const struct document_
             rendering, value,
             "is a list in JSON, which pydantic reads but .NET does not; for .NET, use a JSON file");
     } else if (value->kind == DOCUMENT_ARRAY &&
-               document_find(rendering->root, text_of("spring")) != NULL) {
+               document_find(rendering->root, rk_bytes_of("spring")) != NULL) {
         render_warn(rendering, value,
                     "is a list in JSON, which Spring splits at its commas; define the app with "
                     "--merge spring");
@@ -300,7 +299,7 @@ static int name_compare(const void *left, const void *right)
 {
     const struct flat_setting *a = left;
     const struct flat_setting *b = right;
-    const int order = app_name_compare(a->name, b->name);
+    const int order = rk_bytes_compare(a->name, b->name);
 
     if (order != 0) {
         return order;

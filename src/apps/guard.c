@@ -3,7 +3,6 @@
 #include <stdlib.h>
 
 #include "apps/attempt.h"
-#include "apps/json.h"
 #include "apps/merger.h"
 #include "apps/sample.h"
 #include "base/equal.h"
@@ -115,7 +114,7 @@ static void users_add(struct guard *guard, const struct rk_buf *list)
 
 static int name_compare(const void *a, const void *b)
 {
-    return app_name_compare(*(const struct rk_bytes *)a, *(const struct rk_bytes *)b);
+    return rk_bytes_compare(*(const struct rk_bytes *)a, *(const struct rk_bytes *)b);
 }
 
 /* Leaves distinct, sorted names in guard->names, and returns their number. */

@@ -59,7 +59,8 @@ const char *app_json_number(struct rk_buf *out, struct rk_bytes text, struct sch
 
     rk_buf_init(&json, sizeof(memory));
     rk_buf_lend(&json, memory, sizeof(memory));
-    if (rk_bytes_has_prefix(text, text_of("0x")) || rk_bytes_has_prefix(text, text_of("0o"))) {
+    if (rk_bytes_has_prefix(text, rk_bytes_of("0x")) ||
+        rk_bytes_has_prefix(text, rk_bytes_of("0o"))) {
         integer_write(&json, text, budget);
     } else {
         problem = decimal_write(&json, text);
@@ -121,7 +122,7 @@ bool app_json_is_sorted(const struct document_node *node)
 {
     for (uint32_t i = 0; node != NULL && node->kind == DOCUMENT_OBJECT && i < node->count; i++) {
         const struct document_member *member = &node->members[i];
-        if ((i > 0 && app_name_compare(member[-1].key.text, member->key.text) > 0) ||
+        if ((i > 0 && rk_bytes_compare(member[-1].key.text, member->key.text) > 0) ||
             !app_json_is_sorted(&member->value)) {
             return false;
         }

@@ -6,15 +6,6 @@
 #include "base/buf.h"
 #include "schema/document.h"
 
-/* The bytewise order, in which the members of a document are written by default. */
-static inline int app_name_compare(struct rk_bytes a, struct rk_bytes b)
-{
-    const uint32_t size = a.size < b.size ? a.size : b.size;
-    const int order = size > 0 ? memcmp(a.data, b.data, size) : 0;
-
-    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
-}
-
 /* Writes a JSON or YAML number without losing a digit. Returns NULL, or why it cannot; it then writes nothing. */
 const char *app_json_number(struct rk_buf *out, struct rk_bytes text, struct schema_budget *budget);
 /* Writes a node that may have been parsed from YAML. Returns NULL, or why JSON cannot represent it. */

@@ -200,7 +200,7 @@ static bool file_parse(struct reader *reader, struct rk_bytes text)
     if (mode.is_spring) {
         return spring_file_add(merger, reader->index, &settings);
     }
-    return profile_add(reader, format, &settings, text_of("")) &&
+    return profile_add(reader, format, &settings, rk_bytes_of("")) &&
            (profile.size == 0 || profile_add(reader, format, &settings, profile));
 }
 
@@ -208,7 +208,7 @@ static bool file_read(struct reader *reader)
 {
     const struct rk_bytes key = reader->layer->name;
     const struct app_change *change = change_of(reader, key);
-    struct sm_kv_entry entry = {.value = change != NULL ? change->value : text_of("")};
+    struct sm_kv_entry entry = {.value = change != NULL ? change->value : rk_bytes_of("")};
     uint64_t blank_size = 0;
 
     if (!key_spend(reader, key)) {

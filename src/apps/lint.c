@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "apps/sources.h"
+#include "base/array.h"
 #include "base/ascii.h"
 #include "base/equal.h"
 #include "schema/report.h"
@@ -228,8 +229,7 @@ static bool is_old_boolean(const struct merger *merger, const struct patch_entry
     static const char *const words[] = {"yes", "Yes", "no", "No", "on", "On", "off", "Off"};
     const struct document_node *value = &entry->member->value;
 
-    for (size_t i = 0; value->kind == DOCUMENT_STRING && i < sizeof(words) / sizeof(words[0]);
-         i++) {
+    for (size_t i = 0; value->kind == DOCUMENT_STRING && i < RK_COUNT_OF(words); i++) {
         if (rk_bytes_equal_text(value->text, words[i])) {
             return is_unquoted(merger, merger->lint.yaml_texts[entry->patch->layer], value);
         }

@@ -2,7 +2,6 @@
 
 #include <stdlib.h>
 
-#include "apps/json.h"
 #include "base/equal.h"
 #include "schema/report.h"
 #include "schema/text.h"
@@ -152,7 +151,7 @@ static int member_compare(const void *left, const void *right)
     const struct document_node *b = &((const struct document_member *)right)->key;
 
     return a->line != b->line ? (a->line > b->line) - (a->line < b->line)
-                              : app_name_compare(a->text, b->text);
+                              : rk_bytes_compare(a->text, b->text);
 }
 
 /* Returns the name of a group, with the first line that uses it. */

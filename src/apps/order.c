@@ -20,7 +20,7 @@ static const struct document_member *member_of(const struct document_node *node,
 static bool is_sorted(const struct document_node *node)
 {
     for (uint32_t i = 1; i < members_count(node); i++) {
-        if (app_name_compare(node->members[i - 1].key.text, node->members[i].key.text) > 0) {
+        if (rk_bytes_compare(node->members[i - 1].key.text, node->members[i].key.text) > 0) {
             return false;
         }
     }
@@ -166,7 +166,7 @@ bool app_setting_has_digest(const struct document_node *root, struct rk_bytes pa
 
 static int name_compare(const void *a, const void *b)
 {
-    return app_name_compare(((const struct app_pair *)a)->name, ((const struct app_pair *)b)->name);
+    return rk_bytes_compare(((const struct app_pair *)a)->name, ((const struct app_pair *)b)->name);
 }
 
 static int places_compare(const void *left, const void *right)

@@ -4,6 +4,7 @@
 
 #include "apps/json.h"
 #include "apps/spring/spring.h"
+#include "base/array.h"
 #include "base/equal.h"
 
 _Static_assert(SM_APP_LAYERS_MAX <= 32, "the set of hidden layers has one bit for each");
@@ -52,7 +53,7 @@ static int entry_compare(const void *left, const void *right)
 {
     const struct entry *a = left;
     const struct entry *b = right;
-    const int order = app_name_compare(a->member->key.text, b->member->key.text);
+    const int order = rk_bytes_compare(a->member->key.text, b->member->key.text);
 
     return order != 0 ? order : (a->rank > b->rank) - (a->rank < b->rank);
 }
@@ -122,7 +123,7 @@ static bool overridden_visit(struct filter *it, const struct schema_path *path)
     size_t count = 0;
 
     rk_buf_init(&text, SIZE_MAX);
-    while (count < sizeof(group) / sizeof(group[0]) &&
+    while (count < RK_COUNT_OF(group) &&
            sources_next_override(&rest, it->layers, &group[count].layer, &json) && json.size > 0) {
         rk_buf_append_text(&text, count > 0 ? ",\"" : "{\"");
         rk_buf_append_u64(&text, count++);

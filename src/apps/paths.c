@@ -148,7 +148,7 @@ void app_paths_add(struct app_paths *paths, struct rk_bytes path, const void *it
 
 static int path_compare(const void *a, const void *b)
 {
-    return app_name_compare(((const struct app_path *)a)->path, ((const struct app_path *)b)->path);
+    return rk_bytes_compare(((const struct app_path *)a)->path, ((const struct app_path *)b)->path);
 }
 
 void app_paths_sort(struct app_paths *paths)
@@ -164,7 +164,7 @@ const struct app_path *app_paths_below(const struct app_paths *paths, struct rk_
 
     for (size_t high = paths->count; low < high;) {
         const size_t middle = low + (high - low) / 2;
-        if (app_name_compare(paths->at[middle].path, path) < 0) {
+        if (rk_bytes_compare(paths->at[middle].path, path) < 0) {
             low = middle + 1;
         } else {
             high = middle;

@@ -52,19 +52,6 @@ static bool hex_read(struct rk_bytes text, uint32_t at, uint32_t size, uint64_t 
     return strlen(digits) == size && rk_parse_hex64(digits, ret) == RK_OK;
 }
 
-/* Writes a code point below 0x10000 as UTF-8, and returns its size. */
-static uint32_t character_encode(uint32_t code, uint8_t *bytes)
-{
-    static const uint8_t leads[] = {0x00, 0xc0, 0xe0};
-    const uint32_t more = (code >= 0x80 ? 1U : 0U) + (code >= 0x800 ? 1U : 0U);
-
-    for (uint32_t i = more; i > 0; i--, code >>= 6) {
-        bytes[i] = (uint8_t)(0x80 | (code & 0x3f));
-    }
-    bytes[0] = (uint8_t)(leads[more] | code);
-    return more + 1;
-}
-
 /* Decodes the escape at `at` into up to three bytes. Returns its size in the text, or 0 if there is none. */
 static uint32_t escape_read(struct rk_bytes text, uint32_t at, uint8_t *bytes, uint32_t *ret_count)
 {
@@ -85,7 +72,7 @@ static uint32_t escape_read(struct rk_bytes text, uint32_t at, uint8_t *bytes, u
         return kind == 'x' ? 4 : 3;
     }
     if (kind == 'u' && hex_read(text, at + 2, 4, &code)) {
-        *ret_count = character_encode((uint32_t)code, bytes);
+        *ret_count = rk_utf8_encode((uint32_t)code, bytes);
         return 6;
     }
     return 0;

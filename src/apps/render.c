@@ -2,13 +2,15 @@
 
 #include "apps/json.h"
 #include "apps/rendering.h"
+#include "base/array.h"
 #include "base/equal.h"
 #include "schema/text.h"
 
 static bool is_unsafe_integer(struct rk_bytes number)
 {
     (void)text_take(&number, "-");
-    return text_compare(number, text_of("9007199254740992")) > 0 && !render_has_any(number, ".eE");
+    return text_compare(number, rk_bytes_of("9007199254740992")) > 0 &&
+           !render_has_any(number, ".eE");
 }
 
 static void numbers_check(const struct rendering *rendering, const struct document_node *node)
@@ -46,7 +48,7 @@ static const struct {
 
 bool app_format_parse(struct rk_bytes name, enum app_format *ret)
 {
-    for (size_t i = 0; i < sizeof(formats) / sizeof(formats[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(formats); i++) {
         if (rk_bytes_equal_text(name, formats[i].name)) {
             *ret = (enum app_format)i;
             return true;

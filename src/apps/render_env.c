@@ -2,7 +2,6 @@
  * command or expands a variable. */
 #include "apps/flat.h"
 #include "apps/json.h"
-#include "schema/text.h"
 #include "settings/quote.h"
 
 #define SPRING_VARIABLE "SPRING_APPLICATION_JSON"
@@ -46,7 +45,7 @@ bool render_variables(const struct rendering *rendering,
     struct flat flat;
 
     if (rendering->rendition->is_spring) {
-        visit(context, text_of(SPRING_VARIABLE), rendering->rendition->document);
+        visit(context, rk_bytes_of(SPRING_VARIABLE), rendering->rendition->document);
         return true;
     }
     const bool is_listed = variables_list(rendering, FLAT_VARIABLES, &flat);

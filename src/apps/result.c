@@ -162,8 +162,7 @@ void app_result_make(const struct sm_root *root, const struct sm_app *app, struc
                                   .fault = merge->fault,
                                   .keep = SM_APP_VERSIONS_MAX};
     if (merge->fault != SM_APP_OK) {
-        ret->fault_detail = (struct rk_bytes){.data = (const uint8_t *)merge->detail,
-                                              .size = (uint32_t)strlen(merge->detail)};
+        ret->fault_detail = rk_bytes_of(merge->detail);
         return;
     }
     const struct sm_app_cause cause = sm_app_cause(root, app);

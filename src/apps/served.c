@@ -7,7 +7,6 @@
 #include "base/equal.h"
 #include "schema/compare.h"
 #include "schema/number.h"
-#include "schema/text.h"
 #include "settings/value.h"
 
 /* Each leaf repeats the names of its parents, so settings with longer names are not compared. */
@@ -128,8 +127,8 @@ uint32_t served_count_missing(const struct document_node *document,
         const struct document_node *value = leaf->item;
         /* The merge joins the imports and the profiles of all layers. */
         const bool is_joined =
-            is_spring && (rk_bytes_has_prefix(leaf->path, text_of("spring.config.")) ||
-                          rk_bytes_has_prefix(leaf->path, text_of("spring.profiles.")));
+            is_spring && (rk_bytes_has_prefix(leaf->path, rk_bytes_of("spring.config.")) ||
+                          rk_bytes_has_prefix(leaf->path, rk_bytes_of("spring.profiles.")));
         missing_count +=
             value->kind != DOCUMENT_NULL && !is_joined && !is_served(&served, leaf, is_spring);
     }

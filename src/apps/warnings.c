@@ -104,8 +104,7 @@ void app_warnings_render(const struct app_warnings *warnings, struct rk_json *js
 {
     char line[APP_WARNING_SIZE];
 
-    rk_json_name(json, "Warnings");
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, "Warnings");
     for (uint32_t i = 0; app_warnings_line(warnings, i, line); i++) {
         rk_json_text(json, line);
     }

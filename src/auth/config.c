@@ -4,6 +4,7 @@
 
 #include "auth/jose.h"
 #include "auth/key.h"
+#include "base/array.h"
 #include "base/heap.h"
 #include "base/text/parse.h"
 
@@ -290,7 +291,7 @@ static bool dependencies_check(const struct auth_config *config, struct rk_buf *
         {AUTH_DISABLE_USERINFO, AUTH_CLIENT_ID},
     };
 
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(rows); i++) {
         if (auth_config_has(config, rows[i].setting) &&
             !auth_config_has(config, rows[i].required)) {
             (void)fail(why, rows[i].setting, " requires ");

@@ -137,8 +137,7 @@ static bool attributes_write(struct rk_json *json, const struct rk_json_value *m
     struct rk_json_value target;
     struct rk_buf name;
 
-    rk_json_name(json, are_lists ? "list" : "value");
-    rk_json_object_begin(json);
+    rk_json_member_object_begin(json, are_lists ? "list" : "value");
     if (mappings->kind == RK_JSON_OBJECT) {
         rk_json_walk_begin(&walk, mappings);
     }

@@ -67,14 +67,9 @@ bool jose_string_equals(const struct rk_json_value *value, struct rk_bytes text)
     return is_equal;
 }
 
-static struct rk_bytes bytes_of(const char *text)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
-}
-
 bool jose_string_is(const struct rk_json_value *value, const char *text)
 {
-    return jose_string_equals(value, bytes_of(text));
+    return jose_string_equals(value, rk_bytes_of(text));
 }
 
 bool jose_strings_equal(const struct rk_json_value *a, const struct rk_json_value *b)
@@ -109,7 +104,7 @@ struct rk_json_value jose_member_bytes(const struct rk_json_value *object, struc
 
 struct rk_json_value jose_member(const struct rk_json_value *object, const char *name)
 {
-    return jose_member_bytes(object, bytes_of(name));
+    return jose_member_bytes(object, rk_bytes_of(name));
 }
 
 bool jose_integer_read(const struct rk_json_value *value, int64_t *ret)

@@ -1,6 +1,7 @@
 #include "auth/oidc.h"
 
 #include "auth/jose.h"
+#include "base/array.h"
 #include "base/equal.h"
 #include "base/text/parse.h"
 #include "base/utf8.h"
@@ -61,7 +62,7 @@ static uint32_t loopback_host_size(struct rk_bytes uri)
     static const struct rk_bytes hosts[] = {BYTES("http://localhost:"), BYTES("http://127.0.0.1:"),
                                             BYTES("http://[::1]:")};
 
-    for (size_t i = 0; i < sizeof(hosts) / sizeof(hosts[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(hosts); i++) {
         if (rk_bytes_has_prefix(uri, hosts[i])) {
             return hosts[i].size - 1;
         }
@@ -263,7 +264,7 @@ void oidc_error_write(const struct auth_config *config, const struct rk_json_val
     struct rk_buf part;
 
     rk_buf_init(&part, PART_SIZE_MAX);
-    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(parts); i++) {
         rk_buf_reset(&part);
         jose_string_append(&parts[i], &part);
         if (part.size == 0) {

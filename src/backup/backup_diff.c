@@ -64,7 +64,7 @@ static bool classify(struct rows *rows)
 
     for (rows->kind = 0; rows->kind < BACKUP_KINDS_COUNT; rows->kind++) {
         const char *text = kinds[rows->kind].prefix;
-        const struct rk_bytes prefix = {(const uint8_t *)text, (uint32_t)strlen(text)};
+        const struct rk_bytes prefix = rk_bytes_of(text);
         if (kinds[rows->kind].type == rows->type && rk_bytes_has_prefix(key, prefix)) {
             /* A version has two rows, and the key of its document ends with 0. */
             return rows->kind != BACKUP_APP_VERSIONS || key.data[key.size - 1] == 0;
@@ -97,7 +97,7 @@ static int rows_order(const struct rows *a, const struct rows *b)
     if (a->is_at_end || b->is_at_end) {
         return a->is_at_end ? 1 : -1;
     }
-    return a->type != b->type ? a->type - b->type : omap_bytes_compare(a->row.key, b->row.key);
+    return a->type != b->type ? a->type - b->type : rk_bytes_compare(a->row.key, b->row.key);
 }
 
 /* All secret prefixes are in one row. Counts those that the row `other` lacks. Either may be NULL. */

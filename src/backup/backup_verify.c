@@ -59,7 +59,7 @@ static enum rk_status compare(struct entries *keys, struct entries *some,
         struct omap_entry key;
         int order = -1;
         while (order < 0 && (status = entries_next(keys, &key, ret_why)) == RK_OK) {
-            order = omap_bytes_compare(key.key, entry.key);
+            order = rk_bytes_compare(key.key, entry.key);
         }
         if (order != 0 ||
             (some->type == SM_IMAGE_LOCKS && !sm_image_has_session(checker, entry.value))) {

@@ -10,6 +10,7 @@
 #include "base/equal.h"
 #include "base/heap.h"
 #include "base/text/parse.h"
+#include "base/time_units.h"
 #include "base/utf8.h"
 
 /* How the API's form of a member differs from the stored form. */
@@ -65,7 +66,7 @@ static const struct rule auth_method[] = {
     {"TokenLocality", OPTIONAL, plain}, {NULL, PLAIN, plain}};
 /* clang-format on */
 
-enum { NS_PER_S = 1000 * 1000 * 1000, TEXT_SIZE = 64 };
+enum { TEXT_SIZE = 64 };
 
 static const int64_t year_1_s = -62135596800;     /* the epoch of Go's time.Time */
 static const int64_t year_10000_s = 253402300800; /* first time that RFC 3339 cannot express */

@@ -154,7 +154,7 @@ static void acl_table_add(struct protections *list, enum kind kind, const struct
             continue;
         }
         rk_uuid_format(&item.id, id);
-        const struct rk_bytes id_text = {(const uint8_t *)id, (uint32_t)strlen(id)};
+        const struct rk_bytes id_text = rk_bytes_of(id);
         uint32_t checksum = checksum_add(0, id_text); /* links refer to it */
         for (enum acl_field field = ACL_HANDLE; field < ACL_FIELDS_COUNT; field++) {
             if (affects_access(table, field)) {
@@ -182,8 +182,7 @@ static void clients_add(struct protections *list, const struct sm_root *root)
             (void)snprintf(name, sizeof(name), "%.*s on %.*s", (int)item.id.size,
                            (const char *)item.id.data, (int)item.node.size,
                            (const char *)item.node.data);
-            add(list, INSTANCE, (struct rk_bytes){(const uint8_t *)name, (uint32_t)strlen(name)},
-                0);
+            add(list, INSTANCE, rk_bytes_of(name), 0);
         }
     }
 }

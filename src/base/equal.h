@@ -11,7 +11,7 @@ static inline bool rk_bytes_equal(struct rk_bytes a, struct rk_bytes b)
 
 static inline bool rk_bytes_equal_text(struct rk_bytes bytes, const char *text)
 {
-    return rk_bytes_equal(bytes, (struct rk_bytes){(const uint8_t *)text, (uint32_t)strlen(text)});
+    return rk_bytes_equal(bytes, rk_bytes_of(text));
 }
 
 #endif

@@ -3,6 +3,7 @@
 #include <pthread.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/log_line.h"
 
 enum { FIELDS_MAX = 24 };
@@ -61,7 +62,7 @@ static bool is_safe(const char *subsystem, const char *event, const struct rk_lo
 {
     bool is_listed = field->kind != RK_LOG_KIND_TEXT;
 
-    for (size_t i = 0; !is_listed && i < sizeof(safe_texts) / sizeof(safe_texts[0]); i++) {
+    for (size_t i = 0; !is_listed && i < RK_COUNT_OF(safe_texts); i++) {
         is_listed = matches(safe_texts[i].subsystem, subsystem) &&
                     matches(safe_texts[i].event, event) &&
                     has_word(safe_texts[i].fields, field->name);

@@ -60,3 +60,15 @@ uint32_t rk_utf8_prefix_size(const uint8_t *data, uint32_t size, uint32_t size_m
     }
     return size_max;
 }
+
+uint32_t rk_utf8_encode(uint32_t code, uint8_t *ret)
+{
+    static const uint8_t leads[] = {0x00, 0xc0, 0xe0, 0xf0};
+    const uint32_t more = (uint32_t)(code >= 0x80) + (code >= 0x800) + (code >= 0x10000);
+
+    for (uint32_t i = more; i > 0; i--, code >>= 6) {
+        ret[i] = (uint8_t)(0x80 | (code & 0x3f));
+    }
+    ret[0] = (uint8_t)(leads[more] | code);
+    return more + 1;
+}

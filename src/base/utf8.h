@@ -1,4 +1,4 @@
-/* utf8.h -- UTF-8 validation (RFC 3629). */
+/* utf8.h -- UTF-8 validation and encoding (RFC 3629). */
 #ifndef RK_BASE_UTF8_H
 #define RK_BASE_UTF8_H
 
@@ -17,5 +17,10 @@ bool rk_utf8_is_text(struct rk_bytes bytes);
 
 /* The size of the longest prefix of `data` that has at most `size_max` bytes and does not split a character. */
 uint32_t rk_utf8_prefix_size(const uint8_t *data, uint32_t size, uint32_t size_max);
+
+enum { RK_UTF8_SIZE_MAX = 4 };
+
+/* Writes a code point of at most U+10FFFF, and returns its size: at most 3 below U+10000. Surrogates are not refused. */
+uint32_t rk_utf8_encode(uint32_t code, uint8_t *ret);
 
 #endif

@@ -43,9 +43,8 @@ static bool is_circular(const struct registry_item *alias, const struct registry
 {
     const bool is_of_node = registry_text(&check->record, REGISTRY_CHECK_SERVICE_ID).size == 0;
 
-    return check_kind_of(check) == CHECK_ALIAS &&
-           omap_bytes_compare(alias->node, check->node) == 0 &&
-           (is_of_node || omap_bytes_compare(alias->id, check->id) == 0);
+    return check_kind_of(check) == CHECK_ALIAS && rk_bytes_compare(alias->node, check->node) == 0 &&
+           (is_of_node || rk_bytes_compare(alias->id, check->id) == 0);
 }
 
 static void checks_add(struct aliased *aliased, struct rk_bytes service)
@@ -94,7 +93,7 @@ static bool exists(const struct aliased *aliased)
     const enum registry_kind kind = aliased->service.size > 0 ? REGISTRY_SERVICE : REGISTRY_NODE;
     const bool members_have_it =
         kind == REGISTRY_NODE ||
-        omap_bytes_compare(aliased->service, REGISTRY_BYTES(SM_SERVICE_OF_MEMBERS)) == 0;
+        rk_bytes_compare(aliased->service, REGISTRY_BYTES(SM_SERVICE_OF_MEMBERS)) == 0;
     struct registry_item item;
     struct sm_node member;
 
@@ -144,8 +143,8 @@ static bool is_of_sidecar_without_port(const struct sm_root *root,
     return registry_sidecar_find(&root->registry, alias->node,
                                  registry_text(&alias->record, REGISTRY_CHECK_ALIAS_SERVICE),
                                  &sidecar) &&
-           omap_bytes_compare(sidecar.id,
-                              registry_text(&alias->record, REGISTRY_CHECK_SERVICE_ID)) == 0 &&
+           rk_bytes_compare(sidecar.id, registry_text(&alias->record, REGISTRY_CHECK_SERVICE_ID)) ==
+               0 &&
            registry_number(&sidecar.record, REGISTRY_SERVICE_PORT) == 0;
 }
 

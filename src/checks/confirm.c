@@ -194,7 +194,7 @@ static uint32_t scan_row(struct runner *runner, struct rk_bytes name, raft_index
 
     if (!doubt_parse(name, &doubt)) {
         /* The doubt marks a whole member as unresponsive. Withdraw it if it names this member. */
-        is_obsolete = omap_bytes_compare(name, runner->member) == 0;
+        is_obsolete = rk_bytes_compare(name, runner->member) == 0;
     } else if (doubt.member == roster->self) {
         is_obsolete = !is_own_doubt_current(runner, doubt.check);
     } else if (doubt.member == roster_pair(roster, doubt.check).owner) {

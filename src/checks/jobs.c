@@ -70,7 +70,7 @@ struct job *jobs_find(const struct jobs *jobs, struct rk_bytes node, struct rk_b
     struct job *job = jobs->buckets[roster_check_hash(node, id) % JOBS_BUCKETS];
 
     while (job != NULL &&
-           (omap_bytes_compare(job->id, id) != 0 || omap_bytes_compare(job->node, node) != 0)) {
+           (rk_bytes_compare(job->id, id) != 0 || rk_bytes_compare(job->node, node) != 0)) {
         job = job->next_in_bucket;
     }
     return job;

@@ -3,6 +3,7 @@
  * Targets that were slow last time may use half of the probe slots, and untried targets a quarter. Hanging
  * targets therefore cannot starve responsive ones. */
 #include "base/le.h"
+#include "base/time_units.h"
 #include "checks/alias.h"
 #include "checks/host.h"
 #include "checks/runner_internal.h"
@@ -12,7 +13,6 @@ enum {
     STARTS_TURN_MAX = 16,
     SLOW_MS = 500,
     IDLE_POLL_MS = 60000, /* an idle job only looks whether its check still exists */
-    NS_PER_MS = 1000000,
 };
 
 /* --- one probe --- */
@@ -25,7 +25,7 @@ static bool is_instance_at(const struct sm_root *root, const struct registry_ite
 
     return address.size > 0 && id.size > 0 &&
            registry_get(&root->registry, REGISTRY_SERVICE, check->node, id, &it) &&
-           omap_bytes_compare(registry_text(&it.record, REGISTRY_SERVICE_ADDRESS), address) == 0;
+           rk_bytes_compare(registry_text(&it.record, REGISTRY_SERVICE_ADDRESS), address) == 0;
 }
 
 /* Returns the address that `localhost` stands for. An instance that has registered from its own address is known to be

@@ -85,7 +85,7 @@ static void append_bytes(struct rk_buf *output, struct rk_bytes text)
 
 void probe_output_append(struct rk_buf *output, const char *text)
 {
-    append_bytes(output, (struct rk_bytes){(const uint8_t *)text, (uint32_t)strlen(text)});
+    append_bytes(output, rk_bytes_of(text));
 }
 
 static enum registry_status http_evaluate(const struct probe_answer *answer, struct rk_buf *output)

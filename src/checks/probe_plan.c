@@ -2,11 +2,12 @@
 
 #include <stdio.h>
 
+#include "base/time_units.h"
 #include "checks/probe.h"
 #include "checks/probe_grpc.h"
 #include "checks/probe_headers.h"
 
-enum { REDIRECTS_MAX = 10, NS_PER_MS = 1000 * 1000, BODY_SIZE_MAX = 2 * REGISTRY_TEXT_SIZE_MAX };
+enum { REDIRECTS_MAX = 10, BODY_SIZE_MAX = 2 * REGISTRY_TEXT_SIZE_MAX };
 
 bool probe_text_copy(struct rk_bytes text, char *ret, size_t size)
 {

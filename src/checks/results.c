@@ -16,7 +16,7 @@ static bool is_news(const struct runner *runner, const struct job *job,
     const struct rk_bytes output = registry_text(&check->record, REGISTRY_CHECK_OUTPUT);
 
     return job->status != registry_check_status(check) ||
-           (omap_bytes_compare(rk_buf_bytes(&job->output), output) != 0 &&
+           (rk_bytes_compare(rk_buf_bytes(&job->output), output) != 0 &&
             (!job->is_output_only || runner->now_ms >= job->output_due_ms));
 }
 
@@ -133,7 +133,7 @@ static bool has_moved(const struct registry_root *root, const struct registry_it
     struct registry_item other;
 
     rk_ip_write(address->bytes, name);
-    const struct rk_bytes host = {.data = (const uint8_t *)name, .size = (uint32_t)strlen(name)};
+    const struct rk_bytes host = rk_bytes_of(name);
     bool is_same = registry_number(&check->record, REGISTRY_CHECK_SHOWS_DEFINITION) == 0 &&
                    !rk_bytes_equal(host, check->node) &&
                    registry_get(root, REGISTRY_CHECK, host, check->id, &other) &&

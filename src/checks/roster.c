@@ -27,7 +27,7 @@ uint64_t roster_check_hash(struct rk_bytes node, struct rk_bytes id)
  * member of an older release does so itself when it doubts all its checks at once. */
 static bool has_withdrawn(const struct sm_root *root, struct rk_bytes member, struct rk_bytes self)
 {
-    return omap_bytes_compare(member, self) != 0 &&
+    return rk_bytes_compare(member, self) != 0 &&
            registry_doubt_index(&root->registry, member) != 0;
 }
 

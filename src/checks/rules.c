@@ -1,10 +1,10 @@
 #include "checks/rules.h"
 
+#include "base/time_units.h"
 #include "checks/probe.h"
 #include "checks/roster.h"
 
 enum {
-    NS_PER_MS = 1000000,
     INTERVAL_MIN_MS = 1000,
     INTERVAL_DEFAULT_MS = 10000, /* catalog/register does not require an interval */
     TIMEOUT_MAX_MS = 60000,      /* limits how long a probe occupies a slot */

@@ -29,8 +29,7 @@ struct runner *runner_new(const struct runner_options *options)
 
     RK_ASSERT(options->probes_max >= RUNNER_PROBES_MIN);
     runner->options = *options;
-    runner->member = (struct rk_bytes){.data = (const uint8_t *)options->member,
-                                       .size = (uint32_t)strlen(options->member)};
+    runner->member = rk_bytes_of(options->member);
     rk_prng_seed(&runner->prng, options->seed);
     each_list(runner, list_init);
     return runner;

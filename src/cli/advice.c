@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/net/http_status.h"
 #include "cli/classify.h"
 
@@ -53,7 +54,7 @@ static const struct {
 
 static void failure_advise(struct client_response *response, CURLcode code)
 {
-    for (size_t i = 0; i < sizeof(denials) / sizeof(denials[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(denials); i++) {
         if ((denials[i].code == CURLE_OK || denials[i].code == code) &&
             strstr(response->error, denials[i].words) != NULL) {
             response->advice = denials[i].advice;

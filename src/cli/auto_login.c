@@ -67,7 +67,7 @@ bool auto_login_begin(struct cli *cli, const char *method, const char *path)
         fputs("raftkv: set both RAFTKV_LOGIN_METHOD and RAFTKV_LOGIN_FILE, or neither\n", cli->err);
         return false;
     }
-    if (!credentials_is_token(output_text(method))) {
+    if (!credentials_is_token(rk_bytes_of(method))) {
         fputs("raftkv: RAFTKV_LOGIN_METHOD: expected the name of an auth method\n", cli->err);
         return false;
     }
@@ -262,8 +262,8 @@ void auto_login_prepare(const struct client_request *request)
     if (rk_boottime_ms() >= login.due_ms && !log_in(request, OPTIONAL, &response)) {
         login.due_ms = rk_boottime_ms() + jitter_ms(RENEWAL_RETRY_MS);
         /* The command itself reports a cluster that is unreachable. */
-        if (rk_bytes_has_prefix(output_text(response.error), output_text(FAILURE))) {
-            warning_print(output_text(response.error));
+        if (rk_bytes_has_prefix(rk_bytes_of(response.error), rk_bytes_of(FAILURE))) {
+            warning_print(rk_bytes_of(response.error));
         }
     }
     client_response_done(&response);

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/net/http_status.h"
 
 enum error_code classify_error(const struct client_response *response)
@@ -48,7 +49,7 @@ enum consul_error classify_consul_error(const struct client_response *response)
     };
     const struct rk_buf *body = &response->body;
 
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]) && body->size > 0; i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(texts) && body->size > 0; i++) {
         if (response->status >= texts[i].status_min &&
             memmem(body->data, body->size, texts[i].infix, strlen(texts[i].infix)) != NULL) {
             return texts[i].error;

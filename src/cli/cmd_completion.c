@@ -2,6 +2,7 @@
  * words before the cursor, and offers the next word of a command's name or, once the name is complete, its flags. */
 #include <string.h>
 
+#include "base/array.h"
 #include "cli/commands.h"
 #include "cli/flags.h"
 
@@ -202,7 +203,7 @@ enum cli_exit cmd_completion(struct cli *cli, const struct args *args)
         void (*print)(FILE *file);
     } shells[] = {{"bash", bash_print}, {"zsh", zsh_print}, {"fish", fish_print}};
 
-    for (uint32_t i = 0; i < sizeof(shells) / sizeof(shells[0]); i++) {
+    for (uint32_t i = 0; i < RK_COUNT_OF(shells); i++) {
         if (strcmp(args->words[1], shells[i].name) == 0) {
             shells[i].print(cli->out);
             return CLI_DONE;

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "cli/command_table.h"
 
@@ -16,7 +17,7 @@
 const struct command commands[] = {COMMANDS(COMMAND_ROW)};
 #undef COMMAND_ROW
 
-const uint32_t commands_count = sizeof(commands) / sizeof(commands[0]);
+const uint32_t commands_count = RK_COUNT_OF(commands);
 
 const struct command *command_find(const char *const *words)
 {

@@ -10,7 +10,6 @@
 #include "cli/auto_login.h"
 #include "cli/defaults.h"
 #include "cli/input.h"
-#include "cli/output.h"
 
 enum { TOKEN_FILE_SIZE_MAX = 4096, ROTATION_MS = 5000, LOGIN_ROTATION_MS = 60 * 1000 };
 
@@ -92,7 +91,7 @@ static bool token_load(const struct cli *cli, struct setting token, struct setti
     if (want_file) {
         return file.value == NULL || token_read(cli, file, own);
     }
-    return token.value == NULL || token_take(cli, token.source, output_text(token.value), own);
+    return token.value == NULL || token_take(cli, token.source, rk_bytes_of(token.value), own);
 }
 
 static bool login_load(struct cli *cli)

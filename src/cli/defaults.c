@@ -8,7 +8,6 @@
 #include "base/net/local_proxy.h"
 #include "base/net/origin.h"
 #include "cli/input.h"
-#include "cli/output.h"
 #include "cli/settings_text.h"
 
 const char *defaults_directory(void)
@@ -32,7 +31,7 @@ bool defaults_are_listed(const char *addr, const char *list)
     for (uint32_t i = 0; i < chosen.count; i++) {
         struct rk_origin origin;
         bool is_listed = listed.count == 0 &&
-                         rk_origin_parse(output_text(chosen.urls[i]), &origin) &&
+                         rk_origin_parse(rk_bytes_of(chosen.urls[i]), &origin) &&
                          rk_host_is_loopback(origin.authority.host);
         for (uint32_t at = 0; at < listed.count; at++) {
             is_listed |= strcmp(chosen.urls[i], listed.urls[at]) == 0;

@@ -4,12 +4,12 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/net/origin.h"
 #include "cli/call.h"
 #include "cli/durable_file.h"
 #include "cli/input.h"
-#include "cli/output.h"
 #include "cli/settings_text.h"
 
 enum {
@@ -25,7 +25,7 @@ static bool is_due(const char *path, const char *command)
     static const char *const commands[] = {"status", "doctor", "reload", "member"};
     struct stat status;
 
-    for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(commands); i++) {
         if (strcmp(command, commands[i]) == 0) {
             return true;
         }
@@ -85,7 +85,7 @@ static void list_store(const struct defaults *defaults, const char *list)
         }
     }
     if (defaults_find_file(NULL, "private/addresses", path)) {
-        (void)durable_file_replace(path, output_text(list));
+        (void)durable_file_replace(path, rk_bytes_of(list));
     }
     rk_buf_done(&text);
 }

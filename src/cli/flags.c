@@ -6,7 +6,6 @@
 #include "base/text/parse.h"
 #include "base/text/typed.h"
 #include "base/utf8.h"
-#include "cli/output.h"
 #include "cli/signals.h"
 #include "statemachine/schemas.h"
 
@@ -121,7 +120,7 @@ static bool list_store(const char *value, void *field)
 
 static bool utf8_store(const char *value, void *field)
 {
-    return rk_utf8_is_text(output_text(value)) && text_store(value, field);
+    return rk_utf8_is_text(rk_bytes_of(value)) && text_store(value, field);
 }
 
 static bool message_store(const char *value, void *field)
@@ -136,7 +135,7 @@ static bool utf8_name_store(const char *value, void *field)
 
 static bool name_list_store(const char *value, void *field)
 {
-    return *value != '\0' && rk_utf8_is_text(output_text(value)) && list_store(value, field);
+    return *value != '\0' && rk_utf8_is_text(rk_bytes_of(value)) && list_store(value, field);
 }
 
 static bool format_store(const char *value, void *field)
@@ -146,7 +145,7 @@ static bool format_store(const char *value, void *field)
 
 static bool app_format_store(const char *value, void *field)
 {
-    return app_format_parse(output_text(value), field);
+    return app_format_parse(rk_bytes_of(value), field);
 }
 
 static bool separator_store(const char *value, void *field)

@@ -6,14 +6,6 @@
 #include "base/text/json_read.h"
 #include "base/text/parse.h"
 
-int key_compare(struct rk_bytes a, struct rk_bytes b)
-{
-    const uint32_t size = a.size < b.size ? a.size : b.size;
-    const int order = size > 0 ? memcmp(a.data, b.data, size) : 0;
-
-    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
-}
-
 bool key_folder_prefix(const char *typed, char ret[static RK_KEY_SIZE_MAX + 1])
 {
     const char *name = typed + strspn(typed, "/");

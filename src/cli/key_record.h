@@ -18,9 +18,6 @@ struct key_record {
     bool is_too_large; /* in a migration: the value exceeds RaftKV's limit, and `value` is empty */
 };
 
-/* Compares bytewise, which is the order of a listing. */
-int key_compare(struct rk_bytes a, struct rk_bytes b);
-
 /* Makes "app/" of "app", "/app" or "app/", so that the prefix does not include "app2/". The whole store is "".
  * Returns false if the result is longer than a key. */
 RK_MUST_USE bool key_folder_prefix(const char *typed, char ret[static RK_KEY_SIZE_MAX + 1]);

@@ -35,7 +35,7 @@ void output_escaped(FILE *file, struct rk_bytes text);
 /* Writes the bytes as they are. */
 void output_bytes(FILE *file, struct rk_bytes bytes);
 
-/* Returns a view of `text`, which is empty for NULL. */
+/* The same as rk_bytes_of(), for the files in scripts/unlinted. */
 struct rk_bytes output_text(const char *text);
 
 /* Appends `text`, word-wrapped to `columns`, and a newline. Continuation lines start with `indent`. The

@@ -27,6 +27,13 @@ struct rk_bytes reply_bytes(const json_t *object, const char *name)
                              .size = (uint32_t)json_string_length(text)};
 }
 
+const char *reply_text(const json_t *object, const char *name)
+{
+    const char *text = json_string_value(json_object_get(object, name));
+
+    return text != NULL ? text : "";
+}
+
 void reply_take_text(const json_t *object, const char *name, char *ret, size_t ret_size)
 {
     const char *text = json_string_value(json_object_get(object, name));

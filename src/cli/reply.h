@@ -18,6 +18,9 @@ json_t *reply_parse(const struct client_response *response);
 /* Returns the exact bytes of a string field, borrowed from `object`. */
 struct rk_bytes reply_bytes(const json_t *object, const char *name);
 
+/* The same as a C string. It is not safe to print on a terminal. */
+const char *reply_text(const json_t *object, const char *name);
+
 /* Copies a string field, made safe by output_append_safe(). A string that does not fit reads as "". */
 void reply_take_text(const json_t *object, const char *name, char *ret, size_t ret_size);
 

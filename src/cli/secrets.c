@@ -5,7 +5,6 @@
 #include "apps/json.h"
 #include "base/equal.h"
 #include "cli/classify.h"
-#include "cli/output.h"
 #include "settings/quote.h"
 
 /* Any other 404 may come from a proxy that does not forward this path. */
@@ -54,7 +53,7 @@ bool secrets_cover(const struct secrets *secrets, struct rk_bytes key)
 {
     for (size_t i = 0; i < json_array_size(secrets->prefixes); i++) {
         /* The key of an app's setting is empty if it is unknown. */
-        if (key.size == 0 || rk_bytes_has_prefix(key, output_text(json_string_value(
+        if (key.size == 0 || rk_bytes_has_prefix(key, rk_bytes_of(json_string_value(
                                                           json_array_get(secrets->prefixes, i))))) {
             return true;
         }
@@ -69,7 +68,7 @@ bool secrets_hide(const struct secrets *secrets, struct rk_bytes key)
 
 bool secrets_hide_any(const struct secrets *secrets)
 {
-    return secrets_hide(secrets, output_text(""));
+    return secrets_hide(secrets, rk_bytes_of(""));
 }
 
 /* -- JSON with keys and values -- */
@@ -77,8 +76,8 @@ bool secrets_hide_any(const struct secrets *secrets)
 /* An overridden object may have been merged from other keys than the one that is named. */
 bool secrets_hide_value_of(const struct secrets *secrets, const struct document_node *object)
 {
-    const struct document_member *key = document_find(object, output_text("Key"));
-    const struct document_member *value = document_find(object, output_text("Value"));
+    const struct document_member *key = document_find(object, rk_bytes_of("Key"));
+    const struct document_member *value = document_find(object, rk_bytes_of("Value"));
 
     if (value == NULL || value->value.kind == DOCUMENT_NULL) {
         return false;

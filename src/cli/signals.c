@@ -5,18 +5,15 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include "base/array.h"
+
 static const struct {
     const char *name;
     int number;
 } known[] = {{"HUP", SIGHUP},   {"INT", SIGINT},   {"QUIT", SIGQUIT},   {"TERM", SIGTERM},
              {"USR1", SIGUSR1}, {"USR2", SIGUSR2}, {"WINCH", SIGWINCH}, {"TSTP", SIGTSTP}};
 
-enum {
-    ENDING_COUNT = 4,
-    WITH_USER_COUNT = 6,
-    NAMED_COUNT = 7,
-    KNOWN_COUNT = sizeof(known) / sizeof(known[0])
-};
+enum { ENDING_COUNT = 4, WITH_USER_COUNT = 6, NAMED_COUNT = 7, KNOWN_COUNT = RK_COUNT_OF(known) };
 
 int signals_find(const char *name)
 {

@@ -4,7 +4,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include "cli/output.h"
 #include "cli/transfer.h"
 #include "cli/warning.h"
 
@@ -153,7 +152,7 @@ size_t transfer_header_take(char *data, size_t size, size_t count, void *context
                                                .size = (uint32_t)(data + header_size - warning)});
     }
     if (header_value(data, header_size, "X-Cache: HIT") != NULL) {
-        warning_print(output_text("this answer is from a cache, and may be out of date"));
+        warning_print(rk_bytes_of("this answer is from a cache, and may be out of date"));
     }
     if (response->headers != NULL) {
         rk_buf_append(response->headers, data, header_size);

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text/typed.h"
 #include "cli/commands.h"
 #include "cli/output.h"
@@ -18,7 +19,7 @@ static uint32_t word_distance(const char *typed, const char *word)
         {"backup", "snapshot"}, {"history", "log"}};
     const size_t size = strlen(typed);
 
-    for (size_t i = 0; i < sizeof(synonyms) / sizeof(synonyms[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(synonyms); i++) {
         if (strcmp(typed, synonyms[i][0]) == 0 && strcmp(word, synonyms[i][1]) == 0) {
             return 1;
         }
@@ -61,7 +62,7 @@ static void suggestions_append(struct rk_buf *buf, const char *const *words, uin
 bool unknown_command_report(FILE *file, const char *const *words)
 {
     const uint32_t known = commands_shared(words);
-    struct rk_bytes typed = output_text(words[known]);
+    struct rk_bytes typed = rk_bytes_of(words[known]);
     struct rk_buf suggestions;
 
     if (words[known] == NULL || command_find(words) != NULL) {

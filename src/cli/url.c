@@ -2,10 +2,10 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/text/parse.h"
 #include "cli/client.h"
 #include "cli/flags.h"
-#include "cli/output.h"
 
 void url_begin(struct rk_buf *url, const char *path, const char *name)
 {
@@ -25,7 +25,7 @@ void url_parameter(struct rk_buf *url, const char *name, const char *value)
     if (value != NULL) {
         url_query(url, name);
         rk_buf_append_byte(url, '=');
-        rk_percent_encode(output_text(value), "/:", url);
+        rk_percent_encode(rk_bytes_of(value), "/:", url);
     }
 }
 
@@ -55,7 +55,7 @@ void url_flags(struct rk_buf *url, const struct args *args)
     }
     url_parameter(url, "start-after", args->start_after);
     url_parameter(url, "at", args_has(args, ARGS_AT) ? args->at.text : NULL);
-    for (size_t i = 0; i < sizeof(switches) / sizeof(switches[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(switches); i++) {
         if (args_has(args, switches[i])) {
             url_query(url, flag_table[switches[i]].name);
         }

@@ -7,7 +7,7 @@
 static void member_print(FILE *file, const char *label, const json_t *violation, const char *name)
 {
     fputs(label, file);
-    output_escaped(file, output_text(json_string_value(json_object_get(violation, name))));
+    output_escaped(file, rk_bytes_of(json_string_value(json_object_get(violation, name))));
 }
 
 void violation_print(FILE *file, const json_t *violation)

@@ -40,7 +40,7 @@ void warning_print(struct rk_bytes text)
     }
     rk_buf_init(&line, TEXT_SIZE_MAX);
     output_append_safe(
-        &line, printed_count > WARNINGS_MAX ? output_text("more warnings are omitted") : text);
+        &line, printed_count > WARNINGS_MAX ? rk_bytes_of("more warnings are omitted") : text);
     if (screen_is_usable(output)) {
         terminal_control(output, "\r\033[K"); /* the line may hold a progress bar */
     }
@@ -53,7 +53,7 @@ void warning_print(struct rk_bytes text)
 void warning_suppress(const char *text)
 {
     if (printed_count < WARNINGS_MAX) {
-        (void)remember(output_text(text));
+        (void)remember(rk_bytes_of(text));
     }
 }
 
@@ -68,7 +68,7 @@ void warning_print_header(struct rk_bytes value)
         } else if (byte == ';' || byte == '\r' || byte == '\n') {
             const struct rk_bytes text = {.data = value.data + begin, .size = i - begin};
             /* Many commands read tokens, but not for their secrets. */
-            if (!rk_bytes_has_prefix(text, output_text(ACL_HIDDEN_WARNING))) {
+            if (!rk_bytes_has_prefix(text, rk_bytes_of(ACL_HIDDEN_WARNING))) {
                 warning_print(text);
             }
             begin = i + 1;

@@ -46,10 +46,10 @@ void dns_address_put_name(const struct dns_address *address, const char *datacen
         hex[2 * i] = digits[address->bytes[i] >> 4];
         hex[2 * i + 1] = digits[address->bytes[i] & 15];
     }
-    dns_data_label(data, dns_bytes_of(hex));
-    dns_data_label(data, dns_bytes_of("addr"));
-    dns_data_label(data, dns_bytes_of(datacenter));
-    dns_data_name(data, dns_bytes_of("consul"));
+    dns_data_label(data, rk_bytes_of(hex));
+    dns_data_label(data, rk_bytes_of("addr"));
+    dns_data_label(data, rk_bytes_of(datacenter));
+    dns_data_name(data, rk_bytes_of("consul"));
 }
 
 void dns_address_of_peer(const struct sockaddr_storage *peer, uint8_t ret[RK_IP_SIZE])

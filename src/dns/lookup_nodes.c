@@ -105,7 +105,7 @@ enum dns_code dns_lookup_node(struct dns_lookup *lookup, const char *name)
     const struct dns_catalog *catalog = lookup->resolver->catalog;
     struct dns_node node;
 
-    if (!catalog->node(catalog->context, dns_bytes_of(name), &node)) {
+    if (!catalog->node(catalog->context, rk_bytes_of(name), &node)) {
         return DNS_NO_NAME;
     }
     if (lookup->type == DNS_TXT) {
@@ -135,8 +135,8 @@ static struct rk_bytes add_zone_name(struct dns_lookup *lookup, enum dns_type ty
 
     dns_data_name(&data, name);
     data.size--; /* drop the root label, since more labels follow */
-    dns_data_label(&data, dns_bytes_of(keyword));
-    dns_data_label(&data, dns_bytes_of(lookup->resolver->catalog->datacenter));
+    dns_data_label(&data, rk_bytes_of(keyword));
+    dns_data_label(&data, rk_bytes_of(lookup->resolver->catalog->datacenter));
     dns_data_name(&data, DNS_TEXT("consul"));
     return add_name(lookup, type, &data);
 }
@@ -144,7 +144,7 @@ static struct rk_bytes add_zone_name(struct dns_lookup *lookup, enum dns_type ty
 enum dns_code dns_lookup_reverse(struct dns_lookup *lookup, const char *address)
 {
     const struct dns_catalog *catalog = lookup->resolver->catalog;
-    const struct dns_owner owner = catalog->owner_of(catalog->context, dns_bytes_of(address));
+    const struct dns_owner owner = catalog->owner_of(catalog->context, rk_bytes_of(address));
 
     if (owner.kind == DNS_OWNER_NONE || owner.kind == DNS_OWNER_UNKNOWN) {
         return owner.kind == DNS_OWNER_NONE ? DNS_NO_NAME : DNS_FAILED;

@@ -118,9 +118,4 @@ uint32_t dns_answer_end(struct dns_answer *answer, enum dns_code code);
 /* Encodes a compression pointer to the name at `offset`. Returns false if the offset is too large. */
 bool dns_name_at(uint32_t offset, uint8_t ret[2]);
 
-static inline struct rk_bytes dns_bytes_of(const char *text)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
-}
-
 #endif

@@ -45,7 +45,7 @@ static enum dns_code look_up_service(struct dns_lookup *lookup, const struct dns
 {
     struct dns_resolver *resolver = lookup->resolver;
     const struct dns_endpoints endpoints = dns_cache_get(
-        &resolver->cache, resolver->catalog, dns_bytes_of(name->name), dns_bytes_of(name->tag));
+        &resolver->cache, resolver->catalog, rk_bytes_of(name->name), rk_bytes_of(name->tag));
     const bool is_parent = name->name[0] == '_' && name->tag[0] == '\0'; /* parent of _NAME._TAG */
 
     dns_lookup_instances(lookup, endpoints);
@@ -59,13 +59,13 @@ static enum dns_code look_up_prepared(struct dns_lookup *lookup, const char *nam
     const enum dns_code missing =
         name[0] == '_' ? DNS_NO_ERROR : DNS_NO_NAME; /* may be a parent of _NAME._PROTOCOL */
     struct dns_prepared prepared;
-    const enum dns_code code = catalog->prepared(catalog->context, dns_bytes_of(name), &prepared);
+    const enum dns_code code = catalog->prepared(catalog->context, rk_bytes_of(name), &prepared);
 
     if (code != DNS_NO_ERROR) {
         return code == DNS_NO_NAME ? missing : code;
     }
     const struct dns_endpoints endpoints = dns_cache_get_prepared(
-        &resolver->cache, catalog, dns_bytes_of(name), &prepared, resolver->client);
+        &resolver->cache, catalog, rk_bytes_of(name), &prepared, resolver->client);
     if (prepared.has_ttl) {
         lookup->ttl_s = prepared.ttl_s;
     }
@@ -75,7 +75,7 @@ static enum dns_code look_up_prepared(struct dns_lookup *lookup, const char *nam
 
 static void look_up_address(struct dns_lookup *lookup, const char *text)
 {
-    const struct dns_address address = dns_address_parse(dns_bytes_of(text));
+    const struct dns_address address = dns_address_parse(rk_bytes_of(text));
 
     if (dns_lookup_wants(lookup, address.type)) {
         (void)dns_lookup_add(lookup, address.type, dns_address_data(&address));

@@ -1,5 +1,6 @@
 #include "dns/upstream.h"
 
+#include "base/array.h"
 #include "base/ascii.h"
 
 enum {
@@ -30,14 +31,14 @@ void dns_upstream_write(const struct dns_upstream_query *query, struct dns_data 
     const uint16_t edns[] = {DNS_OPT, DNS_UPSTREAM_SIZE_MAX, 0, 0, 0};
 
     *ret = (struct dns_data){.size = 0};
-    for (size_t i = 0; i < sizeof(header) / sizeof(header[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(header); i++) {
         dns_data_u16(ret, header[i]);
     }
     dns_data_bytes(ret, query->name);
     dns_data_u16(ret, query->type);
     dns_data_u16(ret, DNS_CLASS_IN);
     dns_data_name(ret, (struct rk_bytes){.data = NULL, .size = 0});
-    for (size_t i = 0; i < sizeof(edns) / sizeof(edns[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(edns); i++) {
         dns_data_u16(ret, edns[i]);
     }
 }

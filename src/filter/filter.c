@@ -249,7 +249,7 @@ static const char *match_fault(struct filter *filter, const struct rk_json_value
 
 static bool matches_are_valid(struct filter *filter, const char *shape, struct filter_fault *fault)
 {
-    const struct rk_bytes text = {.data = (const uint8_t *)shape, .size = (uint32_t)strlen(shape)};
+    const struct rk_bytes text = rk_bytes_of(shape);
     struct rk_json_fault shape_fault;
     struct rk_json_value value;
 

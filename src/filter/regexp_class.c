@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/array.h"
+
 /* Pairs of first and last characters, ascending, in UTF-8. */
 struct named {
     const char *name;
@@ -98,7 +100,7 @@ bool regexp_class_take_escape(struct regexp_parser *parser, struct regexp_class 
         class->has_unicode_non_spaces = true;
         return true;
     }
-    for (uint32_t i = 0; i < sizeof(escapes) / sizeof(escapes[0]); i++) {
+    for (uint32_t i = 0; i < RK_COUNT_OF(escapes); i++) {
         if (escapes[i].name[0] == (is_negated ? letter - 'A' + 'a' : letter)) {
             add_named(parser->tree, class, escapes[i].pairs, is_negated);
             pattern_skip(parser, 1);
@@ -113,7 +115,7 @@ static bool add_posix(struct regexp_tree *tree, struct regexp_class *class, stru
     const bool is_negated = name.size > 0 && name.data[0] == '^';
     const uint32_t skipped = is_negated ? 1 : 0;
 
-    for (uint32_t i = 0; i < sizeof(posix) / sizeof(posix[0]); i++) {
+    for (uint32_t i = 0; i < RK_COUNT_OF(posix); i++) {
         if (strlen(posix[i].name) == name.size - skipped &&
             memcmp(posix[i].name, name.data + skipped, name.size - skipped) == 0) {
             add_named(tree, class, posix[i].pairs, is_negated);

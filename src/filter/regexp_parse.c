@@ -1,5 +1,7 @@
 #include "filter/regexp_class.h"
 
+#include "base/array.h"
+
 /* ---- pieces ---- */
 
 static uint32_t take_branches(struct regexp_parser *parser);
@@ -49,7 +51,7 @@ static bool take_lookaround(struct regexp_parser *parser, struct regexp_lookarou
 {
     static const char *const openings[] = {"?=", "?!", "?<=", "?<!"};
 
-    for (uint32_t i = 0; parser->is_ecma && i < sizeof(openings) / sizeof(openings[0]); i++) {
+    for (uint32_t i = 0; parser->is_ecma && i < RK_COUNT_OF(openings); i++) {
         if (pattern_take(parser, openings[i])) {
             *ret = (struct regexp_lookaround){.is_ahead = i < 2, .is_negated = i % 2 == 1};
             return true;

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "base/array.h"
+
 enum { NAME_SIZE_MAX = 63 };
 
 static bool is_ascii(ucs4_t rune)
@@ -33,7 +35,7 @@ static bool find_function(const char *name, struct regexp_property *ret)
         {"Regional_Indicator", "RI", uc_is_property_regional_indicator},
     };
 
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(rows); i++) {
         if (strcmp(name, rows[i].name) == 0 || strcmp(name, rows[i].alias) == 0) {
             ret->kind = PROPERTY_FUNCTION;
             ret->function = rows[i].function;

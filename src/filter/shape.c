@@ -1,3 +1,4 @@
+#include "base/array.h"
 #include "base/equal.h"
 #include "filter/internal.h"
 
@@ -15,7 +16,7 @@ static bool read_truth(struct rk_bytes text, int64_t *ret)
 {
     static const char *const words[] = {"0", "f", "F", "false", "False", "FALSE",
                                         "1", "t", "T", "true",  "True",  "TRUE"};
-    enum { COUNT = sizeof(words) / sizeof(words[0]) };
+    enum { COUNT = RK_COUNT_OF(words) };
 
     for (uint32_t i = 0; i < COUNT; i++) {
         if (rk_bytes_equal_text(text, words[i])) {

@@ -55,8 +55,7 @@ static void write_sample(const struct list *list, struct sample sample, double s
 
 static void write_labels(struct rk_json *json, const struct metrics_label *label)
 {
-    rk_json_name(json, "Labels");
-    rk_json_object_begin(json);
+    rk_json_member_object_begin(json, "Labels");
     for (; label->name != NULL; label++) {
         rk_json_member_text(json, label->name, label->value);
     }
@@ -87,8 +86,7 @@ static void write_list(const struct metrics_reading *reading, const char *name,
 {
     struct list list = {json, type, (double)reading->meters.span_us / 1e6};
 
-    rk_json_name(json, name);
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, name);
     metrics_walk(reading, &(struct metrics_format){.context = &list, .series = write_series});
     rk_json_array_end(json);
 }
@@ -109,8 +107,7 @@ void metrics_write_consul(const struct metrics_reading *reading, struct rk_json 
     rk_json_object_begin(json);
     write_timestamp(json, reading->wall_ms);
     write_list(reading, "Gauges", METRICS_GAUGE, json);
-    rk_json_name(json, "Points");
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, "Points");
     rk_json_array_end(json);
     write_list(reading, "Counters", METRICS_COUNTER, json);
     write_list(reading, "Samples", METRICS_HISTOGRAM, json);

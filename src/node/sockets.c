@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/min.h"
 #include "http/listener.h"
 #include "node/internal.h"
@@ -33,7 +34,7 @@ static size_t body_limit(void *context, const struct http_request *request)
     if (request->method != HTTP_POST || http_request_is_from_browser(request)) {
         return 0;
     }
-    for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(paths); i++) {
         if (strcmp(request->target, paths[i]) == 0) {
             return RK_PEER_BODY_SIZE_MAX;
         }

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/limits.h"
 
 enum { SECOND_MS = 1000, MINUTE_MS = 60 * SECOND_MS, DAY_MS = 24 * 60 * MINUTE_MS };
@@ -655,13 +656,13 @@ static const struct options_row rows[] = {
 
 const struct options_row *options_rows(uint32_t *ret_count)
 {
-    *ret_count = sizeof(rows) / sizeof(rows[0]);
+    *ret_count = RK_COUNT_OF(rows);
     return rows;
 }
 
 const struct options_row *options_row_find(const char *key, size_t key_size)
 {
-    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(rows); i++) {
         if (strlen(rows[i].key) == key_size && memcmp(rows[i].key, key, key_size) == 0) {
             return &rows[i];
         }

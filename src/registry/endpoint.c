@@ -131,9 +131,9 @@ static struct rk_bytes node_address(const struct registry_root *root, struct rk_
 static bool is_loopback(struct rk_bytes address)
 {
     return rk_bytes_has_prefix(address, REGISTRY_BYTES("127.")) ||
-           omap_bytes_compare(address, REGISTRY_BYTES("::1")) == 0 ||
-           omap_bytes_compare(address, REGISTRY_BYTES("[::1]")) == 0 ||
-           omap_bytes_compare(address, REGISTRY_BYTES("localhost")) == 0;
+           rk_bytes_compare(address, REGISTRY_BYTES("::1")) == 0 ||
+           rk_bytes_compare(address, REGISTRY_BYTES("[::1]")) == 0 ||
+           rk_bytes_compare(address, REGISTRY_BYTES("localhost")) == 0;
 }
 
 static void instance_visit(struct search *search, struct rk_bytes node, struct rk_bytes id)
@@ -147,7 +147,7 @@ static void instance_visit(struct search *search, struct rk_bytes node, struct r
     }
     /* Every machine has its own loopback addresses. */
     if ((is_loopback(own_address(&other)) || is_loopback(own_address(search->instance))) &&
-        omap_bytes_compare(node_address(search->root, node), search->node_address) != 0) {
+        rk_bytes_compare(node_address(search->root, node), search->node_address) != 0) {
         return;
     }
     registry_part_put(search->found, node);

@@ -95,7 +95,7 @@ bool registry_query_keeps_token(const struct registry_record *query)
     const struct rk_bytes hidden = {.data = (const uint8_t *)REGISTRY_QUERY_TOKEN_HIDDEN,
                                     .size = sizeof(REGISTRY_QUERY_TOKEN_HIDDEN) - 1};
 
-    return omap_bytes_compare(registry_text(query, REGISTRY_QUERY_TOKEN), hidden) == 0;
+    return rk_bytes_compare(registry_text(query, REGISTRY_QUERY_TOKEN), hidden) == 0;
 }
 
 /* --- queries by name and by session --- */

@@ -32,7 +32,7 @@ static bool is_listed(const struct registry_registration *registration, struct r
     struct rk_bytes id;
 
     while (registry_check_next(&rest, &id, &record)) {
-        if (omap_bytes_compare(id, check) == 0) {
+        if (rk_bytes_compare(id, check) == 0) {
             return true;
         }
     }

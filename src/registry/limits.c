@@ -10,7 +10,7 @@ static bool service_exists(const struct registry *registry,
     const struct registry_root root = registry_view(registry);
     struct registry_item found;
 
-    return omap_bytes_compare(id, registration->service_id) == 0 ||
+    return rk_bytes_compare(id, registration->service_id) == 0 ||
            registry_get(&root, REGISTRY_SERVICE, registration->node, id, &found);
 }
 
@@ -47,8 +47,7 @@ static bool is_newcomer(const struct registry *registry, struct rk_bytes node, s
     struct registry_item found;
 
     return !registry_get(&root, REGISTRY_CHECK, node, id, &found) ||
-           omap_bytes_compare(registry_text(&found.record, REGISTRY_CHECK_SERVICE_ID), service) !=
-               0;
+           rk_bytes_compare(registry_text(&found.record, REGISTRY_CHECK_SERVICE_ID), service) != 0;
 }
 
 /* Checks that the registration is about to remove still count towards the limit. */

@@ -1,10 +1,11 @@
 #include "registry/maintenance.h"
 
 #include "base/assert.h"
+#include "base/time_units.h"
 #include "registry/internal.h"
 #include "registry/report.h"
 
-enum { NS_PER_MS = 1000000, TIME_SIZE = 8 };
+enum { TIME_SIZE = 8 };
 
 /* --- expiry --- */
 

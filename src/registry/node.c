@@ -61,7 +61,7 @@ static void host_check_put(struct registry *registry, raft_index index, struct r
 
     if (!registry_get(&root, REGISTRY_CHECK, name, id, &old) ||
         (registry_check_is_of_host(&old) &&
-         omap_bytes_compare(registry_text(&old.record, REGISTRY_CHECK_ORIGIN), address) != 0)) {
+         rk_bytes_compare(registry_text(&old.record, REGISTRY_CHECK_ORIGIN), address) != 0)) {
         record_put(registry, index, name, id, &check);
     }
 }
@@ -110,7 +110,7 @@ static bool records_differ(const struct registry_record *a, const struct registr
     bool differ = false;
 
     for (uint32_t tag = 0; tag < REGISTRY_FIELDS_MAX; tag++) {
-        differ = differ || omap_bytes_compare(a->fields[tag], b->fields[tag]) != 0;
+        differ = differ || rk_bytes_compare(a->fields[tag], b->fields[tag]) != 0;
     }
     return differ;
 }

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/min.h"
 
 enum health {
@@ -32,7 +33,7 @@ static bool probe_was_silent(const struct registry_item *check)
     };
     bool has_text = false;
 
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(texts); i++) {
         has_text = has_text || output_has(check, texts[i]);
     }
     return has_text && !output_has(check, REGISTRY_RESPONSE_TEXT);

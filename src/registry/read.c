@@ -196,7 +196,7 @@ bool registry_walk_service_unchanged(const struct registry_walk *walk, struct rk
         return false;
     }
     omap_item_read(last, &entry);
-    if (omap_bytes_compare(entry.key, start.key) <= 0) {
+    if (rk_bytes_compare(entry.key, start.key) <= 0) {
         return false;
     }
     *ret = (struct rk_bytes){.data = entry.key.data + prefix.size,

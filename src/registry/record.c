@@ -41,20 +41,12 @@ uint64_t registry_number(const struct registry_record *record, uint8_t tag)
     return bytes.data == NULL ? registry_fields[record->kind][tag].fallback : number_of(bytes);
 }
 
-static int compare(struct rk_bytes a, struct rk_bytes b)
-{
-    const uint32_t common = a.size < b.size ? a.size : b.size;
-    const int order = common == 0 ? 0 : memcmp(a.data, b.data, common);
-
-    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
-}
-
 bool registry_list_has(struct rk_bytes list, struct rk_bytes text)
 {
     struct rk_bytes found;
 
     while (rk_list_next(&list, &found)) {
-        if (compare(found, text) == 0) {
+        if (rk_bytes_compare(found, text) == 0) {
             return true;
         }
     }
@@ -66,7 +58,7 @@ bool registry_map_get(struct rk_bytes map, struct rk_bytes key, struct rk_bytes 
     struct rk_bytes found;
 
     while (rk_list_next(&map, &found) && rk_list_next(&map, ret)) {
-        if (compare(found, key) == 0) {
+        if (rk_bytes_compare(found, key) == 0) {
             return true;
         }
     }
@@ -83,7 +75,7 @@ static bool list_is_legal(struct rk_bytes list, bool is_map)
 
     while (rk_list_next(&list, &text) && text.size <= REGISTRY_TEXT_SIZE_MAX) {
         if (is_map && count % 2 == 0) {
-            if (count > 0 && compare(before, text) >= 0) {
+            if (count > 0 && rk_bytes_compare(before, text) >= 0) {
                 return false;
             }
             before = text;

@@ -41,12 +41,12 @@ bool registry_sidecar_find(const struct registry_root *root, struct rk_bytes nod
     struct registry_item parent;
 
     if (!registry_get(root, REGISTRY_SERVICE, node, with_suffix(id, &room), ret) ||
-        omap_bytes_compare(registry_text(&ret->record, REGISTRY_SERVICE_KIND),
-                           REGISTRY_BYTES(REGISTRY_SIDECAR_KIND)) != 0) {
+        rk_bytes_compare(registry_text(&ret->record, REGISTRY_SERVICE_KIND),
+                         REGISTRY_BYTES(REGISTRY_SIDECAR_KIND)) != 0) {
         return false;
     }
     return !registry_get(root, REGISTRY_SERVICE, node, id, &parent) ||
-           omap_bytes_compare(
+           rk_bytes_compare(
                registry_text(&ret->record, REGISTRY_SERVICE_NAME),
                with_suffix(registry_text(&parent.record, REGISTRY_SERVICE_NAME), &room)) == 0;
 }

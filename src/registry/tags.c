@@ -43,7 +43,7 @@ void registry_tags_add_service(struct registry_tags *tags, const struct registry
         if (!rk_bytes_has_prefix(entry.key, registry_key_bytes(&walk.prefix))) {
             return;
         }
-        if (omap_bytes_compare(before, entry.value) != 0) {
+        if (rk_bytes_compare(before, entry.value) != 0) {
             registry_tags_add(tags, entry.value);
             before = entry.value;
         }

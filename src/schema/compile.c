@@ -5,7 +5,6 @@
 #include "schema/number.h"
 #include "schema/reference.h"
 #include "schema/report.h"
-#include "schema/text.h"
 
 enum { RULE_STEPS = 40, PATTERN_STEPS = 200 };
 
@@ -137,7 +136,7 @@ static bool compile_format(struct compiler *compiler, enum draft draft, struct r
             rule->patterns = new_pointers(compiler, 1);
             const bool is_ok =
                 compiler->formats[i] != NULL ||
-                compile_regexp(compiler, rule->value, text_of(format_table[i].pattern),
+                compile_regexp(compiler, rule->value, rk_bytes_of(format_table[i].pattern),
                                &compiler->formats[i]);
             rule->patterns[0] = compiler->formats[i];
             return is_ok;
@@ -309,7 +308,7 @@ static bool select_keyword(struct compiler *compiler, struct subschema *subschem
         return check_annotation(compiler, member, keyword_table[keyword].shape);
     }
     if (keyword != KEYWORD_REF && keyword_table[keyword].types != TYPES_NONE &&
-        document_find(subschema->node, text_of("$ref")) != NULL) {
+        document_find(subschema->node, rk_bytes_of("$ref")) != NULL) {
         compiler->schema->is_extended = true;
         if (draft <= DRAFT_7) {
             return compiler_warn(compiler, &member->key, IGNORED_NEXT_TO_REF);

@@ -191,7 +191,7 @@ bool compiler_add_file(struct compiler *compiler, struct rk_bytes text)
     /* A scheme for each file keeps the relative identifiers of different files apart. */
     (void)snprintf(base, sizeof(base), "raftkv-file-%u:/", compiler->file);
     struct scope *scope = compiler_new_scope(
-        compiler, (struct scope){.base = arena_copy(&schema->arena, text_of(base)),
+        compiler, (struct scope){.base = arena_copy(&schema->arena, rk_bytes_of(base)),
                                  .draft = DRAFT_UNKNOWN,
                                  .file = compiler->file});
     if (document_parse(text, detect_format(text), compiler->budget, &file->document,

@@ -63,7 +63,8 @@ static bool is_similar(struct rk_bytes a, struct rk_bytes b)
 const char *keyword_suggest(struct rk_bytes name)
 {
     for (size_t i = 0; name.size > 2 && i < KEYWORDS_COUNT; i++) {
-        if (strlen(keyword_table[i].name) > 3 && is_similar(name, text_of(keyword_table[i].name))) {
+        if (strlen(keyword_table[i].name) > 3 &&
+            is_similar(name, rk_bytes_of(keyword_table[i].name))) {
             return keyword_table[i].name;
         }
     }
@@ -73,7 +74,7 @@ const char *keyword_suggest(struct rk_bytes name)
 const char *format_suggest(struct rk_bytes name)
 {
     for (size_t i = 0; i < FORMAT_REGEX; i++) {
-        if (is_similar(name, text_of(format_table[i].name))) {
+        if (is_similar(name, rk_bytes_of(format_table[i].name))) {
             return format_table[i].name;
         }
     }

@@ -1,5 +1,6 @@
 #include "schema/names.h"
 
+#include "base/array.h"
 #include "schema/compiled.h"
 
 enum { SUBSCHEMA_STEPS = 8 };
@@ -25,7 +26,7 @@ void schema_list_names(const struct schema *schema, struct rk_buf *out)
                                             KEYWORD_DEPENDENT_SCHEMAS};
 
     for (const struct subschema *at = schema->root; at != NULL; at = at->next) {
-        for (size_t i = 0; i < sizeof(keywords) / sizeof(keywords[0]); i++) {
+        for (size_t i = 0; i < RK_COUNT_OF(keywords); i++) {
             const struct rule *rule = subschema_rule(at, keywords[i]);
             if (rule != NULL) {
                 names_append(rule->value, out);

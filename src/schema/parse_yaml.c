@@ -3,6 +3,7 @@
 #include <search.h>
 #include <yaml.h>
 
+#include "base/array.h"
 #include "base/equal.h"
 #include "base/heap.h"
 #include "schema/number.h"
@@ -77,7 +78,7 @@ static struct anchor *define_anchor(struct reader *reader, const yaml_char_t *na
         return NULL;
     }
     struct anchor *anchor = arena_alloc(arena, sizeof(*anchor));
-    *anchor = (struct anchor){.name = arena_copy(arena, text_of((const char *)name))};
+    *anchor = (struct anchor){.name = arena_copy(arena, rk_bytes_of((const char *)name))};
     anchor->span = reader->builder->layout != NULL ? layout_count(reader->builder->layout) : 0;
     struct anchor **slot = tsearch(anchor, &reader->anchors, compare_anchors);
     if (slot == NULL) {
@@ -107,7 +108,7 @@ static bool read_alias(struct reader *reader, const yaml_event_t *event)
 {
     struct builder *builder = reader->builder;
     const struct document_node at = node_at(event->start_mark);
-    const struct anchor wanted = {.name = text_of((const char *)event->data.alias.anchor)};
+    const struct anchor wanted = {.name = rk_bytes_of((const char *)event->data.alias.anchor)};
     struct anchor *const *slot = tfind(&wanted, &reader->anchors, compare_anchors);
 
     if (slot == NULL) {
@@ -172,7 +173,7 @@ static bool check_tag(struct builder *builder, const struct document_node *node,
     if (tag == NULL || strcmp((const char *)tag, "!") == 0) {
         return true;
     }
-    for (size_t i = 0; i < sizeof(tags) / sizeof(tags[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(tags); i++) {
         if (strcmp((const char *)tag, tags[i].name) == 0) {
             return node->kind == tags[i].kind ||
                    builder_fail(builder, node, "the value does not match its tag !!%s",
@@ -273,7 +274,7 @@ static bool read_event(struct reader *reader, const yaml_event_t *event)
 {
     struct builder *builder = reader->builder;
     const struct document_node at = node_at(event->start_mark);
-    const struct document_node null = {.line = 1, .column = 1, .text = text_of("")};
+    const struct document_node null = {.line = 1, .column = 1, .text = rk_bytes_of("")};
 
     /* For each token, libyaml scans a stack that has one entry for each level. */
     if (!builder_spend(builder, &at, EVENT_STEPS + builder->depth)) {
@@ -444,7 +445,8 @@ bool parse_yaml_stream(struct builder *builder, struct rk_bytes text, struct rk_
         rk_heap_exhausted("the YAML parser");
     }
     yaml_parser_set_encoding(&parser, YAML_UTF8_ENCODING);
-    yaml_parser_set_input_string(&parser, text.size > 0 ? text.data : text_of("").data, text.size);
+    yaml_parser_set_input_string(&parser, text.size > 0 ? text.data : rk_bytes_of("").data,
+                                 text.size);
     for (bool is_end = false; is_ok && !is_end;) {
         yaml_event_t event;
         if (yaml_parser_parse(&parser, &event) == 0) {

@@ -57,7 +57,7 @@ static const struct document_node *string_of(const struct subschema *subschema,
                                              enum keyword keyword)
 {
     const struct document_member *member =
-        document_find(subschema->node, text_of(keyword_table[keyword].name));
+        document_find(subschema->node, rk_bytes_of(keyword_table[keyword].name));
 
     return member != NULL && member->value.kind == DOCUMENT_STRING &&
                    keyword_is_in_draft(keyword, subschema->scope->draft)
@@ -185,7 +185,7 @@ static bool find_file(struct lookup *lookup, struct rk_bytes path, struct subsch
     if (reason != NULL) {
         return !lookup->is_final || compiler_fail(compiler, lookup->reference,
                                                   "cannot read the referenced file \"%s\": %s",
-                                                  excerpt_of(text_of(name)).text, reason);
+                                                  excerpt_of(rk_bytes_of(name)).text, reason);
     }
     compiler->schema->refers_to_files = true;
     if (file.number == compiler->schema->files_count) {
@@ -207,7 +207,7 @@ static bool find_resource(struct lookup *lookup, struct rk_bytes address, struct
         return true;
     }
     /* A URI in the same directory as the file's base URI maps to a file in the same local directory. */
-    const struct rk_bytes directory = resolve_uri(lookup->compiler, root->scope, text_of("."));
+    const struct rk_bytes directory = resolve_uri(lookup->compiler, root->scope, rk_bytes_of("."));
     const bool is_absolute_path =
         address.data[0] == '/' && root->scope->base.data == root->outer->base.data;
     if (!is_absolute_path && rk_bytes_has_prefix(uri, directory)) {
@@ -253,7 +253,7 @@ static bool find_target(struct lookup *lookup, struct subschema **ret)
     const struct rk_bytes fragment = rk_buf_bytes(&lookup->decoded);
     const bool is_anchor = fragment.size > 0 && fragment.data[0] != '/';
     lookup->compiler->schema->is_extended |=
-        is_anchor || !rk_bytes_has_prefix(lookup->reference->text, text_of("#"));
+        is_anchor || !rk_bytes_has_prefix(lookup->reference->text, rk_bytes_of("#"));
     return (is_anchor ? find_name(lookup, resource, fragment, ret)
                       : find_pointer(lookup, resource, fragment, ret)) &&
            (*ret != NULL || !lookup->is_final || fail(lookup, "does not point to a subschema", ""));

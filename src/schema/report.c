@@ -4,7 +4,6 @@
 
 #include "base/utf8.h"
 #include "schema/pointer.h"
-#include "schema/text.h"
 
 enum { ESCAPE_SIZE = sizeof("\\u0000") };
 
@@ -66,7 +65,7 @@ void report_list(struct schema_violation *violation, const struct document_node 
 
     (void)vsnprintf(message, sizeof(message), format, arguments);
     *violation = (struct schema_violation){.line = at->line, .column = at->column, .rule = rule};
-    append(violation->message, sizeof(violation->message), text_of(message), false);
+    append(violation->message, sizeof(violation->message), rk_bytes_of(message), false);
 }
 
 void report_violation(struct schema_violation *violation, const struct document_node *at,
@@ -87,7 +86,7 @@ void report_exhausted_budget(struct schema_violation *violation, const struct do
 
 void report_path_key(struct schema_violation *violation, struct rk_bytes key)
 {
-    append(violation->path, sizeof(violation->path), text_of("/"), false);
+    append(violation->path, sizeof(violation->path), rk_bytes_of("/"), false);
     append(violation->path, sizeof(violation->path), key, true);
 }
 
@@ -96,7 +95,7 @@ void report_path_index(struct schema_violation *violation, uint32_t index)
     char digits[sizeof("4294967295")];
 
     (void)snprintf(digits, sizeof(digits), "%u", index);
-    report_path_key(violation, text_of(digits));
+    report_path_key(violation, rk_bytes_of(digits));
 }
 
 const struct document_node *report_path_child(struct schema_violation *violation,

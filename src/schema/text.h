@@ -6,11 +6,6 @@
 
 #include "base/bytes.h"
 
-static inline struct rk_bytes text_of(const char *string)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)string, .size = (uint32_t)strlen(string)};
-}
-
 /* Shorter strings sort first, so that most comparisons do not read the bytes. */
 static inline int text_compare(struct rk_bytes a, struct rk_bytes b)
 {

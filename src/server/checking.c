@@ -45,8 +45,7 @@ _Static_assert(3 + 2 * RAFT_MEMBERS_MAX <= PROBE_OWN_PORTS_MAX,
 
 static void port_add(struct ports *ports, const char *address, bool is_client)
 {
-    const struct rk_bytes bytes = {.data = (const uint8_t *)address,
-                                   .size = (uint32_t)strlen(address)};
+    const struct rk_bytes bytes = rk_bytes_of(address);
 
     ports->all[ports->count] = (struct probe_own_port){.address = address, .is_client = is_client};
     ports->count++;

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <sys/resource.h>
 
+#include "base/min.h"
 #include "dns/recursor.h"
 #include "dns/streams.h"
 #include "http/overflow.h"
@@ -56,20 +57,15 @@ uint64_t descriptors_needed(const struct options *options)
     return own_count(options) + 2 * PEERS_MIN + PROBES_MIN + count_for_clients(CLIENTS_MIN);
 }
 
-static uint64_t at_most(uint64_t count, uint64_t max)
-{
-    return count < max ? count : max;
-}
-
 struct descriptors descriptors_share(const struct options *options, uint64_t allowed)
 {
     const uint64_t more = allowed - descriptors_needed(options);
-    const uint64_t peers = at_most(PEERS_MIN + more / PEERS_SHARE, PEERS_MAX);
-    const uint64_t probes = at_most(PROBES_MIN + more / PROBES_SHARE, PROBES_MAX);
+    const uint64_t peers = rk_min_u64(PEERS_MIN + more / PEERS_SHARE, PEERS_MAX);
+    const uint64_t probes = rk_min_u64(PROBES_MIN + more / PROBES_SHARE, PROBES_MAX);
     const uint64_t clients = clients_of_count(allowed - own_count(options) - 2 * peers - probes);
 
     return (struct descriptors){
-        .clients_max = (uint32_t)at_most(clients, options->max_connections),
+        .clients_max = (uint32_t)rk_min_u64(clients, options->max_connections),
         .probes_max = (uint32_t)probes,
         .peers_max = (uint32_t)peers,
     };

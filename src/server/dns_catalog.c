@@ -254,7 +254,7 @@ static bool spellings_next(const struct dns_source *source, struct spellings *sp
         return true;
     }
     while (registry_spellings_next(&spellings->others, ret)) {
-        if (catalog_bytes_compare(*ret, spellings->name) != 0) {
+        if (rk_bytes_compare(*ret, spellings->name) != 0) {
             return true;
         }
     }

@@ -3,7 +3,6 @@
 #include <stdatomic.h>
 
 #include "api/catalog/query_resolve.h"
-#include "api/extra.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "statemachine/lookup.h"
@@ -56,7 +55,7 @@ static const char *missing_for_query(const struct api_access *access, const stru
 static const char *missing_for(const struct api_access *access, const struct sm_root *root,
                                const struct dns_name *name)
 {
-    const struct rk_bytes text = extra_bytes(name->name);
+    const struct rk_bytes text = rk_bytes_of(name->name);
 
     if (name->kind == DNS_NAME_SERVICE) {
         return missing_for_service(access, root, text);
@@ -68,7 +67,7 @@ static const char *missing_for(const struct api_access *access, const struct sm_
         return access_shows(access, ACL_NODE, text) ? NULL : node_read;
     }
     const bool reads_nodes =
-        acl_allows_some(&access->token.rights, ACL_NODE, extra_bytes(NULL), ACL_READ);
+        acl_allows_some(&access->token.rights, ACL_NODE, rk_bytes_of(NULL), ACL_READ);
     return name->kind == DNS_NAME_REVERSE && !reads_nodes ? node_read : NULL;
 }
 

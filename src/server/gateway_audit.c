@@ -10,6 +10,7 @@
 #include "api/request.h"
 #include "api/router.h"
 #include "api/secret_reads.h"
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/crc32c.h"
 #include "base/frame.h"
@@ -302,7 +303,7 @@ static void refusal_write(const struct call *call, uint32_t client, struct rk_lo
 static void secret_read_write(void *context, struct rk_bytes read, uint64_t count)
 {
     static const char *const names[] = {"accessor", "from", "route", "subject", "what", "name"};
-    enum { NAMES_COUNT = sizeof(names) / sizeof(names[0]) };
+    enum { NAMES_COUNT = RK_COUNT_OF(names) };
     struct rk_log_field fields[NAMES_COUNT + 2];
     struct rk_log_field *field = fields;
     const char *text = (const char *)read.data;
@@ -333,7 +334,7 @@ static void secrets_report(const struct call *call)
     const char *const reader[] = {accessor_of(access, accessor), from, call->api.route->path,
                                   access != NULL ? access->subject : ""};
     rk_buf_init(&read, RK_TARGET_SIZE_MAX);
-    for (size_t i = 0; i < sizeof(reader) / sizeof(reader[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(reader); i++) {
         rk_buf_append(&read, reader[i], strlen(reader[i]) + 1);
     }
     const size_t reader_size = read.size;

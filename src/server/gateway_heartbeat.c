@@ -4,6 +4,7 @@
  * has not applied that index yet may already wait, because catching up wakes the query. It must not respond, though. */
 #include "api/request.h"
 #include "api/router.h"
+#include "base/array.h"
 #include "base/clock.h"
 #include "node/leader/check_clock.h"
 #include "server/gateway_internal.h"
@@ -20,9 +21,8 @@ static void defer(struct call *call)
     http_response_init(&response, 128);
     http_response_text(&response, 429,
                        "This node is overloaded, and serves running instances first");
-    http_response_header_static(
-        &response, "Retry-After",
-        seconds[rk_prng_below(&call->loop->prng, sizeof(seconds) / sizeof(seconds[0]))]);
+    http_response_header_static(&response, "Retry-After",
+                                seconds[rk_prng_below(&call->loop->prng, RK_COUNT_OF(seconds))]);
     api_seal_refusal(call->api.request->method, &response);
     gateway_respond(call, &response);
 }

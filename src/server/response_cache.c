@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/crc32c.h"
 #include "base/heap.h"
@@ -50,7 +51,7 @@ static void owner_release(struct http_body_owner *owner)
 
 static struct cached_bucket *bucket_of(struct response_cache *cache, uint32_t hash)
 {
-    return &cache->buckets[hash % (sizeof(cache->buckets) / sizeof(cache->buckets[0]))];
+    return &cache->buckets[hash % RK_COUNT_OF(cache->buckets)];
 }
 
 struct cached_response *response_cache_find(struct response_cache *cache, struct rk_bytes identity)

@@ -1,7 +1,6 @@
 #include "server/scraping.h"
 
 #include "api/access.h"
-#include "api/extra.h"
 #include "api/router.h"
 #include "base/clock.h"
 #include "base/heap.h"
@@ -140,7 +139,7 @@ static void read_app_alerts(const struct rk_app_alerts *all, const struct api_ac
                             struct rk_app_alerts *shown)
 {
     for (uint32_t i = 0; i < all->count; i++) {
-        if (access_shows(access, ACL_APP, extra_bytes(all->items[i].name))) {
+        if (access_shows(access, ACL_APP, rk_bytes_of(all->items[i].name))) {
             shown->items[shown->count++] = all->items[i];
         }
     }

@@ -123,7 +123,7 @@ static bool names_no_command(struct rk_bytes tail, struct rk_bytes old_tail)
         if (!(has_options && cursor_accept(&cursor, " -")) &&
             (cursor_span(&cursor, " ;&").size != 1 || cursor_is_at(&cursor, CURSOR_DIGITS) ||
              cursor_span(&cursor, NAME_BYTES).size == 0 || !cursor_accept(&cursor, "="))) {
-            return rk_bytes_equal(tail, text_of(";"));
+            return rk_bytes_equal(tail, rk_bytes_of(";"));
         }
         (void)cursor_span(&cursor, PLAIN_BYTES "${}");
         tail = cursor.rest;

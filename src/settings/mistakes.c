@@ -1,5 +1,6 @@
 #include "settings/mistakes.h"
 
+#include "base/array.h"
 #include "schema/text.h"
 #include "settings/cursor.h"
 
@@ -12,8 +13,8 @@ static bool has_invisible_edge(struct rk_bytes text)
     if (text.size == 0 || (text.data[0] < 0x80 && text.data[text.size - 1] < 0x80)) {
         return false;
     }
-    for (size_t i = 0; i < sizeof(characters) / sizeof(characters[0]); i++) {
-        if (rk_bytes_has_prefix(text, text_of(characters[i])) ||
+    for (size_t i = 0; i < RK_COUNT_OF(characters); i++) {
+        if (rk_bytes_has_prefix(text, rk_bytes_of(characters[i])) ||
             text_ends_with(text, characters[i])) {
             return true;
         }

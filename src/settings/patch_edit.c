@@ -2,7 +2,6 @@
 
 #include "base/heap.h"
 #include "schema/compare.h"
-#include "schema/text.h"
 #include "settings/patch_entries.h"
 #include "settings/patch_match.h"
 #include "settings/quote.h"
@@ -421,7 +420,7 @@ static struct patch_style style_of(const struct patch_text *text, bool is_json)
         .blank = ' ',
         .step = DEFAULT_STEP,
         .dash_step = UINT32_MAX,
-        .colon = text_of(": "),
+        .colon = rk_bytes_of(": "),
         .is_json = is_json,
         .is_flow = is_json,
     };

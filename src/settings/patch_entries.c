@@ -1,7 +1,6 @@
 #include "settings/patch_entries.h"
 
 #include "base/heap.h"
-#include "schema/text.h"
 
 /* ---- styles ---- */
 
@@ -29,11 +28,11 @@ static void colon_learn(struct patch_style *style, const struct layout *layout,
 
     style->quotes_names = key->style == LAYOUT_DOUBLE_QUOTED;
     style->quote = style->quotes_names ? LAYOUT_DOUBLE_QUOTED : LAYOUT_PLAIN;
-    style->colon = text_of(": ");
+    style->colon = rk_bytes_of(": ");
     if (style->quotes_names && colon > key->end) {
-        style->colon = text_of(" : ");
+        style->colon = rk_bytes_of(" : ");
     } else if (style->quotes_names && key[1].start == colon + 1) {
-        style->colon = text_of(":");
+        style->colon = rk_bytes_of(":");
     }
     style->is_tight = style->colon.size == 1;
 }

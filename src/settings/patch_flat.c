@@ -2,7 +2,6 @@
 
 #include "base/equal.h"
 #include "schema/report.h"
-#include "schema/text.h"
 #include "settings/env_quote.h"
 #include "settings/formats.h"
 #include "settings/patch_text.h"
@@ -44,7 +43,7 @@ static bool node_flatten(struct reading *reading, const struct document_node *no
         /* Spring writes an empty list as an empty string. */
         const struct document_node string = {.kind = DOCUMENT_STRING,
                                              .line = 1,
-                                             .text = node->kind == DOCUMENT_ARRAY ? text_of("")
+                                             .text = node->kind == DOCUMENT_ARRAY ? rk_bytes_of("")
                                                                                   : node->text};
         if (!leaf_add(reading, rk_buf_bytes(name),
                       node->kind == DOCUMENT_NULL || node->count > 0 ? removal : string)) {
@@ -57,7 +56,7 @@ static bool node_flatten(struct reading *reading, const struct document_node *no
         } else {
             const struct rk_bytes key = node->members[i].key.text;
             rk_buf_append_text(name,
-                               size == 0 || rk_bytes_has_prefix(key, text_of("[")) ? "" : ".");
+                               size == 0 || rk_bytes_has_prefix(key, rk_bytes_of("[")) ? "" : ".");
             rk_buf_append(name, key.data, key.size);
         }
         if (!node_flatten(reading, node->kind == DOCUMENT_ARRAY ? &node->items[i]
@@ -240,7 +239,7 @@ static void assignment_edit(struct editor *editor, const struct reading_place *p
     const bool needs_quotes =
         has_comment && wanted->text.size == 0 && !layout_is_at(layout, start, "'");
     range_cut(editor, from, start == end && has_comment ? from : end);
-    variable_write(editor, place->name, wanted->text, needs_quotes ? text_of("\"\"") : written);
+    variable_write(editor, place->name, wanted->text, needs_quotes ? rk_bytes_of("\"\"") : written);
 }
 
 /* Writes the new settings below `last`, and in its style. `last` is NULL if the file has no assignment. */
@@ -252,7 +251,7 @@ static void additions_write(struct editor *editor, const struct reading_place *l
                                      : text->layout->text.size;
     const struct rk_bytes head =
         last != NULL ? (struct rk_bytes){last->start, (uint32_t)(last->value - last->start)}
-                     : text_of("");
+                     : rk_bytes_of("");
 
     range_cut(editor, at, at);
     const bool is_in_line = text->out->size > 0 && !patch_text_ends_with(text, '\n') &&
@@ -265,11 +264,11 @@ static void additions_write(struct editor *editor, const struct reading_place *l
         rk_buf_append_text(text->out, is_in_line ? text->newline : "");
         rk_buf_append_text(
             text->out,
-            editor->is_env && rk_bytes_has_prefix(head, text_of("export ")) ? "export " : "");
+            editor->is_env && rk_bytes_has_prefix(head, rk_bytes_of("export ")) ? "export " : "");
         property_write(text->out, member->key.text, true);
         rk_buf_append_text(text->out, text_ends_with(head, " = ") ? " = " : "=");
         if (editor->is_env) {
-            variable_write(editor, member->key.text, member->value.text, text_of(""));
+            variable_write(editor, member->key.text, member->value.text, rk_bytes_of(""));
             if (!has_only(member->key.text, CURSOR_LETTERS CURSOR_DIGITS "_")) {
                 patch_warn(editor->listener,
                            "a new name has characters that a shell does not allow in a variable");

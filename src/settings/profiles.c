@@ -58,7 +58,7 @@ static bool profiles_add(struct activation *activation, const struct document_no
         return true;
     }
     const bool has_text = node->kind == DOCUMENT_STRING || node->kind == DOCUMENT_NUMBER;
-    struct text_cursor cursor = {.rest = has_text ? node->text : text_of("")};
+    struct text_cursor cursor = {.rest = has_text ? node->text : rk_bytes_of("")};
     for (bool has_more = true; has_more;) {
         (void)cursor_span(&cursor, CURSOR_BLANKS);
         const struct rk_bytes profile = cursor_span(&cursor, CURSOR_LETTERS CURSOR_DIGITS "_.+-");
@@ -185,8 +185,8 @@ static bool document_place(struct reading *reading, struct document_node root)
         return reading_fail(reading, root.line,
                             "in a file with several documents, each must be a mapping");
     }
-    if (!is_alone && document_find(&root, text_of("apiVersion")) != NULL &&
-        document_find(&root, text_of("kind")) != NULL) {
+    if (!is_alone && document_find(&root, rk_bytes_of("apiVersion")) != NULL &&
+        document_find(&root, rk_bytes_of("kind")) != NULL) {
         return reading_fail(reading, root.line,
                             "Kubernetes manifests cannot be merged; put each one in its own file");
     }
@@ -195,7 +195,7 @@ static bool document_place(struct reading *reading, struct document_node root)
         return false;
     }
     if (activation.count == 0 && (is_alone || root.count > 0)) {
-        return section_add(reading, text_of(""), &root);
+        return section_add(reading, rk_bytes_of(""), &root);
     }
     for (uint32_t i = 0; i < activation.count && root.count > 0; i++) {
         if (!section_add(reading, activation.profiles[i], &root)) {

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <strings.h>
 
+#include "base/array.h"
 #include "base/utf8.h"
 #include "schema/text.h"
 
@@ -114,7 +115,7 @@ static bool is_keyword(struct rk_bytes text)
     static const char *const words[] = {"y",    "n", "yes", "no", "on",   "off",   "true",  "false",
                                         "null", "~", "<<",  "=",  ".inf", "+.inf", "-.inf", ".nan"};
 
-    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(words); i++) {
         if (text.size == strlen(words[i]) &&
             strncasecmp((const char *)text.data, words[i], text.size) == 0) {
             return true;
@@ -153,7 +154,7 @@ bool quote_yaml_number_is_ambiguous(struct rk_bytes text)
 {
     const bool has_sign = text_take(&text, "+") || text_take(&text, "-");
 
-    if (rk_bytes_has_prefix(text, text_of("0x"))) {
+    if (rk_bytes_has_prefix(text, rk_bytes_of("0x"))) {
         return false;
     }
     /* YAML 1.1 takes 0644 for an octal number, and 0o644, -.5, 1e+3 and 1.0e3 for strings. */
@@ -165,8 +166,9 @@ bool quote_yaml_number_is_ambiguous(struct rk_bytes text)
 bool quote_yaml_is_optional(struct rk_bytes text, bool is_in_flow)
 {
     if (text.size == 0 || is_in(text.data[0], " ?:,[]{}#&*!|>'\"%@`") ||
-        is_in(text.data[text.size - 1], " :") || rk_bytes_has_prefix(text, text_of("- ")) ||
-        rk_bytes_has_prefix(text, text_of("---")) || rk_bytes_has_prefix(text, text_of("..."))) {
+        is_in(text.data[text.size - 1], " :") || rk_bytes_has_prefix(text, rk_bytes_of("- ")) ||
+        rk_bytes_has_prefix(text, rk_bytes_of("---")) ||
+        rk_bytes_has_prefix(text, rk_bytes_of("..."))) {
         return false;
     }
     return memmem(text.data, text.size, ": ", 2) == NULL &&

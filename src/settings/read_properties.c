@@ -1,6 +1,5 @@
 /* read_properties.c -- parses the syntax of java.util.Properties.load(), and Spring Boot's document separator. */
 #include "base/text/json_read.h"
-#include "schema/text.h"
 #include "settings/cursor.h"
 #include "settings/formats.h"
 
@@ -57,7 +56,7 @@ static bool escape_read(struct parser *parser, struct rk_buf *to)
     static const char meanings[] = "\t\n\r\f\\=:#! \"'";
     struct text_cursor *cursor = &parser->cursor;
 
-    if (rk_bytes_has_prefix(cursor->rest, text_of("\\u"))) {
+    if (rk_bytes_has_prefix(cursor->rest, rk_bytes_of("\\u"))) {
         return unicode_read(&cursor->rest, to) ||
                reading_fail(parser->reading, cursor->line,
                             "invalid \\uXXXX escape; write a backslash as \\\\");
@@ -113,7 +112,8 @@ static void name_check(const struct parser *parser, uint32_t line)
     struct reading *reading = parser->reading;
     const struct rk_bytes name = rk_buf_bytes(&reading->name);
 
-    if (rk_bytes_has_prefix(name, text_of(";")) || rk_bytes_has_prefix(name, text_of("//"))) {
+    if (rk_bytes_has_prefix(name, rk_bytes_of(";")) ||
+        rk_bytes_has_prefix(name, rk_bytes_of("//"))) {
         reading_warn(reading, line, "the line is read as a setting; start a comment with #");
     } else if (!cursor_is_at(&parser->cursor, "=:")) {
         reading_warn(reading, line, "expected NAME=VALUE; the first word is read as the name");
@@ -121,7 +121,7 @@ static void name_check(const struct parser *parser, uint32_t line)
         reading_warn(
             reading, line,
             "NAME[] is one setting, but Spring Boot splits it; write NAME[0], NAME[1] and so on");
-    } else if (parser->rule_line != 0 && rk_bytes_has_prefix(name, text_of(condition))) {
+    } else if (parser->rule_line != 0 && rk_bytes_has_prefix(name, rk_bytes_of(condition))) {
         reading_warn(reading, parser->rule_line,
                      "the line is not exactly #---, so the profile below also applies to the "
                      "settings above");

@@ -2,6 +2,7 @@
  * libyaml does not read as YAML 1.2 does, and valid syntax that is probably a typing mistake. */
 #include <yaml.h>
 
+#include "base/array.h"
 #include "base/heap.h"
 #include "base/text/json_read.h"
 #include "schema/parse.h"
@@ -176,7 +177,7 @@ uint32_t format_yaml_unicode_break(struct rk_bytes text)
     static const char *const breaks[] = {"\xc2\x85", "\xe2\x80\xa8", "\xe2\x80\xa9"};
     uint32_t first = text.size;
 
-    for (size_t i = 0; first > 0 && i < sizeof(breaks) / sizeof(breaks[0]); i++) {
+    for (size_t i = 0; first > 0 && i < RK_COUNT_OF(breaks); i++) {
         const uint8_t *found = memmem(text.data, first, breaks[i], strlen(breaks[i]));
         first = found != NULL ? (uint32_t)(found - text.data) : first;
     }

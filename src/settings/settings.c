@@ -2,6 +2,7 @@
 
 #include <strings.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/text/json_read.h"
 #include "base/utf8.h"
@@ -27,7 +28,7 @@ enum settings_format settings_format_of(struct rk_bytes name)
         {".properties", SETTINGS_PROPERTIES},
     };
 
-    for (size_t i = 0; i < sizeof(formats) / sizeof(formats[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(formats); i++) {
         const size_t size = strlen(formats[i].extension);
         if (name.size >= size && strncasecmp((const char *)name.data + name.size - size,
                                              formats[i].extension, size) == 0) {
@@ -49,7 +50,7 @@ enum settings_format settings_format_parse(struct rk_bytes name)
     enum settings_format format = SETTINGS_PROPERTIES;
 
     while (format != SETTINGS_NONE &&
-           text_compare(name, text_of(settings_format_name(format))) != 0) {
+           text_compare(name, rk_bytes_of(settings_format_name(format))) != 0) {
         format--;
     }
     return format;
@@ -157,7 +158,7 @@ enum rk_status settings_read_with(struct rk_bytes text, enum settings_format for
     reading.is_value = mode.is_value;
     reading.notation = mode.notation;
     reading.builder.resolve = mode.is_spring ? yaml11_resolve : NULL;
-    text = text.size > 0 ? text : text_of("");
+    text = text.size > 0 ? text : rk_bytes_of("");
     const uint64_t byte_steps = mode.is_value && !settings_format_is_flat(format) ? 0 : BYTE_STEPS;
     bool is_read = builder_spend(&reading.builder, &start, text.size * byte_steps) &&
                    text_decode(&reading, &text);

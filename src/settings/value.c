@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <strings.h>
 
+#include "base/array.h"
 #include "base/heap.h"
 #include "base/text/json_check.h"
 #include "schema/layout.h"
@@ -21,7 +22,7 @@ static const char *foreign_extension(struct rk_bytes key)
     static const char *const extensions[] = {".toml", ".ini",    ".xml",  ".hcl",
                                              ".tf",   ".tfvars", ".json5"};
 
-    for (size_t i = 0; i < sizeof(extensions) / sizeof(extensions[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(extensions); i++) {
         const size_t size = strlen(extensions[i]);
         if (key.size >= size &&
             strncasecmp((const char *)key.data + key.size - size, extensions[i], size) == 0) {
@@ -179,11 +180,11 @@ enum rk_status settings_value_parse_with(const struct settings_source *source,
     }
     if (status == RK_INVALID && strcmp(violation->rule, "syntax") == 0) {
         report_append_printable(violation->message, sizeof(violation->message),
-                                text_of(" (in the stored value)"));
+                                rk_bytes_of(" (in the stored value)"));
     }
     if (status != RK_OK) {
         report_append_printable(violation->message, sizeof(violation->message),
-                                text_of("; read or write the whole value instead"));
+                                rk_bytes_of("; read or write the whole value instead"));
     }
     return status;
 }
@@ -223,7 +224,8 @@ void settings_value_report_choice(const struct settings_value *value,
         if (nodes[i] != NULL) {
             char item[sizeof(", 4294967295 (line 4294967295)")];
             (void)snprintf(item, sizeof(item), "%c %u (line %u)", separator, i + 1, nodes[i]->line);
-            report_append_printable(violation->message, sizeof(violation->message), text_of(item));
+            report_append_printable(violation->message, sizeof(violation->message),
+                                    rk_bytes_of(item));
             separator = ',';
         }
     }

@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/ascii.h"
 #include "base/equal.h"
-#include "schema/text.h"
 #include "settings/cursor.h"
 
 /* Longer numbers stay strings. The limit leaves room for converting hexadecimal digits to decimal. */
@@ -18,7 +18,7 @@ static bool boolean_read(struct rk_bytes text, char *out)
                                         "yes",  "no",    "Yes",  "No",    "YES",  "NO",
                                         "on",   "off",   "On",   "Off",   "ON",   "OFF"};
 
-    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(words); i++) {
         if (rk_bytes_equal_text(text, words[i])) {
             (void)snprintf(out, TEXT_SIZE, "%s", words[i % 2]);
             return true;
@@ -215,6 +215,7 @@ void yaml11_resolve(struct builder *builder, struct document_node *node)
         boolean_read(node->text, text) ? DOCUMENT_BOOLEAN : number_read(builder, node->text, text);
     if (text[0] != '\0') {
         (void)snprintf(key, sizeof(key), "[%s]", text);
-        node->text = arena_copy(builder->arena, text_of(builder_expects_key(builder) ? key : text));
+        node->text =
+            arena_copy(builder->arena, rk_bytes_of(builder_expects_key(builder) ? key : text));
     }
 }

@@ -88,7 +88,7 @@ struct rk_bytes sm_lookup_node_id(const struct sm_root *root, const struct acl_r
     for (struct sm_node member = {.name = nothing}; sm_node_next(root, member.name, &member);) {
         const struct rk_bytes own = {.data = (const uint8_t *)digits,
                                      .size = rk_u64_write(member.id, digits)};
-        name = omap_bytes_compare(own, id) == 0 ? member.name : name;
+        name = rk_bytes_compare(own, id) == 0 ? member.name : name;
     }
     return name.size > 0 && may_read(reader, ACL_NODE, name) ? name : nothing;
 }

@@ -1,12 +1,8 @@
 #include "statemachine/readable.h"
 
+#include "base/min.h"
 #include "registry/record.h"
 #include "statemachine/tombstones.h"
-
-static raft_index greater(raft_index a, raft_index b)
-{
-    return a > b ? a : b;
-}
 
 static raft_index index_of_items(const struct omap_node *map, const struct acl_rights *rights,
                                  struct rk_bytes prefix)
@@ -26,7 +22,7 @@ static raft_index index_of_items(const struct omap_node *map, const struct acl_r
         if (acl_allows(rights, ACL_KEY, first.key, ACL_READ)) {
             const struct omap_cut low = {.key = first.key, .side = OMAP_BEFORE};
             const struct omap_cut high = rk_bytes_has_prefix(cut.key, prefix) ? cut : end;
-            index = greater(index, omap_range_total(map, low, high).index_max);
+            index = rk_max_u64(index, omap_range_total(map, low, high).index_max);
         }
     }
     return index;
@@ -34,8 +30,8 @@ static raft_index index_of_items(const struct omap_node *map, const struct acl_r
 
 static raft_index index_of_deletions_above(const struct sm_root *root, struct rk_bytes name)
 {
-    return greater(sm_tombstones_index_above(root->tombstones, name),
-                   sm_tombstones_index_above(root->tombstones_old, name));
+    return rk_max_u64(sm_tombstones_index_above(root->tombstones, name),
+                      sm_tombstones_index_above(root->tombstones_old, name));
 }
 
 /* Returns the index of the last recursive deletion that covers a readable rule's name. Its only tombstone
@@ -67,12 +63,12 @@ raft_index sm_readable_index(const struct sm_root *root, const struct acl_rights
         return 0;
     }
     raft_index index = index_of_deletions_above(root, prefix);
-    index = greater(index, index_of_items(root->kv, rights, prefix));
-    index = greater(index, index_of_items(root->tombstones, rights, prefix));
-    index = greater(index, index_of_items(root->tombstones_old, rights, prefix));
+    index = rk_max_u64(index, index_of_items(root->kv, rights, prefix));
+    index = rk_max_u64(index, index_of_items(root->tombstones, rights, prefix));
+    index = rk_max_u64(index, index_of_items(root->tombstones_old, rights, prefix));
     for (uint32_t i = 0; i < rights->count; i++) {
-        index =
-            greater(index, index_of_deletions_above_rules(root, rights, rights->rules[i], prefix));
+        index = rk_max_u64(index,
+                           index_of_deletions_above_rules(root, rights, rights->rules[i], prefix));
     }
     return index;
 }

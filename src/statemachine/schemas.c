@@ -29,7 +29,7 @@ const char *sm_schema_format_name(enum sm_schema_format format)
 
 enum sm_schema_format sm_schema_format_parse(const char *name)
 {
-    const struct rk_bytes text = {(const uint8_t *)name, (uint32_t)strlen(name)};
+    const struct rk_bytes text = rk_bytes_of(name);
     enum sm_schema_format format = SM_SCHEMA_JSON;
 
     while (format < SM_SCHEMA_FORMATS_COUNT &&

@@ -8,6 +8,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/array.h"
+
 enum { ENTRIES_MAX = 10000 };
 
 static const mode_t foreign_writes = S_IWGRP | S_IWOTH;
@@ -25,7 +27,7 @@ static bool is_expected(const char *name)
 {
     static const char *const names[] = {".", "..", "LOCK", "ballast", "raft.db.tmp", "lost+found"};
 
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(names); i++) {
         if (strcmp(name, names[i]) == 0) {
             return true;
         }
@@ -103,7 +105,7 @@ void data_access_close_files(int directory)
     static const char *const names[] = {"LOCK",       "raft.db", "raft.db-wal",
                                         "high-water", "ballast", "snapshots"};
 
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(names); i++) {
         struct stat status;
         const int fd = openat(directory, names[i], O_RDONLY | O_NONBLOCK | O_CLOEXEC | O_NOFOLLOW);
         if (fd < 0) {

@@ -1,5 +1,6 @@
 #include "storage/log_rows.h"
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/frame.h"
 #include "base/limits.h"
@@ -70,7 +71,7 @@ static int insert_separately(struct log_rows *rows, uint32_t count)
     uint32_t done = 0;
     int code = SQLITE_OK;
 
-    for (uint32_t i = 0; i < sizeof(sizes) / sizeof(sizes[0]); i++) {
+    for (uint32_t i = 0; i < RK_COUNT_OF(sizes); i++) {
         sqlite3_stmt *statement = rows->statements[sizes[i].insert];
         while (code == SQLITE_OK && count - done >= sizes[i].rows_count) {
             for (uint32_t row = 0; row < sizes[i].rows_count; row++) {

@@ -84,8 +84,7 @@ void tls_issuers_render(struct rk_json *json, const struct tls_issuers *issuers)
 {
     issuer_render(json, "peer_issuer", &issuers->peer);
     issuer_render(json, "client_issuer", &issuers->client_port);
-    rk_json_name(json, "trusted_cas");
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, "trusted_cas");
     for (uint32_t i = 0; i < issuers->trusted_count && i < TLS_LISTED_CAS_MAX; i++) {
         ca_render(json, &issuers->trusted[i]);
     }

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/array.h"
+
 const char *tls_system_cas_path(void)
 {
     static const char *const paths[] = {
@@ -17,7 +19,7 @@ const char *tls_system_cas_path(void)
     if (named != NULL && *named != '\0') {
         return named;
     }
-    for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(paths); i++) {
         if (access(paths[i], R_OK) == 0) {
             return i > 0 ? paths[i] : NULL;
         }

@@ -54,9 +54,9 @@ static void layers_store(struct sm *sm, struct rk_bytes rest, struct sm_app_laye
     struct rk_buf key;
 
     for (; ret->count < sizeof(layers) / sizeof(layers[0]); ret->count++) {
-        const struct rk_bytes name = text_of(layers[ret->count]);
+        const struct rk_bytes name = rk_bytes_of(layers[ret->count]);
         ret->items[ret->count] = (struct sm_app_layer){.name = name, .is_optional = true};
-        put(sm, name, name.size > strlen("s/") ? part_take(&rest) : text_of(""));
+        put(sm, name, name.size > strlen("s/") ? part_take(&rest) : rk_bytes_of(""));
     }
     rk_buf_init(&key, RK_KEY_SIZE_MAX);
     while (rest.size > 0) {
@@ -130,13 +130,13 @@ static void outputs_check(const struct sm_app_version *version)
 static void fixed_point_check(const struct sm_root *root, bool keeps_order,
                               struct rk_bytes document)
 {
-    const struct sm_app_definition definition = {.layers = {1, {{.name = text_of("2.json")}}},
+    const struct sm_app_definition definition = {.layers = {1, {{.name = rk_bytes_of("2.json")}}},
                                                  .keeps_order = keeps_order};
     struct app_changes changes;
     struct app_merge merge;
 
     app_changes_init(&changes);
-    app_changes_add(&changes, (struct app_change){.key = text_of("2.json"), .value = document});
+    app_changes_add(&changes, (struct app_change){.key = rk_bytes_of("2.json"), .value = document});
     app_changes_seal(&changes);
     app_merge_try(&(struct app_trial){.root = root, .changes = &changes, .budget = {INT64_MAX}},
                   &definition, &merge);
@@ -156,7 +156,7 @@ static void warnings_check(const struct sm_root *root, const struct sm_app_defin
         definition, &merge);
     app_merge_done(&merge);
     for (uint32_t i = 0; app_warnings_line(&warnings, i, line); i++) {
-        RK_ASSERT(rk_utf8_is_text(text_of(line)) && strpbrk(line, "\r\n") == NULL);
+        RK_ASSERT(rk_utf8_is_text(rk_bytes_of(line)) && strpbrk(line, "\r\n") == NULL);
     }
     app_warnings_done(&warnings);
 }
@@ -165,7 +165,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct rk_bytes rest = {.data = data,
                             .size = size < INPUT_SIZE_MAX ? (uint32_t)size : INPUT_SIZE_MAX};
-    struct sm_app_definition definition = {.profile = text_of("prod"), .schema = part_take(&rest)};
+    struct sm_app_definition definition = {.profile = rk_bytes_of("prod"),
+                                           .schema = part_take(&rest)};
     struct sm *sm = sm_new();
     struct app_merge merge;
 
@@ -176,7 +177,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     warnings_check(&root, &definition);
     app_merge(&root, &definition, &merge);
     RK_ASSERT((merge.fault == SM_APP_OK) == (merge.detail[0] == '\0'));
-    RK_ASSERT(rk_utf8_is_text(text_of(merge.detail)) && !merge.sources.overflowed);
+    RK_ASSERT(rk_utf8_is_text(rk_bytes_of(merge.detail)) && !merge.sources.overflowed);
     if (merge.fault == SM_APP_OK) {
         outputs_check(&(struct sm_app_version){.layers = definition.layers,
                                                .document = rk_buf_bytes(&merge.document),

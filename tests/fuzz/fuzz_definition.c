@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/assert.h"
+#include "cli/reply.h"
 #include "cli/service/definition.h"
 #include "fuzz/fuzz.h"
 
@@ -19,7 +20,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     for (size_t i = 0; i < json_array_size(definitions.services); i++) {
         const json_t *service = json_array_get(definitions.services, i);
-        RK_ASSERT(*definition_text(service, "ID") != '\0' && json_dumpb(service, NULL, 0, 0) > 0);
+        RK_ASSERT(*reply_text(service, "ID") != '\0' && json_dumpb(service, NULL, 0, 0) > 0);
     }
     definitions_done(&definitions);
     return 0;

@@ -14,11 +14,11 @@ static void check_format(const char *key, struct rk_bytes text, const struct doc
 
     rk_buf_init(&once, SIZE_MAX);
     rk_buf_init(&twice, SIZE_MAX);
-    if (settings_patch(&(struct settings_source){.key = text_of(key), .text = text}, patch, &budget,
-                       &once, &violation) == RK_OK) {
+    if (settings_patch(&(struct settings_source){.key = rk_bytes_of(key), .text = text}, patch,
+                       &budget, &once, &violation) == RK_OK) {
         budget.steps = INT64_MAX;
         const enum rk_status status = settings_patch(
-            &(struct settings_source){.key = text_of(key), .text = rk_buf_bytes(&once)}, patch,
+            &(struct settings_source){.key = rk_bytes_of(key), .text = rk_buf_bytes(&once)}, patch,
             &budget, &twice, &violation);
         RK_ASSERT(status == RK_OK && text_compare(rk_buf_bytes(&once), rk_buf_bytes(&twice)) == 0);
     } else {

@@ -11,8 +11,9 @@
 #include "auth/oidc_state.h"
 #include "base/le.h"
 #include "base/text/parse.h"
+#include "base/time_units.h"
 
-enum { NS_PER_MS = 1000000, TTL_MS_MIN = 1000, WHY_SIZE_MAX = 1024 };
+enum { TTL_MS_MIN = 1000, WHY_SIZE_MAX = 1024 };
 
 static bool invalid(struct acl_form *form, const char *text)
 {
@@ -43,7 +44,7 @@ static bool name_take(struct acl_form *form)
     }
     if (name->size == 0) {
         rk_buf_append(name, in_path.data, in_path.size);
-    } else if (in_path.size > 0 && catalog_bytes_compare(in_path, rk_buf_bytes(name)) != 0) {
+    } else if (in_path.size > 0 && rk_bytes_compare(in_path, rk_buf_bytes(name)) != 0) {
         answer_text(form->response, 400, "Auth method Name in URL and payload do not match");
         return false;
     }
@@ -62,7 +63,7 @@ static bool name_take(struct acl_form *form)
 
 bool acl_method_has_type(const struct acl_item *method, const char *type)
 {
-    return catalog_bytes_compare(method->fields[ACL_METHOD_TYPE], extra_bytes(type)) == 0;
+    return rk_bytes_compare(method->fields[ACL_METHOD_TYPE], rk_bytes_of(type)) == 0;
 }
 
 static bool type_take(struct acl_form *form)
@@ -125,8 +126,8 @@ static void unmapped_selectors_warn(struct acl_form *form, const struct auth_con
     char text[WARNINGS_SIZE_MAX];
 
     while (acl_next(form->call->access->root->registry.rows, ACL_BINDING_RULES, rule.id, &rule)) {
-        if (catalog_bytes_compare(rule.fields[ACL_BINDING_METHOD],
-                                  rk_buf_bytes(&form->fields[ACL_HANDLE])) == 0 &&
+        if (rk_bytes_compare(rule.fields[ACL_BINDING_METHOD],
+                             rk_buf_bytes(&form->fields[ACL_HANDLE])) == 0 &&
             !auth_selector_check(rule.fields[ACL_BINDING_SELECTOR], config, why)) {
             rk_uuid_format(&rule.id, id);
             (void)snprintf(text, sizeof(text),

@@ -19,7 +19,7 @@ enum acl_bind_type acl_bind_type_of(const struct acl_item *rule)
     enum acl_bind_type type = ACL_BIND_SERVICE;
 
     while (type < ACL_BIND_UNKNOWN &&
-           catalog_bytes_compare(rule->fields[ACL_BINDING_TYPE], extra_bytes(names[type])) != 0) {
+           rk_bytes_compare(rule->fields[ACL_BINDING_TYPE], rk_bytes_of(names[type])) != 0) {
         type++;
     }
     return type;
@@ -59,7 +59,7 @@ static bool method_take(struct acl_form *form, struct acl_item *ret)
     }
     if (name->size == 0) {
         rk_buf_append(name, old.data, old.size);
-    } else if (old.size > 0 && catalog_bytes_compare(old, rk_buf_bytes(name)) != 0) {
+    } else if (old.size > 0 && rk_bytes_compare(old, rk_buf_bytes(name)) != 0) {
         return acl_form_fault(form, "the AuthMethod field of a Binding Rule is immutable");
     }
     if (name->size == 0) {
@@ -100,7 +100,7 @@ static bool expressions_check(struct acl_form *form, const struct acl_item *meth
         problem = "Invalid Auth Method: ";
     } else if (!auth_selector_check(form->item.fields[ACL_BINDING_SELECTOR], &config, &why)) {
         problem = "Invalid Binding Rule: Selector is invalid: ";
-    } else if (!acl_bind_name_write(&form->item, &config, extra_bytes(NULL), &name, &why)) {
+    } else if (!acl_bind_name_write(&form->item, &config, rk_bytes_of(NULL), &name, &why)) {
         problem = "Invalid Binding Rule: invalid BindName: ";
     }
     if (problem != NULL) {

@@ -54,7 +54,7 @@ static bool link_take(struct acl_form *form, const struct rk_json_value *link, e
     const struct rk_json_value name = record_pick(link, "Name", NULL);
     const bool is_by_name = acl_value_is_empty(&id);
     char word[ACL_WORD_SIZE];
-    const struct rk_bytes text = extra_bytes(acl_word_of(is_by_name ? &name : &id, word));
+    const struct rk_bytes text = rk_bytes_of(acl_word_of(is_by_name ? &name : &id, word));
     struct acl_item item;
 
     if (is_by_name ? acl_resolve_name(rows, table, text, &item)
@@ -89,7 +89,7 @@ static bool identity_add(struct acl_form *form, enum acl_identity_kind kind,
     const bool is_node = kind == ACL_NODE_IDENTITY || kind == ACL_NODE_TEMPLATE;
     char word[ACL_WORD_SIZE];
     const struct acl_identity identity = {
-        .kind = kind, .name = extra_bytes(acl_word_of(name, word)), .datacenters = datacenters};
+        .kind = kind, .name = rk_bytes_of(acl_word_of(name, word)), .datacenters = datacenters};
     const bool is_fixed = acl_identity_has_fixed_rules(kind);
 
     if (is_fixed && identity.name.size > 0) {
@@ -145,7 +145,7 @@ static bool node_take(struct acl_form *form, const struct rk_json_value *object)
         return acl_form_fault(form, "Node identity is missing the datacenter field");
     }
     rk_buf_init(&datacenters, ACL_DATACENTERS_SIZE_MAX);
-    rk_list_put(&datacenters, extra_bytes(word));
+    rk_list_put(&datacenters, rk_bytes_of(word));
     const bool is_good = identity_add(form, ACL_NODE_IDENTITY, &name, rk_buf_bytes(&datacenters));
     rk_buf_done(&datacenters);
     return is_good;
@@ -175,7 +175,7 @@ static bool template_take(struct acl_form *form, const struct rk_json_value *obj
 void acl_form_compile_identities(struct acl_form *form)
 {
     acl_identities_compile(rk_buf_bytes(&form->fields[ACL_IDENTITIES]),
-                           extra_bytes(form->call->options->datacenter),
+                           rk_bytes_of(form->call->options->datacenter),
                            &form->fields[ACL_IDENTITY_RULES]);
 }
 
@@ -197,8 +197,7 @@ bool acl_form_grants(struct acl_form *form)
 static void element_begin(struct rk_json *json, const char *member, bool *is_open)
 {
     if (!*is_open) {
-        rk_json_name(json, member);
-        rk_json_array_begin(json);
+        rk_json_member_array_begin(json, member);
         *is_open = true;
     }
     rk_json_object_begin(json);
@@ -241,8 +240,7 @@ static void identity_render(struct rk_json *json, struct acl_identity identity)
         rk_json_member_text(json, "TemplateName", templates[identity.kind].name);
     }
     if (identity.kind >= FIRST_TEMPLATE && identity.name.size > 0) {
-        rk_json_name(json, "TemplateVariables");
-        rk_json_object_begin(json);
+        rk_json_member_object_begin(json, "TemplateVariables");
         catalog_member_bytes(json, "name", identity.name); /* lower case, as in Consul */
         rk_json_object_end(json);
     }
@@ -277,12 +275,11 @@ void acl_grants_render(struct rk_json *json, const struct omap_node *rows,
     const bool is_token = item->table == ACL_TOKENS;
 
     if (is_token) { /* released versions send this array even if it is empty */
-        rk_json_name(json, "Policies");
-        rk_json_array_begin(json);
+        rk_json_member_array_begin(json, "Policies");
     }
     if (is_token && acl_mark_index(rows, ACL_BOOTSTRAPPED) == 0) {
         rk_json_object_begin(json); /* the policy is stored together with the first token */
-        link_render(json, &acl_management_id, extra_bytes(ACL_MANAGEMENT_NAME));
+        link_render(json, &acl_management_id, rk_bytes_of(ACL_MANAGEMENT_NAME));
     }
     links_render(json, rows, ACL_POLICIES, item->fields[ACL_POLICY_LINKS], is_token);
     links_render(json, rows, ACL_ROLES, item->fields[ACL_TOKEN_ROLES], false);

@@ -84,7 +84,7 @@ bool login_request_take(struct login *login, const char *type)
     }
     const struct rk_json_value name = record_pick(&form->body, "AuthMethod", NULL);
     if (!acl_find(form->call->access->root->registry.rows, ACL_METHODS,
-                  extra_bytes(acl_word_of(&name, word)), &login->method)) {
+                  rk_bytes_of(acl_word_of(&name, word)), &login->method)) {
         answer_error(form->response, 403, ERROR_AUTH_METHOD_NOT_FOUND, no_method);
         return false;
     }
@@ -129,7 +129,7 @@ static bool identity_bind(struct acl_form *form, enum acl_identity_kind kind, st
 
     rk_buf_init(&datacenters, ACL_DATACENTERS_SIZE_MAX);
     if (kind == ACL_NODE_IDENTITY) {
-        rk_list_put(&datacenters, extra_bytes(form->call->options->datacenter));
+        rk_list_put(&datacenters, rk_bytes_of(form->call->options->datacenter));
     }
     const struct acl_identity identity = {kind, name, rk_buf_bytes(&datacenters)};
     const bool is_added = acl_identity_add(&form->fields[ACL_IDENTITIES], &identity);
@@ -171,8 +171,8 @@ static bool rules_apply(struct login *login, const struct rk_json_value *claims)
     struct acl_item rule = {.table = ACL_BINDING_RULES};
 
     while (acl_next(rows, ACL_BINDING_RULES, rule.id, &rule)) {
-        if (catalog_bytes_compare(rule.fields[ACL_BINDING_METHOD],
-                                  login->method.fields[ACL_HANDLE]) == 0 &&
+        if (rk_bytes_compare(rule.fields[ACL_BINDING_METHOD], login->method.fields[ACL_HANDLE]) ==
+                0 &&
             auth_rule_matches(rule.fields[ACL_BINDING_SELECTOR], rule.fields[ACL_BINDING_NAME],
                               &login->config, rk_buf_bytes(&login->identity)) &&
             !rule_apply(login, &rule)) {

@@ -5,7 +5,6 @@
 #include "acl/read_only.h"
 #include "api/acl/acl_json.h"
 #include "api/catalog/catalog_render.h"
-#include "api/extra.h"
 #include "api/warning.h"
 #include "base/assert.h"
 
@@ -45,8 +44,8 @@ static bool builtin_check(struct acl_form *form)
     }
     return !rk_uuid_equal(&form->item.id, &acl_management_id) ||
            (form->fields[ACL_POLICY_DATACENTERS].size == 0 &&
-            catalog_bytes_compare(form->item.fields[ACL_POLICY_TEXT],
-                                  rk_buf_bytes(&form->fields[ACL_POLICY_TEXT])) == 0) ||
+            rk_bytes_compare(form->item.fields[ACL_POLICY_TEXT],
+                             rk_buf_bytes(&form->fields[ACL_POLICY_TEXT])) == 0) ||
            acl_form_fault(form, "Changing the Rules or Datacenters of the builtin "
                                 "global-management policy is not permitted");
 }
@@ -92,7 +91,7 @@ bool acl_form_compile_policy(struct acl_form *form)
     }
     asterisk_check(form);
     if (datacenters.size > 0 &&
-        !registry_list_has(datacenters, extra_bytes(form->call->options->datacenter))) {
+        !registry_list_has(datacenters, rk_bytes_of(form->call->options->datacenter))) {
         rk_buf_reset(&form->fields[ACL_POLICY_RULES]);
     }
     hash_make(form);

@@ -9,7 +9,7 @@
 bool acl_may_read_secrets(const struct api_access *access)
 {
     return access != NULL &&
-           acl_allows(&access->token.rights, ACL_ACL, extra_bytes(NULL), ACL_WRITE);
+           acl_allows(&access->token.rights, ACL_ACL, rk_bytes_of(NULL), ACL_WRITE);
 }
 
 static bool readable_find(const struct omap_node *rows, struct rk_bytes digest,
@@ -25,7 +25,7 @@ struct rk_bytes acl_secret_shown(const struct omap_node *rows, bool may_read,
     struct acl_item token;
 
     return may_read && readable_find(rows, digest, &token) ? token.fields[ACL_TOKEN_SECRET]
-                                                           : extra_bytes(ACL_HIDDEN);
+                                                           : rk_bytes_of(ACL_HIDDEN);
 }
 
 void acl_secret_warn(struct api_call *call, const struct omap_node *rows, struct rk_bytes digest)

@@ -6,12 +6,12 @@
 #include "api/extra.h"
 #include "api/timestamp.h"
 #include "api/warning.h"
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/le.h"
 #include "base/text/parse.h"
 #include "base/text/rfc3339.h"
-
-enum { NS_PER_MS = 1000000 };
+#include "base/time_units.h"
 
 /* Rejects the legacy Rules field. Ignoring it would give the token unexpected permissions. */
 static bool legacy_rules_check(struct acl_form *form)
@@ -77,7 +77,7 @@ void acl_form_issue(struct acl_form *form, const char *secret, uint64_t created_
     } else {
         (void)snprintf(form->secret, sizeof(form->secret), "%s", secret);
     }
-    form->call->access->guard->sha256(extra_bytes(form->secret),
+    form->call->access->guard->sha256(rk_bytes_of(form->secret),
                                       rk_buf_extend(&form->fields[ACL_HANDLE], ACL_DIGEST_SIZE));
     time_put(&form->fields[ACL_TOKEN_CREATED], created_ms);
     time_put(&form->fields[ACL_TOKEN_EXPIRES], expires_ms);
@@ -88,7 +88,7 @@ static bool secret_check(struct acl_form *form, const char *member, const char *
 {
     struct acl_item other;
 
-    if (acl_id_parse(extra_bytes(secret), &other.id)) {
+    if (acl_id_parse(rk_bytes_of(secret), &other.id)) {
         return (!rk_uuid_equal(&other.id, &form->item.id) &&
                 !acl_get(form->call->access->root->registry.rows, ACL_TOKENS, other.id, &other)) ||
                record_fault(form->response, member, "must not be an AccessorID");
@@ -165,10 +165,10 @@ static bool secret_stays(const struct acl_form *form)
     uint8_t digest[ACL_DIGEST_SIZE];
     char word[ACL_WORD_SIZE];
 
-    form->call->access->guard->sha256(extra_bytes(acl_word_of(&given, word)), digest);
+    form->call->access->guard->sha256(rk_bytes_of(acl_word_of(&given, word)), digest);
     return acl_value_is_empty(&given) || strcmp(word, ACL_HIDDEN) == 0 ||
-           catalog_bytes_compare(form->item.fields[ACL_HANDLE],
-                                 (struct rk_bytes){.data = digest, .size = sizeof(digest)}) == 0;
+           rk_bytes_compare(form->item.fields[ACL_HANDLE],
+                            (struct rk_bytes){.data = digest, .size = sizeof(digest)}) == 0;
 }
 
 static bool old_keep(struct acl_form *form, uint64_t expires_ms)
@@ -179,7 +179,7 @@ static bool old_keep(struct acl_form *form, uint64_t expires_ms)
     const struct rk_json_value method = record_pick(&form->body, "AuthMethod", NULL);
     char word[ACL_WORD_SIZE];
 
-    for (size_t i = 0; i < sizeof(kept) / sizeof(kept[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(kept); i++) {
         field_copy(form, &form->item, kept[i]);
     }
     if (is_local(form) && form->item.fields[ACL_TOKEN_LOCAL].size == 0) {
@@ -189,8 +189,8 @@ static bool old_keep(struct acl_form *form, uint64_t expires_ms)
         return acl_form_fault(form, "Cannot change expiration time of a token");
     }
     if (!acl_value_is_empty(&method) &&
-        catalog_bytes_compare(extra_bytes(acl_word_of(&method, word)),
-                              form->item.fields[ACL_TOKEN_METHOD]) != 0) {
+        rk_bytes_compare(rk_bytes_of(acl_word_of(&method, word)),
+                         form->item.fields[ACL_TOKEN_METHOD]) != 0) {
         return acl_form_fault(form, "Cannot change AuthMethod of a token");
     }
     return secret_stays(form) ||
@@ -230,7 +230,7 @@ bool acl_form_clone(struct acl_form *form, const struct acl_item *original)
     if (form->fields[ACL_DESCRIPTION].size == 0) {
         field_copy(form, original, ACL_DESCRIPTION);
     }
-    for (size_t i = 0; i < sizeof(copied) / sizeof(copied[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(copied); i++) {
         field_copy(form, original, copied[i]);
     }
     form->item.id = acl_id_generate();

@@ -9,7 +9,6 @@
 #include "api/acl/acl_secrets.h"
 #include "api/answer.h"
 #include "api/catalog/catalog_render.h"
-#include "api/extra.h"
 #include "api/propose.h"
 #include "api/router.h"
 #include "base/clock.h"
@@ -32,7 +31,7 @@ static void form_render(struct rk_json *json, const struct acl_form *form)
     const struct omap_node *rows = access->root->registry.rows;
 
     if (form->item.table == ACL_TOKENS && form->item.create_index == 0) {
-        acl_token_render(json, access->guard, rows, &form->item, extra_bytes(form->secret));
+        acl_token_render(json, access->guard, rows, &form->item, rk_bytes_of(form->secret));
     } else {
         acl_members_render(json, access->guard, rows, &form->item, acl_may_read_secrets(access),
                            true);
@@ -150,7 +149,7 @@ static void login_fill(struct acl_form *form, const struct acl_login *login)
     for (uint32_t i = 0; i < ACL_FIELDS_COUNT; i++) {
         rk_buf_append(&form->fields[i], values[i].data, values[i].size);
     }
-    if (catalog_bytes_compare(method->fields[ACL_METHOD_LOCALITY], extra_bytes("global")) != 0) {
+    if (rk_bytes_compare(method->fields[ACL_METHOD_LOCALITY], rk_bytes_of("global")) != 0) {
         rk_buf_append_byte(&form->fields[ACL_TOKEN_LOCAL], 1);
     }
     form->item.id = login->accessor;

@@ -41,18 +41,18 @@ static bool had_name(const struct claim *claim)
     struct acl_rights rights;
     struct acl_item token;
 
-    call->access->guard->sha256(extra_bytes(acl_word_of(&value, secret)), digest);
+    call->access->guard->sha256(rk_bytes_of(acl_word_of(&value, secret)), digest);
     return acl_find(rows, ACL_TOKENS, (struct rk_bytes){digest, sizeof(digest)}, &token) &&
            acl_token_is_valid(rows, &token, rk_wall_ms()) &&
            acl_rights_of(rows, token.id, false, &rights) &&
-           acl_allows(&rights, ACL_NODE, extra_bytes(claim->name), ACL_WRITE) &&
-           acl_allows(&rights, ACL_SESSION, extra_bytes(claim->name), ACL_WRITE);
+           acl_allows(&rights, ACL_NODE, rk_bytes_of(claim->name), ACL_WRITE) &&
+           acl_allows(&rights, ACL_SESSION, rk_bytes_of(claim->name), ACL_WRITE);
 }
 
 static bool is_member(const struct claim *claim, const char *name)
 {
     for (uint32_t i = 0; i < claim->node->members_count; i++) {
-        if (rk_host_equal(extra_bytes(claim->node->members[i].name), extra_bytes(name))) {
+        if (rk_host_equal(rk_bytes_of(claim->node->members[i].name), rk_bytes_of(name))) {
             return true;
         }
     }
@@ -93,7 +93,7 @@ static bool is_free(const struct claim *claim)
     }
     registry_walk_all(&walk, &root->registry, REGISTRY_NODE, REGISTRY_BYTES(""));
     while (registry_walk_next(&walk, &item)) {
-        if (rk_host_equal(item.node, extra_bytes(claim->name)) && !is_reusable(root, item.node) &&
+        if (rk_host_equal(item.node, rk_bytes_of(claim->name)) && !is_reusable(root, item.node) &&
             !rk_bytes_equal_text(registry_text(&item.record, REGISTRY_NODE_ADDRESS),
                                  claim->address)) {
             return false;
@@ -185,14 +185,14 @@ static enum api_action claim_run(struct claim *claim)
     struct rk_json json;
     const bool may_claim =
         call->access->secret != NULL && acl_get(rows, ACL_TOKENS, rights->accessor, &token) &&
-        acl_find(rows, ACL_POLICIES, extra_bytes(PROXY_UNNAMED_POLICY), &unnamed) &&
+        acl_find(rows, ACL_POLICIES, rk_bytes_of(PROXY_UNNAMED_POLICY), &unnamed) &&
         acl_links_have(token.fields[ACL_POLICY_LINKS], &unnamed.id);
 
     if (!proxy_name_is_valid(claim->name)) {
         return answer_text(response, HTTP_STATUS_BAD_REQUEST, "Node must have " PROXY_NAME_RULE);
     }
-    if (!may_claim && !acl_allows(rights, ACL_NODE, extra_bytes(claim->name), ACL_WRITE)) {
-        (void)acl_refuse(rights, ACL_NODE, extra_bytes(claim->name), ACL_WRITE, &call->access->why);
+    if (!may_claim && !acl_allows(rights, ACL_NODE, rk_bytes_of(claim->name), ACL_WRITE)) {
+        (void)acl_refuse(rights, ACL_NODE, rk_bytes_of(claim->name), ACL_WRITE, &call->access->why);
         return API_RESPOND;
     }
     if (!had_name(claim) && !is_free(claim)) {

@@ -9,9 +9,9 @@
 #include "api/answer.h"
 #include "api/answer_list.h"
 #include "api/catalog/catalog_render.h"
-#include "api/extra.h"
 #include "api/router.h"
 #include "api/warning.h"
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/heap.h"
@@ -26,7 +26,7 @@ enum acl_table acl_table_of(const struct api_call *call)
                  {"/auth-method", ACL_METHODS},
                  {"/binding-rule", ACL_BINDING_RULES}};
 
-    for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(paths); i++) {
         if (strstr(call->route->path, paths[i].stem) != NULL) {
             return paths[i].table;
         }
@@ -138,13 +138,11 @@ static void expanded_render(struct rk_json *json, const struct api_guard *guard,
 
     rk_buf_init(&seen, (size_t)ACL_RULE_SETS_MAX * RK_UUID_SIZE);
     rk_json_object_begin(json);
-    rk_json_name(json, "ExpandedRoles");
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, "ExpandedRoles");
     linked_render(json, guard, rows, ACL_ROLES, roles, &seen);
     rk_json_array_end(json);
     rk_buf_reset(&seen);
-    rk_json_name(json, "ExpandedPolicies");
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, "ExpandedPolicies");
     linked_render(json, guard, rows, ACL_POLICIES, token->fields[ACL_POLICY_LINKS], &seen);
     while (acl_link_next(rows, ACL_ROLES, &roles, &role)) {
         linked_render(json, guard, rows, ACL_POLICIES, role.fields[ACL_POLICY_LINKS], &seen);
@@ -242,7 +240,7 @@ static bool has_link(struct rk_bytes links, const char *wanted)
     struct rk_uuid id;
 
     return *wanted == '\0' ||
-           (acl_id_parse(extra_bytes(wanted), &id) && acl_links_have(links, &id));
+           (acl_id_parse(rk_bytes_of(wanted), &id) && acl_links_have(links, &id));
 }
 
 static bool has_service(struct rk_bytes identities, const char *wanted)
@@ -252,7 +250,7 @@ static bool has_service(struct rk_bytes identities, const char *wanted)
 
     while (!has && acl_identity_next(&identities, &identity)) {
         has = acl_identity_is_of_service(identity.kind) &&
-              catalog_bytes_compare(identity.name, extra_bytes(wanted)) == 0;
+              rk_bytes_compare(identity.name, rk_bytes_of(wanted)) == 0;
     }
     return has;
 }
@@ -266,8 +264,7 @@ static bool is_wanted(const struct list *list)
     return has_link(fields[ACL_POLICY_LINKS], list->policy) &&
            has_link(fields[ACL_TOKEN_ROLES], list->role) &&
            has_service(fields[ACL_IDENTITIES], list->service) &&
-           (*list->method == '\0' ||
-            catalog_bytes_compare(method, extra_bytes(list->method)) == 0) &&
+           (*list->method == '\0' || rk_bytes_compare(method, rk_bytes_of(list->method)) == 0) &&
            is_alive(list->rows, &list->last);
 }
 
@@ -277,13 +274,13 @@ static void link_choose(struct list *list)
     const struct rk_bytes id = {.data = list->link_id.bytes, .size = RK_UUID_SIZE};
 
     if (*list->service != '\0') {
-        list->link = (struct acl_link){ACL_LINK_SERVICE, extra_bytes(list->service)};
-    } else if (acl_id_parse(extra_bytes(list->role), &list->link_id)) {
+        list->link = (struct acl_link){ACL_LINK_SERVICE, rk_bytes_of(list->service)};
+    } else if (acl_id_parse(rk_bytes_of(list->role), &list->link_id)) {
         list->link = (struct acl_link){ACL_LINK_ROLE, id};
-    } else if (acl_id_parse(extra_bytes(list->policy), &list->link_id)) {
+    } else if (acl_id_parse(rk_bytes_of(list->policy), &list->link_id)) {
         list->link = (struct acl_link){ACL_LINK_POLICY, id};
     } else if (list->last.table == ACL_TOKENS) {
-        list->link = (struct acl_link){ACL_LINK_METHOD, extra_bytes(list->method)};
+        list->link = (struct acl_link){ACL_LINK_METHOD, rk_bytes_of(list->method)};
     }
 }
 
@@ -329,7 +326,7 @@ static bool id_filter_check(const char *name, const char *value, struct http_res
 {
     struct rk_uuid id;
 
-    if (value == NULL || *value == '\0' || acl_id_parse(extra_bytes(value), &id)) {
+    if (value == NULL || *value == '\0' || acl_id_parse(rk_bytes_of(value), &id)) {
         return true;
     }
     answer_text_begin(response, 400);
@@ -390,7 +387,7 @@ static const char *legacy_path_of(const char *target)
     static const char *const paths[] = {"/v1/acl/create", "/v1/acl/update", "/v1/acl/destroy",
                                         "/v1/acl/info",   "/v1/acl/clone",  "/v1/acl/list"};
 
-    for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(paths); i++) {
         if (strncmp(target, paths[i], strlen(paths[i])) == 0) {
             return paths[i];
         }

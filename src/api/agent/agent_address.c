@@ -4,6 +4,7 @@
 
 #include "api/access.h"
 #include "api/answer.h"
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/le.h"
 #include "base/net/network.h"
@@ -15,12 +16,7 @@ static const struct tag {
     const char *name;
     bool is_v4;
 } tags[] = {{"lan_ipv4", true}, {"lan_ipv6", false}, {"wan_ipv4", true}, {"wan_ipv6", false}};
-enum { TAGS_COUNT = sizeof(tags) / sizeof(tags[0]) };
-
-static struct rk_bytes text_bytes(const char *text)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
-}
+enum { TAGS_COUNT = RK_COUNT_OF(tags) };
 
 static bool is_ip(struct rk_bytes text, bool is_v4)
 {
@@ -34,7 +30,7 @@ static bool given_check(struct rk_bytes map, struct http_response *response)
 {
     for (int i = 0; i < TAGS_COUNT; i++) {
         struct rk_bytes value;
-        if (!registry_map_get(map, text_bytes(tags[i].name), &value)) {
+        if (!registry_map_get(map, rk_bytes_of(tags[i].name), &value)) {
             continue;
         }
         value.data += PORT_SIZE;
@@ -66,14 +62,14 @@ static void map_join(struct rk_bytes map, const struct registry_record *service,
     rk_buf_append(&own, address.data, address.size);
     bool has_key = rk_list_next(&rest, &key) && rk_list_next(&rest, &value);
     for (int i = 0; i <= TAGS_COUNT; i++) {
-        const struct rk_bytes tag = i < TAGS_COUNT ? text_bytes(tags[i].name) : key;
-        while (has_key && (i == TAGS_COUNT || omap_bytes_compare(key, tag) < 0)) {
+        const struct rk_bytes tag = i < TAGS_COUNT ? rk_bytes_of(tags[i].name) : key;
+        while (has_key && (i == TAGS_COUNT || rk_bytes_compare(key, tag) < 0)) {
             rk_list_put(ret, key);
             rk_list_put(ret, value);
             has_key = rk_list_next(&rest, &key) && rk_list_next(&rest, &value);
         }
         if (i < TAGS_COUNT && tags[i].is_v4 == is_v4 &&
-            !(has_key && omap_bytes_compare(key, tag) == 0)) {
+            !(has_key && rk_bytes_compare(key, tag) == 0)) {
             rk_list_put(ret, tag);
             rk_list_put(ret, rk_buf_bytes(&own));
         }
@@ -115,7 +111,7 @@ bool agent_address_default(const struct api_call *call, struct registration *reg
     const bool is_legal = registry_record_read(REGISTRY_SERVICE, it.service_record, &service);
     RK_ASSERT(is_legal); /* validated during parsing */
     if (registry_text(&service, REGISTRY_SERVICE_ADDRESS).size == 0) {
-        service.fields[REGISTRY_SERVICE_ADDRESS] = text_bytes(registration->origin);
+        service.fields[REGISTRY_SERVICE_ADDRESS] = rk_bytes_of(registration->origin);
     }
     return agent_service_replace(registration, &service, "Address");
 }

@@ -99,8 +99,7 @@ bool agent_check_take(struct registration *registration, const struct rk_json_va
 
 void agent_host_take(struct registration *registration, const struct host *host)
 {
-    const struct rk_bytes address = {.data = (const uint8_t *)host->address,
-                                     .size = (uint32_t)strlen(host->address)};
+    const struct rk_bytes address = rk_bytes_of(host->address);
     struct registry_writer writer = {.kind = REGISTRY_NODE, .buf = &registration->node_record};
 
     rk_buf_append_text(&registration->node, host->name);

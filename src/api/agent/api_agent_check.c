@@ -112,7 +112,7 @@ static bool id_check(const struct api_call *call, struct http_response *response
 {
     /* The cluster manages serfHealth, so the agent API does not expose it. */
     if (registry_id_is_legal(REGISTRY_CHECK, request_key(call)) &&
-        catalog_bytes_compare(request_key(call), REGISTRY_BYTES(REGISTRY_HOST_CHECK)) != 0) {
+        rk_bytes_compare(request_key(call), REGISTRY_BYTES(REGISTRY_HOST_CHECK)) != 0) {
         return true;
     }
     agent_check_unknown(call, response);
@@ -168,9 +168,7 @@ static enum api_action note_begin(struct api_call *call, const struct node_view 
 {
     const char *note = call->parameters.note != NULL ? call->parameters.note : "";
 
-    return set_begin(
-        call, node, response, status,
-        (struct rk_bytes){.data = (const uint8_t *)note, .size = (uint32_t)strlen(note)});
+    return set_begin(call, node, response, status, rk_bytes_of(note));
 }
 
 static enum api_action pass_begin(struct api_call *call, const struct node_view *node,

@@ -8,6 +8,7 @@
 #include "api/request.h"
 #include "api/router.h"
 #include "api/warning.h"
+#include "base/array.h"
 #include "base/heap.h"
 #include "base/net/local_proxy.h"
 #include "base/text/parse.h"
@@ -18,17 +19,12 @@
     ", but no reason was provided. This is a default message."
 #define OF_SERVICE .name = "Service Maintenance Mode", .default_reason = DEFAULT_REASON("service")
 
-static struct rk_bytes text_bytes(const char *text)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
-}
-
 /* Parses ?enable like Go's strconv.ParseBool. Returns false with an error response if it is invalid. */
 static bool enable_take(const struct api_call *call, struct http_response *response, bool *ret)
 {
     static const char *const words[] = {"1", "t", "T", "true",  "TRUE",  "True",
                                         "0", "f", "F", "false", "FALSE", "False"};
-    enum { WORDS_COUNT = sizeof(words) / sizeof(words[0]) };
+    enum { WORDS_COUNT = RK_COUNT_OF(words) };
     const char *given = call->parameters.enable;
     uint32_t at = 0;
 
@@ -86,8 +82,8 @@ static bool check_write(const struct api_call *call, const struct maintenance *m
     const char *reason = given != NULL && *given != '\0' ? given : maintenance->default_reason;
     struct registry_writer writer = {.kind = REGISTRY_CHECK, .buf = record};
 
-    return (registry_put_text(&writer, REGISTRY_CHECK_NAME, text_bytes(maintenance->name)) &&
-            registry_put_text(&writer, REGISTRY_CHECK_NOTES, text_bytes(reason)) &&
+    return (registry_put_text(&writer, REGISTRY_CHECK_NAME, rk_bytes_of(maintenance->name)) &&
+            registry_put_text(&writer, REGISTRY_CHECK_NOTES, rk_bytes_of(reason)) &&
             registry_put_text(&writer, REGISTRY_CHECK_SERVICE_ID, maintenance->service) &&
             registry_put_number(&writer, REGISTRY_CHECK_LASTS,
                                 (uint64_t)call->parameters.for_ns)) ||
@@ -202,7 +198,7 @@ bool agent_maintenance_take(const struct api_call *call, struct registration *re
     }
     rk_buf_init(&reason, REGISTRY_TEXT_SIZE_MAX + 1);
     rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
-    const bool is_decoded = rk_percent_decode(text_bytes(header), false, &reason) == RK_OK;
+    const bool is_decoded = rk_percent_decode(rk_bytes_of(header), false, &reason) == RK_OK;
     rk_buf_append_byte(&reason, '\0');
     if (is_decoded && reason.size > 1 && !reason.overflowed) {
         maintenance.default_reason = (const char *)reason.data;

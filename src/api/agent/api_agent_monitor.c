@@ -3,6 +3,7 @@
 
 #include "api/answer.h"
 #include "api/router.h"
+#include "base/array.h"
 
 /* Consul's names for the levels. RaftKV has no level below debug. */
 static bool level_parse(const char *name, enum rk_log_level *ret)
@@ -16,7 +17,7 @@ static bool level_parse(const char *name, enum rk_log_level *ret)
         {"error", RK_LOG_ERROR},
     };
 
-    for (size_t i = 0; i < sizeof(levels) / sizeof(levels[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(levels); i++) {
         if (strcasecmp(name != NULL ? name : "", levels[i].name) == 0) {
             *ret = levels[i].level;
             return true;

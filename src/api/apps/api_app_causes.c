@@ -8,7 +8,6 @@
 #include "api/apps/app_blame.h"
 #include "api/apps/app_response.h"
 #include "api/attribution.h"
-#include "api/extra.h"
 #include "api/kv/api_kv.h"
 #include "api/router.h"
 #include "base/clock.h"
@@ -43,7 +42,7 @@ static int newest_first(const void *left, const void *right)
     const struct failure *b = right;
 
     if (a->write.index == b->write.index) {
-        return omap_bytes_compare(a->app_name, b->app_name);
+        return rk_bytes_compare(a->app_name, b->app_name);
     }
     return a->write.index > b->write.index ? -1 : 1;
 }
@@ -133,7 +132,7 @@ static void write_render(struct causes *it, const struct failure *failure)
 {
     const raft_index index = failure->write.index;
     const struct sm_versions_query query = {
-        .scope = {extra_bytes(""), true},
+        .scope = {rk_bytes_of(""), true},
         .reader = it->view.access != NULL ? &it->view.access->token.rights : NULL,
         .since_index = index - 1,
         .after_position = sm_versions_position_after(&it->root, index)};
@@ -148,8 +147,7 @@ static void write_render(struct causes *it, const struct failure *failure)
     rk_json_member_u64(json, "Index", index);
     attribution_time_render(json, it->keys[0].wall_ms);
     attribution_render(json, &it->keys[0].author);
-    rk_json_name(json, "Keys");
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, "Keys");
     for (uint32_t i = 0; i < count; i++) {
         if (i == KEYS_MAX || it->keys[i].is_prefix) {
             is_truncated = true;
@@ -175,8 +173,7 @@ static bool cause_render(struct causes *it)
     const struct failure *first = &failures[it->rendered_count];
     rk_json_object_begin(json);
     write_render(it, first);
-    rk_json_name(json, "Apps");
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, "Apps");
     for (const struct failure *one = first;
          one < failures + count && one->write.index == first->write.index; one++) {
         (void)rk_json_bytes(json, one->app_name);
@@ -219,7 +216,7 @@ static void causes_finish(struct api_call *call, const struct sm_root *root,
     it->root = *root;
     it->view = (struct app_view){.access = call->access, .root = &it->root};
     rk_buf_init(&it->failures, sizeof(struct failure) * SM_APPS_MAX * APP_BLAME_WRITES_MAX);
-    access_note_prefix(call->access, ACL_KEY, extra_bytes(""));
+    access_note_prefix(call->access, ACL_KEY, rk_bytes_of(""));
     answer_standing_headers(response, node);
     answer_list_begin(&it->list, call, response);
     rk_json_array_begin(&it->list.json);

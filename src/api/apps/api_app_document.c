@@ -10,7 +10,6 @@
 #include "api/apps/app_rollout.h"
 #include "api/catalog/host.h"
 #include "api/conditions.h"
-#include "api/extra.h"
 #include "api/name.h"
 #include "api/router.h"
 #include "api/setting.h"
@@ -64,7 +63,7 @@ static bool version_select(const struct api_call *call, const struct sm_root *ro
         return false;
     }
     /* The instances of a hidden service count as unknown, or their IDs could be guessed during a rollout. */
-    const struct rk_bytes id = extra_bytes(call->parameters.instance);
+    const struct rk_bytes id = rk_bytes_of(call->parameters.instance);
     const bool is_of_instance = id.size > 0 && shows_instances(call, app);
     const struct sm_app_target target = is_of_instance
                                             ? sm_app_target(root, app, host_name(&wanted->host), id)
@@ -139,14 +138,14 @@ static void instance_watch(struct api_call *call)
     wanted->watched = (struct sm_topic_instance){.node = host_name(&wanted->host)};
     if (call->access == NULL ||
         (sm_app_get(call->root, request_key(call), &app) && shows_instances(call, &app))) {
-        wanted->watched.id = extra_bytes(call->parameters.instance);
+        wanted->watched.id = rk_bytes_of(call->parameters.instance);
     }
     call->topic.instance = &wanted->watched;
 }
 
 static bool instance_check(const struct api_call *call, struct http_response *response)
 {
-    const char *fault = name_fault(REGISTRY_SERVICE, extra_bytes(call->parameters.instance));
+    const char *fault = name_fault(REGISTRY_SERVICE, rk_bytes_of(call->parameters.instance));
 
     if (fault != NULL) {
         answer_text(response, 400, "Invalid value for ?instance: an ID ");
@@ -168,7 +167,7 @@ static enum api_action document_begin(struct api_call *call, const struct node_v
          !(instance_check(call, response) && host_find(call, node, response, &wanted->host)))) {
         return API_RESPOND;
     }
-    if (given->format != NULL && !app_format_parse(extra_bytes(given->format), &wanted->format)) {
+    if (given->format != NULL && !app_format_parse(rk_bytes_of(given->format), &wanted->format)) {
         return answer_text(response, 400, "Invalid format: expected json, yaml, env or properties");
     }
     const char *fault = app_body_fault(call, wanted->format);
@@ -305,7 +304,7 @@ static void document_render(struct api_call *call, const struct selection *selec
     /* A 304 response needs the body for its length. */
     if (call->parameters.pointer != NULL) {
         setting_render(call,
-                       &(struct settings_source){.key = extra_bytes("app.json"),
+                       &(struct settings_source){.key = rk_bytes_of("app.json"),
                                                  .text = selection->version.document},
                        response);
     } else {

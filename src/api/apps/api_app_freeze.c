@@ -7,9 +7,10 @@
 #include "api/timestamp.h"
 #include "api/warning.h"
 #include "base/equal.h"
+#include "base/time_units.h"
 #include "statemachine/apps/freeze.h"
 
-enum { NS_PER_MS = 1000000, EXAMINED_APPS_MAX = 32 };
+enum { EXAMINED_APPS_MAX = 32 };
 
 _Static_assert(SM_FREEZES_MAX == 64, "an error message states this limit");
 
@@ -34,8 +35,7 @@ void app_freeze_render(struct rk_json *json, const struct app_view *view)
     struct sm_freeze freeze;
 
     if (sm_freeze_of(view->root, view->app.definition.name, &freeze)) {
-        rk_json_name(json, "Freeze");
-        rk_json_object_begin(json);
+        rk_json_member_object_begin(json, "Freeze");
         members_render(json, &freeze);
         rk_json_member_bool(json, "Promoted", !sm_app_is_frozen(view->root, &view->app));
         rk_json_object_end(json);

@@ -331,8 +331,7 @@ static void id_render(struct rk_json *json, const char *name, const struct rk_uu
 static void offer_render(struct rk_json *json, const struct sm_root *root, const struct sm_app *app,
                          const struct sm_app_version *version)
 {
-    rk_json_name(json, "Version");
-    rk_json_object_begin(json);
+    rk_json_member_object_begin(json, "Version");
     id_render(json, "ID", &version->id);
     rk_json_member_u64(json, "Number", version->number);
     rk_json_member_text(json, "Stage", sm_app_stage_text(root, app, version->number));

@@ -3,7 +3,6 @@
 #include "api/app_names.h"
 #include "api/apps/app_control.h"
 #include "api/apps/app_request.h"
-#include "api/extra.h"
 #include "api/key_format.h"
 #include "api/propose.h"
 #include "api/router.h"
@@ -14,7 +13,7 @@
 
 static struct rk_bytes key_of(const struct api_call *call)
 {
-    return request_strip_slashes(extra_bytes(call->parameters.used_key));
+    return request_strip_slashes(rk_bytes_of(call->parameters.used_key));
 }
 
 /* The responses depend on the key's value and on the apps that use it. */

@@ -182,8 +182,7 @@ static void page_render(const struct form *form)
 
     answer_json_begin(call, form->response, &json);
     rk_json_object_begin(&json);
-    rk_json_name(&json, "Apps");
-    rk_json_array_begin(&json);
+    rk_json_member_array_begin(&json, "Apps");
     for (bool has_room = true; has_room && count < form->apps_count; count++) {
         if (sm_app_get(form->root, form->apps[count], &app) &&
             app_access_shows(call->access, &app.definition)) {

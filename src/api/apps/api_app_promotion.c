@@ -119,8 +119,7 @@ static void promotion_finish(struct api_call *call, const struct sm_root *root,
     answer_json_begin(call, response, &json);
     rk_json_object_begin(&json);
     rk_json_member_u64(&json, "Version", is_active ? rollout.number : 0);
-    rk_json_name(&json, "Writes");
-    rk_json_array_begin(&json);
+    rk_json_member_array_begin(&json, "Writes");
     const bool is_truncated = is_active && (!app_access_reads(call->access, &stable.layers) ||
                                             !app_access_reads(call->access, &candidate.layers) ||
                                             writes_render(&json, &view, &stable, &candidate));

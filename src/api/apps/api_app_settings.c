@@ -5,7 +5,6 @@
 #include "api/answer.h"
 #include "api/answer_list.h"
 #include "api/apps/app_readable.h"
-#include "api/extra.h"
 #include "api/router.h"
 #include "apps/json.h"
 #include "base/ascii.h"
@@ -77,7 +76,7 @@ static void setting_render(struct search *it, const struct sources_setting *sett
     app_text_render(&json, "App", it->app.definition.name);
     app_text_render(&json, "Path", rk_buf_bytes(text));
     app_text_render(&json, "Layer",
-                    setting->layer != NULL ? setting->layer->name : extra_bytes(""));
+                    setting->layer != NULL ? setting->layer->name : rk_bytes_of(""));
     rk_buf_reset(text);
     sources_append_key_of(text, setting->layer, setting);
     app_text_render(&json, "Key", rk_buf_bytes(text));
@@ -188,7 +187,7 @@ static void search_free(struct answer_list *list)
 static enum api_action search_begin(struct api_call *call, const struct node_view *node,
                                     struct http_response *response)
 {
-    const struct rk_bytes name = extra_bytes(call->parameters.name);
+    const struct rk_bytes name = rk_bytes_of(call->parameters.name);
 
     (void)node;
     return name.size > 0 && name.size <= NAME_SIZE_MAX
@@ -201,7 +200,7 @@ static void search_finish(struct api_call *call, const struct sm_root *root,
                           const struct node_view *node, struct http_response *response,
                           bool *ret_streams)
 {
-    const struct rk_bytes name = extra_bytes(call->parameters.name);
+    const struct rk_bytes name = rk_bytes_of(call->parameters.name);
     struct search *it = rk_heap_zalloc(1, sizeof(*it));
 
     it->list =
@@ -210,12 +209,11 @@ static void search_finish(struct api_call *call, const struct sm_root *root,
     it->access = call->access;
     it->name_size = name.size;
     rk_bytes_copy(it->name, name);
-    access_note_prefix(call->access, ACL_KEY, extra_bytes(""));
+    access_note_prefix(call->access, ACL_KEY, rk_bytes_of(""));
     answer_standing_headers(response, node);
     answer_list_begin(&it->list, call, response);
     rk_json_object_begin(&it->list.json);
-    rk_json_name(&it->list.json, "Settings");
-    rk_json_array_begin(&it->list.json);
+    rk_json_member_array_begin(&it->list.json, "Settings");
     answer_list_finish(&it->list, response, ret_streams);
 }
 

@@ -18,7 +18,6 @@
 #include "api/apps/app_runs.h"
 #include "api/apps/app_unreported.h"
 #include "api/apps/app_unserved.h"
-#include "api/extra.h"
 #include "api/router.h"
 #include "api/secret_reads.h"
 #include "apps/held.h"
@@ -90,7 +89,7 @@ static struct listing *listing_new(const struct api_call *call, const struct sm_
                                    bool (*step)(struct answer_list *list),
                                    struct http_response *response)
 {
-    const struct rk_bytes key = request_strip_slashes(extra_bytes(call->parameters.used_key));
+    const struct rk_bytes key = request_strip_slashes(rk_bytes_of(call->parameters.used_key));
     struct listing *listing = rk_heap_zalloc(1, sizeof(*listing) + key.size);
 
     listing->list =
@@ -231,7 +230,7 @@ static bool user_add(void *context, struct rk_bytes name)
 
 static int last_first(const void *a, const void *b)
 {
-    return omap_bytes_compare(*(const struct rk_bytes *)b, *(const struct rk_bytes *)a);
+    return rk_bytes_compare(*(const struct rk_bytes *)b, *(const struct rk_bytes *)a);
 }
 
 static void users_find(struct listing *listing)
@@ -347,7 +346,7 @@ static void status_finish(struct api_call *call, const struct sm_root *root,
         return;
     }
     access_note_name(call->access, ACL_SERVICE, listing->view.app.definition.service);
-    access_note_prefix(call->access, ACL_NODE, extra_bytes(""));
+    access_note_prefix(call->access, ACL_NODE, rk_bytes_of(""));
     at_header_add(listing, response);
     const bool has_substitute =
         call->parameters.version != NULL &&
@@ -357,8 +356,7 @@ static void status_finish(struct api_call *call, const struct sm_root *root,
     if (call->parameters.warnings) { /* optional, because they take a merge */
         app_warnings_report(&listing->list.json, call->access, root, &listing->view.app.definition);
     }
-    rk_json_name(&listing->list.json, "Instances");
-    rk_json_array_begin(&listing->list.json);
+    rk_json_member_array_begin(&listing->list.json, "Instances");
     answer_list_finish(&listing->list, response, ret_streams);
 }
 

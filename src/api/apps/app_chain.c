@@ -192,8 +192,7 @@ void app_gate_render(struct rk_json *json, const struct app_view *view, bool has
         return;
     }
     app_after_render(json, view->access, view->root, &view->app.definition);
-    rk_json_name(json, "Gate");
-    rk_json_object_begin(json);
+    rk_json_member_object_begin(json, "Gate");
     cause_render(json, view, cause);
     if (has_names) {
         const bool are_shown = names_are_shown(view);

@@ -7,15 +7,16 @@
 #include "api/apps/app_mask.h"
 #include "api/apps/app_request.h"
 #include "api/body.h"
-#include "api/extra.h"
 #include "api/record_json.h"
 #include "api/warning.h"
+#include "base/array.h"
 #include "base/equal.h"
 #include "base/text/parse.h"
+#include "base/time_units.h"
 #include "base/utf8.h"
 #include "settings/settings.h"
 
-enum { NS_PER_MS = 1000000, DURATION_SIZE_MAX = 64 };
+enum { DURATION_SIZE_MAX = 64 };
 
 _Static_assert(SM_APP_STEPS_MAX == 16 && SM_APP_LAYERS_MAX == 32 && SM_APP_LAYER_SIZE_MAX == 512 &&
                    SM_APP_PROFILE_SIZE_MAX == 255 && SM_APP_SCHEMA_SIZE_MAX == 512 << 10 &&
@@ -305,7 +306,7 @@ bool app_form_definition(struct app_form *form, struct sm_app_definition *ret)
 {
     static const char *const read_only[] = {"Name",        "Changed",       "Fault",
                                             "FaultDetail", "ServiceDenied", "Preview"};
-    struct rk_json_value ignored[sizeof(read_only) / sizeof(read_only[0])];
+    struct rk_json_value ignored[RK_COUNT_OF(read_only)];
 
     *ret = (struct sm_app_definition){.name = request_key(form->call)};
     if (!body_take(form) || !layers_take(form, &ret->layers) || !service_take(form, ret) ||
@@ -322,7 +323,7 @@ bool app_form_definition(struct app_form *form, struct sm_app_definition *ret)
         answer_text(form->response, 413, "The schema of an app is limited to 512 KiB");
         return false;
     }
-    rk_json_pick(&form->body, read_only, sizeof(read_only) / sizeof(read_only[0]), ignored);
+    rk_json_pick(&form->body, read_only, RK_COUNT_OF(read_only), ignored);
     return app_form_has_only_known_fields(form);
 }
 
@@ -423,7 +424,7 @@ bool app_form_outcome(struct app_form *form, struct sm_app_report *ret)
     }
     if (ret->detail.size > 0 && app_mask_is_impossible(form->call, ret)) {
         ret->detail =
-            extra_bytes("(not stored, because it may quote secrets of an unknown version)");
+            rk_bytes_of("(not stored, because it may quote secrets of an unknown version)");
     } else {
         app_form_mask(form, ret, SM_APP_DETAIL_SIZE_MAX, &ret->detail);
     }

@@ -89,8 +89,7 @@ void app_counts_add(struct app_counts *counts, const struct sm_app_instance *ins
 
 void app_counts_render(struct rk_json *json, const struct app_counts *counts)
 {
-    rk_json_name(json, "Counts");
-    rk_json_object_begin(json);
+    rk_json_member_object_begin(json, "Counts");
     rk_json_member_u64(json, "Instances", counts->instances);
     rk_json_member_u64(json, "Healthy", counts->healthy);
     rk_json_member_u64(json, "Critical", counts->critical);

@@ -6,6 +6,7 @@
 #include "apps/json.h"
 #include "apps/redact.h"
 #include "apps/sources.h"
+#include "base/array.h"
 #include "statemachine/apps/heartbeat.h"
 
 struct collector {
@@ -83,7 +84,7 @@ static void versions_collect(struct collector *collector, const struct sm_root *
                                 number_of(root, report->app, &report->rejected)};
     struct sm_app_version version;
 
-    for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(numbers); i++) {
         bool is_new = true;
         for (size_t k = 0; k < i; k++) {
             is_new &= numbers[k] != numbers[i];

@@ -88,8 +88,7 @@ void app_pacing_render(struct rk_json *json, struct app_pacing *pacing, bool has
     if (!has_holders) {
         return;
     }
-    rk_json_name(json, "Holders");
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, "Holders");
     for (uint32_t i = 0; i < pacing->holders_count; i++) {
         rk_json_object_begin(json);
         app_text_render(json, "Node", pacing->holders[i].node);

@@ -207,8 +207,7 @@ static size_t settings_render(struct rk_json *json, const struct preview *it)
         app_paths_compare(it->before.content.root, it->after.content.root, &paths);
         app_order_compare(it->before.content.root, it->after.content.root, NULL, &paths);
     }
-    rk_json_name(json, "Settings");
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, "Settings");
     for (; count < paths.count && json->buf->size < size_max; count++) {
         const struct rk_bytes path = paths.at[count].path;
         rk_json_object_begin(json);
@@ -230,8 +229,7 @@ static size_t held_render(struct rk_json *json, const struct app_paths *held)
     const size_t size_max = json->buf->size + LIST_SIZE_MAX;
     size_t count = 0;
 
-    rk_json_name(json, "HeldBack");
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, "HeldBack");
     for (; count < held->count && json->buf->size < size_max; count++) {
         path_render(json, held->at[count].path);
     }

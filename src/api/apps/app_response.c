@@ -26,8 +26,7 @@ void app_id_render(struct rk_json *json, const char *name, const struct rk_uuid 
 static void layers_render(struct rk_json *json, const struct api_access *access,
                           const struct sm_app_layers *layers)
 {
-    rk_json_name(json, "Layers");
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, "Layers");
     for (uint32_t i = 0; i < layers->count; i++) {
         const struct sm_app_layer *layer = &layers->items[i];
         const bool is_readable = app_access_reads_layer(access, layer->name);
@@ -72,8 +71,7 @@ static void step_render(struct rk_json *json, const struct sm_app_steps *steps, 
 
 void app_steps_render(struct rk_json *json, const struct sm_app_steps *steps)
 {
-    rk_json_name(json, "Steps");
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, "Steps");
     for (uint32_t i = 0; i < steps->count; i++) {
         step_render(json, steps, i);
     }

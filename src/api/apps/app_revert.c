@@ -208,8 +208,7 @@ void app_revert_render(struct rk_json *json, const struct app_view *view,
     }
     const bool keeps_secrets = is_mixed(&stable) && has_kept_secrets(view, &stable);
     can_revert &= keeps_secrets || !is_mixed(&stable);
-    rk_json_name(json, "Revert");
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, "Revert");
     for (uint32_t i = 0; can_revert && i < app->definition.layers.count; i++) {
         const struct rk_bytes layer = app->definition.layers.items[i].name;
         if (sm_app_layers_have(&stable.layers, layer)) { /* reverting a new layer would delete it */

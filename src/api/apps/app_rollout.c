@@ -51,8 +51,7 @@ void app_names_render(struct rk_json *json, const char *member, const struct app
     struct rk_buf name;
 
     rk_buf_init(&name, SM_APP_DOCUMENT_SIZE_MAX);
-    rk_json_name(json, member);
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, member);
     for (size_t i = 0; i < paths->count && i < HELD_NAMES_MAX; i++) {
         rk_buf_reset(&name);
         app_path_print(&name, paths->at[i].path);

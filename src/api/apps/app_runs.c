@@ -89,8 +89,7 @@ void app_runs_render(struct rk_json *json, const struct app_view *view)
         return;
     }
     const struct sm_app_runs runs = sm_app_runs_get(view->root, name, &stable.id);
-    rk_json_name(json, "Runs");
-    rk_json_object_begin(json);
+    rk_json_member_object_begin(json, "Runs");
     rk_json_member_text(json, "Start", starts[sm_app_start_of(view->root, name, &stable)]);
     rk_json_member_u64(json, "Exits", runs.exits_count);
     if (runs.exits_count > 0) {

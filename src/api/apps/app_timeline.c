@@ -77,8 +77,7 @@ static void event_render(struct rk_json *json, const struct timeline_event *even
     timeline_event_describe(event, has_names, text);
     text_render(json, "Message", text);
     rk_json_member_u64(json, "Count", event->instances_count);
-    rk_json_name(json, "Instances");
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, "Instances");
     for (uint32_t i = 0; has_names && i < event->names_count; i++) {
         const struct timeline_name name = timeline_event_name(event, i);
         rk_json_object_begin(json);
@@ -108,8 +107,7 @@ static void timeline_finish(struct api_call *call, const struct admin_outcome *o
     rk_json_member_u64(&json, "Version", timeline->number);
     wait_render(&json, timeline, request_key(call), &text);
     rk_json_member_text(&json, "Incomplete", timeline_gap_text(timeline->gap));
-    rk_json_name(&json, "Events");
-    rk_json_array_begin(&json);
+    rk_json_member_array_begin(&json, "Events");
     for (uint32_t i = 0; i < timeline->events_count; i++) {
         event_render(&json, &timeline->events[i], call->parameters.expanded, &text);
     }

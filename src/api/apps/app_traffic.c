@@ -7,7 +7,6 @@
 #include "api/apps/app_request.h"
 #include "api/apps/app_response.h"
 #include "api/cluster/api_members.h"
-#include "api/extra.h"
 #include "api/router.h"
 #include "api/timestamp.h"
 #include "base/heap.h"
@@ -114,14 +113,13 @@ static void millionths_render(struct rk_json *json, const char *member, uint32_t
     (void)snprintf(text, sizeof(text), "%" PRIu32 ".%06" PRIu32, value / SM_TRAFFIC_MILLION,
                    value % SM_TRAFFIC_MILLION);
     rk_json_name(json, member);
-    rk_json_number(json, extra_bytes(text));
+    rk_json_number(json, rk_bytes_of(text));
 }
 
 static void group_render(struct rk_json *json, const char *member,
                          const struct sm_traffic_group *group)
 {
-    rk_json_name(json, member);
-    rk_json_object_begin(json);
+    rk_json_member_object_begin(json, member);
     rk_json_member_u64(json, "Requests", group->requests_count);
     millionths_render(json, "ErrorRate", group->errors_ppm);
     millionths_render(json, "Latency", group->latency_us);
@@ -134,8 +132,7 @@ static void group_render(struct rk_json *json, const char *member,
 void app_traffic_render(struct rk_json *json, const struct sm_app_policy *policy,
                         const struct sm_rollout *rollout)
 {
-    rk_json_name(json, "Traffic");
-    rk_json_object_begin(json);
+    rk_json_member_object_begin(json, "Traffic");
     rk_json_member_text(json, "State", sm_traffic_state_text(rollout->traffic.state));
     app_traffic_message_render(json, policy, rollout);
     rk_json_member_u64(json, "StableVersion", rollout->traffic.stable_number);
@@ -179,10 +176,9 @@ static enum api_action series_begin(struct api_call *call, const struct node_vie
 static void source_render(struct rk_json *json, const struct traffic_source *source)
 {
     if (source->state != SM_TRAFFIC_SOURCE_NONE) {
-        rk_json_name(json, "Source");
-        rk_json_object_begin(json);
+        rk_json_member_object_begin(json, "Source");
         rk_json_member_text(json, "State", sm_traffic_source_text(source->state));
-        app_text_render(json, "Message", extra_bytes(source->text));
+        app_text_render(json, "Message", rk_bytes_of(source->text));
         rk_json_object_end(json);
     }
 }
@@ -203,8 +199,7 @@ static void series_finish(struct api_call *call, const struct admin_outcome *out
     rk_json_member_u64(&json, "Version", series->number);
     rk_json_member_u64(&json, "Requests", series->requests_count);
     source_render(&json, &series->source);
-    rk_json_name(&json, "Intervals");
-    rk_json_array_begin(&json);
+    rk_json_member_array_begin(&json, "Intervals");
     for (uint32_t i = 0; i < series->intervals_count; i++) {
         rk_json_object_begin(&json);
         timestamp_render(&json, "Time", series->intervals[i].end_ms);

@@ -5,9 +5,9 @@
 #include "api/apps/heartbeat_form.h"
 #include "base/assert.h"
 #include "base/equal.h"
+#include "base/time_units.h"
 #include "registry/check.h"
 
-#define NS_PER_MS  UINT64_C(1000000)
 #define REMOVAL_NS UINT64_C(60000000000)
 
 /* Copies the pairs whose keys sort before `key` if `sign` is -1, or after it if it is 1. */
@@ -17,7 +17,7 @@ static void pairs_copy(struct rk_bytes map, struct rk_bytes key, int sign, struc
     struct rk_bytes value;
 
     while (rk_list_next(&map, &name) && rk_list_next(&map, &value)) {
-        if (sign * omap_bytes_compare(name, key) > 0) {
+        if (sign * rk_bytes_compare(name, key) > 0) {
             rk_list_put(ret, name);
             rk_list_put(ret, value);
         }

@@ -24,7 +24,7 @@ static bool number_take(const struct rk_json_value *value, struct rk_buf *list)
     } else if (value->kind != RK_JSON_NULL) {
         return false;
     }
-    rk_list_put(list, extra_bytes(text));
+    rk_list_put(list, rk_bytes_of(text));
     return __builtin_isfinite(strtod(text, NULL));
 }
 
@@ -128,14 +128,13 @@ static void number_render(struct rk_json *json, struct rk_bytes *list, const cha
     const bool is_number = rk_list_next(list, &text) &&
                            rk_json_read(text, &value, &fault) == RK_OK &&
                            value.kind == RK_JSON_NUMBER;
-    rk_json_number(json, is_number ? value.text : extra_bytes(otherwise));
+    rk_json_number(json, is_number ? value.text : rk_bytes_of(otherwise));
 }
 
 static void numbers_render(struct rk_json *json, struct rk_bytes list)
 {
     rk_json_object_begin(json);
-    rk_json_name(json, "Vec");
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, "Vec");
     for (uint32_t i = 0; i < DIMENSIONS; i++) {
         number_render(json, &list, "0");
     }
@@ -226,12 +225,11 @@ static enum api_action datacenters_begin(struct api_call *call, const struct nod
     rk_json_object_begin(&json);
     rk_json_member_text(&json, "Datacenter", call->options->datacenter);
     rk_json_member_text(&json, "AreaID", "wan");
-    rk_json_name(&json, "Coordinates");
-    rk_json_array_begin(&json);
+    rk_json_member_array_begin(&json, "Coordinates");
     for (uint32_t i = 0; i < node->members_count; i++) {
-        if (access_shows(call->access, ACL_NODE, extra_bytes(node->members[i].name))) {
+        if (access_shows(call->access, ACL_NODE, rk_bytes_of(node->members[i].name))) {
             coordinate_render(&json,
-                              &(struct registry_extra){.name = extra_bytes(node->members[i].name)});
+                              &(struct registry_extra){.name = rk_bytes_of(node->members[i].name)});
         }
     }
     rk_json_array_end(&json);

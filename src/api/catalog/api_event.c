@@ -40,7 +40,7 @@ static bool refuse(struct http_response *response, uint32_t status, const char *
 
 static bool pattern_check(const char *text, const char *what, struct http_response *response)
 {
-    const struct rk_bytes pattern = extra_bytes(text);
+    const struct rk_bytes pattern = rk_bytes_of(text);
     const char *reason = "longer than 255 bytes";
 
     if (pattern.size == 0) {
@@ -64,7 +64,7 @@ static bool fire_check(const struct api_call *call, struct http_response *respon
     if (call->request->body.size > REGISTRY_TEXT_SIZE_MAX) {
         return refuse(response, 413, "The payload ", "must have at most 4096 bytes");
     }
-    if (extra_bytes(given->tag).size > 0 && extra_bytes(given->service).size == 0) {
+    if (rk_bytes_of(given->tag).size > 0 && rk_bytes_of(given->service).size == 0) {
         return refuse(response, 500, "Cannot provide tag filter ", "without service filter");
     }
     return pattern_check(given->host, "Invalid node filter: ", response) &&
@@ -81,9 +81,9 @@ static void event_write(const struct api_call *call, struct rk_bytes id, struct 
         registry_put_text(&writer, REGISTRY_EVENT_ID, id) &&
         registry_put_text(&writer, REGISTRY_EVENT_NAME, request_key(call)) &&
         registry_put_text(&writer, REGISTRY_EVENT_PAYLOAD, call->request->body) &&
-        registry_put_text(&writer, REGISTRY_EVENT_NODE_FILTER, extra_bytes(given->host)) &&
-        registry_put_text(&writer, REGISTRY_EVENT_SERVICE_FILTER, extra_bytes(given->service)) &&
-        registry_put_text(&writer, REGISTRY_EVENT_TAG_FILTER, extra_bytes(given->tag));
+        registry_put_text(&writer, REGISTRY_EVENT_NODE_FILTER, rk_bytes_of(given->host)) &&
+        registry_put_text(&writer, REGISTRY_EVENT_SERVICE_FILTER, rk_bytes_of(given->service)) &&
+        registry_put_text(&writer, REGISTRY_EVENT_TAG_FILTER, rk_bytes_of(given->tag));
     RK_ASSERT(fits);
 }
 
@@ -135,7 +135,7 @@ static void select_for(const struct api_call *call, const struct sm_root *root,
 
     host_of(call, node, &host);
     event_select(&root->registry, call->access, host_name(&host),
-                 extra_bytes(call->parameters.name), ret);
+                 rk_bytes_of(call->parameters.name), ret);
 }
 
 static enum api_action list_begin(struct api_call *call, const struct node_view *node,

@@ -37,8 +37,8 @@ static void fallback_prepare(struct api_call *call, struct rk_bytes id,
     const bool is_denied = call->access != NULL && call->access->why.size > 0;
     struct registry_record reduced = *query;
 
-    reduced.fields[REGISTRY_QUERY_TOKEN] = extra_bytes(NULL);
-    reduced.fields[REGISTRY_QUERY_REMOVE_EMPTY_TAGS] = extra_bytes(NULL);
+    reduced.fields[REGISTRY_QUERY_TOKEN] = rk_bytes_of(NULL);
+    reduced.fields[REGISTRY_QUERY_REMOVE_EMPTY_TAGS] = rk_bytes_of(NULL);
     if (is_denied || call->parameters.keep_id || !registry_query_is_extended(query) ||
         registry_query_is_extended(&reduced)) {
         return;
@@ -100,7 +100,7 @@ static enum api_action create_begin(struct api_call *call, const struct node_vie
         (call->parameters.keep_id && !id_take(&body, id, response))) {
         return API_RESPOND;
     }
-    return definition_propose(call, &body, extra_bytes(id), response);
+    return definition_propose(call, &body, rk_bytes_of(id), response);
 }
 
 static void respond_missing(struct rk_bytes id, struct http_response *response)
@@ -121,7 +121,7 @@ static enum api_action change_begin(struct api_call *call, const struct node_vie
         return API_RESPOND;
     }
     if (call->request->method == HTTP_DELETE) {
-        return extra_propose(call, SM_COMMAND_QUERY_DELETE, request_key(call), extra_bytes(NULL));
+        return extra_propose(call, SM_COMMAND_QUERY_DELETE, request_key(call), rk_bytes_of(NULL));
     }
     if (!extra_body_take(call, response, &body)) {
         return API_RESPOND;
@@ -198,7 +198,7 @@ static void list_finish(struct api_call *call, const struct sm_root *root,
                         bool *ret_streams)
 {
     struct catalog_list *list = catalog_list_new(call, root, response, list_step);
-    struct registry_extra query = {.name = extra_bytes(NULL)};
+    struct registry_extra query = {.name = rk_bytes_of(NULL)};
 
     while (registry_extra_next(&root->registry, REGISTRY_QUERY, query.name, &query)) {
         hidden_token_warn(call, root, &query);

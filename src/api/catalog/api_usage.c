@@ -29,8 +29,7 @@ static void usage_render(const struct api_call *call, const struct sm_root *root
 
     members_add(root, &counts);
     rk_json_object_begin(json);
-    rk_json_name(json, call->options->datacenter);
-    rk_json_object_begin(json);
+    rk_json_member_object_begin(json, call->options->datacenter);
     rk_json_member_u64(json, "Nodes", counts.nodes);
     rk_json_member_u64(json, "Services", counts.services);
     rk_json_member_u64(json, "ServiceInstances", counts.instances);

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "api/catalog/catalog_render.h"
+#include "base/array.h"
 #include "base/text/parse.h"
 #include "registry/check.h"
 
@@ -27,7 +28,7 @@ static const struct {
 
 static const char *type_of(const struct registry_item *check)
 {
-    for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(types); i++) {
         if (registry_text(&check->record, types[i].tag).data != NULL) {
             return types[i].type;
         }
@@ -55,8 +56,7 @@ static void header_render(struct rk_json *json, struct rk_bytes list)
     struct rk_bytes name;
     struct rk_bytes value;
 
-    rk_json_name(json, "Header");
-    rk_json_object_begin(json);
+    rk_json_member_object_begin(json, "Header");
     while (rk_list_next(&list, &name) && rk_list_next(&list, &value)) {
         const bool goes_on = before.data != NULL && before.size == name.size &&
                              memcmp(before.data, name.data, name.size) == 0;
@@ -115,9 +115,8 @@ static void definition_render(struct rk_json *json, const struct registry_record
 {
     const bool is_shown = registry_number(record, REGISTRY_CHECK_SHOWS_DEFINITION) != 0;
 
-    rk_json_name(json, "Definition");
-    rk_json_object_begin(json);
-    for (size_t i = 0; is_shown && i < sizeof(shown) / sizeof(shown[0]); i++) {
+    rk_json_member_object_begin(json, "Definition");
+    for (size_t i = 0; is_shown && i < RK_COUNT_OF(shown); i++) {
         if (registry_text(record, shown[i]).data != NULL) {
             shown_render(json, record, &registry_fields[REGISTRY_CHECK][shown[i]]);
         }

@@ -11,14 +11,6 @@
         .data = (const uint8_t *)(text), .size = sizeof(text) - 1 \
     }
 
-int catalog_bytes_compare(struct rk_bytes a, struct rk_bytes b)
-{
-    const uint32_t common = a.size < b.size ? a.size : b.size;
-    const int order = common == 0 ? 0 : memcmp(a.data, b.data, common);
-
-    return order != 0 ? order : (a.size > b.size) - (a.size < b.size);
-}
-
 /* --- nodes --- */
 
 /* If clients have also registered a member, the member's own address and ID take precedence. */
@@ -68,7 +60,7 @@ bool catalog_node_next(const struct sm_root *root, struct rk_bytes after, struct
 
     const bool is_registered = registered_next(root, after, &name);
     if (sm_node_next(root, after, &member) &&
-        (!is_registered || catalog_bytes_compare(member.name, name) < 0)) {
+        (!is_registered || rk_bytes_compare(member.name, name) < 0)) {
         name = member.name;
     } else if (!is_registered) {
         return false;
@@ -125,7 +117,7 @@ void catalog_instances_begin(struct catalog_instances *instances, const struct s
 
     registry_walk_service(&instances->walk, &root->registry, service);
     instances->has_next = registry_walk_next(&instances->walk, &instances->next);
-    instances->has_members = catalog_bytes_compare(service, of_members) == 0;
+    instances->has_members = rk_bytes_compare(service, of_members) == 0;
     instances->member = (struct rk_bytes){.data = NULL, .size = 0};
 }
 
@@ -147,7 +139,7 @@ bool catalog_instances_next(struct catalog_instances *instances, const struct sm
     }
     ret->is_own =
         instances->has_members &&
-        (!instances->has_next || catalog_bytes_compare(member.name, instances->next.node) <= 0);
+        (!instances->has_next || rk_bytes_compare(member.name, instances->next.node) <= 0);
     if (ret->is_own) {
         instances->member = member.name;
         (void)catalog_node_get(root, member.name, &ret->node);

@@ -10,9 +10,6 @@
 #include "registry/read.h"
 #include "statemachine/query.h"
 
-/* Compares two names. Returns < 0, 0 or > 0. */
-int catalog_bytes_compare(struct rk_bytes a, struct rk_bytes b);
-
 /* Self-referential: do not copy. */
 struct catalog_node {
     struct registry_item item; /* the node's name, record and indexes */
@@ -56,5 +53,8 @@ void catalog_instances_seek(struct catalog_instances *instances, struct rk_bytes
                             struct rk_bytes id);
 bool catalog_instances_next(struct catalog_instances *instances, const struct sm_root *root,
                             struct catalog_instance *ret);
+
+/* For the files in scripts/unlinted. */
+#define catalog_bytes_compare rk_bytes_compare
 
 #endif

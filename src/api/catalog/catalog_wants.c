@@ -13,8 +13,7 @@ static void values_take(const struct api_call *call, enum api_parameter paramete
     for (uint32_t i = 0; i < call->fields_count; i++) {
         if (strcmp(call->fields[i].name, parameter_name(parameter)) == 0) {
             const char *value = call->fields[i].value;
-            rk_list_put(ret, (struct rk_bytes){.data = (const uint8_t *)value,
-                                               .size = (uint32_t)strlen(value)});
+            rk_list_put(ret, rk_bytes_of(value));
         }
     }
 }

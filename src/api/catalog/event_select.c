@@ -96,7 +96,7 @@ void event_select(const struct registry_root *root, const struct api_access *acc
     while (ret->count < REGISTRY_EVENTS_MAX &&
            registry_extra_previous(root, REGISTRY_EVENT, event.name, &event)) {
         const struct rk_bytes called = registry_text(&event.record, REGISTRY_EVENT_NAME);
-        if ((name.size == 0 || omap_bytes_compare(name, called) == 0) &&
+        if ((name.size == 0 || rk_bytes_compare(name, called) == 0) &&
             access_shows(access, ACL_EVENT, called) && is_for_host(&matcher, &event.record)) {
             ret->index = ret->count == 0 ? index_of(&event.record) : ret->index;
             ret->rows[ret->count++] = event.name;

@@ -169,16 +169,11 @@ bool host_is_remote(const struct api_call *call, const struct node_view *node)
     return !is_at(call->options->peer_advertise, origin, size);
 }
 
-static struct rk_bytes text_bytes(const char *text)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
-}
-
 bool host_find(const struct api_call *call, const struct node_view *node,
                struct http_response *response, struct host *ret)
 {
     const char *named = call->parameters.host;
-    const char *fault = named != NULL ? name_fault(REGISTRY_NODE, text_bytes(named)) : NULL;
+    const char *fault = named != NULL ? name_fault(REGISTRY_NODE, rk_bytes_of(named)) : NULL;
 
     if (fault != NULL) {
         answer_text_begin(response, 400);

@@ -55,8 +55,7 @@ enum api_action host_read_begin(struct api_call *call, const struct node_view *n
 
 static inline struct rk_bytes host_name(const struct host *host)
 {
-    return (struct rk_bytes){.data = (const uint8_t *)host->name,
-                             .size = (uint32_t)strlen(host->name)};
+    return rk_bytes_of(host->name);
 }
 
 #endif

@@ -84,7 +84,7 @@ static bool gather_step(struct answer_list *base)
     } else if (query_selects(&it->query, &it->base.root, &instance)) {
         const struct found found = {.node = instance.service.node,
                                     .id =
-                                        instance.is_own ? extra_bytes(NULL) : instance.service.id};
+                                        instance.is_own ? rk_bytes_of(NULL) : instance.service.id};
         const bool is_preferred = query_prefers(&it->query, &it->client, &instance);
         rk_buf_append(is_preferred ? &it->preferred : &it->others, &found, sizeof(found));
     }
@@ -115,9 +115,9 @@ static void client_find(struct execution *it, const struct api_call *call,
 {
     host_of(call, node, &it->host);
     caller_text(call, it->address);
-    it->client = (struct query_client){.near = extra_bytes(call->parameters.near),
+    it->client = (struct query_client){.near = rk_bytes_of(call->parameters.near),
                                        .node = host_name(&it->host),
-                                       .address = extra_bytes(it->address)};
+                                       .address = rk_bytes_of(it->address)};
 }
 
 static void note_filtering(struct api_access *caller, const struct query *query)
@@ -127,7 +127,7 @@ static void note_filtering(struct api_access *caller, const struct query *query)
     if (caller != NULL) {
         RK_ASSERT(access != NULL); /* GCC cannot derive this when it optimizes at link time */
         access_note_name(access, ACL_SERVICE, query_service(query));
-        access_note_prefix(access, ACL_NODE, extra_bytes(NULL));
+        access_note_prefix(access, ACL_NODE, rk_bytes_of(NULL));
         caller->is_filtered |= access->is_filtered;
     }
 }
@@ -152,7 +152,6 @@ void query_execute(const struct api_call *call, const struct sm_root *root,
     rk_json_object_begin(&list->json);
     catalog_member_bytes(&list->json, "Service",
                          registry_text(&query->definition.record, REGISTRY_QUERY_SERVICE));
-    rk_json_name(&list->json, "Nodes");
-    rk_json_array_begin(&list->json);
+    rk_json_member_array_begin(&list->json, "Nodes");
     answer_list_finish(list, response, ret_streams);
 }

@@ -17,16 +17,15 @@ static bool is_set(const struct rk_json_value *object, const char *name)
 {
     const struct rk_json_value value = record_pick(object, name, NULL);
 
-    return value.kind != RK_JSON_NULL &&
-           catalog_bytes_compare(value.text, extra_bytes("\"\"")) != 0 &&
-           catalog_bytes_compare(value.text, extra_bytes("0")) != 0 &&
-           catalog_bytes_compare(value.text, extra_bytes("false")) != 0;
+    return value.kind != RK_JSON_NULL && rk_bytes_compare(value.text, rk_bytes_of("\"\"")) != 0 &&
+           rk_bytes_compare(value.text, rk_bytes_of("0")) != 0 &&
+           rk_bytes_compare(value.text, rk_bytes_of("false")) != 0;
 }
 
 static bool names_other_tenant(const struct rk_json_value *service, const char *name)
 {
-    return is_set(service, name) && catalog_bytes_compare(record_pick(service, name, NULL).text,
-                                                          extra_bytes("\"default\"")) != 0;
+    return is_set(service, name) &&
+           rk_bytes_compare(record_pick(service, name, NULL).text, rk_bytes_of("\"default\"")) != 0;
 }
 
 /* Returns NULL if the definition uses only supported features. */
@@ -98,7 +97,7 @@ static bool token_take(const struct rk_json_value *body, struct registry_writer 
     const bool is_text = record_text_take(&token, "Token", &secret, response);
     struct rk_bytes stored = rk_buf_bytes(&secret);
     if (is_text && stored.size > 0) {
-        if (catalog_bytes_compare(stored, extra_bytes(REGISTRY_QUERY_TOKEN_HIDDEN)) != 0) {
+        if (rk_bytes_compare(stored, rk_bytes_of(REGISTRY_QUERY_TOKEN_HIDDEN)) != 0) {
             const int error = gnutls_hash_fast(GNUTLS_DIG_SHA256, stored.data, stored.size, digest);
             RK_ASSERT(error == 0);
             stored = (struct rk_bytes){.data = digest, .size = sizeof(digest)};
@@ -139,7 +138,7 @@ static const char *fault_of(const struct registry_record *query)
         return "Must be bound to a session";
     }
     const struct rk_bytes type = registry_text(query, REGISTRY_QUERY_TEMPLATE);
-    if (type.size > 0 && catalog_bytes_compare(type, extra_bytes("name_prefix_match")) != 0) {
+    if (type.size > 0 && rk_bytes_compare(type, rk_bytes_of("name_prefix_match")) != 0) {
         return "Bad Template.Type: only name_prefix_match is supported";
     }
     if (registry_text(query, REGISTRY_QUERY_FAILOVER_TARGETS).size > 0 &&
@@ -218,8 +217,7 @@ static void map_render(struct rk_json *json, const char *name, struct rk_bytes m
 
 static void object_begin(struct rk_json *json, const char *name)
 {
-    rk_json_name(json, name);
-    rk_json_object_begin(json);
+    rk_json_member_object_begin(json, name);
 }
 
 static void failover_render(struct rk_json *json, const struct registry_record *query)
@@ -232,8 +230,7 @@ static void failover_render(struct rk_json *json, const struct registry_record *
     rk_json_member_u64(json, "NearestN", registry_number(query, REGISTRY_QUERY_FAILOVER_NEAREST));
     list_render(json, "Datacenters", registry_text(query, REGISTRY_QUERY_FAILOVER_DATACENTERS));
     if (targets.size > 0) {
-        rk_json_name(json, "Targets");
-        rk_json_array_begin(json);
+        rk_json_member_array_begin(json, "Targets");
         while (rk_list_next(&targets, &peer) && rk_list_next(&targets, &datacenter)) {
             rk_json_object_begin(json);
             catalog_member_bytes(json, "Peer", peer);

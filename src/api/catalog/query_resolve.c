@@ -4,13 +4,11 @@
 #include "api/catalog/catalog_render.h"
 #include "api/catalog/catalog_wants.h"
 #include "api/catalog/query_template.h"
-#include "api/extra.h"
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/text/parse.h"
+#include "base/time_units.h"
 #include "statemachine/lookup.h"
-
-enum { NS_PER_S = 1000000000 };
 
 /* --- finding the definition --- */
 
@@ -80,9 +78,9 @@ static bool is_anonymous(const struct api_guard *guard, struct rk_bytes digest)
 {
     uint8_t anonymous[ACL_DIGEST_SIZE];
 
-    guard->sha256(extra_bytes("anonymous"), anonymous);
-    return catalog_bytes_compare(
-               digest, (struct rk_bytes){.data = anonymous, .size = sizeof(anonymous)}) == 0;
+    guard->sha256(rk_bytes_of("anonymous"), anonymous);
+    return rk_bytes_compare(digest,
+                            (struct rk_bytes){.data = anonymous, .size = sizeof(anonymous)}) == 0;
 }
 
 static bool use_own_token(struct query *query, const struct sm_root *root, struct rk_bytes digest)
@@ -161,7 +159,7 @@ static bool has_pairs(struct rk_bytes meta, struct rk_bytes wanted)
     struct rk_bytes found;
 
     while (rk_list_next(&wanted, &key) && rk_list_next(&wanted, &value)) {
-        if (!registry_map_get(meta, key, &found) || catalog_bytes_compare(found, value) != 0) {
+        if (!registry_map_get(meta, key, &found) || rk_bytes_compare(found, value) != 0) {
             return false;
         }
     }
@@ -211,13 +209,13 @@ bool query_prefers(const struct query *query, const struct query_client *client,
                                : registry_text(&query->definition.record, REGISTRY_QUERY_NEAR);
     struct rk_bytes actual = instance->service.node;
 
-    if (catalog_bytes_compare(near, extra_bytes("_agent")) == 0) {
+    if (rk_bytes_compare(near, rk_bytes_of("_agent")) == 0) {
         near = client->node;
-    } else if (catalog_bytes_compare(near, extra_bytes("_ip")) == 0) {
+    } else if (rk_bytes_compare(near, rk_bytes_of("_ip")) == 0) {
         near = client->address;
         actual = registry_text(&instance->node.item.record, REGISTRY_NODE_ADDRESS);
     }
-    return near.size > 0 && catalog_bytes_compare(near, actual) == 0;
+    return near.size > 0 && rk_bytes_compare(near, actual) == 0;
 }
 
 bool query_dns_ttl(const struct query *query, uint32_t *ret_seconds)

@@ -46,8 +46,7 @@ static bool skip_prefix(struct rk_bytes *rest, struct rk_bytes prefix)
 
 static bool skip(struct rk_bytes *rest, const char *text)
 {
-    return skip_prefix(
-        rest, (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)});
+    return skip_prefix(rest, rk_bytes_of(text));
 }
 
 /* Skips a word inside ${...}, together with the spaces around it. */

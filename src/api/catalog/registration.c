@@ -5,9 +5,9 @@
 #include "api/answer.h"
 #include "api/catalog/host.h"
 #include "api/catalog/replacement.h"
-#include "api/extra.h"
 #include "api/propose.h"
 #include "api/warning.h"
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/equal.h"
 #include "base/log.h"
@@ -215,7 +215,7 @@ static bool check_id_take(struct registration *registration, const struct rk_jso
     struct rk_buf *id = &registration->check_id;
 
     rk_buf_reset(id);
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]) && id->size == 0; i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(names) && id->size == 0; i++) {
         const struct rk_json_value value = record_pick(check, names[i], i == 0 ? "check_id" : NULL);
         if (i == 2 && with->default_id.size > 0) {
             rk_buf_append(id, with->default_id.data, with->default_id.size);
@@ -413,7 +413,7 @@ static bool may_be_unlisted(const struct api_call *call, const struct registrati
     const struct rk_networks *listed = &call->options->check_targets;
     uint8_t address[RK_IP_SIZE];
 
-    if (rk_host_is_loopback(host) || rk_host_equal(host, extra_bytes(registration->origin))) {
+    if (rk_host_is_loopback(host) || rk_host_equal(host, rk_bytes_of(registration->origin))) {
         return false;
     }
     return rk_ip_parse((const char *)host.data, host.size, address)

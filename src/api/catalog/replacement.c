@@ -1,7 +1,6 @@
 #include "api/catalog/replacement.h"
 
 #include "api/caller.h"
-#include "api/extra.h"
 #include "api/propose.h"
 #include "api/warning.h"
 #include "base/equal.h"
@@ -35,7 +34,7 @@ static bool replaces_another(const struct sm_root *root, const struct registry_r
         return false;
     }
     const struct rk_bytes of_node = registry_text(&host, REGISTRY_NODE_ADDRESS);
-    const struct rk_bytes of_host = of_node.size > 0 ? of_node : extra_bytes(origin);
+    const struct rk_bytes of_host = of_node.size > 0 ? of_node : rk_bytes_of(origin);
     return !has_same_text(&old.record, &service, REGISTRY_SERVICE_NAME) ||
            !has_same_text(&old.record, &service, REGISTRY_SERVICE_SOCKET_PATH) ||
            registry_number(&old.record, REGISTRY_SERVICE_PORT) !=

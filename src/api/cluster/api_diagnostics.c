@@ -91,14 +91,12 @@ static enum api_action clients_begin(struct api_call *call, const struct node_vi
     rk_json_member_text(&json, "node", node->node_name);
     rk_json_member_u64(&json, "span_ms", report.span_us / 1000);
     usage_render(&json, &report.total);
-    rk_json_name(&json, "clients");
-    rk_json_array_begin(&json);
+    rk_json_member_array_begin(&json, "clients");
     for (uint32_t i = 0; i < report.count; i++) {
         client_render(&json, call->root, &report.clients[i], client_usage_cost(&report.total));
     }
     rk_json_array_end(&json);
-    rk_json_name(&json, "shortages");
-    rk_json_array_begin(&json);
+    rk_json_member_array_begin(&json, "shortages");
     for (uint32_t i = 0; i < report.shortages_count; i++) {
         shortage_render(&json, call->root, &report.shortages[i]);
     }
@@ -134,8 +132,7 @@ static enum api_action log_begin(struct api_call *call, const struct node_view *
     log_recent_read(&text);
     answer_json_begin(call, response, &json);
     rk_json_object_begin(&json);
-    rk_json_name(&json, "lines");
-    rk_json_array_begin(&json);
+    rk_json_member_array_begin(&json, "lines");
     for (uint32_t start = 0, end = 0; end < text.size; end++) {
         if (text.data[end] == '\n') {
             rk_json_bytes(&json, (struct rk_bytes){.data = text.data + start, .size = end - start});

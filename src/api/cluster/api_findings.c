@@ -6,10 +6,10 @@
 #include "api/catalog/kept_maintenance.h"
 #include "api/cluster/api_members.h"
 #include "api/cluster/idempotency_finding.h"
-#include "api/extra.h"
 #include "api/findings/rules.h"
 #include "api/kv/session_share.h"
 #include "api/router.h"
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/crc32c.h"
 #include "base/heap.h"
@@ -33,7 +33,7 @@ static struct finding app_finding(const struct rk_app_alert *alert)
     };
     size_t i = 0;
 
-    while (i + 1 < sizeof(rows) / sizeof(rows[0]) && strcmp(rows[i].state, alert->state) != 0) {
+    while (i + 1 < RK_COUNT_OF(rows) && strcmp(rows[i].state, alert->state) != 0) {
         i++;
     }
     struct finding finding = finding_of(rows[i].kind, alert->name, "%s", rows[i].evidence);
@@ -52,7 +52,7 @@ static void apps_check(struct rk_meters *meters, const struct api_access *access
     for (uint32_t i = 0; i < meters->app_alerts.count; i++) {
         const struct rk_app_alert *alert = &meters->app_alerts.items[i];
         if (named_count < NAMED_APPS_MAX &&
-            access_shows(access, ACL_APP, extra_bytes(alert->name))) {
+            access_shows(access, ACL_APP, rk_bytes_of(alert->name))) {
             findings_add(findings, app_finding(alert));
             named_count++;
         }
@@ -68,8 +68,7 @@ static void apps_check(struct rk_meters *meters, const struct api_access *access
 
 static void findings_render(const struct findings *findings, struct rk_json *json)
 {
-    rk_json_name(json, "findings");
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, "findings");
     for (uint32_t i = 0; i < findings->count; i++) {
         const struct finding *finding = &findings->items[i];
         rk_json_object_begin(json);

@@ -3,7 +3,6 @@
 
 #include "api/answer.h"
 #include "api/conditions.h"
-#include "api/extra.h"
 #include "api/request.h"
 #include "api/router.h"
 #include "base/net/http_status.h"
@@ -57,9 +56,9 @@ static enum api_action ui_begin(struct api_call *call, const struct node_view *n
                                 struct http_response *response)
 {
     const struct rk_bytes name = request_key(call);
-    const struct rk_bytes callback = extra_bytes("oidc/callback");
+    const struct rk_bytes callback = rk_bytes_of("oidc/callback");
     const bool is_callback = name.size == callback.size && rk_bytes_has_prefix(name, callback);
-    const struct ui_file *file = file_find(is_callback ? extra_bytes("callback.html") : name);
+    const struct ui_file *file = file_find(is_callback ? rk_bytes_of("callback.html") : name);
 
     (void)node;
     if (is_callback) {

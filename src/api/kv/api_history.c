@@ -11,12 +11,13 @@
 #include "api/record_json.h"
 #include "api/router.h"
 #include "api/warning.h"
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/text/parse.h"
+#include "base/time_units.h"
 #include "statemachine/versions/renames.h"
 
 enum {
-    NS_PER_MS = 1000000,
     SHOWN_NAME_SIZE_MAX = 128,
     EXCLUDES_SIZE_MAX = SM_VERSIONS_EXCLUDES_MAX * (2 + RK_KEY_SIZE_MAX),
 };
@@ -93,8 +94,7 @@ static void forget_finish(struct api_call *call, const struct sm_result *result,
     http_response_header_u64(response, "X-Consul-Index", result->index);
     answer_json_begin(call, response, &json);
     rk_json_object_begin(&json);
-    rk_json_name(&json, "KeptAppVersions");
-    rk_json_array_begin(&json);
+    rk_json_member_array_begin(&json, "KeptAppVersions");
     while (sm_app_kept_next(&list, &kept)) {
         if (app_access_recalls(call->memo, kept.app)) {
             rk_json_object_begin(&json);
@@ -128,8 +128,7 @@ static void config_finish(struct api_call *call, const struct sm_root *root,
     rk_json_member_u64(&json, "MaxSize", config.max_size);
     rk_json_member_u64(&json, "MaxVersions", config.max_versions);
     answer_duration_render(&json, "MaxAge", config.max_age_ms);
-    rk_json_name(&json, "Exclude");
-    rk_json_array_begin(&json);
+    rk_json_member_array_begin(&json, "Exclude");
     for (struct rk_bytes rest = config.excludes; sm_versions_exclude_next(&rest, &prefix);) {
         rk_json_bytes(&json, prefix);
     }
@@ -258,7 +257,7 @@ static bool form_take(struct config_form *form)
     static const char *const read_only[] = {"Size", "SizeLimit", "Versions", "Evictions"};
     struct sm_command_versions_config *config = &form->config;
 
-    for (size_t i = 0; i < sizeof(read_only) / sizeof(read_only[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(read_only); i++) {
         (void)record_pick(&form->body, read_only[i], NULL); /* prevents a warning */
     }
     return switch_take(form, "Enabled", SM_VERSIONS_FIELD_ENABLED, &config->is_enabled) &&

@@ -2,7 +2,6 @@
 #include "api/access.h"
 #include "api/answer.h"
 #include "api/answer_list.h"
-#include "api/extra.h"
 #include "api/kv/api_kv.h"
 #include "api/kv/history_point.h"
 #include "api/propose.h"
@@ -23,7 +22,7 @@ static struct sm_command_revert revert_of(const struct api_call *call)
 
     if (call->parameters.recurse) {
         revert.is_prefix = true;
-        revert.after = extra_bytes(call->parameters.start_after);
+        revert.after = rk_bytes_of(call->parameters.start_after);
         revert.limit = (uint32_t)call->parameters.limit;
     }
     return revert;
@@ -178,8 +177,7 @@ static void plan_finish(struct api_call *call, const struct sm_root *root,
         rk_json_i64(&it->list.json,
                     (int64_t)rk_min_u64(node->state_limit, INT64_MAX) - (int64_t)sm_size(root));
     }
-    rk_json_name(&it->list.json, "Changes");
-    rk_json_array_begin(&it->list.json);
+    rk_json_member_array_begin(&it->list.json, "Changes");
     answer_list_finish(&it->list, response, ret_streams);
 }
 
@@ -306,8 +304,7 @@ static enum api_action revert_begin(struct api_call *call, const struct node_vie
 
 static void skipped_keys_render(struct rk_json *json, struct rk_bytes keys)
 {
-    rk_json_name(json, "SkippedKeys");
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, "SkippedKeys");
     for (uint32_t start = 1, end = 0; start < keys.size; start = end + 1) {
         const uint8_t *nul = memchr(keys.data + start, 0, keys.size - start);
         end = nul != NULL ? (uint32_t)(nul - keys.data) : keys.size;

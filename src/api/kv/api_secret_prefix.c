@@ -3,10 +3,10 @@
 #include "api/access.h"
 #include "api/answer.h"
 #include "api/answer_list.h"
-#include "api/extra.h"
 #include "api/propose.h"
 #include "api/request.h"
 #include "api/router.h"
+#include "base/array.h"
 #include "base/heap.h"
 #include "base/utf8.h"
 #include "statemachine/apps/apps.h"
@@ -19,19 +19,18 @@ static void list_finish(struct api_call *call, const struct sm_root *root,
                         bool *ret_streams)
 {
     const struct rk_bytes secrets = secret_prefixes_get(root->registry.rows).rules;
-    const struct rk_bytes folder = request_strip_slashes(extra_bytes(call->parameters.used_key));
+    const struct rk_bytes folder = request_strip_slashes(rk_bytes_of(call->parameters.used_key));
     const struct acl_rights broad = call->access != NULL
                                         ? acl_rights_without_secrets(&call->access->token.rights)
                                         : (struct acl_rights){.allows_by_default = true};
-    const bool shows_all = access_shows(call->access, ACL_ACL, extra_bytes(NULL));
+    const bool shows_all = access_shows(call->access, ACL_ACL, rk_bytes_of(NULL));
     bool is_filtered = false;
     struct rk_json json;
 
     (void)ret_streams;
     answer_json_begin(call, response, &json);
     rk_json_object_begin(&json);
-    rk_json_name(&json, "Prefixes");
-    rk_json_array_begin(&json);
+    rk_json_member_array_begin(&json, "Prefixes");
     for (uint32_t i = 0; i < acl_rules_count(secrets); i++) {
         const struct rk_bytes prefix = acl_rule_at(secrets, i).name;
         if (shows_all || acl_allows_some(&broad, ACL_KEY, prefix, ACL_READ)) {
@@ -52,7 +51,7 @@ static void list_finish(struct api_call *call, const struct sm_root *root,
 
 /* Roles and tokens have key rules of their own through templated policies. There can be many, so the scan is sliced. */
 static const enum acl_table scanned_tables[] = {ACL_POLICIES, ACL_ROLES, ACL_TOKENS};
-enum { TABLES_COUNT = sizeof(scanned_tables) / sizeof(scanned_tables[0]) };
+enum { TABLES_COUNT = RK_COUNT_OF(scanned_tables) };
 
 struct scan {
     struct answer_list list; /* must be first */
@@ -140,8 +139,7 @@ static bool scan_step(struct answer_list *list)
     }
     if (scan->table == TABLES_COUNT && scan->shows_apps) {
         rk_json_array_end(&list->json);
-        rk_json_name(&list->json, "Apps");
-        rk_json_array_begin(&list->json);
+        rk_json_member_array_begin(&list->json, "Apps");
     }
     return true;
 }
@@ -165,7 +163,7 @@ static void preview_finish(struct api_call *call, const struct sm_root *root,
     scan->root = *root;
     /* Whoever may add the prefix can also read every definition from a backup. */
     scan->shows_apps = call->access == NULL || acl_allows(&call->access->token.rights, ACL_ACL,
-                                                          extra_bytes(NULL), ACL_WRITE);
+                                                          rk_bytes_of(NULL), ACL_WRITE);
     scan->secrets = secret_prefixes_get(root->registry.rows).rules;
     scan->prefix = (struct rk_bytes){.data = scan->room, .size = request_key(call).size};
     rk_bytes_copy(scan->room, request_key(call));
@@ -176,8 +174,7 @@ static void preview_finish(struct api_call *call, const struct sm_root *root,
     rk_json_object_begin(json);
     rk_json_member_bool(json, "Exists", matched_size == scan->prefix.size);
     rk_json_member_bool(json, "Enforced", call->access != NULL);
-    rk_json_name(json, "LosingAccess");
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, "LosingAccess");
     if (call->access != NULL && call->access->token.rights.allows_by_default && matched_size == 0) {
         rk_json_object_begin(json);
         rk_json_member_text(json, "Kind", "setting");

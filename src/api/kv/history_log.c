@@ -4,7 +4,6 @@
 #include "api/answer.h"
 #include "api/answer_list.h"
 #include "api/attribution.h"
-#include "api/extra.h"
 #include "api/kv/api_kv.h"
 #include "api/kv/history_lookahead.h"
 #include "api/kv/history_point.h"
@@ -84,7 +83,7 @@ static bool query_take(const struct api_call *call, struct rk_buf *cursor,
         .since_index = since.index,
         .since_wall_ms = since.wall_ms,
     };
-    if (extra_bytes(given->start_after).size > 0 &&
+    if (rk_bytes_of(given->start_after).size > 0 &&
         !cursor_decode(given->start_after, cursor, ret)) {
         answer_text(response, 400,
                     "Invalid start-after: with ?history, it must be the X-Raftkv-Continue-After "

@@ -60,8 +60,7 @@ uint64_t history_lookaheads_searches(const struct history_lookaheads *lookaheads
 
 static bool precedes(struct place a, struct place b)
 {
-    return a.position != b.position ? a.position > b.position
-                                    : omap_bytes_compare(a.key, b.key) < 0;
+    return a.position != b.position ? a.position > b.position : rk_bytes_compare(a.key, b.key) < 0;
 }
 
 /* -- choosing a lookahead -- */
@@ -81,7 +80,7 @@ static void identity_append(const struct api_call *call, const struct sm_root *r
 
 static bool covers(const struct lookahead *lookahead, struct rk_bytes identity, struct place cursor)
 {
-    return omap_bytes_compare(rk_buf_bytes(&lookahead->identity), identity) == 0 &&
+    return rk_bytes_compare(rk_buf_bytes(&lookahead->identity), identity) == 0 &&
            !precedes(cursor, lookahead->places[0]) &&
            !precedes(lookahead->places[lookahead->count - 1], cursor);
 }

@@ -1,7 +1,6 @@
 #include "api/kv/kv_etag.h"
 
 #include "acl/secret_prefixes.h"
-#include "api/extra.h"
 #include "base/hash.h"
 
 uint64_t kv_etag_hash(const struct sm_root *root, const struct node_view *node,
@@ -9,7 +8,7 @@ uint64_t kv_etag_hash(const struct sm_root *root, const struct node_view *node,
 {
     const struct rk_bytes secrets = secret_prefixes_get(root->registry.rows).rules;
     const uint64_t hash = secrets.size > 0 && secret_prefixes_match(secrets, entry->key) > 0
-                              ? rk_hash(0, extra_bytes(node->cluster_id))
+                              ? rk_hash(0, rk_bytes_of(node->cluster_id))
                               : rk_hash(entry->flags, entry->value);
 
     return hash != 0 ? hash : 1;

@@ -4,6 +4,7 @@
 
 #include "api/catalog/catalog_checks.h"
 #include "base/crc32c.h"
+#include "base/min.h"
 #include "base/prng.h"
 #include "registry/check.h"
 #include "registry/maintenance.h"
@@ -22,17 +23,12 @@ static uint32_t item_digest(const struct registry_item *service, const struct re
     return (uint32_t)rk_prng_below(&mixer, UINT32_MAX);
 }
 
-static raft_index later(raft_index a, raft_index b)
-{
-    return a > b ? a : b;
-}
-
 struct service_version service_version_of(const struct sm_root *root,
                                           const struct catalog_instance *instance, raft_index until)
 {
     const struct registry_item *service = &instance->service;
     struct service_version version = {
-        .modify_index = later(service->modify_index, instance->node.item.modify_index),
+        .modify_index = rk_max_u64(service->modify_index, instance->node.item.modify_index),
         .digest = item_digest(service, service),
     };
     const struct registry_item *owner = NULL;
@@ -41,7 +37,7 @@ struct service_version service_version_of(const struct sm_root *root,
 
     catalog_checks_begin(&checks, root, instance);
     while (catalog_checks_next(&checks, &check, &owner)) {
-        version.modify_index = later(version.modify_index, check.modify_index);
+        version.modify_index = rk_max_u64(version.modify_index, check.modify_index);
         version.digest += check.create_index <= until ? item_digest(service, &check) : 0;
     }
     return version;
@@ -143,7 +139,7 @@ static void wide_changes_detect(struct service_diff *diff, const struct sm_root 
     const raft_index maintenance_index = registry_maintenance_index(&root->registry, service);
 
     if (diff->lineage != root->lineage || diff->maintenance_index != maintenance_index ||
-        catalog_bytes_compare(service, REGISTRY_BYTES(SM_SERVICE_OF_MEMBERS)) == 0) {
+        rk_bytes_compare(service, REGISTRY_BYTES(SM_SERVICE_OF_MEMBERS)) == 0) {
         diff->is_full = true;
         diff->is_next_full = diff->last.size > 0;
         diff->lineage = root->lineage;
@@ -188,8 +184,8 @@ static int order_of(const struct service_cursor *cursor, bool has_known)
     if (!has_known || !cursor->has_instance) {
         return has_known ? 1 : -1;
     }
-    const int order = catalog_bytes_compare(cursor->instance.service.node, cursor->node);
-    return order != 0 ? order : catalog_bytes_compare(sort_id(&cursor->instance), cursor->id);
+    const int order = rk_bytes_compare(cursor->instance.service.node, cursor->node);
+    return order != 0 ? order : rk_bytes_compare(sort_id(&cursor->instance), cursor->id);
 }
 
 static void pass_end(struct service_diff *diff)

@@ -115,8 +115,7 @@ static bool put_render(struct slice *slice)
 static void name_render(struct rk_json *json, const char *object, const char *member,
                         struct rk_bytes name)
 {
-    rk_json_name(json, object);
-    rk_json_object_begin(json);
+    rk_json_member_object_begin(json, object);
     catalog_member_bytes(json, member, name);
     rk_json_object_end(json);
 }

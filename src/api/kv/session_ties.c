@@ -1,9 +1,9 @@
 #include "api/kv/session_ties.h"
 
 #include "api/catalog/machine.h"
-#include "api/extra.h"
 #include "api/propose.h"
 #include "api/warning.h"
+#include "base/array.h"
 #include "base/equal.h"
 #include "base/net/local_proxy.h"
 #include "registry/check.h"
@@ -98,8 +98,8 @@ static void machine_tie(const struct creation *creation, const struct host *host
         command->type = SM_COMMAND_SESSION_CREATE_REMOTE;
     }
     command->session.needs_node = false;
-    for (size_t i = 0; i < sizeof(nodes) / sizeof(nodes[0]); i++) {
-        record->node = extra_bytes(nodes[i]);
+    for (size_t i = 0; i < RK_COUNT_OF(nodes); i++) {
+        record->node = rk_bytes_of(nodes[i]);
         if (propose_is_authorized(creation->call, command)) {
             break;
         }
@@ -121,7 +121,7 @@ static void machine_settle(struct creation *creation, struct sm_command *unnamed
     machine_tie(creation, host, apart, &command);
     if (!propose_is_authorized(call, unnamed) ||
         !registry_host_check_get(&call->root->registry, host_name(host), &check)) {
-        unnamed->session.record.node = extra_bytes(creation->node->node_name);
+        unnamed->session.record.node = rk_bytes_of(creation->node->node_name);
         unnamed->session.needs_node = creation->names_node = false;
     }
     other = *host;

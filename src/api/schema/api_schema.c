@@ -161,8 +161,7 @@ static bool candidate_check(struct candidate *candidate, const struct api_call *
     struct validator *validator = &candidate->validator;
 
     validator->prefix = candidate->schema.prefix;
-    rk_json_name(&candidate->report, "Warnings");
-    rk_json_array_begin(&candidate->report);
+    rk_json_member_array_begin(&candidate->report, "Warnings");
     validator->status = candidate_compile(
         candidate, &(struct schema_options){.context = candidate, .warn = warning_render});
     rk_json_array_end(&candidate->report);

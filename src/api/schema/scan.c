@@ -4,7 +4,6 @@
 
 #include "api/access.h"
 #include "api/answer.h"
-#include "api/extra.h"
 #include "api/request.h"
 #include "api/schema/validator.h"
 
@@ -27,7 +26,7 @@ static bool entry_check(struct validator *validator, const struct sm_schema *sch
 void scan_render(const struct api_call *call, const struct sm_root *root,
                  const struct sm_schema *schema, struct rk_json *json)
 {
-    const struct rk_bytes after = extra_bytes(call->parameters.start_after);
+    const struct rk_bytes after = rk_bytes_of(call->parameters.start_after);
     struct validator validator;
     struct sm_kv_cursor cursor;
     struct sm_kv_entry entry;
@@ -38,8 +37,7 @@ void scan_render(const struct api_call *call, const struct sm_root *root,
     validator_init(&validator, root);
     sm_kv_cursor_init(&cursor, root, request_key(call));
     sm_kv_cursor_seek(&cursor, after);
-    rk_json_name(json, "Violations");
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, "Violations");
     while (!is_full && access_next_key(call->access, &cursor, &entry)) {
         if (entry.key.size == after.size && memcmp(entry.key.data, after.data, after.size) == 0) {
             continue;

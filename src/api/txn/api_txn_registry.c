@@ -5,6 +5,7 @@
 #include "api/answer.h"
 #include "api/catalog/catalog_render.h"
 #include "api/catalog/registration.h"
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/equal.h"
 
@@ -60,7 +61,7 @@ static void verb_find(struct txn_op *op)
     };
 
     op->op.verb = SM_KV_SET;
-    for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(verbs); i++) {
         if (rk_bytes_equal_text(op->verb, verbs[i].name)) {
             op->op.verb = verbs[i].verb;
         }
@@ -265,7 +266,7 @@ static void service_find(struct rk_bytes services, const struct registry_item *c
                     registry_text(&check->record, REGISTRY_CHECK_SERVICE_ID));
     while (rk_list_next(&services, &key) && rk_list_next(&services, &name) &&
            rk_list_next(&services, &tags)) {
-        if (catalog_bytes_compare(key, registry_key_bytes(&wanted)) == 0) {
+        if (rk_bytes_compare(key, registry_key_bytes(&wanted)) == 0) {
             ret->record.fields[REGISTRY_SERVICE_NAME] = name;
             ret->record.fields[REGISTRY_SERVICE_TAGS] = tags;
         }

@@ -5,6 +5,7 @@
 #include "apps/convert.h"
 #include "apps/json.h"
 #include "apps/spring/property.h"
+#include "base/array.h"
 #include "base/equal.h"
 #include "schema/names.h"
 #include "schema/report.h"
@@ -121,8 +122,9 @@ static bool boolean_write(struct binder *it, struct rk_bytes text)
 {
     static const char *const words[] = {"true", "false", "yes", "no", "on", "off", "1", "0"};
 
-    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
-        if (text.size == strlen(words[i]) && spring_name_compare(text, text_of(words[i])) == 0) {
+    for (size_t i = 0; i < RK_COUNT_OF(words); i++) {
+        if (text.size == strlen(words[i]) &&
+            spring_name_compare(text, rk_bytes_of(words[i])) == 0) {
             rk_buf_append_text(&it->out, words[i % 2]);
             return true;
         }

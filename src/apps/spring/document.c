@@ -5,7 +5,6 @@
 #include "apps/sources.h"
 #include "apps/spring/property.h"
 #include "base/heap.h"
-#include "schema/text.h"
 #include "settings/quote.h"
 
 /* What the sources record, besides the layer of each value. Each level includes the lower ones. */
@@ -24,7 +23,7 @@ static bool document_write(struct merger *merger, const struct spring_setting *s
         app_json_node(out, settings[i].node);
     }
     rk_buf_append_byte(out, '}');
-    return out->overflowed ? merger_fail(merger, SM_APP_LIMIT, text_of(""), NULL,
+    return out->overflowed ? merger_fail(merger, SM_APP_LIMIT, rk_bytes_of(""), NULL,
                                          "the merged document is larger than %d KiB",
                                          SM_APP_DOCUMENT_SIZE_MAX >> 10)
                            : merger_spend(merger, out->size / 2);
@@ -153,7 +152,7 @@ size_t spring_conflicts_count(struct rk_bytes document)
     struct spelling *all = rk_heap_zalloc((size_t)root->count + 1, sizeof(*all));
     for (uint32_t i = 0; i < root->count; i++) {
         all[i] = (struct spelling){root->members[i].key.text,
-                                   app_path_digest(&root->members[i].value, text_of(""))};
+                                   app_path_digest(&root->members[i].value, rk_bytes_of(""))};
     }
     qsort(all, root->count, sizeof(*all), spelling_compare);
     for (uint32_t i = 1; i < root->count; i++) {

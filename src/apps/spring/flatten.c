@@ -1,10 +1,8 @@
 /* flatten.c -- turns files and folders into properties. */
 #include <stdlib.h>
 
-#include "apps/json.h"
 #include "apps/spring/property.h"
 #include "base/ascii.h"
-#include "schema/text.h"
 
 enum { PROPERTY_STEPS = 60, PART_STEPS = 12, MEMBER_STEPS = 4 };
 
@@ -41,7 +39,7 @@ static bool node_add(struct merger *merger, struct rk_buf *name, struct property
     if (node->count == 0 && node->kind != DOCUMENT_OBJECT) {
         if (node->kind == DOCUMENT_NULL || node->kind == DOCUMENT_ARRAY) {
             property.value.kind = DOCUMENT_STRING;
-            property.value.text = text_of("");
+            property.value.text = rk_bytes_of("");
         }
         property.name = rk_buf_bytes(name);
         return property_add(merger, property);
@@ -83,7 +81,7 @@ static struct rk_bytes dashed_prefix(struct rk_bytes name, struct rk_bytes varia
         has_dash |= byte == '-';
         if (i == variable.size || rk_ascii_lower(variable.data[i]) !=
                                       (byte == '.' || byte == '-' ? '_' : rk_ascii_lower(byte))) {
-            return text_of("");
+            return rk_bytes_of("");
         }
     }
     const bool is_whole = i == variable.size || (i + 1 < variable.size && variable.data[i] == '_' &&
@@ -97,7 +95,7 @@ static bool variable_add(struct merger *merger, struct rk_buf *name, struct prop
                          size_t earlier_count)
 {
     const struct rk_bytes variable = property.name;
-    struct rk_bytes prefix = text_of("");
+    struct rk_bytes prefix = rk_bytes_of("");
 
     if (memchr(variable.data + 1, '_', variable.size - 1) == NULL || variable.data[0] == '_' ||
         property.parts_count > 1) {
@@ -149,7 +147,7 @@ bool spring_file_add(struct merger *merger, uint32_t layer, const struct setting
 
 static int key_compare(const void *a, const void *b)
 {
-    return app_name_compare(((const struct nest_entry *)a)->name,
+    return rk_bytes_compare(((const struct nest_entry *)a)->name,
                             ((const struct nest_entry *)b)->name);
 }
 

@@ -78,7 +78,7 @@ static bool is_relative(struct rk_bytes group)
 /* Whether the location has the form ${NAME:}. */
 static bool has_empty_default(struct rk_bytes text)
 {
-    return rk_bytes_has_prefix(text, text_of("${")) &&
+    return rk_bytes_has_prefix(text, rk_bytes_of("${")) &&
            memchr(text.data, '}', text.size) == &text.data[text.size - 1] &&
            memchr(text.data, ':', text.size) == &text.data[text.size - 2];
 }
@@ -288,7 +288,7 @@ bool spring_imports_join(struct merger *merger, struct spring_setting *settings,
 
     rk_buf_init(&it.locations, SIZE_MAX); /* the budget limits its size */
     for (size_t i = 0; is_joined && i < count; i++) {
-        if (spring_name_compare(settings[i].name, text_of(SPRING_IMPORT)) != 0) {
+        if (spring_name_compare(settings[i].name, rk_bytes_of(SPRING_IMPORT)) != 0) {
             continue;
         }
         if (value == NULL) {

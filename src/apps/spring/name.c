@@ -109,7 +109,7 @@ bool spring_name_take(struct rk_bytes *name, const char *prefix)
     struct spring_part wanted;
     struct spring_part part;
 
-    for (struct rk_bytes parts = text_of(prefix); spring_part_take(&parts, &wanted);) {
+    for (struct rk_bytes parts = rk_bytes_of(prefix); spring_part_take(&parts, &wanted);) {
         if (!spring_part_take(&rest, &part) || spring_part_compare(&part, &wanted) != 0) {
             return false;
         }

@@ -60,7 +60,7 @@ static bool is_of_entry(const struct property *property, const char *name, struc
 
 static bool is_of(const struct property *property, const char *name)
 {
-    return is_of_entry(property, name, text_of(""));
+    return is_of_entry(property, name, rk_bytes_of(""));
 }
 
 /* ---- the active profiles ---- */
@@ -150,12 +150,12 @@ static bool includes_activate(struct selection *it)
 {
     char name[sizeof(INCLUDE "[4294967295]")];
     uint32_t documents_count = 0;
-    bool is_added = list_activate(it, INCLUDE, text_of(""), &documents_count);
+    bool is_added = list_activate(it, INCLUDE, rk_bytes_of(""), &documents_count);
 
     for (uint32_t i = 0; is_added && documents_count > 1 && i < it->count; i++) {
         struct property item = *it->profiles[i].origin;
         (void)snprintf(name, sizeof(name), INCLUDE "[%u]", i);
-        item.name = text_of(name);
+        item.name = rk_bytes_of(name);
         item.value.kind = DOCUMENT_STRING;
         item.value.text = it->profiles[i].name;
         is_added = property_add(it->merger, item);
@@ -170,12 +170,12 @@ static bool profiles_activate(struct selection *it, const struct property *chose
     if (!includes_activate(it) ||
         !(chosen->value.text.size > 0
               ? names_activate(it, chosen) && property_add(it->merger, *chosen)
-              : list_activate(it, SPRING_ACTIVE, text_of(""), &count)) ||
-        (it->count == 0 && !list_activate(it, DEFAULT, text_of(""), &count))) {
+              : list_activate(it, SPRING_ACTIVE, rk_bytes_of(""), &count)) ||
+        (it->count == 0 && !list_activate(it, DEFAULT, rk_bytes_of(""), &count))) {
         return false;
     }
     if (it->count == 0 && count == 0) {
-        it->profiles[it->count++].name = text_of("default");
+        it->profiles[it->count++].name = rk_bytes_of("default");
     }
     for (uint32_t i = 0; i < it->count; i++) {
         if (!list_activate(it, GROUP, it->profiles[i].name, &count)) {
@@ -226,7 +226,7 @@ static bool operand_evaluate(struct expression *in, uint32_t depth)
 static bool expression_evaluate(struct expression *in, uint32_t depth)
 {
     bool is_true = operand_evaluate(in, depth);
-    const bool needs_all = rk_bytes_has_prefix(spring_trim(in->rest), text_of("&"));
+    const bool needs_all = rk_bytes_has_prefix(spring_trim(in->rest), rk_bytes_of("&"));
 
     while (token_take(in, needs_all ? "&" : "|")) {
         const bool is_next_true = operand_evaluate(in, depth);
@@ -357,8 +357,8 @@ static void unused_warn(const struct selection *it, const struct profile *profil
 bool spring_profiles_apply(struct merger *merger)
 {
     const struct property chosen = {
-        .name = text_of(SPRING_ACTIVE),
-        .key = text_of(""),
+        .name = rk_bytes_of(SPRING_ACTIVE),
+        .key = rk_bytes_of(""),
         .value = {.kind = DOCUMENT_STRING, .text = merger->definition->profile},
         .layer = SM_APP_LAYERS_MAX};
     struct selection it = {.merger = merger};

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/equal.h"
 #include "base/net/http_status.h"
@@ -75,9 +76,8 @@ enum error_code error_code_of_status(uint32_t status)
 
 enum error_code error_code_of_text(uint32_t status, struct rk_bytes text)
 {
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]) && text.size > 0; i++) {
-        const struct rk_bytes prefix = {(const uint8_t *)texts[i].prefix,
-                                        (uint32_t)strlen(texts[i].prefix)};
+    for (size_t i = 0; i < RK_COUNT_OF(texts) && text.size > 0; i++) {
+        const struct rk_bytes prefix = rk_bytes_of(texts[i].prefix);
         if (texts[i].status == status && rk_bytes_has_prefix(text, prefix) &&
             memmem(text.data, text.size, texts[i].infix, strlen(texts[i].infix)) != NULL) {
             return texts[i].code;

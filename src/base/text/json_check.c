@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/le.h"
 #include "base/text/json_scan.h"
 #include "base/utf8.h"
@@ -75,7 +76,7 @@ static bool fail_here(struct scan *scan, const char *reason)
 /* Like fail_here(), but prefers a more specific message from `strangers`. For errors between values. */
 static bool fail(struct scan *scan, const char *reason)
 {
-    for (size_t i = 0; i < sizeof(strangers) / sizeof(strangers[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(strangers); i++) {
         if (starts_with(scan, strangers[i].text)) {
             return fail_here(scan, strangers[i].reason);
         }

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/ascii.h"
 #include "base/assert.h"
 #include "base/heap.h"
@@ -145,7 +146,7 @@ static bool is_zero(const struct rk_json_value *value)
         }
         return true;
     }
-    for (size_t i = 0; i < sizeof(zeros) / sizeof(zeros[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(zeros); i++) {
         if (value->text.size == strlen(zeros[i]) &&
             memcmp(value->text.data, zeros[i], value->text.size) == 0) {
             return true;

@@ -359,3 +359,15 @@ void rk_json_member_bytes(struct rk_json *json, const char *name, const char *ex
         rk_json_base64(json, bytes);
     }
 }
+
+void rk_json_member_object_begin(struct rk_json *json, const char *name)
+{
+    rk_json_name(json, name);
+    rk_json_object_begin(json);
+}
+
+void rk_json_member_array_begin(struct rk_json *json, const char *name)
+{
+    rk_json_name(json, name);
+    rk_json_array_begin(json);
+}

@@ -49,4 +49,8 @@ void rk_json_member_text(struct rk_json *json, const char *name, const char *tex
 void rk_json_member_u64(struct rk_json *json, const char *name, uint64_t value);
 void rk_json_member_bool(struct rk_json *json, const char *name, bool value);
 
+/* These write a field's name and begin its value. End it with rk_json_object_end() or rk_json_array_end(). */
+void rk_json_member_object_begin(struct rk_json *json, const char *name);
+void rk_json_member_array_begin(struct rk_json *json, const char *name);
+
 #endif

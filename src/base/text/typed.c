@@ -3,7 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/array.h"
 #include "base/ascii.h"
+#include "base/min.h"
 #include "base/text/parse.h"
 
 enum { NUMBER_SIZE_MAX = 32, UNIT_SIZE_MAX = 8, WORD_SIZE_MAX = 64 };
@@ -112,8 +114,7 @@ enum rk_status rk_typed_duration(const char *text, int64_t *ret_ns)
     }
     do {
         const struct unit *unit =
-            take_term(&at, "0123456789.", duration_units,
-                      sizeof(duration_units) / sizeof(duration_units[0]), number);
+            take_term(&at, "0123456789.", duration_units, RK_COUNT_OF(duration_units), number);
         status = unit != NULL ? add_term(number, unit, &sum_ns) : RK_INVALID;
     } while (status == RK_OK && *at != '\0');
     if (status == RK_OK) {
@@ -148,8 +149,8 @@ enum rk_status rk_typed_size(const char *text, uint64_t *ret_bytes)
     const char *at = text;
     uint64_t whole = 0;
     uint64_t rest = 0;
-    const struct unit *unit = take_term(&at, "0123456789.", size_units,
-                                        sizeof(size_units) / sizeof(size_units[0]), number);
+    const struct unit *unit =
+        take_term(&at, "0123456789.", size_units, RK_COUNT_OF(size_units), number);
 
     if (unit == NULL || *at != '\0') {
         return RK_INVALID;
@@ -190,11 +191,6 @@ bool rk_typed_lacks_unit(const char *text)
     return size > 0 && strspn(at, "0") < size && *skip_blanks(at + size) == '\0';
 }
 
-static uint32_t least(uint32_t a, uint32_t b)
-{
-    return a < b ? a : b;
-}
-
 /* Optimal string alignment distance, keeping only the last three rows of the matrix. */
 uint32_t rk_typed_distance(const char *a, const char *b)
 {
@@ -211,9 +207,10 @@ uint32_t rk_typed_distance(const char *a, const char *b)
         const uint32_t *two_above = rows[(i + 1) % 3];
         row[0] = i;
         for (uint32_t j = 1; j <= b_size; j++) {
-            row[j] = least(least(above[j], row[j - 1]) + 1, above[j - 1] + (a[i - 1] != b[j - 1]));
+            row[j] = rk_min_u32(rk_min_u32(above[j], row[j - 1]) + 1,
+                                above[j - 1] + (a[i - 1] != b[j - 1]));
             if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1]) {
-                row[j] = least(row[j], two_above[j - 2] + 1);
+                row[j] = rk_min_u32(row[j], two_above[j - 2] + 1);
             }
         }
     }

@@ -2,9 +2,9 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "cli/flags.h"
 #include "cli/input.h"
-#include "cli/output.h"
 #include "cli/reply.h"
 #include "cli/schema/source.h"
 #include "settings/settings.h"
@@ -23,7 +23,7 @@ const struct app_field app_fields[] = {
     {"After", ARGS_AFTER, false},
     {"Schema", ARGS_SCHEMA, false},
 };
-const uint32_t app_fields_count = sizeof(app_fields) / sizeof(app_fields[0]);
+const uint32_t app_fields_count = RK_COUNT_OF(app_fields);
 
 static json_t *steps_parse(const char *text)
 {
@@ -138,7 +138,7 @@ void app_definition_add_layer(json_t *layers, const char *name, bool is_optional
 {
     const char *colon = strrchr(name, ':');
     const bool has_format =
-        colon != NULL && settings_format_parse(output_text(colon + 1)) != SETTINGS_NONE;
+        colon != NULL && settings_format_parse(rk_bytes_of(colon + 1)) != SETTINGS_NONE;
 
     json_array_append_new(layers,
                           json_pack("{ss%sbss*}", "Name", name,
@@ -149,7 +149,7 @@ void app_definition_add_layer(json_t *layers, const char *name, bool is_optional
 static void field_describe(const struct app_field *field, const json_t *value, struct rk_buf *out)
 {
     const struct rk_bytes text =
-        input_trim(output_text(json_is_true(value) ? "true" : json_string_value(value)));
+        input_trim(rk_bytes_of(json_is_true(value) ? "true" : json_string_value(value)));
 
     if (text.size == 0 && json_array_size(value) == 0) {
         return;

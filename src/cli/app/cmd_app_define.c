@@ -41,7 +41,7 @@ static bool definition_put(struct call *call, const char *name, const json_t *de
     if (is_dry_run) {
         url_query(&call->url, "dry-run");
     }
-    call->request.body = output_text(body);
+    call->request.body = rk_bytes_of(body);
     const bool is_ok = call_fetch(call) != NULL;
     free(body);
     secrets_mask_apps(call);
@@ -54,7 +54,7 @@ static void fault_warn(const struct call *call)
     const json_t *warnings = json_object_get(call->json, "Warnings");
 
     for (size_t i = 0; i < json_array_size(warnings); i++) {
-        warning_print(output_text(json_string_value(json_array_get(warnings, i))));
+        warning_print(rk_bytes_of(json_string_value(json_array_get(warnings, i))));
     }
     if (reply_bytes(call->json, "Fault").size > 0) {
         fprintf(err, "raftkv: warning: the layers of %s cannot be merged: ", call->name);
@@ -171,9 +171,9 @@ static void change_print(FILE *file, const char *name, const json_t *live, const
     app_definition_describe(live, &before);
     app_definition_describe(wanted, &after);
     diff_print(file,
-               (struct diff_side){output_text(before.size > 0 ? name : "/dev/null"),
+               (struct diff_side){rk_bytes_of(before.size > 0 ? name : "/dev/null"),
                                   rk_buf_bytes(&before)},
-               (struct diff_side){output_text(name), rk_buf_bytes(&after)});
+               (struct diff_side){rk_bytes_of(name), rk_buf_bytes(&after)});
     rk_buf_done(&before);
     rk_buf_done(&after);
 }

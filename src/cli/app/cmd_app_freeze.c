@@ -77,7 +77,7 @@ static enum cli_exit freezes_print(const struct cli *cli, const json_t *freezes)
     for (size_t i = 0; i < json_array_size(freezes); i++) {
         const json_t *freeze = json_array_get(freezes, i);
         const struct rk_bytes prefix = reply_bytes(freeze, "Prefix");
-        log_cells_text(file, prefix.size > 0 ? prefix : output_text("(all)"));
+        log_cells_text(file, prefix.size > 0 ? prefix : rk_bytes_of("(all)"));
         fputc('\t', file);
         log_cells_field(file, freeze, "Time");
         fputc('\t', file);

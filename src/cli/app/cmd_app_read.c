@@ -17,7 +17,7 @@ static void value_append(struct rk_buf *table, const struct document_node *setti
                          const char *if_missing, const struct secrets *secrets)
 {
     const struct document_member *value =
-        setting->kind == DOCUMENT_OBJECT ? document_find(setting, output_text("Value")) : NULL;
+        setting->kind == DOCUMENT_OBJECT ? document_find(setting, rk_bytes_of("Value")) : NULL;
 
     if (value != NULL && secrets_hide_value_of(secrets, setting)) {
         rk_buf_append_text(table, SECRETS_MASK);
@@ -224,7 +224,7 @@ static enum cli_exit versions_print(const struct cli *cli, const json_t *version
         log_cells_attribution(table, version);
     }
     (void)fclose(table);
-    output_tabbed(cli->out, output_text(text));
+    output_tabbed(cli->out, rk_bytes_of(text));
     free(text);
     return CLI_DONE;
 }

@@ -8,7 +8,6 @@
 #include "cli/backoff.h"
 #include "cli/call.h"
 #include "cli/first_read.h"
-#include "cli/output.h"
 #include "cli/process/watch_handler.h"
 #include "cli/readable.h"
 
@@ -87,7 +86,7 @@ static int command_notify(struct watch *watch, const char *line)
 
     for (uint32_t attempt = 1; child->signal == 0 && !child_signal_take(child); attempt++) {
         const int status =
-            watch_command_run(child, output_text(line), watch->args->command_timeout_ms);
+            watch_command_run(child, rk_bytes_of(line), watch->args->command_timeout_ms);
         if (status == WATCH_NOT_EXECUTABLE || status == WATCH_NOT_FOUND) {
             return status;
         }

@@ -7,7 +7,6 @@
 #include "base/equal.h"
 #include "base/net/http_status.h"
 #include "cli/diff.h"
-#include "cli/output.h"
 #include "cli/secrets.h"
 #include "settings/quote.h"
 
@@ -49,7 +48,7 @@ struct document_node app_field_of(const struct document_node *object, const char
                                   enum document_kind kind)
 {
     const struct document_member *member =
-        object->kind == DOCUMENT_OBJECT ? document_find(object, output_text(name)) : NULL;
+        object->kind == DOCUMENT_OBJECT ? document_find(object, rk_bytes_of(name)) : NULL;
 
     return member != NULL && member->value.kind == kind ? member->value
                                                         : (struct document_node){.kind = kind};
@@ -248,7 +247,7 @@ static void explained_append(struct side *side, const struct secrets *secrets,
     if (!pointer_follow(side, app_field_of(setting, "Pointer", DOCUMENT_STRING).text)) {
         return;
     }
-    const struct document_member *value = document_find(setting, output_text("Value"));
+    const struct document_member *value = document_find(setting, rk_bytes_of("Value"));
     if (value != NULL) {
         json_decref(side->is_public);
         side->is_public = secrets_hide_value_of(secrets, setting) ? json_object() : NULL;
@@ -308,8 +307,8 @@ enum cli_exit comparison_print(const struct cli *cli, FILE *file, struct app_ref
     const bool is_ok =
         side_fetch(cli, &secrets, &before, &from) && side_fetch(cli, &secrets, &after, &to);
     if (is_ok && !rk_bytes_equal(rk_buf_bytes(&from.lines), rk_buf_bytes(&to.lines))) {
-        diff_print(file, (struct diff_side){output_text(from.label), rk_buf_bytes(&from.lines)},
-                   (struct diff_side){output_text(to.label), rk_buf_bytes(&to.lines)});
+        diff_print(file, (struct diff_side){rk_bytes_of(from.label), rk_buf_bytes(&from.lines)},
+                   (struct diff_side){rk_bytes_of(to.label), rk_buf_bytes(&to.lines)});
     }
     if (is_ok && (from.is_partial || to.is_partial)) {
         fputs("Partial: " APP_PARTIAL_TEXT ". Other settings may differ too.\n", file);

@@ -64,7 +64,7 @@ static const struct document_node *field_find(const struct manifest *manifest, c
     const struct document_node *value = NULL;
 
     for (enum scope scope = 0; value == NULL && scope < SCOPES_COUNT; scope++) {
-        value = find_in_optional(manifest->scopes[scope], output_text(name));
+        value = find_in_optional(manifest->scopes[scope], rk_bytes_of(name));
     }
     return value;
 }
@@ -107,8 +107,8 @@ static bool text_append(struct manifest *manifest, const struct document_node *v
             rk_buf_append_byte(&manifest->text, rest.data[0]);
             continue;
         }
-        const bool is_app = rk_bytes_has_prefix(rest, output_text("{app}"));
-        if (!is_app && !rk_bytes_has_prefix(rest, output_text("{env}"))) {
+        const bool is_app = rk_bytes_has_prefix(rest, rk_bytes_of("{app}"));
+        if (!is_app && !rk_bytes_has_prefix(rest, rk_bytes_of("{env}"))) {
             return fail(manifest, value, "the only placeholders are {app} and {env}");
         }
         const struct document_node *name = is_app ? manifest->app : manifest->environment;
@@ -147,12 +147,12 @@ static bool layers_read(struct manifest *manifest, json_t *layers)
     }
     for (uint32_t i = 0; i < list->count; i++) {
         const struct document_node *item = &list->items[i];
-        const struct document_node *optional = find(item, output_text("optional"));
+        const struct document_node *optional = find(item, rk_bytes_of("optional"));
         if (item->kind == DOCUMENT_OBJECT && (optional == NULL || item->count > 1)) {
             return fail(manifest, item, "expected LAYER or `optional: LAYER`");
         }
         if (item->kind == DOCUMENT_STRING &&
-            rk_bytes_has_prefix(item->text, output_text("optional:"))) {
+            rk_bytes_has_prefix(item->text, rk_bytes_of("optional:"))) {
             return fail(manifest, item,
                         "write `optional:` without quotes, followed by an ordinary space");
         }
@@ -187,7 +187,7 @@ static bool field_read(struct manifest *manifest, const struct app_field *field,
     }
     /* The path of a schema is relative to the manifest. */
     if (field->flag == ARGS_SCHEMA && slash != NULL && value->kind == DOCUMENT_STRING &&
-        !rk_bytes_has_prefix(value->text, output_text("/")) &&
+        !rk_bytes_has_prefix(value->text, rk_bytes_of("/")) &&
         !rk_bytes_equal_text(value->text, "none")) {
         rk_buf_append(&manifest->text, manifest->path, (size_t)(slash + 1 - manifest->path));
     }
@@ -210,7 +210,7 @@ static bool after_read(struct manifest *manifest, const struct app_field *field,
 {
     for (enum scope scope = 0; scope < SCOPES_COUNT; scope++) {
         const struct document_node *value =
-            find_in_optional(manifest->scopes[scope], output_text("after"));
+            find_in_optional(manifest->scopes[scope], rk_bytes_of("after"));
         if (value == NULL) {
             continue;
         }
@@ -218,7 +218,7 @@ static bool after_read(struct manifest *manifest, const struct app_field *field,
         if (name == NULL) {
             return false;
         }
-        if (!sm_app_name_is_valid(output_text(name))) {
+        if (!sm_app_name_is_valid(rk_bytes_of(name))) {
             return fail(manifest, value, "invalid name of an app");
         }
         if (json_object_get(manifest->definitions, name) != definition) {
@@ -242,7 +242,7 @@ static bool definition_read(struct manifest *manifest)
         return false;
     }
     const struct document_node at = {
-        .kind = DOCUMENT_STRING, .line = manifest->app->line, .text = output_text(name)};
+        .kind = DOCUMENT_STRING, .line = manifest->app->line, .text = rk_bytes_of(name)};
     if (!sm_app_name_is_valid(at.text)) {
         return fail(manifest, &at, "invalid name of an app");
     }
@@ -301,7 +301,7 @@ static bool environment_is_known(const struct manifest *manifest, struct rk_byte
 
 static bool app_read(struct manifest *manifest, const struct document_member *app)
 {
-    const struct document_node *own = find(&app->value, output_text("environments"));
+    const struct document_node *own = find(&app->value, rk_bytes_of("environments"));
     const struct document_node *environments = own != NULL ? own : manifest->environments;
 
     manifest->app = &app->key;
@@ -332,10 +332,10 @@ static bool app_read(struct manifest *manifest, const struct document_member *ap
 
 static bool root_read(struct manifest *manifest, const struct document_node *root)
 {
-    const struct document_node *apps = find(root, output_text("apps"));
-    const struct document_node *defaults = find(root, output_text("defaults"));
+    const struct document_node *apps = find(root, rk_bytes_of("apps"));
+    const struct document_node *defaults = find(root, rk_bytes_of("defaults"));
 
-    manifest->environments = find(root, output_text("environments"));
+    manifest->environments = find(root, rk_bytes_of("environments"));
     for (uint32_t i = 0; root->kind == DOCUMENT_OBJECT && i < root->count; i++) {
         const struct document_node *value = &root->members[i].value;
         if (value != apps && value != defaults && value != manifest->environments) {

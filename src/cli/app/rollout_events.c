@@ -6,6 +6,7 @@
 #include "cli/app/app_summary.h"
 #include "cli/call.h"
 #include "cli/point.h"
+#include "cli/reply.h"
 
 enum { REQUEST_TIMEOUT_MS = 3000, TEXT_SIZE_MAX = 64 << 10, NAMES_IN_TEXT_MAX = 10 };
 
@@ -27,13 +28,6 @@ struct event {
     const char *advice;
 };
 
-static const char *text_of(const json_t *object, const char *name)
-{
-    const char *text = json_string_value(json_object_get(object, name));
-
-    return text != NULL ? text : "";
-}
-
 static bool is_same(const json_t *one, const json_t *other, const char *name)
 {
     return json_equal(json_object_get(one, name), json_object_get(other, name));
@@ -42,7 +36,7 @@ static bool is_same(const json_t *one, const json_t *other, const char *name)
 /* Returns NULL after a failure, because an event without its details is better than none. */
 static json_t *details_fetch(const struct finder *finder, const char *path, uint64_t number)
 {
-    struct call call = call_begin(finder->cli, "GET", path, text_of(finder->app, "Name"));
+    struct call call = call_begin(finder->cli, "GET", path, reply_text(finder->app, "Name"));
 
     if (number > 0) {
         url_number(&call.url, "version", number);
@@ -63,10 +57,11 @@ static json_t *summary_of(const json_t *event)
     struct rk_buf text;
 
     rk_buf_init(&text, TEXT_SIZE_MAX);
-    rk_buf_printf(&text, "%s version %llu: %s", text_of(event, "App"),
-                  (unsigned long long)reply_take_number(event, "Version"), text_of(event, "Event"));
+    rk_buf_printf(&text, "%s version %llu: %s", reply_text(event, "App"),
+                  (unsigned long long)reply_take_number(event, "Version"),
+                  reply_text(event, "Event"));
     reply_append_field(&text, " (", event, "Detail");
-    rk_buf_append_text(&text, *text_of(event, "Detail") != '\0' ? ")" : "");
+    rk_buf_append_text(&text, *reply_text(event, "Detail") != '\0' ? ")" : "");
     for (size_t i = 0; i < json_array_size(settings) && i < NAMES_IN_TEXT_MAX; i++) {
         rk_buf_append_text(&text, i == 0 ? "; settings: " : ", ");
         rk_buf_append_text(&text, json_string_value(json_array_get(settings, i)) != NULL
@@ -77,7 +72,7 @@ static json_t *summary_of(const json_t *event)
         rk_buf_printf(&text, " and %zu more", json_array_size(settings) - NAMES_IN_TEXT_MAX);
     }
     reply_append_field(&text, "; author: ", author,
-                       *text_of(author, "Description") != '\0' ? "Description" : "Address");
+                       *reply_text(author, "Description") != '\0' ? "Description" : "Address");
     reply_append_field(&text, "; message: ", event, "Message");
     reply_append_field(&text, "; to do: ", event, "Advice");
     json_t *summary = json_stringn((const char *)text.data, text.size);
@@ -92,11 +87,11 @@ static void event_add(const struct finder *finder, struct event event)
     const struct point now = point_of_time(rk_wall_ms());
     json_t *object =
         json_pack("{ss ss ss sI ss ss ss sO? ss so sb}", "Time", now.text, "Event", event.kind,
-                  "App", text_of(finder->app, "Name"), "Version", (json_int_t)event.number,
+                  "App", reply_text(finder->app, "Name"), "Version", (json_int_t)event.number,
                   "Reason", event.reason != NULL ? event.reason : "", "Detail",
                   event.detail != NULL ? event.detail : "", "Advice",
                   event.advice != NULL ? event.advice : "", "Author",
-                  json_object_get(change, "Author"), "Message", text_of(change, "Message"),
+                  json_object_get(change, "Author"), "Message", reply_text(change, "Message"),
                   "Settings", settings != NULL ? json_deep_copy(settings) : json_array(), "Partial",
                   !json_is_false(json_object_get(change, "Partial")));
     (void)json_object_set_new(object, "Text", summary_of(object));
@@ -107,10 +102,10 @@ static void event_add(const struct finder *finder, struct event event)
 /* `source` is a rollout, or the last event of one in the timeline. Neither quotes what an instance has reported. */
 static void end_add(const struct finder *finder, const json_t *source)
 {
-    event_add(finder, (struct event){.kind = text_of(source, "State"),
+    event_add(finder, (struct event){.kind = reply_text(source, "State"),
                                      .number = reply_take_number(source, "Version"),
-                                     .reason = text_of(source, "Reason"),
-                                     .detail = text_of(source, "Message")});
+                                     .reason = reply_text(source, "Reason"),
+                                     .detail = reply_text(source, "Message")});
 }
 
 /* -- transitions -- */
@@ -139,7 +134,7 @@ static void missed_add(const struct finder *finder, const json_t *old, const jso
     for (size_t i = place_after(events, old); i < json_array_size(events); i++) {
         const json_t *event = json_array_get(events, i);
         const uint64_t number = reply_take_number(event, "Version");
-        const char *kind = text_of(event, "Kind");
+        const char *kind = reply_text(event, "Kind");
         const bool is_between = number > old_number && number < now_number;
         const bool is_end = strcmp(kind, "ended") == 0;
         if (is_between && strcmp(kind, "started") == 0) {
@@ -194,7 +189,7 @@ static void stable_compare(const struct finder *finder, const json_t *before, si
     for (size_t i = first_event; i < json_array_size(finder->events); i++) {
         const json_t *event = json_array_get(finder->events, i);
         is_explained |= reply_take_number(event, "Version") == number ||
-                        strcmp(text_of(event, "Event"), "rolled-back") == 0;
+                        strcmp(reply_text(event, "Event"), "rolled-back") == 0;
     }
     if (!is_explained) {
         event_add(finder, (struct event){.kind = "applied", .number = number});
@@ -206,7 +201,7 @@ static void stable_compare(const struct finder *finder, const json_t *before, si
 static struct event wait_of(const struct finder *finder, const json_t *rollout)
 {
     const json_t *wait = json_object_get(finder->timeline, "Wait");
-    const char *reason = rollout_is_in_progress(rollout) ? text_of(rollout, "Reason") : "";
+    const char *reason = rollout_is_in_progress(rollout) ? reply_text(rollout, "Reason") : "";
     struct event event = {.kind = "waiting", .number = reply_take_number(rollout, "Version")};
 
     if (reply_is_true(finder->app, "Stalled")) {
@@ -218,12 +213,12 @@ static struct event wait_of(const struct finder *finder, const json_t *rollout)
     }
     if (is_same(finder->timeline, rollout, "Version") &&
         (reply_is_true(wait, "NeedsPerson") ||
-         (event.reason != NULL && strcmp(event.reason, text_of(wait, "Cause")) == 0))) {
-        event.reason = event.reason != NULL ? event.reason : text_of(wait, "Cause");
-        event.detail = text_of(wait, "Message");
-        event.advice = text_of(wait, "Advice");
+         (event.reason != NULL && strcmp(event.reason, reply_text(wait, "Cause")) == 0))) {
+        event.reason = event.reason != NULL ? event.reason : reply_text(wait, "Cause");
+        event.detail = reply_text(wait, "Message");
+        event.advice = reply_text(wait, "Advice");
     } else if (rollout_is_in_progress(rollout)) {
-        event.detail = text_of(rollout, "Message");
+        event.detail = reply_text(rollout, "Message");
     }
     return event;
 }
@@ -240,7 +235,7 @@ void rollout_events_find(const struct cli *cli, const json_t *before, json_t *ap
                            !(is_same_step && is_same(old, now, "State") &&
                              is_same(old, now, "Reason") && is_same(before, app, "Stalled"));
     const bool may_wait = rollout_is_in_progress(now) || reply_is_true(app, "Stalled");
-    const char *reported = is_same_step && may_wait ? text_of(before, reported_wait) : "";
+    const char *reported = is_same_step && may_wait ? reply_text(before, reported_wait) : "";
 
     if (has_moved || (checks_wait && may_wait)) {
         finder.timeline = details_fetch(&finder, "/v1/apps/timeline/", 0);

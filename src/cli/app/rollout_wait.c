@@ -4,10 +4,10 @@
 #include "base/equal.h"
 #include "base/min.h"
 #include "base/text/parse.h"
+#include "base/time_units.h"
 #include "cli/app/app_definition.h"
 #include "cli/app/app_timeline.h"
 #include "cli/app/freeze_text.h"
-#include "cli/output.h"
 #include "cli/secrets.h"
 
 enum {
@@ -16,7 +16,6 @@ enum {
     OUTAGE_MS_MAX = 60 * 1000,
     CAUSE_PERIOD_MS = 2000,
     LINE_SIZE_MAX = 16384,
-    NS_PER_MS = 1000 * 1000,
 };
 
 enum outcome { OUTCOME_OPEN, OUTCOME_DONE, OUTCOME_FAILED, OUTCOMES_COUNT };
@@ -253,7 +252,7 @@ static enum outcome versions_follow(struct poll *poll)
 static bool has_lost_layer(const struct poll *poll)
 {
     const struct waited_keys *keys = poll->wait->keys;
-    const struct rk_bytes folder = output_text(keys != NULL ? keys->prefix : "");
+    const struct rk_bytes folder = rk_bytes_of(keys != NULL ? keys->prefix : "");
     const json_t *before = json_object_get(poll->note, "Layers");
     const json_t *now = json_object_get(poll->app, "Layers");
     bool is_lost = keys == NULL && json_array_size(now) < json_array_size(before);

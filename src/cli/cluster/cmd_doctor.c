@@ -132,8 +132,7 @@ static void json_render(const struct overview *overview, struct verdict verdict,
     rk_json_member_bool(&json, "quorum", overview->has_quorum);
     rk_json_member_u64(&json, "problems", verdict.problems_count);
     rk_json_member_u64(&json, "omitted", overview->findings.omitted_count);
-    rk_json_name(&json, "findings");
-    rk_json_array_begin(&json);
+    rk_json_member_array_begin(&json, "findings");
     for (uint32_t i = 0; i < overview->findings.count; i++) {
         rk_json_object_begin(&json);
         finding_render(&overview->findings.items[i], &json);

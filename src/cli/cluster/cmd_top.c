@@ -154,7 +154,7 @@ enum cli_exit cmd_top(struct cli *cli, const struct args *args)
         return CLI_REFUSED;
     }
     top.cli = cli;
-    top.has_colours = is_live && output_text(getenv("NO_COLOR")).size == 0;
+    top.has_colours = is_live && rk_bytes_of(getenv("NO_COLOR")).size == 0;
     (void)overview_take(&top.survey, client_no_interrupts, &top.overview);
     return is_live ? screen_run(cli, &view) : screen_print(cli, &view);
 }

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/min.h"
 #include "cli/reply.h"
 
@@ -211,7 +212,7 @@ void comparisons_check(const struct survey *survey, const struct reports *report
 {
     versions_compare(survey, findings);
     keys_compare(survey, findings);
-    for (size_t i = 0; i < sizeof(shared_settings) / sizeof(shared_settings[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(shared_settings); i++) {
         setting_compare(survey, reports, shared_settings[i], findings);
     }
     proxies_compare(survey, reports, findings);

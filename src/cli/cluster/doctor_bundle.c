@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "api/findings/findings.h"
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/net/http_status.h"
 #include "cli/backup_disk.h"
@@ -49,7 +50,7 @@ static bool label_is_safe(const char *name, size_t size)
                                        "node",  "peer",   "result", "route",  "stage",
                                        "state", "status", "thread", "version"};
 
-    for (size_t i = 0; i < sizeof(safe) / sizeof(safe[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(safe); i++) {
         if (strlen(safe[i]) == size && memcmp(safe[i], name, size) == 0) {
             return true;
         }
@@ -220,7 +221,7 @@ static json_t *bundle_collect(struct bundle *bundle, const char *findings_text)
         (void)json_array_append_new(bundle->members,
                                     json_pack("{s:o?}", "name", json_string(name_at(bundle, i))));
     }
-    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(parts); i++) {
         part_collect(bundle, &parts[i]);
     }
     return json_pack("{s:i, s:s, s:I, s:O, s:o?, s:O}", "format", FORMAT, "raftkv_version",

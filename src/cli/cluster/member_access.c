@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/equal.h"
 #include "cli/call.h"
@@ -72,7 +73,7 @@ void member_access_revoke(const struct cli *cli, const struct member_access *acc
 
     (void)snprintf(descriptions[0], sizeof(descriptions[0]), INVITATION_TOKEN_FORMAT, access->name);
     (void)snprintf(descriptions[1], sizeof(descriptions[1]), BACKUP_TOKEN_FORMAT, access->name);
-    for (size_t i = 0; i < sizeof(descriptions) / sizeof(descriptions[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(descriptions); i++) {
         for (size_t at = 0; at < json_array_size(access->tokens); at++) {
             const json_t *token = json_array_get(access->tokens, at);
             if (rk_bytes_equal_text(reply_bytes(token, "Description"), descriptions[i])) {

@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "api/findings/rules.h"
+#include "base/array.h"
 #include "base/equal.h"
 #include "cli/advice.h"
 #include "cli/cluster/comparisons.h"
@@ -341,7 +342,7 @@ static int rank_of(const struct finding *finding)
         FINDING_CERTIFICATE_EXPIRED, FINDING_DISK_FULL, FINDING_KEY_MISSING,
         FINDING_NO_ANSWER,           FINDING_CUT_OFF,   FINDING_SLOW_LINK,
         FINDING_SLOW_DISK,           FINDING_STALLED};
-    const int count = sizeof(causes) / sizeof(causes[0]);
+    const int count = RK_COUNT_OF(causes);
     int rank = 0;
 
     while (rank < count && !finding_is(finding, causes[rank])) {

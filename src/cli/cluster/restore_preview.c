@@ -179,9 +179,9 @@ static void origin_print(const struct preview *preview, FILE *file)
     output_duration((is_past ? now_ms - about->made_ms : about->made_ms - now_ms) / 1000, age);
     fprintf(file, "The backup was taken %s %s, by node ", age,
             is_past ? "ago" : "ahead of this machine's clock");
-    output_escaped(file, output_text(about->node));
+    output_escaped(file, rk_bytes_of(about->node));
     fputs(" of cluster ", file);
-    output_escaped(file, output_text(about->cluster_id[0] != '\0' ? about->cluster_id : "unknown"));
+    output_escaped(file, rk_bytes_of(about->cluster_id[0] != '\0' ? about->cluster_id : "unknown"));
     if (preview->cluster_id[0] == '\0' || about->cluster_id[0] == '\0') {
         fputs(".\nWhether that is the target cluster is unknown.\n", file);
     } else if (strcmp(preview->cluster_id, about->cluster_id) == 0) {
@@ -242,22 +242,18 @@ static void text_print(const struct preview *preview, FILE *file)
 
 static void changes_render(const struct preview *preview, struct rk_json *json)
 {
-    rk_json_name(json, "counts");
-    rk_json_object_begin(json);
+    rk_json_member_object_begin(json, "counts");
     for (enum backup_kind kind = 0; kind < BACKUP_KINDS_COUNT; kind++) {
-        rk_json_name(json, backup_kind_name(kind));
-        rk_json_object_begin(json);
+        rk_json_member_object_begin(json, backup_kind_name(kind));
         for (enum backup_change change = 0; change < BACKUP_CHANGES_COUNT; change++) {
             rk_json_member_u64(json, change_names[change], preview->diff.counts[kind][change]);
         }
         rk_json_object_end(json);
     }
     rk_json_object_end(json);
-    rk_json_name(json, "keys");
-    rk_json_object_begin(json);
+    rk_json_member_object_begin(json, "keys");
     for (enum backup_change change = 0; change < BACKUP_CHANGES_COUNT; change++) {
-        rk_json_name(json, change_names[change]);
-        rk_json_array_begin(json);
+        rk_json_member_array_begin(json, change_names[change]);
         for (size_t i = 0; i < json_array_size(preview->keys[change]); i++) {
             (void)rk_json_bytes(json, key_at(preview->keys[change], i));
         }

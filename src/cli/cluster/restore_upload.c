@@ -146,7 +146,7 @@ static void warnings_print(const struct upload *upload)
     }
     for (size_t i = 0; i < json_array_size(warnings); i++) {
         fputs(WARNING, err);
-        output_escaped(err, output_text(json_string_value(json_array_get(warnings, i))));
+        output_escaped(err, rk_bytes_of(json_string_value(json_array_get(warnings, i))));
         fputc('\n', err);
     }
     if (omitted_count > 0) {
@@ -160,7 +160,7 @@ static void warnings_print(const struct upload *upload)
     }
     for (size_t i = 0; i < json_array_size(notes); i++) {
         fputs(PREFIX, err);
-        output_escaped(err, output_text(json_string_value(json_array_get(notes, i))));
+        output_escaped(err, rk_bytes_of(json_string_value(json_array_get(notes, i))));
         fputc('\n', err);
     }
     if (json_array_size(notes) > 0) {

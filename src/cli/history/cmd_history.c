@@ -44,7 +44,7 @@ static enum cli_exit config_print(const struct cli *cli, const json_t *config)
     fprintf(out, "include-ttl    %s\n", switch_text(config, "IncludeTTL"));
     for (size_t i = 0; i < json_array_size(excluded); i++) {
         fputs("exclude        ", out);
-        output_escaped(out, output_text(json_string_value(json_array_get(excluded, i))));
+        output_escaped(out, rk_bytes_of(json_string_value(json_array_get(excluded, i))));
         fputc('\n', out);
     }
     return CLI_DONE;
@@ -79,7 +79,7 @@ static enum cli_exit config_write(const struct cli *cli, struct rk_bytes body)
 enum cli_exit cmd_history_enable(struct cli *cli, const struct args *args)
 {
     (void)args;
-    return config_write(cli, output_text("{\"Enabled\":true}"));
+    return config_write(cli, rk_bytes_of("{\"Enabled\":true}"));
 }
 
 enum cli_exit cmd_history_disable(struct cli *cli, const struct args *args)
@@ -87,7 +87,7 @@ enum cli_exit cmd_history_disable(struct cli *cli, const struct args *args)
     if (!confirm_ask(cli, args, "Stop recording, and permanently erase the history of all keys?")) {
         return CLI_REFUSED;
     }
-    return config_write(cli, output_text("{\"Enabled\":false}"));
+    return config_write(cli, rk_bytes_of("{\"Enabled\":false}"));
 }
 
 static void settings_write(const struct args *args, struct rk_buf *body)
@@ -114,8 +114,7 @@ static void settings_write(const struct args *args, struct rk_buf *body)
         rk_json_member_bool(&json, "IncludeTTL", args->include_ttl);
     }
     if (args_has(args, ARGS_EXCLUDE, ARGS_NO_EXCLUDE)) {
-        rk_json_name(&json, "Exclude");
-        rk_json_array_begin(&json);
+        rk_json_member_array_begin(&json, "Exclude");
         for (uint32_t i = 0; i < args->excludes.count; i++) {
             rk_json_text(&json, args->excludes.values[i]);
         }

@@ -42,7 +42,7 @@ static void erased_take(struct comparison *comparison, const json_t *change)
     if (key != NULL && kind != NULL && json_object_get(comparison->erased, key) == NULL) {
         (void)json_object_set(comparison->erased, key, kind);
         fputs("raftkv: kv diff: skipped, because its history was erased: ", err);
-        output_escaped(err, output_text(key));
+        output_escaped(err, rk_bytes_of(key));
         fputc('\n', err);
     }
 }

@@ -55,7 +55,7 @@ static bool scope_check(struct history_call *call)
 
     if (is_folder_name) {
         fprintf(call->http.cli->err, "raftkv: %s: ", call->http.what);
-        output_escaped(call->http.cli->err, output_text(call->key));
+        output_escaped(call->http.cli->err, rk_bytes_of(call->key));
         fputs(" is a folder; add --recurse\n", call->http.cli->err);
         return false;
     }

@@ -191,7 +191,7 @@ static bool names_no_folder(struct history_call *call)
     call->is_recursive = false;
     if (has_keys) {
         fputs("raftkv: kv revert: ", call->http.cli->err);
-        output_escaped(call->http.cli->err, output_text(call->key));
+        output_escaped(call->http.cli->err, rk_bytes_of(call->key));
         fputs(" is a folder; add --recurse\n", call->http.cli->err);
     }
     return is_read && !has_keys;

@@ -72,7 +72,7 @@ void history_call_miss_report(const struct history_call *call, const char *findi
     (void)fflush(call->http.cli->out);
     fprintf(err, "raftkv: %s: %s %s ", call->http.what, finding,
             call->is_recursive ? "in the folder" : "of the key");
-    output_escaped(err, output_text(*call->key != '\0' ? call->key : "/"));
+    output_escaped(err, rk_bytes_of(*call->key != '\0' ? call->key : "/"));
     fputs(call->is_recursive ? "; for a single key, omit --recurse\n"
                              : "; for a folder, add --recurse\n",
           err);

@@ -25,7 +25,7 @@ void log_cells_field(FILE *file, const json_t *object, const char *name)
 {
     const struct rk_bytes text = reply_bytes(object, name);
 
-    log_cells_text(file, text.size > 0 ? text : output_text("-"));
+    log_cells_text(file, text.size > 0 ? text : rk_bytes_of("-"));
 }
 
 /* Anyone who can create a token chooses its description, so the start of the accessor ID is shown as well. */

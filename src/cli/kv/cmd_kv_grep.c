@@ -113,7 +113,7 @@ static struct regexp *pattern_compile(const struct cli *cli, const struct args *
 
     (void)snprintf(pattern, sizeof(pattern), "%s%s", args_has(args, ARGS_IGNORE_CASE) ? "(?i)" : "",
                    args_operand(args, 0));
-    struct regexp *regexp = regexp_new(output_text(pattern), &reason);
+    struct regexp *regexp = regexp_new(rk_bytes_of(pattern), &reason);
     if (regexp == NULL) {
         cli_note(cli, "invalid regular expression: %s", reason);
     }

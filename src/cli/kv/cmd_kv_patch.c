@@ -64,7 +64,7 @@ static enum cli_exit format_fetch(struct patching *it)
     const enum cli_exit result =
         !call_send(&call) && client_may_pass(&call.response) ? call_refused(&call) : CLI_DONE;
     client_header(&call.response, "X-Raftkv-Format:", name, sizeof(name));
-    it->source.format = settings_format_parse(output_text(name));
+    it->source.format = settings_format_parse(rk_bytes_of(name));
     rk_buf_done(&headers);
     return call_end(&call, result);
 }
@@ -124,7 +124,7 @@ static enum cli_exit patch_send(struct patching *it, bool *ret_is_written)
     if (!call_send(&call)) {
         return call_end(&call, kv_write_refused(&call));
     }
-    *ret_is_written = rk_bytes_has_prefix(rk_buf_bytes(&call.response.body), output_text("true"));
+    *ret_is_written = rk_bytes_has_prefix(rk_buf_bytes(&call.response.body), rk_bytes_of("true"));
     return call_end(&call, *ret_is_written ? call_print(&call, NULL) : CLI_DONE);
 }
 
@@ -181,7 +181,7 @@ enum cli_exit cmd_kv_patch(struct cli *cli, const struct args *args)
 {
     const char *key = args_operand(args, 0);
     struct patching it = {
-        .cli = cli, .args = args, .source = {.key = output_text(key + strspn(key, "/"))}};
+        .cli = cli, .args = args, .source = {.key = rk_bytes_of(key + strspn(key, "/"))}};
 
     if (*key == '\0') {
         return cli_fail(cli, CLI_USAGE, "the key is empty");

@@ -9,7 +9,6 @@
 #include "cli/kv/kv_file.h"
 #include "cli/kv/kv_write.h"
 #include "cli/kv/plan.h"
-#include "cli/output.h"
 #include "cli/preview/key_plan.h"
 #include "cli/schema/precheck.h"
 #include "cli/violation.h"
@@ -223,7 +222,7 @@ static bool entry_take(struct dry_run *run, struct rk_bytes body)
     key_decoder_init(&decoder, (size_t)body.size + 1);
     bool is_taken = entry.kind == RK_JSON_OBJECT && key_decode(&decoder, entry.text, &record);
     if (is_taken) {
-        record.key = output_text(run->scope);
+        record.key = rk_bytes_of(run->scope);
         is_taken = key_add(run, &run->live, &record, "");
     } else {
         cli_note(run->cli, "the response is not a list of entries");
@@ -259,7 +258,7 @@ enum cli_exit dry_run_put(const struct cli *cli, const struct args *args, struct
 {
     struct dry_run run = dry_run_begin(cli, args);
     const struct key_record record = {
-        .key = output_text(run.scope), .value = value, .flags = args->flags};
+        .key = rk_bytes_of(run.scope), .value = value, .flags = args->flags};
 
     if (args->ttl_ms > SM_KEY_TTL_MS_MAX) {
         return cli_fail(cli, CLI_REFUSED, "a TTL is limited to ten years");
@@ -291,7 +290,7 @@ void dry_run_patch_fail(const struct cli *cli, const struct args *args,
     const char *key = dry_run_begin(cli, args).scope;
     struct secrets secrets = secrets_fetch(cli, args, key);
 
-    if (secrets_hide(&secrets, output_text(key))) {
+    if (secrets_hide(&secrets, rk_bytes_of(key))) {
         violation->path[0] = '\0';
         if (strcmp(violation->rule, "syntax") == 0) {
             (void)snprintf(violation->message, sizeof(violation->message),
@@ -305,7 +304,7 @@ void dry_run_patch_fail(const struct cli *cli, const struct args *args,
 static void patch_warning_print(void *context, const char *text)
 {
     (void)context;
-    warning_print(output_text(text));
+    warning_print(rk_bytes_of(text));
 }
 
 static bool patch_apply(struct dry_run *run, struct settings_source source,

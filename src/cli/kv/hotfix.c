@@ -50,7 +50,7 @@ enum cli_exit hotfix_send(struct call *listing, const struct args *args,
         call.is_paced = true;
         const bool is_done = call_require(&call) == CLI_DONE;
         const bool is_fixed =
-            is_done && rk_bytes_has_prefix(rk_buf_bytes(&call.response.body), output_text("true"));
+            is_done && rk_bytes_has_prefix(rk_buf_bytes(&call.response.body), rk_bytes_of("true"));
         const char *outcome =
             is_done ? "takes none of these settings from this key" : "did not get the hotfix";
         client_header(&call.response, "X-Raftkv-Overridden:", overridden, sizeof(overridden));
@@ -59,7 +59,7 @@ enum cli_exit hotfix_send(struct call *listing, const struct args *args,
             outcome = *overridden != '\0' ? "serves only some of the new values"
                                           : "the settings are stable";
         }
-        output_escaped(report, output_text(name));
+        output_escaped(report, rk_bytes_of(name));
         fprintf(report, ": %s\n", outcome);
         (void)fflush(report);
         fixed_count += is_fixed;

@@ -23,13 +23,13 @@ void key_report(const struct cli *cli, struct rk_bytes name, const char *reason)
     fprintf(cli->err, "raftkv: %s: ", cli->what);
     output_escaped(cli->err, name);
     fputs(": ", cli->err);
-    output_escaped(cli->err, output_text(reason));
+    output_escaped(cli->err, rk_bytes_of(reason));
     fputc('\n', cli->err);
 }
 
 bool key_folder_init(struct key_folder *folder, const struct cli *cli, const char *prefix)
 {
-    if (!key_folder_prefix(prefix, folder->text) || key_has_control_byte(output_text(prefix))) {
+    if (!key_folder_prefix(prefix, folder->text) || key_has_control_byte(rk_bytes_of(prefix))) {
         cli_note(cli, "the prefix is too long or contains a control character");
         return false;
     }
@@ -73,7 +73,7 @@ static int item_compare(const void *one, const void *other)
 {
     const struct key_item *a = one;
     const struct key_item *b = other;
-    const int order = key_compare(a->record.key, b->record.key);
+    const int order = rk_bytes_compare(a->record.key, b->record.key);
 
     return order != 0 ? order : strcmp(a->origin, b->origin);
 }
@@ -92,7 +92,7 @@ static uint32_t position_of(const struct key_set *set, struct rk_bytes key)
 
     for (uint32_t high = set->count; low < high;) {
         const uint32_t middle = low + (high - low) / 2;
-        if (key_compare(set->items[middle].record.key, key) < 0) {
+        if (rk_bytes_compare(set->items[middle].record.key, key) < 0) {
             low = middle + 1;
         } else {
             high = middle;
@@ -105,7 +105,7 @@ const struct key_item *key_set_find(const struct key_set *set, struct rk_bytes k
 {
     const uint32_t position = position_of(set, key);
 
-    return position < set->count && key_compare(set->items[position].record.key, key) == 0
+    return position < set->count && rk_bytes_compare(set->items[position].record.key, key) == 0
                ? &set->items[position]
                : NULL;
 }
@@ -129,7 +129,7 @@ static bool on_key(void *context, const struct key_record *record)
     const struct fetching *fetching = context;
     const char *fault = NULL;
 
-    if (!rk_bytes_has_prefix(record->key, output_text(fetching->source->prefix))) {
+    if (!rk_bytes_has_prefix(record->key, rk_bytes_of(fetching->source->prefix))) {
         fault = "the server returned a key outside the prefix";
     } else if (!key_set_add(fetching->set, record, "")) {
         fault = "the keys under the prefix exceed 1 GiB; use a longer prefix";

@@ -9,7 +9,6 @@
 #include "cli/backup_disk.h"
 #include "cli/kv/backup_secrets.h"
 #include "cli/kv/kv_file.h"
-#include "cli/output.h"
 #include "cli/progress.h"
 #include "cli/readable.h"
 #include "cli/url.h"
@@ -188,6 +187,6 @@ enum cli_exit key_source_read(const struct cli *cli, const struct args *args,
         }
         return listing_read(&reading, args); /* the server selects the prefix */
     }
-    reading.prefix = output_text(source->prefix + strspn(source->prefix, "/"));
+    reading.prefix = rk_bytes_of(source->prefix + strspn(source->prefix, "/"));
     return snapshot_read(&reading, args->from_snapshot);
 }

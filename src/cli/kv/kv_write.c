@@ -1,7 +1,6 @@
 #include "cli/kv/kv_write.h"
 
 #include "base/net/http_status.h"
-#include "cli/output.h"
 
 enum cli_exit kv_write_cas_fail(const struct cli *cli, const struct args *args)
 {
@@ -29,6 +28,6 @@ enum cli_exit kv_write_run(struct call call, const struct args *args)
     (void)call_print(&call, NULL);
     /* The body is `false` if the condition did not hold. */
     const bool is_written =
-        rk_bytes_has_prefix(rk_buf_bytes(&call.response.body), output_text("true"));
+        rk_bytes_has_prefix(rk_buf_bytes(&call.response.body), rk_bytes_of("true"));
     return call_end(&call, is_written ? CLI_DONE : kv_write_cas_fail(call.cli, args));
 }

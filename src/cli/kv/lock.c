@@ -82,8 +82,7 @@ static void session_write(const struct lock *lock, struct rk_buf *body)
     (void)snprintf(text, sizeof(text), "%llums", (unsigned long long)lock->ttl_ms);
     rk_json_member_text(&json, "TTL", text);
     rk_json_member_text(&json, "LockDelay", "1s");
-    rk_json_name(&json, "Checks");
-    rk_json_array_begin(&json);
+    rk_json_member_array_begin(&json, "Checks");
     rk_json_array_end(&json);
     rk_json_object_end(&json);
 }
@@ -167,12 +166,9 @@ static void op_begin(struct rk_json *json, const struct lock *lock, const char *
     const char *key = lock->name + strspn(lock->name, "/"); /* strip slashes, as in a URL */
 
     rk_json_object_begin(json);
-    rk_json_name(json, "KV");
-    rk_json_object_begin(json);
+    rk_json_member_object_begin(json, "KV");
     rk_json_member_text(json, "Verb", verb);
-    rk_json_member_bytes(
-        json, "Key", "KeyBytes",
-        (struct rk_bytes){.data = (const uint8_t *)key, .size = (uint32_t)strlen(key)});
+    rk_json_member_bytes(json, "Key", "KeyBytes", rk_bytes_of(key));
 }
 
 static void op_end(struct rk_json *json)

@@ -40,7 +40,7 @@ static bool is_json(const char *text, struct rk_bytes *ret)
 {
     struct rk_json_fault fault;
 
-    return rk_json_check(output_text(text), DOCUMENT_DEPTH_MAX, ret, &fault) == RK_OK;
+    return rk_json_check(rk_bytes_of(text), DOCUMENT_DEPTH_MAX, ret, &fault) == RK_OK;
 }
 
 bool merge_patch_check(const struct cli *cli, const char *const *assignments)
@@ -49,7 +49,7 @@ bool merge_patch_check(const struct cli *cli, const char *const *assignments)
         const char *name = assignments[i];
         const char *end = setting_name_seek(name, "=");
         struct rk_bytes json;
-        if (!rk_utf8_is_text(output_text(name))) {
+        if (!rk_utf8_is_text(rk_bytes_of(name))) {
             cli_note(cli, "argument %u after the key is not UTF-8 text", i + 1);
             return false;
         }
@@ -60,18 +60,18 @@ bool merge_patch_check(const struct cli *cli, const char *const *assignments)
         for (const char *at = name; at <= end; at = setting_name_seek(at, ".=") + 1) {
             if (*at == '.' || at == end) {
                 name_report(cli, name,
-                            output_text("a part of the name is empty; write a literal dot as \\."));
+                            rk_bytes_of("a part of the name is empty; write a literal dot as \\."));
                 return false;
             }
         }
         /* A shell turns tags=["a","b"] into tags=[a,b]. */
         if ((end[1] == '[' || end[1] == '{') && !is_json(end + 1, &json)) {
             name_report(cli, name,
-                        output_text("warning: the value is not valid JSON, so it is a string"));
+                        rk_bytes_of("warning: the value is not valid JSON, so it is a string"));
         }
         if (*name == '/') {
             name_report(cli, name,
-                        output_text("warning: the slash is part of the name; separate nested names "
+                        rk_bytes_of("warning: the slash is part of the name; separate nested names "
                                     "with dots, as in db.pool"));
         }
     }
@@ -245,20 +245,20 @@ enum cli_exit merge_patch_build(const struct cli *cli, const char *const *assign
         if (strcmp(text, "null") == 0 && is_below_value(&place)) {
             name_report(
                 cli, assignments[i],
-                output_text("there is no such setting, and the value of its parent would be lost"));
+                rk_bytes_of("there is no such setting, and the value of its parent would be lost"));
             return CLI_REFUSED;
         }
         struct edit *edit = edit_add(&root, &place, &value->arena);
         if (edit == NULL) {
             name_report(
                 cli, assignments[i],
-                output_text(
+                rk_bytes_of(
                     "an earlier argument sets the same setting, its parent or a part of it"));
             return CLI_USAGE;
         }
         const bool is_typed = is_json(text, &edit->json);
         if (!is_typed || stays_string(source->text, value->format, edit->step.old, edit->json)) {
-            quote_json(scratch, output_text(text));
+            quote_json(scratch, rk_bytes_of(text));
             edit->json = arena_copy(&value->arena, rk_buf_bytes(scratch));
             if (is_typed && !settings_format_is_flat(value->format)) {
                 warning_write(patch, assignments[i],

@@ -13,7 +13,7 @@ void plan_done(struct plan *plan)
 
 void plan_print_change(const struct plan_change *change, const struct secrets *secrets, FILE *out)
 {
-    struct diff_side before = {.label = output_text("/dev/null")};
+    struct diff_side before = {.label = rk_bytes_of("/dev/null")};
     struct diff_side after = before;
 
     if (change->live != NULL) {

@@ -6,7 +6,6 @@
 #include "cli/migrate/preflight.h"
 #include "cli/migrate/snapshot_source.h"
 #include "cli/migrate/strictness.h"
-#include "cli/output.h"
 
 /* Like --addr, --from accepts HOST:PORT without a scheme. */
 static bool is_address(const char *from)
@@ -54,7 +53,7 @@ static bool strictness_require(struct migration *migration, const struct args *a
         return is_strict;
     }
     if (!is_strict) {
-        report_item(&migration->report, ITEM_OTHER, OUTCOME_NOTE, output_text("ACLs"), "%s",
+        report_item(&migration->report, ITEM_OTHER, OUTCOME_NOTE, rk_bytes_of("ACLs"), "%s",
                     migration->report.error);
     }
     migration->needs_anonymous_token = false;

@@ -7,7 +7,6 @@
 #include "base/net/http_status.h"
 #include "base/text/parse.h"
 #include "cli/classify.h"
-#include "cli/output.h"
 #include "cli/reply.h"
 #include "cli/violation.h"
 
@@ -237,7 +236,7 @@ json_t *endpoint_get(struct endpoint *endpoint, const char *path, const char *na
 
     rk_buf_init(&url, CLIENT_URL_SIZE_MAX);
     rk_buf_append_text(&url, path);
-    rk_percent_encode(output_text(name), "", &url);
+    rk_percent_encode(rk_bytes_of(name), "", &url);
     rk_buf_append_byte(&url, '\0');
     client_response_reset(&endpoint->response);
     if (rk_buf_status(&url) == RK_OK) {

@@ -5,7 +5,7 @@
 #include "base/ascii.h"
 #include "base/equal.h"
 #include "base/text/parse.h"
-#include "cli/output.h"
+#include "cli/reply.h"
 
 void inventory_init(struct inventory *inventory)
 {
@@ -22,13 +22,6 @@ void inventory_done(struct inventory *inventory)
     }
     json_decref(inventory->agents);
     json_decref(inventory->others);
-}
-
-const char *member_text(const json_t *object, const char *name)
-{
-    const char *text = json_string_value(json_object_get(object, name));
-
-    return text != NULL ? text : "";
 }
 
 json_t *lower_case_new(const char *text)
@@ -58,10 +51,10 @@ static void id_make(enum item_kind kind, const json_t *object, struct rk_buf *id
 {
     rk_buf_init(id, CLIENT_BODY_SIZE_MAX);
     if (kind == ITEM_SERVICE || kind == ITEM_CHECK) {
-        rk_percent_encode(output_text(member_text(object, "Node")), "", id);
+        rk_percent_encode(rk_bytes_of(reply_text(object, "Node")), "", id);
         rk_buf_append_byte(id, '/');
     }
-    rk_buf_append_text(id, member_text(object, inventory_id_member(kind)));
+    rk_buf_append_text(id, reply_text(object, inventory_id_member(kind)));
 }
 
 json_t *inventory_find(const struct inventory *inventory, enum item_kind kind, const json_t *object)
@@ -120,16 +113,16 @@ void inventory_add(struct inventory *inventory, enum item_kind kind, json_t *obj
 {
     struct rk_buf id;
 
-    if (*member_text(object, "PeerName") != '\0') {
+    if (*reply_text(object, "PeerName") != '\0') {
         inventory_count_others(inventory, "catalog entry of a peer", 1);
         return;
     }
-    if (inventory_count_if_foreign(inventory, kind, output_text(member_text(object, "Namespace")),
-                                   output_text(member_text(object, "Partition")))) {
+    if (inventory_count_if_foreign(inventory, kind, rk_bytes_of(reply_text(object, "Namespace")),
+                                   rk_bytes_of(reply_text(object, "Partition")))) {
         return;
     }
-    if (kind == ITEM_CHECK && strcmp(member_text(object, "CheckID"), "serfHealth") == 0) {
-        (void)json_object_set_new(inventory->agents, member_text(object, "Node"), json_true());
+    if (kind == ITEM_CHECK && strcmp(reply_text(object, "CheckID"), "serfHealth") == 0) {
+        (void)json_object_set_new(inventory->agents, reply_text(object, "Node"), json_true());
     }
     id_make(kind, object, &id);
     if (id.size == 0) { /* a new legacy token has no accessor yet, but must be reported */
@@ -143,8 +136,8 @@ void inventory_add(struct inventory *inventory, enum item_kind kind, json_t *obj
 static void name_make(enum item_kind kind, const json_t *object, struct rk_buf *name)
 {
     const bool has_name = kind == ITEM_POLICY || kind == ITEM_ROLE || kind == ITEM_QUERY;
-    const char *label = kind == ITEM_TOKEN ? member_text(object, "Description")
-                        : has_name         ? member_text(object, "Name")
+    const char *label = kind == ITEM_TOKEN ? reply_text(object, "Description")
+                        : has_name         ? reply_text(object, "Name")
                                            : "";
 
     id_make(kind, object, name);
@@ -173,7 +166,7 @@ void inventory_report_field(struct report *report, enum item_kind kind, const js
     rk_buf_append_byte(&name, '\0');
     (void)snprintf(label, sizeof(label), "field %s of %s %s", field, item_kind_name(kind),
                    (const char *)name.data);
-    report_item(report, ITEM_OTHER, OUTCOME_LEFT_OUT, output_text(label),
+    report_item(report, ITEM_OTHER, OUTCOME_LEFT_OUT, rk_bytes_of(label),
                 "RaftKV does not store it");
     rk_buf_done(&name);
 }

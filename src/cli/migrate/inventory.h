@@ -50,7 +50,4 @@ void inventory_report_field(struct report *report, enum item_kind kind, const js
 /* A new JSON string with `text` in lower case. Consul ignores the case of UUIDs and of node names. */
 json_t *lower_case_new(const char *text);
 
-/* The string member `name`; "" if there is none. */
-const char *member_text(const json_t *object, const char *name);
-
 #endif

@@ -2,8 +2,9 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/net/http_status.h"
-#include "cli/output.h"
+#include "cli/reply.h"
 
 static const struct {
     const char *list_path;
@@ -53,9 +54,8 @@ static bool needs_read(const struct endpoint *endpoint, enum item_kind kind, con
         return routes[kind].read_path != NULL;
     }
     /* Older versions of Consul omit the secret from the listing, and all omit legacy rules. */
-    return endpoint->is_source && *member_text(stub, "AccessorID") != '\0' &&
-           (*member_text(stub, "SecretID") == '\0' ||
-            json_is_true(json_object_get(stub, "Legacy")));
+    return endpoint->is_source && *reply_text(stub, "AccessorID") != '\0' &&
+           (*reply_text(stub, "SecretID") == '\0' || json_is_true(json_object_get(stub, "Legacy")));
 }
 
 static bool element_add(struct endpoint *endpoint, enum item_kind kind, json_t *stub,
@@ -65,8 +65,8 @@ static bool element_add(struct endpoint *endpoint, enum item_kind kind, json_t *
         inventory_add(ret, kind, stub);
         return true;
     }
-    json_t *object = endpoint_get(endpoint, routes[kind].read_path,
-                                  member_text(stub, inventory_id_member(kind)));
+    json_t *object =
+        endpoint_get(endpoint, routes[kind].read_path, reply_text(stub, inventory_id_member(kind)));
     if (object == NULL) {
         return endpoint_is_absent(endpoint); /* it was deleted after the listing */
     }
@@ -131,7 +131,7 @@ static bool nodes_visit(struct endpoint *endpoint, json_t *objects, json_t *skip
 
     json_object_foreach(objects, id, object)
     {
-        const char *name = member_text(object, "Node");
+        const char *name = reply_text(object, "Node");
         if (is_good && json_object_get(visited, name) == NULL) {
             (void)json_object_set_new(visited, name, json_true());
             is_good = services_fetch(endpoint, name, ret);
@@ -158,14 +158,14 @@ static bool left_out_fetch(struct endpoint *source, const char *path, const char
     if (endpoint_is_busy(source) || report->is_error_transient) {
         return false;
     }
-    report_item(report, ITEM_OTHER, OUTCOME_FAILED, output_text(name),
+    report_item(report, ITEM_OTHER, OUTCOME_FAILED, rk_bytes_of(name),
                 "cannot list what is left out: %s", report->error);
     return true;
 }
 
 static bool others_count(struct endpoint *source, struct inventory *ret)
 {
-    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(others); i++) {
         json_t *list = NULL;
         if (!left_out_fetch(source, others[i].path, others[i].name, &list)) {
             return false;
@@ -186,16 +186,16 @@ static bool scopes_report(struct endpoint *source, const char *path, const char 
         return false;
     }
     for (size_t i = 0; i < json_array_size(list); i++) {
-        const char *name = member_text(json_array_get(list, i), "Name");
+        const char *name = reply_text(json_array_get(list, i), "Name");
         const json_t *acls = json_object_get(json_array_get(list, i), "ACLs");
 
         (void)snprintf(label, sizeof(label), "%s %s", kind, name);
         if (strcmp(name, "default") != 0) {
-            report_item(source->report, ITEM_OTHER, OUTCOME_LEFT_OUT, output_text(label),
+            report_item(source->report, ITEM_OTHER, OUTCOME_LEFT_OUT, rk_bytes_of(label),
                         "RaftKV has no %ss, so nothing in it is copied", kind);
         } else if (json_array_size(json_object_get(acls, "PolicyDefaults")) > 0 ||
                    json_array_size(json_object_get(acls, "RoleDefaults")) > 0) {
-            report_item(source->report, ITEM_OTHER, OUTCOME_FAILED, output_text(label),
+            report_item(source->report, ITEM_OTHER, OUTCOME_FAILED, rk_bytes_of(label),
                         "its default policies and roles do not apply to the copied tokens; in "
                         "Consul, link them to the tokens instead");
         }

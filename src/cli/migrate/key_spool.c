@@ -91,7 +91,7 @@ bool key_spool_add(struct key_spool *spool, const struct key_record *record)
     if (record->key.size > RECORD_SIZE_MAX - RK_VALUE_SIZE_MAX - 1) {
         return report_error(spool->report, "a key has a name of %u bytes", record->key.size);
     }
-    if (spool->count > 0 && key_compare(rk_buf_bytes(&spool->bytes), record->key) >= 0) {
+    if (spool->count > 0 && rk_bytes_compare(rk_buf_bytes(&spool->bytes), record->key) >= 0) {
         return report_error(spool->report, "the keys are not in ascending order at key %llu",
                             (unsigned long long)spool->count + 1);
     }

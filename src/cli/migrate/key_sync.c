@@ -5,7 +5,6 @@
 #include "base/text/parse.h"
 #include "cli/kv/kv_batch.h"
 #include "cli/migrate/key_listing.h"
-#include "cli/output.h"
 
 enum { ROUNDS_MAX = 5, RETRY_MS = 500, NOTES_MAX = 20 };
 
@@ -48,7 +47,7 @@ static bool is_same(const struct key_record *a, const struct key_record *b)
         return a == b;
     }
     return a->flags == b->flags && a->is_too_large == b->is_too_large &&
-           key_compare(a->value, b->value) == 0;
+           rk_bytes_compare(a->value, b->value) == 0;
 }
 
 /* Why RaftKV cannot store the record; NULL: it can, or there is none. */
@@ -104,7 +103,7 @@ static bool merge(struct pass *pass, bool (*visit)(struct pass *, const struct v
         for (uint32_t i = 0; i < COUNT; i++) {
             records[i] = spools[i]->has_current ? &spools[i]->current : NULL;
             if (records[i] != NULL &&
-                (least == NULL || key_compare(records[i]->key, least->key) < 0)) {
+                (least == NULL || rk_bytes_compare(records[i]->key, least->key) < 0)) {
                 least = records[i];
             }
         }
@@ -112,7 +111,7 @@ static bool merge(struct pass *pass, bool (*visit)(struct pass *, const struct v
             break;
         }
         for (uint32_t i = 0; i < COUNT; i++) {
-            if (records[i] != NULL && key_compare(records[i]->key, least->key) != 0) {
+            if (records[i] != NULL && rk_bytes_compare(records[i]->key, least->key) != 0) {
                 records[i] = NULL;
             }
         }
@@ -262,12 +261,12 @@ static bool pass_report(struct pass *pass)
         report->counts[ITEM_KEY][OUTCOME_UNCHANGED] += pass->matching_count - pass->written_count;
     }
     if (pass->target_only_count > NOTES_MAX) {
-        report_item(report, ITEM_OTHER, OUTCOME_NOTE, output_text("keys"),
+        report_item(report, ITEM_OTHER, OUTCOME_NOTE, rk_bytes_of("keys"),
                     "%llu more exist only in the target; --json lists them all",
                     (unsigned long long)(pass->target_only_count - NOTES_MAX));
     }
     if (pass->locked_count > 0 && !pass->sync->want_changes_only) {
-        report_item(report, ITEM_OTHER, OUTCOME_LEFT_OUT, output_text("locks"),
+        report_item(report, ITEM_OTHER, OUTCOME_LEFT_OUT, rk_bytes_of("locks"),
                     "%llu in the source; their keys are copied without a holder",
                     (unsigned long long)pass->locked_count);
     }

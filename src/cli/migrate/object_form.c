@@ -2,8 +2,10 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/text/rfc3339.h"
+#include "cli/reply.h"
 #include "registry/fields.h"
 
 enum { DERIVED_MAX = 5 };
@@ -58,7 +60,7 @@ static uint64_t time_parse(const char *text)
 
 bool object_form_is_expired(const json_t *object)
 {
-    const uint64_t end_s = time_parse(member_text(object, "ExpirationTime"));
+    const uint64_t end_s = time_parse(reply_text(object, "ExpirationTime"));
 
     return end_s > 0 && end_s <= rk_wall_ms() / 1000;
 }
@@ -69,10 +71,10 @@ bool object_form_has_grants(const json_t *token)
                                         "TemplatedPolicies"};
     size_t count = 0;
 
-    for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(lists); i++) {
         count += json_array_size(json_object_get(token, lists[i]));
     }
-    return count > 0 || *member_text(token, "Rules") != '\0';
+    return count > 0 || *reply_text(token, "Rules") != '\0';
 }
 
 /* Consul and RaftKV differ in which of Go's zero values they omit. */
@@ -93,7 +95,7 @@ static bool is_zero_time(const char *name, const json_t *value)
                                             "DeregisterCriticalServiceAfter"};
     const char *text = json_is_string(value) ? json_string_value(value) : "";
 
-    for (size_t i = 0; i < sizeof(durations) / sizeof(durations[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(durations); i++) {
         if (strcmp(name, durations[i]) == 0) {
             return strcmp(text, "0s") == 0;
         }
@@ -157,8 +159,8 @@ static void list_sort(json_t *form, const char *name, const char *id_member)
         json_t *entry = json_array_get(list, i);
         size_t place = json_array_size(sorted);
 
-        while (place > 0 && strcmp(member_text(json_array_get(sorted, place - 1), id_member),
-                                   member_text(entry, id_member)) > 0) {
+        while (place > 0 && strcmp(reply_text(json_array_get(sorted, place - 1), id_member),
+                                   reply_text(entry, id_member)) > 0) {
             place--;
         }
         (void)json_object_del(entry, "Name");
@@ -185,7 +187,7 @@ static void templates_normalize(json_t *form)
 /* RaftKV shows a node without tagged addresses as having its address as "lan" and "wan". */
 static void default_addresses_remove(json_t *node)
 {
-    const char *address = member_text(node, "Address");
+    const char *address = reply_text(node, "Address");
     json_t *defaults = json_pack("{ssss}", "lan", address, "wan", address);
 
     if (json_equal(json_object_get(node, "TaggedAddresses"), defaults)) {
@@ -202,7 +204,7 @@ static void nested_fields_remove(json_t *object, json_t *removed)
     json_t *member = NULL;
     void *next = NULL;
 
-    for (size_t i = 0; i < sizeof(nested) / sizeof(nested[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(nested); i++) {
         json_t *parent = json_object_get(object, nested[i].name);
         json_object_foreach_safe(parent, next, name, member)
         {
@@ -241,13 +243,13 @@ json_t *object_form_make(enum item_kind kind, const json_t *object)
     list_sort(form, "ServiceIdentities", "ServiceName");
     list_sort(form, "NodeIdentities", "NodeName");
     templates_normalize(form);
-    if (kind == ITEM_TOKEN && strcmp(member_text(form, "AccessorID"), ANONYMOUS_TOKEN_ID) == 0) {
+    if (kind == ITEM_TOKEN && strcmp(reply_text(form, "AccessorID"), ANONYMOUS_TOKEN_ID) == 0) {
         (void)json_object_del(form, "SecretID");
         (void)json_object_del(form, "CreateTime");
     }
     if (kind == ITEM_TOKEN) {
         (void)json_object_set_new(form, "AccessorID",
-                                  lower_case_new(member_text(form, "AccessorID")));
+                                  lower_case_new(reply_text(form, "AccessorID")));
     }
     if (kind == ITEM_NODE) {
         default_addresses_remove(form);
@@ -288,9 +290,9 @@ static bool member_is_equal(const char *name, const json_t *a, const json_t *b)
     const json_t *in_b = json_object_get(b, name);
 
     if (strcmp(name, "ExpirationTime") == 0) { /* the zone and the precision may differ */
-        return time_parse(member_text(a, name)) == time_parse(member_text(b, name));
+        return time_parse(reply_text(a, name)) == time_parse(reply_text(b, name));
     }
-    if (strcmp(name, "Token") == 0 && strcmp(member_text(b, name), HIDDEN_SECRET) == 0) {
+    if (strcmp(name, "Token") == 0 && strcmp(reply_text(b, name), HIDDEN_SECRET) == 0) {
         return in_a != NULL; /* RaftKV shows only whether a prepared query has a token */
     }
     return in_a == in_b || json_equal(in_a, in_b);

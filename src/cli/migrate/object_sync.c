@@ -8,7 +8,6 @@
 #include "base/text/parse.h"
 #include "cli/migrate/inventory_fetch.h"
 #include "cli/migrate/object_form.h"
-#include "cli/output.h"
 #include "cli/reply.h"
 
 enum { REASON_SIZE = 512 };
@@ -46,7 +45,7 @@ struct verdict {
 
 static bool is_anonymous(enum item_kind kind, const json_t *object)
 {
-    return kind == ITEM_TOKEN && strcmp(member_text(object, "AccessorID"), ANONYMOUS_TOKEN_ID) == 0;
+    return kind == ITEM_TOKEN && strcmp(reply_text(object, "AccessorID"), ANONYMOUS_TOKEN_ID) == 0;
 }
 
 static bool is_wanted(struct pass *pass, enum item_kind kind, const char *id)
@@ -63,7 +62,7 @@ static bool is_wanted(struct pass *pass, enum item_kind kind, const char *id)
 static bool links_are_wanted(struct pass *pass, enum item_kind kind, const json_t *links)
 {
     for (size_t i = 0; i < json_array_size(links); i++) {
-        if (!is_wanted(pass, kind, member_text(json_array_get(links, i), "ID"))) {
+        if (!is_wanted(pass, kind, reply_text(json_array_get(links, i), "ID"))) {
             return false;
         }
     }
@@ -73,10 +72,10 @@ static bool links_are_wanted(struct pass *pass, enum item_kind kind, const json_
 /* Whether a login might receive the policy or role `name` from this binding rule. */
 static bool may_bind(const json_t *rule, enum item_kind kind, const char *name)
 {
-    const char *template = member_text(rule, "BindName");
+    const char *template = reply_text(rule, "BindName");
     const char *variable = strstr(template, "${");
 
-    return strcmp(member_text(rule, "BindType"), item_kind_name(kind)) == 0 &&
+    return strcmp(reply_text(rule, "BindType"), item_kind_name(kind)) == 0 &&
            (variable != NULL ? strncasecmp(template, name, (size_t)(variable - template))
                              : strcasecmp(template, name)) == 0;
 }
@@ -89,7 +88,7 @@ static bool method_may_bind(const struct pass *pass, const char *method, enum it
 
     json_object_foreach(pass->sync->source->objects[ITEM_BINDING_RULE], id, rule)
     {
-        if (strcmp(member_text(rule, "AuthMethod"), method) == 0 && may_bind(rule, kind, name)) {
+        if (strcmp(reply_text(rule, "AuthMethod"), method) == 0 && may_bind(rule, kind, name)) {
             return true;
         }
     }
@@ -104,8 +103,8 @@ static bool bindings_are_wanted(struct pass *pass, enum item_kind kind, const js
 
     json_object_foreach(pass->sync->source->objects[kind], id, object)
     {
-        if (!is_wanted(pass, kind, id) && method_may_bind(pass, member_text(rule, "AuthMethod"),
-                                                          kind, member_text(object, "Name"))) {
+        if (!is_wanted(pass, kind, id) && method_may_bind(pass, reply_text(rule, "AuthMethod"),
+                                                          kind, reply_text(object, "Name"))) {
             return false;
         }
     }
@@ -117,10 +116,10 @@ static bool has_dependencies(struct pass *pass, enum item_kind kind, const json_
 {
     return links_are_wanted(pass, ITEM_POLICY, json_object_get(form, "Policies")) &&
            links_are_wanted(pass, ITEM_ROLE, json_object_get(form, "Roles")) &&
-           is_wanted(pass, ITEM_AUTH_METHOD, member_text(form, "AuthMethod")) &&
+           is_wanted(pass, ITEM_AUTH_METHOD, reply_text(form, "AuthMethod")) &&
            (kind != ITEM_BINDING_RULE || (bindings_are_wanted(pass, ITEM_POLICY, form) &&
                                           bindings_are_wanted(pass, ITEM_ROLE, form))) &&
-           (kind == ITEM_NODE || is_wanted(pass, ITEM_NODE, member_text(form, "Node")));
+           (kind == ITEM_NODE || is_wanted(pass, ITEM_NODE, reply_text(form, "Node")));
 }
 
 static bool fits_header(const char *secret)
@@ -138,7 +137,7 @@ static bool secret_compare(const struct pass *pass, const json_t *form, const ch
 {
     static const char path[] = "/v1/acl/token/self";
     struct endpoint *target = pass->sync->target;
-    const char *secret = member_text(form, "SecretID");
+    const char *secret = reply_text(form, "SecretID");
 
     if (!fits_header(secret)) {
         return true;
@@ -148,7 +147,7 @@ static bool secret_compare(const struct pass *pass, const json_t *form, const ch
         return endpoint_fail(target, path);
     }
     json_t *self = reply_parse(&target->response);
-    if (strcmp(member_text(self, "AccessorID"), member_text(form, "AccessorID")) != 0) {
+    if (strcmp(reply_text(self, "AccessorID"), reply_text(form, "AccessorID")) != 0) {
         *ret_difference = "SecretID";
     }
     json_decref(self);
@@ -194,7 +193,7 @@ static void object_send(struct endpoint *target, enum item_kind kind, json_t *fo
     rk_buf_append_text(&url, is_transaction ? "/v1/txn" : routes[kind].path);
     if (!is_transaction && existing != NULL) {
         rk_buf_append_byte(&url, '/');
-        rk_percent_encode(output_text(member_text(form, inventory_id_member(kind))), "", &url);
+        rk_percent_encode(rk_bytes_of(reply_text(form, inventory_id_member(kind))), "", &url);
     } else if (!is_transaction) {
         method = routes[kind].create_method;
         rk_buf_append_text(&url, routes[kind].create_query);
@@ -202,7 +201,7 @@ static void object_send(struct endpoint *target, enum item_kind kind, json_t *fo
     rk_buf_append_byte(&url, '\0');
     endpoint_call(target, &(struct client_request){.method = method,
                                                    .url = (const char *)url.data,
-                                                   .body = output_text(text),
+                                                   .body = rk_bytes_of(text),
                                                    .timeout_ms = CLIENT_CALL_TIMEOUT_MS});
     rk_buf_done(&url);
     free(text);
@@ -237,7 +236,7 @@ static bool object_write(struct pass *pass, enum item_kind kind, json_t *form,
     (void)snprintf(pass->reason, sizeof(pass->reason), "the target rejected it: %u %.*s",
                    response->status, (int)response->body.size,
                    response->body.size > 0 ? (const char *)response->body.data : "");
-    secret_hide(pass->reason, member_text(form, kind == ITEM_QUERY ? "Token" : "SecretID"));
+    secret_hide(pass->reason, reply_text(form, kind == ITEM_QUERY ? "Token" : "SecretID"));
     *verdict = (struct verdict){OUTCOME_FAILED, pass->reason};
     return true;
 }
@@ -245,12 +244,12 @@ static bool object_write(struct pass *pass, enum item_kind kind, json_t *form,
 static struct verdict absent_decide(const struct pass *pass, enum item_kind kind,
                                     const json_t *form)
 {
-    const char *secret = member_text(form, "SecretID");
+    const char *secret = reply_text(form, "SecretID");
 
     if (inventory_find(pass->sync->baseline, kind, form) != NULL) {
         return (struct verdict){OUTCOME_CONFLICT, "another client deleted it in the target"};
     }
-    if (json_object_get(pass->names, member_text(form, "Name")) != NULL) {
+    if (json_object_get(pass->names, reply_text(form, "Name")) != NULL) {
         return (struct verdict){OUTCOME_CONFLICT, "the target uses this name with another ID; "
                                                   "rename or delete the target's object"};
     }
@@ -324,8 +323,8 @@ static void names_collect(struct pass *pass, enum item_kind kind)
     }
     json_object_foreach(pass->existing.objects[kind], id, object)
     {
-        if (*member_text(object, "Name") != '\0') {
-            (void)json_object_set_new(pass->names, member_text(object, "Name"), json_true());
+        if (*reply_text(object, "Name") != '\0') {
+            (void)json_object_set_new(pass->names, reply_text(object, "Name"), json_true());
         }
     }
 }

@@ -79,7 +79,7 @@ static bool role_links_collect(struct endpoint *source, const json_t *token, jso
 
     for (size_t i = 0; i < json_array_size(roles); i++) {
         json_t *role =
-            endpoint_get(source, "/v1/acl/role/", member_text(json_array_get(roles, i), "ID"));
+            endpoint_get(source, "/v1/acl/role/", reply_text(json_array_get(roles, i), "ID"));
         if (role == NULL) {
             return false;
         }
@@ -92,7 +92,7 @@ static bool role_links_collect(struct endpoint *source, const json_t *token, jso
 static bool links_have_management(const json_t *links)
 {
     for (size_t i = 0; i < json_array_size(links); i++) {
-        if (strcmp(member_text(json_array_get(links, i), "ID"), MANAGEMENT_POLICY_ID) == 0) {
+        if (strcmp(reply_text(json_array_get(links, i), "ID"), MANAGEMENT_POLICY_ID) == 0) {
             return true;
         }
     }
@@ -105,17 +105,17 @@ static bool links_check_no_denial(struct endpoint *source, const json_t *links)
     bool is_good = true;
 
     for (size_t i = 0; is_good && i < json_array_size(links); i++) {
-        const char *id = member_text(json_array_get(links, i), "ID");
+        const char *id = reply_text(json_array_get(links, i), "ID");
         if (strcmp(id, MANAGEMENT_POLICY_ID) == 0) {
             continue;
         }
         json_t *policy = endpoint_get(source, "/v1/acl/policy/", id);
         is_good = policy != NULL &&
-                  (strcasestr(member_text(policy, "Rules"), "deny") == NULL ||
+                  (strcasestr(reply_text(policy, "Rules"), "deny") == NULL ||
                    report_error(source->report,
                                 "the policy %s of the source's token may hide data with a deny "
                                 "rule: use a token that has only global-management",
-                                member_text(policy, "Name")));
+                                reply_text(policy, "Name")));
         json_decref(policy);
     }
     return is_good;
@@ -128,8 +128,8 @@ static bool servers_lack_acls(const json_t *members)
 
     for (size_t i = 0; i < json_array_size(members); i++) {
         const json_t *tags = json_object_get(json_array_get(members, i), "Tags");
-        if (strcmp(member_text(tags, "role"), "consul") == 0) {
-            if (strcmp(member_text(tags, "acls"), "0") != 0) {
+        if (strcmp(reply_text(tags, "role"), "consul") == 0) {
+            if (strcmp(reply_text(tags, "acls"), "0") != 0) {
                 return false;
             }
             has_server = true;

@@ -89,7 +89,7 @@ void report_item(struct report *report, enum item_kind kind, enum item_outcome o
         }
         output_append_safe(&line, name);
         rk_buf_append_text(&line, ": ");
-        output_append_safe(&line, output_text(reason));
+        output_append_safe(&line, rk_bytes_of(reason));
     }
     line_print(report, report->cli->out, &line);
 }
@@ -111,7 +111,7 @@ void report_error_print(struct report *report, const char *suffix)
 
     rk_buf_init(&line, LINE_SIZE_MAX);
     rk_buf_append_text(&line, "raftkv: migrate consul: ");
-    output_append_safe(&line, output_text(report->error));
+    output_append_safe(&line, rk_bytes_of(report->error));
     rk_buf_append_text(&line, suffix);
     line_print(report, report->cli->err, &line);
 }
@@ -125,8 +125,7 @@ static void totals_append_json(const struct report *report, bool is_complete, st
     rk_json_member_bool(&json, "Complete", is_complete);
     rk_json_member_bool(&json, "DryRun", report->is_dry_run);
     for (uint32_t kind = 0; kind < ITEM_OTHER; kind++) {
-        rk_json_name(&json, kinds[kind].member);
-        rk_json_object_begin(&json);
+        rk_json_member_object_begin(&json, kinds[kind].member);
         for (uint32_t outcome = 0; outcome < OUTCOME_NOTE; outcome++) {
             rk_json_member_u64(&json, outcomes[outcome].member, report->counts[kind][outcome]);
         }

@@ -3,9 +3,10 @@
 #include <string.h>
 
 #include "acl/rules.h"
+#include "base/array.h"
 #include "cli/migrate/legacy_rules.h"
 #include "cli/migrate/object_form.h"
-#include "cli/output.h"
+#include "cli/reply.h"
 
 struct selection {
     struct report *report;
@@ -23,7 +24,7 @@ static bool has(const struct inventory *inventory, enum item_kind kind, const ch
 
 static bool member_is(const json_t *object, const char *name, const char *text)
 {
-    return strcmp(member_text(object, name), text) == 0;
+    return strcmp(reply_text(object, name), text) == 0;
 }
 
 /* The report lists an agent's node, but not each of its services and checks. */
@@ -31,15 +32,15 @@ static bool is_omitted_silently(const struct selection *selection, enum item_kin
                                 const json_t *object)
 {
     if (kind == ITEM_SERVICE || kind == ITEM_CHECK) {
-        return !has(selection->selected, ITEM_NODE, member_text(object, "Node"));
+        return !has(selection->selected, ITEM_NODE, reply_text(object, "Node"));
     }
     return kind == ITEM_POLICY && member_is(object, "ID", MANAGEMENT_POLICY_ID);
 }
 
 static bool has_selected_service(const struct selection *selection, const json_t *check)
 {
-    json_t *service = json_pack("{ssss}", "Node", member_text(check, "Node"), "ID",
-                                member_text(check, "ServiceID"));
+    json_t *service = json_pack("{ssss}", "Node", reply_text(check, "Node"), "ID",
+                                reply_text(check, "ServiceID"));
     const bool is_selected = inventory_find(selection->selected, ITEM_SERVICE, service) != NULL;
 
     json_decref(service);
@@ -55,7 +56,7 @@ static const char *omission_reason(const struct selection *selection, enum item_
         return "RaftKV has only auth methods of type jwt or oidc";
     }
     if (kind == ITEM_BINDING_RULE &&
-        !has(selection->selected, ITEM_AUTH_METHOD, member_text(object, "AuthMethod"))) {
+        !has(selection->selected, ITEM_AUTH_METHOD, reply_text(object, "AuthMethod"))) {
         return "its auth method is left out";
     }
     if (kind == ITEM_TOKEN && object_form_is_expired(object)) {
@@ -65,7 +66,7 @@ static const char *omission_reason(const struct selection *selection, enum item_
         return "it belongs to a session, and sessions are not migrated";
     }
     if (kind == ITEM_NODE &&
-        json_object_get(selection->source->agents, member_text(object, "Node")) != NULL) {
+        json_object_get(selection->source->agents, reply_text(object, "Node")) != NULL) {
         return "it runs a Consul agent; register its services again from that host";
     }
     if (kind == ITEM_SERVICE && !member_is(object, "Kind", "")) {
@@ -82,7 +83,7 @@ static bool list_has(const json_t *list, const char *member, const char *text)
 {
     for (size_t i = 0; i < json_array_size(list); i++) {
         const json_t *entry = json_array_get(list, i);
-        const char *value = member != NULL ? member_text(entry, member) : json_string_value(entry);
+        const char *value = member != NULL ? reply_text(entry, member) : json_string_value(entry);
         if (value != NULL && strcmp(value, text) == 0) {
             return true;
         }
@@ -145,7 +146,7 @@ static bool gains_rights(const struct selection *selection, const json_t *object
     static const char *const lists[] = {"ServiceIdentities", "NodeIdentities", "TemplatedPolicies"};
     bool gains = is_only_for_target(selection, object);
 
-    for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(lists); i++) {
         const json_t *identities = json_object_get(object, lists[i]);
         for (size_t j = 0; j < json_array_size(identities); j++) {
             gains = gains || is_only_for_target(selection, json_array_get(identities, j));
@@ -176,7 +177,7 @@ static const char *failure_reason(const struct selection *selection, enum item_k
         return "none of its Ports is the default";
     }
     if (kind == ITEM_TOKEN && has_legacy_rules(object) &&
-        !are_translatable(member_text(object, "Rules"))) {
+        !are_translatable(reply_text(object, "Rules"))) {
         return "Consul ignores some of its legacy rules, such as acl or key_prefix, but a policy "
                "would apply them; remove them in Consul";
     }
@@ -196,7 +197,7 @@ static void dangling_links_remove(const struct inventory *source, json_t *links,
                                   enum item_kind kind)
 {
     for (size_t i = json_array_size(links); i > 0; i--) {
-        const char *id = member_text(json_array_get(links, i - 1), "ID");
+        const char *id = reply_text(json_array_get(links, i - 1), "ID");
         if (!has(source, kind, id)) {
             (void)json_array_remove(links, i - 1);
         }
@@ -226,7 +227,7 @@ static void asterisk_report(const struct selection *selection, const json_t *pol
     struct rk_buf rules;
 
     rk_buf_init(&rules, ACL_COMPILED_SIZE_MAX);
-    if (acl_compile(output_text(member_text(policy, "Rules")), &rules, &fault) &&
+    if (acl_compile(rk_bytes_of(reply_text(policy, "Rules")), &rules, &fault) &&
         acl_rules_find_asterisk(rk_buf_bytes(&rules), &rule)) {
         (void)snprintf(reason, sizeof(reason),
                        "the * in %s%s \"%.*s\" is literal, not a wildcard, as in Consul",
@@ -239,11 +240,11 @@ static void asterisk_report(const struct selection *selection, const json_t *pol
 
 static void legacy_policy_add(const struct selection *selection, json_t *token)
 {
-    const char *accessor = member_text(token, "AccessorID");
+    const char *accessor = reply_text(token, "AccessorID");
     struct rk_buf rules;
 
     rk_buf_init(&rules, CLIENT_BODY_SIZE_MAX);
-    (void)legacy_rules_translate(member_text(token, "Rules"), &rules);
+    (void)legacy_rules_translate(reply_text(token, "Rules"), &rules);
     json_t *policy =
         json_pack("{ss ss+ ss ss%}", "ID", accessor, "Name", "legacy-", accessor, "Description",
                   "Rules of a legacy token", "Rules", (const char *)rules.data, rules.size);
@@ -265,7 +266,7 @@ static void token_adapt(const struct selection *selection, json_t *token)
         policy_link(token, MANAGEMENT_POLICY_ID);
     }
     if (!member_is(token, "AuthMethod", "") &&
-        !has(selection->selected, ITEM_AUTH_METHOD, member_text(token, "AuthMethod"))) {
+        !has(selection->selected, ITEM_AUTH_METHOD, reply_text(token, "AuthMethod"))) {
         (void)json_object_del(token, "AuthMethod");
         inventory_report(selection->report, ITEM_TOKEN, OUTCOME_NOTE, token,
                          "its auth method is left out, so it becomes an ordinary token");
@@ -275,7 +276,7 @@ static void token_adapt(const struct selection *selection, json_t *token)
 /* A service or check keeps the spelling of the node's name with which it was registered. */
 static void node_name_unify(const struct selection *selection, enum item_kind kind, json_t *object)
 {
-    json_t *lower = lower_case_new(member_text(object, "Node"));
+    json_t *lower = lower_case_new(reply_text(object, "Node"));
     const char *key = json_string_value(lower);
 
     if (kind == ITEM_NODE) {
@@ -351,7 +352,7 @@ static const char *datacenter_find(const struct inventory *source)
     json_object_foreach(source->objects[ITEM_NODE], name, node)
     {
         if (!member_is(node, "Datacenter", "")) {
-            return member_text(node, "Datacenter");
+            return reply_text(node, "Datacenter");
         }
     }
     return "";
@@ -371,7 +372,7 @@ void selection_make(struct report *report, const struct inventory *source, const
     json_t *value = NULL;
 
     if (*origin != '\0' && strcmp(origin, datacenter) != 0) {
-        report_item(report, ITEM_OTHER, OUTCOME_NOTE, output_text("datacenter"),
+        report_item(report, ITEM_OTHER, OUTCOME_NOTE, rk_bytes_of("datacenter"),
                     "the source is %s, but the target is %s; requests, DNS names and identities "
                     "that name %s will not work",
                     origin, datacenter, origin);
@@ -387,7 +388,7 @@ void selection_make(struct report *report, const struct inventory *source, const
     json_decref(selection.node_names);
     json_object_foreach(source->others, name, value)
     {
-        report_item(report, ITEM_OTHER, OUTCOME_LEFT_OUT, output_text(name),
+        report_item(report, ITEM_OTHER, OUTCOME_LEFT_OUT, rk_bytes_of(name),
                     "%lld in the source; %s", (long long)json_integer_value(value),
                     strcmp(name, "session") == 0 ? "clients must create new sessions"
                                                  : "RaftKV has no equivalent");

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "backup/consul_snapshot.h"
+#include "cli/reply.h"
 
 enum { PROGRESS_KEYS = 1024 };
 
@@ -35,11 +36,11 @@ static void service_add(struct inventory *inventory, const json_t *entry)
     const json_t *node = json_object_get(entry, "Node");
     json_t *service = json_object_get(entry, "Service");
 
-    (void)json_object_set_new(service, "Node", json_string(member_text(node, "Node")));
-    if (*member_text(node, "PeerName") != '\0') {
+    (void)json_object_set_new(service, "Node", json_string(reply_text(node, "Node")));
+    if (*reply_text(node, "PeerName") != '\0') {
         (void)json_object_set(service, "PeerName", json_object_get(node, "PeerName"));
     }
-    if (*member_text(service, "Partition") == '\0') {
+    if (*reply_text(service, "Partition") == '\0') {
         (void)json_object_set(service, "Partition", json_object_get(node, "Partition"));
     }
     inventory_add(inventory, ITEM_SERVICE, service);

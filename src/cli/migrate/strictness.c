@@ -4,6 +4,7 @@
 
 #include "cli/migrate/object_form.h"
 #include "cli/migrate/selection.h"
+#include "cli/reply.h"
 
 /* In ascending order. */
 enum strictness { ACLS_DISABLED, DEFAULT_ALLOW, DEFAULT_DENY };
@@ -67,12 +68,12 @@ static void source_assess(struct endpoint *source, struct check *check)
 static bool status_check(struct check *check, const json_t *status)
 {
     const json_t *acl = json_object_get(status, "acl");
-    const char *name = member_text(status, "node");
+    const char *name = reply_text(status, "node");
     enum strictness strictness = ACLS_DISABLED;
 
     if (json_is_true(json_object_get(acl, "enabled"))) {
         strictness =
-            strcmp(member_text(acl, "default_policy"), "deny") == 0 ? DEFAULT_DENY : DEFAULT_ALLOW;
+            strcmp(reply_text(acl, "default_policy"), "deny") == 0 ? DEFAULT_DENY : DEFAULT_ALLOW;
     }
     (void)json_object_set_new(check->checked, name, json_true());
     check->weakest = strictness < check->weakest ? strictness : check->weakest;
@@ -90,7 +91,7 @@ static bool address_check(struct check *check, const char *url, const char *clus
 {
     json_t *status = endpoint_get_status(check->target, url);
     const bool is_good = status == NULL ||
-                         strcmp(member_text(status, "cluster_id"), cluster_id) != 0 ||
+                         strcmp(reply_text(status, "cluster_id"), cluster_id) != 0 ||
                          status_check(check, status);
 
     json_decref(status);
@@ -99,8 +100,8 @@ static bool address_check(struct check *check, const char *url, const char *clus
 
 static bool member_check(struct check *check, const json_t *member, const char *cluster_id)
 {
-    const char *name = member_text(member, "name");
-    const char *address = member_text(member, "client_address");
+    const char *name = reply_text(member, "name");
+    const char *address = reply_text(member, "client_address");
     char url[NODES_URL_SIZE];
 
     (void)snprintf(url, sizeof(url), "%s%s", nodes_scheme(check->target->nodes.urls[0]), address);

@@ -8,7 +8,6 @@
 #include "base/text/json_write.h"
 #include "cli/call.h"
 #include "cli/commands.h"
-#include "cli/key_record.h"
 #include "cli/output.h"
 #include "statemachine/apps/apps.h"
 
@@ -45,7 +44,8 @@ struct inquiry {
 
 static int change_compare(const void *a, const void *b)
 {
-    return key_compare(((const struct key_change *)a)->key, ((const struct key_change *)b)->key);
+    return rk_bytes_compare(((const struct key_change *)a)->key,
+                            ((const struct key_change *)b)->key);
 }
 
 /* Returns the position of the first change to the layer, or it->count. */
@@ -55,7 +55,7 @@ static size_t layer_find(const struct inquiry *it, struct rk_bytes layer)
 
     for (size_t high = it->count; low < high;) {
         const size_t middle = low + (high - low) / 2;
-        if (key_compare(it->changes[middle].key, layer) < 0) {
+        if (rk_bytes_compare(it->changes[middle].key, layer) < 0) {
             low = middle + 1;
         } else {
             high = middle;
@@ -68,7 +68,7 @@ static size_t layer_find(const struct inquiry *it, struct rk_bytes layer)
 static bool is_affected(const struct inquiry *it, const json_t *app)
 {
     const json_t *layers = json_object_get(app, "Layers");
-    const struct rk_bytes scope = output_text(it->plan->scope);
+    const struct rk_bytes scope = rk_bytes_of(it->plan->scope);
     bool overlaps = false;
 
     for (size_t i = 0; i < json_array_size(layers); i++) {
@@ -138,15 +138,13 @@ static void body_write(const struct inquiry *it, size_t start, size_t count, str
 
     rk_json_init(&json, body, false);
     rk_json_object_begin(&json);
-    rk_json_name(&json, "Apps");
-    rk_json_array_begin(&json);
+    rk_json_member_array_begin(&json, "Apps");
     for (size_t i = start; i < start + count; i++) {
         (void)rk_json_bytes(&json, reply_bytes(json_array_get(it->apps, i), "Name"));
         changes_select(it, json_array_get(it->apps, i));
     }
     rk_json_array_end(&json);
-    rk_json_name(&json, "Changes");
-    rk_json_array_begin(&json);
+    rk_json_member_array_begin(&json, "Changes");
     for (size_t i = 0; i < it->count; i++) {
         if (it->changes[i].is_selected && !body->overflowed) {
             change_write(&json, &it->changes[i]);

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "base/array.h"
 #include "base/equal.h"
 #include "cli/output.h"
 #include "cli/reply.h"
@@ -35,7 +36,7 @@ static void entry_add(struct preview *preview, json_t *app)
     json_t *own = json_object();
 
     json_object_del(change, "Warnings");
-    for (size_t i = 0; i < sizeof(own_members) / sizeof(own_members[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(own_members); i++) {
         json_object_set(own, own_members[i], json_object_get(app, own_members[i]));
         json_object_del(change, own_members[i]);
     }
@@ -110,7 +111,7 @@ static void outcome_print(FILE *file, const json_t *entry)
     if (outcome_is(entry, "changed") && json_array_size(json_object_get(entry, "Settings")) > 0) {
         return;
     }
-    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(texts); i++) {
         if (outcome_is(entry, texts[i].outcome)) {
             fprintf(file, "  %s", texts[i].text);
             output_escaped(file, reply_bytes(entry, "FaultDetail"));
@@ -123,7 +124,7 @@ static void names_print(FILE *file, const char *label, const json_t *names)
 {
     for (size_t i = 0; i < json_array_size(names); i++) {
         fputs(i == 0 ? label : ", ", file);
-        output_escaped(file, output_text(json_string_value(json_array_get(names, i))));
+        output_escaped(file, rk_bytes_of(json_string_value(json_array_get(names, i))));
     }
     fputs(json_array_size(names) > 0 ? "\n" : "", file);
 }
@@ -186,7 +187,7 @@ void preview_print_warnings(const struct preview *preview)
 {
     for (void *at = json_object_iter(preview->warnings); at != NULL;
          at = json_object_iter_next(preview->warnings, at)) {
-        warning_print(output_text(json_object_iter_key(at)));
+        warning_print(rk_bytes_of(json_object_iter_key(at)));
     }
 }
 

@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/min.h"
 #include "cli/process/descendants.h"
@@ -274,7 +275,7 @@ static _Noreturn void guard_begin(struct watch *watch, const sigset_t *mask)
     (void)prctl(PR_SET_CHILD_SUBREAPER, 1);
     (void)sigaction(SIGCHLD, &by_default, NULL);
     (void)sigemptyset(&ends);
-    for (size_t i = 0; i < sizeof(taken) / sizeof(taken[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(taken); i++) {
         (void)sigaddset(&ends, taken[i]);
     }
     (void)sigprocmask(SIG_BLOCK, &ends, NULL);

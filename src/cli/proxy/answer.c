@@ -7,8 +7,8 @@
 #include "base/net/http_status.h"
 #include "base/text/parse.h"
 #include "cli/input.h"
-#include "cli/output.h"
 #include "cli/proxy/request.h"
+#include "cli/reply.h"
 
 enum {
     HEAD_SIZE_MAX = 64 << 10,
@@ -116,7 +116,7 @@ enum error_code proxy_answer_code(const struct proxy_answer *answer)
 {
     const char *name = proxy_answer_header(answer, ERROR_CODE_HEADER);
 
-    return *name != '\0' ? error_code_of_name(output_text(name))
+    return *name != '\0' ? error_code_of_name(rk_bytes_of(name))
                          : error_code_of_text(answer->status, rk_buf_bytes(&answer->body));
 }
 
@@ -136,13 +136,6 @@ int proxy_answer_line_size(const struct proxy_answer *answer)
         size++;
     }
     return (int)size;
-}
-
-const char *proxy_text(const json_t *object, const char *name)
-{
-    const char *text = json_string_value(json_object_get(object, name));
-
-    return text != NULL ? text : "";
 }
 
 uint64_t proxy_number(const json_t *object, const char *name)
@@ -183,7 +176,7 @@ const char *proxy_field(json_t *body, const char *name, const char *otherwise)
 
     json_object_foreach(body, key, value)
     {
-        found = strcasecmp(key, name) == 0 ? proxy_text(body, key) : found;
+        found = strcasecmp(key, name) == 0 ? reply_text(body, key) : found;
     }
     return *found != '\0' ? found : otherwise;
 }

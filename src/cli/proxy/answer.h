@@ -39,8 +39,7 @@ json_t *proxy_answer_json(const struct proxy_answer *answer);
 /* Returns how much of the body is fit for a line of the log. */
 int proxy_answer_line_size(const struct proxy_answer *answer);
 
-/* A missing field or object reads as "" or 0. */
-const char *proxy_text(const json_t *object, const char *name);
+/* A missing field or object reads as 0. */
 uint64_t proxy_number(const json_t *object, const char *name);
 /* Reads a text of a request's body. As at a node, names have any case, and the last of several counts. */
 const char *proxy_field(json_t *body, const char *name, const char *otherwise);

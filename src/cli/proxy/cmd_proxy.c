@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/resource.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/heap.h"
@@ -12,7 +13,6 @@
 #include "base/min.h"
 #include "base/net/origin.h"
 #include "cli/defaults.h"
-#include "cli/output.h"
 #include "cli/proxy/presence.h"
 #include "cli/proxy/relay.h"
 #include "cli/proxy/repair.h"
@@ -81,8 +81,7 @@ static void loop_turn(struct loop *loop)
     const uint64_t due_ms = rk_min_u64(rk_min_u64(proxy->tick_ms, proxy->fetcher.deadline_ms),
                                        http_server_deadline_ms(loop->server, now_ms));
 
-    (void)poll(watched, sizeof(watched) / sizeof(watched[0]),
-               due_ms > now_ms ? (int)(due_ms - now_ms) : 0);
+    (void)poll(watched, RK_COUNT_OF(watched), due_ms > now_ms ? (int)(due_ms - now_ms) : 0);
     if (watched[0].revents != 0) {
         connections_accept(loop);
     }
@@ -173,7 +172,7 @@ static enum cli_exit arguments_take(struct cli *cli, const struct args *args)
 {
     struct rk_authority listen;
 
-    if (!rk_authority_parse(output_text(args->listen), &listen) || listen.port == 0 ||
+    if (!rk_authority_parse(rk_bytes_of(args->listen), &listen) || listen.port == 0 ||
         !rk_host_is_loopback(listen.host)) {
         return cli_fail(
             cli, CLI_USAGE,

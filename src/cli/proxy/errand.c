@@ -10,11 +10,11 @@ void proxy_errand_start(struct proxy *proxy, struct proxy_errand *errand, json_t
 
     *errand = (struct proxy_errand){
         .texts = texts,
-        .headers = {{"X-Consul-Token", proxy_text(texts, "token")},
-                    {PROXY_MAINTENANCE_HEADER, proxy_text(texts, "maintenance")}},
+        .headers = {{"X-Consul-Token", reply_text(texts, "token")},
+                    {PROXY_MAINTENANCE_HEADER, reply_text(texts, "maintenance")}},
         .http = {.method = is_put ? HTTP_PUT : HTTP_GET,
                  .method_name = is_put ? "PUT" : "GET",
-                 .target = proxy_text(texts, "target"),
+                 .target = reply_text(texts, "target"),
                  .headers = errand->headers,
                  .headers_count = json_object_get(texts, "maintenance") != NULL ? 2 : 1,
                  .body = reply_bytes(texts, "body")},

@@ -8,6 +8,7 @@
 #include "base/heap.h"
 #include "base/min.h"
 #include "base/net/http_status.h"
+#include "cli/reply.h"
 
 enum {
     OUTAGE_MS_MIN = 5000,
@@ -160,8 +161,8 @@ static bool offers_nothing(const struct proxy_answer *answer)
         has_failed = false;
         for (size_t j = 0; j < json_array_size(checks); j++) {
             const json_t *check = json_array_get(checks, j);
-            has_failed |= strcmp(proxy_text(check, "Status"), "critical") == 0 &&
-                          strcmp(proxy_text(check, "Type"), "maintenance") != 0;
+            has_failed |= strcmp(reply_text(check, "Status"), "critical") == 0 &&
+                          strcmp(reply_text(check, "Type"), "maintenance") != 0;
         }
     }
     json_decref(body);

@@ -10,7 +10,6 @@
 #include "base/net/origin.h"
 #include "cli/durable_file.h"
 #include "cli/lookup.h"
-#include "cli/output.h"
 
 enum {
     /* Together, these two are the time in which a frozen node is left. */
@@ -55,7 +54,7 @@ static bool is_loopback(const char *url)
 {
     struct rk_origin origin;
 
-    return rk_origin_parse(output_text(url), &origin) && rk_host_is_loopback(origin.authority.host);
+    return rk_origin_parse(rk_bytes_of(url), &origin) && rk_host_is_loopback(origin.authority.host);
 }
 
 /* Takes the cluster's ID and members from a node's status or from the file. Returns whether either has changed. */
@@ -94,7 +93,7 @@ static void file_write(const struct proxy_members *members, const json_t *status
     char *text = json_dumps(kept, JSON_INDENT(2));
     const int error = text == NULL ? 0
                                    : durable_file_write(members->file, 0644, (uid_t)-1, (gid_t)-1,
-                                                        output_text(text));
+                                                        rk_bytes_of(text));
 
     if (error != 0) {
         cli_note(members->cli, "cannot write %s: %s", members->file, strerror(error));

@@ -4,6 +4,7 @@
 #include <sys/stat.h>
 
 #include "base/net/http_status.h"
+#include "cli/reply.h"
 
 enum { RENEW_MS = 3000, RETRY_MS = 500, READ_MS = 14000, KNOWN_MS = 10000, PLACE_SIZE = 128 };
 
@@ -68,7 +69,7 @@ static void check_judge(struct proxy_presence *presence, const struct proxy_answ
 {
     struct proxy *proxy = presence->proxy;
     json_t *checks = proxy_answer_json(answer);
-    const char *notes = proxy_text(json_object_get(checks, PROXY_CHECK), "Notes");
+    const char *notes = reply_text(json_object_get(checks, PROXY_CHECK), "Notes");
     const bool is_ours = strstr(notes, presence->boot) != NULL;
     char place[PLACE_SIZE];
 

@@ -8,15 +8,15 @@
 #include "base/heap.h"
 #include "base/net/http_status.h"
 #include "base/text/parse.h"
+#include "base/time_units.h"
 #include "cli/durable_file.h"
-#include "cli/output.h"
+#include "cli/reply.h"
 
 enum {
     STORE_SIZE_MAX = 4 << 20,
     ENTRY_SIZE_MIN = STORE_SIZE_MAX / 1024,
     KEY_SIZE_MAX = 1024,
     GAP_MS = 10000, /* longer than a failover or a restart of the proxy */
-    NS_PER_MS = 1000000,
 };
 
 /* --- the file --- */
@@ -55,12 +55,12 @@ void proxy_registrations_init(struct proxy_registrations *store, const struct cl
         store->state = json_pack("{sss{}}", "node", name, "registrations");
     }
     store->entries = json_object_get(store->state, "registrations");
-    if (strcmp(proxy_text(store->state, "node"), name) !=
+    if (strcmp(reply_text(store->state, "node"), name) !=
         0) { /* they are needed under the new name */
         cli_note(
             cli,
             "the name has changed; deregister the catalog node %.64s unless another machine has it",
-            proxy_text(store->state, "node"));
+            reply_text(store->state, "node"));
         json_object_set_new(store->state, "node", json_string(name));
         json_object_del(store->state, "cluster_id");
     }
@@ -76,7 +76,7 @@ static void file_write(struct proxy_registrations *store)
 {
     char *text = json_dumps(store->state, JSON_COMPACT);
     const int error =
-        durable_file_write(store->file, 0600, (uid_t)-1, (gid_t)-1, output_text(text));
+        durable_file_write(store->file, 0600, (uid_t)-1, (gid_t)-1, rk_bytes_of(text));
     if (error != 0 && error != store->error) {
         cli_note(store->cli, "cannot write %s: %s", store->file, strerror(error));
     }
@@ -142,8 +142,8 @@ static bool trim(struct proxy_registrations *store)
     json_object_foreach(store->entries, key, entry)
     {
         const size_t size =
-            strlen(proxy_text(entry, "body")) + strlen(proxy_text(entry, "target")) +
-            strlen(proxy_text(entry, "token")) + strlen(proxy_text(entry, "reason"));
+            strlen(reply_text(entry, "body")) + strlen(reply_text(entry, "target")) +
+            strlen(reply_text(entry, "token")) + strlen(reply_text(entry, "reason"));
         total += size > ENTRY_SIZE_MIN ? size : ENTRY_SIZE_MIN;
         victim = is_gone ? victim : key;
         is_gone |= proxy_number(entry, "gone") != 0;
@@ -178,7 +178,7 @@ void proxy_registrations_follow(struct proxy_registrations *store, const char *c
     const char *key = NULL;
     json_t *entry = NULL;
 
-    if (*cluster == '\0' || (strcmp(cluster, proxy_text(store->state, "cluster_id")) == 0 &&
+    if (*cluster == '\0' || (strcmp(cluster, reply_text(store->state, "cluster_id")) == 0 &&
                              restored <= proxy_number(store->state, "restored"))) {
         return;
     }
@@ -211,7 +211,7 @@ static json_t *registration_read(const struct proxy_request *request, bool is_ch
                                  struct rk_buf *key)
 {
     const struct rk_bytes raw = request->http->body;
-    const size_t mark = rk_bytes_has_prefix(raw, output_text("\xef\xbb\xbf")) ? 3 : 0;
+    const size_t mark = rk_bytes_has_prefix(raw, rk_bytes_of("\xef\xbb\xbf")) ? 3 : 0;
     const char *text = (const char *)raw.data + mark;
     json_t *body =
         json_loadb(text, raw.size - mark, JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
@@ -247,11 +247,11 @@ void proxy_registrations_complete(struct proxy_registrations *store, struct prox
     json_object_foreach(store->entries, key, entry)
     {
         if (!may_be_lost || !proxy_is_live(entry) ||
-            strcmp(proxy_text(entry, "service"), service) != 0) {
+            strcmp(reply_text(entry, "service"), service) != 0) {
             continue;
         }
         if (proxy_is_maintenance(key) && request->maintenance == NULL) {
-            request->maintenance = rk_heap_text(proxy_text(entry, "reason"));
+            request->maintenance = rk_heap_text(reply_text(entry, "reason"));
         }
         /* The header cannot carry a duration. */
         if (proxy_is_maintenance(key)
@@ -284,11 +284,11 @@ static json_t *maintenance_read(const struct proxy_request *request, struct rk_b
 
     rk_buf_append_byte(key, '\0');
     const char *colon = key->overflowed ? NULL : strchr((const char *)key->data, ':');
-    json_t *entry = strspn(proxy_text(query, "enable"), "1tT") == 0
+    json_t *entry = strspn(reply_text(query, "enable"), "1tT") == 0
                         ? json_pack("{si}", "gone", 1)
                         : proxy_maintenance_new(
-                              colon != NULL ? colon + 1 : "", proxy_text(query, "reason"),
-                              proxy_text(query, "for"), json_object_get(query, "keep") != NULL);
+                              colon != NULL ? colon + 1 : "", reply_text(query, "reason"),
+                              reply_text(query, "for"), json_object_get(query, "keep") != NULL);
     json_decref(query);
     return entry;
 }
@@ -320,7 +320,7 @@ void proxy_registrations_record(struct proxy_registrations *store,
     const json_t *old = json_object_get(store->entries, name);
     /* A service that stops during an outage must not return. Without the cluster's verdict, only its own token can say so. */
     const bool is_withdrawn =
-        old != NULL && strcmp(proxy_text(old, "token"), token) == 0 &&
+        old != NULL && strcmp(reply_text(old, "token"), token) == 0 &&
         (status == HTTP_STATUS_NOT_FOUND || status >= HTTP_STATUS_TOO_MANY_REQUESTS);
     if (entry != NULL && strlen(name) > 2 && (is_done || is_withdrawn)) {
         proxy_registrations_put(store, name, json_incref(entry), token);

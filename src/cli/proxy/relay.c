@@ -8,7 +8,6 @@
 #include "base/heap.h"
 #include "base/min.h"
 #include "base/net/http_status.h"
-#include "cli/output.h"
 #include "cli/proxy/relay_internal.h"
 
 enum {
@@ -257,7 +256,7 @@ static void request_prepare(struct relay *relay, const struct proxy_member *memb
     request->is_inspected =
         proxy->name != NULL && request->is_lookup && proxy_lookups_are_recovering(&proxy->lookups);
     if (is_undecided(relay)) {
-        rk_bytes_copy(request->own_key, output_text(PROXY_KEY_AGAIN));
+        rk_bytes_copy(request->own_key, rk_bytes_of(PROXY_KEY_AGAIN));
     }
     if (relay->may_be_applied) {
         return;

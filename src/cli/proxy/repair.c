@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/net/http_status.h"
 #include "cli/proxy/writes.h"
+#include "cli/reply.h"
 
 enum {
     ROUND_MS = 2000,
@@ -30,7 +31,7 @@ void proxy_repair_done(struct proxy_repair *repair)
 
 static bool is_service_due(const struct proxy_repair *repair, const json_t *check)
 {
-    return proxy_number(json_object_get(repair->store->entries, proxy_text(check, "service")),
+    return proxy_number(json_object_get(repair->store->entries, reply_text(check, "service")),
                         "due") != 0;
 }
 
@@ -39,7 +40,7 @@ static bool is_service_due(const struct proxy_repair *repair, const json_t *chec
 /* Returns what the entry's token has seen of the kind 's' or 'c', or NULL. */
 static json_t *listing_of(const struct proxy_repair *repair, const json_t *entry, char kind)
 {
-    return json_array_get(json_object_get(repair->listings, proxy_text(entry, "token")),
+    return json_array_get(json_object_get(repair->listings, reply_text(entry, "token")),
                           kind == 'c');
 }
 
@@ -50,9 +51,9 @@ static bool is_failing(json_t *checks, const char *service)
 
     json_object_foreach(checks, id, check)
     {
-        if (strcmp(proxy_text(check, "ServiceID"), service) == 0 &&
-            strcmp(proxy_text(check, "Status"), "critical") == 0 &&
-            strcmp(proxy_text(check, "Type"), "maintenance") != 0) {
+        if (strcmp(reply_text(check, "ServiceID"), service) == 0 &&
+            strcmp(reply_text(check, "Status"), "critical") == 0 &&
+            strcmp(reply_text(check, "Type"), "maintenance") != 0) {
             return true;
         }
     }
@@ -75,7 +76,7 @@ static bool entry_judge(struct proxy_repair *repair, const char *key, json_t *en
     if (is_gone) { /* the body of a lost instance may have this check */
         is_due = has_lost && *key == 'c' && !proxy_is_maintenance(key);
     } else if (!is_listed) {
-        const bool is_of_machine = *key == 's' || strcmp(proxy_text(entry, "service"), "s/") == 0;
+        const bool is_of_machine = *key == 's' || strcmp(reply_text(entry, "service"), "s/") == 0;
         is_due = is_of_machine
                      ? proxy_number(entry, "doubt") != 0 && (has_lost || !proxy_is_maintenance(key))
                      : is_service_due(repair, entry);
@@ -105,12 +106,12 @@ static void maintenance_learn(struct proxy_repair *repair, const char *token, js
             proxy_number(old, "due") != 0) {
             continue;
         }
-        const char *service = proxy_text(check, "ServiceID");
-        json_t *entry = proxy_maintenance_new(service, proxy_text(check, "Notes"),
-                                              proxy_text(check, "Timeout"), true);
-        const json_t *owner = json_object_get(store->entries, proxy_text(entry, "service"));
+        const char *service = reply_text(check, "ServiceID");
+        json_t *entry = proxy_maintenance_new(service, reply_text(check, "Notes"),
+                                              reply_text(check, "Timeout"), true);
+        const json_t *owner = json_object_get(store->entries, reply_text(entry, "service"));
         if ((*service == '\0' || proxy_is_live(owner)) &&
-            strcmp(proxy_text(owner, "token"), token) == 0 &&
+            strcmp(reply_text(owner, "token"), token) == 0 &&
             (!proxy_is_live(old) || proxy_number(old, "lasts") != proxy_number(entry, "lasts"))) {
             proxy_registrations_put(store, key, json_incref(entry), token);
         }
@@ -162,7 +163,7 @@ static void round_begin(struct proxy_repair *repair)
     json_object_foreach(repair->store->entries, key, entry)
     {
         json_object_set_new(repair->listings, "", json_array());
-        json_object_set_new(repair->listings, proxy_text(entry, "token"), json_array());
+        json_object_set_new(repair->listings, reply_text(entry, "token"), json_array());
     }
     repair->reading = json_object_iter(repair->listings);
     if (repair->reading == NULL) {
@@ -196,7 +197,7 @@ static void token_forget(struct proxy_registrations *store, const char *token)
 
     json_object_foreach_safe(store->entries, next, key, entry)
     {
-        if (*token != '\0' && strcmp(proxy_text(entry, "token"), token) == 0 &&
+        if (*token != '\0' && strcmp(reply_text(entry, "token"), token) == 0 &&
             proxy_number(entry, "due") == 0) {
             json_object_del(store->entries, key);
             store->is_changed = true;
@@ -235,7 +236,7 @@ static void listing_take(struct proxy_repair *repair, const struct proxy_answer 
 static json_t *target_of(const char *key, json_t *entry)
 {
     if (proxy_is_live(entry) && json_object_get(entry, "target") != NULL) {
-        return json_string(proxy_text(entry, "target"));
+        return json_string(reply_text(entry, "target"));
     }
     const char *colon = strchr(key, ':');
     const char *instance = colon != NULL ? colon + 1 : "";
@@ -249,7 +250,7 @@ static json_t *target_of(const char *key, json_t *entry)
     json_t *target = proxy_is_live(entry)
                          ? json_sprintf("/v1/agent/%s%s?enable=true&reason=%s%s%s",
                                         colon != NULL ? "service/maintenance/" : "maintenance",
-                                        json_string_value(id), proxy_text(entry, "reason"),
+                                        json_string_value(id), reply_text(entry, "reason"),
                                         duration, proxy_number(entry, "keep") != 0 ? "&keep" : "")
                          : json_sprintf("/v1/agent/%s/deregister/%s",
                                         *key == 's' ? "service" : "check", json_string_value(id));
@@ -274,9 +275,9 @@ static void entry_send(struct proxy_repair *repair, const char *key)
     proxy_errand_start(
         repair->proxy, &repair->errand,
         json_pack("{sossssss*}", "target", target_of(key, entry), "token",
-                  proxy_text(entry, "token"), "body",
-                  proxy_is_live(entry) ? proxy_text(entry, "body") : "", "maintenance",
-                  proxy_is_live(maintenance) ? proxy_text(maintenance, "reason") : NULL),
+                  reply_text(entry, "token"), "body",
+                  proxy_is_live(entry) ? reply_text(entry, "body") : "", "maintenance",
+                  proxy_is_live(maintenance) ? reply_text(maintenance, "reason") : NULL),
         true);
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/heap.h"
 #include "base/min.h"
@@ -11,12 +12,11 @@
 #include "base/net/cache_control.h"
 #include "base/net/origin.h"
 #include "base/text/parse.h"
-#include "cli/output.h"
+#include "base/time_units.h"
 #include "cli/proxy/answer.h"
 
 enum {
     TEXT_SIZE_MAX = 1 << 20, /* far above the largest head that the server accepts */
-    NS_PER_MS = 1000000,
 };
 
 static bool starts_with(const char *text, const char *prefix)
@@ -140,7 +140,7 @@ json_t *proxy_encode(const char *text)
     struct rk_buf encoded;
 
     rk_buf_init(&encoded, UINT32_MAX);
-    rk_percent_encode(output_text(text), "", &encoded);
+    rk_percent_encode(rk_bytes_of(text), "", &encoded);
     json_t *string = json_string(text_end(&encoded));
     rk_buf_done(&encoded);
     return string;
@@ -199,7 +199,7 @@ static void route_classify(struct proxy_request *request)
     };
     unsigned traits = 0;
 
-    for (size_t i = 0; i < sizeof(routes) / sizeof(routes[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(routes); i++) {
         traits |= starts_with(request->target, routes[i].prefix) ? routes[i].traits : 0;
     }
     request->is_ordinary = (request->is_write && (traits & ORDINARY) != 0) ||
@@ -314,7 +314,7 @@ const char *proxy_request_refusal(const struct proxy_request *request,
     if (http_request_header(http, PROXY_HEADER) != NULL) {
         return "This address belongs to a proxy, not to a node";
     }
-    const bool is_local = name == NULL || (rk_authority_parse(output_text(name), &host) &&
+    const bool is_local = name == NULL || (rk_authority_parse(rk_bytes_of(name), &host) &&
                                            rk_host_is_loopback(host.host));
     if (!is_local && (request->has_default_token || credentials->cert != NULL ||
                       http_request_is_from_browser(http))) {
@@ -346,7 +346,7 @@ char *proxy_request_target(const struct proxy_request *request, uint64_t elapsed
     node = request->other_host != NULL ? request->other_host : node;
     if (node != NULL) { /* an older member ignores PROXY_NODE_HEADER */
         rk_buf_append_text(&target, "?node=");
-        rk_percent_encode(output_text(node), "", &target);
+        rk_percent_encode(rk_bytes_of(node), "", &target);
         separator = '&';
     }
     for (struct query query = query_begin(original); query_next(&query);) {
@@ -378,7 +378,7 @@ bool proxy_is_hop_header(const char *name)
         "X-Forwarded-For", "X-Forwarded-Host",  PROXY_NODE_HEADER,
     };
 
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(names); i++) {
         if (strcasecmp(name, names[i]) == 0) {
             return true;
         }

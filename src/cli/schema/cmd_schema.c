@@ -120,7 +120,7 @@ enum cli_exit cmd_schema_get(struct cli *cli, const struct args *args)
     if (schema == NULL) {
         return call_end(&call, CLI_REFUSED);
     }
-    const struct rk_bytes text = output_text(json_string_value(json_object_get(schema, "Schema")));
+    const struct rk_bytes text = rk_bytes_of(json_string_value(json_object_get(schema, "Schema")));
     if (args->json) {
         json_line_print(cli->out, schema);
     } else if (text.size > 0) {
@@ -139,10 +139,10 @@ static void schemas_print(FILE *file, const json_t *schemas)
     for (size_t i = 0; i < json_array_size(schemas); i++) {
         const json_t *schema = json_array_get(schemas, i);
         output_append_safe(&lines,
-                           output_text(json_string_value(json_object_get(schema, "Prefix"))));
+                           rk_bytes_of(json_string_value(json_object_get(schema, "Prefix"))));
         rk_buf_append_byte(&lines, '\t');
         output_append_safe(&lines,
-                           output_text(json_string_value(json_object_get(schema, "Format"))));
+                           rk_bytes_of(json_string_value(json_object_get(schema, "Format"))));
         rk_buf_append_byte(&lines, '\t');
         if (json_object_get(schema, "ModifyIndex") != NULL) {
             rk_buf_append_u64(&lines, reply_take_number(schema, "ModifyIndex"));

@@ -2,7 +2,6 @@
 
 #include "base/net/http_status.h"
 #include "base/text/parse.h"
-#include "cli/output.h"
 #include "cli/reply.h"
 
 enum { VIOLATIONS_MAX = 20 };
@@ -48,7 +47,7 @@ bool precheck_wants(const struct precheck *check, struct rk_bytes key)
     for (size_t i = 0; !check->is_stopped && i < json_array_size(check->schemas); i++) {
         const char *prefix =
             json_string_value(json_object_get(json_array_get(check->schemas, i), "Prefix"));
-        if (rk_bytes_has_prefix(key, output_text(prefix))) {
+        if (rk_bytes_has_prefix(key, rk_bytes_of(prefix))) {
             return true;
         }
     }

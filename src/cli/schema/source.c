@@ -46,7 +46,7 @@ static const char *file_read(struct source *source, const char *path, const stru
     }
     file_add(source, path, status);
     fputs("Including ", source->cli->err);
-    output_escaped(source->cli->err, output_text(path));
+    output_escaped(source->cli->err, rk_bytes_of(path));
     fputc('\n', source->cli->err);
     return NULL;
 }
@@ -85,7 +85,7 @@ static void diagnostic_print(const struct source *source, const char *kind,
     FILE *err = source->cli->err;
 
     fprintf(err, "raftkv: %s: %s: ", source->cli->what, kind);
-    output_escaped(err, output_text(source->files[it->file].path));
+    output_escaped(err, rk_bytes_of(source->files[it->file].path));
     fprintf(err, ": line %u, column %u: %s%s%s\n", it->line, it->column, it->path,
             it->path[0] != '\0' ? ": " : "", it->message);
 }

@@ -3,8 +3,6 @@
 #include <ctype.h>
 #include <stdlib.h>
 
-#include "cli/output.h"
-
 json_t *acl_fetch(struct call call)
 {
     json_t *object = NULL;
@@ -36,7 +34,7 @@ json_t *acl_send(struct call call, json_t *body)
 {
     char *text = body != NULL ? json_dumps(body, JSON_COMPACT) : NULL;
 
-    call.request.body = output_text(text);
+    call.request.body = rk_bytes_of(text);
     json_t *response = acl_fetch(call);
     free(text);
     json_decref(body);

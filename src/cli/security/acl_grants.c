@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/equal.h"
 #include "cli/output.h"
 
@@ -76,7 +77,7 @@ json_t *acl_grants_apply(const struct args *args, json_t *object)
     if (args_has(args, ARGS_APP)) {
         apps_set(object, &args->app_identities);
     }
-    for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(lists); i++) {
         if (!args_has_any(args, lists[i].flags)) {
             continue;
         }
@@ -102,7 +103,7 @@ void acl_grants_append(struct rk_buf *buf, const json_t *object)
                  {"TemplatedPolicies", "", "TemplateName"}};
     const size_t start = buf->size;
 
-    for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(lists); i++) {
         const json_t *array = json_object_get(object, lists[i].member);
         for (size_t at = 0; at < json_array_size(array); at++) {
             const json_t *element = json_array_get(array, at);
@@ -111,9 +112,9 @@ void acl_grants_append(struct rk_buf *buf, const json_t *object)
             rk_buf_append_text(buf, buf->size > start ? "," : "");
             rk_buf_append_text(buf, lists[i].prefix);
             output_append_safe(
-                buf, output_text(json_string_value(json_object_get(element, lists[i].name))));
+                buf, rk_bytes_of(json_string_value(json_object_get(element, lists[i].name))));
             rk_buf_append_text(buf, variable != NULL ? ":" : "");
-            output_append_safe(buf, output_text(json_string_value(variable)));
+            output_append_safe(buf, rk_bytes_of(json_string_value(variable)));
         }
     }
     rk_buf_append_text(buf, buf->size > start ? "\t" : "-\t");

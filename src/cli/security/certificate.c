@@ -7,6 +7,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "tls/expiry.h"
 #include "tls/verify.h"
@@ -73,7 +74,7 @@ static void node_describe(struct draft *draft, const struct certificate_request 
 {
     const char *const always[] = {"server.raftkv", request->name, "localhost", "127.0.0.1", "::1"};
 
-    for (size_t i = 0; i < sizeof(always) / sizeof(always[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(always); i++) {
         host_add(draft, always[i]);
     }
     for (uint32_t i = 0; i < request->hosts_count; i++) {

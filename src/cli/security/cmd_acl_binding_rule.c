@@ -1,6 +1,5 @@
 /* raftkv acl binding-rule. */
 #include "base/utf8.h"
-#include "cli/output.h"
 #include "cli/reply.h"
 #include "cli/security/acl_call.h"
 
@@ -36,7 +35,7 @@ static enum cli_exit rule_put(const struct cli *cli, const struct args *args, co
                               const char *id, json_t *rule)
 {
     for (uint32_t i = 3; i < args->words_count; i++) {
-        if (!rk_utf8_is_text(output_text(args->words[i]))) {
+        if (!rk_utf8_is_text(rk_bytes_of(args->words[i]))) {
             cli_note(cli, "an argument is not UTF-8");
             json_decref(rule);
             return CLI_USAGE;

@@ -40,7 +40,7 @@ static enum cli_exit policy_put(const struct cli *cli, const struct args *args, 
 
 static enum cli_exit rules_print(const struct cli *cli, const json_t *policy)
 {
-    const struct rk_bytes rules = output_text(json_string_value(json_object_get(policy, "Rules")));
+    const struct rk_bytes rules = rk_bytes_of(json_string_value(json_object_get(policy, "Rules")));
 
     output_bytes(cli->out, rules);
     if (rules.size > 0 && rules.data[rules.size - 1] != '\n') {

@@ -35,7 +35,7 @@ static void apps_print(const struct cli *cli, FILE *file, const json_t *apps)
     }
     for (size_t i = 0; i < json_array_size(apps); i++) {
         fputs("  app ", file);
-        output_escaped(file, output_text(json_string_value(json_array_get(apps, i))));
+        output_escaped(file, rk_bytes_of(json_string_value(json_array_get(apps, i))));
         fputc('\n', file);
     }
     (void)fflush(file);
@@ -73,7 +73,7 @@ static enum cli_exit prefixes_print(const struct cli *cli, const json_t *respons
     const json_t *prefixes = json_object_get(response, "Prefixes");
 
     for (size_t i = 0; i < json_array_size(prefixes); i++) {
-        output_escaped(cli->out, output_text(json_string_value(json_array_get(prefixes, i))));
+        output_escaped(cli->out, rk_bytes_of(json_string_value(json_array_get(prefixes, i))));
         fputc('\n', cli->out);
     }
     if (reply_is_true(response, "Filtered")) {

@@ -4,7 +4,6 @@
 #include "base/net/http_status.h"
 #include "base/text/parse.h"
 #include "cli/call.h"
-#include "cli/output.h"
 #include "cli/service/definition_files.h"
 #include "cli/service/definition_requests.h"
 #include "cli/service/registration.h"
@@ -47,7 +46,7 @@ static bool name_is_given(const struct args *args)
                        "%.255s is used as the name of a service; to read the definitions in that "
                        "file, use --file %.255s",
                        args->words[2], args->words[2]);
-        warning_print(output_text(hint));
+        warning_print(rk_bytes_of(hint));
     }
     return true;
 }

@@ -56,7 +56,7 @@ static enum cli_exit services_print(const struct cli *cli, const json_t *service
     rk_buf_append_text(&buf, "NAME\tTAGS\n");
     json_object_foreach((json_t *)(uintptr_t)services, name, tags)
     {
-        output_append_safe(&buf, output_text(name));
+        output_append_safe(&buf, rk_bytes_of(name));
         rk_buf_append_byte(&buf, '\t');
         service_row_tags_append(&buf, tags);
         rk_buf_append_byte(&buf, '\n');

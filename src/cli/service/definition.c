@@ -6,7 +6,7 @@
 #include "base/ascii.h"
 #include "base/text/parse.h"
 #include "cli/credentials.h"
-#include "cli/output.h"
+#include "cli/reply.h"
 #include "cli/service/hcl.h"
 #include "cli/warning.h"
 #include "registry/fields.h"
@@ -81,14 +81,7 @@ static void warn(const struct reader *reader, uint32_t line, const char *format,
     va_start(arguments, format);
     message_format(reader, line, message, format, arguments);
     va_end(arguments);
-    warning_print(output_text(message));
-}
-
-const char *definition_text(const json_t *definition, const char *name)
-{
-    const char *text = json_string_value(json_object_get(definition, name));
-
-    return text != NULL ? text : "";
+    warning_print(rk_bytes_of(message));
 }
 
 static bool has(const json_t *object, const char *name)
@@ -169,15 +162,15 @@ static bool weights_finish(const struct reader *reader, uint32_t line, json_t *w
 
 static bool service_finish(const struct reader *reader, uint32_t line, json_t *service)
 {
-    const char *name = definition_text(service, "Name");
-    const char *address = definition_text(service, "Address");
+    const char *name = reply_text(service, "Name");
+    const char *address = reply_text(service, "Address");
 
     default_set(service, "ID", "Name");
     source_set(reader, line, service);
     if (*name == '\0') {
         return fail(reader, line, "the service needs a name");
     }
-    if (strlen(name) > NAME_SIZE_MAX || strlen(definition_text(service, "ID")) > NAME_SIZE_MAX) {
+    if (strlen(name) > NAME_SIZE_MAX || strlen(reply_text(service, "ID")) > NAME_SIZE_MAX) {
         return fail(reader, line, "the name and the ID must each be at most %d bytes",
                     NAME_SIZE_MAX);
     }

@@ -29,7 +29,4 @@ void definitions_done(struct definitions *definitions);
 bool definitions_parse(struct definitions *definitions, const char *path, struct rk_bytes text,
                        char error[DEFINITION_MESSAGE_SIZE]);
 
-/* Returns the string member `name` of a definition, or "" if it is not set. */
-const char *definition_text(const json_t *definition, const char *name);
-
 #endif

@@ -8,6 +8,7 @@
 
 #include "cli/input.h"
 #include "cli/output.h"
+#include "cli/reply.h"
 #include "cli/warning.h"
 
 enum { FILE_SIZE_MAX = 1 << 20, FILES_MAX = 4096, SERVICE_CHECKS_MAX = 64 };
@@ -23,7 +24,7 @@ static bool fail(const struct loader *loader, const char *subject, const char *r
     struct rk_buf safe;
 
     rk_buf_init(&safe, PATH_MAX + DEFINITION_MESSAGE_SIZE);
-    output_append_safe(&safe, output_text(subject));
+    output_append_safe(&safe, rk_bytes_of(subject));
     fprintf(loader->cli->err, "raftkv: %s: ", loader->cli->what);
     output_bytes(loader->cli->err, rk_buf_bytes(&safe));
     fprintf(loader->cli->err, "%s%s\n", *reason != '\0' ? ": " : "", reason);
@@ -120,13 +121,12 @@ static json_t *index_new(const json_t *list, const char *id_name)
 
     for (size_t i = 0; i < json_array_size(list); i++) {
         json_t *definition = json_array_get(list, i);
-        const char *id = definition_text(definition, id_name);
+        const char *id = reply_text(definition, id_name);
         const json_t *earlier = json_object_get(index, id);
         if (earlier != NULL) {
             (void)snprintf(message, sizeof(message), "%s: replaces the definition of \"%s\" at %s",
-                           definition_text(definition, "Source"), id,
-                           definition_text(earlier, "Source"));
-            warning_print(output_text(message));
+                           reply_text(definition, "Source"), id, reply_text(earlier, "Source"));
+            warning_print(rk_bytes_of(message));
         }
         (void)json_object_set(index, id, definition);
     }
@@ -140,7 +140,7 @@ static void check_move(json_t *check, json_t *service)
         (void)json_object_set_new(service, "Checks", json_array());
     }
     json_t *checks = json_object_get(service, "Checks");
-    const char *id = definition_text(service, "ID");
+    const char *id = reply_text(service, "ID");
     const size_t count = json_array_size(checks);
 
     for (size_t i = 0; i < count; i++) {
@@ -172,11 +172,11 @@ static void definitions_merge(struct definitions *definitions)
     }
     for (void *at = json_object_iter(checks); at != NULL; at = json_object_iter_next(checks, at)) {
         json_t *check = json_object_iter_value(at);
-        json_t *service = json_object_get(services, definition_text(check, "ServiceID"));
-        const char *token = definition_text(check, "Token");
+        json_t *service = json_object_get(services, reply_text(check, "ServiceID"));
+        const char *token = reply_text(check, "Token");
         if (service != NULL &&
             json_array_size(json_object_get(service, "Checks")) < SERVICE_CHECKS_MAX &&
-            (*token == '\0' || strcmp(token, definition_text(service, "Token")) == 0)) {
+            (*token == '\0' || strcmp(token, reply_text(service, "Token")) == 0)) {
             check_move(check, service);
         } else {
             (void)json_array_append(definitions->checks, check);

@@ -4,6 +4,7 @@
 
 #include "cli/call.h"
 #include "cli/output.h"
+#include "cli/reply.h"
 #include "cli/service/definition_files.h"
 #include "cli/service/registration.h"
 
@@ -52,15 +53,14 @@ static bool request_send(struct run *run, const struct kind *kind, const json_t 
     char *body = run->is_registering ? json_dumps(request, JSON_COMPACT) : NULL;
     struct call call = run->is_registering ? call_begin(run->cli, "PUT", kind->register_path, NULL)
                                            : call_begin(run->cli, "PUT", kind->deregister_path,
-                                                        definition_text(definition, kind->id_name));
+                                                        reply_text(definition, kind->id_name));
 
-    (void)snprintf(what, sizeof(what), "%s: %s", run->cli->what,
-                   definition_text(definition, "Source"));
+    (void)snprintf(what, sizeof(what), "%s: %s", run->cli->what, reply_text(definition, "Source"));
     call.what = what;
-    call.request.body = output_text(body);
+    call.request.body = rk_bytes_of(body);
     url_parameter(&call.url, "node", registration_node(run->args));
     rk_buf_append_text(&call.url, run->is_registering ? kind->register_query : "");
-    const bool is_done = change_send(run, &call, definition_text(definition, "Token"));
+    const bool is_done = change_send(run, &call, reply_text(definition, "Token"));
     call_done(&call);
     free(body);
     return is_done;
@@ -74,7 +74,7 @@ static void done_print(const struct run *run, const struct kind *kind, const jso
     struct rk_buf id;
 
     rk_buf_init(&id, UINT32_MAX);
-    output_append_safe(&id, output_text(definition_text(request, kind->id_name)));
+    output_append_safe(&id, rk_bytes_of(reply_text(request, kind->id_name)));
     fprintf(run->cli->out, "%s %s ", is_dry ? planned : past, kind->name);
     output_bytes(run->cli->out, rk_buf_bytes(&id));
     fputc('\n', run->cli->out);

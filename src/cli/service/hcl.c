@@ -4,6 +4,7 @@
 
 #include "base/ascii.h"
 #include "base/buf.h"
+#include "base/utf8.h"
 
 enum { NUMBER_SIZE_MAX = 64 };
 
@@ -141,17 +142,6 @@ static bool digits_take(struct parser *parser, uint32_t base, uint32_t count, ui
     return true;
 }
 
-static void code_point_append(struct rk_buf *buf, uint32_t code)
-{
-    static const uint8_t leads[] = {0x00, 0xc0, 0xe0, 0xf0};
-    uint32_t rest = (uint32_t)(code >= 0x80) + (code >= 0x800) + (code >= 0x10000);
-
-    rk_buf_append_byte(buf, (uint8_t)(leads[rest] | code >> (6 * rest)));
-    while (rest-- > 0) {
-        rk_buf_append_byte(buf, (uint8_t)(0x80 | ((code >> (6 * rest)) & 0x3f)));
-    }
-}
-
 /* HCL has the escape sequences of Go. */
 static bool escape_take(struct parser *parser)
 {
@@ -168,7 +158,9 @@ static bool escape_take(struct parser *parser)
         if (!digits_take(parser, 16, name == 'u' ? 4 : 8, &code) || code > 0x10ffff) {
             return false;
         }
-        code_point_append(&parser->string, code);
+        uint8_t character[RK_UTF8_SIZE_MAX];
+
+        rk_buf_append(&parser->string, character, rk_utf8_encode(code, character));
         return true;
     }
     const bool is_valid =

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 
 static const struct kind {
@@ -30,7 +31,7 @@ static struct check check_split(const char *text)
     struct check check = {.is_url = strncmp(text + size, "://", 3) == 0};
 
     check.rest = text + size + (check.is_url ? 3 : text[size] == ':');
-    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(kinds); i++) {
         if (strlen(kinds[i].name) == size && strncasecmp(text, kinds[i].name, size) == 0) {
             check.kind = &kinds[i];
         }

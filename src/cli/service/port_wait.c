@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "base/clock.h"
 #include "base/text/parse.h"
 
@@ -75,7 +76,7 @@ bool port_wait_is_over(struct port_wait *wait, const struct cli *cli)
     static const char *const tables[] = {"/proc/self/net/tcp", "/proc/self/net/tcp6",
                                          "/proc/self/net/udp", "/proc/self/net/udp6"};
 
-    for (size_t i = 0; wait->until_ms != 0 && i < sizeof(tables) / sizeof(tables[0]); i++) {
+    for (size_t i = 0; wait->until_ms != 0 && i < RK_COUNT_OF(tables); i++) {
         wait->until_ms = table_has(tables[i], wait->port) ? 0 : wait->until_ms;
     }
     if (wait->until_ms != 0 && rk_boottime_ms() >= wait->until_ms) {

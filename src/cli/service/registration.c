@@ -36,8 +36,7 @@ static void tags_write(struct rk_json *json, const struct args *args)
 {
     struct rk_bytes tag;
 
-    rk_json_name(json, "Tags");
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, "Tags");
     for (const char *rest = args->tags; registration_tag_next(&rest, &tag);) {
         (void)rk_json_bytes(json, tag);
     }
@@ -55,8 +54,7 @@ static void heartbeat_write(struct rk_json *json, const struct registration *reg
     char name[COMMAND_NAME_SIZE + sizeof("raftkv ")];
 
     (void)snprintf(name, sizeof(name), "raftkv %s", registration->what);
-    rk_json_name(json, "Check");
-    rk_json_object_begin(json);
+    rk_json_member_object_begin(json, "Check");
     rk_json_member_text(json, "CheckID", registration->heartbeat_id);
     rk_json_member_text(json, "Name", name);
     rk_json_member_text(json, "Notes", registration->notes);
@@ -67,8 +65,7 @@ static void heartbeat_write(struct rk_json *json, const struct registration *reg
 
 static void checks_write(struct rk_json *json, const struct args *args)
 {
-    rk_json_name(json, "Checks");
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, "Checks");
     for (uint32_t i = 0; i < args->checks.count; i++) {
         if (health_check_command(args->checks.values[i]) == NULL) {
             health_check_write(args, args->checks.values[i], json);
@@ -101,8 +98,7 @@ static void body_write(const struct args *args, const struct registration *regis
     service_write(&json, args, registration);
     /* The metadata lets the app's identity move the instance to a new service. */
     if (registration->app != NULL) {
-        rk_json_name(&json, "Meta");
-        rk_json_object_begin(&json);
+        rk_json_member_object_begin(&json, "Meta");
         rk_json_member_text(&json, "raftkv-app", registration->app);
         rk_json_object_end(&json);
     }

@@ -15,8 +15,7 @@ void service_row_tags_append(struct rk_buf *buf, const json_t *tags)
             rk_buf_append_byte(buf, ',');
         }
         if (tag != NULL) {
-            output_append_safe(buf, (struct rk_bytes){.data = (const uint8_t *)tag,
-                                                      .size = (uint32_t)strlen(tag)});
+            output_append_safe(buf, rk_bytes_of(tag));
         }
     }
     if (json_array_size(tags) == 0) {

@@ -6,7 +6,6 @@
 #include "base/equal.h"
 #include "base/net/http_status.h"
 #include "cli/classify.h"
-#include "cli/output.h"
 #include "cli/setup/member_files.h"
 #include "cli/setup/node_process.h"
 #include "cli/setup/requests.h"
@@ -65,7 +64,7 @@ static bool keys_check(struct site *site, const struct invitation *invitation)
     bool has_key = false;
 
     if (site_write(site, file.text, SITE_SECRET,
-                   output_text(invitation->fields[INVITATION_ENCRYPTION_KEYS])) &&
+                   rk_bytes_of(invitation->fields[INVITATION_ENCRYPTION_KEYS])) &&
         requests_check_keys(site, file.text, &has_key) && !has_key) {
         cli_note(site->cli, "the invitation lacks the encryption key that the cluster now uses; "
                             "create a new one with `raftkv cluster invite`");

@@ -2,7 +2,6 @@
 #include <string.h>
 
 #include "cli/loopback_hosts.h"
-#include "cli/output.h"
 #include "cli/setup/backups.h"
 #include "cli/setup/first_data.h"
 #include "cli/setup/member_files.h"
@@ -32,7 +31,7 @@ struct init {
 static bool restore_mark(const struct init *init)
 {
     return !init->restores || site_write(&init->site, site_path(&init->site, restore_marker).text,
-                                         SITE_PUBLIC, output_text(""));
+                                         SITE_PUBLIC, rk_bytes_of(""));
 }
 
 /* A second cluster with the same CA and token would be accepted by the first one's clients. */
@@ -282,7 +281,7 @@ static bool dns_enable(struct init *init)
                                           "TemplatedPolicies", "TemplateName", "builtin/dns"),
                                 secret) &&
           site_write(site, site_path(site, "private/dns.token").text, SITE_SECRET,
-                     output_text(secret)))) {
+                     rk_bytes_of(secret)))) {
         return false;
     }
     return member_files_enable_dns(site, init->own.fields[INVITATION_HOST], secret) &&
@@ -336,7 +335,7 @@ static bool addresses_record(const struct init *init)
     address_list_add(list, init->address);
     address_list_add(list, old);
     return (path_exists(file.text) ||
-            site_write(site, file.text, SITE_SECRET, output_text(list))) &&
+            site_write(site, file.text, SITE_SECRET, rk_bytes_of(list))) &&
            member_files_set_client(site, list,
                                    path_join(init->folder.text, "management.token").text);
 }

@@ -12,7 +12,6 @@
 #include "base/net/local_proxy.h"
 #include "cli/defaults.h"
 #include "cli/input.h"
-#include "cli/output.h"
 #include "cli/security/acl_grants.h"
 #include "cli/setup/member_files.h"
 #include "cli/setup/node_process.h"
@@ -151,7 +150,7 @@ static void addresses_record(const struct invite *invite)
     }
     if (access(invite->folder.text, W_OK) == 0) {
         (void)site_write(site, path_join(invite->folder.text, "addresses").text, SITE_SECRET,
-                         output_text(list));
+                         rk_bytes_of(list));
     }
     if (is_local) {
         (void)member_files_set_client(site, list, NULL);
@@ -165,7 +164,7 @@ static bool token_add(struct invite *invite, json_t *fields)
     if (!requests_create_token(&invite->site, fields, secret)) {
         return false;
     }
-    invitation_set(&invite->invitation, INVITATION_TOKEN, output_text(secret));
+    invitation_set(&invite->invitation, INVITATION_TOKEN, rk_bytes_of(secret));
     return true;
 }
 
@@ -223,7 +222,7 @@ static bool member_invite(struct invite *invite)
             invitation_set(invitation, INVITATION_JOIN, reply_bytes(member, "peer_address"));
         }
     }
-    invitation_set(invitation, INVITATION_ADDRESSES, output_text(list));
+    invitation_set(invitation, INVITATION_ADDRESSES, rk_bytes_of(list));
     json_t *status = requests_fetch(&invite->site, "GET", "/v1/status/node", NULL);
     const bool has_keys = status != NULL && keys_check(invite);
     if (reply_bytes(status, "leader_peer_address").size > 0) { /* it is known to be alive */
@@ -253,7 +252,7 @@ static bool dns_token_add(struct invite *invite)
         return false;
     }
     if (is_valid) {
-        invitation_set(&invite->invitation, INVITATION_DNS_TOKEN, output_text(secret));
+        invitation_set(&invite->invitation, INVITATION_DNS_TOKEN, rk_bytes_of(secret));
     } else {
         cli_note(invite->site.cli,
                  "warning: the token in %s is no longer valid, so the invitation does not set up "
@@ -293,7 +292,7 @@ static bool node_invite(struct invite *invite)
         } else if (!reply_is_true(member, "wants_vote")) {
             char list[ADDRESS_LIST_SIZE] = "";
             member_addresses_add(invite, 0, list);
-            invitation_set(&invite->invitation, INVITATION_ADDRESSES, output_text(list));
+            invitation_set(&invite->invitation, INVITATION_ADDRESSES, rk_bytes_of(list));
             fprintf(cli->err, "The invitation for %s renews its certificate.\n", name);
             return true;
         }
@@ -325,7 +324,7 @@ static bool app_grant(struct invite *invite, const char *app, json_t *token)
                  "warning: the app %s does not exist; check the name with `raftkv app list`", app);
     }
     call_done(&call);
-    invitation_set(&invite->invitation, INVITATION_APP, output_text(app));
+    invitation_set(&invite->invitation, INVITATION_APP, rk_bytes_of(app));
     return policy_attach(&invite->site, &lookup_policy, token);
 }
 
@@ -384,7 +383,7 @@ static bool programs_invite(struct invite *invite, const struct args *args)
 
     /* Programs use the first node that responds, so each machine gets another order. */
     member_addresses_add(invite, (size_t)(rk_random_u64() % UINT16_MAX), list);
-    invitation_set(&invite->invitation, INVITATION_ADDRESSES, output_text(list));
+    invitation_set(&invite->invitation, INVITATION_ADDRESSES, rk_bytes_of(list));
     (void)snprintf(description, sizeof(description), "%s%s runs %s%s (raftkv cluster)",
                    args->machine != NULL ? args->machine : "A machine",
                    args->machine != NULL ? ", which" : " that", names->values[0],
@@ -449,7 +448,7 @@ static enum cli_exit usage_check(const struct cli *cli, const struct args *args,
         return cli_usage(cli, args);
     }
     for (uint32_t i = 0; i < args->services.count; i++) {
-        const struct rk_bytes name = output_text(args->services.values[i]);
+        const struct rk_bytes name = rk_bytes_of(args->services.values[i]);
         if (!acl_identity_name_is_valid(name) || name.size > SERVICE_NAME_SIZE_MAX) {
             return cli_fail(cli, CLI_USAGE,
                             "--service: expected up to %d lowercase letters and digits, with - or "

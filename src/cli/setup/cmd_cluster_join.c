@@ -4,7 +4,6 @@
 
 #include "base/equal.h"
 #include "base/net/local_proxy.h"
-#include "cli/output.h"
 #include "cli/setup/admission.h"
 #include "cli/setup/backups.h"
 #include "cli/setup/local_proxy.h"
@@ -74,7 +73,7 @@ static bool app_join(struct join *join)
     const bool has_token =
         site_setting(site, "client.env", "RAFTKV_TOKEN_FILE", old.text, PATH_MAX);
     if (!client_prepare(join) || !parents_make(site, file) ||
-        !site_write(site, file.text, SITE_SECRET, output_text(fields[INVITATION_TOKEN])) ||
+        !site_write(site, file.text, SITE_SECRET, rk_bytes_of(fields[INVITATION_TOKEN])) ||
         !member_files_set_client(site, fields[INVITATION_ADDRESSES],
                                  has_token ? NULL : file.text)) {
         return false;
@@ -205,7 +204,7 @@ static bool member_create(struct join *join)
 
     join->ca = site_path(site, "ca.pem.part");
     if (!single_node_check(site) ||
-        !site_write(site, join->ca.text, SITE_PUBLIC, output_text(fields[INVITATION_CA]))) {
+        !site_write(site, join->ca.text, SITE_PUBLIC, rk_bytes_of(fields[INVITATION_CA]))) {
         return false;
     }
     const bool is_welcome = requests_connect(site->cli, fields[INVITATION_ADDRESSES], join->ca.text,
@@ -252,7 +251,7 @@ static bool is_listed(const struct join *join)
     const json_t *peers = requests_send(&call, NULL) ? call_json(&call) : NULL;
     for (size_t i = 0; i < json_array_size(peers); i++) {
         is_found |=
-            rk_bytes_equal_text(output_text(json_string_value(json_array_get(peers, i))), peer);
+            rk_bytes_equal_text(rk_bytes_of(json_string_value(json_array_get(peers, i))), peer);
     }
     call_done(&call);
     credentials_set_token(credentials, join->invitation.fields[INVITATION_TOKEN]);

@@ -7,7 +7,6 @@
 #include "base/heap.h"
 #include "base/limits.h"
 #include "cli/input.h"
-#include "cli/output.h"
 #include "cli/reply.h"
 #include "cli/security/certificate.h"
 #include "statemachine/apps/apps.h"
@@ -42,7 +41,7 @@ bool invitation_is_host(const char *text)
 /* The name becomes a path below apps/, and must not name a hidden folder. */
 bool invitation_is_app(const char *text)
 {
-    return sm_app_name_is_valid(output_text(text)) && text[0] != '.' && strstr(text, "/.") == NULL;
+    return sm_app_name_is_valid(rk_bytes_of(text)) && text[0] != '.' && strstr(text, "/.") == NULL;
 }
 
 static bool is_address(const char *text)
@@ -64,12 +63,12 @@ static bool is_grants(const char *text)
 
 static bool is_token(const char *text)
 {
-    return credentials_is_token(output_text(text));
+    return credentials_is_token(rk_bytes_of(text));
 }
 
 static bool is_certificates(const char *text)
 {
-    return certificate_is_trusted(output_text(text), output_text(text));
+    return certificate_is_trusted(rk_bytes_of(text), rk_bytes_of(text));
 }
 
 enum {
@@ -148,8 +147,8 @@ static bool validate(const struct cli *cli, const struct invitation *invitation)
     }
     const char *fault = kind == APP || kind == SERVICES
                             ? NULL
-                            : certificate_check_node(output_text(certificate),
-                                                     output_text(invitation->fields[INVITATION_CA]),
+                            : certificate_check_node(rk_bytes_of(certificate),
+                                                     rk_bytes_of(invitation->fields[INVITATION_CA]),
                                                      invitation->fields[INVITATION_HOST]);
     if (fault != NULL) {
         cli_note(cli, "the invitation's certificate %s", fault);
@@ -176,7 +175,7 @@ bool invitation_write(const struct cli *cli, const struct invitation *invitation
         }
     }
     char *body = json_dumps(object, JSON_COMPACT);
-    head_format(output_text(body), head);
+    head_format(rk_bytes_of(body), head);
     fprintf(cli->out, "%s%s\n", head, body);
     free(body);
     json_decref(object);

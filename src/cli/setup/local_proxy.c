@@ -11,7 +11,6 @@
 
 #include "base/text/parse.h"
 #include "cli/durable_file.h"
-#include "cli/output.h"
 #include "cli/setup/machine_name.h"
 #include "cli/setup/member_files.h"
 #include "cli/setup/node_process.h"
@@ -170,7 +169,7 @@ static bool user_separate(const struct local_proxy *proxy, bool *is_working)
                    "ExecStartPre=%s %s\nExecReload=%s %s\n",
                    share, proxy->token.text, share, proxy->token.text);
     (void)mkdir(drop_in_folder, 0755);
-    errno = durable_file_write(file.text, 0644, (uid_t)-1, (gid_t)-1, output_text(text));
+    errno = durable_file_write(file.text, 0644, (uid_t)-1, (gid_t)-1, rk_bytes_of(text));
     return errno == 0 || site_fail(site, file.text);
 }
 
@@ -265,7 +264,7 @@ bool local_proxy_set_up(struct site *site, const struct invitation *invitation, 
         {NULL, NULL}};
     if (!site_edit(site, settings_name, SITE_PUBLIC, settings) ||
         !site_write(site, proxy.token.text, SITE_NODE_SECRET,
-                    output_text(fields[INVITATION_TOKEN])) ||
+                    rk_bytes_of(fields[INVITATION_TOKEN])) ||
         !client_configure(&proxy, fields[INVITATION_ADDRESSES])) {
         return false;
     }

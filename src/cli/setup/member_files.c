@@ -7,7 +7,6 @@
 
 #include "base/net/origin.h"
 #include "cli/input.h"
-#include "cli/output.h"
 #include "cli/security/certificate.h"
 #include "cli/settings_text.h"
 #include "cli/setup/backups.h"
@@ -32,7 +31,7 @@ bool member_files_trust(const struct site *site, const char *pem)
 
     rk_buf_init(&cas, CERTIFICATE_PEM_SIZE_MAX);
     const bool is_trusted = input_try_text(site_path(site, "ca.pem").text, &cas) &&
-                            certificate_is_trusted(output_text(pem), rk_buf_bytes(&cas));
+                            certificate_is_trusted(rk_bytes_of(pem), rk_buf_bytes(&cas));
     rk_buf_done(&cas);
     return is_trusted;
 }

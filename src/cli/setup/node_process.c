@@ -12,7 +12,6 @@
 #include <unistd.h>
 
 #include "base/text/parse.h"
-#include "cli/output.h"
 
 enum { LOG_TAIL_SIZE = 1024 };
 
@@ -193,7 +192,7 @@ bool node_process_stop(struct site *site)
 
 bool node_process_configure(const struct site *site, const char *const settings[][2])
 {
-    return site_write(site, site_path(site, restart_marker).text, SITE_PUBLIC, output_text("")) &&
+    return site_write(site, site_path(site, restart_marker).text, SITE_PUBLIC, rk_bytes_of("")) &&
            site_edit(site, "raftkv.conf", SITE_PUBLIC, settings);
 }
 

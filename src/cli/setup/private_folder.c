@@ -3,12 +3,12 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/equal.h"
 #include "base/uuid.h"
 #include "cli/input.h"
-#include "cli/output.h"
 #include "cli/security/certificate_files.h"
 #include "encryption/key_file.h"
 
@@ -77,8 +77,8 @@ bool private_folder_create(const struct site *site)
     const bool is_done = site_make_directory(site, site_path(site, "private").text, 0700) &&
                          ca_create(site) &&
                          file_ensure(site, "private/encryption.keys", rk_buf_bytes(&keys->text)) &&
-                         file_ensure(site, "private/management.token", output_text(token)) &&
-                         file_ensure(site, "private/shared.conf", output_text(shared_settings));
+                         file_ensure(site, "private/management.token", rk_bytes_of(token)) &&
+                         file_ensure(site, "private/shared.conf", rk_bytes_of(shared_settings));
     key_file_free(keys);
     return is_done;
 }
@@ -112,7 +112,7 @@ bool private_folder_import(const struct site *site, const char *folder)
 {
     static const char *const names[] = {"ca.pem", "ca-key.pem", "encryption.keys",
                                         "management.token", "shared.conf"};
-    const size_t count = sizeof(names) / sizeof(names[0]);
+    const size_t count = RK_COUNT_OF(names);
     bool is_done = true;
 
     for (size_t i = 0; is_done && i < count; i++) {
@@ -217,8 +217,8 @@ bool private_folder_issue(const struct cli *cli, const char *folder, const struc
                  "dots, dashes and underscores, and the machine's address without a port");
         return false;
     }
-    invitation_set(invitation, INVITATION_NAME, output_text(request.name));
-    invitation_set(invitation, INVITATION_HOST, output_text(request.hosts[0]));
+    invitation_set(invitation, INVITATION_NAME, rk_bytes_of(request.name));
+    invitation_set(invitation, INVITATION_HOST, rk_bytes_of(request.hosts[0]));
     return folder == NULL ||
            (private_folder_read(cli, folder, "ca.pem", invitation, INVITATION_CA) &&
             certificate_issue(cli, folder, &request, invitation));

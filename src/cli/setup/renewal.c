@@ -6,7 +6,6 @@
 
 #include "base/text/rfc3339.h"
 #include "cli/input.h"
-#include "cli/output.h"
 #include "cli/setup/member_files.h"
 #include "cli/setup/node_process.h"
 #include "cli/setup/requests.h"
@@ -71,14 +70,14 @@ struct certificate_names renewal_served_names(const struct invitation *invitatio
     const struct certificate_names names = certificate_names(rk_buf_bytes(&pem));
     const bool is_own =
         strcmp(names.node, fields[INVITATION_NAME]) == 0 &&
-        certificate_is_trusted(rk_buf_bytes(&pem), output_text(fields[INVITATION_CA]));
+        certificate_is_trusted(rk_buf_bytes(&pem), rk_bytes_of(fields[INVITATION_CA]));
     rk_buf_done(&pem);
     return is_own ? names : (struct certificate_names){.node = ""};
 }
 
 bool renewal_is_needed(const struct site *site, const struct invitation *invitation)
 {
-    const struct rk_bytes offered = output_text(invitation->fields[INVITATION_CERTIFICATE]);
+    const struct rk_bytes offered = rk_bytes_of(invitation->fields[INVITATION_CERTIFICATE]);
     struct rk_buf pem = installed_read(site);
     const struct certificate_names old = certificate_names(rk_buf_bytes(&pem));
     const struct certificate_names names = certificate_names(offered);
@@ -138,7 +137,7 @@ static bool is_served(const struct site *site, const char *address, struct rk_by
 bool renewal_run(struct site *site, const struct invitation *invitation,
                  char ret_expires[RENEWAL_TIME_SIZE])
 {
-    const struct rk_bytes offered = output_text(invitation->fields[INVITATION_CERTIFICATE]);
+    const struct rk_bytes offered = rk_bytes_of(invitation->fields[INVITATION_CERTIFICATE]);
     const uint64_t expires_ms = 1000 * (uint64_t)certificate_expiry(offered);
     char address[INVITATION_ADDRESS_SIZE];
     char reason[REASON_SIZE];

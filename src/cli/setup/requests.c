@@ -17,7 +17,7 @@ bool requests_connect(struct cli *cli, const char *addresses, const char *ca, co
         cli_note(cli, "expected the addresses of up to 16 members that use TLS: %.200s", addresses);
         return false;
     }
-    if (!credentials_is_token(output_text(token))) {
+    if (!credentials_is_token(rk_bytes_of(token))) {
         cli_note(cli, "management.token in the private folder does not hold a token");
         return false;
     }
@@ -31,10 +31,10 @@ bool requests_send(struct call *call, json_t *body)
 {
     char *text = body != NULL ? json_dumps(body, JSON_COMPACT) : NULL;
 
-    call->request.body = output_text(text);
+    call->request.body = rk_bytes_of(text);
     call->request.timeout_ms = REQUESTS_TIMEOUT_MS;
     const bool is_ok = call_send(call);
-    call->request.body = output_text(NULL);
+    call->request.body = rk_bytes_of(NULL);
     free(text);
     json_decref(body);
     return is_ok;
@@ -44,7 +44,7 @@ void requests_describe(const struct call *call, char *ret, size_t ret_size)
 {
     const struct client_response *response = &call->response;
     struct rk_bytes words =
-        response->status == 0 ? output_text(response->error) : rk_buf_bytes(&response->body);
+        response->status == 0 ? rk_bytes_of(response->error) : rk_buf_bytes(&response->body);
     struct rk_buf safe;
 
     words.size = words.size > QUOTE_SIZE_MAX ? QUOTE_SIZE_MAX : words.size;
@@ -154,7 +154,7 @@ bool requests_check_token(struct site *site, const char *secret, bool *ret_is_va
     const struct credentials own = *credentials;
 
     *ret_is_valid = false;
-    if (!credentials_is_token(output_text(secret))) {
+    if (!credentials_is_token(rk_bytes_of(secret))) {
         return true;
     }
     struct call call = call_begin(site->cli, "GET", "/v1/acl/token/self", NULL);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "backup/data_look.h"
+#include "base/array.h"
 #include "base/equal.h"
 #include "cli/settings_text.h"
 #include "cli/setup/node_process.h"
@@ -20,7 +21,7 @@ enum { MESSAGE_SIZE = 1024, UNUSED_LOG_SIZE_MAX = 32 << 20 };
 static const char partial_name[] = "before-setup.part";
 static const char *const file_names[] = {"raft.db",   "raft.db-wal", "raft.db-shm", "high-water",
                                          "snapshots", "new-cluster", "differs"};
-enum { FILES_COUNT = sizeof(file_names) / sizeof(file_names[0]) };
+enum { FILES_COUNT = RK_COUNT_OF(file_names) };
 
 /* -- checking -- */
 
@@ -31,7 +32,7 @@ static bool is_housekeeping(const json_t *command, uint32_t *history_configs_cou
                                         "history-trim",  "ttl-clock", "removal-clock"};
     const struct rk_bytes type = reply_bytes(command, "type");
 
-    for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(types); i++) {
         if (rk_bytes_equal_text(type, types[i])) {
             return true;
         }

@@ -16,7 +16,6 @@
 #include "cli/defaults.h"
 #include "cli/durable_file.h"
 #include "cli/input.h"
-#include "cli/output.h"
 #include "cli/settings_text.h"
 #include "storage/files.h"
 
@@ -242,7 +241,7 @@ bool site_install(const struct site *site, const char *name, enum site_access ac
         input_try_text(path.text, &old) && rk_bytes_equal_text(rk_buf_bytes(&old), contents);
     rk_buf_done(&old);
     return (is_same || site_set_aside(site, path.text)) &&
-           site_write(site, path.text, access, output_text(contents));
+           site_write(site, path.text, access, rk_bytes_of(contents));
 }
 
 bool site_setting(const struct site *site, const char *name, const char *setting, char *ret,

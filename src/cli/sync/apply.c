@@ -77,8 +77,7 @@ static void operation_write(struct rk_json *json, const struct plan_change *chan
                             const char *verb, uint64_t flags)
 {
     rk_json_object_begin(json);
-    rk_json_name(json, "KV");
-    rk_json_object_begin(json);
+    rk_json_member_object_begin(json, "KV");
     rk_json_member_text(json, "Verb", verb);
     rk_json_member_bytes(json, "Key", "KeyBytes", change->key);
     if (strcmp(verb, "set") != 0) {
@@ -142,12 +141,12 @@ static void conflicts_report(const struct cli *cli, struct batch batch, const js
 
 static void origin_report(const struct cli *cli, struct batch batch, const json_t *violation)
 {
-    const struct rk_bytes key = output_text(json_string_value(json_object_get(violation, "Key")));
+    const struct rk_bytes key = rk_bytes_of(json_string_value(json_object_get(violation, "Key")));
 
     for (uint32_t i = 0; i < batch.count; i++) {
         const struct plan_change *change = &batch.changes[i];
-        if (change->wanted != NULL && key_compare(change->key, key) == 0) {
-            key_report(cli, output_text(change->wanted->origin),
+        if (change->wanted != NULL && rk_bytes_compare(change->key, key) == 0) {
+            key_report(cli, rk_bytes_of(change->wanted->origin),
                        "the rejected value comes from this file");
         }
     }

@@ -7,7 +7,6 @@
 #include <sys/stat.h>
 
 #include "cli/input.h"
-#include "cli/output.h"
 #include "settings/cursor.h"
 
 /* Moves *rest to just after the first occurrence of `text`. */
@@ -25,7 +24,7 @@ static bool skip_past(struct rk_bytes *rest, const char *text)
 
 static bool has_conflict_markers(struct rk_bytes rest)
 {
-    return (rk_bytes_has_prefix(rest, output_text("<<<<<<< ")) || skip_past(&rest, "\n<<<<<<< ")) &&
+    return (rk_bytes_has_prefix(rest, rk_bytes_of("<<<<<<< ")) || skip_past(&rest, "\n<<<<<<< ")) &&
            skip_past(&rest, "\n=======") && skip_past(&rest, "\n>>>>>>> ");
 }
 
@@ -33,10 +32,10 @@ const char *checkout_contents_fault(struct rk_bytes contents)
 {
     static const uint8_t git_crypt[] = "\0GITCRYPT";
 
-    if (rk_bytes_has_prefix(contents, output_text("\ufeff"))) {
+    if (rk_bytes_has_prefix(contents, rk_bytes_of("\ufeff"))) {
         (void)skip_past(&contents, "\ufeff");
     }
-    if (rk_bytes_has_prefix(contents, output_text("version https://git-lfs.github.com/spec/"))) {
+    if (rk_bytes_has_prefix(contents, rk_bytes_of("version https://git-lfs.github.com/spec/"))) {
         return "the file is a Git LFS pointer; run `git lfs pull`";
     }
     if (rk_bytes_has_prefix(contents,

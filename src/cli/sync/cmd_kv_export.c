@@ -103,7 +103,7 @@ static bool on_key(void *context, const struct key_record *record)
 static enum cli_exit export_json(const struct cli *cli, const struct args *args, const char *prefix)
 {
     struct exporting exporting = {.out = cli->out,
-                                  .prefix = output_text(prefix + strspn(prefix, "/"))};
+                                  .prefix = rk_bytes_of(prefix + strspn(prefix, "/"))};
     struct key_source source = {.prefix = prefix,
                                 .progress = terminal_is_output() ? NULL : "exporting",
                                 .on_key = on_key,

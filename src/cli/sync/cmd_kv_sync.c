@@ -1,6 +1,5 @@
 /* raftkv kv sync: makes the keys under a prefix equal to the files of a directory. */
 #include "cli/confirm.h"
-#include "cli/output.h"
 #include "cli/preview/key_plan.h"
 #include "cli/schema/precheck.h"
 #include "cli/sync/apply.h"
@@ -30,7 +29,7 @@ static enum cli_exit wanted_read(struct sync *sync)
     }
     /* An empty directory may be the result of a failed checkout or a missing mount. */
     if (sync->wanted.count == 0 && args_has(sync->args, ARGS_DELETE)) {
-        key_report(sync->cli, output_text(directory),
+        key_report(sync->cli, rk_bytes_of(directory),
                    "the directory has no files, so --delete is refused; to delete every key, use "
                    "`raftkv kv delete --recurse`");
         return CLI_USAGE;
@@ -77,7 +76,7 @@ static bool schemas_check(const struct sync *sync, const struct plan *plan)
         const struct key_item *file = &sync->expanded.items[i];
         if (precheck_wants(&check, file->record.key)) {
             key_report(
-                cli, output_text(file->origin),
+                cli, rk_bytes_of(file->origin),
                 "warning: with --expand, the file is not validated against its schema as a whole");
         }
     }
@@ -85,7 +84,7 @@ static bool schemas_check(const struct sync *sync, const struct plan *plan)
         const struct key_item *wanted = plan->changes[i].wanted;
         if (wanted != NULL && precheck_wants(&check, wanted->record.key) &&
             precheck_rejects(&check, wanted->record.key, wanted->record.value)) {
-            key_report(cli, output_text(wanted->origin), "the rejected value comes from this file");
+            key_report(cli, rk_bytes_of(wanted->origin), "the rejected value comes from this file");
         }
     }
     return precheck_end(&check);
@@ -101,7 +100,7 @@ static bool apps_check(const struct sync *sync, const struct plan *plan, struct 
         const struct key_item *wanted = plan->changes[i].wanted;
         key_plan_add(&keys, (struct key_change){.key = plan->changes[i].key,
                                                 .value = wanted != NULL ? wanted->record.value
-                                                                        : output_text(""),
+                                                                        : rk_bytes_of(""),
                                                 .is_deletion = wanted == NULL});
     }
     const bool may_go_on = key_plan_check(&keys, sync->args, preview);
@@ -233,7 +232,7 @@ enum cli_exit cmd_kv_sync(struct cli *cli, const struct args *args)
     }
     const char *negated = exclusions_negated(&sync.exclusions);
     if (negated != NULL) {
-        key_report(cli, output_text(negated),
+        key_report(cli, rk_bytes_of(negated),
                    "--exclude does not support negation; write a literal ! as \\!");
         return CLI_USAGE;
     }

@@ -10,8 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/array.h"
 #include "cli/input.h"
-#include "cli/output.h"
 #include "cli/sync/checkout.h"
 #include "cli/sync/expand.h"
 
@@ -40,7 +40,7 @@ struct walk {
 
 static void fail(struct walk *walk, const char *reason)
 {
-    key_report(walk->cli, output_text(walk->path), reason);
+    key_report(walk->cli, rk_bytes_of(walk->path), reason);
     walk->faults_count++;
 }
 
@@ -50,13 +50,13 @@ static void line_report(const struct walk *walk, uint32_t line, const char *labe
     char place[PATH_MAX + 32];
 
     (void)snprintf(place, sizeof(place), "%s:%u%s", walk->path, line, label);
-    key_report(walk->cli, output_text(place), reason);
+    key_report(walk->cli, rk_bytes_of(place), reason);
 }
 
 /* Reports a broken checkout. It is an error only with --delete, where missing files would delete keys. */
 static void damage_report(struct walk *walk, const char *path, const char *reason)
 {
-    key_report(walk->cli, output_text(path), reason);
+    key_report(walk->cli, rk_bytes_of(path), reason);
     walk->faults_count += args_has(walk->args, ARGS_DELETE) ? 1 : 0;
 }
 
@@ -127,7 +127,7 @@ static void warnings_report(const struct walk *walk, const struct settings *sett
     if (settings->omitted_warnings_count > 0) {
         (void)snprintf(text, sizeof(text), "warnings that are not shown: %u",
                        settings->omitted_warnings_count);
-        key_report(walk->cli, output_text(walk->path), text);
+        key_report(walk->cli, rk_bytes_of(walk->path), text);
     }
 }
 
@@ -142,7 +142,7 @@ static void odd_name_report(const struct walk *walk, uint32_t first)
         if (fault != NULL) {
             (void)snprintf(text, sizeof(text), "warning: %s, so `kv export --dir` cannot write it",
                            fault);
-            key_report(walk->cli, output_text(item->origin), text);
+            key_report(walk->cli, rk_bytes_of(item->origin), text);
             return;
         }
     }
@@ -201,7 +201,7 @@ static void file_read(struct walk *walk, const char *real_path)
     const char *name = walk->path + walk->name_start;
     const bool expands = args_has(walk->args, ARGS_EXPAND);
     const enum settings_format format =
-        expands ? settings_format_of(output_text(name)) : SETTINGS_NONE;
+        expands ? settings_format_of(rk_bytes_of(name)) : SETTINGS_NONE;
     struct rk_buf key;
 
     if (!contents_read(walk, real_path,
@@ -223,7 +223,7 @@ static void file_read(struct walk *walk, const char *real_path)
         if (fault != NULL) {
             fail(walk, fault);
         } else if (expands && expand_is_expected(strrchr(walk->path, '/') + 1)) {
-            key_report(walk->cli, output_text(walk->path),
+            key_report(walk->cli, rk_bytes_of(walk->path),
                        "stored as one key; only .yaml, .yml, .json, .env and .properties files are "
                        "expanded");
         }
@@ -348,14 +348,14 @@ static void dot_file_report(const struct walk *walk, const char *name)
                                         ".*ignore", ".keep", ".editorconfig", ".DS_Store", "*.sw?"};
     struct stat info;
 
-    for (size_t i = 0; i < sizeof(usual) / sizeof(usual[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(usual); i++) {
         if (fnmatch(usual[i], name, 0) == 0) {
             return;
         }
     }
     if (!exclusions_skip_entry(walk->exclusions, walk->path + walk->name_start,
                                lstat(walk->path, &info) == 0 && S_ISDIR(info.st_mode))) {
-        key_report(walk->cli, output_text(walk->path),
+        key_report(walk->cli, rk_bytes_of(walk->path),
                    strncmp(name, ".env", 4) == 0
                        ? "skipped, like every dot-file; to sync it, rename it to NAME.env"
                        : "skipped, like every dot-file");
@@ -411,7 +411,7 @@ static void duplicates_report(struct walk *walk)
     char reason[REASON_SIZE];
 
     for (uint32_t i = 1; i < walk->keys->count && walk->faults_count < FAULTS_MAX; i++) {
-        if (key_compare(items[i - 1].record.key, items[i].record.key) == 0) {
+        if (rk_bytes_compare(items[i - 1].record.key, items[i].record.key) == 0) {
             (void)snprintf(reason, sizeof(reason), "the key is defined by both %s and %s",
                            items[i - 1].origin, items[i].origin);
             key_report(walk->cli, items[i].record.key, reason);
@@ -429,7 +429,7 @@ bool directory_read(const struct cli *cli, const struct args *args, const char *
     size_t size = strlen(path);
 
     if (realpath(path, walk.root) == NULL || stat(walk.root, &info) != 0) {
-        key_report(cli, output_text(path), strerror(errno));
+        key_report(cli, rk_bytes_of(path), strerror(errno));
         return false;
     }
     while (size > 0 && path[size - 1] == '/') {

@@ -6,8 +6,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cli/output.h"
-
 static const char is_link[] = "the path contains a symbolic link, which is not followed";
 
 /* The functions that return a string return NULL on success, and otherwise the cause of the failure. */
@@ -146,7 +144,7 @@ enum cli_exit directory_write(const struct cli *cli, const struct args *args,
                          : -1;
 
     if (root < 0) {
-        key_report(cli, output_text(args->dir), strerror(errno));
+        key_report(cli, rk_bytes_of(args->dir), strerror(errno));
         return CLI_REFUSED;
     }
     const struct tally tally = keys_write(cli, root, folder, keys);

@@ -4,7 +4,6 @@
 #include <limits.h>
 #include <string.h>
 
-#include "cli/output.h"
 #include "cli/sync/expand.h"
 
 enum { TEXT_SIZE = RK_KEY_SIZE_MAX + PATH_MAX };
@@ -56,7 +55,7 @@ static bool component_matches(const struct exclusions *exclusions, const char **
     if (is_after_last_slash || fnmatch(glob, text, 0) == 0) {
         return true;
     }
-    text[expand_without_profile(output_text(text)).size] = '\0';
+    text[expand_without_profile(rk_bytes_of(text)).size] = '\0';
     return args_has(exclusions->args, ARGS_EXPAND) && *name != NULL && fnmatch(glob, text, 0) == 0;
 }
 
@@ -130,7 +129,7 @@ static bool extension_strip(const struct exclusions *exclusions, char *name)
 
     if (!args_has(exclusions->args, ARGS_EXPAND) || extension == NULL ||
         strchr(extension, '/') != NULL ||
-        (settings_format_of(output_text(name)) == SETTINGS_NONE &&
+        (settings_format_of(rk_bytes_of(name)) == SETTINGS_NONE &&
          strpbrk(extension, "*?[") == NULL)) {
         return false;
     }
@@ -149,7 +148,7 @@ bool exclusions_skip_entry(struct exclusions *exclusions, const char *name, bool
     }
     /* If the set is full, the file is read instead, and its keys are not mistaken for removed ones. */
     return !extension_strip(exclusions, key) ||
-           key_set_add(&exclusions->documents, &(struct key_record){.key = output_text(key)}, "");
+           key_set_add(&exclusions->documents, &(struct key_record){.key = rk_bytes_of(key)}, "");
 }
 
 bool exclusions_match(const struct exclusions *exclusions, struct rk_bytes key)

@@ -2,7 +2,7 @@
 
 #include <strings.h>
 
-#include "cli/output.h"
+#include "base/array.h"
 
 static bool fail(struct expansion *expansion, uint32_t line, const char *reason)
 {
@@ -42,7 +42,7 @@ static bool node_expand(struct expansion *expansion, const struct document_node 
         return leaf_visit(expansion, node->text, node->line);
     }
     if (node->count == 0) {
-        return leaf_visit(expansion, output_text(is_array ? "[]" : "{}"), node->line);
+        return leaf_visit(expansion, rk_bytes_of(is_array ? "[]" : "{}"), node->line);
     }
     for (uint32_t i = 0; i < node->count; i++) {
         const struct document_node *child = is_array ? &node->items[i] : &node->members[i].value;
@@ -120,7 +120,7 @@ bool expand_is_expected(const char *file_name)
     if (extension == NULL) {
         return false;
     }
-    for (size_t i = 0; i < sizeof(extensions) / sizeof(extensions[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(extensions); i++) {
         if (strcasecmp(extension, extensions[i]) == 0) {
             return true;
         }

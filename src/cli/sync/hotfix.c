@@ -7,7 +7,6 @@
 #include "base/heap.h"
 #include "cli/history/history_call.h"
 #include "cli/history/log_cells.h"
-#include "cli/output.h"
 #include "cli/sync/history_scan.h"
 #include "settings/settings.h"
 
@@ -70,8 +69,8 @@ static bool search_step(void *context, json_t *version)
 
 static int search_compare(const void *one, const void *other)
 {
-    return key_compare(((const struct search *)one)->change.key,
-                       ((const struct search *)other)->change.key);
+    return rk_bytes_compare(((const struct search *)one)->change.key,
+                            ((const struct search *)other)->change.key);
 }
 
 static bool folder_step(void *context, json_t *version)
@@ -120,7 +119,7 @@ static bool searches_run(struct searches *searches, struct call *call,
                          const struct key_folder *folder)
 {
     if (searches->count > HISTORY_SCAN_KEYS_MAX) {
-        return history_scan(call, output_text(folder->text), true, folder_step, searches);
+        return history_scan(call, rk_bytes_of(folder->text), true, folder_step, searches);
     }
     for (uint32_t i = 0; i < searches->count; i++) {
         struct search *search = &searches->items[i];

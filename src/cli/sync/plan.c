@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "base/heap.h"
-#include "cli/output.h"
 #include "cli/sync/expand.h"
 
 static void writes_add(struct plan *plan, const struct key_set *wanted, const struct key_set *live)
@@ -12,7 +11,7 @@ static void writes_add(struct plan *plan, const struct key_set *wanted, const st
         const struct key_item *item = &wanted->items[i];
         const struct key_item *found = key_set_find(live, item->record.key);
         const struct key_record *old = found != NULL ? &found->record : NULL;
-        if (old == NULL || old->has_ttl || key_compare(old->value, item->record.value) != 0) {
+        if (old == NULL || old->has_ttl || rk_bytes_compare(old->value, item->record.value) != 0) {
             plan->changes[plan->count++] =
                 (struct plan_change){.key = item->record.key, .live = old, .wanted = item};
             ++*(old == NULL ? &plan->creates_count : &plan->updates_count);
@@ -49,7 +48,7 @@ static const char *keep_reason(const struct args *args, const struct key_folder 
 
 bool plan_keeps_secrets(const struct secrets *secrets, const struct key_folder *folder)
 {
-    return folder->size == 0 || !secrets_cover(secrets, output_text(folder->text));
+    return folder->size == 0 || !secrets_cover(secrets, rk_bytes_of(folder->text));
 }
 
 void plan_make(struct plan *plan, const struct cli *cli, const struct exclusions *exclusions,
@@ -106,7 +105,7 @@ bool plan_check_documents(const struct plan *plan, const struct cli *cli,
             item = item != NULL ? item : key_set_find(wanted, expand_without_profile(name));
             if (item != NULL && item->is_whole_document && item != reported) {
                 key_report(
-                    cli, output_text(item->origin),
+                    cli, rk_bytes_of(item->origin),
                     "the file holds no settings; to delete all of its keys, remove the file");
                 reported = item;
             }

@@ -9,7 +9,6 @@
 
 #include "base/heap.h"
 #include "cli/history/history_call.h"
-#include "cli/output.h"
 #include "cli/sync/history_scan.h"
 
 enum verdict {
@@ -57,7 +56,7 @@ static bool is_wanted(const json_t *version, const struct key_item *wanted)
         return wanted == NULL && is_deleted(version);
     }
     history_value_take(version, &value);
-    const bool is_equal = key_compare(rk_buf_bytes(&value), wanted->record.value) == 0;
+    const bool is_equal = rk_bytes_compare(rk_buf_bytes(&value), wanted->record.value) == 0;
     rk_buf_done(&value);
     return is_equal;
 }
@@ -106,8 +105,8 @@ static void search_finish(struct search *search)
 
 static int search_compare(const void *one, const void *other)
 {
-    return key_compare(((const struct search *)one)->change->key,
-                       ((const struct search *)other)->change->key);
+    return rk_bytes_compare(((const struct search *)one)->change->key,
+                            ((const struct search *)other)->change->key);
 }
 
 static bool version_take(void *context, json_t *version)
@@ -142,7 +141,7 @@ static bool searches_run(struct reader *reader, const struct key_folder *folder)
 {
     const bool reads_folder = reader->count > HISTORY_SCAN_KEYS_MAX;
 
-    if (reads_folder && !history_read(reader, output_text(folder->text), NULL)) {
+    if (reads_folder && !history_read(reader, rk_bytes_of(folder->text), NULL)) {
         return false;
     }
     for (uint32_t i = 0; i < reader->count; i++) {

@@ -12,7 +12,8 @@ struct waiter {
 
 static int change_compare(const void *key, const void *change)
 {
-    return key_compare(*(const struct rk_bytes *)key, ((const struct plan_change *)change)->key);
+    return rk_bytes_compare(*(const struct rk_bytes *)key,
+                            ((const struct plan_change *)change)->key);
 }
 
 static bool was_deleted(const struct plan *plan, struct rk_bytes key)
@@ -25,7 +26,7 @@ static bool was_deleted(const struct plan *plan, struct rk_bytes key)
 static bool was_kept(const struct plan *plan, struct rk_bytes key)
 {
     for (uint32_t i = 0; i < plan->kept_count; i++) {
-        if (key_compare(plan->kept[i].key, key) == 0) {
+        if (rk_bytes_compare(plan->kept[i].key, key) == 0) {
             return true;
         }
     }
@@ -48,7 +49,7 @@ static const struct rk_bytes *overwritten_find(const struct synced *synced,
     for (uint32_t i = 0; i < synced->wanted->count; i++) {
         const struct key_record *wanted = &synced->wanted->items[i].record;
         const struct key_item *found = key_set_find(now, wanted->key);
-        if ((found == NULL || key_compare(found->record.value, wanted->value) != 0) &&
+        if ((found == NULL || rk_bytes_compare(found->record.value, wanted->value) != 0) &&
             !was_kept(synced->plan, wanted->key)) {
             return &wanted->key;
         }

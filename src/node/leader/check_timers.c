@@ -6,11 +6,12 @@
 #include "base/heap.h"
 #include "base/min.h"
 #include "base/net/local_proxy.h"
+#include "base/time_units.h"
 #include "registry/report.h"
 
 #define EXPIRED REGISTRY_TTL_EXPIRED_TEXT
 
-enum { NS_PER_MS = 1000000, HALTED_RECHECK_MS = 10 * 1000, SURVEYING_RECHECK_MS = 1000 };
+enum { HALTED_RECHECK_MS = 10 * 1000, SURVEYING_RECHECK_MS = 1000 };
 
 /* --- the table --- */
 
@@ -248,7 +249,7 @@ void check_registered(const struct timed_check *check)
 bool check_renew(const struct timed_check *check, const struct sm_command_check *update)
 {
     struct check_timer *timer = check->timer;
-    const bool is_note_new = omap_bytes_compare(update->output, output_of(check->item)) != 0;
+    const bool is_note_new = rk_bytes_compare(update->output, output_of(check->item)) != 0;
 
     check_restart_ttl(check);
     keep_note(timer, is_note_new ? &update->output : NULL);

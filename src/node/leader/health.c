@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/equal.h"
 #include "base/log.h"
+#include "base/min.h"
 #include "node/peer/member_health.h"
 #include "node/peer/peers.h"
 #include "registry/read.h"
@@ -26,11 +27,6 @@ struct scan {
     uint32_t changes_count;
     struct rk_buf handovers; /* report items, at most one for each member or change */
 };
-
-static struct rk_bytes bytes_of(const char *text)
-{
-    return (struct rk_bytes){.data = (const uint8_t *)text, .size = (uint32_t)strlen(text)};
-}
 
 static struct sm_command_node *change_add(struct scan *scan, enum sm_command_type type,
                                           struct rk_bytes name)
@@ -62,19 +58,14 @@ static const struct member *member_of(const struct membership *membership, struc
     return found;
 }
 
-static uint64_t later(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
 /* The member's last response, or the time from which this leader could have received one. */
 static uint64_t last_contact_ms(const struct scan *scan, raft_node_id id)
 {
-    const uint64_t since_ms = later(scan->context->led_since_ms, scan->resumed_ms);
+    const uint64_t since_ms = rk_max_u64(scan->context->led_since_ms, scan->resumed_ms);
     struct raft_peer_view progress;
 
     return raft_peer_view(scan->context->raft, id, &progress) == RK_OK
-               ? later(progress.contact_ms, since_ms)
+               ? rk_max_u64(progress.contact_ms, since_ms)
                : since_ms;
 }
 
@@ -104,7 +95,7 @@ static bool has_checks(const struct registry_root *registry)
 static void hand_over_checks(struct scan *scan, const struct member *member)
 {
     const struct peer *peer = peers_find(scan->peers, member->id);
-    const struct rk_bytes name = bytes_of(member->name);
+    const struct rk_bytes name = rk_bytes_of(member->name);
 
     if (peer != NULL && peer->health.failures > 0 &&
         scan->context->now_ms - last_contact_ms(scan, member->id) >= HEALTH_HANDOVER_MS &&
@@ -116,7 +107,7 @@ static void hand_over_checks(struct scan *scan, const struct member *member)
 
 static void scan_member(struct scan *scan, const struct member *member)
 {
-    const struct rk_bytes name = bytes_of(member->name);
+    const struct rk_bytes name = rk_bytes_of(member->name);
     struct sm_node known;
     enum sm_check_status status = SM_CHECK_CRITICAL;
 
@@ -137,7 +128,7 @@ static void scan_member(struct scan *scan, const struct member *member)
         struct sm_command_node *set = change_add(scan, SM_COMMAND_NODE_SET, name);
         set->status = status;
         set->id = member->id;
-        set->address = bytes_of(member->peer_address);
+        set->address = rk_bytes_of(member->peer_address);
     }
 }
 
@@ -147,7 +138,7 @@ static void scan_members(struct scan *scan)
 
     for (uint32_t i = 0; i < membership->members_count; i++) {
         const struct member *member = &membership->members[i];
-        if (member_of(membership, bytes_of(member->name)) == member) {
+        if (member_of(membership, rk_bytes_of(member->name)) == member) {
             scan_member(scan, member);
             hand_over_checks(scan, member);
         }

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/heap.h"
 #include "node/common/completions.h"
 
@@ -109,7 +110,7 @@ static enum http_method method_of(const char *name)
     } methods[] = {
         {"GET", HTTP_GET}, {"POST", HTTP_POST}, {"PATCH", HTTP_PATCH}, {"DELETE", HTTP_DELETE}};
 
-    for (size_t i = 0; i < sizeof(methods) / sizeof(methods[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(methods); i++) {
         if (strcmp(methods[i].name, name) == 0) {
             return methods[i].method;
         }

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "base/array.h"
 #include "base/assert.h"
 #include "base/heap.h"
 #include "node/peer/formation.h"
@@ -64,7 +65,7 @@ static void add_address(struct node_peers *peers, raft_node_id id, const char *a
     struct peer *peer = peers_find(peers, id);
 
     if (peer == NULL) {
-        RK_ASSERT(peers->count < sizeof(peers->items) / sizeof(peers->items[0]));
+        RK_ASSERT(peers->count < RK_COUNT_OF(peers->items));
         peer = &peers->items[peers->count];
         peers->count++;
         peer_init(peer, id);

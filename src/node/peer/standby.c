@@ -3,14 +3,9 @@
 #include "base/min.h"
 #include "node/peer/peers.h"
 
-static uint64_t larger(uint64_t a, uint64_t b)
-{
-    return a > b ? a : b;
-}
-
 static void acknowledge(struct standby *standby, enum standby_lane lane, uint64_t number)
 {
-    standby->acknowledged[lane] = larger(standby->acknowledged[lane], number);
+    standby->acknowledged[lane] = rk_max_u64(standby->acknowledged[lane], number);
 }
 
 void standby_on_response(struct standby *standby, const struct raft_message *response)
@@ -97,7 +92,7 @@ static uint64_t next_due_ms(uint64_t was_due_ms, uint64_t now_ms)
 {
     const uint64_t saved_ms = rk_min_u64(now_ms, (uint64_t)(STANDBY_BURST - 1) * STANDBY_PAUSE_MS);
 
-    return larger(rk_min_u64(was_due_ms, now_ms), now_ms - saved_ms) + STANDBY_PAUSE_MS;
+    return rk_max_u64(rk_min_u64(was_due_ms, now_ms), now_ms - saved_ms) + STANDBY_PAUSE_MS;
 }
 
 bool standby_may_send(struct standby *standby, enum standby_lane lane, uint64_t now_ms)

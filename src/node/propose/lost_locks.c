@@ -3,9 +3,10 @@
 #include <string.h>
 
 #include "base/min.h"
+#include "base/time_units.h"
 #include "statemachine/txn.h"
 
-enum { NOTED_MAX = 4096 /* bounds the work in one event-loop iteration */, NS_PER_MS = 1000000 };
+enum { NOTED_MAX = 4096 /* bounds the work in one event-loop iteration */ };
 
 void lost_locks_open(struct lost_locks *lost)
 {

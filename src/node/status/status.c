@@ -340,11 +340,7 @@ static bool is_listed(struct node_status *status, const struct node_context *con
         status->listed_by_ms =
             context->now_ms + (uint64_t)CATALOG_TIMEOUTS * context->options->election_timeout_ms;
     }
-    return context->now_ms >= status->listed_by_ms ||
-           sm_node_get(
-               &root,
-               (struct rk_bytes){.data = (const uint8_t *)name, .size = (uint32_t)strlen(name)},
-               &found);
+    return context->now_ms >= status->listed_by_ms || sm_node_get(&root, rk_bytes_of(name), &found);
 }
 
 static void track_catch_up(struct node_status *status, const struct node_context *context)

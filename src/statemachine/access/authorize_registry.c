@@ -104,8 +104,8 @@ static bool authorize_reserved_id(const struct sm_authorizer *auth, struct rk_by
                                           .size = id.size - prefix.size};
         return authorize_stored(auth, REGISTRY_SERVICE, node, instance, ACL_WRITE);
     }
-    return (omap_bytes_compare(id, REGISTRY_BYTES(REGISTRY_NODE_MAINTENANCE)) != 0 &&
-            omap_bytes_compare(id, REGISTRY_BYTES(REGISTRY_HOST_CHECK)) != 0) ||
+    return (rk_bytes_compare(id, REGISTRY_BYTES(REGISTRY_NODE_MAINTENANCE)) != 0 &&
+            rk_bytes_compare(id, REGISTRY_BYTES(REGISTRY_HOST_CHECK)) != 0) ||
            sm_authorize_name(auth, ACL_NODE, node, ACL_WRITE);
 }
 
@@ -127,16 +127,15 @@ static bool authorize_maintenance(const struct sm_authorizer *auth, struct rk_by
         return true;
     }
     const struct rk_bytes named = {.data = id.data + prefix.size, .size = id.size - prefix.size};
-    return omap_bytes_compare(named, registry_text(check, REGISTRY_CHECK_SERVICE_ID)) == 0 ||
+    return rk_bytes_compare(named, registry_text(check, REGISTRY_CHECK_SERVICE_ID)) == 0 ||
            authorize_all_services(auth, named, ACL_WRITE);
 }
 
 static bool comes_along(const struct registry_registration *it, struct rk_bytes node,
                         struct rk_bytes id)
 {
-    return it != NULL && omap_bytes_compare(it->node, node) == 0 &&
-           (omap_bytes_compare(it->service_id, id) == 0 ||
-            omap_bytes_compare(it->sidecar.id, id) == 0);
+    return it != NULL && rk_bytes_compare(it->node, node) == 0 &&
+           (rk_bytes_compare(it->service_id, id) == 0 || rk_bytes_compare(it->sidecar.id, id) == 0);
 }
 
 /* Any service may later take an unused ID, so an alias to one requires read access to all services. */

@@ -3,11 +3,6 @@
 #include "base/min.h"
 #include "statemachine/apps/rows.h"
 
-static raft_index greater(raft_index a, raft_index b)
-{
-    return a > b ? a : b;
-}
-
 /* -- apps -- */
 
 static bool app_read(const struct sm_root *root, const struct omap_item *item, struct sm_app *ret)
@@ -206,7 +201,7 @@ static raft_index plan_index(const struct sm_root *root, struct rk_bytes name,
         row_index(root, sm_app_key_of_report(&key, APP_ROW_REPORT, &report));
     const raft_index assigned =
         row_index(root, sm_app_key_of_report(&key, APP_ROW_ASSIGNMENT, &report));
-    return reported == 0 ? planned : rk_min_u64(planned, greater(reported, assigned));
+    return reported == 0 ? planned : rk_min_u64(planned, rk_max_u64(reported, assigned));
 }
 
 struct sm_topic_state sm_app_topic_state(const struct sm_root *root, const struct sm_topic *topic)
@@ -215,11 +210,11 @@ struct sm_topic_state sm_app_topic_state(const struct sm_root *root, const struc
     raft_index index = row_index(root, sm_app_key(&key, APP_ROW_STATUS, topic->key));
 
     if (index == 0) {
-        return (struct sm_topic_state){.index = greater(sm_apps_deletion_index(root), 1),
+        return (struct sm_topic_state){.index = rk_max_u64(sm_apps_deletion_index(root), 1),
                                        .is_absent = true};
     }
     if (topic->instance != NULL) {
-        index = greater(index, plan_index(root, topic->key, topic->instance));
+        index = rk_max_u64(index, plan_index(root, topic->key, topic->instance));
     }
     return (struct sm_topic_state){.index = index};
 }
@@ -235,6 +230,6 @@ raft_index sm_app_document_index(const struct sm_root *root, struct rk_bytes nam
 /* The removal of a report leaves no index in the table, but that of its instance does in the catalog. */
 raft_index sm_apps_index(const struct sm_root *root)
 {
-    return greater(omap_total(root->apps.rows).index_max,
-                   greater(sm_catalog_index(root), sm_checks_index(root)));
+    return rk_max_u64(omap_total(root->apps.rows).index_max,
+                      rk_max_u64(sm_catalog_index(root), sm_checks_index(root)));
 }

@@ -181,7 +181,7 @@ static void binding_rules_remove(struct registry *registry, const struct acl_ite
     struct acl_item rule = {.table = ACL_BINDING_RULES};
 
     while (acl_next(rows->root, ACL_BINDING_RULES, rule.id, &rule)) {
-        if (omap_bytes_compare(rule.fields[ACL_BINDING_METHOD], method->fields[ACL_HANDLE]) == 0) {
+        if (rk_bytes_compare(rule.fields[ACL_BINDING_METHOD], method->fields[ACL_HANDLE]) == 0) {
             acl_remove(rows, &registry->orders, ACL_BINDING_RULES, rule.id);
         }
     }

@@ -420,8 +420,7 @@ static void merged_show(const struct sm_command *command, struct rk_json *json)
     static const char *const changes[] = {"none", "provenance", "version", "stable"};
     struct sm_app_merged item;
 
-    rk_json_name(json, "apps");
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, "apps");
     for (struct rk_bytes rest = command->app_merged; sm_app_merged_next(&rest, &item);) {
         rk_json_object_begin(json);
         sm_show_bytes(json, "app", item.name);
@@ -489,8 +488,7 @@ static void plan_show(const struct sm_command *command, struct rk_json *json)
     struct sm_plan plan;
     struct sm_move move;
 
-    rk_json_name(json, "apps");
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, "apps");
     for (struct rk_bytes rest = command->app_plan; sm_plan_next(&rest, &plan);) {
         uint64_t counts[SM_MOVE_RELEASE + 1] = {0};
         while (sm_move_next(&plan.moves, &move)) {

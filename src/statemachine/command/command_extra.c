@@ -194,7 +194,7 @@ static bool name_is_taken(const struct registry_root *root, struct rk_bytes id,
     return registry_query_is_named(query) &&
            (registry_query_find(root, REGISTRY_QUERY_NAME, name, &other) ||
             registry_extra_get(root, REGISTRY_QUERY, name, &other)) &&
-           omap_bytes_compare(other.name, id) != 0;
+           rk_bytes_compare(other.name, id) != 0;
 }
 
 /* Stores the query with the token of the query that it replaces. Returns false if there is no such token. */

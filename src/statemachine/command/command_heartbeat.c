@@ -6,6 +6,7 @@
  *       with has_process: ID started, ID reverted, ID exited, u64 exits, u64 wall_ms
  *       with has_traffic, which is never in the log: u64 requests, u64 errors, u64 microseconds
  *       with details: u8 has_declined, u64 declined, u8 has_active, u64 active, u8 source, u32 size and the source's text */
+#include "base/array.h"
 #include "base/equal.h"
 #include "statemachine/access/app_identity.h"
 #include "statemachine/access/authorize.h"
@@ -45,7 +46,7 @@ static void encode(const struct sm_command *command, struct rk_buf *buf)
     rk_buf_append_byte(buf, (uint8_t)it->status);
     rk_buf_append(buf, it->received.bytes, RK_UUID_SIZE);
     sm_app_outcome_write(buf, &it->report);
-    for (size_t i = 0; i < sizeof(parts) / sizeof(parts[0]); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(parts); i++) {
         registry_part_put(buf, parts[i]);
     }
     if (it->has_process) {

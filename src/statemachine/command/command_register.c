@@ -11,6 +11,7 @@
  * register-displacing and register-kept have the layout of register. deregister-if has that of deregister, followed by the
  * notes. catalog-register and catalog-deregister have the layouts of register and deregister.
  * Each name or record (src/registry/record.h) is a u32 size followed by the bytes. */
+#include "base/array.h"
 #include "registry/check.h"
 #include "registry/kept.h"
 #include "registry/ports.h"
@@ -172,10 +173,9 @@ static void report_replaced(const struct sm_root *root, const struct registry_re
     }
     const struct rk_bytes from = registry_text(&before.record, REGISTRY_SERVICE_ADDRESS);
     const struct rk_bytes to = registry_text(&record, REGISTRY_SERVICE_ADDRESS);
-    if (from.size > 0 && to.size > 0 && omap_bytes_compare(from, to) != 0 &&
-        passes(root, &before)) {
+    if (from.size > 0 && to.size > 0 && rk_bytes_compare(from, to) != 0 && passes(root, &before)) {
         const struct rk_bytes said[] = {it->node, it->service_id, from, to};
-        for (size_t i = 0; i < sizeof(said) / sizeof(said[0]); i++) {
+        for (size_t i = 0; i < RK_COUNT_OF(said); i++) {
             rk_buf_append(ret, said[i].data, said[i].size);
             rk_buf_append_byte(ret, 0);
         }
@@ -288,8 +288,7 @@ static void register_show(const struct sm_command *command, struct rk_json *json
     if (command->registration.sidecar.id.size > 0) {
         sm_show_bytes(json, "sidecar", command->registration.sidecar.id);
     }
-    rk_json_name(json, "checks");
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, "checks");
     while (registry_check_next(&rest, &check, &record)) {
         rk_json_bytes(json, check);
     }
@@ -466,7 +465,7 @@ static void deregister_if_apply(struct sm *sm, const struct sm_place *place,
     registry_walk_checks(&walk, &root, it->node, it->id);
     while (!matches && registry_walk_next(&walk, &item)) {
         matches =
-            omap_bytes_compare(registry_text(&item.record, REGISTRY_CHECK_NOTES), it->notes) == 0;
+            rk_bytes_compare(registry_text(&item.record, REGISTRY_CHECK_NOTES), it->notes) == 0;
     }
     if (!matches && registry_get(&root, REGISTRY_SERVICE, it->node, it->id, &item)) {
         ret->reason = SM_STALE_INDEX;

@@ -77,8 +77,7 @@ static void show(const struct sm_command *command, struct rk_json *json)
     struct rk_bytes rest = command->reports;
     struct registry_report report;
 
-    rk_json_name(json, "reports");
-    rk_json_array_begin(json);
+    rk_json_member_array_begin(json, "reports");
     while (registry_report_next(&rest, &report)) {
         show_one(&report, json);
     }

@@ -140,7 +140,7 @@ bool sm_revert_batch_is_legal(const struct sm_command_revert *revert)
     while (sm_revert_change_next(&rest, &change)) {
         if (!sm_versions_key_is_legal(change.key) ||
             !rk_bytes_has_prefix(change.key, revert->key) ||
-            omap_bytes_compare(previous, change.key) >= 0) {
+            rk_bytes_compare(previous, change.key) >= 0) {
             return false;
         }
         previous = change.key;

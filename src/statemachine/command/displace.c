@@ -27,8 +27,7 @@ bool sm_displace_is_new(const struct sm *sm, const struct registry_registration 
     }
     bool is_new = !registry_get(&root, REGISTRY_SERVICE, it->node, it->service_id, &old);
     for (size_t i = 0; i < sizeof(identity) && !is_new; i++) {
-        is_new =
-            omap_bytes_compare(record.fields[identity[i]], old.record.fields[identity[i]]) != 0;
+        is_new = rk_bytes_compare(record.fields[identity[i]], old.record.fields[identity[i]]) != 0;
     }
     return is_new;
 }
@@ -58,9 +57,8 @@ static bool is_authorized(const struct sm *sm, struct rk_bytes node, struct rk_b
 static bool is_registered_by(const struct registry_registration *it, struct rk_bytes node,
                              struct rk_bytes id)
 {
-    return omap_bytes_compare(node, it->node) == 0 &&
-           (omap_bytes_compare(id, it->service_id) == 0 ||
-            omap_bytes_compare(id, it->sidecar.id) == 0);
+    return rk_bytes_compare(node, it->node) == 0 &&
+           (rk_bytes_compare(id, it->service_id) == 0 || rk_bytes_compare(id, it->sidecar.id) == 0);
 }
 
 /* Such an instance may be alive and share its port, as the services of one gRPC server do. If it is dead, its TTL will
@@ -120,8 +118,8 @@ static void host_check_reset(struct sm *sm, raft_index index,
     }
     if (registry_record_read(REGISTRY_NODE, it->node_record, &caller) &&
         registry_host_check_get(&root, it->node, &item) &&
-        omap_bytes_compare(registry_text(&item.record, REGISTRY_CHECK_ORIGIN),
-                           registry_text(&caller, REGISTRY_NODE_ADDRESS)) == 0) {
+        rk_bytes_compare(registry_text(&item.record, REGISTRY_CHECK_ORIGIN),
+                         registry_text(&caller, REGISTRY_NODE_ADDRESS)) == 0) {
         registry_check_set(&sm->registry, index, &item, REGISTRY_PASSING, REGISTRY_BYTES(""));
     }
 }
@@ -146,7 +144,7 @@ void sm_displace(struct sm *sm, raft_index index, const struct registry_registra
     sm->apps.is_removing_failed = true;
     while (registry_part_take(&rest, &node) && registry_part_take(&rest, &id)) {
         if (instance_remove(sm, index, it, node, id)) {
-            is_host_reused = is_host_reused || omap_bytes_compare(node, it->node) == 0;
+            is_host_reused = is_host_reused || rk_bytes_compare(node, it->node) == 0;
             rk_buf_append(ret_displaced, node.data, node.size);
             rk_buf_append_byte(ret_displaced, 0);
             rk_buf_append(ret_displaced, id.data, id.size);

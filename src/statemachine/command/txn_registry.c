@@ -137,7 +137,7 @@ static void checks_cut(struct txn_registry *registry, const struct row *service)
         }
         memcpy(&state, entry.value.data, sizeof(state));
         after = (struct omap_cut){.key = entry.key, .side = OMAP_AFTER};
-        if (state.exists && omap_bytes_compare(service_of(state.value), service->id) == 0) {
+        if (state.exists && rk_bytes_compare(service_of(state.value), service->id) == 0) {
             overlay_set(registry, entry.key, &gone);
         }
     }
@@ -327,9 +327,8 @@ static enum sm_reason place_check(struct txn_registry *registry, const struct ro
 static bool is_newcomer(enum registry_kind kind, const struct row_state *before,
                         struct rk_bytes record)
 {
-    return !before->exists ||
-           (kind == REGISTRY_CHECK &&
-            omap_bytes_compare(service_of(before->value), service_of(record)) != 0);
+    return !before->exists || (kind == REGISTRY_CHECK && rk_bytes_compare(service_of(before->value),
+                                                                          service_of(record)) != 0);
 }
 
 /* Counts one more row of this kind. Returns false above the global limit. */
@@ -364,7 +363,7 @@ static enum sm_reason set_check(struct txn_registry *registry, const struct sm_k
     } else if (registry->identifies_nodes && !id_claim(registry, op)) {
         return SM_KEY_EXISTS;
     }
-    const bool is_same = before->exists && omap_bytes_compare(before->value, op->value) == 0;
+    const bool is_same = before->exists && rk_bytes_compare(before->value, op->value) == 0;
     after.exists = true;
     after.modify_index = is_same ? before->modify_index : registry->index;
     after.value = op->value;

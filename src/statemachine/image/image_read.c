@@ -136,8 +136,7 @@ static bool is_legal(const struct sm_image_reader *reader, const struct sm_image
 {
     return entry->create_index > 0 && entry->create_index <= entry->modify_index &&
            is_within_limits(reader, table, entry) &&
-           (!reader->has_after ||
-            omap_bytes_compare(rk_buf_bytes(&reader->after), entry->key) < 0) &&
+           (!reader->has_after || rk_bytes_compare(rk_buf_bytes(&reader->after), entry->key) < 0) &&
            table->is_legal(entry);
 }
 

@@ -175,7 +175,7 @@ static bool is_listed_after(struct candidate a, struct candidate b)
 {
     return a.position != b.position
                ? a.position < b.position
-               : omap_bytes_compare(undo_key_of(a.item), undo_key_of(b.item)) > 0;
+               : rk_bytes_compare(undo_key_of(a.item), undo_key_of(b.item)) > 0;
 }
 
 static void heap_push(struct search *search, struct candidate candidate)
@@ -218,7 +218,7 @@ static void visit(void *context, const struct omap_item *item)
         return;
     }
     if ((2 * record.position == query->after_position &&
-         omap_bytes_compare(record.key, query->after_key) <= 0) ||
+         rk_bytes_compare(record.key, query->after_key) <= 0) ||
         (search->count == search->capacity && is_listed_after(candidate, search->heap[0]))) {
         return;
     }

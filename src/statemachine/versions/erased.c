@@ -46,7 +46,7 @@ static bool read_erasure(const struct omap_item *item, struct erasure *ret)
 static bool find_after(const struct omap_node *notes, struct rk_bytes within, struct omap_cut cut,
                        uint64_t position, struct erasure *ret)
 {
-    if (omap_bytes_compare(cut.key, within) < 0) {
+    if (rk_bytes_compare(cut.key, within) < 0) {
         cut = (struct omap_cut){.key = within, .side = OMAP_BEFORE};
     }
     return read_erasure(omap_next_change(notes, cut, position), ret) &&

@@ -311,7 +311,7 @@ static void evict_oldest(struct sm_versions *versions, const struct victim *vict
         if (!victim_covers(victim, record.key)) {
             break;
         }
-        if (omap_bytes_compare(record.key, examined) != 0) {
+        if (rk_bytes_compare(record.key, examined) != 0) {
             examined = record.key;
             spares_key = is_spared(versions, victim, examined);
         }

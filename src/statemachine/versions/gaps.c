@@ -37,7 +37,7 @@ static struct rk_bytes end_of(struct row_key *row, struct sm_versions_scope scop
 
 static bool precedes_end(struct rk_bytes key, struct rk_bytes end)
 {
-    return end.size == 0 || omap_bytes_compare(key, end) < 0;
+    return end.size == 0 || rk_bytes_compare(key, end) < 0;
 }
 
 static struct omap_cut start_cut(struct row_key *row, enum note_kind kind, struct rk_bytes start)

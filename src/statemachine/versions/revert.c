@@ -32,7 +32,7 @@ static bool has_value(const struct sm_kv_entry *live, struct rk_bytes value, uin
                       uint64_t ttl_ms)
 {
     return live->flags == flags && live->ttl_ms == ttl_ms &&
-           omap_bytes_compare(live->value, value) == 0;
+           rk_bytes_compare(live->value, value) == 0;
 }
 
 /* -- changes that come from the history -- */
@@ -45,7 +45,7 @@ static bool next_changed(const struct sm_revert_plan *plan, struct undo_record *
     struct row_key row;
 
     if (!plan->revert.is_prefix) {
-        return omap_bytes_compare(plan->last_key, plan->revert.key) < 0 &&
+        return rk_bytes_compare(plan->last_key, plan->revert.key) < 0 &&
                undo_find_after(versions->records, plan->revert.key, position, ret);
     }
     const struct omap_cut cut = {.key = undo_row_key(&row, plan->last_key, UINT64_MAX),
@@ -138,7 +138,7 @@ static bool examine_history(const struct sm_revert_plan *plan, struct finding *r
     if (plan->has_erased &&
         erased_next(versions, plan->revert.key, plan->last_key,
                     versions_position(&versions->state, plan->revert.to), &erased) &&
-        (!has_record || omap_bytes_compare(erased.key, record.key) <= 0)) {
+        (!has_record || rk_bytes_compare(erased.key, record.key) <= 0)) {
         *ret = (struct finding){.change = {.action = SM_REVERT_SKIP,
                                            .key = erased.key,
                                            .is_erased = true,

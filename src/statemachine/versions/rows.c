@@ -2,6 +2,7 @@
 
 #include <stddef.h>
 
+#include "base/array.h"
 #include "statemachine/command_kind.h"
 
 enum {
@@ -151,7 +152,7 @@ struct rk_bytes undo_key_of(const struct omap_item *item)
 static bool read_if_of_key(const struct omap_item *item, struct rk_bytes key,
                            struct undo_record *ret)
 {
-    if (item == NULL || omap_bytes_compare(undo_key_of(item), key) != 0) {
+    if (item == NULL || rk_bytes_compare(undo_key_of(item), key) != 0) {
         return false;
     }
     undo_read(item, ret);
@@ -194,7 +195,7 @@ uint32_t undo_writes_count(const struct omap_node *records, struct rk_bytes key)
 const struct omap_item *undo_next_changed(const struct omap_node *records, struct rk_bytes prefix,
                                           struct omap_cut cut, uint64_t position)
 {
-    if (omap_bytes_compare(cut.key, prefix) < 0) {
+    if (rk_bytes_compare(cut.key, prefix) < 0) {
         cut = (struct omap_cut){.key = prefix, .side = OMAP_BEFORE};
     }
     const struct omap_item *item = omap_next_change(records, cut, position);
@@ -238,7 +239,7 @@ bool undo_row_is_legal(const struct omap_entry *entry)
     }
     decode(entry, &record);
     const bool has_before = (record.bits & UNDO_HAS_BEFORE) != 0;
-    return omap_bytes_compare(undo_row_key(&row, record.key, record.position), entry->key) == 0 &&
+    return rk_bytes_compare(undo_row_key(&row, record.key, record.position), entry->key) == 0 &&
            record.cause > SM_CAUSE_NONE && record.cause < SM_CAUSES_END &&
            record.wall_ms <= SM_WALL_MS_MAX && (record.key.size > 0 || !has_before) &&
            record.before.value.size <= (has_before ? (uint32_t)RK_VALUE_SIZE_MAX : 0U) &&
@@ -313,7 +314,7 @@ bool note_row_is_legal(const struct omap_entry *entry)
     }
     switch (*entry->key.data) {
     case NOTE_AUTHOR:
-        return omap_bytes_compare(note_author_key(&row, entry->modify_index), entry->key) == 0 &&
+        return rk_bytes_compare(note_author_key(&row, entry->modify_index), entry->key) == 0 &&
                author_is_legal(entry->value);
     case NOTE_ERASED:
         return entry->value.size == 0 &&
@@ -325,8 +326,8 @@ bool note_row_is_legal(const struct omap_entry *entry)
     case NOTE_SWEEP:
         return entry->key.size == 1 && sm_versions_key_is_legal(entry->value);
     case NOTE_STEP:
-        return omap_bytes_compare(note_position_key(&row, NOTE_STEP, entry->modify_index),
-                                  entry->key) == 0 &&
+        return rk_bytes_compare(note_position_key(&row, NOTE_STEP, entry->modify_index),
+                                entry->key) == 0 &&
                entry->value.size == NOTE_STEP_SIZE &&
                rk_le_u64(entry->value.data) <= SM_WALL_MS_MAX &&
                entry->value.data[NOTE_STEP_SIZE - 1] <= 1;
@@ -357,7 +358,7 @@ static const size_t numbers[] = {
     NUMBER(evictions),
 };
 #undef NUMBER
-enum { NUMBERS_COUNT = sizeof(numbers) / sizeof(numbers[0]) };
+enum { NUMBERS_COUNT = RK_COUNT_OF(numbers) };
 _Static_assert(VERSIONS_STATE_SIZE == 8 + 8 * NUMBERS_COUNT, "the switches, then the numbers");
 
 void versions_state_encode(const struct sm_versions_state *state, uint8_t ret[VERSIONS_STATE_SIZE])

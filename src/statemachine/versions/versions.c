@@ -257,7 +257,7 @@ enum sm_versions_step sm_versions_cursor_next(struct sm_versions_cursor *cursor,
         return SM_VERSIONS_END;
     }
     if (cursor->next_record != NULL && cursor->has_live) {
-        order = omap_bytes_compare(cursor->next_live.key, undo_key_of(cursor->next_record));
+        order = rk_bytes_compare(cursor->next_live.key, undo_key_of(cursor->next_record));
     }
     if (order < 0) {
         *ret = cursor->next_live;
@@ -278,12 +278,12 @@ enum sm_versions_step sm_versions_cursor_next(struct sm_versions_cursor *cursor,
 
 void sm_versions_cursor_seek(struct sm_versions_cursor *cursor, struct rk_bytes key)
 {
-    if (cursor->has_live && omap_bytes_compare(cursor->next_live.key, key) < 0) {
+    if (cursor->has_live && rk_bytes_compare(cursor->next_live.key, key) < 0) {
         sm_kv_cursor_seek(&cursor->live, key);
         cursor->has_live = sm_kv_cursor_next(&cursor->live, &cursor->next_live);
     }
     if (cursor->next_record == NULL ||
-        omap_bytes_compare(undo_key_of(cursor->next_record), key) >= 0) {
+        rk_bytes_compare(undo_key_of(cursor->next_record), key) >= 0) {
         return;
     }
     /* In a row key, the first NUL ends the key. A recorded key that ends there precedes `key`. */

@@ -5,7 +5,6 @@
 #include "base/limits.h"
 #include "base/prng.h"
 #include "cli/diff.h"
-#include "cli/output.h"
 #include "support/run.h"
 
 enum { LINES_MAX = 40 };
@@ -24,8 +23,8 @@ static const char *diff_of(const char *before, const char *after)
 
     teardown();
     FILE *out = open_memstream(&printed, &size);
-    diff_print(out, (struct diff_side){.label = output_text("a"), .value = output_text(before)},
-               (struct diff_side){.label = output_text("b"), .value = output_text(after)});
+    diff_print(out, (struct diff_side){.label = rk_bytes_of("a"), .value = rk_bytes_of(before)},
+               (struct diff_side){.label = rk_bytes_of("b"), .value = rk_bytes_of(after)});
     ck_assert_int_eq(fclose(out), 0);
     return printed;
 }

@@ -1,6 +1,5 @@
 /* Schemas in several files, which are named f0, f1 and f2. */
 #include "schema/schema.h"
-#include "schema/text.h"
 #include "support/run.h"
 
 static struct example {
@@ -40,7 +39,7 @@ static const char *load(void *context, uint32_t from, const char *path, struct s
     (void)from;
     ck_assert_msg(strlen(path) == 2 && path[0] == 'f', "%s", path);
     ret->number = (uint32_t)(path[1] - '0');
-    ret->text = text_of(example->files[ret->number]);
+    ret->text = rk_bytes_of(example->files[ret->number]);
     return NULL;
 }
 
@@ -54,18 +53,18 @@ START_TEST(bundle_means_the_same_as_its_files)
     struct rk_buf buf;
 
     rk_buf_init(&buf, 4096);
-    ck_assert_msg(
-        schema_compile(text_of(example->files[0]), &options, &budget, &schema, &violation) == RK_OK,
-        "%s", violation.message);
+    ck_assert_msg(schema_compile(rk_bytes_of(example->files[0]), &options, &budget, &schema,
+                                 &violation) == RK_OK,
+                  "%s", violation.message);
     ck_assert_int_eq(schema_bundle(schema, &buf, &violation), RK_OK);
     schema_free(schema);
     ck_assert_msg(schema_compile(rk_buf_bytes(&buf), NULL, &budget, &schema, &violation) == RK_OK,
                   "%s", violation.message);
     ck_assert_int_eq(
-        schema_validate(schema, text_of(example->valid), DOCUMENT_YAML, &budget, &violation),
+        schema_validate(schema, rk_bytes_of(example->valid), DOCUMENT_YAML, &budget, &violation),
         RK_OK);
     ck_assert_int_eq(
-        schema_validate(schema, text_of(example->invalid), DOCUMENT_YAML, &budget, &violation),
+        schema_validate(schema, rk_bytes_of(example->invalid), DOCUMENT_YAML, &budget, &violation),
         RK_INVALID);
     schema_free(schema);
     rk_buf_done(&buf);

@@ -2,7 +2,6 @@
 
 #include <pthread.h>
 
-#include "schema/text.h"
 #include "support/run.h"
 
 static const struct schema *add(uint64_t version, const char *text)
@@ -11,14 +10,14 @@ static const struct schema *add(uint64_t version, const char *text)
     struct schema_violation violation;
     struct schema *schema = NULL;
 
-    ck_assert_int_eq(schema_compile(text_of(text), NULL, &budget, &schema, &violation), RK_OK);
-    schema_cache_add(schema_cache_begin(), version, text_of(text), schema);
+    ck_assert_int_eq(schema_compile(rk_bytes_of(text), NULL, &budget, &schema, &violation), RK_OK);
+    schema_cache_add(schema_cache_begin(), version, rk_bytes_of(text), schema);
     return schema;
 }
 
 static const struct schema *find(uint64_t version, const char *text)
 {
-    return schema_cache_find(schema_cache_begin(), version, text_of(text));
+    return schema_cache_find(schema_cache_begin(), version, rk_bytes_of(text));
 }
 
 /* After a restore, another schema can have the same index, size and address. */

@@ -8,7 +8,6 @@
 #include "base/text/json_write.h"
 #include "schema/compare.h"
 #include "schema/schema.h"
-#include "schema/text.h"
 #include "support/run.h"
 
 static const char *const reasons[] = {"is remote", "points to another file", "dynamic reference"};
@@ -59,7 +58,7 @@ static void write_node(struct rk_json *json, const struct document_node *node)
 
 static const struct document_node *field(const struct document_node *object, const char *name)
 {
-    const struct document_member *member = document_find(object, text_of(name));
+    const struct document_member *member = document_find(object, rk_bytes_of(name));
 
     ck_assert_ptr_nonnull(member);
     return &member->value;
@@ -91,7 +90,7 @@ static struct rk_bytes serialize_schema(const struct document_node *node, const 
                                         struct rk_buf *buf)
 {
     (void)serialize(node, buf);
-    if (node->count > 0 && document_find(node, text_of("$schema")) == NULL) {
+    if (node->count > 0 && document_find(node, rk_bytes_of("$schema")) == NULL) {
         buf->size--;
         rk_buf_append_text(buf, ",\"$schema\":\"http://json-schema.org/");
         rk_buf_append_text(buf, dialect);

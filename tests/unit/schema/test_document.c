@@ -4,7 +4,6 @@
 #include <stdio.h>
 
 #include "base/buf.h"
-#include "schema/text.h"
 #include "support/run.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
@@ -97,7 +96,7 @@ static const struct {
 
 START_TEST(text_becomes_a_tree)
 {
-    ck_assert_msg(parse(text_of(trees[_i].text), trees[_i].format) == RK_OK, "%s",
+    ck_assert_msg(parse(rk_bytes_of(trees[_i].text), trees[_i].format) == RK_OK, "%s",
                   violation.message);
     dump(document_root(document));
     rk_buf_append_byte(&buf, 0);
@@ -107,7 +106,7 @@ END_TEST
 
 START_TEST(columns_count_characters_in_both_formats)
 {
-    ck_assert_int_eq(parse(text_of("\xef\xbb\xbf{\"a\": 1,\r\n\r\n \"\xc3\xa9\": [0, {}]}"),
+    ck_assert_int_eq(parse(rk_bytes_of("\xef\xbb\xbf{\"a\": 1,\r\n\r\n \"\xc3\xa9\": [0, {}]}"),
                            (enum document_format)_i),
                      RK_OK);
     const struct document_member *members = document_root(document)->members;
@@ -156,7 +155,7 @@ START_TEST(syntax_error_has_a_position_and_a_cause)
 {
     char actual[1024];
 
-    ck_assert_int_eq(parse(text_of(errors[_i].text), errors[_i].format), RK_INVALID);
+    ck_assert_int_eq(parse(rk_bytes_of(errors[_i].text), errors[_i].format), RK_INVALID);
     ck_assert_str_eq(violation.rule, "syntax");
     (void)snprintf(actual, sizeof(actual), "%u:%u %s %s", violation.line, violation.column,
                    violation.path, violation.message);
@@ -239,7 +238,7 @@ START_TEST(budget_is_shared_between_documents)
     uint32_t count = 0;
 
     for (; status == RK_OK && count < 1000; count++) {
-        status = document_parse(text_of("[1]"), (enum document_format)_i, &budget, &document,
+        status = document_parse(rk_bytes_of("[1]"), (enum document_format)_i, &budget, &document,
                                 &violation);
         document_free(document);
         document = NULL;

@@ -5,7 +5,6 @@
 #include <stdio.h>
 
 #include "base/buf.h"
-#include "schema/text.h"
 #include "support/run.h"
 
 #define COUNT(array) (sizeof(array) / sizeof((array)[0]))
@@ -129,8 +128,8 @@ static const char *const violations[][3] = {
 
 START_TEST(violation_has_a_position_a_rule_and_a_message)
 {
-    must_compile(text_of(violations[_i][0]));
-    ck_assert_int_eq(validate_yaml(text_of(violations[_i][1])), RK_INVALID);
+    must_compile(rk_bytes_of(violations[_i][0]));
+    ck_assert_int_eq(validate_yaml(rk_bytes_of(violations[_i][1])), RK_INVALID);
     expect_violation(violations[_i][2]);
 }
 END_TEST
@@ -175,7 +174,7 @@ static const char *const bad_schemas[][2] = {
 
 START_TEST(invalid_schema_is_rejected_with_its_position)
 {
-    ck_assert_int_eq(try_compile(text_of(bad_schemas[_i][0])), RK_INVALID);
+    ck_assert_int_eq(try_compile(rk_bytes_of(bad_schemas[_i][0])), RK_INVALID);
     expect_violation(bad_schemas[_i][1]);
 }
 END_TEST
@@ -213,14 +212,14 @@ START_TEST(ignored_keyword_is_one_warning_or_an_error_if_strict)
     const char *expected = warnings[_i][1];
 
     options.is_strict = true;
-    ck_assert_int_eq(try_compile(text_of(warnings[_i][0])), RK_INVALID);
+    ck_assert_int_eq(try_compile(rk_bytes_of(warnings[_i][0])), RK_INVALID);
     expect_violation(expected);
     options = (struct schema_options){.context = &expected, .warn = expect_warning_once};
-    must_compile(text_of(warnings[_i][0]));
+    must_compile(rk_bytes_of(warnings[_i][0]));
     options.context = NULL;
     ck_assert_ptr_null(expected);
     ck_assert(schema_is_extended(schema));
-    ck_assert_int_eq(validate_yaml(text_of("text")), RK_OK);
+    ck_assert_int_eq(validate_yaml(rk_bytes_of("text")), RK_OK);
 }
 END_TEST
 
@@ -340,10 +339,10 @@ START_TEST(schema_separates_two_values)
     const char *const *pair = is_extended ? extended_pairs[(size_t)_i - COUNT(pairs)] : pairs[_i];
 
     options.is_strict = true;
-    must_compile(text_of(pair[0]));
+    must_compile(rk_bytes_of(pair[0]));
     ck_assert_int_eq(schema_is_extended(schema), is_extended);
-    ck_assert_msg(validate_yaml(text_of(pair[1])) == RK_OK, "%s", violation.message);
-    ck_assert_int_eq(validate_yaml(text_of(pair[2])), RK_INVALID);
+    ck_assert_msg(validate_yaml(rk_bytes_of(pair[1])) == RK_OK, "%s", violation.message);
+    ck_assert_int_eq(validate_yaml(rk_bytes_of(pair[2])), RK_INVALID);
     ck_assert_str_ne(violation.rule, "syntax");
 }
 END_TEST
@@ -351,7 +350,7 @@ END_TEST
 /* Trying the lookahead again at each position would take five billion steps. */
 START_TEST(lookahead_takes_linear_time)
 {
-    must_compile(text_of("pattern: (?=.*x)"));
+    must_compile(rk_bytes_of("pattern: (?=.*x)"));
     append_lines("aaaaaaaaa", 10000);
     ck_assert_int_eq(validate_yaml(rk_buf_bytes(&buf)), RK_INVALID);
 }
@@ -360,7 +359,7 @@ END_TEST
 /* Version 0.2.0, whose \s covers only ASCII, accepts this value. */
 START_TEST(unicode_whitespace_does_not_make_a_pattern_more_expensive)
 {
-    must_compile(text_of("pattern: ^\\s*\\S[\\s\\S]*$"));
+    must_compile(rk_bytes_of("pattern: ^\\s*\\S[\\s\\S]*$"));
     while (buf.size < 520000) {
         rk_buf_append_text(&buf, "aaaaaaaaaa");
     }
@@ -382,8 +381,8 @@ START_TEST(repeated_dialect_does_not_compile_an_alias_again)
     struct schema_budget budget = {SCHEMA_COMPILE_STEPS};
     ck_assert_int_eq(schema_compile(rk_buf_bytes(&buf), NULL, &budget, &schema, &violation), RK_OK);
     ck_assert(!schema_is_extended(schema));
-    ck_assert_int_eq(validate_yaml(text_of("p7: x")), RK_OK);
-    ck_assert_int_eq(validate_yaml(text_of("p7: y")), RK_INVALID);
+    ck_assert_int_eq(validate_yaml(rk_bytes_of("p7: x")), RK_OK);
+    ck_assert_int_eq(validate_yaml(rk_bytes_of("p7: y")), RK_INVALID);
 }
 END_TEST
 
@@ -392,7 +391,7 @@ START_TEST(long_enum_is_abbreviated)
     append_lines("enum:", 1);
     append_lines("- value-$", 1000);
     must_compile(rk_buf_bytes(&buf));
-    ck_assert_int_eq(validate_yaml(text_of("secret")), RK_INVALID);
+    ck_assert_int_eq(validate_yaml(rk_bytes_of("secret")), RK_INVALID);
     ck_assert_ptr_nonnull(strstr(violation.message, "\"value-13\" and 986 more"));
     ck_assert_ptr_null(strstr(violation.message, "secret"));
 }
@@ -404,14 +403,14 @@ START_TEST(exponential_schema_exhausts_the_budget)
     append_lines("not: {$ref: '#/definitions/0'}\ndefinitions:\n  60: false", 1);
     append_lines("  $: {anyOf: [$ref: '#/definitions/@', $ref: '#/definitions/@']}", 60);
     must_compile(rk_buf_bytes(&buf));
-    ck_assert_int_eq(validate_yaml(text_of("1")), RK_TOO_LARGE);
+    ck_assert_int_eq(validate_yaml(rk_bytes_of("1")), RK_TOO_LARGE);
     expect_violation("1:1  limit: the input is too large or too complex");
 }
 END_TEST
 
 START_TEST(pattern_exhausts_the_budget)
 {
-    must_compile(text_of("not: {pattern: '(.?){1000}x'}"));
+    must_compile(rk_bytes_of("not: {pattern: '(.?){1000}x'}"));
     append_lines("aaaaaaaaa", 50000);
     ck_assert_int_eq(validate_yaml(rk_buf_bytes(&buf)), RK_TOO_LARGE);
 }
@@ -440,22 +439,22 @@ START_TEST(recursion_is_limited)
     append_lines("$ref: '#/definitions/0'\ndefinitions:\n  100: {items: {$ref: '#'}}", 1);
     append_lines("  $: {$ref: '#/definitions/@'}", 100);
     must_compile(rk_buf_bytes(&buf));
-    ck_assert_int_eq(validate_yaml(text_of("[[[]]]")), RK_OK);
-    ck_assert_int_eq(validate_yaml(text_of("[[[[[[]]]]]]")), RK_TOO_LARGE);
+    ck_assert_int_eq(validate_yaml(rk_bytes_of("[[[]]]")), RK_OK);
+    ck_assert_int_eq(validate_yaml(rk_bytes_of("[[[[[[]]]]]]")), RK_TOO_LARGE);
     expect_violation("1:1  limit: checking the value needs more than 512");
 }
 END_TEST
 
 START_TEST(typical_value_of_the_maximum_size_fits_the_budget)
 {
-    must_compile(text_of("items:\n"
-                         "  required: [name, port]\n"
-                         "  additionalProperties: false\n"
-                         "  properties:\n"
-                         "    name: {type: string, pattern: '^[a-z][-a-z0-9]*$'}\n"
-                         "    port: {type: integer, minimum: 0, maximum: 65535}\n"
-                         "    host: {format: hostname}\n"
-                         "    tags: {items: {enum: [web, prod]}, uniqueItems: true}\n"));
+    must_compile(rk_bytes_of("items:\n"
+                             "  required: [name, port]\n"
+                             "  additionalProperties: false\n"
+                             "  properties:\n"
+                             "    name: {type: string, pattern: '^[a-z][-a-z0-9]*$'}\n"
+                             "    port: {type: integer, minimum: 0, maximum: 65535}\n"
+                             "    host: {format: hostname}\n"
+                             "    tags: {items: {enum: [web, prod]}, uniqueItems: true}\n"));
     append_lines("- name: service-$\n  port: $\n  host: db$.example.com\n  tags: [web, prod]",
                  6600);
     ck_assert_uint_ge(buf.size, 512 << 10);
@@ -471,7 +470,7 @@ static void *validate_repeatedly(void *wrong_count)
         struct schema_budget budget = {SCHEMA_BUDGET_STEPS};
         const char *value = i % 2 == 0 ? "\"abababababababababc\"" : "\"abababababababababd\"";
         const enum rk_status status =
-            schema_validate(schema, text_of(value), DOCUMENT_JSON, &budget, &own);
+            schema_validate(schema, rk_bytes_of(value), DOCUMENT_JSON, &budget, &own);
         *(int *)wrong_count += status != (i % 2 == 0 ? RK_OK : RK_INVALID);
     }
     return NULL;
@@ -482,7 +481,7 @@ START_TEST(threads_share_a_schema)
     int wrong_counts[2] = {0};
     pthread_t thread;
 
-    must_compile(text_of("pattern: ^(ab)*c$"));
+    must_compile(rk_bytes_of("pattern: ^(ab)*c$"));
     ck_assert_int_eq(pthread_create(&thread, NULL, validate_repeatedly, &wrong_counts[0]), 0);
     (void)validate_repeatedly(&wrong_counts[1]);
     ck_assert_int_eq(pthread_join(thread, NULL), 0);

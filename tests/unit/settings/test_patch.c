@@ -1,7 +1,6 @@
 /* The exact text that a merge patch produces, and the patches that are refused. */
 #include <stdio.h>
 
-#include "schema/text.h"
 #include "settings/patch.h"
 #include "support/run.h"
 
@@ -28,7 +27,7 @@ static enum rk_status apply(const char *key, struct rk_bytes text, struct rk_byt
                                     &parsed, &violation),
                      RK_OK);
     const enum rk_status status =
-        settings_patch(&(struct settings_source){.key = text_of(key), .text = text},
+        settings_patch(&(struct settings_source){.key = rk_bytes_of(key), .text = text},
                        document_root(parsed), &budget, &out, &violation);
     document_free(parsed);
     return status;
@@ -37,7 +36,8 @@ static enum rk_status apply(const char *key, struct rk_bytes text, struct rk_byt
 static void expect(const char *key, const char *text, const char *patch, const char *result)
 {
     begin(SIZE_MAX, SETTINGS_PATCH_STEPS);
-    ck_assert_msg(apply(key, text_of(text), text_of(patch)) == RK_OK, "%s", violation.message);
+    ck_assert_msg(apply(key, rk_bytes_of(text), rk_bytes_of(patch)) == RK_OK, "%s",
+                  violation.message);
     rk_buf_append_byte(&out, '\0');
     ck_assert_str_eq((const char *)out.data, result);
 }
@@ -365,7 +365,7 @@ START_TEST(refusal_gives_the_reason_and_no_value)
 
     begin(SIZE_MAX, SETTINGS_PATCH_STEPS);
     ck_assert_int_eq(
-        apply(refusals[_i].key, text_of(refusals[_i].text), text_of(refusals[_i].patch)),
+        apply(refusals[_i].key, rk_bytes_of(refusals[_i].text), rk_bytes_of(refusals[_i].patch)),
         RK_INVALID);
     ck_assert_uint_eq(out.size, 0);
     ck_assert_ptr_null(strstr(violation.message, "hunter2"));
@@ -382,8 +382,9 @@ END_TEST
 START_TEST(setting_in_several_documents_needs_a_choice)
 {
     begin(SIZE_MAX, SETTINGS_PATCH_STEPS);
-    ck_assert_int_eq(apply(YAML, text_of("a: 1\n---\nb: 1\n---\na: 2\n"), text_of("{\"a\":3}")),
-                     RK_INVALID);
+    ck_assert_int_eq(
+        apply(YAML, rk_bytes_of("a: 1\n---\nb: 1\n---\na: 2\n"), rk_bytes_of("{\"a\":3}")),
+        RK_INVALID);
     ck_assert_str_eq(violation.rule, "document");
     ck_assert_str_eq(violation.path, "/a");
     ck_assert_ptr_nonnull(strstr(violation.message, ": 1 (line 1), 3 (line 5)"));
@@ -398,7 +399,7 @@ START_TEST(result_is_appended_only_if_it_fits)
         const bool fits = size_max == strlen(expected);
         begin(size_max, SETTINGS_PATCH_STEPS);
         rk_buf_append_text(&out, "> ");
-        ck_assert_int_eq(apply(YAML, text_of("a: 1"), text_of("{\"b\":2}")),
+        ck_assert_int_eq(apply(YAML, rk_bytes_of("a: 1"), rk_bytes_of("{\"b\":2}")),
                          fits ? RK_OK : RK_TOO_LARGE);
         ck_assert_uint_eq(out.size, fits ? size_max : 2);
         ck_assert_mem_eq(out.data, expected, out.size);
@@ -409,8 +410,8 @@ END_TEST
 
 START_TEST(exhausted_budget_gives_no_result)
 {
-    const struct rk_bytes text = text_of("a: [1, 2, 3]\nb: {c: 1}\n");
-    const struct rk_bytes patch = text_of("{\"a\":[3,1,4],\"b\":{\"c\":null,\"d\":1}}");
+    const struct rk_bytes text = rk_bytes_of("a: [1, 2, 3]\nb: {c: 1}\n");
+    const struct rk_bytes patch = rk_bytes_of("{\"a\":[3,1,4],\"b\":{\"c\":null,\"d\":1}}");
 
     begin(SIZE_MAX, SETTINGS_PATCH_STEPS);
     ck_assert_int_eq(apply(YAML, text, patch), RK_OK);
@@ -446,13 +447,13 @@ START_TEST(large_patch_of_a_large_value_fits_the_budget)
     rk_buf_append_text(&patch, "}");
     begin(SIZE_MAX, SETTINGS_PATCH_STEPS);
     ck_assert_int_eq(apply("a", rk_buf_bytes(&text), rk_buf_bytes(&patch)), RK_OK);
-    ck_assert_int_eq(settings_value_parse(
-                         &(struct settings_source){.key = text_of("a"), .text = rk_buf_bytes(&out)},
-                         &budget, &result, &violation),
+    ck_assert_int_eq(settings_value_parse(&(struct settings_source){.key = rk_bytes_of("a"),
+                                                                    .text = rk_buf_bytes(&out)},
+                                          &budget, &result, &violation),
                      RK_OK);
     ck_assert_uint_eq(result.documents->count, COUNT);
-    ck_assert_ptr_null(document_find(result.documents, text_of("setting14997")));
-    ck_assert_ptr_nonnull(document_find(result.documents, text_of("new14999")));
+    ck_assert_ptr_null(document_find(result.documents, rk_bytes_of("setting14997")));
+    ck_assert_ptr_nonnull(document_find(result.documents, rk_bytes_of("new14999")));
     settings_value_done(&result);
     rk_buf_done(&text);
     rk_buf_done(&patch);
@@ -517,7 +518,7 @@ START_TEST(repeated_scans_of_a_line_are_charged)
     memset(patch + 5, '[', 60);
     memset(patch + 66, ']', 60);
     begin(SIZE_MAX, SETTINGS_PATCH_STEPS);
-    ck_assert_int_eq(apply(YAML, rk_buf_bytes(&text), text_of(patch)), RK_OK);
+    ck_assert_int_eq(apply(YAML, rk_buf_bytes(&text), rk_bytes_of(patch)), RK_OK);
     ck_assert_int_gt(SETTINGS_PATCH_STEPS - budget.steps, 60 * (int64_t)50000);
     rk_buf_done(&text);
 }

@@ -1,7 +1,6 @@
 /* Random patches of files that are assembled from the notations of each format. A model predicts the settings. */
 #include "base/equal.h"
 #include "base/prng.h"
-#include "schema/text.h"
 #include "settings/patch.h"
 #include "settings/quote.h"
 #include "support/run.h"
@@ -98,7 +97,7 @@ static void round_make(struct round *it, const struct format *format)
                 fragment_write(&it->text, below(2) == 0 ? format->comment : "", i, has_crlf);
             it->kept[i] =
                 fragment_write(&it->text, format->notations[below(NOTATIONS_COUNT)], i, has_crlf);
-            it->values[i] = text_of("old");
+            it->values[i] = rk_bytes_of("old");
         }
         if (below(2) == 0) {
             continue;
@@ -119,7 +118,8 @@ static void round_make(struct round *it, const struct format *format)
 
 static bool round_holds(struct round *it, const struct format *format)
 {
-    struct settings_source source = {.key = text_of(format->key), .text = rk_buf_bytes(&it->text)};
+    struct settings_source source = {.key = rk_bytes_of(format->key),
+                                     .text = rk_buf_bytes(&it->text)};
     struct schema_budget budget = {SETTINGS_PATCH_STEPS};
     struct schema_violation violation;
     struct settings_value value = {.count = 0};

@@ -156,7 +156,7 @@ static bool is_equal(const struct node *node, const struct document_node *parsed
             continue;
         }
         const struct document_member *member =
-            node->is_array ? NULL : document_find(parsed, text_of(names[i]));
+            node->is_array ? NULL : document_find(parsed, rk_bytes_of(names[i]));
         const struct document_node *child = node->is_array   ? &parsed->items[index++]
                                             : member != NULL ? &member->value
                                                              : NULL;
@@ -393,7 +393,7 @@ static const char *patch_check(const struct writer *writer, const struct node *o
                                struct rk_buf *out)
 {
     static struct schema_violation violation;
-    const struct rk_bytes key = text_of(writer->is_json ? "a.json" : "a.yaml");
+    const struct rk_bytes key = rk_bytes_of(writer->is_json ? "a.json" : "a.yaml");
     const struct rk_bytes text = rk_buf_bytes(&writer->out);
     struct schema_budget budget = {SETTINGS_PATCH_STEPS};
     struct settings_value parsed;

@@ -1,7 +1,6 @@
 /* The trees, warnings and errors of each settings format. */
 #include <stdio.h>
 
-#include "schema/text.h"
 #include "settings/settings.h"
 #include "support/run.h"
 
@@ -12,7 +11,7 @@ static struct schema_violation violation;
 
 static enum rk_status read_within(enum settings_format format, const char *text, int64_t steps)
 {
-    return settings_read(text_of(text), format, &(struct schema_budget){steps}, &settings,
+    return settings_read(rk_bytes_of(text), format, &(struct schema_budget){steps}, &settings,
                          &violation);
 }
 
@@ -189,7 +188,7 @@ START_TEST(exhausted_budget_gives_no_partial_result)
         enum rk_status status = RK_TOO_LARGE;
         for (int64_t steps = 0; status == RK_TOO_LARGE; steps += 29) {
             struct schema_budget budget = {steps};
-            status = settings_read(text_of(examples[i].text), examples[i].format, &budget,
+            status = settings_read(rk_bytes_of(examples[i].text), examples[i].format, &budget,
                                    &settings, &violation);
             ck_assert(status != RK_OK || (steps > 0 && budget.steps >= 0));
         }

@@ -1,7 +1,6 @@
 #include "cli/app/metrics/labels.h"
 
 #include "base/equal.h"
-#include "cli/output.h"
 
 static const char *const status_labels[] = {
     "status", "code", "status_code", "http_status", "http_status_code", "http_response_status_code",
@@ -66,7 +65,7 @@ static enum route_kind route_classify(struct rk_bytes route, const struct own_pa
         return ROUTE_SCRAPE;
     }
     if (is_among(name, check_routes) || ends_a_path(name, paths->checks, paths->checks_count) ||
-        rk_bytes_has_prefix(route, output_text("/actuator/"))) {
+        rk_bytes_has_prefix(route, rk_bytes_of("/actuator/"))) {
         return ROUTE_CHECK;
     }
     return is_path && !is_among(route, catch_all_routes) ? ROUTE_TRAFFIC : ROUTE_HIDDEN;
@@ -75,7 +74,7 @@ static enum route_kind route_classify(struct rk_bytes route, const struct own_pa
 static bool is_grpc_health(struct rk_bytes value)
 {
     return rk_bytes_has_prefix(series_text_skip(value, value.data[0] == '/'),
-                               output_text("grpc.health.v1.Health"));
+                               rk_bytes_of("grpc.health.v1.Health"));
 }
 
 enum route_kind labels_route(const struct series *series, const struct own_paths *paths)
@@ -104,7 +103,7 @@ enum route_kind labels_route(const struct series *series, const struct own_paths
 bool labels_have_path(const struct series *series)
 {
     for (const char *const *name = route_labels; *name != NULL; name++) {
-        const struct rk_bytes route = series_label(series, output_text(*name));
+        const struct rk_bytes route = series_label(series, rk_bytes_of(*name));
         if (route.size > 0 && route.data[0] == '/' && !is_among(route, catch_all_routes)) {
             return true;
         }
@@ -115,7 +114,7 @@ bool labels_have_path(const struct series *series)
 bool labels_allow_get(const struct series *series)
 {
     for (const char *const *name = method_labels; *name != NULL; name++) {
-        const struct rk_bytes method = series_label(series, output_text(*name));
+        const struct rk_bytes method = series_label(series, rk_bytes_of(*name));
         if (method.size > 0) {
             return rk_bytes_equal_text(method, "GET") || rk_bytes_equal_text(method, "get");
         }
@@ -128,7 +127,7 @@ bool labels_allow_get(const struct series *series)
 const struct series_label *labels_http_status(const struct series *series)
 {
     for (const char *const *name = status_labels; *name != NULL; name++) {
-        const struct series_label *label = series_label_find(series, output_text(*name));
+        const struct series_label *label = series_label_find(series, rk_bytes_of(*name));
         if (label != NULL && label->value.size == 3 && label->value.data[0] >= '1' &&
             label->value.data[0] <= '5') {
             return label;
@@ -146,7 +145,7 @@ static bool has_status_class(const struct series *series, uint8_t digit)
 
 struct rk_bytes labels_grpc_code(const struct series *series)
 {
-    return series_label(series, output_text("grpc_code"));
+    return series_label(series, rk_bytes_of("grpc_code"));
 }
 
 bool labels_show_server_error(const struct series *series)
@@ -169,7 +168,7 @@ bool labels_show_exception(const struct series *series)
     static const char *const nothing[] = {"", "none", "None", "false", NULL};
 
     for (const char *const *name = exception_labels; *name != NULL; name++) {
-        if (!is_among(series_label(series, output_text(*name)), nothing)) {
+        if (!is_among(series_label(series, rk_bytes_of(*name)), nothing)) {
             return !has_status_class(series, '4');
         }
     }
@@ -185,15 +184,15 @@ bool labels_show_no_response(const struct series *series)
         if (label->value.size > 0 && is_among(label->name, status_labels)) {
             return false;
         }
-        has_convention |= rk_bytes_has_prefix(label->name, output_text("http_"));
+        has_convention |= rk_bytes_has_prefix(label->name, rk_bytes_of("http_"));
     }
     return has_convention;
 }
 
 bool labels_declare_status(const struct series *series)
 {
-    return series_label_find(series, output_text("http_status_code")) != NULL ||
-           series_label_find(series, output_text("http_response_status_code")) != NULL;
+    return series_label_find(series, rk_bytes_of("http_status_code")) != NULL ||
+           series_label_find(series, rk_bytes_of("http_response_status_code")) != NULL;
 }
 
 bool label_is_exception(struct rk_bytes name)

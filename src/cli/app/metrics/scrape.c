@@ -1,11 +1,10 @@
 #include "cli/app/metrics/scrape.h"
 
+#include "base/array.h"
 #include "base/equal.h"
 #include "base/min.h"
+#include "base/time_units.h"
 #include "cli/app/metrics/coverage.h"
-#include "cli/output.h"
-
-enum { US_PER_MS = 1000, US_PER_SECOND = 1000 * 1000 };
 
 #define SUM_MAX (UINT64_C(1) << 62)
 
@@ -40,7 +39,7 @@ static const char *const active_gauges[] = {
     NULL,
 };
 
-enum { FAMILIES_MAX = sizeof(libraries) / sizeof(libraries[0]) };
+enum { FAMILIES_MAX = RK_COUNT_OF(libraries) };
 
 struct family {
     struct rk_bytes duration; /* a histogram or summary */
@@ -88,7 +87,7 @@ static double unit_us(struct rk_bytes name)
     return has_suffix(name, "_milliseconds") || has_suffix(name, "_ms") ||
                    rk_bytes_equal_text(name, "http_server_duration")
                ? US_PER_MS
-               : US_PER_SECOND;
+               : US_PER_S;
 }
 
 /* Integer sums do not depend on the order of the series, so rounding never looks like a reset. */
@@ -213,7 +212,7 @@ static bool sample_add(struct family *family, const struct scrape_rules *rules,
 static bool line_add(struct family *families, const struct scrape_rules *rules,
                      struct rk_bytes line)
 {
-    const struct rk_bytes type = output_text("# TYPE ");
+    const struct rk_bytes type = rk_bytes_of("# TYPE ");
     const bool is_type = rk_bytes_has_prefix(line, type);
     struct rk_bytes rest = series_text_skip(line, is_type ? type.size : 0);
     const struct rk_bytes name = series_name_take(&rest);
@@ -260,13 +259,13 @@ static void families_init(struct family *families, struct rk_bytes selected)
 
     for (uint32_t i = 0; i < FAMILIES_MAX; i++) {
         if (selected.size == 0) {
-            families[i].duration = output_text(libraries[i].duration);
-            families[i].counter = output_text(libraries[i].counter);
+            families[i].duration = rk_bytes_of(libraries[i].duration);
+            families[i].counter = rk_bytes_of(libraries[i].counter);
         } else if (libraries[i].counter[0] != '\0' &&
                    rk_bytes_equal_text(duration, libraries[i].duration)) {
             /* The selected histogram may have its statuses on the library's counter. */
             families[2].duration = duration;
-            families[2].counter = output_text(libraries[i].counter);
+            families[2].counter = rk_bytes_of(libraries[i].counter);
         }
     }
     if (selected.size > 0) {
@@ -397,7 +396,7 @@ static enum scrape_status family_choose(const struct family *families,
 enum scrape_status scrape_parse(const struct scrape_rules *rules, struct rk_bytes text,
                                 struct scrape *ret)
 {
-    const struct rk_bytes byte_order_mark = output_text("\xef\xbb\xbf");
+    const struct rk_bytes byte_order_mark = rk_bytes_of("\xef\xbb\xbf");
     struct family families[FAMILIES_MAX] = {0};
     struct gauge gauge = {0};
 

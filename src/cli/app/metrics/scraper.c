@@ -7,11 +7,11 @@
 #include "base/heap.h"
 #include "base/min.h"
 #include "base/thread.h"
+#include "base/time_units.h"
 #include "base/utf8.h"
 #include "cli/app/metrics/description.h"
 #include "cli/app/metrics/exporter.h"
 #include "cli/app/metrics/tally.h"
-#include "cli/output.h"
 #include "cli/service/health_check.h"
 
 enum {
@@ -26,7 +26,6 @@ enum {
     REPEATS_BEFORE_LOG = 3,
     BASIC_MS = 60 * 1000,  /* after which the node may have been upgraded */
     SOURCE_SIZE_MAX = 512, /* the cluster keeps no more */
-    US_PER_SECOND = 1000 * 1000,
 };
 
 struct scraper {
@@ -240,7 +239,7 @@ static bool flag_check(FILE *err, const char *flag, const char *fault)
 
 static bool selector_read(FILE *err, const char *flag, const char *text, struct selector *ret)
 {
-    return text == NULL || flag_check(err, flag, selector_parse(ret, output_text(text)));
+    return text == NULL || flag_check(err, flag, selector_parse(ret, rk_bytes_of(text)));
 }
 
 static void check_add(struct scraper *scraper, const char *check)
@@ -330,7 +329,7 @@ static void details_write(const struct scraper *scraper, bool has_source, struct
         rk_json_member_u64(json, "Active", scraper->tally.last.active);
     }
     if (has_source) {
-        const struct rk_bytes text = output_text((const char *)scraper->source.data);
+        const struct rk_bytes text = rk_bytes_of((const char *)scraper->source.data);
         rk_json_member_text(json, "SourceState", states[scraper->kind]);
         rk_json_name(json, "Source");
         (void)rk_json_bytes(
@@ -345,13 +344,12 @@ static void traffic_write(const struct scraper *scraper, bool has_source, struct
     char seconds[RK_U64_DIGITS_MAX + sizeof(".000000")];
 
     (void)snprintf(seconds, sizeof(seconds), "%" PRIu64 ".%06" PRIu64,
-                   counts->microseconds / US_PER_SECOND, counts->microseconds % US_PER_SECOND);
-    rk_json_name(json, "Traffic");
-    rk_json_object_begin(json);
+                   counts->microseconds / US_PER_S, counts->microseconds % US_PER_S);
+    rk_json_member_object_begin(json, "Traffic");
     rk_json_member_u64(json, "Requests", counts->requests);
     rk_json_member_u64(json, "Errors", counts->errors);
     rk_json_name(json, "Seconds");
-    rk_json_number(json, output_text(seconds));
+    rk_json_number(json, rk_bytes_of(seconds));
     if (scraper->has_written_details) {
         details_write(scraper, has_source, json);
     }

@@ -4,7 +4,6 @@
 
 #include "base/buf.h"
 #include "base/equal.h"
-#include "cli/output.h"
 
 enum { NUMBER_SIZE = 64 };
 
@@ -144,7 +143,7 @@ struct rk_bytes series_label(const struct series *series, struct rk_bytes name)
 {
     const struct series_label *label = series_label_find(series, name);
 
-    return label != NULL ? label->value : output_text("");
+    return label != NULL ? label->value : rk_bytes_of("");
 }
 
 /* PromQL anchors a pattern at both ends, and its strings double each backslash. */

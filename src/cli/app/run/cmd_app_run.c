@@ -5,7 +5,6 @@
 #include "base/clock.h"
 #include "base/min.h"
 #include "cli/app/run/wrapper.h"
-#include "cli/output.h"
 #include "cli/process/validator.h"
 #include "statemachine/apps/apps.h"
 
@@ -246,7 +245,7 @@ static int app_run(struct wrapper *wrapper)
 /* Returns an error message, or NULL. */
 static const char *args_fault(const struct args *args)
 {
-    if (!sm_app_name_is_valid(output_text(args->words[2]))) {
+    if (!sm_app_name_is_valid(rk_bytes_of(args->words[2]))) {
         return "an app's name has up to 128 letters, digits, '-', '_' and '.', in segments "
                "separated by '/'";
     }

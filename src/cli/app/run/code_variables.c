@@ -1,7 +1,7 @@
 #include "cli/app/run/code_variables.h"
 
 #include "apps/json.h"
-#include "cli/output.h"
+#include "base/array.h"
 
 /* Those of glibc and musl. A rule for all of LD_* would also remove ordinary settings, such as LaunchDarkly's LD_SDK_KEY. */
 static const char *const loader_names[] = {
@@ -34,7 +34,7 @@ static bool is_spelled_exactly(struct rk_bytes text, const char *name)
 {
     struct document *document = app_json_parse(text);
     const struct document_member *member =
-        document != NULL ? document_find(document_root(document), output_text(name)) : NULL;
+        document != NULL ? document_find(document_root(document), rk_bytes_of(name)) : NULL;
     /* The variables of a nested value have longer names, so this one would be from another setting. */
     const bool is_exact = member != NULL && member->value.count == 0;
 
@@ -56,7 +56,7 @@ void code_variables_filter(json_t *by_name, struct rk_bytes document, FILE *err)
 {
     warn_if_set(by_name, "PATH", err);
     warn_if_set(by_name, "NODE_OPTIONS", err);
-    for (size_t i = 0; i < sizeof(loader_names) / sizeof(*loader_names); i++) {
+    for (size_t i = 0; i < RK_COUNT_OF(loader_names); i++) {
         const char *name = loader_names[i];
         if (json_object_get(by_name, name) == NULL || is_spelled_exactly(document, name)) {
             warn_if_set(by_name, name, err);

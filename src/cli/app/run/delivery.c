@@ -22,7 +22,7 @@ enum app_format delivery_format(const struct args *args)
     }
     const char *dot = strrchr(args->app_file, '.');
     if (dot != NULL) {
-        (void)app_format_parse(output_text(strcmp(dot, ".yml") == 0 ? "yaml" : dot + 1), &format);
+        (void)app_format_parse(rk_bytes_of(strcmp(dot, ".yml") == 0 ? "yaml" : dot + 1), &format);
     }
     return format;
 }
@@ -85,8 +85,8 @@ static void variable_add(void *context, struct rk_bytes name, struct rk_bytes va
 
 static struct app_rendition rendition_of(const struct args *args, const struct version *version)
 {
-    return (struct app_rendition){.document = output_text(json_string_value(version->document)),
-                                  .env_names = output_text(json_string_value(version->env_names)),
+    return (struct app_rendition){.document = rk_bytes_of(json_string_value(version->document)),
+                                  .env_names = rk_bytes_of(json_string_value(version->env_names)),
                                   .is_spring = version->is_spring,
                                   .separator = args->env_separator};
 }
@@ -130,12 +130,12 @@ static bool files_deliver(struct delivery *delivery, const struct app_rendition 
         return false;
     }
     if (args->app_file != NULL) {
-        variable_add(collection, output_text("RAFTKV_APP_FILE"),
-                     output_text(is_staged ? files->staged_path : args->app_file));
+        variable_add(collection, rk_bytes_of("RAFTKV_APP_FILE"),
+                     rk_bytes_of(is_staged ? files->staged_path : args->app_file));
     }
     if (args->writes.count > 0) {
-        variable_add(collection, output_text("RAFTKV_APP_DIR"),
-                     output_text(is_staged ? files->folder.path : files->directory));
+        variable_add(collection, rk_bytes_of("RAFTKV_APP_DIR"),
+                     rk_bytes_of(is_staged ? files->folder.path : files->directory));
     }
     return true;
 }
@@ -147,7 +147,7 @@ static void imports_warn(struct rk_bytes text, FILE *err)
 
     for (uint32_t i = 0; i < count; i++) {
         const struct document_member *member = &document_root(document)->members[i];
-        if (spring_name_compare(member->key.text, output_text("spring.config.import")) == 0 &&
+        if (spring_name_compare(member->key.text, rk_bytes_of("spring.config.import")) == 0 &&
             (member->value.kind == DOCUMENT_ARRAY || member->value.text.size > 0)) {
             fputs("raftkv: app run: warning: SPRING_APPLICATION_JSON overrides what "
                   "spring.config.import loads, so a default beats an imported password; use --file "

@@ -31,8 +31,7 @@ void fallback_save(struct wrapper *wrapper)
     rk_json_object_begin(&json);
     version_write(&wrapper->worked, &json);
     if (version_exists(&wrapper->started) && !version_is(&wrapper->started, &wrapper->worked)) {
-        rk_json_name(&json, "Started");
-        rk_json_object_begin(&json);
+        rk_json_member_object_begin(&json, "Started");
         version_write(&wrapper->started, &json);
         rk_json_object_end(&json);
     }

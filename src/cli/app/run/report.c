@@ -61,8 +61,7 @@ static void beat_write(const struct presence *presence, struct rk_json *json)
         rk_json_member_u64(json, "Restarts", presence->restarts);
     }
     scraper_write(presence->scraper, json);
-    rk_json_name(json, "Check");
-    rk_json_object_begin(json);
+    rk_json_member_object_begin(json, "Check");
     rk_json_member_text(json, "ID", instance->heartbeat_id);
     rk_json_member_text(json, "Notes", instance->notes);
     rk_json_object_end(json);

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "api/catalog/query_resolve.h"
-#include "api/extra.h"
 #include "base/frame.h"
 #include "statemachine/feature.h"
 #include "support/run.h"
@@ -127,9 +126,9 @@ END_TEST
 
 START_TEST(near_can_name_the_client)
 {
-    const struct query_client client = {.near = extra_bytes(_i == 0 ? "_agent" : "_ip"),
-                                        .node = extra_bytes("h3"),
-                                        .address = extra_bytes("10.0.0.4")};
+    const struct query_client client = {.near = rk_bytes_of(_i == 0 ? "_agent" : "_ip"),
+                                        .node = rk_bytes_of("h3"),
+                                        .address = rk_bytes_of("10.0.0.4")};
     struct catalog_instances walk;
     struct catalog_instance instance;
     struct query query;
@@ -137,7 +136,7 @@ START_TEST(near_can_name_the_client)
     instances_add();
     secured_do("POST query", "{'Name':'q','Service':{'Service':'db'}}");
     const struct sm_root root = sm_publish(harness.sm);
-    ck_assert_int_eq(query_open(&query, &root, NULL, extra_bytes("q")), QUERY_FOUND);
+    ck_assert_int_eq(query_open(&query, &root, NULL, rk_bytes_of("q")), QUERY_FOUND);
     catalog_instances_begin(&walk, &root, query_service(&query));
     while (catalog_instances_next(&walk, &root, &instance)) {
         const uint64_t port = registry_number(&instance.service.record, REGISTRY_SERVICE_PORT);
@@ -159,7 +158,7 @@ START_TEST(dns_ttl_is_in_whole_seconds)
     secured_do("POST query", formatted("{'Name':'q','Service':{'Service':'s'},'DNS':{'TTL':'%s'}}",
                                        rows[_i].text));
     const struct sm_root root = sm_publish(harness.sm);
-    ck_assert_int_eq(query_open(&query, &root, NULL, extra_bytes("q")), QUERY_FOUND);
+    ck_assert_int_eq(query_open(&query, &root, NULL, rk_bytes_of("q")), QUERY_FOUND);
     ck_assert(query_dns_ttl(&query, &seconds) == (_i > 0));
     ck_assert_uint_eq(seconds, rows[_i].seconds);
     query_close(&query);

@@ -4,7 +4,6 @@
 
 #include "cli/app/metrics/description.h"
 #include "cli/app/metrics/tally.h"
-#include "cli/output.h"
 #include "support/run.h"
 
 static struct tally tally;
@@ -171,15 +170,15 @@ static const struct {
 
 START_TEST(response_is_summed_or_rejected)
 {
-    const struct rk_bytes paths[] = {output_text("/"), output_text("/shop/up")};
+    const struct rk_bytes paths[] = {rk_bytes_of("/"), rk_bytes_of("/shop/up")};
     struct scrape_rules rules = {.paths = {.checks = paths, .checks_count = 2}};
     struct scrape scrape;
 
     ck_assert(cases[_i].select == NULL ||
-              selector_parse(&rules.requests, output_text(cases[_i].select)) == NULL);
+              selector_parse(&rules.requests, rk_bytes_of(cases[_i].select)) == NULL);
     ck_assert(cases[_i].errors == NULL ||
-              selector_parse(&rules.errors, output_text(cases[_i].errors)) == NULL);
-    ck_assert_int_eq(scrape_parse(&rules, output_text(cases[_i].text), &scrape), cases[_i].status);
+              selector_parse(&rules.errors, rk_bytes_of(cases[_i].errors)) == NULL);
+    ck_assert_int_eq(scrape_parse(&rules, rk_bytes_of(cases[_i].text), &scrape), cases[_i].status);
     ck_assert_mem_eq(scrape.sums, cases[_i].sums, sizeof(cases[_i].sums));
     selector_done(&rules.requests);
     selector_done(&rules.errors);
@@ -218,8 +217,8 @@ START_TEST(description_names_the_metric_or_the_problem)
 
     rk_buf_init(&buf, UINT32_MAX);
     ck_assert(descriptions[_i].errors == NULL ||
-              selector_parse(&rules.errors, output_text(descriptions[_i].errors)) == NULL);
-    reading.status = scrape_parse(&rules, output_text(descriptions[_i].text), &reading.scrape);
+              selector_parse(&rules.errors, rk_bytes_of(descriptions[_i].errors)) == NULL);
+    reading.status = scrape_parse(&rules, rk_bytes_of(descriptions[_i].text), &reading.scrape);
     const struct description description = description_make(&rules, &reading, &buf);
     ck_assert_str_eq(description.text, descriptions[_i].description);
     ck_assert_int_eq(description.kind, descriptions[_i].kind);
@@ -250,7 +249,7 @@ START_TEST(declined_and_active_requests_are_counted)
     static const struct scrape_rules rules;
     struct scrape scrape;
 
-    ck_assert_int_eq(scrape_parse(&rules, output_text(outcomes[_i].text), &scrape), SCRAPE_OK);
+    ck_assert_int_eq(scrape_parse(&rules, rk_bytes_of(outcomes[_i].text), &scrape), SCRAPE_OK);
     ck_assert_uint_eq(scrape.sums[SCRAPE_DECLINED], outcomes[_i].declined);
     ck_assert_int_eq(scrape.has_active ? (int64_t)scrape.active : -1, outcomes[_i].active);
 }
@@ -280,7 +279,7 @@ START_TEST(invalid_selector_is_rejected)
 {
     struct selector selector;
 
-    ck_assert_ptr_nonnull(selector_parse(&selector, output_text(invalid[_i])));
+    ck_assert_ptr_nonnull(selector_parse(&selector, rk_bytes_of(invalid[_i])));
     selector_done(&selector);
 }
 END_TEST

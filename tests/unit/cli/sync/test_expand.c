@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "base/prng.h"
-#include "cli/output.h"
 #include "cli/sync/expand.h"
 #include "support/run.h"
 
@@ -32,7 +31,7 @@ static const char *leaves_of(const char *name, const char *text)
     struct schema_violation violation;
     struct settings settings;
 
-    if (settings_read(output_text(text), settings_format_of(output_text(name)), &budget, &settings,
+    if (settings_read(rk_bytes_of(text), settings_format_of(rk_bytes_of(name)), &budget, &settings,
                       &violation) != RK_OK) {
         (void)snprintf(result, sizeof(result), "error in line %u", violation.line);
         return result;
