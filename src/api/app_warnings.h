@@ -7,7 +7,7 @@
 #define RK_API_APP_WARNINGS_H
 
 #include "api/api.h"
-#include "apps/guard.h"
+#include "apps/write_check.h"
 
 /* Adds the app's warnings to trial->warnings. Returns true if the whole app has merged without a fault. */
 bool app_warnings_collect(const struct api_access *access, struct app_trial *trial,
@@ -18,7 +18,7 @@ void app_warnings_report(struct rk_json *json, const struct api_access *access,
 
 struct app_prediction {
     struct app_warnings warnings; /* free with app_warnings_done() */
-    struct app_set merged;        /* saves app_guard_judge() from merging these apps again */
+    struct app_set merged;        /* saves app_write_check_judge() from merging these apps again */
 };
 
 /* Finds the warnings that these changes would add to the first few apps that use them. */

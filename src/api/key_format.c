@@ -3,7 +3,7 @@
 #include <stdio.h>
 
 #include "api/warning.h"
-#include "apps/guard.h"
+#include "apps/write_check.h"
 #include "base/equal.h"
 #include "base/text/json_check.h"
 #include "schema/text.h"
@@ -84,7 +84,7 @@ bool key_format_is_parsed(const struct sm_root *root, struct rk_bytes key, struc
     return settings_format_of(key) != SETTINGS_NONE ||
            sm_schema_first_of(root, &(struct sm_schema_value){.key = key, .value = text},
                               &schema) ||
-           app_guard_is_used(root, key, false);
+           app_write_check_is_used(root, key, false);
 }
 
 void key_format_warn(struct api_call *call, struct rk_bytes key, struct rk_bytes text)

@@ -3,8 +3,8 @@
 #include <stdio.h>
 
 #include "apps/compose.h"
-#include "apps/gate.h"
 #include "apps/held.h"
+#include "apps/predecessors.h"
 #include "base/assert.h"
 
 enum { COMPOSITIONS_MAX = 8 };
@@ -41,7 +41,8 @@ void app_attempt_make(struct app_trial *trial, const struct sm_app *app, bool ha
     app_content_open(&merged, &keys);
     app_held_open(trial->root, app, stable.root, &held);
     app_held_follow(&held, keys.root);
-    struct app_gate *gate = has_gate ? app_gate_new(trial, app, &stable, &keys, &held) : NULL;
+    struct app_gate *gate =
+        has_gate ? app_predecessors_new(trial, app, &stable, &keys, &held) : NULL;
     do {
         app_paths_done(&taken);
         app_held_paths(&held, &taken);
@@ -61,7 +62,7 @@ void app_attempt_make(struct app_trial *trial, const struct sm_app *app, bool ha
     }
     merge->held = taken;
     if (gate != NULL) {
-        app_gate_finish(gate, merge);
+        app_predecessors_finish(gate, merge);
     }
     if (merge->fault != SM_APP_OK) {
         fault_explain(merge);

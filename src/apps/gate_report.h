@@ -1,4 +1,4 @@
-/* gate_report.h -- the stored explanation of a gate (gate.h). It is only shown, and decides nothing.
+/* gate_report.h -- the stored explanation of a gate (predecessors.h). It is only shown, and decides nothing.
  *
  * Thread: any.
  */

@@ -33,7 +33,7 @@ void app_held_paths(const struct app_held *held, struct app_paths *ret);
 /* Replaces the contents of `record`. Returns false if they do not fit. */
 bool app_held_encode(const struct app_held *held, struct rk_buf *record);
 
-/* For the gate (gate.h), after app_held_follow(). A `place` is an index of held->settings. */
+/* For the gate (predecessors.h), after app_held_follow(). A `place` is an index of held->settings. */
 /* Whether the app holds any part of the setting back for a reason of its own. */
 bool app_held_blames(const struct app_held *held, struct rk_bytes path);
 /* A promoted setting bypasses the gate until its value changes. */

@@ -22,7 +22,7 @@ static int on_open(void *context, curl_socket_t socket, curlsocktype purpose)
     return fcntl(socket, F_SETFD, FD_CLOEXEC) == 0 ? CURL_SOCKOPT_OK : CURL_SOCKOPT_ERROR;
 }
 
-/* A forked guard process has a copy of the descriptor, so close() alone would not end the connection. */
+/* A forked supervisor process has a copy of the descriptor, so close() alone would not end the connection. */
 static int on_close(void *context, curl_socket_t socket)
 {
     (void)context;

@@ -9,9 +9,9 @@
 #include "api/apps/app_freeze.h"
 #include "api/apps/app_response.h"
 #include "apps/forecast.h"
-#include "apps/guard.h"
 #include "apps/json.h"
 #include "apps/order.h"
+#include "apps/write_check.h"
 #include "base/equal.h"
 #include "base/utf8.h"
 #include "settings/quote.h"
@@ -75,7 +75,8 @@ static const char *outcome_of(const struct preview *it)
         return sm_app_versions_are_alike(&it->before.version, &it->after.version) ? "unchanged"
                                                                                   : "changed";
     }
-    if (it->changes != NULL && app_guard_refuses(it->root, it->changes, &it->planned.definition)) {
+    if (it->changes != NULL &&
+        app_write_check_refuses(it->root, it->changes, &it->planned.definition)) {
         return "rejected";
     }
     return it->before.merge.fault == SM_APP_OK ? "broken" : "still-broken";

@@ -13,7 +13,7 @@
 #include "api/request.h"
 #include "api/schema/line_breaks.h"
 #include "api/warning.h"
-#include "apps/guard.h"
+#include "apps/write_check.h"
 
 void validator_init(struct validator *validator, const struct sm_root *root)
 {
@@ -332,13 +332,13 @@ static enum api_action apps_propose(struct api_call *call, const struct sm_comma
     struct app_prediction prediction;
     struct app_verdict verdict;
 
-    app_guard_collect(call->root, command, &changes);
+    app_write_check_collect(call->root, command, &changes);
     if (changes.count == 0 || propose_is_retry(call) || !propose_is_authorized(call, command)) {
         app_changes_done(&changes);
         return propose(call, command, bytes_size);
     }
     app_warnings_predict(call, &changes, &prediction);
-    app_guard_judge(call->root, &changes, &prediction.merged, steps, &verdict);
+    app_write_check_judge(call->root, &changes, &prediction.merged, steps, &verdict);
     /* This node may not have applied a change of the app or of its other layers. */
     if (verdict.outcome == APP_REFUSED && api_waits_for_refresh(call)) {
         action = API_READ;

@@ -39,7 +39,7 @@ void validator_respond(const struct validator *validator, const struct api_call 
                        struct http_response *response);
 
 /* Like propose(), for a command that changes keys. If a value violates a schema, or an app refuses the command
- * (apps/guard.h), the request is rejected instead. If an app breaks without refusing it, the response has a warning. */
+ * (apps/write_check.h), the request is rejected instead. If an app breaks without refusing it, the response has a warning. */
 enum api_action validator_propose(struct api_call *call, const struct sm_command *command,
                                   size_t bytes_size, struct http_response *response);
 

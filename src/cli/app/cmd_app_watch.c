@@ -186,8 +186,8 @@ static int watch_run(struct watch *watch)
 enum cli_exit cmd_app_watch(struct cli *cli, const struct args *args)
 {
     const uint32_t words_before = args->words_count - args->words_behind;
-    const struct guard_command command = {
-        .what = cli->what, .argv = args_command(args, words_before), .leftovers = GUARD_LEAVE};
+    const struct supervisor_command command = {
+        .what = cli->what, .argv = args_command(args, words_before), .leftovers = SUPERVISOR_LEAVE};
     struct watch watch = {.args = args, .prefix = words_before > 2 ? args->words[2] : ""};
 
     if (words_before < 2 || words_before > 3 ||

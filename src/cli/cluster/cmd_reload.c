@@ -2,8 +2,8 @@
 #include <string.h>
 
 #include "cli/call.h"
+#include "cli/member_status.h"
 #include "cli/output.h"
-#include "cli/survey.h"
 #include "tls/restart.h"
 
 enum { TEXT_SIZE_MAX = 64 * 1024 };

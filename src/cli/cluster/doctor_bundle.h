@@ -7,7 +7,7 @@
 #ifndef RK_CLI_CLUSTER_DOCTOR_BUNDLE_H
 #define RK_CLI_CLUSTER_DOCTOR_BUNDLE_H
 
-#include "cli/survey.h"
+#include "cli/member_status.h"
 
 /* Collects from the members in `survey` and writes the bundle to `path`, or to cli->out if that is "-". `findings` is JSON
  * text. What could not be collected is named in the bundle and on cli->err.

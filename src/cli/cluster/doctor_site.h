@@ -5,7 +5,7 @@
 #define RK_CLI_CLUSTER_DOCTOR_SITE_H
 
 #include "api/findings/findings.h"
-#include "cli/survey.h"
+#include "cli/member_status.h"
 
 /* Checks the private folder beside client.env, and replaces general remedies with commands that run as printed on this
  * machine. Does nothing if it has no readable private folder for the surveyed cluster. */

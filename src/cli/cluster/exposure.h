@@ -6,7 +6,7 @@
 #define RK_CLI_CLUSTER_EXPOSURE_H
 
 #include "api/findings/findings.h"
-#include "cli/survey.h"
+#include "cli/member_status.h"
 
 /* Adds the member's weaknesses. For a member that did not respond, finds only what the leader reports about its
  * encryption. */

@@ -6,7 +6,7 @@
 
 #include <jansson.h>
 
-#include "cli/survey.h"
+#include "cli/member_status.h"
 
 /* A JSON field is NULL if its request failed. */
 struct member_report {

@@ -8,9 +8,9 @@
 #include "base/net/http_status.h"
 #include "cli/call.h"
 #include "cli/classify.h"
+#include "cli/member_status.h"
 #include "cli/output.h"
 #include "cli/progress.h"
-#include "cli/survey.h"
 
 #define PREFIX  "raftkv: snapshot restore: "
 #define WARNING PREFIX "warning: "

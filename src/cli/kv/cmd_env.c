@@ -242,9 +242,10 @@ static enum cli_exit env_run(struct env *env)
 enum cli_exit cmd_env(struct cli *cli, const struct args *args)
 {
     const bool is_once = args_has(args, ARGS_ONCE);
-    const struct guard_command command = {.what = "env",
-                                          .argv = args_command(args, 2),
-                                          .leftovers = is_once ? GUARD_LEAVE : GUARD_END};
+    const struct supervisor_command command = {.what = "env",
+                                               .argv = args_command(args, 2),
+                                               .leftovers =
+                                                   is_once ? SUPERVISOR_LEAVE : SUPERVISOR_END};
     struct env env = {
         .args = args,
         .latest = {.err = cli->err, .args = args},

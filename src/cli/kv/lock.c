@@ -17,7 +17,7 @@
 
 enum {
     RENEWALS = 3,     /* per TTL */
-    ANSWER_MS = 1000, /* minimum request timeout; the guard enforces a shorter TTL */
+    ANSWER_MS = 1000, /* minimum request timeout; the supervisor enforces a shorter TTL */
     RETRY_MS = 200,
     OUTRUN_MAX = 10,                       /* retries after concurrent writes of the key */
     BODY_SIZE_MAX = 2 * RK_VALUE_SIZE_MAX, /* the value in base64, plus the JSON around it */

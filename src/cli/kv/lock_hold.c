@@ -18,30 +18,30 @@ enum {
 struct holding {
     struct lock *lock;
     const struct signals *signals;
-    struct guard guard;
+    struct supervisor supervisor;
     int signal;
     uint64_t stop_until_ms; /* deadline for exiting after SIGTERM; UINT64_MAX if none */
     bool is_lost;
     const char *advice;
 };
 
-static struct guard_order order_make(const struct holding *holding, int signal, bool is_typed)
+static struct supervisor_order order_make(const struct holding *holding, int signal, bool is_typed)
 {
     const uint64_t ttl_ms = holding->lock->ttl_ms;
     const uint64_t term_ms = holding->lock->renewed_ms + ttl_ms;
     const uint64_t kill_ms = term_ms + rk_min_u64(KILL_MS, ttl_ms / 2);
 
-    return (struct guard_order){.signal = signal,
-                                .is_typed = is_typed,
-                                .term_ms = term_ms,
-                                .kill_ms = rk_min_u64(kill_ms, holding->stop_until_ms)};
+    return (struct supervisor_order){.signal = signal,
+                                     .is_typed = is_typed,
+                                     .term_ms = term_ms,
+                                     .kill_ms = rk_min_u64(kill_ms, holding->stop_until_ms)};
 }
 
 static void tell(const struct holding *holding, int signal, bool is_typed)
 {
-    const struct guard_order order = order_make(holding, signal, is_typed);
+    const struct supervisor_order order = order_make(holding, signal, is_typed);
 
-    guard_send(&holding->guard, &order);
+    supervisor_send(&holding->supervisor, &order);
 }
 
 /* Forwards pending signals. Only SIGTERM sets a deadline for the command to exit. */
@@ -64,8 +64,8 @@ static void lose(struct holding *holding)
     const uint64_t now_ms = rk_boottime_ms();
 
     holding->is_lost = true;
-    guard_send(&holding->guard,
-               &(struct guard_order){.term_ms = now_ms, .kill_ms = now_ms + GONE_KILL_MS});
+    supervisor_send(&holding->supervisor, &(struct supervisor_order){
+                                              .term_ms = now_ms, .kill_ms = now_ms + GONE_KILL_MS});
 }
 
 /* Renews the session if that is due. Otherwise, watches the key to detect the loss of the lock. */
@@ -88,7 +88,7 @@ static void keep(struct holding *holding)
     (void)lock_rest(lock, answer == LOCK_YES ? TURN_MS : jitter_ms(REST_MS));
 }
 
-/* The processes of a killed guard have become this one's. That includes daemons, which now look like any other orphan.
+/* The processes of a killed supervisor have become this one's. That includes daemons, which now look like any other orphan.
  * The session is kept for as long as one of them cannot be killed. */
 static void orphans_kill(struct lock *lock, const struct descendants *orphans)
 {
@@ -105,20 +105,22 @@ enum rk_status lock_hold(struct lock *lock, const struct signals *signals, char 
                          struct lock_held *ret)
 {
     struct holding holding = {.lock = lock, .signals = signals, .stop_until_ms = UINT64_MAX};
-    const struct guard_order order = order_make(&holding, 0, false);
-    const struct guard_command command = {.what = "lock", .argv = argv, .leftovers = GUARD_AWAIT};
+    const struct supervisor_order order = order_make(&holding, 0, false);
+    const struct supervisor_command command = {
+        .what = "lock", .argv = argv, .leftovers = SUPERVISOR_AWAIT};
     struct descendants orphans = {.first = 0};
 
     descendants_exclude_present(&orphans); /* those of a shell that ran raftkv with exec */
     (void)prctl(PR_SET_CHILD_SUBREAPER, 1);
-    enum rk_status status = guard_start(&holding.guard, &command, &signals->before, &order);
+    enum rk_status status =
+        supervisor_start(&holding.supervisor, &command, &signals->before, &order);
     if (status != RK_OK) {
         return status;
     }
     lock->interrupts[0] = signals->fd;
-    lock->interrupts[1] = holding.guard.line;
+    lock->interrupts[1] = holding.supervisor.line;
     lock->index = 0;
-    while (!guard_has_ended(&holding.guard)) {
+    while (!supervisor_has_ended(&holding.supervisor)) {
         signals_pass(&holding);
         if (holding.is_lost) {
             (void)lock_rest(lock, REST_MS);
@@ -130,7 +132,7 @@ enum rk_status lock_hold(struct lock *lock, const struct signals *signals, char 
     lock->interrupts[1] = 0;
     ret->advice = holding.advice;
     ret->signal = holding.signal;
-    status = guard_end(&holding.guard, &ret->report);
+    status = supervisor_end(&holding.supervisor, &ret->report);
     if (status != RK_OK) {
         orphans_kill(lock, &orphans);
     }

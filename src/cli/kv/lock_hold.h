@@ -8,17 +8,17 @@
 #define RK_CLI_KV_LOCK_HOLD_H
 
 #include "cli/kv/lock.h"
-#include "cli/process/guard.h"
+#include "cli/process/supervisor.h"
 #include "cli/signals.h"
 
 struct lock_held {
-    struct guard_report report; /* report.was_cut means that the lock was lost */
-    int signal;                 /* last termination signal received, or 0 */
-    const char *advice;         /* for the error that prevented renewal, or NULL */
+    struct supervisor_report report; /* report.was_cut means that the lock was lost */
+    int signal;                      /* last termination signal received, or 0 */
+    const char *advice;              /* for the error that prevented renewal, or NULL */
 };
 
 /* Renews the lock until the command and all its descendants have exited, and forwards signals to them.
- * Errors: those of guard_start() and guard_end(). */
+ * Errors: those of supervisor_start() and supervisor_end(). */
 RK_MUST_USE enum rk_status lock_hold(struct lock *lock, const struct signals *signals, char **argv,
                                      struct lock_held *ret);
 

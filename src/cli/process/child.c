@@ -13,7 +13,7 @@ static void failure_print(const struct child *child, const char *why)
 }
 
 bool child_open(struct child *child, struct cli *cli, const struct args *args,
-                struct guard_command command)
+                struct supervisor_command command)
 {
     *child = (struct child){.cli = cli, .command = command};
     child->command.stop_signal = args->stop_signal;
@@ -40,14 +40,15 @@ enum cli_exit child_close(struct child *child, int status)
 
 bool child_start(struct child *child)
 {
-    const struct guard_order order = {.term_ms = UINT64_MAX, .kill_ms = UINT64_MAX};
+    const struct supervisor_order order = {.term_ms = UINT64_MAX, .kill_ms = UINT64_MAX};
 
-    if (guard_start(&child->guard, &child->command, &child->signals.before, &order) != RK_OK) {
+    if (supervisor_start(&child->supervisor, &child->command, &child->signals.before, &order) !=
+        RK_OK) {
         failure_print(child, strerror(errno));
         return false;
     }
     child->kill_ms = UINT64_MAX;
-    child->interrupts[1] = child->guard.line;
+    child->interrupts[1] = child->supervisor.line;
     return true;
 }
 
@@ -58,7 +59,7 @@ bool child_is_started(const struct child *child)
 
 bool child_has_ended(const struct child *child)
 {
-    return guard_has_ended(&child->guard);
+    return supervisor_has_ended(&child->supervisor);
 }
 
 bool child_wait_until(struct child *child, uint64_t until_ms)
@@ -75,11 +76,11 @@ bool child_wait_until(struct child *child, uint64_t until_ms)
 
 int child_wait(struct child *child)
 {
-    struct guard_report report;
+    struct supervisor_report report;
 
     (void)child_wait_until(child, UINT64_MAX);
     child->interrupts[1] = 0;
-    if (guard_end(&child->guard, &report) != RK_OK) {
+    if (supervisor_end(&child->supervisor, &report) != RK_OK) {
         failure_print(child, "the supervisor process was killed");
         return CLI_REFUSED;
     }
@@ -97,11 +98,12 @@ static void tell(struct child *child, int signal, bool is_typed)
     if (signal == SIGTERM && child->kill_ms == UINT64_MAX) {
         child->kill_ms = rk_boottime_ms() + child->kill_timeout_ms;
     }
-    guard_send(&child->guard, &(struct guard_order){.signal = signal,
-                                                    .is_typed = is_typed,
-                                                    .is_for_command = !is_stop(signal),
-                                                    .term_ms = UINT64_MAX,
-                                                    .kill_ms = child->kill_ms});
+    supervisor_send(&child->supervisor,
+                    &(struct supervisor_order){.signal = signal,
+                                               .is_typed = is_typed,
+                                               .is_for_command = !is_stop(signal),
+                                               .term_ms = UINT64_MAX,
+                                               .kill_ms = child->kill_ms});
 }
 
 bool child_signal_take(struct child *child)

@@ -1,4 +1,4 @@
-/* child.h -- runs the child command of `service run`, `env` or a watch under a guard process (guard.h).
+/* child.h -- runs the child command of `service run`, `env` or a watch under a supervisor process (supervisor.h).
  * The child shares raftkv's process group and terminal, and raftkv forwards signals to it.
  *
  * Thread: the main one. */
@@ -6,14 +6,14 @@
 #define RK_CLI_PROCESS_CHILD_H
 
 #include "cli/cli.h"
-#include "cli/process/guard.h"
+#include "cli/process/supervisor.h"
 #include "cli/signals.h"
 
 struct child {
     struct cli *cli;
-    struct guard_command command; /* its environment and input may be set before each start */
+    struct supervisor_command command; /* its environment and input may be set before each start */
     struct signals signals;
-    struct guard guard;
+    struct supervisor supervisor;
     /* Become readable when a signal arrives or the command exits, to interrupt requests and sleeps. */
     int interrupts[CLIENT_INTERRUPTS_MAX];
     uint64_t kill_timeout_ms;
@@ -25,7 +25,7 @@ struct child {
 
 /* Starts queueing signals. On failure, prints an error and returns false; do not call child_close() then. */
 RK_MUST_USE bool child_open(struct child *child, struct cli *cli, const struct args *args,
-                            struct guard_command command);
+                            struct supervisor_command command);
 /* Returns `status`. If it denotes a signal that raftkv received, main() will raise that signal again, unless
  * it is SIGQUIT. */
 enum cli_exit child_close(struct child *child, int status);
@@ -37,7 +37,7 @@ bool child_is_started(const struct child *child);
 bool child_has_ended(const struct child *child);
 /* Forwards signals until the command exits or `until_ms` (rk_boottime_ms()). Returns whether it exited. */
 bool child_wait_until(struct child *child, uint64_t until_ms);
-/* Forwards signals until the command exits, and returns its shell-style exit status. If the guard was
+/* Forwards signals until the command exits, and returns its shell-style exit status. If the supervisor was
  * killed, prints an error and returns CLI_REFUSED. */
 int child_wait(struct child *child);
 

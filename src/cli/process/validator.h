@@ -17,18 +17,18 @@ RK_MUST_USE bool validator_run(struct child *child, const struct args *args, cha
 enum { VALIDATOR_FAILURE_SIZE = 64 };
 
 /* On failure, prints an error and returns false. On success, the caller must call validator_end(). */
-RK_MUST_USE bool validator_start(struct guard *guard, const struct child *child,
+RK_MUST_USE bool validator_start(struct supervisor *supervisor, const struct child *child,
                                  const struct args *args, char **environment);
 /* Makes the command time out now. */
-void validator_stop(const struct guard *guard);
+void validator_stop(const struct supervisor *supervisor);
 /* Waits for the command. Returns false with the cause, which never includes the command's output. */
-bool validator_end(struct guard *guard, char ret_failure[VALIDATOR_FAILURE_SIZE]);
+bool validator_end(struct supervisor *supervisor, char ret_failure[VALIDATOR_FAILURE_SIZE]);
 
 /* The same steps for another shell command. Messages call it "the `purpose` command". */
-RK_MUST_USE bool validator_start_as(struct guard *guard, const struct child *child,
+RK_MUST_USE bool validator_start_as(struct supervisor *supervisor, const struct child *child,
                                     const char *purpose, const char *text, uint64_t timeout_ms,
                                     char **environment);
-bool validator_end_as(struct guard *guard, const char *purpose,
+bool validator_end_as(struct supervisor *supervisor, const char *purpose,
                       char ret_failure[VALIDATOR_FAILURE_SIZE]);
 
 #endif

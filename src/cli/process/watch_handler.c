@@ -185,10 +185,10 @@ static enum cli_exit watch_run(struct child *child, const struct args *args,
 enum cli_exit watch_handler_run(struct cli *cli, const struct args *args,
                                 struct listing_source source)
 {
-    const struct guard_command command = {.what =
-                                              source.is_of_service ? "service watch" : "kv watch",
-                                          .argv = args_command(args, 3),
-                                          .leftovers = GUARD_LEAVE};
+    const struct supervisor_command command = {.what = source.is_of_service ? "service watch"
+                                                                            : "kv watch",
+                                               .argv = args_command(args, 3),
+                                               .leftovers = SUPERVISOR_LEAVE};
     struct child child;
 
     if (command.argv == NULL || (source.is_of_service && *source.name == '\0')) {

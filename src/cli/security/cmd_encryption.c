@@ -10,8 +10,8 @@
 #include "base/heap.h"
 #include "cli/call.h"
 #include "cli/durable_file.h"
+#include "cli/member_status.h"
 #include "cli/reply.h"
-#include "cli/survey.h"
 #include "encryption/key_file.h"
 
 enum { REREAD_WAIT_MS = 5000, REREAD_PAUSE_MS = 200 };

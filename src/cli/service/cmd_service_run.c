@@ -44,8 +44,8 @@ static enum cli_exit service_run(struct heartbeat *heartbeat, struct child *chil
 
 enum cli_exit cmd_service_run(struct cli *cli, const struct args *args)
 {
-    const struct guard_command command = {
-        .what = "service run", .argv = args_command(args, 3), .leftovers = GUARD_END};
+    const struct supervisor_command command = {
+        .what = "service run", .argv = args_command(args, 3), .leftovers = SUPERVISOR_END};
     struct heartbeat heartbeat = {.is_failing = false};
     struct child child;
     enum cli_exit result = CLI_USAGE;

@@ -1,5 +1,5 @@
 /* The app "prod" comes after "staging". Both have all.yaml and a layer of their own. */
-#include "apps/guard.h"
+#include "apps/write_check.h"
 #include "gate_fixture.h"
 
 #define STAGING chained("staging", "all.yaml staging.yaml", "")
@@ -223,8 +223,8 @@ START_TEST(check_of_a_write_notices_an_inherited_hold)
     change("all.yaml", "{a: 2, b: 1}");
     rollout_end("staging", false);
     merge_all();
-    app_guard_collect(now(), &put, &changes);
-    app_guard_judge(now(), &changes, NULL, APP_MERGE_STEPS, &verdict);
+    app_write_check_collect(now(), &put, &changes);
+    app_write_check_judge(now(), &changes, NULL, APP_MERGE_STEPS, &verdict);
     ck_assert_int_eq(verdict.outcome, APP_HELD);
     app_merge_done(&verdict.merge);
     app_changes_done(&changes);

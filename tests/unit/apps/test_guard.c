@@ -1,5 +1,5 @@
 /* Writes that would break an app, sent through the API. */
-#include "apps/guard.h"
+#include "apps/write_check.h"
 
 #include "base/text/parse.h"
 #include "support/run.h"
@@ -271,8 +271,8 @@ START_TEST(plain_deletion_harms_an_app_without_being_refused)
     struct app_changes changes;
     struct app_verdict verdict;
 
-    app_guard_collect(&root, &commands[_i], &changes);
-    app_guard_judge(&root, &changes, NULL, SCHEMA_BUDGET_STEPS, &verdict);
+    app_write_check_collect(&root, &commands[_i], &changes);
+    app_write_check_judge(&root, &changes, NULL, SCHEMA_BUDGET_STEPS, &verdict);
     ck_assert_int_eq(verdict.outcome, APP_HARMED);
     app_merge_done(&verdict.merge);
     app_changes_done(&changes);
@@ -440,8 +440,8 @@ START_TEST(write_to_a_large_folder_is_judged_without_reading_all_of_it)
 
     large_folder_store();
     const struct sm_root root = sm_view(harness.sm);
-    app_guard_collect(&root, &put, &changes);
-    app_guard_judge(&root, &changes, NULL, 100000, &verdict);
+    app_write_check_collect(&root, &put, &changes);
+    app_write_check_judge(&root, &changes, NULL, 100000, &verdict);
     ck_assert_int_eq(verdict.outcome, APP_UNHARMED);
     app_merge_done(&verdict.merge);
     app_changes_done(&changes);

@@ -1,5 +1,5 @@
 /* Policies, held-back content, the actions of operators, and the versions that a rollout needs. */
-#include "apps/guard.h"
+#include "apps/write_check.h"
 #include "base/equal.h"
 #include "rollout_fixture.h"
 #include "statemachine/growth.h"
@@ -113,8 +113,8 @@ static enum app_outcome outcome_of(const char *document)
     struct app_changes changes;
     struct app_verdict verdict;
 
-    app_guard_collect(now(), &command, &changes);
-    app_guard_judge(now(), &changes, NULL, SCHEMA_BUDGET_STEPS, &verdict);
+    app_write_check_collect(now(), &command, &changes);
+    app_write_check_judge(now(), &changes, NULL, SCHEMA_BUDGET_STEPS, &verdict);
     app_merge_done(&verdict.merge);
     app_changes_done(&changes);
     return verdict.outcome;

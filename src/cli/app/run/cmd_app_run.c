@@ -300,8 +300,8 @@ static bool instance_args_are_valid(const struct cli *cli, const struct args *ar
 
 enum cli_exit cmd_app_run(struct cli *cli, const struct args *args)
 {
-    const struct guard_command command = {
-        .what = "app run", .argv = args_command(args, 3), .leftovers = GUARD_END};
+    const struct supervisor_command command = {
+        .what = "app run", .argv = args_command(args, 3), .leftovers = SUPERVISOR_END};
     struct wrapper wrapper = {.args = args,
                               .cache = {.kind = &version_cache_kind,
                                         .err = cli->err,
@@ -315,7 +315,7 @@ enum cli_exit cmd_app_run(struct cli *cli, const struct args *args)
     if (fault != NULL) {
         return cli_fail(cli, CLI_USAGE, "%s", fault);
     }
-    guard_hide_later_sockets();
+    supervisor_hide_later_sockets();
     if (!instance_args_are_valid(cli, args) ||
         !scraper_open(args, cli->err, &wrapper.presence.scraper)) {
         return CLI_USAGE;

@@ -24,29 +24,29 @@ static bool command_start(struct local_check *check, const struct child *child, 
 {
     const char *argv[] = {"/bin/sh", "-c", line, NULL};
     const int null = open("/dev/null", O_RDWR | O_CLOEXEC);
-    const struct guard_command command = {.what = child->command.what,
-                                          .argv = (char **)(uintptr_t)argv,
-                                          .environment = environment,
-                                          .input = null,
-                                          .output = null,
-                                          .leftovers = GUARD_END};
+    const struct supervisor_command command = {.what = child->command.what,
+                                               .argv = (char **)(uintptr_t)argv,
+                                               .environment = environment,
+                                               .input = null,
+                                               .output = null,
+                                               .leftovers = SUPERVISOR_END};
     const uint64_t until_ms = rk_boottime_ms() + TIMEOUT_MS;
-    const struct guard_order order = {.term_ms = until_ms, .kill_ms = until_ms};
+    const struct supervisor_order order = {.term_ms = until_ms, .kill_ms = until_ms};
 
     if (null < 0) {
         return false;
     }
     const bool is_started =
-        guard_start(&check->guard, &command, &child->signals.before, &order) == RK_OK;
+        supervisor_start(&check->supervisor, &command, &child->signals.before, &order) == RK_OK;
     (void)close(null);
     return is_started;
 }
 
 static void command_end(struct local_check *check)
 {
-    struct guard_report report;
+    struct supervisor_report report;
 
-    if (guard_end(&check->guard, &report) != RK_OK) {
+    if (supervisor_end(&check->supervisor, &report) != RK_OK) {
         failure_set(check, "was killed");
     } else if (report.was_cut) {
         failure_set(check, "timed out");
@@ -54,15 +54,15 @@ static void command_end(struct local_check *check)
         (void)snprintf(check->failure, sizeof(check->failure), "exited with status %d",
                        report.status);
     }
-    check->guard.pid = 0;
+    check->supervisor.pid = 0;
 }
 
 static bool command_poll(struct local_check *check)
 {
-    const int interrupts[CLIENT_INTERRUPTS_MAX] = {check->guard.line};
+    const int interrupts[CLIENT_INTERRUPTS_MAX] = {check->supervisor.line};
 
     (void)client_rest(interrupts, WAIT_MS);
-    if (!guard_has_ended(&check->guard)) {
+    if (!supervisor_has_ended(&check->supervisor)) {
         return false;
     }
     command_end(check);
@@ -143,7 +143,7 @@ void local_check_start(struct local_check *check, const struct child *child,
 
 bool local_check_poll(struct local_check *check)
 {
-    if (check->guard.pid > 0) {
+    if (check->supervisor.pid > 0) {
         return command_poll(check);
     }
     return check->multi == NULL || request_poll(check);
@@ -151,8 +151,8 @@ bool local_check_poll(struct local_check *check)
 
 void local_check_cancel(struct local_check *check)
 {
-    if (check->guard.pid > 0) {
-        guard_send(&check->guard, &(struct guard_order){.kill_ms = 0});
+    if (check->supervisor.pid > 0) {
+        supervisor_send(&check->supervisor, &(struct supervisor_order){.kill_ms = 0});
         command_end(check);
     }
     curl_easy_cleanup(check->easy); /* also removes it from the multi handle */

@@ -9,8 +9,8 @@
 enum { LOCAL_CHECK_FAILURE_SIZE = 40 };
 
 struct local_check {
-    struct guard guard; /* its pid is positive while a command runs */
-    void *multi;        /* libcurl's handles, while a request runs */
+    struct supervisor supervisor; /* its pid is positive while a command runs */
+    void *multi;                  /* libcurl's handles, while a request runs */
     void *easy;
     char failure
         [LOCAL_CHECK_FAILURE_SIZE]; /* empty if the check passed; never contains its output */

@@ -149,7 +149,7 @@ static void validation_end(struct wrapper *wrapper)
 static void validation_step(struct wrapper *wrapper)
 {
     struct offer *offer = &wrapper->offer;
-    const bool has_ended = guard_has_ended(&offer->validator);
+    const bool has_ended = supervisor_has_ended(&offer->validator);
 
     if (has_ended || rk_boottime_ms() >= offer->read_ms) {
         feed_wait(&wrapper->feed, &wrapper->presence.heartbeat.instance, 0);

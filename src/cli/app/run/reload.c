@@ -8,7 +8,7 @@ static const char purpose[] = "reload";
 static bool command_start(struct wrapper *wrapper)
 {
     wrapper->reload.is_running = validator_start_as(
-        &wrapper->reload.guard, &wrapper->child, purpose, wrapper->args->reload_command,
+        &wrapper->reload.supervisor, &wrapper->child, purpose, wrapper->args->reload_command,
         wrapper->args->validate_timeout_ms, wrapper->delivery.environment);
     return wrapper->reload.is_running;
 }
@@ -16,7 +16,7 @@ static bool command_start(struct wrapper *wrapper)
 static bool command_end(struct reload *reload, char ret_failure[VALIDATOR_FAILURE_SIZE])
 {
     reload->is_running = false;
-    return validator_end_as(&reload->guard, purpose, ret_failure);
+    return validator_end_as(&reload->supervisor, purpose, ret_failure);
 }
 
 /* Returns whether the files of the current version are back. */
@@ -51,7 +51,7 @@ bool reload_step(struct wrapper *wrapper)
     struct reload *reload = &wrapper->reload;
     char failure[VALIDATOR_FAILURE_SIZE];
 
-    if (!reload->is_running || !guard_has_ended(&reload->guard)) {
+    if (!reload->is_running || !supervisor_has_ended(&reload->supervisor)) {
         return reload->is_running;
     }
     if (command_end(reload, failure)) {
@@ -71,7 +71,7 @@ void reload_cancel(struct wrapper *wrapper)
     char failure[VALIDATOR_FAILURE_SIZE];
 
     if (wrapper->reload.is_running) {
-        validator_stop(&wrapper->reload.guard);
+        validator_stop(&wrapper->reload.supervisor);
         (void)command_end(&wrapper->reload, failure);
         accepted_record(wrapper);
     }

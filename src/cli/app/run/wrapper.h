@@ -63,14 +63,14 @@ struct offer {
     uint64_t due_ms;          /* end of the debounce time and the splay */
     uint64_t latest_ms;       /* limit of due_ms while offers keep changing; 0 if none is waiting */
     struct version validating; /* exists while the validator runs */
-    struct guard validator;
+    struct supervisor validator;
     bool is_cancelled;   /* the validator has been told to stop */
     uint64_t read_ms;    /* next read of the feed during a validation */
     uint64_t confirm_ms; /* earliest time at which to confirm the turn again */
 };
 
 struct reload {
-    struct guard guard;
+    struct supervisor supervisor;
     bool is_running; /* for `accepted`, or without one for the return to `current` */
 };
 

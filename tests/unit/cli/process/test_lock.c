@@ -10,7 +10,7 @@
 
 #include "base/clock.h"
 #include "cli/kv/lock.h"
-#include "cli/process/guard.h"
+#include "cli/process/supervisor.h"
 #include "support/http_stub.h"
 #include "support/run.h"
 #include "unit/cli/cli_run.h"
@@ -337,22 +337,23 @@ START_TEST(time_to_end_is_not_prolonged)
     char option[] = "-c";
     char script[] = "trap '' TERM; echo $$ >\"$0\"; exec tail -f /dev/null";
     char *argv[] = {shell, option, script, path, NULL};
-    struct guard_order order = {.term_ms = UINT64_MAX, .kill_ms = UINT64_MAX};
+    struct supervisor_order order = {.term_ms = UINT64_MAX, .kill_ms = UINT64_MAX};
     struct http_stub *node = lock_node_start(OBLIGING);
-    struct guard_report report;
-    struct guard guard;
+    struct supervisor_report report;
+    struct supervisor supervisor;
     sigset_t mask;
 
     (void)sigemptyset(&mask);
-    const struct guard_command command = {.what = "lock", .argv = argv};
-    ck_assert_int_eq(guard_start(&guard, &command, &mask, &order), RK_OK);
+    const struct supervisor_command command = {.what = "lock", .argv = argv};
+    ck_assert_int_eq(supervisor_start(&supervisor, &command, &mask, &order), RK_OK);
     (void)pid_await();
     const uint64_t now_ms = rk_boottime_ms();
-    order = (struct guard_order){.term_ms = now_ms, .kill_ms = now_ms + 100};
-    guard_send(&guard, &order);
-    order = (struct guard_order){.term_ms = now_ms + DEADLINE_MS, .kill_ms = now_ms + DEADLINE_MS};
-    guard_send(&guard, &order);
-    ck_assert_int_eq(guard_end(&guard, &report), RK_OK);
+    order = (struct supervisor_order){.term_ms = now_ms, .kill_ms = now_ms + 100};
+    supervisor_send(&supervisor, &order);
+    order =
+        (struct supervisor_order){.term_ms = now_ms + DEADLINE_MS, .kill_ms = now_ms + DEADLINE_MS};
+    supervisor_send(&supervisor, &order);
+    ck_assert_int_eq(supervisor_end(&supervisor, &report), RK_OK);
     ck_assert(report.was_cut);
     ck_assert_uint_lt(rk_boottime_ms(), now_ms + DEADLINE_MS);
     lock_node_stop(node);
@@ -504,7 +505,7 @@ START_TEST(signal_ends_the_command_and_gives_the_lock_back)
 END_TEST
 
 /* Without the supervisor, descendants of the command may still run, so the lock is left to expire. */
-START_TEST(lock_without_its_guard_is_not_given_back)
+START_TEST(lock_without_its_supervisor_is_not_given_back)
 {
     struct http_stub *node = lock_node_start(OBLIGING);
 
@@ -670,7 +671,7 @@ TEST_SUITE(lock)
     tcase_add_test(tcase, lock_is_held_until_all_that_the_command_started_has_ended);
     tcase_add_test(tcase, lock_does_not_wait_for_a_daemon);
     tcase_add_loop_test(tcase, signal_ends_the_command_and_gives_the_lock_back, 0, 2);
-    tcase_add_test(tcase, lock_without_its_guard_is_not_given_back);
+    tcase_add_test(tcase, lock_without_its_supervisor_is_not_given_back);
     tcase_add_test(tcase, nothing_runs_on_when_raftkv_is_killed);
     tcase_add_test(tcase, nothing_runs_on_when_raftkv_is_stopped);
     tcase_add_test(tcase, command_has_the_terminal);

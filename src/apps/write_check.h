@@ -1,24 +1,24 @@
-/* guard.h -- predicts whether a write would break an app that merges today.
+/* write_check.h -- predicts whether a write would break an app that merges today.
  *
  * This is a courtesy to the writer. It sees only one root, so concurrent writes can still break an app, which then keeps
  * its last good version.
  *
  * Thread: any, on a held root. Results borrow from the root and the command.
  */
-#ifndef RK_APPS_GUARD_H
-#define RK_APPS_GUARD_H
+#ifndef RK_APPS_WRITE_CHECK_H
+#define RK_APPS_WRITE_CHECK_H
 
 #include "apps/changes.h"
 #include "apps/merge.h"
 #include "statemachine/command.h"
 
 /* Whether a layer of any app has the key, or may have one with the prefix. */
-bool app_guard_is_used(const struct sm_root *root, struct rk_bytes key, bool is_prefix);
+bool app_write_check_is_used(const struct sm_root *root, struct rk_bytes key, bool is_prefix);
 
 /* Initializes *ret with the changes that the command makes to layers if its conditions hold. ret->count is 0 if there are
  * none, and nothing is allocated then. */
-void app_guard_collect(const struct sm_root *root, const struct sm_command *command,
-                       struct app_changes *ret);
+void app_write_check_collect(const struct sm_root *root, const struct sm_command *command,
+                             struct app_changes *ret);
 
 enum app_outcome {
     APP_UNHARMED,
@@ -49,10 +49,10 @@ struct app_verdict {
 
 /* Uses about `steps` of work at most (schema/budget.h), besides compiling schemas, which has its own limit. `merged` has
  * the apps that are already known to merge with the changes, and may be NULL. */
-void app_guard_judge(const struct sm_root *root, const struct app_changes *changes,
-                     const struct app_set *merged, int64_t steps, struct app_verdict *ret);
-/* Whether one app would refuse the changes, if the work limit lets app_guard_judge() reach it. */
-bool app_guard_refuses(const struct sm_root *root, const struct app_changes *changes,
-                       const struct sm_app_definition *definition);
+void app_write_check_judge(const struct sm_root *root, const struct app_changes *changes,
+                           const struct app_set *merged, int64_t steps, struct app_verdict *ret);
+/* Whether one app would refuse the changes, if the work limit lets app_write_check_judge() reach it. */
+bool app_write_check_refuses(const struct sm_root *root, const struct app_changes *changes,
+                             const struct sm_app_definition *definition);
 
 #endif

@@ -1,12 +1,12 @@
-/* survey.h -- gets the member list from one node, and then each member's own status.
+/* member_status.h -- gets the member list from one node, and then each member's own status.
  *
  * Members are queried in parallel, so dead nodes cost one second in total. Without permission to list
  * members, the survey covers the nodes in --addr. A member that is unreachable at its advertised address
  * may be reached through --addr, as with a forwarded port. All strings are safe to print on a terminal.
  *
  * Thread: the main one. */
-#ifndef RK_CLI_SURVEY_H
-#define RK_CLI_SURVEY_H
+#ifndef RK_CLI_MEMBER_STATUS_H
+#define RK_CLI_MEMBER_STATUS_H
 
 #include "base/limits.h"
 #include "cli/cli.h"

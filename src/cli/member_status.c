@@ -1,4 +1,4 @@
-#include "cli/survey.h"
+#include "cli/member_status.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-#include "apps/guard.h"
+#include "apps/write_check.h"
 
 #include <stdlib.h>
 
@@ -25,14 +25,14 @@ static bool stop(void *context, struct rk_bytes app_name)
     return false;
 }
 
-bool app_guard_is_used(const struct sm_root *root, struct rk_bytes key, bool is_prefix)
+bool app_write_check_is_used(const struct sm_root *root, struct rk_bytes key, bool is_prefix)
 {
     return !sm_apps_visit_users(root, key, is_prefix, stop, NULL);
 }
 
 static void change_add(const struct collection *collection, struct app_change change)
 {
-    if (app_guard_is_used(collection->root, change.key, change.is_prefix)) {
+    if (app_write_check_is_used(collection->root, change.key, change.is_prefix)) {
         app_changes_add(collection->changes, change);
     }
 }
@@ -53,8 +53,8 @@ static bool deletion_add(void *context, struct rk_bytes key, enum sm_deletion de
     return true;
 }
 
-void app_guard_collect(const struct sm_root *root, const struct sm_command *command,
-                       struct app_changes *ret)
+void app_write_check_collect(const struct sm_root *root, const struct sm_command *command,
+                             struct app_changes *ret)
 {
     app_changes_init(ret);
     if (root->apps.rows == NULL) {
@@ -65,7 +65,7 @@ void app_guard_collect(const struct sm_root *root, const struct sm_command *comm
                                            .context = &collection,
                                            .on_store = store_add,
                                            .on_delete = deletion_add,
-                                           .is_relevant = app_guard_is_used,
+                                           .is_relevant = app_write_check_is_used,
                                            .omits_skipped = true};
     (void)sm_command_visit_keys(&visitor, command);
     app_changes_seal(ret);
@@ -246,8 +246,8 @@ static enum app_outcome app_judge(struct guard *guard, const struct sm_app *app,
     return outcome;
 }
 
-bool app_guard_refuses(const struct sm_root *root, const struct app_changes *changes,
-                       const struct sm_app_definition *definition)
+bool app_write_check_refuses(const struct sm_root *root, const struct app_changes *changes,
+                             const struct sm_app_definition *definition)
 {
     struct guard guard = {.changes = changes, .trial = {.root = root, .budget = {APP_MERGE_STEPS}}};
     const struct sm_app app = {.definition = *definition}; /* held settings never cause a refusal */
@@ -288,8 +288,8 @@ static void apps_judge(struct guard *guard, size_t count, bool can_refuse, struc
     app_merge_done(&merge);
 }
 
-void app_guard_judge(const struct sm_root *root, const struct app_changes *changes,
-                     const struct app_set *merged, int64_t steps, struct app_verdict *ret)
+void app_write_check_judge(const struct sm_root *root, const struct app_changes *changes,
+                           const struct app_set *merged, int64_t steps, struct app_verdict *ret)
 {
     struct guard guard = {.changes = changes,
                           .merged = merged,

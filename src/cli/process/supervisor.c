@@ -1,4 +1,4 @@
-#include "cli/process/guard.h"
+#include "cli/process/supervisor.h"
 
 #include <errno.h>
 #include <poll.h>
@@ -33,27 +33,27 @@ static bool is_socket(int fd)
     return getsockopt(fd, SOL_SOCKET, SO_TYPE, &(int){0}, &(socklen_t){sizeof(int)}) == 0;
 }
 
-/* --- the guard's own process --- */
+/* --- the supervisor's own process --- */
 
 struct watch {
     int line; /* socket to raftkv; -1 after raftkv has exited */
     int ends; /* signalfd for SIGCHLD and the job-control stop signals */
-    struct guard_order order;
-    struct guard_report report;
+    struct supervisor_order order;
+    struct supervisor_report report;
     struct descendants descendants;
     uint64_t scan_ms;
     bool has_ended;   /* the command has exited; descendants may remain */
     bool is_stopping; /* the command has been sent its stop_signal */
     bool has_printed; /* the message about waiting for them was printed */
-    const struct guard_command *command;
+    const struct supervisor_command *command;
 };
 
-/* Runs in the command's process, which is killed if the guard dies so that it never runs unsupervised. */
-static _Noreturn void command_exec(pid_t guard, const struct guard_command *command,
+/* Runs in the command's process, which is killed if the supervisor dies so that it never runs unsupervised. */
+static _Noreturn void command_exec(pid_t supervisor, const struct supervisor_command *command,
                                    const sigset_t *mask)
 {
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (getppid() != guard) {
+    if (getppid() != supervisor) {
         _exit(NOT_EXECUTABLE);
     }
     (void)sigprocmask(SIG_SETMASK, mask, NULL);
@@ -117,7 +117,7 @@ static void command_stop(struct watch *watch)
     (void)kill(watch->descendants.first, SIGCONT);
 }
 
-static void order_take(struct watch *watch, const struct guard_order *order)
+static void order_take(struct watch *watch, const struct supervisor_order *order)
 {
     if (order->signal != 0 && watch->has_ended) {
         signal_all(watch, SIGTERM); /* background processes may ignore other signals */
@@ -142,14 +142,14 @@ static void orders_end(struct watch *watch)
 
     (void)close(watch->line);
     watch->line = -1;
-    order_take(watch, &(struct guard_order){
+    order_take(watch, &(struct supervisor_order){
                           .term_ms = now_ms,
                           .kill_ms = rk_min_u64(watch->order.kill_ms, now_ms + ORPHAN_MS)});
 }
 
 static void orders_read(struct watch *watch)
 {
-    struct guard_order order;
+    struct supervisor_order order;
     const ssize_t size = recv(watch->line, &order, sizeof(order), MSG_DONTWAIT);
 
     if (size == (ssize_t)sizeof(order)) {
@@ -177,7 +177,7 @@ static void deadlines_keep(struct watch *watch)
  * notification when a descendant daemonizes or forks. */
 static uint64_t due_ms(struct watch *watch)
 {
-    const struct guard_order *order = &watch->order;
+    const struct supervisor_order *order = &watch->order;
     const uint64_t now_ms = rk_boottime_ms();
     const bool is_killing = now_ms >= order->kill_ms;
     const uint64_t due_ms =
@@ -193,7 +193,7 @@ static uint64_t due_ms(struct watch *watch)
 /* Tells the user why raftkv keeps running after the command has exited. */
 static void wait_notice_print(struct watch *watch)
 {
-    if (watch->command->leftovers == GUARD_AWAIT && watch->has_ended && !watch->has_printed &&
+    if (watch->command->leftovers == SUPERVISOR_AWAIT && watch->has_ended && !watch->has_printed &&
         watch->scan_ms == WAIT_MS) {
         watch->has_printed = true;
         (void)fprintf(stderr,
@@ -220,10 +220,10 @@ static void events_await(struct watch *watch)
     }
 }
 
-/* Sets the deadlines for GUARD_END, unless the descendants already have them. */
+/* Sets the deadlines for SUPERVISOR_END, unless the descendants already have them. */
 static void leftovers_limit(struct watch *watch)
 {
-    if (watch->has_ended && watch->command->leftovers == GUARD_END &&
+    if (watch->has_ended && watch->command->leftovers == SUPERVISOR_END &&
         watch->order.kill_ms == UINT64_MAX) {
         watch->order.term_ms = rk_boottime_ms() + LEFTOVER_MS;
         watch->order.kill_ms = watch->order.term_ms + ORPHAN_MS;
@@ -235,12 +235,12 @@ static void leftovers_limit(struct watch *watch)
 static bool awaits_leftovers(const struct watch *watch)
 {
     const bool may_stay =
-        watch->command->leftovers == GUARD_LEAVE && watch->order.kill_ms == UINT64_MAX;
+        watch->command->leftovers == SUPERVISOR_LEAVE && watch->order.kill_ms == UINT64_MAX;
 
     return !may_stay && descendants_signal(&watch->descendants, 0) > 0;
 }
 
-static _Noreturn void guard_run(struct watch *watch)
+static _Noreturn void supervisor_run(struct watch *watch)
 {
     while (!watch->has_ended || awaits_leftovers(watch)) {
         leftovers_limit(watch);
@@ -252,7 +252,7 @@ static _Noreturn void guard_run(struct watch *watch)
     _exit(0);
 }
 
-/* The guard does not exec, so it would keep raftkv's addresses bound and its connections open. */
+/* The supervisor does not exec, so it would keep raftkv's addresses bound and its connections open. */
 static void inherited_sockets_close(const struct watch *watch)
 {
     for (int fd = STDERR_FILENO + 1; fd < OWN_FDS_MAX; fd++) {
@@ -263,12 +263,12 @@ static void inherited_sockets_close(const struct watch *watch)
 }
 
 /* Termination signals stay blocked, because raftkv handles them. Job-control stops are blocked too: the
- * guard must keep enforcing deadlines for descendants outside the stopped process group. */
-static _Noreturn void guard_begin(struct watch *watch, const sigset_t *mask)
+ * supervisor must keep enforcing deadlines for descendants outside the stopped process group. */
+static _Noreturn void supervisor_begin(struct watch *watch, const sigset_t *mask)
 {
     const struct sigaction by_default = {.sa_handler = SIG_DFL};
     static const int taken[] = {SIGCHLD, SIGTSTP, SIGTTIN, SIGTTOU};
-    const pid_t guard = getpid();
+    const pid_t supervisor = getpid();
     sigset_t ends;
 
     (void)prctl(PR_SET_NAME, "raftkv-guard");
@@ -282,7 +282,7 @@ static _Noreturn void guard_begin(struct watch *watch, const sigset_t *mask)
     watch->ends = signalfd(-1, &ends, SFD_CLOEXEC | SFD_NONBLOCK);
     watch->descendants.first = watch->ends >= 0 ? fork() : -1;
     if (watch->descendants.first == 0) {
-        command_exec(guard, watch->command, mask);
+        command_exec(supervisor, watch->command, mask);
     }
     if (watch->descendants.first < 0) {
         (void)fprintf(stderr, "raftkv: %s: cannot create a process for %s: %s\n",
@@ -291,60 +291,61 @@ static _Noreturn void guard_begin(struct watch *watch, const sigset_t *mask)
         watch->report.status = NOT_EXECUTABLE;
     }
     inherited_sockets_close(watch);
-    guard_run(watch);
+    supervisor_run(watch);
 }
 
 /* --- the raftkv process --- */
 
-void guard_hide_later_sockets(void)
+void supervisor_hide_later_sockets(void)
 {
     for (int fd = STDERR_FILENO + 1; fd < OWN_FDS_MAX; fd++) {
         is_hidden[fd] = !is_socket(fd);
     }
 }
 
-enum rk_status guard_start(struct guard *guard, const struct guard_command *command,
-                           const sigset_t *mask, const struct guard_order *order)
+enum rk_status supervisor_start(struct supervisor *supervisor,
+                                const struct supervisor_command *command, const sigset_t *mask,
+                                const struct supervisor_order *order)
 {
     int line[2];
 
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, line) != 0) {
         return RK_IO;
     }
-    *guard = (struct guard){.pid = fork(), .line = line[0]};
-    if (guard->pid == 0) {
+    *supervisor = (struct supervisor){.pid = fork(), .line = line[0]};
+    if (supervisor->pid == 0) {
         struct watch watch = {.line = line[1], .order = *order, .command = command};
         (void)close(line[0]);
-        guard_begin(&watch, mask);
+        supervisor_begin(&watch, mask);
     }
     (void)close(line[1]);
-    if (guard->pid < 0) {
+    if (supervisor->pid < 0) {
         (void)close(line[0]);
         return RK_IO;
     }
     return RK_OK;
 }
 
-void guard_send(const struct guard *guard, const struct guard_order *order)
+void supervisor_send(const struct supervisor *supervisor, const struct supervisor_order *order)
 {
-    (void)send(guard->line, order, sizeof(*order), MSG_NOSIGNAL | MSG_DONTWAIT);
+    (void)send(supervisor->line, order, sizeof(*order), MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
-bool guard_has_ended(const struct guard *guard)
+bool supervisor_has_ended(const struct supervisor *supervisor)
 {
-    struct pollfd news = {.fd = guard->line, .events = POLLIN};
+    struct pollfd news = {.fd = supervisor->line, .events = POLLIN};
 
     return poll(&news, 1, 0) > 0;
 }
 
-enum rk_status guard_end(struct guard *guard, struct guard_report *ret)
+enum rk_status supervisor_end(struct supervisor *supervisor, struct supervisor_report *ret)
 {
     ssize_t size = 0;
 
-    do { /* if the guard left orders unread, ECONNRESET precedes its report */
-        size = recv(guard->line, ret, sizeof(*ret), 0);
+    do { /* if the supervisor left orders unread, ECONNRESET precedes its report */
+        size = recv(supervisor->line, ret, sizeof(*ret), 0);
     } while (size < 0 && errno == ECONNRESET);
-    (void)close(guard->line);
-    (void)waitpid(guard->pid, NULL, 0);
+    (void)close(supervisor->line);
+    (void)waitpid(supervisor->pid, NULL, 0);
     return size == (ssize_t)sizeof(*ret) ? RK_OK : RK_UNKNOWN;
 }

@@ -1,4 +1,4 @@
-#include "apps/gate.h"
+#include "apps/predecessors.h"
 
 #include "apps/gate_report.h"
 #include "apps/joined.h"
@@ -304,9 +304,9 @@ static void promotion_apply(struct app_gate *gate)
     }
 }
 
-struct app_gate *app_gate_new(const struct app_trial *trial, const struct sm_app *app,
-                              const struct app_content *stable, const struct app_content *keys,
-                              struct app_held *held)
+struct app_gate *app_predecessors_new(const struct app_trial *trial, const struct sm_app *app,
+                                      const struct app_content *stable,
+                                      const struct app_content *keys, struct app_held *held)
 {
     const struct sm_app_chain chain = sm_app_chain_of(trial->root, &app->definition);
     const size_t count = chain.count > 0 ? held->settings.count : 0;
@@ -413,7 +413,7 @@ static bool is_retracted(const struct app_gate *gate, const struct document_node
     return has_any;
 }
 
-void app_gate_finish(struct app_gate *gate, struct app_merge *attempt)
+void app_predecessors_finish(struct app_gate *gate, struct app_merge *attempt)
 {
     const struct sm_app_definition *definition = &gate->app->definition;
     const struct sm_rollout rollout = sm_rollout_get(gate->trial->root, definition->name);
