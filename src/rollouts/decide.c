@@ -22,7 +22,8 @@ struct decision {
     struct rollout_wait wait;
 };
 
-/* Limits in rounds, each of which is a ready timeout and a bake. */
+/* Limits in rounds. A round is the ready timeout plus the step's bake time, or plus the time of a comparison of traffic if the app
+ * reports requests and that is longer. A comparison takes the warm-up, ten intervals and 10 seconds. */
 enum {
     FILLING_ROUNDS = 2,   /* for taking new instances into a step */
     DEFERRING_ROUNDS = 2, /* for deferring changes until the first step has its verdict */
@@ -46,6 +47,7 @@ static enum sm_plan_verdict waits(struct decision *it, enum wait_cause cause,
     return verdict;
 }
 
+/* Each point at which a step cannot go on returns the cause through this function. wait.h explains how to add a cause. */
 static enum sm_plan_verdict step_waits(struct decision *it, enum wait_cause cause)
 {
     return waits(it, cause, SM_PLAN_RUN);
@@ -169,7 +171,11 @@ static uint32_t eligible_in(const struct decision *it, enum survey_group group)
     return is_ignored ? 0 : it->survey->tally.groups[group];
 }
 
-/* The first step reuses earlier canaries, and otherwise prefers the instances that can show a fault. */
+/* The first step reuses canaries that still run an unproven change, beginning with the latest one, or each attempt would expose one
+ * more instance. Otherwise it prefers the instances that can show a fault.
+ *
+ * A canary that has not reported its return, or has been deregistered, keeps its place for up to the ready timeout. One that was down
+ * when it was chosen keeps its place only once it has reported the candidate. */
 static const enum survey_group first_step_order[] = {
     GROUP_CANARY,     GROUP_HEALTHY_CANARY, GROUP_OLD_CANARY, GROUP_HEALTHY_OLD_CANARY,
     GROUP_RESTARTING, GROUP_PREFERRED,      GROUP_HEALTHY,    GROUP_LAST_RESORT,
@@ -302,7 +308,8 @@ static uint64_t bake_start_ms(const struct decision *it)
     return rk_max_u64(it->survey->tally.last_ready_ms, it->subject->rollout.step_ms);
 }
 
-/* Judges a step whose instances are all ready. */
+/* Judges a step whose instances are all ready. After the bake, the verdict on traffic is awaited for DOUBTING_ROUNDS times
+ * traffic_patience_ms(), and then the step is inconclusive. */
 static enum sm_plan_verdict evidence_judge(struct decision *it)
 {
     const struct survey_subject *subject = it->subject;
@@ -330,7 +337,7 @@ static bool awaits_successor(const struct decision *it)
     return it->subject->needs_evidence && rollout->defers_changes && rollout->filled_ms > 0;
 }
 
-/* Requests that hang are never counted, so they look like none. */
+/* Requests that hang are never counted, so they look like none. The candidate has traffic_patience_ms() to complete one. */
 static bool may_hang(const struct decision *it)
 {
     const struct survey_subject *subject = it->subject;
@@ -506,6 +513,7 @@ static enum sm_plan_verdict rollout_judge(struct decision *it)
     return progress_judge(it);
 }
 
+/* A rollback can be undone until one round after its last switch. */
 static enum sm_plan_verdict rollback_judge(struct decision *it)
 {
     const struct survey_tally *tally = &it->survey->tally;

@@ -27,8 +27,9 @@ static void phase_enter(struct inquiry *it, enum sm_harm_phase phase)
 
 /* -- measuring harm --
  *
- * An instance that is down may be removed, or replaced by one that never starts. Harm is therefore measured by how many instances
- * are well, against how many should be. */
+ * An instance that is down may be removed, return under another ID, or be replaced by one that never starts. Harm is therefore
+ * measured by how many instances are well, against how many should be. A change that replaces the candidate inherits that
+ * number, unless the harm has outlasted a step back: see sm_edit_inherit_baseline(). */
 
 static uint32_t well_count(const uint32_t conditions[CONDITIONS_COUNT])
 {
@@ -209,6 +210,7 @@ static enum wait_cause suspect(struct inquiry *it)
     return WAIT_HARM;
 }
 
+/* The survey now treats every instance with a candidate as outdated, so the return is paced like any other switch. */
 static enum wait_cause await_return(struct inquiry *it)
 {
     if (it->tally->fleet.unreturned_count == 0) {
@@ -217,6 +219,8 @@ static enum wait_cause await_return(struct inquiry *it)
     return WAIT_STEP_BACK;
 }
 
+/* After a step back, the app has the ready timeout plus the time of lasting trouble to recover, or traffic_patience_ms() if its
+ * requests were harmed. */
 static enum wait_cause await_recovery(struct inquiry *it)
 {
     if (calm_follow(it)) {

@@ -3,6 +3,25 @@
  * Comparing the two versions cannot show whether the candidate is the cause. The rollout therefore steps back, tries once more
  * when the app is well, and fails if the harm returns. docs/reference/rollouts.md has an example.
  *
+ * The phase (statemachine/apps/harm.h) changes as follows. decide.c makes the changes from None and to Unknown, and the state
+ * machine applies `promote`.
+ *
+ *   Phase      Event                                                     Next phase
+ *   None       The first instance is chosen. The plan records how many   Watching
+ *              instances are well.
+ *   Watching   Much of the app is down, or fails its requests.           Suspected
+ *   Watching   The candidate has completed no request by the deadline,   Unknown
+ *              or still shares an outage from before the rollout.
+ *   Suspected  The app has been well for a while, perhaps after a cure.  Watching
+ *   Suspected  Most cures have worked, but harm remains at the deadline. Watching, with a new baseline
+ *   Suspected  The harm is lasting.                                      Returning, or the second time a failure
+ *   Returning  No instance is served a candidate any more.               Observing
+ *   Observing  The app has been well for a while.                        Watching
+ *   Observing  The harm goes on.                                         Outlasted
+ *   Outlasted  The app has been well for a while.                        Watching
+ *   Outlasted  `promote`                                                 Watching, with a new baseline
+ *   Unknown    `promote`                                                 None, and the step passes
+ *
  * Thread: any; no state.
  */
 #ifndef RK_ROLLOUTS_HARM_JUDGE_H

@@ -3,7 +3,8 @@
  * If such a process failed, both candidates would be blamed. Instances belong to one process if they have the same node, address
  * and port, or no port and IDs that end with the same "-pid" and number, as the client libraries name them.
  *
- * The planner adds the entries anew in each round. An entry counts in that round and in the next.
+ * The planner adds the entries anew in each round in which several apps are unsettled, and then chooses no instance until it has one
+ * complete round. An entry counts in its round and in the next.
  *
  * Thread: the owner's.
  */

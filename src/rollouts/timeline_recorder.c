@@ -442,6 +442,7 @@ static void moves_add(const struct subject *it, const struct sm_plan *plan, enum
     }
 }
 
+/* Compares each changed rollout with the one that was seen last, and looks up the assignments of the expected plans' moves. */
 void timeline_recorder_follow(struct timeline_recorder *recorder, const struct sm_root *root,
                               uint64_t now_ms)
 {

@@ -1,6 +1,8 @@
 /* traffic_past.h -- a substitute for the baseline of an instance that the leader has not watched for long before the rollout.
  *
- * Counts are cumulative, so the first ones that a new leader receives still show how the hosts differed.
+ * Counts are cumulative, so the first ones that a new leader receives still show how the hosts differed. The estimate is used for
+ * a host that the leader has not watched for three intervals. It needs 100 requests, and excuses at most 7 percentage points of errors
+ * and twice the latency (traffic_group.c).
  *
  * Thread: any; no state.
  */

@@ -170,7 +170,8 @@ static void run_describe(const struct run *run, struct sm_traffic *ret)
                                   .declined_ppm = (uint32_t)(run->stable_declined / classified)};
 }
 
-/* A long step gives chance more attempts, so the score rises a little, until the series is full. */
+/* A long step gives chance more attempts, so the failing score rises from 8 by one for every ten intervals, up to 14 when the
+ * series is full. */
 static uint32_t failing_score(const struct traffic_series *series)
 {
     uint32_t count = 0;

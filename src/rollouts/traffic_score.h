@@ -2,6 +2,9 @@
  *
  * docs/reference/traffic.md explains the test, and tests/unit/apps/test_traffic_accuracy.c measures how often it is wrong.
  *
+ * An interval is worse once the candidate's errors exceed the expected ones by half of the margin. Besides the failing score, a failure
+ * needs the totals of the run to exceed the whole margin, and four standard deviations more errors than expected.
+ *
  * Thread: any; no state.
  */
 #ifndef RK_ROLLOUTS_TRAFFIC_SCORE_H
