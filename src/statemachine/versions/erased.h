@@ -1,8 +1,8 @@
 /* erased.h -- marks the keys and prefixes whose history was erased on purpose.
  *
  * A gap (gaps.h) makes every prefix that overlaps it unreadable. The mark of an erasure names its key or prefix exactly,
- * so a revert of the enclosing folder can skip those keys and restore the others. When there are too many marks, the
- * oldest become gaps.
+ * so a revert of the enclosing folder can skip those keys and restore the others. It does not skip a key whose state at
+ * the target index a later record proves. When there are too many marks, the oldest become gaps.
  *
  * Thread: erased_add() the node thread; the others any, on a held root.
  */

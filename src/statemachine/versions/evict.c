@@ -406,7 +406,8 @@ static void sweep_key(struct sm_versions *versions, const struct timeline *timel
     }
 }
 
-/* Steps of the clock do not count towards the age, so that a wrong clock evicts nothing. */
+/* Steps of the clock do not count towards the age, so that a wrong clock evicts nothing. Below SM_TIMELINE_LEVEL they
+ * do, so the leader then trims only while a quorum confirms its clock. */
 void evict_sweep(struct sm_versions *versions, uint64_t wall_ms)
 {
     struct sm_versions_state *state = &versions->state;

@@ -1,8 +1,11 @@
 /* gaps.h -- tracks which keys can no longer be reconstructed, and up to which position.
  *
  * A missing write is marked in one of three places: the floor of a key that still has records, a gap that covers a
- * range of keys, or the floor of the whole history. Gaps are disjoint. When there are too many, the neighbours with the
- * longest common prefixes merge, so the gaps of one prefix do not spread to another.
+ * range of keys, or the floor of the whole history. A read at an earlier position that overlaps a mark fails instead of
+ * returning a partial tree.
+ *
+ * Gaps are disjoint. When there are more than 1,024, or they take more than a sixteenth of the size limit, the neighbours
+ * with the longest common prefixes merge, so the gaps of one prefix do not spread to another.
  *
  * Thread: gaps_newest() any, on a held root; the others the node thread.
  */

@@ -1,7 +1,12 @@
 /* revert.h -- plans a revert. The API shows the plan, and SM_COMMAND_KV_REVERT executes it.
  *
  * A revert that is too large for one log entry is sent as SM_COMMAND_KV_REVERT_BATCH commands. They contain the planned
- * changes, because the first batch, or any other write, may evict the versions that later batches restore.
+ * changes, because the first batch, or any other write, may evict the versions that later batches restore. The client
+ * therefore reads all changes first.
+ *
+ * Copying the values of a large revert could outlast the election timeout, so a node spreads the writes over several
+ * event-loop iterations with sm_apply_slice(). Readers and snapshots see the previous state until the last write, and
+ * later entries wait.
  *
  * Thread: any, on a held root. All returned bytes are valid while the root is held.
  */

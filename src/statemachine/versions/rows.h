@@ -12,7 +12,11 @@
 #include "omap/omap.h"
 #include "statemachine/versions/versions.h"
 
-/* -- the records map: a key, a NUL and a position -- */
+/* -- the records map: a key, a NUL and a position --
+ *
+ * A record holds the state that its write replaced, so the current value is never duplicated, and a key that is older
+ * than the history needs no special treatment. The map tracks the highest position in each subtree, so a listing at an
+ * index visits only the records of the keys that have changed. */
 
 enum undo_bit {
     UNDO_DELETES = 1,

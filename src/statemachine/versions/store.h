@@ -1,5 +1,14 @@
 /* store.h -- records the key history and changes its settings, for the state machine's commands.
  *
+ * By default, the history leaves out locks and keys with a TTL, because they change often. A write is recorded if it
+ * stores, replaces or deletes an ordinary value: one that has no TTL and was not written by an acquire, a release or the
+ * end of a session. Locking an ordinary key is therefore recorded, but later releases and acquisitions are not.
+ *
+ * A key does not store the kind of its last write. If a key has been acquired since it was created, its value therefore
+ * counts as ordinary only while the history has a record of the plain put that wrote it.
+ *
+ * Writes under an excluded prefix, and writes to keys that contain a zero byte, are never recorded.
+ *
  * Thread: the node thread.
  */
 #ifndef RK_STATEMACHINE_VERSIONS_STORE_H
@@ -8,7 +17,7 @@
 #include "omap/omap.h"
 #include "statemachine/sm.h"
 
-/* A recursive delete of more keys or bytes than this leaves a gap instead of records. */
+/* A recursive delete of more keys or bytes than this leaves a gap and one record for the whole prefix. */
 enum { SM_VERSIONS_DELETE_KEYS_MAX = 16384, SM_VERSIONS_DELETE_BYTES_MAX = 32 << 20 };
 
 struct sm_versions {

@@ -6,6 +6,10 @@
  *
  * The first step marks where tracking began. The clock may have made unknown forward steps before it.
  *
+ * A forward step at the start of a term may be downtime. Every other step is a jump. To convert a time to a position, a
+ * node searches every segment that contains the time, also by the clocks before and after its jumps. The time is
+ * ambiguous if the results differ for the requested keys, or if it precedes a jump that a full timeline has dropped.
+ *
  * Thread: timeline_advance() the node thread; the others any, on a held root.
  */
 #ifndef RK_STATEMACHINE_VERSIONS_TIMELINE_H

@@ -247,6 +247,8 @@ void sm_versions_cursor_init(struct sm_versions_cursor *cursor, const struct sm_
     find_record(cursor, (struct omap_cut){.key = prefix, .side = OMAP_BEFORE});
 }
 
+/* A key with unrecorded writes is found only if the live key, or the state saved in its next record, has a modify index
+ * of at most the cursor's. */
 enum sm_versions_step sm_versions_cursor_next(struct sm_versions_cursor *cursor,
                                               struct sm_kv_entry *ret)
 {

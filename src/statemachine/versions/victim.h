@@ -1,14 +1,22 @@
 /* victim.h -- chooses the part of the key history that is evicted when the history is full.
  *
- * The choice is made from samples that are evenly spaced by size, so recording a write maintains no ranking:
+ * The choice is made from 16 records that are evenly spaced by size, so recording a write maintains no ranking:
  *   1. A key with more than a sixteenth of the history loses its oldest versions.
- *   2. Otherwise, if busy keys have a quarter of the samples, only they are considered.
- *   3. The search narrows to the largest prefix, as long as that has a quarter of the samples.
- *   4. There, the most often written busy keys lose their oldest versions. If there are few, large keys do. If there
- *      are few of those too, the oldest records go. Rarely written and small keys keep theirs if enough others remain.
+ *   2. Otherwise, if keys with eight or more writes have a quarter of the samples, the other samples are ignored. A
+ *      key's writes include its evicted records.
+ *   3. The search narrows to the prefix with the most samples, as long as that has a quarter of them. A sample of a key
+ *      with eight or more records counts twice.
+ *   4. In that prefix, the most often written keys lose their oldest versions, if they have at least eight writes.
+ *   5. If there are few such keys, those with several records and at least 2 KiB of history lose their oldest versions.
+ *   6. If there are few of those too, the oldest records of all keys go. If keys with 2 KiB of history have half of the
+ *      samples, only they lose records.
  *
- * Feature level 7 has no step 2. In step 4 it ranks a key by its retained records instead of its writes, and does
- * not spare rarely written or small keys.
+ * If keys with three or more writes have a quarter of the prefix's samples, steps 5 and 6 spare the keys with fewer
+ * writes. If the history is full before the busy keys have been written three times each, nothing distinguishes them
+ * from a bulk import, and step 6 applies.
+ *
+ * Feature level 7 has no step 2, applies step 4 only to keys with eight retained records, and spares neither small nor
+ * rarely written keys. Busy keys then need room for about ten small versions each.
  *
  * Thread: any, on a held root.
  */
