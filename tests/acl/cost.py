@@ -8,6 +8,7 @@ import sys
 import types
 
 import asker
+from harness.cases import cases_in, check, run_cases
 
 bench = types.ModuleType("instructions")
 bench.__file__ = f"{os.path.dirname(os.path.abspath(__file__))}/../bench/instructions"
@@ -56,18 +57,26 @@ def with_cluster(flags, work):
         return work(cluster)
 
 
+def compare(method: str, off: float, sent: float, on: float) -> None:
+    print(f"{method}: off {off:,.0f}; off with the header {sent:,.0f}; on {on:,.0f}: "
+          f"{on / sent - 1:+.1%}, and {on / off - 1:+.1%} with the header's cost")
+    check(on <= 1.05 * sent, "tokens add more than 5 %")
+
+
+def test_tokens_add_little_to_a_put(counts: dict[str, tuple[float, float, float]]) -> None:
+    compare("PUT", *counts["PUT"])
+
+
+def test_tokens_add_little_to_a_get(counts: dict[str, tuple[float, float, float]]) -> None:
+    compare("GET", *counts["GET"])
+
+
 def main():
     bench.Clients = Clients
     plain, ignored = with_cluster([], costs_without)
     judged = with_cluster(["--acl", "on", "--acl-default-policy", "allow"],
                           lambda it: costs(it, tokens_make()))
-    failed = 0
-    for method, off, sent, on in zip(("PUT", "GET"), plain, ignored, judged):
-        print(f"{method}: off {off:,.0f}; off with the header {sent:,.0f}; on {on:,.0f}: "
-              f"{on / sent - 1:+.1%}, and {on / off - 1:+.1%} with the header's cost")
-        failed += on > 1.05 * sent
-    print(f"{2 - failed} passed, {failed} failed, 0 skipped")
-    sys.exit(failed)
+    run_cases(cases_in(globals()), dict(zip(("PUT", "GET"), zip(plain, ignored, judged))))
 
 
 main()

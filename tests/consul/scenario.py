@@ -11,17 +11,17 @@ import sys
 import tempfile
 import threading
 import time
-import traceback
-import unittest
 import uuid
+from collections.abc import Callable
 
+from harness.cases import run_cases, same
 from harness.cluster import Cluster, Node
 from harness.processes import HOST
 from harness.waiting import poll, wait_for_value
 from programs import call, enter_network_namespace, environment, kill, program, start
 
 READ_CATALOG = 'service_prefix "" { policy = "read" }\nnode_prefix "" { policy = "read" }\n'
-results = []
+unmet: list[str] = []  # the failed expectations of the current scenario
 cleanup = contextlib.ExitStack()
 
 
@@ -41,10 +41,10 @@ def expect(what, probe, wanted=True, within=0, note=""):
     """`probe` is a value, or a function that is polled for up to `within` seconds."""
     began = time.monotonic()
     got = poll(probe, wanted, within) if callable(probe) else probe
-    results.append(got == wanted)
     if got == wanted:
         print(f"ok    {what} ({time.monotonic() - began:.1f} s)", flush=True)
     else:
+        unmet.append(what)
         print(f"FAIL  {what}: got {got!r:.600}, wanted {wanted!r:.200} {note!s:.600}", flush=True)
 
 
@@ -166,27 +166,27 @@ class ScenarioCluster(Cluster):
         return sorted(int(port) for port in re.findall(r"^\d+ \d+ (\d+) ", records, re.M))
 
 
+def as_case(name: str, scenario: Callable[[], None]) -> Callable[[], None]:
+    def case() -> None:
+        directory = tempfile.mkdtemp(prefix=f"raftkv-{name}-")
+        os.chmod(directory, 0o755)
+        os.chdir(directory)
+        print("==", case.__name__, directory, flush=True)
+        unmet.clear()
+        try:
+            with cleanup:
+                scenario()
+        finally:
+            if not os.environ.get("RK_KEEP"):
+                shutil.rmtree(directory, ignore_errors=True)
+            same(unmet, [], "failed expectations")  # even if the rest of the scenario was skipped
+    case.__name__ = f"{os.path.basename(sys.argv[0])} {name}"
+    return case
+
+
 def main(scenarios):
     """Runs the scenarios that the arguments name, or all. RK_KEEP=1 keeps the logs."""
     enter_network_namespace()
     for name in "raftkvd", "raftkv":  # before the working directory changes
         os.environ[name.upper()] = program(name)
-    skipped = 0
-    for name in sys.argv[1:] or scenarios:
-        directory = tempfile.mkdtemp(prefix=f"raftkv-{name}-")
-        os.chmod(directory, 0o755)
-        os.chdir(directory)
-        print("==", os.path.basename(sys.argv[0]), name, directory, flush=True)
-        try:
-            with cleanup:
-                scenarios[name]()
-        except unittest.SkipTest as reason:
-            skipped += 1
-            print(f"SKIP  {reason}")
-        except Exception:
-            expect("the scenario runs to its end", False, note=traceback.format_exc()[-600:])
-        finally:
-            if not os.environ.get("RK_KEEP"):
-                shutil.rmtree(directory, ignore_errors=True)
-    print(f"{results.count(True)} passed, {results.count(False)} failed, {skipped} skipped")
-    sys.exit(not all(results))
+    run_cases([as_case(name, scenarios[name]) for name in sys.argv[1:] or scenarios])

@@ -4,6 +4,7 @@ const assert = require('assert');
 const fs = require('fs');
 const { fileURLToPath, pathToFileURL } = require('url');
 const { Browser } = require('../ui/browser');
+const { runCases } = require('../ui/run');
 
 const SITE = pathToFileURL('site/').href;
 // What a newcomer types, and the sections that answer it.
@@ -69,18 +70,7 @@ async function main() {
     },
     'no script fails': () => assert.deepStrictEqual(page.faults, []),
   };
-  let failed = 0;
-  for (const [name, test] of Object.entries(cases)) {
-    try {
-      await test();
-      console.log(`ok      ${name}`);
-    } catch (error) {
-      failed++;
-      console.log(`FAILED  ${name}\n${error.message.replace(/^/gm, '  | ')}`);
-    }
-  }
-  console.log(`${Object.keys(cases).length - failed} passed, ${failed} failed, 0 skipped`);
-  process.exit(failed ? 1 : 0);
+  await runCases(Object.entries(cases));
 }
 
 main();

@@ -9,21 +9,36 @@ const { startCluster } = require('./cluster');
 const SUITES = ['looks', 'safety', 'origins', 'keys', 'services', 'live', 'tokens', 'access', 'history', 'apps', 'rollouts',
   'causes', 'settings', 'freeze', 'runs', 'traffic', 'secrets', 'sso', 'failures'];
 
-async function passes(name, test, browser, members) {
+// Runs pairs of a name and a function, prints the results, and exits.
+async function runCases(cases, skipped = 0) {
+  let passed = 0;
+  for (const [name, test] of cases) {
+    const began = Date.now();
+    try {
+      await test();
+      passed++;
+      console.log(`ok      ${name} (${((Date.now() - began) / 1000).toFixed(1)} s)`);
+    } catch (error) {
+      // CI repeats the lines that begin with a bar, however early in the log they are.
+      console.log(`FAILED  ${name}\n${error.stack.replace(/^/gm, '  | ')}`);
+    }
+  }
+  console.log(`${passed} passed, ${cases.length - passed} failed, ${skipped} skipped`);
+  process.exit(passed > 0 && passed === cases.length ? 0 : 1);
+}
+
+async function runInNewPage(name, test, browser, members) {
   const page = await browser.newPage();
-  const began = Date.now();
   try {
     await test({ page, browser, members, node: members[0] });
     assert.deepStrictEqual(page.faults, []);
     assert(new Set(page.requests.map((url) => new URL(url).origin)).size <= 1, 'a request went elsewhere');
-    console.log(`ok      ${name} (${((Date.now() - began) / 1000).toFixed(1)} s)`);
-    return true;
   } catch (error) {
-    // CI repeats the lines that begin with a bar, however early in the log they are.
-    console.log(`FAILED  ${name}\n${[error.stack, ...page.faults].join('\n').replace(/^/gm, '  | ')}`);
-    await page.send('Page.bringToFront'); // a hidden tab is never drawn
-    await page.screenshot(`failed-${name.replace(/\W+/g, '-')}`);
-    return false;
+    error.stack = [error.stack, ...page.faults].join('\n');
+    await page.send('Page.bringToFront') // a hidden tab is never drawn
+      .then(() => page.screenshot(`failed-${name.replace(/\W+/g, '-')}`))
+      .catch((cause) => console.log(`cannot take a screenshot: ${cause.message}`));
+    throw error;
   } finally {
     await page.close();
   }
@@ -34,12 +49,10 @@ async function main(suites) {
   const members = await startCluster(3);
   const all = suites.flatMap((suite) => Object.entries(require(`./${suite}`)));
   const chosen = all.filter(([name]) => name.match(process.env.ONLY || ''));
-  let passed = 0;
-  for (const [name, test] of chosen) {
-    passed += await passes(name, test, browser, members);
-  }
-  console.log(`${passed} passed, ${chosen.length - passed} failed, ${all.length - chosen.length} skipped`);
-  process.exit(passed > 0 && passed === chosen.length ? 0 : 1);
+  await runCases(chosen.map(([name, test]) => [name, () => runInNewPage(name, test, browser, members)]), all.length - chosen.length);
 }
 
-main(process.argv.length > 2 ? process.argv.slice(2) : SUITES);
+module.exports = { runCases };
+if (require.main === module) {
+  main(process.argv.length > 2 ? process.argv.slice(2) : SUITES);
+}
