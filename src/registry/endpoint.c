@@ -128,6 +128,32 @@ static struct rk_bytes node_address(const struct registry_root *root, struct rk_
     return registry_get(root, REGISTRY_NODE, name, nothing, &node) ? own_address(&node) : nothing;
 }
 
+struct rk_bytes registry_endpoint_next_node(const struct registry_root *root,
+                                            struct rk_bytes address, struct rk_bytes after)
+{
+    struct registry_key key;
+    struct omap_entry entry;
+
+    endpoint_key(&key, address, 0);
+    const struct rk_bytes prefix = registry_key_bytes(&key);
+    registry_key_add(&key, after);
+    registry_key_part(&key);
+    const struct omap_cut start = {.key = registry_key_bytes(&key), .side = OMAP_AFTER};
+    for (struct omap_place at = omap_first_after(root->orders, start); at.item != NULL;
+         at = omap_next(root->orders, at)) {
+        omap_item_read(at.item, &entry);
+        if (!rk_bytes_has_prefix(entry.key, prefix)) {
+            break;
+        }
+        struct rk_bytes rest = {entry.key.data + prefix.size, entry.key.size - prefix.size};
+        const struct rk_bytes name = registry_key_take(&rest);
+        if (omap_bytes_compare(node_address(root, name), address) == 0) {
+            return name;
+        }
+    }
+    return nothing;
+}
+
 static bool is_loopback(struct rk_bytes address)
 {
     return rk_bytes_has_prefix(address, REGISTRY_BYTES("127.")) ||

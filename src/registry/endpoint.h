@@ -20,4 +20,9 @@ void registry_endpoint_find_failed(const struct registry_root *root, raft_index 
                                    const struct registry_item *instance, bool ignores_declined,
                                    struct rk_buf *ret);
 
+/* Returns the name of the first node after `after` (empty: of all) that has exactly this address, or an empty name.
+ * Both must fit REGISTRY_NAME_SIZE_MAX. Thread: any, on a held root. */
+struct rk_bytes registry_endpoint_next_node(const struct registry_root *root,
+                                            struct rk_bytes address, struct rk_bytes after);
+
 #endif

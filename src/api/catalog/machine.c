@@ -6,6 +6,7 @@
 #include "base/equal.h"
 #include "base/net/local_proxy.h"
 #include "registry/check.h"
+#include "registry/endpoint.h"
 
 static bool has(const struct sm_root *root, enum registry_kind kind, struct rk_bytes node,
                 struct rk_bytes id)
@@ -33,19 +34,20 @@ static bool name_at(const struct sm_root *root, const char *address,
                     char ret[REGISTRY_NAME_SIZE_MAX + 1])
 {
     uint8_t ip[RK_IP_SIZE];
-    struct registry_walk walk;
-    struct registry_item item;
+    struct rk_bytes name = REGISTRY_BYTES("");
     uint32_t count = 0;
 
     if (address == NULL || !rk_ip_parse(address, strlen(address), ip)) {
         return false;
     }
-    registry_walk_all(&walk, &root->registry, REGISTRY_NODE, REGISTRY_BYTES(""));
-    while (registry_walk_next(&walk, &item)) {
-        if (rk_bytes_equal_text(registry_text(&item.record, REGISTRY_NODE_ADDRESS), address) &&
-            machine_has_proxy(root, item.node)) {
-            rk_bytes_copy(ret, item.node);
-            ret[item.node.size] = '\0';
+    while (count < 2) {
+        name = registry_endpoint_next_node(&root->registry, rk_bytes_of(address), name);
+        if (name.size == 0) {
+            break;
+        }
+        if (machine_has_proxy(root, name)) {
+            rk_bytes_copy(ret, name);
+            ret[name.size] = '\0';
             count++;
         }
     }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "registry/endpoint.h"
 #include "registry/tags.h"
 #include "support/registrations.h"
 #include "support/run.h"
@@ -429,6 +430,34 @@ START_TEST(tags_of_a_service_are_listed_once)
 }
 END_TEST
 
+static void expect_next_node(const char *address, const char *after, const char *expected)
+{
+    const struct registry_root root = registry_view(&registry);
+    const struct rk_bytes name =
+        registry_endpoint_next_node(&root, bytes_of(address), bytes_of(after));
+
+    ck_assert_int_eq(omap_bytes_compare(name, bytes_of(expected)), 0);
+}
+
+START_TEST(nodes_are_found_by_their_exact_address)
+{
+    static const char *const nodes[][2] = {
+        {"n", "::a"}, {"n1", "::A"}, {"n2", "::a"}, {"n3", "::a1"}};
+
+    expect_next_node("::a", "", "");
+    for (size_t i = 0; i < sizeof(nodes) / sizeof(nodes[0]); i++) {
+        (void)put(nodes[i][0], "a", "web");
+        registry_node_move(&registry, ++last_index, bytes_of(nodes[i][0]), bytes_of(nodes[i][1]));
+    }
+    expect_next_node("10.0.0.1", "", "");
+    expect_next_node("::a", "", "n");
+    expect_next_node("::a", "n", "n2");
+    expect_next_node("::a", "n2", "");
+    ck_assert(drop(REGISTRY_NODE, "n", ""));
+    expect_next_node("::a", "", "n2");
+}
+END_TEST
+
 TEST_SUITE(registry)
 {
     tcase_add_checked_fixture(tcase, setup, teardown);
@@ -447,6 +476,7 @@ TEST_SUITE(registry)
     tcase_add_test(tcase, what_changes_nothing_moves_no_index);
     tcase_add_test(tcase, change_of_a_node_is_one_of_all_services_on_it);
     tcase_add_test(tcase, index_of_a_service_that_went_does_not_fall);
+    tcase_add_test(tcase, nodes_are_found_by_their_exact_address);
     tcase_add_test(tcase, orders_follow_from_the_rows);
     tcase_add_test(tcase, instance_with_a_check_takes_less_than_two_kibibytes);
     tcase_add_test(tcase, tags_of_a_service_are_listed_once);
