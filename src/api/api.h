@@ -79,6 +79,13 @@ struct kv_survey;
 struct value_cache;        /* api/value_cache.h */
 struct history_lookaheads; /* api/kv/history_lookahead.h */
 
+/* An Idempotency-Key that a proxy has added. */
+struct proxy_key {
+    struct rk_bytes id;   /* points into the text */
+    uint64_t deadline_ms; /* cluster time */
+    bool is_first;
+};
+
 struct api_call {
     const struct api_options *options;
     const struct http_request *request;
@@ -110,6 +117,7 @@ struct api_call {
     /* If a handler sets this before propose(), the command carries it: see struct sm_command_annotated. */
     raft_index validated_index;
     uint64_t written_hash;       /* kv_etag_hash() of the value that a write stores; 0 if unknown */
+    struct proxy_key proxy_key;  /* the parsed `token`, if has_proxy_key */
     struct admin_request *admin; /* API_ADMIN: owned; else NULL */
     bool is_backup;  /* set by api_finish_read(): the server sends a backup of the root */
     bool is_monitor; /* API_RESPOND: the server streams the log at monitor_level as the body */

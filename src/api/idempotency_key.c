@@ -28,9 +28,7 @@ bool proxy_key_parse(const char *text, struct proxy_key *ret)
     }
     text += PREFIX_SIZE;
     key.id = rk_bytes_of(text);
-    if (ret != NULL) {
-        *ret = key;
-    }
+    *ret = key;
     return true;
 }
 
@@ -43,10 +41,9 @@ static void refuse(struct http_response *response)
 static bool proxy_key_admit(const struct api_call *call, const struct node_view *node,
                             struct http_response *response)
 {
-    struct proxy_key key;
+    const struct proxy_key key = call->proxy_key;
 
-    if (proxy_key_parse(call->token, &key) &&
-        proxy_deadline_admits(key.deadline_ms, node->cluster_time_ms) &&
+    if (proxy_deadline_admits(key.deadline_ms, node->cluster_time_ms) &&
         (!key.is_first || sm_once_usage(call->root).used_percent < USED_PERCENT_MAX)) {
         return true;
     }
@@ -62,7 +59,7 @@ bool idempotency_key_take(struct api_call *call, const struct node_view *node,
     const char *token = is_safe && !call->route->takes_get
                             ? NULL
                             : http_request_header(call->request, "Idempotency-Key");
-    const bool is_of_proxy = proxy_key_parse(token, NULL);
+    const bool is_of_proxy = proxy_key_parse(token, &call->proxy_key);
 
     if (token == NULL || (is_safe && !is_of_proxy)) {
         return true;
@@ -91,18 +88,14 @@ bool idempotency_key_take(struct api_call *call, const struct node_view *node,
 
 bool proxy_key_is_first(const struct api_call *call)
 {
-    struct proxy_key key;
-
-    return proxy_key_parse(call->token, &key) && key.is_first;
+    return call->has_proxy_key && call->proxy_key.is_first;
 }
 
 bool proxy_key_may_have_copy(const struct api_call *call, const struct node_view *node)
 {
-    struct proxy_key key;
-
-    return proxy_key_parse(call->token, &key) &&
-           (!key.is_first ||
-            node->cluster_time_ms + PROXY_KEY_LIFE_MS > key.deadline_ms + PROMPT_MS);
+    return call->has_proxy_key &&
+           (!call->proxy_key.is_first ||
+            node->cluster_time_ms + PROXY_KEY_LIFE_MS > call->proxy_key.deadline_ms + PROMPT_MS);
 }
 
 /* A recorded result has a lower size limit. */

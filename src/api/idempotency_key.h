@@ -8,17 +8,11 @@
 
 #include "api/api.h"
 
-struct proxy_key {
-    struct rk_bytes id;   /* points into the text */
-    uint64_t deadline_ms; /* cluster time */
-    bool is_first;
-};
-
-/* Returns false if `text` is NULL or a client's key. `ret` may be NULL. */
+/* Returns false if `text` is NULL or a client's key. */
 bool proxy_key_parse(const char *text, struct proxy_key *ret);
 
-/* Sets call->token. Returns false, with a response, if the key is invalid, or is a proxy's that is too old or would take room
- * that clients' keys may need. */
+/* Sets call->token and call->proxy_key. Returns false, with a response, if the key is invalid, or is a proxy's that is too
+ * old or would take room that clients' keys may need. */
 bool idempotency_key_take(struct api_call *call, const struct node_view *node,
                           struct http_response *response);
 

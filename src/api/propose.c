@@ -85,25 +85,23 @@ static struct sm_command_once once_of(const struct api_call *call, uint8_t key[1
         .token = {.data = (const uint8_t *)call->token, .size = (uint32_t)strlen(call->token)},
         .window_ms = call->options->idempotency_window_ms,
     };
-    struct proxy_key of_proxy;
-    const bool is_of_proxy = proxy_key_parse(call->token, &of_proxy);
 
     rk_le_put_u64(once.fingerprint, hash_request(conditions_hash(call, 1), call->request));
     rk_le_put_u64(once.fingerprint + 8, hash_request(conditions_hash(call, 2), call->request));
-    if (is_of_proxy) { /* the hash moves to the token, to make room for the deadline */
+    if (call->has_proxy_key) { /* the hash moves to the token, to make room for the deadline */
         key[0] = 2;
         memcpy(key + 1, once.fingerprint, sizeof(once.fingerprint));
-        rk_le_put_u64(key + 17, rk_hash(1, of_proxy.id));
-        rk_le_put_u64(key + 25, rk_hash(2, of_proxy.id));
+        rk_le_put_u64(key + 17, rk_hash(1, call->proxy_key.id));
+        rk_le_put_u64(key + 25, rk_hash(2, call->proxy_key.id));
         once.token = (struct rk_bytes){.data = key, .size = 1 + ACL_DIGEST_SIZE};
     }
     if (call->access != NULL && call->access->secret != NULL) {
         once_confine(call->access, &once, key);
     }
-    if (is_of_proxy) {
+    if (call->has_proxy_key) {
         once.window_ms = PROXY_KEY_WINDOW_MS;
         rk_bytes_copy(once.fingerprint, extra_bytes(PROXY_KEY_MARK));
-        rk_le_put_u64(once.fingerprint + 8, of_proxy.deadline_ms);
+        rk_le_put_u64(once.fingerprint + 8, call->proxy_key.deadline_ms);
     }
     if (call->is_derived) {
         once_skip_conflicts(call->root, &once, key);
@@ -260,17 +258,19 @@ void propose_fallback(struct api_call *call, const struct sm_command *command, s
 {
     const char *token = call->token;
     char derived[SM_TOKEN_SIZE_MAX];
-    struct proxy_key key = {.id = extra_bytes(token)};
-    const bool is_of_proxy = proxy_key_parse(token, &key);
+    const struct proxy_key key =
+        call->has_proxy_key ? call->proxy_key : (struct proxy_key){.id = extra_bytes(token)};
 
     if (token != NULL) {
         (void)snprintf(derived, sizeof(derived), "%s%" PRIx64 "-%" PRIx64 " %" PRIu64,
-                       is_of_proxy ? PROXY_KEY_AGAIN : "", rk_hash(1, key.id), rk_hash(2, key.id),
-                       key.deadline_ms);
+                       call->has_proxy_key ? PROXY_KEY_AGAIN : "", rk_hash(1, key.id),
+                       rk_hash(2, key.id), key.deadline_ms);
         call->token = derived;
+        (void)proxy_key_parse(derived, &call->proxy_key);
     }
     (void)propose(call, command, bytes_size);
     call->token = token;
+    call->proxy_key = key;
     call->fallback_frame = call->frame;
     call->fallback_warning = warning;
     rk_buf_init(&call->frame, RK_FRAME_SIZE_MAX);
