@@ -157,7 +157,7 @@ static bool allows_self(const struct api_call *call)
 {
     const struct acl_rights *rights = &call->access->token.rights;
 
-    return strcmp(call->route->path, "/v1/agent/self") == 0 &&
+    return call->route->is_self &&
            acl_allows(rights, ACL_AGENT, rk_bytes_of(PROXY_SELF_AGENT), ACL_READ) &&
            !acl_allows(rights, ACL_AGENT, rk_bytes_of("/"), ACL_READ);
 }

@@ -35,6 +35,7 @@ struct api_route {
     bool takes_conditions; /* evaluates If-Match and If-None-Match: api/conditions.h */
     bool is_rescue;    /* ?stale accepts a token however long the node has been without a leader */
     bool is_heartbeat; /* the server names the protocol and the cluster in every response */
+    bool is_self;      /* an explicit `agent` rule for PROXY_SELF_AGENT suffices too */
     /* The largest request body, in bytes. The default is BODY_IGNORED for GET, DELETE and `takes_get`. Otherwise it is
      * max-request-size with `has_raw_body`, 64 KiB with `finish_admin`, 256 KiB with `is_of_acl`, or 512 KiB. */
     int32_t body_limit;

@@ -333,6 +333,7 @@ static enum api_action catalog_datacenters_begin(struct api_call *call,
 const struct api_route agent_routes[] = {
     {.method = HTTP_GET,
      .path = "/v1/agent/self",
+     .is_self = true,
      .needs = NEEDS(AGENT, READ),
      .parameters = PARAMETERS_LOCAL | PARAMETER(pretty),
      .begin = agent_self_begin},
