@@ -92,3 +92,17 @@ void caller_text(const struct api_call *call, char ret[RK_IP_TEXT_SIZE])
     caller_address(call, address);
     rk_ip_write(address, ret);
 }
+
+const char *caller_id_write(bool is_token, const uint8_t id[RK_IP_SIZE], char ret[RK_IP_TEXT_SIZE])
+{
+    struct rk_uuid accessor;
+
+    _Static_assert((int)RK_UUID_TEXT_SIZE <= (int)RK_IP_TEXT_SIZE, "either kind of ID fits");
+    if (!is_token) {
+        rk_ip_write(id, ret);
+        return "";
+    }
+    memcpy(accessor.bytes, id, RK_UUID_SIZE);
+    rk_uuid_format(&accessor, ret);
+    return "the token with the accessor ID ";
+}

@@ -113,6 +113,14 @@ bool registry_kept_applies(const struct registry_root *root, uint64_t time_ms, s
            (rk_bytes_equal(saved, service) && (row.flags == 0 || row.flags > time_ms));
 }
 
+bool registry_has_maintenance_check(const struct registry_root *root, struct rk_bytes node,
+                                    struct rk_bytes id)
+{
+    struct registry_key key;
+
+    return omap_find(root->rows, check_key(&key, node, id)) != NULL;
+}
+
 void registry_kept_remove(struct registry *registry, const struct registry_item *check)
 {
     const struct rk_bytes id = instance_of(check);

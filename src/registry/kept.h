@@ -21,6 +21,9 @@ bool registry_kept_has(const struct registry *registry,
  * Thread: any, on a held root. */
 bool registry_kept_applies(const struct registry_root *root, uint64_t time_ms, struct rk_bytes node,
                            struct rk_bytes id, struct rk_bytes service);
+/* Whether the instance has a maintenance check, kept or not. The names must be valid. Thread: any, on a held root. */
+bool registry_has_maintenance_check(const struct registry_root *root, struct rk_bytes node,
+                                    struct rk_bytes id);
 /* Call before a check is removed on its own. */
 void registry_kept_remove(struct registry *registry, const struct registry_item *check);
 

@@ -11,16 +11,10 @@ enum { NAMED_SERVICES_MAX = 20 };
 static bool is_held(const struct sm_root *root, struct rk_bytes node, struct rk_bytes id,
                     struct rk_bytes service)
 {
-    uint8_t name[REGISTRY_CHECK_ID_SIZE_MAX] = REGISTRY_SERVICE_MAINTENANCE ":";
-    const uint32_t prefix_size = sizeof(REGISTRY_SERVICE_MAINTENANCE);
     struct registry_item check;
 
-    _Static_assert(sizeof(REGISTRY_SERVICE_MAINTENANCE) + REGISTRY_NAME_SIZE_MAX <= sizeof(name),
-                   "a valid ID fits");
-    rk_bytes_copy(name + prefix_size, id);
     return registry_kept_applies(&root->registry, root->time_ms, node, id, service) ||
-           registry_get(&root->registry, REGISTRY_CHECK, node,
-                        (struct rk_bytes){name, prefix_size + id.size}, &check) ||
+           registry_has_maintenance_check(&root->registry, node, id) ||
            registry_get(&root->registry, REGISTRY_CHECK, node,
                         REGISTRY_BYTES(REGISTRY_NODE_MAINTENANCE), &check);
 }

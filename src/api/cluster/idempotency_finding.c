@@ -1,32 +1,21 @@
 #include "api/cluster/idempotency_finding.h"
 
-#include <string.h>
-
 #include "api/caller.h"
 #include "base/text/typed.h"
 #include "statemachine/once.h"
 
 enum { SHORT_PERCENT = 80 }; /* refusals begin at eight ninths */
 
-_Static_assert((int)RK_UUID_TEXT_SIZE <= (int)RK_IP_TEXT_SIZE, "either name of a client fits");
-
 static struct finding finding_with_client(const struct sm_once_usage *usage)
 {
     const bool is_token = usage->client.data[0] == SM_ONCE_CLIENT_TOKEN;
     char name[RK_IP_TEXT_SIZE];
     char size[RK_SIZE_TEXT_SIZE];
+    const char *kind = caller_id_write(is_token, usage->client.data + 1, name);
 
-    if (is_token) {
-        struct rk_uuid accessor;
-        memcpy(accessor.bytes, usage->client.data + 1, RK_UUID_SIZE);
-        rk_uuid_format(&accessor, name);
-    } else {
-        rk_ip_write(usage->client.data + 1, name);
-    }
     return finding_of(FINDING_IDEMPOTENCY_KEYS, "",
                       "%u%% of their room is in use, and %s%s holds %llu keys with %s",
-                      usage->used_percent, is_token ? "the token with the accessor ID " : "", name,
-                      (unsigned long long)usage->client_keys_count,
+                      usage->used_percent, kind, name, (unsigned long long)usage->client_keys_count,
                       rk_size_text(usage->client_bytes, size));
 }
 

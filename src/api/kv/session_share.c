@@ -2,6 +2,7 @@
 
 #include <pthread.h>
 
+#include "api/caller.h"
 #include "api/head.h"
 #include "base/clock.h"
 #include "base/crc32c.h"
@@ -60,7 +61,7 @@ bool session_share_admits(const struct api_call *call)
 void session_share_check(const struct sm_root *root, struct findings *findings)
 {
     const uint64_t used = omap_total(root->sessions).count;
-    char name[RK_IP_TEXT_SIZE + RK_UUID_TEXT_SIZE];
+    char name[RK_IP_TEXT_SIZE];
 
     if (used < SHORT_COUNT) {
         return;
@@ -74,14 +75,9 @@ void session_share_check(const struct sm_root *root, struct findings *findings)
     if (held < used / SHARE_FACTOR) {
         return;
     }
-    if (client.has_token) {
-        rk_uuid_format(&client.accessor, name);
-    } else {
-        rk_ip_write(client.address, name);
-    }
-    struct finding finding = finding_of(FINDING_SESSIONS, "", "%s%s holds %llu",
-                                        client.has_token ? "the token with the accessor ID " : "",
-                                        name, (unsigned long long)held);
+    const char *kind = caller_id_write(client.has_token, ledger_id_of(&client).data, name);
+    struct finding finding =
+        finding_of(FINDING_SESSIONS, "", "%s%s holds %llu", kind, name, (unsigned long long)held);
     FINDING_SET(finding.subject, "%s", name);
     findings_add(findings, finding);
 }
