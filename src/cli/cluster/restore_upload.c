@@ -1,5 +1,6 @@
 #include "cli/cluster/restore_upload.h"
 
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -131,6 +132,13 @@ static void plaintext_members_print(FILE *err, const struct survey *survey)
     }
 }
 
+/* In a new cluster, every ACL object of the backup is an addition. */
+static bool is_addition(const char *warning)
+{
+    return warning != NULL && (fnmatch("the * was added", warning, 0) == 0 ||
+                               fnmatch("the token * has become valid", warning, 0) == 0);
+}
+
 static void warnings_print(const struct upload *upload)
 {
     FILE *err = upload->cli->err;
@@ -145,8 +153,12 @@ static void warnings_print(const struct upload *upload)
               err);
     }
     for (size_t i = 0; i < json_array_size(warnings); i++) {
+        const char *warning = json_string_value(json_array_get(warnings, i));
+        if (upload->is_init && is_addition(warning)) {
+            continue;
+        }
         fputs(WARNING, err);
-        output_escaped(err, rk_bytes_of(json_string_value(json_array_get(warnings, i))));
+        output_escaped(err, rk_bytes_of(warning));
         fputc('\n', err);
     }
     if (omitted_count > 0) {

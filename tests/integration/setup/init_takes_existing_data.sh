@@ -56,6 +56,7 @@ rmdir m2/raftkv.conf.part
 refused 'a restore was interrupted' init 2
 init 2 --restore old.rkb --private copy &>said || fail "the restore: $(<said)"
 ! grep -E 'accessor .* was removed|Recovering a prefix' said || fail "init reports losses of the empty cluster"
+! grep -E 'was added|has become valid' said || fail "init warns of each policy and token"
 raftkv cluster invite "n3=$NET.3" --dir m2 --timeout 1m | raftkv cluster join --dir m3 >/dev/null || fail "the pipe"
 expect_voters m2 "n2 n3"
 expect_restored_backups m2/backups
