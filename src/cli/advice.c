@@ -104,6 +104,8 @@ void advice_missing_right(struct client_response *response, const struct credent
     if (credentials->token[0] != '\0') {
         response->advice = "use another token, or grant the permission in one of this token's "
                            "policies; `raftkv acl token read` lists them";
+    } else if (credentials->token_advice != NULL) {
+        response->advice = credentials->token_advice;
     } else if (credentials->needs_sudo) {
         response->advice = "no token was sent: use sudo for this machine's token, or give one with "
                            "--token-file, RAFTKV_TOKEN_FILE or RAFTKV_TOKEN";

@@ -128,6 +128,9 @@ bool credentials_load(struct cli *cli, const struct args *args, const struct def
     struct credentials *own = &cli->credentials;
 
     *own = (struct credentials){.needs_sudo = wants_default_token && defaults->is_token_unreadable};
+    if (wants_default_token && defaults->token_advice[0] != '\0') {
+        own->token_advice = defaults->token_advice;
+    }
     if (!path_take(cli, ca, &own->ca) ||
         !path_take(cli, setting_find(args->cert, "--cert", "RAFTKV_CERT"), &own->cert) ||
         !path_take(cli, setting_find(args->key, "--key", "RAFTKV_KEY"), &own->key)) {

@@ -18,6 +18,7 @@ struct credentials {
     char token[CREDENTIALS_TOKEN_SIZE]; /* valid as a header value; "" if none */
     bool is_of_login;                   /* auto_login.h supplies the token */
     bool needs_sudo; /* the token of client.env would apply, but this user may not read it */
+    const char *token_advice; /* set if that token would apply, but its file does not exist */
 };
 
 struct cli;

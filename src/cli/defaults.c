@@ -71,6 +71,14 @@ bool defaults_load(const char *addr, struct defaults *ret)
     /* The token is for root. Other users still get the addresses and the CA. */
     if (access(ret->token_file, R_OK) != 0) {
         ret->is_token_unreadable = errno == EACCES;
+        /* A value without a slash may be a token in the wrong variable. */
+        if (errno == ENOENT && ret->token_file[0] != '\0') {
+            (void)snprintf(ret->token_advice, sizeof(ret->token_advice),
+                           "no token was sent: %s does not exist; check RAFTKV_TOKEN_FILE in %s",
+                           strchr(ret->token_file, '/') != NULL ? ret->token_file
+                                                                : "the token file",
+                           ret->source);
+        }
         ret->token_file[0] = '\0';
     }
     return is_read || !is_named || access(named, R_OK) == 0;

@@ -13,9 +13,10 @@ struct defaults {
     char addr[NODES_MAX * NODES_URL_SIZE];
     char ca[PATH_MAX];
     char token_file[PATH_MAX];
-    char source[PATH_MAX];    /* the path of client.env */
-    bool is_token_unreadable; /* it names a token file that this user may not read */
-    bool is_unlisted;         /* the user chose a node that the file does not list */
+    char source[PATH_MAX];           /* the path of client.env */
+    char token_advice[3 * PATH_MAX]; /* for a denial, if the token file does not exist */
+    bool is_token_unreadable;        /* it names a token file that this user may not read */
+    bool is_unlisted;                /* the user chose a node that the file does not list */
 };
 
 /* Returns the directory of the installed raftkv.conf. The result is static. */

@@ -144,6 +144,10 @@ refused 'no token was sent: use sudo' without_sudo kv put k v
 refused 'no token was sent: give one' without_sudo kv put k v --addr "$NET.2" --ca other/ca.pem
 RAFTKV_TOKEN='' refused 'no token was sent: give one' without_sudo kv put k v
 chmod 700 m1/private
+mv m1/private m1/moved
+refused 'm1/private/.* does not exist; check RAFTKV_TOKEN_FILE in .*client.env' on m1 kv put k v
+RAFTKV_TOKEN='' refused 'no token was sent: give one' on m1 kv put k v
+mv m1/moved m1/private
 RAFTKV_CLIENT_ENV=/dev/null refused 403 raftkv kv put k v --addr "$NET.1" --ca m1/ca.pem
 ! grep CLIENT_ENV <(RAFTKV_CLIENT_ENV=m1/client.env raftkvd --check-config --config m1/raftkv.conf 2>&1) ||
     fail "raftkvd warns about a variable of raftkv"
@@ -159,7 +163,12 @@ must cluster join --dir m2 <good >/dev/null
 refused 'already joined' raftkv cluster init "n2=$NET.2" --dir m2
 invite 3 >third 2>/dev/null || fail "invite n3"
 on m1 member add absent "$NET.7:8300" --timeout 1ms >/dev/null 2>&1
-refused 'timed out waiting for .*"absent" is catching up' join_with third m3 --timeout "$((3 * SLOW))s"
+# On a busy machine, the time can run out at an earlier step.
+for seconds in 3 10 30; do
+    ! join_with third m3 --timeout "$((seconds * SLOW))s" >/dev/null 2>said || fail "join did not wait"
+    ! grep -q 'timed out waiting for .*"absent" is catching up' said || break
+    [ "$seconds" -lt 30 ] || fail "join said: $(<said)"
+done
 on m1 member remove absent || fail "remove"
 on m1 member add n3 "$NET.7:8300" --timeout 1ms >/dev/null 2>&1 # at a wrong address, which join corrects
 join_with third m3 >/dev/null || fail "join after a timeout"
