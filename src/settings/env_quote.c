@@ -287,6 +287,10 @@ const char *env_quote(struct rk_buf *out, struct rk_bytes value, struct rk_bytes
         patch_warn(listener, "a value needs quotes or several lines, which docker run "
                              "--env-file does not support");
     }
+    if (before.quote == 0 && out->size - start > value.size &&
+        (rk_bytes_has_prefix(value, rk_bytes_of("~")) || text_contains(value, ":~"))) {
+        patch_warn(listener, "a ~ is written in quotes, where a shell does not expand it");
+    }
     if (!expands && text_contains(value, "${")) {
         patch_warn(listener, "${NAME} is written as literal text, but python-dotenv expands it "
                              "by default: to add a reference, write the whole file");

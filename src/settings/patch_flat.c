@@ -272,6 +272,10 @@ static void additions_write(struct editor *editor, const struct reading_place *l
             if (!has_only(member->key.text, CURSOR_LETTERS CURSOR_DIGITS "_")) {
                 patch_warn(editor->listener,
                            "a new name has characters that a shell does not allow in a variable");
+            } else if (cursor_is_at(&(struct text_cursor){.rest = member->key.text},
+                                    CURSOR_DIGITS)) {
+                patch_warn(editor->listener,
+                           "a new name begins with a digit, which a shell does not allow");
             }
         } else {
             property_write(text->out, member->value.text, false);

@@ -110,6 +110,9 @@ def test_surprising_result_is_reported():
         ("say.env", "A=pa$word", "A=new$pass", "now literal"),
         ("say.env", "A=1", "A=a&b", "--env-file"),
         ("say.env", "A=1", "A=${B}", "python-dotenv"),
+        ("say.env", "A=1", "2FA=on", "begins with a digit"),
+        ("say.env", "A=~/a", "A=~/a&b", "does not expand"),
+        ("say.env", "A=/a", "A=/a:~/b", "does not expand"),
     ]:
         put(key, text)
         run(f"kv patch {key} {words}", says=says)
