@@ -17,7 +17,6 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from fleet_cluster import Instances, SecuredCluster
-from folder_fill import fill_table
 from harness.cases import check
 from harness.cluster import Node
 from harness.processes import cpu_s, resident_kib
@@ -266,14 +265,12 @@ def main() -> int:
         for size in options.sizes:
             compare(options, size)
         return 0
-    fill = fill_table(options.build.resolve())
     results = {}
     for size in options.sizes:
         with running_fleet(options.build, size) as fleet:
             results[size] = fleet.run(options.kill_runs)
     lines = [[rows[0].name, *(row.form.format(row.value) for row in rows)] for rows in zip(*results.values())]
     print(*table(["Measurement", *(f"{size:,} instances" for size in results)], lines), sep="\n")
-    print("", *fill, sep="\n")
     failures = list(violations(results))
     sys.stderr.writelines(f"FAILED: {failure}\n" for failure in failures)
     return 1 if failures else 0

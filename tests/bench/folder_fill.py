@@ -52,10 +52,6 @@ def table_of(results: dict[str, list[float]]) -> list[str]:
                                for name, (small, large) in results.items()]))
 
 
-def fill_table(build: Path) -> list[str]:
-    return table_of(measure(build))
-
-
 def main() -> int:
     results = {name: measure(build) for name, build in builds_parse(__doc__).items()}
     print(*table_of({f"{what}, {name}": costs[what] for what in results["this build"]

@@ -7,6 +7,7 @@ With an empty PAGE, only runs the benchmark.
 The output is taken from the benchmark's own process. Results that are copied from a terminal or a log of make
 can pick up compiler messages and the output of other benchmarks."""
 import os
+import re
 import subprocess
 import sys
 
@@ -17,11 +18,17 @@ SOURCE = os.path.normpath(os.path.join(os.path.dirname(os.path.abspath(__file__)
 TARGET_MISSED = 3
 
 
+def release_of(source: str) -> str:
+    with open(os.path.join(source, "configure.ac"), encoding="utf-8") as file:
+        return str(re.findall(r"AC_INIT\(\[\w+\], *\[(.*?)\]", file.read())[0])
+
+
 def label_of(source: str, page: str) -> str:
     """Names the machine only if the page's introduction does not."""
     with open(os.path.join(source, page), encoding="utf-8") as file:
         introduction = file.read().split("<!--")[0]
-    return f"Measured{version(source)}{'' if machine() in introduction else ' on ' + machine()}."
+    place = "" if machine() in introduction else f" on {machine()}"
+    return f"Measured with RaftKV {release_of(source)}{version(source)}{place}."
 
 
 def record(source: str, page: str, block: str, command: list[str]) -> None:
