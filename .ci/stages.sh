@@ -13,7 +13,7 @@ configure_flags=(--enable-werror)
 # AddressSanitizer for every change.
 slow_runs=(
     doctor_admits_old_members level_9_cluster_is_upgraded level_8_cluster_is_upgraded
-    rollouts_outlive_killed_leaders recipes_protect_real_programs programs_are_supervised
+    rollouts_outlive_killed_leaders recipes_protect_real_programs programs_are_supervised secured_cluster_changes_versions
     doctor_checks_a_secured_cluster sessions_are_shared tls_comes_without_a_failed_write
     traffic_reveals_bad_changes consul_is_migrated data_of_every_release_opens
 )

@@ -1,0 +1,146 @@
+#!/bin/bash
+# The previous release sets up a secured cluster and a proxy. They are upgraded and downgraded in a random order, while
+# programs behind the proxy write and hold a lock. No acknowledged write, lock or instance is lost, and no file is edited.
+# SEED selects the order.
+# shellcheck disable=SC2317 # wait_for calls the conditions
+if [ "${1:-}" != --inside ]; then
+    if ! unshare --net ip link set lo up 2>/dev/null; then
+        echo "SKIPPED: needs ip(8) and permission to create a network namespace"
+        exit 77
+    fi
+    exec unshare --net bash "$0" --inside
+fi
+# shellcheck source-path=SCRIPTDIR source=../setup/machines.sh
+. "$(dirname "$0")/../setup/machines.sh"
+# shellcheck source-path=SCRIPTDIR source=release.sh
+. "$TESTS_DIR/integration/upgrade/release.sh"
+
+# A member takes a caller with a loopback address for its own machine, so the proxy must call from another address.
+NET=192.0.2
+CLIENT[1]=$NET.1:8500
+ip -batch - <<END || fail "cannot set up the addresses"
+link set lo up
+address add 198.51.100.4 dev lo
+route add local $NET.0/24 dev lo src 198.51.100.4
+END
+
+NEW_RELEASE=$(dirname "$(command -v raftkvd)")
+PATH=$OLD_RELEASE:$PATH
+
+proxied() { # METHOD PATH [BODY]
+    curl -sf --noproxy '*' -m 30 -X "$1" ${3:+-d "$3"} "http://127.0.0.1:$PORT/v1/$2"
+}
+
+keep_writing() {
+    local number=0
+    while [ -e running ]; do
+        number=$((number + 1))
+        [ "$(proxied PUT "kv/jobs/done/$number" $number)" != true ] || echo "jobs/done/$number $number" >>acknowledged
+        pause 0.02
+    done
+}
+
+has_written() { # COUNT
+    [ "$(wc -l <acknowledged)" -ge "$1" ]
+}
+
+holder() {
+    proxied GET 'kv/jobs/lock?recurse' | jq -ce '.[] | select(.Session) | [.Session, .LockIndex]'
+}
+
+# These two start the program that PATH has now.
+member_restart() { # I
+    kill -TERM "$(node_pids "m$1")"
+    wait_for 20 "n$1 to exit" is_stopped "m$1"
+    setsid -f raftkvd --config "$(realpath "m$1")/raftkv.conf" >>"m$1/raftkvd.log" 2>&1
+    wait_for 30 "n$1 to be ready" curl -sfo /dev/null --noproxy '*' --cacert m1/ca.pem "https://$NET.$1:8500/readyz"
+}
+
+proxy_restart() {
+    kill -TERM "$proxy"
+    wait_for 20 "the proxy to exit" port_is_free "$PORT"
+    RAFTKV_CLIENT_ENV=$WORK/m4/client.env raftkv "${proxy_command[@]:1}" >>m4/proxy.log 2>&1 &
+    proxy=$!
+    CHILDREN+=("$proxy")
+    wait_for 30 "the proxy" proxied GET status/leader >/dev/null
+}
+
+nothing_is_lost() {
+    wait_for 30 "more writes" has_written $(($(wc -l <acknowledged) + 10))
+    sort acknowledged >expected
+    proxied GET 'kv/jobs/done/?recurse' | jq -r '.[] | "\(.Key) \(.Value | @base64d)"' | sort >found
+    ! comm -23 expected found | grep . || fail "acknowledged writes are lost"
+    [ "$(holder)" = "$first_holder" ] || fail "the lock's holder is $(holder), not $first_holder"
+    for id in "${instances[@]}"; do
+        proxied PUT "agent/check/pass/service:$id" || fail "the instance $id is lost"
+    done
+    [ "$(proxied GET 'health/service/web?passing' | jq length)" = ${#instances[@]} ] || fail "not ${#instances[@]} instances"
+}
+
+instance_add() {
+    local number=${#instances[@]}
+    instances+=("web$number")
+    proxied PUT agent/service/register \
+        "{\"Name\": \"web\", \"ID\": \"web$number\", \"Port\": $((8000 + number)), \"Check\": {\"TTL\": \"1h\"}}" ||
+        fail "cannot register"
+}
+
+change_to() { # FOLDER_WITH_PROGRAMS
+    local waiting=('member_restart '{1,2,3} proxy_restart) next version
+    on m1 snapshot save before.rkb >/dev/null || fail "cannot take a backup"
+    PATH=$1:$PATH
+    version=$(raftkvd --version | grep -oEm 1 '[0-9]+(\.[0-9]+){2}')
+    while [ ${#waiting[@]} -gt 0 ]; do
+        next=$((RANDOM % ${#waiting[@]}))
+        note "$version: ${waiting[next]}"
+        ${waiting[next]}
+        waiting=("${waiting[@]:0:next}" "${waiting[@]:next+1}")
+        instance_add
+        nothing_is_lost
+    done
+    for pid in $(node_pids 'm[123]') "$proxy"; do
+        [ "$(dirname "$(readlink "/proc/$pid/exe")")" -ef "$1" ] || fail "process $pid does not run $version"
+    done
+    raftkv snapshot verify before.rkb >/dev/null || fail "$version rejects the other version's backup"
+    rm before.rkb
+    # Configuring the key history raises the feature level as far as possible.
+    as "$(cat m1/private/management.token)" 200 PUT 1 history/config --cacert m1/ca.pem -d '{"Enabled": true}'
+    sha256sum --quiet -c settings || fail "a file of settings has changed"
+}
+
+raftkv cluster init "n1=$NET.1" --dir m1 >/dev/null || fail "cannot found the cluster"
+for i in 2 3; do
+    invite $i | raftkv cluster join --dir m$i >/dev/null || fail "n$i cannot join"
+done
+on m1 acl policy create jobs - <<<'key_prefix "jobs/" { policy = "write" } session_prefix "" { policy = "write" }' >/dev/null ||
+    fail "cannot create the policy"
+ports_choose 1
+raftkv cluster invite --dir m1 --service web --policy jobs | raftkv cluster join --dir m4 --port "$PORT" >/dev/null ||
+    fail "the proxy cannot join"
+proxy=$(cat m4/proxy.pid)
+mapfile -d '' proxy_command <"/proc/$proxy/cmdline"
+sha256sum m?/raftkv.conf m?/*.env >settings
+
+instances=()
+instance_add
+touch running acknowledged
+keep_writing &
+writer=$!
+# The command ends when it reads a line.
+exec {holding}> >(exec raftkv lock --addr "127.0.0.1:$PORT" --ttl 30s jobs/lock -- head -n 1)
+locker=$!
+CHILDREN+=("$writer" "$locker")
+wait_for 30 "the lock" holder >/dev/null
+first_holder=$(holder)
+
+RANDOM=${SEED:-1}
+change_to "$NEW_RELEASE"
+change_to "$OLD_RELEASE"
+change_to "$NEW_RELEASE"
+
+rm running
+echo >&"$holding"
+wait $locker || fail "raftkv lock exited with $?"
+wait $writer
+note "$(wc -l <acknowledged) writes were acknowledged"
+machines_finish
