@@ -142,11 +142,12 @@ bool single_node_check(const struct site *site)
         cli_note(
             site->cli,
             "%s may hold your data, and was not changed: %s.\n"
-            "To secure this node with its data, run `raftkv cluster init` with --keep-data.\n"
-            "To move the data to another cluster, run `raftkv snapshot save FILE`, stop the node, "
-            "move the "
-            "contents of that directory elsewhere, and repeat this command. Then "
-            "`raftkv snapshot restore FILE --keep-tokens` replaces the cluster's data with it.",
+            "To do without the data, stop the node, move the contents of that directory elsewhere, "
+            "and repeat this command.\n"
+            "To move the data to another cluster, first run `raftkv snapshot save FILE`. Later, "
+            "`raftkv snapshot restore FILE --keep-tokens` replaces the cluster's data with it.\n"
+            "To found a cluster on the data, run `raftkv cluster init` with --keep-data and the "
+            "node's current name.",
             site->data.text, reason);
     }
     return reason == NULL;
