@@ -104,6 +104,9 @@ void advice_missing_right(struct client_response *response, const struct credent
     if (credentials->token[0] != '\0') {
         response->advice = "use another token, or grant the permission in one of this token's "
                            "policies; `raftkv acl token read` lists them";
+    } else if (response->had_proxy_token) {
+        response->advice = "the proxy added its default token: grant the permission to it, or give "
+                           "another with --token-file, RAFTKV_TOKEN_FILE or RAFTKV_TOKEN";
     } else if (credentials->token_advice != NULL) {
         response->advice = credentials->token_advice;
     } else if (credentials->needs_sudo) {

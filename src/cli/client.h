@@ -89,6 +89,7 @@ struct client_response {
     const char *omission; /* static: why a listing may be incomplete, or NULL */
     bool is_denied;       /* the certificate or token was rejected, so a retry is useless */
     bool lacks_right;     /* is_denied, although the token is valid */
+    bool had_proxy_token; /* a proxy added its default token to the request */
     struct client_readable readable;
 };
 

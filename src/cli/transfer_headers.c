@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/net/local_proxy.h"
 #include "cli/transfer.h"
 #include "cli/warning.h"
 
@@ -47,9 +48,11 @@ void client_header(const struct client_response *response, const char *name, cha
 /* The server does not tell anonymous clients whether ACLs filtered the results. */
 static void omission_take(const char *data, size_t size, struct client_response *response)
 {
-    if (header_value(data, size, "X-Consul-Results-Filtered-By-ACLs: true") != NULL) {
+    if (header_value(data, size, PROXY_TOKEN_HEADER ": true") != NULL) {
+        response->had_proxy_token = true;
+    } else if (header_value(data, size, "X-Consul-Results-Filtered-By-ACLs: true") != NULL) {
         response->omission = "results that the token may not read are omitted";
-    } else if (transfer_credentials()->token[0] == '\0' &&
+    } else if (transfer_credentials()->token[0] == '\0' && !response->had_proxy_token &&
                header_value(data, size, "X-Consul-Default-ACL-Policy: deny") != NULL) {
         response->omission = "no token was sent, so results that require one are omitted";
     }

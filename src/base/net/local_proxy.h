@@ -17,6 +17,8 @@
 #define PROXY_TIME_HEADER       "X-Raftkv-Cluster-Time"
 #define PROXY_RESTORED_HEADER   "X-Raftkv-Restored"   /* the index of the last restore */
 #define PROXY_OTHER_HOST_HEADER "X-Raftkv-Other-Host" /* the machine also has instances there */
+/* The proxy tells its client that it added its default token. This precedes the member's headers. */
+#define PROXY_TOKEN_HEADER "X-Raftkv-Default-Token"
 
 #define PROXY_CHECK "_raftkv_proxy" /* the check that exists while the machine's proxy is alive */
 

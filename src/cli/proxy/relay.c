@@ -595,6 +595,9 @@ struct relay *relay_new(struct proxy *proxy, struct http_exchange *exchange,
     };
     proxy_request_init(&relay->request, request, &proxy->cli->credentials);
     http_response_init(&relay->response, TEXT_SIZE_MAX);
+    if (relay->request.has_default_token) {
+        http_response_header_static(&relay->response, PROXY_TOKEN_HEADER, "true");
+    }
     LIST_INSERT_HEAD(&proxy->relays, relay, link);
     proxy->waits_count += relay->request.is_open_ended;
     return relay;

@@ -55,6 +55,13 @@ expect 403 GET kv/config/web-admin/a
 expect 403 PUT kv/web/a -d 2
 expect 403 PUT agent/service/register -d '{"Name": "mail"}'
 
+note "commands know that the proxy adds a token"
+raftkv kv export web/ --addr "127.0.0.1:$PORT" >/dev/null 2>warning || fail "cannot export"
+! grep . warning || fail "a warning about a complete listing"
+raftkv kv export config/ --addr "127.0.0.1:$PORT" >/dev/null 2>warning
+grep -q 'that the token may not read' warning || fail "no warning about an incomplete listing"
+refused 'the proxy added its default token' raftkv kv put web/a 2 --addr "127.0.0.1:$PORT"
+
 note "the machine's name, and its locks"
 expect 200 GET agent/self
 [ "$(jq -c '[.Config.NodeName, .DebugConfig, .Stats]' <<<"$BODY")" = "[\"$(uname -n)\",{},{}]" ] || fail "self: $BODY"
