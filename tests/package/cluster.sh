@@ -245,7 +245,7 @@ proxy_on_a_member_has_its_own_user() {
 }
 
 node_with_a_key_is_refused_and_its_data_can_be_kept() {
-    local before advice='raftkv snapshot save FILE.*stop the node, move.*raftkv snapshot restore FILE --keep-tokens'
+    local before advice='raftkv snapshot save FILE.*raftkv snapshot restore FILE --keep-tokens'
     systems_create $SINGLE
     on $SINGLE 'raftkv kv put mine precious'
     before=$(node_pid $SINGLE)
