@@ -147,7 +147,7 @@ struct rk_bytes registry_endpoint_next_node(const struct registry_root *root,
         }
         struct rk_bytes rest = {entry.key.data + prefix.size, entry.key.size - prefix.size};
         const struct rk_bytes name = registry_key_take(&rest);
-        if (omap_bytes_compare(node_address(root, name), address) == 0) {
+        if (rk_bytes_compare(node_address(root, name), address) == 0) {
             return name;
         }
     }

@@ -595,7 +595,8 @@ struct relay *relay_new(struct proxy *proxy, struct http_exchange *exchange,
     };
     proxy_request_init(&relay->request, request, &proxy->cli->credentials);
     http_response_init(&relay->response, TEXT_SIZE_MAX);
-    if (relay->request.has_default_token) {
+    /* A member takes "anonymous" for no token, and then does not say whether it filtered the results. */
+    if (relay->request.has_default_token && strcmp(relay->request.token, "anonymous") != 0) {
         http_response_header_static(&relay->response, PROXY_TOKEN_HEADER, "true");
     }
     LIST_INSERT_HEAD(&proxy->relays, relay, link);

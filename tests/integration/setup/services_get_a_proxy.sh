@@ -61,6 +61,12 @@ raftkv kv export web/ --addr "127.0.0.1:$PORT" >/dev/null 2>warning || fail "can
 raftkv kv export config/ --addr "127.0.0.1:$PORT" >/dev/null 2>warning
 grep -q 'that the token may not read' warning || fail "no warning about an incomplete listing"
 refused 'the proxy added its default token' raftkv kv put web/a 2 --addr "127.0.0.1:$PORT"
+token=$(cat m2/proxy.token)
+echo anonymous >m2/proxy.token
+wait_for 20 "the anonymous token" gets 403 GET kv/web/a
+refused 'no token was sent' raftkv kv export web/ --addr "127.0.0.1:$PORT"
+echo "$token" >m2/proxy.token
+wait_for 20 "the machine's token" gets 200 GET kv/web/a
 
 note "the machine's name, and its locks"
 expect 200 GET agent/self
