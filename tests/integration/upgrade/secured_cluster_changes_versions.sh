@@ -53,16 +53,17 @@ member_restart() { # I
     kill -TERM "$(node_pids "m$1")"
     wait_for 20 "n$1 to exit" is_stopped "m$1"
     setsid -f raftkvd --config "$(realpath "m$1")/raftkv.conf" >>"m$1/raftkvd.log" 2>&1
-    wait_for 30 "n$1 to be ready" curl -sfo /dev/null --noproxy '*' --cacert m1/ca.pem "https://$NET.$1:8500/readyz"
+    wait_for 30 "n$1 to be ready" curl -sfm 5 -o /dev/null --noproxy '*' --cacert m1/ca.pem "https://$NET.$1:8500/readyz"
 }
 
 proxy_restart() {
     kill -TERM "$proxy"
     wait_for 20 "the proxy to exit" port_is_free "$PORT"
-    RAFTKV_CLIENT_ENV=$WORK/m4/client.env raftkv "${proxy_command[@]:1}" >>m4/proxy.log 2>&1 &
+    # lib.sh searches n*.log for the reports of sanitizers.
+    RAFTKV_CLIENT_ENV=$WORK/m4/client.env raftkv "${proxy_command[@]:1}" >>new-proxy.log 2>&1 &
     proxy=$!
     CHILDREN+=("$proxy")
-    wait_for 30 "the proxy" proxied GET status/leader >/dev/null
+    wait_for 30 "the proxy" proxied GET status/leader
 }
 
 nothing_is_lost() {
@@ -95,8 +96,8 @@ change_to() { # FOLDER_WITH_PROGRAMS
         note "$version: ${waiting[next]}"
         ${waiting[next]}
         waiting=("${waiting[@]:0:next}" "${waiting[@]:next+1}")
-        instance_add
         nothing_is_lost
+        instance_add
     done
     for pid in $(node_pids 'm[123]') "$proxy"; do
         [ "$(dirname "$(readlink "/proc/$pid/exe")")" -ef "$1" ] || fail "process $pid does not run $version"
@@ -127,10 +128,10 @@ touch running acknowledged
 keep_writing &
 writer=$!
 # The command ends when it reads a line.
-exec {holding}> >(exec raftkv lock --addr "127.0.0.1:$PORT" --ttl 30s jobs/lock -- head -n 1)
+exec {holding}> >(exec raftkv lock --addr "127.0.0.1:$PORT" --ttl $((30 * DEADLINE_FACTOR))s jobs/lock -- head -n 1)
 locker=$!
 CHILDREN+=("$writer" "$locker")
-wait_for 30 "the lock" holder >/dev/null
+wait_for 30 "the lock" holder
 first_holder=$(holder)
 
 RANDOM=${SEED:-1}
@@ -140,6 +141,7 @@ change_to "$NEW_RELEASE"
 
 rm running
 echo >&"$holding"
+wait_for 30 "raftkv lock to exit" test ! -e /proc/$locker
 wait $locker || fail "raftkv lock exited with $?"
 wait $writer
 note "$(wc -l <acknowledged) writes were acknowledged"
