@@ -31,7 +31,7 @@ stage_long() {
     gcc_build all || return 1
     RK_ALL_STEPS=1 KILLS=10 CHANGES=10000 make_tests check-integration \
         ONLY="interrupted_setup_is_repeated stock_clients_keep_their_recipes stock_clients_show_their_tokens"
-    make_reporting check-nth
+    as_one_test quietly nth.log make -s check-nth
 }
 
 stage_consul() {
