@@ -34,7 +34,9 @@ function phraseWeight(section, phrase) {
 // The question is not parsed as a Lunr query, in which the punctuation of flags and messages would be operators.
 function search(question) {
   const phrase = words(question);
-  return index.query((query) => query.term(lunr.tokenizer(question))).map(({ ref, score, matchData }) => {
+  // People ask with the verb, whereas headings have the noun, and stemming does not connect the two.
+  const terms = lunr.tokenizer(phrase.replace(/ back(ing)? up /, '$&backup '));
+  return index.query((query) => query.term(terms)).map(({ ref, score, matchData }) => {
     const section = SECTIONS[ref];
     const stems = Object.keys(matchData.metadata);
     const [, weight] = WEIGHTS.find(([pattern]) => pattern.test(section.url));
