@@ -127,8 +127,8 @@ instance_add
 touch running acknowledged
 keep_writing &
 writer=$!
-# The command ends when it reads a line.
-exec {holding}> >(exec raftkv lock --addr "127.0.0.1:$PORT" --ttl $((30 * DEADLINE_FACTOR))s jobs/lock -- head -n 1)
+# The command ends when it reads a line. The TTL is short enough that the session needs renewals between the restarts.
+exec {holding}> >(exec raftkv lock --addr "127.0.0.1:$PORT" --ttl $((15 * SLOW))s jobs/lock -- head -n 1)
 locker=$!
 CHILDREN+=("$writer" "$locker")
 wait_for 30 "the lock" holder
