@@ -184,7 +184,8 @@ static uint32_t skip_below(struct rk_bytes rules, uint32_t place, uint32_t size,
 /* The stored order is case-sensitive, so the search jumps from one possible spelling to the next. */
 bool acl_rules_match_any_case(struct rk_bytes rules, struct acl_rule wanted, struct acl_rule *ret)
 {
-    const struct acl_rule first = {.resource = wanted.resource, .is_prefix = wanted.is_prefix};
+    const struct acl_rule first = {
+        .resource = wanted.resource, .is_prefix = wanted.is_prefix, .name = rk_bytes_of("")};
     const uint32_t rank = rank_of(rules, &first);
     /* A rule for the empty name would be at rank - 1, so check there first. */
     const struct acl_rule before = rank > 0 ? rule_at(rules, rank - 1) : first;

@@ -135,7 +135,7 @@ bool machine_is_allowed_by_address(const struct api_call *call, const struct hos
         return false;
     }
     (void)snprintf(text, sizeof(text), "%.*s", (int)address.size, (const char *)address.data);
-    return name_at(call->root, text, name) && strcmp(name, host->name) == 0;
+    return name_at(call->root, text, name) && rk_bytes_equal_text(host_name(host), name);
 }
 
 void machine_check_address(struct api_call *call, const struct host *host)
