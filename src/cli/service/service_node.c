@@ -90,8 +90,9 @@ bool service_node_is_unknown(const struct cli *cli, const struct args *args)
     struct call call = call_begin(cli, "GET", "/v1/catalog/node/", registration_node(args));
 
     call.request.timeout_ms = ANSWER_MS;
+    /* Scripts for 0.6.0 may rely on the command succeeding with a proxy's default token. */
     const bool is_unknown = call_send(&call) && call.response.omission == NULL &&
-                            call.response.body.size >= 4 &&
+                            !call.response.had_proxy_token && call.response.body.size >= 4 &&
                             memcmp(call.response.body.data, "null", 4) == 0 &&
                             !is_address_of_proxy(cli, registration_node(args));
     call_done(&call);

@@ -61,6 +61,8 @@ raftkv kv export web/ --addr "127.0.0.1:$PORT" >/dev/null 2>warning || fail "can
 raftkv kv export config/ --addr "127.0.0.1:$PORT" >/dev/null 2>warning
 grep -q 'that the token may not read' warning || fail "no warning about an incomplete listing"
 refused 'the proxy added its default token' raftkv kv put web/a 2 --addr "127.0.0.1:$PORT"
+raftkv service maintenance --host on --node absent --addr "127.0.0.1:$PORT" 2>warning
+grep -q 403 warning || fail "the request did not reach the cluster, as it does with 0.6.0: $(cat warning)"
 token=$(cat m2/proxy.token)
 echo anonymous >m2/proxy.token
 wait_for 20 "the anonymous token" gets 403 GET kv/web/a
