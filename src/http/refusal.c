@@ -83,7 +83,7 @@ void http_send_directly(struct http_exchange *exchange)
     rk_buf_init(&head, http_fields_memory_size());
     http_answer_write_head(exchange->answer, &head);
     if (http_secure_send(exchange->connection, rk_buf_bytes(&head)) &&
-        exchange->request.method != HTTP_HEAD) {
+        exchange->request.method != HTTP_HEAD && exchange->answer->status != 304) {
         (void)http_secure_send(exchange->connection, exchange->answer->body);
     }
     rk_buf_done(&head);

@@ -346,8 +346,8 @@ static void on_completed(void *context, struct MHD_Connection *mhd, void **reque
         return;
     }
     /* The other errors at this stage are socket errors, after which this write fails as well. */
-    if (code == MHD_REQUEST_TERMINATED_WITH_ERROR && exchange->state == EXCHANGE_SENDING &&
-        !exchange->is_stream) {
+    if (code == MHD_REQUEST_TERMINATED_WITH_ERROR && exchange->answer != NULL &&
+        !exchange->answer->is_stream) {
         http_send_directly(exchange);
     }
     connection->is_cut_short |= exchange->state <= EXCHANGE_CUT_OFF;

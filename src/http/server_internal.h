@@ -64,8 +64,8 @@ struct http_answer *http_refuse_answer(struct http_exchange *exchange, struct ht
  * an oversized head. This is safe since nothing else is being sent and the socket is then closed. */
 enum MHD_Result http_cut_off(struct http_exchange *exchange, uint32_t status, const char *text);
 enum MHD_Result http_cut_off_size(struct http_exchange *exchange);
-/* Writes a response that libmicrohttpd accepted and then could not send, as far as the socket takes it. This
- * happens when pipelined requests fill the memory that the library needs for the response head. */
+/* Writes a response that libmicrohttpd will not send, as far as the socket takes it. This happens when pipelined requests
+ * fill the memory that the library needs for the response head, and when it resumes a half-closed connection. */
 void http_send_directly(struct http_exchange *exchange);
 /* Sends an error when libmicrohttpd silently closes a connection whose request head filled its memory. */
 void http_refuse_unread_head(struct http_exchange *exchange);

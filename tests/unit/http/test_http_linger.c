@@ -141,6 +141,33 @@ START_TEST(client_that_closes_its_side_while_it_waits_is_answered_and_gone)
 }
 END_TEST
 
+static bool has_two_requests(struct fixture *f)
+{
+    return f->requests_count == 2;
+}
+
+/* libmicrohttpd treats its oldest connection differently, which hides the case if there is only one. _i: which is older. */
+START_TEST(half_closed_client_is_answered_beside_another_connection)
+{
+    open_all();
+    struct raw_client *second = raw_open(&fixture);
+    struct raw_client *waiting = _i == 0 ? client : second;
+    struct raw_client *idle = _i == 0 ? second : client;
+
+    fixture.mode = FIXTURE_ECHO;
+    raw_text(idle, "GET /idle HTTP/1.1\r\nHost: x\r\n\r\n");
+    await_text(&fixture, idle, "GET /idle 0");
+    fixture.mode = FIXTURE_SUSPEND;
+    raw_text(waiting, "GET /waited HTTP/1.1\r\nHost: x\r\n\r\n");
+    await_true(&fixture, has_two_requests);
+    ck_assert_int_eq(shutdown(waiting->socket, SHUT_WR), 0);
+    (void)complete_suspended(&fixture);
+    await_closed(&fixture, waiting);
+    ck_assert_uint_eq(raw_count(waiting, "GET /waited 0"), 1);
+    raw_close(second);
+}
+END_TEST
+
 TEST_SUITE(http_linger)
 {
     tcase_add_checked_fixture(tcase, session_init, session_end);
@@ -151,4 +178,5 @@ TEST_SUITE(http_linger)
     tcase_add_loop_test(tcase, request_that_pauses_for_too_long_is_told_so, 0, COUNT(late));
     tcase_add_loop_test(tcase, client_that_closes_its_side_is_answered_and_gone, 0, COUNT(modes));
     tcase_add_test(tcase, client_that_closes_its_side_while_it_waits_is_answered_and_gone);
+    tcase_add_loop_test(tcase, half_closed_client_is_answered_beside_another_connection, 0, 2);
 }
