@@ -251,6 +251,7 @@ node_with_a_key_is_refused_and_its_data_can_be_kept() {
     before=$(node_pid $SINGLE)
     refused 1 "$advice" 'sudo raftkv cluster invite n6=10.0.0.30 | ssh 10.0.0.30 sudo raftkv cluster join'
     voters_are 'n1 n2 n3 n4 n5'
+    refused $SINGLE 'stop the node, move' 'sudo raftkv cluster init own=10.0.0.30'
     refused $SINGLE "$advice" 'sudo raftkv cluster init own=10.0.0.30'
     test "$(node_pid $SINGLE)" = "$before"
     says '^raftkv.conf$' on $SINGLE 'ls -A /etc/raftkv | xargs'
