@@ -194,6 +194,10 @@ void http_answer_write_head(const struct http_answer *answer, struct rk_buf *buf
     RK_ASSERT(!answer->is_stream);
     write_status(answer->status, buf);
     (void)MHD_get_response_headers(answer->mhd, write_field, buf);
-    write_length(answer->body.size, buf);
+    if (answer->status == HTTP_STATUS_NOT_MODIFIED) {
+        rk_buf_append_text(buf, "\r\n"); /* a proxy does not know the length */
+    } else {
+        write_length(answer->body.size, buf);
+    }
     RK_ASSERT(rk_buf_status(buf) == RK_OK);
 }

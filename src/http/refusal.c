@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <sys/socket.h>
 
+#include "base/net/http_status.h"
 #include "http/answer.h"
 #include "http/error_response.h"
 #include "http/fields.h"
@@ -83,7 +84,8 @@ void http_send_directly(struct http_exchange *exchange)
     rk_buf_init(&head, http_fields_memory_size());
     http_answer_write_head(exchange->answer, &head);
     if (http_secure_send(exchange->connection, rk_buf_bytes(&head)) &&
-        exchange->request.method != HTTP_HEAD && exchange->answer->status != 304) {
+        exchange->request.method != HTTP_HEAD &&
+        exchange->answer->status != HTTP_STATUS_NOT_MODIFIED) {
         (void)http_secure_send(exchange->connection, exchange->answer->body);
     }
     rk_buf_done(&head);

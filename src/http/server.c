@@ -345,7 +345,8 @@ static void on_completed(void *context, struct MHD_Connection *mhd, void **reque
         http_suspend_orphan(exchange);
         return;
     }
-    /* The other errors at this stage are socket errors, after which this write fails as well. */
+    /* The library gives up on a response if its memory is full or a resumed connection is half-closed. Its other errors
+     * are socket errors, after which this write fails as well. */
     if (code == MHD_REQUEST_TERMINATED_WITH_ERROR && exchange->answer != NULL &&
         !exchange->answer->is_stream) {
         http_send_directly(exchange);

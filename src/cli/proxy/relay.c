@@ -157,7 +157,8 @@ static void fail(struct relay *relay, uint32_t status, enum error_code code, con
 
 void relay_drop(struct relay *relay)
 {
-    fail(relay, HTTP_STATUS_CLIENT_CLOSED_REQUEST, ERROR_NONE, "");
+    fail(relay, HTTP_STATUS_CLIENT_CLOSED_REQUEST, ERROR_NONE,
+         "The proxy stopped waiting, because the client closed its side of the connection");
 }
 
 /* The texts begin as a node's do, because released clients and Consul's recognize them. */

@@ -146,7 +146,7 @@ static bool has_two_requests(struct fixture *f)
     return f->requests_count == 2;
 }
 
-/* libmicrohttpd treats its oldest connection differently, which hides the case if there is only one. _i: which is older. */
+/* libmicrohttpd treats one of its connections differently, which hides the case if there is no other. _i: which one waits. */
 START_TEST(half_closed_client_is_answered_beside_another_connection)
 {
     open_all();
