@@ -153,7 +153,9 @@ info:
     has the times and sizes.
 
     A client that half-closes the connection after sending a request, as `nc -N` does, still receives the response.
-    After a half-close, a blocking query returns the current data immediately, and an event stream ends.
+    After a half-close, a blocking query returns the current data immediately, and an event stream ends. A response that is streamed, or
+    that exceeds the socket's buffer, may be cut off or missing after a half-close, so keep the connection open for large reads.
+    The proxy responds to a half-close with 499 if the request is a blocking query, or a write that still waits for a node.
 
     ## Compression
 
