@@ -4,6 +4,7 @@ Each connection sends a request at once, because a node closes one that stays si
 It sends another every 30 seconds, so that a test on a slow machine can outlast the idle timeout."""
 import socket
 import sys
+import time
 
 from harness.waiting import pause
 
@@ -20,12 +21,15 @@ def use(links):
 
 
 batches = []
+pass_began = time.monotonic()
 for first in range(0, COUNT, BATCH):
     size = min(BATCH, COUNT - first)
     batches.append([socket.create_connection((HOST, int(PORT)), timeout=60) for _ in range(size)])
     use(batches[-1])
 print(COUNT, "open", flush=True)
 while True:
-    pause(30)
+    # The pass itself counts toward the interval, because it can take half a minute under a sanitizer.
+    pause(max(0, pass_began + 30 - time.monotonic()))
+    pass_began = time.monotonic()
     for batch in batches:
         use(batch)
