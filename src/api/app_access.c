@@ -44,6 +44,14 @@ bool app_access_is_instance(const struct api_access *access, struct rk_bytes nam
     return access == NULL || acl_has_app_identity(&access->token.rights, name);
 }
 
+bool app_access_owns_instance(const struct api_access *access, const struct sm_root *root,
+                              const struct registry_item *instance)
+{
+    return access == NULL ||
+           sm_app_identity_has_service(root, &access->token.rights,
+                                       registry_text(&instance->record, REGISTRY_SERVICE_NAME));
+}
+
 bool app_access_owns_check(const struct api_access *access, const struct sm_root *root,
                            const struct registry_item *check)
 {
@@ -52,8 +60,7 @@ bool app_access_owns_check(const struct api_access *access, const struct sm_root
 
     return access == NULL ||
            (registry_get(&root->registry, REGISTRY_SERVICE, check->node, id, &instance) &&
-            sm_app_identity_has_service(root, &access->token.rights,
-                                        registry_text(&instance.record, REGISTRY_SERVICE_NAME)));
+            app_access_owns_instance(access, root, &instance));
 }
 
 bool app_access_shows(const struct api_access *access, const struct sm_app_definition *app)

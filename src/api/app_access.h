@@ -23,8 +23,10 @@ bool app_access_writes_layer(const struct api_access *access, struct rk_bytes la
 
 /* Whether the caller has the app's identity, and so may read the documents that its instances are offered. */
 bool app_access_is_instance(const struct api_access *access, struct rk_bytes name);
-/* Whether an app identity lets the caller register the instance that has this check. The result depends on the
+/* Whether an app identity lets the caller register the instance, or the one that has the check. The result depends on the
  * definitions of apps, so a response that is cached by the catalog's index must not use it. */
+bool app_access_owns_instance(const struct api_access *access, const struct sm_root *root,
+                              const struct registry_item *instance);
 bool app_access_owns_check(const struct api_access *access, const struct sm_root *root,
                            const struct registry_item *check);
 

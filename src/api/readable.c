@@ -60,6 +60,28 @@ void readable_header_listing(const struct api_call *call, enum acl_resource reso
     }
 }
 
+void readable_header_agent(const struct api_call *call, bool is_of_checks,
+                           struct http_response *response)
+{
+    if (call->access == NULL) {
+        return;
+    }
+    const struct acl_rights *rights = &call->access->token.rights;
+
+    if (!acl_allows_all(rights, ACL_SERVICE, every_name, ACL_READ)) {
+        struct acl_app_cursor apps = {.set = 0};
+        const bool allows_some =
+            acl_allows_some(rights, ACL_SERVICE, every_name, ACL_READ) ||
+            acl_app_identity_next(rights, &apps) ||
+            (is_of_checks && acl_allows_some(rights, ACL_NODE, every_name, ACL_READ));
+        restriction_add(call->access, ACL_SERVICE, allows_some, response);
+    } else if (is_of_checks && !acl_allows_all(rights, ACL_NODE, every_name, ACL_READ)) {
+        restriction_add(call->access, ACL_NODE, true, response);
+    } else {
+        http_response_header_static(response, header, "all");
+    }
+}
+
 void readable_header_stream(const struct api_call *call, struct http_response *response)
 {
     if (call->access == NULL) {

@@ -18,6 +18,10 @@ void readable_header_listing(const struct api_call *call, enum acl_resource reso
                              struct http_response *response);
 /* For the instances of the service that the request names, which also need node:read. */
 void readable_header_service(const struct api_call *call, struct http_response *response);
+/* For a machine's instances or checks. The checks of the machine itself need node:read, and an app identity counts as a
+ * right to some services. "some node" implies that all services are readable. */
+void readable_header_agent(const struct api_call *call, bool is_of_checks,
+                           struct http_response *response);
 /* For the node that the request names. */
 void readable_header_node(const struct api_call *call, struct http_response *response);
 

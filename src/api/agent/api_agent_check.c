@@ -10,6 +10,7 @@
 #include "api/catalog/sequence_header.h"
 #include "api/idempotency_key.h"
 #include "api/propose.h"
+#include "api/readable.h"
 #include "api/request.h"
 #include "api/router.h"
 #include "api/warning.h"
@@ -307,6 +308,7 @@ static void checks_finish(struct api_call *call, const struct sm_root *root,
     answer_standing_headers(response, node);
     host_source_header(call, response);
     list->is_for_proxy = host_of_proxy(call) != NULL;
+    readable_header_agent(call, true, response);
     machine_list_begin(list, call, node, REGISTRY_CHECK);
     rk_json_object_begin(&list->list.json);
     answer_list_finish(&list->list, response, ret_streams);

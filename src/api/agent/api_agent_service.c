@@ -8,12 +8,14 @@
 #include "api/agent/agent_render.h"
 #include "api/agent/agent_sidecar.h"
 #include "api/answer.h"
+#include "api/app_access.h"
 #include "api/body.h"
 #include "api/catalog/catalog_list.h"
 #include "api/catalog/filter_shapes.h"
 #include "api/catalog/kept_maintenance.h"
 #include "api/propose.h"
 #include "api/read_options.h"
+#include "api/readable.h"
 #include "api/request.h"
 #include "api/router.h"
 
@@ -174,7 +176,10 @@ static bool services_step(struct answer_list *base)
         rk_json_object_end(&base->json);
         return false;
     }
-    if (!access_shows_service(list->wants.access, &service)) {
+    /* A proxy must see what a token has registered, or it could not notice the removal. */
+    if (!access_shows_service(list->wants.access, &service) &&
+        !(list->is_for_proxy &&
+          app_access_owns_instance(list->wants.access, &list->root, &service))) {
         return true;
     }
     catalog_item_begin(list);
@@ -191,6 +196,8 @@ static void services_finish(struct api_call *call, const struct sm_root *root,
     struct catalog_list *list = catalog_list_new(call, root, response, services_step);
 
     answer_standing_headers(response, node);
+    readable_header_agent(call, false, response);
+    list->is_for_proxy = host_of_proxy(call) != NULL;
     machine_list_begin(list, call, node, REGISTRY_SERVICE);
     rk_json_object_begin(&list->list.json);
     answer_list_finish(&list->list, response, ret_streams);

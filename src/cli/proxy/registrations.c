@@ -165,7 +165,13 @@ void proxy_registrations_put(struct proxy_registrations *store, const char *key,
         json_decref(entry); /* it must not get the default token instead */
         return;
     }
-    store->is_changed |= !json_equal(entry, json_object_get(store->entries, key));
+    const json_t *old = json_object_get(store->entries, key);
+    json_t *shown_by = json_object_get(old, "shown_by");
+    /* A program that repeats its registration must not cause a write each time. */
+    if (shown_by != NULL && json_object_get(entry, "shown_by") == NULL) {
+        json_object_set(entry, "shown_by", shown_by);
+    }
+    store->is_changed |= !json_equal(entry, old);
     json_object_set_new(store->entries, key, entry);
     while (trim(store)) {
     }

@@ -7,6 +7,7 @@
  *   service                  the key of a check's instance
  *   reason, lasts, until, keep   of maintenance; `reason` is percent-encoded, and the times are in milliseconds
  *   gone                     it was removed, and must be removed again if a restore brings it back
+ *   shown_by                 X-Raftkv-Readable of the last filtered listing that had it
  *   doubt                    until this Unix time, its absence is blamed on a loss of contact
  *   due                      it must be sent again: 1, or the status of the last refusal
  *

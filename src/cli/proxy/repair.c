@@ -44,6 +44,32 @@ static json_t *listing_of(const struct proxy_repair *repair, const json_t *entry
                           kind == 'c');
 }
 
+static json_t *items_of(const json_t *listing)
+{
+    return json_object_get(listing, "items");
+}
+
+/* An absence proves nothing if ACLs filter the listing, unless the same rules have shown the entry before. */
+static bool may_hide(const json_t *listing, const json_t *entry)
+{
+    const char *rules = reply_text(listing, "rules");
+
+    return *rules != '\0' && strcmp(rules, reply_text(entry, "shown_by")) != 0;
+}
+
+/* The check of an instance is visible whenever the instance is, and is removed with it. */
+static bool is_absence_proven(const struct proxy_registrations *store, const json_t *listing,
+                              const json_t *entry)
+{
+    const json_t *instance = json_object_get(store->entries, reply_text(entry, "service"));
+    const bool shows_all_services =
+        rk_bytes_has_prefix(reply_bytes(listing, "rules"), rk_bytes_of("some node"));
+
+    return !may_hide(listing, entry) ||
+           (instance != NULL &&
+            (!proxy_is_live(instance) || shows_all_services || !may_hide(listing, instance)));
+}
+
 static bool is_failing(json_t *checks, const char *service)
 {
     const char *id = NULL;
@@ -64,7 +90,8 @@ static bool is_failing(json_t *checks, const char *service)
 static bool entry_judge(struct proxy_repair *repair, const char *key, json_t *entry, bool has_lost)
 {
     struct proxy_registrations *store = repair->store;
-    const bool is_listed = json_object_get(listing_of(repair, entry, *key), key + 2) != NULL;
+    const json_t *listing = listing_of(repair, entry, *key);
+    const bool is_listed = json_object_get(items_of(listing), key + 2) != NULL;
     const bool is_gone = proxy_number(entry, "gone") != 0;
     bool is_due = false;
 
@@ -80,10 +107,14 @@ static bool entry_judge(struct proxy_repair *repair, const char *key, json_t *en
         is_due = is_of_machine
                      ? proxy_number(entry, "doubt") != 0 && (has_lost || !proxy_is_maintenance(key))
                      : is_service_due(repair, entry);
-        proxy_registrations_set(store, entry, "gone", !is_due);
+        proxy_registrations_set(store, entry, "gone",
+                                !is_due && is_absence_proven(store, listing, entry));
+    } else if (may_hide(listing, entry)) {
+        json_object_set(entry, "shown_by", json_object_get(listing, "rules"));
+        store->is_changed = true;
     }
     if (proxy_number(entry, "doubt") < rk_wall_ms() ||
-        !is_failing(listing_of(repair, entry, 'c'), key + 2)) {
+        !is_failing(items_of(listing_of(repair, entry, 'c')), key + 2)) {
         proxy_registrations_set(store, entry, "doubt", 0);
     }
     proxy_registrations_set(store, entry, "due", is_due);
@@ -91,9 +122,10 @@ static bool entry_judge(struct proxy_repair *repair, const char *key, json_t *en
 }
 
 /* Operators usually set maintenance at a member. It is restored with the token of its instance. */
-static void maintenance_learn(struct proxy_repair *repair, const char *token, json_t *checks)
+static void maintenance_learn(struct proxy_repair *repair, const char *token, const json_t *listing)
 {
     struct proxy_registrations *store = repair->store;
+    json_t *checks = items_of(listing);
     const char *id = NULL;
     json_t *check = NULL;
     char key[KEY_SIZE];
@@ -113,6 +145,7 @@ static void maintenance_learn(struct proxy_repair *repair, const char *token, js
         if ((*service == '\0' || proxy_is_live(owner)) &&
             strcmp(reply_text(owner, "token"), token) == 0 &&
             (!proxy_is_live(old) || proxy_number(old, "lasts") != proxy_number(entry, "lasts"))) {
+            json_object_set(entry, "shown_by", json_object_get(listing, "rules"));
             proxy_registrations_put(store, key, json_incref(entry), token);
         }
         json_decref(entry);
@@ -157,6 +190,7 @@ static void round_begin(struct proxy_repair *repair)
 
     json_object_clear(repair->store->touched);
     json_object_clear(repair->listings);
+    repair->reading = NULL;
     if (repair->proxy->is_name_taken) {
         return;
     }
@@ -205,10 +239,23 @@ static void token_forget(struct proxy_registrations *store, const char *token)
     }
 }
 
+/* Returns NULL unless the answer is a listing. "rules" identifies the ACL rules that filtered it, or is "" if it is complete. */
+static json_t *listing_parse(const struct proxy_answer *answer)
+{
+    const char *readable = proxy_answer_header(answer, "X-Raftkv-Readable");
+    json_t *items = proxy_answer_json(answer);
+
+    if (items == NULL) {
+        return NULL;
+    }
+    return json_pack("{soss}", "items", items, "rules",
+                     strcmp(readable, "all") == 0 ? "" : readable);
+}
+
 static void listing_take(struct proxy_repair *repair, const struct proxy_answer *answer)
 {
     json_t *pair = json_object_iter_value(repair->reading);
-    json_t *listing = proxy_answer_json(answer);
+    json_t *listing = listing_parse(answer);
 
     if (listing == NULL && answer->status != HTTP_STATUS_FORBIDDEN) {
         repair->reading = NULL;

@@ -1,7 +1,8 @@
 /* repair.h -- compares the stored registrations with the catalog, and sends again what a cut or a restore has removed.
  *
  * A round lists the machine's instances and checks with each stored token, judges every entry, and then sends those that are
- * due, one at a time. What disappears while the rounds follow each other without a gap was removed on purpose.
+ * due, one at a time. What disappears while the rounds follow each other without a gap was removed on purpose,
+ * unless ACLs may have hidden it.
  *
  * Thread: the main one. */
 #ifndef RK_CLI_PROXY_REPAIR_H
