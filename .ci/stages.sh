@@ -379,6 +379,7 @@ stage_releases() {
         runs=(previous_release_is_upgraded)
         [ "$level" -ge 10 ] || runs=("level_${level}_cluster_is_upgraded")
         [ "$level" -lt 9 ] || runs+=({rollouts_survive,wrapper_follows}_the_upgrade)
+        [ "$level" -lt 12 ] || runs+=(secured_cluster_changes_versions)
         [ "$level" -lt 4 ] || OLD_VERSION=$version REAL_RELEASES=1 make_reporting check-integration ONLY="${runs[*]}"
     done 3< <(grep -v '^#' "$source/tests/releases.txt" | tail -n +2)
 }
