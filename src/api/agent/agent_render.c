@@ -20,7 +20,7 @@ uint64_t agent_service_hash(const struct registry_item *service)
 }
 
 void agent_service_render(struct rk_json *json, const char *datacenter,
-                          const struct registry_item *service, bool has_hash)
+                          const struct registry_item *service, uint64_t hash)
 {
     const struct registry_record *record = &service->record;
 
@@ -43,9 +43,9 @@ void agent_service_render(struct rk_json *json, const char *datacenter,
     catalog_weights_render(json, "Weights", record);
     rk_json_member_bool(json, "EnableTagOverride",
                         registry_number(record, REGISTRY_SERVICE_TAG_OVERRIDE) != 0);
-    if (has_hash) {
+    if (hash != 0) {
         rk_json_name(json, "ContentHash");
-        rk_json_hex64(json, agent_service_hash(service));
+        rk_json_hex64(json, hash);
     }
     if (registry_number(record, REGISTRY_SERVICE_IS_NATIVE) != 0) {
         catalog_connect_render(json, "Connect", record);

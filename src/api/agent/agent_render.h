@@ -8,8 +8,8 @@
 
 /* Returns a hash of the instance's whole registration. */
 uint64_t agent_service_hash(const struct registry_item *service);
-/* `has_hash` adds the content hash, as in /v1/agent/service/ID. */
+/* Unless `hash` is 0, it is added as ContentHash, as in /v1/agent/service/ID. */
 void agent_service_render(struct rk_json *json, const char *datacenter,
-                          const struct registry_item *service, bool has_hash);
+                          const struct registry_item *service, uint64_t hash);
 
 #endif

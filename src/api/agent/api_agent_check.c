@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "api/agent/agent_check.h"
+#include "api/agent/agent_proxy.h"
 #include "api/answer.h"
 #include "api/app_access.h"
 #include "api/body.h"
@@ -10,12 +11,12 @@
 #include "api/catalog/sequence_header.h"
 #include "api/idempotency_key.h"
 #include "api/propose.h"
-#include "api/readable.h"
 #include "api/request.h"
 #include "api/router.h"
 #include "api/warning.h"
 #include "base/assert.h"
 #include "base/equal.h"
+#include "base/net/local_proxy.h"
 #include "base/utf8.h"
 #include "registry/check.h"
 
@@ -68,7 +69,7 @@ static bool head_check(const struct rk_json_value *body, struct http_response *r
 static enum api_action check_register_begin(struct api_call *call, const struct node_view *node,
                                             struct http_response *response)
 {
-    const struct registry_registration options = {.has_node = true, .keeps_status = true};
+    struct registry_registration options = {.has_node = true};
     struct registration registration;
     struct rk_json_value body;
     struct host host;
@@ -83,7 +84,10 @@ static enum api_action check_register_begin(struct api_call *call, const struct 
     registration_set_caller(&registration, call, node);
     agent_machine_take(call, node, &registration, REGISTRY_CHECK, &body);
     if (agent_check_take(&registration, &body, &with)) {
-        action = registration_propose(call, &registration, &options);
+        options.keeps_status = !agent_proxy_move(call, node, &registration);
+        action = http_request_header(call->request, PROXY_CLAIM_HEADER) != NULL
+                     ? agent_proxy_claim(call, &registration)
+                     : registration_propose(call, &registration, &options);
     }
     registration_done(&registration);
     return action;
@@ -307,9 +311,7 @@ static void checks_finish(struct api_call *call, const struct sm_root *root,
 
     answer_standing_headers(response, node);
     host_source_header(call, response);
-    list->is_for_proxy = host_of_proxy(call) != NULL;
-    readable_header_agent(call, true, response);
-    machine_list_begin(list, call, node, REGISTRY_CHECK);
+    agent_proxy_list_begin(list, call, node, REGISTRY_CHECK, response);
     rk_json_object_begin(&list->list.json);
     answer_list_finish(&list->list, response, ret_streams);
 }

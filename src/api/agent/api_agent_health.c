@@ -72,7 +72,7 @@ static void aggregated_render(struct api_access *access, const char *datacenter,
     rk_json_member_text(json, "AggregatedStatus",
                         word_of(checks_aggregate(&root->registry, service, NULL, NULL)));
     rk_json_name(json, "Service");
-    agent_service_render(json, datacenter, service, false);
+    agent_service_render(json, datacenter, service, 0);
     rk_json_member_array_begin(json, "Checks");
     (void)checks_aggregate(&root->registry, service, access, json);
     rk_json_array_end(json);

@@ -5,6 +5,7 @@
 
 #include "api/agent/agent_address.h"
 #include "api/agent/agent_check.h"
+#include "api/agent/agent_proxy.h"
 #include "api/agent/agent_render.h"
 #include "api/agent/agent_sidecar.h"
 #include "api/answer.h"
@@ -15,7 +16,6 @@
 #include "api/catalog/kept_maintenance.h"
 #include "api/propose.h"
 #include "api/read_options.h"
-#include "api/readable.h"
 #include "api/request.h"
 #include "api/router.h"
 
@@ -60,11 +60,6 @@ static void maintenance_warn(struct api_call *call, const struct registration *r
 static enum api_action service_register_begin(struct api_call *call, const struct node_view *node,
                                               struct http_response *response)
 {
-    const struct registry_registration options = {
-        .has_node = true,
-        .keeps_status = true,
-        .replaces_checks = call->parameters.replace_existing_checks,
-    };
     struct registration registration;
     struct rk_json_value body;
     struct host host;
@@ -84,6 +79,13 @@ static enum api_action service_register_begin(struct api_call *call, const struc
         const struct rk_json_value connect = record_pick(&body, "Connect", NULL);
         const struct rk_json_value sidecar =
             record_pick(&connect, "SidecarService", "sidecar_service");
+        const bool is_move = agent_proxy_move(call, node, &registration);
+        const struct registry_registration options = {
+            .has_node = true,
+            .keeps_status = !is_move,
+            .replaces_checks = call->parameters.replace_existing_checks || is_move ||
+                               agent_proxy_replaces(call, &registration),
+        };
         maintenance_warn(call, &registration);
         action = sidecar.kind == RK_JSON_NULL
                      ? registration_propose(call, &registration, &options)
@@ -184,7 +186,9 @@ static bool services_step(struct answer_list *base)
     }
     catalog_item_begin(list);
     rk_json_name_bytes(&base->json, service.id);
-    agent_service_render(&base->json, list->datacenter, &service, false);
+    const uint64_t digest =
+        list->has_digests ? agent_proxy_digest(&list->root.registry, &service) : 0;
+    agent_service_render(&base->json, list->datacenter, &service, digest);
     catalog_item_end(list);
     return true;
 }
@@ -196,9 +200,7 @@ static void services_finish(struct api_call *call, const struct sm_root *root,
     struct catalog_list *list = catalog_list_new(call, root, response, services_step);
 
     answer_standing_headers(response, node);
-    readable_header_agent(call, false, response);
-    list->is_for_proxy = host_of_proxy(call) != NULL;
-    machine_list_begin(list, call, node, REGISTRY_SERVICE);
+    agent_proxy_list_begin(list, call, node, REGISTRY_SERVICE, response);
     rk_json_object_begin(&list->list.json);
     answer_list_finish(&list->list, response, ret_streams);
 }
@@ -264,7 +266,7 @@ static void service_finish(struct api_call *call, const struct sm_root *root,
     }
     http_response_header(response, "X-Consul-Contenthash", hash_text(&service, hash));
     answer_json_begin(call, response, &json);
-    agent_service_render(&json, call->options->datacenter, &service, true);
+    agent_service_render(&json, call->options->datacenter, &service, agent_service_hash(&service));
 }
 
 #define PARAMETERS_WRITE \

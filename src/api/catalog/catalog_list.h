@@ -33,7 +33,9 @@ struct catalog_list {
     struct registry_walk walk;
     struct registry_walk other_walk; /* for the agent's listings: see machine_list_begin() */
     bool has_other_walk;
-    bool is_for_proxy; /* a maintenance check shows its duration as Timeout */
+    /* Maintenance shows its duration as Timeout, and an app identity sees its own instances. */
+    bool is_for_proxy;
+    bool has_digests; /* for the proxy itself: see agent_proxy_digest() */
 
     /* For check listings: after the checks, `walk` visits the instances whose service may be in
      * maintenance. */

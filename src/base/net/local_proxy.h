@@ -12,8 +12,13 @@
 #define PROXY_HEADER             "X-Raftkv-Proxy" /* also keeps a proxy from calling itself in a loop */
 #define PROXY_NODE_HEADER        "X-Raftkv-Node"        /* the name of the caller's machine */
 #define PROXY_MAINTENANCE_HEADER "X-Raftkv-Maintenance" /* registers an instance in maintenance */
+/* These are only in the proxy's own requests: see api/agent/agent_proxy.h. */
+#define PROXY_COMPARE_HEADER "X-Raftkv-Compare"
+#define PROXY_CLAIM_HEADER   "X-Raftkv-Claim" /* the address of the predecessor, or "none" */
+#define PROXY_MOVE_HEADER    "X-Raftkv-Move"
 
 /* Response headers. */
+#define PROXY_ELSEWHERE_HEADER  "X-Raftkv-Elsewhere" /* the host's address, if not the caller's */
 #define PROXY_TIME_HEADER       "X-Raftkv-Cluster-Time"
 #define PROXY_RESTORED_HEADER   "X-Raftkv-Restored"   /* the index of the last restore */
 #define PROXY_OTHER_HOST_HEADER "X-Raftkv-Other-Host" /* the machine also has instances there */
@@ -21,6 +26,8 @@
 #define PROXY_TOKEN_HEADER "X-Raftkv-Default-Token"
 
 #define PROXY_CHECK "_raftkv_proxy" /* the check that exists while the machine's proxy is alive */
+/* Followed by the ID of an instance that the previous machine with the name has left behind. */
+#define PROXY_REPLACED_CHECK "_raftkv_replaced:"
 
 #define PROXY_UNNAMED_POLICY "raftkv-unnamed-machine" /* its tokens may claim one name */
 #define PROXY_SELF_AGENT     "/self" /* an agent rule with this name allows only /v1/agent/self */

@@ -1,0 +1,191 @@
+#include "api/agent/agent_proxy.h"
+
+#include <stdio.h>
+
+#include "api/access.h"
+#include "api/agent/agent_render.h"
+#include "api/propose.h"
+#include "api/readable.h"
+#include "base/equal.h"
+#include "base/le.h"
+#include "base/net/local_proxy.h"
+#include "base/time_units.h"
+#include "registry/check.h"
+
+enum { SHORT_TTL_MS = 60000, MARKS_SIZE_MAX = RK_COMMAND_SIZE_MAX / 4 };
+
+/* Returns the address of an implicit host that is not a member, and otherwise nothing. */
+static struct rk_bytes address_of(const struct registry_root *root, struct rk_bytes name)
+{
+    struct registry_item check;
+
+    return registry_host_check_get(root, name, &check)
+               ? registry_text(&check.record, REGISTRY_CHECK_ORIGIN)
+               : REGISTRY_BYTES("");
+}
+
+/* --- listings --- */
+
+void agent_proxy_list_begin(struct catalog_list *list, const struct api_call *call,
+                            const struct node_view *node, enum registry_kind kind,
+                            struct http_response *response)
+{
+    list->has_digests = http_request_header(call->request, PROXY_COMPARE_HEADER) != NULL;
+    list->is_for_proxy = list->has_digests || host_of_proxy(call) != NULL;
+    readable_header_agent(call, kind == REGISTRY_CHECK, response);
+    machine_list_begin(list, call, node, kind);
+    if (!list->has_digests) {
+        return;
+    }
+    struct host host;
+    char caller[RK_ADDRESS_SIZE_MAX + 1];
+    host_of(call, node, &host);
+    host_origin(call, node, caller);
+    http_response_header_u64(response, PROXY_TIME_HEADER, node->cluster_time_ms);
+    const struct rk_bytes address = address_of(&list->root.registry, host_name(&host));
+    if (address.size > 0 && !rk_bytes_equal_text(address, caller) &&
+        (call->access == NULL ||
+         acl_allows(&call->access->token.rights, ACL_NODE, host_name(&host), ACL_READ))) {
+        (void)snprintf(caller, sizeof(caller), "%.*s", (int)address.size,
+                       (const char *)address.data);
+        http_response_header(response, PROXY_ELSEWHERE_HEADER, caller);
+    }
+}
+
+uint64_t agent_proxy_digest(const struct registry_root *root, const struct registry_item *instance)
+{
+    const struct registry_item host = {.id = address_of(root, instance->node)};
+    uint64_t digest = agent_service_hash(instance) + agent_service_hash(&host);
+    struct registry_walk walk;
+
+    registry_walk_checks(&walk, root, instance->node, instance->id);
+    for (struct registry_item check; registry_walk_next(&walk, &check);) {
+        if (!registry_check_is_maintenance(&check)) {
+            check.record.fields[REGISTRY_CHECK_STATUS] = REGISTRY_BYTES("");
+            check.record.fields[REGISTRY_CHECK_OUTPUT] = REGISTRY_BYTES("");
+            digest += agent_service_hash(&check);
+        }
+    }
+    return digest;
+}
+
+/* --- taking over a name --- */
+
+/* A successor makes the host check pass again, so an instance needs a mark unless a check of its own will soon fail. */
+static bool needs_mark(const struct registry_root *root, const struct registry_item *instance)
+{
+    const struct rk_bytes address = registry_text(&instance->record, REGISTRY_SERVICE_ADDRESS);
+    struct registry_walk walk;
+    uint32_t count = 0;
+
+    registry_walk_checks(&walk, root, instance->node, instance->id);
+    for (struct registry_item check; registry_walk_next(&walk, &check); count++) {
+        const uint64_t ttl_ms = registry_number(&check.record, REGISTRY_CHECK_TTL) / NS_PER_MS;
+        if (registry_check_connects(&check.record) || (ttl_ms > 0 && ttl_ms <= SHORT_TTL_MS)) {
+            return false;
+        }
+    }
+    return count < REGISTRY_CHECKS_MAX &&
+           (address.size == 0 || rk_bytes_equal(address, address_of(root, instance->node)));
+}
+
+static void mark_id_write(struct rk_buf *id, struct rk_bytes instance)
+{
+    rk_buf_init(id, REGISTRY_CHECK_ID_SIZE_MAX);
+    rk_buf_append_text(id, PROXY_REPLACED_CHECK);
+    rk_buf_append(id, instance.data, instance.size);
+}
+
+/* The mark is an expired TTL check, so the instance is displaced and deregistered like any other that has failed. */
+static void mark_add(struct registration *registration, struct rk_bytes instance)
+{
+    struct rk_buf id;
+    struct rk_buf record;
+    struct registry_writer writer = {.kind = REGISTRY_CHECK, .buf = &record};
+
+    mark_id_write(&id, instance);
+    rk_buf_init(&record, REGISTRY_RECORD_SIZE_MAX);
+    if (registry_put_text(&writer, REGISTRY_CHECK_NAME, REGISTRY_BYTES("Replaced machine")) &&
+        registry_put_number(&writer, REGISTRY_CHECK_STATUS, REGISTRY_CRITICAL) &&
+        registry_put_text(&writer, REGISTRY_CHECK_NOTES,
+                          REGISTRY_BYTES("The host has a new address, and this instance has not "
+                                         "registered from there.")) &&
+        registry_put_text(&writer, REGISTRY_CHECK_OUTPUT,
+                          REGISTRY_BYTES(REGISTRY_TTL_EXPIRED_TEXT)) &&
+        registry_put_text(&writer, REGISTRY_CHECK_SERVICE_ID, instance) &&
+        registry_put_number(&writer, REGISTRY_CHECK_TTL, (uint64_t)SHORT_TTL_MS * NS_PER_MS)) {
+        registry_check_put(&registration->checks, rk_buf_bytes(&id), rk_buf_bytes(&record));
+    }
+    rk_buf_done(&record);
+    rk_buf_done(&id);
+}
+
+enum api_action agent_proxy_claim(struct api_call *call, struct registration *registration)
+{
+    const struct registry_registration options = {.has_node = true, .adds_only = true};
+    const struct registry_root *root = &call->root->registry;
+    const struct rk_bytes name = rk_buf_bytes(&registration->node);
+    const struct rk_bytes former =
+        rk_bytes_of(http_request_header(call->request, PROXY_CLAIM_HEADER));
+    struct sm_command command = registration_command(registration, &options);
+    struct registry_walk walk;
+
+    if (api_waits_for_refresh(call)) {
+        return API_READ;
+    }
+    if (address_of(root, name).size == 0 || !rk_bytes_equal(address_of(root, name), former) ||
+        machine_has_proxy(call->root, name) || !propose_is_authorized(call, &command)) {
+        return registration_propose(call, registration, &options);
+    }
+    /* The token may write the node, and so remove any instance on it. But it may lack the rules of their services. */
+    registry_walk_all(&walk, root, REGISTRY_SERVICE, name);
+    for (struct registry_item instance;
+         registration->checks.size < MARKS_SIZE_MAX && registry_walk_next(&walk, &instance);) {
+        if (needs_mark(root, &instance)) {
+            mark_add(registration, instance.id);
+        }
+    }
+    command = registration_command(registration, &options);
+    return propose_unguarded(call, &command, sizeof(struct host) + registration->checks.size);
+}
+
+bool agent_proxy_replaces(const struct api_call *call, const struct registration *registration)
+{
+    struct registry_item mark;
+    struct rk_buf id;
+
+    mark_id_write(&id, rk_buf_bytes(&registration->service_id));
+    const bool is_marked =
+        registry_get(&call->root->registry, REGISTRY_CHECK, rk_buf_bytes(&registration->node),
+                     rk_buf_bytes(&id), &mark);
+    rk_buf_done(&id);
+    return is_marked;
+}
+
+bool agent_proxy_move(const struct api_call *call, const struct node_view *node,
+                      struct registration *registration)
+{
+    struct rk_buf before = registration->checks;
+    struct rk_bytes rest = rk_buf_bytes(&before);
+    struct rk_bytes id;
+    struct rk_bytes bytes;
+    struct registry_record check;
+    struct registry_item old;
+    struct host from;
+
+    if (http_request_header(call->request, PROXY_MOVE_HEADER) == NULL || before.overflowed) {
+        return false;
+    }
+    host_by_address(call, node, NULL, &from);
+    rk_buf_init(&registration->checks, RK_COMMAND_SIZE_MAX);
+    while (registry_check_next(&rest, &id, &bytes) &&
+           registry_record_read(REGISTRY_CHECK, bytes, &check)) {
+        if (registry_get(&call->root->registry, REGISTRY_CHECK, host_name(&from), id, &old) &&
+            access_shows_check(call->access, call->root, &old)) {
+            check.fields[REGISTRY_CHECK_STATUS] = old.record.fields[REGISTRY_CHECK_STATUS];
+        }
+        registration_add_check(registration, id, &check);
+    }
+    rk_buf_done(&before);
+    return true;
+}
