@@ -137,6 +137,13 @@ static void say(const char *line, size_t size, bool is_urgent)
     (void)pthread_mutex_unlock(&outbox.mutex);
 }
 
+void rk_log_write_line(const char *line, size_t size)
+{
+    if (size > 0) {
+        say(line, size < LOG_LINE_SIZE_MAX ? size : LOG_LINE_SIZE_MAX, false);
+    }
+}
+
 /* Of the clock that the functions of pthread wait by. */
 static struct timespec last_deadline(void)
 {

@@ -19,6 +19,7 @@
 #define RK_BASE_LOG_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 #include "base/status.h"
@@ -73,6 +74,9 @@ void rk_log_write(enum rk_log_level level, const char *subsystem, const char *ev
 /* Writes only to standard error, whatever the log level is. For audit records, which monitors must not see. */
 void rk_log_write_untapped(enum rk_log_level level, const char *subsystem, const char *event,
                            const struct rk_log_field *fields);
+
+/* Passes on text that is already formatted, at any level. */
+void rk_log_write_line(const char *line, size_t size);
 
 #define RK_END ((struct rk_log_field){.kind = RK_LOG_KIND_END})
 

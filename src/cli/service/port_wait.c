@@ -36,7 +36,7 @@ static bool table_has(const char *path, uint64_t port)
 }
 
 /* Only an address of this machine can be bound. A name that does not resolve here is not known to be one. */
-static bool is_here(const char *address)
+bool port_wait_is_here(const char *address)
 {
     const struct addrinfo hints = {.ai_socktype = SOCK_DGRAM};
     struct addrinfo *found = NULL;
@@ -66,18 +66,28 @@ struct port_wait port_wait_begin(const struct args *args)
     seconds = is_set ? seconds : DEFAULT_S;
     const bool waits = seconds > 0 && args->port != 0 && args->checks.count == 0 &&
                        access("/proc/self/net/tcp", R_OK) == 0 &&
-                       (is_set || is_here(args->address));
+                       (is_set || port_wait_is_here(args->address));
     return (struct port_wait){.port = args->port,
                               .until_ms = waits ? rk_boottime_ms() + seconds * 1000 : 0};
 }
 
-bool port_wait_is_over(struct port_wait *wait, const struct cli *cli)
+bool port_wait_is_open(uint64_t port)
 {
     static const char *const tables[] = {"/proc/self/net/tcp", "/proc/self/net/tcp6",
                                          "/proc/self/net/udp", "/proc/self/net/udp6"};
 
-    for (size_t i = 0; wait->until_ms != 0 && i < RK_COUNT_OF(tables); i++) {
-        wait->until_ms = table_has(tables[i], wait->port) ? 0 : wait->until_ms;
+    for (size_t i = 0; i < RK_COUNT_OF(tables); i++) {
+        if (table_has(tables[i], port)) {
+            return true;
+        }
+    }
+    return access(tables[0], R_OK) != 0;
+}
+
+bool port_wait_is_over(struct port_wait *wait, const struct cli *cli)
+{
+    if (wait->until_ms != 0 && port_wait_is_open(wait->port)) {
+        wait->until_ms = 0;
     }
     if (wait->until_ms != 0 && rk_boottime_ms() >= wait->until_ms) {
         cli_note(cli,
