@@ -9,11 +9,13 @@
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/heap.h"
+#include "base/log.h"
 #include "base/log_rotation.h"
 #include "base/min.h"
 #include "base/net/origin.h"
 #include "cli/defaults.h"
 #include "cli/proxy/presence.h"
+#include "cli/proxy/registrations.h"
 #include "cli/proxy/relay.h"
 #include "cli/proxy/repair.h"
 #include "cli/proxy/writes.h"
@@ -149,9 +151,9 @@ static enum cli_exit serve(struct loop *loop, struct cli *cli, const struct args
     TAILQ_INIT(&proxy->writes);
     proxy->name = name_of(args);
     if (proxy->name != NULL) {
-        proxy_registrations_init(&proxy->registrations, cli, proxy->name, args->members_file);
         proxy_presence_init(&loop->presence, proxy);
-        proxy_repair_init(&loop->repair, proxy);
+        proxy_registrations_init(proxy, args->members_file);
+        loop->repair.proxy = proxy;
     }
     cli_note(cli, "listening on %s", args->listen);
     while (!proxy->is_stopping ||
@@ -161,7 +163,7 @@ static enum cli_exit serve(struct loop *loop, struct cli *cli, const struct args
     http_server_abandon(loop->server);
     http_server_free(loop->server);
     http_budget_free(options.budget);
-    proxy_registrations_done(&proxy->registrations);
+    proxy_registrations_done(proxy);
     proxy_lookups_done(&proxy->lookups);
     proxy_members_done(&proxy->members);
     proxy_fetcher_done(&proxy->fetcher);
@@ -196,6 +198,38 @@ static enum cli_exit arguments_take(struct cli *cli, const struct args *args)
                : CLI_USAGE;
 }
 
+static ssize_t log_queue_write(void *unused, const char *line, size_t size)
+{
+    (void)unused;
+    rk_log_write_line(line, size);
+    return (ssize_t)size;
+}
+
+/* A log on a stalled disk must not stop the event loop. Returns the stream that was replaced, or NULL. */
+static FILE *log_queue_begin(struct cli *cli)
+{
+    FILE *direct = cli->err;
+    FILE *queued = direct == stderr && rk_log_start() == RK_OK
+                       ? fopencookie(NULL, "w", (cookie_io_functions_t){.write = log_queue_write})
+                       : NULL;
+
+    if (queued == NULL) {
+        return NULL;
+    }
+    (void)setvbuf(queued, NULL, _IOLBF, 0);
+    cli->err = queued;
+    return direct;
+}
+
+static void log_queue_end(struct cli *cli, FILE *direct)
+{
+    if (direct != NULL) {
+        (void)fclose(cli->err);
+        cli->err = direct;
+        rk_log_finish();
+    }
+}
+
 enum cli_exit cmd_proxy(struct cli *cli, const struct args *args)
 {
     char error[HTTP_LISTENER_ERROR_SIZE];
@@ -211,7 +245,9 @@ enum cli_exit cmd_proxy(struct cli *cli, const struct args *args)
     } else if (signals_take(&loop->signals) != RK_OK) {
         result = cli_fail(cli, CLI_REFUSED, "cannot receive signals: %s", strerror(errno));
     } else {
+        FILE *direct = log_queue_begin(cli);
         result = serve(loop, cli, args);
+        log_queue_end(cli, direct);
         signals_give_back(&loop->signals);
     }
     http_listener_close(loop->listener);

@@ -1,27 +1,39 @@
 #include "cli/proxy/errand.h"
 
+#include "base/heap.h"
 #include "cli/proxy/relay_internal.h"
-#include "cli/reply.h"
 
-void proxy_errand_start(struct proxy *proxy, struct proxy_errand *errand, json_t *texts,
-                        bool is_ordered)
+static const char *text_keep(struct proxy_errand *errand, const char *text)
 {
-    const bool is_put = json_object_get(texts, "body") != NULL;
+    return errand->texts[errand->texts_count++] = rk_heap_text(text != NULL ? text : "");
+}
 
-    *errand = (struct proxy_errand){
-        .texts = texts,
-        .headers = {{"X-Consul-Token", reply_text(texts, "token")},
-                    {PROXY_MAINTENANCE_HEADER, reply_text(texts, "maintenance")}},
-        .http = {.method = is_put ? HTTP_PUT : HTTP_GET,
-                 .method_name = is_put ? "PUT" : "GET",
-                 .target = reply_text(texts, "target"),
-                 .headers = errand->headers,
-                 .headers_count = json_object_get(texts, "maintenance") != NULL ? 2 : 1,
-                 .body = reply_bytes(texts, "body")},
-    };
+static void header_add(struct proxy_errand *errand, const char *name, const char *value)
+{
+    errand->headers[errand->http.headers_count++] =
+        (struct http_field){name, text_keep(errand, value)};
+}
+
+void proxy_errand_start(struct proxy *proxy, struct proxy_errand *errand,
+                        const struct proxy_errand_plan *plan)
+{
+    *errand = (struct proxy_errand){.http = {.method = plan->body != NULL ? HTTP_PUT : HTTP_GET,
+                                             .method_name = plan->body != NULL ? "PUT" : "GET",
+                                             .headers = errand->headers}};
+    errand->http.target = text_keep(errand, plan->target);
+    errand->http.body = rk_bytes_of(text_keep(errand, plan->body));
+    header_add(errand, "X-Consul-Token", plan->token);
+    for (uint32_t i = 0; i < PROXY_ERRAND_HEADERS_MAX; i++) {
+        if (plan->headers[i].name != NULL) {
+            header_add(errand, plan->headers[i].name, plan->headers[i].value);
+        }
+    }
     errand->relay = relay_new(proxy, NULL, &errand->http);
-    errand->relay->is_ordered = is_ordered;
-    if (is_ordered) {
+    struct proxy_request *request = &errand->relay->request;
+    request->machine = plan->host == PROXY_ERRAND_MACHINE ? proxy->name : NULL;
+    request->own_host = plan->host == PROXY_ERRAND_ADDRESS ? "" : proxy->name;
+    errand->relay->is_ordered = plan->is_ordered;
+    if (plan->is_ordered) {
         TAILQ_INSERT_TAIL(&proxy->writes, errand->relay, order);
     }
     proxy->tick_ms = 0;
@@ -42,7 +54,9 @@ void proxy_errand_cancel(struct proxy_errand *errand)
 {
     if (errand->relay != NULL) {
         relay_end(errand->relay);
-        json_decref(errand->texts);
+        while (errand->texts_count > 0) {
+            rk_heap_free(errand->texts[--errand->texts_count]);
+        }
         errand->relay = NULL;
     }
 }

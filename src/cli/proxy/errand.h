@@ -4,16 +4,35 @@
 
 #include "cli/proxy/proxy.h"
 
+enum { PROXY_ERRAND_HEADERS_MAX = 2 };
+
+/* The host of an agent route. It replaces a ?node= in the target. */
+enum proxy_errand_host {
+    PROXY_ERRAND_MACHINE, /* the name, or the address for an ID that only that has */
+    PROXY_ERRAND_NAME,
+    PROXY_ERRAND_ADDRESS,
+};
+
+struct proxy_errand_plan {
+    const char *target;
+    const char *token; /* NULL or "" for the default token */
+    const char *body;  /* NULL for a GET */
+    enum proxy_errand_host host;
+    bool is_ordered;                                     /* among the clients' writes */
+    struct http_field headers[PROXY_ERRAND_HEADERS_MAX]; /* static names; NULL is skipped */
+};
+
 struct proxy_errand {
-    struct relay *relay; /* NULL unless it is running */
-    json_t *texts;
-    struct http_field headers[2];
+    struct relay *relay;                       /* NULL unless it is running */
+    char *texts[PROXY_ERRAND_HEADERS_MAX + 3]; /* to which the fields below point */
+    uint32_t texts_count;
+    struct http_field headers[PROXY_ERRAND_HEADERS_MAX + 1];
     struct http_request http;
 };
 
-/* Takes over `texts`, an object with "target", and optionally "token", "maintenance" and, for a PUT, "body". */
-void proxy_errand_start(struct proxy *proxy, struct proxy_errand *errand, json_t *texts,
-                        bool is_ordered);
+/* Copies what it needs from `plan`. */
+void proxy_errand_start(struct proxy *proxy, struct proxy_errand *errand,
+                        const struct proxy_errand_plan *plan);
 
 /* Ends a finished errand and returns its answer, which the caller releases. That has the status 0 if no member gave one.
  * Returns NULL if no errand has finished. */

@@ -8,7 +8,6 @@
 #include "base/min.h"
 #include "base/net/http_status.h"
 #include "base/net/origin.h"
-#include "cli/durable_file.h"
 #include "cli/lookup.h"
 
 enum {
@@ -90,15 +89,7 @@ static void file_write(const struct proxy_members *members, const json_t *status
     json_t *kept = json_pack("{s:s, s:O?}", "cluster_id", members->cluster, "client_addresses",
                              json_object_get(status, "client_addresses"));
     json_object_set_new(kept, "seed", json_string(members->cli->nodes.urls[0]));
-    char *text = json_dumps(kept, JSON_INDENT(2));
-    const int error = text == NULL ? 0
-                                   : durable_file_write(members->file, 0644, (uid_t)-1, (gid_t)-1,
-                                                        rk_bytes_of(text));
-
-    if (error != 0) {
-        cli_note(members->cli, "cannot write %s: %s", members->file, strerror(error));
-    }
-    free(text);
+    proxy_saver_write(members->saver, json_dumps(kept, JSON_INDENT(2)), false);
     json_decref(kept);
 }
 
@@ -146,6 +137,7 @@ void proxy_members_init(struct proxy_members *members, const struct cli *cli,
     if (file != NULL) {
         file_read(members);
     }
+    members->saver = members->file != NULL ? proxy_saver_new(cli, file, 0644) : NULL;
 }
 
 void proxy_members_done(struct proxy_members *members)
@@ -153,6 +145,7 @@ void proxy_members_done(struct proxy_members *members)
     for (uint32_t i = 0; i < PROXY_MEMBERS_MAX; i++) {
         proxy_fetch_end(members->fetcher, &members->at[i].probe);
     }
+    proxy_saver_free(members->saver);
 }
 
 /* --- choosing --- */

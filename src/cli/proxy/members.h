@@ -9,6 +9,7 @@
 
 #include "cli/cli.h"
 #include "cli/proxy/fetch.h"
+#include "cli/proxy/saver.h"
 
 enum { PROXY_MEMBERS_MAX = 64 }; /* a set of members fits in a uint64_t */
 
@@ -42,7 +43,8 @@ struct proxy_member {
 struct proxy_members {
     const struct cli *cli;
     struct proxy_fetcher *fetcher;
-    const char *file; /* or NULL */
+    const char *file;          /* or NULL */
+    struct proxy_saver *saver; /* of that file */
     char cluster[CLIENT_CLUSTER_ID_SIZE];
     struct proxy_member at[PROXY_MEMBERS_MAX];
     struct proxy_member *current;         /* no other is in better health */

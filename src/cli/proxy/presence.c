@@ -1,17 +1,26 @@
 #include "cli/proxy/presence.h"
 
 #include <inttypes.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
+#include "base/clock.h"
 #include "base/net/http_status.h"
+#include "cli/proxy/reconcile.h"
+#include "cli/proxy/registrations.h"
 #include "cli/reply.h"
 
 enum { RENEW_MS = 3000, RETRY_MS = 500, READ_MS = 14000, KNOWN_MS = 10000, PLACE_SIZE = 128 };
 
+/* Containers share the boot ID, and differ in their network namespace. */
 void proxy_presence_init(struct proxy_presence *presence, struct proxy *proxy)
 {
+    struct proxy_name *identity = &proxy->identity;
     FILE *file = fopen("/proc/sys/kernel/random/boot_id", "re");
+    const int trial = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     struct stat network = {.st_ino = 0};
+    uint64_t cookie = 0;
     char id[40] = "";
 
     if (file != NULL) {
@@ -19,79 +28,124 @@ void proxy_presence_init(struct proxy_presence *presence, struct proxy *proxy)
         id[strcspn(id, "\n")] = '\0';
         (void)fclose(file);
     }
-    (void)stat("/proc/self/ns/net", &network); /* containers share the boot ID */
-    *presence = (struct proxy_presence){.proxy = proxy, .epoch = UINT32_MAX};
-    (void)snprintf(presence->boot, sizeof(presence->boot), "boot %s, network %" PRIu64 ".", id,
+    (void)stat("/proc/self/ns/net", &network);
+    (void)snprintf(identity->boot, sizeof(identity->boot), "boot %s, network %" PRIu64 ".", id,
                    (uint64_t)network.st_ino);
+    if (trial >= 0) {
+        if (getsockopt(trial, SOL_SOCKET, SO_NETNS_COOKIE, &cookie, &(socklen_t){sizeof(cookie)}) ==
+            0) {
+            (void)snprintf(identity->cookie, sizeof(identity->cookie), " cookie %" PRIu64 ".",
+                           cookie);
+        }
+        (void)close(trial);
+    }
+    *presence = (struct proxy_presence){.proxy = proxy, .epoch = UINT32_MAX};
 }
 
-/* Takes over `body`, which is NULL for a GET. */
-static void ask(struct proxy_presence *presence, const char *target, json_t *body)
+/* `former` is the address at which the catalog has this name, if that is another machine's, and otherwise NULL. */
+static void step_send(struct proxy_presence *presence, enum proxy_name_step step,
+                      const char *former)
 {
-    proxy_errand_start(presence->proxy, &presence->errand,
-                       json_pack("{ssso*}", "target", target, "body", body), false);
+    struct proxy_errand_plan plan = {.target = "/v1/agent/check/register", .body = ""};
+    char body[PROXY_NOTES_SIZE + 128];
+
+    if (step == PROXY_NAME_RENEW) {
+        plan.target = "/v1/agent/check/pass/" PROXY_CHECK;
+    } else if (step == PROXY_NAME_REMOVE) {
+        plan.target = "/v1/agent/check/deregister/" PROXY_CHECK;
+    } else { /* the leader uses PROXY_CHECK_TTL_MS instead of this TTL */
+        (void)snprintf(body, sizeof(body),
+                       "{\"ID\": \"" PROXY_CHECK "\", \"Name\": \"Local proxy\", "
+                       "\"TTL\": \"87600h\", \"Status\": \"passing\", \"Notes\": \"%s\"}",
+                       presence->proxy->identity.sent);
+        plan.body = body;
+    }
+    if (step == PROXY_NAME_CLAIM) {
+        plan.headers[0] = (struct http_field){PROXY_CLAIM_HEADER, former != NULL ? former : "none"};
+    }
+    presence->is_reading = false;
+    presence->step = step;
+    proxy_errand_start(presence->proxy, &presence->errand, &plan);
 }
 
-static void check_renew(struct proxy_presence *presence)
+static void name_yield(struct proxy_presence *presence, const char *notes)
 {
-    presence->step = PRESENCE_RENEWING;
-    ask(presence, "/v1/agent/check/pass/" PROXY_CHECK, json_string(""));
-}
+    struct proxy *proxy = presence->proxy;
 
-/* The leader uses PROXY_CHECK_TTL_MS instead of this TTL. */
-static void check_register(struct proxy_presence *presence, const char *place)
-{
-    presence->step = PRESENCE_REGISTERING;
-    ask(presence, "/v1/agent/check/register",
-        json_sprintf("{\"ID\": \"" PROXY_CHECK
-                     "\", \"Name\": \"Local proxy\", \"TTL\": \"87600h\", "
-                     "\"Status\": \"passing\", \"Notes\": \"%s%s\"}",
-                     place, presence->boot));
-}
-
-static void name_set_taken(struct proxy *proxy, bool is_taken, const char *notes)
-{
-    if (is_taken && !proxy->is_name_taken) {
+    if (!proxy->store.is_by_address) {
         cli_note(proxy->cli,
                  "another machine has the name %s, so this one goes by its address. Give one of "
                  "them another name. The other is at %.*s",
                  proxy->name, (int)strspn(notes, "0123456789abcdef.: via"), notes);
-    } else if (!is_taken && proxy->is_name_taken) {
-        cli_note(proxy->cli, "the name %s is free again", proxy->name);
+        proxy_reconcile_name_lost(&proxy->store, rk_wall_ms());
     }
-    proxy->is_name_taken = is_taken;
+    presence->has_verdict = true;
+    presence->has_claimed = false;
+    presence->moved_to[0] = '\0';
 }
 
-/* A check from this address but from another boot is replaced only after a start or a restore. Otherwise two machines that look
- * alike would take turns. */
+/* A proxy whose token may not register the check uses a free name too. */
+static void name_use(struct proxy_presence *presence, const char *former, uint64_t now_ms)
+{
+    struct proxy *proxy = presence->proxy;
+
+    if (proxy->store.is_by_address) {
+        cli_note(proxy->cli, "the name %s is free again", proxy->name);
+    }
+    if (proxy->store.is_by_address || !presence->has_verdict) {
+        proxy_reconcile_name_gained(&proxy->store, proxy_name_gain(&proxy->identity, now_ms),
+                                    rk_wall_ms());
+    }
+    if (presence->has_claimed) {
+        cli_note(proxy->cli, "this machine is %s", proxy->name);
+    }
+    /* The host keeps its address if no instance moves it, so the entries are sent only once. */
+    if (former != NULL && strcmp(presence->moved_to, proxy->address) != 0) {
+        proxy_reconcile_moved(&proxy->store);
+    }
+    (void)snprintf(presence->moved_to, sizeof(presence->moved_to), "%s",
+                   former != NULL ? proxy->address : "");
+    presence->has_verdict = true;
+    presence->has_claimed = false;
+}
+
 static void check_judge(struct proxy_presence *presence, const struct proxy_answer *answer,
                         uint64_t now_ms)
 {
     struct proxy *proxy = presence->proxy;
+    struct proxy_store *store = &proxy->store;
     json_t *checks = proxy_answer_json(answer);
     const char *notes = reply_text(json_object_get(checks, PROXY_CHECK), "Notes");
-    const bool is_ours = strstr(notes, presence->boot) != NULL;
+    const char *source = proxy_answer_header(answer, "X-Raftkv-Source");
+    const char *elsewhere = proxy_answer_header(answer, PROXY_ELSEWHERE_HEADER);
+    /* A machine with several addresses reaches some members from another one. */
+    const char *former = *elsewhere != '\0' && !proxy_has_address(elsewhere) ? elsewhere : NULL;
     char place[PLACE_SIZE];
 
-    (void)snprintf(proxy->address, sizeof(proxy->address), "%s",
-                   proxy_answer_header(answer, "X-Raftkv-Source"));
+    if (store->is_by_address && strcmp(source, proxy->address) != 0) {
+        proxy_reconcile_doubt(store, rk_wall_ms()); /* the new address is another host */
+    }
+    (void)snprintf(proxy->address, sizeof(proxy->address), "%s", source);
     (void)snprintf(place, sizeof(place), "%s via %s, ", answer->local_address, proxy->address);
-    proxy_registrations_follow(&proxy->registrations, proxy->members.cluster, answer);
-    const bool is_former =
-        presence->epoch != proxy->registrations.epoch && strncmp(notes, place, strlen(place)) == 0;
-    name_set_taken(proxy, *notes != '\0' && !is_ours && !is_former, notes);
-    if (is_ours) {
+    proxy_reconcile_follow(store, proxy->members.cluster,
+                           proxy_answer_number(answer, PROXY_RESTORED_HEADER));
+    store->is_name_doubted &= presence->epoch == store->epoch; /* this read shows the restore */
+    const enum proxy_name_step step =
+        proxy_name_judge(&proxy->identity, notes, place, presence->epoch != store->epoch, now_ms);
+    store->holds_name = step == PROXY_NAME_RENEW || step == PROXY_NAME_REWRITE;
+    if (step == PROXY_NAME_YIELD) {
+        name_yield(presence, notes);
+    } else if (step == PROXY_NAME_CLAIM &&
+               (now_ms < presence->claim_due_ms || presence->has_claimed)) {
+        name_use(presence, former, now_ms);
+    } else {
+        step_send(presence, step, former);
+    }
+    if (store->holds_name) {
         presence->read_due_ms = now_ms + READ_MS;
-        check_renew(presence);
-    } else if (is_former) {
-        presence->step = PRESENCE_REMOVING;
-        ask(presence, "/v1/agent/check/deregister/" PROXY_CHECK, json_string(""));
-    } else if (*notes == '\0' && now_ms >= presence->register_due_ms) {
-        check_register(presence, place);
+        name_use(presence, former, now_ms);
     }
-    if (presence->step != PRESENCE_REMOVING) {
-        presence->epoch = proxy->registrations.epoch;
-    }
+    presence->epoch = step != PROXY_NAME_REMOVE ? store->epoch : presence->epoch;
     json_decref(checks);
 }
 
@@ -99,7 +153,8 @@ static void answer_take(struct proxy_presence *presence, const struct proxy_answ
                         uint64_t now_ms)
 {
     struct proxy *proxy = presence->proxy;
-    const char *warning = proxy_answer_header(answer, "X-Raftkv-Warning");
+    const bool is_claim = !presence->is_reading && presence->step == PROXY_NAME_CLAIM;
+    const bool is_removal = !presence->is_reading && presence->step == PROXY_NAME_REMOVE;
 
     presence->due_ms = now_ms + RENEW_MS;
     if (answer->status == 0 || answer->status == HTTP_STATUS_NOT_FOUND) {
@@ -108,23 +163,24 @@ static void answer_take(struct proxy_presence *presence, const struct proxy_answ
         return;
     }
     if (answer->status != HTTP_STATUS_OK) {
-        if (presence->register_due_ms == 0) {
+        if (presence->claim_due_ms == 0) {
             cli_note(
                 proxy->cli,
                 "the cluster cannot watch this machine, nor notice another one with its name: %.*s",
                 proxy_answer_line_size(answer), (const char *)answer->body.data);
         }
-        presence->register_due_ms = now_ms + (presence->step == PRESENCE_REGISTERING ? READ_MS : 0);
+        presence->claim_due_ms = now_ms + (is_claim ? READ_MS : 0);
         presence->read_due_ms = 0;
-    } else if (presence->step == PRESENCE_READING) {
+    } else if (presence->is_reading) {
         check_judge(presence, answer, now_ms);
-    } else if (presence->step == PRESENCE_REMOVING) {
-        presence->due_ms = presence->read_due_ms = 0;
+    } else if (is_claim || is_removal) { /* only another read tells who has the name now */
+        presence->has_claimed = is_claim;
+        presence->due_ms = presence->read_due_ms = presence->claim_due_ms = 0;
+        proxy->present_until_ms = 0;
         return;
-    } else if (presence->step == PRESENCE_REGISTERING) {
-        cli_note(proxy->cli, "this machine is %s%s%s", proxy->name,
-                 *warning != '\0' ? "; warning: " : "", warning);
-        presence->register_due_ms = 0;
+    } else if (presence->step == PROXY_NAME_RENEW &&
+               strcmp(proxy_answer_header(answer, "X-Raftkv-Source"), proxy->address) != 0) {
+        presence->read_due_ms = 0;
     }
     if (presence->errand.relay == NULL) {
         proxy->present_until_ms = now_ms + KNOWN_MS;
@@ -134,23 +190,32 @@ static void answer_take(struct proxy_presence *presence, const struct proxy_answ
 
 void proxy_presence_tick(struct proxy_presence *presence, uint64_t now_ms)
 {
+    static const struct proxy_errand_plan read = {.target = "/v1/agent/checks?consistent",
+                                                  .headers = {{PROXY_COMPARE_HEADER, "true"}}};
     struct proxy_answer *answer = proxy_errand_take(&presence->errand);
-    const struct proxy *proxy = presence->proxy;
+    struct proxy *proxy = presence->proxy;
 
     if (answer != NULL) {
         answer_take(presence, answer, now_ms);
         proxy_answer_release(answer);
     }
-    if (presence->errand.relay != NULL ||
-        (now_ms < presence->due_ms && proxy->session_ms <= presence->began_ms)) {
+    if (presence->errand.relay != NULL) {
+        return;
+    }
+    /* Another machine may have taken the name during a loss of contact, or have had it in the backup. */
+    if (proxy->store.is_name_doubted) {
+        proxy->store.is_name_doubted = false;
+        presence->due_ms = presence->read_due_ms = proxy->present_until_ms = 0;
+    }
+    if (now_ms < presence->due_ms && proxy->session_ms <= presence->began_ms) {
         return;
     }
     presence->began_ms = now_ms;
-    if (now_ms < presence->read_due_ms && presence->epoch == proxy->registrations.epoch) {
-        check_renew(presence);
+    if (now_ms < presence->read_due_ms) {
+        step_send(presence, PROXY_NAME_RENEW, NULL);
     } else {
-        presence->step = PRESENCE_READING;
+        presence->is_reading = true;
         presence->read_due_ms = 0;
-        ask(presence, "/v1/agent/checks?consistent", NULL);
+        proxy_errand_start(proxy, &presence->errand, &read);
     }
 }

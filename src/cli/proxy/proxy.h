@@ -4,14 +4,15 @@
 
 #include "cli/proxy/lookups.h"
 #include "cli/proxy/members.h"
-#include "cli/proxy/registrations.h"
+#include "cli/proxy/name.h"
+#include "cli/proxy/saver.h"
+#include "cli/proxy/store.h"
 
 struct proxy {
     struct cli *cli;
     struct proxy_fetcher fetcher;
     struct proxy_members members;
     struct proxy_lookups lookups;
-    struct proxy_registrations registrations;
     LIST_HEAD(, relay) relays;
     TAILQ_HEAD(, relay) writes; /* the ordinary ones, oldest first */
     uint64_t tick_ms;           /* when proxy_relays_tick() is due */
@@ -20,8 +21,10 @@ struct proxy {
     bool is_stopping;       /* ends those */
     uint64_t token_note_ms; /* until then, an unknown default token is not logged again */
 
-    const char *name;              /* of the machine, or NULL */
-    bool is_name_taken;            /* by another machine, so requests go without it */
+    const char *name; /* of the machine, or NULL */
+    struct proxy_name identity;
+    struct proxy_store store;
+    struct proxy_saver *saver;     /* of the store, or NULL */
     bool has_noted_host_name;      /* that a client used instead */
     uint64_t present_until_ms;     /* until then, the machine's state in the catalog is known */
     uint64_t session_ms;           /* when a client last asked for a session */

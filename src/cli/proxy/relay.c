@@ -2,12 +2,12 @@
 
 #include <inttypes.h>
 #include <string.h>
-#include <sys/utsname.h>
 
 #include "base/clock.h"
 #include "base/heap.h"
 #include "base/min.h"
 #include "base/net/http_status.h"
+#include "cli/proxy/registrations.h"
 #include "cli/proxy/relay_internal.h"
 
 enum {
@@ -18,6 +18,7 @@ enum {
     STALE_ANSWER_MS = 500,    /* for a member without a leader, before the cache answers instead */
     SETTLED_MS = 1000,        /* a blocking query that has lasted this long was accepted */
     DEADLINE_MARGIN_MS = 500, /* a new leader's clock can be behind */
+    SAVE_MS = 2000,
     TOKEN_NOTE_MS = 60000,
     TICK_MS = 50,
     RECONNECT_TICK_MS = 2,
@@ -46,32 +47,6 @@ static bool is_repeatable(const struct relay *relay)
 static bool is_undecided(const struct relay *relay)
 {
     return has_own_key(relay) && relay->may_be_applied;
-}
-
-/* Whether it is a client's write to the named machine's own registrations. */
-static bool changes_machine(const struct relay *relay)
-{
-    const struct proxy *proxy = relay->proxy;
-    const char *node = relay->request.node;
-
-    return proxy->name != NULL && relay->exchange != NULL && relay->is_ordered &&
-           relay->request.takes_node &&
-           (node == NULL || strcmp(node, proxy->name) == 0 || strcmp(node, proxy->address) == 0);
-}
-
-/* The request is left as it is, because its client may mean another machine with the same host name. */
-static void host_name_watch(struct proxy *proxy, const char *node)
-{
-    struct utsname host;
-
-    if (proxy->name != NULL && node != NULL && !proxy->has_noted_host_name &&
-        strcmp(node, proxy->name) != 0 && uname(&host) == 0 && strcmp(node, host.nodename) == 0) {
-        proxy->has_noted_host_name = true;
-        cli_note(proxy->cli,
-                 "warning: a client wrote to the node %s, which is the host name but not this "
-                 "proxy's name. Set RAFTKV_PROXY_NODE=%s for `raftkv service`",
-                 node, proxy->name);
-    }
 }
 
 static void member_leave(struct relay *relay)
@@ -116,21 +91,32 @@ static void client_wake(struct relay *relay)
 static void finish(struct relay *relay)
 {
     struct proxy *proxy = relay->proxy;
-    const struct proxy_request *request = &relay->request;
 
     if (relay->exchange == NULL) {
         proxy->tick_ms = 0;
-    } else if (changes_machine(relay) && !relay->is_answered) {
-        proxy_registrations_record(&proxy->registrations, request, relay->response.status);
-        if (proxy->is_name_taken && relay->response.status == HTTP_STATUS_OK) {
-            http_response_header_static(
-                &relay->response, "X-Raftkv-Warning",
-                "another machine has the proxy's name, so this one goes by its address");
-        }
+    } else if (relay->is_ordered && !relay->is_answered &&
+               proxy_registrations_record(proxy, &relay->request, &relay->response)) {
+        relay->saved_by_ms = rk_monotonic_ms() + SAVE_MS;
+        proxy->tick_ms = 0;
     }
     attempt_cancel(relay);
     relay->is_answered = true;
-    client_wake(relay);
+    if (relay->saved_by_ms == 0) {
+        client_wake(relay);
+    }
+}
+
+/* A registration is acknowledged once it is in the file, unless the disk has stalled. */
+static void save_await(struct relay *relay, uint64_t now_ms)
+{
+    struct proxy *proxy = relay->proxy;
+
+    if (now_ms < relay->saved_by_ms && proxy_saver_is_busy(proxy->saver)) {
+        proxy->tick_ms = rk_min_u64(proxy->tick_ms, now_ms + 1);
+    } else if (relay->saved_by_ms != 0) {
+        relay->saved_by_ms = 0;
+        client_wake(relay);
+    }
 }
 
 static void answer_render(struct relay *relay, struct proxy_answer *answer)
@@ -262,9 +248,11 @@ static void request_prepare(struct relay *relay, const struct proxy_member *memb
     if (relay->may_be_applied) {
         return;
     }
-    request->machine = proxy->is_name_taken && relay->exchange != NULL ? NULL : proxy->name;
-    if (changes_machine(relay) && !proxy->is_name_taken) {
-        proxy_registrations_complete(&relay->proxy->registrations, request);
+    if (relay->exchange != NULL) {
+        request->machine = proxy->store.is_by_address ? NULL : proxy->name;
+    }
+    if (relay->exchange != NULL && relay->is_ordered) {
+        proxy_registrations_prepare(relay->proxy, request);
     }
     request->own_key[0] = '\0';
     /* A key would only delay the error if the member that takes over cannot use it. */
@@ -299,6 +287,14 @@ static void attempt_start(struct relay *relay, struct proxy_member *member, uint
     rk_heap_free(target);
 }
 
+/* Clients ask /v1/agent/self for the machine's name. */
+static bool awaits_name(const struct relay *relay, uint64_t now_ms)
+{
+    return relay->proxy->name != NULL && now_ms >= relay->proxy->present_until_ms &&
+           now_ms + ROUND_PAUSE_MS < relay->began_ms + PATIENCE_MS &&
+           proxy_request_has_path(&relay->request, "/v1/agent/self");
+}
+
 void relay_advance(struct relay *relay, uint64_t now_ms)
 {
     const struct proxy_request *request = &relay->request;
@@ -320,7 +316,8 @@ void relay_advance(struct relay *relay, uint64_t now_ms)
         proxy_members_choose(&relay->proxy->members, relay->failed_members);
     const enum proxy_health needed =
         is_patient || request->is_lookup || request->allows_stale ? PROXY_UNREADY : PROXY_READY;
-    if (member != NULL && member->health >= needed && !relay->is_held) {
+    if (member != NULL && member->health >= needed && !relay->is_held &&
+        !awaits_name(relay, now_ms)) {
         relay->next_round_ms = 0;
         attempt_start(relay, member, now_ms);
     } else if (!fall_back(relay, now_ms) && !is_patient) {
@@ -482,6 +479,7 @@ static void failures_forget(struct relay *relay, uint64_t now_ms)
 
 static void relay_tick(struct relay *relay, uint64_t now_ms)
 {
+    save_await(relay, now_ms);
     if (relay->proxy->is_stopping && relay->request.is_open_ended) {
         fail(relay, HTTP_STATUS_INTERNAL_SERVER_ERROR, ERROR_NONE, "The proxy is stopping");
     }
@@ -558,7 +556,6 @@ static void relay_begin(struct relay *relay)
         fail(relay, HTTP_STATUS_TOO_MANY_REQUESTS, ERROR_NONE,
              "The proxy has too many blocking queries and streams; retry with backoff");
     } else if (request->is_ordinary) {
-        host_name_watch(relay->proxy, request->node);
         relay->is_ordered = true;
         TAILQ_INSERT_TAIL(&relay->proxy->writes, relay, order);
         if (proxy->name != NULL && proxy_request_has_path(request, "/v1/session/create")) {

@@ -37,10 +37,11 @@ struct relay {
     /* The client's side. */
     struct proxy_answer *result; /* for an errand, or NULL */
     struct http_response response;
-    bool is_answered;  /* `response` is final */
-    bool is_sending;   /* the server has taken it */
-    bool is_suspended; /* the exchange waits for http_server_complete() */
-    bool is_whole;     /* the member has sent all of a stream */
+    bool is_answered;     /* `response` is final */
+    bool is_sending;      /* the server has taken it */
+    bool is_suspended;    /* the exchange waits for http_server_complete() */
+    bool is_whole;        /* the member has sent all of a stream */
+    uint64_t saved_by_ms; /* until then, the response may wait for the file of registrations */
     size_t stream_offset;
     uint32_t references; /* the exchange and the stream, which end in either order */
 };

@@ -1,0 +1,38 @@
+/* name.h -- decides from the notes of PROXY_CHECK whether the proxy's name is this machine's.
+ *
+ * The notes are "LOCAL via SOURCE, boot ID, network INODE. cookie COOKIE." Those of 0.7.0 end before the cookie, and so do those
+ * of a kernel without SO_NETNS_COOKIE. No function here does I/O. Thread: the main one. */
+#ifndef RK_CLI_PROXY_NAME_H
+#define RK_CLI_PROXY_NAME_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum { PROXY_NOTES_SIZE = 256 };
+
+enum proxy_name_step {
+    PROXY_NAME_RENEW,   /* the check is this machine's */
+    PROXY_NAME_REWRITE, /* likewise, but it must get the notes in `sent` */
+    PROXY_NAME_CLAIM,   /* the name is free, so register the check with those notes */
+    PROXY_NAME_REMOVE,  /* the check is from before a reboot, and its sessions must end */
+    PROXY_NAME_YIELD,   /* another machine has the name */
+};
+
+/* Zero-initialize it, and set the first two fields. */
+struct proxy_name {
+    char boot[80];   /* "boot ID, network INODE." */
+    char cookie[32]; /* " cookie COOKIE.", or "" */
+    char seen[PROXY_NOTES_SIZE];
+    char sent[PROXY_NOTES_SIZE];
+    uint64_t taken_ms; /* since when another machine has had the name, or 0 */
+};
+
+/* `notes` is "" if there is no check, and `place` is "LOCAL via SOURCE, ". `is_fresh` is true for the first call, and after a
+ * restore. `now_ms` is monotonic, and not 0. */
+enum proxy_name_step proxy_name_judge(struct proxy_name *name, const char *notes, const char *place,
+                                      bool is_fresh, uint64_t now_ms);
+
+/* Call when the machine has got the name. Returns whether its last holder was already dead when this proxy first saw it. */
+bool proxy_name_gain(struct proxy_name *name, uint64_t now_ms);
+
+#endif

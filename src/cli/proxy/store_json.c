@@ -1,0 +1,141 @@
+#include "cli/proxy/store_json.h"
+
+#include <strings.h>
+
+#include "base/heap.h"
+#include "cli/proxy/answer.h"
+#include "cli/reply.h"
+
+enum { PREFIX_SIZE = 2 }; /* of "s/" and "c/" */
+
+struct proxy_entry *proxy_entry_of_registration(enum proxy_kind kind, const char *target,
+                                                struct rk_bytes body)
+{
+    const size_t mark = rk_bytes_has_prefix(body, rk_bytes_of("\xef\xbb\xbf")) ? 3 : 0;
+    char *text = rk_heap_zalloc(1, body.size + 1);
+    const char *name = NULL;
+    json_t *value = NULL;
+
+    rk_bytes_copy(text, body);
+    json_t *json = json_loads(text + mark, JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, NULL);
+    const char *id = proxy_field(json, "ID", proxy_field(json, "Name", ""));
+    struct proxy_entry *entry =
+        proxy_entry_new(kind, kind == PROXY_KIND_INSTANCE ? id : proxy_field(json, "CheckID", id));
+    proxy_text_set(&entry->target, target);
+    proxy_text_set(&entry->body, text + mark);
+    if (kind == PROXY_KIND_INSTANCE) {
+        proxy_text_set(&entry->service, proxy_field(json, "Name", ""));
+        proxy_text_set(&entry->address, proxy_field(json, "Address", ""));
+    } else {
+        proxy_text_set(&entry->instance,
+                       proxy_field(json, "ServiceID", proxy_field(json, "service_id", "")));
+    }
+    json_object_foreach(json, name, value)
+    {
+        entry->port =
+            strcasecmp(name, "Port") == 0 ? (uint16_t)reply_take_number(json, name) : entry->port;
+    }
+    json_decref(json);
+    rk_heap_free(text);
+    return entry;
+}
+
+static const char *unless_empty(const char *text)
+{
+    return *text != '\0' ? text : NULL;
+}
+
+static json_t *unless_zero(uint64_t number)
+{
+    return number != 0 ? json_integer((json_int_t)number) : NULL;
+}
+
+/* Returns NULL if a text is not UTF-8. */
+static json_t *entry_to_json(const struct proxy_entry *entry)
+{
+    /* The token is not optional, because an entry that lost an invalid one would get the default token. */
+    return json_pack(
+        "{ss ss+ ss ss* ss* ss* ss* so* so* so* so* so* so* so* so* so*}", "token", entry->token,
+        "service", "s/", entry->instance, "reason", entry->reason, "target",
+        unless_empty(entry->target), "body", unless_empty(entry->body), "shown_by",
+        unless_empty(entry->shown_by), "digest", unless_empty(entry->digest), "lasts",
+        unless_zero(entry->lasts_ms), "until", unless_zero(entry->until_ms), "keep",
+        unless_zero(entry->is_kept), "gone", unless_zero(proxy_entry_is_removal(entry)), "due",
+        unless_zero(entry->state != PROXY_REGISTERED && entry->state != PROXY_REMOVED), "doubt",
+        unless_zero(entry->doubt_until_ms), "host", unless_zero(entry->host), "inherited",
+        unless_zero(entry->is_inherited), "own_address", unless_zero(entry->is_address_own));
+}
+
+json_t *proxy_store_to_json(const struct proxy_store *store, const char *name, const char *boot)
+{
+    json_t *entries = json_object();
+
+    for (uint32_t i = 0; i < store->count; i++) {
+        const struct proxy_entry *entry = store->at[i];
+        json_t *key = json_pack("s+", entry->kind == PROXY_KIND_INSTANCE ? "s/" : "c/", entry->id);
+        json_object_set_new(entries, json_string_value(key), entry_to_json(entry));
+        json_decref(key);
+    }
+    return json_pack("{ss ss ss sI so}", "node", name, "boot", boot, "cluster_id", store->cluster,
+                     "restored", (json_int_t)store->restored_index, "registrations", entries);
+}
+
+static struct proxy_entry *entry_from_json(const char *key, const json_t *json)
+{
+    const enum proxy_kind kind = *key == 's' ? PROXY_KIND_INSTANCE : PROXY_KIND_CHECK;
+    const bool is_gone = proxy_number(json, "gone") != 0;
+    const bool is_due = proxy_number(json, "due") != 0;
+    const char *instance = reply_text(json, "service");
+    struct proxy_entry *entry = is_gone || *reply_text(json, "body") == '\0'
+                                    ? proxy_entry_new(kind, key + PREFIX_SIZE)
+                                    : proxy_entry_of_registration(kind, reply_text(json, "target"),
+                                                                  reply_bytes(json, "body"));
+
+    if (is_gone) {
+        entry->state = is_due ? PROXY_REMOVAL_UNCERTAIN : PROXY_REMOVED;
+    } else {
+        entry->state = is_due ? PROXY_DUE : PROXY_REGISTERED;
+    }
+    if (entry->kind == PROXY_KIND_CHECK && strlen(instance) > PREFIX_SIZE) {
+        proxy_text_set(&entry->instance, instance + PREFIX_SIZE);
+    }
+    proxy_text_set(&entry->token, reply_text(json, "token"));
+    proxy_text_set(&entry->reason, reply_text(json, "reason"));
+    proxy_text_set(&entry->shown_by, reply_text(json, "shown_by"));
+    proxy_text_set(&entry->digest, reply_text(json, "digest"));
+    entry->lasts_ms = proxy_number(json, "lasts");
+    entry->until_ms = proxy_number(json, "until");
+    entry->is_kept = proxy_number(json, "keep") != 0;
+    entry->doubt_until_ms = proxy_number(json, "doubt");
+    entry->is_inherited = proxy_number(json, "inherited") != 0;
+    entry->is_address_own = proxy_number(json, "own_address") != 0;
+    if (proxy_number(json, "host") <= PROXY_AT_BOTH) {
+        entry->host = (enum proxy_host)proxy_number(json, "host");
+    }
+    return entry;
+}
+
+bool proxy_store_from_json(struct proxy_store *store, json_t *json, const char *boot,
+                           uint64_t now_ms)
+{
+    json_t *entries = json_object_get(json, "registrations");
+    /* A file of 0.7.0 names no boot. */
+    const bool has_booted =
+        *reply_text(json, "boot") != '\0' && strcmp(reply_text(json, "boot"), boot) != 0;
+    const char *key = NULL;
+    json_t *value = NULL;
+
+    reply_take_text(json, "cluster_id", store->cluster, sizeof(store->cluster));
+    store->restored_index = proxy_number(json, "restored");
+    json_object_foreach(entries, key, value)
+    {
+        if (strlen(key) > PREFIX_SIZE) {
+            struct proxy_entry *entry = entry_from_json(key, value);
+            entry->is_inherited |= has_booted && entry->kind == PROXY_KIND_INSTANCE;
+            (void)proxy_store_put(store, entry);
+        }
+    }
+    store->booted_ms = has_booted ? now_ms : 0;
+    store->is_changed = strcmp(reply_text(json, "boot"), boot) != 0;
+    return json_is_object(entries);
+}

@@ -1,0 +1,98 @@
+/* The proxy's decision on its name. */
+#include <string.h>
+
+#include "base/array.h"
+#include "cli/proxy/name.h"
+#include "support/run.h"
+
+#define HERE  "10.0.0.1 via 10.0.0.1, "
+#define THERE "10.0.0.2 via 10.0.0.2, "
+#define BOOT  "boot a, network 1."
+#define OWN   BOOT " cookie 7."
+
+static struct proxy_name name_new(void)
+{
+    return (struct proxy_name){.boot = BOOT, .cookie = " cookie 7."};
+}
+
+START_TEST(starting_proxy_tells_its_own_check_from_others)
+{
+    static const struct {
+        const char *notes;
+        enum proxy_name_step step;
+    } cases[] = {
+        {"", PROXY_NAME_CLAIM},
+        {HERE OWN, PROXY_NAME_RENEW},
+        {THERE OWN, PROXY_NAME_REWRITE}, /* a new address */
+        {HERE BOOT, PROXY_NAME_REWRITE}, /* an upgrade from 0.7.0 */
+        {HERE "boot b, network 1. cookie 7.", PROXY_NAME_REMOVE},
+        {HERE BOOT " cookie 77.", PROXY_NAME_REMOVE}, /* a container with the same inode */
+        {THERE BOOT " cookie 8.", PROXY_NAME_YIELD},
+        {THERE "boot a, network 11.", PROXY_NAME_YIELD},
+    };
+
+    for (size_t i = 0; i < RK_COUNT_OF(cases); i++) {
+        struct proxy_name name = name_new();
+        ck_assert_msg(proxy_name_judge(&name, cases[i].notes, HERE, true, 1) == cases[i].step, "%s",
+                      cases[i].notes);
+    }
+}
+END_TEST
+
+START_TEST(inode_decides_without_a_cookie)
+{
+    struct proxy_name name = {.boot = BOOT};
+
+    ck_assert_int_eq(proxy_name_judge(&name, HERE BOOT, HERE, true, 1), PROXY_NAME_RENEW);
+    ck_assert_int_eq(proxy_name_judge(&name, HERE "boot a, network 2.", HERE, true, 1),
+                     PROXY_NAME_REMOVE);
+}
+END_TEST
+
+START_TEST(running_proxy_never_removes_the_check_of_a_lookalike)
+{
+    struct proxy_name name = name_new();
+
+    ck_assert_int_eq(proxy_name_judge(&name, HERE OWN, HERE, true, 1), PROXY_NAME_RENEW);
+    ck_assert_int_eq(proxy_name_judge(&name, HERE "boot b.", HERE, false, 1), PROXY_NAME_YIELD);
+}
+END_TEST
+
+START_TEST(only_one_copy_of_a_running_machine_keeps_the_name)
+{
+    struct proxy_name original = name_new();
+
+    ck_assert_int_eq(proxy_name_judge(&original, "", HERE, true, 1), PROXY_NAME_CLAIM);
+    ck_assert_int_eq(proxy_name_judge(&original, HERE OWN, HERE, false, 1), PROXY_NAME_RENEW);
+    struct proxy_name copy = original;
+    for (int attempt = 0; attempt < 2; attempt++) { /* the first request is lost */
+        ck_assert_int_eq(proxy_name_judge(&copy, HERE OWN, THERE, false, 2), PROXY_NAME_REWRITE);
+    }
+    ck_assert_str_eq(copy.sent, THERE OWN);
+    ck_assert_int_eq(proxy_name_judge(&copy, THERE OWN, THERE, false, 3), PROXY_NAME_RENEW);
+    ck_assert_int_eq(proxy_name_judge(&original, THERE OWN, HERE, false, 3), PROXY_NAME_YIELD);
+}
+END_TEST
+
+START_TEST(successor_is_who_never_saw_the_other_renew)
+{
+    struct proxy_name name = name_new();
+
+    ck_assert(!proxy_name_gain(&name, 1000));
+    for (uint64_t last_ms = 15000; last_ms <= 60000; last_ms += 45000) {
+        ck_assert_int_eq(proxy_name_judge(&name, THERE "b", HERE, false, 1000), PROXY_NAME_YIELD);
+        ck_assert_int_eq(proxy_name_judge(&name, THERE "b", HERE, false, last_ms),
+                         PROXY_NAME_YIELD);
+        ck_assert(proxy_name_gain(&name, last_ms + 3000) == (last_ms == 15000));
+    }
+}
+END_TEST
+
+TEST_SUITE(proxy_name)
+{
+    tcase_add_test(tcase, starting_proxy_tells_its_own_check_from_others);
+    tcase_add_test(tcase, inode_decides_without_a_cookie);
+    tcase_add_test(tcase, running_proxy_never_removes_the_check_of_a_lookalike);
+    tcase_add_test(tcase, only_one_copy_of_a_running_machine_keeps_the_name);
+    tcase_add_test(tcase, successor_is_who_never_saw_the_other_renew);
+}
