@@ -5,6 +5,7 @@
 #include "acl/secret_prefixes.h"
 #include "base/array.h"
 #include "base/ascii.h"
+#include "base/net/local_proxy.h"
 
 /* The objects that a token's rights come from. Changing or adding one raises `newest`, and deleting one lowers
  * `count`, so the pair identifies a version of the rights. */
@@ -13,6 +14,20 @@ struct sources {
     uint32_t count;
 };
 enum { SOURCES_MAX = (ACL_LINKS_MAX + 1) * (ACL_LINKS_MAX + 1) };
+
+static enum acl_origin origin_of(const struct acl_item *item)
+{
+    const struct rk_bytes name = item->fields[ACL_HANDLE];
+
+    if (item->table != ACL_POLICIES) {
+        return ACL_OF_OPERATOR;
+    }
+    if (rk_bytes_has_prefix(name, rk_bytes_of(PROXY_GROUP_POLICY))) {
+        return ACL_OF_GROUP;
+    }
+    return rk_bytes_has_prefix(name, rk_bytes_of(PROXY_MACHINE_POLICY)) ? ACL_OF_MACHINE
+                                                                        : ACL_OF_OPERATOR;
+}
 
 static void add_source(struct acl_rights *rights, struct sources *sources,
                        const struct acl_item *item)
@@ -29,6 +44,8 @@ static void add_source(struct acl_rights *rights, struct sources *sources,
     if (is_new && rights->count == ACL_RULE_SETS_MAX) {
         rights->has_too_many = true;
     } else if (is_new) {
+        rights->origins[rights->count] = (uint8_t)origin_of(item);
+        rights->has_machine_policy |= rights->origins[rights->count] != ACL_OF_OPERATOR;
         rights->rules[rights->count++] = rules;
         if (rules.size > ACL_SMALL_RULES_SIZE_MAX && item->modify_index > rights->rules_index) {
             rights->rules_index = item->modify_index;

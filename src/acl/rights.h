@@ -20,6 +20,9 @@ enum { ACL_RULE_SETS_MAX = 128 };
 /* Rule sets of up to this many bytes are cheap enough to compare by content on every request. */
 enum { ACL_SMALL_RULES_SIZE_MAX = 1024 };
 
+/* Who made a rule set. The state machine ignores this; see api/machine_rights.h. */
+enum acl_origin { ACL_OF_OPERATOR, ACL_OF_MACHINE, ACL_OF_GROUP };
+
 /* A zeroed struct allows nothing. */
 struct acl_rights {
     struct rk_uuid accessor;
@@ -30,6 +33,8 @@ struct acl_rights {
     /* The token has global-management, which implies `app_prefix "" { policy = "write" }`. The stored policy lacks that
      * rule, because members below feature level 9 must be able to read it. */
     bool is_management;
+    bool has_machine_policy;            /* some origin is not ACL_OF_OPERATOR */
+    uint8_t origins[ACL_RULE_SETS_MAX]; /* the enum acl_origin of each of `rules` */
     uint32_t count;
     uint64_t version;     /* differs once the token, its roles, its policies or `secrets` change */
     uint64_t rules_index; /* highest modify index of `secrets` and the large `rules` */

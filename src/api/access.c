@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "api/answer.h"
+#include "api/machine_rights.h"
 #include "api/router.h"
 #include "base/clock.h"
 #include "base/le.h"
@@ -279,11 +280,15 @@ static int rules_compare(const void *left, const void *right)
 void access_append_identity(const struct api_access *access, struct rk_buf *buf)
 {
     const struct acl_rights *rights = &access->token.rights;
-    const uint8_t traits[] = {access->secret != NULL, rights->has_too_many, rights->is_management,
-                              rights->secrets.size > 0, (uint8_t)rights->count};
+    const uint8_t traits[] = {access->secret != NULL,     rights->has_too_many,
+                              rights->is_management,      rights->secrets.size > 0,
+                              rights->has_machine_policy, (uint8_t)rights->count};
     struct rk_bytes sets[ACL_RULE_SETS_MAX];
 
     rk_buf_append(buf, traits, sizeof(traits));
+    if (rights->has_machine_policy) { /* it sees some sessions because it has created them */
+        rk_buf_append(buf, &rights->accessor, sizeof(rights->accessor));
+    }
     rk_buf_append(buf, &rights->rules_index, sizeof(rights->rules_index));
     memcpy(sets, rights->rules, rights->count * sizeof(sets[0]));
     qsort(sets, rights->count, sizeof(sets[0]), rules_compare);
@@ -415,9 +420,11 @@ bool access_may_read_all(struct api_access *access, struct rk_bytes prefix)
 bool access_may_do(struct api_access *access, const struct sm_root *root,
                    const struct sm_command *command)
 {
-    return access == NULL ||
-           sm_authorize_command(&(struct sm_authorizer){.rights = &access->token.rights,
-                                                        .root = root,
-                                                        .why = &access->why},
-                                command);
+    if (access == NULL) {
+        return true;
+    }
+    const struct sm_authorizer auth = {
+        .rights = &access->token.rights, .root = root, .why = &access->why};
+    return auth.rights->has_machine_policy ? machine_rights_authorize(&auth, command)
+                                           : sm_authorize_command(&auth, command);
 }

@@ -10,6 +10,7 @@
 #include "api/extra.h"
 #include "api/head.h"
 #include "api/idempotency_key.h"
+#include "api/machine_rights.h"
 #include "base/assert.h"
 #include "base/clock.h"
 #include "base/frame.h"
@@ -243,7 +244,8 @@ enum api_action propose(struct api_call *call, const struct sm_command *command,
 {
     return frame_make(call, command, bytes_size,
                       call->access != NULL && command->type != SM_COMMAND_ACL_BOOTSTRAP &&
-                          command->type != SM_COMMAND_ACL_LOGIN);
+                          command->type != SM_COMMAND_ACL_LOGIN &&
+                          !machine_rights_exceed_policy(call->access, command));
 }
 
 enum api_action propose_unguarded(struct api_call *call, const struct sm_command *command,

@@ -18,10 +18,6 @@
 #include "base/net/origin.h"
 #include "registry/check.h"
 
-enum {
-    POLICIES_MAX = ACL_POLICIES_MAX * 3 / 4, /* leaves room for the operators' */
-};
-
 struct claim {
     struct acl_form form; /* of the policy */
     const struct node_view *node;
@@ -120,8 +116,9 @@ static void policy_fill(struct claim *claim)
         registry_get(&root->registry, REGISTRY_NODE, unnamed, REGISTRY_BYTES(""), &item)) {
         rk_buf_printf(text, rule, "node", claim->unnamed.name);
     }
-    rk_buf_printf(&fields[ACL_HANDLE], "raftkv-machine-%.*s-%08x", (int)strcspn(claim->name, ".:"),
-                  claim->name, rk_crc32c(0, text->data, text->size));
+    rk_buf_printf(&fields[ACL_HANDLE], PROXY_MACHINE_POLICY "%.*s-%08x",
+                  (int)strcspn(claim->name, ".:"), claim->name,
+                  rk_crc32c(0, text->data, text->size));
     rk_buf_printf(&fields[ACL_DESCRIPTION], "Lets a proxy stand for %s", claim->name);
 }
 
@@ -163,7 +160,7 @@ static enum api_action grant(struct claim *claim, const struct acl_item *token,
         return answer_text(form->response, HTTP_STATUS_FORBIDDEN,
                            "The token has begun to claim another name; use a new invitation");
     }
-    if (acl_count(rows, ACL_POLICIES) >= POLICIES_MAX) {
+    if (acl_count(rows, ACL_POLICIES) >= PROXY_POLICIES_MAX) {
         return answer_text(form->response, HTTP_STATUS_FORBIDDEN,
                            "Too many policies; delete the raftkv-machine ones of former machines");
     }
@@ -195,7 +192,7 @@ static enum api_action claim_run(struct claim *claim)
         (void)acl_refuse(rights, ACL_NODE, rk_bytes_of(claim->name), ACL_WRITE, &call->access->why);
         return API_RESPOND;
     }
-    if (!had_name(claim) && !is_free(claim)) {
+    if ((!had_name(claim) || is_member(claim, claim->name)) && !is_free(claim)) {
         return answer_text(response, HTTP_STATUS_CONFLICT, "Another machine has this name");
     }
     if (may_claim) {
@@ -204,6 +201,10 @@ static enum api_action claim_run(struct claim *claim)
     answer_json_begin(call, response, &json);
     rk_json_object_begin(&json);
     rk_json_member_text(&json, "Node", claim->name);
+    /* `cluster invite` asks this before it creates a policy that older members would apply to members. */
+    if (record_pick(&claim->form.body, "HostPrefixes", NULL).kind == RK_JSON_BOOL) {
+        rk_json_member_bool(&json, "HostPrefixes", true);
+    }
     rk_json_object_end(&json);
     return API_RESPOND;
 }

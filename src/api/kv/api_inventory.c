@@ -4,6 +4,7 @@
 #include "api/catalog/catalog_checks.h"
 #include "api/catalog/catalog_list.h"
 #include "api/kv/api_kv.h"
+#include "api/machine_rights.h"
 #include "api/router.h"
 #include "base/heap.h"
 
@@ -28,8 +29,7 @@ static void lock_render(struct rk_json *json, const struct lock_list *list)
     rk_json_member_text(json, "Session", id);
     rk_json_member_u64(json, "AcquireIndex", lock->acquire_index);
     if (sm_session_get(&list->root, &lock->session, &session) && session.record.name.size > 0 &&
-        (list->access == NULL ||
-         acl_allows(&list->access->token.rights, ACL_SESSION, session.record.node, ACL_READ))) {
+        machine_rights_show(list->access, &list->root, &session)) {
         rk_json_name(json, "SessionName");
         (void)rk_json_bytes(json, session.record.name);
     }

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "api/access.h"
 #include "api/answer.h"
 #include "api/body.h"
 #include "api/kv/session_share.h"
@@ -421,8 +422,14 @@ static enum api_action named_begin(struct api_call *call, enum sm_command_type t
                                    struct http_response *response)
 {
     struct sm_command command = {.type = type};
+    struct sm_session session;
 
     request_session_id(request_key(call), &command.session.id);
+    /* Only this node applies the limits of a machine's policy, so it must know the session. */
+    if (call->access != NULL && call->access->token.rights.has_machine_policy &&
+        !sm_session_get(call->root, &command.session.id, &session) && api_waits_for_refresh(call)) {
+        return API_READ;
+    }
     return type == SM_COMMAND_SESSION_DESTROY
                ? validator_propose(call, &command, RK_UUID_SIZE, response)
                : propose(call, &command, RK_UUID_SIZE);

@@ -1,6 +1,7 @@
 #include "api/access.h"
 #include "api/answer.h"
 #include "api/kv/api_session.h"
+#include "api/machine_rights.h"
 #include "api/readable.h"
 #include "api/request.h"
 #include "api/router.h"
@@ -80,8 +81,7 @@ static void session_info_finish(struct api_call *call, const struct sm_root *roo
     request_session_id(request_key(call), &id);
     answer_json_begin(call, response, &json);
     rk_json_array_begin(&json);
-    if (sm_session_get(root, &id, &session) &&
-        access_shows(call->access, ACL_SESSION, session.record.node)) {
+    if (sm_session_get(root, &id, &session) && machine_rights_show(call->access, root, &session)) {
         session_render(&json, &session);
     }
     rk_json_array_end(&json);
@@ -128,7 +128,7 @@ static void slice_render(struct list *list)
         }
         list->last = session.id;
         list->has_last = true;
-        if (access_shows(list->access, ACL_SESSION, session.record.node)) {
+        if (machine_rights_show(list->access, &list->root, &session)) {
             session_render(&list->json, &session);
         }
     }

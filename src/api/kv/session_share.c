@@ -5,7 +5,6 @@
 #include "api/caller.h"
 #include "api/head.h"
 #include "base/clock.h"
-#include "base/crc32c.h"
 #include "base/le.h"
 #include "base/net/ledger_id.h"
 #include "statemachine/sm.h"
@@ -18,9 +17,7 @@ static struct ledger_client largest;
 
 static void tag_write(const struct ledger_client *client, uint8_t tag[TAG_SIZE])
 {
-    const struct rk_bytes id = ledger_id_of(client);
-
-    rk_le_put_u16(tag, (uint16_t)rk_crc32c(0, id.data, id.size));
+    rk_le_put_u16(tag, ledger_tag_of(client));
 }
 
 static uint64_t held_by(const struct sm_root *root, const struct ledger_client *client)

@@ -30,6 +30,8 @@
 #define PROXY_REPLACED_CHECK "_raftkv_replaced:"
 
 #define PROXY_UNNAMED_POLICY "raftkv-unnamed-machine" /* its tokens may claim one name */
+#define PROXY_MACHINE_POLICY "raftkv-machine-"        /* begins the name of one machine's policy */
+#define PROXY_GROUP_POLICY   "raftkv-machines-"       /* the same for a prefix of host names */
 #define PROXY_SELF_AGENT     "/self" /* an agent rule with this name allows only /v1/agent/self */
 
 /* A proxy's Idempotency-Key is one of these prefixes, followed by "ID DEADLINE". Older members refuse the spaces. */
@@ -40,6 +42,8 @@
 
 enum {
     PROXY_CLAIM_CONTINUES = 202, /* the status of a step of /v1/acl/machine */
+    PROXY_POLICIES_MAX =
+        3072, /* from here on, machines get no policy; the rest is the operators' */
     PROXY_CHECK_TTL_MS =
         13000,                 /* an election can restart it, and twice this must stay below 30 s */
     PROXY_KEY_LIFE_MS = 10000, /* from the first attempt to the deadline */
