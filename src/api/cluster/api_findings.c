@@ -13,8 +13,20 @@
 #include "base/clock.h"
 #include "base/crc32c.h"
 #include "base/heap.h"
+#include "base/net/local_proxy.h"
 
-enum { NAMED_APPS_MAX = 20 };
+enum { NAMED_APPS_MAX = 20, POLICIES_SHORT_COUNT = PROXY_POLICIES_MAX * 4 / 5 };
+
+static void policies_check(const struct sm_root *root, struct findings *findings)
+{
+    const uint64_t count = acl_count(root->registry.rows, ACL_POLICIES);
+
+    if (count >= POLICIES_SHORT_COUNT) {
+        findings_add(findings, finding_of(FINDING_POLICIES, "",
+                                          "there are %llu, and new machines get no name from %d on",
+                                          (unsigned long long)count, PROXY_POLICIES_MAX));
+    }
+}
 
 static struct finding app_finding(const struct rk_app_alert *alert)
 {
@@ -115,6 +127,7 @@ static void respond(struct api_call *call, const struct node_view *node, bool is
         apps_check(node->meters, call->access, findings);
         idempotency_finding_check(call->root, findings);
         session_share_check(call->root, findings);
+        policies_check(call->root, findings);
         kept_maintenance_check(call, findings);
         rk_json_member_u64(&json, "time_ms", rk_wall_ms());
         rk_json_member_u64(&json, "uptime_ms",

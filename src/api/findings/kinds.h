@@ -99,7 +99,10 @@
       "Unless that is intended, run `raftkv service maintenance ID off` on each host. To drain an instance for a " \
       "restart, use --until-restart.") \
     X(SESSIONS, "sessions", WARNING, CLUSTER, "Sessions are running short", \
-      "Make their client destroy the sessions that it no longer needs, or shorten their TTL. `raftkv session list` shows them.")
+      "Make their client destroy the sessions that it no longer needs, or shorten their TTL. `raftkv session list` shows them.") \
+    X(POLICIES, "policies", WARNING, CLUSTER, "ACL policies are running short", \
+      "Delete the raftkv-machine policies of former machines, which `raftkv acl policy list` shows. For machines that " \
+      "come and go, use one invitation with `raftkv cluster invite --host-prefix`.")
 /* clang-format on */
 
 #endif

@@ -184,7 +184,7 @@ START_TEST(full_list_drops_the_least_severe_findings)
 
     const uint64_t summary = findings_summary(&findings);
     findings_clear(&findings);
-    findings_add_summary(&findings, "n1", summary | UINT64_C(1) << 52);
+    findings_add_summary(&findings, "n1", summary | UINT64_C(2) << FINDING_KINDS_COUNT);
     ck_assert_uint_eq(findings.count, 2);
     ck_assert(finding_is(&findings.items[0], FINDING_STALLED));
     ck_assert(finding_is(&findings.items[1], FINDING_UNCHECKED));
