@@ -253,8 +253,7 @@ bool local_proxy_set_up(struct site *site, const struct invitation *invitation, 
     }
     char old_name[sizeof(proxy.name)];
     (void)site_setting(site, settings_name, "RAFTKV_PROXY_NODE", old_name, sizeof(old_name));
-    (void)snprintf(proxy.name, sizeof(proxy.name), "%s", name != NULL ? name : old_name);
-    if (!machine_name_claim(site, invitation, proxy.name)) {
+    if (!machine_name_claim(site, invitation, name, proxy.name)) {
         return false;
     }
     const char *const settings[][2] = {

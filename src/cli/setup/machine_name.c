@@ -1,10 +1,18 @@
 #include "cli/setup/machine_name.h"
 
+#include <inttypes.h>
+#include <sys/stat.h>
 #include <sys/utsname.h>
 
+#include "base/clock.h"
 #include "base/net/http_status.h"
 #include "cli/setup/node_process.h"
 #include "cli/setup/requests.h"
+
+enum { HOLDER_WAIT_MS = PROXY_CHECK_TTL_MS + 3000 };
+
+/* The machine whose proxy has its check under a name. */
+enum holder { HOLDER_NONE, HOLDER_SELF, HOLDER_OTHER };
 
 struct claim {
     struct site *site;
@@ -104,27 +112,102 @@ static bool choose(struct claim *claim, bool is_new, char name[RK_NODE_NAME_SIZE
     return status != 0;
 }
 
-bool machine_name_claim(struct site *site, const struct invitation *invitation,
+/* -- who has a name -- */
+
+/* Whether the notes of a proxy's check are from this boot and network namespace (cli/proxy/presence.h). */
+static bool is_from_here(const char *notes)
+{
+    struct stat network = {.st_ino = 0};
+    char boot[40] = "";
+    char mark[sizeof(boot) + 48];
+
+    (void)process_read_line("/proc/sys/kernel/random/boot_id", boot, sizeof(boot));
+    (void)stat("/proc/self/ns/net", &network);
+    (void)snprintf(mark, sizeof(mark), "boot %s, network %" PRIu64 ".", boot,
+                   (uint64_t)network.st_ino);
+    return strstr(notes, mark) != NULL;
+}
+
+static bool holder_read(struct site *site, const char *name, enum holder *ret)
+{
+    char path[RK_NODE_NAME_SIZE_MAX + 48];
+
+    (void)snprintf(path, sizeof(path), "/v1/agent/checks?consistent&node=%s", name);
+    json_t *checks = requests_fetch(site, "GET", path, NULL);
+    const char *notes = reply_text(json_object_get(checks, PROXY_CHECK), "Notes");
+    *ret = *notes == '\0' ? HOLDER_NONE : is_from_here(notes) ? HOLDER_SELF : HOLDER_OTHER;
+    json_decref(checks);
+    return checks != NULL;
+}
+
+/* The check may be this machine's from before a reboot, so only one that outlasts its TTL shows another live machine. */
+static bool holder_wait(struct site *site, const char *name, enum holder *holder)
+{
+    const uint64_t end_ms = rk_monotonic_ms() + HOLDER_WAIT_MS;
+
+    while (*holder == HOLDER_OTHER && rk_monotonic_ms() < end_ms) {
+        if (!site_wait(site, "up to %d s, to see whether another live machine has the name %s",
+                       HOLDER_WAIT_MS / 1000, name) ||
+            !holder_read(site, name, holder)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static bool name_settle(struct claim *claim, const char *wanted,
                         char name[RK_NODE_NAME_SIZE_MAX + 1])
 {
-    const struct credentials before = site->cli->credentials;
-    const struct path ca = site_path(site, "ca.pem");
-    struct claim claim = {.site = site};
-    char old[sizeof(claim.name)];
-    const bool is_new = !process_read_line(site_path(site, "proxy.token").text, claim.previous,
-                                           sizeof(claim.previous));
-    const bool is_done = requests_connect(site->cli, invitation->fields[INVITATION_ADDRESSES],
-                                          ca.text, invitation->fields[INVITATION_TOKEN]) &&
-                         choose(&claim, is_new, name);
+    struct site *site = claim->site;
+    enum holder holder = HOLDER_NONE;
+    char old[sizeof(claim->name)];
+    bool is_new = !process_read_line(site_path(site, "proxy.token").text, claim->previous,
+                                     sizeof(claim->previous)) ||
+                  site_setting(site, "proxy.env", "RAFTKV_PROXY_PREFIX", old, sizeof(old));
 
-    if (is_done && site_setting(site, "proxy.env", "RAFTKV_PROXY_NODE", old, sizeof(old)) &&
-        strcmp(old, name) != 0) {
+    (void)site_setting(site, "proxy.env", "RAFTKV_PROXY_NODE", old, sizeof(old));
+    (void)snprintf(name, sizeof(old), "%s", wanted != NULL ? wanted : old);
+    if (proxy_name_is_valid(old) && !holder_read(site, old, &holder)) {
+        return false;
+    }
+    if (strcmp(old, name) == 0 && !holder_wait(site, old, &holder)) {
+        return false;
+    }
+    if (strcmp(old, name) == 0 && holder == HOLDER_OTHER) {
+        cli_note(site->cli, "another live machine has the name %s, so this one needs another%s",
+                 old, wanted != NULL ? " --node" : "");
+        if (wanted != NULL) {
+            return false;
+        }
+        claim->previous[0] = *name = '\0';
+        is_new = true;
+    }
+    if (!choose(claim, is_new, name)) {
+        return false;
+    }
+    /* Without this machine's check, the instances may be those of the machine that it was copied from. */
+    if (strcmp(old, name) != 0 && holder == HOLDER_SELF) {
         cli_note(site->cli,
                  "warning: this machine was named %s. Sessions that depend on that name end in "
                  "about 15 s, so restart the programs that hold locks. Its instances stay listed "
                  "until you run `raftkv service deregister ID --node %s` for each",
                  old, old);
+    } else if (strcmp(old, name) != 0 && *old != '\0') {
+        cli_note(site->cli, "what is registered under the previous name %s stays listed", old);
     }
+    return true;
+}
+
+bool machine_name_claim(struct site *site, const struct invitation *invitation, const char *wanted,
+                        char name[RK_NODE_NAME_SIZE_MAX + 1])
+{
+    const struct credentials before = site->cli->credentials;
+    const struct path ca = site_path(site, "ca.pem");
+    struct claim claim = {.site = site};
+    const bool is_done = requests_connect(site->cli, invitation->fields[INVITATION_ADDRESSES],
+                                          ca.text, invitation->fields[INVITATION_TOKEN]) &&
+                         name_settle(&claim, wanted, name);
+
     site->cli->credentials = before;
     return is_done;
 }

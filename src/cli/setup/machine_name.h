@@ -6,9 +6,10 @@
 #include "cli/setup/invitation.h"
 #include "cli/setup/site.h"
 
-/* `name` holds the name that the machine must have, or "". It receives the proxy's name, or "" if that gets none. Needs ca.pem,
- * and the old proxy.token if there is one. Returns false after printing an error. */
-bool machine_name_claim(struct site *site, const struct invitation *invitation,
+/* `wanted` is the name that the machine must have. If it is NULL, the machine keeps the name in proxy.env, unless another live
+ * machine has that. `name` receives the proxy's name, or "" if that gets none. Needs ca.pem, and the old proxy.token if there is
+ * one. Returns false after printing an error. */
+bool machine_name_claim(struct site *site, const struct invitation *invitation, const char *wanted,
                         char name[RK_NODE_NAME_SIZE_MAX + 1]);
 
 #endif
